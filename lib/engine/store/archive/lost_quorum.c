@@ -25,19 +25,19 @@ static void query_archive_end(struct replica *r) {
     struct store_lost_quorum *q = r->archive.lost_quorum;
     uint64_t now_ns = store__now_ns(r->store);
     bool fresh = q->known && now_ns < q->known_ns + (uint64_t)ARCHIVE_FRESH_MS * STORE_MS_NS;
-    if (q->asks != LOST_QUORUM_IDLE || fresh || !r->store->options.archive_required)
+    if (q->query != LOST_QUORUM_IDLE || fresh || !r->store->options.archive_required)
         return;
     q->known = false;
-    q->asks = LOST_QUORUM_PENDING;
+    q->query = LOST_QUORUM_PENDING;
     r->archive.next_ns = 0;
     store__archive_schedule(r, now_ns);
 }
 
 bool store__lost_quorum_fill_offer(struct replica *r, Tercet__Pb__SegmentOffer *offer) {
     struct store_lost_quorum *q = r->archive.lost_quorum;
-    if (q == NULL || q->asks != LOST_QUORUM_PENDING)
+    if (q == NULL || q->query != LOST_QUORUM_PENDING)
         return false;
-    q->asks = LOST_QUORUM_SENT;
+    q->query = LOST_QUORUM_SENT;
     offer->read_first = offer->read_last = q->compared.index;
     r->archive.reading = true;
     return true;
@@ -54,16 +54,16 @@ static void record_archive_end(struct replica *r, const Tercet__Pb__SegmentReply
     if (q->known)
         return;
     q->compared = r->status.last;
-    q->asks = LOST_QUORUM_PENDING;
+    q->query = LOST_QUORUM_PENDING;
     r->archive.next_ns = 0;
     store__archive_schedule(r, store__now_ns(r->store));
 }
 
 bool store__lost_quorum_response(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     struct store_lost_quorum *q = r->archive.lost_quorum;
-    if (q == NULL || q->asks != LOST_QUORUM_SENT)
+    if (q == NULL || q->query != LOST_QUORUM_SENT)
         return false;
-    q->asks = LOST_QUORUM_IDLE;
+    q->query = LOST_QUORUM_IDLE;
     const struct paxos_mark compared = q->compared;
     q->compared = (struct paxos_mark){0};
     q->known_ns = store__now_ns(r->store);
@@ -198,7 +198,7 @@ static tc_err force_configuration(struct replica *r, const Tercet__Pb__RecoverRe
         err = store__group_step(r, &ev);
     }
     tc_buf_deinit(&driver);
-    TC_TRACE(&r->store->env.trace, "g%llu is to go on without %zu members -> %s",
+    TC_TRACE(&r->store->env.trace, "g%llu is forced to continue without %zu members -> %s",
              (unsigned long long)r->group_id, req->n_lost, tc_err_name(err));
     return err;
 }

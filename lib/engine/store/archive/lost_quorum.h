@@ -19,7 +19,7 @@ enum lost_quorum_query {
 
 /* What the replica has learned about the end of the group's archive. */
 struct store_lost_quorum {
-    enum lost_quorum_query asks;
+    enum lost_quorum_query query;
     bool known;
     uint64_t known_ns; /* when the last response arrived */
     uint64_t index;    /* 0: nothing is archived */

@@ -1,6 +1,5 @@
-/* Up to when the archive has all that is in this node's logs. The scrubber makes of all nodes'
- * answers a moment to which a whole cluster can be restored (services/scrubber/shell_recorder.h).
- */
+/* Computes the time up to which everything in this node's logs is archived. The scrubber combines
+ * the results of all nodes into a restore point (services/scrubber/shell_recorder.h). */
 #include "engine/store/cluster/clock.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"

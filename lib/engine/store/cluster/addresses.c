@@ -228,10 +228,10 @@ static void probe_duplicate(struct store *s, uint64_t now_ns) {
     struct store_call call = {.kind = STORE_CALL_DUPLICATE};
     Tercet__Pb__NodeInfoRequest req = TERCET__PB__NODE_INFO_REQUEST__INIT;
     uint64_t id;
-    a->asked_ns = now_ns;
+    a->probed_ns = now_ns;
     /* The address will be reported again. */
     TC_IGNORE(store__call(s, &call, a->elsewhere, &req.base, &id));
-    memcpy(a->asked, a->elsewhere, sizeof a->asked);
+    memcpy(a->probed, a->elsewhere, sizeof a->probed);
     a->elsewhere[0] = '\0';
 }
 
@@ -273,9 +273,9 @@ static void process_address_response(struct store *s, struct tc_slice payload) {
 /* The probe may have reached this very process under another address. In that case, the reported
  * uptime lies between this process's uptime at the request and at the response. */
 static void process_duplicate_probe(struct store *s, const Tercet__Pb__NodeInfoReply *info) {
-    uint64_t now_ns = store__now_ns(s), asked_ns = s->cluster.addresses->asked_ns;
+    uint64_t now_ns = store__now_ns(s), probed_ns = s->cluster.addresses->probed_ns;
     uint64_t age_ms = (now_ns - s->opened_ns) / STORE_MS_NS + 1;
-    uint64_t asked_ms = asked_ns > s->opened_ns ? (asked_ns - s->opened_ns) / STORE_MS_NS : 0;
+    uint64_t asked_ms = probed_ns > s->opened_ns ? (probed_ns - s->opened_ns) / STORE_MS_NS : 0;
     if (!tc_slice_eq(proto_slice(info->store_uuid), tc_slice(s->uuid, sizeof s->uuid)) ||
         (info->uptime_ms >= asked_ms && info->uptime_ms <= age_ms))
         return;
@@ -284,7 +284,7 @@ static void process_duplicate_probe(struct store *s, const Tercet__Pb__NodeInfoR
                     "another process is already running this store, so this one uses a copy of its "
                     "data directory: delete the copy");
     else
-        report_duplicate_store(s, s->addr, s->cluster.addresses->asked);
+        report_duplicate_store(s, s->addr, s->cluster.addresses->probed);
 }
 
 void store__addresses_call_done(struct store *s, const struct store_call *c, tc_err err,
@@ -303,20 +303,20 @@ void store__addresses_call_done(struct store *s, const struct store_call *c, tc_
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
 }
 
-void store_addresses(struct store *s, const Tercet__Pb__AddressBook *asked, struct tc_buf *out) {
+void store_addresses(struct store *s, const Tercet__Pb__AddressBook *request, struct tc_buf *out) {
     struct store_addresses *a = s->cluster.addresses;
     uint64_t now_ns = store__now_ns(s);
     struct addrbook_place p;
     if (a->self.addr[0])
         (void)addrbook_heard(&a->book, &a->self, now_ns);
-    bool own = asked->n_stores > 0 && addrbook_place_of(asked->stores[0], &p) &&
+    bool own = request->n_stores > 0 && addrbook_place_of(request->stores[0], &p) &&
                store__addresses_own(s, &p);
     if (own) {
         process_own_address(s, &p, /* live= */ true);
         addrbook_pack(&a->book, now_ns, out);
         return;
     }
-    if (asked->n_stores > 0 && addrbook_place_of(asked->stores[0], &p))
+    if (request->n_stores > 0 && addrbook_place_of(request->stores[0], &p))
         addresses_note(s, addrbook_heard(&a->book, &p, now_ns));
     addrbook_pack(&a->book, now_ns, out);
 }
@@ -332,10 +332,10 @@ void store__addresses_tick(struct store *s, uint64_t now_ns) {
         a->dirty = addresses_save(s) != TC_OK;
         a->save_ns = now_ns + (uint64_t)SAVE_MS * STORE_MS_NS;
     }
-    if (now_ns < a->ask_ns || a->self.addr[0] == '\0')
+    if (now_ns < a->query_ns || a->self.addr[0] == '\0')
         return;
     bool young = now_ns < s->opened_ns + (uint64_t)STARTUP_MS * STORE_MS_NS;
-    a->ask_ns = now_ns + (uint64_t)(young ? QUERY_STARTUP_MS : QUERY_MS) * STORE_MS_NS;
+    a->query_ns = now_ns + (uint64_t)(young ? QUERY_STARTUP_MS : QUERY_MS) * STORE_MS_NS;
     query_addresses(s);
 }
 
@@ -343,5 +343,5 @@ uint64_t store__addresses_deadline_ns(const struct store *s) {
     const struct store_addresses *a = s->cluster.addresses;
     if (a->moved || a->elsewhere[0])
         return 0;
-    return a->self.addr[0] ? a->ask_ns : UINT64_MAX;
+    return a->self.addr[0] ? a->query_ns : UINT64_MAX;
 }

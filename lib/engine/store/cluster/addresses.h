@@ -25,9 +25,9 @@ struct store_addresses {
     struct addrbook book; /* includes this store's own address */
     struct addrbook_place self;
     char elsewhere[STORE_ADDR_BYTES_MAX]; /* another address reported for this store, or "" */
-    char asked[STORE_ADDR_BYTES_MAX];     /* address and time of the last duplicate probe */
-    uint64_t asked_ns;
-    uint64_t ask_ns; /* time of the next address query */
+    char probed[STORE_ADDR_BYTES_MAX];    /* address and time of the last duplicate probe */
+    uint64_t probed_ns;
+    uint64_t query_ns; /* time of the next address query */
     size_t turn;
     uint64_t save_ns;   /* earliest time for the next save */
     uint64_t report_ns; /* earliest time to log a duplicate store again */

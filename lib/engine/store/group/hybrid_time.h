@@ -4,11 +4,11 @@
  * one nanosecond more than the previous entry's if that is later. It rises strictly along a log and
  * from a parent to its children, whatever the clocks do.
  *
- * A replica keeps two values. applied_time_ns is the highest time of the entries that its B-tree
- * holds, and the next applied entry is checked against it. It is stored in the B-tree's stamp (from
- * format level 3 on) and sent with snapshots. hlc_ns is a lower bound for the replica's own next
- * entry: it also covers proposals, times heard from other groups, and the bound in the descriptor,
- * which stands in where a stamp has no time.
+ * A replica keeps two values (struct replica_time). applied_ns is the highest time of the entries
+ * that its B-tree holds, and the next applied entry is checked against it. It is stored in the
+ * B-tree's stamp (from format level 3 on) and sent with snapshots. hlc_ns is a lower bound for the
+ * replica's own next entry: it also covers proposals, times heard from other groups, and the bound
+ * in the descriptor, which stands in where a stamp has no time.
  */
 #ifndef TC_ENGINE_STORE_GROUP_HYBRID_TIME_H
 #define TC_ENGINE_STORE_GROUP_HYBRID_TIME_H

@@ -252,8 +252,8 @@ tc_err store__heal_begin(struct replica *r, const Tercet__Pb__DirectoryNode *nod
     h->change = (struct heal_change){
         .replica_id = replica_id, .remove_replica_id = remove_replica_id, .wished = requested};
     store__directory_placed(s, proto_slice(node->store_uuid));
-    TC_TRACE(&s->env.trace, "replica %u on %s in the place of %u -> asked for", replica_id,
-             node->node, remove_replica_id);
+    TC_TRACE(&s->env.trace, "replica %u on %s replacing %u -> requested", replica_id, node->node,
+             remove_replica_id);
     return TC_OK;
 }
 
@@ -307,7 +307,7 @@ void store__heal_created(struct store *s, struct replica *r, const struct store_
     if (err == TC_OK || h->new_member == NULL)
         return;
     TC_PROBE("store: a learner could not be made");
-    TC_TRACE(&r->store->env.trace, "replica %u cannot be made on %s: %s -> another store",
+    TC_TRACE(&r->store->env.trace, "replica %u cannot be created on %s: %s -> another store",
              c->replica_id, h->new_member->node, tc_err_name(err));
     abandon_learner(r, /* avoid= */ true);
 }
@@ -326,7 +326,7 @@ static void propose_configuration(struct replica *r, const struct quorum_config 
     ev.configure.driver = tc_buf_slice(&driver);
     tc_err err = store__group_step(r, &ev);
     if (err != TC_OK)
-        TC_TRACE(&r->store->env.trace, "configuration %llu is refused: %s -> tried again",
+        TC_TRACE(&r->store->env.trace, "configuration %llu is rejected: %s -> will retry",
                  (unsigned long long)next->version, tc_err_name(err));
     tc_buf_deinit(&driver);
 }

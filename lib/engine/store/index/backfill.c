@@ -21,7 +21,7 @@ enum {
 /* Return the first unfinished task, or NULL. */
 static struct backfill_task *backfill_current(struct store_outbox *o);
 /* Propose the barrier: an entry that rewrites the progress row unchanged. Once it is applied, so
- * are all earlier writes. Sets mark_index.
+ * are all earlier writes. Sets barrier_index.
  *   Errors   those of store__outbox_propose */
 static TC_MUST_USE tc_err propose_barrier(struct store_outbox *o, const struct backfill_task *t);
 /* Move the task to backfill.next. Progress is saved every STORE_BACKFILL_SAVE_BATCHES batches
@@ -43,9 +43,9 @@ static bool barrier_is_applied(struct store_outbox *o, const struct backfill_tas
     if (TC_MUTANT("backfill-before-apply") &&
         o->r->group.time.last_write_ns > 0) /* start before pending writes are applied */
         return true;
-    if (b->mark_index == 0 && propose_barrier(o, t) != TC_OK)
+    if (b->barrier_index == 0 && propose_barrier(o, t) != TC_OK)
         return false;
-    return o->r->data.applied.index >= b->mark_index;
+    return o->r->data.applied.index >= b->barrier_index;
 }
 
 static void pause_backfill(struct store_outbox *o) {
@@ -101,11 +101,11 @@ void store__backfill_delivered(struct replica *r, const struct delivery *d) {
     b->out = NULL;
     TC_ASSERT(t != NULL);
     s->counters.index_rows_sent += d->row_count;
-    b->refusals = d->owners[0].failed ? b->refusals + 1 : 0;
+    b->rejections = d->owners[0].failed ? b->rejections + 1 : 0;
     if (d->owners[0].failed &&
         !TC_MUTANT("backfill-ignores-rejection")) { /* mutant: continue anyway */
         s->counters.index_refused++;
-        b->wait_ns = store__now_ns(s) + store__outbox_backoff_ns(s, b->refusals - 1);
+        b->wait_ns = store__now_ns(s) + store__outbox_backoff_ns(s, b->rejections - 1);
     } else {
         backfill_advance(o, t);
         pause_backfill(o);
@@ -187,7 +187,7 @@ bool store__backfill_awaits_barrier(const struct store_outbox *o) {
         open = open || (b->tasks[i].id != STORE_BACKFILL_EXPIRY && !b->tasks[i].done);
     if (TC_MUTANT("backfill-before-apply"))
         return false;
-    open = open && (b->mark_index == 0 || o->r->data.applied.index < b->mark_index);
+    open = open && (b->barrier_index == 0 || o->r->data.applied.index < b->barrier_index);
     if (open)
         TC_PROBE("index: the outbox waited for the mark of a backfill");
     return open;
@@ -235,7 +235,7 @@ static void advance_task(struct store_outbox *o, struct backfill_task *t) {
 
 static tc_err propose_barrier(struct store_outbox *o, const struct backfill_task *t) {
     struct entry_mutation mutation[1];
-    return save_progress(o, t, /* done= */ false, mutation, 0, &o->backfill.mark_index);
+    return save_progress(o, t, /* done= */ false, mutation, 0, &o->backfill.barrier_index);
 }
 
 /* If completion cannot be saved now, the next step reaches the end again and retries. */
@@ -282,7 +282,7 @@ static tc_err scan_items(struct store_outbox *o, const struct backfill_task *t, 
     b->next_items = t->items;
     btree_cursor_init(&c, o->r->tree);
     tc_err err = store__span_first(&span, &c);
-    for (int looks = 0; err == TC_OK && room && looks < STORE_BACKFILL_LOOKS_MAX; looks++) {
+    for (int looks = 0; err == TC_OK && room && looks < STORE_BACKFILL_SCAN_MAX; looks++) {
         err = btree_cursor_value(&c, &item);
         if (err != TC_OK)
             break;

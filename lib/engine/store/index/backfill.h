@@ -20,7 +20,7 @@
 
 enum {
     STORE_BACKFILL_TASKS_MAX = INDEX_DEFS_MAX + 1,
-    STORE_BACKFILL_LOOKS_MAX = 256, /* B-tree rows scanned per batch */
+    STORE_BACKFILL_SCAN_MAX = 256, /* B-tree rows scanned per batch */
     STORE_BACKFILL_SAVE_BATCHES = 16,
     STORE_BACKFILL_PAUSE_MIN_MS = 2,
     STORE_BACKFILL_SETTLE_MS = 1500, /* eventually consistent reads lag by up to 1 s */
@@ -41,7 +41,7 @@ struct backfill_task {
 struct store_backfill {
     struct backfill_task tasks[STORE_BACKFILL_TASKS_MAX];
     size_t task_count;
-    uint64_t mark_index; /* index of the barrier entry; 0: not proposed */
+    uint64_t barrier_index; /* index of the barrier entry; 0: not proposed */
     struct delivery *out;
     struct tc_buf next; /* scan position once the batch in flight is delivered */
     uint64_t next_items;
@@ -49,7 +49,7 @@ struct store_backfill {
     uint32_t unsaved; /* batches since the progress was last saved */
     uint64_t began_ns;
     uint64_t wait_ns;
-    uint32_t refusals;
+    uint32_t rejections;
 };
 
 /* Load the backfill tasks, at the start of a term or after a schema change. */

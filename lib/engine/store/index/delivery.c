@@ -205,9 +205,9 @@ void store_index_time(struct store *s, uint64_t token, uint64_t hlc_ns) {
 void store_index_done(struct store *s, uint64_t token, const tc_err *errs, size_t count) {
     struct delivery *d = find_delivery(s, token >> CALL_BITS);
     size_t call = token & ((1 << CALL_BITS) - 1);
-    if (d == NULL || call >= d->call_count || d->calls[call].answered)
+    if (d == NULL || call >= d->call_count || d->calls[call].responded)
         return;
-    d->calls[call].answered = true;
+    d->calls[call].responded = true;
     record_row_results(d, &d->calls[call], errs, count);
     TC_ASSERT(d->calls_out > 0);
     if (--d->calls_out > 0)

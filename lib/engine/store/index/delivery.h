@@ -46,7 +46,7 @@ struct delivery_owner {
 struct delivery_call {
     uint32_t first;
     uint32_t count;
-    bool answered;
+    bool responded;
 };
 
 struct delivery {

@@ -88,8 +88,8 @@ void store__index_waits_delivered(struct store *s, struct store_index_waits *wai
     bool is_all = d->owner_count < STORE_OUTBOX_ITEMS_MAX && !store__delivery_full(d);
     for (struct tc_list *at = waits->queue.next, *next; at != &waits->queue; at = next) {
         next = at->next;
-        const struct delivery_owner *paid = find_owner(d, response_of(at)->key);
-        if (paid && paid->hlc_ns >= response_of(at)->hlc_ns)
+        const struct delivery_owner *delivered = find_owner(d, response_of(at)->key);
+        if (delivered && delivered->hlc_ns >= response_of(at)->hlc_ns)
             send_response(s, waits, response_of(at));
     }
     if (d->err != TC_OK)

@@ -64,7 +64,7 @@ static void begin_term(struct store_outbox *o) {
     o->term = r->group.term_ballot;
     o->schema_version = r->data.schema->version;
     o->wait_ns = 0;
-    o->refusals = 0;
+    o->rejections = 0;
     o->oldest_ns = o->round_ns = 0;
     tc_buf_clear(&o->after);
     store__backfill_begin(o);
@@ -120,7 +120,7 @@ void store__outbox_applied(struct replica *r) {
     struct store_outbox *o = r->index.outbox;
     if (o->term == 0 || !has_work(o))
         return;
-    if (o->refusals == 0)
+    if (o->rejections == 0)
         o->wait_ns = 0; /* send the new row without waiting for pending deletions */
     schedule_outbox(o);
 }
@@ -338,8 +338,8 @@ static uint64_t outbox_serve(struct store_outbox *o, uint64_t now_ns) {
 
 /* ---- processing results */
 
-uint64_t store__outbox_backoff_ns(const struct store *s, uint32_t refusals) {
-    uint64_t wait_ms = (uint64_t)STORE_OUTBOX_WAIT_MIN_MS << (refusals < 8 ? refusals : 8);
+uint64_t store__outbox_backoff_ns(const struct store *s, uint32_t rejections) {
+    uint64_t wait_ms = (uint64_t)STORE_OUTBOX_WAIT_MIN_MS << (rejections < 8 ? rejections : 8);
     if (wait_ms > STORE_OUTBOX_WAIT_MAX_MS)
         wait_ms = STORE_OUTBOX_WAIT_MAX_MS;
     uint64_t wait_ns = wait_ms * STORE_MS_NS;
@@ -373,8 +373,8 @@ static void delete_delivered_rows(struct replica *r, const struct delivery *d) {
     size_t count = 0;
     for (size_t i = 0; i < d->owner_count; i++) {
         struct tc_slice key = store__delivery_owner_key(d, i);
-        bool paid = !d->owners[i].failed || TC_MUTANT("outbox-deletes-rejected-row");
-        if (paid && is_unchanged(r, key, d->owners[i].hlc_ns))
+        bool delivered = !d->owners[i].failed || TC_MUTANT("outbox-deletes-rejected-row");
+        if (delivered && is_unchanged(r, key, d->owners[i].hlc_ns))
             mutations[count++] = (struct entry_mutation){.op = ENTRY_DELETE, .key = key};
     }
     if (count > 0 && store__outbox_propose(r, mutations, count, &index) == TC_OK)
@@ -388,11 +388,11 @@ void store__outbox_delivered(struct replica *r, const struct delivery *d) {
     struct store *s = r->store;
     o->out = NULL;
     s->counters.index_rows_sent += d->row_count;
-    o->refusals = d->err == TC_OK ? 0 : o->refusals + 1;
+    o->rejections = d->err == TC_OK ? 0 : o->rejections + 1;
     if (d->err != TC_OK) {
         s->counters.index_refused++;
         TC_PROBE("index: rows were refused and will leave again");
-        o->wait_ns = store__now_ns(s) + store__outbox_backoff_ns(s, o->refusals - 1);
+        o->wait_ns = store__now_ns(s) + store__outbox_backoff_ns(s, o->rejections - 1);
     }
     if (outbox_leads(o))
         delete_delivered_rows(r, d);

@@ -33,7 +33,7 @@ struct store_outbox {
     struct delivery *out; /* the batch in flight, or NULL */
     struct tc_buf after;  /* the next batch starts after this outbox row */
     uint64_t wait_ns;     /* earliest time for the next batch */
-    uint32_t refusals;    /* consecutive batches with a rejected row */
+    uint32_t rejections;  /* consecutive batches with a rejected row */
     uint64_t oldest_ns;   /* hybrid time of the oldest row in the previous scan; 0: none */
     uint64_t round_ns;    /* the same for the current scan */
     uint64_t ahead_ns;    /* a row's hybrid time that is in the future because of a wrong clock */
@@ -68,6 +68,6 @@ TC_MUST_USE tc_err store__outbox_propose(struct replica *r, const struct entry_m
                                          size_t count, uint64_t *ret_index);
 /* Return the backoff after that many rejections: STORE_OUTBOX_WAIT_MIN_MS, doubled for each one,
  * plus random jitter of up to the same amount. */
-uint64_t store__outbox_backoff_ns(const struct store *s, uint32_t refusals);
+uint64_t store__outbox_backoff_ns(const struct store *s, uint32_t rejections);
 
 #endif

@@ -181,7 +181,7 @@ tc_err store_delete_replica(struct store *s, uint64_t group_id) {
     store__replica_free(r);
     tc_err unlinked = tc_fs_unlink(s->env.fs, path);
     if (unlinked != TC_OK && unlinked != TC_ENOTFOUND)
-        TC_TRACE(&s->env.trace, "tree of a deleted replica stays: %s", path);
+        TC_TRACE(&s->env.trace, "cannot delete the tree of a deleted replica: %s", path);
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 

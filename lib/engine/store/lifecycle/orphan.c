@@ -102,7 +102,7 @@ void store__orphan_sweep(struct replica *r, uint64_t now_ns) {
     uint64_t group_id = r->group_id;
     uint32_t replica_id = r->replica_id;
     tc_err err = store_delete_replica(s, group_id);
-    TC_TRACE(&s->env.trace, "replica %u of group %llu is of no use any more -> deleted: %s",
+    TC_TRACE(&s->env.trace, "replica %u of group %llu is no longer a member -> deleted: %s",
              replica_id, (unsigned long long)group_id, tc_err_name(err));
     s->counters.replicas_left += err == TC_OK;
 }

@@ -59,7 +59,7 @@ static void mark_needs_snapshot(struct replica *r, const char *why,
     r->state = REPLICA_DAMAGED;
     r->store->hooks->tree_invalidated(r);
     store__schedule_touch(r, store__now_ns(r->store));
-    TC_TRACE(&r->store->env.trace, "g%" PRIu64 " %s -> stops serving, wants a snapshot",
+    TC_TRACE(&r->store->env.trace, "g%" PRIu64 " %s -> stops serving, requests a snapshot",
              r->group_id, r->data.damage);
 }
 

@@ -45,8 +45,8 @@ struct half {
 
 struct member {
     uint32_t replica_id;
-    uint64_t asked_ns;
-    bool answered; /* the member is ready, or never will be */
+    uint64_t sent_ns;
+    bool responded; /* the member is ready, or never will be */
     bool ready;
 };
 
@@ -58,13 +58,13 @@ struct store_presplit {
     struct half halves[2];
     struct tc_buf key;     /* first key of the right half */
     struct tc_buf changed; /* length-prefixed keys changed since the checkpoint */
-    size_t repeated;       /* bytes of `changed` that were replayed */
+    size_t replayed;       /* bytes of `changed` that were replayed */
     uint64_t from_index;
     uint64_t wanted_ns;
     size_t jobs;
     bool global;
     struct member members[QUORUM_MEMBERS_MAX]; /* used by the leader only */
-    uint64_t enough_ns;
+    uint64_t majority_ns;
 };
 
 /* ---- teardown */
@@ -74,7 +74,7 @@ static void remove_file(const struct store_presplit *a, const struct half *h) {
     store__replica_tree_path(a->store, h->group_id, path, sizeof path);
     tc_err err = tc_fs_unlink(a->store->env.fs, path);
     if (err != TC_OK && err != TC_ENOTFOUND)
-        TC_TRACE(&a->store->env.trace, "half of a split that was not made stays: %s", path);
+        TC_TRACE(&a->store->env.trace, "cannot delete the half of an abandoned split: %s", path);
 }
 
 static void end_when_idle(struct store_presplit *a) {
@@ -145,17 +145,17 @@ static tc_err replay_key(struct store_presplit *a, struct tc_slice key) {
 }
 
 static tc_err replay_some_keys(struct store_presplit *a, size_t count) {
-    for (size_t i = 0; i < count && a->repeated < a->changed.len; i++) {
+    for (size_t i = 0; i < count && a->replayed < a->changed.len; i++) {
         struct tc_reader r =
-            tc_reader(tc_slice(a->changed.data + a->repeated, a->changed.len - a->repeated));
+            tc_reader(tc_slice(a->changed.data + a->replayed, a->changed.len - a->replayed));
         struct tc_slice key = tc_reader_lenbytes(&r);
         TC_ASSERT(tc_reader_ok(&r));
         TC_TRY(replay_key(a, key));
-        a->repeated = a->changed.len - r.rest.len;
+        a->replayed = a->changed.len - r.rest.len;
     }
-    if (a->repeated == a->changed.len) {
+    if (a->replayed == a->changed.len) {
         tc_buf_clear(&a->changed);
-        a->repeated = 0;
+        a->replayed = 0;
     }
     return TC_OK;
 }
@@ -429,9 +429,9 @@ static struct member *member_of(struct store_presplit *a, uint32_t replica_id) {
 static void request_presplit(struct replica *r, struct member *m, uint64_t now_ns) {
     const Tercet__Pb__Member *to = store__members_find(r, m->replica_id);
     const struct store_presplit *a = r->reshape.presplit;
-    if (to == NULL || now_ns < m->asked_ns + (uint64_t)REQUEST_MS * STORE_MS_NS)
+    if (to == NULL || now_ns < m->sent_ns + (uint64_t)REQUEST_MS * STORE_MS_NS)
         return;
-    m->asked_ns = now_ns;
+    m->sent_ns = now_ns;
     Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
     struct store_call call = {
         .kind = STORE_CALL_PRESPLIT, .group_id = r->group_id, .replica_id = m->replica_id};
@@ -450,7 +450,7 @@ void store__presplit_call_done(struct replica *r, const struct store_call *c, tc
         return;
     struct member *m = member_of(r->reshape.presplit, c->replica_id);
     m->ready = err == TC_OK;
-    m->answered = err != TC_EBUSY && err != TC_ETIMEOUT && err != TC_EUNAVAILABLE;
+    m->responded = err != TC_EBUSY && err != TC_ETIMEOUT && err != TC_EUNAVAILABLE;
 }
 
 tc_err store__presplit_prepare_all(struct replica *r, struct tc_slice key,
@@ -460,14 +460,14 @@ tc_err store__presplit_prepare_all(struct replica *r, struct tc_slice key,
     bool ready = store__presplit_prepare(r, key, group_ids) == TC_OK;
     if (r->reshape.presplit == NULL || r->reshape.presplit->ending)
         return TC_EBUSY;
-    uint32_t count = ready, answered = 1;
+    uint32_t count = ready, responded = 1;
     for (uint32_t i = 0; i < config->sets[0].count; i++) {
         uint32_t replica_id = config->sets[0].members[i].replica_id;
         if (replica_id == r->replica_id)
             continue;
         struct member *m = member_of(r->reshape.presplit, replica_id);
         count += m->ready;
-        answered += m->answered;
+        responded += m->responded;
         if (!m->ready)
             request_presplit(r, m, now_ns);
     }
@@ -475,10 +475,10 @@ tc_err store__presplit_prepare_all(struct replica *r, struct tc_slice key,
         return TC_EBUSY;
     bool enough = count > config->sets[0].count / 2;
     if (!enough)
-        r->reshape.presplit->enough_ns = 0;
-    else if (r->reshape.presplit->enough_ns == 0)
-        r->reshape.presplit->enough_ns = now_ns;
-    bool waited = enough && now_ns >= r->reshape.presplit->enough_ns +
+        r->reshape.presplit->majority_ns = 0;
+    else if (r->reshape.presplit->majority_ns == 0)
+        r->reshape.presplit->majority_ns = now_ns;
+    bool waited = enough && now_ns >= r->reshape.presplit->majority_ns +
                                           (uint64_t)STRAGGLER_WAIT_MS * STORE_MS_NS;
-    return answered == config->sets[0].count || waited ? TC_OK : TC_EBUSY;
+    return responded == config->sets[0].count || waited ? TC_OK : TC_EBUSY;
 }

@@ -112,14 +112,14 @@ static void next_source(struct split_rows *b) {
 
 /* Copy or skip one row, and return its size. */
 static size_t load_row(struct split_rows *b) {
-    struct split_source *from = b->homeless ? lowest_source(b) : &b->sources[b->source_at];
+    struct split_source *from = b->in_hash_zero ? lowest_source(b) : &b->sources[b->source_at];
     if (from == NULL) {
-        b->homeless = false;
+        b->in_hash_zero = false;
         b->err = seek_range_start(b, &b->sources[0]);
         return 0;
     }
     size_t bytes = from->key.len + from->value.len;
-    if (b->homeless) {
+    if (b->in_hash_zero) {
         b->err = load_hash_zero_row(b, from);
     } else if (from->key.len > 0 &&
                key_in_range(from->key, tc_buf_slice(&b->start), tc_buf_slice(&b->end))) {
@@ -129,7 +129,7 @@ static size_t load_row(struct split_rows *b) {
     } else {
         next_source(b);
     }
-    if (b->err != TC_OK && b->homeless)
+    if (b->err != TC_OK && b->in_hash_zero)
         b->source_at = (size_t)(from - b->sources); /* identifies the damaged parent */
     return bytes;
 }
@@ -138,7 +138,7 @@ static size_t load_row(struct split_rows *b) {
 
 static tc_err begin_copy(struct split_rows *b) {
     TC_TRY(btree_load_begin(b->fs, b->path, &b->opts, &b->load));
-    b->homeless = true;
+    b->in_hash_zero = true;
     for (size_t i = 0; i < b->source_count; i++) {
         TC_TRY(btree_snapshot_seek(b->sources[i].snap, TC_SLICE_EMPTY));
         TC_TRY(advance_source(&b->sources[i]));

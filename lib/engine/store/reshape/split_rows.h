@@ -22,8 +22,8 @@ struct split_rows {
     struct store_job job; /* must be first; the done callback calls store__split_rows_free */
     struct split_source sources[SPLIT_SOURCES_MAX];
     size_t source_count;
-    size_t source_at; /* the source being read */
-    bool homeless;    /* rows with hash zero are still to come */
+    size_t source_at;  /* the source being read */
+    bool in_hash_zero; /* rows with hash zero are still to come */
     struct store_aux aux;
     bool global; /* the group belongs to a global index */
     struct tc_buf united;

@@ -140,13 +140,13 @@ static void begin_search(struct replica *r, uint64_t now_ns) {
 void store__election_tick(struct store *s, uint64_t now_ns) {
     struct store_elections *e = &s->schedule.elections;
     end_searches(s, now_ns);
-    size_t seats = store__schedule_has_spare_time(s) ? e->slots : ELECTION_SLOTS_MIN;
+    size_t slots = store__schedule_has_spare_time(s) ? e->slots : ELECTION_SLOTS_MIN;
     size_t turns = ELECTION_SLOTS_MAX;
     if (TC_MUTANT("leader-search-unpaced"))
-        seats = turns = s->replica_count;
+        slots = turns = s->replica_count;
     for (size_t n = 0; n < turns && !tc_list_empty(&e->waiting); n++) {
         struct replica *r = TC_CONTAINER(e->waiting.next, struct replica, schedule.election_link);
-        if (e->searching_count >= seats + (r->schedule.election_urgent ? ELECTION_SLOTS_URGENT : 0))
+        if (e->searching_count >= slots + (r->schedule.election_urgent ? ELECTION_SLOTS_URGENT : 0))
             return;
         begin_search(r, now_ns);
     }

@@ -49,7 +49,7 @@ struct snapshot_incoming {
 /* A job that loads one chunk, or finishes the new B-tree. */
 struct load_job {
     struct store_job job;
-    struct snapshot_incoming *take;
+    struct snapshot_incoming *incoming;
     struct tc_fs *fs;
     char path[TC_FS_PATH_MAX];
     struct btree_opts opts;
@@ -139,9 +139,9 @@ void store__snapshot_receive(struct replica *r, const Tercet__Pb__SnapshotChunk 
         return;
     if (c->seq == 0 && r->snapshot.incoming == NULL && !may_begin(r, c))
         return;
-    const struct snapshot_incoming *take = r->snapshot.incoming;
-    if (take == NULL || take->id != c->snapshot_id || take->next_seq != c->seq || take->full ||
-        take->failed || take->jobs_out >= STORE_SEND_WINDOW_COUNT)
+    const struct snapshot_incoming *incoming = r->snapshot.incoming;
+    if (incoming == NULL || incoming->id != c->snapshot_id || incoming->next_seq != c->seq ||
+        incoming->full || incoming->failed || incoming->jobs_out >= STORE_SEND_WINDOW_COUNT)
         return; /* the sender times out and starts over */
     load_chunk(r, c);
 }
@@ -184,22 +184,22 @@ static tc_err begin_incoming(struct replica *r, const Tercet__Pb__SnapshotChunk 
     if (c->partition && !store__members_all_valid(c->partition, r->group_id))
         return TC_ECORRUPT;
     TC_TRY(store__hybrid_time_inherit(r, c));
-    struct snapshot_incoming *take = calloc(1, sizeof *take);
-    TC_ASSERT(take != NULL);
-    take->id = c->snapshot_id;
-    take->from = c->from;
-    take->was = r->state;
-    take->at = (struct paxos_mark){c->index, c->ballot, c->chain};
-    take->base = (struct paxos_mark){c->base_index, c->base_ballot, c->base_chain};
-    take->time_ns = c->applied_time_ns;
-    take->stamp_time_ns = store__hybrid_time_for_stamp(r->store, c->applied_time_ns);
-    take->config = config;
-    take->archived = c->archived;
-    take->global = store__aux_is_global(r);
+    struct snapshot_incoming *incoming = calloc(1, sizeof *incoming);
+    TC_ASSERT(incoming != NULL);
+    incoming->id = c->snapshot_id;
+    incoming->from = c->from;
+    incoming->was = r->state;
+    incoming->at = (struct paxos_mark){c->index, c->ballot, c->chain};
+    incoming->base = (struct paxos_mark){c->base_index, c->base_ballot, c->base_chain};
+    incoming->time_ns = c->applied_time_ns;
+    incoming->stamp_time_ns = store__hybrid_time_for_stamp(r->store, c->applied_time_ns);
+    incoming->config = config;
+    incoming->archived = c->archived;
+    incoming->global = store__aux_is_global(r);
     if (c->partition)
-        take->partition = (Tercet__Pb__Partition *)proto_dup(&c->partition->base);
-    take->config_version = c->config_version;
-    r->snapshot.incoming = take;
+        incoming->partition = (Tercet__Pb__Partition *)proto_dup(&c->partition->base);
+    incoming->config_version = c->config_version;
+    r->snapshot.incoming = incoming;
     r->state = REPLICA_INSTALLING;
     if (!TC_MUTANT("presplit-survives-snapshot"))
         r->store->hooks->tree_invalidated(r); /* presplit halves would miss the snapshot's data */
@@ -216,7 +216,7 @@ static void free_incoming(struct replica *r) {
 }
 
 static void abandon_incoming(struct replica *r, const char *why) {
-    TC_TRACE(&r->store->env.trace, "snapshot coming in: %s -> given up", why);
+    TC_TRACE(&r->store->env.trace, "incoming snapshot: %s -> abandoned", why);
     TC_PROBE("store: snapshot given up by its receiver");
     r->snapshot.incoming->failed = true;
     if (r->snapshot.incoming->jobs_out > 0)
@@ -231,7 +231,7 @@ static void abandon_incoming(struct replica *r, const char *why) {
 static struct load_job *load_job_new(struct replica *r) {
     struct load_job *t = calloc(1, sizeof *t);
     TC_ASSERT(t != NULL);
-    t->take = r->snapshot.incoming;
+    t->incoming = r->snapshot.incoming;
     t->fs = r->store->env.fs;
     t->opts = store__replica_tree_opts(r, /* create= */ true);
     store__replica_tree_path(r->store, r->group_id, t->path, sizeof t->path);
@@ -244,15 +244,15 @@ static void load_job_free(struct load_job *t) {
     free(t);
 }
 
-static tc_err load_items(struct snapshot_incoming *take, struct tc_slice data) {
+static tc_err load_items(struct snapshot_incoming *incoming, struct tc_slice data) {
     struct tc_reader r = tc_reader(data);
     while (!tc_reader_at_end(&r)) {
         struct tc_slice key = tc_reader_lenbytes(&r);
         struct tc_slice value = tc_reader_lenbytes(&r);
         if (!tc_reader_ok(&r))
             return TC_ECORRUPT;
-        TC_TRY(btree_load_add(take->load, key, value));
-        store__aux_add(&take->aux, take->global, key, value);
+        TC_TRY(btree_load_add(incoming->load, key, value));
+        store__aux_add(&incoming->aux, incoming->global, key, value);
     }
     return TC_OK;
 }
@@ -265,14 +265,14 @@ static tc_err verify_checksums(const struct btree_load *load, uint64_t wanted) {
 
 static void add_run(struct store_job *j) {
     struct load_job *t = TC_CONTAINER(j, struct load_job, job);
-    t->err = t->take->worker_err;
-    if (t->err == TC_OK && t->take->load == NULL)
-        t->err = btree_load_begin(t->fs, t->path, &t->opts, &t->take->load);
+    t->err = t->incoming->worker_err;
+    if (t->err == TC_OK && t->incoming->load == NULL)
+        t->err = btree_load_begin(t->fs, t->path, &t->opts, &t->incoming->load);
     if (t->err == TC_OK)
-        t->err = load_items(t->take, tc_buf_slice(&t->data));
+        t->err = load_items(t->incoming, tc_buf_slice(&t->data));
     if (t->err == TC_OK && t->last)
-        t->err = verify_checksums(t->take->load, t->sums_hash);
-    t->take->worker_err = t->err;
+        t->err = verify_checksums(t->incoming->load, t->sums_hash);
+    t->incoming->worker_err = t->err;
 }
 
 static void acknowledge_chunk(struct replica *r, uint32_t to, uint64_t id, uint32_t seq,
@@ -288,15 +288,15 @@ static void acknowledge_chunk(struct replica *r, uint32_t to, uint64_t id, uint3
 static void add_done(struct store *s, struct store_job *j) {
     struct load_job *t = TC_CONTAINER(j, struct load_job, job);
     struct replica *r = j->r;
-    struct snapshot_incoming *take = r->snapshot.incoming;
+    struct snapshot_incoming *incoming = r->snapshot.incoming;
     (void)s;
-    take->jobs_out--;
-    if (j->cancelled || take->failed || t->err != TC_OK) {
+    incoming->jobs_out--;
+    if (j->cancelled || incoming->failed || t->err != TC_OK) {
         abandon_incoming(r, t->err == TC_OK ? "no longer wanted" : tc_err_name(t->err));
     } else {
-        take->full = t->last;
-        take->progress_ns = store__now_ns(r->store);
-        acknowledge_chunk(r, take->from, take->id, t->seq, TC_OK);
+        incoming->full = t->last;
+        incoming->progress_ns = store__now_ns(r->store);
+        acknowledge_chunk(r, incoming->from, incoming->id, t->seq, TC_OK);
         swap_trees(r);
     }
     load_job_free(t);
@@ -348,10 +348,10 @@ static void begin_log(struct replica *r, const struct paxos_mark *base,
 /* If the log has the entry at which the snapshot was taken, it is kept unchanged. Otherwise it
  * starts at the sender's base; if it lacks that entry too, it is discarded and the leader
  * resends it. */
-static void report_paxos(struct replica *r, const struct snapshot_incoming *take) {
-    struct paxos_mark base = log_holds(r, &take->at) ? r->status.base : take->base;
-    r->group.reported = r->data.checkpoint.reported = take->at.index;
-    begin_log(r, &base, &take->config, take->archived);
+static void report_paxos(struct replica *r, const struct snapshot_incoming *incoming) {
+    struct paxos_mark base = log_holds(r, &incoming->at) ? r->status.base : incoming->base;
+    r->group.reported = r->data.checkpoint.reported = incoming->at.index;
+    begin_log(r, &base, &incoming->config, incoming->archived);
 }
 
 static bool needs_only_new_base(const struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
@@ -388,31 +388,31 @@ void store__snapshot_cut_off(struct replica *r) {
 /* ---- after the new B-tree is durable */
 
 /* Save the members, and the fact that a B-tree exists, before Paxos learns of the snapshot. */
-static void save_members(struct replica *r, const struct snapshot_incoming *take) {
+static void save_members(struct replica *r, const struct snapshot_incoming *incoming) {
     tc_err err = store__learner_done(r);
-    if (err == TC_OK && take->partition)
-        err = store__members_installed(r, take->partition, take->config_version);
+    if (err == TC_OK && incoming->partition)
+        err = store__members_installed(r, incoming->partition, incoming->config_version);
     if (err != TC_OK)
         store__fail(r->store, "the descriptor could not be saved after installing a snapshot");
 }
 
 static void finish_install(struct replica *r) {
-    struct snapshot_incoming take = *r->snapshot.incoming;
-    save_members(r, &take);
+    struct snapshot_incoming incoming = *r->snapshot.incoming;
+    save_members(r, &incoming);
     free_incoming(r);
     r->state = REPLICA_OK;
     r->data.damage[0] = 0;
     r->data.stalled = false;
-    r->data.applied = take.at;
-    store__hybrid_time_reset(r, take.time_ns);
-    r->data.aux = take.aux;
-    r->data.checkpoint.durable = take.at.index;
+    r->data.applied = incoming.at;
+    store__hybrid_time_reset(r, incoming.time_ns);
+    r->data.aux = incoming.aux;
+    r->data.checkpoint.durable = incoming.at.index;
     r->data.checkpoint.log_bytes = 0;
     store_overlay_clear(&r->data.overlay);
     r->store->counters.snapshots_installed++;
-    TC_TRACE(&r->store->env.trace, "snapshot installed at %llu -> replica goes on",
-             (unsigned long long)take.at.index);
-    report_paxos(r, &take);
+    TC_TRACE(&r->store->env.trace, "snapshot installed at %llu -> replica resumes",
+             (unsigned long long)incoming.at.index);
+    report_paxos(r, &incoming);
     struct paxos_event tick = {.type = PAXOS_EV_TICK};
     (void)store__group_step(r, &tick);
     store__checkpoint_report(r);
@@ -423,14 +423,14 @@ static void finish_install(struct replica *r) {
 static void swap_run(struct store_job *j) {
     struct load_job *t = TC_CONTAINER(j, struct load_job, job);
     struct tc_buf blob = {0};
-    store__replica_blob(&blob, &t->take->base, &t->take->config, &t->take->aux,
-                        t->take->stamp_time_ns);
-    struct btree_stamp stamp = {.index = t->take->at.index,
-                                .ballot = t->take->at.ballot,
-                                .chain = t->take->at.chain,
+    store__replica_blob(&blob, &t->incoming->base, &t->incoming->config, &t->incoming->aux,
+                        t->incoming->stamp_time_ns);
+    struct btree_stamp stamp = {.index = t->incoming->at.index,
+                                .ballot = t->incoming->at.ballot,
+                                .chain = t->incoming->at.chain,
                                 .blob = tc_buf_slice(&blob)};
-    t->err = btree_load_finish(t->take->load, &stamp);
-    t->take->load = NULL; /* btree_load_finish always frees it */
+    t->err = btree_load_finish(t->incoming->load, &stamp);
+    t->incoming->load = NULL; /* btree_load_finish always frees it */
     tc_buf_deinit(&blob);
 }
 

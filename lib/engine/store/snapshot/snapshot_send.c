@@ -287,7 +287,7 @@ static void fill_done(struct store *s, struct store_job *j) {
     if (send->dropped) {
         sending_free(send);
     } else if (j->cancelled || f->err != TC_OK) {
-        TC_TRACE(&s->env.trace, "snapshot to %u cannot be read: %s -> given up", send->to,
+        TC_TRACE(&s->env.trace, "snapshot to %u cannot be read: %s -> abandoned", send->to,
                  tc_err_name(f->err));
         sending_drop(send);
     } else {
