@@ -163,8 +163,6 @@ void store__hybrid_time_observe(struct replica *r, uint64_t hlc_ns) {
 
 uint64_t store__hybrid_time_next(struct replica *r) {
     uint64_t wall_ns = store__hybrid_time_now(r);
-    r->group.time.hlc_ns = wall_ns > r->group.time.hlc_ns || TC_MUTANT("entry-ignores-log-time")
-                               ? wall_ns
-                               : r->group.time.hlc_ns + 1;
-    return r->group.time.hlc_ns;
+    r->group.time.hlc_ns = wall_ns > r->group.time.hlc_ns ? wall_ns : r->group.time.hlc_ns + 1;
+    return TC_MUTANT("entry-ignores-log-time") ? wall_ns : r->group.time.hlc_ns;
 }
