@@ -47,6 +47,7 @@ step_lint() {
   packages tools/lint/packages.txt
   local lints=(
     'python3 tools/lint/lint.py'
+    tools/lint/store_layers.py
     tools/lint/python.py
     tools/lint/formats.py
     tools/lint/alerts.py
