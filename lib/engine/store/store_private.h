@@ -138,18 +138,18 @@ struct store {
 static inline uint64_t store__now_ns(const struct store *s) {
     return tc_clock_mono_ns(s->env.clock);
 }
-/* What the own clock of the wall says, which may be wrong by anything. */
+/* Return the local wall clock, which may be arbitrarily wrong. */
 static inline uint64_t store__own_wall_ns(const struct store *s) {
     return tc_clock_wall(s->env.clock).unix_ns;
 }
-/* The time, by the clocks of all nodes. */
+/* Return the cluster time (cluster/clock.h). */
 static inline uint64_t store__wall_ns(const struct store *s) {
     return clocks_wall_ns(&s->clocks, store__now_ns(s), store__own_wall_ns(s));
 }
 static inline struct replica *store__find(const struct store *s, uint64_t group_id) {
     return tc_map_get(&s->by_group_id, tc_map_u64_key(&group_id));
 }
-/* A uuid or a request id: 16 bytes by chance. */
+/* Generate a random UUID or request id. */
 static inline void store__random_id(const struct store *s, uint8_t id[STORE_UUID_BYTES]) {
     for (size_t i = 0; i < STORE_UUID_BYTES; i += 8) {
         uint64_t bits = s->env.random(s->env.user);

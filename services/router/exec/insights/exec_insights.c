@@ -1,6 +1,6 @@
 /* UpdateContributorInsights, DescribeContributorInsights and ListContributorInsights. The table
  * record stores one setting for the table and one for each global index. Leaders do the sampling
- * (engine/store/request/keys.h). */
+ * (engine/store/request/insights.h). */
 #include "router/exec/records/exec_record.h"
 #include "router/exec/tables/exec_table.h"
 
