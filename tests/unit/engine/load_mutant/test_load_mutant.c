@@ -1,6 +1,6 @@
 /* What a replica admits, and what it tells of its load (request/load.h). Each rule holds, and does
  * not with the deliberate fault that breaks it. */
-#include "admin/cluster.h"
+#include "cluster.h"
 
 #include "base/mutant.h"
 #include "core/heat/heat.h"

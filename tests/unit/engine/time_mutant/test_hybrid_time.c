@@ -1,7 +1,7 @@
 /* Hybrid time across restarts and snapshots. Each scenario must hold for the real code and fail
  * with its mutant. */
-#include "admin/cluster.h"
 #include "base/mutant.h"
+#include "cluster.h"
 
 #include "base/assert.h"
 #include "engine/store/group/group.h"

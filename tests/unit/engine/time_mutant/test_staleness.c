@@ -1,6 +1,6 @@
 /* Eventually consistent reads are at most a second old. Each scenario must hold for the real code
  * and fail with its mutant. */
-#include "admin/cluster.h"
+#include "cluster.h"
 
 #include "base/assert.h"
 #include "base/mutant.h"
