@@ -1,3 +1,4 @@
+/* Fencing tokens of transactions, and the encoding of lock and outcome rows. */
 #include "core/txn/txn.h"
 
 #include <setjmp.h>
@@ -36,9 +37,9 @@ static void a_leader_knows_who_was_not_fenced(void **state) {
     assert_int_equal(txn_passes_unfenced_ns(&p, ours, 15), 0);
     assert_int_equal(txn_passes_unfenced_ns(&p, other, 15), 5);
     txn_passes_tick(&p, 10 + half_ns);
-    txn_passes_tick(&p, 10 + 2 * half_ns); /* the fence is forgotten: it is older than that */
+    txn_passes_tick(&p, 10 + 2 * half_ns); /* the fence is old enough to be dropped */
     assert_int_equal(txn_passes_unfenced_ns(&p, ours, 10 + 2 * half_ns), half_ns);
-    for (uint32_t i = 0; i <= 1 << 16; i++) { /* more than are kept */
+    for (uint32_t i = 0; i <= 1 << 16; i++) { /* exceeds the limit on fences */
         uint8_t token[TXN_ID_BYTES] = {1};
         memcpy(&token[1], &i, sizeof i);
         txn_passes_fence(&p, token);
@@ -58,7 +59,7 @@ static void passes_end_and_fences_with_them(void **state) {
     txn_passes_fence(&p, ours);
     struct txn_pass pass = txn_passes_give(&p);
     txn_passes_tick(&p, TXN_PASS_NS);
-    assert_true(txn_passes_valid(&p, &pass, ours)); /* half of the time at least */
+    assert_true(txn_passes_valid(&p, &pass, ours)); /* valid for at least half of TXN_PASS_NS */
     txn_passes_tick(&p, TXN_PASS_NS * 3 / 2);
     assert_false(txn_passes_valid(&p, &pass, ours));
     assert_int_equal(p.fences.count, 0);
@@ -96,7 +97,7 @@ static void rows_come_back_as_they_were(void **state) {
     tc_buf_deinit(&b);
 }
 
-/* They go to the half of a split that has their item. */
+/* In a split, lock and outcome rows go to the same half as their item. */
 static void rows_have_a_home(void **state) {
     (void)state;
     struct tc_buf key = {0};

@@ -1,4 +1,4 @@
-/* One store, and what others tell it of where stores are. */
+/* How one store learns the addresses of stores, and detects copies of its own data directory. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -82,7 +82,8 @@ static void rig_deinit(struct rig *r) {
     sim_fs_free(r->disk);
 }
 
-/* Run until it asks for the method there; its token. Others who are asked are away. */
+/* Run until the store calls `method` at `addr`, and return the call's token. All other calls fail
+ * as unavailable. */
 static uint64_t asked(struct rig *r, const char *method, const char *addr) {
     uint64_t token = 0;
     for (int ms = 0; ms < RUN_MS_MAX && token == 0; ms++) {
@@ -132,7 +133,8 @@ static void answer_place(struct rig *r, uint64_t token, const uint8_t *uuid, con
     answer(r, token, &book.base);
 }
 
-/* Somebody still is this store where it was before: this folder is a copy. */
+/* A store with the same UUID still runs at the previous address, so this data directory is a
+ * copy. */
 static void a_copy_ends(void **state) {
     (void)state;
     static struct rig r;
@@ -156,8 +158,8 @@ static void a_store_that_moved_goes_on(void **state) {
     rig_deinit(&r);
 }
 
-/* The copy began later: it is to go, and people are told. Another name of the own address is no
- * copy. */
+/* The copy started later, so the original keeps running and notifies the operator. An alias of the
+ * store's own address is not a copy. */
 static void the_elder_stays(void **state) {
     (void)state;
     static struct rig r;
@@ -215,7 +217,8 @@ static void assert_partition(struct rig *r, const char *own, const char *other, 
     tc_buf_deinit(&wanted);
 }
 
-/* What it tells routers names the newest addresses, after a restart too. */
+/* The partitions that the store reports to routers have the newest addresses, also after a
+ * restart. */
 static void partitions_follow_their_members(void **state) {
     (void)state;
     static struct rig r;
@@ -227,7 +230,7 @@ static void partitions_follow_their_members(void **state) {
     (void)asked(&r, "Addresses", "node:4");
     assert_partition(&r, "node:0", "node:4", 5);
     r.clock.now_ns += UINT64_C(2000000000);
-    (void)asked(&r, "Addresses", "memds:1"); /* the file is written by then */
+    (void)asked(&r, "Addresses", "memds:1"); /* the address file is saved by then */
     again_at(&r, "node:3");
     assert_partition(&r, "node:3", "node:4", 6);
     rig_deinit(&r);

@@ -75,7 +75,7 @@ static void fill_violating(struct cluster *c, struct sum *sent) {
     assert_int_equal(fill(c, ITEM("a", "3", "3", ",\"g\":{\"S\":\"\"}"), sent), TC_OK);
     assert_int_equal(fill(c, too_long, sent), TC_OK);
     cluster_run(c, 2000);
-    index_check_rows(c, GID, tc_mutant ? 1 : 4); /* they all have their rows in the local index */
+    index_check_rows(c, GID, tc_mutant ? 1 : 4); /* every item has a row in the local index */
     assert_int_equal(
         fill(c, "{\"pk\":{\"S\":\"a\"},\"sk\":{\"S\":\"5\"},\"l\":{\"S\":\"x\"}}", sent), TC_OK);
 }
@@ -160,7 +160,8 @@ static void only_the_newest_ticket_is_accepted(void **state) {
     const uint64_t second = new_ticket(c);
     assert_int_equal(fill_with(c, first, ITEM("a", "2", "2", ""), &rejected), TC_ESTALE);
     assert_int_equal(fill_with(c, second, ITEM("a", "3", "3", ""), &sent), TC_OK);
-    assert_int_equal(fill(c, ITEM("a", "4", "4", ""), &sent), TC_OK); /* an older scrubber */
+    /* An older scrubber sends no ticket. */
+    assert_int_equal(fill(c, ITEM("a", "4", "4", ""), &sent), TC_OK);
     assert_int_equal(fill_with(c, second, ITEM("a", "5", "5", ""), &rejected), TC_ESTALE);
     read_sum(c, &stored);
     assert_memory_equal(&stored, &sent, sizeof sent);

@@ -1,3 +1,4 @@
+/* Comparing, merging and encoding a store's history of runs, which detects rollbacks and copies. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,7 +8,7 @@
 
 #include "engine/store/rollback/history.h"
 
-/* h, continued by a run that writes so many records. */
+/* Return `h` extended by a run that writes `records` records. */
 static struct history after(struct history h, uint64_t id, uint64_t records) {
     store__history_begin_run(&h, id, store__history_end_lsn(&h));
     h.runs[h.run_count - 1].end_lsn += records;

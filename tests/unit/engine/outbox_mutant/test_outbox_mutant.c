@@ -1,4 +1,5 @@
-/* What an index refused stays pending; the mutant loses it, and is seen to. */
+/* Rows that an index rejects stay in the outbox. The mutant loses them, and the same check catches
+ * it. */
 #include "index_fixture.h"
 
 #include "base/mutant.h"

@@ -85,8 +85,8 @@ void cluster_init(struct cluster *c, uint64_t seed, const struct store_options *
     }
 }
 
-/* What the other threads hold comes back before the end, as in a real shutdown, and fails when the
- * machine is down. */
+/* Complete the work of the WAL and disk threads, as a real shutdown does. The work fails if the
+ * machine has crashed. */
 static void take_back(struct node *n) {
     struct tc_list *l;
     if (n->batch) {
@@ -197,10 +197,11 @@ static void keep_reply(struct cluster *c, struct store_effect *e) {
     r->payload = e->payload;
     e->payload = (struct tc_buf){0};
     void *before = tc_map_put(&c->replies, tc_map_u64_key(&e->token), r);
-    assert_null(before); /* exactly one answer */
+    assert_null(before); /* a request gets exactly one response */
 }
 
-/* Calls are answered at once. Who asks about a third node is told whether that one is up. */
+/* Calls complete immediately. ReplicaAlive reports whether the node in question is running and
+ * reachable. */
 static tc_err run_call(struct cluster *c, struct node *n, const struct store_effect *e,
                        struct tc_buf *answer) {
     if (strstr(e->method, "CreateReplica")) {

@@ -1,4 +1,4 @@
-/* A client of the simulated cluster: requests, their answers, and items of one shape. */
+/* The client of the test cluster: builds test items, sends requests and waits for responses. */
 #include "cluster.h"
 
 #include "base/assert.h"
@@ -143,7 +143,7 @@ const struct reply *cluster_wait(struct cluster *c, uint64_t token) {
             return r;
         cluster_run(c, 1);
     }
-    fail_msg("no answer in 10 s");
+    fail_msg("no response in 10 s");
     return NULL;
 }
 

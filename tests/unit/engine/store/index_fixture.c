@@ -1,4 +1,4 @@
-/* The group, its schema, and items as DynamoDB JSON; what must be so on every store. */
+/* The indexed test table: its schema, items written as DynamoDB JSON, and consistency checks. */
 #include "index_fixture.h"
 
 #include "core/json/json_item.h"
@@ -20,7 +20,7 @@ int index_setup(void **state) {
     options.outbox_rows_max = 100;
     cluster_init(&cluster, 77, &options);
     cluster_create_group(&cluster);
-    cluster.epoch = 0; /* any: schemas raise it */
+    cluster.epoch = 0; /* match any epoch, because schema changes raise it */
     *state = &cluster;
     return 0;
 }
@@ -35,7 +35,6 @@ int index_teardown(void **state) {
 
 /* ---- schema */
 
-/* pk S, sk S; local 1 on l N, keys only; global 9 on g S; expiry time t. */
 struct index_schema index_schema_at(uint64_t version) {
     struct index_schema s = {.version = version,
                              .kind = INDEX_TABLE,
@@ -129,7 +128,6 @@ uint64_t index_send(struct cluster *c, int n, uint64_t group_id, Tercet__Pb__Ite
     return token;
 }
 
-/* PUT (or DELETE) until it is answered for good; the caller frees the reply. */
 Tercet__Pb__ItemReply *index_write_item(struct cluster *c, uint64_t group_id, Tercet__Pb__ItemOp op,
                                         const char *json, uint64_t id, tc_err *ret_err) {
     for (int i = 0; i < PATIENCE; i++) {
@@ -142,7 +140,7 @@ Tercet__Pb__ItemReply *index_write_item(struct cluster *c, uint64_t group_id, Te
             return cluster_item_reply(r);
         cluster_run(c, STEP_MS);
     }
-    fail_msg("a write is not answered");
+    fail_msg("a write got no final response");
     return NULL;
 }
 
@@ -164,7 +162,7 @@ void index_drop(struct cluster *c, uint64_t group_id, const char *json) {
     tercet__pb__item_reply__free_unpacked(m, NULL);
 }
 
-/* ---- what must be so on every store */
+/* ---- consistency checks */
 
 void index_check_rows(struct cluster *c, uint64_t group_id, uint64_t items) {
     for (int n = 0; n < NODES; n++) {
@@ -193,7 +191,7 @@ void index_check_rows(struct cluster *c, uint64_t group_id, uint64_t items) {
             fail_msg("node %d group %d: %s", n, (int)group_id, rows.problem);
         assert_int_equal(rows.items, items);
         assert_int_equal(r->data.aux.count, rows.auxiliary);
-        assert_true(r->data.aux.local_count <= 1); /* none where no row ever was */
+        assert_true(r->data.aux.local_count <= 1); /* 0 if the index never had a row */
         assert_int_equal(r->data.aux.locals[0].count, rows.locals);
         assert_int_equal(r->data.aux.locals[0].bytes, rows.local_bytes);
         assert_int_equal(btree_stats(r->tree).item_count - r->data.aux.count, items);
@@ -211,11 +209,10 @@ int index_leader(struct cluster *c, uint64_t group_id) {
         }
         cluster_run(c, STEP_MS);
     }
-    fail_msg("nobody leads");
+    fail_msg("the group has no leader");
     return -1;
 }
 
-/* The sort keys that a range gives, one after the other. */
 void index_range_is(struct cluster *c, Tercet__Pb__RangeRequest *req, const char *want) {
     struct tc_buf got = {0};
     tc_err err = TC_OK;

@@ -1,5 +1,6 @@
-/* One group of the simulated cluster whose table has indexes and an expiry attribute: pk S, sk S;
- * local index 1 on l N with the keys; global index 9 on g S with all; expiry time t. */
+/* A test cluster with one group whose table has indexes and a TTL attribute. The table's keys are
+ * the strings pk and sk. Local index 1 is on the number l and projects keys only. Global index 9 is
+ * on the string g and projects all attributes. The TTL attribute is t. */
 #ifndef TEST_STORE_INDEX_FIXTURE_H
 #define TEST_STORE_INDEX_FIXTURE_H
 
@@ -20,23 +21,24 @@ int index_teardown(void **state);
 struct index_schema index_schema_at(uint64_t version);
 tc_err index_set_schema(struct cluster *c, int n, uint64_t group_id, const struct index_schema *s,
                         uint64_t *ret_version);
-/* Until it is in force. */
+/* Set this version of the schema and wait until it is in effect. */
 void index_put_in_force(struct cluster *c, uint64_t version);
-/* Valid until the next call. */
+/* The results of these two functions are valid until the next call. */
 struct tc_slice index_item_of(const char *json);
 struct tc_slice index_key_of(struct tc_slice item);
-/* PUT or DELETE at node n; the token to wait for. */
+/* Send a PUT or DELETE to node n, and return the token to wait for. */
 uint64_t index_send(struct cluster *c, int n, uint64_t group_id, Tercet__Pb__ItemOp op,
                     const char *json, uint64_t id);
-/* Until it is answered for good; the caller frees the reply. */
+/* Retry a PUT or DELETE until its result is final. The caller frees the response. */
 Tercet__Pb__ItemReply *index_write_item(struct cluster *c, uint64_t group_id, Tercet__Pb__ItemOp op,
                                         const char *json, uint64_t id, tc_err *ret_err);
 void index_put(struct cluster *c, uint64_t group_id, const char *json);
 void index_drop(struct cluster *c, uint64_t group_id, const char *json);
-/* Every replica holds so many items, and the rows that follow from them. */
+/* Assert that every replica holds `items` items and exactly the rows derived from them. */
 void index_check_rows(struct cluster *c, uint64_t group_id, uint64_t items);
 int index_leader(struct cluster *c, uint64_t group_id);
-/* The sort keys that a range gives, one after the other; x where a fetched item has an x. */
+/* Assert that a range request returns the concatenated sort keys `want`. With req->fetch, an item
+ * that has the attribute x adds an "x" after its sort key. */
 void index_range_is(struct cluster *c, Tercet__Pb__RangeRequest *req, const char *want);
 
 #define ITEM(pk, sk, l, rest)                                                                      \

@@ -1,11 +1,11 @@
-/* Quiet groups: many of them cost no message of their own, stay served, wake, and change their
- * leader when its node falls silent or its disk hangs. */
+/* Quiet groups. They send no messages of their own, keep serving reads, wake up for writes, and
+ * elect a new leader when the leader's node is unreachable or its disk hangs. */
 #include "cluster.h"
 
 #include <stdio.h>
 
 enum {
-    GROUPS = 20, /* beside GID */
+    GROUPS = 20, /* in addition to GID */
     FIRST_GID = 100,
 };
 
@@ -116,7 +116,8 @@ static void a_silent_node_leads_no_more(void **state) {
     cluster_deinit(&c);
 }
 
-/* Its process is well, and beats would go on: they must not, and what it leads it gives away. */
+/* The process is healthy and could keep sending heartbeats. It must stop them and give up its
+ * leaderships. */
 static void a_node_whose_disk_hangs_leads_no_more(void **state) {
     (void)state;
     static struct cluster c;
@@ -126,7 +127,7 @@ static void a_node_whose_disk_hangs_leads_no_more(void **state) {
     c.nodes[sick].disk_ms = 4200;
     struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 1, .value = "v"};
     for (int i = 0; i < NODES; i++)
-        (void)cluster_send(&c, i, &put); /* every node logs it, the sick one for seconds */
+        (void)cluster_send(&c, i, &put); /* all nodes log it; the slow one takes seconds */
     cluster_run(&c, 1500);
     uint64_t beats = store_counters(c.nodes[sick].store)->beats_out;
     cluster_run(&c, 2000);
@@ -146,5 +147,5 @@ int beat_tests(void) {
         cmocka_unit_test(a_silent_node_leads_no_more),
         cmocka_unit_test(a_node_whose_disk_hangs_leads_no_more),
     };
-    return cmocka_run_group_tests_name("beat", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("heartbeat", tests, NULL, NULL);
 }

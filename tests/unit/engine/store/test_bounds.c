@@ -1,4 +1,4 @@
-/* What a node takes in at once is bounded, and the bounds are fed. */
+/* Limits on the writes that a store admits in one round, and on the memory of its B-trees. */
 #include "cluster.h"
 
 #include "engine/btree/pool.h"
@@ -11,7 +11,7 @@
 #define PUT TERCET__PB__ITEM_OP__ITEM_PUT
 
 enum {
-    SEGMENT_BYTES = 16 << 20, /* the smallest that a node is run with */
+    SEGMENT_BYTES = 16 << 20, /* the smallest size that a node runs with */
     CLIENTS = 64,
     VALUE_BYTES = 390 * 1024,
 };
@@ -34,7 +34,8 @@ static void start(struct cluster *c, uint64_t seed) {
     cluster_wait_leader(c);
 }
 
-/* All of them come between two batches of the log: what does not fit is refused and no more. */
+/* All writes arrive between two WAL batches. Those that do not fit are rejected without any other
+ * effect. */
 static void a_round_admits_no_more_than_the_log_takes(void **state) {
     (void)state;
     static struct cluster c;
@@ -76,8 +77,8 @@ static uint64_t pages_in_memory(const struct cluster *c) {
     return most;
 }
 
-/* More is written than fits, and no checkpoint is due by time or log: checkpoints come for want of
- * memory, early enough that nothing is refused, whatever time they take. */
+/* The data exceeds the cache, and no checkpoint is due by age or log size. Memory pressure must
+ * start checkpoints early enough that no write is rejected, even when the disk is slow. */
 static void memory_stays_within_the_budget(void **state) {
     (void)state;
     static struct cluster c;
@@ -110,7 +111,7 @@ static void memory_stays_within_the_budget(void **state) {
     assert_in_range(most, BUDGET / 4, BUDGET + BUDGET / 8);
     assert_true(store_counters(c.nodes[leader].store)->checkpoints > 5);
     char text[16];
-    for (int i = 0; i < ITEMS; i += 100) { /* reads do not grow it either */
+    for (int i = 0; i < ITEMS; i += 100) { /* reads stay within the budget too */
         snprintf(text, sizeof text, "%.8s", cluster_get(&c, i));
         assert_string_equal(text, "vvvvvvvv");
         assert_in_range(pages_in_memory(&c), 0, BUDGET + BUDGET / 8);

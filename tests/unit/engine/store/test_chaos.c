@@ -1,6 +1,7 @@
-/* Writers that never give up, on nodes that crash, lose power, are cut off and rot. Every write is
- * conditional on the writer's previous value and repeated under one request id until it succeeds,
- * so a write that is lost or done twice shows as a failed condition. Reads must never go back. */
+/* Clients write while nodes crash, lose power, are partitioned and reinstall their replicas. Each
+ * write is conditional on the client's previous value and is retried with the same request id until
+ * it succeeds. A lost or duplicated write therefore shows up as a failed condition. Reads must
+ * never return a value older than the last acknowledged one. */
 #include "cluster.h"
 
 #include "core/item/item.h"
@@ -11,18 +12,18 @@
 
 enum {
     WRITERS = 6,
-    PATIENCE_MS = 25000, /* below the time that request ids are remembered */
+    PATIENCE_MS = 25000, /* shorter than the retention of request ids */
 };
 
 struct writer {
     int key;
-    uint64_t acked; /* value */
-    uint64_t id;    /* of the write in progress: acked + 1 */
-    uint64_t token; /* 0: none out */
+    uint64_t acked; /* last acknowledged value */
+    uint64_t id;    /* request id of the pending write of acked + 1 */
+    uint64_t token; /* 0 if no request is in flight */
     uint64_t since_ms;
     int node;
     uint64_t read_token;
-    uint64_t read_floor; /* acked when the read was sent */
+    uint64_t read_floor; /* value of `acked` when the read was sent */
 };
 
 struct chaos {
@@ -66,7 +67,7 @@ static void hear_write(struct chaos *x, struct writer *w) {
     const struct reply *r = cluster_peek(x->c, w->token);
     if (r == NULL) {
         if (x->c->nodes[w->node].store == NULL)
-            w->token = 0; /* its node died with the answer */
+            w->token = 0; /* the node crashed before responding */
         return;
     }
     w->token = 0;
@@ -76,7 +77,7 @@ static void hear_write(struct chaos *x, struct writer *w) {
         x->writes++;
         return;
     }
-    assert_int_not_equal(r->err, TC_ECONDITION); /* lost, or done twice */
+    assert_int_not_equal(r->err, TC_ECONDITION); /* a write was lost or duplicated */
     x->unknown += r->err == TC_EUNKNOWN;
     w->node = (int)tc_prng_below(&x->prng, NODES);
 }
@@ -116,7 +117,7 @@ static void hurt(struct chaos *x) {
     if (!healthy(x) || x->ms < 3000)
         return;
     switch (tc_prng_below(&x->prng, 8)) {
-    case 0: /* everything at once */
+    case 0: /* all nodes lose power */
         for (int i = 0; i < NODES; i++) {
             cluster_stop(x->c, i, true);
             x->down_until_ms[i] = x->ms + 1;

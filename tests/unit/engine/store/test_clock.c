@@ -1,4 +1,5 @@
-/* One clock of three is wrong; and logs that clocks dragged ahead when nobody compared them. */
+/* Wrong clocks: one wrong clock among three, and logs whose time was advanced by clocks that were
+ * all ahead. */
 #include "index_fixture.h"
 
 #include "base/assert.h"
@@ -10,7 +11,7 @@
 #define HOUR (3600 * S)
 #define YEAR (365 * 24 * HOUR)
 
-/* A clock of its own for one node, ahead of the others' by off_ns. */
+/* A separate clock for one node, ahead of the other clocks by off_ns. */
 struct own_clock {
     struct tc_clock clock;
     struct sim_clock *true_clock;
@@ -41,7 +42,7 @@ static void put_timed(struct cluster *c, const char *sk, uint64_t seconds) {
     index_put(c, GID, json);
 }
 
-/* Everybody leads in turn. */
+/* For each offset, leadership is transferred until the node with the wrong clock leads. */
 static void no_item_goes_early_by_a_wrong_clock(void **state) {
     const int64_t offs[] = {2 * HOUR, -2 * HOUR, 10 * YEAR, -10 * YEAR};
     struct cluster *c = *state;
@@ -82,8 +83,9 @@ static uint64_t hlc_ns(struct cluster *c) {
     return store__find(c->nodes[index_leader(c, GID)].store, GID)->group.time.hlc_ns;
 }
 
-/* All clocks are ten years ahead, and then they are not: what the log has seen stays the order, and
- * is not taken for the time; also when all of it is trimmed and forgotten. */
+/* All clocks jump ten years ahead and then back. The log's hybrid time still orders the entries,
+ * but it is not used to expire items. This also holds after the log is trimmed and the nodes
+ * restart. */
 static void a_log_that_was_dragged_ahead_goes_on(void **state) {
     struct cluster *c = *state;
     index_put_in_force(c, 1);
@@ -112,7 +114,8 @@ static void a_log_that_was_dragged_ahead_goes_on(void **state) {
     index_check_rows(c, GID, 3);
 }
 
-/* A request that was carried out right before the clocks leapt is known after a start. */
+/* A request that was applied just before the clocks jumped is still deduplicated after a
+ * restart. */
 static void a_leap_does_not_hide_request_ids(void **state) {
     struct cluster *c = *state;
     const uint64_t id = 77777;

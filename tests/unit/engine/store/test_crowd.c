@@ -1,4 +1,4 @@
-/* A node that is asked for more than it can do, or that follows one (core/fair). */
+/* Throttling when the node of a leader or of a follower is overloaded (core/fair). */
 #include "cluster.h"
 
 #include "engine/store/store_figures.h"
@@ -17,8 +17,8 @@ static void start(struct cluster *c, uint64_t seed) {
     cluster_create_group(c);
 }
 
-/* So many milliseconds of writes, one each STEP_MS, while requests wait so long at a node; how many
- * were refused. */
+/* Write once every STEP_MS for `ms`, while node `overloaded` reports a queueing delay of waited_ms.
+ * Return the number of throttled writes. */
 static int write_on(struct cluster *c, int crowded, uint64_t waited_ms, int ms) {
     int refused = 0, leader = cluster_wait_leader(c);
     for (int i = 0; i < ms / STEP_MS; i++) {
@@ -48,7 +48,7 @@ static void a_crowded_node_refuses_and_recovers(void **state) {
     cluster_deinit(&c);
 }
 
-/* Expensive requests keep one round going for many steps, in which no request is finished. */
+/* Expensive requests make one round last for many steps, during which no request completes. */
 static void rounds_longer_than_a_step_count_as_waiting(void **state) {
     (void)state;
     static struct cluster c;
@@ -67,7 +67,7 @@ static void rounds_longer_than_a_step_count_as_waiting(void **state) {
     cluster_deinit(&c);
 }
 
-/* A node that stood still for a moment is not one that is asked for too much. */
+/* A short stall of the node does not count as overload. */
 static void a_stall_throttles_nobody(void **state) {
     (void)state;
     static struct cluster c;
@@ -89,7 +89,8 @@ static void a_leader_heeds_its_followers_node(void **state) {
     start(&c, 62);
     int leader = cluster_wait_leader(&c), follower = (leader + 1) % NODES;
     assert_true(write_on(&c, follower, 200, 8000) > 20);
-    assert_int_equal(store_room(c.nodes[leader].store).share, 1000); /* it has time itself */
+    /* The leader itself is not overloaded. */
+    assert_int_equal(store_room(c.nodes[leader].store).share, 1000);
     (void)write_on(&c, follower, 1, 20000);
     assert_int_equal(write_on(&c, follower, 1, 2000), 0);
     cluster_deinit(&c);
@@ -99,7 +100,7 @@ enum {
     FILL_ITEMS = 100,
 };
 
-/* One entry of a table's first items, asked for until it is taken; how often it was refused. */
+/* Send one batch of a bulk load, retrying until it is accepted. Return the number of rejections. */
 static int fill(struct cluster *c, int node, int first) {
     Tercet__Pb__FillRequest req = TERCET__PB__FILL_REQUEST__INIT;
     struct tc_buf key[FILL_ITEMS] = {{0}}, item[FILL_ITEMS] = {{0}};
@@ -129,7 +130,7 @@ static int fill(struct cluster *c, int node, int first) {
     return refused - 1;
 }
 
-/* They wait for clients, but not for ever. */
+/* A bulk load yields to client requests but is not starved. */
 static void first_items_give_way_and_come_in(void **state) {
     (void)state;
     static struct cluster c;
@@ -140,7 +141,7 @@ static void first_items_give_way_and_come_in(void **state) {
         refused += fill(&c, leader, (i + 1) * FILL_ITEMS);
     assert_int_equal(refused, 0);
     assert_string_equal(cluster_get(&c, FILL_ITEMS),
-                        "first"); /* a client: many at once would hold it up */
+                        "first"); /* a client request, which a burst of bulk writes would delay */
     refused = fill(&c, leader, FILL_ITEMS);
     assert_true(refused > 10 && refused < 100);
     refused = 0;
@@ -166,5 +167,5 @@ int crowd_tests(void) {
         cmocka_unit_test(a_leader_heeds_its_followers_node),
         cmocka_unit_test(first_items_give_way_and_come_in),
     };
-    return cmocka_run_group_tests_name("store crowd", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("overload", tests, NULL, NULL);
 }

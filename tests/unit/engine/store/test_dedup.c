@@ -1,4 +1,4 @@
-/* The table of request ids against a list that is searched from its end. */
+/* Compare the deduplication table with a model: a list that is searched from its end. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,7 @@
 
 enum {
     STEPS = 20000,
-    IDS = 600, /* few, so that some come again */
+    IDS = 600, /* few enough that ids recur */
     MODEL_MAX = STEPS,
 };
 
@@ -65,14 +65,15 @@ static void ids_come_and_go(void **state) {
     struct tc_prng p = tc_prng(3);
     uint64_t now_ns = 1, step_ns = 1;
     for (uint64_t i = 1; i <= STEPS; i++) {
-        if (i % 1000 == 1) /* few are kept, then many */
+        if (i % 1000 == 1) /* vary the number of retained ids */
             step_ns = STORE_DEDUP_KEEP_NS / tc_prng_between(&p, 1, 900);
         now_ns += step_ns;
         store_dedup_expire(&d, now_ns);
         while (m.first < m.end && now_ns > m.slots[m.first].added_ns + STORE_DEDUP_KEEP_NS)
             m.first++;
         add(&d, &m, tc_prng_below(&p, IDS), 2 * i, now_ns);
-        store_dedup_add(&d, id_of(IDS), 2 * i, now_ns); /* applied before: changes nothing */
+        /* This index is already applied, so it is ignored. */
+        store_dedup_add(&d, id_of(IDS), 2 * i, now_ns);
         if (i % 97 == 0)
             assert_same(&d, &m);
     }
@@ -81,7 +82,8 @@ static void ids_come_and_go(void **state) {
     store_dedup_deinit(&d);
 }
 
-/* What a merged group begins with: both parents' ids by index, before its own. */
+/* A merged group starts with the ids of both parents, ordered by index and placed before its
+ * own. */
 static void tables_are_joined(void **state) {
     (void)state;
     struct store_dedup left = {0}, right = {0}, older = {0}, others = {0}, own = {0};
@@ -89,7 +91,7 @@ static void tables_are_joined(void **state) {
         store_dedup_add(&left, id_of(i), 2 * i, i);
         store_dedup_add(&right, id_of(100 + i), 2 * i + 1, i);
     }
-    store_dedup_add(&own, id_of(7), 200, 60); /* repeated later */
+    store_dedup_add(&own, id_of(7), 200, 60); /* also in `left`, at a lower index */
     store_dedup_copy(&left, 60, 11, &older);
     store_dedup_copy(&right, 1000, 12, &others);
     store_dedup_unite_take(&older, &others);

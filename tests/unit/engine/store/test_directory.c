@@ -1,4 +1,4 @@
-/* The directory of nodes that autoadmin sends, and that each store keeps. */
+/* The directory of nodes, which autoadmin sends and each store persists. */
 #include "cluster.h"
 
 #include "engine/store/runtime/file.h"
@@ -45,7 +45,8 @@ static void the_newest_directory_is_kept(void **state) {
     assert_int_equal(store_set_directory(c->nodes[0].store, &d), TC_ESTALE);
 }
 
-/* What it does not read may have been written here: `tercet upgrade finalize`. */
+/* After `tercet upgrade finalize`, the store may contain formats that an older version cannot
+ * read. */
 static void a_version_that_is_too_old_does_not_open(void **state) {
     struct cluster *c = *state;
     struct node *n = &c->nodes[0];

@@ -1,4 +1,4 @@
-/* A disk that fails, fills up, slows down or rots under a running store. */
+/* A running store whose disk fails, fills up, slows down or corrupts data. */
 #include "cluster.h"
 
 #include "core/index/index.h"
@@ -29,7 +29,7 @@ static void start(struct cluster *c, uint64_t seed, const struct store_options *
 
 /* ---- errors */
 
-/* One log write of a node fails; its process ends and begins again. */
+/* Make one WAL write fail on a node, then restart the node. */
 static void fail_a_write(struct cluster *c, int victim) {
     struct node *n = &c->nodes[victim];
     struct sim_fault fault = {.kind = SIM_WRITE_ERROR, .path_part = "wal", .hit_count = 1};
@@ -105,11 +105,11 @@ static void marks_stand_in_two_places(void **state) {
     cluster_stop(&c, victim, false);
     cluster_start(&c, victim);
     fail_a_write(&c, victim);
-    assert_int_equal(store_disk(n->store).errors, 1); /* two marks of one failure */
+    assert_int_equal(store_disk(n->store).errors, 1); /* both records count as one failure */
     cluster_stop(&c, victim, false);
     assert_int_equal(tc_fs_unlink(n->env.fs, "d/suspect"), TC_OK);
     cluster_start(&c, victim);
-    assert_int_equal(store_disk(n->store).errors, 1); /* the other disk remembers */
+    assert_int_equal(store_disk(n->store).errors, 1); /* the second record remains */
     cluster_stop(&c, victim, false);
     c.options.suspect_dir = "";
     cluster_start(&c, victim);
@@ -117,7 +117,7 @@ static void marks_stand_in_two_places(void **state) {
     cluster_deinit(&c);
 }
 
-/* What the node says of its replica. */
+/* Return the state that the node reports for its replica. */
 static const char *replica_state(struct cluster *c, int node) {
     static char text[80];
     Tercet__Pb__NodeInfoReply *info = cluster_info(c, node);
@@ -129,7 +129,7 @@ static const char *replica_state(struct cluster *c, int node) {
 
 /* ---- a full disk */
 
-/* Make so much of a node's disk count as used. */
+/* Set the capacity of a node's disk so that used_permille of it is in use. */
 static void set_fill(struct node *n, uint64_t used_permille) {
     struct tc_fs_space space;
     sim_fs_set_capacity(n->fs, UINT64_C(1) << 60);
@@ -210,7 +210,7 @@ static void a_nearly_full_disk_leads_nothing_and_takes_no_replica(void **state) 
     cluster_deinit(&c);
 }
 
-/* Three nearly full disks: the group must not be passed around for ever. */
+/* When all three disks are nearly full, leadership must not circulate forever. */
 static void a_leadership_without_a_better_place_stays(void **state) {
     (void)state;
     static struct cluster c;
@@ -228,7 +228,8 @@ static void a_leadership_without_a_better_place_stays(void **state) {
     cluster_deinit(&c);
 }
 
-/* The node whose disk has no room left for checkpoints and segments goes on, and recovers. */
+/* A node without space for checkpoints and segments keeps running, and recovers when space is
+ * freed. */
 static void no_space_for_a_checkpoint_is_not_the_end(void **state) {
     (void)state;
     static struct cluster c;
@@ -252,8 +253,8 @@ static void no_space_for_a_checkpoint_is_not_the_end(void **state) {
     cluster_deinit(&c);
 }
 
-/* A schema is written down where it is applied; that fails for want of room on one disk, and is
- * done as soon as there is some, although there is nothing for a checkpoint to do. */
+/* Applying a schema writes it to disk, which fails on the full disk. The replica must retry as soon
+ * as there is space, even though a checkpoint would have nothing to write. */
 static void what_found_no_room_is_applied_later(void **state) {
     (void)state;
     static struct cluster c;
@@ -283,7 +284,7 @@ static void what_found_no_room_is_applied_later(void **state) {
     sim_fs_set_capacity(c.nodes[victim].fs, 0);
     cluster_run(&c, 5000);
     assert_string_equal(replica_state(&c, victim), "ok");
-    c.epoch = 0; /* the schema raised it */
+    c.epoch = 0; /* the schema change raised the epoch */
     cluster_put(&c, 2, "after");
     cluster_assert_equal(&c);
     cluster_deinit(&c);
@@ -320,9 +321,9 @@ static void a_slow_disk_gives_its_leaderships_away_and_drains(void **state) {
     cluster_deinit(&c);
 }
 
-/* ---- rot */
+/* ---- corruption */
 
-/* Flip a bit of every copy of text in a node's log, under the running process. */
+/* Flip a bit in the first occurrence of `text` in a node's log while the node is running. */
 static void rot_text(struct node *n, const char *text) {
     struct tc_file *f = NULL;
     uint64_t size = 0;
@@ -338,8 +339,8 @@ static void rot_text(struct node *n, const char *text) {
     free(data);
 }
 
-/* The leader's log rots where a follower that comes back needs it: the leader fetches what it lost
- * from the third replica, in place and without a restart, and the follower catches up by log. */
+/* The leader's log is corrupted in entries that a returning follower needs. The leader fetches them
+ * from the third replica without a restart, and the follower catches up without a snapshot. */
 static void log_rot_is_repaired_while_running(void **state) {
     (void)state;
     static struct cluster c;
@@ -358,9 +359,9 @@ static void log_rot_is_repaired_while_running(void **state) {
     static char large[20000];
     memset(large, 'x', sizeof large - 1);
     for (int i = 30; i < 70; i++)
-        cluster_put(&c, i, large); /* what the log read last is then another piece of it */
+        cluster_put(&c, i, large); /* moves the WAL's last read to another part of the log */
     int leader = cluster_leader(&c);
-    cluster_stop(&c, leader, false); /* its log is then on disk alone, not in memory */
+    cluster_stop(&c, leader, false); /* the restart drops the log from memory */
     cluster_start(&c, leader);
     int third = NODES - behind - leader;
     cluster_wait_leader(&c);
@@ -383,7 +384,7 @@ static void log_rot_is_repaired_while_running(void **state) {
         assert_int_equal(store_counters(c.nodes[i].store)->damage_found, 0);
     }
     cluster_assert_equal(&c);
-    /* A start finds only what nobody has read since, and the next one finds nothing. */
+    /* The first restart finds only the damage that no read had found. The second finds none. */
     for (int starts = 0; starts < 2; starts++) {
         cluster_stop(&c, leader, true);
         cluster_start(&c, leader);
@@ -395,7 +396,7 @@ static void log_rot_is_repaired_while_running(void **state) {
     cluster_deinit(&c);
 }
 
-/* A sector that cannot be read is a damaged one. */
+/* A read error is handled like a corrupted page. */
 static void an_unreadable_page_is_a_damaged_page(void **state) {
     (void)state;
     static struct cluster c;
@@ -406,7 +407,7 @@ static void an_unreadable_page_is_a_damaged_page(void **state) {
         cluster_put(&c, i, "value");
     cluster_run(&c, 2000);
     int victim = cluster_wait_leader(&c);
-    cluster_stop(&c, victim, false); /* no page is in memory afterwards */
+    cluster_stop(&c, victim, false); /* the restart empties the page cache */
     cluster_start(&c, victim);
     struct sim_fault fault = {.kind = SIM_READ_ERROR, .path_part = ".tree"};
     assert_int_equal(sim_fs_fault(c.nodes[victim].fs, &fault), TC_OK);

@@ -1,9 +1,8 @@
-/* Many idle groups whose leader's node is slow, gone or starved: who looks for a new one, and when.
- */
+/* When idle groups hold elections if their leader's node is slow, unreachable or starved of CPU. */
 #include "cluster.h"
 
 enum {
-    GROUPS = 30, /* beside GID */
+    GROUPS = 30, /* in addition to GID */
     FIRST_GID = 100,
 };
 
@@ -37,7 +36,7 @@ static size_t led(const struct cluster *c, int without) {
     return sum;
 }
 
-/* Who serves GID, -1: nobody; not asked: without. */
+/* Return the node that serves GID, or -1 if there is none. Node `without` is skipped. */
 static int serving(struct cluster *c, int without) {
     struct op get = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = 1, .consistent = true};
     for (int i = 0; i < NODES; i++)
@@ -53,7 +52,7 @@ static void a_node_that_was_slow_keeps_what_it_led(void **state) {
     uint64_t before = elections(&c);
     for (int i = 0; i < NODES; i++) {
         c.nodes[i].cut = true;
-        cluster_run(&c, 900); /* its beats are missed, its leases end */
+        cluster_run(&c, 900); /* heartbeats are missed and leases expire */
         c.nodes[i].cut = false;
         cluster_run(&c, 2000);
     }
@@ -69,11 +68,11 @@ static void a_group_that_is_asked_for_does_not_wait(void **state) {
     start(&c, 82);
     int gone = serving(&c, /* without= */ -1);
     c.nodes[gone].cut = true;
-    cluster_run(&c, 600); /* its silence is noticed */
+    cluster_run(&c, 600); /* the others notice that it is unreachable */
     assert_int_equal(serving(&c, gone), -1);
-    cluster_run(&c, 700); /* what is left of the lease, and an election */
+    cluster_run(&c, 700); /* the rest of the lease, plus an election */
     assert_int_not_equal(serving(&c, gone), -1);
-    assert_true(led(&c, gone) < GROUPS + 1); /* nobody missed the others yet */
+    assert_true(led(&c, gone) < GROUPS + 1); /* groups without requests are still waiting */
     cluster_run(&c, 4000);
     assert_int_equal(led(&c, gone), GROUPS + 1);
     cluster_deinit(&c);
@@ -83,7 +82,8 @@ static uint64_t always_starved(void *user) {
     return ((struct node *)user)->cluster->clock.now_ns;
 }
 
-/* Work that can wait does, what clients want does not, and in the end all is done. */
+/* Groups with client requests elect a leader first. The other groups wait, but all get a leader
+ * eventually. */
 static void starved_nodes_serve_after_a_restart(void **state) {
     (void)state;
     static struct cluster c;

@@ -1,4 +1,4 @@
-/* Items go when their time has come. */
+/* Time to live: items are deleted when they expire. */
 #include "index_fixture.h"
 
 #include "core/index/index_aux.h"
@@ -16,7 +16,7 @@ static uint64_t expired(struct cluster *c) {
     return count;
 }
 
-/* Seconds since 1970 on the stores' clocks. */
+/* The Unix time of the stores' clocks, in seconds. */
 static uint64_t wall_s(const struct cluster *c) {
     return (c->clock.now_ns + c->clock.wall_offset_ns) / 1000000000u;
 }
@@ -40,7 +40,7 @@ static void items_go_when_their_time_has_come(void **state) {
     index_put_in_force(c, 1);
     put_timed(c, "soon", wall_s(c) + 5);
     put_timed(c, "later", wall_s(c) + 1000);
-    put_timed(c, "long ago", wall_s(c) - STORE_EXPIRE_PAST_S - 100); /* no expiry time */
+    put_timed(c, "long ago", wall_s(c) - STORE_EXPIRE_PAST_S - 100); /* too old to count as a TTL */
     put_timed(c, "renewed", wall_s(c) + 6);
     put_timed(c, "renewed", wall_s(c) + 2000);
     put_text_timed(c, "with a fraction", wall_s(c) + 4, ".250001");
@@ -65,7 +65,8 @@ static void a_text_is_no_expiry_time(void **state) {
     assert_int_equal(expired(c), 0);
 }
 
-/* What became due while nobody led is deleted by whoever leads next, each item once. */
+/* The next leader deletes the items that expired while the group had no leader, each exactly
+ * once. */
 static void another_leader_goes_on_with_expiry(void **state) {
     struct cluster *c = *state;
     index_put_in_force(c, 1);
@@ -84,10 +85,11 @@ static void another_leader_goes_on_with_expiry(void **state) {
     index_check_rows(c, GID, 0);
     assert_int_equal(expired(c), 150);
     const struct replica *r = store__find(c->nodes[0].store, GID);
-    assert_int_equal(r->data.aux.count, 2); /* of the backfills; the collection is gone too */
+    /* Only the backfill rows remain; the collection row is deleted too. */
+    assert_int_equal(r->data.aux.count, 2);
 }
 
-/* ---- disabled */
+/* ---- disabling TTL */
 
 static uint64_t count_rows(struct cluster *c) {
     const struct replica *r = store__find(c->nodes[index_leader(c, GID)].store, GID);
@@ -107,9 +109,8 @@ static uint64_t count_rows(struct cluster *c) {
     return count;
 }
 
-/* A version that took no times with a fraction left the others' rows, and a mark that all are
- * there.
- */
+/* An older version ignored fractional TTL values. It wrote expiry rows only for the other items and
+ * marked the backfill as done. */
 static void rows_of_an_older_version_are_completed(void **state) {
     struct cluster *c = *state;
     index_put_in_force(c, 1);
@@ -147,7 +148,7 @@ static void rows_of_an_older_version_are_completed(void **state) {
     tc_buf_deinit(&value);
 }
 
-/* Expiry times in that attribute; NULL: none. */
+/* Make `attribute` the TTL attribute, or disable TTL if it is NULL. */
 static void set_ttl(struct cluster *c, uint64_t version, const char *attribute) {
     struct index_schema s = index_schema_at(version);
     uint64_t now = 0;
@@ -174,7 +175,7 @@ static void rows_go_when_expiry_times_are_disabled(void **state) {
     put_many(c, 400);
     assert_int_equal(count_rows(c), 400);
     set_ttl(c, 2, NULL);
-    cluster_run(c, 40); /* a batch or two: it is paced */
+    cluster_run(c, 40); /* the sweep is paced: only a batch or two have run */
     const uint64_t left = count_rows(c);
     assert_true(left > 0);
     cluster_run(c, 2000);
@@ -186,7 +187,8 @@ static void rows_go_when_expiry_times_are_disabled(void **state) {
     assert_int_equal(expired(c), 0);
 }
 
-/* Enabled again before its row was swept: the row is due, the item says another time by now. */
+/* TTL is enabled again before an old expiry row is swept. The row comes due, but the item has a
+ * later expiry time and must remain. */
 static void a_row_that_was_left_deletes_nothing(void **state) {
     struct cluster *c = *state;
     index_put_in_force(c, 1);
@@ -207,7 +209,8 @@ static void a_row_that_was_left_deletes_nothing(void **state) {
     assert_int_equal(count_rows(c), 1);
 }
 
-/* Times of an old attribute that a leader left behind count no more, those of the new one do. */
+/* A new leader sweeps the expiry rows of the old TTL attribute. Afterwards only the new attribute
+ * expires items. */
 static void another_leader_sweeps_and_another_attribute_counts(void **state) {
     struct cluster *c = *state;
     index_put_in_force(c, 1);

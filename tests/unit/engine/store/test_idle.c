@@ -1,4 +1,4 @@
-/* What many idle replicas must not cost: whole reports again and again, and memory. */
+/* Idle replicas must be cheap: they need no repeated full reports, and they release memory. */
 #include "cluster.h"
 
 #define PUT TERCET__PB__ITEM_OP__ITEM_PUT
@@ -13,11 +13,12 @@ static struct cluster *start(uint64_t seed) {
     cluster_init(&c, seed, &o);
     cluster_create_group(&c);
     cluster_wait_leader(&c);
-    cluster_run(&c, 12000); /* no node is young any more */
+    cluster_run(&c, 12000); /* no node counts as recently started */
     return &c;
 }
 
-/* The digest of node n; *ret_replicas: how many its reply to one who knows `known` lists. */
+/* Request node n's report with the digest `known`. Return its current digest, and set *ret_replicas
+ * to the number of replicas listed. */
 static uint64_t ask(struct cluster *c, int n, uint64_t known, size_t *ret_replicas) {
     struct tc_buf packed = {0};
     store_node_info(c->nodes[n].store, known, &packed);
@@ -43,29 +44,31 @@ static void a_report_that_says_nothing_new_leaves_the_replicas_out(void **state)
     assert_int_equal(replicas, 0);
     struct op put = {.op = PUT, .key = 1, .value = "one"};
     assert_int_equal(cluster_do(c, leader, &put), TC_OK);
-    cluster_run(c, 5000); /* time and writes are no news */
+    cluster_run(c, 5000); /* time and writes do not change the digest */
     assert_int_equal(ask(c, leader, digest, &replicas), digest);
     int other = (leader + 1) % NODES;
     uint64_t others = ask(c, other, 0, &replicas);
     cluster_stop(c, leader, /* power_loss= */ false);
     int next = cluster_wait_leader(c);
     assert_int_not_equal(next, leader);
-    assert_int_not_equal(ask(c, other, others, &replicas), others); /* another leader is */
+    /* A new leader changes the digest. */
+    assert_int_not_equal(ask(c, other, others, &replicas), others);
     assert_int_equal(replicas, 1);
     uint64_t silent = ask(c, next, 0, &replicas);
     cluster_run(c, 1500);
-    assert_int_not_equal(ask(c, next, silent, &replicas), silent); /* as is lasting silence */
+    /* A member that stays unreachable also changes the digest. */
+    assert_int_not_equal(ask(c, next, silent, &replicas), silent);
     cluster_start(c, leader);
     cluster_deinit(c);
 }
 
-/* A tree that rests reads its pages again: nothing but time is lost. */
+/* An idle B-tree drops its cached pages and reads them again on demand. */
 static void a_group_that_rested_serves_as_before(void **state) {
     (void)state;
     struct cluster *c = start(42);
     struct op put = {.op = PUT, .key = 1, .value = "one"};
     assert_int_equal(cluster_do(c, cluster_leader(c), &put), TC_OK);
-    cluster_run(c, 200000); /* three rounds of rest */
+    cluster_run(c, 200000); /* three intervals of idle cache release */
     assert_string_equal(cluster_get(c, 1), "one");
     struct op again = {.op = PUT, .key = 1, .value = "two"};
     assert_int_equal(cluster_do(c, cluster_leader(c), &again), TC_OK);

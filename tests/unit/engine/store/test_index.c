@@ -1,5 +1,6 @@
-/* What follows from items, on three stores: rows in the same entry, ranges that see items or rows
- * only, schemas through CONF entries, splits and merges by home. */
+/* Rows derived from items. They are written in the item's log entry, and a range request returns
+ * either items or rows. Schemas arrive in CONF entries. Splits and merges keep rows with their
+ * items. */
 #include "index_fixture.h"
 
 #include "core/index/index_aux.h"
@@ -32,7 +33,7 @@ static void answers_say_what_indexes_cost(void **state) {
     tc_err err = TC_OK;
     index_put_in_force(c, 1);
     index_put(c, GID, ITEM("a", "1", "5", ",\"g\":{\"S\":\"q\"}"));
-    for (int repeat = 0; repeat < 2; repeat++) { /* the second is answered from the log */
+    for (int repeat = 0; repeat < 2; repeat++) { /* the retry gets its response from the log */
         Tercet__Pb__ItemReply *m =
             index_write_item(c, GID, TERCET__PB__ITEM_OP__ITEM_PUT,
                              ITEM("a", "1", "6", ",\"g\":{\"S\":\"q\"}"), 7777, &err);
@@ -41,7 +42,7 @@ static void answers_say_what_indexes_cost(void **state) {
         assert_int_equal(m->index_units[0]->id, 1);
         assert_int_equal(m->index_units[0]->units, 2); /* moved: a delete and a put */
         assert_int_equal(m->index_units[1]->id, 9);
-        assert_int_equal(m->index_units[1]->units, 1); /* the whole item is projected */
+        assert_int_equal(m->index_units[1]->units, 1); /* all attributes are projected */
         assert_true(m->collection_bytes > 0);
         tercet__pb__item_reply__free_unpacked(m, NULL);
     }
@@ -70,7 +71,7 @@ static void put_raw(struct cluster *c, struct tc_slice key) {
     tc_buf_deinit(&copy);
 }
 
-/* Replicas that were told other bounds apply what the leader let pass. */
+/* Followers apply what the leader accepted, even if they are configured with a different limit. */
 static void a_leader_alone_asks_for_the_bound_of_a_collection(void **state) {
     struct cluster *c = *state;
     tc_err err = TC_OK;
@@ -88,7 +89,7 @@ static void a_leader_alone_asks_for_the_bound_of_a_collection(void **state) {
     assert_string_equal(m->message, INDEX_COLLECTION_FULL_TEXT);
     assert_true(m->collection_bytes > 10);
     tercet__pb__item_reply__free_unpacked(m, NULL);
-    index_put(c, GID, ITEM("a", "1", "6", "")); /* as large as before */
+    index_put(c, GID, ITEM("a", "1", "6", "")); /* does not grow the item */
     index_drop(c, GID, ITEM("a", "1", "6", ""));
     cluster_run(c, 2000);
     index_check_rows(c, GID, 0);
@@ -121,7 +122,7 @@ static void ranges_see_items_or_rows(void **state) {
     index_range_is(c, &req, b_first ? "4321" : "3214");
     req.fetch = true;
     index_range_is(c, &req, b_first ? "4321x" : "321x4");
-    /* A query: l between 7 and 8 of a. */
+    /* Query partition key "a" for l between 7 and 8. */
     struct index_schema s = index_schema_at(1);
     struct tc_buf hash = {0}, low = {0}, high = {0}, start = {0}, end = {0};
     item_put_string(&hash, TC_SLICE_LIT("a"));
@@ -135,7 +136,7 @@ static void ranges_see_items_or_rows(void **state) {
     req.start = (ProtobufCBinaryData){.len = start.len, .data = start.data};
     req.end = (ProtobufCBinaryData){.len = end.len, .data = end.data};
     index_range_is(c, &req, "32");
-    req.index_id = 9; /* no local one */
+    req.index_id = 9; /* not a local index */
     tc_err err = TC_OK;
     tercet__pb__range_reply__free_unpacked(cluster_range(c, index_leader(c, GID), &req, &err),
                                            NULL);
@@ -147,8 +148,8 @@ static void ranges_see_items_or_rows(void **state) {
     tc_buf_deinit(&end);
 }
 
-/* Without a schema a table takes any key; rows of an index that comes later are found around
- * it. */
+/* A table without a schema accepts any key, even one shorter than a hash. A scan of an index that
+ * is added later must skip such keys. */
 static void ranges_get_past_keys_without_a_hash(void **state) {
     struct cluster *c = *state;
     struct tc_slice key = index_key_of(index_item_of(ITEM("a", "1", "9", "")));
@@ -190,7 +191,7 @@ static void a_schema_outlives_crashes_and_is_never_older(void **state) {
     for (int n = 0; n < NODES; n++)
         cluster_start(c, n);
     cluster_run(c, 3000);
-    index_check_rows(c, GID, 1); /* counted as before */
+    index_check_rows(c, GID, 1); /* the row counts survive the restart */
 }
 
 static void what_is_no_schema_is_refused(void **state) {
@@ -245,7 +246,7 @@ static void split(struct cluster *c, struct tc_slice key) {
     for (int i = 0; i < PATIENCE && !(all_have(c, LEFT) && all_have(c, RIGHT)); i++) {
         struct tc_buf out = {0};
         for (int n = 0; n < NODES; n++)
-            TC_IGNORE(store_split(c->nodes[n].store, &req, &out)); /* until it is made */
+            TC_IGNORE(store_split(c->nodes[n].store, &req, &out)); /* repeated until done */
         tc_buf_deinit(&out);
         cluster_run(c, STEP_MS);
     }
@@ -261,7 +262,7 @@ static void merge(struct cluster *c) {
     for (int i = 0; i < 4 * PATIENCE && !all_have(c, MERGED); i++) {
         struct tc_buf out = {0};
         for (int n = 0; n < NODES; n++) {
-            TC_IGNORE(store_seal(c->nodes[n].store, &seal, &out)); /* until it is made */
+            TC_IGNORE(store_seal(c->nodes[n].store, &seal, &out)); /* repeated until done */
             TC_IGNORE(store_merge(c->nodes[n].store, &req, &out));
         }
         tc_buf_deinit(&out);
@@ -274,7 +275,8 @@ static void rows_go_where_their_items_go(void **state) {
     struct cluster *c = *state;
     index_put_in_force(c, 1);
     fill(c);
-    /* In the midst of a collection: it is cut before it. */
+    /* The key is inside an item collection, so the split point moves to the start of that
+     * collection. */
     struct tc_buf cut = {0};
     tc_buf_append_slice(&cut,
                         index_key_of(index_item_of("{\"pk\":{\"S\":\"d\"},\"sk\":{\"S\":\"1\"}}")));
@@ -310,7 +312,7 @@ static void a_replica_taken_anew_has_all_rows(void **state) {
     index_check_rows(c, GID, 24);
 }
 
-/* A stamp of an older version does not say how many rows a local index has. */
+/* A B-tree stamp written by an older version has no row counts for local indexes. */
 static void rows_of_local_indexes_are_counted_anew(void **state) {
     struct cluster *c = *state;
     index_put_in_force(c, 1);

@@ -1,4 +1,5 @@
-/* Answers to writes wait for the rows they owe to a global index, but not for long. */
+/* The response to a write waits, for a limited time, until its rows have reached the global
+ * index. */
 #include "index_fixture.h"
 
 #include "engine/store/store_private.h"
@@ -9,11 +10,11 @@ enum {
     WAIT_MS = 40,
 };
 
-/* The index: keeps what is sent until it is told how to answer. */
+/* A fake index, which holds the last batch of rows until the test responds to it. */
 static struct {
     struct node *from;
     uint64_t token;
-    size_t rows; /* 0: nothing is kept */
+    size_t rows; /* 0 if no batch is held */
 } kept;
 
 static void keep_rows(struct cluster *c, struct node *n, const struct store_effect *e) {
@@ -45,7 +46,7 @@ static void set_wait(struct cluster *c, uint64_t ms) {
 static void begin(struct cluster *c) {
     kept.rows = 0;
     index_put_in_force(c, 1);
-    cluster_run(c, 500); /* the empty table is carried over */
+    cluster_run(c, 500); /* lets the backfill of the empty table finish */
     c->on_rows = keep_rows;
     set_wait(c, WAIT_MS);
 }
@@ -76,7 +77,7 @@ static void an_answer_comes_with_its_rows(void **state) {
     uint64_t first = send_put(c, ROW("a", "q"));
     until_rows_leave(c);
     uint64_t second = send_put(c, ROW("b", "q"));
-    uint64_t apart = send_put(c, ITEM("c", "1", "5", "")); /* owes nothing */
+    uint64_t apart = send_put(c, ITEM("c", "1", "5", "")); /* has no global index row */
     cluster_run(c, 8);
     assert_true(is_answered(c, apart));
     assert_false(is_answered(c, first));
@@ -89,7 +90,7 @@ static void an_answer_comes_with_its_rows(void **state) {
     assert_true(is_answered(c, second));
 }
 
-/* The row that was on its way showed the item as it was before. */
+/* The row in flight reflects the item before the second write, so that write keeps waiting. */
 static void an_older_state_is_not_enough(void **state) {
     struct cluster *c = *state;
     begin(c);
@@ -105,7 +106,8 @@ static void an_older_state_is_not_enough(void **state) {
     assert_true(is_answered(c, second));
 }
 
-/* One write pays for an index that says nothing; the others do not wait until it has caught up. */
+/* Only one write waits for an unresponsive index. Later writes do not wait until the index has
+ * caught up. */
 static void a_silent_index_costs_one_wait(void **state) {
     struct cluster *c = *state;
     begin(c);
@@ -139,7 +141,8 @@ static void a_refusal_ends_the_wait(void **state) {
     assert_true(is_answered(c, second));
 }
 
-/* They are committed: leaving the leader's chair makes no write uncertain. */
+/* The waiting writes are committed, so they succeed when the wait ends early. Their outcome never
+ * becomes unknown. */
 static void the_end_of_a_term_answers(void **state) {
     struct cluster *c = *state;
     begin(c);
@@ -177,5 +180,5 @@ int index_wait_tests(void) {
         INDEX_WAIT_TEST(the_end_of_a_term_answers),
         INDEX_WAIT_TEST(nobody_waits_when_told_so),
     };
-    return cmocka_run_group_tests_name("pending", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("index wait", tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* The keys that replicas tell when requests ask for it. */
+/* Contributor Insights: replicas count the keys of the requests that ask for it. */
 #include "cluster.h"
 
 #include "proto/table.pb-c.h"
@@ -36,7 +36,7 @@ static Tercet__Pb__NodeInfoReply *ask_keys(struct cluster *c, int n, uint64_t ta
 static uint64_t table_of(struct cluster *c, int n) {
     Tercet__Pb__NodeInfoReply *info = cluster_info(c, n);
     uint64_t id = info->replicas[0]->partition->table_id;
-    assert_true(info->replicas[0]->served_keys == NULL); /* nobody asked for them */
+    assert_true(info->replicas[0]->served_keys == NULL); /* reported only on request */
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
     return id;
 }
@@ -56,7 +56,7 @@ static void each_replica_tells_what_it_served(void **state) {
     start(&c, 51, 0);
     int leader = cluster_leader(&c), other = (leader + 1) % NODES;
     struct op op = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 1, .value = "x"};
-    assert_int_equal(cluster_do(&c, leader, &op), TC_OK); /* not asked for */
+    assert_int_equal(cluster_do(&c, leader, &op), TC_OK); /* insights are off: not counted */
     op.insight = ALL;
     for (int i = 0; i < 7; i++) {
         op.key = i < 5 ? 2 : 3;

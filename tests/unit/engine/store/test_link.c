@@ -1,5 +1,5 @@
-/* What one node says to another about many groups goes as one message, and by itself to a node that
- * does not understand that. */
+/* Messages of many groups to the same node are packed into one message. A node that does not
+ * support packing receives them individually. */
 #include "cluster.h"
 
 #include "base/crc32c.h"
@@ -37,7 +37,7 @@ static void say(struct store *s, uint64_t group_id, uint64_t after_lsn) {
     store__link_send(s, l, "node:9", after_lsn, group_id, &m);
 }
 
-/* How many groups the next message to the other store is about. */
+/* Return the number of group messages packed into the next message to the other store. */
 static size_t next(struct store *s) {
     size_t count = 0;
     for (struct store_effect *e; count == 0 && (e = store_effect_next(s)) != NULL;) {
@@ -62,13 +62,14 @@ static void messages_of_one_round_join(void **state) {
     for (uint64_t i = 0; i < GROUPS; i++)
         say(s, FIRST_GID + i, 0);
     assert_int_equal(next(s), GROUPS);
-    say(s, FIRST_GID, 0); /* after the first one left */
+    say(s, FIRST_GID, 0); /* after the first message was sent */
     assert_int_equal(next(s), 1);
     assert_int_equal(next(s), 0);
     cluster_deinit(&c);
 }
 
-/* What waits for one write of the log leaves together when that is durable, and not before. */
+/* Messages that wait for the same WAL write are sent together, and only when that write is
+ * durable. */
 static void messages_wait_for_the_log(void **state) {
     (void)state;
     static struct cluster c;
@@ -79,14 +80,14 @@ static void messages_wait_for_the_log(void **state) {
     s->runtime.taken_lsn = durable + 2;
     say(s, FIRST_GID, durable + 1);
     say(s, FIRST_GID + 1, durable + 2);
-    say(s, FIRST_GID + 2, durable + 3); /* of the next write */
+    say(s, FIRST_GID + 2, durable + 3); /* belongs to the next WAL write */
     assert_int_equal(next(s), 0);
     s->runtime.durable_lsn = durable + 1;
     store__effects_release(s);
     assert_int_equal(next(s), 0);
     s->runtime.durable_lsn = durable + 2;
     store__effects_release(s);
-    say(s, FIRST_GID + 3, 0); /* rides along */
+    say(s, FIRST_GID + 3, 0); /* joins the released message */
     assert_int_equal(next(s), 3);
     s->runtime.durable_lsn = durable + 3;
     store__effects_release(s);
@@ -103,14 +104,13 @@ static void older_nodes_get_single_messages(void **state) {
     assert_null(store__link_find(s, other));
     hear(s, STORE_UNDERSTANDS_PACKED);
     say(s, FIRST_GID, 0);
-    hear(s, 0); /* it came back with the version before; what is under way may be lost */
+    hear(s, 0); /* the peer was downgraded; messages in flight may be lost */
     assert_null(store__link_find(s, other));
     assert_int_equal(next(s), 1);
     cluster_deinit(&c);
 }
 
-/* In a cluster: everybody understands, so that a busy node sends fewer messages than it has to say,
- * and damage to one that was joined takes only itself away. */
+/* All nodes of a cluster negotiate packing, and the groups work over the packed links. */
 static void groups_share_messages(void **state) {
     (void)state;
     static struct cluster c;
@@ -142,7 +142,8 @@ static void damage_is_found(void **state) {
     store__pack_append(&out, 5, FIRST_GID, &m);
     size_t len = sizeof(struct store_pack_head) + sizeof(struct store_pack_entry) + body->len;
     uint8_t *bytes = out.data + out.len - len;
-    assert_int_equal(store__pack_open(tc_slice(bytes, len), 6, &p), TC_ECORRUPT); /* other ends */
+    /* The checksum seed belongs to another pair of stores. */
+    assert_int_equal(store__pack_open(tc_slice(bytes, len), 6, &p), TC_ECORRUPT);
     for (size_t i = 0; i < len; i++) {
         bytes[i] ^= 1;
         tc_err err = store__pack_open(tc_slice(bytes, len), 5, &p);

@@ -1,4 +1,4 @@
-/* Two of three stores are lost for good, or all: what is left goes on when it is told to. */
+/* Recovery by an operator after two of three stores, or all three, are permanently lost. */
 #include "cluster.h"
 
 #include "core/paxos/paxos.h"
@@ -33,7 +33,8 @@ static int teardown(void **state) {
     return 0;
 }
 
-/* Ask store n about the group; with an order to go on without the lost ones. */
+/* Query store n about the group. If `lost` is given, also request recovery without those
+ * replicas. */
 static tc_err ask(struct cluster *c, int n, const uint32_t *lost, size_t lost_count,
                   Tercet__Pb__RecoverReply **ret) {
     Tercet__Pb__RecoverRequest req = TERCET__PB__RECOVER_REQUEST__INIT;
@@ -64,7 +65,7 @@ static uint32_t replica_id_at(struct cluster *c, int n) {
     return replica_id;
 }
 
-/* Everybody but keep stops for good; lost: their replica_ids. */
+/* Stop every node except `keep`, and store their replica ids in `lost`. */
 static void lose_others(struct cluster *c, int keep, uint32_t lost[2]) {
     size_t count = 0;
     for (int n = 0; n < NODES; n++)
@@ -84,37 +85,39 @@ static void the_last_copy_goes_on_when_told(void **state) {
     cluster_run(c, 1000);
     int keep = (cluster_leader(c) + 1) % NODES;
     uint32_t one = replica_id_at(c, (keep + 1) % NODES);
-    assert_int_equal(ask(c, keep, &one, 1, &reply), TC_EEXISTS); /* the others are a quorum */
+    assert_int_equal(ask(c, keep, &one, 1, &reply), TC_EEXISTS); /* the group still has a quorum */
     lose_others(c, keep, lost);
     assert_int_equal(order(c, keep, lost, 2), TERCET__PB__RECOVER_STATE__RECOVER_WAITING);
     cluster_run(c, 3000);
     assert_int_equal(cluster_leader(c), -1);
-    assert_int_equal(ask(c, keep, NULL, 0, &reply), TC_OK); /* looking changes nothing */
+    assert_int_equal(ask(c, keep, NULL, 0, &reply), TC_OK); /* a query changes nothing */
     assert_true(reply->last >= 21 && reply->complete_ms > 0);
     assert_int_equal(reply->archive, TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_NONE);
     tercet__pb__recover_reply__free_unpacked(reply, NULL);
     for (int i = 0; i < 100 && order(c, keep, lost, 2) != TERCET__PB__RECOVER_STATE__RECOVER_DONE;
          i++)
         cluster_run(c, 10);
-    c->epoch = 0; /* it has risen */
+    c->epoch = 0; /* recovery raised the epoch */
     assert_int_equal(cluster_leader(c), keep);
     assert_string_equal(cluster_get(c, 7), "before");
     cluster_put(c, 7, "after");
 
-    cluster_start(c, (keep + 1) % NODES); /* with its disk of before */
+    cluster_start(c, (keep + 1) % NODES); /* with its old disk */
     cluster_run(c, 6000);
-    assert_int_equal(replica_id_at(c, (keep + 1) % NODES), 0); /* it was told, and is gone */
+    /* It learned of its removal and deleted the replica. */
+    assert_int_equal(replica_id_at(c, (keep + 1) % NODES), 0);
     assert_int_equal(cluster_leader(c), keep);
     assert_string_equal(cluster_get(c, 7), "after");
 }
 
-/* The last copy has just taken a snapshot, and nothing yet of the log behind it. */
+/* Lose the other replicas when the last one has installed a snapshot but has not yet received the
+ * log that the snapshot covers. */
 static int lose_behind_a_snapshot(struct cluster *c, uint32_t lost[2], bool has_archive) {
     int keep = (cluster_leader(c) + 1) % NODES;
     cluster_stop(c, keep, true);
     for (int i = 0; i < 700; i++)
         cluster_put(c, i % 300, "trimmed");
-    cluster_run(c, 40000); /* request ids expire, checkpoints and trims follow */
+    cluster_run(c, 40000); /* request ids expire, then the logs are trimmed */
     for (int i = 0; i < 10; i++)
         cluster_put(c, i, "behind it");
     cluster_run(c, 1000);
@@ -126,7 +129,7 @@ static int lose_behind_a_snapshot(struct cluster *c, uint32_t lost[2], bool has_
     Tercet__Pb__NodeInfoReply *info = cluster_info(c, keep);
     Tercet__Pb__RecoverReply *reply;
     assert_int_equal(ask(c, keep, NULL, 0, &reply), TC_OK);
-    assert_true(reply->last < info->replicas[0]->applied); /* the case that is meant */
+    assert_true(reply->last < info->replicas[0]->applied); /* confirms the scenario */
     tercet__pb__recover_reply__free_unpacked(reply, NULL);
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
     cluster_run(c, 3000);
@@ -140,7 +143,7 @@ static void a_snapshot_without_its_log_goes_on(void **state) {
     for (int i = 0; i < 100 && order(c, keep, lost, 2) != TERCET__PB__RECOVER_STATE__RECOVER_DONE;
          i++)
         cluster_run(c, 10);
-    c->epoch = 0; /* it has risen */
+    c->epoch = 0; /* recovery raised the epoch */
     assert_int_equal(cluster_leader(c), keep);
     assert_string_equal(cluster_get(c, 7), "behind it");
     cluster_put(c, 7, "after");
@@ -152,7 +155,8 @@ static void a_snapshot_without_its_log_goes_on(void **state) {
     assert_string_equal(cluster_get(c, 8), "behind it");
 }
 
-/* The archive would never have what lies between: the group comes back from there. */
+/* The entries between the archive's end and the snapshot could never be archived, so the group must
+ * be restored from the archive instead. */
 static void a_snapshot_without_its_log_leaves_the_archive(void **state) {
     struct cluster *c = *state;
     struct tc_buf offer = {0};
@@ -163,7 +167,7 @@ static void a_snapshot_without_its_log_leaves_the_archive(void **state) {
     end.archived = 5;
     int keep = lose_behind_a_snapshot(c, lost, /* has_archive= */ true);
     struct store *s = c->nodes[keep].store;
-    s->schedule.starving = true; /* a busy machine asks the archive too */
+    s->schedule.starving = true; /* an overloaded node must still query the archive */
     for (int i = 0; i < 10; i++) {
         while (store_segment_next(s, &offer, &group_id) == TC_OK)
             store_archived(s, group_id, &end);
@@ -179,7 +183,8 @@ static void a_snapshot_without_its_log_leaves_the_archive(void **state) {
     tc_buf_deinit(&offer);
 }
 
-/* Answer all offers with the archive's end. accepts: offered entries advance that end. */
+/* Respond to all offers with the archive's end. If `accepts` is set, offered entries advance that
+ * end. */
 static void run_archiver(struct cluster *c, Tercet__Pb__SegmentReply *end, bool accepts) {
     struct tc_buf packed = {0};
     uint64_t group_id = 0;
@@ -306,7 +311,7 @@ static void another_store_is_not_told(void **state) {
     assert_int_equal(out.len, 0);
 }
 
-/* ---- from rows alone */
+/* ---- importing a group from rows */
 
 struct rows {
     int next;

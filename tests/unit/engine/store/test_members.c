@@ -1,4 +1,4 @@
-/* Members that change: learners, replacement, moves; and every refusal on the way. */
+/* Membership changes: learners, replacements, moves, and the requests that must be rejected. */
 #include "cluster.h"
 
 #include "core/quorum/quorum.h"
@@ -90,16 +90,16 @@ static void a_learner_that_does_not_fit_is_refused(void **state) {
     struct cluster *c = *state;
     struct store *s = c->nodes[SPARE].store;
     struct learner l;
-    learner_init(&l, c->nodes[0].uuid); /* another store is meant */
+    learner_init(&l, c->nodes[0].uuid); /* addressed to another store */
     assert_int_equal(store_create_replica(s, &l.req), TC_EINVAL);
     tc_buf_deinit(&l.config);
     learner_init(&l, c->nodes[SPARE].uuid);
-    l.req.replica_id = 1; /* a member's */
+    l.req.replica_id = 1; /* already used by a member */
     assert_int_equal(store_create_replica(s, &l.req), TC_EINVAL);
     l.req.replica_id = QUORUM_RID_MAX;
     assert_int_equal(store_create_replica(s, &l.req), TC_EINVAL);
     l.req.replica_id = 40;
-    l.req.archived = 499; /* its log would begin above what is archived */
+    l.req.archived = 499; /* its log would start after the archive's end */
     assert_int_equal(store_create_replica(s, &l.req), TC_EINVAL);
     l.req.archived = 510;
     l.req.base_config.len--;
@@ -110,7 +110,7 @@ static void a_learner_that_does_not_fit_is_refused(void **state) {
     tc_buf_deinit(&l.config);
 }
 
-/* A store without groups writes nothing else: it must not go on as if its disk were well. */
+/* A store without groups writes nothing else, so this error is its only sign of a bad disk. */
 static void a_disk_that_takes_no_new_replica_ends_the_store(void **state) {
     struct cluster *c = *state;
     struct node *n = &c->nodes[SPARE];
@@ -134,7 +134,7 @@ static void a_learner_is_durable_and_its_replica_id_never_comes_back(void **stat
     Tercet__Pb__DeleteReplicaRequest del = TERCET__PB__DELETE_REPLICA_REQUEST__INIT;
     learner_init(&l, c->nodes[SPARE].uuid);
     assert_int_equal(store_create_replica(c->nodes[SPARE].store, &l.req), TC_OK);
-    assert_int_equal(store_create_replica(c->nodes[SPARE].store, &l.req), TC_OK); /* a repeat */
+    assert_int_equal(store_create_replica(c->nodes[SPARE].store, &l.req), TC_OK); /* a retry */
     l.req.replica_id = 41;
     assert_int_equal(store_create_replica(c->nodes[SPARE].store, &l.req), TC_EEXISTS);
     cluster_stop(c, SPARE, /* power_loss= */ true);
@@ -155,7 +155,8 @@ static void a_learner_is_durable_and_its_replica_id_never_comes_back(void **stat
     tc_buf_deinit(&l.config);
 }
 
-/* Silence alone is no reason: a change in some log may need it. A leader's word is one. */
+/* A learner is not deleted just because it hears nothing: a change in some log may still need it.
+ * It is deleted when a leader confirms that it is not a member. */
 static void a_learner_goes_when_the_leader_does_not_know_it(void **state) {
     struct cluster *c = *state;
     struct learner l;
@@ -219,7 +220,8 @@ static void changes_that_cannot_be_are_refused(void **state) {
     assert_non_null(reply->moved);
     assert_int_equal(reply->moved->leader_replica_id, leader + 1);
     tercet__pb__change_replica_reply__free_unpacked(reply, NULL);
-    /* One change at a time: the same again is told how far it is, another one must wait. */
+    /* Only one change runs at a time. A retry returns its progress, and a different change must
+     * wait. */
     assert_int_equal(change(c, leader, GID, (uint32_t)other + 1, &spare, &reply), TC_OK);
     assert_int_equal(reply->state, TERCET__PB__CHANGE_STATE__CHANGE_LEARNING);
     tercet__pb__change_replica_reply__free_unpacked(reply, NULL);
@@ -247,7 +249,8 @@ static void heals_and_transfers_that_cannot_be_are_refused(void **state) {
     assert_int_equal(store_transfer(c->nodes[other].store, &transfer, &out), TC_ENOTLEADER);
     assert_int_equal(store_heal_replica(c->nodes[other].store, &heal, &out), TC_ENOTLEADER);
     tc_buf_clear(&out);
-    assert_int_equal(store_heal_replica(c->nodes[leader].store, &heal, &out), TC_OK); /* whole */
+    /* The replica needs no healing. */
+    assert_int_equal(store_heal_replica(c->nodes[leader].store, &heal, &out), TC_OK);
     heal.group_id = transfer.group_id = 12345;
     assert_int_equal(store_heal_replica(c->nodes[leader].store, &heal, &out), TC_ENOTFOUND);
     assert_int_equal(store_transfer(c->nodes[leader].store, &transfer, &out), TC_ENOTFOUND);
@@ -264,14 +267,14 @@ static void leadership_goes_to_whom_it_is_given(void **state) {
     transfer.group_id = GID;
     transfer.replica_id = (uint32_t)other + 1;
     assert_int_equal(store_transfer(c->nodes[leader].store, &transfer, &out), TC_OK);
-    cluster_run(c, 50); /* no lease is waited for */
+    cluster_run(c, 50); /* a transfer does not wait for the lease to expire */
     size_t led = 0, all = 0;
     store_replica_counts(c->nodes[other].store, &led, &all);
     assert_int_equal(led, 1);
     tc_buf_deinit(&out);
 }
 
-/* The role that the leader's partition gives the member on the spare store; -1: none. */
+/* Return the role of the spare store in the leader's partition, or -1 if it is not a member. */
 static int spare_role(struct cluster *c, int leader) {
     Tercet__Pb__NodeInfoReply *info = cluster_info(c, leader);
     const Tercet__Pb__Partition *p = info_of(info)->partition;
@@ -309,7 +312,7 @@ static void a_lost_member_is_replaced_and_healed(void **state) {
     Tercet__Pb__NodeInfoReply *info = cluster_info(c, leader);
     const Tercet__Pb__Partition *p = info_of(info)->partition;
     assert_int_equal(p->n_members, NODES);
-    assert_true(p->epoch > 1); /* routers that know an older one are corrected */
+    assert_true(p->epoch > 1); /* routers with an older epoch are redirected */
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
     cluster_start(c, lost); /* it learns that it was removed */
     cluster_run(c, 8000);
@@ -346,8 +349,8 @@ static void without_a_directory_nobody_is_replaced(void **state) {
     assert_int_equal(counts.running, 0);
 }
 
-/* A log replica that was away while the others trimmed: its log begins anew at the leader's base,
- * and it is healed from there. */
+/* The other replicas trim their logs while a log replica is down. Its log restarts at the leader's
+ * base, and it is healed from there. */
 static void a_log_replica_left_behind_begins_anew(void **state) {
     struct cluster *c = *state;
     c->options.dead_ms = 0;
@@ -367,7 +370,7 @@ static void a_log_replica_left_behind_begins_anew(void **state) {
     cluster_stop(c, SPARE, /* power_loss= */ true);
     for (int i = 0; i < 400; i++)
         cluster_put(c, i, "while it is away");
-    cluster_run(c, 33000); /* no id can be repeated any more, and the log is trimmed */
+    cluster_run(c, 33000); /* request ids expire, and the log is trimmed */
     for (int i = 0; i < 20; i++)
         cluster_put(c, i, "after");
     cluster_run(c, 1000);
@@ -384,8 +387,8 @@ static void a_log_replica_left_behind_begins_anew(void **state) {
     assert_string_equal(cluster_get(c, 5), "after");
 }
 
-/* The newcomer's log begins above the leader's checkpoint: a group that is at rest takes a new one
- * for it, and does not wait until one is due by age. */
+/* The new replica's log starts after the leader's checkpoint. An idle group must take a new
+ * checkpoint for it immediately instead of waiting until one is due by age. */
 static void a_group_at_rest_moves_at_once(void **state) {
     struct cluster *c = *state;
     cluster_create_group(c);
@@ -399,7 +402,7 @@ static void a_group_at_rest_moves_at_once(void **state) {
         cluster_start(c, i);
     }
     cluster_put(c, 1, "beyond it");
-    cluster_run(c, 33000); /* no id can be repeated any more */
+    cluster_run(c, 33000); /* request ids expire */
     int leader = cluster_wait_leader(c);
     Tercet__Pb__DirectoryNode spare = spare_node(c);
     cluster_report_directory(c, 1);
@@ -411,7 +414,8 @@ static void a_group_at_rest_moves_at_once(void **state) {
     assert_string_equal(cluster_get(c, 1), "beyond it");
 }
 
-/* The leader itself moves away: the group goes on under another one, and the new one is whole. */
+/* The leader's own replica is moved. Another replica takes over, and the new one becomes a storage
+ * replica. */
 static void a_leader_moves_away(void **state) {
     struct cluster *c = *state;
     cluster_create_group(c);

@@ -1,6 +1,6 @@
-/* A split and a merge on three stores: halves and snapshots, every refusal, a crash between seal
- * and merge, and a store that lacks the right side. What clients see under faults is the
- * simulator's (tests/sim/store). */
+/* A split and a merge on three stores: snapshots during a split, rejected requests, a crash between
+ * seal and merge, and a store without the right group. The simulator (tests/sim/store) checks what
+ * clients see under faults. */
 #include "cluster.h"
 
 #include <stdlib.h>
@@ -24,7 +24,7 @@ static Tercet__Pb__ReplicaInfo *replica_of(Tercet__Pb__NodeInfoReply *info, uint
     return NULL;
 }
 
-/* -1: nobody leads it. */
+/* Return the node that leads the group, or -1 if there is none. */
 static int leader_of(struct cluster *c, uint64_t group_id) {
     int leader = -1;
     for (int n = 0; n < NODES; n++) {
@@ -55,9 +55,9 @@ static uint64_t items_of(struct cluster *c, int n, uint64_t group_id) {
     return items;
 }
 
-/* ---- asking */
+/* ---- requests */
 
-/* ahead: for the halves alone, as a leader asks its members. */
+/* With `ahead`, only prepare the two halves, as a leader requests of its members. */
 static tc_err ask_split(struct cluster *c, int n, bool ahead) {
     Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
     uint8_t middle[1] = {0x80};
@@ -175,9 +175,10 @@ static int teardown(void **state) {
     return 0;
 }
 
-/* ---- the split before it */
+/* ---- the split */
 
-/* What comes with a snapshot was never applied, so halves that followed the old B-tree lack it. */
+/* The contents of a snapshot are never applied as entries, so halves that were built from the old
+ * B-tree lack them and must be discarded. */
 static void halves_do_not_outlive_a_snapshot(void **state) {
     struct cluster *c = *state;
     int behind = (cluster_leader(c) + 1) % NODES;
@@ -198,7 +199,7 @@ static void halves_do_not_outlive_a_snapshot(void **state) {
         assert_int_equal(items_of(c, n, LEFT) + items_of(c, n, RIGHT), MANY_KEYS);
 }
 
-/* ---- what is refused */
+/* ---- rejected requests */
 
 static void what_is_no_merge_is_refused(void **state) {
     struct cluster *c = *state;
@@ -208,7 +209,7 @@ static void what_is_no_merge_is_refused(void **state) {
     assert_int_equal(ask_seal(c, r, RIGHT, MERGED, NULL), TC_EINVAL);
     assert_int_equal(ask_seal(c, r, LEFT, GID, NULL), TC_EEXISTS);
     assert_int_equal(ask_seal(c, r, 99, MERGED, NULL), TC_ENOTALIGNED);
-    assert_int_equal(ask_seal(c, r, GID, MERGED, NULL), TC_EINVAL); /* no neighbour */
+    assert_int_equal(ask_seal(c, r, GID, MERGED, NULL), TC_EINVAL); /* not adjacent */
     assert_int_equal(ask_seal(c, (r + 1) % NODES, LEFT, MERGED, NULL), TC_ENOTLEADER);
     assert_int_equal(ask_seal(c, SPARE, LEFT, MERGED, NULL), TC_ENOTFOUND);
     assert_int_equal(ask_merge(c, l, 99, MERGED, NULL), TC_ENOTALIGNED);
@@ -232,7 +233,7 @@ static void what_was_sealed_is_merged_no_other_way(void **state) {
     assert_int_equal(ask_merge(c, l, RIGHT, 30, NULL), TC_EEXISTS);
 }
 
-/* ---- what comes of it */
+/* ---- completed merges */
 
 static void assert_whole(struct cluster *c) {
     for (int n = 0; n < NODES; n++) {
@@ -242,7 +243,7 @@ static void assert_whole(struct cluster *c) {
     assert_true(leader_of(c, MERGED) >= 0);
 }
 
-/* Both stay until no request can be repeated any more. */
+/* Both parents are kept until their request ids have expired. */
 static void both_go_when_nothing_needs_them(void **state) {
     struct cluster *c = *state;
     wait_sealed(c);
@@ -263,7 +264,8 @@ static void both_go_when_nothing_needs_them(void **state) {
     assert_whole(c);
 }
 
-/* Nothing was decided when everybody lost power: it is sealed still, and merged then. */
+/* All nodes lose power between the seal and the merge. The group stays sealed and is merged
+ * afterwards. */
 static void a_seal_outlives_everybody(void **state) {
     struct cluster *c = *state;
     wait_sealed(c);
@@ -276,7 +278,7 @@ static void a_seal_outlives_everybody(void **state) {
     assert_whole(c);
 }
 
-/* The leader's store cannot make it; another store's can. */
+/* A leader whose store lacks the right group cannot merge, but a leader on another store can. */
 static void a_leader_without_the_right_side_does_not_merge(void **state) {
     struct cluster *c = *state;
     int l = leader_of(c, LEFT);
@@ -292,7 +294,8 @@ static void a_leader_without_the_right_side_does_not_merge(void **state) {
     cluster_run(c, 2000);
     assert_int_not_equal(leader_of(c, LEFT), l);
     wait_merged(c);
-    /* Its request ids are not known there: it takes no part until they are too old. */
+    /* That store lacks the right group's request ids, so it does not join the merged group until
+     * they have expired. */
     cluster_run(c, 20000);
     assert_true(state_is(c, l, MERGED, "building"));
     cluster_run(c, 12000);

@@ -1,5 +1,5 @@
-/* Rows of a global index: taken in by version, sent until they are there, pending within bounds,
- * forgotten when they are gone since long. */
+/* Rows of a global index. The index keeps the newest version of each row and drops old tombstones.
+ * The table resends rows until they are acknowledged, and limits the number of pending rows. */
 #include "index_fixture.h"
 
 #include "core/index/index_aux.h"
@@ -32,7 +32,7 @@ static void create_index(struct cluster *c) {
     assert_int_equal(version, 1);
 }
 
-/* One row under a key of the index; letter 0: it is gone. */
+/* Build an index row. Letter 0 makes it a deletion. */
 static Tercet__Pb__IndexRow row_of(char *key, struct tc_buf *item, char letter, uint64_t version) {
     Tercet__Pb__IndexRow row = TERCET__PB__INDEX_ROW__INIT;
     char json[80];
@@ -72,7 +72,7 @@ static tc_err take(struct cluster *c, char letter, uint64_t version) {
     return cluster_wait(c, send_row(c, letter, version))->err;
 }
 
-/* The letter that stands there; '-': gone, with a version; 0: nothing at all. */
+/* Return the letter stored in the index: '-' for a tombstone, or 0 if there is no row. */
 static char stands(struct cluster *c) {
     const struct replica *r = store__find(c->nodes[index_leader(c, INDEX_GID)].store, INDEX_GID);
     struct tc_slice value;
@@ -91,7 +91,7 @@ static void the_newest_row_stands(void **state) {
     assert_int_equal(take(c, 'b', 20), TC_OK);
     assert_int_equal(take(c, 'a', 10), TC_OK);
     assert_int_equal(stands(c), 'b');
-    assert_int_equal(take(c, 'x', 20), TC_OK); /* as new is not newer */
+    assert_int_equal(take(c, 'x', 20), TC_OK); /* an equal version is ignored */
     assert_int_equal(stands(c), 'b');
     assert_int_equal(take(c, 0, 30), TC_OK);
     assert_int_equal(stands(c), '-');
@@ -101,7 +101,7 @@ static void the_newest_row_stands(void **state) {
     assert_int_equal(stands(c), 'c');
 }
 
-/* The version is the store's own attribute, whatever a peer sends. */
+/* Only the store may set the version attribute, so a peer's row must not contain it. */
 static void a_row_that_brings_a_version_is_refused(void **state) {
     struct cluster *c = *state;
     char key[] = "hash-key\x01name";
@@ -116,7 +116,8 @@ static void a_row_that_brings_a_version_is_refused(void **state) {
     tc_buf_deinit(&versioned);
 }
 
-/* A repeat is not answered before the first is certain: it might still be lost. */
+/* A duplicate is not acknowledged until the original is committed, because the original could still
+ * be lost. */
 static void an_old_row_waits_for_the_newer_one(void **state) {
     struct cluster *c = *state;
     create_index(c);
@@ -142,7 +143,7 @@ static void what_is_no_rows_is_refused(void **state) {
     Tercet__Pb__IndexRow *rows[STORE_INDEX_ROWS_MAX + 1] = {&y, &x};
     assert_int_equal(cluster_wait(c, send_rows(c, rows, 2))->err, TC_EINVAL); /* not in order */
     rows[0] = rows[1] = &x;
-    assert_int_equal(cluster_wait(c, send_rows(c, rows, 2))->err, TC_EINVAL); /* twice */
+    assert_int_equal(cluster_wait(c, send_rows(c, rows, 2))->err, TC_EINVAL); /* duplicate key */
     assert_int_equal(cluster_wait(c, send_rows(c, rows, 0))->err, TC_EINVAL);
     Tercet__Pb__IndexRow bad = row_of(short_key, &none, 0, 1);
     rows[0] = &bad;
@@ -167,7 +168,7 @@ static void gone_rows_are_dropped_after_their_time(void **state) {
     struct cluster *c = *state;
     create_index(c);
     assert_int_equal(take(c, 0, 10), TC_OK);
-    assert_int_equal(take(c, 'a', 20), TC_OK); /* the first row 0x14 is about nothing now */
+    assert_int_equal(take(c, 'a', 20), TC_OK); /* makes the expiry row of the tombstone obsolete */
     cluster_run(c, 3 * TOMBSTONE_MS);
     assert_int_equal(stands(c), 'a');
     assert_int_equal(take(c, 0, 30), TC_OK);
@@ -179,15 +180,16 @@ static void gone_rows_are_dropped_after_their_time(void **state) {
     assert_int_equal(r->data.aux.count, 0);
 }
 
-/* A mark set before the first write has no second before it. */
+/* The leader marks its hybrid time before the first write. No tombstone precedes that mark, so none
+ * may be dropped. */
 static void a_mark_before_the_first_write_drops_nothing(void **state) {
     struct cluster *c = *state;
     create_index(c);
     cluster_run(c, TOMBSTONE_MS - 500);
     assert_int_equal(take(c, 0, 10), TC_OK);
-    cluster_run(c, 1500); /* beyond the mark's time, not the row's */
+    cluster_run(c, 1500); /* the mark is old enough, but the tombstone is not */
     assert_int_equal(stands(c), '-');
-    assert_int_equal(take(c, 'b', 9), TC_OK); /* older than what is gone */
+    assert_int_equal(take(c, 'b', 9), TC_OK); /* older than the tombstone */
     assert_int_equal(stands(c), '-');
 }
 
@@ -224,7 +226,7 @@ static void rows_are_sent_until_they_are_there(void **state) {
     index_put(c, GID, ITEM("a", "1", "5", ",\"g\":{\"S\":\"r\"}"));
     cluster_run(c, 1000);
     assert_int_equal(pending(c), 1);
-    assert_in_range(seen.rows, 2, 60); /* with longer and longer pauses */
+    assert_in_range(seen.rows, 2, 60); /* retries back off */
     struct store_outbox_counts counts;
     store_outbox_counts(c->nodes[index_leader(c, GID)].store, &counts);
     assert_int_equal(counts.rows, 1);
@@ -234,7 +236,7 @@ static void rows_are_sent_until_they_are_there(void **state) {
     assert_int_equal(pending(c), 0);
     uint64_t rows = seen.rows;
     cluster_run(c, 2000);
-    assert_int_equal(seen.rows, rows); /* nothing is sent without need */
+    assert_int_equal(seen.rows, rows); /* acknowledged rows are not resent */
 }
 
 static void a_full_outbox_throttles_the_table(void **state) {
@@ -253,7 +255,7 @@ static void a_full_outbox_throttles_the_table(void **state) {
         index_send(c, index_leader(c, GID), GID, TERCET__PB__ITEM_OP__ITEM_PUT,
                    "{\"pk\":{\"S\":\"px\"},\"sk\":{\"S\":\"1\"},\"g\":{\"S\":\"q\"}}", 4711);
     assert_int_equal(cluster_wait(c, token)->err, TC_ETHROTTLED);
-    index_put(c, GID, "{\"pk\":{\"S\":\"py\"},\"sk\":{\"S\":\"1\"}}"); /* no row of an index */
+    index_put(c, GID, "{\"pk\":{\"S\":\"py\"},\"sk\":{\"S\":\"1\"}}"); /* has no global index row */
     seen.err = TC_OK;
     cluster_run(c, 6000);
     assert_int_equal(pending(c), 0);
@@ -261,7 +263,8 @@ static void a_full_outbox_throttles_the_table(void **state) {
     index_put(c, GID, "{\"pk\":{\"S\":\"px\"},\"sk\":{\"S\":\"1\"},\"g\":{\"S\":\"q\"}}");
 }
 
-/* Items that were there before the schema, and a leader that goes on where another one stopped. */
+/* Items that predate the index are backfilled, and a new leader resumes where the old one
+ * stopped. */
 static void items_are_carried_over(void **state) {
     struct cluster *c = *state;
     char json[120];

@@ -1,5 +1,5 @@
-/* Answers in detail: ranges against a model, images, refusals, freshness, capacity, a dying disk.
- */
+/* Responses in detail: ranges compared with a model, old and new images, rejections, staleness,
+ * capacity and a failing disk. */
 #include "cluster.h"
 
 #include "base/reader.h"
@@ -82,7 +82,7 @@ static void make_filter(struct tc_buf *out) {
     tc_arena_deinit(&scratch);
 }
 
-/* What the store must answer, worked out from the model one item at a time. */
+/* The expected response, computed from the model one item at a time. */
 struct expected {
     struct tc_buf items;
     uint32_t count, scanned;
@@ -118,7 +118,7 @@ static void expect(const Tercet__Pb__RangeRequest *q, struct expected *e) {
             tc_buf_append_varint(&e->items, model[i].item.len);
             tc_buf_append_slice(&e->items, tc_buf_slice(&model[i].item));
         }
-        /* At the very end, too: as the API does. */
+        /* As in DynamoDB, `more` is set even if the limit is reached on the last item. */
         e->more = (q->limit && e->scanned == q->limit) || (q->max_bytes && bytes >= q->max_bytes);
         if (e->more)
             return;
@@ -192,7 +192,7 @@ static void a_request_for_another_epoch_or_range_is_sent_on(void **state) {
     Tercet__Pb__RangeRequest q = TERCET__PB__RANGE_REQUEST__INIT;
     tc_err err = TC_OK;
     q.group_id = GID;
-    q.epoch = 2; /* newer than this replica knows */
+    q.epoch = 2; /* newer than the replica's epoch */
     Tercet__Pb__RangeReply *r = cluster_range(&c, leader, &q, &err);
     assert_int_equal(err, TC_ENOTLEADER);
     assert_non_null(r->moved);
@@ -267,7 +267,7 @@ static void eventual_reads_stop_when_the_replica_is_cut_off(void **state) {
     start(&c, 34, 0, 0);
     int other = (cluster_leader(&c) + 1) % NODES;
     struct op read = {.op = GET, .key = 1};
-    for (int i = 0; i < 300; i++) { /* and go on under a steady load */
+    for (int i = 0; i < 300; i++) { /* reads succeed under a steady write load */
         cluster_put(&c, 1, "value");
         if (i > 20)
             assert_int_equal(cluster_do(&c, other, &read), TC_OK);
@@ -294,7 +294,7 @@ static void a_partition_gives_its_capacity_and_no_more(void **state) {
         done += err == TC_OK;
     }
     assert_int_equal(err, TC_ETHROTTLED);
-    assert_in_range(done, 5 * 300, 5 * 300 + 100); /* burst, and what came meanwhile */
+    assert_in_range(done, 5 * 300, 5 * 300 + 100); /* the burst capacity plus the refill */
     cluster_run(&c, 1000);
     assert_int_equal(cluster_do(&c, leader, &put), TC_OK);
     assert_true(store_counters(c.nodes[leader].store)->throttled > 0);
@@ -319,7 +319,7 @@ static void a_failed_sync_ends_the_store(void **state) {
     assert_int_equal(store_batch_done(n->store, b, err), TC_EIO);
     assert_true(store_failed(n->store));
     assert_null(store_batch_take(n->store));
-    assert_null(cluster_peek(&c, token)); /* nothing is promised any more */
+    assert_null(cluster_peek(&c, token)); /* the write is never acknowledged */
     cluster_stop(&c, leader, true);
     cluster_run(&c, 5000);
     cluster_put(&c, 1, "the others go on");

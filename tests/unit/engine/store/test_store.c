@@ -1,3 +1,5 @@
+/* Basic behavior of a replicated group: elections, reads, writes, retries, crashes and catch-up.
+ * main() also runs the tests of the other files in this directory. */
 #include "cluster.h"
 
 #include "base/assert.h"
@@ -62,7 +64,7 @@ static void a_repeated_request_id_is_answered_not_redone(void **state) {
     put.id = 501;
     assert_int_equal(cluster_do(c, leader, &put), TC_ECONDITION);
     put.id = 500;
-    cluster_stop(c, leader, /* power_loss= */ true); /* and at the next leader */
+    cluster_stop(c, leader, /* power_loss= */ true); /* the next leader also knows the id */
     int next = cluster_wait_leader(c);
     assert_int_not_equal(next, leader);
     assert_int_equal(cluster_do(c, next, &put), TC_OK);
@@ -76,7 +78,7 @@ static void request_ids_survive_a_restart_below_the_checkpoint(void **state) {
     struct cluster *c = start(3);
     struct op put = {.op = PUT, .key = 1, .value = "one", .if_absent = true, .id = 900};
     assert_int_equal(cluster_do(c, cluster_leader(c), &put), TC_OK);
-    cluster_run(c, 3000); /* checkpoints pass it */
+    cluster_run(c, 3000); /* checkpoints move past the entry */
     for (int i = 0; i < NODES; i++)
         cluster_stop(c, i, true);
     for (int i = 0; i < NODES; i++)
@@ -100,7 +102,7 @@ static void conditions_see_the_pipeline_and_wait_for_it(void **state) {
     uint64_t t3 = cluster_send(c, leader, &bad);
     uint64_t t4 = cluster_send(c, leader, &del);
     uint64_t t5 = cluster_send(c, leader, &late);
-    /* The refusal saw writes that are not certain yet: it must not come at once. */
+    /* The failed condition depends on uncommitted writes, so its response must wait for them. */
     assert_null(cluster_peek(c, t3));
     assert_int_equal(cluster_wait(c, t1)->err, TC_OK);
     assert_int_equal(cluster_wait(c, t2)->err, TC_OK);
@@ -112,8 +114,8 @@ static void conditions_see_the_pipeline_and_wait_for_it(void **state) {
     cluster_deinit(c);
 }
 
-/* What a deposed leader had in its pipeline is of unknown outcome; refusals that rest on it are
- * retried elsewhere. */
+/* The pending writes of a deposed leader have an unknown outcome. A failed condition that depends
+ * on them must be retried at the new leader. */
 static void a_cut_off_leader_answers_nothing_it_cannot_know(void **state) {
     (void)state;
     struct cluster *c = start(5);
@@ -156,11 +158,11 @@ static uint64_t installed(struct cluster *c, int n) {
     return store_counters(c->nodes[n].store)->snapshots_installed;
 }
 
-/* So much was written that the log no longer reaches back: the others trimmed it. */
+/* Write enough, and wait long enough, that the running replicas trim their logs. */
 static void write_past_the_log(struct cluster *c) {
     for (int i = 0; i < 700; i++)
         cluster_put(c, i % 300, i % 7 ? "some value" : "another");
-    cluster_run(c, 40000); /* request ids expire, checkpoints and trims follow */
+    cluster_run(c, 40000); /* request ids expire, then the logs are trimmed */
     for (int i = 0; i < 10; i++)
         cluster_put(c, 1000 + i, "tail");
 }
@@ -175,7 +177,7 @@ static void a_node_far_behind_takes_a_snapshot(void **state) {
     cluster_run(c, 8000);
     assert_int_equal(installed(c, down), 1);
     cluster_assert_equal(c);
-    cluster_stop(c, down, true); /* and what it took is durable */
+    cluster_stop(c, down, true); /* the installed snapshot is durable */
     cluster_start(c, down);
     cluster_put(c, 5, "after");
     cluster_assert_equal(c);
@@ -191,7 +193,7 @@ static void a_damaged_tree_is_taken_from_another_replica(void **state) {
     cluster_run(c, 2000);
     int victim = cluster_leader(c);
     cluster_stop(c, victim, false);
-    /* Rot in every page of its B-tree but the superblocks. */
+    /* Corrupt every page of the B-tree except the superblocks. */
     for (uint64_t page = 2; page < 6; page++)
         assert_int_equal(sim_fs_flip(c->nodes[victim].fs, "d/replica-0000000000000007.tree",
                                      page * 16384 + 100, 3),
@@ -200,7 +202,7 @@ static void a_damaged_tree_is_taken_from_another_replica(void **state) {
     cluster_put(c, 7, "newer");
     cluster_run(c, 12000);
     struct op read = {.op = GET, .key = 3};
-    (void)cluster_do(c, victim, &read); /* meets the damage, if nothing did before */
+    (void)cluster_do(c, victim, &read); /* finds the damage if nothing else has */
     cluster_run(c, 12000);
     assert_int_equal(installed(c, victim), 1);
     assert_int_equal(store_counters(c->nodes[victim].store)->damage_found, 1);

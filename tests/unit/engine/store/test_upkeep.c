@@ -1,4 +1,4 @@
-/* The log's life: archived, trimmed, full, rotten. */
+/* Log maintenance: archiving, trimming, a full log, and repair of corrupted entries. */
 #include "cluster.h"
 
 #include "core/paxos/paxos.h"
@@ -11,13 +11,13 @@
 
 #define PUT TERCET__PB__ITEM_OP__ITEM_PUT
 
-/* An archiver in memory: checks every offer against what it has. */
+/* An in-memory archiver that checks every offer against what it has archived. */
 struct archive {
     uint64_t archived;
     uint64_t chain;
     uint64_t entries;
     uint64_t verified;
-    uint64_t verify_first, verify_last, verify_after; /* a range to be compared, by all */
+    uint64_t verify_first, verify_last, verify_after; /* the range that all replicas must verify */
     bool down;
 };
 
@@ -116,7 +116,7 @@ static void the_log_is_archived_compared_and_trimmed(void **state) {
     assert_int_equal(a.entries, a.archived);
     assert_true(a.verified >= 2); /* the followers' copies were compared */
     for (int n = 0; n < NODES; n++)
-        assert_int_equal(replica(&c, n).base_index, 0); /* ids may still be repeated */
+        assert_int_equal(replica(&c, n).base_index, 0); /* request ids have not expired yet */
     archive_run(&c, &a, 30000);
     for (int n = 0; n < NODES; n++) {
         Tercet__Pb__ReplicaInfo r = replica(&c, n);
@@ -134,7 +134,8 @@ static uint64_t late_ms(const struct cluster *c) {
     return most;
 }
 
-/* While the archive is away the age of what waits grows, though writes go on; then it is over. */
+/* While the archive is down, the archive lag grows even though writes continue. It returns to zero
+ * when the archive is back. */
 static void what_waits_for_the_archive_is_told(void **state) {
     (void)state;
     static struct cluster c;
@@ -150,13 +151,13 @@ static void what_waits_for_the_archive_is_told(void **state) {
     }
     assert_in_range(late_ms(&c), 17000, 40000);
     a.down = false;
-    archive_run(&c, &a, 15000); /* offers that failed long have a pause of 12.8 s between them */
+    archive_run(&c, &a, 15000); /* after many failures, offers are 12.8 s apart */
     assert_int_equal(late_ms(&c), 0);
     assert_int_equal(a.archived, replica(&c, 0).commit);
     cluster_deinit(&c);
 }
 
-/* The oldest of what the nodes say. */
+/* Return the earliest time that any node reports as fully archived. */
 static uint64_t whole_until_ms(const struct cluster *c) {
     uint64_t least = UINT64_MAX;
     for (int n = 0; n < NODES; n++) {
@@ -166,7 +167,8 @@ static uint64_t whole_until_ms(const struct cluster *c) {
     return least;
 }
 
-/* Up to when the archive has everything: followers know it too, of quiet groups as of busy ones. */
+/* Every replica, including followers, knows up to which time the archive is complete, for quiet and
+ * busy groups alike. */
 static void the_archive_is_whole_up_to_a_time(void **state) {
     (void)state;
     static struct cluster c;
@@ -183,7 +185,7 @@ static void the_archive_is_whole_up_to_a_time(void **state) {
         cluster_put(&c, i, "value");
         archive_run(&c, &a, 100);
     }
-    uint64_t stands_ms = whole_until_ms(&c); /* just before the first of them */
+    uint64_t stands_ms = whole_until_ms(&c); /* just before the first of these writes */
     assert_in_range(stands_ms, before_ms, before_ms + 400);
     archive_run(&c, &a, 5000);
     assert_int_equal(whole_until_ms(&c), stands_ms);
@@ -193,8 +195,8 @@ static void the_archive_is_whole_up_to_a_time(void **state) {
     cluster_deinit(&c);
 }
 
-/* Gets a copy, and is cut off before the log behind it comes: it has everything, and a log that
- * ends below its leader's by the time it is back. */
+/* The victim installs a snapshot and is partitioned before it receives the log that the snapshot
+ * covers. It has all the data, but its log ends before the leader's log starts. */
 static void cut_off_behind_its_copy(struct cluster *c, struct archive *a, int victim) {
     c->nodes[victim].cut = true;
     for (int i = 0; i < 400; i++)
@@ -253,14 +255,14 @@ static void without_an_archive_nothing_is_trimmed_and_writes_stop_in_time(void *
     archive_run(&c, &a, 40000);
     assert_int_equal(replica(&c, 0).base_index, 0);
     assert_int_equal(cluster_do(&c, cluster_leader(&c), &put), TC_EFULL);
-    a.down = false; /* the archiver is back: space follows */
+    a.down = false; /* the archiver returns, so the log can be trimmed */
     archive_run(&c, &a, 40000);
     assert_int_equal(cluster_do(&c, cluster_leader(&c), &put), TC_OK);
     cluster_assert_equal(&c);
     cluster_deinit(&c);
 }
 
-/* Flip a bit of the first copy of text in a node's log; the node is down. */
+/* Flip a bit in the first occurrence of `text` in a WAL segment. The node must be down. */
 static bool rot_text(struct node *n, const char *path, const char *text) {
     struct tc_file *f = NULL;
     uint64_t size = 0;
@@ -363,7 +365,8 @@ static void rot_promises(struct node *n, uint64_t group_id) {
     }
 }
 
-/* Every start begins a segment, so twenty of them need the log's eight segments more than twice. */
+/* Every restart begins a new segment, so twenty restarts must reuse each of the log's eight
+ * segments. */
 static void a_lost_replica_does_not_pin_the_log_and_stays_lost(void **state) {
     (void)state;
     static struct cluster c;
@@ -445,7 +448,7 @@ static void a_scrub_compares_equal_copies_equal(void **state) {
     cluster_deinit(&c);
 }
 
-/* Autoadmin deletes a table's replicas when its leaders report that nothing waits. */
+/* Autoadmin deletes a table's replicas when its leaders report that nothing is left to archive. */
 static void unarchived_writes_are_reported_throughout_a_handover(void **state) {
     (void)state;
     static struct cluster c;

@@ -1,4 +1,5 @@
-/* Each store says for itself whether its groups have leaders, above all when none has one. */
+/* Each store reports on its own whether its groups have leaders, which matters most when none
+ * has. */
 #include "cluster.h"
 
 enum {
@@ -34,7 +35,7 @@ static int teardown(void **state) {
     return 0;
 }
 
-/* Look every 100 ms for so long, as a daemon does; what changed since stays in watches. */
+/* Poll every 100 ms for `ms`, as the daemon does. `watches` collects the changes in that period. */
 static void look_for(struct cluster *c, uint64_t ms) {
     for (int n = 0; n < NODES; n++)
         forget(&watches[n]);
@@ -62,7 +63,7 @@ static void a_lost_quorum_is_counted_by_who_is_left(void **state) {
     int leader = cluster_leader(c);
     cluster_stop(c, (leader + 1) % NODES, /* power_loss= */ false);
     look_for(c, 3000);
-    assert_int_equal(watches[leader].leaderless, 0); /* two of three go on */
+    assert_int_equal(watches[leader].leaderless, 0); /* two of three are a quorum */
     assert_int_equal(watches[leader].ended.count, 0);
 
     cluster_stop(c, (leader + 2) % NODES, /* power_loss= */ false);
@@ -72,10 +73,11 @@ static void a_lost_quorum_is_counted_by_who_is_left(void **state) {
     assert_int_equal(w->leaderless, 1);
     assert_int_equal(w->lost.count, 1);
     assert_int_equal(w->ended.count, 1);
-    assert_memory_equal(w->lost.examples.data, "7 ", 2); /* the group's number and its table */
+    /* The group id, followed by the table name. */
+    assert_memory_equal(w->lost.examples.data, "7 ", 2);
     assert_in_range(w->leaderless_ms, 3 * LEASE_MS, 3000);
     look_for(c, 1000);
-    assert_int_equal(w->lost.count, 0); /* told once */
+    assert_int_equal(w->lost.count, 0); /* reported only once */
     assert_int_equal(w->leaderless, 1);
 
     cluster_start(c, (leader + 1) % NODES);
@@ -85,8 +87,7 @@ static void a_lost_quorum_is_counted_by_who_is_left(void **state) {
     assert_int_equal(w->found.count, 1);
 }
 
-/* A leader that changes is news, but no lost quorum; nor is a store that is cut off from it alone.
- */
+/* A change of leader is reported, but not as a lost quorum. */
 static void an_election_is_no_lost_quorum(void **state) {
     struct cluster *c = *state;
     cluster_create_group(c);

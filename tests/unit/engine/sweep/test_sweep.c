@@ -1,6 +1,6 @@
 /* Fault sweeps: the n-th read, write, sync or allocation fails, for n = 0, 1, 2 ... until a run
- * meets no fault any more. After each: what was acknowledged is there, nothing leaks, the object
- * opens. */
+ * completes without a fault. After each run the object must open and contain all acknowledged data,
+ * and nothing may leak. */
 #include "base/crc32c.h"
 #include "engine/btree/btree.h"
 #include "engine/store/runtime/file.h"
@@ -20,13 +20,14 @@
 enum {
     RECORDS = 24,
     SEGMENT = 64 * 1024,
-    SWEEP_MAX = 2000, /* a run that never ends without a fault is a bug of the sweep */
+    SWEEP_MAX = 2000, /* a sweep that needs more runs than this is broken */
 };
 
 static const enum sim_fault_kind kinds[] = {SIM_READ_ERROR, SIM_WRITE_ERROR, SIM_SYNC_ERROR,
                                             SIM_FULL};
 
-/* One object under test: run it under the fault, then look at what is left. */
+/* One object under test: run() uses it under the fault, and check() verifies what is left on
+ * disk. */
 struct sweep {
     void (*run)(struct sweep *w);
     void (*check)(struct sweep *w);
@@ -104,7 +105,7 @@ static void prepare(struct wal *w) {
     TC_IGNORE(wal_prepare_done(w, p));
 }
 
-/* Everything up to the first failure; acknowledged is what was flushed. */
+/* Append until the first failure. A record counts as acknowledged once it is flushed. */
 static void run_wal(struct sweep *s) {
     struct wal_options o = wal_opts();
     struct wal *w = NULL;
@@ -115,7 +116,7 @@ static void run_wal(struct sweep *s) {
         struct tc_blob *body = NULL;
         s->acked = ++i;
         prepare(w);
-        TC_IGNORE(wal_read(w, 1, 1, &body)); /* under the fault it may fail, and say so */
+        TC_IGNORE(wal_read(w, 1, 1, &body)); /* may return an error under the fault */
         tc_blob_unref(body);
     }
     wal_close(w);
@@ -137,7 +138,7 @@ static void check_wal(struct sweep *s) {
         tc_blob_unref(body);
         tc_blob_unref(wanted);
     }
-    OK(append(w, wal_report(w)->records_count)); /* and it goes on */
+    OK(append(w, wal_report(w)->records_count)); /* the log is still writable */
     OK(wal_flush(w));
     wal_close(w);
 }
@@ -165,7 +166,7 @@ static void run_file(struct sweep *s) {
     tc_buf_deinit(&got);
 }
 
-/* The newest that was acknowledged, or one that was being written: never a mixture. */
+/* The file must hold the last acknowledged version or a later one, never a mixture. */
 static void check_file(struct sweep *s) {
     struct tc_buf got = {0};
     tc_err err = store__file_load(s->fs, "d", "file", &got);
@@ -192,7 +193,7 @@ static struct btree_opts tree_opts(void) {
         .group_id = 7, .cache_bytes = 64 << 10, .dirty_bytes_max = 8 << 20, .create = true};
 }
 
-/* Round r gives every key the value r; a checkpoint with index r follows. */
+/* Set every key to the value r, then take a checkpoint with index r. */
 static tc_err round_of(struct btree *t, uint64_t r) {
     for (uint64_t i = 0; i < 40; i++) {
         char key[16], value[700];
@@ -220,7 +221,7 @@ static void run_tree(struct sweep *s) {
     btree_close(t);
 }
 
-/* The acknowledged checkpoint or the one after it, whole. */
+/* The tree must hold the acknowledged checkpoint or the next one, intact. */
 static void check_tree(struct sweep *s) {
     struct btree_opts o = tree_opts();
     struct btree *t = NULL;
@@ -244,9 +245,9 @@ static void test_tree(void **state) {
     assert_true(sweep_all(&s) > 50);
 }
 
-/* ---- a disk that lies: writes that land elsewhere, syncs that do nothing */
+/* ---- misdirected writes */
 
-/* Nothing that was acknowledged is served wrong or is missing without a word. */
+/* Acknowledged data must be either returned correctly or reported as damaged. */
 static void check_lied_wal(struct sweep *s) {
     struct wal_options o = wal_opts();
     struct wal *w = NULL;

@@ -190,7 +190,7 @@ static void first_entries_after_an_outage_have_the_current_time(void **state) {
     }
 }
 
-/* Earlier releases could heal a group into a second store of the same process. */
+/* Earlier releases could place two replicas of a group in two stores of the same process. */
 static void a_quorum_inside_one_process_takes_writes_after_a_restart(void **state) {
     (void)state;
     struct cluster *c = start(NULL, 3);
@@ -220,7 +220,8 @@ static void split(struct cluster *c, int leader) {
     tc_buf_deinit(&out);
 }
 
-/* Below level 3 a snapshot raises the time in the descriptor above that of the log's entries. */
+/* Below format level 3, a snapshot raises the time in the descriptor above that of the log's
+ * entries. */
 static void a_child_that_is_built_again_starts_at_the_time_of_the_split(void **state) {
     (void)state;
     struct cluster *c = start(NULL, 2);
@@ -250,8 +251,8 @@ static tc_err no_rows(void *user, struct tc_slice *ret_key, struct tc_slice *ret
     return TC_EEND;
 }
 
-/* A group of one elects itself before its store has heard another clock. The store shares another
- * group with peers that stay down, so it never hears one. */
+/* A single-member group elects its leader before the store has heard from another clock. The
+ * store's peers in another group stay down, so it never hears from one. */
 static bool is_current_alone(const char *mutant) {
     struct cluster *c = start(mutant, 3);
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
@@ -298,7 +299,8 @@ static struct tc_wall wrong_wall(struct tc_clock *c) {
     return wall;
 }
 
-/* Two nodes start, one of them with a wrong clock. The third starts when they have a leader. */
+/* Two nodes start, one with a wrong clock. With third_starts, the third node starts once they have
+ * a leader. */
 static bool is_current_beside_wrong_clock(const char *mutant, int64_t off_ns, bool third_starts) {
     struct cluster *c = start(mutant, 3);
     struct wrong_clock wrong = {

@@ -25,7 +25,8 @@ static struct cluster *start(const char *mutant, uint64_t lease_ms) {
     return &c;
 }
 
-/* The leader of a quiet group is cut off, and the others elect a new one and overwrite an item. */
+/* The leader of a quiet group is partitioned. The others elect a new leader and overwrite an
+ * item. */
 static bool cut_off_leader_serves_stale_item(const char *mutant) {
     struct cluster *c = start(mutant, 1000);
     struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 1, .value = "new"};
@@ -75,8 +76,8 @@ static void split(struct cluster *c, int follower) {
     assert_true(has_child(c, follower));
 }
 
-/* After a restart a child's B-tree is at the base of its log. A new leader, which knows of no later
- * commit yet, names that index and is deposed before its first entry is committed. */
+/* After a restart, a child's B-tree is at the base of its log. A new leader that knows of no later
+ * commit announces that index, and is deposed before its first entry is committed. */
 static bool child_without_leader_is_current(const char *mutant) {
     struct cluster *c = start(mutant, 300);
     int follower = (cluster_leader(c) + 1) % NODES;

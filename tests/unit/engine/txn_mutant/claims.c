@@ -16,7 +16,7 @@ static bool claim(uint8_t token, uint8_t request, bool write) {
     return ask(&req) == TERCET__PB__TXN_OUTCOME__TXN_DONE;
 }
 
-/* A request that was cancelled is retried nine minutes later, and may commit then. */
+/* A canceled request is retried nine minutes later, and may commit then. */
 bool claim_is_renewed_by_a_retry(void) {
     assert_true(claim(1, 1, /* write= */ true));
     run(9 * MINUTE_MS);
@@ -25,10 +25,10 @@ bool claim_is_renewed_by_a_retry(void) {
     return !claim(1, 2, /* write= */ true);
 }
 
-/* The commit comes some seconds after the claim, and the ten minutes count from the commit. */
+/* The commit follows the claim by a few seconds, and the ten minutes count from the commit. */
 bool claim_outlasts_the_idempotency_window(void) {
     assert_true(claim(1, 1, /* write= */ true));
-    run(MINUTE_MS - 5000); /* just before the leader notes its time again */
+    run(MINUTE_MS - 5000); /* just before the leader next records its hybrid time */
     assert_true(claim(2, 1, /* write= */ true));
     run(10 * MINUTE_MS + 40000);
     bool holds = !claim(2, 2, /* write= */ false);

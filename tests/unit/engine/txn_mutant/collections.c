@@ -1,4 +1,5 @@
-/* An item collection stays within its bound, although nothing may refuse a prepared item. */
+/* An item collection stays within its size limit, even though a prepared write cannot be rejected
+ * at commit. */
 #include "coordinator.h"
 
 static tc_err put(const char *json, uint64_t *ret_collection_bytes) {
@@ -10,7 +11,7 @@ static tc_err put(const char *json, uint64_t *ret_collection_bytes) {
     return err;
 }
 
-/* One or two items in one step; were they locked? */
+/* Prepare one or two items in one request, and return true if they were locked. */
 static bool prepare_items(uint8_t txid, const char *first, const char *second) {
     struct attempt a = begin(txid, txid);
     Tercet__Pb__TxnRequest req = step_of(&a, TERCET__PB__TXN_STEP__TXN_PREPARE);
@@ -36,7 +37,7 @@ bool growth_is_reserved(void) {
     cluster.epoch = 0;
     index_put_in_force(&cluster, 1);
     assert_int_equal(put(ITEM("a", "1", "5", ""), &bytes), TC_OK);
-    for (int n = 0; n < NODES; n++) /* room for one more */
+    for (int n = 0; n < NODES; n++) /* room for one more item */
         cluster.nodes[n].store->options.collection_bytes_max = 2 * bytes;
     if (prepare_items(1, ITEM("a", "2", "5", ""), ITEM("a", "3", "5", "")))
         return false;
@@ -45,12 +46,12 @@ bool growth_is_reserved(void) {
     assert_true(prepare_items(2, ITEM("a", "2", "5", ""), ITEM("b", "1", "5", "")));
     assert_false(prepare_items(3, ITEM("a", "3", "5", ""), NULL));
     assert_int_equal(put(ITEM("a", "3", "5", ""), &bytes), TC_ELIMIT);
-    assert_int_equal(put(ITEM("a", "1", "6", ""), &bytes), TC_OK); /* as large as before */
+    assert_int_equal(put(ITEM("a", "1", "6", ""), &bytes), TC_OK); /* does not grow the item */
     assert_int_equal(put(ITEM("b", "2", "5", ""), &bytes), TC_OK);
     cluster_stop(&cluster, leader(), /* power_loss= */ false);
     assert_int_equal(put(ITEM("a", "3", "5", ""), &bytes), TC_ELIMIT);
 
-    refusal = TC_OK; /* the transaction is given up, and its room is free */
+    refusal = TC_OK; /* the transaction is aborted, which frees its reservation */
     run(ASKED_MS);
     return put(ITEM("a", "3", "5", ""), &bytes) == TC_OK;
 }

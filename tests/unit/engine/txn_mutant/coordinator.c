@@ -8,11 +8,11 @@ struct cluster cluster;
 struct tc_buf keys[KEYS];
 Tercet__Pb__TxnReply *last;
 
-/* ---- what the store asks of other groups comes back to it */
+/* ---- routing the store's requests back to itself */
 
 static struct question {
-    uint64_t token;  /* of the effect */
-    uint64_t answer; /* of the request */
+    uint64_t token;  /* token of the outgoing effect */
+    uint64_t answer; /* token of the routed request */
     struct node *from;
 } questions[64];
 static size_t question_count;

@@ -1,5 +1,6 @@
-/* A coordinator that the test leads step by step. One group is the home and holds the locked items,
- * too: what its leader asks of other groups comes back to it. */
+/* A transaction coordinator that the test drives step by step. One group is the primary partition
+ * and also holds the locked items, so its leader's requests to other groups are routed back to
+ * it. */
 #ifndef TEST_TXN_COORDINATOR_H
 #define TEST_TXN_COORDINATOR_H
 
@@ -10,35 +11,36 @@
 #include "proto/bytes.h"
 
 enum {
-    X = 2, /* an item that is locked first */
-    Y,     /* another one */
-    HOME,  /* the first item of each transaction */
+    X = 2, /* an item that transactions lock */
+    Y,     /* a second such item */
+    HOME,  /* each transaction's first item, in its primary partition */
     KEYS,
-    ASKED_MS = 5000, /* by then a leader has asked about a lock */
+    ASKED_MS = 5000, /* a leader queries the status of a lock within this time */
     TURN_MS = 10,
 };
 
 extern struct cluster cluster;
 extern struct tc_buf keys[KEYS];
-extern Tercet__Pb__TxnReply *last; /* answer */
-extern tc_err refusal;             /* of all that the leader asks; TC_OK: none */
-extern void (*on_status)(const Tercet__Pb__TxnRequest *request); /* the test is the home */
+extern Tercet__Pb__TxnReply *last; /* the most recent response */
+extern tc_err refusal; /* unless TC_OK, all of the leader's requests fail with this error */
+/* If set, receives status queries in place of the primary partition. */
+extern void (*on_status)(const Tercet__Pb__TxnRequest *request);
 
-/* A new cluster with this mutant enabled, or none if it is NULL. */
+/* Start a new cluster with this mutant enabled, or with none if it is NULL. */
 void start(const char *mutant);
 int leader(void);
 void run(uint64_t ms);
 uint64_t post(Tercet__Pb__TxnRequest *req);
 const struct reply *wait_for(uint64_t token);
-/* Both; the answer must be no error. */
+/* Send a request and wait for its response, which must not be an error. */
 Tercet__Pb__TxnOutcome ask(Tercet__Pb__TxnRequest *req);
 
 struct attempt {
     uint8_t txid[TXN_ID_BYTES];
     uint8_t token[TXN_ID_BYTES];
     Tercet__Pb__TxnPass pass;
-    Tercet__Pb__TxnPart lock; /* of X */
-    bool if_absent;           /* HOME is written on this condition */
+    Tercet__Pb__TxnPart lock; /* the most recently prepared lock */
+    bool if_absent;           /* write HOME only if it does not exist */
 };
 
 struct attempt begin(uint8_t txid, uint8_t token);
@@ -46,16 +48,16 @@ Tercet__Pb__TxnRequest step_of(struct attempt *a, Tercet__Pb__TxnStep step);
 Tercet__Pb__TxnOutcome write_item(struct attempt *a, Tercet__Pb__TxnStep step, int key,
                                   const char *value);
 void prepare(struct attempt *a, int key, const char *value);
-/* Was it committed? */
+/* Send DECIDE, and return true if the transaction committed. */
 bool decide(struct attempt *a);
 Tercet__Pb__TxnRequest finish_of(struct attempt *a, Tercet__Pb__TxnPart **list);
 void finish(struct attempt *a);
 
-/* By a strongly consistent read. */
+/* Return true if a strongly consistent read of the item contains `value`. */
 bool has(int key, const char *value);
 void remove_item(int key);
 
-/* ---- rules of other files: true if it holds */
+/* ---- rules defined in other files; each returns true if the rule holds */
 
 /* unreadable.c */
 bool unreadable_outcome_is_not_denied(void);

@@ -29,7 +29,7 @@ static struct attempt prepare_item(Tercet__Pb__ItemOp op, const char *json,
     return a;
 }
 
-/* Commit at the home, which has no item of its own. The lock remains. */
+/* Commit at the primary partition, which has no item of its own. The lock remains. */
 static void commit(struct attempt *a) {
     Tercet__Pb__TxnRequest req = step_of(a, TERCET__PB__TXN_STEP__TXN_DECIDE);
     Tercet__Pb__TxnPart *part = &a->lock;

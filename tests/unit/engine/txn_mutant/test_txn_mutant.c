@@ -1,19 +1,19 @@
-/* Rules of transactions (docs/internals/protocols/transactions.md) at a group's leader, with the
- * messages that seldom come in this order. Each rule holds, and does not with the deliberate fault
- * that breaks it. */
+/* The rules of the transaction protocol (docs/internals/protocols/transactions.md), tested at a
+ * group's leader with rare message orders. Each rule must hold for the real code and fail with its
+ * mutant. */
 #include "coordinator.h"
 
 #include "engine/store/request/load.h"
 
 enum {
-    KEPT_MS = 13 * 60000, /* an outcome is forgotten by then */
-    GONE_MS = 31 * 60000, /* later a table counts as deleted */
+    KEPT_MS = 13 * 60000, /* an outcome is deleted within this time */
+    GONE_MS = 31 * 60000, /* after this time a missing table counts as deleted */
     MANY = 2000,
 };
 
-/* ---- rules: true if it holds */
+/* ---- rules; each returns true if the rule holds */
 
-/* A PREPARE that comes late makes a lock that no decision is about. */
+/* A delayed PREPARE creates a lock that the decision does not cover. */
 static bool late_lock_is_dropped(void) {
     struct attempt a = begin(1, 1);
     prepare(&a, X, "once");
@@ -26,7 +26,7 @@ static bool late_lock_is_dropped(void) {
     return has(X, "later");
 }
 
-/* A lock goes when its home has said what became of it. */
+/* An old lock is resolved by querying the primary partition for the outcome. */
 static bool old_lock_is_asked_about(void) {
     struct attempt a = begin(1, 1);
     prepare(&a, X, "new");
@@ -35,7 +35,7 @@ static bool old_lock_is_asked_about(void) {
     return has(X, "new");
 }
 
-/* Whoever asked about a lock, and dropped it, was told what stays true. */
+/* Once a status query has caused a lock to be dropped, the transaction can never commit. */
 static bool asked_means_never(void) {
     struct attempt a = begin(1, 1);
     prepare(&a, X, "new");
@@ -44,7 +44,7 @@ static bool asked_means_never(void) {
     return !decide(&a);
 }
 
-/* A copy of a refused DECIDE comes when the condition holds. */
+/* A duplicate of a rejected DECIDE arrives after its condition has become true. */
 static bool refused_means_never(void) {
     struct attempt a = begin(1, 1);
     a.if_absent = true;
@@ -61,7 +61,7 @@ static bool fenced_means_never(void) {
     return !decide(&a);
 }
 
-/* An outcome stays as long as one of its locks does. */
+/* An outcome is kept as long as any of its locks exists. */
 static bool outcome_waits_for_locks(void) {
     struct attempt a = begin(1, 1);
     prepare(&a, X, "new");
@@ -73,7 +73,7 @@ static bool outcome_waits_for_locks(void) {
     return has(X, "new");
 }
 
-/* A copy of DECIDE comes when its outcome is forgotten. */
+/* A duplicate DECIDE arrives after its outcome has been deleted. */
 static bool late_decision_is_refused(void) {
     struct attempt a = begin(1, 1);
     assert_true(decide(&a));
@@ -81,8 +81,8 @@ static bool late_decision_is_refused(void) {
     return !decide(&a);
 }
 
-/* An attempt that was answered from the outcome of another one, moments before that is forgotten.
- */
+/* A retry gets the outcome of an earlier attempt just before that outcome is deleted. A duplicate
+ * of the retry must not commit afterwards. */
 static bool answered_repeat_is_refused_later(void) {
     struct attempt a = begin(1, 1), b = a;
     assert_true(decide(&a));
@@ -113,7 +113,7 @@ static Tercet__Pb__TxnOutcome look(struct attempt *a, Tercet__Pb__TxnStep step, 
     return ask(&req);
 }
 
-/* Read X, let something happen, and ask whether it is the same. */
+/* Read X, run happens(), and return true if validation of the read fails. */
 static bool notices(void (*happens)(void)) {
     cluster_put(&cluster, X, "old");
     struct attempt reader = begin(1, 1);
@@ -142,12 +142,12 @@ static void change_leader(void) {
     cluster_start(&cluster, n);
 }
 
-/* ---- a strong page */
+/* ---- strongly consistent range reads */
 
-static struct attempt two[2]; /* of X and Y */
+static struct attempt two[2]; /* the transactions that lock X and Y */
 
-/* The home is asked about one of them; the other one was committed before the page was asked for,
- * and is finished now. */
+/* While the leader queries the status of one transaction, finish the other one, which committed
+ * before the range read began. */
 static void finish_other(const Tercet__Pb__TxnRequest *about) {
     Tercet__Pb__TxnPart *list;
     size_t other = memcmp(about->txid.data, two[0].txid, TXN_ID_BYTES) == 0;
@@ -183,12 +183,12 @@ static bool page_sees_what_was_committed(void) {
     return sees;
 }
 
-/* ---- all of them */
+/* ---- the table of rules */
 
 static const struct rule {
     const char *mutant;
     bool (*holds)(void);
-    void (*change)(void); /* instead: it is noticed */
+    void (*change)(void); /* alternative to `holds`: a change that a read must detect */
 } rules[] = {
     {"lock-without-identity", late_lock_is_dropped, NULL},
     {"old-lock-dropped", old_lock_is_asked_about, NULL},
@@ -235,10 +235,10 @@ static void each_fault_breaks_its_rule(void **state) {
     (void)state;
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
         if (try_rule(&rules[i], rules[i].mutant))
-            fail_msg("mutant %s is not noticed", rules[i].mutant);
+            fail_msg("mutant %s was not caught", rules[i].mutant);
 }
 
-/* ---- outcomes go */
+/* ---- deletion of outcomes */
 
 static uint64_t outcomes(void) {
     return store__find(cluster.nodes[leader()].store, GID)->data.aux.count;
@@ -253,7 +253,7 @@ static void outcome_goes_although_a_table_was_deleted(void **state) {
     finish(&a);
     refusal = TC_ENOTFOUND;
     run(KEPT_MS);
-    assert_int_equal(outcomes(), 1); /* who knows for how long the table is not found */
+    assert_int_equal(outcomes(), 1); /* the table may be missing only temporarily */
     run(GONE_MS);
     assert_int_equal(outcomes(), 0);
     cluster_deinit(&cluster);
@@ -271,7 +271,7 @@ static void outcomes_go_faster_than_they_come(void **state) {
     for (int i = 0; i < KEPT_MS && outcomes() == MANY; i += 1000)
         run(1000);
     run(1000);
-    assert_in_range(outcomes(), 0, MANY - 500); /* as many come in a second at most */
+    assert_in_range(outcomes(), 0, MANY - 500); /* at most 500 are created per second */
     cluster_deinit(&cluster);
 }
 
@@ -280,7 +280,8 @@ static void outcomes_go_faster_than_they_come(void **state) {
 static void transactions_are_load(void **state) {
     (void)state;
     start(NULL);
-    struct store *s = cluster.nodes[leader()].store; /* not asked again: that is a read */
+    /* Looked up once, because the lookup counts as a read. */
+    struct store *s = cluster.nodes[leader()].store;
     struct attempt a = begin(1, 1);
     Tercet__Pb__TxnRequest req = step_of(&a, TERCET__PB__TXN_STEP__TXN_READ);
     Tercet__Pb__ItemRequest get = TERCET__PB__ITEM_REQUEST__INIT, *list = &get;

@@ -1,11 +1,12 @@
-/* A row that the disk does not give may be there: nobody is told that it is not. */
+/* A row that cannot be read may exist, so the store must never report it as absent. */
 #include "coordinator.h"
 
 #include "engine/store/txn/txn.h"
 
-static int failing; /* the leader; asking who leads would be the first read */
+static int failing; /* the leader, saved because looking it up would be the first failing read */
 
-/* Committed, with X still locked, and all of it on the leader's disk alone, which gives nothing. */
+/* Commit a transaction and leave X locked. Then drop the leader's cached pages and make all of its
+ * disk reads fail. */
 static struct attempt commit_and_fail(void) {
     struct attempt a = begin(1, 1);
     cluster_put(&cluster, X, "old");
@@ -23,7 +24,8 @@ static struct attempt commit_and_fail(void) {
     return a;
 }
 
-/* The request is to be sent again, and the next leader has the whole transaction. */
+/* Return true if the request fails with a retryable error and the next leader has the whole
+ * transaction. */
 static bool is_put_off(Tercet__Pb__TxnRequest *req) {
     uint64_t token = ++cluster.next_token;
     req->group_id = GID;
@@ -35,14 +37,14 @@ static bool is_put_off(Tercet__Pb__TxnRequest *req) {
     return has(X, "new") && has(HOME, "home");
 }
 
-/* "Never committed" would make the other groups drop their part. */
+/* A response of "never committed" would make the other groups drop their writes. */
 bool unreadable_outcome_is_not_denied(void) {
     struct attempt a = commit_and_fail();
     Tercet__Pb__TxnRequest req = step_of(&a, TERCET__PB__TXN_STEP__TXN_FENCE);
     return is_put_off(&req);
 }
 
-/* "Finished" would let the home forget the outcome. */
+/* A response of "finished" would let the primary partition delete the outcome. */
 bool unreadable_lock_is_not_denied(void) {
     struct attempt a = commit_and_fail();
     Tercet__Pb__TxnPart *list;
@@ -50,11 +52,11 @@ bool unreadable_lock_is_not_denied(void) {
     return is_put_off(&req);
 }
 
-/* It would serve the old item, and take writes to it. */
+/* A leader that ignored unreadable locks would serve the old item and accept writes to it. */
 bool unreadable_locks_hold_for_a_new_leader(void) {
     (void)commit_and_fail();
     struct replica *r = store__find(cluster.nodes[failing].store, GID);
-    store__txn_free(r); /* as a term begins */
+    store__txn_free(r); /* as at the start of a term */
     (void)store__txn_state(r);
     sim_fs_heal(cluster.nodes[failing].fs);
     return has(X, "new");
