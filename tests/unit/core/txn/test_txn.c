@@ -11,7 +11,7 @@
 static const uint8_t ours[TXN_ID_BYTES] = "our token      ",
                      other[TXN_ID_BYTES] = "another token  ";
 
-static void a_fence_stops_earlier_passes_of_its_token(void **state) {
+static void a_fence_invalidates_earlier_fencing_tokens(void **state) {
     (void)state;
     struct txn_passes p = {0};
     txn_passes_begin(&p, 7, 3, 1);
@@ -27,7 +27,7 @@ static void a_fence_stops_earlier_passes_of_its_token(void **state) {
     txn_passes_deinit(&p);
 }
 
-static void a_leader_knows_who_was_not_fenced(void **state) {
+static void a_leader_tracks_the_time_without_a_fence(void **state) {
     (void)state;
     const uint64_t half_ns = TXN_PASS_NS / 2;
     struct txn_passes p = {0};
@@ -50,7 +50,7 @@ static void a_leader_knows_who_was_not_fenced(void **state) {
     txn_passes_deinit(&p);
 }
 
-static void passes_end_and_fences_with_them(void **state) {
+static void fencing_tokens_and_fences_expire(void **state) {
     (void)state;
     struct txn_passes p = {0};
     txn_passes_begin(&p, 7, 3, 0);
@@ -66,7 +66,7 @@ static void passes_end_and_fences_with_them(void **state) {
     txn_passes_deinit(&p);
 }
 
-static void rows_come_back_as_they_were(void **state) {
+static void lock_and_outcome_rows_round_trip(void **state) {
     (void)state;
     struct tc_buf b = {0};
     struct txn_lock l = {.lock = 9,
@@ -98,7 +98,7 @@ static void rows_come_back_as_they_were(void **state) {
 }
 
 /* In a split, lock and outcome rows go to the same half as their item. */
-static void rows_have_a_home(void **state) {
+static void lock_and_outcome_rows_belong_to_their_item(void **state) {
     (void)state;
     struct tc_buf key = {0};
     struct tc_slice base = TC_SLICE_LIT("\x55\x55\x55\x55\x55\x55\x55\x55\x01key");
@@ -112,11 +112,11 @@ static void rows_have_a_home(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_fence_stops_earlier_passes_of_its_token),
-        cmocka_unit_test(a_leader_knows_who_was_not_fenced),
-        cmocka_unit_test(passes_end_and_fences_with_them),
-        cmocka_unit_test(rows_come_back_as_they_were),
-        cmocka_unit_test(rows_have_a_home),
+        cmocka_unit_test(a_fence_invalidates_earlier_fencing_tokens),
+        cmocka_unit_test(a_leader_tracks_the_time_without_a_fence),
+        cmocka_unit_test(fencing_tokens_and_fences_expire),
+        cmocka_unit_test(lock_and_outcome_rows_round_trip),
+        cmocka_unit_test(lock_and_outcome_rows_belong_to_their_item),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -38,12 +38,12 @@ static uint64_t random_bits(void *user) {
     return tc_prng_u64(&((struct rig *)user)->prng);
 }
 
-static void notice(void *user, const char *text) {
+static void count_notice(void *user, const char *text) {
     assert_non_null(strstr(text, "copy of its folder"));
     ((struct rig *)user)->notices++;
 }
 
-static void begin(struct rig *r, const char *addr) {
+static void open_store(struct rig *r, const char *addr) {
     struct store_options o = store_options_default();
     struct tc_buf info = {0};
     o.addr = addr;
@@ -67,14 +67,14 @@ static void rig_init(struct rig *r) {
                                 .clock = &r->clock.clock,
                                 .random = random_bits,
                                 .user = r,
-                                .notice = notice};
+                                .notice = count_notice};
     OK(tc_fs_mkdir(r->env.fs, "d"));
-    begin(r, "node:0");
+    open_store(r, "node:0");
 }
 
-static void again_at(struct rig *r, const char *addr) {
+static void reopen_at(struct rig *r, const char *addr) {
     store_close(r->store);
-    begin(r, addr);
+    open_store(r, addr);
 }
 
 static void rig_deinit(struct rig *r) {
@@ -84,7 +84,7 @@ static void rig_deinit(struct rig *r) {
 
 /* Run until the store calls `method` at `addr`, and return the call's token. All other calls fail
  * as unavailable. */
-static uint64_t asked(struct rig *r, const char *method, const char *addr) {
+static uint64_t wait_for_call(struct rig *r, const char *method, const char *addr) {
     uint64_t token = 0;
     for (int ms = 0; ms < RUN_MS_MAX && token == 0; ms++) {
         struct store_effect *e;
@@ -106,22 +106,23 @@ static uint64_t asked(struct rig *r, const char *method, const char *addr) {
     return token;
 }
 
-static void answer(struct rig *r, uint64_t token, const ProtobufCMessage *m) {
+static void complete_call(struct rig *r, uint64_t token, const ProtobufCMessage *m) {
     struct tc_buf packed = {0};
     proto_append(&packed, m);
     store_call_done(r->store, token, TC_OK, tc_buf_slice(&packed));
     tc_buf_deinit(&packed);
 }
 
-static void answer_info(struct rig *r, uint64_t token, const uint8_t *uuid, uint64_t uptime_ms) {
+static void respond_with_info(struct rig *r, uint64_t token, const uint8_t *uuid,
+                              uint64_t uptime_ms) {
     Tercet__Pb__NodeInfoReply info = TERCET__PB__NODE_INFO_REPLY__INIT;
     info.store_uuid = proto_bytes(tc_slice(uuid, STORE_UUID_BYTES));
     info.uptime_ms = uptime_ms;
-    answer(r, token, &info.base);
+    complete_call(r, token, &info.base);
 }
 
-static void answer_place(struct rig *r, uint64_t token, const uint8_t *uuid, const char *addr,
-                         uint64_t since, bool live) {
+static void respond_with_address(struct rig *r, uint64_t token, const uint8_t *uuid,
+                                 const char *addr, uint64_t since, bool live) {
     Tercet__Pb__StoreAddress store = TERCET__PB__STORE_ADDRESS__INIT, *one = &store;
     Tercet__Pb__AddressBook book = TERCET__PB__ADDRESS_BOOK__INIT;
     store.store_uuid = proto_bytes(tc_slice(uuid, STORE_UUID_BYTES));
@@ -130,29 +131,29 @@ static void answer_place(struct rig *r, uint64_t token, const uint8_t *uuid, con
     store.live = live;
     book.stores = &one;
     book.n_stores = 1;
-    answer(r, token, &book.base);
+    complete_call(r, token, &book.base);
 }
 
 /* A store with the same UUID still runs at the previous address, so this data directory is a
  * copy. */
-static void a_copy_ends(void **state) {
+static void a_copied_store_stops(void **state) {
     (void)state;
     static struct rig r;
     rig_init(&r);
-    again_at(&r, "node:5");
-    answer_info(&r, asked(&r, "NodeInfo", "node:0"), r.uuid, 3600000);
+    reopen_at(&r, "node:5");
+    respond_with_info(&r, wait_for_call(&r, "NodeInfo", "node:0"), r.uuid, 3600000);
     assert_true(store_failed(r.store));
     assert_int_equal(r.notices, 1);
     rig_deinit(&r);
 }
 
-static void a_store_that_moved_goes_on(void **state) {
+static void a_moved_store_keeps_running(void **state) {
     (void)state;
     static struct rig r;
     static const uint8_t other[STORE_UUID_BYTES] = {9};
     rig_init(&r);
-    again_at(&r, "node:5");
-    answer_info(&r, asked(&r, "NodeInfo", "node:0"), other, 3600000);
+    reopen_at(&r, "node:5");
+    respond_with_info(&r, wait_for_call(&r, "NodeInfo", "node:0"), other, 3600000);
     assert_false(store_failed(r.store));
     assert_int_equal(r.notices, 0);
     rig_deinit(&r);
@@ -160,18 +161,20 @@ static void a_store_that_moved_goes_on(void **state) {
 
 /* The copy started later, so the original keeps running and notifies the operator. An alias of the
  * store's own address is not a copy. */
-static void the_elder_stays(void **state) {
+static void the_original_store_keeps_running(void **state) {
     (void)state;
     static struct rig r;
     rig_init(&r);
     r.clock.now_ns += UINT64_C(60000000000);
-    answer_place(&r, asked(&r, "Addresses", "memds:1"), r.uuid, "node:8", 9, /* live= */ true);
-    answer_info(&r, asked(&r, "NodeInfo", "node:8"), r.uuid, 20);
+    respond_with_address(&r, wait_for_call(&r, "Addresses", "memds:1"), r.uuid, "node:8", 9,
+                         /* live= */ true);
+    respond_with_info(&r, wait_for_call(&r, "NodeInfo", "node:8"), r.uuid, 20);
     assert_false(store_failed(r.store));
     assert_int_equal(r.notices, 1);
-    answer_place(&r, asked(&r, "Addresses", "memds:1"), r.uuid, "alias:0", 9, /* live= */ true);
-    uint64_t token = asked(&r, "NodeInfo", "alias:0");
-    answer_info(&r, token, r.uuid, r.clock.now_ns / 1000000 - 1000);
+    respond_with_address(&r, wait_for_call(&r, "Addresses", "memds:1"), r.uuid, "alias:0", 9,
+                         /* live= */ true);
+    uint64_t token = wait_for_call(&r, "NodeInfo", "alias:0");
+    respond_with_info(&r, token, r.uuid, r.clock.now_ns / 1000000 - 1000);
     assert_false(store_failed(r.store));
     assert_int_equal(r.notices, 1);
     rig_deinit(&r);
@@ -226,17 +229,18 @@ static void partitions_follow_their_members(void **state) {
     rig_init(&r);
     create_group(&r, other);
     assert_partition(&r, "node:0", "node:1", 0);
-    answer_place(&r, asked(&r, "Addresses", "memds:1"), other, "node:4", 6, /* live= */ false);
-    (void)asked(&r, "Addresses", "node:4");
+    respond_with_address(&r, wait_for_call(&r, "Addresses", "memds:1"), other, "node:4", 6,
+                         /* live= */ false);
+    (void)wait_for_call(&r, "Addresses", "node:4");
     assert_partition(&r, "node:0", "node:4", 5);
     r.clock.now_ns += UINT64_C(2000000000);
-    (void)asked(&r, "Addresses", "memds:1"); /* the address file is saved by then */
-    again_at(&r, "node:3");
+    (void)wait_for_call(&r, "Addresses", "memds:1"); /* the address file is saved by then */
+    reopen_at(&r, "node:3");
     assert_partition(&r, "node:3", "node:4", 6);
     rig_deinit(&r);
 }
 
-static void a_damaged_file_costs_nothing(void **state) {
+static void a_damaged_address_file_is_ignored(void **state) {
     (void)state;
     static struct rig r;
     struct tc_file *f = NULL;
@@ -245,18 +249,18 @@ static void a_damaged_file_costs_nothing(void **state) {
     OK(tc_fs_open(r.env.fs, "d/addresses", TC_FS_CREATE, &f));
     OK(tc_file_write_at(f, 5, "nonsense", 8));
     tc_file_close(f);
-    begin(&r, "node:0");
-    (void)asked(&r, "Addresses", "memds:1");
+    open_store(&r, "node:0");
+    (void)wait_for_call(&r, "Addresses", "memds:1");
     rig_deinit(&r);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_copy_ends),
-        cmocka_unit_test(a_store_that_moved_goes_on),
-        cmocka_unit_test(the_elder_stays),
+        cmocka_unit_test(a_copied_store_stops),
+        cmocka_unit_test(a_moved_store_keeps_running),
+        cmocka_unit_test(the_original_store_keeps_running),
         cmocka_unit_test(partitions_follow_their_members),
-        cmocka_unit_test(a_damaged_file_costs_nothing),
+        cmocka_unit_test(a_damaged_address_file_is_ignored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

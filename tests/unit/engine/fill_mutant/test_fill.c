@@ -15,7 +15,8 @@ struct sum {
     uint64_t items, lo, hi;
 };
 
-static tc_err fill_with(struct cluster *c, uint64_t ticket, const char *json, struct sum *sent) {
+static tc_err fill_with_ticket(struct cluster *c, uint64_t ticket, const char *json,
+                               struct sum *sent) {
     Tercet__Pb__FillRequest req = TERCET__PB__FILL_REQUEST__INIT;
     ProtobufCBinaryData item = proto_bytes(index_item_of(json));
     ProtobufCBinaryData key = proto_bytes(index_key_of(proto_slice(item)));
@@ -36,8 +37,8 @@ static tc_err fill_with(struct cluster *c, uint64_t ticket, const char *json, st
     }
 }
 
-static tc_err fill(struct cluster *c, const char *json, struct sum *sent) {
-    return fill_with(c, 0, json, sent);
+static tc_err fill_item(struct cluster *c, const char *json, struct sum *sent) {
+    return fill_with_ticket(c, 0, json, sent);
 }
 
 /* Returns the number of pages. */
@@ -69,15 +70,16 @@ static int read_sum(struct cluster *c, struct sum *ret) {
 static void fill_violating(struct cluster *c, struct sum *sent) {
     char too_long[2400];
     (void)snprintf(too_long, sizeof too_long, ITEM("a", "4", "4", ",\"g\":{\"S\":\"%02049d\"}"), 0);
-    index_put_in_force(c, 1);
-    assert_int_equal(fill(c, ITEM("a", "1", "1", ",\"g\":{\"S\":\"q\"}"), sent), TC_OK);
-    assert_int_equal(fill(c, ITEM("a", "2", "2", ",\"g\":{\"N\":\"7\"}"), sent), TC_OK);
-    assert_int_equal(fill(c, ITEM("a", "3", "3", ",\"g\":{\"S\":\"\"}"), sent), TC_OK);
-    assert_int_equal(fill(c, too_long, sent), TC_OK);
+    index_install_schema(c, 1);
+    assert_int_equal(fill_item(c, ITEM("a", "1", "1", ",\"g\":{\"S\":\"q\"}"), sent), TC_OK);
+    assert_int_equal(fill_item(c, ITEM("a", "2", "2", ",\"g\":{\"N\":\"7\"}"), sent), TC_OK);
+    assert_int_equal(fill_item(c, ITEM("a", "3", "3", ",\"g\":{\"S\":\"\"}"), sent), TC_OK);
+    assert_int_equal(fill_item(c, too_long, sent), TC_OK);
     cluster_run(c, 2000);
     index_check_rows(c, GID, tc_mutant ? 1 : 4); /* every item has a row in the local index */
     assert_int_equal(
-        fill(c, "{\"pk\":{\"S\":\"a\"},\"sk\":{\"S\":\"5\"},\"l\":{\"S\":\"x\"}}", sent), TC_OK);
+        fill_item(c, "{\"pk\":{\"S\":\"a\"},\"sk\":{\"S\":\"5\"},\"l\":{\"S\":\"x\"}}", sent),
+        TC_OK);
 }
 
 static void items_that_violate_an_index_are_stored(void **state) {
@@ -103,15 +105,15 @@ static void a_collection_may_exceed_its_limit(void **state) {
     struct cluster *c = *state;
     struct sum sent = {0}, stored;
     tc_mutant = NULL;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     for (int n = 0; n < NODES; n++)
         c->nodes[n].store->options.collection_bytes_max = 10;
-    assert_int_equal(fill(c, ITEM("a", "1", "1", ""), &sent), TC_OK);
-    assert_int_equal(fill(c, ITEM("a", "2", "2", ""), &sent), TC_OK);
+    assert_int_equal(fill_item(c, ITEM("a", "1", "1", ""), &sent), TC_OK);
+    assert_int_equal(fill_item(c, ITEM("a", "2", "2", ""), &sent), TC_OK);
     read_sum(c, &stored);
     assert_memory_equal(&stored, &sent, sizeof sent);
     tc_mutant = "restore-limits-collections";
-    assert_int_equal(fill(c, ITEM("a", "3", "3", ""), &sent), TC_ELIMIT);
+    assert_int_equal(fill_item(c, ITEM("a", "3", "3", ""), &sent), TC_ELIMIT);
 }
 
 static void the_checksum_is_paged_and_comes_from_the_leader(void **state) {
@@ -120,10 +122,10 @@ static void the_checksum_is_paged_and_comes_from_the_leader(void **state) {
     struct tc_buf out = {0};
     char json[128];
     tc_mutant = NULL;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     for (int i = 0; i < 300; i++) {
         (void)snprintf(json, sizeof json, ITEM("p%d", "%d", "1", T(FUTURE)), i % 7, i);
-        assert_int_equal(fill(c, json, &sent), TC_OK);
+        assert_int_equal(fill_item(c, json, &sent), TC_OK);
     }
     struct store *leader = c->nodes[index_leader(c, GID)].store;
     leader->request.last_client_ns =
@@ -154,31 +156,31 @@ static void only_the_newest_ticket_is_accepted(void **state) {
     struct cluster *c = *state;
     struct sum sent = {0}, rejected = {0}, stored;
     tc_mutant = NULL;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     const uint64_t first = new_ticket(c);
-    assert_int_equal(fill_with(c, first, ITEM("a", "1", "1", ""), &sent), TC_OK);
+    assert_int_equal(fill_with_ticket(c, first, ITEM("a", "1", "1", ""), &sent), TC_OK);
     const uint64_t second = new_ticket(c);
-    assert_int_equal(fill_with(c, first, ITEM("a", "2", "2", ""), &rejected), TC_ESTALE);
-    assert_int_equal(fill_with(c, second, ITEM("a", "3", "3", ""), &sent), TC_OK);
+    assert_int_equal(fill_with_ticket(c, first, ITEM("a", "2", "2", ""), &rejected), TC_ESTALE);
+    assert_int_equal(fill_with_ticket(c, second, ITEM("a", "3", "3", ""), &sent), TC_OK);
     /* An older scrubber sends no ticket. */
-    assert_int_equal(fill(c, ITEM("a", "4", "4", ""), &sent), TC_OK);
-    assert_int_equal(fill_with(c, second, ITEM("a", "5", "5", ""), &rejected), TC_ESTALE);
+    assert_int_equal(fill_item(c, ITEM("a", "4", "4", ""), &sent), TC_OK);
+    assert_int_equal(fill_with_ticket(c, second, ITEM("a", "5", "5", ""), &rejected), TC_ESTALE);
     read_sum(c, &stored);
     assert_memory_equal(&stored, &sent, sizeof sent);
     tc_mutant = "fill-from-replaced-worker";
-    assert_int_equal(fill_with(c, first, ITEM("a", "2", "2", ""), &rejected), TC_OK);
+    assert_int_equal(fill_with_ticket(c, first, ITEM("a", "2", "2", ""), &rejected), TC_OK);
 }
 
 static void a_ticket_ends_with_the_term(void **state) {
     struct cluster *c = *state;
     struct sum sent = {0};
     tc_mutant = NULL;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     const uint64_t ticket = new_ticket(c);
     assert_true(store__group_resign(store__find(c->nodes[index_leader(c, GID)].store, GID), false));
     cluster_run(c, 5000);
-    assert_int_equal(fill_with(c, ticket, ITEM("a", "1", "1", ""), &sent), TC_ESTALE);
-    assert_int_equal(fill_with(c, new_ticket(c), ITEM("a", "1", "1", ""), &sent), TC_OK);
+    assert_int_equal(fill_with_ticket(c, ticket, ITEM("a", "1", "1", ""), &sent), TC_ESTALE);
+    assert_int_equal(fill_with_ticket(c, new_ticket(c), ITEM("a", "1", "1", ""), &sent), TC_OK);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, index_setup, index_teardown)

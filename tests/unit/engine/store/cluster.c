@@ -31,14 +31,14 @@ static void trace_line(void *user, const char *text) {
             (int)(n - n->cluster->nodes), text);
 }
 
-static void parcel_free(struct parcel *p) {
+static void free_parcel(struct parcel *p) {
     tc_buf_deinit(&p->bytes);
     free(p);
 }
 
 static void drop_inbox(struct node *n) {
     for (struct tc_list *l = tc_list_pop_front(&n->inbox); l; l = tc_list_pop_front(&n->inbox))
-        parcel_free(TC_CONTAINER(l, struct parcel, link));
+        free_parcel(TC_CONTAINER(l, struct parcel, link));
 }
 
 void cluster_start(struct cluster *c, int i) {
@@ -87,7 +87,7 @@ void cluster_init(struct cluster *c, uint64_t seed, const struct store_options *
 
 /* Complete the work of the WAL and disk threads, as a real shutdown does. The work fails if the
  * machine has crashed. */
-static void take_back(struct node *n) {
+static void finish_thread_work(struct node *n) {
     struct tc_list *l;
     if (n->batch) {
         tc_err err = store_batch_write(n->batch);
@@ -105,7 +105,7 @@ static void take_back(struct node *n) {
 void cluster_stop(struct cluster *c, int i, bool power_loss) {
     struct node *n = &c->nodes[i];
     sim_fs_crash_after(n->fs, 0);
-    take_back(n);
+    finish_thread_work(n);
     store_close(n->store);
     n->store = NULL;
     drop_inbox(n);
@@ -118,7 +118,7 @@ void cluster_stop(struct cluster *c, int i, bool power_loss) {
 void cluster_deinit(struct cluster *c) {
     for (int i = 0; i < ALL_NODES; i++) {
         if (c->nodes[i].store)
-            take_back(&c->nodes[i]);
+            finish_thread_work(&c->nodes[i]);
         store_close(c->nodes[i].store);
         drop_inbox(&c->nodes[i]);
         sim_fs_free(c->nodes[i].fs);
@@ -135,7 +135,7 @@ void cluster_deinit(struct cluster *c) {
 
 /* ---- one step of a node */
 
-static void deliver_beat(struct node *n, const struct parcel *p) {
+static void deliver_heartbeat(struct node *n, const struct parcel *p) {
     if (p->type == STORE_SEND_BEAT) {
         Tercet__Pb__NodeBeat *b = tercet__pb__node_beat__unpack(NULL, p->bytes.len, p->bytes.data);
         assert_non_null(b);
@@ -150,9 +150,9 @@ static void deliver_beat(struct node *n, const struct parcel *p) {
     tercet__pb__node_beat_ack__free_unpacked(a, NULL);
 }
 
-static void deliver(struct node *n, const struct parcel *p) {
+static void deliver_parcel(struct node *n, const struct parcel *p) {
     if (p->type == STORE_SEND_BEAT || p->type == STORE_SEND_BEAT_ACK) {
-        deliver_beat(n, p);
+        deliver_heartbeat(n, p);
         return;
     }
     if (p->type == STORE_SEND_CHUNK) {
@@ -170,7 +170,7 @@ static void deliver(struct node *n, const struct parcel *p) {
     tercet__pb__paxos_message__free_unpacked(m, NULL);
 }
 
-static void post(struct cluster *c, struct node *to, const struct store_effect *e) {
+static void queue_parcel(struct cluster *c, struct node *to, const struct store_effect *e) {
     struct parcel *p = calloc(1, sizeof *p);
     uint64_t delay_ms = c->loss_permille ? 1 + tc_prng_below(&c->prng, 4) : 1;
     p->at_ns = c->clock.now_ns + delay_ms * 1000000;
@@ -179,19 +179,19 @@ static void post(struct cluster *c, struct node *to, const struct store_effect *
     tc_list_push_back(&to->inbox, &p->link);
 }
 
-static void send(struct cluster *c, struct node *from, const struct store_effect *e) {
+static void send_message(struct cluster *c, struct node *from, const struct store_effect *e) {
     struct node *n = &c->nodes[e->addr[5] - '0'];
     bool chunk = e->type == STORE_SEND_CHUNK;
     if (from->cut || n->cut || n->store == NULL)
         return;
     if (tc_prng_chance(&c->prng, c->loss_permille, 1000))
         return;
-    post(c, n, e);
+    queue_parcel(c, n, e);
     if (!chunk && tc_prng_chance(&c->prng, c->loss_permille, 1000))
-        post(c, n, e);
+        queue_parcel(c, n, e);
 }
 
-static void keep_reply(struct cluster *c, struct store_effect *e) {
+static void record_reply(struct cluster *c, struct store_effect *e) {
     struct reply *r = calloc(1, sizeof *r);
     r->err = e->err;
     r->payload = e->payload;
@@ -238,7 +238,7 @@ static tc_err run_call(struct cluster *c, struct node *n, const struct store_eff
     return TC_OK;
 }
 
-static void call(struct cluster *c, struct node *from, const struct store_effect *e) {
+static void perform_call(struct cluster *c, struct node *from, const struct store_effect *e) {
     struct node *n = &c->nodes[e->addr[5] - '0'];
     struct tc_buf answer = {0};
     tc_err err = TC_EUNAVAILABLE;
@@ -269,11 +269,11 @@ void cluster_drain(struct cluster *c, struct node *n) {
         fail_msg("group %llu: invariant violated: %s", (unsigned long long)group_id, violated);
     while ((e = store_effect_next(n->store)) != NULL) {
         if (e->type == STORE_REPLY)
-            keep_reply(c, e);
+            record_reply(c, e);
         else if (e->type == STORE_PUSH)
             c->pushes++;
         else if (e->type == STORE_CALL)
-            call(c, n, e);
+            perform_call(c, n, e);
         else if (e->type == STORE_INDEX && c->on_rows)
             c->on_rows(c, n, e);
         else if (e->type == STORE_INDEX)
@@ -281,7 +281,7 @@ void cluster_drain(struct cluster *c, struct node *n) {
         else if (e->type == STORE_TXN && c->on_txn)
             c->on_txn(c, n, e);
         else if (e->type != STORE_TXN)
-            send(c, n, e);
+            send_message(c, n, e);
         store_effect_free(e);
     }
 }
@@ -325,7 +325,7 @@ static void run_jobs(struct cluster *c, struct node *n) {
     }
 }
 
-static void take_inbox(struct cluster *c, struct node *n) {
+static void deliver_inbox(struct cluster *c, struct node *n) {
     struct tc_list *next;
     for (struct tc_list *l = n->inbox.next; l != &n->inbox; l = next) {
         struct parcel *p = TC_CONTAINER(l, struct parcel, link);
@@ -333,13 +333,13 @@ static void take_inbox(struct cluster *c, struct node *n) {
         if (p->at_ns > c->clock.now_ns)
             continue;
         tc_list_remove(l);
-        deliver(n, p);
-        parcel_free(p);
+        deliver_parcel(n, p);
+        free_parcel(p);
     }
 }
 
 static void node_step(struct cluster *c, struct node *n) {
-    take_inbox(c, n);
+    deliver_inbox(c, n);
     store_tick(n->store);
     write_log(c, n);
     cluster_drain(c, n);

@@ -80,7 +80,7 @@ tc_err index_set_schema(struct cluster *c, int n, uint64_t group_id, const struc
     return err;
 }
 
-void index_put_in_force(struct cluster *c, uint64_t version) {
+void index_install_schema(struct cluster *c, uint64_t version) {
     struct index_schema s = index_schema_at(version);
     uint64_t got = 0;
     for (int i = 0; i < PATIENCE && got < version; i++) {
@@ -154,7 +154,7 @@ void index_put(struct cluster *c, uint64_t group_id, const char *json) {
     tercet__pb__item_reply__free_unpacked(m, NULL);
 }
 
-void index_drop(struct cluster *c, uint64_t group_id, const char *json) {
+void index_delete(struct cluster *c, uint64_t group_id, const char *json) {
     tc_err err = TC_OK;
     Tercet__Pb__ItemReply *m =
         index_write_item(c, group_id, TERCET__PB__ITEM_OP__ITEM_DELETE, json, ++next_id, &err);
@@ -213,7 +213,7 @@ int index_leader(struct cluster *c, uint64_t group_id) {
     return -1;
 }
 
-void index_range_is(struct cluster *c, Tercet__Pb__RangeRequest *req, const char *want) {
+void index_assert_range(struct cluster *c, Tercet__Pb__RangeRequest *req, const char *want) {
     struct tc_buf got = {0};
     tc_err err = TC_OK;
     req->group_id = GID;

@@ -22,7 +22,7 @@ struct index_schema index_schema_at(uint64_t version);
 tc_err index_set_schema(struct cluster *c, int n, uint64_t group_id, const struct index_schema *s,
                         uint64_t *ret_version);
 /* Set this version of the schema and wait until it is in effect. */
-void index_put_in_force(struct cluster *c, uint64_t version);
+void index_install_schema(struct cluster *c, uint64_t version);
 /* The results of these two functions are valid until the next call. */
 struct tc_slice index_item_of(const char *json);
 struct tc_slice index_key_of(struct tc_slice item);
@@ -33,13 +33,13 @@ uint64_t index_send(struct cluster *c, int n, uint64_t group_id, Tercet__Pb__Ite
 Tercet__Pb__ItemReply *index_write_item(struct cluster *c, uint64_t group_id, Tercet__Pb__ItemOp op,
                                         const char *json, uint64_t id, tc_err *ret_err);
 void index_put(struct cluster *c, uint64_t group_id, const char *json);
-void index_drop(struct cluster *c, uint64_t group_id, const char *json);
+void index_delete(struct cluster *c, uint64_t group_id, const char *json);
 /* Assert that every replica holds `items` items and exactly the rows derived from them. */
 void index_check_rows(struct cluster *c, uint64_t group_id, uint64_t items);
 int index_leader(struct cluster *c, uint64_t group_id);
 /* Assert that a range request returns the concatenated sort keys `want`. With req->fetch, an item
  * that has the attribute x adds an "x" after its sort key. */
-void index_range_is(struct cluster *c, Tercet__Pb__RangeRequest *req, const char *want);
+void index_assert_range(struct cluster *c, Tercet__Pb__RangeRequest *req, const char *want);
 
 #define ITEM(pk, sk, l, rest)                                                                      \
     "{\"pk\":{\"S\":\"" pk "\"},\"sk\":{\"S\":\"" sk "\"},\"l\":{\"N\":\"" l "\"}" rest "}"

@@ -9,7 +9,7 @@ enum {
     FIRST_GID = 100,
 };
 
-static void start(struct cluster *c, uint64_t seed) {
+static void start_cluster(struct cluster *c, uint64_t seed) {
     struct store_options o = store_options_default();
     o.archive_required = false;
     o.segment_bytes = 4u << 20;
@@ -35,7 +35,7 @@ static size_t led_without(const struct cluster *c, int without) {
     return led;
 }
 
-static int busiest(const struct cluster *c) {
+static int busiest_node(const struct cluster *c) {
     int best = 0;
     for (int i = 1; i < NODES; i++)
         if (led_by(c, i) > led_by(c, best))
@@ -50,10 +50,10 @@ static void assert_quiet(const struct cluster *c, int n) {
     assert_int_equal(active, 0);
 }
 
-static void idle_groups_send_nothing(void **state) {
+static void idle_groups_send_only_node_heartbeats(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 71);
+    start_cluster(&c, 71);
     struct store_counters before[NODES];
     for (int i = 0; i < NODES; i++) {
         assert_quiet(&c, i);
@@ -75,7 +75,7 @@ static void idle_groups_send_nothing(void **state) {
 static void a_quiet_group_is_served_and_wakes(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 72);
+    start_cluster(&c, 72);
     struct op strong = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = 1, .consistent = true};
     struct op eventual = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = 1};
     int served = 0;
@@ -100,11 +100,11 @@ static void a_quiet_group_is_served_and_wakes(void **state) {
     cluster_deinit(&c);
 }
 
-static void a_silent_node_leads_no_more(void **state) {
+static void an_unreachable_node_loses_its_leaderships(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 73);
-    int gone = busiest(&c);
+    start_cluster(&c, 73);
+    int gone = busiest_node(&c);
     assert_int_not_equal(led_by(&c, gone), 0);
     c.nodes[gone].cut = true;
     cluster_run(&c, 4000);
@@ -118,11 +118,11 @@ static void a_silent_node_leads_no_more(void **state) {
 
 /* The process is healthy and could keep sending heartbeats. It must stop them and give up its
  * leaderships. */
-static void a_node_whose_disk_hangs_leads_no_more(void **state) {
+static void a_node_with_a_hung_disk_loses_its_leaderships(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 74);
-    int sick = busiest(&c);
+    start_cluster(&c, 74);
+    int sick = busiest_node(&c);
     size_t led = led_by(&c, sick);
     c.nodes[sick].disk_ms = 4200;
     struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 1, .value = "v"};
@@ -139,13 +139,13 @@ static void a_node_whose_disk_hangs_leads_no_more(void **state) {
     cluster_deinit(&c);
 }
 
-int beat_tests(void);
-int beat_tests(void) {
+int heartbeat_tests(void);
+int heartbeat_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(idle_groups_send_nothing),
+        cmocka_unit_test(idle_groups_send_only_node_heartbeats),
         cmocka_unit_test(a_quiet_group_is_served_and_wakes),
-        cmocka_unit_test(a_silent_node_leads_no_more),
-        cmocka_unit_test(a_node_whose_disk_hangs_leads_no_more),
+        cmocka_unit_test(an_unreachable_node_loses_its_leaderships),
+        cmocka_unit_test(a_node_with_a_hung_disk_loses_its_leaderships),
     };
     return cmocka_run_group_tests_name("heartbeat", tests, NULL, NULL);
 }

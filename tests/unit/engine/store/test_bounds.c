@@ -24,7 +24,7 @@ static char *large_value(void) {
     return value;
 }
 
-static void start(struct cluster *c, uint64_t seed) {
+static void start_cluster(struct cluster *c, uint64_t seed) {
     struct store_options o = store_options_default();
     o.segment_bytes = SEGMENT_BYTES;
     o.wal_max_bytes = 16 * SEGMENT_BYTES;
@@ -36,10 +36,10 @@ static void start(struct cluster *c, uint64_t seed) {
 
 /* All writes arrive between two WAL batches. Those that do not fit are rejected without any other
  * effect. */
-static void a_round_admits_no_more_than_the_log_takes(void **state) {
+static void a_round_admits_only_writes_that_fit_the_log(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 41);
+    start_cluster(&c, 41);
     char *value = large_value();
     int leader = cluster_leader(&c), done = 0;
     uint64_t tokens[CLIENTS];
@@ -125,7 +125,7 @@ int bound_tests(void);
 int bound_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(memory_stays_within_the_budget),
-        cmocka_unit_test(a_round_admits_no_more_than_the_log_takes),
+        cmocka_unit_test(a_round_admits_only_writes_that_fit_the_log),
     };
     return cmocka_run_group_tests_name("bounds", tests, NULL, NULL);
 }

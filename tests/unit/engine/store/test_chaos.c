@@ -36,14 +36,14 @@ struct chaos {
     uint64_t crashes, cuts, writes, reads, unknown, rots;
 };
 
-static bool healthy(const struct chaos *x) {
+static bool all_nodes_healthy(const struct chaos *x) {
     for (int i = 0; i < NODES; i++)
         if (x->c->nodes[i].store == NULL || x->c->nodes[i].cut)
             return false;
     return true;
 }
 
-static void write_some(struct chaos *x, struct writer *w) {
+static void send_write(struct chaos *x, struct writer *w) {
     static char before[NODES][32], after[NODES][32];
     snprintf(before[0], sizeof before[0], "%llu", (unsigned long long)w->acked);
     snprintf(after[0], sizeof after[0], "%llu", (unsigned long long)w->acked + 1);
@@ -63,7 +63,7 @@ static void write_some(struct chaos *x, struct writer *w) {
     w->token = cluster_send(x->c, w->node, &op);
 }
 
-static void hear_write(struct chaos *x, struct writer *w) {
+static void poll_write(struct chaos *x, struct writer *w) {
     const struct reply *r = cluster_peek(x->c, w->token);
     if (r == NULL) {
         if (x->c->nodes[w->node].store == NULL)
@@ -97,7 +97,7 @@ static uint64_t value_of(const struct reply *r) {
     return value;
 }
 
-static void read_some(struct chaos *x, struct writer *w) {
+static void check_read(struct chaos *x, struct writer *w) {
     struct op op = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = w->key, .consistent = true};
     int node = (int)tc_prng_below(&x->prng, NODES);
     if (x->c->nodes[node].store == NULL)
@@ -112,9 +112,9 @@ static void read_some(struct chaos *x, struct writer *w) {
     x->reads++;
 }
 
-static void hurt(struct chaos *x) {
+static void inject_fault(struct chaos *x) {
     int n = (int)tc_prng_below(&x->prng, NODES);
-    if (!healthy(x) || x->ms < 3000)
+    if (!all_nodes_healthy(x) || x->ms < 3000)
         return;
     switch (tc_prng_below(&x->prng, 8)) {
     case 0: /* all nodes lose power */
@@ -143,7 +143,7 @@ static void hurt(struct chaos *x) {
     }
 }
 
-static void heal(struct chaos *x) {
+static void end_expired_faults(struct chaos *x) {
     for (int i = 0; i < NODES; i++) {
         if (x->c->nodes[i].store == NULL && x->ms >= x->down_until_ms[i])
             cluster_start(x->c, i);
@@ -154,13 +154,13 @@ static void heal(struct chaos *x) {
 
 static void writer_step(struct chaos *x, struct writer *w) {
     if (w->token)
-        hear_write(x, w);
+        poll_write(x, w);
     else if (tc_prng_chance(&x->prng, 1, 8))
-        write_some(x, w);
+        send_write(x, w);
     if (w->id && x->ms - w->since_ms > PATIENCE_MS)
         fail_msg("a write found no leader in %d ms", PATIENCE_MS);
     if (tc_prng_chance(&x->prng, 1, 40))
-        read_some(x, w);
+        check_read(x, w);
 }
 
 static void chaos_run(uint64_t seed, uint64_t length_ms) {
@@ -179,15 +179,15 @@ static void chaos_run(uint64_t seed, uint64_t length_ms) {
     for (int i = 0; i < WRITERS; i++)
         x.writers[i].key = i;
     for (; x.ms < length_ms; x.ms++) {
-        heal(&x);
+        end_expired_faults(&x);
         if (tc_prng_chance(&x.prng, 1, 1500))
-            hurt(&x);
+            inject_fault(&x);
         for (int i = 0; i < WRITERS; i++)
             writer_step(&x, &x.writers[i]);
         cluster_run(&c, 1);
     }
-    for (x.ms += 10000; !healthy(&x);)
-        heal(&x);
+    for (x.ms += 10000; !all_nodes_healthy(&x);)
+        end_expired_faults(&x);
     c.loss_permille = 0;
     cluster_run(&c, 15000);
     cluster_assert_equal(&c);
@@ -201,7 +201,7 @@ static void chaos_run(uint64_t seed, uint64_t length_ms) {
     cluster_deinit(&c);
 }
 
-static void writes_happen_once_whatever_breaks(void **state) {
+static void writes_apply_exactly_once_under_faults(void **state) {
     (void)state;
     const char *from = getenv("STORE_SEED");
     uint64_t first = from ? strtoull(from, NULL, 10) : 1;
@@ -217,7 +217,7 @@ int chaos_tests(void);
 
 int chaos_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(writes_happen_once_whatever_breaks),
+        cmocka_unit_test(writes_apply_exactly_once_under_faults),
     };
     return cmocka_run_group_tests_name("chaos", tests, NULL, NULL);
 }

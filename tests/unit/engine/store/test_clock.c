@@ -43,13 +43,13 @@ static void put_timed(struct cluster *c, const char *sk, uint64_t seconds) {
 }
 
 /* For each offset, leadership is transferred until the node with the wrong clock leads. */
-static void no_item_goes_early_by_a_wrong_clock(void **state) {
+static void a_wrong_clock_expires_no_item_early(void **state) {
     const int64_t offs[] = {2 * HOUR, -2 * HOUR, 10 * YEAR, -10 * YEAR};
     struct cluster *c = *state;
     uint64_t now_s = tc_clock_wall(&c->clock.clock).unix_ns / (uint64_t)S;
     struct own_clock wrong = own_clock(c);
     int n = index_leader(c, GID);
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     put_timed(c, "soon", now_s + 20);
     put_timed(c, "in an hour", now_s + 3600);
     put_timed(c, "in six years", now_s + UINT64_C(6) * 365 * 86400);
@@ -86,9 +86,9 @@ static uint64_t hlc_ns(struct cluster *c) {
 /* All clocks jump ten years ahead and then back. The log's hybrid time still orders the entries,
  * but it is not used to expire items. This also holds after the log is trimmed and the nodes
  * restart. */
-static void a_log_that_was_dragged_ahead_goes_on(void **state) {
+static void a_log_with_future_timestamps_keeps_working(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     c->clock.wall_offset_ns += (uint64_t)(10 * YEAR);
     cluster_run(c, 1000);
     index_put(c, GID, ITEM("a", "1", "5", ""));
@@ -116,11 +116,11 @@ static void a_log_that_was_dragged_ahead_goes_on(void **state) {
 
 /* A request that was applied just before the clocks jumped is still deduplicated after a
  * restart. */
-static void a_leap_does_not_hide_request_ids(void **state) {
+static void request_ids_survive_a_clock_jump(void **state) {
     struct cluster *c = *state;
     const uint64_t id = 77777;
     tc_err err = TC_OK;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     Tercet__Pb__ItemReply *first =
         index_write_item(c, GID, TERCET__PB__ITEM_OP__ITEM_PUT, ITEM("a", "1", "5", ""), id, &err);
     assert_int_equal(err, TC_OK);
@@ -144,9 +144,9 @@ int clock_tests(void);
 int clock_tests(void) {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, index_setup, index_teardown)
     const struct CMUnitTest tests[] = {
-        TEST(no_item_goes_early_by_a_wrong_clock),
-        TEST(a_log_that_was_dragged_ahead_goes_on),
-        TEST(a_leap_does_not_hide_request_ids),
+        TEST(a_wrong_clock_expires_no_item_early),
+        TEST(a_log_with_future_timestamps_keeps_working),
+        TEST(request_ids_survive_a_clock_jump),
     };
     return cmocka_run_group_tests_name("clock", tests, NULL, NULL);
 }

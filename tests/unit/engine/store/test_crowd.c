@@ -10,7 +10,7 @@ enum {
     STEP_MS = 10,
 };
 
-static void start(struct cluster *c, uint64_t seed) {
+static void start_cluster(struct cluster *c, uint64_t seed) {
     struct store_options o = store_options_default();
     o.archive_required = false;
     cluster_init(c, seed, &o);
@@ -19,30 +19,30 @@ static void start(struct cluster *c, uint64_t seed) {
 
 /* Write once every STEP_MS for `ms`, while node `overloaded` reports a queueing delay of waited_ms.
  * Return the number of throttled writes. */
-static int write_on(struct cluster *c, int crowded, uint64_t waited_ms, int ms) {
+static int write_under_delay(struct cluster *c, int overloaded, uint64_t waited_ms, int ms) {
     int refused = 0, leader = cluster_wait_leader(c);
     for (int i = 0; i < ms / STEP_MS; i++) {
         struct op put = {.op = PUT, .key = i % 10, .value = "v"};
-        store_waited(c->nodes[crowded].store, waited_ms * MS);
+        store_waited(c->nodes[overloaded].store, waited_ms * MS);
         refused += cluster_do(c, leader, &put) == TC_ETHROTTLED;
         cluster_run(c, STEP_MS);
     }
     return refused;
 }
 
-static void a_crowded_node_refuses_and_recovers(void **state) {
+static void an_overloaded_node_throttles_and_recovers(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 61);
+    start_cluster(&c, 61);
     int leader = cluster_wait_leader(&c);
     struct store *s = c.nodes[leader].store;
-    assert_int_equal(write_on(&c, leader, 1, 2000), 0);
+    assert_int_equal(write_under_delay(&c, leader, 1, 2000), 0);
     assert_int_equal(store_room(s).share, 1000);
-    assert_true(write_on(&c, leader, 200, 5000) > 50);
+    assert_true(write_under_delay(&c, leader, 200, 5000) > 50);
     assert_true(store_room(s).share < 300);
     assert_true(store_counters(s)->throttled_node > 50);
-    (void)write_on(&c, leader, 1, 20000);
-    assert_int_equal(write_on(&c, leader, 1, 2000), 0);
+    (void)write_under_delay(&c, leader, 1, 20000);
+    assert_int_equal(write_under_delay(&c, leader, 1, 2000), 0);
     assert_int_equal(store_room(s).share, 1000);
     cluster_assert_equal(&c);
     cluster_deinit(&c);
@@ -52,7 +52,7 @@ static void a_crowded_node_refuses_and_recovers(void **state) {
 static void rounds_longer_than_a_step_count_as_waiting(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 61);
+    start_cluster(&c, 61);
     struct store *s = c.nodes[cluster_wait_leader(&c)].store;
     for (int round = 0; round < 10; round++) {
         for (uint64_t ms = STEP_MS; ms <= 500; ms += STEP_MS) {
@@ -68,13 +68,13 @@ static void rounds_longer_than_a_step_count_as_waiting(void **state) {
 }
 
 /* A short stall of the node does not count as overload. */
-static void a_stall_throttles_nobody(void **state) {
+static void a_short_stall_causes_no_throttling(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 61);
+    start_cluster(&c, 61);
     int leader = cluster_wait_leader(&c);
     for (int i = 0; i < 5; i++) {
-        assert_int_equal(write_on(&c, leader, 1, 500), 0);
+        assert_int_equal(write_under_delay(&c, leader, 1, 500), 0);
         cluster_run(&c, 200);
         store_waited(c.nodes[leader].store, 200 * MS);
         cluster_run(&c, 100);
@@ -83,16 +83,16 @@ static void a_stall_throttles_nobody(void **state) {
     cluster_deinit(&c);
 }
 
-static void a_leader_heeds_its_followers_node(void **state) {
+static void a_leader_throttles_for_an_overloaded_follower(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 62);
+    start_cluster(&c, 62);
     int leader = cluster_wait_leader(&c), follower = (leader + 1) % NODES;
-    assert_true(write_on(&c, follower, 200, 8000) > 20);
+    assert_true(write_under_delay(&c, follower, 200, 8000) > 20);
     /* The leader itself is not overloaded. */
     assert_int_equal(store_room(c.nodes[leader].store).share, 1000);
-    (void)write_on(&c, follower, 1, 20000);
-    assert_int_equal(write_on(&c, follower, 1, 2000), 0);
+    (void)write_under_delay(&c, follower, 1, 20000);
+    assert_int_equal(write_under_delay(&c, follower, 1, 2000), 0);
     cluster_deinit(&c);
 }
 
@@ -101,7 +101,7 @@ enum {
 };
 
 /* Send one batch of a bulk load, retrying until it is accepted. Return the number of rejections. */
-static int fill(struct cluster *c, int node, int first) {
+static int send_fill_batch(struct cluster *c, int node, int first) {
     Tercet__Pb__FillRequest req = TERCET__PB__FILL_REQUEST__INIT;
     struct tc_buf key[FILL_ITEMS] = {{0}}, item[FILL_ITEMS] = {{0}};
     ProtobufCBinaryData keys[FILL_ITEMS], items[FILL_ITEMS];
@@ -131,41 +131,41 @@ static int fill(struct cluster *c, int node, int first) {
 }
 
 /* A bulk load yields to client requests but is not starved. */
-static void first_items_give_way_and_come_in(void **state) {
+static void a_bulk_load_yields_to_clients_and_completes(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 63);
+    start_cluster(&c, 63);
     int leader = cluster_wait_leader(&c), refused = 0;
     cluster_run(&c, 100);
     for (int i = 0; i < 10; i++)
-        refused += fill(&c, leader, (i + 1) * FILL_ITEMS);
+        refused += send_fill_batch(&c, leader, (i + 1) * FILL_ITEMS);
     assert_int_equal(refused, 0);
     assert_string_equal(cluster_get(&c, FILL_ITEMS),
                         "first"); /* a client request, which a burst of bulk writes would delay */
-    refused = fill(&c, leader, FILL_ITEMS);
+    refused = send_fill_batch(&c, leader, FILL_ITEMS);
     assert_true(refused > 10 && refused < 100);
     refused = 0;
-    (void)write_on(&c, leader, 200, 5000);
+    (void)write_under_delay(&c, leader, 200, 5000);
     assert_true(store_room(c.nodes[leader].store).share < 300);
     uint64_t began_ns = tc_clock_mono_ns(c.nodes[leader].env.clock);
     for (int i = 0; i < 10; i++) {
         store_waited(c.nodes[leader].store, 200 * MS);
-        refused += fill(&c, leader, (i + 20) * FILL_ITEMS);
+        refused += send_fill_batch(&c, leader, (i + 20) * FILL_ITEMS);
     }
     assert_true(refused > 50);
     assert_true(tc_clock_mono_ns(c.nodes[leader].env.clock) < began_ns + 1000 * MS);
-    (void)write_on(&c, leader, 1, 20000);
+    (void)write_under_delay(&c, leader, 1, 20000);
     assert_string_equal(cluster_get(&c, 29 * FILL_ITEMS), "first");
     cluster_deinit(&c);
 }
 
-int crowd_tests(void) {
+int overload_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_crowded_node_refuses_and_recovers),
+        cmocka_unit_test(an_overloaded_node_throttles_and_recovers),
         cmocka_unit_test(rounds_longer_than_a_step_count_as_waiting),
-        cmocka_unit_test(a_stall_throttles_nobody),
-        cmocka_unit_test(a_leader_heeds_its_followers_node),
-        cmocka_unit_test(first_items_give_way_and_come_in),
+        cmocka_unit_test(a_short_stall_causes_no_throttling),
+        cmocka_unit_test(a_leader_throttles_for_an_overloaded_follower),
+        cmocka_unit_test(a_bulk_load_yields_to_clients_and_completes),
     };
     return cmocka_run_group_tests_name("overload", tests, NULL, NULL);
 }

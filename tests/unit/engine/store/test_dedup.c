@@ -49,8 +49,8 @@ static void assert_same(const struct store_dedup *d, const struct model *m) {
     assert_true(store_dedup_oldest_index(d) == oldest);
 }
 
-static void add(struct store_dedup *d, struct model *m, uint64_t id, uint64_t index,
-                uint64_t now_ns) {
+static void add_to_both(struct store_dedup *d, struct model *m, uint64_t id, uint64_t index,
+                        uint64_t now_ns) {
     store_dedup_add(d, id_of(id), index, now_ns);
     m->slots[m->end].id = id;
     m->slots[m->end].index = index;
@@ -58,7 +58,7 @@ static void add(struct store_dedup *d, struct model *m, uint64_t id, uint64_t in
     m->slots[m->end++].added_ns = now_ns;
 }
 
-static void ids_come_and_go(void **state) {
+static void adding_and_expiring_match_the_model(void **state) {
     (void)state;
     static struct model m;
     struct store_dedup d = {0};
@@ -71,7 +71,7 @@ static void ids_come_and_go(void **state) {
         store_dedup_expire(&d, now_ns);
         while (m.first < m.end && now_ns > m.slots[m.first].added_ns + STORE_DEDUP_KEEP_NS)
             m.first++;
-        add(&d, &m, tc_prng_below(&p, IDS), 2 * i, now_ns);
+        add_to_both(&d, &m, tc_prng_below(&p, IDS), 2 * i, now_ns);
         /* This index is already applied, so it is ignored. */
         store_dedup_add(&d, id_of(IDS), 2 * i, now_ns);
         if (i % 97 == 0)
@@ -84,7 +84,7 @@ static void ids_come_and_go(void **state) {
 
 /* A merged group starts with the ids of both parents, ordered by index and placed before its
  * own. */
-static void tables_are_joined(void **state) {
+static void tables_of_merged_groups_are_combined(void **state) {
     (void)state;
     struct store_dedup left = {0}, right = {0}, older = {0}, others = {0}, own = {0};
     for (uint64_t i = 1; i <= 50; i++) {
@@ -116,8 +116,8 @@ static void tables_are_joined(void **state) {
 int dedup_tests(void);
 int dedup_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ids_come_and_go),
-        cmocka_unit_test(tables_are_joined),
+        cmocka_unit_test(adding_and_expiring_match_the_model),
+        cmocka_unit_test(tables_of_merged_groups_are_combined),
     };
     return cmocka_run_group_tests_name("dedup", tests, NULL, NULL);
 }

@@ -47,7 +47,7 @@ static void the_newest_directory_is_kept(void **state) {
 
 /* After `tercet upgrade finalize`, the store may contain formats that an older version cannot
  * read. */
-static void a_version_that_is_too_old_does_not_open(void **state) {
+static void a_newer_format_level_prevents_opening(void **state) {
     struct cluster *c = *state;
     struct node *n = &c->nodes[0];
     struct store_options o = c->options;
@@ -76,7 +76,7 @@ static void a_version_that_is_too_old_does_not_open(void **state) {
     tc_buf_deinit(&diag);
 }
 
-static void a_damaged_directory_is_forgotten(void **state) {
+static void a_damaged_directory_is_discarded(void **state) {
     struct cluster *c = *state;
     Tercet__Pb__Directory d = TERCET__PB__DIRECTORY__INIT;
     cluster_report_directory(c, 5);
@@ -93,8 +93,8 @@ int directory_tests(void) {
 #define T(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
     const struct CMUnitTest tests[] = {
         T(the_newest_directory_is_kept),
-        T(a_version_that_is_too_old_does_not_open),
-        T(a_damaged_directory_is_forgotten),
+        T(a_newer_format_level_prevents_opening),
+        T(a_damaged_directory_is_discarded),
     };
     return cmocka_run_group_tests_name("directory", tests, NULL, NULL);
 }

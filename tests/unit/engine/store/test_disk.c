@@ -12,7 +12,7 @@
 #define PUT TERCET__PB__ITEM_OP__ITEM_PUT
 #define DEL TERCET__PB__ITEM_OP__ITEM_DELETE
 
-static struct store_options options(void) {
+static struct store_options test_options(void) {
     struct store_options o = store_options_default();
     o.segment_bytes = 4u << 20;
     o.wal_max_bytes = 64u << 20;
@@ -21,7 +21,7 @@ static struct store_options options(void) {
     return o;
 }
 
-static void start(struct cluster *c, uint64_t seed, const struct store_options *o) {
+static void start_cluster(struct cluster *c, uint64_t seed, const struct store_options *o) {
     cluster_init(c, seed, o);
     cluster_create_group(c);
     cluster_wait_leader(c);
@@ -57,8 +57,8 @@ static void fail_a_write(struct cluster *c, int victim) {
 static void the_second_failure_within_a_day_drains_the_store(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = options();
-    start(&c, 51, &o);
+    struct store_options o = test_options();
+    start_cluster(&c, 51, &o);
     int victim = (cluster_wait_leader(&c) + 1) % NODES;
     fail_a_write(&c, victim);
     assert_int_equal(store_disk(c.nodes[victim].store).errors, 1);
@@ -81,8 +81,8 @@ static void the_second_failure_within_a_day_drains_the_store(void **state) {
 static void failures_before_one_exit_count_once(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = options();
-    start(&c, 57, &o);
+    struct store_options o = test_options();
+    start_cluster(&c, 57, &o);
     store__disk_failed(c.nodes[0].store, "a new replica could not be written");
     c.clock.now_ns += 1000;
     store__disk_failed(c.nodes[0].store, "a checkpoint could not be written");
@@ -93,11 +93,11 @@ static void failures_before_one_exit_count_once(void **state) {
     cluster_deinit(&c);
 }
 
-static void marks_stand_in_two_places(void **state) {
+static void failures_are_recorded_in_two_places(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = options();
-    start(&c, 52, &o);
+    struct store_options o = test_options();
+    start_cluster(&c, 52, &o);
     int victim = (cluster_wait_leader(&c) + 1) % NODES;
     struct node *n = &c.nodes[victim];
     assert_int_equal(tc_fs_mkdir(n->env.fs, "elsewhere"), TC_OK);
@@ -130,7 +130,7 @@ static const char *replica_state(struct cluster *c, int node) {
 /* ---- a full disk */
 
 /* Set the capacity of a node's disk so that used_permille of it is in use. */
-static void set_fill(struct node *n, uint64_t used_permille) {
+static void set_disk_usage(struct node *n, uint64_t used_permille) {
     struct tc_fs_space space;
     sim_fs_set_capacity(n->fs, UINT64_C(1) << 60);
     assert_int_equal(tc_fs_space(n->env.fs, "d", &space), TC_OK);
@@ -138,15 +138,15 @@ static void set_fill(struct node *n, uint64_t used_permille) {
     sim_fs_set_capacity(n->fs, used * 1000 / used_permille);
 }
 
-static void a_full_disk_refuses_what_grows(void **state) {
+static void a_full_disk_rejects_puts_but_allows_deletes(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = options();
-    start(&c, 53, &o);
+    struct store_options o = test_options();
+    start_cluster(&c, 53, &o);
     cluster_put(&c, 1, "before");
     cluster_run(&c, 3000);
     for (int i = 0; i < NODES; i++)
-        set_fill(&c.nodes[i], 960);
+        set_disk_usage(&c.nodes[i], 960);
     cluster_run(&c, 2000);
     int leader = cluster_wait_leader(&c);
     assert_int_equal(store_disk(c.nodes[leader].store).fill, DISK_NO_WRITES);
@@ -163,15 +163,15 @@ static void a_full_disk_refuses_what_grows(void **state) {
     cluster_deinit(&c);
 }
 
-static void a_disk_that_is_full_at_the_start_has_not_failed(void **state) {
+static void a_full_disk_at_startup_is_not_a_failure(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = options();
-    start(&c, 58, &o);
+    struct store_options o = test_options();
+    start_cluster(&c, 58, &o);
     cluster_put(&c, 1, "before");
     for (int restarts = 0; restarts < 3; restarts++) {
         cluster_stop(&c, 0, /* power_loss= */ false);
-        set_fill(&c.nodes[0], 990);
+        set_disk_usage(&c.nodes[0], 990);
         cluster_start(&c, 0);
         cluster_run(&c, 3000);
         cluster_put(&c, 2, "the others serve");
@@ -188,11 +188,11 @@ static void a_disk_that_is_full_at_the_start_has_not_failed(void **state) {
 static void a_nearly_full_disk_leads_nothing_and_takes_no_replica(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = options();
-    start(&c, 54, &o);
+    struct store_options o = test_options();
+    start_cluster(&c, 54, &o);
     cluster_run(&c, 3000);
     int before = cluster_wait_leader(&c);
-    set_fill(&c.nodes[before], 910);
+    set_disk_usage(&c.nodes[before], 910);
     cluster_run(&c, 3000);
     int after = cluster_wait_leader(&c);
     assert_int_not_equal(after, before);
@@ -211,14 +211,14 @@ static void a_nearly_full_disk_leads_nothing_and_takes_no_replica(void **state) 
 }
 
 /* When all three disks are nearly full, leadership must not circulate forever. */
-static void a_leadership_without_a_better_place_stays(void **state) {
+static void leadership_settles_when_all_disks_are_nearly_full(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = options();
-    start(&c, 55, &o);
+    struct store_options o = test_options();
+    start_cluster(&c, 55, &o);
     cluster_run(&c, 3000);
     for (int i = 0; i < NODES; i++)
-        set_fill(&c.nodes[i], 910);
+        set_disk_usage(&c.nodes[i], 910);
     cluster_run(&c, 20000);
     uint64_t given = 0;
     for (int i = 0; i < NODES; i++)
@@ -230,14 +230,14 @@ static void a_leadership_without_a_better_place_stays(void **state) {
 
 /* A node without space for checkpoints and segments keeps running, and recovers when space is
  * freed. */
-static void no_space_for_a_checkpoint_is_not_the_end(void **state) {
+static void a_store_survives_a_checkpoint_without_space(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = options();
+    struct store_options o = test_options();
     o.checkpoint_ms = 200;
-    start(&c, 56, &o);
+    start_cluster(&c, 56, &o);
     int victim = (cluster_wait_leader(&c) + 1) % NODES;
-    set_fill(&c.nodes[victim], 1000);
+    set_disk_usage(&c.nodes[victim], 1000);
     char value[400];
     memset(value, 'x', sizeof value - 1);
     value[sizeof value - 1] = 0;
@@ -255,16 +255,16 @@ static void no_space_for_a_checkpoint_is_not_the_end(void **state) {
 
 /* Applying a schema writes it to disk, which fails on the full disk. The replica must retry as soon
  * as there is space, even though a checkpoint would have nothing to write. */
-static void what_found_no_room_is_applied_later(void **state) {
+static void a_stalled_entry_is_applied_when_space_returns(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = options();
+    struct store_options o = test_options();
     o.checkpoint_ms = 200;
-    start(&c, 60, &o);
+    start_cluster(&c, 60, &o);
     cluster_put(&c, 1, "before");
     cluster_run(&c, 3000);
     int leader = cluster_wait_leader(&c), victim = (leader + 1) % NODES;
-    set_fill(&c.nodes[victim], 1000);
+    set_disk_usage(&c.nodes[victim], 1000);
     struct index_schema s = {.version = 1,
                              .kind = INDEX_TABLE,
                              .hash = {TC_SLICE_LIT("pk"), ITEM_S},
@@ -292,13 +292,13 @@ static void what_found_no_room_is_applied_later(void **state) {
 
 /* ---- a slow disk */
 
-static void a_slow_disk_gives_its_leaderships_away_and_drains(void **state) {
+static void a_slow_disk_transfers_leaderships_and_drains(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = options();
+    struct store_options o = test_options();
     o.disk.slow_window_ns = 2000000000;
     o.disk.slow_drain_ns = 10000000000;
-    start(&c, 57, &o);
+    start_cluster(&c, 57, &o);
     int slow = cluster_wait_leader(&c);
     c.nodes[slow].disk_ms = 700;
     for (int i = 0; i < 300; i++) {
@@ -324,7 +324,7 @@ static void a_slow_disk_gives_its_leaderships_away_and_drains(void **state) {
 /* ---- corruption */
 
 /* Flip a bit in the first occurrence of `text` in a node's log while the node is running. */
-static void rot_text(struct node *n, const char *text) {
+static void corrupt_text(struct node *n, const char *text) {
     struct tc_file *f = NULL;
     uint64_t size = 0;
     const char *path = "d/wal/seg-0000";
@@ -341,13 +341,13 @@ static void rot_text(struct node *n, const char *text) {
 
 /* The leader's log is corrupted in entries that a returning follower needs. The leader fetches them
  * from the third replica without a restart, and the follower catches up without a snapshot. */
-static void log_rot_is_repaired_while_running(void **state) {
+static void log_corruption_is_repaired_while_running(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = options();
+    struct store_options o = test_options();
     o.checkpoint_ms = 600000;
     o.wal_cache_bytes = 0;
-    start(&c, 58, &o);
+    start_cluster(&c, 58, &o);
     int behind = (cluster_wait_leader(&c) + 1) % NODES;
     cluster_stop(&c, behind, false);
     cluster_wait_leader(&c);
@@ -370,8 +370,8 @@ static void log_rot_is_repaired_while_running(void **state) {
         cluster_run(&c, 500);
     }
     assert_int_equal(cluster_leader(&c), leader);
-    rot_text(&c.nodes[leader], "value-0007-here");
-    rot_text(&c.nodes[leader], "value-0019-here");
+    corrupt_text(&c.nodes[leader], "value-0007-here");
+    corrupt_text(&c.nodes[leader], "value-0019-here");
     cluster_start(&c, behind);
     cluster_run(&c, 20000);
     cluster_wait_leader(&c);
@@ -400,9 +400,9 @@ static void log_rot_is_repaired_while_running(void **state) {
 static void an_unreadable_page_is_a_damaged_page(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = options();
+    struct store_options o = test_options();
     o.checkpoint_ms = 500;
-    start(&c, 59, &o);
+    start_cluster(&c, 59, &o);
     for (int i = 0; i < 30; i++)
         cluster_put(&c, i, "value");
     cluster_run(&c, 2000);
@@ -425,15 +425,15 @@ int disk_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_second_failure_within_a_day_drains_the_store),
         cmocka_unit_test(failures_before_one_exit_count_once),
-        cmocka_unit_test(marks_stand_in_two_places),
-        cmocka_unit_test(a_full_disk_refuses_what_grows),
-        cmocka_unit_test(a_disk_that_is_full_at_the_start_has_not_failed),
+        cmocka_unit_test(failures_are_recorded_in_two_places),
+        cmocka_unit_test(a_full_disk_rejects_puts_but_allows_deletes),
+        cmocka_unit_test(a_full_disk_at_startup_is_not_a_failure),
         cmocka_unit_test(a_nearly_full_disk_leads_nothing_and_takes_no_replica),
-        cmocka_unit_test(a_leadership_without_a_better_place_stays),
-        cmocka_unit_test(no_space_for_a_checkpoint_is_not_the_end),
-        cmocka_unit_test(what_found_no_room_is_applied_later),
-        cmocka_unit_test(a_slow_disk_gives_its_leaderships_away_and_drains),
-        cmocka_unit_test(log_rot_is_repaired_while_running),
+        cmocka_unit_test(leadership_settles_when_all_disks_are_nearly_full),
+        cmocka_unit_test(a_store_survives_a_checkpoint_without_space),
+        cmocka_unit_test(a_stalled_entry_is_applied_when_space_returns),
+        cmocka_unit_test(a_slow_disk_transfers_leaderships_and_drains),
+        cmocka_unit_test(log_corruption_is_repaired_while_running),
         cmocka_unit_test(an_unreadable_page_is_a_damaged_page),
     };
     return cmocka_run_group_tests_name("disk", tests, NULL, NULL);

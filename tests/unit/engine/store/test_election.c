@@ -6,7 +6,7 @@ enum {
     FIRST_GID = 100,
 };
 
-static void start(struct cluster *c, uint64_t seed) {
+static void start_cluster(struct cluster *c, uint64_t seed) {
     struct store_options o = store_options_default();
     o.archive_required = false;
     o.segment_bytes = 4u << 20;
@@ -18,14 +18,14 @@ static void start(struct cluster *c, uint64_t seed) {
     cluster_run(c, 5000);
 }
 
-static uint64_t elections(const struct cluster *c) {
+static uint64_t count_elections(const struct cluster *c) {
     uint64_t count = 0;
     for (int i = 0; i < NODES; i++)
         count += c->nodes[i].store ? store_counters(c->nodes[i].store)->elections : 0;
     return count;
 }
 
-static size_t led(const struct cluster *c, int without) {
+static size_t count_leaders(const struct cluster *c, int without) {
     size_t sum = 0, here = 0, all = 0;
     for (int i = 0; i < NODES; i++) {
         if (i == without || c->nodes[i].store == NULL)
@@ -37,7 +37,7 @@ static size_t led(const struct cluster *c, int without) {
 }
 
 /* Return the node that serves GID, or -1 if there is none. Node `without` is skipped. */
-static int serving(struct cluster *c, int without) {
+static int serving_node(struct cluster *c, int without) {
     struct op get = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = 1, .consistent = true};
     for (int i = 0; i < NODES; i++)
         if (i != without && cluster_do(c, i, &get) == TC_OK)
@@ -45,36 +45,37 @@ static int serving(struct cluster *c, int without) {
     return -1;
 }
 
-static void a_node_that_was_slow_keeps_what_it_led(void **state) {
+static void a_briefly_unreachable_node_keeps_its_leaderships(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 81);
-    uint64_t before = elections(&c);
+    start_cluster(&c, 81);
+    uint64_t before = count_elections(&c);
     for (int i = 0; i < NODES; i++) {
         c.nodes[i].cut = true;
         cluster_run(&c, 900); /* heartbeats are missed and leases expire */
         c.nodes[i].cut = false;
         cluster_run(&c, 2000);
     }
-    assert_int_equal(elections(&c), before);
-    assert_int_equal(led(&c, /* without= */ -1), GROUPS + 1);
-    assert_int_not_equal(serving(&c, /* without= */ -1), -1);
+    assert_int_equal(count_elections(&c), before);
+    assert_int_equal(count_leaders(&c, /* without= */ -1), GROUPS + 1);
+    assert_int_not_equal(serving_node(&c, /* without= */ -1), -1);
     cluster_deinit(&c);
 }
 
-static void a_group_that_is_asked_for_does_not_wait(void **state) {
+static void a_request_triggers_an_early_election(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 82);
-    int gone = serving(&c, /* without= */ -1);
+    start_cluster(&c, 82);
+    int gone = serving_node(&c, /* without= */ -1);
     c.nodes[gone].cut = true;
     cluster_run(&c, 600); /* the others notice that it is unreachable */
-    assert_int_equal(serving(&c, gone), -1);
+    assert_int_equal(serving_node(&c, gone), -1);
     cluster_run(&c, 700); /* the rest of the lease, plus an election */
-    assert_int_not_equal(serving(&c, gone), -1);
-    assert_true(led(&c, gone) < GROUPS + 1); /* groups without requests are still waiting */
+    assert_int_not_equal(serving_node(&c, gone), -1);
+    assert_true(count_leaders(&c, gone) <
+                GROUPS + 1); /* groups without requests are still waiting */
     cluster_run(&c, 4000);
-    assert_int_equal(led(&c, gone), GROUPS + 1);
+    assert_int_equal(count_leaders(&c, gone), GROUPS + 1);
     cluster_deinit(&c);
 }
 
@@ -87,7 +88,7 @@ static uint64_t always_starved(void *user) {
 static void starved_nodes_serve_after_a_restart(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 83);
+    start_cluster(&c, 83);
     for (int i = 0; i < NODES; i++) {
         cluster_stop(&c, i, /* power_loss= */ true);
         c.nodes[i].env.starved_ns = always_starved;
@@ -95,12 +96,12 @@ static void starved_nodes_serve_after_a_restart(void **state) {
     for (int i = 0; i < NODES; i++)
         cluster_start(&c, i);
     cluster_run(&c, 600);
-    assert_int_equal(serving(&c, /* without= */ -1), -1);
+    assert_int_equal(serving_node(&c, /* without= */ -1), -1);
     cluster_run(&c, 1500);
-    assert_int_not_equal(serving(&c, /* without= */ -1), -1);
+    assert_int_not_equal(serving_node(&c, /* without= */ -1), -1);
     cluster_run(&c, 20000);
-    assert_int_equal(led(&c, /* without= */ -1), GROUPS + 1);
-    assert_true(elections(&c) <= 2 * (GROUPS + 1));
+    assert_int_equal(count_leaders(&c, /* without= */ -1), GROUPS + 1);
+    assert_true(count_elections(&c) <= 2 * (GROUPS + 1));
     for (int i = 0; i < NODES; i++)
         assert_false(store_disk(c.nodes[i].store).slow);
     cluster_deinit(&c);
@@ -109,8 +110,8 @@ static void starved_nodes_serve_after_a_restart(void **state) {
 int election_tests(void);
 int election_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_node_that_was_slow_keeps_what_it_led),
-        cmocka_unit_test(a_group_that_is_asked_for_does_not_wait),
+        cmocka_unit_test(a_briefly_unreachable_node_keeps_its_leaderships),
+        cmocka_unit_test(a_request_triggers_an_early_election),
         cmocka_unit_test(starved_nodes_serve_after_a_restart),
     };
     return cmocka_run_group_tests_name("election", tests, NULL, NULL);

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-static uint64_t expired(struct cluster *c) {
+static uint64_t count_expired(struct cluster *c) {
     uint64_t count = 0;
     for (int n = 0; n < NODES; n++)
         count += c->nodes[n].store ? store_counters(c->nodes[n].store)->expired : 0;
@@ -35,9 +35,9 @@ static void put_timed(struct cluster *c, const char *sk, uint64_t seconds) {
     put_text_timed(c, sk, seconds, "");
 }
 
-static void items_go_when_their_time_has_come(void **state) {
+static void expired_items_are_deleted(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     put_timed(c, "soon", wall_s(c) + 5);
     put_timed(c, "later", wall_s(c) + 1000);
     put_timed(c, "long ago", wall_s(c) - STORE_EXPIRE_PAST_S - 100); /* too old to count as a TTL */
@@ -46,30 +46,30 @@ static void items_go_when_their_time_has_come(void **state) {
     put_text_timed(c, "with a fraction", wall_s(c) + 4, ".250001");
     cluster_run(c, 3000);
     index_check_rows(c, GID, 5);
-    assert_int_equal(expired(c), 0);
+    assert_int_equal(count_expired(c), 0);
     cluster_run(c, 6000);
     index_check_rows(c, GID, 3);
-    assert_int_equal(expired(c), 2);
+    assert_int_equal(count_expired(c), 2);
     Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
-    index_range_is(c, &req, "laterlong agorenewed");
+    index_assert_range(c, &req, "laterlong agorenewed");
 }
 
-static void a_text_is_no_expiry_time(void **state) {
+static void invalid_ttl_values_are_ignored(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     index_put(c, GID, ITEM("a", "1", "5", ",\"t\":{\"S\":\"1000000001\"}"));
     index_put(c, GID, ITEM("a", "2", "5", ",\"t\":{\"N\":\"-5\"}"));
     index_put(c, GID, ITEM("a", "3", "5", ",\"t\":{\"N\":\"0.5\"}"));
     cluster_run(c, 3000);
     index_check_rows(c, GID, 3);
-    assert_int_equal(expired(c), 0);
+    assert_int_equal(count_expired(c), 0);
 }
 
 /* The next leader deletes the items that expired while the group had no leader, each exactly
  * once. */
-static void another_leader_goes_on_with_expiry(void **state) {
+static void a_new_leader_resumes_expiry(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     char sk[16];
     for (int i = 0; i < 150; i++) {
         snprintf(sk, sizeof sk, "%d", i);
@@ -83,7 +83,7 @@ static void another_leader_goes_on_with_expiry(void **state) {
     (void)index_leader(c, GID);
     cluster_run(c, 10000);
     index_check_rows(c, GID, 0);
-    assert_int_equal(expired(c), 150);
+    assert_int_equal(count_expired(c), 150);
     const struct replica *r = store__find(c->nodes[0].store, GID);
     /* Only the backfill rows remain; the collection row is deleted too. */
     assert_int_equal(r->data.aux.count, 2);
@@ -111,9 +111,9 @@ static uint64_t count_rows(struct cluster *c) {
 
 /* An older version ignored fractional TTL values. It wrote expiry rows only for the other items and
  * marked the backfill as done. */
-static void rows_of_an_older_version_are_completed(void **state) {
+static void missing_expiry_rows_are_backfilled_after_an_upgrade(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     put_text_timed(c, "1", wall_s(c) + 90, ".5");
     put_text_timed(c, "2", wall_s(c) + 90, "");
     struct replica *r = store__find(c->nodes[index_leader(c, GID)].store, GID);
@@ -169,9 +169,9 @@ static void put_many(struct cluster *c, int count) {
     }
 }
 
-static void rows_go_when_expiry_times_are_disabled(void **state) {
+static void disabling_ttl_deletes_the_expiry_rows(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     put_many(c, 400);
     assert_int_equal(count_rows(c), 400);
     set_ttl(c, 2, NULL);
@@ -180,18 +180,18 @@ static void rows_go_when_expiry_times_are_disabled(void **state) {
     assert_true(left > 0);
     cluster_run(c, 2000);
     assert_int_equal(count_rows(c), 0);
-    assert_int_equal(expired(c), 0);
+    assert_int_equal(count_expired(c), 0);
     put_timed(c, "late", wall_s(c) + 5);
     cluster_run(c, 10000);
     assert_int_equal(count_rows(c), 0);
-    assert_int_equal(expired(c), 0);
+    assert_int_equal(count_expired(c), 0);
 }
 
 /* TTL is enabled again before an old expiry row is swept. The row comes due, but the item has a
  * later expiry time and must remain. */
-static void a_row_that_was_left_deletes_nothing(void **state) {
+static void a_stale_expiry_row_deletes_nothing(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     const uint64_t soon_s = wall_s(c) + 30;
     char sk[16];
     for (int i = 0; i < 400; i++) {
@@ -205,15 +205,15 @@ static void a_row_that_was_left_deletes_nothing(void **state) {
     cluster_run(c, 5000);
     assert_int_equal(count_rows(c), 402);
     cluster_run(c, 40000);
-    assert_int_equal(expired(c), 400);
+    assert_int_equal(count_expired(c), 400);
     assert_int_equal(count_rows(c), 1);
 }
 
 /* A new leader sweeps the expiry rows of the old TTL attribute. Afterwards only the new attribute
  * expires items. */
-static void another_leader_sweeps_and_another_attribute_counts(void **state) {
+static void only_the_current_ttl_attribute_expires_items(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     put_many(c, 200);
     index_put(c, GID, ITEM("b", "1", "5", ",\"u\":{\"N\":\"9999999999\"}" T(FUTURE)));
     set_ttl(c, 2, NULL);
@@ -235,7 +235,7 @@ static void another_leader_sweeps_and_another_attribute_counts(void **state) {
     index_put(c, GID, json);
     assert_int_equal(count_rows(c), 2);
     cluster_run(c, 8000);
-    assert_int_equal(expired(c), 1);
+    assert_int_equal(count_expired(c), 1);
     assert_int_equal(count_rows(c), 1);
 }
 
@@ -243,19 +243,18 @@ int expire_tests(void);
 
 int expire_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(items_go_when_their_time_has_come, index_setup,
+        cmocka_unit_test_setup_teardown(expired_items_are_deleted, index_setup, index_teardown),
+        cmocka_unit_test_setup_teardown(invalid_ttl_values_are_ignored, index_setup,
                                         index_teardown),
-        cmocka_unit_test_setup_teardown(a_text_is_no_expiry_time, index_setup, index_teardown),
-        cmocka_unit_test_setup_teardown(another_leader_goes_on_with_expiry, index_setup,
-                                        index_teardown),
-        cmocka_unit_test_setup_teardown(rows_of_an_older_version_are_completed, index_setup,
-                                        index_teardown),
-        cmocka_unit_test_setup_teardown(rows_go_when_expiry_times_are_disabled, index_setup,
-                                        index_teardown),
-        cmocka_unit_test_setup_teardown(a_row_that_was_left_deletes_nothing, index_setup,
-                                        index_teardown),
-        cmocka_unit_test_setup_teardown(another_leader_sweeps_and_another_attribute_counts,
+        cmocka_unit_test_setup_teardown(a_new_leader_resumes_expiry, index_setup, index_teardown),
+        cmocka_unit_test_setup_teardown(missing_expiry_rows_are_backfilled_after_an_upgrade,
                                         index_setup, index_teardown),
+        cmocka_unit_test_setup_teardown(disabling_ttl_deletes_the_expiry_rows, index_setup,
+                                        index_teardown),
+        cmocka_unit_test_setup_teardown(a_stale_expiry_row_deletes_nothing, index_setup,
+                                        index_teardown),
+        cmocka_unit_test_setup_teardown(only_the_current_ttl_attribute_expires_items, index_setup,
+                                        index_teardown),
     };
     return cmocka_run_group_tests_name("expire", tests, NULL, NULL);
 }

@@ -3,7 +3,7 @@
 
 #define PUT TERCET__PB__ITEM_OP__ITEM_PUT
 
-static struct cluster *start(uint64_t seed) {
+static struct cluster *start_cluster(uint64_t seed) {
     static struct cluster c;
     struct store_options o = store_options_default();
     o.segment_bytes = 4u << 20;
@@ -19,7 +19,7 @@ static struct cluster *start(uint64_t seed) {
 
 /* Request node n's report with the digest `known`. Return its current digest, and set *ret_replicas
  * to the number of replicas listed. */
-static uint64_t ask(struct cluster *c, int n, uint64_t known, size_t *ret_replicas) {
+static uint64_t request_digest(struct cluster *c, int n, uint64_t known, size_t *ret_replicas) {
     struct tc_buf packed = {0};
     store_node_info(c->nodes[n].store, known, &packed);
     Tercet__Pb__NodeInfoReply *r =
@@ -33,39 +33,39 @@ static uint64_t ask(struct cluster *c, int n, uint64_t known, size_t *ret_replic
     return digest;
 }
 
-static void a_report_that_says_nothing_new_leaves_the_replicas_out(void **state) {
+static void an_unchanged_report_omits_the_replicas(void **state) {
     (void)state;
-    struct cluster *c = start(41);
+    struct cluster *c = start_cluster(41);
     int leader = cluster_leader(c);
     size_t replicas = 0;
-    uint64_t digest = ask(c, leader, 0, &replicas);
+    uint64_t digest = request_digest(c, leader, 0, &replicas);
     assert_int_equal(replicas, 1);
-    assert_int_equal(ask(c, leader, digest, &replicas), digest);
+    assert_int_equal(request_digest(c, leader, digest, &replicas), digest);
     assert_int_equal(replicas, 0);
     struct op put = {.op = PUT, .key = 1, .value = "one"};
     assert_int_equal(cluster_do(c, leader, &put), TC_OK);
     cluster_run(c, 5000); /* time and writes do not change the digest */
-    assert_int_equal(ask(c, leader, digest, &replicas), digest);
+    assert_int_equal(request_digest(c, leader, digest, &replicas), digest);
     int other = (leader + 1) % NODES;
-    uint64_t others = ask(c, other, 0, &replicas);
+    uint64_t others = request_digest(c, other, 0, &replicas);
     cluster_stop(c, leader, /* power_loss= */ false);
     int next = cluster_wait_leader(c);
     assert_int_not_equal(next, leader);
     /* A new leader changes the digest. */
-    assert_int_not_equal(ask(c, other, others, &replicas), others);
+    assert_int_not_equal(request_digest(c, other, others, &replicas), others);
     assert_int_equal(replicas, 1);
-    uint64_t silent = ask(c, next, 0, &replicas);
+    uint64_t silent = request_digest(c, next, 0, &replicas);
     cluster_run(c, 1500);
     /* A member that stays unreachable also changes the digest. */
-    assert_int_not_equal(ask(c, next, silent, &replicas), silent);
+    assert_int_not_equal(request_digest(c, next, silent, &replicas), silent);
     cluster_start(c, leader);
     cluster_deinit(c);
 }
 
 /* An idle B-tree drops its cached pages and reads them again on demand. */
-static void a_group_that_rested_serves_as_before(void **state) {
+static void an_idle_group_serves_after_dropping_its_cache(void **state) {
     (void)state;
-    struct cluster *c = start(42);
+    struct cluster *c = start_cluster(42);
     struct op put = {.op = PUT, .key = 1, .value = "one"};
     assert_int_equal(cluster_do(c, cluster_leader(c), &put), TC_OK);
     cluster_run(c, 200000); /* three intervals of idle cache release */
@@ -77,7 +77,7 @@ static void a_group_that_rested_serves_as_before(void **state) {
     cluster_deinit(c);
 }
 
-static void no_more_replicas_than_open_files_allow(void **state) {
+static void the_replica_limit_is_enforced(void **state) {
     (void)state;
     static struct cluster c;
     struct store_options o = store_options_default();
@@ -104,9 +104,9 @@ static void no_more_replicas_than_open_files_allow(void **state) {
 int idle_tests(void);
 int idle_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_report_that_says_nothing_new_leaves_the_replicas_out),
-        cmocka_unit_test(a_group_that_rested_serves_as_before),
-        cmocka_unit_test(no_more_replicas_than_open_files_allow),
+        cmocka_unit_test(an_unchanged_report_omits_the_replicas),
+        cmocka_unit_test(an_idle_group_serves_after_dropping_its_cache),
+        cmocka_unit_test(the_replica_limit_is_enforced),
     };
     return cmocka_run_group_tests_name("idle", tests, NULL, NULL);
 }

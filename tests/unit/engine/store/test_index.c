@@ -13,25 +13,25 @@
 
 #include <stdio.h>
 
-static void rows_follow_items(void **state) {
+static void derived_rows_track_their_items(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     index_put(c, GID, ITEM("a", "1", "5", T(FUTURE)));
     index_put(c, GID, ITEM("a", "2", "4", ",\"g\":{\"S\":\"q\"}"));
     index_put(c, GID, ITEM("b", "1", "5", ""));
     index_put(c, GID, ITEM("a", "1", "6", T(FUTURE "0")));
     index_put(c, GID, "{\"pk\":{\"S\":\"a\"},\"sk\":{\"S\":\"3\"}}");
-    index_drop(c, GID, ITEM("b", "1", "5", ""));
+    index_delete(c, GID, ITEM("b", "1", "5", ""));
     cluster_run(c, 2000);
     index_check_rows(c, GID, 3);
     const struct replica *r = store__find(c->nodes[0].store, GID);
     assert_int_equal(r->data.aux.outbox_count, 1);
 }
 
-static void answers_say_what_indexes_cost(void **state) {
+static void responses_report_index_capacity(void **state) {
     struct cluster *c = *state;
     tc_err err = TC_OK;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     index_put(c, GID, ITEM("a", "1", "5", ",\"g\":{\"S\":\"q\"}"));
     for (int repeat = 0; repeat < 2; repeat++) { /* the retry gets its response from the log */
         Tercet__Pb__ItemReply *m =
@@ -72,10 +72,10 @@ static void put_raw(struct cluster *c, struct tc_slice key) {
 }
 
 /* Followers apply what the leader accepted, even if they are configured with a different limit. */
-static void a_leader_alone_asks_for_the_bound_of_a_collection(void **state) {
+static void only_the_leader_checks_the_collection_limit(void **state) {
     struct cluster *c = *state;
     tc_err err = TC_OK;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     const int leader = index_leader(c, GID);
     for (int n = 0; n < NODES; n++)
         c->nodes[n].store->options.collection_bytes_max = n == leader ? 1000 : 1;
@@ -90,14 +90,14 @@ static void a_leader_alone_asks_for_the_bound_of_a_collection(void **state) {
     assert_true(m->collection_bytes > 10);
     tercet__pb__item_reply__free_unpacked(m, NULL);
     index_put(c, GID, ITEM("a", "1", "6", "")); /* does not grow the item */
-    index_drop(c, GID, ITEM("a", "1", "6", ""));
+    index_delete(c, GID, ITEM("a", "1", "6", ""));
     cluster_run(c, 2000);
     index_check_rows(c, GID, 0);
 }
 
-static void ranges_see_items_or_rows(void **state) {
+static void ranges_return_either_items_or_index_rows(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     index_put(c, GID, ITEM("a", "1", "9", ",\"x\":{\"S\":\"y\"}" T(FUTURE)));
     index_put(c, GID, ITEM("a", "2", "8", ",\"g\":{\"S\":\"q\"}"));
     index_put(c, GID, ITEM("a", "3", "7", ""));
@@ -112,16 +112,16 @@ static void ranges_see_items_or_rows(void **state) {
         0;
     tc_buf_deinit(&second);
     Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
-    index_range_is(c, &req, b_first ? "41235" : "12354");
+    index_assert_range(c, &req, b_first ? "41235" : "12354");
     req.reverse = true;
-    index_range_is(c, &req, b_first ? "53214" : "45321");
+    index_assert_range(c, &req, b_first ? "53214" : "45321");
     req.auxiliary = true; /* a scan of the index */
     req.index_id = 1;
-    index_range_is(c, &req, b_first ? "1234" : "4123");
+    index_assert_range(c, &req, b_first ? "1234" : "4123");
     req.reverse = false;
-    index_range_is(c, &req, b_first ? "4321" : "3214");
+    index_assert_range(c, &req, b_first ? "4321" : "3214");
     req.fetch = true;
-    index_range_is(c, &req, b_first ? "4321x" : "321x4");
+    index_assert_range(c, &req, b_first ? "4321x" : "321x4");
     /* Query partition key "a" for l between 7 and 8. */
     struct index_schema s = index_schema_at(1);
     struct tc_buf hash = {0}, low = {0}, high = {0}, start = {0}, end = {0};
@@ -135,7 +135,7 @@ static void ranges_see_items_or_rows(void **state) {
     index_range(&s.defs[0], &condition, &start, &end);
     req.start = (ProtobufCBinaryData){.len = start.len, .data = start.data};
     req.end = (ProtobufCBinaryData){.len = end.len, .data = end.data};
-    index_range_is(c, &req, "32");
+    index_assert_range(c, &req, "32");
     req.index_id = 9; /* not a local index */
     tc_err err = TC_OK;
     tercet__pb__range_reply__free_unpacked(cluster_range(c, index_leader(c, GID), &req, &err),
@@ -150,25 +150,25 @@ static void ranges_see_items_or_rows(void **state) {
 
 /* A table without a schema accepts any key, even one shorter than a hash. A scan of an index that
  * is added later must skip such keys. */
-static void ranges_get_past_keys_without_a_hash(void **state) {
+static void ranges_skip_keys_without_a_hash(void **state) {
     struct cluster *c = *state;
     struct tc_slice key = index_key_of(index_item_of(ITEM("a", "1", "9", "")));
     for (size_t bytes = 1; bytes < 8; bytes++)
         put_raw(c, tc_slice(key.data, bytes));
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     index_put(c, GID, ITEM("a", "1", "9", ""));
     Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
     req.auxiliary = true;
     req.index_id = 1;
-    index_range_is(c, &req, "1");
+    index_assert_range(c, &req, "1");
     req.reverse = true;
-    index_range_is(c, &req, "1");
+    index_assert_range(c, &req, "1");
 }
 
-static void a_schema_outlives_crashes_and_is_never_older(void **state) {
+static void a_schema_survives_crashes_and_never_regresses(void **state) {
     struct cluster *c = *state;
     uint64_t got = 0;
-    index_put_in_force(c, 3);
+    index_install_schema(c, 3);
     struct index_schema older = index_schema_at(2);
     assert_int_equal(index_set_schema(c, index_leader(c, GID), GID, &older, &got), TC_OK);
     assert_int_equal(got, 3);
@@ -194,7 +194,7 @@ static void a_schema_outlives_crashes_and_is_never_older(void **state) {
     index_check_rows(c, GID, 1); /* the row counts survive the restart */
 }
 
-static void what_is_no_schema_is_refused(void **state) {
+static void invalid_schema_requests_are_rejected(void **state) {
     struct cluster *c = *state;
     Tercet__Pb__SetSchemaRequest req = TERCET__PB__SET_SCHEMA_REQUEST__INIT;
     struct tc_buf out = {0};
@@ -216,7 +216,7 @@ static void what_is_no_schema_is_refused(void **state) {
 
 static const char *const pks[] = {"a", "b", "c", "d", "e", "f", "g", "h"};
 
-static void fill(struct cluster *c) {
+static void put_test_items(struct cluster *c) {
     char json[256];
     for (size_t i = 0; i < sizeof pks / sizeof *pks; i++)
         for (int sk = 0; sk < 3; sk++) {
@@ -228,7 +228,7 @@ static void fill(struct cluster *c) {
         }
 }
 
-static bool all_have(struct cluster *c, uint64_t group_id) {
+static bool all_have_replica(struct cluster *c, uint64_t group_id) {
     for (int n = 0; n < NODES; n++) {
         const struct replica *r = store__find(c->nodes[n].store, group_id);
         if (r == NULL || r->state != REPLICA_OK)
@@ -237,29 +237,30 @@ static bool all_have(struct cluster *c, uint64_t group_id) {
     return true;
 }
 
-static void split(struct cluster *c, struct tc_slice key) {
+static void split_group(struct cluster *c, struct tc_slice key) {
     Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
     req.group_id = GID;
     req.key = (ProtobufCBinaryData){.len = key.len, .data = (uint8_t *)(uintptr_t)key.data};
     req.left_group_id = LEFT;
     req.right_group_id = RIGHT;
-    for (int i = 0; i < PATIENCE && !(all_have(c, LEFT) && all_have(c, RIGHT)); i++) {
+    for (int i = 0; i < PATIENCE && !(all_have_replica(c, LEFT) && all_have_replica(c, RIGHT));
+         i++) {
         struct tc_buf out = {0};
         for (int n = 0; n < NODES; n++)
             TC_IGNORE(store_split(c->nodes[n].store, &req, &out)); /* repeated until done */
         tc_buf_deinit(&out);
         cluster_run(c, STEP_MS);
     }
-    assert_true(all_have(c, LEFT) && all_have(c, RIGHT));
+    assert_true(all_have_replica(c, LEFT) && all_have_replica(c, RIGHT));
 }
 
-static void merge(struct cluster *c) {
+static void merge_groups(struct cluster *c) {
     Tercet__Pb__SealRequest seal = TERCET__PB__SEAL_REQUEST__INIT;
     Tercet__Pb__MergeRequest req = TERCET__PB__MERGE_REQUEST__INIT;
     seal.group_id = req.right_group_id = RIGHT;
     seal.left_group_id = req.group_id = LEFT;
     seal.merged_group_id = req.merged_group_id = MERGED;
-    for (int i = 0; i < 4 * PATIENCE && !all_have(c, MERGED); i++) {
+    for (int i = 0; i < 4 * PATIENCE && !all_have_replica(c, MERGED); i++) {
         struct tc_buf out = {0};
         for (int n = 0; n < NODES; n++) {
             TC_IGNORE(store_seal(c->nodes[n].store, &seal, &out)); /* repeated until done */
@@ -268,19 +269,19 @@ static void merge(struct cluster *c) {
         tc_buf_deinit(&out);
         cluster_run(c, STEP_MS);
     }
-    assert_true(all_have(c, MERGED));
+    assert_true(all_have_replica(c, MERGED));
 }
 
-static void rows_go_where_their_items_go(void **state) {
+static void splits_and_merges_keep_rows_with_their_items(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
-    fill(c);
+    index_install_schema(c, 1);
+    put_test_items(c);
     /* The key is inside an item collection, so the split point moves to the start of that
      * collection. */
     struct tc_buf cut = {0};
     tc_buf_append_slice(&cut,
                         index_key_of(index_item_of("{\"pk\":{\"S\":\"d\"},\"sk\":{\"S\":\"1\"}}")));
-    split(c, tc_buf_slice(&cut));
+    split_group(c, tc_buf_slice(&cut));
     cluster_run(c, 2000);
     const struct replica *right = store__find(c->nodes[0].store, RIGHT);
     assert_int_equal(right->desc->partition->start.len, 8);
@@ -291,7 +292,7 @@ static void rows_go_where_their_items_go(void **state) {
     index_check_rows(c, LEFT, left_items);
     index_check_rows(c, RIGHT, 24 - left_items);
     assert_int_equal(left->data.aux.outbox_count, left_items);
-    merge(c);
+    merge_groups(c);
     cluster_run(c, 2000);
     index_check_rows(c, MERGED, 24);
     index_put(c, MERGED, ITEM("a", "9", "1", T("2000000001")));
@@ -300,23 +301,23 @@ static void rows_go_where_their_items_go(void **state) {
     tc_buf_deinit(&cut);
 }
 
-static void a_replica_taken_anew_has_all_rows(void **state) {
+static void a_reinstalled_replica_has_all_rows(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
-    fill(c);
+    index_install_schema(c, 1);
+    put_test_items(c);
     int follower = (index_leader(c, GID) + 1) % NODES;
     assert_int_equal(store_reinstall(c->nodes[follower].store, GID), TC_OK);
-    for (int i = 0; i < PATIENCE && !all_have(c, GID); i++)
+    for (int i = 0; i < PATIENCE && !all_have_replica(c, GID); i++)
         cluster_run(c, STEP_MS);
     cluster_run(c, 2000);
     index_check_rows(c, GID, 24);
 }
 
 /* A B-tree stamp written by an older version has no row counts for local indexes. */
-static void rows_of_local_indexes_are_counted_anew(void **state) {
+static void local_index_rows_are_recounted(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
-    fill(c);
+    index_install_schema(c, 1);
+    put_test_items(c);
     cluster_run(c, 2000);
     for (int n = 0; n < NODES; n++) {
         struct replica *r = store__find(c->nodes[n].store, GID);
@@ -334,20 +335,25 @@ int index_tests(void);
 
 int index_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(rows_follow_items, index_setup, index_teardown),
-        cmocka_unit_test_setup_teardown(answers_say_what_indexes_cost, index_setup, index_teardown),
-        cmocka_unit_test_setup_teardown(a_leader_alone_asks_for_the_bound_of_a_collection,
-                                        index_setup, index_teardown),
-        cmocka_unit_test_setup_teardown(ranges_see_items_or_rows, index_setup, index_teardown),
-        cmocka_unit_test_setup_teardown(a_schema_outlives_crashes_and_is_never_older, index_setup,
+        cmocka_unit_test_setup_teardown(derived_rows_track_their_items, index_setup,
                                         index_teardown),
-        cmocka_unit_test_setup_teardown(ranges_get_past_keys_without_a_hash, index_setup,
+        cmocka_unit_test_setup_teardown(responses_report_index_capacity, index_setup,
                                         index_teardown),
-        cmocka_unit_test_setup_teardown(what_is_no_schema_is_refused, index_setup, index_teardown),
-        cmocka_unit_test_setup_teardown(rows_go_where_their_items_go, index_setup, index_teardown),
-        cmocka_unit_test_setup_teardown(a_replica_taken_anew_has_all_rows, index_setup,
+        cmocka_unit_test_setup_teardown(only_the_leader_checks_the_collection_limit, index_setup,
                                         index_teardown),
-        cmocka_unit_test_setup_teardown(rows_of_local_indexes_are_counted_anew, index_setup,
+        cmocka_unit_test_setup_teardown(ranges_return_either_items_or_index_rows, index_setup,
+                                        index_teardown),
+        cmocka_unit_test_setup_teardown(a_schema_survives_crashes_and_never_regresses, index_setup,
+                                        index_teardown),
+        cmocka_unit_test_setup_teardown(ranges_skip_keys_without_a_hash, index_setup,
+                                        index_teardown),
+        cmocka_unit_test_setup_teardown(invalid_schema_requests_are_rejected, index_setup,
+                                        index_teardown),
+        cmocka_unit_test_setup_teardown(splits_and_merges_keep_rows_with_their_items, index_setup,
+                                        index_teardown),
+        cmocka_unit_test_setup_teardown(a_reinstalled_replica_has_all_rows, index_setup,
+                                        index_teardown),
+        cmocka_unit_test_setup_teardown(local_index_rows_are_recounted, index_setup,
                                         index_teardown),
     };
     int failed = cmocka_run_group_tests_name("index", tests, NULL, NULL);

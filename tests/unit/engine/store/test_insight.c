@@ -10,7 +10,7 @@ enum {
     THROTTLED = TERCET__PB__INSIGHTS_MODE__INSIGHTS_THROTTLED,
 };
 
-static void start(struct cluster *c, uint64_t seed, uint64_t write_units) {
+static void start_cluster(struct cluster *c, uint64_t seed, uint64_t write_units) {
     struct store_options o = store_options_default();
     o.segment_bytes = 4u << 20;
     o.wal_max_bytes = 64u << 20;
@@ -21,7 +21,7 @@ static void start(struct cluster *c, uint64_t seed, uint64_t write_units) {
     cluster_wait_leader(c);
 }
 
-static Tercet__Pb__NodeInfoReply *ask_keys(struct cluster *c, int n, uint64_t table_id) {
+static Tercet__Pb__NodeInfoReply *request_key_counts(struct cluster *c, int n, uint64_t table_id) {
     Tercet__Pb__NodeInfoRequest req = TERCET__PB__NODE_INFO_REQUEST__INIT;
     struct tc_buf b = {0};
     req.keys_of = &table_id;
@@ -41,19 +41,19 @@ static uint64_t table_of(struct cluster *c, int n) {
     return id;
 }
 
-static void expect(const Tercet__Pb__KeyCount *told, int key, uint64_t requests) {
+static void assert_key_count(const Tercet__Pb__KeyCount *reported, int key, uint64_t requests) {
     struct tc_buf wanted = {0};
     cluster_make_key(&wanted, key);
-    assert_int_equal(told->key.len, wanted.len);
-    assert_memory_equal(told->key.data, wanted.data, wanted.len);
-    assert_int_equal(told->requests, requests);
+    assert_int_equal(reported->key.len, wanted.len);
+    assert_memory_equal(reported->key.data, wanted.data, wanted.len);
+    assert_int_equal(reported->requests, requests);
     tc_buf_deinit(&wanted);
 }
 
-static void each_replica_tells_what_it_served(void **state) {
+static void each_replica_reports_the_keys_it_served(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 51, 0);
+    start_cluster(&c, 51, 0);
     int leader = cluster_leader(&c), other = (leader + 1) % NODES;
     struct op op = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 1, .value = "x"};
     assert_int_equal(cluster_do(&c, leader, &op), TC_OK); /* insights are off: not counted */
@@ -65,28 +65,28 @@ static void each_replica_tells_what_it_served(void **state) {
     struct op get = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = 4, .insight = ALL};
     assert_int_equal(cluster_do(&c, other, &get), TC_OK);
     uint64_t table_id = table_of(&c, leader);
-    Tercet__Pb__NodeInfoReply *info = ask_keys(&c, leader, table_id);
+    Tercet__Pb__NodeInfoReply *info = request_key_counts(&c, leader, table_id);
     const Tercet__Pb__KeysInfo *keys = info->replicas[0]->served_keys;
     assert_true(keys->requests == 7 && keys->n_partition_keys == 2 && keys->n_items == 0);
-    expect(keys->partition_keys[0], 2, 5);
-    expect(keys->partition_keys[1], 3, 2);
+    assert_key_count(keys->partition_keys[0], 2, 5);
+    assert_key_count(keys->partition_keys[1], 3, 2);
     assert_null(info->replicas[0]->refused_keys);
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
-    info = ask_keys(&c, other, table_id);
-    expect(info->replicas[0]->served_keys->partition_keys[0], 4, 1);
+    info = request_key_counts(&c, other, table_id);
+    assert_key_count(info->replicas[0]->served_keys->partition_keys[0], 4, 1);
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
-    info = ask_keys(&c, leader, table_id + 1);
+    info = request_key_counts(&c, leader, table_id + 1);
     assert_null(info->replicas[0]->served_keys);
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
     cluster_deinit(&c);
 }
 
-static void refusals_are_told_apart(void **state) {
+static void throttled_keys_are_counted_separately(void **state) {
     (void)state;
     static struct cluster c;
-    Tercet__Pb__RefusedKey told = TERCET__PB__REFUSED_KEY__INIT;
+    Tercet__Pb__RefusedKey reported = TERCET__PB__REFUSED_KEY__INIT;
     struct tc_buf elsewhere = {0};
-    start(&c, 52, 1);
+    start_cluster(&c, 52, 1);
     int leader = cluster_leader(&c);
     struct op op = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 5, .value = "x"};
     op.insight = THROTTLED;
@@ -95,17 +95,17 @@ static void refusals_are_told_apart(void **state) {
         refused += cluster_do(&c, leader, &op) == TC_ETHROTTLED;
     assert_int_equal(refused, 3);
     cluster_make_key(&elsewhere, 6);
-    told.key = (ProtobufCBinaryData){elsewhere.len, elsewhere.data};
-    told.requests = 40;
+    reported.key = (ProtobufCBinaryData){elsewhere.len, elsewhere.data};
+    reported.requests = 40;
     struct op get = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = 5, .insight = THROTTLED};
-    get.refused = &told;
+    get.refused = &reported;
     assert_int_equal(cluster_do(&c, leader, &get), TC_OK);
-    Tercet__Pb__NodeInfoReply *info = ask_keys(&c, leader, table_of(&c, leader));
+    Tercet__Pb__NodeInfoReply *info = request_key_counts(&c, leader, table_of(&c, leader));
     const Tercet__Pb__KeysInfo *keys = info->replicas[0]->refused_keys;
     assert_null(info->replicas[0]->served_keys);
     assert_true(keys->requests == 43 && keys->n_partition_keys == 2);
-    expect(keys->partition_keys[0], 6, 40);
-    expect(keys->partition_keys[1], 5, 3);
+    assert_key_count(keys->partition_keys[0], 6, 40);
+    assert_key_count(keys->partition_keys[1], 5, 3);
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
     tc_buf_deinit(&elsewhere);
     cluster_deinit(&c);
@@ -114,8 +114,8 @@ static void refusals_are_told_apart(void **state) {
 int insight_tests(void);
 int insight_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_replica_tells_what_it_served),
-        cmocka_unit_test(refusals_are_told_apart),
+        cmocka_unit_test(each_replica_reports_the_keys_it_served),
+        cmocka_unit_test(throttled_keys_are_counted_separately),
     };
     return cmocka_run_group_tests_name("insight", tests, NULL, NULL);
 }

@@ -14,7 +14,7 @@ enum {
 
 static const uint8_t other[STORE_UUID_BYTES] = {1, 2, 3};
 
-static void start(struct cluster *c) {
+static void start_cluster(struct cluster *c) {
     struct store_options o = store_options_default();
     o.archive_required = false;
     o.segment_bytes = 4u << 20;
@@ -22,14 +22,14 @@ static void start(struct cluster *c) {
     cluster_init(c, 5, &o);
 }
 
-static void hear(struct store *s, uint32_t understands) {
+static void receive_heartbeat(struct store *s, uint32_t understands) {
     Tercet__Pb__NodeBeat beat = TERCET__PB__NODE_BEAT__INIT;
     beat.from_store = proto_bytes(tc_slice(other, sizeof other));
     beat.understands = understands;
     store__link_heard(s, &beat);
 }
 
-static void say(struct store *s, uint64_t group_id, uint64_t after_lsn) {
+static void send_message(struct store *s, uint64_t group_id, uint64_t after_lsn) {
     struct paxos_msg m = {
         .type = PAXOS_ACCEPTED, .from = 1, .to = 2, .ballot = 9, .commit = group_id};
     struct store_link *l = store__link_find(s, other);
@@ -38,7 +38,7 @@ static void say(struct store *s, uint64_t group_id, uint64_t after_lsn) {
 }
 
 /* Return the number of group messages packed into the next message to the other store. */
-static size_t next(struct store *s) {
+static size_t next_packed_count(struct store *s) {
     size_t count = 0;
     for (struct store_effect *e; count == 0 && (e = store_effect_next(s)) != NULL;) {
         if (e->type == STORE_SEND && strcmp(e->addr, "node:9") == 0) {
@@ -53,18 +53,18 @@ static size_t next(struct store *s) {
     return count;
 }
 
-static void messages_of_one_round_join(void **state) {
+static void messages_of_one_round_are_packed(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c);
+    start_cluster(&c);
     struct store *s = c.nodes[0].store;
-    hear(s, STORE_UNDERSTANDS_PACKED);
+    receive_heartbeat(s, STORE_UNDERSTANDS_PACKED);
     for (uint64_t i = 0; i < GROUPS; i++)
-        say(s, FIRST_GID + i, 0);
-    assert_int_equal(next(s), GROUPS);
-    say(s, FIRST_GID, 0); /* after the first message was sent */
-    assert_int_equal(next(s), 1);
-    assert_int_equal(next(s), 0);
+        send_message(s, FIRST_GID + i, 0);
+    assert_int_equal(next_packed_count(s), GROUPS);
+    send_message(s, FIRST_GID, 0); /* after the first message was sent */
+    assert_int_equal(next_packed_count(s), 1);
+    assert_int_equal(next_packed_count(s), 0);
     cluster_deinit(&c);
 }
 
@@ -73,25 +73,25 @@ static void messages_of_one_round_join(void **state) {
 static void messages_wait_for_the_log(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c);
+    start_cluster(&c);
     struct store *s = c.nodes[0].store;
-    hear(s, STORE_UNDERSTANDS_PACKED);
+    receive_heartbeat(s, STORE_UNDERSTANDS_PACKED);
     uint64_t durable = s->runtime.durable_lsn;
     s->runtime.taken_lsn = durable + 2;
-    say(s, FIRST_GID, durable + 1);
-    say(s, FIRST_GID + 1, durable + 2);
-    say(s, FIRST_GID + 2, durable + 3); /* belongs to the next WAL write */
-    assert_int_equal(next(s), 0);
+    send_message(s, FIRST_GID, durable + 1);
+    send_message(s, FIRST_GID + 1, durable + 2);
+    send_message(s, FIRST_GID + 2, durable + 3); /* belongs to the next WAL write */
+    assert_int_equal(next_packed_count(s), 0);
     s->runtime.durable_lsn = durable + 1;
     store__effects_release(s);
-    assert_int_equal(next(s), 0);
+    assert_int_equal(next_packed_count(s), 0);
     s->runtime.durable_lsn = durable + 2;
     store__effects_release(s);
-    say(s, FIRST_GID + 3, 0); /* joins the released message */
-    assert_int_equal(next(s), 3);
+    send_message(s, FIRST_GID + 3, 0); /* joins the released message */
+    assert_int_equal(next_packed_count(s), 3);
     s->runtime.durable_lsn = durable + 3;
     store__effects_release(s);
-    assert_int_equal(next(s), 1);
+    assert_int_equal(next_packed_count(s), 1);
     s->runtime.durable_lsn = durable;
     cluster_deinit(&c);
 }
@@ -99,14 +99,14 @@ static void messages_wait_for_the_log(void **state) {
 static void older_nodes_get_single_messages(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c);
+    start_cluster(&c);
     struct store *s = c.nodes[0].store;
     assert_null(store__link_find(s, other));
-    hear(s, STORE_UNDERSTANDS_PACKED);
-    say(s, FIRST_GID, 0);
-    hear(s, 0); /* the peer was downgraded; messages in flight may be lost */
+    receive_heartbeat(s, STORE_UNDERSTANDS_PACKED);
+    send_message(s, FIRST_GID, 0);
+    receive_heartbeat(s, 0); /* the peer was downgraded; messages in flight may be lost */
     assert_null(store__link_find(s, other));
-    assert_int_equal(next(s), 1);
+    assert_int_equal(next_packed_count(s), 1);
     cluster_deinit(&c);
 }
 
@@ -114,7 +114,7 @@ static void older_nodes_get_single_messages(void **state) {
 static void groups_share_messages(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c);
+    start_cluster(&c);
     cluster_create_group(&c);
     for (uint64_t i = 0; i < GROUPS; i++)
         cluster_create_group_as(&c, FIRST_GID + i);
@@ -129,7 +129,7 @@ static void groups_share_messages(void **state) {
     cluster_deinit(&c);
 }
 
-static void damage_is_found(void **state) {
+static void a_corrupted_packed_message_is_rejected(void **state) {
     (void)state;
     static struct store_wire_in in;
     struct tc_blob *body = tc_blob_dup(tc_slice_str("body"));
@@ -166,11 +166,11 @@ static void damage_is_found(void **state) {
 int link_tests(void);
 int link_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(messages_of_one_round_join),
+        cmocka_unit_test(messages_of_one_round_are_packed),
         cmocka_unit_test(messages_wait_for_the_log),
         cmocka_unit_test(older_nodes_get_single_messages),
         cmocka_unit_test(groups_share_messages),
-        cmocka_unit_test(damage_is_found),
+        cmocka_unit_test(a_corrupted_packed_message_is_rejected),
     };
     return cmocka_run_group_tests_name("link", tests, NULL, NULL);
 }

@@ -35,8 +35,8 @@ static int teardown(void **state) {
 
 /* Query store n about the group. If `lost` is given, also request recovery without those
  * replicas. */
-static tc_err ask(struct cluster *c, int n, const uint32_t *lost, size_t lost_count,
-                  Tercet__Pb__RecoverReply **ret) {
+static tc_err send_recover(struct cluster *c, int n, const uint32_t *lost, size_t lost_count,
+                           Tercet__Pb__RecoverReply **ret) {
     Tercet__Pb__RecoverRequest req = TERCET__PB__RECOVER_REQUEST__INIT;
     struct tc_buf out = {0};
     req.group_id = GID;
@@ -49,10 +49,10 @@ static tc_err ask(struct cluster *c, int n, const uint32_t *lost, size_t lost_co
     return err;
 }
 
-static Tercet__Pb__RecoverState order(struct cluster *c, int n, const uint32_t *lost,
-                                      size_t count) {
+static Tercet__Pb__RecoverState request_recovery(struct cluster *c, int n, const uint32_t *lost,
+                                                 size_t count) {
     Tercet__Pb__RecoverReply *reply;
-    assert_int_equal(ask(c, n, lost, count, &reply), TC_OK);
+    assert_int_equal(send_recover(c, n, lost, count, &reply), TC_OK);
     Tercet__Pb__RecoverState state = reply->state;
     tercet__pb__recover_reply__free_unpacked(reply, NULL);
     return state;
@@ -76,7 +76,7 @@ static void lose_others(struct cluster *c, int keep, uint32_t lost[2]) {
             cluster_stop(c, n, /* power_loss= */ true);
 }
 
-static void the_last_copy_goes_on_when_told(void **state) {
+static void the_last_replica_recovers_on_request(void **state) {
     struct cluster *c = *state;
     Tercet__Pb__RecoverReply *reply;
     uint32_t lost[2];
@@ -85,16 +85,19 @@ static void the_last_copy_goes_on_when_told(void **state) {
     cluster_run(c, 1000);
     int keep = (cluster_leader(c) + 1) % NODES;
     uint32_t one = replica_id_at(c, (keep + 1) % NODES);
-    assert_int_equal(ask(c, keep, &one, 1, &reply), TC_EEXISTS); /* the group still has a quorum */
+    assert_int_equal(send_recover(c, keep, &one, 1, &reply),
+                     TC_EEXISTS); /* the group still has a quorum */
     lose_others(c, keep, lost);
-    assert_int_equal(order(c, keep, lost, 2), TERCET__PB__RECOVER_STATE__RECOVER_WAITING);
+    assert_int_equal(request_recovery(c, keep, lost, 2),
+                     TERCET__PB__RECOVER_STATE__RECOVER_WAITING);
     cluster_run(c, 3000);
     assert_int_equal(cluster_leader(c), -1);
-    assert_int_equal(ask(c, keep, NULL, 0, &reply), TC_OK); /* a query changes nothing */
+    assert_int_equal(send_recover(c, keep, NULL, 0, &reply), TC_OK); /* a query changes nothing */
     assert_true(reply->last >= 21 && reply->complete_ms > 0);
     assert_int_equal(reply->archive, TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_NONE);
     tercet__pb__recover_reply__free_unpacked(reply, NULL);
-    for (int i = 0; i < 100 && order(c, keep, lost, 2) != TERCET__PB__RECOVER_STATE__RECOVER_DONE;
+    for (int i = 0;
+         i < 100 && request_recovery(c, keep, lost, 2) != TERCET__PB__RECOVER_STATE__RECOVER_DONE;
          i++)
         cluster_run(c, 10);
     c->epoch = 0; /* recovery raised the epoch */
@@ -112,7 +115,7 @@ static void the_last_copy_goes_on_when_told(void **state) {
 
 /* Lose the other replicas when the last one has installed a snapshot but has not yet received the
  * log that the snapshot covers. */
-static int lose_behind_a_snapshot(struct cluster *c, uint32_t lost[2], bool has_archive) {
+static int lose_quorum_after_snapshot(struct cluster *c, uint32_t lost[2], bool has_archive) {
     int keep = (cluster_leader(c) + 1) % NODES;
     cluster_stop(c, keep, true);
     for (int i = 0; i < 700; i++)
@@ -128,7 +131,7 @@ static int lose_behind_a_snapshot(struct cluster *c, uint32_t lost[2], bool has_
     lose_others(c, keep, lost);
     Tercet__Pb__NodeInfoReply *info = cluster_info(c, keep);
     Tercet__Pb__RecoverReply *reply;
-    assert_int_equal(ask(c, keep, NULL, 0, &reply), TC_OK);
+    assert_int_equal(send_recover(c, keep, NULL, 0, &reply), TC_OK);
     assert_true(reply->last < info->replicas[0]->applied); /* confirms the scenario */
     tercet__pb__recover_reply__free_unpacked(reply, NULL);
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
@@ -136,11 +139,12 @@ static int lose_behind_a_snapshot(struct cluster *c, uint32_t lost[2], bool has_
     return keep;
 }
 
-static void a_snapshot_without_its_log_goes_on(void **state) {
+static void a_snapshot_without_its_log_is_recovered(void **state) {
     struct cluster *c = *state;
     uint32_t lost[2];
-    int keep = lose_behind_a_snapshot(c, lost, /* has_archive= */ false);
-    for (int i = 0; i < 100 && order(c, keep, lost, 2) != TERCET__PB__RECOVER_STATE__RECOVER_DONE;
+    int keep = lose_quorum_after_snapshot(c, lost, /* has_archive= */ false);
+    for (int i = 0;
+         i < 100 && request_recovery(c, keep, lost, 2) != TERCET__PB__RECOVER_STATE__RECOVER_DONE;
          i++)
         cluster_run(c, 10);
     c->epoch = 0; /* recovery raised the epoch */
@@ -157,7 +161,7 @@ static void a_snapshot_without_its_log_goes_on(void **state) {
 
 /* The entries between the archive's end and the snapshot could never be archived, so the group must
  * be restored from the archive instead. */
-static void a_snapshot_without_its_log_leaves_the_archive(void **state) {
+static void recovery_is_rejected_if_the_archive_would_have_a_gap(void **state) {
     struct cluster *c = *state;
     struct tc_buf offer = {0};
     Tercet__Pb__RecoverReply *reply;
@@ -165,7 +169,7 @@ static void a_snapshot_without_its_log_leaves_the_archive(void **state) {
     uint64_t group_id = 0;
     Tercet__Pb__SegmentReply end = TERCET__PB__SEGMENT_REPLY__INIT;
     end.archived = 5;
-    int keep = lose_behind_a_snapshot(c, lost, /* has_archive= */ true);
+    int keep = lose_quorum_after_snapshot(c, lost, /* has_archive= */ true);
     struct store *s = c->nodes[keep].store;
     s->schedule.starving = true; /* an overloaded node must still query the archive */
     for (int i = 0; i < 10; i++) {
@@ -173,11 +177,11 @@ static void a_snapshot_without_its_log_leaves_the_archive(void **state) {
             store_archived(s, group_id, &end);
         cluster_run(c, 300);
     }
-    assert_int_equal(ask(c, keep, NULL, 0, &reply), TC_OK);
+    assert_int_equal(send_recover(c, keep, NULL, 0, &reply), TC_OK);
     assert_int_equal(reply->archive, TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END);
     assert_string_equal(reply->waits, "its newest writes are in no log and not in the archive");
     tercet__pb__recover_reply__free_unpacked(reply, NULL);
-    assert_int_equal(ask(c, keep, lost, 2, &reply), TC_ENOTFOUND);
+    assert_int_equal(send_recover(c, keep, lost, 2, &reply), TC_ENOTFOUND);
     cluster_run(c, 1000);
     assert_int_equal(cluster_leader(c), -1);
     tc_buf_deinit(&offer);
@@ -245,12 +249,12 @@ static bool reports_conflict(struct cluster *c, bool archived_since, bool restar
         cluster_start(c, keep);
     }
     run_archiver(c, &end, /* accepts= */ false);
-    assert_int_equal(ask(c, keep, NULL, 0, &reply), TC_OK);
+    assert_int_equal(send_recover(c, keep, NULL, 0, &reply), TC_OK);
     end.archived = reply->last;
     end.archived_chain = reply->last_chain + 1;
     tercet__pb__recover_reply__free_unpacked(reply, NULL);
     run_archiver(c, &end, /* accepts= */ false);
-    assert_int_equal(ask(c, keep, NULL, 0, &reply), TC_OK);
+    assert_int_equal(send_recover(c, keep, NULL, 0, &reply), TC_OK);
     assert_int_equal(reply->archived, end.archived);
     bool conflict = strcmp(reply->waits, LOST_QUORUM_CONFLICT_TEXT) == 0;
     assert_true(reply->archive_ahead != conflict);
@@ -281,14 +285,14 @@ static void the_end_of_a_foreign_archive_is_not_used(void **state) {
     Tercet__Pb__SegmentReply end = TERCET__PB__SEGMENT_REPLY__INIT;
     end.archived = 5000;
     end.problem = rejection;
-    int keep = lose_behind_a_snapshot(c, lost, /* has_archive= */ true);
+    int keep = lose_quorum_after_snapshot(c, lost, /* has_archive= */ true);
     struct store *s = c->nodes[keep].store;
     for (int i = 0; i < 10; i++) {
         while (store_segment_next(s, &offer, &group_id) == TC_OK)
             store_archived(s, group_id, &end);
         cluster_run(c, 300);
     }
-    assert_int_equal(ask(c, keep, NULL, 0, &reply), TC_OK);
+    assert_int_equal(send_recover(c, keep, NULL, 0, &reply), TC_OK);
     assert_int_equal(reply->archive, TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_ASKED);
     assert_false(reply->archive_ahead);
     assert_string_equal(reply->waits, LOST_QUORUM_FOREIGN_TEXT);
@@ -296,7 +300,7 @@ static void the_end_of_a_foreign_archive_is_not_used(void **state) {
     tc_buf_deinit(&offer);
 }
 
-static void another_store_is_not_told(void **state) {
+static void recovery_of_the_wrong_store_or_group_is_rejected(void **state) {
     struct cluster *c = *state;
     Tercet__Pb__RecoverRequest req = TERCET__PB__RECOVER_REQUEST__INIT;
     struct tc_buf out = {0};
@@ -320,7 +324,7 @@ struct rows {
     struct tc_buf item;
 };
 
-static int by_key(const void *a, const void *b) {
+static int compare_keys(const void *a, const void *b) {
     return tc_slice_cmp(tc_buf_slice(a), tc_buf_slice(b));
 }
 
@@ -339,7 +343,7 @@ static void an_imported_group_serves_after_the_next_start(void **state) {
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
     for (int i = 0; i < rows.end; i++)
         cluster_make_key(&rows.keys[i], i);
-    qsort(rows.keys, (size_t)rows.end, sizeof rows.keys[0], by_key);
+    qsort(rows.keys, (size_t)rows.end, sizeof rows.keys[0], compare_keys);
     cluster_make_item(&rows.item, 3, "archived");
     p.group_id = GID;
     p.table_id = 5;
@@ -375,9 +379,9 @@ static void an_imported_group_serves_after_the_next_start(void **state) {
 int lost_quorum_tests(void);
 int lost_quorum_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_last_copy_goes_on_when_told, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_snapshot_without_its_log_goes_on, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_snapshot_without_its_log_leaves_the_archive, setup,
+        cmocka_unit_test_setup_teardown(the_last_replica_recovers_on_request, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_snapshot_without_its_log_is_recovered, setup, teardown),
+        cmocka_unit_test_setup_teardown(recovery_is_rejected_if_the_archive_would_have_a_gap, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(the_end_of_a_foreign_archive_is_not_used, setup, teardown),
         cmocka_unit_test_setup_teardown(after_a_divergence_the_archive_may_hold_the_other_side,
@@ -386,7 +390,8 @@ int lost_quorum_tests(void) {
                                         teardown),
         cmocka_unit_test_setup_teardown(the_end_of_a_divergence_survives_a_restart, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(another_store_is_not_told, setup, teardown),
+        cmocka_unit_test_setup_teardown(recovery_of_the_wrong_store_or_group_is_rejected, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(an_imported_group_serves_after_the_next_start, setup,
                                         teardown),
     };

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static struct store_options options(void) {
+static struct store_options test_options(void) {
     struct store_options o = store_options_default();
     o.segment_bytes = 4u << 20;
     o.wal_max_bytes = 64u << 20;
@@ -21,7 +21,7 @@ static struct store_options options(void) {
 static struct cluster cluster;
 
 static int setup(void **state) {
-    struct store_options o = options();
+    struct store_options o = test_options();
     cluster_init(&cluster, 11, &o);
     *state = &cluster;
     return 0;
@@ -86,7 +86,7 @@ static void expect_state(struct cluster *c, int n, const char *state, uint64_t b
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
 }
 
-static void a_learner_that_does_not_fit_is_refused(void **state) {
+static void an_invalid_learner_is_rejected(void **state) {
     struct cluster *c = *state;
     struct store *s = c->nodes[SPARE].store;
     struct learner l;
@@ -111,7 +111,7 @@ static void a_learner_that_does_not_fit_is_refused(void **state) {
 }
 
 /* A store without groups writes nothing else, so this error is its only sign of a bad disk. */
-static void a_disk_that_takes_no_new_replica_ends_the_store(void **state) {
+static void a_write_error_on_a_new_replica_fails_the_store(void **state) {
     struct cluster *c = *state;
     struct node *n = &c->nodes[SPARE];
     struct sim_fault fault = {.kind = SIM_WRITE_ERROR, .path_part = ".desc"};
@@ -128,7 +128,7 @@ static void a_disk_that_takes_no_new_replica_ends_the_store(void **state) {
     tc_buf_deinit(&l.config);
 }
 
-static void a_learner_is_durable_and_its_replica_id_never_comes_back(void **state) {
+static void a_learner_is_durable_and_its_id_is_never_reused(void **state) {
     struct cluster *c = *state;
     struct learner l;
     Tercet__Pb__DeleteReplicaRequest del = TERCET__PB__DELETE_REPLICA_REQUEST__INIT;
@@ -157,7 +157,7 @@ static void a_learner_is_durable_and_its_replica_id_never_comes_back(void **stat
 
 /* A learner is not deleted just because it hears nothing: a change in some log may still need it.
  * It is deleted when a leader confirms that it is not a member. */
-static void a_learner_goes_when_the_leader_does_not_know_it(void **state) {
+static void a_learner_unknown_to_the_leader_is_deleted(void **state) {
     struct cluster *c = *state;
     struct learner l;
     size_t led = 0, all = 0;
@@ -190,8 +190,9 @@ static Tercet__Pb__DirectoryNode spare_node(struct cluster *c) {
     return n;
 }
 
-static tc_err change(struct cluster *c, int n, uint64_t group_id, uint32_t remove_replica_id,
-                     Tercet__Pb__DirectoryNode *add, Tercet__Pb__ChangeReplicaReply **ret) {
+static tc_err change_replica(struct cluster *c, int n, uint64_t group_id,
+                             uint32_t remove_replica_id, Tercet__Pb__DirectoryNode *add,
+                             Tercet__Pb__ChangeReplicaReply **ret) {
     Tercet__Pb__ChangeReplicaRequest req = TERCET__PB__CHANGE_REPLICA_REQUEST__INIT;
     struct tc_buf out = {0};
     req.group_id = group_id;
@@ -204,35 +205,35 @@ static tc_err change(struct cluster *c, int n, uint64_t group_id, uint32_t remov
     return err;
 }
 
-static void changes_that_cannot_be_are_refused(void **state) {
+static void invalid_changes_are_rejected(void **state) {
     struct cluster *c = *state;
     Tercet__Pb__ChangeReplicaReply *reply = NULL;
     cluster_create_group(c);
     int leader = cluster_wait_leader(c), other = (leader + 1) % NODES;
     Tercet__Pb__DirectoryNode spare = spare_node(c), bad = spare;
     cluster_report_directory(c, 1);
-    assert_int_equal(change(c, leader, GID, 1, NULL, NULL), TC_EINVAL);
+    assert_int_equal(change_replica(c, leader, GID, 1, NULL, NULL), TC_EINVAL);
     bad.store_uuid.len = 3;
-    assert_int_equal(change(c, leader, GID, 1, &bad, NULL), TC_EINVAL);
-    assert_int_equal(change(c, leader, 12345, 1, &spare, NULL), TC_ENOTFOUND);
-    assert_int_equal(change(c, leader, GID, 9, &spare, NULL), TC_ENOTFOUND);
-    assert_int_equal(change(c, other, GID, 1, &spare, &reply), TC_ENOTLEADER);
+    assert_int_equal(change_replica(c, leader, GID, 1, &bad, NULL), TC_EINVAL);
+    assert_int_equal(change_replica(c, leader, 12345, 1, &spare, NULL), TC_ENOTFOUND);
+    assert_int_equal(change_replica(c, leader, GID, 9, &spare, NULL), TC_ENOTFOUND);
+    assert_int_equal(change_replica(c, other, GID, 1, &spare, &reply), TC_ENOTLEADER);
     assert_non_null(reply->moved);
     assert_int_equal(reply->moved->leader_replica_id, leader + 1);
     tercet__pb__change_replica_reply__free_unpacked(reply, NULL);
     /* Only one change runs at a time. A retry returns its progress, and a different change must
      * wait. */
-    assert_int_equal(change(c, leader, GID, (uint32_t)other + 1, &spare, &reply), TC_OK);
+    assert_int_equal(change_replica(c, leader, GID, (uint32_t)other + 1, &spare, &reply), TC_OK);
     assert_int_equal(reply->state, TERCET__PB__CHANGE_STATE__CHANGE_LEARNING);
     tercet__pb__change_replica_reply__free_unpacked(reply, NULL);
-    assert_int_equal(change(c, leader, GID, (uint32_t)other + 1, &spare, NULL), TC_OK);
+    assert_int_equal(change_replica(c, leader, GID, (uint32_t)other + 1, &spare, NULL), TC_OK);
     uint8_t uuid[STORE_UUID_BYTES] = {1};
     bad = spare;
     bad.store_uuid.data = uuid;
-    assert_int_equal(change(c, leader, GID, (uint32_t)leader + 1, &bad, NULL), TC_EBUSY);
+    assert_int_equal(change_replica(c, leader, GID, (uint32_t)leader + 1, &bad, NULL), TC_EBUSY);
 }
 
-static void heals_and_transfers_that_cannot_be_are_refused(void **state) {
+static void invalid_heals_and_transfers_are_rejected(void **state) {
     struct cluster *c = *state;
     Tercet__Pb__HealReplicaRequest heal = TERCET__PB__HEAL_REPLICA_REQUEST__INIT;
     Tercet__Pb__TransferRequest transfer = TERCET__PB__TRANSFER_REQUEST__INIT;
@@ -257,7 +258,7 @@ static void heals_and_transfers_that_cannot_be_are_refused(void **state) {
     tc_buf_deinit(&out);
 }
 
-static void leadership_goes_to_whom_it_is_given(void **state) {
+static void leadership_moves_to_the_requested_replica(void **state) {
     struct cluster *c = *state;
     Tercet__Pb__TransferRequest transfer = TERCET__PB__TRANSFER_REQUEST__INIT;
     struct tc_buf out = {0};
@@ -321,7 +322,7 @@ static void a_lost_member_is_replaced_and_healed(void **state) {
     assert_int_equal(all, 0);
 }
 
-static void who_answers_in_time_is_not_replaced(void **state) {
+static void a_member_that_returns_in_time_is_not_replaced(void **state) {
     struct cluster *c = *state;
     cluster_create_group(c);
     int leader = cluster_wait_leader(c), slow = (leader + 1) % NODES;
@@ -336,7 +337,7 @@ static void who_answers_in_time_is_not_replaced(void **state) {
     assert_int_equal(all, 0);
 }
 
-static void without_a_directory_nobody_is_replaced(void **state) {
+static void no_member_is_replaced_without_a_directory(void **state) {
     struct cluster *c = *state;
     cluster_create_group(c);
     int leader = cluster_wait_leader(c);
@@ -351,7 +352,7 @@ static void without_a_directory_nobody_is_replaced(void **state) {
 
 /* The other replicas trim their logs while a log replica is down. Its log restarts at the leader's
  * base, and it is healed from there. */
-static void a_log_replica_left_behind_begins_anew(void **state) {
+static void a_lagging_log_replica_restarts_its_log(void **state) {
     struct cluster *c = *state;
     c->options.dead_ms = 0;
     for (int i = 0; i < ALL_NODES; i++) {
@@ -364,8 +365,8 @@ static void a_log_replica_left_behind_begins_anew(void **state) {
     cluster_report_directory(c, 1);
     c->epoch = 0;
     cluster_put(c, 1, "x");
-    assert_int_equal(change(c, leader, GID, (uint32_t)((leader + 1) % NODES) + 1, &spare, NULL),
-                     TC_OK);
+    assert_int_equal(
+        change_replica(c, leader, GID, (uint32_t)((leader + 1) % NODES) + 1, &spare, NULL), TC_OK);
     run_until_role(c, leader, 1, 3000);
     cluster_stop(c, SPARE, /* power_loss= */ true);
     for (int i = 0; i < 400; i++)
@@ -389,7 +390,7 @@ static void a_log_replica_left_behind_begins_anew(void **state) {
 
 /* The new replica's log starts after the leader's checkpoint. An idle group must take a new
  * checkpoint for it immediately instead of waiting until one is due by age. */
-static void a_group_at_rest_moves_at_once(void **state) {
+static void an_idle_group_moves_without_delay(void **state) {
     struct cluster *c = *state;
     cluster_create_group(c);
     (void)cluster_wait_leader(c);
@@ -407,8 +408,8 @@ static void a_group_at_rest_moves_at_once(void **state) {
     Tercet__Pb__DirectoryNode spare = spare_node(c);
     cluster_report_directory(c, 1);
     c->epoch = 0;
-    assert_int_equal(change(c, leader, GID, (uint32_t)((leader + 1) % NODES) + 1, &spare, NULL),
-                     TC_OK);
+    assert_int_equal(
+        change_replica(c, leader, GID, (uint32_t)((leader + 1) % NODES) + 1, &spare, NULL), TC_OK);
     run_until_role(c, leader, 1, 3000);
     run_until_role(c, leader, 0, 3000);
     assert_string_equal(cluster_get(c, 1), "beyond it");
@@ -416,7 +417,7 @@ static void a_group_at_rest_moves_at_once(void **state) {
 
 /* The leader's own replica is moved. Another replica takes over, and the new one becomes a storage
  * replica. */
-static void a_leader_moves_away(void **state) {
+static void the_leaders_replica_can_be_moved(void **state) {
     struct cluster *c = *state;
     cluster_create_group(c);
     int leader = cluster_wait_leader(c);
@@ -424,7 +425,7 @@ static void a_leader_moves_away(void **state) {
         cluster_put(c, i, "v");
     Tercet__Pb__DirectoryNode spare = spare_node(c);
     cluster_report_directory(c, 1);
-    assert_int_equal(change(c, leader, GID, (uint32_t)leader + 1, &spare, NULL), TC_OK);
+    assert_int_equal(change_replica(c, leader, GID, (uint32_t)leader + 1, &spare, NULL), TC_OK);
     cluster_run(c, 4000);
     size_t led = 0, all = 0;
     store_replica_counts(c->nodes[leader].store, &led, &all);
@@ -437,7 +438,7 @@ static void a_leader_moves_away(void **state) {
     assert_true(now >= 0);
     run_until_role(c, now, 0, 4000);
     Tercet__Pb__ChangeReplicaReply *reply = NULL;
-    assert_int_equal(change(c, now, GID, (uint32_t)leader + 1, &spare, &reply), TC_OK);
+    assert_int_equal(change_replica(c, now, GID, (uint32_t)leader + 1, &spare, &reply), TC_OK);
     assert_int_equal(reply->state, TERCET__PB__CHANGE_STATE__CHANGE_DONE);
     tercet__pb__change_replica_reply__free_unpacked(reply, NULL);
 }
@@ -447,19 +448,19 @@ int member_tests(void);
 int member_tests(void) {
 #define T(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
     const struct CMUnitTest tests[] = {
-        T(a_learner_that_does_not_fit_is_refused),
-        T(a_disk_that_takes_no_new_replica_ends_the_store),
-        T(a_learner_is_durable_and_its_replica_id_never_comes_back),
-        T(a_learner_goes_when_the_leader_does_not_know_it),
-        T(changes_that_cannot_be_are_refused),
-        T(heals_and_transfers_that_cannot_be_are_refused),
-        T(leadership_goes_to_whom_it_is_given),
+        T(an_invalid_learner_is_rejected),
+        T(a_write_error_on_a_new_replica_fails_the_store),
+        T(a_learner_is_durable_and_its_id_is_never_reused),
+        T(a_learner_unknown_to_the_leader_is_deleted),
+        T(invalid_changes_are_rejected),
+        T(invalid_heals_and_transfers_are_rejected),
+        T(leadership_moves_to_the_requested_replica),
         T(a_lost_member_is_replaced_and_healed),
-        T(who_answers_in_time_is_not_replaced),
-        T(without_a_directory_nobody_is_replaced),
-        T(a_log_replica_left_behind_begins_anew),
-        T(a_group_at_rest_moves_at_once),
-        T(a_leader_moves_away),
+        T(a_member_that_returns_in_time_is_not_replaced),
+        T(no_member_is_replaced_without_a_directory),
+        T(a_lagging_log_replica_restarts_its_log),
+        T(an_idle_group_moves_without_delay),
+        T(the_leaders_replica_can_be_moved),
     };
     return cmocka_run_group_tests_name("members", tests, NULL, NULL);
 }

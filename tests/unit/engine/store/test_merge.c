@@ -58,7 +58,7 @@ static uint64_t items_of(struct cluster *c, int n, uint64_t group_id) {
 /* ---- requests */
 
 /* With `ahead`, only prepare the two halves, as a leader requests of its members. */
-static tc_err ask_split(struct cluster *c, int n, bool ahead) {
+static tc_err request_split(struct cluster *c, int n, bool ahead) {
     Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
     uint8_t middle[1] = {0x80};
     struct tc_buf out = {0};
@@ -72,8 +72,8 @@ static tc_err ask_split(struct cluster *c, int n, bool ahead) {
     return err;
 }
 
-static tc_err ask_seal(struct cluster *c, int n, uint64_t left, uint64_t merged,
-                       Tercet__Pb__SealState *ret_state) {
+static tc_err request_seal(struct cluster *c, int n, uint64_t left, uint64_t merged,
+                           Tercet__Pb__SealState *ret_state) {
     Tercet__Pb__SealRequest req = TERCET__PB__SEAL_REQUEST__INIT;
     struct tc_buf out = {0};
     req.group_id = RIGHT;
@@ -89,8 +89,8 @@ static tc_err ask_seal(struct cluster *c, int n, uint64_t left, uint64_t merged,
     return err;
 }
 
-static tc_err ask_merge(struct cluster *c, int n, uint64_t right, uint64_t merged,
-                        Tercet__Pb__MergeState *ret_state) {
+static tc_err request_merge(struct cluster *c, int n, uint64_t right, uint64_t merged,
+                            Tercet__Pb__MergeState *ret_state) {
     Tercet__Pb__MergeRequest req = TERCET__PB__MERGE_REQUEST__INIT;
     struct tc_buf out = {0};
     req.group_id = LEFT;
@@ -111,7 +111,7 @@ static void wait_split(struct cluster *c) {
     for (int i = 0; i < PATIENCE && !done; i++) {
         int leader = leader_of(c, GID);
         if (leader >= 0)
-            (void)ask_split(c, leader, /* ahead= */ false);
+            (void)request_split(c, leader, /* ahead= */ false);
         cluster_run(c, STEP_MS);
         done = leader_of(c, LEFT) >= 0 && leader_of(c, RIGHT) >= 0;
         for (int n = 0; n < NODES; n++)
@@ -125,7 +125,7 @@ static void wait_sealed(struct cluster *c) {
     for (int i = 0; i < PATIENCE && state != TERCET__PB__SEAL_STATE__SEAL_DONE; i++) {
         int leader = leader_of(c, RIGHT);
         if (leader >= 0)
-            (void)ask_seal(c, leader, LEFT, MERGED, &state);
+            (void)request_seal(c, leader, LEFT, MERGED, &state);
         cluster_run(c, STEP_MS);
     }
     assert_int_equal(state, TERCET__PB__SEAL_STATE__SEAL_DONE);
@@ -136,7 +136,7 @@ static void wait_merged(struct cluster *c) {
     for (int i = 0; i < PATIENCE && state != TERCET__PB__MERGE_STATE__MERGE_DONE; i++) {
         int leader = leader_of(c, LEFT);
         if (leader >= 0)
-            (void)ask_merge(c, leader, RIGHT, MERGED, &state);
+            (void)request_merge(c, leader, RIGHT, MERGED, &state);
         cluster_run(c, STEP_MS);
     }
     assert_int_equal(state, TERCET__PB__MERGE_STATE__MERGE_DONE);
@@ -179,16 +179,16 @@ static int teardown(void **state) {
 
 /* The contents of a snapshot are never applied as entries, so halves that were built from the old
  * B-tree lack them and must be discarded. */
-static void halves_do_not_outlive_a_snapshot(void **state) {
+static void a_snapshot_discards_the_prepared_halves(void **state) {
     struct cluster *c = *state;
     int behind = (cluster_leader(c) + 1) % NODES;
-    for (int i = 0; i < PATIENCE && ask_split(c, behind, /* ahead= */ true) != TC_OK; i++)
+    for (int i = 0; i < PATIENCE && request_split(c, behind, /* ahead= */ true) != TC_OK; i++)
         cluster_run(c, STEP_MS);
     c->nodes[behind].cut = true;
     for (int k = KEYS; k < MANY_KEYS; k++)
         cluster_put(c, k, "v");
     for (int s = 0; s < 40; s++) { /* request ids expire, and the others trim their logs */
-        assert_int_equal(ask_split(c, behind, /* ahead= */ true), TC_OK);
+        assert_int_equal(request_split(c, behind, /* ahead= */ true), TC_OK);
         cluster_run(c, 1000);
     }
     c->nodes[behind].cut = false;
@@ -201,41 +201,41 @@ static void halves_do_not_outlive_a_snapshot(void **state) {
 
 /* ---- rejected requests */
 
-static void what_is_no_merge_is_refused(void **state) {
+static void invalid_seals_and_merges_are_rejected(void **state) {
     struct cluster *c = *state;
     int l = leader_of(c, LEFT), r = leader_of(c, RIGHT);
-    assert_int_equal(ask_seal(c, r, 0, MERGED, NULL), TC_EINVAL);
-    assert_int_equal(ask_seal(c, r, LEFT, 0, NULL), TC_EINVAL);
-    assert_int_equal(ask_seal(c, r, RIGHT, MERGED, NULL), TC_EINVAL);
-    assert_int_equal(ask_seal(c, r, LEFT, GID, NULL), TC_EEXISTS);
-    assert_int_equal(ask_seal(c, r, 99, MERGED, NULL), TC_ENOTALIGNED);
-    assert_int_equal(ask_seal(c, r, GID, MERGED, NULL), TC_EINVAL); /* not adjacent */
-    assert_int_equal(ask_seal(c, (r + 1) % NODES, LEFT, MERGED, NULL), TC_ENOTLEADER);
-    assert_int_equal(ask_seal(c, SPARE, LEFT, MERGED, NULL), TC_ENOTFOUND);
-    assert_int_equal(ask_merge(c, l, 99, MERGED, NULL), TC_ENOTALIGNED);
-    assert_int_equal(ask_merge(c, l, GID, MERGED, NULL), TC_EINVAL);
-    assert_int_equal(ask_merge(c, l, RIGHT, RIGHT, NULL), TC_EINVAL);
-    assert_int_equal(ask_merge(c, l, RIGHT, MERGED, NULL), TC_EBUSY); /* not sealed */
-    assert_int_equal(ask_merge(c, (l + 1) % NODES, RIGHT, MERGED, NULL), TC_ENOTLEADER);
+    assert_int_equal(request_seal(c, r, 0, MERGED, NULL), TC_EINVAL);
+    assert_int_equal(request_seal(c, r, LEFT, 0, NULL), TC_EINVAL);
+    assert_int_equal(request_seal(c, r, RIGHT, MERGED, NULL), TC_EINVAL);
+    assert_int_equal(request_seal(c, r, LEFT, GID, NULL), TC_EEXISTS);
+    assert_int_equal(request_seal(c, r, 99, MERGED, NULL), TC_ENOTALIGNED);
+    assert_int_equal(request_seal(c, r, GID, MERGED, NULL), TC_EINVAL); /* not adjacent */
+    assert_int_equal(request_seal(c, (r + 1) % NODES, LEFT, MERGED, NULL), TC_ENOTLEADER);
+    assert_int_equal(request_seal(c, SPARE, LEFT, MERGED, NULL), TC_ENOTFOUND);
+    assert_int_equal(request_merge(c, l, 99, MERGED, NULL), TC_ENOTALIGNED);
+    assert_int_equal(request_merge(c, l, GID, MERGED, NULL), TC_EINVAL);
+    assert_int_equal(request_merge(c, l, RIGHT, RIGHT, NULL), TC_EINVAL);
+    assert_int_equal(request_merge(c, l, RIGHT, MERGED, NULL), TC_EBUSY); /* not sealed */
+    assert_int_equal(request_merge(c, (l + 1) % NODES, RIGHT, MERGED, NULL), TC_ENOTLEADER);
 }
 
-static void what_was_sealed_is_merged_no_other_way(void **state) {
+static void a_seal_permits_only_its_own_merge(void **state) {
     struct cluster *c = *state;
     wait_sealed(c);
     int l = leader_of(c, LEFT), r = leader_of(c, RIGHT);
-    assert_int_equal(ask_seal(c, r, LEFT, MERGED, NULL), TC_OK);
-    assert_int_equal(ask_seal(c, r, LEFT, 30, NULL), TC_EEXISTS);
-    assert_int_equal(ask_merge(c, l, RIGHT, 30, NULL), TC_EEXISTS);
+    assert_int_equal(request_seal(c, r, LEFT, MERGED, NULL), TC_OK);
+    assert_int_equal(request_seal(c, r, LEFT, 30, NULL), TC_EEXISTS);
+    assert_int_equal(request_merge(c, l, RIGHT, 30, NULL), TC_EEXISTS);
     assert_int_equal(store_delete_replica(c->nodes[r].store, RIGHT), TC_EBUSY);
     wait_merged(c);
     l = leader_of(c, LEFT);
-    assert_int_equal(ask_merge(c, l, RIGHT, MERGED, NULL), TC_OK);
-    assert_int_equal(ask_merge(c, l, RIGHT, 30, NULL), TC_EEXISTS);
+    assert_int_equal(request_merge(c, l, RIGHT, MERGED, NULL), TC_OK);
+    assert_int_equal(request_merge(c, l, RIGHT, 30, NULL), TC_EEXISTS);
 }
 
 /* ---- completed merges */
 
-static void assert_whole(struct cluster *c) {
+static void assert_merged(struct cluster *c) {
     for (int n = 0; n < NODES; n++) {
         wait_state(c, n, MERGED, "ok");
         assert_int_equal(items_of(c, n, MERGED), KEYS);
@@ -244,11 +244,11 @@ static void assert_whole(struct cluster *c) {
 }
 
 /* Both parents are kept until their request ids have expired. */
-static void both_go_when_nothing_needs_them(void **state) {
+static void parents_are_kept_until_request_ids_expire(void **state) {
     struct cluster *c = *state;
     wait_sealed(c);
     wait_merged(c);
-    assert_whole(c);
+    assert_merged(c);
     for (int n = 0; n < NODES; n++) {
         assert_int_equal(store_delete_replica(c->nodes[n].store, LEFT), TC_EBUSY);
         assert_int_equal(store_delete_replica(c->nodes[n].store, RIGHT), TC_EBUSY);
@@ -261,12 +261,12 @@ static void both_go_when_nothing_needs_them(void **state) {
     cluster_stop(c, 0, /* power_loss= */ true);
     cluster_start(c, 0);
     cluster_run(c, 2000);
-    assert_whole(c);
+    assert_merged(c);
 }
 
 /* All nodes lose power between the seal and the merge. The group stays sealed and is merged
  * afterwards. */
-static void a_seal_outlives_everybody(void **state) {
+static void a_seal_survives_power_loss_on_all_nodes(void **state) {
     struct cluster *c = *state;
     wait_sealed(c);
     for (int n = 0; n < NODES; n++)
@@ -275,7 +275,7 @@ static void a_seal_outlives_everybody(void **state) {
         cluster_start(c, n);
     cluster_run(c, 2000);
     wait_merged(c);
-    assert_whole(c);
+    assert_merged(c);
 }
 
 /* A leader whose store lacks the right group cannot merge, but a leader on another store can. */
@@ -285,7 +285,7 @@ static void a_leader_without_the_right_side_does_not_merge(void **state) {
     assert_int_equal(store_delete_replica(c->nodes[l].store, RIGHT), TC_OK);
     cluster_run(c, 2000);
     wait_sealed(c);
-    assert_int_equal(ask_merge(c, leader_of(c, LEFT), RIGHT, MERGED, NULL), TC_ENOTALIGNED);
+    assert_int_equal(request_merge(c, leader_of(c, LEFT), RIGHT, MERGED, NULL), TC_ENOTALIGNED);
     Tercet__Pb__TransferRequest req = TERCET__PB__TRANSFER_REQUEST__INIT;
     struct tc_buf out = {0};
     req.group_id = LEFT;
@@ -299,18 +299,19 @@ static void a_leader_without_the_right_side_does_not_merge(void **state) {
     cluster_run(c, 20000);
     assert_true(state_is(c, l, MERGED, "building"));
     cluster_run(c, 12000);
-    assert_whole(c);
+    assert_merged(c);
 }
 
 int merge_tests(void);
 
 int merge_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(halves_do_not_outlive_a_snapshot, setup_unsplit, teardown),
-        cmocka_unit_test_setup_teardown(what_is_no_merge_is_refused, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_was_sealed_is_merged_no_other_way, setup, teardown),
-        cmocka_unit_test_setup_teardown(both_go_when_nothing_needs_them, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_seal_outlives_everybody, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_snapshot_discards_the_prepared_halves, setup_unsplit,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(invalid_seals_and_merges_are_rejected, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_seal_permits_only_its_own_merge, setup, teardown),
+        cmocka_unit_test_setup_teardown(parents_are_kept_until_request_ids_expire, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_seal_survives_power_loss_on_all_nodes, setup, teardown),
         cmocka_unit_test_setup_teardown(a_leader_without_the_right_side_does_not_merge, setup,
                                         teardown),
     };

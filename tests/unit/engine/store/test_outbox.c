@@ -68,12 +68,12 @@ static uint64_t send_row(struct cluster *c, char letter, uint64_t version) {
     return token;
 }
 
-static tc_err take(struct cluster *c, char letter, uint64_t version) {
+static tc_err write_row(struct cluster *c, char letter, uint64_t version) {
     return cluster_wait(c, send_row(c, letter, version))->err;
 }
 
 /* Return the letter stored in the index: '-' for a tombstone, or 0 if there is no row. */
-static char stands(struct cluster *c) {
+static char stored_letter(struct cluster *c) {
     const struct replica *r = store__find(c->nodes[index_leader(c, INDEX_GID)].store, INDEX_GID);
     struct tc_slice value;
     struct item_value pk;
@@ -85,24 +85,24 @@ static char stands(struct cluster *c) {
     return (char)pk.body.data[0];
 }
 
-static void the_newest_row_stands(void **state) {
+static void the_newest_row_wins(void **state) {
     struct cluster *c = *state;
     create_index(c);
-    assert_int_equal(take(c, 'b', 20), TC_OK);
-    assert_int_equal(take(c, 'a', 10), TC_OK);
-    assert_int_equal(stands(c), 'b');
-    assert_int_equal(take(c, 'x', 20), TC_OK); /* an equal version is ignored */
-    assert_int_equal(stands(c), 'b');
-    assert_int_equal(take(c, 0, 30), TC_OK);
-    assert_int_equal(stands(c), '-');
-    assert_int_equal(take(c, 'b', 29), TC_OK);
-    assert_int_equal(stands(c), '-');
-    assert_int_equal(take(c, 'c', 31), TC_OK);
-    assert_int_equal(stands(c), 'c');
+    assert_int_equal(write_row(c, 'b', 20), TC_OK);
+    assert_int_equal(write_row(c, 'a', 10), TC_OK);
+    assert_int_equal(stored_letter(c), 'b');
+    assert_int_equal(write_row(c, 'x', 20), TC_OK); /* an equal version is ignored */
+    assert_int_equal(stored_letter(c), 'b');
+    assert_int_equal(write_row(c, 0, 30), TC_OK);
+    assert_int_equal(stored_letter(c), '-');
+    assert_int_equal(write_row(c, 'b', 29), TC_OK);
+    assert_int_equal(stored_letter(c), '-');
+    assert_int_equal(write_row(c, 'c', 31), TC_OK);
+    assert_int_equal(stored_letter(c), 'c');
 }
 
 /* Only the store may set the version attribute, so a peer's row must not contain it. */
-static void a_row_that_brings_a_version_is_refused(void **state) {
+static void a_row_with_a_version_attribute_is_rejected(void **state) {
     struct cluster *c = *state;
     char key[] = "hash-key\x01name";
     struct tc_buf item = {0}, versioned = {0};
@@ -111,14 +111,14 @@ static void a_row_that_brings_a_version_is_refused(void **state) {
     index_version_put(tc_buf_slice(&item), 7, &versioned);
     row.item = proto_bytes(tc_buf_slice(&versioned));
     assert_int_equal(cluster_wait(c, send_rows(c, rows, 1))->err, TC_EINVAL);
-    assert_int_equal(stands(c), 0);
+    assert_int_equal(stored_letter(c), 0);
     tc_buf_deinit(&item);
     tc_buf_deinit(&versioned);
 }
 
 /* A duplicate is not acknowledged until the original is committed, because the original could still
  * be lost. */
-static void an_old_row_waits_for_the_newer_one(void **state) {
+static void a_duplicate_row_waits_for_the_original(void **state) {
     struct cluster *c = *state;
     create_index(c);
     uint64_t first = send_row(c, 'a', 10), second = send_row(c, 'a', 10);
@@ -128,7 +128,7 @@ static void an_old_row_waits_for_the_newer_one(void **state) {
     assert_int_equal(cluster_wait(c, second)->err, TC_OK);
 }
 
-static void what_is_no_rows_is_refused(void **state) {
+static void invalid_rows_are_rejected(void **state) {
     struct cluster *c = *state;
     char a[] = "hash-key\x01"
                "a",
@@ -164,18 +164,19 @@ static void what_is_no_rows_is_refused(void **state) {
     tc_buf_deinit(&item);
 }
 
-static void gone_rows_are_dropped_after_their_time(void **state) {
+static void old_tombstones_are_dropped(void **state) {
     struct cluster *c = *state;
     create_index(c);
-    assert_int_equal(take(c, 0, 10), TC_OK);
-    assert_int_equal(take(c, 'a', 20), TC_OK); /* makes the expiry row of the tombstone obsolete */
+    assert_int_equal(write_row(c, 0, 10), TC_OK);
+    assert_int_equal(write_row(c, 'a', 20),
+                     TC_OK); /* makes the expiry row of the tombstone obsolete */
     cluster_run(c, 3 * TOMBSTONE_MS);
-    assert_int_equal(stands(c), 'a');
-    assert_int_equal(take(c, 0, 30), TC_OK);
+    assert_int_equal(stored_letter(c), 'a');
+    assert_int_equal(write_row(c, 0, 30), TC_OK);
     cluster_run(c, TOMBSTONE_MS / 2);
-    assert_int_equal(stands(c), '-');
+    assert_int_equal(stored_letter(c), '-');
     cluster_run(c, 3 * TOMBSTONE_MS);
-    assert_int_equal(stands(c), 0);
+    assert_int_equal(stored_letter(c), 0);
     const struct replica *r = store__find(c->nodes[0].store, INDEX_GID);
     assert_int_equal(r->data.aux.count, 0);
 }
@@ -186,11 +187,11 @@ static void a_mark_before_the_first_write_drops_nothing(void **state) {
     struct cluster *c = *state;
     create_index(c);
     cluster_run(c, TOMBSTONE_MS - 500);
-    assert_int_equal(take(c, 0, 10), TC_OK);
+    assert_int_equal(write_row(c, 0, 10), TC_OK);
     cluster_run(c, 1500); /* the mark is old enough, but the tombstone is not */
-    assert_int_equal(stands(c), '-');
-    assert_int_equal(take(c, 'b', 9), TC_OK); /* older than the tombstone */
-    assert_int_equal(stands(c), '-');
+    assert_int_equal(stored_letter(c), '-');
+    assert_int_equal(write_row(c, 'b', 9), TC_OK); /* older than the tombstone */
+    assert_int_equal(stored_letter(c), '-');
 }
 
 /* ---- the table's group */
@@ -202,7 +203,7 @@ static struct {
     size_t count;
 } seen;
 
-static void answer_rows(struct cluster *c, struct node *n, const struct store_effect *e) {
+static void respond_to_rows(struct cluster *c, struct node *n, const struct store_effect *e) {
     (void)c;
     assert_int_equal(e->table_id, 55);
     Tercet__Pb__IndexRequest *m =
@@ -212,20 +213,20 @@ static void answer_rows(struct cluster *c, struct node *n, const struct store_ef
     cluster_refuse_rows(n, e, seen.err);
 }
 
-static uint64_t pending(struct cluster *c) {
+static uint64_t count_pending(struct cluster *c) {
     return store__find(c->nodes[index_leader(c, GID)].store, GID)->data.aux.outbox_count;
 }
 
-static void rows_are_sent_until_they_are_there(void **state) {
+static void rows_are_resent_until_acknowledged(void **state) {
     struct cluster *c = *state;
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     memset(&seen, 0, sizeof seen);
     seen.err = TC_ETHROTTLED;
-    c->on_rows = answer_rows;
+    c->on_rows = respond_to_rows;
     index_put(c, GID, ITEM("a", "1", "5", ",\"g\":{\"S\":\"q\"}"));
     index_put(c, GID, ITEM("a", "1", "5", ",\"g\":{\"S\":\"r\"}"));
     cluster_run(c, 1000);
-    assert_int_equal(pending(c), 1);
+    assert_int_equal(count_pending(c), 1);
     assert_in_range(seen.rows, 2, 60); /* retries back off */
     struct store_outbox_counts counts;
     store_outbox_counts(c->nodes[index_leader(c, GID)].store, &counts);
@@ -233,7 +234,7 @@ static void rows_are_sent_until_they_are_there(void **state) {
     assert_true(counts.age_ms > 0);
     seen.err = TC_OK;
     cluster_run(c, 5000);
-    assert_int_equal(pending(c), 0);
+    assert_int_equal(count_pending(c), 0);
     uint64_t rows = seen.rows;
     cluster_run(c, 2000);
     assert_int_equal(seen.rows, rows); /* acknowledged rows are not resent */
@@ -242,10 +243,10 @@ static void rows_are_sent_until_they_are_there(void **state) {
 static void a_full_outbox_throttles_the_table(void **state) {
     struct cluster *c = *state;
     char json[120];
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     memset(&seen, 0, sizeof seen);
     seen.err = TC_EUNAVAILABLE;
-    c->on_rows = answer_rows;
+    c->on_rows = respond_to_rows;
     for (int i = 0; i < 100; i++) { /* options.outbox_rows_max */
         snprintf(json, sizeof json,
                  "{\"pk\":{\"S\":\"p%d\"},\"sk\":{\"S\":\"1\"},\"g\":{\"S\":\"q\"}}", i);
@@ -258,14 +259,14 @@ static void a_full_outbox_throttles_the_table(void **state) {
     index_put(c, GID, "{\"pk\":{\"S\":\"py\"},\"sk\":{\"S\":\"1\"}}"); /* has no global index row */
     seen.err = TC_OK;
     cluster_run(c, 6000);
-    assert_int_equal(pending(c), 0);
+    assert_int_equal(count_pending(c), 0);
 
     index_put(c, GID, "{\"pk\":{\"S\":\"px\"},\"sk\":{\"S\":\"1\"},\"g\":{\"S\":\"q\"}}");
 }
 
 /* Items that predate the index are backfilled, and a new leader resumes where the old one
  * stopped. */
-static void items_are_carried_over(void **state) {
+static void existing_items_are_backfilled(void **state) {
     struct cluster *c = *state;
     char json[120];
     for (int i = 0; i < 40; i++) {
@@ -275,8 +276,8 @@ static void items_are_carried_over(void **state) {
     }
     memset(&seen, 0, sizeof seen);
     seen.err = TC_ETHROTTLED;
-    c->on_rows = answer_rows;
-    index_put_in_force(c, 1);
+    c->on_rows = respond_to_rows;
+    index_install_schema(c, 1);
     cluster_run(c, 500);
     assert_true(seen.rows >= 40);
     cluster_stop(c, index_leader(c, GID), /* power_loss= */ false);
@@ -300,15 +301,15 @@ int outbox_tests(void);
 int outbox_tests(void) {
 #define OUTBOX_TEST(name) cmocka_unit_test_setup_teardown(name, index_setup, index_teardown)
     const struct CMUnitTest tests[] = {
-        OUTBOX_TEST(the_newest_row_stands),
-        OUTBOX_TEST(a_row_that_brings_a_version_is_refused),
-        OUTBOX_TEST(an_old_row_waits_for_the_newer_one),
-        OUTBOX_TEST(what_is_no_rows_is_refused),
-        OUTBOX_TEST(gone_rows_are_dropped_after_their_time),
+        OUTBOX_TEST(the_newest_row_wins),
+        OUTBOX_TEST(a_row_with_a_version_attribute_is_rejected),
+        OUTBOX_TEST(a_duplicate_row_waits_for_the_original),
+        OUTBOX_TEST(invalid_rows_are_rejected),
+        OUTBOX_TEST(old_tombstones_are_dropped),
         OUTBOX_TEST(a_mark_before_the_first_write_drops_nothing),
-        OUTBOX_TEST(rows_are_sent_until_they_are_there),
+        OUTBOX_TEST(rows_are_resent_until_acknowledged),
         OUTBOX_TEST(a_full_outbox_throttles_the_table),
-        OUTBOX_TEST(items_are_carried_over),
+        OUTBOX_TEST(existing_items_are_backfilled),
     };
     return cmocka_run_group_tests_name("outbox", tests, NULL, NULL);
 }

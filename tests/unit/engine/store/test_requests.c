@@ -27,12 +27,13 @@ struct model_item {
 
 static struct model_item model[MODEL_COUNT];
 
-static int by_key(const void *a, const void *b) {
+static int compare_keys(const void *a, const void *b) {
     return tc_slice_cmp(tc_buf_slice(&((const struct model_item *)a)->key),
                         tc_buf_slice(&((const struct model_item *)b)->key));
 }
 
-static void start(struct cluster *c, uint64_t seed, uint64_t read_units, uint64_t write_units) {
+static void start_cluster(struct cluster *c, uint64_t seed, uint64_t read_units,
+                          uint64_t write_units) {
     struct store_options o = store_options_default();
     o.segment_bytes = 4u << 20;
     o.wal_max_bytes = 64u << 20;
@@ -44,7 +45,7 @@ static void start(struct cluster *c, uint64_t seed, uint64_t read_units, uint64_
     cluster_wait_leader(c);
 }
 
-static void fill(struct cluster *c) {
+static void put_model_items(struct cluster *c) {
     for (int i = 0; i < MODEL_COUNT; i++) {
         struct model_item *m = &model[i];
         const char *value = i % 3 ? "no" : "yes";
@@ -53,17 +54,17 @@ static void fill(struct cluster *c) {
         cluster_make_item(&m->item, i, value);
         cluster_put(c, i, value);
     }
-    qsort(model, MODEL_COUNT, sizeof model[0], by_key);
+    qsort(model, MODEL_COUNT, sizeof model[0], compare_keys);
 }
 
-static void empty_model(void) {
+static void free_model(void) {
     for (int i = 0; i < MODEL_COUNT; i++) {
         tc_buf_deinit(&model[i].key);
         tc_buf_deinit(&model[i].item);
     }
 }
 
-static ProtobufCBinaryData view(const struct tc_buf *b) {
+static ProtobufCBinaryData buf_bytes(const struct tc_buf *b) {
     return (ProtobufCBinaryData){.len = b->len, .data = b->data};
 }
 
@@ -90,7 +91,7 @@ struct expected {
     int last;
 };
 
-static bool within(const Tercet__Pb__RangeRequest *q, int i) {
+static bool is_in_range(const Tercet__Pb__RangeRequest *q, int i) {
     struct tc_slice key = tc_buf_slice(&model[i].key);
     struct tc_slice after = tc_slice(q->after.data, q->after.len);
     if (tc_slice_cmp(key, tc_slice(q->start.data, q->start.len)) < 0)
@@ -102,12 +103,12 @@ static bool within(const Tercet__Pb__RangeRequest *q, int i) {
     return q->reverse ? tc_slice_cmp(key, after) < 0 : tc_slice_cmp(key, after) > 0;
 }
 
-static void expect(const Tercet__Pb__RangeRequest *q, struct expected *e) {
+static void compute_expected(const Tercet__Pb__RangeRequest *q, struct expected *e) {
     *e = (struct expected){.last = -1};
     uint64_t bytes = 0;
     for (int n = 0; n < MODEL_COUNT; n++) {
         int i = q->reverse ? MODEL_COUNT - 1 - n : n;
-        if (!within(q, i))
+        if (!is_in_range(q, i))
             continue;
         e->scanned++;
         e->last = i;
@@ -125,10 +126,10 @@ static void expect(const Tercet__Pb__RangeRequest *q, struct expected *e) {
     }
 }
 
-static void check(struct cluster *c, int leader, const Tercet__Pb__RangeRequest *q) {
+static void check_range(struct cluster *c, int leader, const Tercet__Pb__RangeRequest *q) {
     struct expected e;
     tc_err err = TC_OK;
-    expect(q, &e);
+    compute_expected(q, &e);
     Tercet__Pb__RangeReply *r = cluster_range(c, leader, q, &err);
     assert_int_equal(err, TC_OK);
     assert_int_equal(r->count, e.count);
@@ -151,16 +152,16 @@ static void check(struct cluster *c, int leader, const Tercet__Pb__RangeRequest 
 static ProtobufCBinaryData any_key(struct tc_prng *p) {
     if (tc_prng_chance(p, 1, 4))
         return (ProtobufCBinaryData){0};
-    return view(&model[tc_prng_below(p, MODEL_COUNT)].key);
+    return buf_bytes(&model[tc_prng_below(p, MODEL_COUNT)].key);
 }
 
-static void ranges_answer_as_a_model_does(void **state) {
+static void range_responses_match_the_model(void **state) {
     (void)state;
     static struct cluster c;
     struct tc_prng p = tc_prng(31);
     struct tc_buf filter = {0};
-    start(&c, 31, 0, 0);
-    fill(&c);
+    start_cluster(&c, 31, 0, 0);
+    put_model_items(&c);
     make_filter(&filter);
     int leader = cluster_leader(&c);
     for (int n = 0; n < 3000; n++) {
@@ -176,18 +177,18 @@ static void ranges_answer_as_a_model_does(void **state) {
         q.limit = tc_prng_chance(&p, 1, 2) ? (uint32_t)tc_prng_between(&p, 1, 30) : 0;
         q.max_bytes = tc_prng_chance(&p, 1, 3) ? (uint32_t)tc_prng_between(&p, 1, 400) : 0;
         if (tc_prng_chance(&p, 1, 3))
-            q.filter = view(&filter);
-        check(&c, leader, &q);
+            q.filter = buf_bytes(&filter);
+        check_range(&c, leader, &q);
     }
     tc_buf_deinit(&filter);
-    empty_model();
+    free_model();
     cluster_deinit(&c);
 }
 
-static void a_request_for_another_epoch_or_range_is_sent_on(void **state) {
+static void a_request_for_another_epoch_or_group_is_redirected(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 32, 0, 0);
+    start_cluster(&c, 32, 0, 0);
     int leader = cluster_leader(&c);
     Tercet__Pb__RangeRequest q = TERCET__PB__RANGE_REQUEST__INIT;
     tc_err err = TC_OK;
@@ -214,10 +215,10 @@ static struct item_value attribute_a(ProtobufCBinaryData item) {
     return v;
 }
 
-static void images_come_with_the_answer_and_with_its_repeat(void **state) {
+static void a_retry_returns_the_same_images(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 33, 0, 0);
+    start_cluster(&c, 33, 0, 0);
     int leader = cluster_leader(&c);
     cluster_put(&c, 1, "before");
     struct op put = {.op = PUT, .key = 1, .value = "after!", .want = 3, .id = 777};
@@ -240,10 +241,10 @@ static void images_come_with_the_answer_and_with_its_repeat(void **state) {
     cluster_deinit(&c);
 }
 
-static void taking_away_from_no_item_makes_none(void **state) {
+static void remove_on_a_missing_item_creates_nothing(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 37, 0, 0);
+    start_cluster(&c, 37, 0, 0);
     int leader = cluster_leader(&c);
     struct op update = {.op = UPDATE, .key = 1, .update = "REMOVE a", .want = 3};
     struct op get = {.op = GET, .key = 1, .consistent = true};
@@ -264,7 +265,7 @@ static void taking_away_from_no_item_makes_none(void **state) {
 static void eventual_reads_stop_when_the_replica_is_cut_off(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 34, 0, 0);
+    start_cluster(&c, 34, 0, 0);
     int other = (cluster_leader(&c) + 1) % NODES;
     struct op read = {.op = GET, .key = 1};
     for (int i = 0; i < 300; i++) { /* reads succeed under a steady write load */
@@ -281,10 +282,10 @@ static void eventual_reads_stop_when_the_replica_is_cut_off(void **state) {
     cluster_deinit(&c);
 }
 
-static void a_partition_gives_its_capacity_and_no_more(void **state) {
+static void a_partition_throttles_above_its_capacity(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 35, 10, 5);
+    start_cluster(&c, 35, 10, 5);
     int leader = cluster_leader(&c);
     struct op put = {.op = PUT, .key = 1, .value = "v"};
     int done = 0;
@@ -301,10 +302,10 @@ static void a_partition_gives_its_capacity_and_no_more(void **state) {
     cluster_deinit(&c);
 }
 
-static void a_failed_sync_ends_the_store(void **state) {
+static void a_wal_write_error_fails_the_store(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 36, 0, 0);
+    start_cluster(&c, 36, 0, 0);
     int leader = cluster_leader(&c);
     struct node *n = &c.nodes[leader];
     struct sim_fault fault = {.kind = SIM_WRITE_ERROR, .path_part = "wal"};
@@ -330,13 +331,13 @@ int request_tests(void);
 
 int request_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ranges_answer_as_a_model_does),
-        cmocka_unit_test(a_request_for_another_epoch_or_range_is_sent_on),
-        cmocka_unit_test(images_come_with_the_answer_and_with_its_repeat),
-        cmocka_unit_test(taking_away_from_no_item_makes_none),
+        cmocka_unit_test(range_responses_match_the_model),
+        cmocka_unit_test(a_request_for_another_epoch_or_group_is_redirected),
+        cmocka_unit_test(a_retry_returns_the_same_images),
+        cmocka_unit_test(remove_on_a_missing_item_creates_nothing),
         cmocka_unit_test(eventual_reads_stop_when_the_replica_is_cut_off),
-        cmocka_unit_test(a_partition_gives_its_capacity_and_no_more),
-        cmocka_unit_test(a_failed_sync_ends_the_store),
+        cmocka_unit_test(a_partition_throttles_above_its_capacity),
+        cmocka_unit_test(a_wal_write_error_fails_the_store),
     };
     return cmocka_run_group_tests_name("requests", tests, NULL, NULL);
 }

@@ -12,7 +12,7 @@
 #define GET TERCET__PB__ITEM_OP__ITEM_GET
 #define DEL TERCET__PB__ITEM_OP__ITEM_DELETE
 
-static struct store_options small(void) {
+static struct store_options small_options(void) {
     struct store_options o = store_options_default();
     o.segment_bytes = 4u << 20;
     o.wal_max_bytes = 64u << 20;
@@ -22,9 +22,9 @@ static struct store_options small(void) {
     return o;
 }
 
-static struct cluster *start(uint64_t seed) {
+static struct cluster *start_cluster(uint64_t seed) {
     static struct cluster c;
-    struct store_options o = small();
+    struct store_options o = small_options();
     cluster_init(&c, seed, &o);
     cluster_create_group(&c);
     cluster_wait_leader(&c);
@@ -33,7 +33,7 @@ static struct cluster *start(uint64_t seed) {
 
 static void a_group_elects_writes_and_reads(void **state) {
     (void)state;
-    struct cluster *c = start(1);
+    struct cluster *c = start_cluster(1);
     int leader = cluster_leader(c);
     assert_true(c->pushes > 0);
     struct op put = {.op = PUT, .key = 1, .value = "one"};
@@ -51,9 +51,9 @@ static void a_group_elects_writes_and_reads(void **state) {
     cluster_deinit(c);
 }
 
-static void a_repeated_request_id_is_answered_not_redone(void **state) {
+static void a_retried_request_is_not_applied_twice(void **state) {
     (void)state;
-    struct cluster *c = start(2);
+    struct cluster *c = start_cluster(2);
     int leader = cluster_leader(c);
     struct op put = {.op = PUT, .key = 1, .value = "one", .if_absent = true, .id = 500};
     uint64_t first = cluster_send(c, leader, &put);
@@ -75,7 +75,7 @@ static void a_repeated_request_id_is_answered_not_redone(void **state) {
 
 static void request_ids_survive_a_restart_below_the_checkpoint(void **state) {
     (void)state;
-    struct cluster *c = start(3);
+    struct cluster *c = start_cluster(3);
     struct op put = {.op = PUT, .key = 1, .value = "one", .if_absent = true, .id = 900};
     assert_int_equal(cluster_do(c, cluster_leader(c), &put), TC_OK);
     cluster_run(c, 3000); /* checkpoints move past the entry */
@@ -88,9 +88,9 @@ static void request_ids_survive_a_restart_below_the_checkpoint(void **state) {
     cluster_deinit(c);
 }
 
-static void conditions_see_the_pipeline_and_wait_for_it(void **state) {
+static void conditions_see_pending_writes_and_wait_for_them(void **state) {
     (void)state;
-    struct cluster *c = start(4);
+    struct cluster *c = start_cluster(4);
     int leader = cluster_leader(c);
     struct op one = {.op = PUT, .key = 1, .value = "one", .if_absent = true};
     struct op two = {.op = PUT, .key = 1, .value = "two", .if_value = true, .expect = "one"};
@@ -116,9 +116,9 @@ static void conditions_see_the_pipeline_and_wait_for_it(void **state) {
 
 /* The pending writes of a deposed leader have an unknown outcome. A failed condition that depends
  * on them must be retried at the new leader. */
-static void a_cut_off_leader_answers_nothing_it_cannot_know(void **state) {
+static void a_partitioned_leader_reports_unknown_outcomes(void **state) {
     (void)state;
-    struct cluster *c = start(5);
+    struct cluster *c = start_cluster(5);
     int leader = cluster_leader(c);
     struct op put = {.op = PUT, .key = 1, .value = "lost?", .if_absent = true};
     struct op refused = {.op = PUT, .key = 1, .value = "x", .if_absent = true};
@@ -143,7 +143,7 @@ static void a_cut_off_leader_answers_nothing_it_cannot_know(void **state) {
 
 static void a_node_that_was_down_catches_up_by_log(void **state) {
     (void)state;
-    struct cluster *c = start(6);
+    struct cluster *c = start_cluster(6);
     int down = (cluster_leader(c) + 1) % NODES;
     cluster_put(c, 0, "before");
     cluster_stop(c, down, true);
@@ -154,7 +154,7 @@ static void a_node_that_was_down_catches_up_by_log(void **state) {
     cluster_deinit(c);
 }
 
-static uint64_t installed(struct cluster *c, int n) {
+static uint64_t count_snapshots(struct cluster *c, int n) {
     return store_counters(c->nodes[n].store)->snapshots_installed;
 }
 
@@ -167,27 +167,27 @@ static void write_past_the_log(struct cluster *c) {
         cluster_put(c, 1000 + i, "tail");
 }
 
-static void a_node_far_behind_takes_a_snapshot(void **state) {
+static void a_node_far_behind_installs_a_snapshot(void **state) {
     (void)state;
-    struct cluster *c = start(7);
+    struct cluster *c = start_cluster(7);
     int down = (cluster_leader(c) + 2) % NODES;
     cluster_stop(c, down, true);
     write_past_the_log(c);
     cluster_start(c, down);
     cluster_run(c, 8000);
-    assert_int_equal(installed(c, down), 1);
+    assert_int_equal(count_snapshots(c, down), 1);
     cluster_assert_equal(c);
     cluster_stop(c, down, true); /* the installed snapshot is durable */
     cluster_start(c, down);
     cluster_put(c, 5, "after");
     cluster_assert_equal(c);
-    assert_int_equal(installed(c, down), 0);
+    assert_int_equal(count_snapshots(c, down), 0);
     cluster_deinit(c);
 }
 
-static void a_damaged_tree_is_taken_from_another_replica(void **state) {
+static void a_damaged_tree_is_replaced_from_another_replica(void **state) {
     (void)state;
-    struct cluster *c = start(8);
+    struct cluster *c = start_cluster(8);
     for (int i = 0; i < 50; i++)
         cluster_put(c, i, "value");
     cluster_run(c, 2000);
@@ -204,7 +204,7 @@ static void a_damaged_tree_is_taken_from_another_replica(void **state) {
     struct op read = {.op = GET, .key = 3};
     (void)cluster_do(c, victim, &read); /* finds the damage if nothing else has */
     cluster_run(c, 12000);
-    assert_int_equal(installed(c, victim), 1);
+    assert_int_equal(count_snapshots(c, victim), 1);
     assert_int_equal(store_counters(c->nodes[victim].store)->damage_found, 1);
     cluster_assert_equal(c);
     cluster_deinit(c);
@@ -212,7 +212,7 @@ static void a_damaged_tree_is_taken_from_another_replica(void **state) {
 
 static void a_reinstalled_leader_hands_over_first(void **state) {
     (void)state;
-    struct cluster *c = start(9);
+    struct cluster *c = start_cluster(9);
     for (int i = 0; i < 30; i++)
         cluster_put(c, i, "value");
     cluster_run(c, 2000);
@@ -222,14 +222,14 @@ static void a_reinstalled_leader_hands_over_first(void **state) {
     cluster_put(c, 7, "newer");
     assert_int_not_equal(cluster_leader(c), victim);
     cluster_run(c, 12000);
-    assert_int_equal(installed(c, victim), 1);
+    assert_int_equal(count_snapshots(c, victim), 1);
     cluster_assert_equal(c);
     cluster_deinit(c);
 }
 
 static void all_three_crash_and_nothing_acknowledged_is_lost(void **state) {
     (void)state;
-    struct cluster *c = start(10);
+    struct cluster *c = start_cluster(10);
     for (int round = 0; round < 4; round++) {
         char value[32];
         for (int i = 0; i < 25; i++) {
@@ -250,9 +250,9 @@ static void all_three_crash_and_nothing_acknowledged_is_lost(void **state) {
     cluster_deinit(c);
 }
 
-int beat_tests(void);
+int heartbeat_tests(void);
 int bound_tests(void);
-int crowd_tests(void);
+int overload_tests(void);
 int election_tests(void);
 int idle_tests(void);
 int insight_tests(void);
@@ -276,13 +276,13 @@ int dedup_tests(void);
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_group_elects_writes_and_reads),
-        cmocka_unit_test(a_repeated_request_id_is_answered_not_redone),
+        cmocka_unit_test(a_retried_request_is_not_applied_twice),
         cmocka_unit_test(request_ids_survive_a_restart_below_the_checkpoint),
-        cmocka_unit_test(conditions_see_the_pipeline_and_wait_for_it),
-        cmocka_unit_test(a_cut_off_leader_answers_nothing_it_cannot_know),
+        cmocka_unit_test(conditions_see_pending_writes_and_wait_for_them),
+        cmocka_unit_test(a_partitioned_leader_reports_unknown_outcomes),
         cmocka_unit_test(a_node_that_was_down_catches_up_by_log),
-        cmocka_unit_test(a_node_far_behind_takes_a_snapshot),
-        cmocka_unit_test(a_damaged_tree_is_taken_from_another_replica),
+        cmocka_unit_test(a_node_far_behind_installs_a_snapshot),
+        cmocka_unit_test(a_damaged_tree_is_replaced_from_another_replica),
         cmocka_unit_test(a_reinstalled_leader_hands_over_first),
         cmocka_unit_test(all_three_crash_and_nothing_acknowledged_is_lost),
     };
@@ -290,8 +290,8 @@ int main(void) {
     int failed = cmocka_run_group_tests_name("store", tests, NULL, NULL);
     failed += request_tests();
     failed += bound_tests();
-    failed += crowd_tests();
-    failed += beat_tests();
+    failed += overload_tests();
+    failed += heartbeat_tests();
     failed += election_tests();
     failed += idle_tests();
     failed += insight_tests();

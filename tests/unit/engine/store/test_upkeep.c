@@ -21,7 +21,7 @@ struct archive {
     bool down;
 };
 
-static void take_entries(struct archive *a, const Tercet__Pb__SegmentOffer *o) {
+static void archive_entries(struct archive *a, const Tercet__Pb__SegmentOffer *o) {
     assert_int_equal(o->n_entries, o->last - o->first + 1);
     assert_int_equal(o->first, a->archived + 1);
     assert_int_equal(o->chain_before, a->chain);
@@ -44,7 +44,7 @@ static void archive_offer(struct cluster *c, struct archive *a, int n, const str
         tercet__pb__segment_offer__unpack(NULL, packed->len, packed->data);
     assert_non_null(o);
     if (o->n_entries > 0 && o->first == a->archived + 1)
-        take_entries(a, o);
+        archive_entries(a, o);
     if (o->first > 0 && o->n_entries == 0 && o->last == a->verify_last) {
         assert_int_equal(o->chain_after, a->verify_after);
         a->verified++;
@@ -81,7 +81,7 @@ static void archive_run(struct cluster *c, struct archive *a, uint64_t ms) {
     }
 }
 
-static void start(struct cluster *c, uint64_t seed) {
+static void start_cluster(struct cluster *c, uint64_t seed) {
     struct store_options o = store_options_default();
     o.segment_bytes = 4u << 20;
     o.wal_max_bytes = 32u << 20;
@@ -93,7 +93,7 @@ static void start(struct cluster *c, uint64_t seed) {
     cluster_wait_leader(c);
 }
 
-static Tercet__Pb__ReplicaInfo replica(struct cluster *c, int n) {
+static Tercet__Pb__ReplicaInfo replica_info(struct cluster *c, int n) {
     Tercet__Pb__NodeInfoReply *info = cluster_info(c, n);
     Tercet__Pb__ReplicaInfo r = *info->replicas[0];
     r.partition = NULL;
@@ -106,26 +106,26 @@ static void the_log_is_archived_compared_and_trimmed(void **state) {
     (void)state;
     static struct cluster c;
     struct archive a = {0};
-    start(&c, 21);
+    start_cluster(&c, 21);
     for (int i = 0; i < 400; i++) {
         cluster_put(&c, i % 50, "value");
         archive_run(&c, &a, 10);
     }
     archive_run(&c, &a, 12000);
-    assert_int_equal(a.archived, replica(&c, 0).commit);
+    assert_int_equal(a.archived, replica_info(&c, 0).commit);
     assert_int_equal(a.entries, a.archived);
     assert_true(a.verified >= 2); /* the followers' copies were compared */
     for (int n = 0; n < NODES; n++)
-        assert_int_equal(replica(&c, n).base_index, 0); /* request ids have not expired yet */
+        assert_int_equal(replica_info(&c, n).base_index, 0); /* request ids have not expired yet */
     archive_run(&c, &a, 30000);
     for (int n = 0; n < NODES; n++) {
-        Tercet__Pb__ReplicaInfo r = replica(&c, n);
+        Tercet__Pb__ReplicaInfo r = replica_info(&c, n);
         assert_true(r.base_index > 200 && r.base_index <= r.checkpoint);
     }
     cluster_deinit(&c);
 }
 
-static uint64_t late_ms(const struct cluster *c) {
+static uint64_t archive_lag_ms(const struct cluster *c) {
     uint64_t most = 0;
     for (int n = 0; n < NODES; n++) {
         uint64_t ms = store_archive_late_ns(c->nodes[n].store) / 1000000;
@@ -136,29 +136,29 @@ static uint64_t late_ms(const struct cluster *c) {
 
 /* While the archive is down, the archive lag grows even though writes continue. It returns to zero
  * when the archive is back. */
-static void what_waits_for_the_archive_is_told(void **state) {
+static void the_archive_lag_is_reported(void **state) {
     (void)state;
     static struct cluster c;
     struct archive a = {0};
-    start(&c, 22);
+    start_cluster(&c, 22);
     cluster_put(&c, 1, "value");
     archive_run(&c, &a, 5000);
-    assert_true(late_ms(&c) < 2500);
+    assert_true(archive_lag_ms(&c) < 2500);
     a.down = true;
     for (int i = 0; i < 200; i++) {
         cluster_put(&c, i % 50, "value");
         archive_run(&c, &a, 100);
     }
-    assert_in_range(late_ms(&c), 17000, 40000);
+    assert_in_range(archive_lag_ms(&c), 17000, 40000);
     a.down = false;
     archive_run(&c, &a, 15000); /* after many failures, offers are 12.8 s apart */
-    assert_int_equal(late_ms(&c), 0);
-    assert_int_equal(a.archived, replica(&c, 0).commit);
+    assert_int_equal(archive_lag_ms(&c), 0);
+    assert_int_equal(a.archived, replica_info(&c, 0).commit);
     cluster_deinit(&c);
 }
 
 /* Return the earliest time that any node reports as fully archived. */
-static uint64_t whole_until_ms(const struct cluster *c) {
+static uint64_t archived_until_ms(const struct cluster *c) {
     uint64_t least = UINT64_MAX;
     for (int n = 0; n < NODES; n++) {
         uint64_t ms = store_archived_until_ms(c->nodes[n].store);
@@ -169,35 +169,35 @@ static uint64_t whole_until_ms(const struct cluster *c) {
 
 /* Every replica, including followers, knows up to which time the archive is complete, for quiet and
  * busy groups alike. */
-static void the_archive_is_whole_up_to_a_time(void **state) {
+static void replicas_report_how_far_the_archive_is_complete(void **state) {
     (void)state;
     static struct cluster c;
     struct archive a = {0};
-    start(&c, 27);
+    start_cluster(&c, 27);
     cluster_put(&c, 1, "value");
     archive_run(&c, &a, 12000);
-    uint64_t quiet_ms = whole_until_ms(&c);
+    uint64_t quiet_ms = archived_until_ms(&c);
     archive_run(&c, &a, 5000); /* nothing is written */
-    assert_in_range(whole_until_ms(&c) - quiet_ms, 4900, 5100);
+    assert_in_range(archived_until_ms(&c) - quiet_ms, 4900, 5100);
     a.down = true;
-    uint64_t before_ms = whole_until_ms(&c);
+    uint64_t before_ms = archived_until_ms(&c);
     for (int i = 0; i < 30; i++) {
         cluster_put(&c, i, "value");
         archive_run(&c, &a, 100);
     }
-    uint64_t stands_ms = whole_until_ms(&c); /* just before the first of these writes */
-    assert_in_range(stands_ms, before_ms, before_ms + 400);
+    uint64_t stalled_ms = archived_until_ms(&c); /* just before the first of these writes */
+    assert_in_range(stalled_ms, before_ms, before_ms + 400);
     archive_run(&c, &a, 5000);
-    assert_int_equal(whole_until_ms(&c), stands_ms);
+    assert_int_equal(archived_until_ms(&c), stalled_ms);
     a.down = false;
     archive_run(&c, &a, 20000);
-    assert_true(whole_until_ms(&c) > stands_ms + 27000);
+    assert_true(archived_until_ms(&c) > stalled_ms + 27000);
     cluster_deinit(&c);
 }
 
 /* The victim installs a snapshot and is partitioned before it receives the log that the snapshot
  * covers. It has all the data, but its log ends before the leader's log starts. */
-static void cut_off_behind_its_copy(struct cluster *c, struct archive *a, int victim) {
+static void partition_after_snapshot(struct cluster *c, struct archive *a, int victim) {
     c->nodes[victim].cut = true;
     for (int i = 0; i < 400; i++)
         cluster_put(c, i % 50, "value");
@@ -214,18 +214,18 @@ static void cut_off_behind_its_copy(struct cluster *c, struct archive *a, int vi
     archive_run(c, a, 45000);
 }
 
-static void a_log_that_ends_below_the_leaders_begins_anew_under_its_tree(void **state) {
+static void a_lagging_log_restarts_without_a_second_snapshot(void **state) {
     (void)state;
     static struct cluster c;
     struct archive a = {0};
-    start(&c, 26);
+    start_cluster(&c, 26);
     int leader = cluster_leader(&c), victim = (leader + 1) % NODES;
-    cut_off_behind_its_copy(&c, &a, victim);
-    Tercet__Pb__ReplicaInfo led = replica(&c, leader), behind = replica(&c, victim);
+    partition_after_snapshot(&c, &a, victim);
+    Tercet__Pb__ReplicaInfo led = replica_info(&c, leader), behind = replica_info(&c, victim);
     assert_true(behind.base_index < led.base_index && behind.applied >= led.base_index);
     c.nodes[victim].cut = false;
     archive_run(&c, &a, 3000);
-    assert_true(replica(&c, victim).base_index >= led.base_index);
+    assert_true(replica_info(&c, victim).base_index >= led.base_index);
     assert_int_equal(store_counters(c.nodes[victim].store)->snapshots_installed, 1);
     cluster_put(&c, 3, "goes on");
     cluster_assert_equal(&c);
@@ -241,7 +241,7 @@ static void without_an_archive_nothing_is_trimmed_and_writes_stop_in_time(void *
     static char big[200 * 1024];
     struct archive a = {.down = true};
     memset(big, 'x', sizeof big - 1);
-    start(&c, 22);
+    start_cluster(&c, 22);
     struct op put = {.op = PUT, .value = big};
     tc_err err = TC_OK;
     int done = 0;
@@ -253,7 +253,7 @@ static void without_an_archive_nothing_is_trimmed_and_writes_stop_in_time(void *
     assert_int_equal(err, TC_EFULL);
     assert_true(done > 60);
     archive_run(&c, &a, 40000);
-    assert_int_equal(replica(&c, 0).base_index, 0);
+    assert_int_equal(replica_info(&c, 0).base_index, 0);
     assert_int_equal(cluster_do(&c, cluster_leader(&c), &put), TC_EFULL);
     a.down = false; /* the archiver returns, so the log can be trimmed */
     archive_run(&c, &a, 40000);
@@ -263,7 +263,7 @@ static void without_an_archive_nothing_is_trimmed_and_writes_stop_in_time(void *
 }
 
 /* Flip a bit in the first occurrence of `text` in a WAL segment. The node must be down. */
-static bool rot_text(struct node *n, const char *path, const char *text) {
+static bool corrupt_text(struct node *n, const char *path, const char *text) {
     struct tc_file *f = NULL;
     uint64_t size = 0;
     if (tc_fs_open(sim_fs_fs(n->fs), path, TC_FS_READ_ONLY, &f) != TC_OK)
@@ -280,10 +280,10 @@ static bool rot_text(struct node *n, const char *path, const char *text) {
     return found;
 }
 
-static void rotten_entries_are_fetched_from_the_others(void **state) {
+static void corrupted_entries_are_fetched_from_peers(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 23);
+    start_cluster(&c, 23);
     c.options.checkpoint_ms = 600000;
     for (int i = 0; i < 30; i++) {
         char value[32];
@@ -292,8 +292,8 @@ static void rotten_entries_are_fetched_from_the_others(void **state) {
     }
     int victim = (cluster_leader(&c) + 1) % NODES;
     cluster_stop(&c, victim, false);
-    assert_true(rot_text(&c.nodes[victim], "d/wal/seg-0000", "value-0007-here"));
-    assert_true(rot_text(&c.nodes[victim], "d/wal/seg-0000", "value-0019-here"));
+    assert_true(corrupt_text(&c.nodes[victim], "d/wal/seg-0000", "value-0007-here"));
+    assert_true(corrupt_text(&c.nodes[victim], "d/wal/seg-0000", "value-0019-here"));
     cluster_start(&c, victim);
     cluster_put(&c, 100, "after");
     cluster_run(&c, 5000);
@@ -318,7 +318,7 @@ static void a_full_log_is_repaired(void **state) {
     static struct cluster c;
     static char big[200 * 1024];
     memset(big, 'x', sizeof big - 1);
-    start(&c, 29);
+    start_cluster(&c, 29);
     cluster_put(&c, 1, "value-to-repair");
     struct op put = {.op = PUT, .key = 2, .value = big};
     int leader = cluster_leader(&c), victim = (leader + 1) % NODES;
@@ -332,11 +332,12 @@ static void a_full_log_is_repaired(void **state) {
     }
     assert_int_equal(wal_bytes(&c, victim), c.options.wal_max_bytes - c.options.segment_bytes);
     cluster_stop(&c, victim, /* power_loss= */ false);
-    assert_true(rot_text(&c.nodes[victim], "d/wal/seg-0000", "value-to-repair"));
+    assert_true(corrupt_text(&c.nodes[victim], "d/wal/seg-0000", "value-to-repair"));
     cluster_start(&c, victim);
     cluster_run(&c, 3000);
     cluster_stop(&c, victim, /* power_loss= */ false);
-    assert_true(rot_text(&c.nodes[victim], "d/wal/seg-0007", "value-to-repair")); /* the new copy */
+    assert_true(
+        corrupt_text(&c.nodes[victim], "d/wal/seg-0007", "value-to-repair")); /* the new copy */
     cluster_deinit(&c);
 }
 
@@ -350,7 +351,7 @@ static void delete_replica(struct cluster *c, int n, uint64_t group_id) {
 }
 
 /* Flip a bit in every promise of a group at the start of a node's log. The node is down. */
-static void rot_promises(struct node *n, uint64_t group_id) {
+static void corrupt_promises(struct node *n, uint64_t group_id) {
     static uint8_t data[1 << 20];
     const char *path = "d/wal/seg-0000";
     struct tc_file *f = NULL;
@@ -370,11 +371,11 @@ static void rot_promises(struct node *n, uint64_t group_id) {
 static void a_lost_replica_does_not_pin_the_log_and_stays_lost(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 28);
+    start_cluster(&c, 28);
     cluster_create_group_as(&c, GID + 1);
     cluster_run(&c, 5000);
     cluster_stop(&c, 0, /* power_loss= */ false);
-    rot_promises(&c.nodes[0], GID + 1);
+    corrupt_promises(&c.nodes[0], GID + 1);
     for (int n = 1; n < NODES; n++)
         delete_replica(&c, n, GID + 1);
     for (int i = 0; i < 20; i++) {
@@ -389,10 +390,10 @@ static void a_lost_replica_does_not_pin_the_log_and_stays_lost(void **state) {
     cluster_deinit(&c);
 }
 
-static void a_deleted_replica_does_not_come_back_under_its_replica_id(void **state) {
+static void the_id_of_a_deleted_replica_is_never_reused(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 24);
+    start_cluster(&c, 24);
     cluster_put(&c, 1, "value");
     Tercet__Pb__NodeInfoReply *info = cluster_info(&c, 0);
     Tercet__Pb__CreateReplicaRequest req = TERCET__PB__CREATE_REPLICA_REQUEST__INIT;
@@ -412,10 +413,10 @@ static void a_deleted_replica_does_not_come_back_under_its_replica_id(void **sta
     cluster_deinit(&c);
 }
 
-static void a_scrub_compares_equal_copies_equal(void **state) {
+static void equal_replicas_have_equal_scrub_checksums(void **state) {
     (void)state;
     static struct cluster c;
-    start(&c, 25);
+    start_cluster(&c, 25);
     for (int i = 0; i < 40; i++)
         cluster_put(&c, i, "value");
     uint64_t token = ++c.next_token, sums[NODES][512];
@@ -484,15 +485,15 @@ int upkeep_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(unarchived_writes_are_reported_throughout_a_handover),
         cmocka_unit_test(the_log_is_archived_compared_and_trimmed),
-        cmocka_unit_test(what_waits_for_the_archive_is_told),
-        cmocka_unit_test(the_archive_is_whole_up_to_a_time),
-        cmocka_unit_test(a_log_that_ends_below_the_leaders_begins_anew_under_its_tree),
+        cmocka_unit_test(the_archive_lag_is_reported),
+        cmocka_unit_test(replicas_report_how_far_the_archive_is_complete),
+        cmocka_unit_test(a_lagging_log_restarts_without_a_second_snapshot),
         cmocka_unit_test(without_an_archive_nothing_is_trimmed_and_writes_stop_in_time),
-        cmocka_unit_test(rotten_entries_are_fetched_from_the_others),
+        cmocka_unit_test(corrupted_entries_are_fetched_from_peers),
         cmocka_unit_test(a_full_log_is_repaired),
         cmocka_unit_test(a_lost_replica_does_not_pin_the_log_and_stays_lost),
-        cmocka_unit_test(a_deleted_replica_does_not_come_back_under_its_replica_id),
-        cmocka_unit_test(a_scrub_compares_equal_copies_equal),
+        cmocka_unit_test(the_id_of_a_deleted_replica_is_never_reused),
+        cmocka_unit_test(equal_replicas_have_equal_scrub_checksums),
     };
     return cmocka_run_group_tests_name("upkeep", tests, NULL, NULL);
 }

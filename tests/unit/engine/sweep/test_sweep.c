@@ -84,7 +84,7 @@ static struct tc_blob *body_of(uint64_t i) {
     return body;
 }
 
-static tc_err append(struct wal *w, uint64_t i) {
+static tc_err append_record(struct wal *w, uint64_t i) {
     struct tc_blob *body = body_of(i);
     struct wal_record rec = {.group_id = 1 + i % 2,
                              .idx = 1 + i / 2,
@@ -97,7 +97,7 @@ static tc_err append(struct wal *w, uint64_t i) {
     return err;
 }
 
-static void prepare(struct wal *w) {
+static void prepare_segment(struct wal *w) {
     struct wal_prepare *p = wal_prepare_take(w);
     if (p == NULL)
         return;
@@ -112,10 +112,10 @@ static void run_wal(struct sweep *s) {
     uint64_t i = 0;
     if (wal_open(s->fs, "d", &o, &w) != TC_OK)
         return;
-    while (i < RECORDS && append(w, i) == TC_OK && wal_flush(w) == TC_OK) {
+    while (i < RECORDS && append_record(w, i) == TC_OK && wal_flush(w) == TC_OK) {
         struct tc_blob *body = NULL;
         s->acked = ++i;
-        prepare(w);
+        prepare_segment(w);
         TC_IGNORE(wal_read(w, 1, 1, &body)); /* may return an error under the fault */
         tc_blob_unref(body);
     }
@@ -138,7 +138,7 @@ static void check_wal(struct sweep *s) {
         tc_blob_unref(body);
         tc_blob_unref(wanted);
     }
-    OK(append(w, wal_report(w)->records_count)); /* the log is still writable */
+    OK(append_record(w, wal_report(w)->records_count)); /* the log is still writable */
     OK(wal_flush(w));
     wal_close(w);
 }
@@ -151,7 +151,7 @@ static void test_wal(void **state) {
 
 /* ---- small files */
 
-static void save(struct sweep *s, uint64_t version) {
+static void save_version(struct sweep *s, uint64_t version) {
     char text[32];
     int len = snprintf(text, sizeof text, "version %d", (int)version);
     if (store__file_save(s->fs, "d", "file", tc_slice(text, (size_t)len)) == TC_OK)
@@ -161,7 +161,7 @@ static void save(struct sweep *s, uint64_t version) {
 static void run_file(struct sweep *s) {
     struct tc_buf got = {0};
     for (uint64_t version = 1; version <= 3; version++)
-        save(s, version);
+        save_version(s, version);
     TC_IGNORE(store__file_load(s->fs, "d", "file", &got));
     tc_buf_deinit(&got);
 }
@@ -194,7 +194,7 @@ static struct btree_opts tree_opts(void) {
 }
 
 /* Set every key to the value r, then take a checkpoint with index r. */
-static tc_err round_of(struct btree *t, uint64_t r) {
+static tc_err write_round(struct btree *t, uint64_t r) {
     for (uint64_t i = 0; i < 40; i++) {
         char key[16], value[700];
         int len = snprintf(key, sizeof key, "key-%02d", (int)i);
@@ -210,7 +210,7 @@ static void run_tree(struct sweep *s) {
     struct btree *t = NULL;
     if (btree_open(s->fs, "d/tree", &o, &t) != TC_OK)
         return;
-    for (uint64_t r = 1; r <= 4 && round_of(t, r) == TC_OK; r++)
+    for (uint64_t r = 1; r <= 4 && write_round(t, r) == TC_OK; r++)
         s->acked = r;
     btree_close(t);
     t = NULL;
@@ -235,7 +235,7 @@ static void check_tree(struct sweep *s) {
         OK(btree_get(t, tc_slice(key, (size_t)len), &value));
         assert_true(value.len == 700 && value.data[0] == '0' + index);
     }
-    OK(round_of(t, index + 1));
+    OK(write_round(t, index + 1));
     btree_close(t);
 }
 
@@ -248,7 +248,7 @@ static void test_tree(void **state) {
 /* ---- misdirected writes */
 
 /* Acknowledged data must be either returned correctly or reported as damaged. */
-static void check_lied_wal(struct sweep *s) {
+static void check_misdirected_wal(struct sweep *s) {
     struct wal_options o = wal_opts();
     struct wal *w = NULL;
     if (wal_open(s->fs, "d", &o, &w) != TC_OK)
@@ -265,7 +265,7 @@ static void check_lied_wal(struct sweep *s) {
     wal_close(w);
 }
 
-static void check_lied_tree(struct sweep *s) {
+static void check_misdirected_tree(struct sweep *s) {
     struct btree_opts o = tree_opts();
     struct btree *t = NULL;
     if (btree_open(s->fs, "d/tree", &o, &t) != TC_OK)
@@ -284,8 +284,8 @@ static void check_lied_tree(struct sweep *s) {
 
 static void test_misdirected_writes(void **state) {
     (void)state;
-    struct sweep log = {.run = run_wal, .check = check_lied_wal};
-    struct sweep tree = {.run = run_tree, .check = check_lied_tree};
+    struct sweep log = {.run = run_wal, .check = check_misdirected_wal};
+    struct sweep tree = {.run = run_tree, .check = check_misdirected_tree};
     uint64_t n = 0, m = 0;
     while (sweep_once(&log, SIM_MISDIRECT, n, /* power_loss= */ false))
         assert_true(++n < SWEEP_MAX);

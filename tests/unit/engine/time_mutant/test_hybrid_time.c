@@ -13,7 +13,7 @@
 #define HOUR_NS   (3600 * SECOND_NS)
 #define OUTAGE_NS (40 * 24 * HOUR_NS)
 
-static struct cluster *start(const char *mutant, uint32_t format_level) {
+static struct cluster *start_cluster(const char *mutant, uint32_t format_level) {
     static struct cluster c;
     struct store_options o = store_options_default();
     o.archive_required = false;
@@ -88,7 +88,7 @@ static uint64_t write_and_trim(struct cluster *c) {
 /* ---- time never falls */
 
 static bool rises_after_restart(const char *mutant) {
-    struct cluster *c = start(mutant, 3);
+    struct cluster *c = start_cluster(mutant, 3);
     uint64_t before_ns = write_and_trim(c);
     stop_all(c);
     c->clock.wall_offset_ns -= HOUR_NS;
@@ -105,7 +105,7 @@ static void time_rises_after_a_restart_with_a_trimmed_log(void **state) {
 }
 
 static bool rises_after_snapshot(const char *mutant, uint32_t format_level) {
-    struct cluster *c = start(mutant, format_level);
+    struct cluster *c = start_cluster(mutant, format_level);
     int behind = (cluster_leader(c) + 1) % NODES;
     cluster_stop(c, behind, /* power_loss= */ true);
     uint64_t before_ns = write_and_trim(c);
@@ -133,7 +133,7 @@ static void time_rises_on_a_replica_that_installed_a_snapshot(void **state) {
 static void a_stamp_has_no_time_below_level_3(void **state) {
     (void)state;
     for (uint32_t level = 2; level <= 3; level++) {
-        struct cluster *c = start(NULL, level);
+        struct cluster *c = start_cluster(NULL, level);
         cluster_run(c, 2000);
         struct btree_stamp stamp = btree_durable_stamp(replica_on(c, 0)->tree);
         assert_int_equal(stamp.blob.data[0], level == 3 ? 4 : 1);
@@ -143,7 +143,7 @@ static void a_stamp_has_no_time_below_level_3(void **state) {
 
 static void a_log_whose_time_falls_is_applied_and_reported(void **state) {
     (void)state;
-    struct cluster *c = start(NULL, 3);
+    struct cluster *c = start_cluster(NULL, 3);
     uint64_t before_ns = write_time_ns(c);
     c->clock.wall_offset_ns -= HOUR_NS;
     cluster_run(c, 1000);
@@ -172,7 +172,7 @@ static tc_err scrub_mark(struct cluster *c, int n, uint64_t group_id) {
 static void first_entries_after_an_outage_have_the_current_time(void **state) {
     (void)state;
     for (int mark = 0; mark < 2; mark++) {
-        struct cluster *c = start(NULL, 3);
+        struct cluster *c = start_cluster(NULL, 3);
         struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 2, .value = "value"};
         stop_all(c);
         c->clock.wall_offset_ns += OUTAGE_NS;
@@ -193,7 +193,7 @@ static void first_entries_after_an_outage_have_the_current_time(void **state) {
 /* Earlier releases could place two replicas of a group in two stores of the same process. */
 static void a_quorum_inside_one_process_takes_writes_after_a_restart(void **state) {
     (void)state;
-    struct cluster *c = start(NULL, 3);
+    struct cluster *c = start_cluster(NULL, 3);
     c->first_two_share_a_process = true;
     cluster_report_directory(c, 2);
     stop_all(c);
@@ -204,7 +204,7 @@ static void a_quorum_inside_one_process_takes_writes_after_a_restart(void **stat
     cluster_deinit(c);
 }
 
-static void split(struct cluster *c, int leader) {
+static void split_group(struct cluster *c, int leader) {
     Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
     struct tc_buf key = {0}, out = {0};
     cluster_make_key(&key, 1);
@@ -224,10 +224,10 @@ static void split(struct cluster *c, int leader) {
  * entries. */
 static void a_child_that_is_built_again_starts_at_the_time_of_the_split(void **state) {
     (void)state;
-    struct cluster *c = start(NULL, 2);
+    struct cluster *c = start_cluster(NULL, 2);
     int leader = cluster_leader(c), n = (leader + 1) % NODES;
     char path[TC_FS_PATH_MAX];
-    split(c, leader);
+    split_group(c, leader);
     assert_int_equal(scrub_mark(c, leader, GID + 1), TC_OK);
     assert_int_equal(store_reinstall(c->nodes[n].store, GID + 1), TC_OK);
     cluster_run(c, 5000);
@@ -254,7 +254,7 @@ static tc_err no_rows(void *user, struct tc_slice *ret_key, struct tc_slice *ret
 /* A single-member group elects its leader before the store has heard from another clock. The
  * store's peers in another group stay down, so it never hears from one. */
 static bool is_current_alone(const char *mutant) {
-    struct cluster *c = start(mutant, 3);
+    struct cluster *c = start_cluster(mutant, 3);
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
     p.group_id = GID + 1;
     p.table_id = 5;
@@ -301,8 +301,8 @@ static struct tc_wall wrong_wall(struct tc_clock *c) {
 
 /* Two nodes start, one with a wrong clock. With third_starts, the third node starts once they have
  * a leader. */
-static bool is_current_beside_wrong_clock(const char *mutant, int64_t off_ns, bool third_starts) {
-    struct cluster *c = start(mutant, 3);
+static bool is_current_with_wrong_clock(const char *mutant, int64_t off_ns, bool third_starts) {
+    struct cluster *c = start_cluster(mutant, 3);
     struct wrong_clock wrong = {
         {.mono_ns = wrong_mono_ns, .wall = wrong_wall}, &c->clock.clock, off_ns};
     stop_all(c);
@@ -323,10 +323,10 @@ static bool is_current_beside_wrong_clock(const char *mutant, int64_t off_ns, bo
 static void one_wrong_clock_does_not_date_the_first_entries(void **state) {
     (void)state;
     const int64_t off_ns = (int64_t)OUTAGE_NS;
-    assert_true(is_current_beside_wrong_clock(NULL, off_ns, /* third_starts= */ true));
-    assert_true(is_current_beside_wrong_clock(NULL, off_ns, /* third_starts= */ false));
-    assert_true(is_current_beside_wrong_clock(NULL, -off_ns, /* third_starts= */ true));
-    assert_false(is_current_beside_wrong_clock("trust-first-clock", -off_ns, true));
+    assert_true(is_current_with_wrong_clock(NULL, off_ns, /* third_starts= */ true));
+    assert_true(is_current_with_wrong_clock(NULL, off_ns, /* third_starts= */ false));
+    assert_true(is_current_with_wrong_clock(NULL, -off_ns, /* third_starts= */ true));
+    assert_false(is_current_with_wrong_clock("trust-first-clock", -off_ns, true));
 }
 
 int staleness_tests(void);

@@ -11,7 +11,7 @@ enum {
     RIGHT = 21,
 };
 
-static struct cluster *start(const char *mutant, uint64_t lease_ms) {
+static struct cluster *start_cluster(const char *mutant, uint64_t lease_ms) {
     static struct cluster c;
     struct store_options o = store_options_default();
     o.archive_required = false;
@@ -28,7 +28,7 @@ static struct cluster *start(const char *mutant, uint64_t lease_ms) {
 /* The leader of a quiet group is partitioned. The others elect a new leader and overwrite an
  * item. */
 static bool cut_off_leader_serves_stale_item(const char *mutant) {
-    struct cluster *c = start(mutant, 1000);
+    struct cluster *c = start_cluster(mutant, 1000);
     struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 1, .value = "new"};
     struct op read = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = 1};
     cluster_run(c, 5000);
@@ -59,7 +59,7 @@ static bool has_child(struct cluster *c, int n) {
     return r && r->state == REPLICA_OK;
 }
 
-static void split(struct cluster *c, int follower) {
+static void split_group(struct cluster *c, int follower) {
     Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
     uint8_t middle[1] = {0x80};
     struct tc_buf out = {0};
@@ -79,9 +79,9 @@ static void split(struct cluster *c, int follower) {
 /* After a restart, a child's B-tree is at the base of its log. A new leader that knows of no later
  * commit announces that index, and is deposed before its first entry is committed. */
 static bool child_without_leader_is_current(const char *mutant) {
-    struct cluster *c = start(mutant, 300);
+    struct cluster *c = start_cluster(mutant, 300);
     int follower = (cluster_leader(c) + 1) % NODES;
-    split(c, follower);
+    split_group(c, follower);
     for (int n = 0; n < NODES; n++)
         cluster_stop(c, n, /* power_loss= */ true);
     cluster_start(c, follower);

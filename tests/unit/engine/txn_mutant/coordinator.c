@@ -16,28 +16,28 @@ static struct question {
     struct node *from;
 } questions[64];
 static size_t question_count;
-tc_err refusal;
+tc_err injected_error;
 void (*on_status)(const Tercet__Pb__TxnRequest *request);
 
-int leader(void) {
+int leader_node(void) {
     int n = cluster_leader(&cluster);
     return n >= 0 ? n : cluster_wait_leader(&cluster);
 }
 
-uint64_t post(Tercet__Pb__TxnRequest *req) {
+uint64_t send_request(Tercet__Pb__TxnRequest *req) {
     uint64_t token = ++cluster.next_token;
     req->group_id = GID;
-    store_txn_request(cluster.nodes[leader()].store, token, req);
+    store_txn_request(cluster.nodes[leader_node()].store, token, req);
     return token;
 }
 
-static void serve(struct cluster *c, struct node *from, const struct store_effect *e) {
+static void route_request(struct cluster *c, struct node *from, const struct store_effect *e) {
     Tercet__Pb__TxnRequest *req =
         tercet__pb__txn_request__unpack(NULL, e->payload.len, e->payload.data);
     (void)c;
     assert_non_null(req);
-    if (refusal != TC_OK) {
-        store_txn_done(from->store, e->token, refusal, NULL);
+    if (injected_error != TC_OK) {
+        store_txn_done(from->store, e->token, injected_error, NULL);
     } else if (on_status && req->step == TERCET__PB__TXN_STEP__TXN_STATUS) {
         Tercet__Pb__TxnReply no = TERCET__PB__TXN_REPLY__INIT;
         no.outcome = TERCET__PB__TXN_OUTCOME__TXN_FENCED;
@@ -45,14 +45,14 @@ static void serve(struct cluster *c, struct node *from, const struct store_effec
         store_txn_done(from->store, e->token, TC_OK, &no);
     } else {
         assert_true(question_count < 64);
-        questions[question_count++] = (struct question){e->token, post(req), from};
+        questions[question_count++] = (struct question){e->token, send_request(req), from};
     }
     tercet__pb__txn_request__free_unpacked(req, NULL);
 }
 
-void run(uint64_t ms) {
-    for (uint64_t at = 0; at < ms; at += TURN_MS) {
-        cluster.clock.now_ns += (TURN_MS - 1) * UINT64_C(1000000);
+void run_for(uint64_t ms) {
+    for (uint64_t at = 0; at < ms; at += TICK_MS) {
+        cluster.clock.now_ns += (TICK_MS - 1) * UINT64_C(1000000);
         cluster_run(&cluster, 1);
         for (size_t i = 0; i < question_count; i++) {
             struct question q = questions[i];
@@ -71,15 +71,15 @@ void run(uint64_t ms) {
 const struct reply *wait_for(uint64_t token) {
     const struct reply *r;
     for (int i = 0; i < 1000 && (r = cluster_peek(&cluster, token)) == NULL; i++)
-        run(TURN_MS);
+        run_for(TICK_MS);
     assert_non_null(r);
     return r;
 }
 
 /* ---- a coordinator */
 
-Tercet__Pb__TxnOutcome ask(Tercet__Pb__TxnRequest *req) {
-    const struct reply *r = wait_for(post(req));
+Tercet__Pb__TxnOutcome call_leader(Tercet__Pb__TxnRequest *req) {
+    const struct reply *r = wait_for(send_request(req));
     assert_int_equal(r->err, TC_OK);
     if (last)
         tercet__pb__txn_reply__free_unpacked(last, NULL);
@@ -99,20 +99,20 @@ Tercet__Pb__TxnRequest step_of(struct attempt *a, Tercet__Pb__TxnStep step) {
     return req;
 }
 
-static void take_pass(struct attempt *a) {
+static void get_fencing_token(struct attempt *a) {
     Tercet__Pb__TxnRequest req = step_of(a, TERCET__PB__TXN_STEP__TXN_BEGIN);
-    assert_int_equal(ask(&req), TERCET__PB__TXN_OUTCOME__TXN_DONE);
+    assert_int_equal(call_leader(&req), TERCET__PB__TXN_OUTCOME__TXN_DONE);
     tercet__pb__txn_pass__init(&a->pass);
     a->pass.group_id = last->pass->group_id;
     a->pass.term = last->pass->term;
     a->pass.number = last->pass->number;
 }
 
-struct attempt begin(uint8_t txid, uint8_t token) {
+struct attempt begin_attempt(uint8_t txid, uint8_t token) {
     struct attempt a = {0};
     a.txid[0] = txid;
     a.token[0] = token;
-    take_pass(&a);
+    get_fencing_token(&a);
     return a;
 }
 
@@ -140,7 +140,7 @@ Tercet__Pb__TxnOutcome write_item(struct attempt *a, Tercet__Pb__TxnStep step, i
         req.parts = &part;
         req.n_parts = 1;
     }
-    Tercet__Pb__TxnOutcome outcome = ask(&req);
+    Tercet__Pb__TxnOutcome outcome = call_leader(&req);
     tc_buf_deinit(&item);
     tc_buf_deinit(&condition);
     tc_buf_deinit(&diag);
@@ -148,7 +148,7 @@ Tercet__Pb__TxnOutcome write_item(struct attempt *a, Tercet__Pb__TxnStep step, i
     return outcome;
 }
 
-void prepare(struct attempt *a, int key, const char *value) {
+void prepare_write(struct attempt *a, int key, const char *value) {
     assert_int_equal(write_item(a, TERCET__PB__TXN_STEP__TXN_PREPARE, key, value),
                      TERCET__PB__TXN_OUTCOME__TXN_DONE);
     tercet__pb__txn_part__init(&a->lock);
@@ -157,7 +157,7 @@ void prepare(struct attempt *a, int key, const char *value) {
     a->lock.lock = last->parts[0]->lock;
 }
 
-bool decide(struct attempt *a) {
+bool decide_attempt(struct attempt *a) {
     return write_item(a, TERCET__PB__TXN_STEP__TXN_DECIDE, HOME, "home") ==
            TERCET__PB__TXN_OUTCOME__TXN_COMMITTED;
 }
@@ -171,37 +171,37 @@ Tercet__Pb__TxnRequest finish_of(struct attempt *a, Tercet__Pb__TxnPart **list) 
     return req;
 }
 
-void finish(struct attempt *a) {
+void finish_attempt(struct attempt *a) {
     Tercet__Pb__TxnPart *list;
     Tercet__Pb__TxnRequest req = finish_of(a, &list);
-    assert_int_equal(ask(&req), TERCET__PB__TXN_OUTCOME__TXN_DONE);
+    assert_int_equal(call_leader(&req), TERCET__PB__TXN_OUTCOME__TXN_DONE);
 }
 
-bool has(int key, const char *value) {
+bool item_has_value(int key, const char *value) {
     struct op op = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = key, .consistent = true};
-    const struct reply *r = wait_for(cluster_send(&cluster, leader(), &op));
+    const struct reply *r = wait_for(cluster_send(&cluster, leader_node(), &op));
     assert_int_equal(r->err, TC_OK);
     return memmem(r->payload.data, r->payload.len, value, strlen(value)) != NULL;
 }
 
 void remove_item(int key) {
     struct op op = {.op = TERCET__PB__ITEM_OP__ITEM_DELETE, .key = key};
-    assert_int_equal(cluster_do(&cluster, leader(), &op), TC_OK);
+    assert_int_equal(cluster_do(&cluster, leader_node(), &op), TC_OK);
 }
 
 /* ---- the group */
 
-void start(const char *mutant) {
+void start_cluster(const char *mutant) {
     struct store_options options = store_options_default();
     options.archive_required = false;
     options.read_units = 3000;
     tc_mutant = mutant;
     question_count = 0;
-    refusal = TC_OK;
+    injected_error = TC_OK;
     on_status = NULL;
     cluster_init(&cluster, 5, &options);
     cluster.format_level = 2;
-    cluster.on_txn = serve;
+    cluster.on_txn = route_request;
     cluster_create_group(&cluster);
     cluster_report_directory(&cluster, 1);
     (void)cluster_wait_leader(&cluster);

@@ -15,25 +15,25 @@ enum {
     Y,     /* a second such item */
     HOME,  /* each transaction's first item, in its primary partition */
     KEYS,
-    ASKED_MS = 5000, /* a leader queries the status of a lock within this time */
-    TURN_MS = 10,
+    LOCK_QUERY_MS = 5000, /* a leader queries the status of a lock within this time */
+    TICK_MS = 10,
 };
 
 extern struct cluster cluster;
 extern struct tc_buf keys[KEYS];
 extern Tercet__Pb__TxnReply *last; /* the most recent response */
-extern tc_err refusal; /* unless TC_OK, all of the leader's requests fail with this error */
+extern tc_err injected_error; /* unless TC_OK, all of the leader's requests fail with this error */
 /* If set, receives status queries in place of the primary partition. */
 extern void (*on_status)(const Tercet__Pb__TxnRequest *request);
 
 /* Start a new cluster with this mutant enabled, or with none if it is NULL. */
-void start(const char *mutant);
-int leader(void);
-void run(uint64_t ms);
-uint64_t post(Tercet__Pb__TxnRequest *req);
+void start_cluster(const char *mutant);
+int leader_node(void);
+void run_for(uint64_t ms);
+uint64_t send_request(Tercet__Pb__TxnRequest *req);
 const struct reply *wait_for(uint64_t token);
 /* Send a request and wait for its response, which must not be an error. */
-Tercet__Pb__TxnOutcome ask(Tercet__Pb__TxnRequest *req);
+Tercet__Pb__TxnOutcome call_leader(Tercet__Pb__TxnRequest *req);
 
 struct attempt {
     uint8_t txid[TXN_ID_BYTES];
@@ -43,18 +43,18 @@ struct attempt {
     bool if_absent;           /* write HOME only if it does not exist */
 };
 
-struct attempt begin(uint8_t txid, uint8_t token);
+struct attempt begin_attempt(uint8_t txid, uint8_t token);
 Tercet__Pb__TxnRequest step_of(struct attempt *a, Tercet__Pb__TxnStep step);
 Tercet__Pb__TxnOutcome write_item(struct attempt *a, Tercet__Pb__TxnStep step, int key,
                                   const char *value);
-void prepare(struct attempt *a, int key, const char *value);
+void prepare_write(struct attempt *a, int key, const char *value);
 /* Send DECIDE, and return true if the transaction committed. */
-bool decide(struct attempt *a);
+bool decide_attempt(struct attempt *a);
 Tercet__Pb__TxnRequest finish_of(struct attempt *a, Tercet__Pb__TxnPart **list);
-void finish(struct attempt *a);
+void finish_attempt(struct attempt *a);
 
 /* Return true if a strongly consistent read of the item contains `value`. */
-bool has(int key, const char *value);
+bool item_has_value(int key, const char *value);
 void remove_item(int key);
 
 /* ---- rules defined in other files; each returns true if the rule holds */

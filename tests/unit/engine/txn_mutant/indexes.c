@@ -10,7 +10,7 @@ static struct attempt prepare_item(Tercet__Pb__ItemOp op, const char *json,
                                    struct tc_arena *memory) {
     static uint8_t id;
     id++;
-    struct attempt a = begin(id, id);
+    struct attempt a = begin_attempt(id, id);
     Tercet__Pb__TxnRequest req = step_of(&a, TERCET__PB__TXN_STEP__TXN_PREPARE);
     Tercet__Pb__ItemRequest action = TERCET__PB__ITEM_REQUEST__INIT, *list = &action;
     struct tc_slice item = index_item_of(json);
@@ -21,7 +21,7 @@ static struct attempt prepare_item(Tercet__Pb__ItemOp op, const char *json,
         action.item = proto_bytes(item);
     req.actions = &list;
     req.n_actions = 1;
-    assert_int_equal(ask(&req), TERCET__PB__TXN_OUTCOME__TXN_DONE);
+    assert_int_equal(call_leader(&req), TERCET__PB__TXN_OUTCOME__TXN_DONE);
     tercet__pb__txn_part__init(&a.lock);
     a.lock.table_id = last->parts[0]->table_id;
     a.lock.key = action.key;
@@ -30,12 +30,12 @@ static struct attempt prepare_item(Tercet__Pb__ItemOp op, const char *json,
 }
 
 /* Commit at the primary partition, which has no item of its own. The lock remains. */
-static void commit(struct attempt *a) {
+static void commit_attempt(struct attempt *a) {
     Tercet__Pb__TxnRequest req = step_of(a, TERCET__PB__TXN_STEP__TXN_DECIDE);
     Tercet__Pb__TxnPart *part = &a->lock;
     req.parts = &part;
     req.n_parts = 1;
-    assert_int_equal(ask(&req), TERCET__PB__TXN_OUTCOME__TXN_COMMITTED);
+    assert_int_equal(call_leader(&req), TERCET__PB__TXN_OUTCOME__TXN_COMMITTED);
 }
 
 /* ---- consistent reads */
@@ -76,7 +76,7 @@ static bool read_returns(enum read_kind kind, const char *expected) {
         req.start = proto_bytes(tc_slice(start.data, kind == SCAN_SEGMENT ? 8 : start.len));
     if (kind < SCAN)
         req.end = proto_bytes(tc_buf_slice(&end));
-    int n = leader();
+    int n = leader_node();
     uint64_t token = ++cluster.next_token;
     store_range_request(cluster.nodes[n].store, token, &req);
     const struct reply *r = wait_for(token);
@@ -110,7 +110,7 @@ bool local_index_reads_see_commits(void) {
     struct tc_arena memory = {0};
     bool holds = true;
     cluster.epoch = 0;
-    index_put_in_force(&cluster, 1);
+    index_install_schema(&cluster, 1);
     index_put(&cluster, GID, ITEM("a", "y", "15", ""));
     for (enum read_kind kind = 0; holds && kind < READ_KINDS; kind++) {
         for (size_t i = 0; holds && i < sizeof steps / sizeof steps[0]; i++) {
@@ -119,7 +119,7 @@ bool local_index_reads_see_commits(void) {
                     ? prepare_item(TERCET__PB__ITEM_OP__ITEM_PUT, steps[i].item, &memory)
                     : prepare_item(TERCET__PB__ITEM_OP__ITEM_DELETE, steps[0].item, &memory);
             assert_true(read_returns(kind, i ? steps[i - 1].expected[kind] : "y"));
-            commit(&a);
+            commit_attempt(&a);
             holds = read_returns(kind, steps[i].expected[kind]);
         }
     }
@@ -141,15 +141,15 @@ static void add_index(void) {
                                                .hash_count = 1,
                                                .projection = INDEX_ALL};
     for (int i = 0; i < PATIENCE && version < 2; i++) {
-        (void)index_set_schema(&cluster, leader(), GID, &s, &version);
-        run(STEP_MS);
+        (void)index_set_schema(&cluster, leader_node(), GID, &s, &version);
+        run_for(STEP_MS);
     }
     assert_int_equal(version, 2);
 }
 
 /* Return the value of an auxiliary row, or an empty slice. Frees `key`. */
 static struct tc_slice row_at(struct tc_buf *key) {
-    struct replica *r = store__find(cluster.nodes[leader()].store, GID);
+    struct replica *r = store__find(cluster.nodes[leader_node()].store, GID);
     struct tc_slice value = TC_SLICE_EMPTY;
     assert_int_equal(store__read_applied(r, tc_buf_slice(key), &value), TC_OK);
     tc_buf_deinit(key);
@@ -161,14 +161,14 @@ bool violating_item_keeps_other_indexes(void) {
     struct tc_buf key = {0};
     struct index_outbox outbox;
     cluster.epoch = 0;
-    index_put_in_force(&cluster, 1);
+    index_install_schema(&cluster, 1);
     index_put(&cluster, GID, ITEM("a", "x", "5", T("9999999998")));
     struct attempt a = prepare_item(
         TERCET__PB__ITEM_OP__ITEM_PUT,
         ITEM("a", "x", "15", T(FUTURE) ",\"g\":{\"S\":\"g\"},\"h\":{\"N\":\"1\"}"), &memory);
     add_index();
-    commit(&a);
-    finish(&a);
+    commit_attempt(&a);
+    finish_attempt(&a);
 
     bool holds = read_returns(QUERY, "x") && read_returns(SCAN, "x");
     index_expiry_key(9999999998, proto_slice(a.lock.key), &key);
@@ -180,7 +180,7 @@ bool violating_item_keeps_other_indexes(void) {
             index_outbox_concerns(&outbox, 9) && !index_outbox_concerns(&outbox, 10);
 
     if (holds) /* otherwise the size of the item collection is wrong, and a delete may fail */
-        index_drop(&cluster, GID, ITEM("a", "x", "15", ""));
+        index_delete(&cluster, GID, ITEM("a", "x", "15", ""));
     holds = holds && read_returns(SCAN, "");
     tc_arena_deinit(&memory);
     return holds;

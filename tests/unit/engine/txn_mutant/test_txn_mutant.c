@@ -6,8 +6,8 @@
 #include "engine/store/request/load.h"
 
 enum {
-    KEPT_MS = 13 * 60000, /* an outcome is deleted within this time */
-    GONE_MS = 31 * 60000, /* after this time a missing table counts as deleted */
+    OUTCOME_RETENTION_MS = 13 * 60000, /* an outcome is deleted within this time */
+    TABLE_DELETED_MS = 31 * 60000,     /* after this time a missing table counts as deleted */
     MANY = 2000,
 };
 
@@ -15,94 +15,94 @@ enum {
 
 /* A delayed PREPARE creates a lock that the decision does not cover. */
 static bool late_lock_is_dropped(void) {
-    struct attempt a = begin(1, 1);
-    prepare(&a, X, "once");
-    assert_true(decide(&a));
-    finish(&a);
+    struct attempt a = begin_attempt(1, 1);
+    prepare_write(&a, X, "once");
+    assert_true(decide_attempt(&a));
+    finish_attempt(&a);
     cluster_put(&cluster, X, "later");
     struct attempt late = a;
-    prepare(&late, X, "once");
-    run(ASKED_MS);
-    return has(X, "later");
+    prepare_write(&late, X, "once");
+    run_for(LOCK_QUERY_MS);
+    return item_has_value(X, "later");
 }
 
 /* An old lock is resolved by querying the primary partition for the outcome. */
-static bool old_lock_is_asked_about(void) {
-    struct attempt a = begin(1, 1);
-    prepare(&a, X, "new");
-    assert_true(decide(&a));
-    run(ASKED_MS);
-    return has(X, "new");
+static bool old_lock_is_resolved(void) {
+    struct attempt a = begin_attempt(1, 1);
+    prepare_write(&a, X, "new");
+    assert_true(decide_attempt(&a));
+    run_for(LOCK_QUERY_MS);
+    return item_has_value(X, "new");
 }
 
 /* Once a status query has caused a lock to be dropped, the transaction can never commit. */
-static bool asked_means_never(void) {
-    struct attempt a = begin(1, 1);
-    prepare(&a, X, "new");
-    run(ASKED_MS);
+static bool queried_attempt_never_commits(void) {
+    struct attempt a = begin_attempt(1, 1);
+    prepare_write(&a, X, "new");
+    run_for(LOCK_QUERY_MS);
     cluster_put(&cluster, X, "free again");
-    return !decide(&a);
+    return !decide_attempt(&a);
 }
 
 /* A duplicate of a rejected DECIDE arrives after its condition has become true. */
-static bool refused_means_never(void) {
-    struct attempt a = begin(1, 1);
+static bool rejected_attempt_never_commits(void) {
+    struct attempt a = begin_attempt(1, 1);
     a.if_absent = true;
     cluster_put(&cluster, HOME, "there");
-    assert_false(decide(&a));
+    assert_false(decide_attempt(&a));
     remove_item(HOME);
-    return !decide(&a);
+    return !decide_attempt(&a);
 }
 
-static bool fenced_means_never(void) {
-    struct attempt a = begin(1, 1), b = begin(2, 1);
+static bool fenced_attempt_never_commits(void) {
+    struct attempt a = begin_attempt(1, 1), b = begin_attempt(2, 1);
     Tercet__Pb__TxnRequest req = step_of(&b, TERCET__PB__TXN_STEP__TXN_FENCE);
-    assert_int_equal(ask(&req), TERCET__PB__TXN_OUTCOME__TXN_FENCED);
-    return !decide(&a);
+    assert_int_equal(call_leader(&req), TERCET__PB__TXN_OUTCOME__TXN_FENCED);
+    return !decide_attempt(&a);
 }
 
 /* An outcome is kept as long as any of its locks exists. */
 static bool outcome_waits_for_locks(void) {
-    struct attempt a = begin(1, 1);
-    prepare(&a, X, "new");
-    assert_true(decide(&a));
-    refusal = TC_EUNAVAILABLE;
-    run(KEPT_MS);
-    refusal = TC_OK;
-    run(ASKED_MS);
-    return has(X, "new");
+    struct attempt a = begin_attempt(1, 1);
+    prepare_write(&a, X, "new");
+    assert_true(decide_attempt(&a));
+    injected_error = TC_EUNAVAILABLE;
+    run_for(OUTCOME_RETENTION_MS);
+    injected_error = TC_OK;
+    run_for(LOCK_QUERY_MS);
+    return item_has_value(X, "new");
 }
 
 /* A duplicate DECIDE arrives after its outcome has been deleted. */
-static bool late_decision_is_refused(void) {
-    struct attempt a = begin(1, 1);
-    assert_true(decide(&a));
-    run(KEPT_MS);
-    return !decide(&a);
+static bool late_decision_is_rejected(void) {
+    struct attempt a = begin_attempt(1, 1);
+    assert_true(decide_attempt(&a));
+    run_for(OUTCOME_RETENTION_MS);
+    return !decide_attempt(&a);
 }
 
 /* A retry gets the outcome of an earlier attempt just before that outcome is deleted. A duplicate
  * of the retry must not commit afterwards. */
-static bool answered_repeat_is_refused_later(void) {
-    struct attempt a = begin(1, 1), b = a;
-    assert_true(decide(&a));
+static bool replayed_retry_never_commits(void) {
+    struct attempt a = begin_attempt(1, 1), b = a;
+    assert_true(decide_attempt(&a));
     for (uint8_t i = 2; i < 250; i++) {
-        struct attempt again = begin(i, 1);
+        struct attempt again = begin_attempt(i, 1);
         Tercet__Pb__TxnRequest req = step_of(&a, TERCET__PB__TXN_STEP__TXN_STATUS);
-        if (ask(&req) != TERCET__PB__TXN_OUTCOME__TXN_COMMITTED)
+        if (call_leader(&req) != TERCET__PB__TXN_OUTCOME__TXN_COMMITTED)
             break;
         b = again;
         assert_int_equal(write_item(&b, TERCET__PB__TXN_STEP__TXN_DECIDE, HOME, "twice"),
                          TERCET__PB__TXN_OUTCOME__TXN_BEFORE);
-        run(4000);
+        run_for(4000);
     }
     assert_true(b.txid[0] > 100);
-    return !decide(&b);
+    return !decide_attempt(&b);
 }
 
 /* ---- reads of several items */
 
-static Tercet__Pb__TxnOutcome look(struct attempt *a, Tercet__Pb__TxnStep step, uint64_t since) {
+static Tercet__Pb__TxnOutcome read_x(struct attempt *a, Tercet__Pb__TxnStep step, uint64_t since) {
     Tercet__Pb__TxnRequest req = step_of(a, step);
     Tercet__Pb__ItemRequest get = TERCET__PB__ITEM_REQUEST__INIT, *list = &get;
     get.request_id = req.txid;
@@ -110,18 +110,18 @@ static Tercet__Pb__TxnOutcome look(struct attempt *a, Tercet__Pb__TxnStep step, 
     req.actions = &list;
     req.n_actions = 1;
     req.since = since;
-    return ask(&req);
+    return call_leader(&req);
 }
 
 /* Read X, run happens(), and return true if validation of the read fails. */
-static bool notices(void (*happens)(void)) {
+static bool read_detects_change(void (*happens)(void)) {
     cluster_put(&cluster, X, "old");
-    struct attempt reader = begin(1, 1);
-    assert_int_equal(look(&reader, TERCET__PB__TXN_STEP__TXN_READ, 0),
+    struct attempt reader = begin_attempt(1, 1);
+    assert_int_equal(read_x(&reader, TERCET__PB__TXN_STEP__TXN_READ, 0),
                      TERCET__PB__TXN_OUTCOME__TXN_DONE);
     uint64_t index = last->index;
     happens();
-    return look(&reader, TERCET__PB__TXN_STEP__TXN_SAME, index) ==
+    return read_x(&reader, TERCET__PB__TXN_STEP__TXN_SAME, index) ==
            TERCET__PB__TXN_OUTCOME__TXN_REFUSED;
 }
 
@@ -130,12 +130,12 @@ static void delete_x(void) {
 }
 
 static void lock_x(void) {
-    struct attempt a = begin(2, 2);
-    prepare(&a, X, "new");
+    struct attempt a = begin_attempt(2, 2);
+    prepare_write(&a, X, "new");
 }
 
 static void change_leader(void) {
-    int n = leader();
+    int n = leader_node();
     cluster_put(&cluster, X, "new");
     cluster_stop(&cluster, n, /* power_loss= */ false);
     (void)cluster_wait_leader(&cluster);
@@ -153,7 +153,7 @@ static void finish_other(const Tercet__Pb__TxnRequest *about) {
     size_t other = memcmp(about->txid.data, two[0].txid, TXN_ID_BYTES) == 0;
     Tercet__Pb__TxnRequest req = finish_of(&two[other], &list);
     on_status = NULL;
-    (void)post(&req);
+    (void)send_request(&req);
 }
 
 static bool page_sees_what_was_committed(void) {
@@ -161,17 +161,17 @@ static bool page_sees_what_was_committed(void) {
     cluster_put(&cluster, X, "old");
     cluster_put(&cluster, Y, "old");
     for (int i = 0; i < 2; i++) {
-        two[i] = begin((uint8_t)(i + 1), (uint8_t)(i + 1));
-        prepare(&two[i], X + i, "new");
+        two[i] = begin_attempt((uint8_t)(i + 1), (uint8_t)(i + 1));
+        prepare_write(&two[i], X + i, "new");
     }
     on_status = finish_other;
     req.group_id = GID;
     req.consistent = true;
     uint64_t token = ++cluster.next_token;
-    int n = leader();
-    run(TURN_MS);
+    int n = leader_node();
+    run_for(TICK_MS);
     store_range_request(cluster.nodes[n].store, token, &req);
-    run(1000);
+    run_for(1000);
     assert_null(on_status);
     const struct reply *r = cluster_peek(&cluster, token);
     assert_non_null(r);
@@ -191,13 +191,13 @@ static const struct rule {
     void (*change)(void); /* alternative to `holds`: a change that a read must detect */
 } rules[] = {
     {"lock-without-identity", late_lock_is_dropped, NULL},
-    {"old-lock-dropped", old_lock_is_asked_about, NULL},
-    {"decide-with-fenced-token", fenced_means_never, NULL},
-    {"reject-without-fence", refused_means_never, NULL},
-    {"lock-query-without-fence", asked_means_never, NULL},
+    {"old-lock-dropped", old_lock_is_resolved, NULL},
+    {"decide-with-fenced-token", fenced_attempt_never_commits, NULL},
+    {"reject-without-fence", rejected_attempt_never_commits, NULL},
+    {"lock-query-without-fence", queried_attempt_never_commits, NULL},
     {"outcome-forgotten-early", outcome_waits_for_locks, NULL},
-    {"token-never-expires", late_decision_is_refused, NULL},
-    {"replayed-outcome-not-fenced", answered_repeat_is_refused_later, NULL},
+    {"token-never-expires", late_decision_is_rejected, NULL},
+    {"replayed-outcome-not-fenced", replayed_retry_never_commits, NULL},
     {"validation-ignores-locks", NULL, lock_x},
     {"validation-ignores-deletes", NULL, delete_x},
     {"validation-trusts-old-leader", NULL, change_leader},
@@ -213,8 +213,8 @@ static const struct rule {
 };
 
 static bool try_rule(const struct rule *rule, const char *mutant) {
-    start(mutant);
-    bool holds = rule->holds ? rule->holds() : notices(rule->change);
+    start_cluster(mutant);
+    bool holds = rule->holds ? rule->holds() : read_detects_change(rule->change);
     cluster_deinit(&cluster);
     return holds;
 }
@@ -231,7 +231,7 @@ static void each_rule_holds(void **state) {
     assert_int_equal(broken, 0);
 }
 
-static void each_fault_breaks_its_rule(void **state) {
+static void each_mutant_breaks_its_rule(void **state) {
     (void)state;
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
         if (try_rule(&rules[i], rules[i].mutant))
@@ -240,49 +240,49 @@ static void each_fault_breaks_its_rule(void **state) {
 
 /* ---- deletion of outcomes */
 
-static uint64_t outcomes(void) {
-    return store__find(cluster.nodes[leader()].store, GID)->data.aux.count;
+static uint64_t count_outcomes(void) {
+    return store__find(cluster.nodes[leader_node()].store, GID)->data.aux.count;
 }
 
-static void outcome_goes_although_a_table_was_deleted(void **state) {
+static void outcomes_of_a_deleted_table_are_removed(void **state) {
     (void)state;
-    start(NULL);
-    struct attempt a = begin(1, 1);
-    prepare(&a, X, "new");
-    assert_true(decide(&a));
-    finish(&a);
-    refusal = TC_ENOTFOUND;
-    run(KEPT_MS);
-    assert_int_equal(outcomes(), 1); /* the table may be missing only temporarily */
-    run(GONE_MS);
-    assert_int_equal(outcomes(), 0);
+    start_cluster(NULL);
+    struct attempt a = begin_attempt(1, 1);
+    prepare_write(&a, X, "new");
+    assert_true(decide_attempt(&a));
+    finish_attempt(&a);
+    injected_error = TC_ENOTFOUND;
+    run_for(OUTCOME_RETENTION_MS);
+    assert_int_equal(count_outcomes(), 1); /* the table may be missing only temporarily */
+    run_for(TABLE_DELETED_MS);
+    assert_int_equal(count_outcomes(), 0);
     cluster_deinit(&cluster);
 }
 
-static void outcomes_go_faster_than_they_come(void **state) {
+static void outcome_removal_keeps_up_with_creation(void **state) {
     (void)state;
-    start(NULL);
+    start_cluster(NULL);
     for (int i = 0; i < MANY; i++) {
-        struct attempt a = begin((uint8_t)i, (uint8_t)i);
+        struct attempt a = begin_attempt((uint8_t)i, (uint8_t)i);
         a.txid[1] = a.token[1] = (uint8_t)(i >> 8);
-        assert_true(decide(&a));
+        assert_true(decide_attempt(&a));
     }
-    assert_int_equal(outcomes(), MANY);
-    for (int i = 0; i < KEPT_MS && outcomes() == MANY; i += 1000)
-        run(1000);
-    run(1000);
-    assert_in_range(outcomes(), 0, MANY - 500); /* at most 500 are created per second */
+    assert_int_equal(count_outcomes(), MANY);
+    for (int i = 0; i < OUTCOME_RETENTION_MS && count_outcomes() == MANY; i += 1000)
+        run_for(1000);
+    run_for(1000);
+    assert_in_range(count_outcomes(), 0, MANY - 500); /* at most 500 are created per second */
     cluster_deinit(&cluster);
 }
 
 /* ---- load */
 
-static void transactions_are_load(void **state) {
+static void transactions_count_as_load(void **state) {
     (void)state;
-    start(NULL);
+    start_cluster(NULL);
     /* Looked up once, because the lookup counts as a read. */
-    struct store *s = cluster.nodes[leader()].store;
-    struct attempt a = begin(1, 1);
+    struct store *s = cluster.nodes[leader_node()].store;
+    struct attempt a = begin_attempt(1, 1);
     Tercet__Pb__TxnRequest req = step_of(&a, TERCET__PB__TXN_STEP__TXN_READ);
     Tercet__Pb__ItemRequest get = TERCET__PB__ITEM_REQUEST__INIT, *list = &get;
     get.request_id = req.txid;
@@ -293,7 +293,7 @@ static void transactions_are_load(void **state) {
     cluster_put(&cluster, X, "there");
     for (int i = 0; i < 1000; i++) {
         store_txn_request(s, ++cluster.next_token, &req);
-        run(TURN_MS);
+        run_for(TICK_MS);
     }
     assert_true(store__load_now(store__find(s, GID)) > 20);
     cluster_deinit(&cluster);
@@ -302,10 +302,10 @@ static void transactions_are_load(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_rule_holds),
-        cmocka_unit_test(each_fault_breaks_its_rule),
-        cmocka_unit_test(outcome_goes_although_a_table_was_deleted),
-        cmocka_unit_test(outcomes_go_faster_than_they_come),
-        cmocka_unit_test(transactions_are_load),
+        cmocka_unit_test(each_mutant_breaks_its_rule),
+        cmocka_unit_test(outcomes_of_a_deleted_table_are_removed),
+        cmocka_unit_test(outcome_removal_keeps_up_with_creation),
+        cmocka_unit_test(transactions_count_as_load),
         cmocka_unit_test(a_claim_binds_one_request),
         cmocka_unit_test(claims_begin_with_format_level_3),
     };

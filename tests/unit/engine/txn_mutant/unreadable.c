@@ -8,14 +8,14 @@ static int failing; /* the leader, saved because looking it up would be the firs
 /* Commit a transaction and leave X locked. Then drop the leader's cached pages and make all of its
  * disk reads fail. */
 static struct attempt commit_and_fail(void) {
-    struct attempt a = begin(1, 1);
+    struct attempt a = begin_attempt(1, 1);
     cluster_put(&cluster, X, "old");
-    prepare(&a, X, "new");
-    assert_true(decide(&a));
-    refusal = TC_EUNAVAILABLE;
-    run(2 * cluster.options.checkpoint_ms);
-    refusal = TC_OK;
-    failing = leader();
+    prepare_write(&a, X, "new");
+    assert_true(decide_attempt(&a));
+    injected_error = TC_EUNAVAILABLE;
+    run_for(2 * cluster.options.checkpoint_ms);
+    injected_error = TC_OK;
+    failing = leader_node();
     struct node *n = &cluster.nodes[failing];
     for (int twice = 0; twice < 2; twice++)
         btree_rest(store__find(n->store, GID)->tree);
@@ -26,22 +26,22 @@ static struct attempt commit_and_fail(void) {
 
 /* Return true if the request fails with a retryable error and the next leader has the whole
  * transaction. */
-static bool is_put_off(Tercet__Pb__TxnRequest *req) {
+static bool is_deferred(Tercet__Pb__TxnRequest *req) {
     uint64_t token = ++cluster.next_token;
     req->group_id = GID;
     store_txn_request(cluster.nodes[failing].store, token, req);
     sim_fs_heal(cluster.nodes[failing].fs);
     if (wait_for(token)->err != TC_EUNAVAILABLE)
         return false;
-    run(2 * ASKED_MS);
-    return has(X, "new") && has(HOME, "home");
+    run_for(2 * LOCK_QUERY_MS);
+    return item_has_value(X, "new") && item_has_value(HOME, "home");
 }
 
 /* A response of "never committed" would make the other groups drop their writes. */
 bool unreadable_outcome_is_not_denied(void) {
     struct attempt a = commit_and_fail();
     Tercet__Pb__TxnRequest req = step_of(&a, TERCET__PB__TXN_STEP__TXN_FENCE);
-    return is_put_off(&req);
+    return is_deferred(&req);
 }
 
 /* A response of "finished" would let the primary partition delete the outcome. */
@@ -49,7 +49,7 @@ bool unreadable_lock_is_not_denied(void) {
     struct attempt a = commit_and_fail();
     Tercet__Pb__TxnPart *list;
     Tercet__Pb__TxnRequest req = finish_of(&a, &list);
-    return is_put_off(&req);
+    return is_deferred(&req);
 }
 
 /* A leader that ignored unreadable locks would serve the old item and accept writes to it. */
@@ -59,5 +59,5 @@ bool unreadable_locks_hold_for_a_new_leader(void) {
     store__txn_free(r); /* as at the start of a term */
     (void)store__txn_state(r);
     sim_fs_heal(cluster.nodes[failing].fs);
-    return has(X, "new");
+    return item_has_value(X, "new");
 }
