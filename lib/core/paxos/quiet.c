@@ -1,5 +1,5 @@
 /* Quiet groups. When all replicas know that nothing is in flight, node heartbeats (core/support)
- * replace the group's own (docs/internals/protocols/beats.md). */
+ * replace the group's own (docs/internals/protocols/heartbeats.md). */
 #include "core/paxos/paxos_private.h"
 
 #include "core/support/support.h"

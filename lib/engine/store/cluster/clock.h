@@ -1,5 +1,5 @@
 /* The cluster time, which does not depend on this node's wall clock being right (core/clocks,
- * docs/internals/protocols/beats.md).
+ * docs/internals/protocols/heartbeats.md).
  *
  * Heartbeat acknowledgments carry the peers' clock readings. All code that needs the time calls
  * store__wall_ns, which returns the median of all clocks. If the local clock is far from the

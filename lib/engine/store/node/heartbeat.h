@@ -1,5 +1,5 @@
 /* Sends and receives the store's heartbeats, which replace the per-group heartbeats of all its
- * quiet groups (core/support, docs/internals/protocols/beats.md).
+ * quiet groups (core/support, docs/internals/protocols/heartbeats.md).
  *
  * A heartbeat's CRC32C covers its fixed fields as little-endian numbers in field order, both
  * UUIDs, the sender's address, and the listed groups with their numbers. An acknowledgment has
