@@ -9,7 +9,7 @@ list_steps() {
 Standard steps (./dev test)
   format       clang-format
   lint         lengths, layers, banned functions, Python, documentation, alert rules
-  release      the optimized build with warnings as errors, and the purity of lib/core
+  release      the optimized build with warnings as errors, the purity of lib/core, the generated references
   unit         unit tests, fuzz corpora, short simulations and Spin models
   api          the DynamoDB API, a restore, and the data of earlier releases, on real clusters
 
@@ -61,6 +61,7 @@ step_lint() {
 step_release() {
   build release
   tools/lint/purity.sh build/release
+  tools/reference/generate.py build/release --check
 }
 
 step_unit() {
