@@ -3,7 +3,7 @@
 
 #include "cli/common/connect.h"
 #include "core/entry/entry.h"
-#include "daemon/process_metrics.h"
+#include "daemon/metrics/process_metrics.h"
 #include "engine/btree/format.h"
 #include "engine/wal/format.h"
 

@@ -6,7 +6,7 @@
 #define TC_CLI_COMMON_CONFIG_TEXT_H
 
 #include "base/buf.h"
-#include "daemon/config_line.h"
+#include "daemon/config/config_line.h"
 
 /* The start of the comment that names a machine's services. A merge replaces that line. */
 #define CONFIG_SERVICES_COMMENT "#   systemctl enable --now"

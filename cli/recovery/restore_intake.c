@@ -14,9 +14,9 @@ tc_err restore_timeline_archive(struct tc_slice object, struct intake *in, struc
     if (err == TC_OK && archive_entry_next(&entries, &first)) {
         o.forced_index = first.index;
         o.forced_chain = first.chain;
-        err = intake_take(in, &o, &reply);
+        err = intake_handle_offer(in, &o, &reply);
         if (err != TC_OK)
-            tc_buf_append_str(why, intake_why(in, err));
+            tc_buf_append_str(why, intake_error_text(in, err));
     }
     if (err == TC_OK &&
         (reply.archived != o.segment.last || reply.archived_chain != o.segment.chain_after)) {

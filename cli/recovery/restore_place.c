@@ -31,7 +31,7 @@ struct content {
 static void count_entry(void *user, const char *name) {
     struct content *c = user;
     c->count += strcmp(name, "lost+found") != 0;
-    c->unfinished |= strcmp(name, STORE_IMPORT_FOLDER) == 0;
+    c->unfinished |= strcmp(name, STORE_IMPORT_DIRECTORY) == 0;
 }
 
 static bool is_empty_or_resumable(const char *directory, const char *node) {

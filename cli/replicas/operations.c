@@ -4,7 +4,7 @@
 #include "admin/clock.h"
 #include "admin/groups.h"
 #include "admin/records.h"
-#include "catalog/order.h"
+#include "catalog/reshape.h"
 #include "cli/commands.h"
 #include "cli/common/json.h"
 #include "cli/common/view.h"
@@ -82,7 +82,7 @@ static int wait_for_operation(struct catalog *c, const Tercet__Pb__ReshapeOrder 
     int last_step = -1, code = 1;
     while (admin_now_ms() < until_ms) {
         Tercet__Pb__ReshapeOrder *o = NULL;
-        tc_err err = catalog_order_read(c, request->parents[0], &o);
+        tc_err err = catalog_reshape_read(c, request->parents[0], &o);
         bool settled = err == TC_OK && o && is_settled(o, &code);
         if (o && !settled)
             report_step(o, &last_step);
@@ -100,7 +100,7 @@ static int wait_for_operation(struct catalog *c, const Tercet__Pb__ReshapeOrder 
 }
 
 int operations_submit(struct catalog *c, const Tercet__Pb__ReshapeOrder *request, bool wait) {
-    int code = print_result(request, catalog_order_reshape(c, request));
+    int code = print_result(request, catalog_reshape_submit(c, request));
     if (code == 0 && wait)
         return wait_for_operation(c, request);
     if (code == 0)
@@ -120,7 +120,7 @@ static const char *waiting_reason(const Tercet__Pb__ReshapeOrder *o) {
     if (o->waits[0])
         return o->waits;
     bool slow = seconds_since(o->step_ms) * 1000 > SLOW_MS;
-    return slow && !catalog_order_closed(o) ? "is an autoadmin running? see its log" : "";
+    return slow && !catalog_reshape_is_closed(o) ? "is an autoadmin running? see its log" : "";
 }
 
 static void print_operation_json(const Tercet__Pb__ReshapeOrder *o, const char *table) {
@@ -156,7 +156,7 @@ static tc_err list_operations(struct records *r, bool all, bool json) {
     for (size_t i = 0; i < requests.count; i++) {
         struct tc_slice data = requests.at[i].data;
         Tercet__Pb__ReshapeOrder *o = tercet__pb__reshape_order__unpack(NULL, data.len, data.data);
-        if (o && (all || !catalog_order_closed(o))) {
+        if (o && (all || !catalog_reshape_is_closed(o))) {
             const char *table = records_table_name(r, o->table_id);
             if (json)
                 print_operation_json(o, table);

@@ -2,7 +2,7 @@
 #include "admin/groups.h"
 #include "admin/records.h"
 #include "base/reader.h"
-#include "catalog/order.h"
+#include "catalog/reshape.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
 #include "operations.h"

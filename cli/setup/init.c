@@ -130,7 +130,7 @@ static bool store_s3_credentials(const char *path, struct plan *p) {
     static struct archive_key key;
     struct tc_buf text = {0};
     tc_err err = files_read(path[0] == '/' ? "" : ".", path, &text);
-    bool done = err == TC_OK && archive_credentials_parse(tc_buf_slice(&text), "default", &key);
+    bool done = err == TC_OK && objstore_credentials_parse(tc_buf_slice(&text), "default", &key);
     if (!done)
         fprintf(stderr,
                 "tercet init: %s must be a UTF-8 file with the profile [default], which sets "

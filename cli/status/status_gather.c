@@ -3,7 +3,7 @@
 #include "admin/cluster.h"
 #include "cli/common/files.h"
 #include "cli/local/layout.h"
-#include "daemon/config_line.h"
+#include "daemon/config/config_line.h"
 #include "daemon/discovery.h"
 #include "daemon/rpc/health.h"
 #include "env/posix/posix.h"

@@ -238,11 +238,11 @@ static int open_and_export(const struct options *o) {
         return 2;
     posix_clock_init(&clock);
     posix_fs_init(&fs);
-    const struct archive_url_env env = {.fs = &fs.fs,
-                                        .clock = &clock.clock,
-                                        .key_id = getenv("TERCET_S3_KEY_ID"),
-                                        .secret = getenv("TERCET_S3_SECRET"),
-                                        .seed = random_seed()};
+    const struct objstore_url_env env = {.fs = &fs.fs,
+                                         .clock = &clock.clock,
+                                         .key_id = getenv("TERCET_S3_KEY_ID"),
+                                         .secret = getenv("TERCET_S3_SECRET"),
+                                         .seed = random_seed()};
     run.client = client_new(&o->target, (uint32_t)o->connections);
     (void)snprintf(run.state_name, sizeof run.state_name, "%s.export-state.json", o->table);
     int status = 1;

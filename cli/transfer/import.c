@@ -104,7 +104,7 @@ static bool import_rows(struct run *r, struct transfer_rows *rows, struct transf
         *ret_ended = err == TC_EEND;
         if (*ret_ended)
             return true;
-        if (err != TC_OK && !transfer_rows_go_on(err) && !is_file_defect(err)) {
+        if (err != TC_OK && !transfer_rows_can_continue(err) && !is_file_defect(err)) {
             progress_clear(&r->progress);
             fprintf(stderr, "tercet import: %s: %s\n", r->files->files[r->at.file].label,
                     transfer_rows_why(rows));
@@ -114,7 +114,7 @@ static bool import_rows(struct run *r, struct transfer_rows *rows, struct transf
         if (r->at.row <= skip)
             continue;
         r->rows++;
-        if (err != TC_OK && !transfer_rows_go_on(err)) {
+        if (err != TC_OK && !transfer_rows_can_continue(err)) {
             struct tc_buf why = {0};
             tc_buf_printf(&why, "the file cannot be read from here on: %s",
                           transfer_rows_why(rows));
@@ -313,11 +313,11 @@ static bool add_files(struct options *o, char **names, size_t count) {
     static struct posix_fs fs;
     posix_clock_init(&clock);
     posix_fs_init(&fs);
-    const struct archive_url_env env = {.fs = &fs.fs,
-                                        .clock = &clock.clock,
-                                        .key_id = getenv("TERCET_S3_KEY_ID"),
-                                        .secret = getenv("TERCET_S3_SECRET"),
-                                        .seed = admin_now_ms()};
+    const struct objstore_url_env env = {.fs = &fs.fs,
+                                         .clock = &clock.clock,
+                                         .key_id = getenv("TERCET_S3_KEY_ID"),
+                                         .secret = getenv("TERCET_S3_SECRET"),
+                                         .seed = admin_now_ms()};
     for (size_t i = 0; i < count; i++)
         if (!import_files_add(&o->files, names[i], &env))
             return false;

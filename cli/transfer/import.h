@@ -33,7 +33,7 @@ struct import_files {
 /* Add a file, a directory, s3://BUCKET/PREFIX, or - for standard input. Returns false after
  * printing an error. */
 bool import_files_add(struct import_files *f, const char *argument,
-                      const struct archive_url_env *env);
+                      const struct objstore_url_env *env);
 void import_files_deinit(struct import_files *f);
 
 /* ---- import_state.c: progress and invalid rows */

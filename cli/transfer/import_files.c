@@ -84,7 +84,7 @@ static size_t above_export(const char *path, size_t len) {
 
 /* The URL up to its last slash is the place, and the rest is a prefix of the file names. */
 static bool add_bucket(struct import_files *f, const char *argument,
-                       const struct archive_url_env *env) {
+                       const struct objstore_url_env *env) {
     char url[2048], shown[1024], prefix[TRANSFER_NAME_BYTES_MAX + 1];
     const size_t path = strcspn(argument, "?");
     size_t slash = above_export(argument, path);
@@ -167,7 +167,7 @@ static bool add_path(struct import_files *f, const char *argument) {
 }
 
 bool import_files_add(struct import_files *f, const char *argument,
-                      const struct archive_url_env *env) {
+                      const struct objstore_url_env *env) {
     if (strcmp(argument, "-") != 0)
         return strncmp(argument, "s3://", 5) == 0 ? add_bucket(f, argument, env)
                                                   : add_path(f, argument);

@@ -64,7 +64,7 @@ static Tercet__Pb__AddressBook *fetch_address_book(const struct catalog_stores *
 /* Query the node that responded last, then the other known nodes. The seeds come last because they
  * may be out of date. */
 static Tercet__Pb__AddressBook *fetch_any_address_book(struct catalog_stores *s) {
-    uint64_t until_ns = posix_mono_ns() + STORES_PATIENCE_MS * UINT64_C(1000000);
+    uint64_t until_ns = posix_mono_ns() + STORES_TOTAL_DEADLINE_MS * UINT64_C(1000000);
     size_t all = s->count + s->seed_count;
     Tercet__Pb__AddressBook *book = NULL;
     for (size_t i = 0; i < all && posix_mono_ns() < until_ns; i++) {
@@ -106,8 +106,8 @@ static enum seed identify_seed(struct catalog_stores *s, size_t seed) {
 /* ---- building the new list */
 
 static bool is_cluster_member(const Tercet__Pb__StoreAddress *m, struct addrbook_place *ret_place) {
-    return (m->listed || (m->spoke_s != 0 && m->spoke_s <= STORES_SPOKE_S)) &&
-           addrbook_place_of(m, ret_place);
+    return (m->listed || (m->spoke_s != 0 && m->spoke_s <= STORES_HEARD_WITHIN_S)) &&
+           addrbook_decode_place(m, ret_place);
 }
 
 static const struct catalog_store *find_store(const struct catalog_stores *s, const uint8_t *id) {
@@ -135,7 +135,7 @@ static bool is_same_store(const struct catalog_store *s, const struct addrbook_p
 static bool is_replaced(const Tercet__Pb__AddressBook *book, size_t i, const char *addr) {
     struct addrbook_place p;
     for (size_t k = 0; !book->stores[i]->listed && k < book->n_stores; k++)
-        if (book->stores[k]->listed && addrbook_place_of(book->stores[k], &p) &&
+        if (book->stores[k]->listed && addrbook_decode_place(book->stores[k], &p) &&
             strcmp(p.addr, addr) == 0)
             return true;
     return false;

@@ -2,7 +2,8 @@
  *
  * The first node that responds supplies its address book (engine/addrbook/exchange.h). The result
  * holds the nodes listed in the node directory and the nodes that were heard from within the last
- * STORES_SPOKE_S seconds. New, moved and removed nodes are therefore picked up automatically.
+ * STORES_HEARD_WITHIN_S seconds. New, moved and removed nodes are therefore picked up
+ * automatically.
  *
  * A seed that is not in the address book is included if it responds as a storage node, or if the
  * node directory does not exist yet. A memds can be a seed too, which allows discovery after every
@@ -17,9 +18,10 @@
 #include "core/addrbook/addrbook.h"
 
 enum {
-    STORES_SPOKE_S = 30,
-    STORES_DEADLINE_MS = 800,  /* timeout for one node */
-    STORES_PATIENCE_MS = 2500, /* timeout for all nodes; the next call starts at another node */
+    STORES_HEARD_WITHIN_S = 30,
+    STORES_DEADLINE_MS = 800, /* timeout for one node */
+    STORES_TOTAL_DEADLINE_MS =
+        2500, /* timeout for all nodes; the next call starts at another node */
 };
 
 struct catalog_store {
@@ -43,7 +45,7 @@ struct catalog_stores {
 void catalog_stores_init(struct catalog_stores *s, struct rpc *rpc, const char *const *seeds,
                          size_t seed_count);
 /* Refresh the node list, and return true if addrs changed. Known nodes keep their order. If no node
- * responds, the list is unchanged. Takes at most STORES_PATIENCE_MS, plus the time needed to
+ * responds, the list is unchanged. Takes at most STORES_TOTAL_DEADLINE_MS, plus the time needed to
  * identify unknown seeds. */
 bool catalog_stores_find(struct catalog_stores *s);
 

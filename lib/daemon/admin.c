@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "daemon/listen.h"
-#include "daemon/process_metrics.h"
+#include "daemon/metrics/process_metrics.h"
 
 #include <microhttpd.h>
 #include <stdlib.h>

@@ -4,8 +4,8 @@
 #include "base/assert.h"
 #include "daemon/config/check.h"
 #include "daemon/config/reload.h"
+#include "daemon/metrics/process_metrics.h"
 #include "daemon/process/crashes.h"
-#include "daemon/process_metrics.h"
 #include "daemon/worker.h"
 
 #include <errno.h>
@@ -207,7 +207,7 @@ bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, ch
         return false;
     }
     if (!spec->serves_requests)
-        daemon_turns_behind(&d->sched);
+        daemon_sched_mark_background(&d->sched);
     daemon_crashes_begin();
     set_up_parts(d);
     report_ignored_options(d);
@@ -346,7 +346,7 @@ static int run_timers(struct daemon *d, struct timers *t) {
         t->history_ms = now_ms + DAEMON_HISTORY_TICK_MS;
     }
     if (now_ms >= t->sched_ms) {
-        int wait_ms = daemon_turns_look(&d->sched);
+        int wait_ms = daemon_sched_update(&d->sched);
         t->sched_ms = wait_ms < 0 ? UINT64_MAX : now_ms + (uint64_t)wait_ms;
     }
     return (int)((t->sched_ms < t->history_ms ? t->sched_ms : t->history_ms) - now_ms);

@@ -26,7 +26,7 @@
 #include "daemon/metrics.h"
 #include "daemon/metrics/history.h"
 #include "daemon/options.h"
-#include "daemon/turns.h"
+#include "daemon/process/scheduling.h"
 
 #define DAEMON_COMMON_OPTIONS(X)                                                                   \
     X(STRING, config, "", 0, 4096, "file",                                                         \
@@ -80,7 +80,7 @@ struct daemon_spec {
     const char *const *live;
     void (*reload)(void *user);
     bool serves_requests; /* on the request path; other daemons run at lower priority
-                             (daemon_turns_behind) */
+                             (daemon_sched_mark_background) */
     bool keeps_files;     /* the daemon uses --data */
     void *user;
 };
@@ -104,7 +104,7 @@ struct daemon {
     void *on_wake_user;
     pthread_mutex_t metrics_lock;  /* held while metrics are exported */
     struct daemon_history history; /* accessed only by the main thread */
-    struct daemon_turns sched;
+    struct daemon_sched sched;
 };
 
 /* Parse the options and set up the log, signals and metrics. Returns false if the process should

@@ -232,7 +232,7 @@ tc_err daemon_worker_post_reserved(struct daemon_worker *w, void *entry) {
     return daemon_mailbox_post_reserved(w->box, entry);
 }
 
-void daemon_worker_aside(struct daemon_worker *w, void *job, bool quick) {
+void daemon_worker_offload(struct daemon_worker *w, void *job, bool quick) {
     TC_ASSERT(w->config.aside != NULL && w->job == NULL);
     if (quick)
         w->job = job;

@@ -43,7 +43,8 @@ static bool set_key_field(struct archive_key *k, struct tc_slice name, struct tc
     return true;
 }
 
-bool archive_credentials_parse(struct tc_slice text, const char *profile, struct archive_key *ret) {
+bool objstore_credentials_parse(struct tc_slice text, const char *profile,
+                                struct archive_key *ret) {
     struct archive_key k = {0};
     bool ours = false, fits = true;
     if (tc_slice_has_prefix(text, TC_SLICE_LIT("\xef\xbb\xbf")))
@@ -68,18 +69,18 @@ bool archive_credentials_parse(struct tc_slice text, const char *profile, struct
 
 /* ---- the file */
 
-static tc_err read_file(const struct archive_credentials *c, struct archive_key *ret) {
+static tc_err read_file(const struct objstore_credentials *c, struct archive_key *ret) {
     struct tc_file *f = NULL;
     struct tc_buf text = {0};
     uint64_t size = 0;
     TC_TRY(tc_fs_open(c->fs, c->file, TC_FS_READ_ONLY, &f));
     tc_err err = tc_file_size(f, &size);
-    if (err == TC_OK && size > ARCHIVE_CREDENTIALS_FILE_BYTES_MAX)
+    if (err == TC_OK && size > OBJSTORE_CREDENTIALS_FILE_BYTES_MAX)
         err = TC_EINVAL;
     if (err == TC_OK && size > 0)
         err = tc_file_read_at(f, 0, tc_buf_extend(&text, (size_t)size), (size_t)size);
     tc_file_close(f);
-    if (err == TC_OK && !archive_credentials_parse(tc_buf_slice(&text), c->profile, ret))
+    if (err == TC_OK && !objstore_credentials_parse(tc_buf_slice(&text), c->profile, ret))
         err = TC_ENOTFOUND;
     if (text.len > 0)
         explicit_bzero(text.data, text.len);
@@ -88,7 +89,7 @@ static tc_err read_file(const struct archive_credentials *c, struct archive_key 
 }
 
 /* If the file is partly written or briefly missing, the previous key is kept. */
-bool archive_credentials_reload(struct archive_credentials *c) {
+bool objstore_credentials_reload(struct objstore_credentials *c) {
     struct archive_key k = {0};
     if (!c->file[0])
         return false;
@@ -102,13 +103,13 @@ bool archive_credentials_reload(struct archive_credentials *c) {
     return changed;
 }
 
-const struct archive_key *archive_credentials_now(struct archive_credentials *c) {
+const struct archive_key *objstore_credentials_current(struct objstore_credentials *c) {
     if (c->file[0] && tc_clock_mono_ns(c->clock) - c->read_ns >= RELOAD_INTERVAL_NS)
-        (void)archive_credentials_reload(c);
+        (void)objstore_credentials_reload(c);
     return &c->key;
 }
 
-void archive_credentials_wipe(struct archive_credentials *c) {
+void objstore_credentials_wipe(struct objstore_credentials *c) {
     explicit_bzero(&c->key, sizeof c->key);
 }
 
@@ -118,7 +119,8 @@ static bool is_set(const char *text) {
     return text != NULL && text[0] != 0;
 }
 
-static const char *get_variable(const struct archive_credentials_config *config, const char *name) {
+static const char *get_variable(const struct objstore_credentials_config *config,
+                                const char *name) {
     return config->variable ? config->variable(name) : NULL;
 }
 
@@ -134,7 +136,7 @@ static tc_err set_fixed_key(struct archive_key *k, const char *id, const char *s
     return fits ? TC_OK : TC_EINVAL;
 }
 
-static tc_err from_file(struct archive_credentials *c, const char *file, const char *profile) {
+static tc_err from_file(struct objstore_credentials *c, const char *file, const char *profile) {
     if (!copy_string(file, c->file, sizeof c->file) ||
         !copy_string(is_set(profile) ? profile : "default", c->profile, sizeof c->profile))
         return TC_EINVAL;
@@ -142,9 +144,9 @@ static tc_err from_file(struct archive_credentials *c, const char *file, const c
     return read_file(c, &c->key);
 }
 
-tc_err archive_credentials_find(const struct archive_credentials_config *config,
-                                struct archive_credentials *ret) {
-    *ret = (struct archive_credentials){.fs = config->fs, .clock = config->clock};
+tc_err objstore_credentials_find(const struct objstore_credentials_config *config,
+                                 struct objstore_credentials *ret) {
+    *ret = (struct objstore_credentials){.fs = config->fs, .clock = config->clock};
     const char *id = get_variable(config, "AWS_ACCESS_KEY_ID");
     const char *secret = get_variable(config, "AWS_SECRET_ACCESS_KEY");
     const char *file = get_variable(config, "AWS_SHARED_CREDENTIALS_FILE");

@@ -9,7 +9,7 @@
  * aws_secret_access_key, aws_session_token. While in use it is reloaded once a second, so that
  * an external tool can renew a role's credentials. This module never fetches credentials.
  *
- * Memory: holds secrets, which archive_credentials_wipe overwrites. Not thread-safe.
+ * Memory: holds secrets, which objstore_credentials_wipe overwrites. Not thread-safe.
  */
 #ifndef TC_OBJSTORE_CREDENTIALS_H
 #define TC_OBJSTORE_CREDENTIALS_H
@@ -19,27 +19,27 @@
 #include "sigv4/sigv4.h"
 
 enum {
-    ARCHIVE_TOKEN_BYTES_MAX = 4096,
-    ARCHIVE_PROFILE_BYTES_MAX = 64,
-    ARCHIVE_CREDENTIALS_FILE_BYTES_MAX = 256 * 1024,
+    OBJSTORE_TOKEN_BYTES_MAX = 4096,
+    OBJSTORE_PROFILE_BYTES_MAX = 64,
+    OBJSTORE_CREDENTIALS_FILE_BYTES_MAX = 256 * 1024,
 };
 
 struct archive_key {
     char id[SIGV4_KEY_ID_BYTES_MAX + 1];
     char secret[SIGV4_SECRET_BYTES_MAX + 1];
-    char token[ARCHIVE_TOKEN_BYTES_MAX + 1]; /* session token; may be empty */
+    char token[OBJSTORE_TOKEN_BYTES_MAX + 1]; /* session token; may be empty */
 };
 
-struct archive_credentials {
+struct objstore_credentials {
     struct archive_key key;
     struct tc_fs *fs;
     struct tc_clock *clock;
     char file[TC_FS_PATH_MAX]; /* empty if the key is not from a file */
-    char profile[ARCHIVE_PROFILE_BYTES_MAX];
+    char profile[OBJSTORE_PROFILE_BYTES_MAX];
     uint64_t read_ns;
 };
 
-struct archive_credentials_config {
+struct objstore_credentials_config {
     struct tc_fs *fs;
     struct tc_clock *clock;
     const char *key_id; /* source 2 above; NULL or "" if not set */
@@ -52,16 +52,16 @@ struct archive_credentials_config {
 /* Find the credentials.
  *   Errors   TC_EINVAL  no source is set, or a value is too long
  *            TC_ENOTFOUND, TC_EIO  the file cannot be read, or lacks the profile */
-TC_MUST_USE tc_err archive_credentials_find(const struct archive_credentials_config *config,
-                                            struct archive_credentials *ret);
+TC_MUST_USE tc_err objstore_credentials_find(const struct objstore_credentials_config *config,
+                                             struct objstore_credentials *ret);
 /* Return the current key, after reloading the file if that is due. */
-const struct archive_key *archive_credentials_now(struct archive_credentials *c);
+const struct archive_key *objstore_credentials_current(struct objstore_credentials *c);
 /* Reload the file immediately. Return true if the key has changed. */
-bool archive_credentials_reload(struct archive_credentials *c);
-void archive_credentials_wipe(struct archive_credentials *c);
+bool objstore_credentials_reload(struct objstore_credentials *c);
+void objstore_credentials_wipe(struct objstore_credentials *c);
 
 /* Parse a profile's key from a file's text. Return false if it is missing, incomplete or too
  * long. */
-bool archive_credentials_parse(struct tc_slice text, const char *profile, struct archive_key *ret);
+bool objstore_credentials_parse(struct tc_slice text, const char *profile, struct archive_key *ret);
 
 #endif

@@ -38,7 +38,7 @@ tc_err objstore__compare_existing(struct objstore *o, const char *key, struct tc
     return err;
 }
 
-tc_err objstore_try_if_absent(struct objstore *o) {
+tc_err objstore_probe_if_absent(struct objstore *o) {
     static const char KEY[] = "probe/if-absent";
     tc_err first = objstore_put(o, KEY, TC_SLICE_LIT("1"));
     if (first != TC_OK && first != TC_EEXISTS)

@@ -10,8 +10,8 @@
  *
  * Every call can also fail with TC_EINVAL (invalid key), and for a directory with TC_EIO or
  * TC_EFULL. S3 calls can fail with TC_EAUTH (credentials, permissions or clock), and with
- * TC_ETIMEOUT or TC_EUNAVAILABLE (retries are exhausted, or an operator must act). objstore_why
- * describes the failure and what to do.
+ * TC_ETIMEOUT or TC_EUNAVAILABLE (retries are exhausted, or an operator must act).
+ * objstore_error_text describes the failure and what to do.
  */
 #ifndef TC_OBJSTORE_OBJSTORE_H
 #define TC_OBJSTORE_OBJSTORE_H
@@ -104,7 +104,7 @@ TC_MUST_USE static inline tc_err objstore_sync(struct objstore *o, const char *k
 }
 
 /* Describe, for an operator, why the last call failed with err. Valid until the next call. */
-static inline const char *objstore_why(struct objstore *o, tc_err err) {
+static inline const char *objstore_error_text(struct objstore *o, tc_err err) {
     const char *why = o->ops->why ? o->ops->why(o) : "";
     return why[0] ? why : tc_err_text(err);
 }
@@ -129,7 +129,7 @@ bool objstore_key_ok(const char *key);
 /* Test whether the store supports put-if-absent. A server that ignores the condition is safe for
  * only one writer. This leaves the one-byte object "probe/if-absent".
  *   Errors   TC_EUNSUPPORTED  the condition is ignored; those of objstore_put */
-TC_MUST_USE tc_err objstore_try_if_absent(struct objstore *o);
+TC_MUST_USE tc_err objstore_probe_if_absent(struct objstore *o);
 
 /* For implementations: decide the result of a put to an existing key. The content is compared,
  * because this same put may have created the object in an attempt whose response was lost, or that
@@ -155,14 +155,14 @@ TC_MUST_USE static inline tc_err objstore_dir_new(struct tc_fs *fs, const char *
     return objstore_dir_open(fs, dir, 0, ret_store);
 }
 
-struct archive_credentials;
+struct objstore_credentials;
 
 struct objstore_s3_config {
     const char *endpoint; /* http://host:port or https://host[:port], no path */
     const char *bucket;
     const char *region; /* "us-east-1" if the server has no regions */
     const char *prefix; /* prepended to every key, e.g. "tercet/"; may be NULL */
-    const struct archive_credentials *credentials;
+    const struct objstore_credentials *credentials;
     const char *ca_file; /* PEM; NULL: the system's certificate authorities */
     bool virtual_host;   /* bucket.host instead of host/bucket */
     /* The bucket is shared with other applications, for import and export. Keys may be any UTF-8 of

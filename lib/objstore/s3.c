@@ -120,7 +120,7 @@ static void free_store(struct objstore *o) {
     struct objstore_s3 *s = s3__self(o);
     curl_easy_cleanup(s->curl);
     sigv4_free(s->sigv4);
-    archive_credentials_wipe(&s->credentials);
+    objstore_credentials_wipe(&s->credentials);
     free(s);
 }
 

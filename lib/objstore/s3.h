@@ -63,7 +63,7 @@ struct objstore_s3 {
     struct tc_clock *clock;
     int64_t ahead_s; /* how far the server's clock is ahead; set after it rejected a signature */
     struct tc_prng prng;
-    struct archive_credentials credentials;
+    struct objstore_credentials credentials;
     bool virtual_host;
     bool shared;
     bool failing; /* the last call exhausted its retries, so the next makes only one attempt */

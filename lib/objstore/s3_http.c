@@ -137,7 +137,7 @@ static bool append_curl_header(struct curl_slist **list, const char *name, struc
 
 static tc_err sign_request(struct objstore_s3 *s, const struct s3_request *req,
                            const struct s3_target *to, struct curl_slist **list) {
-    const struct archive_key *key = archive_credentials_now(&s->credentials);
+    const struct archive_key *key = objstore_credentials_current(&s->credentials);
     struct headers h = {0};
     signed_headers(to, key, req, &h);
     struct sigv4_request r = {

@@ -8,7 +8,7 @@ enum {
     URL_BYTES_MAX = 1024,
 };
 
-static tc_err open_dir(const char *path, const struct archive_url_env *env,
+static tc_err open_dir(const char *path, const struct objstore_url_env *env,
                        struct objstore **ret_store) {
     if (path[0] == 0)
         return TC_EINVAL;
@@ -20,7 +20,7 @@ static tc_err open_dir(const char *path, const struct archive_url_env *env,
 
 struct s3_url {
     struct objstore_s3_config store;
-    struct archive_credentials_config credentials;
+    struct objstore_credentials_config credentials;
 };
 
 /* Apply one query parameter. Return false if its name is unknown. */
@@ -65,18 +65,18 @@ static const char *read_environment(const char *name) {
 }
 
 static tc_err open_store(struct s3_url *u, struct objstore **ret_store) {
-    struct archive_credentials credentials;
-    tc_err err = archive_credentials_find(&u->credentials, &credentials);
+    struct objstore_credentials credentials;
+    tc_err err = objstore_credentials_find(&u->credentials, &credentials);
     u->store.credentials = &credentials;
     if (err == TC_OK)
         err = objstore_s3_new(&u->store, ret_store);
     u->store.credentials = NULL;
-    archive_credentials_wipe(&credentials);
+    objstore_credentials_wipe(&credentials);
     return err;
 }
 
 /* `text` is the URL after "s3://", and is modified in place. */
-static tc_err open_s3(char *text, const struct archive_url_env *env, struct objstore **ret_store) {
+static tc_err open_s3(char *text, const struct objstore_url_env *env, struct objstore **ret_store) {
     char prefix[URL_BYTES_MAX + 2] = "";
     struct s3_url u = {.store = {.region = "us-east-1",
                                  .bucket = text,
@@ -107,8 +107,8 @@ static tc_err open_s3(char *text, const struct archive_url_env *env, struct objs
     return open_store(&u, ret_store);
 }
 
-tc_err archive_url_open(const char *url, const struct archive_url_env *env,
-                        struct objstore **ret_store) {
+tc_err objstore_url_open(const char *url, const struct objstore_url_env *env,
+                         struct objstore **ret_store) {
     char text[URL_BYTES_MAX];
     size_t len = strlen(url);
     if (len >= sizeof text)

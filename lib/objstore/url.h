@@ -12,7 +12,7 @@
 
 #include "objstore/objstore.h"
 
-struct archive_url_env {
+struct objstore_url_env {
     struct tc_fs *fs;       /* outlives the store */
     struct tc_clock *clock; /* outlives the store */
     const char *key_id;     /* TERCET_S3_KEY_ID; NULL: not given */
@@ -25,7 +25,7 @@ struct archive_url_env {
  *   Errors   TC_EINVAL  the URL is invalid, or S3 credentials are missing
  *            TC_ENOTFOUND, TC_EIO  the directory cannot be created, or the credentials file is
  *              unreadable or lacks the profile */
-TC_MUST_USE tc_err archive_url_open(const char *url, const struct archive_url_env *env,
-                                    struct objstore **ret_store);
+TC_MUST_USE tc_err objstore_url_open(const char *url, const struct objstore_url_env *env,
+                                     struct objstore **ret_store);
 
 #endif

@@ -1,6 +1,6 @@
 #include "recovery/offline_node.h"
 
-#include "daemon/folder.h"
+#include "daemon/process/directory_lock.h"
 #include "engine/archive/tails.h"
 #include "engine/store/store.h"
 #include "objstore/url.h"
@@ -19,13 +19,13 @@ uint64_t offline_node_random(void *user) {
 bool offline_node_open_archive(struct offline_node *n, bool is_shared) {
     posix_fs_init(&n->fs);
     posix_clock_init(&n->clock);
-    struct archive_url_env env = {.fs = &n->fs.fs,
-                                  .clock = &n->clock.clock,
-                                  .key_id = getenv("TERCET_S3_KEY_ID"),
-                                  .secret = getenv("TERCET_S3_SECRET"),
-                                  .seed = offline_node_random(NULL),
-                                  .shared = is_shared};
-    tc_err err = archive_url_open(n->archive_url, &env, &n->archive);
+    struct objstore_url_env env = {.fs = &n->fs.fs,
+                                   .clock = &n->clock.clock,
+                                   .key_id = getenv("TERCET_S3_KEY_ID"),
+                                   .secret = getenv("TERCET_S3_SECRET"),
+                                   .seed = offline_node_random(NULL),
+                                   .shared = is_shared};
+    tc_err err = objstore_url_open(n->archive_url, &env, &n->archive);
     if (err != TC_OK)
         recovery_error(n->reporter, "the archive %s cannot be opened: %s", n->archive_url,
                        tc_err_text(err));
@@ -36,7 +36,7 @@ bool offline_node_open_archive(struct offline_node *n, bool is_shared) {
 
 bool offline_node_lock(const struct offline_node *n) {
     struct daemon_log *log = daemon_log_new(STDERR_FILENO, /* json= */ false, DAEMON_LOG_ERROR);
-    tc_err err = daemon_folder_own(log, n->directory);
+    tc_err err = daemon_directory_lock(log, n->directory);
     daemon_log_free(log);
     return err == TC_OK;
 }

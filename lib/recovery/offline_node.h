@@ -23,7 +23,7 @@ struct offline_node {
 };
 
 /* Call this first. S3 credentials come from the URL, or from TERCET_S3_KEY_ID and TERCET_S3_SECRET.
- * is_shared is passed on as archive_url_env.shared. */
+ * is_shared is passed on as objstore_url_env.shared. */
 bool offline_node_open_archive(struct offline_node *n, bool is_shared);
 /* Lock the directory until this process exits. Failures are logged to standard error, in the words
  * that a daemon uses. */

@@ -9,7 +9,7 @@
 #include "recovery/restore_point.h"
 #include "recovery/restore_time.h"
 #include "recovery/restore_timeline.h"
-#include "restore/moments/moments.h"
+#include "restore/restore_points/restore_points.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -41,7 +41,7 @@ static tc_err make_system_records(struct cluster_restore *j, struct reference *f
     uint64_t highest = 0;
     /* A table's versions count up from its creation time in milliseconds. */
     const struct restore_reset reset = {tc_buf_slice(&j->reset_ids), j->groups.end_ms};
-    tc_err err = pass_archived_groups(j->node.archive, &ids);
+    tc_err err = scrub_archived_groups(j->node.archive, &ids);
     if (err == TC_OK && ids.len > 0)
         memcpy(&highest, ids.data + ids.len - sizeof highest, sizeof highest);
     tc_buf_deinit(&ids);
@@ -188,10 +188,10 @@ static bool restore_all_groups(struct cluster_restore *j) {
                                         .before_import = apply_timeline,
                                         .on_result = record_result,
                                         .user = j};
-    tc_err err = moments_newest(j->node.archive, &j->groups.complete_ms);
+    tc_err err = restore_points_newest(j->node.archive, &j->groups.complete_ms);
     if (err != TC_OK && err != TC_ENOTFOUND) {
         recovery_error(j->node.reporter, "the archive cannot be read: %s",
-                       objstore_why(j->node.archive, err));
+                       objstore_error_text(j->node.archive, err));
         return false;
     }
     j->group_count = 0;
@@ -278,8 +278,8 @@ static bool rewind_archive(struct cluster_restore *j) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
-    bool done =
-        restore_state_end(&j->state) && moments_go_back(j->node.archive, j->state.at_ms) == TC_OK;
+    bool done = restore_state_end(&j->state) &&
+                restore_points_rewind(j->node.archive, j->state.at_ms) == TC_OK;
     while (done && tc_map_next(&j->state.groups, &at, &key, &value)) {
         uint64_t group_id = 0;
         memcpy(&group_id, key.data, sizeof group_id);

@@ -74,7 +74,7 @@ static bool has_no_objects(const struct restore_groups *r, uint64_t group_id) {
     bool found = false, more = false;
     (void)snprintf(prefix, sizeof prefix, "groups/%016" PRIx64 "/", group_id);
     return objstore_list(r->archive, prefix, NULL, note_object, &found, &more) == TC_OK && !found &&
-           archive_tails_renew(r->tails) == TC_OK && !archive_tails_find(r->tails, group_id);
+           archive_tails_refresh(r->tails) == TC_OK && !archive_tails_find(r->tails, group_id);
 }
 
 /* Return an empty group, or NULL if the archive has any trace of this one. */
@@ -90,16 +90,16 @@ static struct reference *new_group(const struct restore_groups *r, uint64_t grou
 
 static struct reference *rebuild_group(const struct restore_groups *r, struct restore_result *t,
                                        struct tc_buf *why) {
-    const struct pass_env env = {.pause = sleep_and_continue,
-                                 .wall_ms = wall_ms,
-                                 .fs = r->fs,
-                                 .dir = r->dir,
-                                 .store = r->archive,
-                                 .tails = r->tails};
+    const struct scrub_env env = {.pause = sleep_and_continue,
+                                  .wall_ms = wall_ms,
+                                  .fs = r->fs,
+                                  .dir = r->dir,
+                                  .store = r->archive,
+                                  .tails = r->tails};
     struct reference *from = new_group(r, t->group_id);
     t->is_new = from != NULL;
     if (from == NULL)
-        from = pass_rebuild_at(&env, t->group_id, r->at_ms, why);
+        from = scrub_rebuild_group_at(&env, t->group_id, r->at_ms, why);
     if (from && reference_times(from).write_ms > r->at_ms)
         tc_buf_append_str(why, "its archive does not reach back to the restore point");
     return from;

@@ -8,7 +8,7 @@
 
 #include "proto/common.pb-c.h"
 #include "proto/table.pb-c.h"
-#include "scrub/pass/pass.h"
+#include "scrub/run/run.h"
 
 struct archive_tails;
 struct reference;

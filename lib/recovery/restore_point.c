@@ -5,7 +5,7 @@
 #include "env/posix/posix.h"
 #include "recovery/reporter.h"
 #include "recovery/restore_time.h"
-#include "restore/moments/moments.h"
+#include "restore/restore_points/restore_points.h"
 
 #include <stdio.h>
 
@@ -26,7 +26,7 @@ uint64_t restore_point_newest_write(const struct archive_manifest *m) {
 
 static void report_unreadable(const struct offline_node *n, tc_err err) {
     recovery_error(n->reporter, "the archive %s cannot be read: %s", n->archive_url,
-                   objstore_why(n->archive, err));
+                   objstore_error_text(n->archive, err));
 }
 
 /* err is the result of loading the system group's log. */
@@ -35,7 +35,7 @@ static void report_no_cluster(const struct offline_node *n, tc_err err) {
                    "there is no cluster in %s; check the bucket and the prefix, and that the "
                    "archive is complete (%s)",
                    n->archive_url,
-                   err == TC_OK ? "it has no writes" : objstore_why(n->archive, err));
+                   err == TC_OK ? "it has no writes" : objstore_error_text(n->archive, err));
 }
 
 /* ---- choosing the restore point */
@@ -56,7 +56,7 @@ bool restore_point_choose(const struct offline_node *n, uint64_t until_ms,
                           struct restore_point *ret) {
     uint64_t complete_ms = 0;
     char text[RESTORE_TIME_BYTES];
-    tc_err err = moments_newest(n->archive, &complete_ms);
+    tc_err err = restore_points_newest(n->archive, &complete_ms);
     if (err != TC_OK && err != TC_ENOTFOUND) {
         report_unreadable(n, err);
         return false;
@@ -101,7 +101,7 @@ static struct activity read_activity(const struct offline_node *n) {
         s.index = archive_manifest_last(&m, &chain);
     }
     archive_manifest_deinit(&m);
-    s.moments_err = moments_newest(n->archive, &s.complete_ms);
+    s.moments_err = restore_points_newest(n->archive, &s.complete_ms);
     if (s.moments_err != TC_OK)
         s.complete_ms = 0;
     return s;

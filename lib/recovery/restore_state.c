@@ -63,7 +63,7 @@ static bool sync_progress(const struct restore_state *s) {
 bool restore_state_open(const char *directory, struct restore_state *ret) {
     char line[RESTORE_ARCHIVE_BYTES + 16];
     *ret = (struct restore_state){0};
-    int len = snprintf(ret->dir, sizeof ret->dir, "%s/" STORE_IMPORT_FOLDER, directory);
+    int len = snprintf(ret->dir, sizeof ret->dir, "%s/" STORE_IMPORT_DIRECTORY, directory);
     if (len >= (int)sizeof ret->dir)
         return false;
     if (!open_progress_file(ret, "re"))

@@ -63,7 +63,7 @@ bool route__recent_table(const struct route__recent *recent, uint64_t table_id, 
     return is_hash_recent(recent, hash_of_table(table_id), now_ns);
 }
 
-bool route_wrote_lately(const struct route *r, uint64_t table_id) {
+bool route_wrote_recently(const struct route *r, uint64_t table_id) {
     return route__recent_table(&r->recent, table_id, daemon_now_ns());
 }
 

@@ -109,7 +109,7 @@ void rpc_frames_unref(struct rpc_frames *f) {
     free(b);
 }
 
-void rpc_frames_refuse(struct rpc_frames *f, tc_err err) {
+void rpc_frames_reject(struct rpc_frames *f, tc_err err) {
     TC_ASSERT(f->conn != NULL && err != TC_OK);
     for (size_t i = 0; i < f->count; i++)
         if (f->frames[i].id != 0 && !f->frames[i].reply)

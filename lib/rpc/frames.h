@@ -40,6 +40,6 @@ struct rpc_frames *rpc_frames_ref(struct rpc_frames *f);
 void rpc_frames_unref(struct rpc_frames *f);
 /* Fail every request in a batch that a server received with err (such as TC_EBUSY if the mailbox is
  * full), and drop the reference. */
-void rpc_frames_refuse(struct rpc_frames *f, tc_err err);
+void rpc_frames_reject(struct rpc_frames *f, tc_err err);
 
 #endif

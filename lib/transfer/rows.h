@@ -6,8 +6,8 @@
  *    struct transfer_rows *rows = transfer_rows_new(file, &config);
  *    while ((err = transfer_rows_next(rows, &row)) != TC_EEND)
  *        if (err == TC_OK) ... put row.record.item, or delete row.record.keys ...
- *        else if (transfer_rows_go_on(err)) ... a bad row: row.line, transfer_rows_why(rows) ...
- *        else ... the rest of the file cannot be read ...
+ *        else if (transfer_rows_can_continue(err)) ... a bad row: row.line, transfer_rows_why(rows)
+ * ... else ... the rest of the file cannot be read ...
  */
 #ifndef TC_TRANSFER_ROWS_H
 #define TC_TRANSFER_ROWS_H
@@ -47,7 +47,7 @@ void transfer_rows_free(struct transfer_rows *r); /* NULL is a no-op */
  *             TC_EINVAL, TC_ELIMIT  the row is invalid; the next call continues after it
  *             any other             the rest of the file cannot be read; later calls fail too */
 TC_MUST_USE tc_err transfer_rows_next(struct transfer_rows *r, struct transfer_row *ret_row);
-static inline bool transfer_rows_go_on(tc_err err) {
+static inline bool transfer_rows_can_continue(tc_err err) {
     return err == TC_EINVAL || err == TC_ELIMIT;
 }
 /* Describe the last error, in DynamoDB's wording where DynamoDB has one. The caller adds the file

@@ -1,7 +1,7 @@
 #include "archiver/options.h"
 #include "archiver/shell_offers.h"
 #include "daemon/daemon.h"
-#include "daemon/folder.h"
+#include "daemon/process/directory_lock.h"
 #include "daemon/rpc/daemon_rpc.h"
 #include "env/posix/posix.h"
 #include "objstore/url.h"
@@ -61,8 +61,8 @@ static tc_err report_bad_url(struct archiver *a, tc_err err) {
  * archiver runs, and storage nodes retry their uploads. */
 static tc_err open_store(struct archiver *a) {
     if (a->options.lock_archive && strncmp(a->options.archive, "dir:", 4) == 0)
-        TC_TRY(daemon_folder_own(a->daemon.log, a->options.archive + 4));
-    struct archive_url_env env = {
+        TC_TRY(daemon_directory_lock(a->daemon.log, a->options.archive + 4));
+    struct objstore_url_env env = {
         .fs = &a->fs.fs,
         .clock = &a->clock.clock,
         .key_id = getenv("TERCET_S3_KEY_ID"),
@@ -70,13 +70,13 @@ static tc_err open_store(struct archiver *a) {
         .seed = tc_clock_mono_ns(&a->clock.clock),
     };
     bool more = false;
-    tc_err err = archive_url_open(a->options.archive, &env, &a->store);
+    tc_err err = objstore_url_open(a->options.archive, &env, &a->store);
     if (err != TC_OK)
         return report_bad_url(a, err);
     a->startup_err = err = objstore_list(a->store, "groups/", NULL, ignore_key, NULL, &more);
     if (err != TC_OK)
         DAEMON_ERROR(a->daemon.log, "the archive cannot be used yet: url=%s why=\"%s\"",
-                     a->options.archive, objstore_why(a->store, err));
+                     a->options.archive, objstore_error_text(a->store, err));
     return TC_OK;
 }
 

@@ -26,7 +26,7 @@ void offers_frames(void *user, struct rpc_conn *conn, struct rpc_frames *frames)
         return;
     (void)__atomic_sub_fetch(&o->queued_bytes, bytes, __ATOMIC_RELAXED);
     daemon_metric_add(o->metrics->refused_total, frames->count);
-    rpc_frames_refuse(frames, TC_EBUSY);
+    rpc_frames_reject(frames, TC_EBUSY);
 }
 
 /* Only a malformed offer is the sender's fault. Any other failure must be visible to operators. */
@@ -157,7 +157,7 @@ tc_err offers_start(struct offers *o, const struct offers_config *config) {
     if (config->bundle_hold_bytes > 0)
         intake_hold_bytes(o->intake, config->bundle_hold_bytes);
     if (config->begin_anew)
-        intake_begin_anew(o->intake);
+        intake_reset_lost_archive(o->intake);
     if (config->startup_err != TC_OK)
         offers__mark_late(o, NO_GROUP, 0, config->startup_err);
     (void)pthread_mutex_init(&o->lock, NULL);

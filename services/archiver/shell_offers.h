@@ -61,7 +61,7 @@ struct offers {
 struct offers_config {
     struct objstore *store; /* borrowed */
     bool compress;
-    bool begin_anew; /* intake_begin_anew */
+    bool begin_anew; /* intake_reset_lost_archive */
     /* Result of the access check at startup. An error is reported until an offer succeeds. */
     tc_err startup_err;
     uint64_t queue_max_bytes;

@@ -40,7 +40,7 @@ void offers__defer(struct offers *o, struct rpc_conn *conn, uint64_t id,
 static void send_deferred_response(struct offers *o, const struct deferred *l, tc_err err) {
     struct intake_reply reply;
     if (err == TC_OK)
-        err = intake_answer(o->intake, l->group_id, l->replica_id, l->last, &reply);
+        err = intake_finish_reply(o->intake, l->group_id, l->replica_id, l->last, &reply);
     if (err == TC_OK)
         offers__respond_ok(o, l->conn, l->id, l->group_id, &reply);
     else

@@ -41,7 +41,7 @@ static struct late *mark_late(struct offers *o, uint64_t group_id, const char *w
 }
 
 void offers__mark_late(struct offers *o, uint64_t group_id, uint64_t last, tc_err err) {
-    struct late *l = mark_late(o, group_id, intake_why(o->intake, err));
+    struct late *l = mark_late(o, group_id, intake_error_text(o->intake, err));
     if (last > l->last)
         l->last = last;
 }

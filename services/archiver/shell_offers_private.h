@@ -18,7 +18,7 @@ static inline void offers__check_invariants(const struct offers *o) {
 /* ---- shell_offers_wire.c */
 
 /* Convert an offer and pass it to the intake.
- *   Errors   those of intake_take; TC_EINVAL  an entry has an invalid type or flags */
+ *   Errors   those of intake_handle_offer; TC_EINVAL  an entry has an invalid type or flags */
 TC_MUST_USE tc_err offers__submit(struct offers *o, const Tercet__Pb__SegmentOffer *m,
                                   struct intake_reply *ret_reply);
 void offers__respond(struct rpc_conn *conn, uint64_t id, const struct intake_reply *r);

@@ -64,7 +64,7 @@ tc_err offers__submit(struct offers *o, const Tercet__Pb__SegmentOffer *m,
         .format_level = m->format_level,
         .awaited = m->awaited,
     };
-    tc_err err = intake_take(o->intake, &offer, ret);
+    tc_err err = intake_handle_offer(o->intake, &offer, ret);
     tc_buf_deinit(&entries);
     return err;
 }

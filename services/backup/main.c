@@ -2,7 +2,7 @@
 #include "backup/options.h"
 #include "backup/shell_metrics.h"
 #include "daemon/daemon.h"
-#include "daemon/folder.h"
+#include "daemon/process/directory_lock.h"
 #include "daemon/rpc/daemon_rpc.h"
 
 struct backup {
@@ -40,7 +40,7 @@ static tc_err check_options(void *user, struct tc_buf *ret_problem) {
 
 static tc_err start_backup_daemon(struct backup *b) {
     struct daemon *d = &b->daemon;
-    TC_TRY(daemon_folder_own(d->log, d->common.data));
+    TC_TRY(daemon_directory_lock(d->log, d->common.data));
     TC_TRY(daemon_rpc_start(&b->rpc, d));
     daemon_health_listen(&b->rpc.health, b->rpc.rpc);
     b->jobs_options = (struct jobs_options){.storage = &b->options.storage,

@@ -15,7 +15,7 @@ void shell__addresses(void *user, struct rpc_call *call, struct tc_slice payload
         tercet__pb__address_book__unpack(NULL, payload.len, payload.data);
     if (asked) {
         (void)pthread_mutex_lock(&s->lock);
-        addrbook_answer(&s->addresses, asked, daemon_now_ns(), &out);
+        addrbook_handle_request(&s->addresses, asked, daemon_now_ns(), &out);
         (void)pthread_mutex_unlock(&s->lock);
         tercet__pb__address_book__free_unpacked(asked, NULL);
     }
@@ -29,8 +29,8 @@ static void merge_address_book(struct shell *s, const Tercet__Pb__AddressBook *b
     for (size_t i = 0; i < book->n_stores; i++) {
         /* Ages are sent rounded down to seconds. Round up here, or peers could keep a stopped
          * store's entry fresh by exchanging it. */
-        const uint64_t spoke_ns = addrbook_spoke_ns(book->stores[i], now_ns - SECOND_NS);
-        if (addrbook_place_of(book->stores[i], &place))
+        const uint64_t spoke_ns = addrbook_last_heard_ns(book->stores[i], now_ns - SECOND_NS);
+        if (addrbook_decode_place(book->stores[i], &place))
             (void)addrbook_reported(&s->addresses, &place, spoke_ns, now_ns);
     }
 }

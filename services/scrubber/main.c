@@ -1,6 +1,6 @@
 #include "availability/tally/tally.h"
 #include "daemon/daemon.h"
-#include "daemon/folder.h"
+#include "daemon/process/directory_lock.h"
 #include "daemon/rpc/daemon_rpc.h"
 #include "scrubber/shell_archive.h"
 #include "scrubber/shell_availability.h"
@@ -44,7 +44,7 @@ static tc_err check_options(void *user, struct tc_buf *ret_problem) {
 
 static tc_err start_scrubber(struct scrubber *s) {
     struct daemon *d = &s->daemon;
-    TC_TRY(daemon_folder_own(d->log, d->common.data));
+    TC_TRY(daemon_directory_lock(d->log, d->common.data));
     TC_TRY(daemon_rpc_start(&s->rpc, d));
     const struct run_config run = {.rpc = s->rpc.rpc,
                                    .log = d->log,

@@ -3,8 +3,8 @@
 #include "daemon/worker.h"
 #include "engine/archive/identity.h"
 #include "objstore/objstore.h"
-#include "restore/moments/moments.h"
-#include "scrub/pass/owner.h"
+#include "restore/restore_points/restore_points.h"
+#include "scrub/run/owner.h"
 
 #include <inttypes.h>
 
@@ -45,13 +45,13 @@ static bool may_write(struct work *w) {
         w->records.level < MANIFESTS_LEVEL)
         return false;
     if (!w->shared)
-        err = objstore_try_if_absent(w->store);
+        err = objstore_probe_if_absent(w->store);
     w->shared = err == TC_OK;
     if (!w->shared)
         DAEMON_WARN(w->config.log, "snapshots and trimming of the archive are disabled: why=\"%s\"",
                     err == TC_EUNSUPPORTED
                         ? "the object store does not support conditional writes (put-if-absent)"
-                        : objstore_why(w->store, err));
+                        : objstore_error_text(w->store, err));
     return w->shared;
 }
 
@@ -96,7 +96,8 @@ static bool get_group_retention(void *user, uint64_t group_id, uint64_t table_id
 void archive_prepare(struct work *w, const struct work_request *what) {
     const struct scrubber_options *o = w->config.options;
     bool writes = what->depth == SCRUB_DEEP && may_write(w);
-    bool trims = writes && o->trim && moments_newest(w->store, &w->restore_point_ms) == TC_OK;
+    bool trims =
+        writes && o->trim && restore_points_newest(w->store, &w->restore_point_ms) == TC_OK;
     w->env.snapshot_bytes = writes ? o->snapshot_bytes : 0;
     w->env.retention = trims ? get_group_retention : NULL;
     w->env.delete_after_ms = o->trim_delay_ms;
@@ -127,10 +128,10 @@ static void report_ended_groups(struct work *w, const struct scrub_ended_counts 
         DAEMON_INFO(w->config.log, "archive of ended groups deleted: groups=%" PRIu64, c->deleted);
     if (err != TC_OK && err != TC_ECLOSED)
         DAEMON_WARN(w->config.log, "failed to delete the archive of ended groups: why=\"%s\"",
-                    objstore_why(w->store, err));
+                    objstore_error_text(w->store, err));
 }
 
-static void sweep_groups(struct work *w, const struct pass_nodes *nodes) {
+static void sweep_groups(struct work *w, const struct scrub_nodes *nodes) {
     struct rules rules = {.work = w};
     struct scrub_ended_counts counts;
     uint64_t now_ns = daemon_now_ns();
@@ -174,10 +175,10 @@ static void sweep_plans(struct work *w) {
     tc_err err = pins_collect(&w->records.pins, w->store, &rules);
     if (err != TC_OK)
         DAEMON_WARN(w->config.log, "failed to delete unused restore plans: why=\"%s\"",
-                    objstore_why(w->store, err));
+                    objstore_error_text(w->store, err));
 }
 
-void archive_sweep(struct work *w, const struct pass_nodes *nodes) {
+void archive_sweep(struct work *w, const struct scrub_nodes *nodes) {
     if (w->env.retention == NULL || !w->system_is_clean)
         return;
     sweep_plans(w);
@@ -186,11 +187,11 @@ void archive_sweep(struct work *w, const struct pass_nodes *nodes) {
 
 /* ---- ownership of the archive */
 
-bool owner_check(struct work *w, const struct pass_nodes *nodes) {
+bool owner_check(struct work *w, const struct scrub_nodes *nodes) {
     struct tc_buf why = {0};
     if (w->store == NULL)
         return true;
-    tc_err err = pass_owns_archive(&w->env, nodes, &why);
+    tc_err err = scrub_owns_archive(&w->env, nodes, &why);
     bool foreign = tc_slice_eq(tc_buf_slice(&why), TC_SLICE_LIT(ARCHIVE_FOREIGN_TEXT));
     w->owns_archive = err == TC_OK;
     daemon_metric_set(w->config.metrics->archive_foreign, foreign);

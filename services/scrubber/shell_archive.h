@@ -15,11 +15,11 @@ void archive_report_changes(struct work *w, const Tercet__Pb__ScrubGroup *g);
 /* Delete the restore plans of deleted backups and, once per idle_interval_ms, the archive of ended
  * groups. Call this after a run over all groups in which every node responded. It does nothing
  * unless the last deep scrub found the system tables equal to their archive. */
-void archive_sweep(struct work *w, const struct pass_nodes *nodes);
+void archive_sweep(struct work *w, const struct scrub_nodes *nodes);
 
 /* Set w->owns_archive at the start of a scrub run. If the archive belongs to another cluster, log
  * and report that and return false; the run must then not use the archive. */
-bool owner_check(struct work *w, const struct pass_nodes *nodes);
+bool owner_check(struct work *w, const struct scrub_nodes *nodes);
 /* Forget the verified objects if the cluster has been restored, because a restore may replace them
  * with others at the same log positions. Call this before using a group's archive. */
 void owner_follow_restore(struct work *w);

@@ -27,7 +27,7 @@ static void close_days(struct availability *a, uint64_t now_hour, uint64_t repor
         DAEMON_WARN(a->log,
                     "failed to write the daily totals of availability; trying again in an hour: "
                     "why=\"%s\"",
-                    objstore_why(a->store, err));
+                    objstore_error_text(a->store, err));
 }
 
 static tc_err store_report(struct availability *a, struct tc_slice payload,
@@ -56,7 +56,7 @@ static tc_err read_day(struct availability *a, struct tc_slice payload, struct t
     tc_err err = availability_archive_read(a->store, request->day, ret_reply);
     if (err != TC_OK) {
         tc_buf_clear(ret_reply);
-        tc_buf_append_str(ret_reply, objstore_why(a->store, err));
+        tc_buf_append_str(ret_reply, objstore_error_text(a->store, err));
     }
     tercet__pb__availability_request__free_unpacked(request, NULL);
     return err;
@@ -104,12 +104,12 @@ tc_err availability_start(struct availability *a, const struct run_config *confi
     a->recorder = recorder;
     posix_fs_init(&a->fs);
     posix_clock_init(&a->clock);
-    const struct archive_url_env env = {.fs = &a->fs.fs,
-                                        .clock = &a->clock.clock,
-                                        .key_id = getenv("TERCET_S3_KEY_ID"),
-                                        .secret = getenv("TERCET_S3_SECRET"),
-                                        .seed = daemon_now_ns()};
-    TC_TRY(archive_url_open(config->options->archive, &env, &a->store));
+    const struct objstore_url_env env = {.fs = &a->fs.fs,
+                                         .clock = &a->clock.clock,
+                                         .key_id = getenv("TERCET_S3_KEY_ID"),
+                                         .secret = getenv("TERCET_S3_SECRET"),
+                                         .seed = daemon_now_ns()};
+    TC_TRY(objstore_url_open(config->options->archive, &env, &a->store));
     const struct daemon_worker_config worker = {
         .name = "availability", .count_max = CALLS_MAX, .run = serve_calls, .user = a};
     return daemon_worker_start(&worker, &a->worker);

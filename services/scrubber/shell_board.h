@@ -7,7 +7,7 @@
 #ifndef TC_SERVICES_SCRUBBER_SHELL_BOARD_H
 #define TC_SERVICES_SCRUBBER_SHELL_BOARD_H
 
-#include "scrub/pass/pass.h"
+#include "scrub/run/run.h"
 #include "scrubber/metrics.h"
 
 struct board;

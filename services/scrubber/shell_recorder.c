@@ -2,15 +2,15 @@
 
 #include "base/assert.h"
 #include "catalog/stores.h"
-#include "daemon/rpc/bell.h"
+#include "daemon/rpc/stop_token.h"
 #include "daemon/worker.h"
 #include "engine/archive/tails.h"
 #include "env/posix/posix.h"
 #include "objstore/url.h"
 #include "proto/bytes.h"
 #include "proto/storage.pb-c.h"
-#include "restore/moments/moments.h"
-#include "scrub/pass/owner.h"
+#include "restore/restore_points/restore_points.h"
+#include "scrub/run/owner.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,11 +25,11 @@ enum {
     TAILS_KEPT = 100, /* free the log tails after this many rounds without reading a bundle */
 };
 
-_Static_assert((int)CATALOG_ADDRS_MAX <= (int)SCRUB_NODES_MAX, "a pass_nodes holds every store");
+_Static_assert((int)CATALOG_ADDRS_MAX <= (int)SCRUB_NODES_MAX, "scrub_nodes holds every store");
 
 struct recorder {
     struct run_config config;
-    struct bell *bell;
+    struct stop_token *stop_token;
     struct posix_fs fs;
     struct posix_clock clock;
     struct objstore *store;
@@ -74,8 +74,9 @@ static Tercet__Pb__NodeInfoReply *query_node(struct recorder *m, size_t i) {
     struct tc_buf reply = {0};
     struct restore_points_node *n = &m->nodes[i];
     n->archived_ms = 0;
-    tc_err err = bell_call(m->bell, m->config.rpc, m->stores.addrs[i], "/tercet.Storage/NodeInfo",
-                           tc_buf_slice(&m->request), REQUEST_TIMEOUT_MS, &reply);
+    tc_err err = stop_token_call(m->stop_token, m->config.rpc, m->stores.addrs[i],
+                                 "/tercet.Storage/NodeInfo", tc_buf_slice(&m->request),
+                                 REQUEST_TIMEOUT_MS, &reply);
     Tercet__Pb__NodeInfoReply *info =
         err == TC_OK ? tercet__pb__node_info_reply__unpack(NULL, reply.len, reply.data) : NULL;
     if (info) {
@@ -108,14 +109,14 @@ static tc_err store_restore_point(struct recorder *m, uint64_t ms) {
     return restore_points_put(m->store, ms, &m->kept);
 }
 
-static void record_restore_point(struct recorder *m, const struct pass_nodes *nodes, uint64_t ms) {
-    const struct pass_env env = {.store = m->store, .tails = m->tails};
+static void record_restore_point(struct recorder *m, const struct scrub_nodes *nodes, uint64_t ms) {
+    const struct scrub_env env = {.store = m->store, .tails = m->tails};
     struct tc_buf why = {0};
     uint64_t bundle = m->tails->number;
-    tc_err err = pass_owns_archive(&env, nodes, &why);
+    tc_err err = scrub_owns_archive(&env, nodes, &why);
     __atomic_store_n(&m->owns_archive, err == TC_OK, __ATOMIC_RELAXED);
     if (err == TC_OK && (err = store_restore_point(m, ms)) != TC_OK)
-        tc_buf_append_str(&why, objstore_why(m->store, err));
+        tc_buf_append_str(&why, objstore_error_text(m->store, err));
     if (err != TC_OK)
         warn_not_recorded(m, tc_buf_slice(&why));
     m->unchanged = m->tails->number == bundle ? m->unchanged + 1 : 0;
@@ -133,15 +134,15 @@ static void update_age_gauge(const struct recorder *m) {
 
 static void *run_recorder_thread(void *user) {
     struct recorder *m = user;
-    while (bell_pause(m->bell, m->config.options->restore_point_interval_ms)) {
+    while (stop_token_sleep(m->stop_token, m->config.options->restore_point_interval_ms)) {
         find_nodes(m);
-        struct pass_nodes nodes = {.count = m->stores.count};
+        struct scrub_nodes nodes = {.count = m->stores.count};
         for (size_t i = 0; i < m->stores.count; i++)
             nodes.node[i].info = query_node(m, i);
         uint64_t ms = restore_points_compute(m->nodes, m->stores.count);
         if (ms != 0)
             record_restore_point(m, &nodes, ms);
-        pass_nodes_deinit(&nodes);
+        scrub_nodes_deinit(&nodes);
         update_age_gauge(m);
     }
     return NULL;
@@ -156,18 +157,18 @@ bool recorder_owns_archive(const struct recorder *m) {
 static void recorder_free(struct recorder *m) {
     archive_tails_free(m->tails);
     objstore_free(m->store);
-    bell_unref(m->bell);
+    stop_token_unref(m->stop_token);
     tc_buf_deinit(&m->request);
     free(m);
 }
 
 static tc_err open_archive(struct recorder *m) {
-    const struct archive_url_env env = {.fs = &m->fs.fs,
-                                        .clock = &m->clock.clock,
-                                        .key_id = getenv("TERCET_S3_KEY_ID"),
-                                        .secret = getenv("TERCET_S3_SECRET"),
-                                        .seed = daemon_now_ns()};
-    TC_TRY(archive_url_open(m->config.options->archive, &env, &m->store));
+    const struct objstore_url_env env = {.fs = &m->fs.fs,
+                                         .clock = &m->clock.clock,
+                                         .key_id = getenv("TERCET_S3_KEY_ID"),
+                                         .secret = getenv("TERCET_S3_SECRET"),
+                                         .seed = daemon_now_ns()};
+    TC_TRY(objstore_url_open(m->config.options->archive, &env, &m->store));
     m->tails = archive_tails_new(m->store);
     return TC_OK;
 }
@@ -181,7 +182,7 @@ tc_err recorder_start(const struct run_config *config, struct recorder **ret_rec
     TC_ASSERT(m != NULL);
     m->config = *config;
     m->began_ms = posix_wall_ms();
-    m->bell = bell_new();
+    m->stop_token = stop_token_new();
     posix_fs_init(&m->fs);
     posix_clock_init(&m->clock);
     catalog_stores_init(&m->stores, config->rpc, config->options->storage.items,
@@ -202,7 +203,7 @@ tc_err recorder_start(const struct run_config *config, struct recorder **ret_rec
 
 void recorder_halt(struct recorder *m) {
     if (m)
-        bell_stop(m->bell);
+        stop_token_stop(m->stop_token);
 }
 
 void recorder_stop(struct recorder *m) {

@@ -1,6 +1,6 @@
 /* Records the latest restore point. Every --restore-point-interval-ms, it asks each storage node up
  * to what time its logs are archived, and stores the time up to which the archive has every write
- * (lib/restore/moments/moments.h).
+ * (lib/restore/restore_points/restore_points.h).
  *
  * Threads: one of its own. Memory: this struct.
  */

@@ -1,6 +1,6 @@
 #include "scrubber/shell_records.h"
 
-#include "catalog/order.h"
+#include "catalog/reshape.h"
 #include "daemon/worker.h"
 #include "proto/common.pb-c.h"
 #include "proto/system.pb-c.h"
@@ -97,7 +97,7 @@ static tc_err add_reshape_groups(struct tc_map *groups, struct tc_slice data) {
     Tercet__Pb__ReshapeOrder *o = tercet__pb__reshape_order__unpack(NULL, data.len, data.data);
     if (o == NULL)
         return TC_ECORRUPT;
-    if (!catalog_order_closed(o)) {
+    if (!catalog_reshape_is_closed(o)) {
         add_groups(groups, o->parents, o->n_parents);
         add_groups(groups, o->children, o->n_children);
     }

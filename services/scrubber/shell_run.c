@@ -20,12 +20,12 @@ struct run {
     struct work work;
     struct verifier *verifier;
     pthread_t thread;
-    struct scrub_request requests[RUN_REQUESTS_MAX]; /* protected by the lock of work.bell */
+    struct scrub_request requests[RUN_REQUESTS_MAX]; /* protected by the lock of work.stop_token */
     size_t request_count;
 };
 
 static bool is_stopping(struct run *r) {
-    return !bell_pause(r->work.bell, 0);
+    return !stop_token_sleep(r->work.stop_token, 0);
 }
 
 static bool perform_run(struct run *r, uint64_t group_id, enum scrub_depth depth, bool demanded) {
@@ -53,14 +53,14 @@ static void serve_request(struct run *r, const struct scrub_request *d) {
 }
 
 static bool dequeue_request(struct run *r, struct scrub_request *ret_request) {
-    pthread_mutex_lock(&r->work.bell->lock);
+    pthread_mutex_lock(&r->work.stop_token->lock);
     bool any = r->request_count > 0;
     if (any) {
         *ret_request = r->requests[0];
         r->request_count--;
         memmove(&r->requests[0], &r->requests[1], r->request_count * sizeof r->requests[0]);
     }
-    pthread_mutex_unlock(&r->work.bell->lock);
+    pthread_mutex_unlock(&r->work.stop_token->lock);
     return any;
 }
 
@@ -69,10 +69,10 @@ static void wait_for_work(struct run *r, uint64_t until_ns) {
     struct timespec end = {.tv_sec = (time_t)(until_ns / 1000000000),
                            .tv_nsec = (long)(until_ns % 1000000000)};
     int rc = 0;
-    pthread_mutex_lock(&r->work.bell->lock);
-    while (!r->work.bell->stopping && r->request_count == 0 && rc == 0)
-        rc = pthread_cond_timedwait(&r->work.bell->cond, &r->work.bell->lock, &end);
-    pthread_mutex_unlock(&r->work.bell->lock);
+    pthread_mutex_lock(&r->work.stop_token->lock);
+    while (!r->work.stop_token->stopping && r->request_count == 0 && rc == 0)
+        rc = pthread_cond_timedwait(&r->work.stop_token->cond, &r->work.stop_token->lock, &end);
+    pthread_mutex_unlock(&r->work.stop_token->lock);
 }
 
 static void *run_scrub_thread(void *user) {
@@ -107,15 +107,15 @@ void run_method_run(void *user, struct rpc_call *call, struct tc_slice payload) 
         rpc_call_reply(call, TC_EINVAL, TC_SLICE_EMPTY);
         return;
     }
-    pthread_mutex_lock(&r->work.bell->lock);
-    tc_err err = r->work.bell->stopping                 ? TC_EUNAVAILABLE
+    pthread_mutex_lock(&r->work.stop_token->lock);
+    tc_err err = r->work.stop_token->stopping           ? TC_EUNAVAILABLE
                  : r->request_count >= RUN_REQUESTS_MAX ? TC_EBUSY
                                                         : TC_OK;
     if (err == TC_OK)
         r->requests[r->request_count++] =
             (struct scrub_request){.call = call, .group_id = request->group_id};
-    pthread_cond_broadcast(&r->work.bell->cond);
-    pthread_mutex_unlock(&r->work.bell->lock);
+    pthread_cond_broadcast(&r->work.stop_token->cond);
+    pthread_mutex_unlock(&r->work.stop_token->lock);
     if (err != TC_OK)
         rpc_call_reply(call, err, TC_SLICE_EMPTY);
     tercet__pb__scrub_run_request__free_unpacked(request, NULL);
@@ -170,7 +170,7 @@ tc_err run_start(const struct run_config *config, struct run **ret_run) {
 void run_halt(struct run *r) {
     if (r == NULL)
         return;
-    bell_stop(r->work.bell);
+    stop_token_stop(r->work.stop_token);
     verifier_halt(r->verifier);
 }
 

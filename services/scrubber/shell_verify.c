@@ -36,7 +36,7 @@ static tc_err run_round(struct work *w, struct tc_buf *reply) {
         verify__publish(&r);
     if (reply)
         progress_add_total(&w->progress, r.count);
-    for (size_t i = 0; err == TC_OK && i < r.count && bell_pause(w->bell, 0); i++) {
+    for (size_t i = 0; err == TC_OK && i < r.count && stop_token_sleep(w->stop_token, 0); i++) {
         if (reply)
             progress_next(&w->progress, 0);
         if (!should_test(&r, &r.subjects[i]))
@@ -69,7 +69,7 @@ static bool pace_reads(void *user, uint64_t bytes) {
     v->unpaid_bytes += bytes;
     uint64_t wait_ms = v->unpaid_bytes / bytes_per_ms;
     v->unpaid_bytes %= bytes_per_ms;
-    return bell_pause(v->work.bell, wait_ms);
+    return stop_token_sleep(v->work.stop_token, wait_ms);
 }
 
 static void *verify_periodically(void *user) {
@@ -77,7 +77,7 @@ static void *verify_periodically(void *user) {
     const struct scrubber_options *o = v->work.config.options;
     uint64_t every_ms =
         o->quick_interval_ms < o->verify_interval_ms ? o->quick_interval_ms : o->verify_interval_ms;
-    while (v->work.store && bell_pause(v->work.bell, every_ms)) {
+    while (v->work.store && stop_token_sleep(v->work.stop_token, every_ms)) {
         tc_err err = run_round(&v->work, NULL);
         if (err != TC_OK)
             DAEMON_WARN(v->work.config.log, "failed to read the list of backups to test: err=%s",
@@ -120,7 +120,7 @@ tc_err verifier_start(const struct run_config *config, struct verifier **ret_ver
 
 void verifier_halt(struct verifier *v) {
     if (v)
-        bell_stop(v->work.bell);
+        stop_token_stop(v->work.stop_token);
 }
 
 void verifier_stop(struct verifier *v) {

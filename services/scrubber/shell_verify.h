@@ -1,6 +1,6 @@
 /* Test restores of every backup and of random points in every recovery window.
  *
- * A test restore runs the code of a real restore (lib/restore/past) and discards the items. A
+ * A test restore runs the code of a real restore (lib/restore/history) and discards the items. A
  * backup must yield its recorded item count and checksum. The result is written to the backup's
  * record, or to the table's "window" record, so it survives a restart and every scrubber reports
  * the same result.

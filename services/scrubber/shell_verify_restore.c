@@ -2,7 +2,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "proto/bytes.h"
-#include "restore/past/past.h"
+#include "restore/history/history.h"
 #include "scrubber/shell_verify_private.h"
 
 #include <inttypes.h>
@@ -50,20 +50,20 @@ static uint64_t choose_point(const struct subject *s, uint64_t now_ms) {
 static struct result run_test_restore(struct work *w, const struct subject *s) {
     struct result out = {.at_ms =
                              s->backup ? s->backup->at_ms : choose_point(s, w->env.wall_ms(w))};
-    struct pass_nodes nodes = {0};
+    struct scrub_nodes nodes = {0};
     struct restore_history *history = NULL;
     if (s->backup == NULL || s->backup->plan[0] == 0)
-        pass_nodes_ask(&w->env, w->stores.addrs, w->stores.count, &nodes);
+        scrub_nodes_query(&w->env, w->stores.addrs, w->stores.count, &nodes);
     out.err = s->backup
                   ? restore_history_open_backup(&w->env, &nodes, s->backup, &history, &out.why)
-                  : past_open(&w->env, &nodes, out.at_ms, &history, &out.why);
+                  : restore_history_open(&w->env, &nodes, out.at_ms, &history, &out.why);
     if (out.err == TC_OK) {
         uint64_t table_id = s->backup ? s->backup->table->table_id : s->table->table_id;
-        out.err = past_items(history, table_id, /* visit= */ NULL, NULL, &out.why);
+        out.err = restore_history_items(history, table_id, /* visit= */ NULL, NULL, &out.why);
         out.totals = restore_history_totals(history);
     }
-    past_close(history);
-    pass_nodes_deinit(&nodes);
+    restore_history_close(history);
+    scrub_nodes_deinit(&nodes);
     if (out.err == TC_OK)
         tc_buf_clear(&out.why);
     else if (out.why.len == 0)

@@ -22,7 +22,8 @@ enum {
 static tc_err call_node(void *user, const char *addr, const char *method, struct tc_slice request,
                         uint32_t deadline_ms, struct tc_buf *ret_reply) {
     struct work *w = user;
-    return bell_call(w->bell, w->config.rpc, addr, method, request, deadline_ms, ret_reply);
+    return stop_token_call(w->stop_token, w->config.rpc, addr, method, request, deadline_ms,
+                           ret_reply);
 }
 
 /* Sleep for at least ms. A background run sleeps three times as long as it has worked since the
@@ -33,7 +34,7 @@ static bool pause_ms(void *user, uint32_t ms) {
     uint64_t rest_ms = worked_ms * 3 < REST_MAX_MS ? worked_ms * 3 : REST_MAX_MS;
     if (w->is_urgent)
         rest_ms = 0;
-    bool keep_running = bell_pause(w->bell, rest_ms > ms ? (uint32_t)rest_ms : ms);
+    bool keep_running = stop_token_sleep(w->stop_token, rest_ms > ms ? (uint32_t)rest_ms : ms);
     w->paused_ns = daemon_now_ns();
     return keep_running;
 }
@@ -51,7 +52,7 @@ static void on_wait(void *user, const char *what, uint32_t max_ms) {
 /* ---- scrub runs */
 
 static bool is_stopping(struct work *w) {
-    return !bell_pause(w->bell, 0);
+    return !stop_token_sleep(w->stop_token, 0);
 }
 
 static void log_group(const struct work *w, const Tercet__Pb__ScrubGroup *g) {
@@ -68,7 +69,7 @@ static void log_group(const struct work *w, const Tercet__Pb__ScrubGroup *g) {
 /* Return true if the group's last result is still valid because nothing was written since.
  * Scrubbing would wake a quiet group needlessly. Disk corruption is still found, because a result
  * expires after idle_interval_ms. */
-static bool keep_idle_result(struct work *w, const struct pass_nodes *nodes, uint64_t group_id,
+static bool keep_idle_result(struct work *w, const struct scrub_nodes *nodes, uint64_t group_id,
                              enum scrub_depth depth) {
     return board_keep(w->config.board, group_id, depth, scrub_nodes_idle_index(nodes, group_id),
                       wall_ms(w), w->config.options->idle_interval_ms);
@@ -86,20 +87,20 @@ static bool is_undecided(const Tercet__Pb__ScrubGroup *g) {
 static Tercet__Pb__ScrubGroup *scrub_one_index(struct work *w,
                                                const struct scrub_global_index *which) {
     for (int tries = 1;; tries++) {
-        struct pass_nodes nodes;
-        pass_nodes_ask(&w->env, w->stores.addrs, w->stores.count, &nodes);
+        struct scrub_nodes nodes;
+        scrub_nodes_query(&w->env, w->stores.addrs, w->stores.count, &nodes);
         Tercet__Pb__ScrubGroup *g = scrub_check_index(&w->env, &nodes, which);
         bool all_respond = scrub_nodes_unreachable(&nodes, /* ret_text= */ NULL) == 0;
-        pass_nodes_deinit(&nodes);
+        scrub_nodes_deinit(&nodes);
         if (!is_undecided(g) || tries == INDEX_TRIES_MAX ||
-            !bell_pause(w->bell, all_respond ? INDEX_RETRY_MS : 0))
+            !stop_token_sleep(w->stop_token, all_respond ? INDEX_RETRY_MS : 0))
             return g;
         tercet__pb__scrub_group__free_unpacked(g, NULL);
     }
 }
 
 /* Compare every global index with its table. This reads all items, so quick runs skip it. */
-static void scrub_all_indexes(struct work *w, const struct pass_nodes *nodes,
+static void scrub_all_indexes(struct work *w, const struct scrub_nodes *nodes,
                               enum scrub_depth depth, bool demanded) {
     struct scrub_global_index *indexes = calloc(SCRUB_INDEXES_MAX, sizeof *indexes);
     TC_ASSERT(indexes != NULL);
@@ -134,7 +135,7 @@ static void adjust_archive_wait(struct work *w, const Tercet__Pb__ScrubGroup *g)
 
 /* A group that was requested by ID gets a result even if it does not exist. A run over all groups
  * skips a group that has ended since the run began. */
-static void scrub_one_group(struct work *w, struct pass_nodes *nodes, uint64_t group_id,
+static void scrub_one_group(struct work *w, struct scrub_nodes *nodes, uint64_t group_id,
                             const struct work_request *what) {
     if (what->depth == SCRUB_DEEP)
         owner_follow_restore(w);
@@ -153,7 +154,7 @@ static void scrub_one_group(struct work *w, struct pass_nodes *nodes, uint64_t g
     board_post_take(w->config.board, g, what->depth);
 }
 
-static uint64_t count_groups(const struct pass_nodes *nodes) {
+static uint64_t count_groups(const struct scrub_nodes *nodes) {
     uint64_t count = 0;
     for (uint64_t group_id = scrub_nodes_next_group_id(nodes, 0); group_id != 0;
          group_id = scrub_nodes_next_group_id(nodes, group_id))
@@ -162,10 +163,10 @@ static uint64_t count_groups(const struct pass_nodes *nodes) {
 }
 
 /* Query all nodes. Report and return the number of unreachable ones. */
-static size_t query_nodes(struct work *w, struct pass_nodes *ret_nodes) {
+static size_t query_nodes(struct work *w, struct scrub_nodes *ret_nodes) {
     struct tc_buf problem = {0};
     (void)catalog_stores_find(&w->stores);
-    pass_nodes_ask(&w->env, w->stores.addrs, w->stores.count, ret_nodes);
+    scrub_nodes_query(&w->env, w->stores.addrs, w->stores.count, ret_nodes);
     size_t unreachable = scrub_nodes_unreachable(ret_nodes, &problem);
     daemon_metric_set(w->config.metrics->nodes_silent, (int64_t)unreachable);
     if (unreachable > 0)
@@ -176,7 +177,7 @@ static size_t query_nodes(struct work *w, struct pass_nodes *ret_nodes) {
     return unreachable;
 }
 
-static void scrub_all_groups(struct work *w, struct pass_nodes *nodes,
+static void scrub_all_groups(struct work *w, struct scrub_nodes *nodes,
                              const struct work_request *what) {
     uint64_t group_id = what->group_id ? what->group_id : scrub_nodes_next_group_id(nodes, 0);
     while (group_id != 0 && !is_stopping(w)) {
@@ -192,7 +193,7 @@ static void scrub_all_groups(struct work *w, struct pass_nodes *nodes,
 bool work_run_scrub(struct work *w, const struct work_request *what) {
     w->is_urgent = what->demanded;
     uint64_t mark = board_run_begin(w->config.board), began_ns = daemon_now_ns();
-    struct pass_nodes nodes;
+    struct scrub_nodes nodes;
     w->env.election_wait_ms = ELECTION_WAIT_MS;
     w->env.archive_wait_ms = (uint32_t)w->config.options->archive_wait_ms;
     progress_begin(&w->progress, what->demanded, 0);
@@ -205,7 +206,7 @@ bool work_run_scrub(struct work *w, const struct work_request *what) {
         scrub_all_groups(w, &nodes, what);
     if (what->group_id == 0 && unreachable == 0 && !is_stopping(w))
         archive_sweep(w, &nodes);
-    pass_nodes_deinit(&nodes);
+    scrub_nodes_deinit(&nodes);
     progress_end(&w->progress);
     if (is_stopping(w))
         return false;
@@ -222,14 +223,14 @@ bool work_run_scrub(struct work *w, const struct work_request *what) {
 /* ---- initialization */
 
 static tc_err open_archive(struct work *w, const char *url) {
-    const struct archive_url_env env = {.fs = &w->fs.fs,
-                                        .clock = &w->clock.clock,
-                                        .key_id = getenv("TERCET_S3_KEY_ID"),
-                                        .secret = getenv("TERCET_S3_SECRET"),
-                                        .seed = daemon_now_ns()};
+    const struct objstore_url_env env = {.fs = &w->fs.fs,
+                                         .clock = &w->clock.clock,
+                                         .key_id = getenv("TERCET_S3_KEY_ID"),
+                                         .secret = getenv("TERCET_S3_SECRET"),
+                                         .seed = daemon_now_ns()};
     if (url[0] == 0)
         return TC_OK; /* the archive checks will report that none is configured */
-    return archive_url_open(url, &env, &w->store);
+    return objstore_url_open(url, &env, &w->store);
 }
 
 tc_err work_init(struct work *w, const struct run_config *config) {
@@ -238,25 +239,25 @@ tc_err work_init(struct work *w, const struct run_config *config) {
     posix_fs_init(&w->fs);
     posix_clock_init(&w->clock);
     TC_TRY(open_archive(w, o->archive));
-    w->bell = bell_new();
+    w->stop_token = stop_token_new();
     w->verified = scrub_verified_new(o->idle_interval_ms);
     w->records.store = w->store;
     progress_init(&w->progress);
     catalog_stores_init(&w->stores, config->rpc, o->storage.items, o->storage.count);
-    w->env = (struct pass_env){.ask = call_node,
-                               .pause = pause_ms,
-                               .wall_ms = wall_ms,
-                               .on_wait = on_wait,
-                               .user = w,
-                               .fs = &w->fs.fs,
-                               .dir = config->dir,
-                               .store = w->store,
-                               .tails = w->store ? archive_tails_new(w->store) : NULL,
-                               .verified = w->verified,
-                               .apply_wait_ms = (uint32_t)o->apply_wait_ms,
-                               .archive_wait_ms = (uint32_t)o->archive_wait_ms,
-                               .pages_deadline_ms = (uint32_t)o->page_scrub_timeout_ms,
-                               .pace_ms = (uint32_t)o->archive_pause_ms};
+    w->env = (struct scrub_env){.ask = call_node,
+                                .pause = pause_ms,
+                                .wall_ms = wall_ms,
+                                .on_wait = on_wait,
+                                .user = w,
+                                .fs = &w->fs.fs,
+                                .dir = config->dir,
+                                .store = w->store,
+                                .tails = w->store ? archive_tails_new(w->store) : NULL,
+                                .verified = w->verified,
+                                .apply_wait_ms = (uint32_t)o->apply_wait_ms,
+                                .archive_wait_ms = (uint32_t)o->archive_wait_ms,
+                                .pages_deadline_ms = (uint32_t)o->page_scrub_timeout_ms,
+                                .pace_ms = (uint32_t)o->archive_pause_ms};
     return TC_OK;
 }
 
@@ -265,6 +266,6 @@ void work_deinit(struct work *w) {
     objstore_free(w->store);
     scrub_verified_free(w->verified);
     records_deinit(&w->records);
-    bell_unref(w->bell);
+    stop_token_unref(w->stop_token);
     progress_deinit(&w->progress);
 }

@@ -7,7 +7,7 @@
 #define TC_SERVICES_SCRUBBER_SHELL_WORK_H
 
 #include "catalog/stores.h"
-#include "daemon/rpc/bell.h"
+#include "daemon/rpc/stop_token.h"
 #include "engine/archive/timeline.h"
 #include "env/posix/posix.h"
 #include "scrubber/shell_progress.h"
@@ -16,7 +16,7 @@
 
 struct work {
     struct run_config config;
-    struct bell *bell; /* a counted reference */
+    struct stop_token *stop_token; /* a counted reference */
     struct posix_fs fs;
     struct posix_clock clock;
     struct objstore *store;          /* the archive; NULL: none is configured */
@@ -26,7 +26,7 @@ struct work {
     bool system_is_clean;            /* the last deep scrub of group 1 was clean */
     uint64_t restore_point_ms;       /* the latest restore point of the whole cluster */
     bool shared; /* the store supports put-if-absent, which concurrent writers need */
-    struct pass_env env;
+    struct scrub_env env;
     struct archive_timeline timeline;
     bool owns_archive;            /* as checked at the start of this run */
     uint64_t paused_ns;           /* when the last pause ended */

@@ -1,7 +1,7 @@
 #include "place.h"
 
 #include "base/err.h"
-#include "daemon/cgroup.h"
+#include "daemon/process/cgroup.h"
 #include "env/posix/posix.h"
 
 #include <inttypes.h>

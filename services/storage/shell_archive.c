@@ -55,7 +55,7 @@ void shell_handle_archive_response(struct shell *s, struct shell_post *post) {
     if (post->reply)
         store_archived(s->store, post->group_id, post->reply);
     else
-        store_archive_lost(s->store, post->group_id);
+        store_archive_offer_failed(s->store, post->group_id);
 }
 
 static void list_connected(const struct daemon_peer_list *list, struct connected_archivers *to) {
@@ -104,7 +104,7 @@ static void send_offer(struct shell *s, uint64_t group_id, struct tc_slice paylo
         return;
     }
     free(offer);
-    store_archive_lost(s->store, group_id);
+    store_archive_offer_failed(s->store, group_id);
 }
 
 void shell_archive(struct shell *s) {

@@ -1,6 +1,6 @@
 /* Log writes, and the disk thread, which runs all other disk jobs. */
 #include "base/assert.h"
-#include "daemon/turns.h"
+#include "daemon/process/scheduling.h"
 #include "shell.h"
 
 #include <stdatomic.h>
@@ -25,7 +25,7 @@ static void post_back(struct shell *s, struct shell_post *post) {
 
 uint64_t shell_starved_ns(void *user) {
     const struct shell *s = user;
-    return posix_starved_ns(s->tids[0]) + posix_starved_ns(s->tids[1]);
+    return posix_cpu_wait_ns(s->tids[0]) + posix_cpu_wait_ns(s->tids[1]);
 }
 
 uint64_t shell_since_batch_written_ns(void *user) {
@@ -39,7 +39,7 @@ void shell_thread_started(void *user) {
     int none = 0;
     if (!atomic_compare_exchange_strong(&s->tids[0], &none, gettid()))
         s->tids[1] = gettid();
-    daemon_turns_urgent();
+    daemon_sched_mark_urgent();
 }
 
 void shell_write_batch(void *user, void *batch) {

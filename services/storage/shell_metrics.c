@@ -20,7 +20,7 @@ static void count_replicas(struct shell *s, uint64_t now_ns) {
     daemon_metric_set(m->transaction_age_seconds, (int64_t)txns.age_ns);
     daemon_metric_set(m->outbox_rows, (int64_t)pending.rows);
     daemon_metric_set(m->outbox_age_ms, (int64_t)pending.age_ms);
-    daemon_metric_set(m->archive_late_seconds, (int64_t)store_archive_late_ns(s->store));
+    daemon_metric_set(m->archive_late_seconds, (int64_t)store_archive_lag_ns(s->store));
     daemon_metric_set(m->groups_short, (int64_t)heals.short_groups);
     daemon_metric_set(m->heals_running, (int64_t)heals.running);
     daemon_metric_set(m->log_replicas, (int64_t)heals.log_replicas);

@@ -1,8 +1,8 @@
 /* Opens the store with this daemon's options, before any thread runs. */
 #include "base/assert.h"
 #include "daemon/discovery.h"
-#include "daemon/folder.h"
-#include "daemon/process_metrics.h"
+#include "daemon/metrics/process_metrics.h"
+#include "daemon/process/directory_lock.h"
 #include "engine/store/store_import.h"
 #include "shell.h"
 
@@ -106,7 +106,7 @@ static void ignore_name(void *user, const char *name) {
  * groups that other nodes expect. */
 static bool is_being_restored(struct shell *s) {
     char path[TC_FS_PATH_MAX];
-    int len = snprintf(path, sizeof path, "%s/" STORE_IMPORT_FOLDER, s->place.dir);
+    int len = snprintf(path, sizeof path, "%s/" STORE_IMPORT_DIRECTORY, s->place.dir);
     if (len >= (int)sizeof path || tc_fs_list(&s->fs.fs, path, ignore_name, NULL) != TC_OK)
         return false;
     DAEMON_ERROR(s->daemon->log,
@@ -134,7 +134,7 @@ tc_err shell_open_store(struct shell *s) {
     const char *dir = s->place.dir;
     tc_err err;
     do
-        err = daemon_folder_own(s->daemon->log, dir);
+        err = daemon_directory_lock(s->daemon->log, dir);
     while (err == TC_EFULL && wait_for_disk_space(s));
     TC_TRY(err);
     if (is_being_restored(s))

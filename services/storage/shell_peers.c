@@ -66,9 +66,9 @@ static struct shell_peer *peer_of(struct shell *s, const char *addr) {
 static uint32_t kind_of(enum store_effect_type type) {
     if (type == STORE_SEND_CHUNK)
         return TERCET__PB__FRAME_KIND__FRAME_SNAPSHOT;
-    if (type == STORE_SEND_BEAT)
+    if (type == STORE_SEND_HEARTBEAT)
         return TERCET__PB__FRAME_KIND__FRAME_BEAT;
-    if (type == STORE_SEND_BEAT_ACK)
+    if (type == STORE_SEND_HEARTBEAT_ACK)
         return TERCET__PB__FRAME_KIND__FRAME_BEAT_ACK;
     return TERCET__PB__FRAME_KIND__FRAME_PAXOS;
 }

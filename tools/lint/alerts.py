@@ -21,7 +21,7 @@ RANGE_MINUTES_MIN = 4
 
 def metrics():
     """Names as /metrics has them, from every table of the sources."""
-    names = set(re.findall(r'"(process_\w+)["\\]', (ROOT / "lib/daemon/process_metrics.c").read_text()))
+    names = set(re.findall(r'"(process_\w+)["\\]', (ROOT / "lib/daemon/metrics/process_metrics.c").read_text()))
     for path in [*ROOT.glob("services/*/metrics.h"), *ROOT.glob("lib/daemon/**/*.h")]:
         text = path.read_text()
         module = MODULE.search(text)

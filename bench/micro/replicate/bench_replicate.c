@@ -146,8 +146,8 @@ static void deliver_parcel(struct node *n, const struct parcel *p) {
     static const ProtobufCMessageDescriptor *const kinds[] = {
         [STORE_SEND] = &tercet__pb__paxos_message__descriptor,
         [STORE_SEND_CHUNK] = &tercet__pb__snapshot_chunk__descriptor,
-        [STORE_SEND_BEAT] = &tercet__pb__node_beat__descriptor,
-        [STORE_SEND_BEAT_ACK] = &tercet__pb__node_beat_ack__descriptor,
+        [STORE_SEND_HEARTBEAT] = &tercet__pb__node_beat__descriptor,
+        [STORE_SEND_HEARTBEAT_ACK] = &tercet__pb__node_beat_ack__descriptor,
     };
     void *m = protobuf_c_message_unpack(kinds[p->type], NULL, p->bytes.len, p->bytes.data);
     TC_ASSERT(m != NULL);
@@ -155,10 +155,10 @@ static void deliver_parcel(struct node *n, const struct parcel *p) {
         store_receive(n->store, m);
     else if (p->type == STORE_SEND_CHUNK)
         store_receive_chunk(n->store, m);
-    else if (p->type == STORE_SEND_BEAT)
-        store_receive_beat(n->store, m);
+    else if (p->type == STORE_SEND_HEARTBEAT)
+        store_receive_heartbeat(n->store, m);
     else
-        store_receive_beat_ack(n->store, m);
+        store_receive_heartbeat_ack(n->store, m);
     protobuf_c_message_free_unpacked(m, NULL);
 }
 

@@ -114,7 +114,7 @@ static void run_round(struct bench *b) {
 static bool all_serve(const struct bench *b) {
     size_t led = 0, all = 0;
     store_replica_counts(b->store, &led, &all);
-    return led == b->groups && !store_behind(b->store);
+    return led == b->groups && !store_has_unapplied_entries(b->store);
 }
 
 static double wait_until_serving(struct bench *b) {
@@ -122,7 +122,7 @@ static double wait_until_serving(struct bench *b) {
     double from = now_seconds(b);
     while (!all_serve(b)) {
         run_round(b);
-        if (!store_behind(b->store))
+        if (!store_has_unapplied_entries(b->store))
             (void)nanosleep(&pause, NULL);
     }
     return now_seconds(b) - from;

@@ -3,7 +3,7 @@
 #include "availability/tally/tally.h"
 #include "base/assert.h"
 #include "daemon/discovery.h"
-#include "daemon/rpc/bell.h"
+#include "daemon/rpc/stop_token.h"
 #include "daemon/worker.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
@@ -30,7 +30,7 @@ struct hour {
 
 struct availability_reporter {
     struct availability_reporter_config config;
-    struct bell *bell;
+    struct stop_token *stop_token;
     pthread_t thread;
     pthread_mutex_t lock; /* protects hours, next_id and newest */
     struct hour hours[HOURS];
@@ -99,10 +99,11 @@ static tc_err send_hour(struct availability_reporter *r, struct hour *h, bool is
     const char *target = r->config.scrubbers->items[r->scrubber];
     if (daemon_discovery_name(target)) /* any one of the instances will do */
         target = daemon_discovery_name(target);
-    tc_err err = is_last ? rpc_unary_wait(r->config.rpc, target, AVAILABILITY_REPORT_METHOD,
-                                          tc_buf_slice(&request), LAST_SEND_MS, &reply)
-                         : bell_call(r->bell, r->config.rpc, target, AVAILABILITY_REPORT_METHOD,
-                                     tc_buf_slice(&request), SEND_MS, &reply);
+    tc_err err =
+        is_last ? rpc_unary_wait(r->config.rpc, target, AVAILABILITY_REPORT_METHOD,
+                                 tc_buf_slice(&request), LAST_SEND_MS, &reply)
+                : stop_token_call(r->stop_token, r->config.rpc, target, AVAILABILITY_REPORT_METHOD,
+                                  tc_buf_slice(&request), SEND_MS, &reply);
     tc_buf_deinit(&request);
     tc_buf_deinit(&reply);
     if (err == TC_ESTALE || err == TC_EINVAL)
@@ -140,7 +141,7 @@ static void *run_reporter(void *user) {
     uint64_t interval_ms = r->config.interval_ms, send_ns = daemon_now_ns() + interval_ms * MS_NS;
     uint64_t sweep_ns = 0;
     r->warn_ns = send_ns + WARN_AFTER_MS * MS_NS;
-    while (bell_pause(r->bell, interval_ms < TICK_MS ? interval_ms : TICK_MS)) {
+    while (stop_token_sleep(r->stop_token, interval_ms < TICK_MS ? interval_ms : TICK_MS)) {
         uint64_t now_ns = daemon_now_ns();
         if (r->config.failing_ppm && now_ns >= sweep_ns) {
             daemon_metric_sweep(r->config.failing_ppm);
@@ -156,7 +157,7 @@ static void *run_reporter(void *user) {
 static void reporter_free(struct availability_reporter *r) {
     for (size_t i = 0; i < HOURS; i++)
         availability_tally_deinit(&r->hours[i].tally);
-    bell_unref(r->bell);
+    stop_token_unref(r->stop_token);
     pthread_mutex_destroy(&r->lock);
     free(r);
 }
@@ -171,7 +172,7 @@ tc_err availability_reporter_start(const struct availability_reporter_config *co
     ssize_t got = getrandom(&r->next_id, sizeof r->next_id, 0);
     TC_ASSERT(got == (ssize_t)sizeof r->next_id);
     r->config = *config;
-    r->bell = bell_new();
+    r->stop_token = stop_token_new();
     pthread_mutex_init(&r->lock, NULL);
     if (pthread_create(&r->thread, NULL, run_reporter, r) != 0) {
         reporter_free(r);
@@ -184,7 +185,7 @@ tc_err availability_reporter_start(const struct availability_reporter_config *co
 void availability_reporter_stop(struct availability_reporter *r) {
     if (r == NULL)
         return;
-    bell_stop(r->bell);
+    stop_token_stop(r->stop_token);
     pthread_join(r->thread, NULL);
     reporter_free(r);
 }

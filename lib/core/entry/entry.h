@@ -10,7 +10,7 @@
  *   per mutation: u8 op (1 put, 2 delete) | lenbytes storage key | lenbytes item (empty for a
  *   delete). The request's own mutation is first, followed by the rows derived from it
  *   (core/index).
- *   version 2 only: lenbytes extra response data (index_answer_encode)
+ *   version 2 only: lenbytes extra response data (index_write_result_encode)
  *   varint old_bytes: the replaced item's size by DynamoDB's rules; 0 if there was none
  *   optional lenbytes old item, present if the request asked for it
  * SCRUB

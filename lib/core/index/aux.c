@@ -30,7 +30,7 @@ static bool at_zero(struct tc_slice key) {
     return key.len >= INDEX__HASH_BYTES && memcmp(key.data, hash_zero, INDEX__HASH_BYTES) == 0;
 }
 
-struct tc_slice index_key_home(struct tc_slice key) {
+struct tc_slice index_key_owner(struct tc_slice key) {
     const enum index_kind kind = index_key_kind(key);
     if (!at_zero(key) || kind < INDEX_KIND_OUTBOX)
         return key;
@@ -43,7 +43,7 @@ struct tc_slice index_key_home(struct tc_slice key) {
     return TC_SLICE_EMPTY;
 }
 
-struct tc_slice index_key_after_homeless(void) {
+struct tc_slice index_key_after_unhashed(void) {
     static const uint8_t one[INDEX__HASH_BYTES] = {[INDEX__HASH_BYTES - 1] = 1};
     return tc_slice(one, sizeof one);
 }
@@ -167,7 +167,7 @@ void index_outbox_mark(struct index_outbox *o, uint8_t id) {
     o->changed[id / 64] |= UINT64_C(1) << id % 64;
 }
 
-bool index_outbox_concerns(const struct index_outbox *o, uint8_t id) {
+bool index_outbox_is_marked(const struct index_outbox *o, uint8_t id) {
     return o->all || (o->changed[id / 64] >> id % 64 & 1) != 0;
 }
 
@@ -226,7 +226,7 @@ tc_err index_outbox_decode(struct tc_slice value, struct index_outbox *ret_outbo
         ref->key = tc_reader_lenbytes(&r);
         if (ref->id == 0 || ref->key.len == 0 || ref->key.len > INDEX_KEY_BYTES_MAX)
             return TC_ECORRUPT;
-        if (!index_outbox_concerns(ret_outbox, ref->id))
+        if (!index_outbox_is_marked(ret_outbox, ref->id))
             return TC_ECORRUPT;
     }
     return tc_reader_at_end(&r) ? TC_OK : TC_ECORRUPT;
@@ -267,7 +267,7 @@ tc_err index_backfill_decode(struct tc_slice value, struct index_backfill *ret) 
     return TC_OK;
 }
 
-void index_backfill_unite(struct tc_slice left, struct tc_slice right, struct tc_buf *out) {
+void index_backfill_merge(struct tc_slice left, struct tc_slice right, struct tc_buf *out) {
     struct index_backfill l, r;
     if (index_backfill_decode(left, &l) != TC_OK || index_backfill_decode(right, &r) != TC_OK ||
         l.tag != r.tag)

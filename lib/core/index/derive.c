@@ -216,7 +216,7 @@ tc_err index_derive(const struct index_schema *s, const struct index_write *w,
 
 /* ---- the response */
 
-void index_answer_encode(const struct index_derived *d, struct tc_buf *out) {
+void index_write_result_encode(const struct index_derived *d, struct tc_buf *out) {
     tc_buf_append_varint(out, d->collection_bytes);
     tc_buf_append_varint(out, d->unit_count);
     for (size_t i = 0; i < d->unit_count; i++) {
@@ -225,7 +225,7 @@ void index_answer_encode(const struct index_derived *d, struct tc_buf *out) {
     }
 }
 
-tc_err index_answer_decode(struct tc_slice bytes, struct index_answer *ret_answer) {
+tc_err index_write_result_decode(struct tc_slice bytes, struct index_write_result *ret_answer) {
     struct tc_reader r = tc_reader(bytes);
     ret_answer->collection_bytes = tc_reader_varint(&r);
     const uint64_t count = tc_reader_varint(&r);

@@ -43,9 +43,9 @@ static inline bool index_key_is_auxiliary(struct tc_slice key) {
 }
 /* Return the key that decides which child group gets this row in a split: the key of the item it
  * belongs to. An empty result (backfill rows) means that every child gets the row. */
-struct tc_slice index_key_home(struct tc_slice key);
-/* Return an upper bound on the keys of all rows for which index_key_home differs from the key. */
-struct tc_slice index_key_after_homeless(void);
+struct tc_slice index_key_owner(struct tc_slice key);
+/* Return an upper bound on the keys of all rows for which index_key_owner differs from the key. */
+struct tc_slice index_key_after_unhashed(void);
 
 void index_collection_key(struct tc_slice base_key, struct tc_buf *out);
 void index_outbox_key(struct tc_slice base_key, struct tc_buf *out);
@@ -91,7 +91,7 @@ void index_outbox_encode(const struct index_outbox *o, struct tc_buf *out);
 TC_MUST_USE tc_err index_outbox_decode(struct tc_slice value, struct index_outbox *ret_outbox);
 /* Mark the item's row in this index as changed, or test whether it is marked. */
 void index_outbox_mark(struct index_outbox *o, uint8_t id);
-bool index_outbox_concerns(const struct index_outbox *o, uint8_t id);
+bool index_outbox_is_marked(const struct index_outbox *o, uint8_t id);
 /* Add a reference unless it is already present. Returns TC_ETHROTTLED if the array is full. */
 TC_MUST_USE tc_err index_outbox_add(struct index_outbox *o, struct index_outbox_ref ref);
 
@@ -108,6 +108,6 @@ void index_backfill_encode(const struct index_backfill *b, struct tc_buf *out);
 TC_MUST_USE tc_err index_backfill_decode(struct tc_slice value, struct index_backfill *ret);
 /* Append the backfill progress of a merged group, given that of its left and right parents (empty:
  * none). Appends nothing if the backfill must restart. */
-void index_backfill_unite(struct tc_slice left, struct tc_slice right, struct tc_buf *out);
+void index_backfill_merge(struct tc_slice left, struct tc_slice right, struct tc_buf *out);
 
 #endif

@@ -69,13 +69,15 @@ bool index_expiry_of(const struct index_schema *s, struct tc_slice item, uint64_
 /* The index-related part of a write's response. It is stored in the log entry, so that a retried
  * request gets the same response:
  *    varint collection bytes | varint count | (u8 id, varint units)*
- * index_answer_decode returns TC_ECORRUPT for invalid bytes, and leaves its result undefined. */
-struct index_answer {
+ * index_write_result_decode returns TC_ECORRUPT for invalid bytes, and leaves its result undefined.
+ */
+struct index_write_result {
     uint64_t collection_bytes;
     struct index_units units[INDEX_DEFS_MAX];
     size_t unit_count;
 };
-void index_answer_encode(const struct index_derived *d, struct tc_buf *out);
-TC_MUST_USE tc_err index_answer_decode(struct tc_slice bytes, struct index_answer *ret_answer);
+void index_write_result_encode(const struct index_derived *d, struct tc_buf *out);
+TC_MUST_USE tc_err index_write_result_decode(struct tc_slice bytes,
+                                             struct index_write_result *ret_answer);
 
 #endif

@@ -1,5 +1,4 @@
-/* Items and attribute values in Tercet's binary encoding (docs/internals/contracts.md, "Item
- * encoding").
+/* Items and attribute values in Tercet's binary encoding (docs/internals/formats/item.md).
  *
  * Pure; views point into the encoded bytes. The encoding is canonical, so equal items have equal
  * bytes. Bytes from disk or network must pass item_check before any other function reads them. The

@@ -240,7 +240,7 @@ static bool is_word(struct tc_slice text, const char *const words[4]) {
     return false;
 }
 
-tc_err json_truth(struct json_reader *r, bool *ret_value) {
+tc_err json_bool_or_string(struct json_reader *r, bool *ret_value) {
     static const char *const yes[] = {"true", "t", "yes", "1"}, *const no[] = {"false", "f", "no",
                                                                                "0"};
     struct json_reader look = *r;

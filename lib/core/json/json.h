@@ -80,7 +80,7 @@ TC_MUST_USE tc_err json_integer(struct json_reader *r, int64_t min, int64_t max,
 TC_MUST_USE tc_err json_bool(struct json_reader *r, bool *ret_value);
 /* Like json_bool, but also accept a string that spells a boolean, because request templates often
  * quote their values. Any other string is left unread and fails with TC_ETYPE. */
-TC_MUST_USE tc_err json_truth(struct json_reader *r, bool *ret_value);
+TC_MUST_USE tc_err json_bool_or_string(struct json_reader *r, bool *ret_value);
 TC_MUST_USE tc_err json_null(struct json_reader *r);
 /* Validate and consume one value of any type. */
 TC_MUST_USE tc_err json_skip(struct json_reader *r);

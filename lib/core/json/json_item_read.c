@@ -64,7 +64,7 @@ static enum item_type type_of(struct tc_slice name) {
 
 static tc_err read_bool(struct json_item *j, struct json_reader *r, enum item_type type) {
     bool value;
-    const tc_err err = json_truth(r, &value);
+    const tc_err err = json_bool_or_string(r, &value);
     if (err != TC_OK)
         return json__reject(j, r, "Boolean", err);
     tc_buf_append_u8(j->out, (uint8_t)type);

@@ -42,7 +42,7 @@ uint64_t txn_retry_backoff_ns(struct txn_retry *retry, uint64_t now_ns, uint64_t
 
 /* A fencing token as the primary issues it. */
 struct txn_grant {
-    struct txn_pass token;
+    struct txn_fencing_token token;
     bool requires_claim; /* the client token must be claimed before the decision */
 };
 
@@ -120,15 +120,15 @@ enum txn_result {
 
 struct txn_effect {
     enum txn_effect_type type;
-    bool new_attempt;       /* first discard all results and choose a new transaction id */
-    uint64_t deadline_ns;   /* of the calls; 0 for RELEASE and RESPOND */
-    uint64_t delay_ns;      /* BEGIN */
-    bool claim;             /* PREPARE: also claim the client token */
-    bool one_per_call;      /* PREPARE: send each action in a call of its own */
-    struct txn_pass token;  /* DECIDE */
-    bool commit;            /* RELEASE: always false, except in a mutant */
-    enum txn_result result; /* RESPOND */
-    tc_err err;             /* RESPOND with TXN_RESULT_ERROR */
+    bool new_attempt;               /* first discard all results and choose a new transaction id */
+    uint64_t deadline_ns;           /* of the calls; 0 for RELEASE and RESPOND */
+    uint64_t delay_ns;              /* BEGIN */
+    bool claim;                     /* PREPARE: also claim the client token */
+    bool one_per_call;              /* PREPARE: send each action in a call of its own */
+    struct txn_fencing_token token; /* DECIDE */
+    bool commit;                    /* RELEASE: always false, except in a mutant */
+    enum txn_result result;         /* RESPOND */
+    tc_err err;                     /* RESPOND with TXN_RESULT_ERROR */
 };
 
 /* What the coordinator is waiting for. */

@@ -79,8 +79,8 @@ tc_err txn_outcome_decode(struct tc_slice value, struct txn_outcome *ret_outcome
     return tc_reader_at_end(&r) ? TC_OK : TC_ECORRUPT;
 }
 
-bool txn_outcome_names(const struct txn_outcome *o, uint64_t table_id, struct tc_slice key,
-                       uint64_t lock) {
+bool txn_outcome_covers_lock(const struct txn_outcome *o, uint64_t table_id, struct tc_slice key,
+                             uint64_t lock) {
     for (size_t i = 0; i < o->part_count; i++)
         if (o->parts[i].table_id == table_id && o->parts[i].lock == lock &&
             tc_slice_eq(o->parts[i].key, key))

@@ -24,7 +24,7 @@ enum {
 };
 
 /* The maximum lifetime of a fencing token. A token lasts at least half as long. */
-#define TXN_PASS_NS UINT64_C(60000000000)
+#define TXN_FENCING_TOKEN_NS UINT64_C(60000000000)
 
 /* Identifies one lock on an item outside the primary. A delayed prepare message may lock the item
  * again, but that lock gets a different number, so the outcome does not apply to it. */
@@ -59,8 +59,8 @@ struct txn_outcome {
 void txn_outcome_encode(const struct txn_outcome *o, struct tc_buf *out);
 TC_MUST_USE tc_err txn_outcome_decode(struct tc_slice value, struct txn_outcome *ret_outcome);
 /* Return true if the outcome applies to this lock on this item. */
-bool txn_outcome_names(const struct txn_outcome *o, uint64_t table_id, struct tc_slice key,
-                       uint64_t lock);
+bool txn_outcome_covers_lock(const struct txn_outcome *o, uint64_t table_id, struct tc_slice key,
+                             uint64_t lock);
 
 /* A claim binds a token to the hash of one request. It is stored in the token table as an outcome
  * that has no parts and a txid of zero. */
@@ -76,35 +76,36 @@ bool txn_outcome_is_claim(const struct txn_outcome *o);
  * as canceled. This state exists only in the leader's memory, so a new leader accepts no token of
  * an earlier one.
  */
-struct txn_pass {
+struct txn_fencing_token {
     uint64_t group_id;
     uint64_t term;
     uint64_t number;
 };
 
-struct txn_passes {
+struct txn_fencing {
     uint64_t group_id;
     uint64_t term;
     uint64_t number; /* the newest token */
     uint64_t floor;  /* tokens below this are invalid */
-    uint64_t mark;   /* the first token of the current half of TXN_PASS_NS */
+    uint64_t mark;   /* the first token of the current half of TXN_FENCING_TOKEN_NS */
     uint64_t mark_ns;
     uint64_t since_ns;    /* every fence set since this time is still known */
     struct tc_map fences; /* client token -> lowest fencing token that is valid for it */
 };
 
 /* Start a new leader term, which invalidates all earlier tokens. */
-void txn_passes_begin(struct txn_passes *p, uint64_t group_id, uint64_t term, uint64_t now_ns);
-void txn_passes_deinit(struct txn_passes *p);
-struct txn_pass txn_passes_give(const struct txn_passes *p);
+void txn_fencing_begin_term(struct txn_fencing *p, uint64_t group_id, uint64_t term,
+                            uint64_t now_ns);
+void txn_fencing_deinit(struct txn_fencing *p);
+struct txn_fencing_token txn_fencing_issue(const struct txn_fencing *p);
 /* Return true if an attempt with this fencing token may decide for the client token. */
-bool txn_passes_valid(const struct txn_passes *p, const struct txn_pass *pass,
-                      const uint8_t token[TXN_ID_BYTES]);
-void txn_passes_fence(struct txn_passes *p, const uint8_t token[TXN_ID_BYTES]);
+bool txn_fencing_is_valid(const struct txn_fencing *p, const struct txn_fencing_token *pass,
+                          const uint8_t token[TXN_ID_BYTES]);
+void txn_fencing_fence(struct txn_fencing *p, const uint8_t token[TXN_ID_BYTES]);
 /* Return how long the client token is known not to have been fenced; 0 if it was, or if unknown. */
-uint64_t txn_passes_unfenced_ns(const struct txn_passes *p, const uint8_t token[TXN_ID_BYTES],
-                                uint64_t now_ns);
+uint64_t txn_fencing_unfenced_ns(const struct txn_fencing *p, const uint8_t token[TXN_ID_BYTES],
+                                 uint64_t now_ns);
 /* Expire old fencing tokens, and forget the fences that applied only to them. */
-void txn_passes_tick(struct txn_passes *p, uint64_t now_ns);
+void txn_fencing_tick(struct txn_fencing *p, uint64_t now_ns);
 
 #endif

@@ -1,7 +1,7 @@
 /* Reads the --config file. All daemons of a machine can share one file: lines below "[storage]"
  * apply only to tercet-storage. */
+#include "daemon/config/config_line.h"
 #include "daemon/config/options_private.h"
-#include "daemon/config_line.h"
 
 #include "option_names.h"
 

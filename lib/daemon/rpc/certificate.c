@@ -16,7 +16,7 @@ static int64_t expiry_of(const X509 *cert) {
     return end_s < INT64_MAX / S_NS ? (int64_t)end_s * S_NS : INT64_MAX;
 }
 
-int64_t daemon_certificate_end_ns(const char *path) {
+int64_t daemon_certificate_expiry_ns(const char *path) {
     FILE *f = path && path[0] ? fopen(path, "re") : NULL;
     int64_t first_ns = 0;
     X509 *cert;

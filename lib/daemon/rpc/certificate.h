@@ -6,6 +6,6 @@
 
 /* Return the earliest expiry of the file's certificates, as Unix time in ns. Returns 0 if path is
  * NULL or "", or if the file has no certificate. The file is read on every call. */
-int64_t daemon_certificate_end_ns(const char *path);
+int64_t daemon_certificate_expiry_ns(const char *path);
 
 #endif

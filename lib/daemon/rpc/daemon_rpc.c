@@ -23,8 +23,8 @@ static int64_t read_total(void *user) {
 
 static int64_t read_certificate_end(void *user) {
     const struct daemon_rpc *r = user;
-    int64_t own_ns = daemon_certificate_end_ns(r->tls->tls_cert);
-    int64_t ca_ns = daemon_certificate_end_ns(r->tls->tls_ca);
+    int64_t own_ns = daemon_certificate_expiry_ns(r->tls->tls_cert);
+    int64_t ca_ns = daemon_certificate_expiry_ns(r->tls->tls_ca);
     return own_ns < ca_ns ? own_ns : ca_ns;
 }
 

@@ -1,6 +1,6 @@
 #include "daemon/rpc/health.h"
 
-#include "daemon/process_metrics.h"
+#include "daemon/metrics/process_metrics.h"
 #include "proto/bytes.h"
 #include "proto/health.pb-c.h"
 

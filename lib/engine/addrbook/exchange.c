@@ -44,19 +44,19 @@ void addrbook_pack_one(const struct addrbook_place *p, struct tc_buf *out) {
     proto_append(out, &book.base);
 }
 
-bool addrbook_place_of(const Tercet__Pb__StoreAddress *m, struct addrbook_place *ret_place) {
+bool addrbook_decode_place(const Tercet__Pb__StoreAddress *m, struct addrbook_place *ret_place) {
     return addrbook_place_set(ret_place, proto_slice(m->store_uuid), m->addr, m->since);
 }
 
-uint64_t addrbook_spoke_ns(const Tercet__Pb__StoreAddress *m, uint64_t now_ns) {
+uint64_t addrbook_last_heard_ns(const Tercet__Pb__StoreAddress *m, uint64_t now_ns) {
     uint64_t ago_ns = m->spoke_s ? (m->spoke_s - 1) * S_NS : UINT64_MAX;
     return ago_ns < now_ns ? now_ns - ago_ns : 0;
 }
 
-void addrbook_answer(struct addrbook *b, const Tercet__Pb__AddressBook *asked, uint64_t now_ns,
-                     struct tc_buf *out) {
+void addrbook_handle_request(struct addrbook *b, const Tercet__Pb__AddressBook *asked,
+                             uint64_t now_ns, struct tc_buf *out) {
     struct addrbook_place p;
-    if (asked->n_stores == 1 && addrbook_place_of(asked->stores[0], &p))
+    if (asked->n_stores == 1 && addrbook_decode_place(asked->stores[0], &p))
         (void)addrbook_heard(b, &p, now_ns);
     addrbook_pack(b, now_ns, out);
 }

@@ -15,12 +15,12 @@ void addrbook_pack(const struct addrbook *b, uint64_t now_ns, struct tc_buf *out
 /* Append a packed AddressBook that contains only this address. */
 void addrbook_pack_one(const struct addrbook_place *p, struct tc_buf *out);
 /* Decode one address. Returns false if it is invalid. */
-bool addrbook_place_of(const Tercet__Pb__StoreAddress *m, struct addrbook_place *ret_place);
+bool addrbook_decode_place(const Tercet__Pb__StoreAddress *m, struct addrbook_place *ret_place);
 /* Return when any peer last heard from the store, on the same clock as now_ns, or 0 if unknown. */
-uint64_t addrbook_spoke_ns(const Tercet__Pb__StoreAddress *m, uint64_t now_ns);
+uint64_t addrbook_last_heard_ns(const Tercet__Pb__StoreAddress *m, uint64_t now_ns);
 /* Handle an Addresses request: record the sender's address, if it gave one, and append the entire
  * book as the packed response. */
-void addrbook_answer(struct addrbook *b, const Tercet__Pb__AddressBook *asked, uint64_t now_ns,
-                     struct tc_buf *out);
+void addrbook_handle_request(struct addrbook *b, const Tercet__Pb__AddressBook *asked,
+                             uint64_t now_ns, struct tc_buf *out);
 
 #endif

@@ -19,7 +19,7 @@ static struct identity identity_of(uint64_t cluster_id) {
 
 /* A damaged object counts as another cluster's. */
 static tc_err compare_identity(struct objstore *o, const char *key, const struct identity *id,
-                               enum archive_standing *ret_standing) {
+                               enum archive_ownership *ret_standing) {
     struct tc_buf content = {0};
     tc_err err = objstore_get(o, key, &content);
     bool same = err == TC_OK && tc_slice_eq(tc_buf_slice(&content), tc_slice_str(id->content));
@@ -31,9 +31,9 @@ static tc_err compare_identity(struct objstore *o, const char *key, const struct
 }
 
 tc_err archive_identity_find(struct objstore *o, uint64_t cluster_id,
-                             enum archive_standing *ret_standing) {
+                             enum archive_ownership *ret_standing) {
     const struct identity id = identity_of(cluster_id);
-    enum archive_standing first = ARCHIVE_UNCLAIMED, later = ARCHIVE_UNCLAIMED;
+    enum archive_ownership first = ARCHIVE_UNCLAIMED, later = ARCHIVE_UNCLAIMED;
     TC_TRY(compare_identity(o, IDENTITY_OWNER_KEY, &id, &first));
     if (first == ARCHIVE_FOREIGN && cluster_id != 0)
         TC_TRY(compare_identity(o, id.later_key, &id, &later));

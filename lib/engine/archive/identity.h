@@ -17,7 +17,7 @@
 
 #include "objstore/objstore.h"
 
-enum archive_standing {
+enum archive_ownership {
     ARCHIVE_UNCLAIMED, /* the archive records no identity */
     ARCHIVE_OURS,
     ARCHIVE_FOREIGN, /* it records only other identities */
@@ -33,7 +33,7 @@ enum archive_standing {
  * ARCHIVE_OURS. Takes one request for the first owner, and otherwise two.
  *   Errors   those of objstore_get, except TC_ENOTFOUND and TC_ECORRUPT */
 TC_MUST_USE tc_err archive_identity_find(struct objstore *o, uint64_t cluster_id,
-                                         enum archive_standing *ret_standing);
+                                         enum archive_ownership *ret_standing);
 /* Record the first identity.
  *   Errors   TC_EEXISTS  another cluster was first; those of objstore_put */
 TC_MUST_USE tc_err archive_identity_claim(struct objstore *o, uint64_t cluster_id);

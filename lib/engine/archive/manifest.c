@@ -34,7 +34,7 @@ uint64_t archive_manifest_last(const struct archive_manifest *m, uint64_t *ret_c
     return last;
 }
 
-bool archive_manifest_leads(const struct archive_manifest *m, uint64_t from, uint64_t last) {
+bool archive_manifest_covers(const struct archive_manifest *m, uint64_t from, uint64_t last) {
     uint64_t chain = 0;
     for (size_t i = 0; i < m->cut_count; i++)
         if (m->cuts[i].first <= last && m->cuts[i].last > from)

@@ -43,7 +43,7 @@
  * from the base on without gaps or overlaps. Each continues the chain hash of the one before, so
  * all belong to one timeline. Snapshots are ordered by index and lie within the log.
  * Memory: heap. A zeroed struct is valid, and deinit frees it.
- * Limits: ARCHIVE_SEGMENTS_MAX, ARCHIVE_SNAPSHOTS_MAX, ARCHIVE_CUTS_MAX, ARCHIVE_WASTES_MAX. A
+ * Limits: ARCHIVE_SEGMENTS_MAX, ARCHIVE_SNAPSHOTS_MAX, ARCHIVE_CUTS_MAX, ARCHIVE_GARBAGE_MAX. A
  * manifest that is not sealed must stay within the lower limits of older releases.
  */
 #ifndef TC_ENGINE_ARCHIVE_MANIFEST_H
@@ -56,7 +56,7 @@ enum {
     ARCHIVE_SEGMENTS_MAX = 1 << 24,
     ARCHIVE_SNAPSHOTS_MAX = 1 << 20,
     ARCHIVE_CUTS_MAX = 1 << 20,
-    ARCHIVE_WASTES_MAX = 1 << 25,
+    ARCHIVE_GARBAGE_MAX = 1 << 25,
     ARCHIVE_SEALED_LEVEL = 3, /* the format level from which manifests are sealed */
     ARCHIVE_LISTS = 4,
     ARCHIVE_MANIFESTS_KEPT = 3,
@@ -95,7 +95,7 @@ struct archive_cut {
 };
 
 /* Garbage: a segment or snapshot that is no longer listed and whose objects will be deleted. */
-struct archive_waste {
+struct archive_garbage {
     uint64_t since_ms;
     uint64_t first; /* for a snapshot, first and last are both its index */
     uint64_t last;
@@ -133,7 +133,7 @@ struct archive_manifest {
     size_t snapshot_cap;
     struct archive_cut *cuts; /* cuts and wastes have no separate capacity */
     size_t cut_count;
-    struct archive_waste *wastes;
+    struct archive_garbage *wastes;
     size_t waste_count;
     /* The entries of the last segment, if they are stored in bundles (tails.h) rather than in a
      * segment object. Such a manifest is read-only and cannot be encoded. */
@@ -148,7 +148,7 @@ void archive_manifest_deinit(struct archive_manifest *m);
 /* Return the last archived index, and the chain hash at that index. */
 uint64_t archive_manifest_last(const struct archive_manifest *m, uint64_t *ret_chain);
 /* Return true if segments contain every entry after `from`, up to and including `last`. */
-bool archive_manifest_leads(const struct archive_manifest *m, uint64_t from, uint64_t last);
+bool archive_manifest_covers(const struct archive_manifest *m, uint64_t from, uint64_t last);
 /* Return the segment that contains `index`, or NULL. */
 const struct archive_segment_ref *archive_manifest_find(const struct archive_manifest *m,
                                                         uint64_t index);

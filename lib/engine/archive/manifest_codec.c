@@ -60,7 +60,7 @@ static void encode_manifest(const struct archive_manifest *m, uint32_t format,
     tc_buf_append_u32(out, (uint32_t)inlined[MANIFEST_SNAPSHOTS]);
     if (format >= VERSION_TRIMMED) {
         tc_buf_append_u32(out, (uint32_t)inlined[MANIFEST_CUTS]);
-        tc_buf_append_u32(out, (uint32_t)inlined[MANIFEST_WASTES]);
+        tc_buf_append_u32(out, (uint32_t)inlined[MANIFEST_GARBAGE]);
     }
     for (unsigned list = 0; list < ARCHIVE_LISTS && format == VERSION_SEALED; list++)
         tc_buf_append_u32(out, (uint32_t)runs[list].count);
@@ -118,12 +118,12 @@ static bool decode_counts(struct tc_reader *r, uint32_t format, struct counts *n
     n->inlined[MANIFEST_SNAPSHOTS] = tc_reader_u32(r);
     if (format >= VERSION_TRIMMED) {
         n->inlined[MANIFEST_CUTS] = tc_reader_u32(r);
-        n->inlined[MANIFEST_WASTES] = tc_reader_u32(r);
+        n->inlined[MANIFEST_GARBAGE] = tc_reader_u32(r);
     }
     for (unsigned list = 0; list < ARCHIVE_LISTS && format == VERSION_SEALED; list++)
         n->runs[list] = tc_reader_u32(r);
     return format != VERSION_TRIMMED || n->inlined[MANIFEST_CUTS] > 0 ||
-           n->inlined[MANIFEST_WASTES] > 0;
+           n->inlined[MANIFEST_GARBAGE] > 0;
 }
 
 static tc_err decode_runs(struct tc_reader *r, enum manifest_list_id list, const struct counts *n,

@@ -8,7 +8,7 @@
 
 static const struct manifest_list_kind KINDS[ARCHIVE_LISTS] = {
     [MANIFEST_CUTS] = {sizeof(struct archive_cut), 32, ARCHIVE_CUTS_MAX, 1 << 12, 128},
-    [MANIFEST_WASTES] = {sizeof(struct archive_waste), 36, ARCHIVE_WASTES_MAX, 1 << 21, 128},
+    [MANIFEST_GARBAGE] = {sizeof(struct archive_garbage), 36, ARCHIVE_GARBAGE_MAX, 1 << 21, 128},
     [MANIFEST_SEGMENTS] = {sizeof(struct archive_segment_ref), 76, ARCHIVE_SEGMENTS_MAX, 1 << 20,
                            512},
     [MANIFEST_SNAPSHOTS] = {sizeof(struct archive_snapshot_ref), 56, ARCHIVE_SNAPSHOTS_MAX, 1 << 12,
@@ -53,7 +53,7 @@ void *manifest__extend(struct archive_manifest *m, enum manifest_list_id list, s
         m->cuts = resize_list(m->cuts, total, list);
         m->cut_count = total;
         return m->cuts + from;
-    case MANIFEST_WASTES:
+    case MANIFEST_GARBAGE:
         m->wastes = resize_list(m->wastes, total, list);
         m->waste_count = total;
         return m->wastes + from;
@@ -95,7 +95,7 @@ static void encode_cut(const struct archive_cut *c, struct tc_buf *out) {
     tc_buf_append_u64(out, c->chain_after);
 }
 
-static void encode_waste(const struct archive_waste *w, struct tc_buf *out) {
+static void encode_waste(const struct archive_garbage *w, struct tc_buf *out) {
     tc_buf_append_u64(out, w->since_ms);
     tc_buf_append_u64(out, w->first);
     tc_buf_append_u64(out, w->last);
@@ -108,7 +108,7 @@ void manifest__encode_entries(const struct archive_manifest *m, enum manifest_li
     for (size_t i = from; i < from + count; i++) {
         if (list == MANIFEST_CUTS)
             encode_cut(&m->cuts[i], out);
-        else if (list == MANIFEST_WASTES)
+        else if (list == MANIFEST_GARBAGE)
             encode_waste(&m->wastes[i], out);
         else if (list == MANIFEST_SEGMENTS)
             encode_segment(&m->segments[i], out);
@@ -164,7 +164,7 @@ static struct archive_cut decode_cut(struct tc_reader *r) {
 }
 
 /* Return false if the entry cannot describe any object. */
-static bool decode_waste(struct tc_reader *r, struct archive_waste *w) {
+static bool decode_waste(struct tc_reader *r, struct archive_garbage *w) {
     w->since_ms = tc_reader_u64(r);
     w->first = tc_reader_u64(r);
     w->last = tc_reader_u64(r);

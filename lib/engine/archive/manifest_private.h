@@ -9,7 +9,7 @@
 /* In the order in which they are encoded. */
 enum manifest_list_id {
     MANIFEST_CUTS,
-    MANIFEST_WASTES,
+    MANIFEST_GARBAGE,
     MANIFEST_SEGMENTS,
     MANIFEST_SNAPSHOTS,
 };

@@ -159,7 +159,7 @@ static void apply_piece(struct archive_tails *t, const struct archive_segment *p
     t->bytes += tail->entries.len;
 }
 
-void archive_tails_take(struct archive_tails *t, const struct archive_bundle *b) {
+void archive_tails_apply(struct archive_tails *t, const struct archive_bundle *b) {
     struct tc_slice rest = b->pieces;
     struct archive_segment piece;
     while (archive_piece_next(&rest, &piece))
@@ -252,7 +252,7 @@ static tc_err adopt_existing_segment(struct objstore *o, const char *key,
     return err;
 }
 
-tc_err archive_tail_settle(struct objstore *o, struct archive_manifest *m, bool compress) {
+tc_err archive_tail_store_segment(struct objstore *o, struct archive_manifest *m, bool compress) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     struct tc_buf object = {0};
     struct archive_segment s;
@@ -281,7 +281,7 @@ tc_err archive_log_load(struct objstore *o, struct archive_tails *t, uint64_t gr
         TC_TRY(archive_timeline_check(o, &t->timeline, &restored));
         if (restored)
             archive_tails_clear(t);
-        TC_TRY(archive_tails_renew(t));
+        TC_TRY(archive_tails_refresh(t));
     }
     TC_TRY(archive_manifest_load(o, group_id, ret_manifest));
     const struct archive_tail *tail = t ? archive_tails_find(t, group_id) : NULL;

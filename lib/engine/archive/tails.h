@@ -51,9 +51,9 @@ void archive_tails_clear(struct archive_tails *t);
 /* Read and apply the bundles that were stored since the last call. If there are none, this takes
  * two requests.
  *   Errors   those of objstore; the next call continues after the last applied bundle */
-TC_MUST_USE tc_err archive_tails_renew(struct archive_tails *t);
+TC_MUST_USE tc_err archive_tails_refresh(struct archive_tails *t);
 /* Apply the next bundle, which the caller has stored or read. */
-void archive_tails_take(struct archive_tails *t, const struct archive_bundle *b);
+void archive_tails_apply(struct archive_tails *t, const struct archive_bundle *b);
 
 /* Return the first invariant that t violates, or NULL. Linear in the number of tails. */
 const char *archive_tails_violation(const struct archive_tails *t);
@@ -77,13 +77,13 @@ bool archive_tail_segment(const struct archive_manifest *m, const struct archive
 /* Store the segment that archive_tail_join appended, if any, as an object, so that the manifest can
  * be stored.
  *   Errors   TC_ECORRUPT  a different object has its key; those of objstore */
-TC_MUST_USE tc_err archive_tail_settle(struct objstore *o, struct archive_manifest *m,
-                                       bool compress);
+TC_MUST_USE tc_err archive_tail_store_segment(struct objstore *o, struct archive_manifest *m,
+                                              bool compress);
 
 /* Load a group's manifest and append its tail; if t is NULL, load only the manifest. Bundles are
  * read before the manifest, so that entries which are concurrently compacted into a segment are not
  * missed. Tails from before a restore of the cluster are dropped.
- *   Errors   those of archive_manifest_load and archive_tails_renew */
+ *   Errors   those of archive_manifest_load and archive_tails_refresh */
 TC_MUST_USE tc_err archive_log_load(struct objstore *o, struct archive_tails *t, uint64_t group_id,
                                     struct archive_manifest *ret_manifest);
 

@@ -67,7 +67,7 @@ static void notify_touched(const struct archive_tails *t, const struct archive_b
 static tc_err apply_next_bundle(struct archive_tails *t, struct reading *r) {
     tc_err err = read_bundle(t, t->number + 1, r);
     if (err == TC_OK) {
-        archive_tails_take(t, &r->bundle);
+        archive_tails_apply(t, &r->bundle);
         notify_touched(t, &r->bundle);
     } else if (err == TC_ECORRUPT || err == TC_ELIMIT) {
         skip_damaged_bundle(t, t->number + 1);
@@ -119,7 +119,7 @@ static tc_err read_new_bundles(struct archive_tails *t, struct reading *r) {
     return err == TC_ENOTFOUND ? TC_EUNAVAILABLE : err;
 }
 
-tc_err archive_tails_renew(struct archive_tails *t) {
+tc_err archive_tails_refresh(struct archive_tails *t) {
     struct reading r = {0};
     tc_err err = read_new_bundles(t, &r);
     tc_buf_deinit(&r.object);

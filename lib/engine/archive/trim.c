@@ -41,7 +41,7 @@ static bool reads_log(const struct archive_extent *e, uint64_t first, uint64_t l
 }
 
 bool archive_extents_read(const struct archive_extent *extents, size_t count,
-                          const struct archive_waste *w) {
+                          const struct archive_garbage *w) {
     for (size_t i = 0; i < count; i++)
         if (w->parts > 0 ? extents[i].snapshot == w->first
                          : reads_log(&extents[i], w->first, w->last))
@@ -72,7 +72,7 @@ static void mark_extent(const struct need *n, struct archive_extent e) {
         n->snapshots[i] |= m->snapshots[i].index == e.snapshot;
 }
 
-static void mark_restore_points(const struct need *n, const struct archive_moments *points) {
+static void mark_restore_points(const struct need *n, const struct archive_restore_points *points) {
     const struct archive_manifest *m = n->m;
     uint64_t since_ms = TC_MUTANT("trim-picks-newer-snapshot") ? UINT64_MAX : points->since_ms;
     uint64_t oldest = archive_extent_at(m, since_ms, n->sound_index).snapshot;
@@ -91,13 +91,14 @@ static void mark_restore_points(const struct need *n, const struct archive_momen
 
 /* ---- removing the rest */
 
-static struct archive_waste segment_garbage(const struct archive_segment_ref *s, uint64_t now_ms) {
-    return (struct archive_waste){now_ms, s->first, s->last, s->chain_after, 0};
+static struct archive_garbage segment_garbage(const struct archive_segment_ref *s,
+                                              uint64_t now_ms) {
+    return (struct archive_garbage){now_ms, s->first, s->last, s->chain_after, 0};
 }
 
-static struct archive_waste snapshot_garbage(const struct archive_snapshot_ref *s,
-                                             uint64_t now_ms) {
-    return (struct archive_waste){now_ms, s->index, s->index, s->chain, s->part_count};
+static struct archive_garbage snapshot_garbage(const struct archive_snapshot_ref *s,
+                                               uint64_t now_ms) {
+    return (struct archive_garbage){now_ms, s->index, s->index, s->chain, s->part_count};
 }
 
 /* Append a cut, or merge it into the previous one if they are adjacent. */
@@ -161,7 +162,7 @@ static void remove_unneeded(struct archive_manifest *m, const struct need *n, ui
     m->snapshot_count = left;
 }
 
-bool archive_trim(struct archive_manifest *m, const struct archive_moments *points,
+bool archive_trim(struct archive_manifest *m, const struct archive_restore_points *points,
                   uint64_t sound_index, uint64_t now_ms) {
     struct need n = {.m = m,
                      .sound_index = sound_index,
@@ -172,7 +173,7 @@ bool archive_trim(struct archive_manifest *m, const struct archive_moments *poin
     size_t unneeded = count_unneeded(&n), cut_count = 0;
     struct archive_cut *cuts = make_cuts(&n, &cut_count);
     bool changes = unneeded > 0 && cut_count <= ARCHIVE_CUTS_MAX &&
-                   m->waste_count + unneeded <= ARCHIVE_WASTES_MAX;
+                   m->waste_count + unneeded <= ARCHIVE_GARBAGE_MAX;
     if (changes) {
         grow_garbage_list(m, unneeded);
         remove_unneeded(m, &n, now_ms);
@@ -189,17 +190,17 @@ bool archive_trim(struct archive_manifest *m, const struct archive_moments *poin
 
 /* ---- garbage */
 
-tc_err archive_trim_note(struct archive_manifest *m, const struct archive_waste *w) {
-    if (m->waste_count >= ARCHIVE_WASTES_MAX)
+tc_err archive_trim_add_garbage(struct archive_manifest *m, const struct archive_garbage *w) {
+    if (m->waste_count >= ARCHIVE_GARBAGE_MAX)
         return TC_ELIMIT;
     grow_garbage_list(m, 1);
     m->wastes[m->waste_count++] = *w;
     return TC_OK;
 }
 
-bool archive_trim_is_waste(const struct archive_manifest *m, const struct archive_waste *w) {
+bool archive_trim_is_garbage(const struct archive_manifest *m, const struct archive_garbage *w) {
     for (size_t i = 0; i < m->waste_count; i++) {
-        const struct archive_waste *known = &m->wastes[i];
+        const struct archive_garbage *known = &m->wastes[i];
         if (known->first == w->first && (known->parts > 0) == (w->parts > 0) &&
             (w->parts > 0 || (known->last == w->last && known->chain == w->chain)))
             return true;
@@ -207,7 +208,7 @@ bool archive_trim_is_waste(const struct archive_manifest *m, const struct archiv
     return false;
 }
 
-bool archive_trim_may_delete(const struct archive_manifest *m, const struct archive_waste *w) {
+bool archive_trim_may_delete(const struct archive_manifest *m, const struct archive_garbage *w) {
     if (w->parts == 0) {
         const struct archive_segment_ref *s = archive_manifest_find(m, w->last);
         return s == NULL || s->first != w->first || s->last != w->last ||
@@ -222,7 +223,7 @@ bool archive_trim_may_delete(const struct archive_manifest *m, const struct arch
 /* ---- queries */
 
 bool archive_trim_needs_parents(const struct archive_manifest *m,
-                                const struct archive_moments *points) {
+                                const struct archive_restore_points *points) {
     bool needs = snapshot_at(m, points->since_ms, UINT64_MAX) == 0;
     for (size_t i = 0; i < points->at_count; i++)
         needs |= snapshot_at(m, points->at_ms[i], UINT64_MAX) == 0;

@@ -4,7 +4,8 @@
  * snapshot to the point. Without such a snapshot it needs the log from its beginning. Restores and
  * trimming both use archive_extent_at to compute this. Anything that no restore point needs is
  * removed from the manifest: its log range is recorded as a cut, and its objects are listed as
- * garbage (struct archive_waste) until they may be deleted. All times are write times from the log.
+ * garbage (struct archive_garbage) until they may be deleted. All times are write times from the
+ * log.
  *
  * Pure. The newest segment is never trimmed.
  */
@@ -25,10 +26,10 @@ struct archive_extent archive_extent_at(const struct archive_manifest *m, uint64
                                         uint64_t index_max);
 /* Return true if one of the extents reads the segment or snapshot that w describes. */
 bool archive_extents_read(const struct archive_extent *extents, size_t count,
-                          const struct archive_waste *w);
+                          const struct archive_garbage *w);
 
 /* The restore points that must be kept. */
-struct archive_moments {
+struct archive_restore_points {
     uint64_t since_ms;     /* every point in time from this one on */
     const uint64_t *at_ms; /* individual points in time, in any order */
     size_t at_count;
@@ -39,19 +40,20 @@ struct archive_moments {
 /* Remove what no restore point needs, and return true if the manifest changed. Snapshots above
  * sound_index have not been verified yet, so they are kept but no restore point relies on them.
  * now_ms is recorded as the time at which the objects became garbage. */
-bool archive_trim(struct archive_manifest *m, const struct archive_moments *moments,
+bool archive_trim(struct archive_manifest *m, const struct archive_restore_points *moments,
                   uint64_t sound_index, uint64_t now_ms);
 /* Record objects that the manifest does not list as garbage.
  *   Errors   TC_ELIMIT */
-TC_MUST_USE tc_err archive_trim_note(struct archive_manifest *m, const struct archive_waste *w);
+TC_MUST_USE tc_err archive_trim_add_garbage(struct archive_manifest *m,
+                                            const struct archive_garbage *w);
 /* Return true if the manifest does not list this garbage as a live segment or snapshot. */
-bool archive_trim_may_delete(const struct archive_manifest *m, const struct archive_waste *w);
+bool archive_trim_may_delete(const struct archive_manifest *m, const struct archive_garbage *w);
 /* Return true if w is recorded as garbage. A snapshot's number of parts is not compared. */
-bool archive_trim_is_waste(const struct archive_manifest *m, const struct archive_waste *w);
+bool archive_trim_is_garbage(const struct archive_manifest *m, const struct archive_garbage *w);
 /* Return true if a restore point has no snapshot, and so needs the log from its beginning and the
  * archives of the group's parents. */
 bool archive_trim_needs_parents(const struct archive_manifest *m,
-                                const struct archive_moments *moments);
+                                const struct archive_restore_points *moments);
 /* Return the time from which every point can be restored, or 0 if that is the beginning of the log.
  * For a group with parents, only its own log is considered. */
 uint64_t archive_trim_restorable_ms(const struct archive_manifest *m);

@@ -13,8 +13,9 @@
  *
  * Memory: clean pages are cached within the budget of the tree's pool (pool.h). Dirty pages stay in
  * memory until a checkpoint. A slice returned by btree_get or a cursor is valid until the next call
- * on any tree of the same pool. An idle tree can be unloaded (btree_rest). It then uses a few
- * hundred bytes and no file descriptor, and rereads its superblock and page map on the next use.
+ * on any tree of the same pool. An idle tree can be unloaded (btree_unload_if_idle). It then uses a
+ * few hundred bytes and no file descriptor, and rereads its superblock and page map on the next
+ * use.
  *
  * Corruption: each page stores its checksum, page number, group and generation. Its parent stores
  * the checksum too, which detects lost and misdirected writes. Every page is verified when it is
@@ -51,7 +52,7 @@ struct btree_pool;
 struct btree_opts {
     uint64_t group_id;       /* group the file belongs to; checked against every page */
     struct btree_pool *pool; /* must outlive the tree; NULL: use a private pool of cache_bytes */
-    void *user;              /* returned by btree_pool_heavy */
+    void *user;              /* returned by btree_pool_next_checkpoint */
     size_t cache_bytes;      /* cache size if there is no pool; 0: 64 MiB */
     size_t dirty_bytes_max;  /* put returns TC_EBUSY at this limit; 0: 1 GiB */
     uint64_t file_bytes_max; /* put returns TC_EFULL at this limit; 0: BTREE_PAGE_COUNT_MAX pages */
@@ -124,13 +125,13 @@ void btree_set_user(struct btree *t, void *user);
  * pages and, if all changes are checkpointed, closes its file and frees all but a few hundred
  * bytes. The tree is reloaded on demand. Call this periodically if there are many trees and few are
  * busy. No cursor may be in use. */
-void btree_rest(struct btree *t);
+void btree_unload_if_idle(struct btree *t);
 /* Reload an unloaded tree. Only btree_sums requires this; other functions reload automatically.
  *   Errors   TC_ECORRUPT      the file is missing or was changed while the tree was unloaded
  *            TC_EUNAVAILABLE  no more files can be opened at the moment
  *            TC_EIO
  */
-TC_MUST_USE tc_err btree_wake(struct btree *t);
+TC_MUST_USE tc_err btree_reload(struct btree *t);
 
 /* Return the stamp of the last durable checkpoint; a new tree has index 0. The blob is valid until
  * the next btree_checkpoint_end. */
@@ -190,8 +191,8 @@ TC_MUST_USE tc_err btree_cursor_value(struct btree_cursor *c, struct tc_slice *r
  *   stamp    copied
  *   Errors   TC_EBUSY         another checkpoint is in progress
  *            TC_ELIMIT        the stamp's blob is too long
- *            TC_ECORRUPT      as btree_wake, or an I/O error occurred while reloading the tree
- *            TC_EUNAVAILABLE  as btree_wake
+ *            TC_ECORRUPT      as btree_reload, or an I/O error occurred while reloading the tree
+ *            TC_EUNAVAILABLE  as btree_reload
  *            TC_EIO           an earlier checkpoint failed permanently; reopen the file
  */
 TC_MUST_USE tc_err btree_checkpoint_begin(struct btree *t, const struct btree_stamp *stamp,
@@ -209,7 +210,7 @@ tc_err btree_checkpoint_end(struct btree *t, struct btree_checkpoint *c, tc_err 
 /* Run a complete checkpoint (begin, write and end) on the calling thread. */
 TC_MUST_USE tc_err btree_checkpoint(struct btree *t, const struct btree_stamp *stamp);
 
-/* Return the content sums of the current version. The tree must be loaded (see btree_wake). */
+/* Return the content sums of the current version. The tree must be loaded (see btree_reload). */
 void btree_sums(const struct btree *t, struct btree_sums *ret_sums);
 /* Hash one item. This is a pure function, so content sums can also be computed without a tree. */
 struct btree_item_hash btree_item_hash(struct tc_slice key, struct tc_slice value);

@@ -153,7 +153,7 @@ struct btree {
     bool damaged;
     struct btree_damage damage;
     struct tc_buf separator;
-    bool touched; /* accessed since the last btree_rest */
+    bool touched; /* accessed since the last btree_unload_if_idle */
 };
 
 struct btree_checkpoint {

@@ -4,7 +4,7 @@
 
 enum {
     FILES_MAX = 1024,
-    CHECKPOINT_CANDIDATES = 16, /* candidates that btree_pool_heavy compares per call */
+    CHECKPOINT_CANDIDATES = 16, /* candidates that btree_pool_next_checkpoint compares per call */
     CLEAN_SHARE = 4,            /* clean pages always get at least 1/CLEAN_SHARE of the budget */
 };
 
@@ -63,7 +63,7 @@ void btree__evict_pages(struct btree_pool *p) {
     }
 }
 
-void *btree_pool_heavy(struct btree_pool *p, uint64_t *ret_dirty_bytes) {
+void *btree_pool_next_checkpoint(struct btree_pool *p, uint64_t *ret_dirty_bytes) {
     struct btree *best = NULL;
     struct tc_list *at = p->heavy.next;
     for (int n = 0; n < CHECKPOINT_CANDIDATES && at != &p->heavy; n++, at = at->next) {

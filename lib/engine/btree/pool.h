@@ -5,7 +5,7 @@
  * first. At the limit on open files, the least recently used file is closed. Files with a
  * checkpoint, snapshot or verification in progress stay open, even beyond the limit.
  *
- * To limit dirty pages, the owner checkpoints the tree that btree_pool_heavy returns.
+ * To limit dirty pages, the owner checkpoints the tree that btree_pool_next_checkpoint returns.
  *
  * Threads: a pool and all its trees have one owner thread; see btree.h for the exceptions.
  * Cost: constant time per access.
@@ -38,6 +38,6 @@ struct btree_pool_stats btree_pool_stats(const struct btree_pool *p);
 /* Choose the next tree to checkpoint and return its btree_opts.user, or NULL if there is none.
  * Among the trees that have been dirty longest and have no checkpoint in progress, this picks the
  * one with the most dirty bytes and moves it to the back of the queue. */
-void *btree_pool_heavy(struct btree_pool *p, uint64_t *ret_dirty_bytes);
+void *btree_pool_next_checkpoint(struct btree_pool *p, uint64_t *ret_dirty_bytes);
 
 #endif

@@ -52,7 +52,7 @@ tc_err btree_open(struct tc_fs *fs, const char *path, const struct btree_opts *o
     if (err == TC_OK)
         err = btree__read_metadata(t);
     if (err == TC_OK && t->pool_owned)
-        err = btree_wake(t);
+        err = btree_reload(t);
     if (err != TC_OK) {
         btree_close(t);
         return err;

@@ -70,7 +70,7 @@ static tc_err load_tree_state(struct btree *t) {
     return TC_OK;
 }
 
-tc_err btree_wake(struct btree *t) {
+tc_err btree_reload(struct btree *t) {
     if (t->sums)
         return TC_OK;
     tc_err err = btree__file_open(t);
@@ -91,7 +91,7 @@ tc_err btree_wake(struct btree *t) {
 tc_err btree__begin_operation(struct btree *t) {
     t->touched = true;
     btree__evict_pages(t->pool);
-    return btree_wake(t);
+    return btree_reload(t);
 }
 
 /* ---- unloading */
@@ -102,7 +102,7 @@ static bool can_unload(const struct btree *t) {
            tc_list_empty(&t->dirty) && t->change == t->saved_change;
 }
 
-void btree_rest(struct btree *t) {
+void btree_unload_if_idle(struct btree *t) {
     if (t->ckpt || t->touched) {
         t->touched = false;
         return;

@@ -52,7 +52,7 @@ tc_err reference_new(struct tc_fs *fs, const char *path, const struct reference_
     return TC_OK;
 }
 
-struct reference *reference_beside(struct reference *other, uint64_t group_id) {
+struct reference *reference_new_shared(struct reference *other, uint64_t group_id) {
     struct reference *r = new_reference_in_file(other->file, group_id);
     btree_sums(r->tree, &r->others);
     return r;

@@ -43,7 +43,7 @@ TC_MUST_USE tc_err reference_copy(struct reference *from, const char *path,
  * Content sums and item counts cover all groups in the tree. A snapshot's sums, however, are
  * checked against only the items of that snapshot.
  */
-struct reference *reference_beside(struct reference *other, uint64_t group_id);
+struct reference *reference_new_shared(struct reference *other, uint64_t group_id);
 /* Free r. The scratch file is removed when its last reference is freed. NULL is a no-op. */
 void reference_free(struct reference *r);
 
@@ -94,8 +94,8 @@ TC_MUST_USE tc_err reference_drop_child(struct reference *r, uint64_t group_id,
  * both parents unchanged.
  *   Errors   TC_EINVAL
  */
-TC_MUST_USE tc_err reference_unite(struct reference *left, struct reference *right,
-                                   uint64_t group_id, struct reference **ret_ref);
+TC_MUST_USE tc_err reference_merge_shared(struct reference *left, struct reference *right,
+                                          uint64_t group_id, struct reference **ret_ref);
 /* Return a description of the last TC_ECORRUPT or TC_EUNSUPPORTED error, or "" if there was
  * none. */
 const char *reference_problem(const struct reference *r);

@@ -20,7 +20,7 @@ struct sweep {
 };
 
 static bool sweep_keeps_row(const struct sweep *w, struct tc_slice key) {
-    const struct tc_slice home = index_key_home(key);
+    const struct tc_slice home = index_key_owner(key);
     return w->by_home && (home.len == 0 || key_in_range(home, w->start, w->end));
 }
 
@@ -40,12 +40,12 @@ static tc_err sweep_rows(struct reference *r, const struct sweep *w) {
 
 /* Delete the rows that belong to the key range [start, end). */
 static tc_err drop_range(struct reference *r, struct tc_slice start, struct tc_slice end) {
-    const struct tc_slice homes = index_key_after_homeless();
+    const struct tc_slice homes = index_key_after_unhashed();
     struct btree_cursor c;
     btree_cursor_init(&c, r->tree);
     tc_err err = btree_cursor_seek(&c, BTREE_GE, TC_SLICE_EMPTY);
     while (err == TC_OK && tc_slice_cmp(tc_buf_slice(&c.key), homes) < 0) {
-        const struct tc_slice home = index_key_home(tc_buf_slice(&c.key));
+        const struct tc_slice home = index_key_owner(tc_buf_slice(&c.key));
         if (home.len > 0 && key_in_range(home, start, end))
             err = btree_delete(r->tree, tc_buf_slice(&c.key));
         if (err == TC_OK)
@@ -60,7 +60,7 @@ static tc_err drop_range(struct reference *r, struct tc_slice start, struct tc_s
 
 /* Delete all rows except those that belong to the key range [start, end). */
 static tc_err keep_range(struct reference *r, struct tc_slice start, struct tc_slice end) {
-    const struct tc_slice homes = index_key_after_homeless();
+    const struct tc_slice homes = index_key_after_unhashed();
     const struct sweep homeless = {.to = homes, .by_home = true, .start = start, .end = end};
     TC_TRY(sweep_rows(r, &homeless));
     if (tc_slice_cmp(start, homes) > 0)
@@ -92,7 +92,7 @@ tc_err reference_branch(struct reference *r, uint64_t group_id, struct reference
     if (!ends_with(r, PAXOS_SPLIT) ||
         (group_id != r->seal_group_ids[0] && group_id != r->seal_group_ids[1]))
         return TC_EINVAL;
-    *ret_ref = reference_beside(r, group_id);
+    *ret_ref = reference_new_shared(r, group_id);
     set_start_position(*ret_ref, paxos_child_base(&r->at, group_id), r->times);
     return TC_OK;
 }
@@ -138,7 +138,7 @@ static tc_err merge_backfill(struct reference *left, struct reference *right, ui
     err = btree_get(right->tree, tc_buf_slice(key), &r);
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err;
-    index_backfill_unite(l, r, united);
+    index_backfill_merge(l, r, united);
     return united->len ? reference__put(left, tc_buf_slice(key), tc_buf_slice(united))
                        : btree_delete(left->tree, tc_buf_slice(key));
 }
@@ -164,11 +164,11 @@ static bool parents_match(const struct reference *left, const struct reference *
            left->right_at.chain == right->at.chain;
 }
 
-tc_err reference_unite(struct reference *left, struct reference *right, uint64_t group_id,
-                       struct reference **ret_ref) {
+tc_err reference_merge_shared(struct reference *left, struct reference *right, uint64_t group_id,
+                              struct reference **ret_ref) {
     if (!parents_match(left, right, group_id) || left->file != right->file)
         return TC_EINVAL;
-    *ret_ref = reference_beside(left, group_id);
+    *ret_ref = reference_new_shared(left, group_id);
     set_start_position(*ret_ref, paxos_merged_base(&left->at, &right->at, group_id),
                        right->times.write_ms > left->times.write_ms ? right->times : left->times);
     (*ret_ref)->times.newest_ns = left->times.newest_ns; /* the MERGE is the latest entry */

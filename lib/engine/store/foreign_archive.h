@@ -8,8 +8,8 @@
 
 #include "engine/store/store.h"
 
-/* Forget the archive's end for this group, if the store has it. Call it before store_archive_lost
- * when an offer has failed with TC_EAUTH. */
+/* Forget the archive's end for this group, if the store has it. Call it before
+ * store_archive_offer_failed when an offer has failed with TC_EAUTH. */
 void store_archive_foreign(struct store *s, uint64_t group_id);
 
 #endif

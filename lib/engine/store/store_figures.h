@@ -81,7 +81,7 @@ struct store_txn_counts {
 };
 void store_txn_counts(const struct store *s, struct store_txn_counts *ret);
 /* Return how long the oldest unarchived committed entry of any group led here has been waiting. */
-uint64_t store_archive_late_ns(const struct store *s);
+uint64_t store_archive_lag_ns(const struct store *s);
 /* Return the wall time in ms up to which every write in this node's logs is archived, or 0 if it
  * is unknown. This covers followers and unacknowledged writes too. Every acknowledged write is
  * in the logs of two of a group's three replicas. */

@@ -13,7 +13,7 @@
 
 /* A subdirectory that exists while a restore is incomplete. No storage node may open the store
  * then. */
-#define STORE_IMPORT_FOLDER "restoring"
+#define STORE_IMPORT_DIRECTORY "restoring"
 
 struct store_import {
     const Tercet__Pb__Partition *partition; /* the lost group's last partition record */

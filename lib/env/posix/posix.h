@@ -40,6 +40,6 @@ TC_MUST_USE tc_err posix_lock(const char *dir, long *ret_pid);
 TC_MUST_USE tc_err posix_lock_holder(const char *dir, long *ret_pid);
 /* Return the total time that a thread of this process has spent waiting for a CPU, or 0 if the
  * kernel does not report it. */
-uint64_t posix_starved_ns(int tid);
+uint64_t posix_cpu_wait_ns(int tid);
 
 #endif

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "restore/plan/plan.h"
-#include "scrub/pass/unused.h"
+#include "scrub/run/unused.h"
 
 #include <stdlib.h>
 

@@ -31,7 +31,7 @@ struct pins_rules {
     bool (*is_needed)(void *user, const char *key, uint64_t table_id);
     void *user;
     uint64_t now_ms;
-    uint64_t keep_ms; /* delay after a plan is first found unneeded (lib/scrub/pass/unused.h) */
+    uint64_t keep_ms; /* delay after a plan is first found unneeded (lib/scrub/run/unused.h) */
 };
 /* Delete the plans that have not been needed for keep_ms. The next refresh drops their pins. */
 TC_MUST_USE tc_err pins_collect(const struct pins *p, struct objstore *store,

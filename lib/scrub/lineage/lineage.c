@@ -27,7 +27,7 @@ tc_err lineage__explain(const struct lineage *m, tc_err err, struct tc_buf *ret_
     else
         tc_buf_append_str(ret_why, err == TC_ENOTFOUND
                                        ? "the archive does not reach back to the restore point"
-                                       : objstore_why(m->p->env->store, err));
+                                       : objstore_error_text(m->p->env->store, err));
     return err;
 }
 
@@ -41,7 +41,7 @@ static tc_err place_all(struct lineage *m, const struct lineage_config *config) 
     return TC_OK;
 }
 
-struct lineage *lineage__new(const struct pass_env *env, uint64_t first_group_id, uint64_t at_ms) {
+struct lineage *lineage__new(const struct scrub_env *env, uint64_t first_group_id, uint64_t at_ms) {
     struct lineage *m = calloc(1, sizeof *m);
     TC_ASSERT(m != NULL);
     m->p = scrub__run_new(env, first_group_id);
@@ -206,7 +206,7 @@ static tc_err begin_empty(struct lineage *m, struct lineage__group *g) {
     struct reference_opts opts = {.group_id = g->m.group_id};
     struct reference *other = any_reference(m);
     if (other) {
-        g->reference = reference_beside(other, g->m.group_id);
+        g->reference = reference_new_shared(other, g->m.group_id);
         return TC_OK;
     }
     (void)snprintf(path, sizeof path, "%s/lineage-%" PRIu64, m->p->env->dir, m->p->group_id);
@@ -231,9 +231,9 @@ static tc_err begin_at_parents(struct lineage *m, struct lineage__group *g) {
     struct lineage__group *right = in_family(m, g->m.right_group_id);
     if (left == NULL || left->reference == NULL || (right && right->reference == NULL))
         return TC_ECORRUPT; /* the ancestry has a cycle */
-    tc_err err =
-        right ? reference_unite(left->reference, right->reference, g->m.group_id, &g->reference)
-              : reference_branch(left->reference, g->m.group_id, &g->reference);
+    tc_err err = right ? reference_merge_shared(left->reference, right->reference, g->m.group_id,
+                                                &g->reference)
+                       : reference_branch(left->reference, g->m.group_id, &g->reference);
     if (err == TC_OK && reference_mark(g->reference).chain == g->m.base_chain)
         return TC_OK;
     if (err != TC_OK && err != TC_EINVAL)
@@ -245,7 +245,7 @@ static tc_err begin_at_parents(struct lineage *m, struct lineage__group *g) {
 
 static tc_err begin_group(struct lineage *m, struct lineage__group *g) {
     uint64_t from = g->m.snapshot_count > 0 ? g->m.snapshots[0].index : g->m.base_index;
-    if (!archive_manifest_leads(&g->m, from, g->end))
+    if (!archive_manifest_covers(&g->m, from, g->end))
         return TC_ENOTFOUND; /* the required log has been trimmed */
     if (lineage__needs_parents(g))
         return begin_at_parents(m, g);

@@ -19,7 +19,7 @@
 #include "core/entry/entry.h"
 #include "engine/reference/reference.h"
 #include "proto/restore_plan.pb-c.h"
-#include "scrub/pass/pass.h"
+#include "scrub/run/run.h"
 
 enum {
     LINEAGE_GROUPS_MAX = 8192,
@@ -28,8 +28,8 @@ enum {
 struct lineage;
 
 struct lineage_config {
-    const struct pass_env *env;     /* must have tails, because many logs end in a bundle */
-    const struct pass_nodes *nodes; /* to request scrub markers; NULL: use the logs as archived */
+    const struct scrub_env *env;     /* must have tails, because many logs end in a bundle */
+    const struct scrub_nodes *nodes; /* to request scrub markers; NULL: use the logs as archived */
     uint64_t table_id;
     const uint64_t *group_ids;
     size_t group_count;
@@ -59,7 +59,7 @@ TC_MUST_USE tc_err lineage_open(const struct lineage_config *config, struct line
 /* Open the groups that a restore plan lists. No manifest is read and no node is contacted: exactly
  * the objects of the plan are read, and a damaged one is an error. The plan is copied.
  *   Errors   TC_ECORRUPT  the plan is malformed */
-TC_MUST_USE tc_err lineage_open_plan(const struct pass_env *env,
+TC_MUST_USE tc_err lineage_open_plan(const struct scrub_env *env,
                                      const Tercet__Pb__RestorePlan *plan,
                                      struct lineage **ret_lineage);
 /* Add every group and object that was read to the plan. Call this after lineage_next has returned

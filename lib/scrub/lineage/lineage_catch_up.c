@@ -8,7 +8,7 @@ bool lineage__is_gone(const struct lineage *m, uint64_t group_id) {
     return false;
 }
 
-static bool is_held(const struct pass_nodes *nodes, uint64_t group_id) {
+static bool is_held(const struct scrub_nodes *nodes, uint64_t group_id) {
     for (size_t i = 0; i < nodes->count; i++)
         if (scrub__find_replica(nodes->node[i].info, group_id))
             return true;
@@ -27,7 +27,7 @@ static bool is_archived(const struct lineage *m, uint64_t group_id) {
  * queried are considered. */
 static tc_err find_deleted_groups(struct lineage *m, const struct lineage_config *config,
                                   struct tc_buf *ret_why) {
-    struct pass_nodes nodes;
+    struct scrub_nodes nodes;
     struct tc_buf known = {0};
     uint64_t group_id;
     bool archived = is_archived(m, m->lagging_group_id);
@@ -48,14 +48,14 @@ static tc_err find_deleted_groups(struct lineage *m, const struct lineage_config
         if (!is_held(&nodes, group_id) && !lineage__is_gone(m, group_id))
             tc_buf_append(&m->deleted_groups, &group_id, sizeof group_id);
     }
-    pass_nodes_deinit(&nodes);
+    scrub_nodes_deinit(&nodes);
     tc_buf_deinit(&known);
     return err;
 }
 
 tc_err lineage__catch_up(struct lineage *m, const struct lineage_config *config, bool again,
                          struct tc_buf *ret_why) {
-    const struct pass_env *env = m->p->env;
+    const struct scrub_env *env = m->p->env;
     if (again) {
         TC_TRY(find_deleted_groups(m, config, ret_why));
         if (lineage__is_gone(m, m->lagging_group_id))

@@ -119,7 +119,7 @@ static tc_err load_group(const Tercet__Pb__PlanGroup *in, struct lineage__group 
     return check_tail(&g->m);
 }
 
-tc_err lineage_open_plan(const struct pass_env *env, const Tercet__Pb__RestorePlan *plan,
+tc_err lineage_open_plan(const struct scrub_env *env, const Tercet__Pb__RestorePlan *plan,
                          struct lineage **ret_lineage) {
     if (plan->n_groups == 0 || plan->n_groups > LINEAGE_GROUPS_MAX)
         return TC_ECORRUPT;

@@ -3,7 +3,7 @@
 #define TC_SCRUB_LINEAGE_PRIVATE_H
 
 #include "scrub/lineage/lineage.h"
-#include "scrub/pass/archive_private.h"
+#include "scrub/run/archive_private.h"
 
 struct lineage__group {
     struct archive_manifest m; /* lists only the snapshot and segments to be read */
@@ -27,10 +27,10 @@ struct lineage__group {
 struct lineage {
     struct scrub_run *p; /* reads objects and collects findings */
     uint64_t at_ms;
-    bool as_archived;               /* logs need not prove that they are complete */
-    bool retained;                  /* as in lineage_config */
-    bool planned;                   /* only the groups of a restore plan may be read */
-    const struct pass_nodes *nodes; /* NULL if as_archived */
+    bool as_archived;                /* logs need not prove that they are complete */
+    bool retained;                   /* as in lineage_config */
+    bool planned;                    /* only the groups of a restore plan may be read */
+    const struct scrub_nodes *nodes; /* NULL if as_archived */
     uint64_t table_id;
     uint64_t lagging_group_id;    /* a group whose archived log may be incomplete; 0: none */
     struct tc_buf deleted_groups; /* uint64_t[]: groups deleted from all nodes, so fully archived */
@@ -39,7 +39,7 @@ struct lineage {
 };
 
 /* ---- lineage.c */
-struct lineage *lineage__new(const struct pass_env *env, uint64_t first_group_id, uint64_t at_ms);
+struct lineage *lineage__new(const struct scrub_env *env, uint64_t first_group_id, uint64_t at_ms);
 /* Return err, and describe it in ret_why unless ret_why already contains text. */
 tc_err lineage__explain(const struct lineage *m, tc_err err, struct tc_buf *ret_why);
 

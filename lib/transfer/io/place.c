@@ -124,7 +124,7 @@ static bool complete_s3_url(const char *where, char url[URL_BYTES_MAX]) {
            snprintf(url, URL_BYTES_MAX, "%s%s", where, end) < (int)URL_BYTES_MAX;
 }
 
-tc_err transfer_place_open(const char *where, bool create, const struct archive_url_env *env,
+tc_err transfer_place_open(const char *where, bool create, const struct objstore_url_env *env,
                            struct transfer_place **ret_place) {
     char url[URL_BYTES_MAX];
     struct objstore *store;
@@ -132,9 +132,9 @@ tc_err transfer_place_open(const char *where, bool create, const struct archive_
         return transfer_place_dir(where, create, ret_place);
     if (!complete_s3_url(where, url))
         return TC_EINVAL;
-    struct archive_url_env shared = *env;
+    struct objstore_url_env shared = *env;
     shared.shared = true;
-    TC_TRY(archive_url_open(url, &shared, &store));
+    TC_TRY(objstore_url_open(url, &shared, &store));
     *ret_place = transfer_place_store(store);
     return TC_OK;
 }

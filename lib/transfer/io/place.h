@@ -61,12 +61,12 @@ TC_MUST_USE tc_err transfer_place_dir(const char *path, bool create,
 /* Wrap a bucket as a place. Takes ownership of the store, which must have been opened with `shared`
  * set (see objstore_s3_config). */
 struct transfer_place *transfer_place_store(struct objstore *store);
-/* Open a directory path, or a URL of the form s3://BUCKET[/FOLDER][?...] (see archive_url_open). If
- * the URL has no endpoint=, the endpoint is AWS_ENDPOINT_URL_S3 or else Amazon's endpoint for the
- * region. AWS_ENDPOINT_URL is not used because it points to Tercet itself.
- *    Errors   those of transfer_place_dir and archive_url_open */
+/* Open a directory path, or a URL of the form s3://BUCKET[/FOLDER][?...] (see objstore_url_open).
+ * If the URL has no endpoint=, the endpoint is AWS_ENDPOINT_URL_S3 or else Amazon's endpoint for
+ * the region. AWS_ENDPOINT_URL is not used because it points to Tercet itself. Errors   those of
+ * transfer_place_dir and objstore_url_open */
 TC_MUST_USE tc_err transfer_place_open(const char *where, bool create,
-                                       const struct archive_url_env *env,
+                                       const struct objstore_url_env *env,
                                        struct transfer_place **ret_place);
 
 /* Visit every file whose name starts with prefix, in byte order. Directories are not visited. */

@@ -25,7 +25,8 @@ static struct place_store *to_place_store(struct transfer_place *p) {
  * Return true, after a delay, if the request should be sent again. waited_ms starts at 0. */
 static bool should_retry(struct place_store *s, tc_err err, uint64_t *waited_ms) {
     const struct transfer_retry *retry = &s->place.retry;
-    (void)snprintf(s->why, sizeof s->why, "%s", err == TC_OK ? "" : objstore_why(s->store, err));
+    (void)snprintf(s->why, sizeof s->why, "%s",
+                   err == TC_OK ? "" : objstore_error_text(s->store, err));
     s->place.transient = objstore_is_transient(s->store, err);
     if (!s->place.transient || *waited_ms >= retry->budget_ms)
         return false;

@@ -56,12 +56,12 @@ void intake_free(struct intake *in) {
     free(in);
 }
 
-void intake_begin_anew(struct intake *in) {
+void intake_reset_lost_archive(struct intake *in) {
     in->begins_anew = true;
 }
 
-const char *intake_why(struct intake *in, tc_err err) {
-    return in->why[0] ? in->why : objstore_why(in->store, err);
+const char *intake_error_text(struct intake *in, tc_err err) {
+    return in->why[0] ? in->why : objstore_error_text(in->store, err);
 }
 
 const struct intake_counters *intake_counters(const struct intake *in) {
@@ -268,8 +268,8 @@ static void fill_reply(struct intake *in, struct intake_group *g, uint32_t repli
     choose_range(g, replica_id, uploaded, reply);
 }
 
-tc_err intake_answer(struct intake *in, uint64_t group_id, uint32_t replica_id, uint64_t last,
-                     struct intake_reply *ret_reply) {
+tc_err intake_finish_reply(struct intake *in, uint64_t group_id, uint32_t replica_id, uint64_t last,
+                           struct intake_reply *ret_reply) {
     struct intake_group *g = NULL;
     struct intake_reply reply = {0};
     TC_TRY(intake__load_group(in, group_id, &g));
@@ -321,8 +321,8 @@ static tc_err process_admitted(struct intake *in, const struct intake_offer *o,
     return TC_OK;
 }
 
-tc_err intake_take(struct intake *in, const struct intake_offer *o,
-                   struct intake_reply *ret_reply) {
+tc_err intake_handle_offer(struct intake *in, const struct intake_offer *o,
+                           struct intake_reply *ret_reply) {
     struct intake_reply reply = {0};
     if (is_malformed(o))
         return TC_EINVAL;

@@ -71,7 +71,8 @@ struct intake_offer {
 };
 
 struct intake_reply {
-    /* The reply is deferred and no other field is set. Call intake_answer after intake_flush. */
+    /* The reply is deferred and no other field is set. Call intake_finish_reply after intake_flush.
+     */
     bool waits;
     uint64_t archived; /* last archived index; if there is none, 0 or a child's base_index */
     uint64_t archived_chain;
@@ -117,7 +118,7 @@ struct intake_counters {
 struct intake *intake_new(struct objstore *store, bool compress);
 /* Let a group start a new archive even though storage nodes know of one that the store lacks. This
  * is for an operator who knows that the old archive is lost. */
-void intake_begin_anew(struct intake *in);
+void intake_reset_lost_archive(struct intake *in);
 /* Admit only offers from the cluster that owns the archive (identity.h), and do not modify the
  * archive before such an offer has arrived. Required when offers come from a running cluster. */
 void intake_require_owner(struct intake *in);
@@ -126,17 +127,16 @@ void intake_require_owner(struct intake *in);
 void intake_hold_bytes(struct intake *in, uint64_t bytes);
 void intake_free(struct intake *in);
 
-/* Process one offer. After an error ret_reply is unchanged, and intake_why returns the details.
- *   Errors   TC_EINVAL  the offer is malformed
- *            TC_ELIMIT  there are too many groups
+/* Process one offer. After an error ret_reply is unchanged, and intake_error_text returns the
+ * details. Errors   TC_EINVAL  the offer is malformed TC_ELIMIT  there are too many groups
  *            TC_ESTALE  another archiver won a race; retry
  *            TC_EAUTH  the archive belongs to another cluster
  *            TC_ECORRUPT  the newest manifest is damaged, so nothing is added to it
  *            TC_EUNAVAILABLE  the store lists less than storage nodes know is archived. Nothing is
  *              written, and the next offer checks again
  *            those of objstore: nothing was acknowledged; retry */
-TC_MUST_USE tc_err intake_take(struct intake *in, const struct intake_offer *offer,
-                               struct intake_reply *ret_reply);
+TC_MUST_USE tc_err intake_handle_offer(struct intake *in, const struct intake_offer *offer,
+                                       struct intake_reply *ret_reply);
 
 /* Return true if intake_flush should be called now, because the pending entries fill a bundle or a
  * caller is waiting for some of them. */
@@ -149,8 +149,8 @@ TC_MUST_USE tc_err intake_flush(struct intake *in, uint64_t now_ms);
 /* Build the deferred reply to an upload whose last index was `last`.
  *   Errors   TC_ESTALE  the entries are not archived; retry
  *            those of archive_manifest_load */
-TC_MUST_USE tc_err intake_answer(struct intake *in, uint64_t group_id, uint32_t replica_id,
-                                 uint64_t last, struct intake_reply *ret_reply);
+TC_MUST_USE tc_err intake_finish_reply(struct intake *in, uint64_t group_id, uint32_t replica_id,
+                                       uint64_t last, struct intake_reply *ret_reply);
 /* Run one step of background maintenance: compact one group's tail into a segment, or delete a few
  * old bundles. Return false if there is nothing to do or the step failed. Call this about once a
  * second, because each call also makes the next offer check for a restore. */
@@ -167,7 +167,7 @@ TC_MUST_USE tc_err intake_read(struct intake *in, uint64_t group_id, uint64_t fi
                                struct tc_buf *ret_entries);
 
 /* Describe why the last call failed with err. The text is valid until the next call. */
-const char *intake_why(struct intake *in, tc_err err);
+const char *intake_error_text(struct intake *in, tc_err err);
 const struct intake_counters *intake_counters(const struct intake *in);
 
 /* Return the first invariant that the intake violates, or NULL. This walks every cached manifest,

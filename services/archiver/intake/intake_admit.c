@@ -147,7 +147,7 @@ tc_err intake__admit(struct intake *in, const struct intake_offer *o, struct int
     if (o->cluster_id == 0 && owner->proven && o->segment.group_id != SYSTEM_GID)
         return TC_OK;
     TC_TRY(look_up_identity(in, o));
-    const enum archive_standing standing = owner->standing;
+    const enum archive_ownership standing = owner->standing;
     if (standing == ARCHIVE_OURS) {
         accept_owner(in, o->cluster_id);
         return TC_OK;

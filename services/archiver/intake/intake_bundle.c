@@ -18,7 +18,7 @@ enum {
 
 tc_err intake__read_bundles(struct intake *in) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
-    tc_err err = archive_tails_renew(in->tails);
+    tc_err err = archive_tails_refresh(in->tails);
     archive_bundle_key(in->tails->number, key);
     if (err == TC_OK && in->tails->number != 0 &&
         !TC_MUTANT("archiver-acks-unsynced-name")) /* its writer has synced all earlier bundles */
@@ -38,7 +38,7 @@ tc_err intake__ensure_bundles(struct intake *in) {
 
 static bool supports_if_absent(struct intake *in) {
     if (in->if_absent == INTAKE_IF_ABSENT_UNKNOWN) {
-        tc_err err = objstore_try_if_absent(in->store);
+        tc_err err = objstore_probe_if_absent(in->store);
         if (err == TC_OK || err == TC_EUNSUPPORTED)
             in->if_absent = err == TC_OK ? INTAKE_IF_ABSENT_WORKS : INTAKE_IF_ABSENT_IGNORED;
     }
@@ -253,7 +253,7 @@ static tc_err try_bundle(struct intake *in, uint64_t now_ms) {
     tc_err err = put_bundle(in, &b);
     if (err == TC_OK) {
         TC_ASSERT(b.number == in->tails->number + 1 && b.floor >= in->tails->floor);
-        archive_tails_take(in->tails, &b);
+        archive_tails_apply(in->tails, &b);
         ARCHIVE_ASSERT_VALID(archive_tails_violation(in->tails));
     }
     free(d.pieces);

@@ -44,7 +44,7 @@ struct intake_owner {
     bool disproven;      /* the system group's leader has another log than the archive */
     bool looked_up;      /* `standing` is a recent result for looked_up_id */
     uint64_t looked_up_id;
-    enum archive_standing standing;
+    enum archive_ownership standing;
 };
 
 struct intake {
@@ -56,7 +56,7 @@ struct intake {
     struct intake_owner owner;
     bool found_archive;  /* the store has an archive of at least one group */
     bool missed_archive; /* the store lacks an archive that should exist */
-    /* Why an offer failed; if empty, objstore_why has the reason. */
+    /* Why an offer failed; if empty, objstore_error_text has the reason. */
     char why[INTAKE_PROBLEM_BYTES_MAX];
     struct tc_map groups; /* group_id -> intake_group */
     struct intake_counters counters;
@@ -96,7 +96,7 @@ uint64_t intake__newest_ms(const struct intake *in, const struct intake_group *g
 /* Drop the cached manifest because it may differ from the store. It is reloaded on demand. */
 void intake__drop_manifest(struct intake_group *g);
 /* Read new bundles and reload the group's manifest.
- *   Errors   those of archive_tails_renew and intake__load_group */
+ *   Errors   those of archive_tails_refresh and intake__load_group */
 TC_MUST_USE tc_err intake__reload(struct intake *in, struct intake_group *g);
 /* Record a problem with the offering replica's log range, for the reply and the status page. */
 void intake__record_problem(struct intake_group *g, const struct intake_offer *o, const char *what,
@@ -194,7 +194,7 @@ TC_MUST_USE tc_err intake__compact_tail(struct intake *in, struct intake_group *
 /* Check the timeline if that is due, and read the bundles unless they are cached. */
 TC_MUST_USE tc_err intake__ensure_bundles(struct intake *in);
 /* Read the bundles that are not cached yet.
- *   Errors   those of archive_tails_renew */
+ *   Errors   those of archive_tails_refresh */
 TC_MUST_USE tc_err intake__read_bundles(struct intake *in);
 /* Return true if the offered entries should go into a bundle rather than a segment. */
 bool intake__should_bundle(struct intake *in, const struct intake_group *g,

@@ -107,7 +107,7 @@ static tc_err store_tail(struct intake *in, struct intake_group *g) {
     const struct archive_tail *tail = intake__tail(in, g);
     if (tail == NULL || !archive_tail_join(tail, &g->manifest))
         return TC_OK;
-    TC_TRY(archive_tail_settle(in->store, &g->manifest, in->compress));
+    TC_TRY(archive_tail_store_segment(in->store, &g->manifest, in->compress));
     in->counters.segments++;
     in->counters.segment_bytes += g->manifest.segments[g->manifest.segment_count - 1].bytes;
     return TC_OK;

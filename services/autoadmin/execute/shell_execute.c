@@ -1,7 +1,7 @@
 #include "shell_execute.h"
 
 #include "base/assert.h"
-#include "catalog/order.h"
+#include "catalog/reshape.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
 #include "shell_create.h"
@@ -91,7 +91,7 @@ static tc_err request_split(struct catalog *system, const struct plan_action *a)
     order.key = a->key.len ? (ProtobufCBinaryData){a->key.len, (uint8_t *)(uintptr_t)a->key.data}
                            : (ProtobufCBinaryData){sizeof key, key};
     order.table_id = a->table_id;
-    tc_err err = catalog_order_reshape(system, &order);
+    tc_err err = catalog_reshape_submit(system, &order);
     return err == TC_EBUSY ? TC_OK : err;
 }
 
@@ -102,7 +102,7 @@ static tc_err request_merge(struct catalog *system, const struct plan_action *a)
     order.parents = parents;
     order.n_parents = 2;
     order.table_id = a->table_id;
-    tc_err err = catalog_order_reshape(system, &order);
+    tc_err err = catalog_reshape_submit(system, &order);
     return err == TC_EBUSY ? TC_OK : err;
 }
 

@@ -2,7 +2,7 @@
 
 #include "../observe/shell_groups.h"
 #include "base/assert.h"
-#include "catalog/order.h"
+#include "catalog/reshape.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 
@@ -161,7 +161,7 @@ static bool same_counts(const Tercet__Pb__TableCount *a, const Tercet__Pb__Table
 static tc_err write_count(struct catalog *c, struct written *w, struct written *seen) {
     char name[24];
     struct tc_buf data = {0};
-    catalog_order_name(w->table_id, name);
+    catalog_reshape_record_name(w->table_id, name);
     seen->count.counted_ms = posix_wall_ms();
     seen->count.indexes = seen->list;
     proto_append(&data, &seen->count.base);
@@ -187,7 +187,7 @@ static tc_err drop_unseen(struct shell_counts *k, struct catalog *c) {
         char name[24];
         if (w->seen || w->version == 0)
             continue;
-        catalog_order_name(w->table_id, name);
+        catalog_reshape_record_name(w->table_id, name);
         err = catalog_delete(c, SYSTEM_KIND_COUNT, tc_slice_str(name), w->version);
         if (err == TC_OK)
             w->version = 0;

@@ -3,7 +3,7 @@
 #include "../execute/shell_execute_private.h"
 #include "../observe/shell_groups.h"
 #include "base/assert.h"
-#include "catalog/order.h"
+#include "catalog/reshape.h"
 #include "env/posix/posix.h"
 #include "shell_orders_private.h"
 
@@ -92,7 +92,7 @@ static tc_err record_child(const struct shell_order *o, struct catalog *c,
     char name[24];
     p.leader_replica_id = 0;
     p.leader_round = 0;
-    catalog_order_name(p.group_id, name);
+    catalog_reshape_record_name(p.group_id, name);
     tc_err err = shell_write_record(c, SYSTEM_KIND_PARTITION, tc_slice_str(name), 1, 0, &p.base);
     return err == TC_ESTALE ? TC_OK : err;
 }

@@ -3,7 +3,7 @@
 #include "../execute/shell_execute_private.h"
 #include "../observe/shell_groups.h"
 #include "base/assert.h"
-#include "catalog/order.h"
+#include "catalog/reshape.h"
 #include "env/posix/posix.h"
 #include "shell_orders_private.h"
 
@@ -73,7 +73,7 @@ static tc_err request_move(struct catalog *c, const struct shell_view *v, uint64
     order.from = (char *)(uintptr_t)v->reports[m->node_index]->node;
     order.to = (char *)(uintptr_t)v->reports[to]->node;
     order.asked_ms = posix_wall_ms();
-    catalog_order_name(group_id, name);
+    catalog_reshape_record_name(group_id, name);
     return shell_write_record(c, SYSTEM_KIND_MOVE, tc_slice_str(name), 1, 0, &order.base);
 }
 

@@ -60,7 +60,7 @@ tc_err changes__mark(struct changes *c, struct tc_slice key, const struct change
 }
 
 static tc_err open_tree(struct changes *c) {
-    const struct pass_env *env = c->config.env;
+    const struct scrub_env *env = c->config.env;
     const struct btree_opts opts = {
         .group_id = 1, .dirty_bytes_max = DIRTY_BYTES, .scratch = true, .create = true};
     char path[TC_FS_PATH_MAX];
@@ -204,14 +204,14 @@ static tc_err read_before(struct changes *c) {
     const struct changes_config *config = &c->config;
     struct restore_history *history = NULL;
     struct walk w = {.c = c};
-    TC_TRY(past_open(config->env, config->nodes, config->from_ms, &history, c->why));
+    TC_TRY(restore_history_open(config->env, config->nodes, config->from_ms, &history, c->why));
     const Tercet__Pb__TableDescriptor *d = restore_history_table(history, config->table_id);
     tc_err err = d ? changes__read_log(c, d) : TC_OK;
     restore_history_watch_locks(history, mark_locked, &w);
     restore_history_watch_alternatives(history, keep_alternative, &w);
     if (err == TC_OK)
-        err = past_items(history, config->table_id, keep_old, &w, c->why);
-    past_close(history);
+        err = restore_history_items(history, config->table_id, keep_old, &w, c->why);
+    restore_history_close(history);
     return err;
 }
 
@@ -220,16 +220,16 @@ tc_err changes_between(const struct changes_config *config, struct tc_buf *ret_w
     struct walk w = {.c = &c};
     struct restore_history *history = NULL;
     /* Open the later point first, because the archive may not have reached it yet. */
-    tc_err err = past_open(config->env, config->nodes, config->to_ms, &history, ret_why);
+    tc_err err = restore_history_open(config->env, config->nodes, config->to_ms, &history, ret_why);
     if (err == TC_OK)
         err = open_tree(&c);
     if (err == TC_OK)
         err = read_before(&c);
     if (err == TC_OK)
-        err = past_items(history, config->table_id, report_new_item, &w, ret_why);
+        err = restore_history_items(history, config->table_id, report_new_item, &w, ret_why);
     if (err == TC_OK)
         err = report_deleted_items(&c);
-    past_close(history);
+    restore_history_close(history);
     close_tree(&c);
     tc_buf_deinit(&c.key);
     return err;

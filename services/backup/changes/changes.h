@@ -1,7 +1,7 @@
 /* Lists the items of a table that differ between two points in time, from the archive alone.
  *
  * The log between the two points shows which items were written, and when. Their values are read
- * from the table's state at each point (lib/restore/past). A full export and the incremental
+ * from the table's state at each point (lib/restore/history). A full export and the incremental
  * exports that follow it therefore agree on every transaction, despite splits and merges. An item
  * that ends up with its original value is not listed, nor is one that was created and deleted
  * again.
@@ -12,7 +12,7 @@
 #ifndef TC_SERVICES_BACKUP_CHANGES_H
 #define TC_SERVICES_BACKUP_CHANGES_H
 
-#include "restore/past/past.h"
+#include "restore/history/history.h"
 
 struct change {
     struct tc_slice item;  /* the new item; empty: it was deleted */
@@ -25,22 +25,23 @@ struct change {
 typedef tc_err changes_visit(void *user, const struct change *c);
 
 struct changes_config {
-    const struct pass_env *env;
-    const struct pass_nodes *nodes;
+    const struct scrub_env *env;
+    const struct scrub_nodes *nodes;
     uint64_t table_id;
-    uint64_t from_ms; /* both times mean the end of that millisecond, as in past_open */
+    uint64_t from_ms; /* both times mean the end of that millisecond, as in restore_history_open */
     uint64_t to_ms;
     changes_visit *visit;
     bool (*may_continue)(void *user); /* called often; false aborts the walk with TC_ECLOSED */
     void *user;
 };
 
-/* Visit every changed item once, with the deleted items last. ret_why is as in past_open.
+/* Visit every changed item once, with the deleted items last. ret_why is as in
+ * restore_history_open.
  *
  * Errors  TC_ENOTFOUND  the table did not exist at one of the two times
  *         TC_ELIMIT     the table had too many partitions
  *         TC_EFULL      there is no space for the scratch file
- *         those of past_open and of visit
+ *         those of restore_history_open and of visit
  */
 TC_MUST_USE tc_err changes_between(const struct changes_config *config, struct tc_buf *ret_why);
 

@@ -51,7 +51,7 @@ static tc_err mark_lock(struct log *l, struct tc_slice key, struct tc_slice valu
     if (txn_lock_decode(value, &lock) != TC_OK)
         return TC_ECORRUPT;
     return lock.writes
-               ? changes__mark(l->c, index_key_home(key), &(struct changes_mark){.locked_us = us})
+               ? changes__mark(l->c, index_key_owner(key), &(struct changes_mark){.locked_us = us})
                : TC_OK;
 }
 

@@ -55,7 +55,7 @@ tc_err jobs__open_source(struct jobs *j, const Tercet__Pb__TableSource *s,
     struct job_record r = {.kind = SYSTEM_KIND_BACKUP, .name = tc_slice_str(s->record)};
     Tercet__Pb__BackupRecord *b = NULL;
     if (s->kind != TERCET__PB__SOURCE_KIND__SOURCE_BACKUP)
-        return past_open(&j->env, &j->nodes, s->at_ms, ret_history, ret_why);
+        return restore_history_open(&j->env, &j->nodes, s->at_ms, ret_history, ret_why);
     tc_err err = read_record(j, &r, &b);
     if (err == TC_ENOTFOUND)
         tc_buf_append_str(ret_why, "the backup has been deleted");
@@ -124,7 +124,8 @@ static tc_err make_plan(struct jobs *j, const struct job_record *r,
     f->totals = (struct restore_history_totals){.items = plan->items, .checksum = plan->checksum};
     tc_err err = restore_plan_store(j->store, r->name, plan, f->plan);
     if (err != TC_OK)
-        tc_buf_printf(why, "failed to store the restore plan: %s", objstore_why(j->store, err));
+        tc_buf_printf(why, "failed to store the restore plan: %s",
+                      objstore_error_text(j->store, err));
     restore_plan_free(plan);
     return err == TC_OK || !restore_history_is_damage(err) ? err : TC_EUNAVAILABLE;
 }

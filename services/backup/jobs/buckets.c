@@ -17,7 +17,8 @@ static bool wait_to_retry(void *user, uint32_t delay_ms, const char *why) {
     struct jobs *j = user;
     DAEMON_WARN(j->config.log, "request to a bucket failed, retrying: delay_ms=%u why=\"%s\"",
                 delay_ms, why);
-    return bell_pause(j->bell, delay_ms); /* jobs__may_continue would count the wait as progress */
+    return stop_token_sleep(j->stop_token,
+                            delay_ms); /* jobs__may_continue would count the wait as progress */
 }
 
 /* ---- which buckets may be used */
@@ -82,12 +83,12 @@ static bool find_archive(const char *archive_url, const char *location,
 
 static tc_err open_bucket(struct jobs *j, const char *location, bool create, const char *reserved,
                           struct transfer_place **ret_place) {
-    const struct archive_url_env env = {.fs = &j->fs.fs,
-                                        .clock = &j->clock.clock,
-                                        .key_id = getenv("TERCET_S3_KEY_ID"),
-                                        .secret = getenv("TERCET_S3_SECRET"),
-                                        .seed = daemon_now_ns(),
-                                        .shared = true};
+    const struct objstore_url_env env = {.fs = &j->fs.fs,
+                                         .clock = &j->clock.clock,
+                                         .key_id = getenv("TERCET_S3_KEY_ID"),
+                                         .secret = getenv("TERCET_S3_SECRET"),
+                                         .seed = daemon_now_ns(),
+                                         .shared = true};
     TC_TRY(transfer_place_open(location, create, &env, ret_place));
     struct transfer_place *place = *ret_place;
     place->retry =

@@ -123,10 +123,11 @@ static tc_err write_changes(struct export_job *x) {
 
 static tc_err write_items(struct export_job *x) {
     struct restore_history *history = NULL;
-    tc_err err = past_open(&x->jobs->env, &x->jobs->nodes, x->e->at_ms, &history, &x->why);
+    tc_err err =
+        restore_history_open(&x->jobs->env, &x->jobs->nodes, x->e->at_ms, &history, &x->why);
     if (err == TC_OK)
-        err = past_items(history, x->e->table->table_id, add_item, x, &x->why);
-    past_close(history);
+        err = restore_history_items(history, x->e->table->table_id, add_item, x, &x->why);
+    restore_history_close(history);
     return err;
 }
 

@@ -19,8 +19,8 @@ static tc_err request_ticket(struct jobs *j, const char *addr, uint64_t group_id
     request.group_id = group_id;
     request.new_ticket = true;
     proto_append(&packed, &request.base);
-    tc_err err = bell_call(j->bell, j->config.rpc, addr, "/tercet.Storage/Fill",
-                           tc_buf_slice(&packed), CALL_MS, &reply);
+    tc_err err = stop_token_call(j->stop_token, j->config.rpc, addr, "/tercet.Storage/Fill",
+                                 tc_buf_slice(&packed), CALL_MS, &reply);
     Tercet__Pb__FillReply *granted =
         err == TC_OK ? tercet__pb__fill_reply__unpack(NULL, reply.len, reply.data) : NULL;
     if (err == TC_OK && granted == NULL)

@@ -8,7 +8,7 @@ enum {
 };
 
 /* Return the lowest or highest applied index among the group's storage replicas that responded. */
-static uint64_t applied_index(const struct pass_nodes *nodes, uint64_t group_id, bool lowest) {
+static uint64_t applied_index(const struct scrub_nodes *nodes, uint64_t group_id, bool lowest) {
     uint64_t found = lowest ? UINT64_MAX : 0;
     for (size_t i = 0; i < nodes->count; i++)
         for (size_t k = 0; nodes->node[i].info && k < nodes->node[i].info->n_replicas; k++) {
@@ -20,8 +20,8 @@ static uint64_t applied_index(const struct pass_nodes *nodes, uint64_t group_id,
     return found;
 }
 
-static bool caught_up(const Tercet__Pb__TableDescriptor *d, const struct pass_nodes *loaded,
-                      const struct pass_nodes *now) {
+static bool caught_up(const Tercet__Pb__TableDescriptor *d, const struct scrub_nodes *loaded,
+                      const struct scrub_nodes *now) {
     for (size_t i = 0; i < d->n_group_ids; i++)
         if (applied_index(now, d->group_ids[i], /* lowest= */ true) <
             applied_index(loaded, d->group_ids[i], /* lowest= */ false))
@@ -30,8 +30,8 @@ static bool caught_up(const Tercet__Pb__TableDescriptor *d, const struct pass_no
 }
 
 void jobs__await_followers(struct jobs *j, const Tercet__Pb__TableDescriptor *d) {
-    struct pass_nodes loaded, now;
-    pass_nodes_ask(&j->env, j->stores.addrs, j->stores.count, &loaded);
+    struct scrub_nodes loaded, now;
+    scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, &loaded);
     const char *addrs[SCRUB_NODES_MAX];
     size_t count = 0;
     for (size_t i = 0; i < loaded.count; i++)
@@ -39,9 +39,9 @@ void jobs__await_followers(struct jobs *j, const Tercet__Pb__TableDescriptor *d)
             addrs[count++] = loaded.node[i].addr;
     bool done = caught_up(d, &loaded, &loaded);
     for (int polls = 0; !done && polls < POLLS_MAX && j->env.pause(j, POLL_MS); polls++) {
-        pass_nodes_ask(&j->env, addrs, count, &now);
+        scrub_nodes_query(&j->env, addrs, count, &now);
         done = caught_up(d, &loaded, &now);
-        pass_nodes_deinit(&now);
+        scrub_nodes_deinit(&now);
     }
-    pass_nodes_deinit(&loaded);
+    scrub_nodes_deinit(&loaded);
 }

@@ -184,7 +184,7 @@ static tc_err read_rows(struct import_job *x, const char *name, struct transfer_
         tc_err err = transfer_rows_next(rows, &row);
         if (err == TC_EEND)
             return TC_OK;
-        if (err != TC_OK && !transfer_rows_go_on(err))
+        if (err != TC_OK && !transfer_rows_can_continue(err))
             return report_unreadable(x, name, *ret_count, err, transfer_rows_why(rows));
         ++*ret_count;
         x->i->read_items++;

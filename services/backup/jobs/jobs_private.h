@@ -5,10 +5,10 @@
 #include "backup/jobs/jobs.h"
 #include "backup/queue/queue.h"
 #include "catalog/stores.h"
-#include "daemon/rpc/bell.h"
+#include "daemon/rpc/stop_token.h"
 #include "env/posix/posix.h"
 #include "proto/recovery.pb-c.h"
-#include "restore/past/past.h"
+#include "restore/history/history.h"
 #include "transfer/io/place.h"
 
 #include <pthread.h>
@@ -31,17 +31,17 @@ struct job_lease {
 /* One worker thread. It shares no connection, cache or scratch file with the others. */
 struct jobs {
     struct jobs_config config;
-    struct bell *bell;
+    struct stop_token *stop_token;
     struct posix_fs fs;
     struct posix_clock clock;
     struct objstore *store;   /* the archive; NULL: none configured */
     char dir[TC_FS_PATH_MAX]; /* for scratch files */
-    struct pass_env env;
+    struct scrub_env env;
     struct catalog_stores stores;
-    struct catalog catalog;  /* connection to `stores`, once any are known */
-    struct pass_nodes nodes; /* NodeInfo responses from the start of the attempt */
-    enum job_need serves;    /* the kind of step that this worker runs */
-    bool restore_failed;     /* set by jobs__restore for the event that ends the attempt */
+    struct catalog catalog;   /* connection to `stores`, once any are known */
+    struct scrub_nodes nodes; /* NodeInfo responses from the start of the attempt */
+    enum job_need serves;     /* the kind of step that this worker runs */
+    bool restore_failed;      /* set by jobs__restore for the event that ends the attempt */
 
     /* The rest belongs to the scheduling code. */
     struct job_runner *runner;
@@ -89,7 +89,8 @@ TC_MUST_USE tc_err jobs__fill_ticket(struct jobs *j, const char *addr, uint64_t 
 /* Return the step that jobs__backup would run next. A quick step runs without a lease, so several
  * daemons may run it at the same time. */
 enum job_need jobs__backup_needs(const Tercet__Pb__BackupRecord *b, uint64_t now_ms);
-/* Open the backup or the point in time that a table is restored from. Errors: as past_open. */
+/* Open the backup or the point in time that a table is restored from. Errors: as
+ * restore_history_open. */
 TC_MUST_USE tc_err jobs__open_source(struct jobs *j, const Tercet__Pb__TableSource *s,
                                      struct restore_history **ret_history, struct tc_buf *ret_why);
 

@@ -1,7 +1,7 @@
 /* Determines which step each kind of job record needs, and starts that step. */
 #include "backup/jobs/runner_private.h"
 
-#include "scrub/pass/owner.h"
+#include "scrub/run/owner.h"
 
 #include <stdio.h>
 
@@ -64,7 +64,7 @@ struct job_step jobs__step(enum job_kind kind, const ProtobufCMessage *message, 
 /* ---- running the step */
 
 static void query_nodes(struct jobs *j) {
-    pass_nodes_ask(&j->env, j->stores.addrs, j->stores.count, &j->nodes);
+    scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, &j->nodes);
 }
 
 /* Increment the record's version, so that no earlier worker can report the job as finished while
@@ -80,7 +80,7 @@ static bool begin_fenced(struct jobs *j, struct job_record *r, const ProtobufCMe
  * cluster's items from a misconfigured archive. */
 static bool owns_archive(struct jobs *j) {
     struct tc_buf why = {0};
-    tc_err err = j->store ? pass_owns_archive(&j->env, &j->nodes, &why) : TC_OK;
+    tc_err err = j->store ? scrub_owns_archive(&j->env, &j->nodes, &why) : TC_OK;
     if (err != TC_OK)
         DAEMON_WARN(j->config.log, "job postponed: why=\"%.*s\"",
                     TC_SLICE_ARGS(tc_buf_slice(&why)));

@@ -170,7 +170,7 @@ static void renew_all(struct jobs *keeper, struct tc_arena *arena) {
     struct job_runner *r = keeper->runner;
     uint64_t began_ms = 0;
     tc_err gate = TC_OK;
-    for (size_t i = 0; i < r->worker_count && bell_pause(keeper->bell, 0); i++) {
+    for (size_t i = 0; i < r->worker_count && stop_token_sleep(keeper->stop_token, 0); i++) {
         const struct job_lease lease = lease_of(r->workers[i]);
         if (!lease.held || lease.lost)
             continue;
@@ -193,7 +193,7 @@ static void sweep_leases(struct jobs *keeper, struct tc_arena *arena, struct tc_
     if (jobs__connect(keeper) != TC_OK ||
         catalog_read(&keeper->catalog, SYSTEM_KIND_JOB, arena, &found) != TC_OK)
         return;
-    for (size_t i = 0; i < found.count && bell_pause(keeper->bell, 0); i++) {
+    for (size_t i = 0; i < found.count && stop_token_sleep(keeper->stop_token, 0); i++) {
         const struct system_record *lease = &found.at[i];
         struct tc_slice version = tc_map_u64_key(&lease->version);
         if (tc_map_get(versions, version) == NULL ||
@@ -208,7 +208,7 @@ void *jobs__keeper_thread(void *user) {
     struct jobs *keeper = user;
     struct tc_map versions = {0};
     uint64_t swept_ms = jobs__mono_ms();
-    while (bell_pause(keeper->bell, RENEW_MS)) {
+    while (stop_token_sleep(keeper->stop_token, RENEW_MS)) {
         struct tc_arena arena = {0};
         tc_arena_init(&arena, JOBS_ARENA_BYTES);
         renew_all(keeper, &arena);

@@ -80,15 +80,15 @@ static void record_leader(struct loader *l, const char *addr, const Tercet__Pb__
 /* Return TC_EUNAVAILABLE if a partition has no leader. */
 static tc_err find_leaders(struct loader *l) {
     struct jobs *j = l->jobs;
-    struct pass_nodes nodes;
+    struct scrub_nodes nodes;
     jobs__find_stores(j);
-    pass_nodes_ask(&j->env, j->stores.addrs, j->stores.count, &nodes);
+    scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, &nodes);
     for (size_t i = 0; i < l->part_count; i++)
         l->parts[i].addr = NULL;
     for (size_t i = 0; i < nodes.count; i++)
         for (size_t k = 0; nodes.node[i].info && k < nodes.node[i].info->n_replicas; k++)
             record_leader(l, nodes.node[i].addr, nodes.node[i].info->replicas[k]);
-    pass_nodes_deinit(&nodes);
+    scrub_nodes_deinit(&nodes);
     for (size_t i = 0; i < l->part_count; i++)
         if (l->parts[i].addr == NULL)
             return TC_EUNAVAILABLE;
@@ -121,7 +121,7 @@ void loader_free(struct loader *l) {
         struct part *p = &l->parts[i];
         struct tc_buf reply = {0};
         if (p->call)
-            (void)bell_call_end(p->call, &reply); /* the job has failed */
+            (void)stop_token_call_end(p->call, &reply); /* the job has failed */
         tc_buf_deinit(&reply);
         tc_buf_deinit(&p->start);
         tc_buf_deinit(&p->end);
@@ -144,7 +144,7 @@ struct tc_slice loader_why(const struct loader *l) {
 /* Wait before the next attempt at a request that failed with err; lost counts the attempts that
  * found no working leader. Returns TC_OK if the request should be sent again. */
 static tc_err back_off(struct loader *l, const struct part *p, tc_err err, int *lost) {
-    const struct pass_env *env = &l->jobs->env;
+    const struct scrub_env *env = &l->jobs->env;
     const bool busy = err == TC_EBUSY || err == TC_EFULL || err == TC_ETHROTTLED;
     if (!env->pause(env->user, busy ? BUSY_MS : LOST_MS))
         return TC_ECLOSED;
@@ -198,8 +198,8 @@ static tc_err send_request(const struct loader *l, struct part *p, const struct 
         TC_TRY(jobs__fill_ticket(l->jobs, p->addr, p->group_id, &p->ticket));
     p->has_ticket = true;
     pack_request(p, b, first, count, &request);
-    tc_err err = bell_call_begin(l->jobs->bell, l->jobs->config.rpc, p->addr, METHOD,
-                                 tc_buf_slice(&request), CALL_MS, &p->call);
+    tc_err err = stop_token_call_begin(l->jobs->stop_token, l->jobs->config.rpc, p->addr, METHOD,
+                                       tc_buf_slice(&request), CALL_MS, &p->call);
     tc_buf_deinit(&request);
     p->call_count = count;
     return err;
@@ -209,7 +209,7 @@ static tc_err send_request(const struct loader *l, struct part *p, const struct 
  * older release and has dropped items. */
 static tc_err await_response(struct loader *l, struct part *p) {
     struct tc_buf reply = {0};
-    tc_err err = bell_call_end(p->call, &reply);
+    tc_err err = stop_token_call_end(p->call, &reply);
     p->call = NULL;
     /* A request that failed may still arrive. A new ticket keeps it from being applied later. */
     p->has_ticket = err == TC_OK || err == TC_EBUSY || err == TC_EFULL;

@@ -53,16 +53,16 @@ static tc_err fill_table(struct restore_job *r, struct tc_buf *why) {
     TC_TRY(loader_open(r->jobs, r->table, &r->loader));
     tc_err err = jobs__open_source(r->jobs, s, &history, why);
     if (err == TC_OK)
-        err = past_items(history, s->table_id, restore_item, r, why);
+        err = restore_history_items(history, s->table_id, restore_item, r, why);
     if (err == TC_OK)
         err = loader_finish(r->loader, &r->read);
-    past_close(history);
+    restore_history_close(history);
     return err;
 }
 
 /* Like fill, but reads a damaged source again, and sets why for every failure. */
 static tc_err fill_with_rereads(struct restore_job *r, struct tc_buf *why) {
-    const struct pass_env *env = &r->jobs->env;
+    const struct scrub_env *env = &r->jobs->env;
     for (int reads = 1;; reads++) {
         tc_err err = fill_table(r, why);
         const struct tc_slice of_loader = r->loader ? loader_why(r->loader) : TC_SLICE_EMPTY;

@@ -137,7 +137,7 @@ static void for_each_thread(struct job_runner *r, void (*visit)(struct jobs *j))
 }
 
 static void interrupt_thread(struct jobs *j) {
-    bell_stop(j->bell);
+    stop_token_stop(j->stop_token);
 }
 
 void jobs_halt(struct job_runner *r) {

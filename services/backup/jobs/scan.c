@@ -132,7 +132,8 @@ static tc_err scan_once(struct scan *s, struct tc_arena *arena) {
     if (jobs__mono_ms() >= s->registration_due_ms)
         TC_TRY(check_registration(s, arena));
     tc_err first = TC_OK;
-    for (size_t kind = 0; s->enabled && kind < JOB_KINDS && bell_pause(s->jobs->bell, 0); kind++) {
+    for (size_t kind = 0;
+         s->enabled && kind < JOB_KINDS && stop_token_sleep(s->jobs->stop_token, 0); kind++) {
         tc_err err = scan_kind(s, (enum job_kind)kind, arena);
         first = first != TC_OK ? first : err;
     }
@@ -143,7 +144,7 @@ void *jobs__scan_thread(void *scanner) {
     struct scan s = {.jobs = scanner};
     struct job_runner *r = s.jobs->runner;
     uint64_t wait_ms = 0;
-    while (bell_pause(s.jobs->bell, wait_ms)) {
+    while (stop_token_sleep(s.jobs->stop_token, wait_ms)) {
         struct tc_arena arena = {0};
         tc_arena_init(&arena, JOBS_ARENA_BYTES);
         tc_err err = scan_once(&s, &arena);

@@ -28,7 +28,7 @@ static void add_page(struct stored *s, const struct transfer_checksum *page, str
 /* ---- computed by the leader */
 
 static tc_err next_checksum(struct stored *s, const char *addr) {
-    const struct pass_env *env = &s->jobs->env;
+    const struct scrub_env *env = &s->jobs->env;
     Tercet__Pb__FillChecksumRequest req = TERCET__PB__FILL_CHECKSUM_REQUEST__INIT;
     struct tc_buf request = {0}, response = {0};
     req.group_id = s->group_id;

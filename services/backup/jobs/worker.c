@@ -2,7 +2,7 @@
 #include "daemon/worker.h"
 #include "backup/jobs/runner_private.h"
 #include "base/assert.h"
-#include "daemon/turns.h"
+#include "daemon/process/scheduling.h"
 #include "engine/archive/tails.h"
 #include "objstore/url.h"
 
@@ -35,7 +35,7 @@ static uint64_t own_cpu_ns(void) {
 
 static void set_low_priority(struct jobs *j, bool low) {
     if (j->low_priority != low)
-        daemon_turns_last(low);
+        daemon_sched_set_idle(low);
     j->low_priority = low;
 }
 
@@ -56,7 +56,7 @@ bool jobs__may_continue(struct jobs *j) {
             return !ended;
         /* The system group is unreachable or this process was paused. Waiting for the keeper's
          * result preserves the work done so far if no other worker has taken the job. */
-        if (!bell_pause(j->bell, UNCONFIRMED_POLL_MS))
+        if (!stop_token_sleep(j->stop_token, UNCONFIRMED_POLL_MS))
             return false;
     }
 }
@@ -86,12 +86,13 @@ void jobs__find_stores(struct jobs *j) {
 static tc_err call_node(void *user, const char *addr, const char *method, struct tc_slice request,
                         uint32_t deadline_ms, struct tc_buf *ret_reply) {
     struct jobs *j = user;
-    return bell_call(j->bell, j->config.rpc, addr, method, request, deadline_ms, ret_reply);
+    return stop_token_call(j->stop_token, j->config.rpc, addr, method, request, deadline_ms,
+                           ret_reply);
 }
 
 static bool pause_ms(void *user, uint32_t ms) {
     struct jobs *j = user;
-    return bell_pause(j->bell, ms) && jobs__may_continue(j);
+    return stop_token_sleep(j->stop_token, ms) && jobs__may_continue(j);
 }
 
 static uint64_t wall_ms(void *user) {
@@ -144,7 +145,7 @@ static void run_step(struct jobs *j, bool takeover, struct job_step *ret_next) {
         j->cpu_ns = own_cpu_ns();
         jobs__run(j, j->job->kind, &j->record, message);
         set_low_priority(j, false);
-        pass_nodes_deinit(&j->nodes);
+        scrub_nodes_deinit(&j->nodes);
         if (j->env.tails) /* jobs are too rare for the cached bundles to be worth their memory */
             archive_tails_clear(j->env.tails);
         (void)check_job(j, ret_next);
@@ -212,27 +213,27 @@ static uint32_t wait_limit_ms(const struct jobs *j, uint64_t configured_ms) {
 
 static tc_err open_worker(struct jobs *j, size_t number) {
     const struct jobs_options *o = j->config.options;
-    const struct archive_url_env env = {.fs = &j->fs.fs,
-                                        .clock = &j->clock.clock,
-                                        .key_id = getenv("TERCET_S3_KEY_ID"),
-                                        .secret = getenv("TERCET_S3_SECRET"),
-                                        .seed = daemon_now_ns() + number};
+    const struct objstore_url_env env = {.fs = &j->fs.fs,
+                                         .clock = &j->clock.clock,
+                                         .key_id = getenv("TERCET_S3_KEY_ID"),
+                                         .secret = getenv("TERCET_S3_SECRET"),
+                                         .seed = daemon_now_ns() + number};
     TC_TRY(open_scratch(j, number));
     if (o->archive[0])
-        TC_TRY(archive_url_open(o->archive, &env, &j->store));
-    j->env = (struct pass_env){.ask = call_node,
-                               .pause = pause_ms,
-                               .wall_ms = wall_ms,
-                               .user = j,
-                               .fs = &j->fs.fs,
-                               .dir = j->dir,
-                               .store = j->store,
-                               .tails = j->store ? archive_tails_new(j->store) : NULL,
-                               .apply_wait_ms = wait_limit_ms(j, o->apply_wait_ms),
-                               .archive_wait_ms = wait_limit_ms(j, o->archive_wait_ms),
-                               /* The pause after each object lets a long read notice a shutdown or
-                                * a lost lease, and counts as progress. */
-                               .pace_ms = j->serves == JOB_NEED_LONG};
+        TC_TRY(objstore_url_open(o->archive, &env, &j->store));
+    j->env = (struct scrub_env){.ask = call_node,
+                                .pause = pause_ms,
+                                .wall_ms = wall_ms,
+                                .user = j,
+                                .fs = &j->fs.fs,
+                                .dir = j->dir,
+                                .store = j->store,
+                                .tails = j->store ? archive_tails_new(j->store) : NULL,
+                                .apply_wait_ms = wait_limit_ms(j, o->apply_wait_ms),
+                                .archive_wait_ms = wait_limit_ms(j, o->archive_wait_ms),
+                                /* The pause after each object lets a long read notice a shutdown or
+                                 * a lost lease, and counts as progress. */
+                                .pace_ms = j->serves == JOB_NEED_LONG};
     return TC_OK;
 }
 
@@ -243,7 +244,7 @@ tc_err jobs__new(struct job_runner *r, enum job_need serves, size_t number, stru
     j->config = r->config;
     j->runner = r;
     j->serves = serves;
-    j->bell = bell_new();
+    j->stop_token = stop_token_new();
     posix_fs_init(&j->fs);
     posix_clock_init(&j->clock);
     catalog_stores_init(&j->stores, j->config.rpc, storage->items, storage->count);
@@ -266,6 +267,6 @@ void jobs__free(struct jobs *j) {
         return;
     archive_tails_free(j->env.tails);
     objstore_free(j->store);
-    bell_unref(j->bell);
+    stop_token_unref(j->stop_token);
     free(j);
 }

@@ -60,7 +60,7 @@ void api__request_id(struct tc_prng *ids, char ret_id[API_REQUEST_ID_CHARS + 1])
 
 static void compress_response(struct http_request *r) {
     struct tc_buf packed = {0};
-    if (http_gzip_pack(tc_buf_slice(&r->answer), &packed)) {
+    if (http_gzip_compress(tc_buf_slice(&r->answer), &packed)) {
         struct tc_buf plain = r->answer;
         r->answer = packed;
         packed = plain;
@@ -71,7 +71,7 @@ static void compress_response(struct http_request *r) {
 
 void api__respond(struct http_request *r, unsigned status, const char *type,
                   const char *request_id) {
-    if (r->answer.len >= API__GZIP_BYTES_MIN && http_gzip_wanted(r->head))
+    if (r->answer.len >= API__GZIP_BYTES_MIN && http_gzip_is_accepted(r->head))
         compress_response(r);
     uint32_t crc = (uint32_t)crc32_z(0, r->answer.data, r->answer.len);
     r->status = status;
@@ -168,7 +168,7 @@ static bool get_plain_body(struct api_request *req, struct tc_slice *ret_body) {
         return true;
     tc_err err = TC_EINVAL;
     if (http_name_eq(coding, TC_SLICE_LIT("gzip")))
-        err = http_gzip_unpack(r->body, HTTP_BODY_BYTES_MAX, &r->plain);
+        err = http_gzip_decompress(r->body, HTTP_BODY_BYTES_MAX, &r->plain);
     *ret_body = tc_buf_slice(&r->plain);
     if (err == TC_OK && !http_request_charge(r, r->plain.len))
         api_fail(req, API_SERVICE_UNAVAILABLE, "Too many large requests at once");

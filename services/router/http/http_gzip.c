@@ -27,7 +27,7 @@ static bool is_zero_weight(struct tc_slice parameter) {
     return true;
 }
 
-bool http_gzip_wanted(const struct http_head *head) {
+bool http_gzip_is_accepted(const struct http_head *head) {
     struct tc_slice list;
     if (!http_head_get(head, TC_SLICE_LIT("accept-encoding"), &list))
         return false;
@@ -40,7 +40,7 @@ bool http_gzip_wanted(const struct http_head *head) {
     return false;
 }
 
-bool http_gzip_pack(struct tc_slice bytes, struct tc_buf *out) {
+bool http_gzip_compress(struct tc_slice bytes, struct tc_buf *out) {
     z_stream z = {0};
     bool large = bytes.len >= LARGE_BYTES_MIN;
     int window = (large ? MAX_WBITS : SMALL_WINDOW_BITS) + GZIP_WRAPPER;
@@ -77,7 +77,7 @@ static tc_err unpack_step(z_stream *z, size_t left_bytes, struct tc_buf *out, bo
     return rc == Z_OK && (got > 0 || z->avail_in > 0) ? TC_OK : TC_ECORRUPT;
 }
 
-tc_err http_gzip_unpack(struct tc_slice bytes, size_t bytes_max, struct tc_buf *out) {
+tc_err http_gzip_decompress(struct tc_slice bytes, size_t bytes_max, struct tc_buf *out) {
     z_stream z = {0};
     size_t start = out->len;
     bool end = false;

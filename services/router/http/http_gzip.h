@@ -9,16 +9,17 @@
 #include "router/http/http_parser.h"
 
 /* Return true if Accept-Encoding lists gzip with a non-zero weight. */
-bool http_gzip_wanted(const struct http_head *head);
+bool http_gzip_is_accepted(const struct http_head *head);
 
 /* Compress `bytes` into one gzip member and append it to `out`. Returns false, leaving `out`
  * unchanged, if the result is not smaller. Uses 64 KiB of temporary memory, or 256 KiB for inputs
  * of 64 KiB or more. */
-bool http_gzip_pack(struct tc_slice bytes, struct tc_buf *out);
+bool http_gzip_compress(struct tc_slice bytes, struct tc_buf *out);
 
 /* Decompress one gzip member and append it to `out`. After an error, `out` contains garbage.
  *   Errors  TC_ECORRUPT  the input is not exactly one complete gzip member
  *           TC_ELIMIT    the output would exceed bytes_max */
-TC_MUST_USE tc_err http_gzip_unpack(struct tc_slice bytes, size_t bytes_max, struct tc_buf *out);
+TC_MUST_USE tc_err http_gzip_decompress(struct tc_slice bytes, size_t bytes_max,
+                                        struct tc_buf *out);
 
 #endif

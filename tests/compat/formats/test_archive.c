@@ -168,8 +168,8 @@ static void test_manifest_merged(void **state) {
 static void test_manifest_trimmed(void **state) {
     (void)state;
     struct archive_cut cut = {.first = 11, .last = 20, .chain_before = 77, .chain_after = 78};
-    struct archive_waste wastes[] = {{1700000000000u, 11, 20, 78, 0},
-                                     {1700000000001u, 15, 15, 5, 3}};
+    struct archive_garbage wastes[] = {{1700000000000u, 11, 20, 78, 0},
+                                       {1700000000001u, 15, 15, 5, 3}};
     struct archive_manifest m = {.version = 9,
                                  .group_id = GID,
                                  .table_id = 3,
@@ -222,9 +222,9 @@ static void test_manifest_sealed(void **state) {
                                  .sealed = true};
     struct archive_segment_ref s = {
         .first = 201, .last = 210, .chain_before = 77, .chain_after = 79};
-    struct archive_waste *wastes = manifest__extend(&m, MANIFEST_WASTES, 128);
+    struct archive_garbage *wastes = manifest__extend(&m, MANIFEST_GARBAGE, 128);
     for (uint64_t i = 0; i < 128; i++)
-        wastes[i] = (struct archive_waste){1700000000000u, i + 1, i + 1, 1000 + i, 0};
+        wastes[i] = (struct archive_garbage){1700000000000u, i + 1, i + 1, 1000 + i, 0};
     tc_buf_append_str(&m.table, "things");
     OK(archive_manifest_add_segment(&m, &s));
     OK(tc_fs_mkdir(sim_fs_fs(disk), "s"));
@@ -232,7 +232,7 @@ static void test_manifest_sealed(void **state) {
     OK(archive_manifest_store(o, &m));
     archive_manifest_key(GID, 9, key);
     same_object(o, key, "archive/archive-manifest-v4");
-    manifest__run_key(GID, &m.runs[MANIFEST_WASTES].at[0], key);
+    manifest__run_key(GID, &m.runs[MANIFEST_GARBAGE].at[0], key);
     assert_string_equal(
         key, "groups/0000000000000007/manifest-runs/00000000000000000009-8eeed20807b5efa7");
     same_object(o, key, "archive/archive-manifest-run-v1");

@@ -109,17 +109,17 @@ static void test_rows(void **state) {
     assert_int_equal(d.count, 4); /* local row, collection, outbox, expiry time */
     m[0] = (struct entry_mutation){ENTRY_PUT, tc_buf_slice(&key), tc_buf_slice(&item)};
     memcpy(&m[1], d.mutations, d.count * sizeof m[0]);
-    index_answer_encode(&d, &answer);
+    index_write_result_encode(&d, &answer);
     struct entry_write e = {.hlc_ns = 9, .answer = tc_buf_slice(&answer)};
     memcpy(e.request_id, "sixteen bytes id", sizeof e.request_id);
     entry_write_encode(&e, m, 1 + d.count, &body);
     golden_same("entry/entry-write-v2-outbox-v2", tc_buf_slice(&body));
     golden_read("entry/entry-write-v2", &file); /* with an outbox row of layout 1 */
     struct entry_write again;
-    struct index_answer said;
+    struct index_write_result said;
     OK(entry_write_decode(tc_buf_slice(&file), &again));
     assert_int_equal(again.mutation_count, 5);
-    OK(index_answer_decode(again.answer, &said));
+    OK(index_write_result_decode(again.answer, &said));
     assert_int_equal(said.unit_count, 2);
     assert_int_equal(said.units[1].id, 200);
     tc_arena_deinit(&scratch);
@@ -164,7 +164,7 @@ static void test_outbox(void **state) {
     golden_read("index/index-outbox-v1", &file);
     OK(index_outbox_decode(tc_buf_slice(&file), &again));
     assert_int_equal(again.count, 2);
-    assert_true(again.all && index_outbox_concerns(&again, 7));
+    assert_true(again.all && index_outbox_is_marked(&again, 7));
     assert_true(tc_slice_eq(again.refs[1].key, o.refs[1].key));
     o.all = false;
     index_outbox_mark(&o, 1);
@@ -176,8 +176,8 @@ static void test_outbox(void **state) {
     golden_same("index/index-outbox-v2", tc_buf_slice(&bytes));
     golden_read("index/index-outbox-v2", &file);
     OK(index_outbox_decode(tc_buf_slice(&file), &again));
-    assert_true(again.count == 2 && index_outbox_concerns(&again, 9));
-    assert_false(index_outbox_concerns(&again, 7));
+    assert_true(again.count == 2 && index_outbox_is_marked(&again, 9));
+    assert_false(index_outbox_is_marked(&again, 7));
     tc_buf_deinit(&bytes);
     tc_buf_deinit(&file);
 }

@@ -20,7 +20,7 @@ static void test_lock(void **state) {
     struct tc_buf key = {0}, bytes = {0}, file = {0};
     index_lock_key(S("12345678a key"), &key);
     golden_same("txn/txn-lock-key-v1", tc_buf_slice(&key));
-    assert_true(tc_slice_eq(index_key_home(tc_buf_slice(&key)), S("12345678a key")));
+    assert_true(tc_slice_eq(index_key_owner(tc_buf_slice(&key)), S("12345678a key")));
     txn_lock_encode(&l, &bytes);
     golden_same("txn/txn-lock-v1", tc_buf_slice(&bytes));
     golden_read("txn/txn-lock-v1", &file);
@@ -47,14 +47,14 @@ static void test_outcome(void **state) {
     o.parts[1] = (struct txn_part){200, S("another key"), 78};
     index_outcome_key(token, S("12345678a key"), &key);
     golden_same("txn/txn-outcome-key-v1", tc_buf_slice(&key));
-    assert_true(tc_slice_eq(index_key_home(tc_buf_slice(&key)), S("12345678a key")));
+    assert_true(tc_slice_eq(index_key_owner(tc_buf_slice(&key)), S("12345678a key")));
     txn_outcome_encode(&o, &bytes);
     golden_same("txn/txn-outcome-v1", tc_buf_slice(&bytes));
     golden_read("txn/txn-outcome-v1", &file);
     OK(txn_outcome_decode(tc_buf_slice(&file), &again));
     assert_true(again.hlc_ns == 5 && again.part_count == 2);
-    assert_true(txn_outcome_names(&again, 200, S("another key"), 78));
-    assert_false(txn_outcome_names(&again, 200, S("another key"), 79));
+    assert_true(txn_outcome_covers_lock(&again, 200, S("another key"), 78));
+    assert_false(txn_outcome_covers_lock(&again, 200, S("another key"), 79));
     tc_buf_deinit(&key);
     tc_buf_deinit(&bytes);
     tc_buf_deinit(&file);

@@ -128,7 +128,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
         known.shape = api_unbuilt_find(op->name)->shape;
     }
     struct tc_buf plain = {0};
-    if (http_gzip_unpack(body, PLAIN_BYTES_MAX, &plain) == TC_OK)
+    if (http_gzip_decompress(body, PLAIN_BYTES_MAX, &plain) == TC_OK)
         body = tc_buf_slice(&plain);
     const void *input = api_decode(&decoder, &known, body, &arena);
     TC_ASSERT((input == NULL) == (decoder.error != API_OK));

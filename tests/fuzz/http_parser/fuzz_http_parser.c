@@ -23,11 +23,11 @@ static unsigned decode_chunked_body(struct tc_slice a, struct tc_slice b, struct
 
 static void check_gzip_round_trip(struct tc_slice body) {
     struct tc_buf plain = {0}, packed = {0}, again = {0};
-    tc_err err = http_gzip_unpack(body, BODY_BYTES_MAX, &plain);
+    tc_err err = http_gzip_decompress(body, BODY_BYTES_MAX, &plain);
     TC_ASSERT(plain.len <= BODY_BYTES_MAX);
-    if (err == TC_OK && http_gzip_pack(tc_buf_slice(&plain), &packed)) {
+    if (err == TC_OK && http_gzip_compress(tc_buf_slice(&plain), &packed)) {
         TC_ASSERT(packed.len < plain.len);
-        err = http_gzip_unpack(tc_buf_slice(&packed), BODY_BYTES_MAX, &again);
+        err = http_gzip_decompress(tc_buf_slice(&packed), BODY_BYTES_MAX, &again);
         TC_ASSERT(err == TC_OK && tc_slice_eq(tc_buf_slice(&plain), tc_buf_slice(&again)));
     }
     tc_buf_deinit(&plain);
@@ -45,7 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
         TC_ASSERT(status != 0 || !(head.chunked && head.has_content_length));
         TC_ASSERT(http_head_end(tc_slice(data, end - 1), 0) == 0);
         if (status == 0)
-            (void)http_gzip_wanted(&head);
+            (void)http_gzip_is_accepted(&head);
         bytes = tc_slice_from(bytes, end);
     }
     size_t cut = bytes.len ? bytes.data[bytes.len / 2] % (bytes.len + 1) : 0;

@@ -38,7 +38,7 @@ static void fuzz_backfill(struct tc_slice bytes) {
     TC_ASSERT(index_backfill_decode(tc_buf_slice(&out), &again) == TC_OK);
     TC_ASSERT(again.done == b.done && tc_slice_eq(again.after, b.after));
     tc_buf_clear(&out);
-    index_backfill_unite(bytes, bytes, &out);
+    index_backfill_merge(bytes, bytes, &out);
     TC_ASSERT(out.len > 0);
     tc_buf_deinit(&out);
 }
@@ -47,7 +47,7 @@ static void fuzz_keys(struct tc_slice bytes) {
     struct tc_slice base;
     uint64_t seconds = 0;
     uint8_t id = 0;
-    const struct tc_slice home = index_key_home(bytes);
+    const struct tc_slice home = index_key_owner(bytes);
     TC_ASSERT(home.len <= bytes.len);
     if (index_outbox_key_decode(bytes, &base) == TC_OK)
         TC_ASSERT(tc_slice_eq(base, home));
@@ -58,16 +58,16 @@ static void fuzz_keys(struct tc_slice bytes) {
 }
 
 static void fuzz_answer(struct tc_slice bytes) {
-    static struct index_answer a, again;
+    static struct index_write_result a, again;
     static struct index_derived d;
     struct tc_buf out = {0};
-    if (index_answer_decode(bytes, &a) != TC_OK)
+    if (index_write_result_decode(bytes, &a) != TC_OK)
         return;
     d.collection_bytes = a.collection_bytes;
     d.unit_count = a.unit_count;
     memcpy(d.units, a.units, a.unit_count * sizeof a.units[0]);
-    index_answer_encode(&d, &out);
-    TC_ASSERT(index_answer_decode(tc_buf_slice(&out), &again) == TC_OK);
+    index_write_result_encode(&d, &out);
+    TC_ASSERT(index_write_result_decode(tc_buf_slice(&out), &again) == TC_OK);
     TC_ASSERT(again.unit_count == a.unit_count && again.collection_bytes == a.collection_bytes);
     tc_buf_deinit(&out);
 }

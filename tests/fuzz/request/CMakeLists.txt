@@ -3,7 +3,7 @@
 tc_fuzz(request LINK router_exec engine_store env_sim core_json DEFS MUTANTS_PER_FILE=12)
 target_sources(fuzz_request PRIVATE catalog.c generate.c generate_expression.c generate_value.c node.c)
 set(wraps route_find route_find_newest route_learn_table route_call route_call_later route_new_id
-    route_partition_end route_pass route_wall_ms route_wrote_lately admit_open admit_charge
+    route_partition_end route_cached_fencing_token route_wall_ms route_wrote_recently admit_open admit_charge
     admit_is_held_by_account daemon_now_ns sigv4_verify http_respond http_request_hung_up
     http_request_charge http_response_reserve)
 list(TRANSFORM wraps PREPEND "LINKER:--wrap=")

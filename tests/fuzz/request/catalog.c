@@ -122,13 +122,13 @@ bool __wrap_route_partition_end(struct route *r, uint64_t table_id, struct tc_sl
     return true;
 }
 
-bool __wrap_route_pass(struct route *r, uint64_t table_id, struct tc_slice key,
-                       struct route_pass *ret_pass) {
+bool __wrap_route_cached_fencing_token(struct route *r, uint64_t table_id, struct tc_slice key,
+                                       struct route_fencing_token *ret_pass) {
     (void)r, (void)table_id, (void)key, (void)ret_pass;
     return false;
 }
 
-bool __wrap_route_wrote_lately(const struct route *r, uint64_t table_id) {
+bool __wrap_route_wrote_recently(const struct route *r, uint64_t table_id) {
     (void)r, (void)table_id;
     return false;
 }

@@ -10,7 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void follow_plan(const Tercet__Pb__RestorePlan *plan) {
     struct sim_fs *fs = sim_fs_new(1);
-    struct pass_env env = {.fs = sim_fs_fs(fs), .dir = "d"};
+    struct scrub_env env = {.fs = sim_fs_fs(fs), .dir = "d"};
     struct lineage *m = NULL;
     struct reference *rows = NULL;
     struct tc_buf why = {0};

@@ -25,7 +25,7 @@ static void fuzz_gone(const Tercet__Pb__IndexRow *row) {
     struct tc_slice key = proto_slice(row->key), base;
     struct tc_buf gone = {0}, value = {0};
     uint64_t seconds = 0, version = 0;
-    TC_ASSERT(!index_key_is_auxiliary(key) && tc_slice_eq(index_key_home(key), key));
+    TC_ASSERT(!index_key_is_auxiliary(key) && tc_slice_eq(index_key_owner(key), key));
     index_expiry_key(row->version, key, &gone);
     TC_ASSERT(index_expiry_key_decode(tc_buf_slice(&gone), &seconds, &base) == TC_OK);
     TC_ASSERT(seconds == row->version && tc_slice_eq(base, key));

@@ -23,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     tc_err err;
     transfer_memory_init(&m, tc_slice(data, len));
     struct transfer_rows *rows = transfer_rows_new(&m.source, &config);
-    while ((err = transfer_rows_next(rows, &row)) == TC_OK || transfer_rows_go_on(err)) {
+    while ((err = transfer_rows_next(rows, &row)) == TC_OK || transfer_rows_can_continue(err)) {
         TC_ASSERT(row.line > 0 && row.line >= line); /* a line may hold several objects */
         line = row.line;
         if (err != TC_OK) {

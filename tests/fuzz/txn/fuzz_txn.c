@@ -25,7 +25,8 @@ static void fuzz_outcome(struct tc_slice bytes) {
     TC_ASSERT(txn_outcome_decode(tc_buf_slice(&out), &again) == TC_OK);
     TC_ASSERT(again.part_count == o.part_count && again.hlc_ns == o.hlc_ns);
     for (size_t i = 0; i < o.part_count; i++)
-        TC_ASSERT(txn_outcome_names(&again, o.parts[i].table_id, o.parts[i].key, o.parts[i].lock));
+        TC_ASSERT(
+            txn_outcome_covers_lock(&again, o.parts[i].table_id, o.parts[i].key, o.parts[i].lock));
     tc_buf_deinit(&out);
 }
 

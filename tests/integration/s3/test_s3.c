@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 static struct posix_clock system_clock;
-static struct archive_credentials credentials;
+static struct objstore_credentials credentials;
 
 static void use_key(const char *id, const char *secret) {
     (void)snprintf(credentials.key.id, sizeof credentials.key.id, "%s", id);

@@ -206,7 +206,7 @@ void sim_load_print_head(void) {
            "asks/s");
 }
 
-bool sim_load_judge(const struct sim_load *l, uint64_t asks) {
+bool sim_load_check(const struct sim_load *l, uint64_t asks) {
     const struct sim_load_row *row = l->row;
     unsigned seconds = seconds_of(row);
     double throttled = (double)l->refused / (double)(l->asked + 1);

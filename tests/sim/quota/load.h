@@ -60,6 +60,6 @@ void sim_load_offer(struct sim_load *l, uint64_t tick);
 void sim_load_print_head(void);
 /* Print the row's figures and return whether they are within its bounds. `asks` is the number of
  * reports that the routers sent. */
-bool sim_load_judge(const struct sim_load *l, uint64_t asks);
+bool sim_load_check(const struct sim_load *l, uint64_t asks);
 
 #endif

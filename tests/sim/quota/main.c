@@ -120,7 +120,7 @@ static bool run_row(const struct sim_load_row *row, uint64_t seed) {
         for (size_t i = 0; i < row->routers; i++)
             exchange_messages(&r, &r.routers[i]);
     }
-    bool fine = sim_load_judge(load, r.asks);
+    bool fine = sim_load_check(load, r.asks);
     for (size_t g = 0; g < SIM_LOAD_GACS; g++)
         quota_deinit(&r.gacs[g]);
     free(r.routers);

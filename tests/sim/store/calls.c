@@ -26,7 +26,7 @@ static void ask_memds(struct world_node *n, const struct store_effect *e) {
         tercet__pb__address_book__unpack(NULL, e->payload.len, e->payload.data);
     TC_ASSERT(asked != NULL);
     if (!away)
-        addrbook_answer(&w->where.memds, asked, w->now_ns, &answer->bytes);
+        addrbook_handle_request(&w->where.memds, asked, w->now_ns, &answer->bytes);
     tercet__pb__address_book__free_unpacked(asked, NULL);
     world_push(w, tc_prng_between(&w->where_prng, 1, 20) * WORLD_MS_NS, EVENT_PARCEL, n->id, 0,
                answer);

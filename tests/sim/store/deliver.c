@@ -25,14 +25,14 @@ static void deliver_beat(struct world_node *n, const struct world_parcel *p) {
         Tercet__Pb__NodeBeatAck *a =
             tercet__pb__node_beat_ack__unpack(NULL, p->bytes.len, p->bytes.data);
         TC_ASSERT(a != NULL);
-        store_receive_beat_ack(n->store, a);
+        store_receive_heartbeat_ack(n->store, a);
         tercet__pb__node_beat_ack__free_unpacked(a, NULL);
         return;
     }
     Tercet__Pb__NodeBeat *b = tercet__pb__node_beat__unpack(NULL, p->bytes.len, p->bytes.data);
     TC_ASSERT(b != NULL);
     world_old_beat(&n->w->nodes[p->from], n, b);
-    store_receive_beat(n->store, b);
+    store_receive_heartbeat(n->store, b);
     tercet__pb__node_beat__free_unpacked(b, NULL);
 }
 
@@ -61,7 +61,7 @@ void world_deliver_archive(struct world_node *n, const struct world_parcel *p) {
     if (p->life != n->life)
         return;
     if (p->kind == PARCEL_ARCHIVE_LOST) {
-        store_archive_lost(n->store, p->group_id);
+        store_archive_offer_failed(n->store, p->group_id);
         return;
     }
     Tercet__Pb__SegmentReply *r =

@@ -8,9 +8,9 @@
 static enum world_parcel_kind parcel_kind(enum store_effect_type type) {
     if (type == STORE_SEND_CHUNK)
         return PARCEL_CHUNK;
-    if (type == STORE_SEND_BEAT)
+    if (type == STORE_SEND_HEARTBEAT)
         return PARCEL_BEAT;
-    return type == STORE_SEND_BEAT_ACK ? PARCEL_BEAT_ACK : PARCEL_PAXOS;
+    return type == STORE_SEND_HEARTBEAT_ACK ? PARCEL_BEAT_ACK : PARCEL_PAXOS;
 }
 
 static void send_parcel(struct world_node *n, struct store_effect *e) {
@@ -105,8 +105,8 @@ void world_effects_take(struct world_node *n) {
             break;
         case STORE_SEND:
         case STORE_SEND_CHUNK:
-        case STORE_SEND_BEAT:
-        case STORE_SEND_BEAT_ACK:
+        case STORE_SEND_HEARTBEAT:
+        case STORE_SEND_HEARTBEAT_ACK:
             send_parcel(n, e);
             break;
         case STORE_PUSH:

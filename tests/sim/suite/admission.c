@@ -105,7 +105,7 @@ static int routers_main(int argc, char **argv) {
     }
     for (size_t i = 0; i < run.row->routers; i++)
         end(&run.routers[i]);
-    if (!sim_load_judge(load, run.asks))
+    if (!sim_load_check(load, run.asks))
         suite_fail(s, "%s", run.row->name);
     sim_load_free(load);
     return 0;

@@ -8,7 +8,7 @@
 #include <sys/types.h>
 
 pid_t __wrap_gettid(void);
-uint64_t __wrap_posix_starved_ns(int tid);
+uint64_t __wrap_posix_cpu_wait_ns(int tid);
 
 void suite_cpu_owe(uint64_t ns) {
     struct suite_fiber *f = suite_fiber_self();
@@ -35,6 +35,6 @@ pid_t __wrap_gettid(void) {
     return suite_fiber_cpu(suite_fiber_self())->tid;
 }
 
-uint64_t __wrap_posix_starved_ns(int tid) {
+uint64_t __wrap_posix_cpu_wait_ns(int tid) {
     return suite_fiber_starved_ns(suite_proc_self(), tid);
 }

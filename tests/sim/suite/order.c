@@ -3,7 +3,7 @@
 #include "sim/suite/ask.h"
 #include "sim/suite/errand.h"
 
-#include "catalog/order.h"
+#include "catalog/reshape.h"
 #include "core/item/item.h"
 #include "core/key/key.h"
 #include "proto/bytes.h"
@@ -78,7 +78,7 @@ static void give_split(struct suite_errand *e, struct catalog *c) {
         order.n_parents = 1;
         order.table_id = p->table_id;
         order.key = (ProtobufCBinaryData){.len = key.len, .data = key.data};
-        tc_err err = catalog_order_reshape(c, &order);
+        tc_err err = catalog_reshape_submit(c, &order);
         e->suite->order_count += err == TC_OK;
         suite_trace(e->suite, "order to split group %lu: %s", (unsigned long)group_id,
                     tc_err_name(err));
@@ -110,7 +110,7 @@ static void give_merge(struct suite_errand *e, struct catalog *c) {
     order.parents = group_ids;
     order.n_parents = 2;
     order.table_id = left->table_id;
-    tc_err err = catalog_order_reshape(c, &order);
+    tc_err err = catalog_reshape_submit(c, &order);
     e->suite->order_count += err == TC_OK;
     suite_trace(e->suite, "order to merge groups %lu and %lu: %s", (unsigned long)group_ids[0],
                 (unsigned long)group_ids[1], tc_err_name(err));

@@ -4,7 +4,7 @@
 #include "sim/suite/errand.h"
 
 #include "base/assert.h"
-#include "catalog/order.h"
+#include "catalog/reshape.h"
 #include "proto/bytes.h"
 #include "proto/table.pb-c.h"
 
@@ -25,7 +25,7 @@ static void find_open(struct suite_errand *e, const struct catalog_records *orde
         Tercet__Pb__ReshapeOrder *o = tercet__pb__reshape_order__unpack(NULL, data.len, data.data);
         if (o == NULL)
             snprintf(e->text, sizeof e->text, "an order cannot be read");
-        else if (!catalog_order_closed(o))
+        else if (!catalog_reshape_is_closed(o))
             snprintf(e->text, sizeof e->text, "the order for group %lu is at step %d: %s",
                      (unsigned long)o->parents[0], (int)o->step, o->waits);
         if (o)

@@ -4,7 +4,7 @@
 #include "engine/archive/tails.h"
 #include "env/posix/posix.h"
 #include "objstore/url.h"
-#include "restore/past/past.h"
+#include "restore/history/history.h"
 #include "rpc/unary.h"
 #include "sim/suite/ask.h"
 #include "sim/suite/client.h"
@@ -130,7 +130,7 @@ static tc_err read_tables(struct reading *r, struct catalog *c, struct restore_h
     for (r->table = 0; r->table < LEDGER_TABLES; r->table++) {
         uint64_t id;
         TC_TRY(find_table(c, suite_ledger_table(r->table), &id));
-        TC_TRY(past_items(past, id, visit, r, &r->why));
+        TC_TRY(restore_history_items(past, id, visit, r, &r->why));
     }
     return TC_OK;
 }
@@ -138,17 +138,17 @@ static tc_err read_tables(struct reading *r, struct catalog *c, struct restore_h
 static tc_err open_archive(struct reading *r) {
     posix_fs_init(&r->fs);
     posix_clock_init(&r->clock);
-    const struct archive_url_env env = {.fs = &r->fs.fs, .clock = &r->clock.clock};
+    const struct objstore_url_env env = {.fs = &r->fs.fs, .clock = &r->clock.clock};
     tc_err err = tc_fs_mkdir(&r->fs.fs, "past");
     if (err != TC_OK && err != TC_EEXISTS)
         return err;
-    return archive_url_open("dir:archive", &env, &r->store);
+    return objstore_url_open("dir:archive", &env, &r->store);
 }
 
 static void read_moment(struct suite_errand *e, struct catalog *c) {
     struct reading r = {.suite = e->suite, .rpc = c->rpc};
     struct restore_history *past = NULL;
-    struct pass_nodes nodes;
+    struct scrub_nodes nodes;
     const char *addrs[SUITE_PROCS_MAX];
     for (uint32_t i = 0; i < e->storage_count; i++)
         addrs[i] = e->addrs[i];
@@ -156,17 +156,17 @@ static void read_moment(struct suite_errand *e, struct catalog *c) {
         e->err = TC_EUNAVAILABLE;
         return;
     }
-    const struct pass_env env = {.ask = ask,
-                                 .pause = pause_ms,
-                                 .wall_ms = wall_ms,
-                                 .user = &r,
-                                 .fs = &r.fs.fs,
-                                 .dir = "past",
-                                 .store = r.store,
-                                 .tails = archive_tails_new(r.store),
-                                 .archive_wait_ms = ARCHIVE_WAIT_MS};
-    pass_nodes_ask(&env, addrs, e->storage_count, &nodes);
-    e->err = past_open(&env, &nodes, e->at_ms, &past, &r.why);
+    const struct scrub_env env = {.ask = ask,
+                                  .pause = pause_ms,
+                                  .wall_ms = wall_ms,
+                                  .user = &r,
+                                  .fs = &r.fs.fs,
+                                  .dir = "past",
+                                  .store = r.store,
+                                  .tails = archive_tails_new(r.store),
+                                  .archive_wait_ms = ARCHIVE_WAIT_MS};
+    scrub_nodes_query(&env, addrs, e->storage_count, &nodes);
+    e->err = restore_history_open(&env, &nodes, e->at_ms, &past, &r.why);
     if (e->err == TC_OK)
         e->err = read_tables(&r, c, past);
     if (e->err == TC_OK)
@@ -176,8 +176,8 @@ static void read_moment(struct suite_errand *e, struct catalog *c) {
                     tc_err_name(e->err), TC_SLICE_ARGS(tc_buf_slice(&r.why)));
     snprintf(e->text, sizeof e->text, "%s: %.*s", tc_err_name(e->err),
              TC_SLICE_ARGS(tc_buf_slice(&r.why)));
-    past_close(past);
-    pass_nodes_deinit(&nodes);
+    restore_history_close(past);
+    scrub_nodes_deinit(&nodes);
     archive_tails_free(env.tails);
     objstore_free(r.store);
     tc_buf_deinit(&r.text);

@@ -1,7 +1,7 @@
 /* Limits are found wherever systemd, Docker and Kubernetes set them. */
 #include "tests.h"
 
-#include "daemon/cgroup.h"
+#include "daemon/process/cgroup.h"
 
 #include <ftw.h>
 #include <stdio.h>

@@ -146,7 +146,7 @@ static uint64_t run_aside(void *user, void **got, size_t n, uint64_t now_ns) {
         enum job job = (enum job)((int *)got[i] - jobs);
         a->done += job == JOB_DONE;
         if (job < JOB_DONE)
-            daemon_worker_aside(a->worker, got[i], job != JOB_SLOW);
+            daemon_worker_offload(a->worker, got[i], job != JOB_SLOW);
     }
     pthread_cond_broadcast(&a->changed);
     pthread_mutex_unlock(&a->lock);

@@ -170,13 +170,13 @@ static void test_certificate_end(void **state) {
     snprintf(path, sizeof path, "/tmp/tercet-certificate-%d", getpid());
     EVP_PKEY *key = EVP_EC_gen("P-256");
     TC_ASSERT(key != NULL);
-    assert_int_equal(daemon_certificate_end_ns(""), 0);
-    assert_int_equal(daemon_certificate_end_ns(path), 0);
+    assert_int_equal(daemon_certificate_expiry_ns(""), 0);
+    assert_int_equal(daemon_certificate_expiry_ns(path), 0);
     append_certificate(path, key, 2000000000);
-    assert_int_equal(daemon_certificate_end_ns(path), INT64_C(2000000000000000000));
+    assert_int_equal(daemon_certificate_expiry_ns(path), INT64_C(2000000000000000000));
     append_certificate(path, key, 1900000000);
     append_certificate(path, key, 2100000000);
-    assert_int_equal(daemon_certificate_end_ns(path), INT64_C(1900000000000000000));
+    assert_int_equal(daemon_certificate_expiry_ns(path), INT64_C(1900000000000000000));
     EVP_PKEY_free(key);
     unlink(path);
 }

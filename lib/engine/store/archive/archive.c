@@ -118,7 +118,7 @@ static void update_archive_lag(struct replica *r, uint64_t now_ns) {
     }
 }
 
-uint64_t store_archive_late_ns(const struct store *s) {
+uint64_t store_archive_lag_ns(const struct store *s) {
     uint64_t oldest_ns = UINT64_MAX, now_ns = store__now_ns(s);
     for (size_t i = 0; i < s->replica_count && s->options.archive_required; i++) {
         const struct replica *r = s->replicas[i];
@@ -248,7 +248,7 @@ static uint64_t lost_pause_ns(struct replica *r) {
     return ((uint64_t)OFFER_PAUSE_MS << doublings) * STORE_MS_NS;
 }
 
-void store_archive_lost(struct store *s, uint64_t group_id) {
+void store_archive_offer_failed(struct store *s, uint64_t group_id) {
     struct replica *r = store__find(s, group_id);
     if (r == NULL)
         return;

@@ -47,7 +47,7 @@ static void merge_saved_addresses(struct store *s, const Tercet__Pb__AddressBook
     struct store_addresses *a = s->cluster.addresses;
     struct addrbook_place p;
     for (size_t i = 0; i < book->n_stores; i++) {
-        if (!addrbook_place_of(book->stores[i], &p))
+        if (!addrbook_decode_place(book->stores[i], &p))
             continue;
         if (!store__addresses_own(s, &p))
             (void)addrbook_reported(&a->book, &p, 0, store__now_ns(s));
@@ -258,14 +258,14 @@ static void process_address_response(struct store *s, struct tc_slice payload) {
     if (book == NULL)
         return;
     for (size_t i = 0; i < book->n_stores; i++) {
-        if (!addrbook_place_of(book->stores[i], &p))
+        if (!addrbook_decode_place(book->stores[i], &p))
             continue;
         if (store__addresses_own(s, &p))
             process_own_address(s, &p, book->stores[i]->live);
         else
-            addresses_note(s,
-                           addrbook_reported(&s->cluster.addresses->book, &p,
-                                             addrbook_spoke_ns(book->stores[i], now_ns), now_ns));
+            addresses_note(s, addrbook_reported(&s->cluster.addresses->book, &p,
+                                                addrbook_last_heard_ns(book->stores[i], now_ns),
+                                                now_ns));
     }
     tercet__pb__address_book__free_unpacked(book, NULL);
 }
@@ -309,14 +309,14 @@ void store_addresses(struct store *s, const Tercet__Pb__AddressBook *request, st
     struct addrbook_place p;
     if (a->self.addr[0])
         (void)addrbook_heard(&a->book, &a->self, now_ns);
-    bool own = request->n_stores > 0 && addrbook_place_of(request->stores[0], &p) &&
+    bool own = request->n_stores > 0 && addrbook_decode_place(request->stores[0], &p) &&
                store__addresses_own(s, &p);
     if (own) {
         process_own_address(s, &p, /* live= */ true);
         addrbook_pack(&a->book, now_ns, out);
         return;
     }
-    if (request->n_stores > 0 && addrbook_place_of(request->stores[0], &p))
+    if (request->n_stores > 0 && addrbook_decode_place(request->stores[0], &p))
         addresses_note(s, addrbook_heard(&a->book, &p, now_ns));
     addrbook_pack(&a->book, now_ns, out);
 }

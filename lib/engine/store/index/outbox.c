@@ -234,7 +234,7 @@ static tc_err add_pending(struct store_outbox *o, struct delivery *d, struct tc_
     if (o->round_ns == 0 || pending.hlc_ns < o->round_ns)
         o->round_ns = pending.hlc_ns;
     for (size_t i = 0; i < schema->def_count; i++)
-        if (schema->defs[i].global && index_outbox_concerns(&pending, schema->defs[i].id))
+        if (schema->defs[i].global && index_outbox_is_marked(&pending, schema->defs[i].id))
             add_index(d, schema, &schema->defs[i], &pending, item, base_key);
     return TC_OK;
 }

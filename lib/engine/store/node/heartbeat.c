@@ -104,7 +104,7 @@ static void send_heartbeat(struct store *s, const struct support_beat *b) {
     list_wakes(s, b, &m);
     m.crc = store__heartbeat_crc(&m);
     s->counters.beats_out++;
-    store__send(s, STORE_SEND_BEAT, addr, 0, &m.base);
+    store__send(s, STORE_SEND_HEARTBEAT, addr, 0, &m.base);
 }
 
 static void send_ack(struct store *s, const struct support_ack *a) {
@@ -124,7 +124,7 @@ static void send_ack(struct store *s, const struct support_ack *a) {
     m.share = store__overload_share(s);
     m.clock_id = s->cluster.clock_id;
     m.histories = store__peer_history_pack(s, a->to);
-    store__send(s, STORE_SEND_BEAT_ACK, addr, 0, &m.base);
+    store__send(s, STORE_SEND_HEARTBEAT_ACK, addr, 0, &m.base);
 }
 
 /* ---- receiving */
@@ -163,7 +163,7 @@ tc_err store__heartbeat_ack_decode(const Tercet__Pb__NodeBeatAck *m, struct supp
 
 /* The woken groups are notified before the acknowledgment is sent, because later heartbeats then
  * count for every group that they do not list. */
-void store_receive_beat(struct store *s, const Tercet__Pb__NodeBeat *m) {
+void store_receive_heartbeat(struct store *s, const Tercet__Pb__NodeBeat *m) {
     struct support_beat b;
     struct support_ack ack;
     tc_err err = store__heartbeat_decode(m, &b);
@@ -183,7 +183,7 @@ void store_receive_beat(struct store *s, const Tercet__Pb__NodeBeat *m) {
     send_ack(s, &ack);
 }
 
-void store_receive_beat_ack(struct store *s, const Tercet__Pb__NodeBeatAck *m) {
+void store_receive_heartbeat_ack(struct store *s, const Tercet__Pb__NodeBeatAck *m) {
     struct support_ack a;
     if (store__heartbeat_ack_decode(m, &a) != TC_OK ||
         (m->wall_ns != 0 && m->wall_crc != store__heartbeat_ack_wall_crc(m))) {

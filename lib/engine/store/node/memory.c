@@ -13,7 +13,7 @@ void store__memory_tick(struct store *s, uint64_t now_ns) {
     uint64_t loose = p.dirty_bytes - p.frozen_bytes, asked = 0;
     for (int n = 0; n < CHECKPOINTS_PER_TICK && loose > p.memory_bytes / 4 + asked; n++) {
         uint64_t bytes = 0;
-        struct replica *r = btree_pool_heavy(s->trees, &bytes);
+        struct replica *r = btree_pool_next_checkpoint(s->trees, &bytes);
         if (r == NULL)
             return;
         TC_PROBE("store: a checkpoint for want of memory");

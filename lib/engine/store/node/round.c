@@ -71,7 +71,7 @@ uint64_t store_deadline_ns(const struct store *s) {
     return store__min_ns(at, store__schedule_deadline_ns(s));
 }
 
-bool store_behind(const struct store *s) {
+bool store_has_unapplied_entries(const struct store *s) {
     return s->schedule.behind;
 }
 

@@ -35,15 +35,15 @@ void store__overload_free(struct replica *r) {
 
 /* ---- queueing delay */
 
-void store_still_waiting(struct store *s, uint64_t ns) {
+void store_report_round_progress(struct store *s, uint64_t ns) {
     struct store_overload *c = &s->request.overload;
     c->busy_ns += ns > c->round_ns ? ns - c->round_ns : 0;
     c->round_ns = ns;
 }
 
-void store_waited(struct store *s, uint64_t ns) {
+void store_report_round_time(struct store *s, uint64_t ns) {
     struct store_overload *c = &s->request.overload;
-    store_still_waiting(s, ns);
+    store_report_round_progress(s, ns);
     c->round_ns = 0;
     c->waited_ns = store__min_ns(c->waited_ns, ns);
 }

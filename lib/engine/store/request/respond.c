@@ -18,8 +18,8 @@ struct units_reply {
 };
 
 static void fill_index(struct tc_slice bytes, struct units_reply *u, Tercet__Pb__ItemReply *reply) {
-    struct index_answer a;
-    if (bytes.len == 0 || index_answer_decode(bytes, &a) != TC_OK)
+    struct index_write_result a;
+    if (bytes.len == 0 || index_write_result_decode(bytes, &a) != TC_OK)
         return;
     reply->collection_bytes = a.collection_bytes;
     for (size_t i = 0; i < a.unit_count; i++) {

@@ -116,8 +116,8 @@ static void abandon_presplit(struct store_presplit *a, const char *why) {
 static bool belongs_to_half(const struct store_presplit *a, size_t side, struct tc_slice key) {
     if (store__split_loses(key))
         return false;
-    if (tc_slice_cmp(key, index_key_after_homeless()) < 0)
-        key = index_key_home(key);
+    if (tc_slice_cmp(key, index_key_after_unhashed()) < 0)
+        key = index_key_owner(key);
     return key.len == 0 || (tc_slice_cmp(key, tc_buf_slice(&a->key)) < 0) == (side == 0);
 }
 

@@ -46,7 +46,7 @@ static tc_err add_row(struct split_rows *b, struct tc_slice key, struct tc_slice
 /* ---- rows with hash zero */
 
 static bool at_hash_zero_row(const struct split_source *from) {
-    return from->key.len > 0 && tc_slice_cmp(from->key, index_key_after_homeless()) < 0;
+    return from->key.len > 0 && tc_slice_cmp(from->key, index_key_after_unhashed()) < 0;
 }
 
 /* Return the source with the lowest hash-zero row, or NULL if no such rows remain. */
@@ -72,14 +72,14 @@ static tc_err load_backfill(struct split_rows *b, struct split_source *from) {
     if (!both)
         return TC_OK; /* one parent has not started the backfill */
     tc_buf_clear(&b->united);
-    index_backfill_unite(from->value, right->value, &b->united);
+    index_backfill_merge(from->value, right->value, &b->united);
     if (b->united.len > 0)
         err = add_row(b, from->key, tc_buf_slice(&b->united));
     return err == TC_OK ? advance_source(right) : err;
 }
 
 static tc_err load_hash_zero_row(struct split_rows *b, struct split_source *from) {
-    struct tc_slice home = index_key_home(from->key);
+    struct tc_slice home = index_key_owner(from->key);
     tc_err err = TC_OK;
     if (home.len == 0)
         err = load_backfill(b, from);
@@ -96,8 +96,8 @@ static tc_err load_hash_zero_row(struct split_rows *b, struct split_source *from
 /* Go to where the child's range begins in this source. */
 static tc_err seek_range_start(struct split_rows *b, struct split_source *from) {
     struct tc_slice start = tc_buf_slice(&b->start);
-    if (tc_slice_cmp(start, index_key_after_homeless()) < 0)
-        start = index_key_after_homeless();
+    if (tc_slice_cmp(start, index_key_after_unhashed()) < 0)
+        start = index_key_after_unhashed();
     TC_TRY(btree_snapshot_seek(from->snap, start));
     return advance_source(from);
 }

@@ -37,7 +37,7 @@ void store__schedule_recheck_all(struct store *s) {
     s->schedule.recheck_count = s->replica_count;
 }
 
-void store_press(struct store *s, bool pressed) {
+void store_set_backlogged(struct store *s, bool pressed) {
     s->schedule.backlogged = pressed;
 }
 

@@ -64,7 +64,7 @@ void store__scrub_free(struct replica *r) {
 }
 
 tc_err store__scrub_remember(struct replica *r, const struct paxos_entry *e) {
-    TC_TRY(btree_wake(r->tree));
+    TC_TRY(btree_reload(r->tree));
     if (r->scrub.marks == NULL)
         r->scrub.marks = calloc(STORE_SCRUB_MARKS_MAX, sizeof *r->scrub.marks);
     TC_ASSERT(r->scrub.marks != NULL);
@@ -115,7 +115,7 @@ tc_err store_scrub_vector(struct store *s, uint64_t group_id, uint64_t index, st
     struct btree_sums sums;
     kept_sums(mark, &sums);
     if (TC_MUTANT("scrub-at-different-indexes") &&
-        btree_wake(r->tree) == TC_OK) /* mutant: use the current state */
+        btree_reload(r->tree) == TC_OK) /* mutant: use the current state */
         btree_sums(r->tree, &sums);
     reply.sums = (uint64_t *)(uintptr_t)sums.sum;
     reply.n_sums = (size_t)2 * BTREE_BUCKET_COUNT;

@@ -5,7 +5,7 @@
 #include "engine/store/store_private.h"
 
 /* Save the current content checksums while applying a SCRUB entry.
- *   Errors   those of btree_wake */
+ *   Errors   those of btree_reload */
 TC_MUST_USE tc_err store__scrub_remember(struct replica *r, const struct paxos_entry *e);
 void store__scrub_free(struct replica *r);
 

@@ -140,7 +140,7 @@ static struct tc_blob *encode_derived(const struct write_op *op, struct entry_wr
     m[0] = *own;
     memcpy(&m[1], d->mutations, d->count * sizeof m[0]);
     if (d->unit_count > 0 || index_schema_has_local(op->r->data.schema))
-        index_answer_encode(d, &answer);
+        index_write_result_encode(d, &answer);
     w->answer = tc_buf_slice(&answer);
     struct tc_blob *blob = encode_with(op->s, w, m, 1 + d->count);
     tc_buf_deinit(&answer);

@@ -241,15 +241,15 @@ static tc_err write_one(struct txn_op *op, size_t i) {
 }
 
 void store__txn_decide(struct txn_op *op) {
-    struct txn_passes *passes = &store__txn_state(op->r)->passes;
-    struct txn_pass pass = {0};
+    struct txn_fencing *passes = &store__txn_state(op->r)->passes;
+    struct txn_fencing_token pass = {0};
     if (op->req->pass)
-        pass =
-            (struct txn_pass){op->req->pass->group_id, op->req->pass->term, op->req->pass->number};
+        pass = (struct txn_fencing_token){op->req->pass->group_id, op->req->pass->term,
+                                          op->req->pass->number};
     tc_err err = store__txn_begin_actions(op);
     if (err == TC_OK && store__txn_respond_if_decided(op))
         return;
-    if (err == TC_OK && !txn_passes_valid(passes, &pass, op->req->token.data) &&
+    if (err == TC_OK && !txn_fencing_is_valid(passes, &pass, op->req->token.data) &&
         !TC_MUTANT("decide-with-fenced-token")) {
         store__txn_respond(op, TERCET__PB__TXN_OUTCOME__TXN_FENCED, 0);
         return;
@@ -267,8 +267,8 @@ void store__txn_decide(struct txn_op *op) {
         return;
     }
     if (!TC_MUTANT("reject-without-fence"))
-        txn_passes_fence(passes,
-                         op->req->token.data); /* a duplicate of this request may be in flight */
+        txn_fencing_fence(passes,
+                          op->req->token.data); /* a duplicate of this request may be in flight */
     store__txn_fill_fencing_token(op);
     respond_rejected(op);
 }

@@ -31,7 +31,7 @@ static bool load_locks(struct replica *r) {
     btree_cursor_init(&c, r->tree);
     tc_err err = btree_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
     while (err == TC_OK && tc_slice_cmp(tc_buf_slice(&c.key), tc_buf_slice(&to)) < 0) {
-        store__txn_lock(r, index_key_home(tc_buf_slice(&c.key)));
+        store__txn_lock(r, index_key_owner(tc_buf_slice(&c.key)));
         err = btree_cursor_next(&c);
     }
     btree_cursor_deinit(&c);
@@ -54,7 +54,7 @@ static void begin_term(struct replica *r) {
     t->watch.on = false;
     (void)txn_recovery_step(&t->recovery,
                             &(struct txn_recovery_event){.type = TXN_RECOVERY_EV_TERM});
-    txn_passes_begin(&t->passes, r->group_id, t->term, r->group.term_ns);
+    txn_fencing_begin_term(&t->passes, r->group_id, t->term, r->group.term_ns);
     t->locks_known = r->data.aux.count == 0 || TC_MUTANT("leader-forgets-locks");
 }
 
@@ -70,7 +70,7 @@ void store__txn_free(struct replica *r) {
     if (r->txn.leader == NULL)
         return;
     clear_locks(r->txn.leader);
-    txn_passes_deinit(&r->txn.leader->passes);
+    txn_fencing_deinit(&r->txn.leader->passes);
     txn_recovery_deinit(&r->txn.leader->recovery);
     free(r->txn.leader);
     r->txn.leader = NULL;
@@ -123,7 +123,7 @@ enum txn_visibility store__txn_visibility(struct replica *r, struct tc_slice key
 void store__txn_applied(struct replica *r, const struct entry_mutation *m, uint64_t index) {
     struct store_txn *t = r->txn.leader;
     if (index_key_kind(m->key) == INDEX_KIND_LOCK && t->term == r->group.term_ballot) {
-        struct tc_slice key = index_key_home(m->key);
+        struct tc_slice key = index_key_owner(m->key);
         struct txn_lock lock;
         uint64_t newest = 0;
         if (m->op == ENTRY_DELETE) /* drops the key from the map unless it is locked again */

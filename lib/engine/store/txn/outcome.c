@@ -59,7 +59,7 @@ static void respond_with_outcome(struct txn_op *op, const struct txn_outcome *o)
     op->reply.hlc_ns = o->hlc_ns;
     op->reply.hash = (ProtobufCBinaryData){TXN_HASH_BYTES, (uint8_t *)(uintptr_t)o->hash};
     if (!own && !TC_MUTANT("replayed-outcome-not-fenced"))
-        txn_passes_fence(&store__txn_state(op->r)->passes, op->req->token.data);
+        txn_fencing_fence(&store__txn_state(op->r)->passes, op->req->token.data);
     store__txn_respond(
         op, own ? TERCET__PB__TXN_OUTCOME__TXN_COMMITTED : TERCET__PB__TXN_OUTCOME__TXN_BEFORE, 0);
 }
@@ -100,7 +100,7 @@ void store__txn_fence(struct txn_op *op) {
     if (store__txn_respond_if_decided(op))
         return;
     if (!TC_MUTANT("lock-query-without-fence") || op->req->n_parts == 0)
-        txn_passes_fence(&store__txn_state(op->r)->passes, op->req->token.data);
+        txn_fencing_fence(&store__txn_state(op->r)->passes, op->req->token.data);
     store__txn_fill_fencing_token(op);
     store__txn_respond(op, TERCET__PB__TXN_OUTCOME__TXN_FENCED, 0);
 }
@@ -115,7 +115,7 @@ void store__txn_status(struct txn_op *op) {
     bool committed = err == TC_OK && memcmp(o.txid, op->req->txid.data, TXN_ID_BYTES) == 0;
     for (size_t i = 0; committed && i < op->req->n_parts; i++) {
         const Tercet__Pb__TxnPart *p = op->req->parts[i];
-        committed = txn_outcome_names(&o, p->table_id, proto_slice(p->key), p->lock);
+        committed = txn_outcome_covers_lock(&o, p->table_id, proto_slice(p->key), p->lock);
     }
     store__txn_respond(op,
                        committed ? TERCET__PB__TXN_OUTCOME__TXN_COMMITTED

@@ -94,7 +94,7 @@ static void finish_parts(struct replica *r, struct tc_slice row_key, const struc
         req.step = TERCET__PB__TXN_STEP__TXN_FINISH;
         req.commit = true;
         req.txid = req.token = (ProtobufCBinaryData){TXN_ID_BYTES, (uint8_t *)(uintptr_t)o->txid};
-        req.home_key = proto_bytes(index_key_home(row_key));
+        req.home_key = proto_bytes(index_key_owner(row_key));
         part.table_id = o->parts[i].table_id;
         part.key = proto_bytes(o->parts[i].key);
         part.lock = o->parts[i].lock;
@@ -187,7 +187,7 @@ void store__txn_tick(struct replica *r, uint64_t now_ns) {
         return;
     struct store_txn *t = store__txn_state(r);
     if (!TC_MUTANT("token-never-expires"))
-        txn_passes_tick(&t->passes, now_ns);
+        txn_fencing_tick(&t->passes, now_ns);
     struct txn_recovery_event ev = {.type = TXN_RECOVERY_EV_TICK,
                                     .now_ns = now_ns,
                                     .applied_hlc_ns = r->group.time.last_write_ns};

@@ -19,7 +19,7 @@ void *store__txn_scratch(const struct txn_op *op, size_t count, size_t size) {
 }
 
 void store__txn_fill_fencing_token(struct txn_op *op) {
-    struct txn_pass p = txn_passes_give(&store__txn_state(op->r)->passes);
+    struct txn_fencing_token p = txn_fencing_issue(&store__txn_state(op->r)->passes);
     tercet__pb__txn_pass__init(&op->pass);
     op->pass.group_id = p.group_id;
     op->pass.term = p.term;
@@ -175,8 +175,8 @@ static void run_step(struct txn_op *op) {
         store__txn_fill_fencing_token(op);
         if (op->req->token.len == TXN_ID_BYTES)
             op->reply.unfenced_ms =
-                txn_passes_unfenced_ns(&store__txn_state(op->r)->passes, op->req->token.data,
-                                       store__now_ns(op->r->store)) /
+                txn_fencing_unfenced_ns(&store__txn_state(op->r)->passes, op->req->token.data,
+                                        store__now_ns(op->r->store)) /
                 STORE_MS_NS;
         store__txn_respond(op, TERCET__PB__TXN_OUTCOME__TXN_DONE, 0);
         return;

@@ -23,7 +23,7 @@ enum {
 
 struct store_txn {
     uint64_t term;
-    struct txn_passes passes;
+    struct txn_fencing passes;
     struct tc_map locks; /* item key -> struct txn_recovery_lock; may list resolved locks */
     bool locks_known;    /* false: the rows could not be read, so any key may be locked */
     struct txn_watch {

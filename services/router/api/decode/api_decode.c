@@ -44,7 +44,7 @@ static tc_err read_string(struct api_decoder *d, const struct api_field *f, stru
 
 static tc_err read_bool(struct api_decoder *d, unsigned *at) {
     bool value;
-    tc_err err = json_truth(&d->reader, &value);
+    tc_err err = json_bool_or_string(&d->reader, &value);
     if (err != TC_OK)
         return api__json_fail(d, err, "Boolean");
     *at = value ? API_TRUE : API_FALSE;

@@ -140,7 +140,7 @@ static void clip_to_unread(struct exec_page *p, Tercet__Pb__RangeRequest *r) {
 static bool follows_own_write(const struct exec_op *op) {
     const struct exec_page *p = op->state;
     return p->index && p->index->def->global &&
-           route_wrote_lately(op->exec->route, op->table->descriptor->table_id);
+           route_wrote_recently(op->exec->route, op->table->descriptor->table_id);
 }
 
 static void send_page(struct exec_op *op) {

@@ -319,11 +319,12 @@ static void init_coordinator(struct transact *t) {
 void exec__transact_write(struct transact *t, bool throttled) {
     const struct transact_action *first = &t->actions[0];
     struct txn_event event = {.type = throttled ? TXN_EVENT_THROTTLED : TXN_EVENT_START};
-    struct route_pass cached;
+    struct route_fencing_token cached;
     struct txn_grant grant;
     init_coordinator(t);
-    if (!throttled && route_pass(t->op->exec->route, first->table->descriptor->table_id,
-                                 tc_buf_slice(&first->key), &cached)) {
+    if (!throttled &&
+        route_cached_fencing_token(t->op->exec->route, first->table->descriptor->table_id,
+                                   tc_buf_slice(&first->key), &cached)) {
         grant =
             (struct txn_grant){{cached.group_id, cached.term, cached.number}, cached.claims_tokens};
         event.grant = &grant;

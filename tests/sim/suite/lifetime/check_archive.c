@@ -35,9 +35,9 @@ static void walk_archive(void (*check)(struct walk *w, const char *key)) {
     struct walk w = {.check = check};
     char after[OBJSTORE_KEY_BYTES_MAX + 1] = "";
     sim_clock_init(&clock, 0, suite_true_ns(life.suite));
-    const struct archive_url_env env = {
+    const struct objstore_url_env env = {
         .fs = sim_fs_fs(life.suite->archive_fs), .clock = &clock.clock, .shared = true};
-    tc_err err = archive_url_open("dir:archive", &env, &w.store);
+    tc_err err = objstore_url_open("dir:archive", &env, &w.store);
     for (bool more = true; err == TC_OK && more && life_ok();) {
         tc_buf_clear(&w.keys);
         err = objstore_list(w.store, "", after[0] ? after : NULL, add_key, &w, &more);

@@ -40,7 +40,7 @@ static void clear(const char *dir) {
 
 bool restore_state_open(const char *directory, struct restore_state *ret) {
     *ret = (struct restore_state){0};
-    snprintf(ret->dir, sizeof ret->dir, "%s/" STORE_IMPORT_FOLDER, directory);
+    snprintf(ret->dir, sizeof ret->dir, "%s/" STORE_IMPORT_DIRECTORY, directory);
     return true;
 }
 

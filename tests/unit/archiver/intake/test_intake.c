@@ -97,11 +97,11 @@ static tc_err send_offer(struct rig *r, const struct log *l, uint32_t replica_id
         .format_level = r->level,
     };
     memset(ret, 0, sizeof *ret);
-    tc_err err = intake_take(r->in, &o, ret);
+    tc_err err = intake_handle_offer(r->in, &o, ret);
     ARCHIVE_ASSERT_VALID(intake_violation(r->in));
     if (err == TC_OK && ret->waits) {
         OK(intake_flush(r->in, 1));
-        err = intake_answer(r->in, GID, replica_id, last, ret);
+        err = intake_finish_reply(r->in, GID, replica_id, last, ret);
         ARCHIVE_ASSERT_VALID(intake_violation(r->in));
     }
     tc_buf_deinit(&encoded);
@@ -277,7 +277,7 @@ void test_intake_rejects_an_empty_store(void **state) {
     r.known = 20;
     other_store(&r, "empty");
     assert_int_equal(send_offer(&r, &l, 1, 0, 0, false, &reply), TC_EUNAVAILABLE);
-    assert_string_equal(intake_why(r.in, TC_EUNAVAILABLE),
+    assert_string_equal(intake_error_text(r.in, TC_EUNAVAILABLE),
                         "the object store lists no archive of group 3, but storage nodes know that "
                         "it was archived up to index 20: check the bucket and prefix in --archive, "
                         "and that no objects are missing");
@@ -287,7 +287,7 @@ void test_intake_rejects_an_empty_store(void **state) {
     /* A group that has no known archive does not start one in this store either. */
     struct intake_offer fresh = {
         .segment = {.group_id = 9}, .node = TC_SLICE_LIT("storage-1"), .replica_id = 1};
-    assert_int_equal(intake_take(r.in, &fresh, &reply), TC_EUNAVAILABLE);
+    assert_int_equal(intake_handle_offer(r.in, &fresh, &reply), TC_EUNAVAILABLE);
     struct archive_manifest m = {0};
     assert_int_equal(archive_manifest_load(r.store, GID, &m), TC_ENOTFOUND);
     other_store(&r, "s");
@@ -296,7 +296,7 @@ void test_intake_rejects_an_empty_store(void **state) {
     assert_int_equal(reply.archived, 30);
     r.known = 31; /* more than is archived */
     assert_int_equal(send_offer(&r, &l, 1, 31, 40, true, &reply), TC_EUNAVAILABLE);
-    OK(intake_take(r.in, &fresh, &reply)); /* only one group is rejected, not the store */
+    OK(intake_handle_offer(r.in, &fresh, &reply)); /* only one group is rejected, not the store */
     r.known = 30;
     rig_free(&r);
 }
@@ -308,7 +308,7 @@ void test_intake_replaces_a_lost_archive(void **state) {
     struct intake_reply reply;
     r.known = 20;
     assert_int_equal(send_offer(&r, &l, 1, 1, 10, true, &reply), TC_EUNAVAILABLE);
-    intake_begin_anew(r.in);
+    intake_reset_lost_archive(r.in);
     OK(send_offer(&r, &l, 1, 1, 10, true, &reply));
     OK(send_offer(&r, &l, 1, 11, 15, true, &reply));
     assert_int_equal(reply.archived, 15);
@@ -366,9 +366,9 @@ void test_intake_notes_both_parents(void **state) {
                              .parent_index = 7,
                              .right_group_id = 2,
                              .right_index = 10};
-    assert_int_equal(intake_take(r.in, &o, &reply), TC_EINVAL); /* not the higher of both */
+    assert_int_equal(intake_handle_offer(r.in, &o, &reply), TC_EINVAL); /* not the higher of both */
     o.base_index = 10;
-    OK(intake_take(r.in, &o, &reply));
+    OK(intake_handle_offer(r.in, &o, &reply));
     assert_int_equal(reply.archived, 20);
     OK(archive_manifest_load(r.store, GID, &m));
     assert_true(m.parent_group_id == 1 && m.parent_index == 7);

@@ -205,13 +205,13 @@ void logs_init(struct logs *l) {
     assert_int_equal(tc_fs_mkdir(fs, "d"), TC_OK);
     assert_int_equal(tc_fs_mkdir(fs, "d/archive"), TC_OK);
     assert_int_equal(objstore_dir_new(fs, "d/archive", &l->store), TC_OK);
-    l->env = (struct pass_env){.pause = pause_ms,
-                               .wall_ms = wall_ms,
-                               .user = l,
-                               .fs = fs,
-                               .dir = "d",
-                               .store = l->store,
-                               .tails = archive_tails_new(l->store)};
+    l->env = (struct scrub_env){.pause = pause_ms,
+                                .wall_ms = wall_ms,
+                                .user = l,
+                                .fs = fs,
+                                .dir = "d",
+                                .store = l->store,
+                                .tails = archive_tails_new(l->store)};
     write_table(logs_group(l, SYSTEM_GID, NULL));
 }
 

@@ -14,7 +14,7 @@
 #include "core/txn/txn.h"
 #include "engine/archive/tails.h"
 #include "env/sim/sim.h"
-#include "scrub/pass/pass.h"
+#include "scrub/run/run.h"
 
 enum {
     LOGS_TABLE = 3,
@@ -32,8 +32,8 @@ struct logs_group {
 struct logs {
     struct sim_fs *fs;
     struct objstore *store;
-    struct pass_env env;
-    struct pass_nodes nodes; /* empty */
+    struct scrub_env env;
+    struct scrub_nodes nodes; /* empty */
     struct logs_group group[LOGS_GROUPS_MAX];
     size_t count;
 };

@@ -207,7 +207,7 @@ static void splits_are_followed(void **state) {
 /* A backup retains its log, and the log from there to the next snapshot is trimmed. */
 static void trimmed_log_is_not_a_gap(void **state) {
     static const uint64_t backup_ms = 10;
-    const struct archive_moments moments = {
+    const struct archive_restore_points moments = {
         .since_ms = FROM_MS, .at_ms = &backup_ms, .at_count = 1};
     const struct entry_mutation then[] = {{ENTRY_PUT, KEY("a"), TC_SLICE_LIT("old")},
                                           {ENTRY_PUT, KEY("b"), TC_SLICE_LIT("old")}};

@@ -19,7 +19,7 @@
 #include "engine/reference/reference.h"
 #include "engine/system/system.h"
 #include "env/sim/sim.h"
-#include "scrub/pass/pass.h"
+#include "scrub/run/run.h"
 
 #define OK(call) assert_int_equal(call, TC_OK)
 
@@ -64,7 +64,7 @@ struct world {
     struct sim_fs *sim;
     struct objstore *store;
     struct intake *intake;
-    struct pass_env env;
+    struct scrub_env env;
     struct paxos_mark last;
     uint64_t generation;
     uint32_t format_level; /* from 2 on, short runs are in bundles */
@@ -87,12 +87,12 @@ static void world_init(struct world *w) {
     OK(tc_fs_mkdir(sim_fs_fs(w->sim), "scratch"));
     OK(objstore_dir_new(sim_fs_fs(w->sim), "store", &w->store));
     w->intake = intake_new(w->store, /* compress= */ false);
-    w->env = (struct pass_env){.pause = always_continue,
-                               .wall_ms = wall_ms,
-                               .fs = sim_fs_fs(w->sim),
-                               .dir = "scratch",
-                               .store = w->store,
-                               .tails = archive_tails_new(w->store)};
+    w->env = (struct scrub_env){.pause = always_continue,
+                                .wall_ms = wall_ms,
+                                .fs = sim_fs_fs(w->sim),
+                                .dir = "scratch",
+                                .store = w->store,
+                                .tails = archive_tails_new(w->store)};
 }
 
 static void world_deinit(struct world *w) {
@@ -142,10 +142,10 @@ static void archive(struct world *w, uint64_t from, uint64_t count) {
                                    .replica_id = 3,
                                    .format_level = w->format_level};
     struct intake_reply reply = {0};
-    OK(intake_take(w->intake, &o, &reply));
+    OK(intake_handle_offer(w->intake, &o, &reply));
     if (reply.waits) {
         OK(intake_flush(w->intake, 1000000));
-        OK(intake_answer(w->intake, GROUP, o.replica_id, o.segment.last, &reply));
+        OK(intake_finish_reply(w->intake, GROUP, o.replica_id, o.segment.last, &reply));
     }
     assert_int_equal(reply.archived, w->last.index);
     tc_buf_deinit(&entries);
@@ -153,7 +153,7 @@ static void archive(struct world *w, uint64_t from, uint64_t count) {
 
 static struct reference *rebuild(struct world *w, uint64_t at_ms) {
     struct tc_buf why = {0};
-    struct reference *r = pass_rebuild_at(&w->env, GROUP, at_ms, &why);
+    struct reference *r = scrub_rebuild_group_at(&w->env, GROUP, at_ms, &why);
     assert_int_equal(why.len, 0);
     assert_non_null(r);
     return r;

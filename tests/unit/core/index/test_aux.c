@@ -27,10 +27,10 @@ static void rows_without_a_hash_belong_to_their_item(void **state) {
     assert_int_equal(index_key_kind(tc_buf_slice(&outbox)), INDEX_KIND_OUTBOX);
     assert_int_equal(index_key_kind(tc_buf_slice(&expiry)), INDEX_KIND_EXPIRY);
     assert_int_equal(index_key_kind(tc_buf_slice(&backfill)), INDEX_KIND_BACKFILL);
-    assert_true(tc_slice_eq(index_key_home(tc_buf_slice(&base)), tc_buf_slice(&base)));
-    assert_true(tc_slice_eq(index_key_home(tc_buf_slice(&outbox)), tc_buf_slice(&base)));
-    assert_true(tc_slice_eq(index_key_home(tc_buf_slice(&expiry)), tc_buf_slice(&base)));
-    assert_int_equal(index_key_home(tc_buf_slice(&backfill)).len, 0);
+    assert_true(tc_slice_eq(index_key_owner(tc_buf_slice(&base)), tc_buf_slice(&base)));
+    assert_true(tc_slice_eq(index_key_owner(tc_buf_slice(&outbox)), tc_buf_slice(&base)));
+    assert_true(tc_slice_eq(index_key_owner(tc_buf_slice(&expiry)), tc_buf_slice(&base)));
+    assert_int_equal(index_key_owner(tc_buf_slice(&backfill)).len, 0);
     assert_int_equal(index_outbox_key_decode(tc_buf_slice(&outbox), &got), TC_OK);
     assert_true(tc_slice_eq(got, tc_buf_slice(&base)));
     assert_int_equal(index_expiry_key_decode(tc_buf_slice(&expiry), &seconds, &got), TC_OK);
@@ -38,7 +38,7 @@ static void rows_without_a_hash_belong_to_their_item(void **state) {
     assert_int_equal(index_backfill_key_decode(tc_buf_slice(&backfill), &id), TC_OK);
     assert_int_equal(id, 9);
     assert_int_equal(index_backfill_key_decode(tc_buf_slice(&outbox), &id), TC_ECORRUPT);
-    assert_true(tc_slice_cmp(tc_buf_slice(&expiry), index_key_after_homeless()) < 0);
+    assert_true(tc_slice_cmp(tc_buf_slice(&expiry), index_key_after_unhashed()) < 0);
     tc_buf_deinit(&base);
     tc_buf_deinit(&outbox);
     tc_buf_deinit(&expiry);
@@ -81,7 +81,7 @@ static void an_outbox_row_holds_64_distinct_keys(void **state) {
     assert_int_equal(got.count, INDEX_OUTBOX_KEYS_MAX);
     assert_int_equal(got.hlc_ns, 5);
     for (unsigned id = 1; id < 256; id++)
-        assert_int_equal(index_outbox_concerns(&got, (uint8_t)id), id == 1 || id == 255);
+        assert_int_equal(index_outbox_is_marked(&got, (uint8_t)id), id == 1 || id == 255);
     for (size_t len = 0; len < out.len; len++)
         assert_int_equal(index_outbox_decode(tc_slice(out.data, len), &got), TC_ECORRUPT);
     tc_buf_deinit(&out);
@@ -95,7 +95,7 @@ static struct index_backfill merge_backfills(struct index_backfill left,
     index_backfill_encode(&left, &l);
     index_backfill_encode(&right, &r);
     tc_buf_clear(out);
-    index_backfill_unite(tc_buf_slice(&l), tc_buf_slice(&r), out);
+    index_backfill_merge(tc_buf_slice(&l), tc_buf_slice(&r), out);
     *ret_any = index_backfill_decode(tc_buf_slice(out), &b) == TC_OK;
     tc_buf_deinit(&l);
     tc_buf_deinit(&r);

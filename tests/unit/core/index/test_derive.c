@@ -151,16 +151,16 @@ static void an_outbox_row_says_which_indexes_changed(void **state) {
     const char *other = "{" KEYS ",\"g\":{\"S\":\"q\"},\"h\":{\"N\":\"1\"},\"x\":{\"S\":\"b\"}}";
     const char *moved = "{" KEYS ",\"g\":{\"S\":\"r\"},\"h\":{\"N\":\"1\"},\"x\":{\"S\":\"a\"}}";
     assert_true(outbox_of(&t, one, moved, &o));
-    assert_true(index_outbox_concerns(&o, 9) && index_outbox_concerns(&o, 200));
+    assert_true(index_outbox_is_marked(&o, 9) && index_outbox_is_marked(&o, 200));
     assert_true(outbox_of(&t, one, other, &o)); /* only index 9 projects x */
-    assert_true(index_outbox_concerns(&o, 9) && !index_outbox_concerns(&o, 200));
+    assert_true(index_outbox_is_marked(&o, 9) && !index_outbox_is_marked(&o, 200));
     struct index_outbox waits = {.hlc_ns = 1};
     index_outbox_mark(&waits, 200);
     index_outbox_encode(&waits, &row);
     t.w.outbox = tc_buf_slice(&row);
     assert_true(outbox_of(&t, one, other, &o)); /* earlier pending changes are kept */
-    assert_true(index_outbox_concerns(&o, 9) && index_outbox_concerns(&o, 200));
-    assert_false(o.all || index_outbox_concerns(&o, 1));
+    assert_true(index_outbox_is_marked(&o, 9) && index_outbox_is_marked(&o, 200));
+    assert_false(o.all || index_outbox_is_marked(&o, 1));
     waits.all = true; /* as written by an older version */
     tc_buf_clear(&row);
     index_outbox_encode(&waits, &row);
@@ -345,16 +345,16 @@ static void responses_round_trip(void **state) {
     struct index_derived d = {.collection_bytes = 1ull << 33, .unit_count = 2};
     d.units[0] = (struct index_units){1, 1};
     d.units[1] = (struct index_units){255, 800};
-    struct index_answer got;
+    struct index_write_result got;
     struct tc_buf out = {0};
-    index_answer_encode(&d, &out);
-    assert_int_equal(index_answer_decode(tc_buf_slice(&out), &got), TC_OK);
+    index_write_result_encode(&d, &out);
+    assert_int_equal(index_write_result_decode(tc_buf_slice(&out), &got), TC_OK);
     assert_int_equal(got.collection_bytes, 1ull << 33);
     assert_int_equal(got.unit_count, 2);
     assert_int_equal(got.units[1].id, 255);
     assert_int_equal(got.units[1].units, 800);
     tc_buf_append_u8(&out, 0);
-    assert_int_equal(index_answer_decode(tc_buf_slice(&out), &got), TC_ECORRUPT);
+    assert_int_equal(index_write_result_decode(tc_buf_slice(&out), &got), TC_ECORRUPT);
     tc_buf_deinit(&out);
 }
 

@@ -208,7 +208,7 @@ static void a_local_row_is_stored_with_its_item_collection(void **state) {
     assert_true(index_row_key(&s.defs[0], item, tc_buf_slice(&base), &key));
     assert_memory_equal(key.data, base.data, 8);
     assert_int_equal(index_key_kind(tc_buf_slice(&key)), INDEX_KIND_LOCAL);
-    assert_true(tc_slice_eq(index_key_home(tc_buf_slice(&key)), tc_buf_slice(&key)));
+    assert_true(tc_slice_eq(index_key_owner(tc_buf_slice(&key)), tc_buf_slice(&key)));
     index_collection_key(tc_buf_slice(&base), &collection);
     assert_int_equal(index_key_kind(tc_buf_slice(&collection)), INDEX_KIND_COLLECTION);
     assert_true(tc_slice_cmp(tc_buf_slice(&base), tc_buf_slice(&collection)) < 0);

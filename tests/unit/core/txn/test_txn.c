@@ -13,57 +13,58 @@ static const uint8_t ours[TXN_ID_BYTES] = "our token      ",
 
 static void a_fence_invalidates_earlier_fencing_tokens(void **state) {
     (void)state;
-    struct txn_passes p = {0};
-    txn_passes_begin(&p, 7, 3, 1);
-    struct txn_pass early = txn_passes_give(&p);
-    assert_true(txn_passes_valid(&p, &early, ours));
-    txn_passes_fence(&p, ours);
-    assert_false(txn_passes_valid(&p, &early, ours));
-    assert_true(txn_passes_valid(&p, &early, other));
-    struct txn_pass late = txn_passes_give(&p);
-    assert_true(txn_passes_valid(&p, &late, ours));
-    txn_passes_begin(&p, 7, 4, 1); /* the next leader */
-    assert_false(txn_passes_valid(&p, &late, other));
-    txn_passes_deinit(&p);
+    struct txn_fencing p = {0};
+    txn_fencing_begin_term(&p, 7, 3, 1);
+    struct txn_fencing_token early = txn_fencing_issue(&p);
+    assert_true(txn_fencing_is_valid(&p, &early, ours));
+    txn_fencing_fence(&p, ours);
+    assert_false(txn_fencing_is_valid(&p, &early, ours));
+    assert_true(txn_fencing_is_valid(&p, &early, other));
+    struct txn_fencing_token late = txn_fencing_issue(&p);
+    assert_true(txn_fencing_is_valid(&p, &late, ours));
+    txn_fencing_begin_term(&p, 7, 4, 1); /* the next leader */
+    assert_false(txn_fencing_is_valid(&p, &late, other));
+    txn_fencing_deinit(&p);
 }
 
 static void a_leader_tracks_the_time_without_a_fence(void **state) {
     (void)state;
-    const uint64_t half_ns = TXN_PASS_NS / 2;
-    struct txn_passes p = {0};
-    txn_passes_begin(&p, 7, 3, 10);
-    assert_int_equal(txn_passes_unfenced_ns(&p, ours, 15), 5);
-    txn_passes_fence(&p, ours);
-    assert_int_equal(txn_passes_unfenced_ns(&p, ours, 15), 0);
-    assert_int_equal(txn_passes_unfenced_ns(&p, other, 15), 5);
-    txn_passes_tick(&p, 10 + half_ns);
-    txn_passes_tick(&p, 10 + 2 * half_ns); /* the fence is old enough to be dropped */
-    assert_int_equal(txn_passes_unfenced_ns(&p, ours, 10 + 2 * half_ns), half_ns);
+    const uint64_t half_ns = TXN_FENCING_TOKEN_NS / 2;
+    struct txn_fencing p = {0};
+    txn_fencing_begin_term(&p, 7, 3, 10);
+    assert_int_equal(txn_fencing_unfenced_ns(&p, ours, 15), 5);
+    txn_fencing_fence(&p, ours);
+    assert_int_equal(txn_fencing_unfenced_ns(&p, ours, 15), 0);
+    assert_int_equal(txn_fencing_unfenced_ns(&p, other, 15), 5);
+    txn_fencing_tick(&p, 10 + half_ns);
+    txn_fencing_tick(&p, 10 + 2 * half_ns); /* the fence is old enough to be dropped */
+    assert_int_equal(txn_fencing_unfenced_ns(&p, ours, 10 + 2 * half_ns), half_ns);
     for (uint32_t i = 0; i <= 1 << 16; i++) { /* exceeds the limit on fences */
         uint8_t token[TXN_ID_BYTES] = {1};
         memcpy(&token[1], &i, sizeof i);
-        txn_passes_fence(&p, token);
+        txn_fencing_fence(&p, token);
     }
-    assert_int_equal(txn_passes_unfenced_ns(&p, other, 11 + 2 * half_ns), 0);
-    txn_passes_tick(&p, 10 + 3 * half_ns);
-    assert_int_equal(txn_passes_unfenced_ns(&p, other, 17 + 3 * half_ns), 7);
-    txn_passes_deinit(&p);
+    assert_int_equal(txn_fencing_unfenced_ns(&p, other, 11 + 2 * half_ns), 0);
+    txn_fencing_tick(&p, 10 + 3 * half_ns);
+    assert_int_equal(txn_fencing_unfenced_ns(&p, other, 17 + 3 * half_ns), 7);
+    txn_fencing_deinit(&p);
 }
 
 static void fencing_tokens_and_fences_expire(void **state) {
     (void)state;
-    struct txn_passes p = {0};
-    txn_passes_begin(&p, 7, 3, 0);
-    txn_passes_fence(&p, other);
-    txn_passes_tick(&p, TXN_PASS_NS / 2);
-    txn_passes_fence(&p, ours);
-    struct txn_pass pass = txn_passes_give(&p);
-    txn_passes_tick(&p, TXN_PASS_NS);
-    assert_true(txn_passes_valid(&p, &pass, ours)); /* valid for at least half of TXN_PASS_NS */
-    txn_passes_tick(&p, TXN_PASS_NS * 3 / 2);
-    assert_false(txn_passes_valid(&p, &pass, ours));
+    struct txn_fencing p = {0};
+    txn_fencing_begin_term(&p, 7, 3, 0);
+    txn_fencing_fence(&p, other);
+    txn_fencing_tick(&p, TXN_FENCING_TOKEN_NS / 2);
+    txn_fencing_fence(&p, ours);
+    struct txn_fencing_token pass = txn_fencing_issue(&p);
+    txn_fencing_tick(&p, TXN_FENCING_TOKEN_NS);
+    assert_true(txn_fencing_is_valid(&p, &pass,
+                                     ours)); /* valid for at least half of TXN_FENCING_TOKEN_NS */
+    txn_fencing_tick(&p, TXN_FENCING_TOKEN_NS * 3 / 2);
+    assert_false(txn_fencing_is_valid(&p, &pass, ours));
     assert_int_equal(p.fences.count, 0);
-    txn_passes_deinit(&p);
+    txn_fencing_deinit(&p);
 }
 
 static void lock_and_outcome_rows_round_trip(void **state) {
@@ -89,9 +90,9 @@ static void lock_and_outcome_rows_round_trip(void **state) {
                              .parts = {{1, TC_SLICE_LIT("a"), 8}, {2, TC_SLICE_LIT("b"), 9}}};
     txn_outcome_encode(&o, &b);
     assert_int_equal(txn_outcome_decode(tc_buf_slice(&b), &q), TC_OK);
-    assert_true(txn_outcome_names(&q, 2, TC_SLICE_LIT("b"), 9));
+    assert_true(txn_outcome_covers_lock(&q, 2, TC_SLICE_LIT("b"), 9));
     assert_false(
-        txn_outcome_names(&q, 2, TC_SLICE_LIT("b"), 8)); /* another lock of the same item */
+        txn_outcome_covers_lock(&q, 2, TC_SLICE_LIT("b"), 8)); /* another lock of the same item */
     for (size_t len = 0; len < b.len; len++)
         assert_int_equal(txn_outcome_decode(tc_slice(b.data, len), &q), TC_ECORRUPT);
     tc_buf_deinit(&b);
@@ -103,10 +104,10 @@ static void lock_and_outcome_rows_belong_to_their_item(void **state) {
     struct tc_buf key = {0};
     struct tc_slice base = TC_SLICE_LIT("\x55\x55\x55\x55\x55\x55\x55\x55\x01key");
     index_lock_key(base, &key);
-    assert_true(tc_slice_eq(index_key_home(tc_buf_slice(&key)), base));
+    assert_true(tc_slice_eq(index_key_owner(tc_buf_slice(&key)), base));
     tc_buf_clear(&key);
     index_outcome_key(ours, base, &key);
-    assert_true(tc_slice_eq(index_key_home(tc_buf_slice(&key)), base));
+    assert_true(tc_slice_eq(index_key_owner(tc_buf_slice(&key)), base));
     tc_buf_deinit(&key);
 }
 

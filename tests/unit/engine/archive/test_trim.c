@@ -63,7 +63,7 @@ static void expect_round_trip(const struct archive_manifest *m) {
 void test_trim_examples(void **state) {
     (void)state;
     struct archive_manifest m = archive_of(8);
-    struct archive_moments now = {.since_ms = 75};
+    struct archive_restore_points now = {.since_ms = 75};
     /* Without a snapshot the entire log is needed. */
     assert_false(archive_trim(&m, &now, UINT64_MAX, 1000));
     assert_true(archive_trim_needs_parents(&m, &now));
@@ -74,7 +74,7 @@ void test_trim_examples(void **state) {
     assert_false(archive_trim_needs_parents(&m, &now));
     /* One restore point, at 31. The last snapshot has not been verified. */
     const uint64_t backup = 31;
-    struct archive_moments both = {.since_ms = 75, .at_ms = &backup, .at_count = 1};
+    struct archive_restore_points both = {.since_ms = 75, .at_ms = &backup, .at_count = 1};
     assert_true(archive_trim(&m, &both, 50, 1000));
     expect_contents(&m, "21-40 51-80 | 25 50 74");
     assert_true(m.cut_count == 2 && m.waste_count == 3);
@@ -95,10 +95,10 @@ void test_trim_examples(void **state) {
     expect_round_trip(&m);
     for (size_t i = 0; i < m.waste_count; i++)
         assert_true(archive_trim_may_delete(&m, &m.wastes[i]));
-    const struct archive_waste named[] = {{0, 71, 80, 800, 0}, {0, 74, 74, 1, 2}};
+    const struct archive_garbage named[] = {{0, 71, 80, 800, 0}, {0, 74, 74, 1, 2}};
     assert_false(archive_trim_may_delete(&m, &named[0]));
     assert_false(archive_trim_may_delete(&m, &named[1]));
-    assert_true(archive_manifest_leads(&m, 70, 80) && !archive_manifest_leads(&m, 69, 80));
+    assert_true(archive_manifest_covers(&m, 70, 80) && !archive_manifest_covers(&m, 69, 80));
     /* The log can still be extended. */
     struct archive_segment_ref next = {.first = 81, .last = 90, .chain_before = 800};
     OK(archive_manifest_add_segment(&m, &next));
@@ -111,7 +111,7 @@ void test_trim_holes(void **state) {
     (void)state;
     struct archive_manifest m = archive_of(8), d = {0};
     add_snapshot(&m, 50);
-    assert_true(archive_trim(&m, &(struct archive_moments){.since_ms = 75}, UINT64_MAX, 1));
+    assert_true(archive_trim(&m, &(struct archive_restore_points){.since_ms = 75}, UINT64_MAX, 1));
     struct tc_buf object = {0}, diag = {0};
     m.cuts[0].last--;
     assert_int_equal(archive_manifest_check(&m, &diag), TC_ECORRUPT);
@@ -132,11 +132,11 @@ void test_trim_holes(void **state) {
 
 /* Return true if the state at time `at` can be restored. Entry i was written at time i. */
 static bool can_restore(const struct archive_manifest *m, uint64_t at, uint64_t sound_index) {
-    if (archive_manifest_leads(m, 0, at))
+    if (archive_manifest_covers(m, 0, at))
         return true;
     for (size_t i = 0; i < m->snapshot_count; i++)
         if (m->snapshots[i].index <= at && m->snapshots[i].index <= sound_index &&
-            archive_manifest_leads(m, m->snapshots[i].index, at))
+            archive_manifest_covers(m, m->snapshots[i].index, at))
             return true;
     return false;
 }
@@ -151,7 +151,7 @@ void test_trim_random(void **state) {
         for (uint64_t at = 1 + tc_prng_below(&prng, 40); at <= last;
              at += 1 + tc_prng_below(&prng, 40))
             add_snapshot(&m, at);
-        struct archive_moments w = {.since_ms = last, .at_ms = at_ms};
+        struct archive_restore_points w = {.since_ms = last, .at_ms = at_ms};
         for (; w.at_count < tc_prng_below(&prng, 4); w.at_count++)
             at_ms[w.at_count] = 1 + tc_prng_below(&prng, last);
         uint64_t sound = 0;

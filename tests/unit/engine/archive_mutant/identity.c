@@ -6,7 +6,7 @@
 #include "engine/archive/tails.h"
 #include "engine/archive/timeline.h"
 #include "engine/system/system.h"
-#include "scrub/pass/owner.h"
+#include "scrub/run/owner.h"
 
 enum {
     FIRST = 11,
@@ -43,8 +43,8 @@ static tc_err write_one(struct cluster *c, struct leader *l) {
     return leader_archive(l, c->archiver);
 }
 
-static enum archive_standing find_standing(const struct archive *a, uint64_t id) {
-    enum archive_standing s = ARCHIVE_UNCLAIMED;
+static enum archive_ownership find_standing(const struct archive *a, uint64_t id) {
+    enum archive_ownership s = ARCHIVE_UNCLAIMED;
     OK(archive_identity_find(a->store, id, &s));
     return s;
 }
@@ -69,7 +69,7 @@ static bool second_is_kept_out(uint64_t first_id, uint64_t second_id, const char
     out = out && leader_archive(&second.system, second.archiver) == TC_ESTALE &&
           strcmp(second.system.rejection, ARCHIVE_FOREIGN_TEXT) == 0 &&
           leader_archive(&second.fresh, second.archiver) == TC_EAUTH &&
-          strcmp(intake_why(second.archiver, TC_EAUTH), ARCHIVE_FOREIGN_TEXT) == 0;
+          strcmp(intake_error_text(second.archiver, TC_EAUTH), ARCHIVE_FOREIGN_TEXT) == 0;
     intake_hold_bytes(second.archiver, 0); /* it would turn every tail into a segment */
     out = out && !intake_maintain(second.archiver, 0) && archive_keys(&a) == keys;
     tc_mutant = NULL;
@@ -185,14 +185,14 @@ static void test_wrong_empty_bucket_is_not_claimed(void **state) {
 static tc_err check_owner(const struct archive *a, const struct leader *system, uint64_t archived,
                           uint32_t node_level) {
     Tercet__Pb__NodeInfoReply info = TERCET__PB__NODE_INFO_REPLY__INIT;
-    struct pass_nodes nodes = {.count = 2, .node[1].info = &info};
-    const struct pass_env env = {.store = a->store, .tails = archive_tails_new(a->store)};
+    struct scrub_nodes nodes = {.count = 2, .node[1].info = &info};
+    const struct scrub_env env = {.store = a->store, .tails = archive_tails_new(a->store)};
     struct tc_buf why = {0};
     info.format_level = node_level;
     info.cluster_id = system->cluster_id;
     info.system_archived = archived;
     info.system_archived_chain = system->log[archived].chain;
-    tc_err err = pass_owns_archive(&env, &nodes, &why);
+    tc_err err = scrub_owns_archive(&env, &nodes, &why);
     assert_true((err == TC_OK) == (why.len == 0));
     tc_buf_deinit(&why);
     archive_tails_free(env.tails);

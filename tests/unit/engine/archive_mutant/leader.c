@@ -120,7 +120,7 @@ tc_err leader_offer(struct leader *l, struct intake *in, uint64_t first,
                     struct intake_reply *ret_reply) {
     struct tc_buf entries = {0};
     const struct intake_offer o = entries_from(l, first, &entries);
-    tc_err err = intake_take(in, &o, ret_reply);
+    tc_err err = intake_handle_offer(in, &o, ret_reply);
     ARCHIVE_ASSERT_VALID(intake_violation(in));
     tc_buf_deinit(&entries);
     return err;
@@ -138,11 +138,11 @@ static bool apply_reply(struct leader *l, const struct intake_reply *r) {
 tc_err leader_archive(struct leader *l, struct intake *in) {
     struct intake_offer o = make_query(l);
     struct intake_reply reply;
-    TC_TRY(intake_take(in, &o, &reply));
+    TC_TRY(intake_handle_offer(in, &o, &reply));
     if (!apply_reply(l, &reply)) {
         o.rejected_index = reply.archived;
         o.rejected_chain = reply.archived_chain;
-        TC_TRY(intake_take(in, &o, &reply));
+        TC_TRY(intake_handle_offer(in, &o, &reply));
         if (!apply_reply(l, &reply))
             return TC_ESTALE;
     }
@@ -151,7 +151,7 @@ tc_err leader_archive(struct leader *l, struct intake *in) {
     TC_TRY(leader_offer(l, in, reply.archived + 1, &reply));
     if (reply.waits) {
         TC_TRY(intake_flush(in, NOW_MS));
-        TC_TRY(intake_answer(in, l->group_id, 1, l->last, &reply));
+        TC_TRY(intake_finish_reply(in, l->group_id, 1, l->last, &reply));
     }
     return apply_reply(l, &reply) ? TC_OK : TC_ESTALE;
 }
@@ -168,7 +168,7 @@ void leader_restore(struct leader *l, const struct archive *a, uint64_t index) {
     o.cluster_id = o.format_level = 0;
     o.forced_index = l->last;
     o.forced_chain = l->log[l->last].chain;
-    OK(intake_take(in, &o, &reply));
+    OK(intake_handle_offer(in, &o, &reply));
     assert_true(archive_ends_at(a, l, l->last));
     tc_buf_deinit(&entries);
     intake_free(in);

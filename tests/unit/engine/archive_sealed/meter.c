@@ -92,7 +92,7 @@ void cut_segments(struct archive_manifest *m, size_t at, size_t count) {
         qsort(m->cuts, m->cut_count, sizeof *m->cuts, by_first);
     for (size_t i = 0; i < joined; i++)
         m->wastes[m->waste_count++] =
-            (struct archive_waste){1, s[i].first, s[i].last, s[i].chain_after, 0};
+            (struct archive_garbage){1, s[i].first, s[i].last, s[i].chain_after, 0};
     m->segment_count -= joined;
     memmove(s, s + joined, (m->segment_count - at) * sizeof *s);
 }

@@ -37,7 +37,7 @@ static uint64_t archive_segment(struct meter *s, struct intake *in, uint32_t for
     struct intake_reply reply;
     struct tc_buf entries = {0};
     uint64_t before = s->manifest_bytes;
-    OK(intake_take(in, &o, &reply));
+    OK(intake_handle_offer(in, &o, &reply));
     const struct paxos_entry e = {.index = reply.archived + 1, .ballot = 1, .type = PAXOS_LEAD};
     const struct archive_entry a = {.index = e.index,
                                     .ballot = 1,
@@ -50,7 +50,7 @@ static uint64_t archive_segment(struct meter *s, struct intake *in, uint32_t for
     o.segment.chain_before = reply.archived_chain;
     o.segment.chain_after = a.chain;
     o.segment.entries = tc_buf_slice(&entries);
-    OK(intake_take(in, &o, &reply));
+    OK(intake_handle_offer(in, &o, &reply));
     assert_int_equal(reply.archived, e.index);
     tc_buf_deinit(&entries);
     return s->manifest_bytes - before;

@@ -52,8 +52,8 @@ static void checkpoint_tree(struct node *n, int i) {
 
 /* Unload the tree. The first call only clears its "recently used" flag. */
 static void unload_tree(struct btree *t) {
-    btree_rest(t);
-    btree_rest(t);
+    btree_unload_if_idle(t);
+    btree_unload_if_idle(t);
 }
 
 static void check_bounds(const struct node *n) {
@@ -93,7 +93,7 @@ static void many_trees_share_memory_and_files(void **state) {
         assert_int_equal(btree_pool_stats(n.pool).clean_bytes, 0);
         assert_int_equal(btree_pool_stats(n.pool).dirty_bytes, 0);
         for (int i = 0; i < TREES; i++) {
-            assert_int_equal(btree_wake(n.trees[i]), TC_OK);
+            assert_int_equal(btree_reload(n.trees[i]), TC_OK);
             model_assert_equal(&n.models[i], n.trees[i]);
             model_assert_verified(n.trees[i]);
         }
@@ -129,7 +129,7 @@ static void unloaded_tree_closes_its_file_and_keeps_metadata(void **state) {
     btree_close(n.trees[0]);
     open_tree(&n, 0);
     assert_int_equal(btree_durable_stamp(n.trees[0]).index, n.index);
-    assert_int_equal(btree_wake(n.trees[0]), TC_OK);
+    assert_int_equal(btree_reload(n.trees[0]), TC_OK);
     model_assert_equal(&n.models[0], n.trees[0]);
     stop_node(&n);
 }
@@ -150,7 +150,7 @@ static void files_in_use_stay_open(void **state) {
     assert_int_equal(sim_fs_open_files(n.fs), FILES + 2);
     for (int i = 0; i < TREES; i++) {
         unload_tree(n.trees[i]);
-        assert_int_equal(btree_wake(n.trees[i]), TC_OK);
+        assert_int_equal(btree_reload(n.trees[i]), TC_OK);
         model_assert_equal(&n.models[i], n.trees[i]);
     }
     for (int i = 0; i < FILES + 2; i++) {
@@ -182,7 +182,7 @@ static void tree_can_unload_after_checkpoint_on_full_disk(void **state) {
     unload_tree(n.trees[0]);
     assert_int_equal(btree_stats(n.trees[0]).cached_bytes, 0);
     sim_fs_heal(n.fs);
-    assert_int_equal(btree_wake(n.trees[0]), TC_OK);
+    assert_int_equal(btree_reload(n.trees[0]), TC_OK);
     assert_in_range(btree_stats(n.trees[0]).file_bytes, 1, before.file_bytes + BTREE_PAGE_BYTES);
     model_assert_equal(&n.models[0], n.trees[0]);
     for (int k = 0; k < 100; k++)
@@ -213,7 +213,7 @@ static void running_out_of_descriptors_loses_nothing(void **state) {
     assert_int_equal(btree_put(n.trees[2], key, key), TC_EUNAVAILABLE);
     btree_snapshot_unpin(n.trees[0], a);
     btree_snapshot_unpin(n.trees[1], b);
-    assert_int_equal(btree_wake(n.trees[2]), TC_OK);
+    assert_int_equal(btree_reload(n.trees[2]), TC_OK);
     model_assert_equal(&n.models[2], n.trees[2]);
     stop_node(&n);
 }

@@ -35,7 +35,7 @@ static tc_err fork_at(struct world *w, uint64_t at, struct intake_reply *ret) {
                              .replica_id = 1,
                              .forced_index = at + 1,
                              .forced_chain = e.chain};
-    tc_err err = intake_take(w->in[0], &o, ret);
+    tc_err err = intake_handle_offer(w->in[0], &o, ret);
     if (err == TC_OK)
         assert_string_equal(ret->problem, "");
     assert_true(err != TC_OK || (ret->archived == at + 1 && ret->archived_chain == e.chain));

@@ -96,7 +96,7 @@ static void send_offer(struct crowd *c, uint64_t id) {
                              .replica_id = 1,
                              .known_archived = g->archived,
                              .format_level = c->level};
-    OK(intake_take(c->in, &o, &reply));
+    OK(intake_handle_offer(c->in, &o, &reply));
     g->out = reply.waits;
     if (!reply.waits)
         apply_reply(c, g, &reply);
@@ -113,7 +113,7 @@ static void flush_bundle(struct crowd *c) {
         struct intake_reply reply;
         if (!g->out)
             continue;
-        OK(intake_answer(c->in, id, 1, g->archived + g->offered, &reply));
+        OK(intake_finish_reply(c->in, id, 1, g->archived + g->offered, &reply));
         apply_reply(c, g, &reply);
     }
 }

@@ -179,7 +179,7 @@ tc_err world_offer(struct world *w, size_t archiver, uint64_t group_id, uint64_t
                              .known_archived = knows ? l->acked : 0,
                              .format_level = 2};
     *ret_waits = false;
-    tc_err queried = intake_take(w->in[archiver], &o, &reply);
+    tc_err queried = intake_handle_offer(w->in[archiver], &o, &reply);
     ARCHIVE_ASSERT_VALID(intake_violation(w->in[archiver]));
     TC_TRY(queried);
     assert_true(reply.archived >= l->acked || !knows);
@@ -195,7 +195,7 @@ tc_err world_offer(struct world *w, size_t archiver, uint64_t group_id, uint64_t
     o.segment.chain_after = l->chain[last];
     o.segment.first_ms = o.segment.last_ms = w->now_ms;
     o.segment.entries = tc_buf_slice(&entries);
-    tc_err err = intake_take(w->in[archiver], &o, &reply);
+    tc_err err = intake_handle_offer(w->in[archiver], &o, &reply);
     ARCHIVE_ASSERT_VALID(intake_violation(w->in[archiver]));
     if (err == TC_OK && !reply.waits)
         note_reply(w, group_id, &reply);
@@ -215,7 +215,7 @@ tc_err world_flush(struct world *w, size_t archiver) {
     ARCHIVE_ASSERT_VALID(intake_violation(w->in[archiver]));
     for (uint64_t id = 1; id <= WORLD_GROUPS && err == TC_OK; id++) {
         struct intake_reply reply = {0};
-        if (intake_answer(w->in[archiver], id, 1, 0, &reply) == TC_OK)
+        if (intake_finish_reply(w->in[archiver], id, 1, 0, &reply) == TC_OK)
             note_reply(w, id, &reply);
     }
     return err;

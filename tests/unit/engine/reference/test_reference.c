@@ -348,10 +348,10 @@ static void snapshots_may_share_a_backfill_key(void **state) {
     assert_int_equal(reference_snapshot_item(left, tc_buf_slice(&key), TC_SLICE_LIT("x")), TC_OK);
     reference_sums(left, &sums);
     assert_int_equal(reference_snapshot_end(left, &at, &sums), TC_OK);
-    struct reference *right = reference_beside(left, 21);
+    struct reference *right = reference_new_shared(left, 21);
     assert_int_equal(reference_snapshot_item(right, tc_buf_slice(&key), TC_SLICE_LIT("x")), TC_OK);
     assert_int_equal(reference_snapshot_end(right, &at, &sums), TC_OK);
-    struct reference *other = reference_beside(left, 22);
+    struct reference *other = reference_new_shared(left, 22);
     assert_int_equal(reference_snapshot_item(other, tc_buf_slice(&key), TC_SLICE_LIT("y")), TC_OK);
     assert_int_equal(reference_snapshot_end(other, &at, &sums), TC_ECORRUPT);
     reference_free(other);

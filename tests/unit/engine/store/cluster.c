@@ -136,22 +136,22 @@ void cluster_deinit(struct cluster *c) {
 /* ---- one step of a node */
 
 static void deliver_heartbeat(struct node *n, const struct parcel *p) {
-    if (p->type == STORE_SEND_BEAT) {
+    if (p->type == STORE_SEND_HEARTBEAT) {
         Tercet__Pb__NodeBeat *b = tercet__pb__node_beat__unpack(NULL, p->bytes.len, p->bytes.data);
         assert_non_null(b);
-        store_receive_beat(n->store, b);
+        store_receive_heartbeat(n->store, b);
         tercet__pb__node_beat__free_unpacked(b, NULL);
         return;
     }
     Tercet__Pb__NodeBeatAck *a =
         tercet__pb__node_beat_ack__unpack(NULL, p->bytes.len, p->bytes.data);
     assert_non_null(a);
-    store_receive_beat_ack(n->store, a);
+    store_receive_heartbeat_ack(n->store, a);
     tercet__pb__node_beat_ack__free_unpacked(a, NULL);
 }
 
 static void deliver_parcel(struct node *n, const struct parcel *p) {
-    if (p->type == STORE_SEND_BEAT || p->type == STORE_SEND_BEAT_ACK) {
+    if (p->type == STORE_SEND_HEARTBEAT || p->type == STORE_SEND_HEARTBEAT_ACK) {
         deliver_heartbeat(n, p);
         return;
     }

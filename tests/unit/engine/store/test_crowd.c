@@ -23,7 +23,7 @@ static int write_under_delay(struct cluster *c, int overloaded, uint64_t waited_
     int refused = 0, leader = cluster_wait_leader(c);
     for (int i = 0; i < ms / STEP_MS; i++) {
         struct op put = {.op = PUT, .key = i % 10, .value = "v"};
-        store_waited(c->nodes[overloaded].store, waited_ms * MS);
+        store_report_round_time(c->nodes[overloaded].store, waited_ms * MS);
         refused += cluster_do(c, leader, &put) == TC_ETHROTTLED;
         cluster_run(c, STEP_MS);
     }
@@ -56,10 +56,10 @@ static void rounds_longer_than_a_step_count_as_waiting(void **state) {
     struct store *s = c.nodes[cluster_wait_leader(&c)].store;
     for (int round = 0; round < 10; round++) {
         for (uint64_t ms = STEP_MS; ms <= 500; ms += STEP_MS) {
-            store_still_waiting(s, ms * MS);
+            store_report_round_progress(s, ms * MS);
             cluster_run(&c, STEP_MS);
         }
-        store_waited(s, 500 * MS);
+        store_report_round_time(s, 500 * MS);
     }
     assert_true(store_room(s).share < 300);
     cluster_run(&c, 20000);
@@ -76,7 +76,7 @@ static void a_short_stall_causes_no_throttling(void **state) {
     for (int i = 0; i < 5; i++) {
         assert_int_equal(write_under_delay(&c, leader, 1, 500), 0);
         cluster_run(&c, 200);
-        store_waited(c.nodes[leader].store, 200 * MS);
+        store_report_round_time(c.nodes[leader].store, 200 * MS);
         cluster_run(&c, 100);
         assert_int_equal(store_room(c.nodes[leader].store).share, 1000);
     }
@@ -149,7 +149,7 @@ static void a_bulk_load_yields_to_clients_and_completes(void **state) {
     assert_true(store_room(c.nodes[leader].store).share < 300);
     uint64_t began_ns = tc_clock_mono_ns(c.nodes[leader].env.clock);
     for (int i = 0; i < 10; i++) {
-        store_waited(c.nodes[leader].store, 200 * MS);
+        store_report_round_time(c.nodes[leader].store, 200 * MS);
         refused += send_fill_batch(&c, leader, (i + 20) * FILL_ITEMS);
     }
     assert_true(refused > 50);

@@ -73,7 +73,7 @@ static void archive_run(struct cluster *c, struct archive *a, uint64_t ms) {
                 store_segment_next(c->nodes[n].store, &packed, &group_id) != TC_OK)
                 continue;
             if (a->down)
-                store_archive_lost(c->nodes[n].store, group_id);
+                store_archive_offer_failed(c->nodes[n].store, group_id);
             else
                 archive_offer(c, a, n, &packed, group_id);
             tc_buf_deinit(&packed);
@@ -128,7 +128,7 @@ static void the_log_is_archived_compared_and_trimmed(void **state) {
 static uint64_t archive_lag_ms(const struct cluster *c) {
     uint64_t most = 0;
     for (int n = 0; n < NODES; n++) {
-        uint64_t ms = store_archive_late_ns(c->nodes[n].store) / 1000000;
+        uint64_t ms = store_archive_lag_ns(c->nodes[n].store) / 1000000;
         most = ms > most ? ms : most;
     }
     return most;

@@ -177,7 +177,7 @@ bool violating_item_keeps_other_indexes(void) {
     holds = row_at(&key).len > 0 && holds;
     index_outbox_key(proto_slice(a.lock.key), &key);
     holds = index_outbox_decode(row_at(&key), &outbox) == TC_OK && holds &&
-            index_outbox_concerns(&outbox, 9) && !index_outbox_concerns(&outbox, 10);
+            index_outbox_is_marked(&outbox, 9) && !index_outbox_is_marked(&outbox, 10);
 
     if (holds) /* otherwise the size of the item collection is wrong, and a delete may fail */
         index_delete(&cluster, GID, ITEM("a", "x", "15", ""));

@@ -85,8 +85,8 @@ static void check_large(struct objstore *o) {
 void check_store(struct objstore *o) {
     check_keys(o);
     check_absent(o);
-    OK(objstore_try_if_absent(o));
-    OK(objstore_try_if_absent(o));
+    OK(objstore_probe_if_absent(o));
+    OK(objstore_probe_if_absent(o));
     OK(objstore_remove(o, "probe/if-absent"));
     OK(objstore_put(o, "g/1/b", TC_SLICE_LIT("banana")));
     assert_int_equal(objstore_put(o, "g/1/b", TC_SLICE_LIT("berry")), TC_EEXISTS);

@@ -14,15 +14,15 @@ void test_credentials_text(void **state) {
     (void)state;
     struct archive_key k;
     struct tc_slice text = TC_SLICE_LIT(FILE_TEXT);
-    assert_true(archive_credentials_parse(text, "default", &k));
+    assert_true(objstore_credentials_parse(text, "default", &k));
     assert_string_equal(k.id, "first");
     assert_string_equal(k.secret, "one=1");
     assert_string_equal(k.token, "");
-    assert_true(archive_credentials_parse(text, "other", &k));
+    assert_true(objstore_credentials_parse(text, "other", &k));
     assert_string_equal(k.secret, "two");
     assert_string_equal(k.token, "t/+=");
-    assert_false(archive_credentials_parse(text, "half", &k));
-    assert_false(archive_credentials_parse(text, "none", &k));
+    assert_false(objstore_credentials_parse(text, "half", &k));
+    assert_false(objstore_credentials_parse(text, "none", &k));
 }
 
 static const char *const *variables; /* name, value, ... NULL */
@@ -62,30 +62,30 @@ void test_credentials_order(void **state) {
                                       NULL};
     static const char *const SHARED[] = {"AWS_SHARED_CREDENTIALS_FILE", "keys", "AWS_PROFILE",
                                          "other", NULL};
-    struct archive_credentials c;
-    struct archive_credentials_config config = {
+    struct objstore_credentials c;
+    struct objstore_credentials_config config = {
         .fs = sim_fs_fs(disk), .clock = &clock.clock, .variable = variable};
     variables = NONE;
-    assert_int_equal(archive_credentials_find(&config, &c), TC_EINVAL);
+    assert_int_equal(objstore_credentials_find(&config, &c), TC_EINVAL);
     variables = SHARED;
-    OK(archive_credentials_find(&config, &c));
+    OK(objstore_credentials_find(&config, &c));
     assert_string_equal(c.key.id, "second");
     variables = ALL;
-    OK(archive_credentials_find(&config, &c));
+    OK(objstore_credentials_find(&config, &c));
     assert_string_equal(c.key.id, "env");
     assert_string_equal(c.key.token, "session");
     config.key_id = "own";
     config.secret = "s";
-    OK(archive_credentials_find(&config, &c));
+    OK(objstore_credentials_find(&config, &c));
     assert_string_equal(c.key.id, "own");
     assert_string_equal(c.key.token, "own session");
     config.file = "keys";
-    OK(archive_credentials_find(&config, &c));
+    OK(objstore_credentials_find(&config, &c));
     assert_string_equal(c.key.id, "first");
     config.profile = "half";
-    assert_int_equal(archive_credentials_find(&config, &c), TC_ENOTFOUND);
+    assert_int_equal(objstore_credentials_find(&config, &c), TC_ENOTFOUND);
     config.file = "no such file";
-    assert_int_equal(archive_credentials_find(&config, &c), TC_ENOTFOUND);
+    assert_int_equal(objstore_credentials_find(&config, &c), TC_ENOTFOUND);
     sim_fs_free(disk);
 }
 
@@ -95,21 +95,21 @@ void test_credentials_file_is_read_again(void **state) {
     struct sim_clock clock;
     sim_clock_init(&clock, 1, 1);
     write_file(sim_fs_fs(disk), "[default]\naws_access_key_id=a\naws_secret_access_key=b\n");
-    struct archive_credentials c;
-    struct archive_credentials_config config = {
+    struct objstore_credentials c;
+    struct objstore_credentials_config config = {
         .fs = sim_fs_fs(disk), .clock = &clock.clock, .file = "keys"};
-    OK(archive_credentials_find(&config, &c));
+    OK(objstore_credentials_find(&config, &c));
     /* Partly written. */
     write_file(sim_fs_fs(disk), "[default]\naws_access_key_id=new\naws_secret");
     clock.now_ns += 2000000000;
-    assert_string_equal(archive_credentials_now(&c)->id, "a");
+    assert_string_equal(objstore_credentials_current(&c)->id, "a");
     write_file(sim_fs_fs(disk), "[default]\naws_access_key_id=new\naws_secret_access_key=b\n");
-    assert_string_equal(archive_credentials_now(&c)->id, "a"); /* not reloaded yet */
+    assert_string_equal(objstore_credentials_current(&c)->id, "a"); /* not reloaded yet */
     clock.now_ns += 2000000000;
-    assert_string_equal(archive_credentials_now(&c)->id, "new");
-    assert_false(archive_credentials_reload(&c));
+    assert_string_equal(objstore_credentials_current(&c)->id, "new");
+    assert_false(objstore_credentials_reload(&c));
     write_file(sim_fs_fs(disk), "[default]\naws_access_key_id=newer\naws_secret_access_key=b\n");
-    assert_true(archive_credentials_reload(&c));
-    archive_credentials_wipe(&c);
+    assert_true(objstore_credentials_reload(&c));
+    objstore_credentials_wipe(&c);
     sim_fs_free(disk);
 }

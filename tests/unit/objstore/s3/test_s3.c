@@ -17,7 +17,7 @@ struct rig {
     struct canned server;
     struct canned other; /* the target of a redirect */
     struct posix_clock clock;
-    struct archive_credentials credentials;
+    struct objstore_credentials credentials;
     struct objstore *store;
 };
 
@@ -104,7 +104,7 @@ static void test_error_inside_a_200(void **state) {
     start_servers(r);
     expect_list(r, "g/a=1,", false);
     assert_int_equal(objstore_list(r->store, "g/", NULL, join_keys, NULL, &more), TC_EAUTH);
-    expect_substring(objstore_why(r->store, TC_EAUTH),
+    expect_substring(objstore_error_text(r->store, TC_EAUTH),
                      "GET returned 200 AccessDenied (told): grant the access key s3:");
     stop_servers(r);
     rig_free(r);
@@ -142,9 +142,10 @@ static void test_listings_without_progress(void **state) {
     add_response(r, "200 OK", LISTING(KEY("g/a") WHOLE));
     start_servers(r);
     assert_int_equal(objstore_list(r->store, "g/", NULL, join_keys, &got, &more), TC_EUNAVAILABLE);
-    expect_substring(objstore_why(r->store, TC_EUNAVAILABLE), "has no new continuation token");
+    expect_substring(objstore_error_text(r->store, TC_EUNAVAILABLE),
+                     "has no new continuation token");
     assert_int_equal(objstore_list(r->store, "g/", "g/a", join_keys, &got, &more), TC_EUNAVAILABLE);
-    expect_substring(objstore_why(r->store, TC_EUNAVAILABLE),
+    expect_substring(objstore_error_text(r->store, TC_EUNAVAILABLE),
                      "begins before the requested start key");
     assert_int_equal(got.len, 0);
     stop_servers(r);
@@ -182,7 +183,7 @@ static void put_once(const char *status, const char *head, const char *body, tc_
     canned_reply(&r->server, CANNED_KEEP_OPEN, status, head, body);
     start_servers(r);
     assert_int_equal(objstore_put(r->store, "a", TC_SLICE_LIT("x")), want);
-    expect_substring(objstore_why(r->store, want), why);
+    expect_substring(objstore_error_text(r->store, want), why);
     stop_servers(r);
     rig_free(r);
 }
@@ -274,7 +275,7 @@ static void test_response_from_a_captive_portal(void **state) {
     add_response(r, "200 OK", "content");
     start_servers(r);
     assert_int_equal(objstore_put(r->store, "a", TC_SLICE_LIT("x")), TC_EUNAVAILABLE);
-    expect_substring(objstore_why(r->store, TC_EUNAVAILABLE),
+    expect_substring(objstore_error_text(r->store, TC_EUNAVAILABLE),
                      "PUT returned 200: the response is not from an S3 server");
     /* After six failed attempts the next call makes only one. A response with an ETag is an
      * object. */
@@ -347,7 +348,8 @@ static void test_redirect_to_another_host_is_rejected(void **state) {
                  ERROR("TemporaryRedirect"));
     start_servers(r);
     assert_int_equal(objstore_put(r->store, "a", TC_SLICE_LIT("x")), TC_EUNAVAILABLE);
-    expect_substring(objstore_why(r->store, TC_EUNAVAILABLE), "not allowed for this endpoint");
+    expect_substring(objstore_error_text(r->store, TC_EUNAVAILABLE),
+                     "not allowed for this endpoint");
     stop_servers(r);
     assert_int_equal(r->other.connection_count, 0);
     rig_free(r);

@@ -12,12 +12,12 @@ static struct sim_fs *fs;
 static struct sim_clock sim_clock;
 
 static tc_err try_open(const char *url, const char *secret) {
-    struct archive_url_env env = {.fs = sim_fs_fs(fs),
-                                  .clock = &sim_clock.clock,
-                                  .key_id = secret ? "id" : NULL,
-                                  .secret = secret};
+    struct objstore_url_env env = {.fs = sim_fs_fs(fs),
+                                   .clock = &sim_clock.clock,
+                                   .key_id = secret ? "id" : NULL,
+                                   .secret = secret};
     struct objstore *store = NULL;
-    tc_err err = archive_url_open(url, &env, &store);
+    tc_err err = objstore_url_open(url, &env, &store);
     assert_true((err == TC_OK) == (store != NULL));
     objstore_free(store);
     return err;

@@ -59,7 +59,7 @@ static void compressed_requests_are_accepted(void **state) {
     static const char body[] =
         "{\"TableName\":\"tab\",\"Key\":{\"k\":{\"S\":\"xxxxxxxxxxxxxxxxxxxxx"
         "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx\"}}}";
-    assert_true(http_gzip_pack(tc_slice_str(body), &packed));
+    assert_true(http_gzip_compress(tc_slice_str(body), &packed));
     call_api(f, (struct call){T "GetItem", .packed = tc_buf_slice(&packed),
                               .more_headers = "Content-Encoding: gzip\r\n"});
     expect_response(f, 200, "{}");
@@ -72,7 +72,7 @@ static void compressed_requests_are_accepted(void **state) {
     expect_response(f, 200, "{}");
     memset(tc_buf_extend(&bomb, HTTP_BODY_BYTES_MAX + 1), ' ', HTTP_BODY_BYTES_MAX + 1);
     tc_buf_clear(&packed);
-    assert_true(http_gzip_pack(tc_buf_slice(&bomb), &packed));
+    assert_true(http_gzip_compress(tc_buf_slice(&bomb), &packed));
     call_api(f, (struct call){T "GetItem", .packed = tc_buf_slice(&packed),
                               .more_headers = "Content-Encoding: gzip\r\n"});
     expect_response(f, 413, "RequestEntityTooLargeException");
@@ -102,7 +102,7 @@ static void large_responses_are_compressed(void **state) {
     struct tc_slice wire =
         tc_slice(f->body, f->in.len - 1 - (size_t)(f->body - (char *)f->in.data));
     assert_int_equal(strtoul(crc + 13, NULL, 10), crc32_z(0, wire.data, wire.len));
-    assert_int_equal(http_gzip_unpack(wire, 100000, &plain), TC_OK);
+    assert_int_equal(http_gzip_decompress(wire, 100000, &plain), TC_OK);
     assert_true(tc_slice_has_prefix(tc_buf_slice(&plain), TC_SLICE_LIT("{\"Item\":{\"k\":")));
     tc_buf_deinit(&body);
     tc_buf_deinit(&plain);

@@ -29,10 +29,10 @@ static void gzip_is_used_only_if_accepted(void **state) {
         struct http_head head = {.header_count = 1};
         head.headers[0] =
             (struct http_header){TC_SLICE_LIT("Accept-Encoding"), tc_slice_str(accepts[i].value)};
-        if (http_gzip_wanted(&head) != accepts[i].wanted)
+        if (http_gzip_is_accepted(&head) != accepts[i].wanted)
             fail_msg("Accept-Encoding: %s", accepts[i].value);
     }
-    assert_false(http_gzip_wanted(&(struct http_head){0}));
+    assert_false(http_gzip_is_accepted(&(struct http_head){0}));
 }
 
 /* Compressible text, with lengths around the decompression step size. */
@@ -44,12 +44,12 @@ static void gzip_round_trips(void **state) {
         struct tc_buf text = {0}, packed = {0}, plain = {0};
         while (text.len < lengths[i])
             tc_buf_append_u8(&text, (uint8_t)('a' + tc_prng_below(&r, 8)));
-        assert_true(http_gzip_pack(tc_buf_slice(&text), &packed));
+        assert_true(http_gzip_compress(tc_buf_slice(&text), &packed));
         assert_true(packed.len < text.len);
-        assert_int_equal(http_gzip_unpack(tc_buf_slice(&packed), lengths[i], &plain), TC_OK);
+        assert_int_equal(http_gzip_decompress(tc_buf_slice(&packed), lengths[i], &plain), TC_OK);
         assert_true(tc_slice_eq(tc_buf_slice(&plain), tc_buf_slice(&text)));
         tc_buf_clear(&plain);
-        assert_int_equal(http_gzip_unpack(tc_buf_slice(&packed), lengths[i] - 1, &plain),
+        assert_int_equal(http_gzip_decompress(tc_buf_slice(&packed), lengths[i] - 1, &plain),
                          TC_ELIMIT);
         tc_buf_deinit(&text);
         tc_buf_deinit(&packed);
@@ -63,7 +63,7 @@ static void incompressible_data_is_not_compressed(void **state) {
     struct tc_prng r = tc_prng(8);
     while (noise.len < 10000)
         tc_buf_append_u64(&noise, tc_prng_u64(&r));
-    assert_false(http_gzip_pack(tc_buf_slice(&noise), &packed));
+    assert_false(http_gzip_compress(tc_buf_slice(&noise), &packed));
     assert_int_equal(packed.len, 0);
     tc_buf_deinit(&noise);
     tc_buf_deinit(&packed);
@@ -75,22 +75,22 @@ static void oversized_and_corrupt_input_is_rejected(void **state) {
     (void)state;
     struct tc_buf zeros = {0}, packed = {0}, plain = {0};
     memset(tc_buf_extend(&zeros, 16 * 1024 * 1024), 0, 16 * 1024 * 1024);
-    assert_true(http_gzip_pack(tc_buf_slice(&zeros), &packed));
+    assert_true(http_gzip_compress(tc_buf_slice(&zeros), &packed));
     assert_true(packed.len < 128 * 1024);
-    assert_int_equal(http_gzip_unpack(tc_buf_slice(&packed), 1000000, &plain), TC_ELIMIT);
+    assert_int_equal(http_gzip_decompress(tc_buf_slice(&packed), 1000000, &plain), TC_ELIMIT);
     assert_int_equal(plain.len, 1000000);
     for (size_t cut = 0; cut < 40; cut++) {
         tc_buf_clear(&plain);
-        assert_int_equal(http_gzip_unpack(tc_slice(packed.data, cut), 1000000, &plain),
+        assert_int_equal(http_gzip_decompress(tc_slice(packed.data, cut), 1000000, &plain),
                          TC_ECORRUPT);
     }
     tc_buf_clear(&packed);
     tc_buf_clear(&plain);
-    assert_true(http_gzip_pack(tc_slice(zeros.data, 100), &packed));
+    assert_true(http_gzip_compress(tc_slice(zeros.data, 100), &packed));
     tc_buf_append_u8(&packed, 0);
-    assert_int_equal(http_gzip_unpack(tc_buf_slice(&packed), 1000, &plain), TC_ECORRUPT);
+    assert_int_equal(http_gzip_decompress(tc_buf_slice(&packed), 1000, &plain), TC_ECORRUPT);
     packed.data[packed.len - 6] ^= 1;
-    assert_int_equal(http_gzip_unpack(tc_slice(packed.data, packed.len - 1), 1000, &plain),
+    assert_int_equal(http_gzip_decompress(tc_slice(packed.data, packed.len - 1), 1000, &plain),
                      TC_ECORRUPT);
     tc_buf_deinit(&zeros);
     tc_buf_deinit(&packed);

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "daemon/rpc/bell.h"
+#include "daemon/rpc/stop_token.h"
 #include "scrubber/shell_board.h"
 #include "scrubber/shell_progress.h"
 
@@ -165,21 +165,21 @@ static void findings_are_bounded(void **state) {
 }
 
 static void *stop_thread(void *user) {
-    bell_stop(user);
+    stop_token_stop(user);
     return NULL;
 }
 
 static void stopping_interrupts_every_wait(void **state) {
     (void)state;
-    struct bell *b = bell_new();
+    struct stop_token *b = stop_token_new();
     pthread_t t;
-    assert_true(bell_pause(b, 0));
-    assert_true(bell_pause(b, 1));
+    assert_true(stop_token_sleep(b, 0));
+    assert_true(stop_token_sleep(b, 1));
     assert_int_equal(pthread_create(&t, NULL, stop_thread, b), 0);
-    assert_false(bell_pause(b, 3600000));
+    assert_false(stop_token_sleep(b, 3600000));
     pthread_join(t, NULL);
-    assert_false(bell_pause(b, 0));
-    bell_unref(b);
+    assert_false(stop_token_sleep(b, 0));
+    stop_token_unref(b);
 }
 
 /* A response that arrives after the caller has left causes no leak and no use after free. */
@@ -187,16 +187,16 @@ static void an_abandoned_call_cleans_up(void **state) {
     (void)state;
     struct rpc *rpc = NULL;
     struct rpc_config config = {.self = {"test", "scrubber", "scrubber-t", "a"}};
-    struct bell *b = bell_new();
+    struct stop_token *b = stop_token_new();
     struct tc_buf reply = {0};
     assert_int_equal(rpc_start(&config, &rpc), TC_OK);
-    assert_int_equal(bell_call(b, rpc, "not an address", "/x", TC_SLICE_EMPTY, 1000, &reply),
+    assert_int_equal(stop_token_call(b, rpc, "not an address", "/x", TC_SLICE_EMPTY, 1000, &reply),
                      TC_EINVAL);
-    bell_stop(b);
-    tc_err err =
-        bell_call(b, rpc, "127.0.0.1:1", "/tercet.Storage/NodeInfo", TC_SLICE_EMPTY, 60000, &reply);
+    stop_token_stop(b);
+    tc_err err = stop_token_call(b, rpc, "127.0.0.1:1", "/tercet.Storage/NodeInfo", TC_SLICE_EMPTY,
+                                 60000, &reply);
     assert_true(err == TC_ECLOSED || err == TC_EUNAVAILABLE);
-    bell_unref(b);
+    stop_token_unref(b);
     rpc_stop(rpc);
     tc_buf_deinit(&reply);
 }

@@ -288,16 +288,16 @@ void fake_archive_init(struct fake_archive *s) {
     assert_int_equal(tc_fs_mkdir(sim_fs_fs(s->fs), "d"), TC_OK);
     assert_int_equal(tc_fs_mkdir(sim_fs_fs(s->fs), "s"), TC_OK);
     assert_int_equal(objstore_dir_new(sim_fs_fs(s->fs), "s", &s->store), TC_OK);
-    s->env = (struct pass_env){.ask = serve_call,
-                               .pause = pause_ms,
-                               .wall_ms = wall_ms,
-                               .user = s,
-                               .fs = sim_fs_fs(s->fs),
-                               .dir = "d",
-                               .store = s->store,
-                               .tails = archive_tails_new(s->store),
-                               .archive_wait_ms = 500};
-    pass_nodes_ask(&s->env, addrs, FAKE_ARCHIVE_NODES, &s->nodes);
+    s->env = (struct scrub_env){.ask = serve_call,
+                                .pause = pause_ms,
+                                .wall_ms = wall_ms,
+                                .user = s,
+                                .fs = sim_fs_fs(s->fs),
+                                .dir = "d",
+                                .store = s->store,
+                                .tails = archive_tails_new(s->store),
+                                .archive_wait_ms = 500};
+    scrub_nodes_query(&s->env, addrs, FAKE_ARCHIVE_NODES, &s->nodes);
 }
 
 void fake_archive_deinit(struct fake_archive *s) {
@@ -305,7 +305,7 @@ void fake_archive_deinit(struct fake_archive *s) {
         archive_manifest_deinit(&s->logs[i].manifest);
         tc_buf_deinit(&s->logs[i].entries);
     }
-    pass_nodes_deinit(&s->nodes);
+    scrub_nodes_deinit(&s->nodes);
     archive_tails_free(s->env.tails);
     objstore_free(s->store);
     sim_fs_free(s->fs);

@@ -13,7 +13,7 @@
 #include "core/paxos/paxos.h"
 #include "engine/archive/tails.h"
 #include "env/sim/sim.h"
-#include "restore/past/past.h"
+#include "restore/history/history.h"
 
 enum {
     FAKE_ARCHIVE_LOGS_MAX = 8,
@@ -33,8 +33,8 @@ struct fake_archive_log {
 struct fake_archive {
     struct sim_fs *fs;
     struct objstore *store;
-    struct pass_env env;
-    struct pass_nodes nodes;
+    struct scrub_env env;
+    struct scrub_nodes nodes;
     struct fake_archive_log logs[FAKE_ARCHIVE_LOGS_MAX];
     size_t count;
     uint64_t now_ms; /* the logs' clock */

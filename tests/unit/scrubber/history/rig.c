@@ -85,10 +85,10 @@ tc_err read_at(struct rig *r, uint64_t at_ms, uint64_t table_id) {
     struct restore_history *history = NULL;
     tc_buf_clear(&r->why);
     r->seen[0] = 0;
-    tc_err err = past_open(&r->archive.env, &r->archive.nodes, at_ms, &history, &r->why);
+    tc_err err = restore_history_open(&r->archive.env, &r->archive.nodes, at_ms, &history, &r->why);
     if (err == TC_OK)
-        err = past_items(history, table_id, visit, r, &r->why);
-    past_close(history);
+        err = restore_history_items(history, table_id, visit, r, &r->why);
+    restore_history_close(history);
     return err;
 }
 

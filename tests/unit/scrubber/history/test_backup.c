@@ -3,7 +3,7 @@
 #include "engine/archive/trim.h"
 #include "restore/plan/plan.h"
 #include "rig.h"
-#include "scrub/pass/unused.h"
+#include "scrub/run/unused.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -45,8 +45,8 @@ static tc_err read_backup(struct rig *r, const struct backup *b) {
     tc_err err = restore_history_open_backup(&r->archive.env, &r->archive.nodes, &b->record,
                                              &history, &r->why);
     if (err == TC_OK)
-        err = past_items(history, TABLE, visit, r, &r->why);
-    past_close(history);
+        err = restore_history_items(history, TABLE, visit, r, &r->why);
+    restore_history_close(history);
     return err;
 }
 
@@ -144,7 +144,7 @@ static void a_backup_that_was_trimmed_to_its_last_write_is_planned(void **state)
                                                   .wall_ms = later_ms,
                                                   .part_count = 1};
     assert_int_equal(archive_manifest_add_snapshot(m, &snapshot), TC_OK);
-    const struct archive_moments kept = {
+    const struct archive_restore_points kept = {
         .since_ms = put(r, r->group, 'a', "3"), .at_ms = &b.record.at_ms, .at_count = 1};
     fake_archive_archive(&r->archive, r->group);
     assert_true(archive_trim(m, &kept, UINT64_MAX, 1));
@@ -215,12 +215,12 @@ static void a_write_that_is_assumed_is_reported_with_the_item_before(void **stat
     uint64_t at_ms = r->archive.now_ms++;
     release_lock(r, r->group, 'a', "2");
     lose_history(r, r->other);
-    assert_int_equal(past_open(&r->archive.env, &r->archive.nodes, at_ms, &history, &r->why),
-                     TC_OK);
+    assert_int_equal(
+        restore_history_open(&r->archive.env, &r->archive.nodes, at_ms, &history, &r->why), TC_OK);
     restore_history_watch_alternatives(history, visit, r);
-    assert_int_equal(past_items(history, TABLE, visit, r, &r->why), TC_OK);
+    assert_int_equal(restore_history_items(history, TABLE, visit, r, &r->why), TC_OK);
     assert_string_equal(r->seen, "a=1 a=2 ");
-    past_close(history);
+    restore_history_close(history);
 }
 
 static void an_outcome_that_no_log_shows_is_not_guessed(void **state) {

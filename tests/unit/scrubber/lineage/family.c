@@ -301,7 +301,7 @@ void family_fold(const struct family *f) {
         struct archive_manifest m = {0};
         assert_int_equal(archive_log_load(f->store, tails, i, &m), TC_OK);
         if (m.tail.len > 0) {
-            assert_int_equal(archive_tail_settle(f->store, &m, /* compress= */ true), TC_OK);
+            assert_int_equal(archive_tail_store_segment(f->store, &m, /* compress= */ true), TC_OK);
             assert_int_equal(archive_manifest_store(f->store, &m), TC_OK);
         }
         archive_manifest_deinit(&m);
@@ -327,12 +327,12 @@ void family_simulate(struct family *f, uint64_t seed, uint32_t snapshots) {
         run_step(f, snapshots);
     }
     store_archive(f);
-    f->env = (struct pass_env){.pause = pause_ms,
-                               .user = f,
-                               .fs = sim_fs_fs(f->fs),
-                               .dir = "d",
-                               .store = f->store,
-                               .tails = archive_tails_new(f->store)};
+    f->env = (struct scrub_env){.pause = pause_ms,
+                                .user = f,
+                                .fs = sim_fs_fs(f->fs),
+                                .dir = "d",
+                                .store = f->store,
+                                .tails = archive_tails_new(f->store)};
 }
 
 void family_deinit(struct family *f) {

@@ -39,7 +39,7 @@ struct family {
     struct tc_prng rng;
     struct sim_fs *fs;
     struct objstore *store;
-    struct pass_env env;
+    struct scrub_env env;
     uint64_t now_ms;
     struct family_group groups[FAMILY_GROUPS_MAX]; /* indexed by group ID, from 1 */
     size_t count;

@@ -7,7 +7,7 @@
 #include "engine/archive/trim.h"
 #include "restore/plan/pins.h"
 #include "restore/plan/plan.h"
-#include "scrub/pass/unused.h"
+#include "scrub/run/unused.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -180,7 +180,7 @@ static void delete_all_but_pins(const struct family *f, const struct pins *pins)
     assert_int_equal(unused_list_keys(f->store, "bundles/", &keys), TC_OK);
     for (const char *key = (char *)keys.data; key < (char *)keys.data + keys.len;
          key += strlen(key) + 1) {
-        struct archive_waste w = {0};
+        struct archive_garbage w = {0};
         uint64_t group_id = 0;
         size_t count = 0;
         w.parts = sscanf(key, "groups/%16" SCNx64 "/snapshot/%20" SCNu64, &group_id, &w.first) == 2;
@@ -227,7 +227,7 @@ static void trimming_keeps_what_restores_read(void **state) {
         family_fold(&f);
         uint64_t since_ms = 1 + tc_prng_below(&f.rng, FAMILY_STEPS);
         uint64_t backup_ms = 1 + tc_prng_below(&f.rng, since_ms);
-        const struct archive_moments moments = {
+        const struct archive_restore_points moments = {
             .since_ms = since_ms, .at_ms = &backup_ms, .at_count = 1};
         for (size_t i = 1; i <= f.count; i++) {
             struct archive_manifest m = {0};

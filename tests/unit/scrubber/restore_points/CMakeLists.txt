@@ -1,1 +1,1 @@
-tc_test(scrubber_restore_points LINK scrubber_moments env_sim)
+tc_test(scrubber_restore_points LINK restore_points env_sim)

@@ -1,5 +1,5 @@
 /* Tests how the latest restore point is computed from node reports and stored in the archive. */
-#include "restore/moments/moments.h"
+#include "restore/restore_points/restore_points.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -64,23 +64,23 @@ static void test_objects(void **state) {
     uint64_t ms = 0;
     OK(tc_fs_mkdir(sim_fs_fs(s), "store"));
     OK(objstore_dir_new(sim_fs_fs(s), "store", &o));
-    assert_int_equal(moments_newest(o, &ms), TC_ENOTFOUND);
-    OK(moments_go_back(o, 5));
+    assert_int_equal(restore_points_newest(o, &ms), TC_ENOTFOUND);
+    OK(restore_points_rewind(o, 5));
     assert_int_equal(count_objects(o), 0);
     for (uint64_t i = 1; i <= 10; i++)
         OK(restore_points_put(o, i * 1000, &kept));
     OK(restore_points_put(o, 9500, &kept)); /* older than the newest: ignored */
-    OK(moments_newest(o, &ms));
+    OK(restore_points_newest(o, &ms));
     assert_int_equal(ms, 10000);
     assert_int_equal(count_objects(o), 2);
     OK(restore_points_put(o, 11000, &next)); /* another scrubber takes over */
     assert_int_equal(count_objects(o), 2);
-    OK(moments_go_back(o, 10500));
-    OK(moments_newest(o, &ms));
+    OK(restore_points_rewind(o, 10500));
+    OK(restore_points_newest(o, &ms));
     assert_int_equal(ms, 10500);
-    OK(moments_go_back(o, 10500));
-    OK(moments_go_back(o, 20000)); /* it never moves forward */
-    OK(moments_newest(o, &ms));
+    OK(restore_points_rewind(o, 10500));
+    OK(restore_points_rewind(o, 20000)); /* it never moves forward */
+    OK(restore_points_newest(o, &ms));
     assert_int_equal(ms, 10500);
     objstore_free(o);
     sim_fs_free(s);

@@ -1,1 +1,1 @@
-tc_test(scrub_run LINK scrub_pass env_sim)
+tc_test(scrub_run LINK scrub_run env_sim)

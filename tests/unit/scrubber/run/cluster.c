@@ -213,18 +213,18 @@ static uint64_t wall_ms(void *user) {
 void cluster_init(struct cluster *c) {
     *c = (struct cluster){.fs = sim_fs_new(1)};
     assert_int_equal(tc_fs_mkdir(sim_fs_fs(c->fs), "d"), TC_OK);
-    c->env = (struct pass_env){.ask = serve_call,
-                               .pause = pause_for,
-                               .wall_ms = wall_ms,
-                               .on_wait = on_wait,
-                               .user = c,
-                               .fs = sim_fs_fs(c->fs),
-                               .dir = "d",
-                               .apply_wait_ms = 1000,
-                               .election_wait_ms = 1000,
-                               .archive_wait_ms = 1000,
-                               .pages_deadline_ms = 1000,
-                               .verified = scrub_verified_new(CLUSTER_REVERIFY_MS)};
+    c->env = (struct scrub_env){.ask = serve_call,
+                                .pause = pause_for,
+                                .wall_ms = wall_ms,
+                                .on_wait = on_wait,
+                                .user = c,
+                                .fs = sim_fs_fs(c->fs),
+                                .dir = "d",
+                                .apply_wait_ms = 1000,
+                                .election_wait_ms = 1000,
+                                .archive_wait_ms = 1000,
+                                .pages_deadline_ms = 1000,
+                                .verified = scrub_verified_new(CLUSTER_REVERIFY_MS)};
     for (size_t i = 0; i < CLUSTER_NODES; i++) {
         struct cluster_node *n = &c->node[i];
         snprintf(n->addr, sizeof n->addr, "h:%zu", i);
@@ -445,12 +445,12 @@ void cluster_segment_path(const struct cluster *c, size_t n, char ret_path[256],
 }
 
 Tercet__Pb__ScrubGroup *cluster_scrub(struct cluster *c) {
-    struct pass_nodes nodes;
-    pass_nodes_ask(&c->env, c->addrs, CLUSTER_NODES, &nodes);
+    struct scrub_nodes nodes;
+    scrub_nodes_query(&c->env, c->addrs, CLUSTER_NODES, &nodes);
     uint64_t group_id = scrub_nodes_next_group_id(&nodes, 0);
     assert_int_equal(scrub_nodes_next_group_id(&nodes, group_id), 0);
     Tercet__Pb__ScrubGroup *g = scrub_check_group(&c->env, &nodes, CLUSTER_GID, SCRUB_DEEP);
-    pass_nodes_deinit(&nodes);
+    scrub_nodes_deinit(&nodes);
     return g;
 }
 

@@ -13,7 +13,7 @@
 #include "engine/archive/snapshot.h"
 #include "engine/btree/btree.h"
 #include "env/sim/sim.h"
-#include "scrub/pass/pass.h"
+#include "scrub/run/run.h"
 
 enum {
     CLUSTER_NODES = 3,
@@ -49,7 +49,7 @@ struct cluster {
     struct cluster_node node[CLUSTER_NODES];
     uint64_t index;
     const char *addrs[CLUSTER_NODES];
-    struct pass_env env;
+    struct scrub_env env;
     void (*after_page)(struct cluster *c); /* called when a page of rows has been read */
     uint64_t paused_ms;
     uint64_t elected_ms;  /* no scrub marker is logged until the run has paused this long */

@@ -2,7 +2,7 @@
 #include "flaky.h"
 
 #include "engine/archive/trim.h"
-#include "scrub/pass/unused.h"
+#include "scrub/run/unused.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,9 +20,9 @@ enum {
 struct rig {
     struct sim_fs *disk;
     struct objstore *store;
-    struct pass_env env;
+    struct scrub_env env;
     struct scrub_ended_rules rules;
-    struct pass_nodes nodes;
+    struct scrub_nodes nodes;
     Tercet__Pb__NodeInfoReply info;
     Tercet__Pb__ReplicaInfo replica;
     Tercet__Pb__ReplicaInfo *replicas[1];
@@ -108,11 +108,11 @@ static void setup(struct rig *r) {
     *r = (struct rig){.disk = sim_fs_new(1), .now_ms = NOW_MS};
     assert_int_equal(tc_fs_mkdir(sim_fs_fs(r->disk), "s"), TC_OK);
     assert_int_equal(objstore_dir_new(sim_fs_fs(r->disk), "s", &r->store), TC_OK);
-    r->env = (struct pass_env){.store = r->store,
-                               .wall_ms = wall_ms,
-                               .pause = pause_for,
-                               .user = r,
-                               .delete_after_ms = DELAY_MS};
+    r->env = (struct scrub_env){.store = r->store,
+                                .wall_ms = wall_ms,
+                                .pause = pause_for,
+                                .user = r,
+                                .delete_after_ms = DELAY_MS};
     r->rules = (struct scrub_ended_rules){.in_catalog = in_catalog,
                                           .retention = get_retention,
                                           .user = r,

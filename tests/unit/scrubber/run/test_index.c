@@ -41,7 +41,7 @@ struct group {
 
 struct fixture {
     struct group groups[3];
-    struct pass_env env;
+    struct scrub_env env;
     struct tc_buf schema;
     int asked;
 };
@@ -180,15 +180,15 @@ static struct fixture *setup(void) {
 
 static Tercet__Pb__ScrubGroup *run_check(struct fixture *f) {
     static const char *const addrs[] = {"node"};
-    struct pass_nodes nodes;
+    struct scrub_nodes nodes;
     struct scrub_global_index indexes[4];
-    pass_nodes_ask(&f->env, addrs, 1, &nodes);
+    scrub_nodes_query(&f->env, addrs, 1, &nodes);
     assert_int_equal(scrub_list_indexes(&nodes, indexes, 4),
                      1); /* both groups list the same index */
     assert_int_equal(indexes[0].id, 4);
     assert_string_equal(indexes[0].name, "by-g");
     Tercet__Pb__ScrubGroup *g = scrub_check_index(&f->env, &nodes, &indexes[0]);
-    pass_nodes_deinit(&nodes);
+    scrub_nodes_deinit(&nodes);
     assert_int_equal(g->group_id, ROWS_TABLE);
     assert_int_equal(g->table_id, TABLE);
     assert_int_equal(g->n_checks, 1);

@@ -127,9 +127,9 @@ static void an_election_without_a_member_is_not_waited_for(void **state) {
 static void a_replica_that_moved_during_the_run_is_not_required(void **state) {
     (void)state;
     struct cluster c;
-    struct pass_nodes nodes;
+    struct scrub_nodes nodes;
     cluster_init(&c);
-    pass_nodes_ask(&c.env, c.addrs, CLUSTER_NODES, &nodes);
+    scrub_nodes_query(&c.env, c.addrs, CLUSTER_NODES, &nodes);
     c.node[2].gone = c.node[2].left = true;
     Tercet__Pb__ScrubGroup *g =
         scrub_check_group_refreshing(&c.env, &nodes, CLUSTER_GID, SCRUB_QUICK);
@@ -139,7 +139,7 @@ static void a_replica_that_moved_during_the_run_is_not_required(void **state) {
     c.node[0].leaves = true;
     g = scrub_check_group_refreshing(&c.env, &nodes, CLUSTER_GID, SCRUB_DEEP);
     assert_int_equal(cluster_check(g, "pages")->state, CLEAN);
-    pass_nodes_deinit(&nodes);
+    scrub_nodes_deinit(&nodes);
     clean_up(&c, g);
 }
 
@@ -147,10 +147,10 @@ static void a_replica_that_moved_during_the_run_is_not_required(void **state) {
 static void a_group_that_ended_meanwhile_has_no_result(void **state) {
     (void)state;
     struct cluster c;
-    struct pass_nodes nodes;
+    struct scrub_nodes nodes;
     cluster_init(&c);
     cluster_archive(&c, 480, 0, 0);
-    pass_nodes_ask(&c.env, c.addrs, CLUSTER_NODES, &nodes);
+    scrub_nodes_query(&c.env, c.addrs, CLUSTER_NODES, &nodes);
     for (size_t i = 0; i < CLUSTER_NODES; i++)
         c.node[i].gone = true;
     c.node[2].unreachable = true;
@@ -161,7 +161,7 @@ static void a_group_that_ended_meanwhile_has_no_result(void **state) {
     c.node[2].unreachable = false;
     assert_null(scrub_check_group_refreshing(&c.env, &nodes, CLUSTER_GID, SCRUB_DEEP));
     assert_int_equal(c.paused_ms, 0); /* without a scrub marker there is nothing to wait for */
-    pass_nodes_deinit(&nodes);
+    scrub_nodes_deinit(&nodes);
     clean_up(&c, g);
 }
 

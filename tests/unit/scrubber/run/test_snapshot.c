@@ -193,11 +193,11 @@ static void open_with_lost_segment(struct cluster *c) {
 
 static void expect_rebuild_equals_replicas(struct cluster *c) {
     struct tc_buf problem = {0};
-    struct pass_env env = c->env;
+    struct scrub_env env = c->env;
     struct btree_sums want, got;
     env.verified = NULL;
     struct reference *made =
-        pass_rebuild_at(&env, CLUSTER_GID, CLUSTER_BEGAN_MS + c->index, &problem);
+        scrub_rebuild_group_at(&env, CLUSTER_GID, CLUSTER_BEGAN_MS + c->index, &problem);
     assert_non_null(made);
     reference_sums(made, &got);
     btree_sums(c->node[0].tree, &want);

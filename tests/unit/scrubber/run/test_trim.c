@@ -15,7 +15,7 @@ struct rig {
     bool retention_unknown; /* the retention is not known */
 };
 
-static struct rig *the_rig; /* pass_env.user is the cluster */
+static struct rig *the_rig; /* scrub_env.user is the cluster */
 
 static bool get_retention(void *user, uint64_t group_id, uint64_t table_id,
                           struct scrub_retention *ret_retention) {
@@ -75,7 +75,7 @@ static size_t count_objects(const struct rig *r, const char *below) {
 /* Assert that the archive alone can rebuild everything that the replicas hold. */
 static void expect_complete(struct rig *r) {
     struct tc_buf problem = {0};
-    struct pass_env env = r->c.env;
+    struct scrub_env env = r->c.env;
     struct btree_sums want, got;
     env.verified = NULL;
     env.store = r->c.store;

@@ -34,7 +34,7 @@ static tc_err read_all(struct transfer_source *s, struct tc_buf *out) {
     struct transfer_rows *rows = transfer_rows_new(s, &c);
     struct transfer_row row;
     tc_err err;
-    while ((err = transfer_rows_next(rows, &row)) == TC_OK || transfer_rows_go_on(err))
+    while ((err = transfer_rows_next(rows, &row)) == TC_OK || transfer_rows_can_continue(err))
         if (err == TC_OK)
             transfer_json_write(out, &row.record);
         else

@@ -1,0 +1,20 @@
+/* cgroup: the memory and processors that this process may use.
+ *
+ * A limit can be set on the process's own control group or on any ancestor, such as a systemd slice
+ * or a Kubernetes pod, and the lowest one applies. Versions 1 and 2 are read, mounted at
+ * /sys/fs/cgroup. root is prepended to every path; it is "" except in tests.
+ */
+#ifndef TC_DAEMON_PROCESS_CGROUP_H
+#define TC_DAEMON_PROCESS_CGROUP_H
+
+#include <stdint.h>
+
+/* Return the memory limit, or UINT64_MAX if there is none. */
+uint64_t daemon_cgroup_memory_bytes(const char *root);
+/* Return the CPU quota rounded up to whole processors, or UINT64_MAX if there is none. */
+uint64_t daemon_cgroup_cpus(const char *root);
+/* Return the number of processors in the affinity mask (which reflects cpusets), limited by the CPU
+ * quota. The result is at least 1. */
+uint32_t daemon_cpu_count(void);
+
+#endif

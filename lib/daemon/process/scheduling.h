@@ -1,0 +1,50 @@
+/* Adaptive use of the SCHED_BATCH scheduling policy (see sched(7)).
+ *
+ * `tercet local` starts its daemons with SCHED_BATCH. A thread that a message wakes then does not
+ * preempt the running thread, and finds several messages by the time it runs. This halves the CPU
+ * cost of a read. Next to CPU-bound programs, however, each message waits several milliseconds for
+ * a scheduler tick. If the daemon's threads wait much longer than they run, the daemon therefore
+ * switches to SCHED_OTHER and tries SCHED_BATCH again later. A daemon that was started with another
+ * policy keeps it.
+ */
+#ifndef TC_DAEMON_PROCESS_SCHEDULING_H
+#define TC_DAEMON_PROCESS_SCHEDULING_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct daemon_sched {
+    bool uses_batch;         /* SCHED_BATCH is in use; false until the first check */
+    bool is_background;      /* stay with SCHED_BATCH, however long the threads wait */
+    unsigned starved_checks; /* consecutive checks that found excessive waiting */
+    uint64_t backoff_ms;     /* length of the last period without SCHED_BATCH */
+    uint64_t run_ns;         /* CPU time of all threads at the last check */
+    uint64_t wait_ns;        /* time that all threads had spent runnable but not running */
+    uint64_t recent_run_ns, recent_wait_ns; /* recent totals, halved at each check */
+};
+
+/* Decide whether to use SCHED_BATCH (t->uses_batch), given the threads' total run and wait times.
+ * Returns the milliseconds until the next check. Pure. */
+int daemon_sched_decide(struct daemon_sched *t, uint64_t run_ns, uint64_t wait_ns);
+
+/* Read this process's times from /proc, call daemon_sched_decide and set the policy of all threads.
+ * Returns a timeout for poll(2): the milliseconds until the next check, or -1 if none is needed.
+ * Zero t before the first call. */
+int daemon_sched_update(struct daemon_sched *t);
+
+/* Mark the calling thread as one that clients wait for. It gets a short time slice whenever the
+ * daemon does not use SCHED_BATCH. Otherwise, next to CPU-bound programs, it would wake only at the
+ * next tick, up to 4 ms after its disk write has completed. */
+void daemon_sched_mark_urgent(void);
+
+/* Mark this daemon as one that no client waits for. If it was started with SCHED_BATCH, it keeps
+ * that policy and lowers its priority, unless it already has a nice value. Call this before
+ * starting any thread. */
+void daemon_sched_mark_background(struct daemon_sched *t);
+
+/* Switch the calling thread to SCHED_IDLE if `last` is true, and otherwise back to the policy of
+ * the main thread. If the kernel does not permit the switch, the thread keeps its policy. This is
+ * for work that takes minutes and is not latency-sensitive. */
+void daemon_sched_set_idle(bool last);
+
+#endif

@@ -1,0 +1,1 @@
+tc_library(restore_history LINK restore_plan scrub_lineage scrub_run engine_reference engine_archive engine_system core_txn core_index core_key proto base)

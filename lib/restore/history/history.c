@@ -1,0 +1,236 @@
+#include "base/assert.h"
+#include "base/hash.h"
+#include "core/index/index_aux.h"
+#include "engine/system/system.h"
+#include "restore/history/history_private.h"
+#include "restore/plan/plan.h"
+
+#include <stdlib.h>
+
+/* ---- the system tables */
+
+static tc_err add_table_record(void *user, struct tc_slice key, struct tc_slice item) {
+    struct restore_history *p = user;
+    struct system_record r;
+    if (index_key_kind(key) != INDEX_KIND_ITEM || system_decode(item, &r) != TC_OK ||
+        !tc_slice_eq(r.kind, tc_slice_str(SYSTEM_KIND_TABLE)))
+        return TC_OK;
+    Tercet__Pb__TableDescriptor *d =
+        tercet__pb__table_descriptor__unpack(NULL, r.data.len, r.data.data);
+    if (d)
+        tc_buf_append(&p->tables, &d, sizeof d);
+    return TC_OK;
+}
+
+tc_err restore_history__read_tables(struct restore_history *p, struct tc_buf *ret_why) {
+    if (p->has_tables)
+        return TC_OK;
+    uint64_t group_id = SYSTEM_GID;
+    Tercet__Pb__TableDescriptor system = TERCET__PB__TABLE_DESCRIPTOR__INIT;
+    struct lineage *m = NULL;
+    struct reference *rows = NULL;
+    system.table_id = SYSTEM_TABLE_ID;
+    system.group_ids = &group_id;
+    system.n_group_ids = 1;
+    tc_err err = restore_history__open_lineage(p, &system, &m, ret_why);
+    while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK)
+        err = reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, add_table_record, p);
+    lineage_free(m);
+    p->has_tables = err == TC_EEND;
+    return err == TC_EEND ? TC_OK : err;
+}
+
+size_t restore_history__table_count(const struct restore_history *p) {
+    return p->tables.len / sizeof(Tercet__Pb__TableDescriptor *);
+}
+
+Tercet__Pb__TableDescriptor *restore_history__table_at(const struct restore_history *p, size_t i) {
+    return ((Tercet__Pb__TableDescriptor **)(void *)p->tables.data)[i];
+}
+
+const Tercet__Pb__TableDescriptor *restore_history_table(const struct restore_history *p,
+                                                         uint64_t table_id) {
+    if (p->backup && p->backup->table->table_id == table_id)
+        return p->backup->table;
+    for (size_t i = 0; i < restore_history__table_count(p); i++)
+        if (restore_history__table_at(p, i)->table_id == table_id)
+            return restore_history__table_at(p, i);
+    return NULL;
+}
+
+struct restore_history *restore_history__new(const struct scrub_env *env,
+                                             const struct scrub_nodes *nodes, uint64_t at_ms) {
+    struct restore_history *p = calloc(1, sizeof *p);
+    TC_ASSERT(p != NULL);
+    p->env = env;
+    p->nodes = nodes;
+    p->at_ms = at_ms;
+    return p;
+}
+
+tc_err restore_history_open(const struct scrub_env *env, const struct scrub_nodes *nodes,
+                            uint64_t at_ms, struct restore_history **ret_history,
+                            struct tc_buf *ret_why) {
+    struct restore_history *p = restore_history__new(env, nodes, at_ms);
+    tc_err err = env->store ? restore_history__read_tables(p, ret_why) : TC_EUNSUPPORTED;
+    if (env->store == NULL)
+        tc_buf_append_str(ret_why, RESTORE_HISTORY__NO_ARCHIVE);
+    if (err != TC_OK) {
+        restore_history_close(p);
+        return err;
+    }
+    *ret_history = p;
+    return TC_OK;
+}
+
+void restore_history_close(struct restore_history *p) {
+    if (p == NULL)
+        return;
+    for (size_t i = 0; i < restore_history__table_count(p); i++)
+        tercet__pb__table_descriptor__free_unpacked(restore_history__table_at(p, i), NULL);
+    tc_buf_deinit(&p->tables);
+    if (p->backup)
+        tercet__pb__backup_record__free_unpacked(p->backup, NULL);
+    restore_plan_free(p->plan);
+    restore_plan_free(p->draft);
+    free(p);
+}
+
+tc_err restore_history__open_lineage(struct restore_history *p,
+                                     const Tercet__Pb__TableDescriptor *d,
+                                     struct lineage **ret_lineage, struct tc_buf *ret_why) {
+    const struct lineage_config config = {.env = p->env,
+                                          .nodes = p->nodes,
+                                          .table_id = d->table_id,
+                                          .group_ids = d->group_ids,
+                                          .group_count = d->n_group_ids,
+                                          .at_ms = p->at_ms,
+                                          .retained = p->backup && d == p->backup->table};
+    if (p->plan == NULL || !config.retained)
+        return lineage_open(&config, ret_lineage, ret_why);
+    tc_err err = lineage_open_plan(p->env, p->plan, ret_lineage);
+    if (err != TC_OK)
+        tc_buf_printf(ret_why, "%s: the restore plan is malformed", p->backup->plan);
+    return err;
+}
+
+tc_err restore_history_wait(const struct scrub_env *env, const struct scrub_nodes *nodes,
+                            uint64_t at_ms, const Tercet__Pb__TableDescriptor *d,
+                            struct tc_buf *ret_why) {
+    struct restore_history p = {.env = env, .nodes = nodes, .at_ms = at_ms};
+    struct lineage *m = NULL;
+    tc_err err = restore_history__open_lineage(&p, d, &m, ret_why);
+    lineage_free(m);
+    return err;
+}
+
+/* ---- items */
+
+struct walk {
+    struct restore_history *history;
+    struct tc_map locks; /* item key -> struct restore_history_lock */
+    restore_history_visit *visit;
+    void *user;
+};
+
+void restore_history_watch_locks(struct restore_history *p, restore_history_visit_lock *locked,
+                                 void *user) {
+    p->locked = locked;
+    p->locked_user = user;
+}
+
+void restore_history_watch_alternatives(struct restore_history *p,
+                                        restore_history_visit *alternative, void *user) {
+    p->alternative = alternative;
+    p->alternative_user = user;
+}
+
+static tc_err emit_item(const struct walk *w, struct tc_slice key, struct tc_slice item) {
+    w->history->totals.items++;
+    w->history->totals.checksum += tc_hash64(item, tc_hash64(key, 0));
+    return w->visit ? w->visit(w->user, key, item) : TC_OK;
+}
+
+struct restore_history_totals restore_history_totals(const struct restore_history *p) {
+    return p->totals;
+}
+
+/* Locked items are held back, because their value is known only once the locks are decided. */
+static tc_err visit_row(void *user, struct tc_slice key, struct tc_slice item) {
+    struct walk *w = user;
+    if (index_key_kind(key) != INDEX_KIND_ITEM)
+        return TC_OK;
+    struct restore_history_lock *l = w->locks.count ? tc_map_get(&w->locks, key) : NULL;
+    if (l == NULL)
+        return emit_item(w, key, item);
+    tc_buf_append_slice(&l->before, item);
+    return TC_OK;
+}
+
+/* Whether a write counts depends on what the archive still has of the table that decided it. */
+static tc_err report_alternative(const struct restore_history *p, uint64_t table_id,
+                                 struct tc_slice key, const struct restore_history_lock *l) {
+    if (p->alternative == NULL || !l->decoded.writes || l->decoded.home_table_id == table_id)
+        return TC_OK;
+    if (!l->committed)
+        return p->alternative(p->alternative_user, key, l->decoded.item);
+    return l->orphaned ? p->alternative(p->alternative_user, key, tc_buf_slice(&l->before)) : TC_OK;
+}
+
+static tc_err visit_locked(const struct walk *w, uint64_t table_id) {
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (tc_map_next(&w->locks, &at, &key, &value)) {
+        const struct restore_history_lock *l = value;
+        struct tc_slice item = l->committed ? l->decoded.item : tc_buf_slice(&l->before);
+        TC_ASSERT(l->decided);
+        TC_TRY(report_alternative(w->history, table_id, key, l));
+        if (item.len > 0)
+            TC_TRY(emit_item(w, key, item));
+    }
+    return TC_OK;
+}
+
+static tc_err visit_groups(struct walk *w, struct lineage *m, uint64_t table_id,
+                           struct tc_buf *ret_why) {
+    struct reference *rows = NULL;
+    tc_err err = TC_OK;
+    while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK) {
+        err = restore_history__collect_locks(w->history, &w->locks, rows);
+        if (err == TC_OK && w->history->plan == NULL)
+            err = restore_history__locks_decide(&w->locks, table_id, table_id, m, rows);
+        if (err == TC_OK)
+            err = reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, visit_row, w);
+    }
+    return err == TC_EEND ? TC_OK : err;
+}
+
+static tc_err walk_table(struct walk *w, struct lineage *m, uint64_t table_id,
+                         struct tc_buf *ret_why) {
+    struct restore_history *p = w->history;
+    TC_TRY(visit_groups(w, m, table_id, ret_why));
+    if (p->plan)
+        restore_history__plan_decide(p->plan, &w->locks);
+    TC_TRY(restore_history__locks_decide_all(p, &w->locks, table_id, ret_why));
+    TC_TRY(restore_history__orphans_decide(p, table_id, &w->locks, m, ret_why));
+    TC_TRY(visit_locked(w, table_id));
+    return p->backup ? restore_history__backup_finish(p, m, &w->locks, ret_why) : TC_OK;
+}
+
+tc_err restore_history_items(struct restore_history *p, uint64_t table_id,
+                             restore_history_visit *visit, void *user, struct tc_buf *ret_why) {
+    const Tercet__Pb__TableDescriptor *d = restore_history_table(p, table_id);
+    if (d == NULL || (p->backup && d != p->backup->table)) {
+        tc_buf_append_str(ret_why, "the table did not exist at the restore point");
+        return TC_ENOTFOUND;
+    }
+    struct walk w = {.history = p, .visit = visit, .user = user};
+    struct lineage *m = NULL;
+    p->totals = (struct restore_history_totals){0};
+    TC_TRY(restore_history__open_lineage(p, d, &m, ret_why));
+    tc_err err = walk_table(&w, m, table_id, ret_why);
+    lineage_free(m);
+    restore_history__locks_free(&w.locks);
+    return err;
+}

@@ -1,0 +1,119 @@
+/* Reads the content of tables at a restore point, from the archive alone.
+ *
+ * The system tables of that time list the groups that a table had, and lineage.h reads those
+ * groups. A backup needs no system tables, because its record, and later its restore plan, list the
+ * groups.
+ *
+ * A transaction is included completely or not at all. A write that was prepared at the restore
+ * point is included exactly if the transaction's primary partition had committed it by then. The
+ * entries of one transaction have increasing hybrid timestamps (engine/store/txn), so no restore
+ * point divides a decision. If the archive lacks the history of the primary partition, the table's
+ * own later log decides.
+ *
+ * The cluster is asked only to log scrub markers, if the archive does not extend beyond the restore
+ * point yet. Nothing is read from live tables.
+ *
+ * Threads: one; calls block. Memory: that of a lineage, the records of all tables, and the items
+ * that were locked at the restore point. Only one walk at a time may use env->dir.
+ */
+#ifndef TC_RESTORE_HISTORY_HISTORY_H
+#define TC_RESTORE_HISTORY_HISTORY_H
+
+#include "proto/recovery.pb-c.h"
+#include "proto/restore_plan.pb-c.h"
+#include "scrub/run/run.h"
+
+struct restore_history;
+
+/* Open the state at the end of millisecond at_ms. env must have a store and tails. env and nodes
+ * must outlive the result. ret_why must be empty, and receives a description of a failure.
+ *
+ * Errors  TC_EUNAVAILABLE  a node or the archive is unreachable
+ *         TC_ETIMEOUT      the archive lags
+ *         TC_ECORRUPT, TC_ECLOSED
+ */
+TC_MUST_USE tc_err restore_history_open(const struct scrub_env *env,
+                                        const struct scrub_nodes *nodes, uint64_t at_ms,
+                                        struct restore_history **ret_history,
+                                        struct tc_buf *ret_why);
+/* Open the table of a backup; b is copied. With a restore plan, exactly the plan's objects are
+ * read, and restore_history_items fails unless the items have the recorded count and checksum.
+ *   Errors   TC_ECORRUPT  the plan is missing or damaged; those of the object store */
+TC_MUST_USE tc_err restore_history_open_backup(const struct scrub_env *env,
+                                               const struct scrub_nodes *nodes,
+                                               const Tercet__Pb__BackupRecord *b,
+                                               struct restore_history **ret_history,
+                                               struct tc_buf *ret_why);
+/* NULL is a no-op. */
+void restore_history_close(struct restore_history *p);
+
+/* Wait until the archive has every write to the table up to the end of millisecond at_ms.
+ *
+ * Errors  as restore_history_open
+ */
+TC_MUST_USE tc_err restore_history_wait(const struct scrub_env *env,
+                                        const struct scrub_nodes *nodes, uint64_t at_ms,
+                                        const Tercet__Pb__TableDescriptor *d,
+                                        struct tc_buf *ret_why);
+
+/* Return the table's record at the restore point (borrowed), or NULL if the table did not exist. */
+const Tercet__Pb__TableDescriptor *restore_history_table(const struct restore_history *p,
+                                                         uint64_t table_id);
+
+/* Make restore_history_items also report every key that a transaction, decided or not, had locked
+ * for writing at the restore point. A key is reported before the items of its group are visited. An
+ * error from the callback stops the walk. */
+typedef tc_err restore_history_visit_lock(void *user, struct tc_slice key);
+void restore_history_watch_locks(struct restore_history *p, restore_history_visit_lock *locked,
+                                 void *user);
+
+/* The key and item are borrowed for the call. An error stops the walk, and restore_history_items
+ * returns it.
+ */
+typedef tc_err restore_history_visit(void *user, struct tc_slice key, struct tc_slice item);
+/* Make restore_history_items also report the alternative version of each item for which another
+ * walk of the same restore point may give a different result. An empty version means no item.
+ *
+ * Such an item was locked by a transaction that another table decided. Once that table's history is
+ * deleted, the time of the decision is unknown, and a write that was decided just after the restore
+ * point is included.
+ */
+void restore_history_watch_alternatives(struct restore_history *p,
+                                        restore_history_visit *alternative, void *user);
+/* Visit every item of the table once. Items are in key order within groups that are read together,
+ * except that items that were locked at the restore point come last.
+ *
+ * Errors  TC_ENOTFOUND  the table did not exist; those of restore_history_open and of visit
+ */
+TC_MUST_USE tc_err restore_history_items(struct restore_history *p, uint64_t table_id,
+                                         restore_history_visit *visit, void *user,
+                                         struct tc_buf *ret_why);
+
+/* The items that the last restore_history_items visited. The checksum does not depend on their
+ * order: it is the sum of XXH3-64 of each item, seeded with XXH3-64 of its storage key. */
+struct restore_history_totals {
+    uint64_t items;
+    uint64_t checksum;
+};
+struct restore_history_totals restore_history_totals(const struct restore_history *p);
+
+/* Create a restore plan by reading the backup's table through the groups' manifests and listing
+ * every object that was needed. If b already has a plan, the new one must yield the same items.
+ * visit may be NULL. Free *ret_plan with restore_plan_free.
+ *
+ * Errors  as restore_history_items
+ */
+TC_MUST_USE tc_err restore_history_plan_backup(const struct scrub_env *env,
+                                               const struct scrub_nodes *nodes,
+                                               const Tercet__Pb__BackupRecord *b,
+                                               restore_history_visit *visit, void *user,
+                                               Tercet__Pb__RestorePlan **ret_plan,
+                                               struct tc_buf *ret_why);
+
+/* Return true if the error means that data which the restore point needs is missing or damaged in
+ * the archive, so that a retry will not help. */
+static inline bool restore_history_is_damage(tc_err err) {
+    return err == TC_ENOTFOUND || err == TC_ECORRUPT;
+}
+
+#endif

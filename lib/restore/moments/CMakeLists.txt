@@ -1,1 +1,0 @@
-tc_library(scrubber_moments LINK engine_archive base)

@@ -1,0 +1,1 @@
+tc_library(restore_points LINK engine_archive base)

@@ -1,0 +1,56 @@
+/* The latest restore point: the time up to which the archive has every write of every group.
+ *
+ * The archived logs alone do not show this time. A log that ends early may belong to a quiet group,
+ * or may be missing its last seconds. The scrubber (shell_recorder.h) therefore stores the time
+ * every few seconds as the object "moments/<ms, 20 digits>". `tercet restore` restores a cluster to
+ * the newest of these.
+ *
+ * Each storage node reports up to what time its own logs are archived. An acknowledged write is in
+ * the logs of at least two zones, so one zone may be unreachable. This does not cover a group whose
+ * only member is on an unreachable node at that time.
+ *
+ * Threads: one per object store; calls block. Memory: the caller's.
+ */
+#ifndef TC_RESTORE_RESTORE_POINTS_RESTORE_POINTS_H
+#define TC_RESTORE_RESTORE_POINTS_RESTORE_POINTS_H
+
+#include "base/err.h"
+
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+    RESTORE_POINTS_ZONE_BYTES = 33,
+};
+
+struct objstore;
+
+struct restore_points_node {
+    char zone[RESTORE_POINTS_ZONE_BYTES]; /* "": not known, because the node has never responded */
+    uint64_t archived_ms;                 /* 0: the node is unreachable or does not know */
+};
+
+/* Return the latest restore point that the nodes' reports prove, or 0 if there is none. */
+uint64_t restore_points_compute(const struct restore_points_node *nodes, size_t count);
+
+/* The two newest stored restore points, oldest first. If the struct is zeroed, restore_points_put
+ * first loads the newest one from the archive. */
+struct restore_points_stored {
+    uint64_t ms[2];
+};
+/* Store a restore point, and delete all older ones except the previous one.
+ *
+ * Errors  those of objstore; the call may be retried
+ */
+TC_MUST_USE tc_err restore_points_put(struct objstore *store, uint64_t ms,
+                                      struct restore_points_stored *kept);
+/* Get the newest stored restore point.
+ *
+ * Errors  TC_ENOTFOUND; those of objstore_list
+ */
+TC_MUST_USE tc_err restore_points_newest(struct objstore *store, uint64_t *ret_ms);
+/* Make ms the latest restore point by deleting all later ones, because the log now ends there.
+ * Errors  those of objstore */
+TC_MUST_USE tc_err restore_points_rewind(struct objstore *store, uint64_t ms);
+
+#endif

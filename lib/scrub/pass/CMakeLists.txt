@@ -1,1 +1,0 @@
-tc_library(scrub_pass LINK scrub_compare engine_reference engine_archive core_index proto)

@@ -1,0 +1,1 @@
+tc_library(scrub_run LINK scrub_compare engine_reference engine_archive core_index proto)

@@ -1,0 +1,108 @@
+#include "scrub/run/run_private.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* Return the group's partition descriptor with the highest epoch among those that nodes reported.
+ */
+static const Tercet__Pb__Partition *newest_partition(const struct scrub_nodes *n,
+                                                     uint64_t group_id) {
+    const Tercet__Pb__Partition *best = NULL;
+    for (size_t i = 0; i < n->count; i++) {
+        const Tercet__Pb__ReplicaInfo *r = scrub__find_replica(n->node[i].info, group_id);
+        if (r && (!best || r->partition->epoch > best->epoch))
+            best = r->partition;
+    }
+    return best;
+}
+
+static void locate_replica(const struct scrub_nodes *n, uint64_t group_id,
+                           const Tercet__Pb__Member *m, struct scrub_run_replica *r) {
+    (void)snprintf(r->name, sizeof r->name, "%s rid %u", m->node, m->replica_id);
+    for (size_t i = 0; i < n->count; i++) {
+        const Tercet__Pb__NodeInfoReply *info = n->node[i].info;
+        if (info == NULL || strcmp(info->node, m->node) != 0)
+            continue;
+        r->addr = n->node[i].addr;
+        r->info = scrub__find_replica(info, group_id);
+    }
+}
+
+/* Add the storage members only, because log replicas hold no items. The leader comes first, because
+ * it logs the scrub marker. */
+static void add_storage_replicas(struct scrub_run *p, const struct scrub_nodes *n,
+                                 const Tercet__Pb__Partition *d) {
+    for (size_t i = 0; i < d->n_members && p->replica_count < SCRUB_REPLICAS_MAX; i++) {
+        if (d->members[i]->role != TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE)
+            continue;
+        struct scrub_run_replica r = {.addr = NULL};
+        locate_replica(n, p->group_id, d->members[i], &r);
+        size_t at = p->replica_count++;
+        if (r.info && r.info->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER) {
+            p->replica[at] = p->replica[0];
+            at = 0;
+        }
+        p->replica[at] = r;
+    }
+}
+
+bool scrub__collect_replicas(struct scrub_run *p, const struct scrub_nodes *nodes) {
+    const Tercet__Pb__Partition *d = newest_partition(nodes, p->group_id);
+    if (d == NULL)
+        return false;
+    p->out->table_id = d->table_id;
+    add_storage_replicas(p, nodes, d);
+    return true;
+}
+
+/* Sets *ret_stale if a check did not run, possibly because the nodes' reports are out of date. */
+static Tercet__Pb__ScrubGroup *check_group(const struct scrub_env *env,
+                                           const struct scrub_nodes *nodes, uint64_t group_id,
+                                           enum scrub_depth depth, bool *ret_stale) {
+    struct scrub_run *p = scrub__run_new(env, group_id);
+    p->out->group_id = group_id;
+    if (scrub__collect_replicas(p, nodes)) {
+        scrub__fetch_vectors(p);
+        if (depth == SCRUB_DEEP)
+            scrub__check_archive(p);
+        scrub__compare_vectors(p);
+        if (depth == SCRUB_DEEP) {
+            scrub__write_snapshot(p);
+            scrub__trim_archive(p);
+        }
+        if (depth == SCRUB_DEEP)
+            scrub__check_pages(p);
+    } else {
+        scrub__set_check(p, "vectors", TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN,
+                         "no reachable storage node holds the group");
+    }
+    p->out->ended_ms = env->wall_ms(env->user);
+    Tercet__Pb__ScrubGroup *out = p->out;
+    *ret_stale = out->index == 0 || (p->replica_moved && out->n_findings == 0);
+    reference_free(p->reference);
+    tc_buf_deinit(&p->damaged);
+    tc_buf_deinit(&p->object);
+    tc_buf_deinit(&p->scratch);
+    free(p);
+    return out;
+}
+
+Tercet__Pb__ScrubGroup *scrub_check_group(const struct scrub_env *env,
+                                          const struct scrub_nodes *nodes, uint64_t group_id,
+                                          enum scrub_depth depth) {
+    bool stale = false;
+    return check_group(env, nodes, group_id, depth, &stale);
+}
+
+Tercet__Pb__ScrubGroup *scrub_check_group_refreshing(const struct scrub_env *env,
+                                                     struct scrub_nodes *nodes, uint64_t group_id,
+                                                     enum scrub_depth depth) {
+    bool stale = false;
+    Tercet__Pb__ScrubGroup *g = check_group(env, nodes, group_id, depth, &stale);
+    if (!stale)
+        return g;
+    tercet__pb__scrub_group__free_unpacked(g, NULL);
+    scrub__nodes_refresh(env, nodes);
+    return scrub__has_ended(nodes, group_id) ? NULL
+                                             : scrub_check_group(env, nodes, group_id, depth);
+}

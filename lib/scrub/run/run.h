@@ -1,0 +1,209 @@
+/* Scrubs one group: queries its replicas, rebuilds a reference replica from the archive, compares
+ * all copies, and reports which of them are damaged.
+ *
+ * The leader first logs a scrub marker. These checks then run for the marker's log index:
+ *   vectors    the content checksums of all storage replicas are equal
+ *   reference  a replica rebuilt from the archive alone has the same checksums
+ *   pages      every live page of every replica is intact
+ *   archive    the manifest, snapshots and segments are intact and have no gap
+ *
+ * One more check runs for each global index of a table:
+ *   index      the index holds exactly the rows that the table's items imply
+ *
+ * A check is either clean, damaged (its findings name the copy), or not run (with a reason).
+ *
+ * Threads: calls block, so they need a thread of their own. All calls to storage nodes, sleeps and
+ * archive accesses go through struct scrub_env, so tests can use in-memory replicas.
+ *
+ * Memory: results are protobuf messages (proto/scrubber.proto), which the daemon stores, displays
+ * and sends. Free them with tercet__pb__scrub_group__free_unpacked(g, NULL).
+ *
+ * Limits: SCRUB_NODES_MAX nodes, COMPARE_COPIES_MAX - 1 replicas, and SCRUB_FINDINGS_MAX findings
+ * per group. Further findings are dropped.
+ */
+#ifndef TC_SCRUB_RUN_RUN_H
+#define TC_SCRUB_RUN_RUN_H
+
+#include "base/buf.h"
+#include "base/err.h"
+#include "proto/scrubber.pb-c.h"
+#include "proto/storage.pb-c.h"
+
+enum {
+    SCRUB_NODES_MAX = 64,
+    SCRUB_FINDINGS_MAX = 200,
+    SCRUB_INDEXES_MAX = 4096, /* per scrub run */
+};
+
+struct archive_extent;
+
+/* What trimming must retain in a group's archive. */
+struct scrub_retention {
+    uint64_t window_ms;    /* retain every restore point of the last window_ms */
+    const uint64_t *at_ms; /* additional restore points; borrowed until the next call */
+    size_t at_count;
+    const struct archive_extent *pins; /* extents that restore plans list; borrowed */
+    size_t pin_count;
+    bool frozen; /* remove nothing, because it is not known what a backup needs */
+};
+
+struct archive_tails;
+struct objstore;
+struct tc_fs;
+struct scrub_verified;
+
+struct scrub_env {
+    /* Make a blocking unary call to a storage node and append the response to ret_reply. */
+    tc_err (*ask)(void *user, const char *addr, const char *method, struct tc_slice request,
+                  uint32_t deadline_ms, struct tc_buf *ret_reply);
+    /* Sleep. Return false if the daemon is stopping and the run should end. */
+    bool (*pause)(void *user, uint32_t ms);
+    uint64_t (*wall_ms)(void *user);
+    /* Report what the run is waiting for, and the timeout. "" means that the wait is over. May be
+     * NULL. */
+    void (*on_wait)(void *user, const char *what, uint32_t max_ms);
+    /* Called after each segment or snapshot object is read. It may sleep to pace the reads, and
+     * returns false to abort the run. May be NULL. */
+    bool (*on_read)(void *user, uint64_t bytes);
+    void *user;
+    struct tc_fs *fs;       /* for the scratch file of the reference replica */
+    const char *dir;        /* directory of the scratch file; must exist */
+    struct objstore *store; /* the archive; NULL: none configured */
+    /* Log tails from bundles, shared by all groups; NULL: ignore bundles. */
+    struct archive_tails *tails;
+    uint32_t election_wait_ms;  /* wait for a leader, if all storage replicas respond */
+    uint32_t apply_wait_ms;     /* wait for replicas to apply the scrub marker */
+    uint32_t archive_wait_ms;   /* wait for the archive to reach the scrub marker */
+    uint32_t pages_deadline_ms; /* timeout for checking the pages of one replica */
+    uint32_t pace_ms;           /* pause between two archive objects */
+    /* Recently verified archive objects. An object that the rebuild does not need is read only if
+     * it is not recorded here. If this is NULL, such objects are never read. */
+    struct scrub_verified *verified;
+    /* A snapshot is due when the log archived since the newest snapshot has reached both this size
+     * and the size of that snapshot. 0 disables snapshots. */
+    uint64_t snapshot_bytes;
+    /* Get what the archive must retain for a group. Return false if that is not known, in which
+     * case everything is retained. NULL disables trimming. */
+    bool (*retention)(void *user, uint64_t group_id, uint64_t table_id,
+                      struct scrub_retention *ret_retention);
+    uint64_t delete_after_ms; /* delay before unneeded objects are deleted */
+};
+
+/* The NodeInfo responses of the storage nodes at the start of a scrub run. */
+struct scrub_nodes {
+    size_t count;
+    struct {
+        const char *addr;                /* borrowed */
+        Tercet__Pb__NodeInfoReply *info; /* replicas sorted by group_id; NULL: no response */
+    } node[SCRUB_NODES_MAX];
+};
+
+/* Request NodeInfo from the first SCRUB_NODES_MAX addresses, which must outlive ret_nodes. */
+void scrub_nodes_query(const struct scrub_env *env, const char *const *addrs, size_t count,
+                       struct scrub_nodes *ret_nodes);
+void scrub_nodes_deinit(struct scrub_nodes *n);
+/* Return the lowest group ID above group_id that any node holds, or 0 if there is none. */
+uint64_t scrub_nodes_next_group_id(const struct scrub_nodes *n, uint64_t group_id);
+/* Return the last index of the group's log if every member is healthy and has stored and applied
+ * exactly that index. Otherwise return 0. If the result equals the index of an earlier scrub
+ * marker, nothing has been written since. */
+uint64_t scrub_nodes_idle_index(const struct scrub_nodes *n, uint64_t group_id);
+/* Return the number of nodes that did not respond. If ret_text is not NULL, append a message that
+ * lists them. */
+size_t scrub_nodes_unreachable(const struct scrub_nodes *n, struct tc_buf *ret_text);
+
+enum scrub_depth {
+    SCRUB_QUICK, /* only the vectors check: one or two messages per replica */
+    SCRUB_DEEP,  /* all checks: reads all live pages and the group's archive */
+};
+
+Tercet__Pb__ScrubGroup *scrub_check_group(const struct scrub_env *env,
+                                          const struct scrub_nodes *nodes, uint64_t group_id,
+                                          enum scrub_depth depth);
+/* Like scrub_check_group, for a long run in which `nodes` may have become stale. If no replica logs
+ * the scrub marker or a replica has moved, refresh `nodes` and check the group once more. Return
+ * NULL if the group has been split, merged or deleted; its successors get their own results. */
+Tercet__Pb__ScrubGroup *scrub_check_group_refreshing(const struct scrub_env *env,
+                                                     struct scrub_nodes *nodes, uint64_t group_id,
+                                                     enum scrub_depth depth);
+
+/* A global index, as described by the schema of its table's groups. */
+struct scrub_global_index {
+    uint64_t table_id;
+    uint64_t index_table_id; /* table ID of the index's own groups */
+    uint32_t id;
+    char name[256];
+};
+/* List up to max global indexes from the reported schemas, and return their number. */
+size_t scrub_list_indexes(const struct scrub_nodes *n, struct scrub_global_index *ret, size_t max);
+/* Like scrub_nodes_idle_index, for all groups of the table and the index. Return a number that
+ * changes with every write, or 0 if a write may be in progress. */
+uint64_t scrub_index_idle(const struct scrub_nodes *n, const struct scrub_global_index *which);
+/* Compare a global index with its table. The group_id of the result is the index's table ID, which
+ * never equals the ID of a group. */
+Tercet__Pb__ScrubGroup *scrub_check_index(const struct scrub_env *env,
+                                          const struct scrub_nodes *nodes,
+                                          const struct scrub_global_index *which);
+
+struct reference;
+/* Like scrub_rebuild_group, but include only the writes up to the end of millisecond at_ms. If a
+ * split or merge had ended the log by then, the result is sealed. */
+struct reference *scrub_rebuild_group_at(const struct scrub_env *env, uint64_t group_id,
+                                         uint64_t at_ms, struct tc_buf *ret_problem);
+/* Rebuild a group from the archive alone, including its ancestors, up to the end of its log. Free
+ * the result with reference_free. On failure, return NULL and append the reason to ret_problem. */
+struct reference *scrub_rebuild_group(const struct scrub_env *env, uint64_t group_id,
+                                      struct tc_buf *ret_problem);
+
+/* Create a cache of the archive objects that were verified. With it, an object is read when it is
+ * new and then once every again_ms. Memory: one small record per group. */
+struct scrub_verified *scrub_verified_new(uint64_t again_ms);
+/* Forget which objects of a group were verified. A group_id of 0 means all groups. */
+void scrub_verified_forget(struct scrub_verified *s, uint64_t group_id);
+/* NULL is a no-op. */
+void scrub_verified_free(struct scrub_verified *s);
+
+/* Append the IDs of all groups that have objects in the archive, as a sorted uint64_t array.
+ *
+ * Errors  those of objstore_list
+ */
+TC_MUST_USE tc_err scrub_archived_groups(struct objstore *store, struct tc_buf *ret_ids);
+
+struct scrub_ended_rules {
+    bool (*in_catalog)(void *user, uint64_t group_id);
+    /* Get what the archive must retain for the group, even if its table no longer exists. table_id
+     * is 0 for a group without a manifest. */
+    void (*retention)(void *user, uint64_t group_id, uint64_t table_id,
+                      struct scrub_retention *ret_retention);
+    void *user;
+    uint64_t keep_ms; /* minimum retention after the group's newest write */
+    /* Allow deleting the unpinned objects of a group that also has objects pinned by a restore
+     * plan. This is unsafe before format level 3, where backups are restored from the group's
+     * manifest. */
+    bool prunes;
+};
+
+struct scrub_ended_counts {
+    uint64_t groups; /* groups in the archive */
+    uint64_t ended;  /* ended groups whose archive will be deleted */
+    uint64_t deleted;
+};
+
+/* Garbage-collect the archive of ended groups: those of deleted tables, and partitions that were
+ * split or merged.
+ *
+ * The first call that finds a group neither in the catalog nor on any node stores the current time
+ * (unused.h). A later call deletes the group's objects once that time has been outside every
+ * retention window for env->delete_after_ms, the group's newest write is keep_ms old, and no
+ * retained group is rebuilt from it. Objects that a restore plan lists are never deleted.
+ *
+ * Errors  those of archive_manifest_load and objstore; deletion stops at the first error
+ */
+TC_MUST_USE tc_err scrub_collect_ended(const struct scrub_env *env, const struct scrub_nodes *nodes,
+                                       const struct scrub_ended_rules *rules,
+                                       struct scrub_ended_counts *ret_counts);
+
+/* Return the worst state among a group's checks: damaged, then not run, then clean. */
+Tercet__Pb__ScrubState scrub_group_state(const Tercet__Pb__ScrubGroup *g);
+
+#endif

@@ -1,0 +1,130 @@
+/* The state of a scrub run for one group, and the private functions that work on it. */
+#ifndef TC_SCRUB_RUN_RUN_PRIVATE_H
+#define TC_SCRUB_RUN_RUN_PRIVATE_H
+
+#include "engine/reference/reference.h"
+#include "scrub/compare/compare.h"
+#include "scrub/run/run.h"
+
+enum {
+    SCRUB_REPLICAS_MAX = COMPARE_COPIES_MAX - 1,
+    SCRUB_NAME_BYTES_MAX = 160,
+    SCRUB_POLL_MS = 100,
+    SCRUB_DEADLINE_MS = 5000,
+};
+
+struct scrub_run_replica {
+    const char *addr; /* NULL: its node is unreachable */
+    char name[SCRUB_NAME_BYTES_MAX];
+    const Tercet__Pb__ReplicaInfo *info;
+    bool has_vector;
+    struct compare_copy copy;
+};
+
+/* The prefix of a group's archive that was verified recently. */
+struct scrub_verified_prefix {
+    uint64_t log;      /* segments up to this index */
+    uint64_t snapshot; /* snapshots up to this index */
+    uint64_t since_ms; /* when the first of them was read; 0: none is verified */
+};
+
+struct scrub_run {
+    const struct scrub_env *env;
+    uint64_t group_id;
+    Tercet__Pb__ScrubGroup *out;
+    struct scrub_run_replica replica[SCRUB_REPLICAS_MAX];
+    size_t replica_count;
+    bool replica_moved;          /* a node no longer has a replica that it reported */
+    uint64_t index;              /* log index of the scrub marker; 0: none could be logged */
+    struct reference *reference; /* the reference replica at index; NULL: could not be built */
+    struct compare_copy reference_copy;
+    struct scrub_verified_prefix known; /* archive objects that need not be read again */
+    struct tc_buf damaged;   /* struct archive_garbage[]: damaged segments and snapshots */
+    size_t archive_findings; /* including those beyond SCRUB_FINDINGS_MAX */
+    bool lacks_beginning; /* archiving began after the log was trimmed, and there is no snapshot */
+    /* Index of the newest snapshot; 0 after a read error other than damage. */
+    uint64_t read_snapshot;
+    struct tc_buf object; /* buffer for reading archive objects */
+    struct tc_buf scratch;
+};
+
+/* Create and free a run. scrub__run_end returns the reference replica, which the caller must free.
+ */
+struct scrub_run *scrub__run_new(const struct scrub_env *env, uint64_t group_id);
+struct reference *scrub__run_end(struct scrub_run *p);
+
+/* ---- result.c */
+/* Set the state of a check. A state that is already set can only be replaced by "damaged". */
+void scrub__set_check(struct scrub_run *p, const char *name, Tercet__Pb__ScrubState state,
+                      const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+/* Add a finding and return it. Return NULL if the result already has SCRUB_FINDINGS_MAX. */
+Tercet__Pb__ScrubFinding *scrub__add_finding(struct scrub_run *p, const char *check,
+                                             const char *copy, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+ProtobufCBinaryData scrub__dup_bytes(struct tc_slice s);
+/* Return true if the check ran and found no damage. */
+bool scrub__is_clean(const struct scrub_run *p, const char *name);
+/* Return the number of findings that the check has so far. */
+size_t scrub__count_findings(const struct scrub_run *p, const char *check);
+
+/* Report what the run is waiting for, with a timeout of max_ms, and the end of that wait. */
+void scrub__report_wait(const struct scrub_run *p, uint32_t max_ms, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+void scrub__report_wait_end(const struct scrub_run *p);
+
+/* ---- nodes.c */
+/* Return true if all nodes responded and none has a replica of the group that still holds data. */
+bool scrub__has_ended(const struct scrub_nodes *n, uint64_t group_id);
+/* Request NodeInfo again from the nodes in `known`. */
+void scrub__nodes_query_again(const struct scrub_env *env, const struct scrub_nodes *known,
+                              struct scrub_nodes *ret_nodes);
+/* Request NodeInfo again and replace the responses in n. */
+void scrub__nodes_refresh(const struct scrub_env *env, struct scrub_nodes *n);
+const Tercet__Pb__ReplicaInfo *scrub__find_replica(const Tercet__Pb__NodeInfoReply *info,
+                                                   uint64_t group_id);
+/* Pack the request and send it to the replica's node. The caller unpacks the response. */
+tc_err scrub__call_replica(const struct scrub_run *p, const struct scrub_run_replica *r,
+                           const char *method, const ProtobufCMessage *request,
+                           uint32_t deadline_ms, struct tc_buf *ret_reply);
+
+/* Fill p->replica with the group's storage replicas. Return false if no node has the group. */
+bool scrub__collect_replicas(struct scrub_run *p, const struct scrub_nodes *nodes);
+
+/* ---- the steps of a run */
+/* Wait until the archive has everything that was written to the table before this call. The leader
+ * of each group logs a scrub marker, and the call then waits for all markers together. For a group
+ * that has ended, it waits for the last log entry. ret_why describes a failure.
+ *
+ * Errors  TC_EUNAVAILABLE  a group has no leader; TC_ETIMEOUT  the archive lags; TC_ECLOSED
+ */
+TC_MUST_USE tc_err scrub__sync_archive(const struct scrub_env *env, const struct scrub_nodes *nodes,
+                                       uint64_t table_id, struct tc_buf *ret_why);
+
+/* Have the leader log a scrub marker, and store its index in p->index. */
+tc_err scrub__log_marker(struct scrub_run *p);
+/* Log a scrub marker and fetch every replica's vector of content checksums at its index. */
+void scrub__fetch_vectors(struct scrub_run *p);
+/* Compare the replicas and the reference, and set the "vectors" and "reference" checks. */
+void scrub__compare_vectors(struct scrub_run *p);
+
+/* Add findings for the individual keys in the buckets in which the copies differ. */
+void scrub__find_differing_keys(struct scrub_run *p, const struct compare_result *v);
+
+/* Have every replica verify its live pages, and set the "pages" check. */
+void scrub__check_pages(struct scrub_run *p);
+
+/* Get and set the recently verified part of the group's archive. Setting zeros forgets it. */
+struct scrub_verified_prefix scrub__get_verified(const struct scrub_run *p);
+void scrub__set_verified(const struct scrub_run *p, const struct scrub_verified_prefix *known);
+
+/* If a snapshot is due and the reference equals the replicas, store the reference as a snapshot. If
+ * archive damage prevented building a reference, store a copy of the replicas instead. */
+void scrub__write_snapshot(struct scrub_run *p);
+
+/* If all copies are equal, remove from the archive what no retained restore point needs. */
+void scrub__trim_archive(struct scrub_run *p);
+
+/* Verify the archive, set the "archive" check, and build the reference at p->index if possible. */
+void scrub__check_archive(struct scrub_run *p);
+
+#endif
