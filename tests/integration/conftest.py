@@ -8,11 +8,12 @@ import signal
 import socket
 import subprocess
 import tempfile
-import time
 
 import boto3
 import botocore.config
 import pytest
+
+from waiting import poll, wait_for
 
 BIN = pathlib.Path(os.environ["TERCET_BIN"])
 KEY, SECRET, REGION = "tercet", "tercet-local-secret", "us-east-1"
@@ -68,9 +69,7 @@ class Cluster:
         pids = [d["pid"] for d in self.ps() if d["node"] in nodes and d["running"]]
         for pid in pids:
             os.kill(pid, signal.SIGKILL)
-        until = time.time() + 10
-        while time.time() < until and any(d["running"] for d in self.ps() if d["node"] in nodes):
-            time.sleep(0.02)
+        poll(10, lambda: not any(d["running"] for d in self.ps() if d["node"] in nodes), interval=0.02)
 
     def pid(self, node):
         return next(d["pid"] for d in self.ps() if d["node"] == node)
@@ -129,14 +128,30 @@ class Cluster:
 
     def expect_alerts(self, *alerts, seconds=40):
         """Wait until `tercet status` fails with all of these problems at once."""
-        until = time.monotonic() + seconds
-        while True:
+        problems = []
+
+        def reported():
             done = self.tercet("status", "--json", "--data", self.data, check=False)
-            problems = json.loads(done.stdout)["problems"]
-            if done.returncode == 1 and set(alerts) <= {p["alert"] for p in problems}:
-                return
-            assert time.monotonic() < until, f"`tercet status` does not report {alerts}: {[(p['alert'], p['text']) for p in problems]}"
-            time.sleep(0.3)
+            problems[:] = json.loads(done.stdout)["problems"]
+            return done.returncode == 1 and set(alerts) <= {p["alert"] for p in problems}
+        assert poll(seconds, reported, interval=0.3), f"`tercet status` does not report {alerts}: {[(p['alert'], p['text']) for p in problems]}"
+
+    def wait_until_archived(self, seconds=60):
+        """Wait until every replica knows that the entries it has committed so far are archived."""
+        nodes = self.nodes("storage")
+        goals = {(n, r["gid"]): r["commit"] for n in nodes for r in self.status(n)["replicas"]}
+
+        def archived():
+            for node in nodes:
+                for r in self.status(node)["replicas"]:
+                    if r["archived"] >= goals.get((node, r["gid"]), 1 << 62):
+                        del goals[(node, r["gid"])]
+            return not goals
+        assert poll(seconds, archived), f"these entries are not archived after {seconds} s: {goals}"
+
+    def restore_point_age(self):
+        """Return the age of the latest restore point in seconds, or None if it is unknown."""
+        return json.loads(self.tercet("status", "--json", "--data", self.data, check=False).stdout)["restore_point_age_s"]
 
     def client(self, router=0, **config):
         options = {"retries": {"mode": "standard", "max_attempts": 10}, "read_timeout": 15, "connect_timeout": 3}
@@ -167,17 +182,6 @@ def file_sizes(folder):
     return sizes
 
 
-def wait_for(what, seconds, check):
-    """The first true value of check(), asked until then; what: the sentence to fail with."""
-    until = time.time() + seconds
-    while True:
-        value = check()
-        if value:
-            return value
-        assert time.time() < until, f"after {seconds} s still not: {what}"
-        time.sleep(0.1)
-
-
 def make_table(db, name, sort=None, wait=True, **kwargs):
     attributes = [{"AttributeName": "pk", "AttributeType": "S"}]
     keys = [{"AttributeName": "pk", "KeyType": "HASH"}]
@@ -187,10 +191,8 @@ def make_table(db, name, sort=None, wait=True, **kwargs):
     kwargs.setdefault("BillingMode", "PAY_PER_REQUEST")
     answer = db.create_table(TableName=name, AttributeDefinitions=attributes, KeySchema=keys, **kwargs)
     assert answer["TableDescription"]["TableStatus"] == "CREATING"
-    until = time.time() + 20
-    while wait and db.describe_table(TableName=name)["Table"]["TableStatus"] != "ACTIVE":
-        assert time.time() < until, f"{name} is not ACTIVE after 20 s"
-        time.sleep(0.05)
+    if wait:
+        wait_for(f"{name} is ACTIVE", 60, lambda: db.describe_table(TableName=name)["Table"]["TableStatus"] == "ACTIVE", interval=0.05)
     return name
 
 

@@ -3,6 +3,7 @@
 
 Usage: unshare --net --mount --pid --fork --kill-child --mount-proc machines.py BIN FOLDER change|upgrade|lose|roles
 """
+import json
 import pathlib
 import re
 import shlex
@@ -17,6 +18,8 @@ import pytest
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
+import waiting
+
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "chaos"))
 from net import Host, make_hub  # noqa: E402
 
@@ -27,12 +30,10 @@ ITEMS = 60
 
 
 def wait_for(what, seconds, holds):
-    end = time.monotonic() + seconds
-    while not holds():
-        if time.monotonic() > end:
-            sys.exit(f"after {seconds} s not yet: {what}")
-        time.sleep(0.1)
-    print(f"{what}: after {time.monotonic() - end + seconds:.1f} s", flush=True)
+    """Like waiting.wait_for, but print how long the wait took."""
+    began = time.monotonic()
+    waiting.wait_for(what, seconds, holds)
+    print(f"{what}: after {time.monotonic() - began:.1f} s", flush=True)
 
 
 def init(*args):
@@ -93,7 +94,7 @@ class Machine(Host):
                 self.bin = pathlib.Path((self.root / "etc/tercet/package").read_text())
                 self.stop()
                 self.install()
-                time.sleep(0.5)
+                waiting.let_time_pass(0.5, "like systemd, report the daemons that exit right after their start")
                 ended = [name for name, daemon in self.daemons.items() if daemon.poll() is not None]
                 if ended:
                     (self.root / "etc/tercet/failed").write_text(f"Job for tercet@{ended[0]}.service failed.\n")
@@ -182,7 +183,7 @@ def lose():
     a, b, c = three_machines()
     refused = a.tercet("restore")
     assert refused.returncode == 1 and "The cluster is still running" in refused.stderr, refused.stderr
-    time.sleep(12)  # the archive has all of it, and says so
+    waiting.wait_for_restore_point(lambda: json.loads(a.tercet("status", "--json").stdout)["restore_point_age_s"])
     for m in (a, b, c):
         m.stop(signal.SIGKILL)
         subprocess.run(["find", m.root / "lib/tercet/storage", "-mindepth", "1", "-delete"], check=True)

@@ -11,6 +11,7 @@ import urllib.request
 import pytest
 
 from conftest import connectable, file_sizes, make_table, start, wait_for
+from waiting import let_time_pass
 from workload import Load
 
 OUTAGE_S = float(os.environ.get("TERCET_OUTAGE_S", "8"))
@@ -31,13 +32,13 @@ def lag(cluster, table):
 def outage(cluster, seconds, break_it, mend_it):
     """Load before, while and after; what the archive lacks at the end of the outage must arrive."""
     with Load(cluster, f"load-{break_it.__name__}") as load:
-        time.sleep(1)
+        load.wait_for_progress()
         break_it()
         broken = time.time()
-        time.sleep(seconds)
+        let_time_pass(seconds, "the length of the outage")
         waiting, during = lag(cluster, load.table), [t for t in load.successes if t > broken]
         mend_it()
-        time.sleep(1)
+        load.wait_for_progress()
     assert not load.errors, load.errors
     assert load.longest_gap(broken) < 5
     assert len(during) > 10 * seconds

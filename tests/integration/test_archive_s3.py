@@ -1,6 +1,5 @@
 """An S3 server that answers as S3's documents allow: the archive is complete, or says that it is late, and is never wrong."""
 import re
-import time
 import urllib.error
 
 import pytest
@@ -9,6 +8,7 @@ from conftest import http_get, make_table, start, wait_for
 from s3.faults import Plan
 from s3.mock_s3 import MockS3
 from test_archive import CATCH_UP_S, QUICK, all_clean, lag
+from waiting import stays_true
 from workload import Load
 
 TOLD = {"400 ExpiredToken": "the session has expired", "200 of a hotel": "an S3 server"}
@@ -66,7 +66,8 @@ def s3_cluster(request, mock, role):
 def test_answers_that_s3_allows(s3_cluster, mock, role):
     cluster, plan = s3_cluster, mock.store.plan
     with Load(cluster, "load") as load:
-        time.sleep(3)
+        load.wait_for_progress()
+        cluster.wait_until_archived()
         for fault, told in TOLD.items():
             plan.forced = fault
             _, text = wait_for(f"not ready while the store answers {fault}", 30, lambda: (r := ready(cluster))[0] > 200 and r)
@@ -103,8 +104,7 @@ def test_an_archive_is_not_begun_twice(s3_cluster, mock):
     _, text = wait_for("the archiver to doubt it", 30, lambda: (r := ready(cluster))[0] > 200 and r)
     assert "but storage nodes know" in text, text
     cluster.expect_alerts("TercetArchiveDoubted", "TercetArchiveFails", "TercetDaemonNotReady")
-    time.sleep(2)
-    assert {g: v for g, v in check_lines(mock).items() if g in before} == before
+    stays_true("the archive is unchanged", 2, lambda: {g: v for g, v in check_lines(mock).items() if g in before} == before)
     mock.store.hidden = False
     wait_for("all to be archived", CATCH_UP_S, lambda: lag(cluster, name) == 0)
     wait_for("the archiver to be ready again", 30, lambda: ready(cluster)[0] == 200)

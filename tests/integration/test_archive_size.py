@@ -72,7 +72,7 @@ def test_a_table_overwritten_many_times(trimming):
     assert seen["tercet_scrubber_snapshots_total"] > 0 and seen["tercet_scrubber_archive_deleted_total"] > ROUNDS // 2
     assert seen["tercet_scrubber_archive_failed_total"] == 0
 
-    time.sleep(1)  # the archive has all of it
+    cluster.wait_until_archived()
     cluster.down()
     for node in ("storage-a", "storage-b", "storage-c"):
         shutil.rmtree(cluster.data / node)

@@ -1,11 +1,11 @@
 """Backups, point-in-time recovery, exports and imports: what the routers write and answer, on a cluster where nobody carries it out. What comes
 of it: test_restore.py."""
 import datetime
-import time
 
 import pytest
 
 from conftest import file_sizes, make_table, start, wait_for
+from waiting import stays_true
 
 
 @pytest.fixture(scope="module")
@@ -76,8 +76,7 @@ def test_restore_to_a_point_in_time_waits_for_its_items(cluster, db, table):
     refused(db.get_item, "ResourceNotFoundException", "Requested resource not found", TableName=f"{table}-2", Key={"pk": {"S": "a"}})
     refused(db.describe_continuous_backups, "TableNotFoundException", "", TableName=f"{table}-2")
     wait_for("its groups", 20, lambda: cluster.replicas(f"{table}-2"))
-    time.sleep(1)
-    assert db.describe_table(TableName=f"{table}-2")["Table"]["TableStatus"] == "CREATING"
+    stays_true("the table is CREATING", 1, lambda: db.describe_table(TableName=f"{table}-2")["Table"]["TableStatus"] == "CREATING")
 
 
 # ---- backups

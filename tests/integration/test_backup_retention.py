@@ -5,13 +5,13 @@ import os
 import subprocess
 import sys
 import threading
-import time
 
 import pytest
 
 from conftest import Cluster, free_base, make_table, start, wait_for
 from test_backup_api import refused, switch
 from test_restore import available, put, restored
+from waiting import let_time_pass, wait_past_next_second
 
 DAY = 86400
 # The scrubber writes snapshots at once, keeps one second, and collects garbage in every scrub.
@@ -76,7 +76,7 @@ def test_a_backup_survives_trimming_and_its_table_and_then_goes(hasty):
     for turn in (1, 2, 3):
         put(db, table, range(50 * turn, 50 * turn + 50))
         hasty.scrub(gid)
-        time.sleep(1.5)
+        let_time_pass(1.5, "each round of writes must age beyond the trim window")
     scrub_until(hasty, "log is trimmed", lambda: report(hasty, table)["restorable_since_ms"] > 0)
     db.delete_table(TableName=table)
     scrub_until(hasty, "only the backup is left", lambda: not any("manifest" in p.parts for p in objects(hasty, gid)))
@@ -185,9 +185,7 @@ def test_a_recovery_window_is_verified_and_reaches_the_present(hasty):
     switch(db, table, True)
     wait_for("the window is verified", 30, lambda: (report(hasty, table).get("recovery_window") or {}).get("state") == "verified")
     put(db, table, [1])
-    time.sleep(1.3)
-    second = int(time.time())
-    time.sleep(0.2)
+    second = wait_past_next_second()
     put(db, table, [2])
     db.restore_table_to_point_in_time(SourceTableName=table, TargetTableName="recent-back", RestoreDateTime=second)
     assert list(restored(db, "recent-back")) == ["k1"]

@@ -3,19 +3,16 @@ import json
 import os
 import pathlib
 import subprocess
-import time
 
 from conftest import KEY, REGION, SECRET, make_table
+from waiting import wait_for
 
 HERE = pathlib.Path(__file__).parent
 
 
 def until(check, seconds=20):
     """The SDKs' own waiters look every 20 s; tests have less patience."""
-    end = time.time() + seconds
-    while not check():
-        assert time.time() < end
-        time.sleep(0.1)
+    wait_for("the table's new state", seconds, check)
 
 
 def environment():

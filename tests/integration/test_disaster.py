@@ -14,6 +14,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 from conftest import BIN, Cluster, make_table, start, wait_for
 from s3.faults import Plan
 from s3.mock_s3 import KEY_ID, SECRET, MockS3
+from waiting import let_time_pass, wait_for_restore_point
 from workload import Crew
 
 STORAGE = ("storage-a", "storage-b", "storage-c")
@@ -164,9 +165,9 @@ def test_everything_is_lost_under_load(default_age):
     wait_for("the backup", 60, lambda: db.describe_backup(BackupArn=backup)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
     before = settings(db)
     with Shop(cluster) as shop:
-        time.sleep(8)
+        let_time_pass(8, "a live cluster is recognized by several updates of its restore point")
         assert "this cluster is running" in restore(cluster).stderr
-        time.sleep(12)
+        let_time_pass(12, "the data loss is measured in a steady state, after more than LOST_MAX_S of load")
         assert 0.1 < cluster.metrics("scrubber-a")["tercet_scrubber_moment_seconds"] < LOST_MAX_S
         lost_ms = lose_everything(cluster)
     until = complete_ms(stop_restores(cluster))
@@ -194,7 +195,7 @@ def reshape(cluster, stopped):
         cluster.tercet("split", str(groups[n % len(groups)]), "--data", cluster.data, check=False)
         try:
             make_table(db, f"passing-{n}", wait=False)
-            time.sleep(1)
+            stopped.wait(1)
             if n > 2:
                 db.delete_table(TableName=f"passing-{n - 2}")
         except (ClientError, BotoCoreError):
@@ -212,7 +213,7 @@ def test_any_moment_is_whole(request, tmp_path):
     make_shop(cluster.client())
     with Shop(cluster) as shop, Crew([functools.partial(reshape, cluster, shop.stopped)]):
         began = time.time()
-        time.sleep(20)
+        let_time_pass(20, "the restore points below are spread over this period")
         lose_everything(cluster)
         shop.stopped.set()
     moments = int(os.environ.get("TERCET_MOMENTS", "2"))
@@ -255,7 +256,8 @@ def test_only_the_bucket_is_left(request, tmp_path, monkeypatch):
             return "a running cluster is writing to" in tried.stderr
         wait_for("its first writes to be archived, and seen", 30, is_seen)
         with Shop(cluster, workers=1) as shop:
-            time.sleep(12)
+            wait_for("100 orders and 20 transfers", 60, lambda: len(shop.written) >= 100 and len(shop.transfers) >= 20)
+            wait_for_restore_point(cluster.restore_point_age)
             lose_everything(cluster)
         next(run, None)  # the whole folder goes
         other = Cluster(tmp_path / "data", cluster.port, cluster.env)

@@ -7,6 +7,7 @@ import shutil
 import time
 
 from conftest import make_table, wait_for
+from waiting import let_time_pass
 from workload import Load
 
 ZONE = {f"storage-{z}{n}": z for z in "abc" for n in ("", "2")}
@@ -71,13 +72,13 @@ def busiest(cluster):
 def test_node_lost_under_load(six_nodes):
     settled(six_nodes)
     with Load(six_nodes) as load:
-        time.sleep(2)
+        load.wait_for_progress()
         node = busiest(six_nodes)
         killed = time.time()
         six_nodes.kill(node)
         logs = wait_whole(six_nodes, SOON, 0, gone=(node,))
         storage = logs + wait_whole(six_nodes, LATER, 1, gone=(node,))
-        time.sleep(1)
+        load.wait_for_progress()
     print(f"{node} lost: three durable logs after {logs:.1f} s, three storage replicas after {storage:.1f} s, "
           f"longest gap {load.longest_gap(killed - 1):.2f} s, errors {load.errors}")
     load.verify(six_nodes.client())
@@ -97,15 +98,15 @@ def test_node_lost_under_load(six_nodes):
 def test_node_killed_twice(six_nodes):
     settled(six_nodes)
     with Load(six_nodes) as load:
-        time.sleep(1)
+        load.wait_for_progress()
         node = busiest(six_nodes)
         for pause in (4, 1):  # the second time while it catches up or is being replaced
             six_nodes.kill(node)
-            time.sleep(pause)
+            let_time_pass(pause, "one outage is longer than heal-dead-ms, the other shorter")
             six_nodes.one("start", node)
-            time.sleep(1.5)
+            let_time_pass(1.5, "the next kill must interrupt the catch-up")
         logs = wait_whole(six_nodes, SOON, 0)
-        time.sleep(1)
+        load.wait_for_progress()
     print(f"{node} killed twice: three durable logs {logs:.1f} s after its last start, errors {load.errors}")
     settled(six_nodes)
     load.verify(six_nodes.client())
@@ -116,14 +117,14 @@ def test_node_killed_twice(six_nodes):
 def test_drained_node_empties_under_load(six_nodes):
     settled(six_nodes)
     with Load(six_nodes) as load:
-        time.sleep(1)
+        load.wait_for_progress()
         node = busiest(six_nodes)
         began = time.time()
         said = six_nodes.tercet("drain", node, "--data", six_nodes.data)
         assert node in said.stdout, said
         wait_for(f"{node} to hold nothing", LATER, lambda: not held(six_nodes, node))
         took = time.time() - began
-        time.sleep(1)
+        load.wait_for_progress()
     print(f"{node} drained in {took:.1f} s under load, longest gap {load.longest_gap(began):.2f} s, errors {load.errors}")
     state = {n["node"]: n["state"] for n in json.loads(six_nodes.tercet("nodes", "--json", "--data", six_nodes.data).stdout)}
     assert state[node] == "draining" and list(state.values()).count("up") == 5, state
@@ -142,7 +143,7 @@ def test_drained_node_empties_under_load(six_nodes):
 def test_dead_disk_is_replaced_under_new_ids(six_nodes):
     settled(six_nodes)
     with Load(six_nodes) as load:
-        time.sleep(1)
+        load.wait_for_progress()
         node = busiest(six_nodes)
         before = {(r["gid"], r["rid"]) for r in held(six_nodes, node)}
         six_nodes.kill(node)
@@ -213,7 +214,7 @@ def test_replica_of_a_dropped_table_goes_when_its_node_returns(six_nodes):
 
 def test_cluster_grows_while_it_runs(own_cluster):
     with Load(own_cluster) as load:
-        time.sleep(1)
+        load.wait_for_progress()
         own_cluster.up("--nodes-per-zone", "2")
         wait_for("the directory to name six nodes", 30, lambda: [n["state"] for n in json.loads(
             own_cluster.tercet("nodes", "--json", "--data", own_cluster.data, check=False).stdout)] == ["up"] * 6)

@@ -7,6 +7,7 @@ import time
 import pytest
 
 from conftest import make_table, start, wait_for
+from waiting import stays_true
 
 UNITS = 40  # of one partition
 
@@ -47,7 +48,7 @@ def test_what_a_split_divides_is_split(narrow):
     try:
         wait_for("the spread load is divided", 60, lambda: len({r["gid"] for _, r in narrow.replicas("spread") if r["serving"]}) >= 2)
         wait_for("why the others stay", 30, lambda: hot(narrow).get("item", {}).get("then") and hot(narrow).get("front", {}).get("then"))
-        time.sleep(3)  # autoadmin has looked
+        stays_true("the other tables are not split", 3, lambda: all(len({r["gid"] for _, r in narrow.replicas(t)}) == 1 for t in ("item", "front")))
         told = hot(narrow)
     finally:
         for w in writers:

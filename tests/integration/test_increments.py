@@ -7,7 +7,6 @@ import json
 import random
 import subprocess
 import threading
-import time
 
 import pytest
 
@@ -16,6 +15,7 @@ from s3.mock_s3 import BUCKET, KEY_ID, SECRET, MockS3
 from test_backup_api import creation, refused, switch
 from test_restore import ended, gap, put, reshape, restored, scan
 from test_split import leaves, split
+from waiting import wait_until
 
 
 @pytest.fixture(scope="module")
@@ -152,7 +152,7 @@ def test_moments_amid_writes(cluster, db, store):
     split(cluster, leaves(cluster, table)[0])
     first = gap()
     last = gap() + datetime.timedelta(seconds=1)
-    time.sleep(1)
+    wait_until(last.timestamp() + 0.3)
     stopped.set()
     for writer in writers:
         writer.join()

@@ -223,6 +223,10 @@ class Writers(Crew):
                 self.problems.append(repr(e))
                 return
 
+    def wait_for_progress(self):
+        goal = self.writes + 200
+        wait_for("200 more writes", 60, lambda: self.problems or self.writes >= goal)
+
 
 def equal_to_table(db, table, name):
     base = everything(db.scan, TableName=table, ConsistentRead=True)
@@ -238,7 +242,7 @@ def test_index_is_added_under_load_and_equals_its_table(cluster):
     db.put_item(TableName=table, Item={"pk": {"S": "odd"}, "sk": {"S": "x"}, "color": {"N": "7"}, "n": {"N": "1"}})  # cannot stand in the index: skipped
     seen = set()
     with Writers(cluster, table) as writers:
-        time.sleep(1)
+        writers.wait_for_progress()
         create = {"Create": index("by-color", keys("color", sort=["n"]))}
         answer = db.update_table(TableName=table, AttributeDefinitions=attributes(color="S", n="N"), GlobalSecondaryIndexUpdates=[create])
         assert answer["TableDescription"]["TableStatus"] == "UPDATING"
@@ -254,7 +258,7 @@ def test_index_is_added_under_load_and_equals_its_table(cluster):
             return x["IndexStatus"] == "ACTIVE"
 
         wait_for("by-color is ACTIVE", 60, is_active)
-        time.sleep(1)
+        writers.wait_for_progress()
     assert writers.problems == [] and writers.writes > 100
     assert seen <= {("UPDATING", "CREATING", False), ("UPDATING", "CREATING", True), ("ACTIVE", "ACTIVE", None)}
     db.delete_item(TableName=table, Key={"pk": {"S": "odd"}, "sk": {"S": "x"}})
@@ -308,7 +312,7 @@ def test_groups_are_split_while_an_index_is_made(own_cluster):
         wait_for("by-color is ACTIVE", 90, lambda: active(db, table))
         rows = split_some(cluster, f"{table}/by-color", 1)
         rows += split_some(cluster, f"{table}/by-color", 2, rows)
-        time.sleep(1)
+        writers.wait_for_progress()
     assert writers.problems == [] and len(before + during + rows) == 6
     wait_for("every group knows the index", 30, lambda: (r := row_of(cluster, table))["schema_groups"] == r["groups"] == r["led"])
     wait_for("by-color equals its table", 60, lambda: equal_to_table(db, table, "by-color"))

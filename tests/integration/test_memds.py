@@ -8,6 +8,7 @@ import time
 import pytest
 
 from conftest import BIN, connectable, http_get, start, wait_for
+from waiting import stays_true
 from workload import Load
 
 REQUESTS = int(os.environ.get("TERCET_REQUESTS", "2000"))
@@ -26,13 +27,13 @@ def quiet_cluster(request):
 
 def lookups(cluster):
     """Sum over all nodes, once what routers have under way has arrived. Idle routers ask now and then whether they are served."""
-    before = -1
-    while True:
-        now = sum(cluster.metrics(n)[LOOKUPS] for n in cluster.nodes("memds"))
-        if before >= 0 and now - before <= 4:
-            return now
-        before = now
-        time.sleep(0.3)
+    sums = []
+
+    def settled():
+        sums.append(sum(cluster.metrics(n)[LOOKUPS] for n in cluster.nodes("memds")))
+        return len(sums) > 1 and sums[-1] - sums[-2] <= 4
+    wait_for("the lookups to stop", 60, settled, interval=0.3)
+    return sums[-1]
 
 
 def drive(cluster, table):
@@ -64,8 +65,8 @@ def flush_routers(cluster, stopped):
 
 def test_the_same_work_with_cold_caches(quiet_cluster):
     cluster = quiet_cluster
-    with Load(cluster, "constant", workers=2):
-        time.sleep(1)  # both routers know the table and its partitions
+    with Load(cluster, "constant", workers=2) as load:
+        load.wait_for_progress()  # both routers know the table and its partitions
     per_use, misses = [], []
     for cold in (False, True):
         stopped = threading.Event()
@@ -113,7 +114,7 @@ def whole(cluster, records):
 def test_one_node_lost_fills_itself_from_its_peer(own_cluster):
     with Load(own_cluster) as load:
         wait_for("both maps are equal", 20, lambda: len(set(roots(own_cluster))) == 1 and len(roots(own_cluster)) == 2)
-        time.sleep(0.5)
+        load.wait_for_progress()
         records = own_cluster.status("memds-a")["records"]
         own_cluster.kill("memds-b")
         own_cluster.one("start", "memds-b")
@@ -127,13 +128,12 @@ def test_one_node_lost_fills_itself_from_its_peer(own_cluster):
 def test_both_lost_are_rebuilt_while_warm_routers_go_on(own_cluster):
     with Load(own_cluster) as load:
         wait_for("both maps are equal", 20, lambda: len(set(roots(own_cluster))) == 1 and len(roots(own_cluster)) == 2)
-        time.sleep(0.5)
+        load.wait_for_progress()
         records = own_cluster.status("memds-a")["records"]
         own_cluster.kill("memds-a", "memds-b")
         new = Router(own_cluster)
         try:
-            time.sleep(2)
-            assert not new.ready(), "a router that knows nothing says it is ready"
+            stays_true("a router without routes is not ready", 2, lambda: not new.ready())
             for node in own_cluster.nodes("memds"):
                 own_cluster.one("start", node)
             started = time.time()

@@ -132,13 +132,13 @@ def ready(port):
 def test_a_leader_that_is_stopped_hands_over_first(own_cluster):
     with Load(own_cluster) as load:
         wait_for("the load's groups have leaders", 20, lambda: leaders(own_cluster, load.table))
-        time.sleep(2)
+        load.wait_for_progress()
         node = max(own_cluster.nodes("storage"), key=leaders(own_cluster, load.table).count)
         led = leaders(own_cluster, load.table).count(node)
         calm, stopping = load.longest_gap(), time.time()
         own_cluster.one("stop", node)
         took = time.time() - stopping
-        time.sleep(2)
+        load.wait_for_success_after(time.time() + 2)
     gap = load.longest_gap(stopping - 0.2)
     print(f"{node}, leader of {led} groups, stopped in {took:.2f} s; longest gap of all clients {gap:.3f} s ({calm:.3f} s before), errors {load.errors}")
     assert led and max(load.successes) > stopping + 1

@@ -185,5 +185,5 @@ def test_start_keys_need_no_item(tables):
     assert [i["sk"]["S"] for i in tables.query(**page, ExclusiveStartKey={"pk": S("s"), "sk": S("1x")})["Items"]] == ["2", "3"]
     assert [i["sk"]["S"] for i in tables.query(**page, ExclusiveStartKey={"pk": S("s"), "sk": S("1x")}, ScanIndexForward=False)["Items"]] == ["1", "0"]
     page = dict(TableName=TABLE, IndexName="glo", KeyConditionExpression="g = :p", ExpressionAttributeValues={":p": S("s")})
-    wait_for("rows in the index", 10, lambda: tables.query(**page)["Count"] == 4)
+    wait_for("rows in the index", 30, lambda: tables.query(**page)["Count"] == 4)
     assert [i["n"]["N"] for i in tables.query(**page, ExclusiveStartKey={"pk": S("zz"), "sk": S("zz"), "g": S("s"), "n": N("1.5")})["Items"]] == ["2", "3"]

@@ -10,6 +10,7 @@ import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 
 from conftest import make_table, start, wait_for
+from waiting import let_time_pass
 from workload import Crew
 
 TABLE = "ledger"
@@ -47,6 +48,17 @@ def recover(cluster, *args):
     return done.returncode, json.loads(done.stdout) if done.stdout else None, done.stderr
 
 
+def wait_for_stable_plan(cluster, *args):
+    """Wait until a recovery is possible and its plan has not changed for a second. The plan changes while the archive catches up."""
+    plans = []
+
+    def is_stable():
+        plan = recover(cluster, *args)[1]
+        plans.append(plan and plan["possible"] and plan["plan"])
+        return plans[-1] and plans[-3:] == [plans[-1]] * 3
+    wait_for("a stable recovery plan", 60, is_stable, interval=0.5)
+
+
 def stored(cluster):
     pages = cluster.client().get_paginator("scan").paginate(TableName=TABLE, ConsistentRead=True)
     return {i["pk"]["S"] for page in pages for i in page["Items"]}
@@ -61,13 +73,13 @@ def lose_two_disks(cluster, archiver=True):
     with Ledger(cluster) as ledger:
         wait_for("100 writes", 60, lambda: len(ledger.written) >= 100)
         os.kill(survivor, signal.SIGSTOP)
-        time.sleep(1.5)
+        let_time_pass(1.5, "the stopped node must fall behind the archive")
         wait_for("100 writes without it", 60, lambda: len(ledger.written) >= 200)
         if not archiver:
             cluster.kill("archiver-a")
         cluster.kill("storage-b", "storage-c")
         os.kill(survivor, signal.SIGCONT)
-        time.sleep(0.2)
+        let_time_pass(0.2, "clients keep writing to the node that has lost its quorum")
     for node in ("storage-b", "storage-c"):
         shutil.rmtree(cluster.data / node)
     return ledger.written
@@ -92,10 +104,10 @@ def led(cluster):
 def test_two_of_three_disks_lost(archiving):
     make_table(archiving.client(), TABLE)
     archiving.settle()
-    time.sleep(5)  # until the archive knows
+    archiving.wait_until_archived()
     assert recover(archiving)[0] == 0
     written = lose_two_disks(archiving)
-    time.sleep(2)
+    wait_for_stable_plan(archiving, *LOST)
 
     code, plan, _ = recover(archiving)
     assert code == 1 and not plan["possible"]
@@ -123,10 +135,10 @@ def test_two_of_three_disks_lost(archiving):
 def test_all_disks_lost(archiving):
     make_table(archiving.client(), TABLE)
     with Ledger(archiving) as ledger:
-        time.sleep(1)
+        wait_for("100 writes", 60, lambda: len(ledger.written) >= 100)
         gid = min(r["gid"] for _, r in archiving.replicas(TABLE))
         archiving.tercet("split", str(gid), "--data", archiving.data)
-    time.sleep(2)  # the archive has all of it
+    archiving.wait_until_archived()
     archiving.down()
     for node in ("storage-a", "storage-b", "storage-c"):
         shutil.rmtree(archiving.data / node)
@@ -144,7 +156,7 @@ def test_all_disks_lost(archiving):
 def test_an_archive_that_was_left_out_takes_the_log_again(archiving):
     make_table(archiving.client(), TABLE)
     written = lose_two_disks(archiving, archiver=False)
-    time.sleep(2)
+    wait_for_stable_plan(archiving, *LOST, "--without-archive")
     plan = recover(archiving, *LOST)[1]
     assert not plan["possible"] and all("--without-archive" in g["why_not"] for g in plan["groups"])
     options = (*LOST, "--without-archive")

@@ -1,12 +1,12 @@
 """Tables as they were: restored to a moment and from backups, out of the archive."""
 import datetime
-import time
 
 import pytest
 
 from conftest import make_table, wait_for
 from test_backup_api import creation, recovery, refused, switch
 from test_split import leaves, merge, settled, split
+from waiting import wait_past_next_second
 
 
 def scan(db, table):
@@ -21,10 +21,7 @@ def put(db, table, ids, **more):
 
 def gap():
     """A whole second with nothing written around it."""
-    time.sleep(1.3)
-    at = datetime.datetime.now(datetime.UTC).replace(microsecond=0)
-    time.sleep(0.3)
-    return at
+    return datetime.datetime.fromtimestamp(wait_past_next_second(), datetime.UTC)
 
 
 def restored(db, target):

@@ -116,10 +116,9 @@ def test_late_evidence_keeps_the_only_copy(archiving):
     recover = ("recover", "--json", "--lost", "storage-b", "--lost", "storage-c", "--data", archiving.data)
 
     def recovered():
-        time.sleep(0.5)
         plan = json.loads(archiving.tercet(*recover, check=False).stdout)
         return plan["possible"] and archiving.tercet(*recover, "--apply", plan["plan"], check=False).returncode == 0
-    wait_for("A goes on alone", 60, recovered)
+    wait_for("A goes on alone", 60, recovered, interval=0.5)
     assert wait_for("the table answers", 60, lambda: stored(archiving)) == keys
     for node in ("storage-b", "storage-c"):
         shutil.rmtree(archiving.data / node)

@@ -147,7 +147,9 @@ def test_splits_under_every_operation(splitting):
             merges += bool(merged)
             parents += merged or [split(cluster, gid)]
             assert not clients.problems, f"after {n + 1} splits and merges: {clients.problems}"
-        time.sleep(1)
+        before = dict(clients.done)
+        wait_for("every kind of client to continue", 60,
+                 lambda: clients.problems or (len(clients.done) == 6 and all(n > before.get(kind, 0) + 5 for kind, n in list(clients.done.items()))))
     assert not clients.problems, clients.problems
     assert len(clients.done) == 6 and min(clients.done.values()) > 5, clients.done
     wait_for("every child has its B-tree everywhere", 30, lambda: settled(cluster, table) and settled(cluster, query_table))

@@ -18,6 +18,7 @@ from botocore.exceptions import ClientError
 
 from conftest import BIN, make_table, start, wait_for
 from test_backup_api import switch
+from waiting import let_time_pass, poll
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests/chaos"))
@@ -95,8 +96,7 @@ def test_faults_of_a_machine(cluster, tmp_path):
         wait_for("the node ends", 60, lambda: not next(d for d in cluster.ps() if d["node"] == "storage-c")["running"])
         control.heal_disk()
         control = take_control(cluster, "storage-c")
-        time.sleep(1.5)  # until its metrics are exported
-        if cluster.metrics("storage-c")["tercet_storage_disk_errors_day"]:
+        if poll(3, lambda: cluster.metrics("storage-c").get("tercet_storage_disk_errors_day")):
             break
     cluster.expect_alerts("TercetDiskFailed")
 
@@ -112,7 +112,7 @@ def test_outages(cluster):
         for pid in pids:
             os.kill(pid, signal.SIGSTOP)
         writes = [pool.submit(put, db, n) for n in range(5)]
-        time.sleep(1.5)
+        let_time_pass(1.5, "the requests must take longer than the alert's threshold")
         for pid in pids:
             os.kill(pid, signal.SIGCONT)
     assert not any(write.exception() for write in writes)
@@ -150,11 +150,10 @@ def test_a_stopped_archive(cluster):
     put(db, 0)
     db.create_backup(TableName="things", BackupName="waits")
 
-    def let_time_pass():
+    def advance_clock():
         backup.step("monotonic", HOUR_NS // 60)
-        time.sleep(0.2)
         return cluster.metrics("backup-a")["tercet_backup_job_stalled_seconds"] > 1000
-    wait_for("the job has been failing for long", 60, let_time_pass)
+    wait_for("the job has been failing for long", 60, advance_clock, interval=0.3)
     cluster.expect_alerts("TercetJobStalled")
     with contextlib.suppress(ClientError):
         for n in range(400):
@@ -232,7 +231,7 @@ def test_an_overloaded_node(cluster):
             for _ in range(16):
                 pool.submit(scan_until_done)
             cluster.expect_alerts("TercetNodeOverloaded")
-            time.sleep(3)  # three windows in which the disk is judged
+            let_time_pass(3, "the nodes evaluate their disks in three windows of this load")
         finally:
             done.set()
     assert not any("the disk is slow" in (cluster.data / f"log/{node}.log").read_text() for node in cluster.nodes("storage"))

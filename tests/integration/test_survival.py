@@ -7,6 +7,7 @@ import time
 
 import pytest
 
+from waiting import let_time_pass, poll, wait_for
 from workload import Load
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools" / "demo"))
@@ -17,14 +18,13 @@ SCALE = int(os.environ.get("TERCET_SCALE", "1500")) or None
 
 def settle(cluster):
     """Wait until both routers answer strongly consistent reads of every partition again."""
-    until = time.time() + 30
-    while True:
+    def readable():
         try:
             demo.check(cluster.endpoints[0])
-            return
+            return True
         except Exception:
-            assert time.time() < until, cluster.logs()
-            time.sleep(0.2)
+            return False
+    assert poll(30, readable, interval=0.2), cluster.logs()
 
 
 def leader_of(cluster, table_prefix="load"):
@@ -41,11 +41,13 @@ def test_every_storage_node_killed_in_turn_then_all(own_cluster):
     assert demo.check(own_cluster.endpoints[0]) == want
     with Load(own_cluster) as load:
         for node in own_cluster.nodes("storage"):
-            time.sleep(1)
+            load.wait_for_progress()
             own_cluster.kill(node)
-            time.sleep(3)
+            let_time_pass(3, "the length of the outage")
+            load.wait_for_progress()
             own_cluster.one("start", node)
-            time.sleep(4)
+            wait_for(f"{node} to catch up", 60, lambda: all(c == [3, 3] for c in own_cluster.copies().values()))
+            load.wait_for_progress()
     db = own_cluster.client()
     print(f"acknowledged {load.verify(db)} puts, longest gap {load.longest_gap():.2f} s, errors {load.errors}")
     assert demo.check(own_cluster.endpoints[0]) == want
@@ -61,18 +63,18 @@ def test_one_disk_lost(own_cluster):
     own_cluster.kill("storage-b")
     shutil.rmtree(own_cluster.data / "storage-b")
     own_cluster.one("start", "storage-b")
-    time.sleep(3)
+    wait_for("the empty node to get replicas", 60, lambda: own_cluster.status("storage-b")["replicas"])
     settle(own_cluster)
     assert demo.check(own_cluster.endpoints[0]) == want
 
 
 def test_leader_killed_under_load(own_cluster):
     with Load(own_cluster) as load:
-        time.sleep(2)
+        load.wait_for_progress()
         node = leader_of(own_cluster)
         killed = time.time()
         own_cluster.kill(node)
-        time.sleep(6)
+        load.wait_for_success_after(killed + 4)
     print(f"leader {node} killed: longest gap {load.longest_gap(killed - 0.5):.2f} s, errors {load.errors}")
     assert max(load.successes) > killed + 4
     own_cluster.one("start", node)
@@ -81,7 +83,7 @@ def test_leader_killed_under_load(own_cluster):
 
 def test_memds_gac_and_archiver_may_die(own_cluster):
     with Load(own_cluster) as load:
-        time.sleep(1)
+        load.wait_for_progress()
         own_cluster.kill(*own_cluster.nodes("gac"))
         own_cluster.kill(*own_cluster.nodes("archiver"))
         for node in own_cluster.nodes("memds"):
@@ -89,19 +91,10 @@ def test_memds_gac_and_archiver_may_die(own_cluster):
             own_cluster.one("start", node)
         own_cluster.kill(*own_cluster.nodes("memds"))
         died = time.time()
-        time.sleep(5)
+        let_time_pass(5, "the length of the outage")
         own_cluster.up()
-        time.sleep(5)
+        load.wait_for_success_after(time.time() + 5)  # clients must not notice the daemons' return either
     assert not load.errors, load.errors
     assert load.longest_gap(died) < 1
     load.verify(own_cluster.client())
-    # What was committed by now; the canaries go on writing.
-    goals = {(n, r["gid"]): r["commit"] for n in own_cluster.nodes("storage") for r in own_cluster.status(n)["replicas"]}
-    until = time.time() + 60
-    while goals:
-        assert time.time() < until, f"what waited for the archive has not arrived after 60 s: {goals}"
-        time.sleep(0.5)
-        for node in own_cluster.nodes("storage"):
-            for r in own_cluster.status(node)["replicas"]:
-                if r["archived"] >= goals.get((node, r["gid"]), 1 << 62):
-                    del goals[(node, r["gid"])]
+    own_cluster.wait_until_archived()

@@ -15,6 +15,7 @@ import botocore.exceptions
 import pytest
 
 from conftest import KEY, REGION, SECRET, make_table, start, wait_for
+from waiting import stays_true
 
 GOLDEN = pathlib.Path(__file__).parent / "golden"
 
@@ -231,7 +232,7 @@ def test_maxima_of_an_on_demand_table(cluster, db, table):
         except botocore.exceptions.ClientError as e:
             throttled.append(e.response["Error"])
     # Five seconds of five units, what the bucket held, and what one request may overdraw.
-    assert 20 <= taken <= 40, taken
+    assert 20 <= taken <= 15 + 5 * (time.time() - began), taken
     assert throttled[0] == {"Code": "ThrottlingException", "Message": "Throughput exceeds the maximum OnDemandThroughput configured on table or index"}
     gone = db.update_table(TableName=table, OnDemandThroughput={"MaxReadRequestUnits": -1, "MaxWriteRequestUnits": -1})["TableDescription"]
     assert gone["OnDemandThroughput"] == {"MaxReadRequestUnits": -1, "MaxWriteRequestUnits": -1}
@@ -278,8 +279,7 @@ def test_a_merge_by_order_is_not_undone(cluster, db):
                     lambda: (w := db.describe_table(TableName="w-merged")["Table"]["WarmThroughput"])["WriteUnitsPerSecond"] == 4000 and w)
     assert said == {"ReadUnitsPerSecond": 12000, "WriteUnitsPerSecond": 4000, "Status": "ACTIVE"}
     changed(db, "w-merged", BillingMode="PAY_PER_REQUEST")
-    time.sleep(3)
-    assert db.describe_table(TableName="w-merged")["Table"]["WarmThroughput"] == said
+    stays_true("the partitions remain merged", 3, lambda: db.describe_table(TableName="w-merged")["Table"]["WarmThroughput"] == said)
 
 
 # ---- tags

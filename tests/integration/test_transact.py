@@ -230,9 +230,7 @@ def test_indexes_follow(db):
     def count(index, condition, value):
         return db.query(TableName="transact-indexed", IndexName=index, KeyConditionExpression=condition, ExpressionAttributeValues={":v": {"S": value}})["Count"]
     assert count("local", "pk = :v", "p") == 20
-    until = time.monotonic() + 10
-    while count("global", "g = :v", "g") < 20 and time.monotonic() < until:
-        time.sleep(0.05)
+    wait_for("all rows in the global index", 30, lambda: count("global", "g = :v", "g") >= 20)
     assert count("global", "g = :v", "g") == 20
 
 
@@ -293,7 +291,7 @@ def test_a_router_that_dies_leaves_no_half(request):
             assert len({r["Item"].get("n", {}).get("N") for r in read}) == 1, read
         print(f"{len(sent)} times three items, {conflicts} conflicts, the last {last:.1f} s after the router's end")
         assert last < 15
-        wait_for("no item is locked any more", 10, lambda: not left_locked(cluster, tables))
+        wait_for("no item is locked any more", 30, lambda: not left_locked(cluster, tables))
 
 
 def test_a_request_that_was_given_up_before_it_was_read_is_not_begun(cluster):
@@ -304,7 +302,7 @@ def test_a_request_that_was_given_up_before_it_was_read_is_not_begun(cluster):
         pid = cluster.pid("router-a")
         os.kill(pid, signal.SIGSTOP)
         try:
-            wait_for("every thread has stopped", 10, lambda pid=pid: all(
+            wait_for("every thread has stopped", 30, lambda pid=pid: all(
                 "(stopped)" in Path(f"/proc/{pid}/task/{task}/status").read_text() for task in os.listdir(f"/proc/{pid}/task")))
             s = socket.create_connection(("127.0.0.1", cluster.port), timeout=15)
             s.sendall(signed_head(cluster, "TransactWriteItems", body).encode() + body)

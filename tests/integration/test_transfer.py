@@ -7,13 +7,13 @@ import json
 import os
 import signal
 import subprocess
-import time
 
 import pytest
 
 from conftest import BIN, make_table, wait_for
 from s3.faults import Throttle
 from s3.mock_s3 import BUCKET, KEY_ID, SECRET, MockS3
+from waiting import let_time_pass
 
 ITEMS = [
     {"pk": {"S": "ключ"}, "sk": {"S": " a,\"b\"\r\n"}, "n": {"N": "-12.5"}, "b": {"B": b"\0\1\xff"}, "yes": {"BOOL": True}, "none": {"NULL": True}},
@@ -210,7 +210,7 @@ def check_stopped_export(run, tmp_path, table):
     for sig, status in ((signal.SIGINT, 130), (signal.SIGKILL, -9)):
         process = run.start("export", table, "--to", "out", "--connections", "1")
         wait_for("the export to begin", 20, lambda process=process: process.poll() is not None or state.exists())
-        time.sleep(0.05)
+        let_time_pass(0.05, "the signal should arrive in the middle of the export")
         process.send_signal(sig)
         assert process.wait() == status, process.stdout.read()
     data = tmp_path / "out/AWSDynamoDB" / state_of(state)["export"] / "data"

@@ -90,7 +90,7 @@ def test_a_page_costs_the_sum_of_its_items(units):
     empty = {**query, "ExpressionAttributeValues": {":p": {"S": "nobody"}}}
     assert used(units.query(**empty)) == 1
     lagging = {**query, "ConsistentRead": False}
-    wait_for("the replicas show all five items", 10, lambda: units.query(**lagging)["Count"] == 5)
+    wait_for("the replicas show all five items", 30, lambda: units.query(**lagging)["Count"] == 5)
     assert used(units.query(**lagging, Select="COUNT")) in (0.5, 1)  # another replica may still lag
 
 

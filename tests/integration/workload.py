@@ -6,6 +6,7 @@ import time
 from botocore.exceptions import BotoCoreError, ClientError
 
 from conftest import make_table
+from waiting import wait_for
 
 
 class Crew:
@@ -76,6 +77,14 @@ class Load(Crew):
             self.errors[kind] = self.errors.get(kind, 0) + 1
         time.sleep(0.01)
         return False if 400 <= status < 500 else None
+
+    def wait_for_progress(self, increments=25):
+        """Wait until each worker has had this many more increments acknowledged."""
+        goals = [count + increments for count in self.counted]
+        wait_for("progress of every worker", 60, lambda: all(count >= goal for count, goal in zip(self.counted, goals)))
+
+    def wait_for_success_after(self, timestamp):
+        wait_for("a successful request", timestamp - time.time() + 30, lambda: self.successes and self.successes[-1] > timestamp)
 
     def longest_gap(self, since=0.0):
         times = sorted(t for t in self.successes if t >= since)
