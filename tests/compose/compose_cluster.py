@@ -1,33 +1,17 @@
 """A compose project in a copy of docker/, and a client that keeps a ledger of what it wrote."""
 import json
 import os
-import pathlib
 import random
 import re
-import subprocess
 import threading
 import time
 import urllib.request
 
 import boto3
+from commands import attempt, run, wait_for
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 IMAGE = "tercet-test"
 PORT = int(os.environ.get("TERCET_TEST_PORT", "16000"))  # router-a; router-b and the balancer have the next two
-
-
-def run(*command, check=True, **options):
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=900, **options)
-    assert done.returncode == 0 or not check, f"{command} exited with {done.returncode}:\n{done.stdout[-4000:]}{done.stderr[-4000:]}"
-    return done
-
-
-def wait_for(what, check, seconds=120):
-    deadline = time.monotonic() + seconds
-    while not (result := check()):
-        assert time.monotonic() < deadline, f"not within {seconds} s: {what}"
-        time.sleep(1)
-    return result
 
 
 class Cluster:
@@ -51,10 +35,12 @@ class Cluster:
 
     def containers(self, service=None):
         labels = [f"project={self.project}"] + ([f"service={service}"] if service else [])
-        return sorted(run("docker", "ps", "-a", "--format={{.Names}}", *(f"--filter=label=com.docker.compose.{x}" for x in labels)).stdout.split())
+        return sorted(run("docker", "ps", "-a", "--format={{.Names}}", *(f"--filter=label=com.docker.compose.{x}" for x in labels)).split())
 
     def tercet(self, *arguments, check=True):
-        return run("docker", "exec", self.containers("router-a")[0], "tercet", *arguments, check=check)
+        done = attempt("docker", "exec", self.containers("router-a")[0], "tercet", *arguments)
+        assert done.returncode == 0 or not check, done
+        return done
 
     def healthy_nodes(self):
         """Wait until `tercet status` finds no problem, and return the names of the daemons that it checked.
@@ -73,13 +59,13 @@ class Cluster:
 
     def save_logs(self):
         for container in self.containers():
-            done = run("docker", "logs", container)
+            done = attempt("docker", "logs", container)
             (self.directory / f"{container}.log").write_text(done.stdout + done.stderr)
 
 
 def metric(container, name):
     """The sum of a metric's series."""
-    address = run("docker", "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", container).stdout.strip()
+    address = run("docker", "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", container).strip()
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{address}:7001/metrics", timeout=30) as response:
         text = response.read().decode()
     assert f"# TYPE {name} " in text, f"{container} has no metric {name}"
@@ -138,7 +124,7 @@ class Load:
     def check(self):
         """The load makes progress, no request has failed, and every acknowledged write can be read."""
         goal = len(self.written) + 2 * len(self.tables)
-        wait_for("the load makes progress", lambda: self.failures or len(self.written) >= goal)
+        wait_for("the load makes progress", 120, lambda: self.failures or len(self.written) >= goal)
         assert self.failures == []
         self.check_ledger()
         print(f"\n{2 * len(self.written)} requests so far, {self.retries} SDK retries, none failed")

@@ -3,7 +3,8 @@ import pathlib
 import shutil
 
 import pytest
-from compose_cluster import IMAGE, ROOT, Cluster, run
+from commands import ROOT, run
+from compose_cluster import IMAGE, Cluster
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -2,7 +2,8 @@
 import shutil
 
 import pytest
-from compose_cluster import IMAGE, PORT, ROOT, Load, run, wait_for
+from commands import ROOT, attempt, run, wait_for
+from compose_cluster import IMAGE, PORT, Load
 
 RELEASE = "3817545"
 RELEASED_OPTIONS = ("--storage storage-a:7000,memds-a:7000 --scrubber scrubber-a:7000 --cluster compose "
@@ -10,26 +11,26 @@ RELEASED_OPTIONS = ("--storage storage-a:7000,memds-a:7000 --scrubber scrubber-a
 
 
 def test_commands_find_the_single_container():
-    container = run("docker", "run", "-d", IMAGE).stdout.strip()
+    container = run("docker", "run", "-d", IMAGE).strip()
     try:
-        wait_for("the cluster starts", lambda: run("docker", "exec", container, "tercet", "health", "8207", check=False).returncode == 0)
+        wait_for("the cluster starts", 120, lambda: attempt("docker", "exec", container, "tercet", "health", "8207").returncode == 0)
         run("docker", "exec", container, "tercet", "status", "--wait", "120")
-        assert "storage-c" in run("docker", "exec", container, "tercet", "nodes").stdout
+        assert "storage-c" in run("docker", "exec", container, "tercet", "nodes")
     finally:
         run("docker", "rm", "-fv", container)
 
 
 def test_volumes_of_the_released_compose_file(cluster):
     """The released files run today's programs here; tests/integration/test_released.py covers the released data formats."""
-    if run("git", "-C", ROOT, "cat-file", "-e", RELEASE, check=False).returncode != 0:
+    if attempt("git", "-C", ROOT, "cat-file", "-e", RELEASE).returncode != 0:
         pytest.skip(f"this clone does not have commit {RELEASE}")
     for name in ("docker-compose.yml", "certificates.sh"):
-        text = run("git", "-C", ROOT, "show", f"{RELEASE}:docker/{name}").stdout.replace("image: tercet", f"image: {IMAGE}")
+        text = run("git", "-C", ROOT, "show", f"{RELEASE}:docker/{name}").replace("image: tercet", f"image: {IMAGE}")
         for released, ours in ((8000, PORT), (8001, PORT + 1), (8080, PORT + 2)):
             text = text.replace(f"127.0.0.1:{released}:", f"127.0.0.1:{ours}:")
         (cluster.directory / name).write_text(text)
     cluster.compose("up", "-d")
-    wait_for("the cluster serves", lambda: cluster.tercet("health", check=False).returncode == 0)
+    wait_for("the cluster serves", 120, lambda: cluster.tercet("health", check=False).returncode == 0)
     load = Load(PORT, table_count=2)
     for number in range(100):
         load.step(number)

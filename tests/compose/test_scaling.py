@@ -3,7 +3,8 @@ import itertools
 import re
 
 import pytest
-from compose_cluster import PORT, Load, metric, run, wait_for
+from commands import run, wait_for
+from compose_cluster import PORT, Load, metric
 
 # Tables are hashed over four gac nodes. The chance that one of two new nodes gets none of 32 is 0.02 %.
 TABLE_COUNT = 32
@@ -39,13 +40,13 @@ def shrink(cluster, load, service):
 
 
 def check_no_restarts(cluster):
-    lines = run("docker", "inspect", "-f", "{{.Name}} {{.RestartCount}}", *cluster.containers()).stdout.splitlines()
+    lines = run("docker", "inspect", "-f", "{{.Name}} {{.RestartCount}}", *cluster.containers()).splitlines()
     assert [line for line in lines if not line.endswith(" 0")] == []
 
 
 def wait_for_work(containers, name, at_least=1, seconds=120):
     for container in containers:
-        wait_for(f"{name} of {container} reaches {at_least}", lambda c=container: metric(c, name) >= at_least, seconds)
+        wait_for(f"{name} of {container} reaches {at_least}", seconds, lambda c=container: metric(c, name) >= at_least)
         print(f"\n{container}: {name} {metric(container, name):.0f}", end="")
 
 
@@ -69,11 +70,11 @@ def test_backup(cluster, load):
         backups.append(load.db.create_backup(TableName=next(tables), BackupName="scaling")["BackupDetails"]["BackupArn"])
         return all(metric(container, "tercet_backup_attempts_total") > 0 for container in new)
 
-    wait_for("both new daemons run a backup", back_up_and_check, seconds=240)
+    wait_for("both new daemons run a backup", 240, back_up_and_check)
     wait_for_work(new, "tercet_backup_attempts_total")
     shrink(cluster, load, "backup-a")
     for arn in backups:
-        wait_for(f"{arn} is available",
+        wait_for(f"{arn} is available", 120,
                  lambda a=arn: load.db.describe_backup(BackupArn=a)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
 
 
@@ -104,7 +105,7 @@ def test_storage(cluster, load):
 def test_storage_with_plain_scale(cluster, load):
     """A drained node's number can be used again, and one zone survives --scale without a drain."""
     cluster.scale("storage-a", 2)
-    wait_for("the new node joins", lambda: "storage-a-2" in cluster.healthy_nodes())
+    wait_for("the new node joins", 120, lambda: "storage-a-2" in cluster.healthy_nodes())
     load.add_tables(4)
     wait_for_work(cluster.containers("storage-a")[1:], "tercet_storage_applied_total", 30)
     cluster.scale("storage-a", 1)

@@ -5,24 +5,10 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
+
+from commands import run, wait_for
 
 S3_HOST, S3_IP, S3_KEY_ID, S3_SECRET = "s3.example.org", "10.0.0.254", "tercetkey", "tercetsecret"
-
-
-def run(*args, **options):
-    done = subprocess.run([str(a) for a in args], capture_output=True, text=True, **options)
-    assert done.returncode == 0, f"{args}: {done.stdout}{done.stderr}"
-    return done.stdout
-
-
-def wait_for(what, seconds, holds):
-    start = time.monotonic()
-    while not (result := holds()):
-        assert time.monotonic() < start + seconds, f"not within {seconds} s: {what}"
-        time.sleep(0.3)
-    print(f"{what}: after {time.monotonic() - start:.1f} s", flush=True)
-    return result
 
 
 class Machine:

@@ -9,8 +9,7 @@ import threading
 import boto3
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
-
-from datacenter import wait_for
+from commands import wait_for
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 GUIDE, CERTIFICATES = ROOT / "docs/operating/deployment.md", ROOT / "docs/runbooks/certificates.md"

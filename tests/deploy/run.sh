@@ -5,6 +5,7 @@ set -euo pipefail
 package=$(realpath "${1:?usage: run.sh PACKAGE.deb}")
 shift
 cd "$(dirname "${BASH_SOURCE[0]}")"
+export PYTHONPATH=$PWD/../common
 cache=${TERCET_CACHE:-$HOME/.cache/tercet}
 
 server=$(../integration/s3/server.sh)

@@ -4,8 +4,8 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from commands import wait_for
 
-from datacenter import wait_for
 from manual import B2, CERTIFICATES, GUIDE, SCALING, SUCCESSOR, A, B, C, assert_healthy, follow, status
 
 FAILOVER_S = 30

@@ -4,7 +4,9 @@ import re
 import sys
 import time
 
-from datacenter import S3_IP, run, wait_for
+from commands import run, wait_for
+
+from datacenter import S3_IP
 from manual import B2, ROOT, SCALING, A, B, C, assert_healthy, expect_alerts, follow, status
 
 sys.path.append(str(ROOT / "tests/integration"))

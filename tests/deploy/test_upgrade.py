@@ -4,8 +4,9 @@ import re
 import shutil
 
 import pytest
+from commands import wait_for
 
-from datacenter import S3_HOST, S3_KEY_ID, S3_SECRET, wait_for
+from datacenter import S3_HOST, S3_KEY_ID, S3_SECRET
 from manual import CERTIFICATES, GUIDE, UPGRADING, A, B, C, Ledger, assert_healthy, blocks, execute, execute_with_printed, follow
 
 [UPGRADE], [ROLL_BACK], [FINALIZE] = (blocks(UPGRADING, heading) for heading in ("Install the new release", "Roll back", "Finalize the upgrade"))

@@ -5,6 +5,7 @@ set -euo pipefail
 bin=$(realpath "${1:?usage: run.sh BUILD_DIRECTORY}")/bin
 shift
 cd "$(dirname "${BASH_SOURCE[0]}")"
+export PYTHONPATH=$PWD/../common
 cache=${TERCET_CACHE:-$HOME/.cache/tercet}
 
 fail() { echo "tests/helm/run.sh: $*" >&2; exit 1; }

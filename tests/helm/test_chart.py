@@ -6,7 +6,8 @@ import re
 
 import pytest
 import yaml
-from commands import CHART, ROOT, attempt, run
+from commands import ROOT, attempt, run
+from testbed import CHART
 
 REQUIRED = {"image": {"repository": "registry.example.org/tercet"}, "s3": {"archive": "s3://archive/prod?endpoint=https://s3.example.org"}}
 COMPONENTS = {"storage", "router", "canary", "memds", "gac", "autoadmin", "archiver", "scrubber", "backup"}

@@ -5,11 +5,12 @@ import re
 import subprocess
 import textwrap
 
-from commands import CHART, ROOT, attempt, run, wait_for
+from commands import ROOT, attempt, run, wait_for
 from controlplane import ControlPlane
 from kubelet import Kubelet
 from network import GATEWAY, S3_HOST, Network
 
+CHART = ROOT / "deploy/helm/tercet"
 GUIDE = ROOT / "docs/operating/kubernetes.md"
 PREFIX = "/api/v1/namespaces/tercet"
 S3_KEYS = {"S3_KEY_ID": "tercetkey", "S3_SECRET": "tercetsecret"}
