@@ -1,9 +1,18 @@
 #!/usr/bin/env bash
-# ./dev bench [macro|micro|compare OLD_BUILD|node-lost|idle-groups|busy-restart|memory|create|saturation|traffic|transactions|restore|peers]: every figure beside its baseline in the same run; compare: CPU per
-# operation of this build and of another one (a folder with bin/); node-lost: a storage node killed under load, idle-groups: what 10,000
-# idle groups cost, both as figures and a picture; busy-restart: 10,000 idle tables started beside busy loops; memory: a table grows far beyond a node's memory;
-# traffic: what is admitted, and how tables follow their load;
-# create: how long a new table takes; restore: imports, exports and restores, and what they do to others; transactions: what they cost beside PutItem and GetItem; saturation: YCSB's workloads at 10 to 80 % of what the machine can do; peers: PutItem, GetItem and Query beside other programs that speak the same API.
+# ./dev bench [BENCHMARK]: runs a benchmark. Each figure is printed next to a baseline from the same run.
+#   macro              operations on a local cluster
+#   micro              the microbenchmarks in bench/micro
+#   compare OLD_BUILD  CPU per operation of this build and of another (a directory that contains bin/)
+#   node-lost          a storage node is killed under load; prints figures and draws a plot
+#   idle-groups        the cost of 10,000 idle groups; prints figures and draws a plot
+#   busy-restart       10,000 idle tables are restarted alongside busy loops
+#   memory             a table grows far beyond a node's memory
+#   create             the time to create a table
+#   saturation         YCSB workloads at 10 to 80 % of the machine's peak throughput
+#   traffic            admission control, and how tables adapt to their load
+#   transactions       the cost of transactions compared with PutItem and GetItem
+#   restore            imports, exports and restores, and their effect on other tables
+#   peers              PutItem, GetItem and Query compared with other implementations of the API
 set -euo pipefail
 cd "$(dirname "$0")/.."
 what=${1:-macro}

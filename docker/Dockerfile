@@ -1,4 +1,4 @@
-# A whole small cluster in one container, or one daemon of a large one. Built from the repository root:
+# The image runs a complete small cluster, or one daemon of a large one. Build it from the repository root:
 #   docker build -f docker/Dockerfile -t tercet .
 #   docker run -p 8000:8000 -v tercet:/data tercet
 FROM debian:bookworm-slim AS build
@@ -9,7 +9,7 @@ COPY . /src
 RUN cd /src && cmake --preset release -DTERCET_TESTS=OFF >/dev/null && cmake --build --preset release -j 2 -- --quiet && \
     cmake --install build/release --prefix /out --strip >/dev/null
 
-# In front of several routers: --target balancer.
+# A load balancer for several routers. Build it with --target balancer.
 FROM debian:bookworm-slim AS balancer
 RUN apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends haproxy >/dev/null && \
     rm -rf /var/lib/apt/lists/*

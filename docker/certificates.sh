@@ -1,12 +1,12 @@
 #!/bin/sh
-# Makes /tls/{ca,node}.{crt,key} once: a private authority and one certificate that names every service.
+# Creates /tls/{ca,node}.{crt,key} if they are missing: a private certificate authority, and one certificate that names every service.
 set -eu
 cd /tls
 chown nobody /archive /buckets
 [ -f node.crt ] && exit 0
 names=""
 for kind in storage memds gac router archiver scrubber backup autoadmin canary; do
-  for zone in a b c; do names="$names,DNS:$kind-$zone,DNS:$kind-${zone}2"; done # the second: nodes that are added later
+  for zone in a b c; do names="$names,DNS:$kind-$zone,DNS:$kind-${zone}2"; done # the second name is for a node that is added later
 done
 openssl ecparam -name prime256v1 -genkey -noout -out ca.key
 openssl req -x509 -new -key ca.key -sha256 -days 3650 -subj "/CN=Tercet compose authority" -out ca.crt

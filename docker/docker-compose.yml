@@ -134,7 +134,7 @@ services:
     command: [sh, /etc/tercet/start.sh, canary-c, c]
 
   # Only with `--profile s3`: an S3 server for the archive (docker/try.sh --s3 shows how it is used).
-  # versitygw is one static binary; TERCET_VERSITYGW_BIN says where it lies on this machine.
+  # versitygw is a single static binary. TERCET_VERSITYGW_BIN is its path on the host.
   s3:
     profiles: [s3]
     image: ${TERCET_IMAGE:-tercet}

@@ -29,7 +29,7 @@ for ((number = 1; number <= current; number++)); do
     "containers from their volumes, run 'docker/compose.sh rm -sf $service' and 'docker/compose.sh up -d --no-deps $service'"
 done
 
-# Every command used here may be repeated. One fails if a busy node misses a deadline.
+# Every command used here is safe to retry. A command can fail if a busy node misses a deadline.
 tercet() {
   local attempt
   for attempt in 1 2 3 4; do

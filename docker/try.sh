@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the compose cluster for real: build, start, wait until healthy, load the demo; an index and expiry times on live tables; a storage
-# node is added, another one lost for good, and the groups heal; scrub; a zone goes away; everything is read back.
+# Exercises the compose cluster end to end: builds and starts it, loads the demo, and adds an index and TTL to live tables. Then it adds a
+# storage node, destroys another, waits for healing, scrubs, stops a zone, and reads all data back.
 # Usage: docker/try.sh [--limit PACKAGES] [--keep] [--s3]
 #   --limit N  load only the first N packages of this machine's package index
 #   --keep     leave the cluster running
@@ -30,7 +30,7 @@ containers() { docker ps --filter label=com.docker.compose.project=tercet "$@"; 
 # The names that Compose gives to containers depend on its version.
 container() { containers -aq --filter "label=com.docker.compose.service=$1"; }
 
-# Until every container is healthy; the S3 server has no health check, the certificates' has ended.
+# Wait until every container is healthy, except the S3 server, which has no health check, and the certificate job, which has exited.
 healthy() {
   local waiting=1
   for _ in $(seq 90); do
@@ -39,34 +39,34 @@ healthy() {
     sleep 1
   done
   containers --format 'table {{.Names}}\t{{.Status}}' >&2
-  echo "some containers are not healthy; docker logs NAME tells why" >&2
+  echo "some containers are not healthy; run 'docker logs NAME' to see why" >&2
   return 1
 }
 
-# The command line in a container of the cluster, which has the certificates.
+# Run the tercet command in a container of the cluster, which has the certificates.
 tercet() { docker exec "$(container memds-a)" tercet "$@"; }
 
-# One of a container's own metrics; the image has no curl.
+# Print one metric of a container. The image has no curl.
 metric() {
   docker exec "$1" bash -c 'exec 3<>/dev/tcp/127.0.0.1/7001; printf "GET /metrics HTTP/1.0\r\n\r\n" >&3; cat <&3' | sed -n "s/^$2 //p"
 }
 
-# Storage nodes hear each other: at least half as many beats come in as go out.
+# Check that storage nodes reach each other: each must receive at least half as many heartbeats as it sends.
 beats() {
   local node in out
   for node in storage-a storage-c; do
     in=$(metric "$(container "$node")" tercet_storage_beats_in_total) out=$(metric "$(container "$node")" tercet_storage_beats_out_total)
-    echo "$node: $out beats sent, $in heard"
-    ((in * 2 > out)) || { echo "$node does not hear the others" >&2; return 1; }
+    echo "$node: $out heartbeats sent, $in received"
+    ((in * 2 > out)) || { echo "$node receives too few heartbeats from the other nodes" >&2; return 1; }
   done
 }
 
-# tercet COMMAND until it says that all is well, at most so many seconds.
+# Retry a command until it succeeds, for at most the given number of seconds.
 well() {
   local seconds=$1 since=$SECONDS
   shift
   until "$@" >/tmp/tercet-try.out 2>&1; do
-    ((SECONDS - since < seconds)) || { cat /tmp/tercet-try.out >&2; echo "not after $seconds s: $*" >&2; return 1; }
+    ((SECONDS - since < seconds)) || { cat /tmp/tercet-try.out >&2; echo "still failing after $seconds s: $*" >&2; return 1; }
     sleep 1
   done
   echo "after $((SECONDS - since)) s: $(tail -1 /tmp/tercet-try.out)"
@@ -76,7 +76,7 @@ demo() { /usr/bin/python3 tools/demo/demo.py "$@" --endpoint "$endpoint"; }
 
 checks() { /usr/bin/python3 docker/check.py "$@" --endpoint "$endpoint"; }
 
-# One line for each step. A tree that was built is not built again.
+# Build an image and print one line per step. Nothing is rebuilt if the source tree is unchanged.
 image() { # name, target
   local tree
   tree=$1:$(git rev-parse 'HEAD^{tree}')
@@ -89,7 +89,7 @@ image() { # name, target
   docker tag "$tree" "$1"
 }
 
-echo "== building the images; minutes, once"
+echo "== building the images; the first build takes several minutes"
 image tercet cluster
 image tercet-balancer balancer
 trap '((keep)) || "${compose[@]}" --profile spare --profile balanced down -v >/dev/null 2>&1' EXIT
@@ -99,41 +99,41 @@ healthy
 containers --format 'table {{.Names}}\t{{.Status}}'
 echo "== demo"
 demo all "${limit[@]}"
-echo "== a global index on the live table"
+echo "== adding a global index to the live table"
 checks index
-echo "== items expire"
+echo "== expiring items"
 checks expiry
 tercet tables
 beats
-echo "== three routers more behind one address"
+echo "== adding three routers behind one address"
 "${compose[@]}" --profile balanced up -d --no-deps --scale router=3 router balancer 2>/dev/null
 healthy
 /usr/bin/python3 tools/demo/demo.py check --endpoint http://127.0.0.1:8080
-echo "== a storage node more in zone b"
+echo "== adding a storage node in zone b"
 "${compose[@]}" --profile spare up -d --no-deps storage-b2 2>/dev/null
 healthy
 tercet nodes
-echo "== storage-b is lost, with its disk"
+echo "== destroying storage-b and its disk"
 docker rm -f "$(container storage-b)" >/dev/null && docker volume rm tercet_storage-b >/dev/null
 demo check
 well 240 tercet heal
-tercet drain storage-b # it does not come back
+tercet drain storage-b # the node will not return
 healthy
-well 60 tercet nodes # all that are listed answer: the directory has let it go
+well 60 tercet nodes # succeeds once the lost node has been removed from the directory
 cat /tmp/tercet-try.out
 demo check
-echo "== all storage nodes come back, each at another's address"
+echo "== restarting all storage nodes with their addresses swapped"
 docker stop -t 10 "$(container storage-a)" "$(container storage-b2)" "$(container storage-c)" >/dev/null
 docker start "$(container storage-c)" "$(container storage-b2)" "$(container storage-a)" >/dev/null
 since=$SECONDS
 demo check
 echo "read back $((SECONDS - since)) s later"
 healthy
-echo "== scrub: every copy against the archive, indexes against their tables"
+echo "== scrubbing: comparing every replica with the archive, and indexes with their tables"
 well 120 tercet scrub
 tail -6 /tmp/tercet-try.out
-echo "== zone b stops"
+echo "== stopping zone b"
 docker stop -t 10 $(containers --format '{{.Names}}' | grep -E -- '-b2?[-_]1$') >/dev/null
 demo check
 demo query
-echo "== the cluster went on without zone b"
+echo "== the cluster kept serving without zone b"

@@ -1,5 +1,7 @@
-/* The floor for a durable write: 4 KiB appends, each synced, into prewritten space with
- * O_DIRECT|O_DSYNC. Prints one JSON line. Usage: bench_append FILE SECONDS */
+/* The baseline for a durable write: synced 4 KiB appends into preallocated space, with
+ * O_DIRECT|O_DSYNC. Prints one JSON line.
+ *
+ * Usage: bench_append FILE SECONDS */
 #include "base/assert.h"
 
 #include <fcntl.h>

@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
-"""Thousands of idle tables on a machine that has other things to do: are they served?
+"""Measure whether thousands of idle tables are served after a restart on a busy machine.
 
-Tables are made, the cluster is stopped, and started again beside busy loops, each in a session of its own so that the kernel gives it as
-much as a daemon. One client writes into one table after the other all the time. After a while every process is killed at once
-and started again. Told and drawn: groups with a leader, elections, CPU of the storage nodes, writes with their slowest, before and after.
-The daemons use mutual TLS, as in production.
+The benchmark creates the tables, stops the cluster, and restarts it alongside busy loops. Each loop has its own session, so that the kernel gives it
+as much CPU as a daemon. One client writes to the tables in turn. Later all daemons are killed together and restarted. The benchmark prints and plots
+groups with a leader, elections, storage node CPU and write latency, before and after the kill. The daemons use mutual TLS, as in production.
 
 Usage: bench/macro/busy_restart.py BUILD_DIR [--tables 10000] [--loops 24] [--minutes 10] [--data DIR] [--out DIR]
-       --data DIR: use this cluster's data if there is any, and keep it
+       --data DIR: reuse the cluster data in DIR if it exists, and keep it afterwards
 TERCET_BENCH_PORT, TERCET_BENCH_DIR: as for run.py.
 """
 
@@ -47,7 +46,7 @@ os.environ.setdefault("TERCET_TABLES_MAX", "100000")
 
 
 class Client(threading.Thread):
-    """Writes into one table after the other; notes when each write ended, how long it took and whether it went well."""
+    """Writes to the tables in turn, and records the end time, duration and success of each write."""
 
     def __init__(self, tables: int) -> None:
         super().__init__(daemon=True)
@@ -73,7 +72,7 @@ def name(i: int) -> str:
 
 
 def create(cluster: Any, tables: int) -> None:
-    """The tables that are not there yet, by a few threads; each is waited for, so that the control plane is never asked for more than it does."""
+    """Create the missing tables on a few threads. Each thread waits for its table, so that the control plane is not overloaded."""
     there = {t for page in cluster.db.get_paginator("list_tables").paginate() for t in page["TableNames"]}
     missing = [i for i in range(tables) if name(i) not in there]
 
@@ -90,7 +89,7 @@ def create(cluster: Any, tables: int) -> None:
 
 
 def sample(cluster: Any) -> dict[str, float]:
-    """Sums over the storage nodes that answer."""
+    """Return metrics summed over the reachable storage nodes."""
     out = {"led": 0.0, "elections": 0.0, "cpu": 0.0, "slow": 0.0, "mb": 0.0}
     for d in cluster.storage().values():
         if not d["running"]:
@@ -133,14 +132,14 @@ def draw(path: pathlib.Path, rows: list[dict[str, Any]], writes: list[tuple[floa
     for well, color in ((True, "#2c5d7c"), (False, "#c0392b")):
         some = [w for w in writes if w[2] == well]
         bottom.scatter([w[0] - zero for w in some], [w[1] for w in some], s=4, color=color, label="written" if well else "failed")
-    bottom.set_ylabel("seconds of a write")
+    bottom.set_ylabel("write latency, s")
     bottom.set_xlabel("seconds")
     bottom.legend()
     fig.tight_layout()
     fig.savefig(path, dpi=110)
 
 
-def tell(what: str, writes: list[tuple[float, float, bool]]) -> None:
+def print_summary(what: str, writes: list[tuple[float, float, bool]]) -> None:
     took = sorted(w[1] for w in writes if w[2])
     if took:
         print(f"{what}: {len(took)} writes, {len(writes) - len(took)} failed, p50 {took[len(took) // 2]:.3f} s, slowest {took[-1]:.2f} s")
@@ -167,7 +166,7 @@ def main() -> None:
         busy = [subprocess.Popen(["sh", "-c", "while :; do :; done"], start_new_session=True) for _ in range(a.loops)]
         began = time.monotonic()
         cluster.tercet("local", "up", "--port", str(idle_groups.PORT))
-        print(f"up beside {a.loops} busy loops after {time.monotonic() - began:.1f} s", flush=True)
+        print(f"started alongside {a.loops} busy loops after {time.monotonic() - began:.1f} s", flush=True)
         client.start()
         watch(cluster, client, a.minutes * 60, "started", rows)
         killed = time.monotonic()
@@ -175,11 +174,11 @@ def main() -> None:
             if d["running"]:
                 os.kill(d["pid"], signal.SIGKILL)
         cluster.tercet("local", "up", "--port", str(idle_groups.PORT))
-        print(f"up again after kill -9 of everything: {time.monotonic() - killed:.1f} s", flush=True)
+        print(f"restarted after kill -9 of all daemons: {time.monotonic() - killed:.1f} s", flush=True)
         watch(cluster, client, a.minutes * 20, "killed", rows)
         client.done = True
-        tell("after the start", [w for w in client.rows if w[0] < killed])
-        tell("after kill -9", [w for w in client.rows if w[0] >= killed])
+        print_summary("after the start", [w for w in client.rows if w[0] < killed])
+        print_summary("after kill -9", [w for w in client.rows if w[0] >= killed])
         out.mkdir(parents=True, exist_ok=True)
         draw(out / "busy-restart.png", rows, client.rows)
         (out / "busy-restart.json").write_text(json.dumps({"rows": rows, "writes": client.rows}))

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""How long a table takes from CreateTable to ACTIVE, in a local three-zone cluster that has others already.
+"""Measure the time from CreateTable to ACTIVE in a local three-zone cluster that already has other tables.
 
 Usage: bench/macro/create.py BUILD_DIR [--tables 100] [--made 50]
-TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: where its data goes.
+TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: its data directory.
 """
 import argparse
 import os
@@ -19,7 +19,7 @@ LOOK_SECONDS = 0.005
 
 
 def make(db: Any, name: str) -> float:
-    """Milliseconds until the table is ACTIVE."""
+    """Create a table and return the milliseconds until it is ACTIVE."""
     began = time.monotonic()
     db.create_table(TableName=name, KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}], BillingMode="PAY_PER_REQUEST",
                     AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}])
@@ -31,8 +31,8 @@ def make(db: Any, name: str) -> float:
 def main() -> None:
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("build", type=pathlib.Path)
-    p.add_argument("--tables", type=int, default=100, help="that are there before")
-    p.add_argument("--made", type=int, default=50, help="one after the other, and measured")
+    p.add_argument("--tables", type=int, default=100, help="number of tables to create before measuring")
+    p.add_argument("--made", type=int, default=50, help="number of tables to create and measure, one at a time")
     args = p.parse_args()
     tercet = args.build.resolve() / "bin/tercet"
     with tempfile.TemporaryDirectory(prefix="create-", dir=os.environ.get("TERCET_BENCH_DIR")) as data:
@@ -46,7 +46,7 @@ def main() -> None:
         finally:
             subprocess.run([tercet, "local", "down", "--data", data], check=True)
     p50, p99 = times[len(times) // 2], times[len(times) * 99 // 100]
-    print(f"{args.made} tables beside {args.tables}: ms until ACTIVE p50 {p50:.0f}, p99 {p99:.0f}, most {times[-1]:.0f}")
+    print(f"{args.made} new tables, {args.tables} existing: ms until ACTIVE p50 {p50:.0f}, p99 {p99:.0f}, max {times[-1]:.0f}")
 
 
 if __name__ == "__main__":

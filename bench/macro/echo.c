@@ -1,5 +1,7 @@
-/* The floor for any HTTP service: one epoll thread that answers every POST with a fixed 1 KiB body
- * as soon as the request is whole. Usage: bench_echo PORT */
+/* The baseline for any HTTP service: one epoll thread that responds to every POST with a fixed 1
+ * KiB body as soon as the request is complete.
+ *
+ * Usage: bench_echo PORT */
 #include "base/buf.h"
 
 #include <arpa/inet.h>
@@ -24,7 +26,7 @@ static void make_answer(void) {
     answer_len = (size_t)head + BODY_BYTES;
 }
 
-/* True once a whole request was taken from the buffer. */
+/* Return true if a complete request was consumed from the buffer. */
 static bool take(struct tc_buf *in) {
     const char *text = (const char *)in->data;
     const char *end = memmem(text, in->len, "\r\n\r\n", 4);

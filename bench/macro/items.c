@@ -1,5 +1,5 @@
-/* Writes items as files for an import: lines of DynamoDB JSON, in the order in which a table keeps
- * them. Half of each item's bytes say nothing new, as in most data.
+/* Writes input files for an import: lines of DynamoDB JSON, in the order in which a table stores
+ * the items. Half of each item's bytes are redundant, as in typical data.
  *
  * Usage: bench_items FOLDER ITEMS [BYTES]    FOLDER must exist; files of 64 MB
  */

@@ -1,19 +1,21 @@
-/* A closed-loop load generator on one thread: N keep-alive connections, each with one signed
- * request outstanding. Prints one JSON line: rate, latency percentiles in microseconds, its own
- * CPU.
+/* A single-threaded, closed-loop load generator. It keeps one signed request in flight on each
+ * keep-alive connection, and prints one JSON line with the rate, latency percentiles in
+ * microseconds, and its own CPU time.
  *
  * Usage: bench_load --host 127.0.0.1:8000[,HOST:PORT] --table T
- *                   --op put|get|get-eventual|query|mixed|transact-put|transact-get [--connections
- * 64] [--seconds 5]
- *                   [--keys 100000] [--bytes 900] [--sequential] [--ranged] [--rate N]
- *                   [--timeline FILE] [--stored] [--first N]
- * --tokens: each write transaction has a new ClientRequestToken, as it has from an SDK.
- * --ranged: the table has a sort key "sk" (N) and ten items to each "pk"; query reads all ten.
- * --rate: at most so many requests a second over all connections; a slot in which every connection
- * waits for its answer is lost. --timeline: one line per answer: wall clock in ms when it was sent,
- * latency in us, 1 for an answer of 200 or 0. --stored: with --sequential, in the order in which
- * the table keeps them, so that a large one is filled at the speed of a small one; --first: number
- * of the first key.
+ *                   --op put|get|get-eventual|query|mixed|transact-put|transact-get
+ *                   [--connections 64] [--seconds 5] [--keys 100000] [--bytes 900] [--sequential]
+ *                   [--ranged] [--rate N] [--timeline FILE] [--stored] [--first N] [--tokens]
+ *
+ *   --tokens    Give each write transaction a new ClientRequestToken, as the SDKs do.
+ *   --ranged    The table has a sort key "sk" (N) and ten items per "pk"; query reads all ten.
+ *   --rate      Send at most N requests per second over all connections. A send slot is dropped if
+ *               every connection is waiting for a response.
+ *   --timeline  Write one line per response: the wall clock time of the request in ms, the latency
+ *               in us, and 1 if the status was 200 or else 0.
+ *   --stored    With --sequential, write the keys in storage order, so that a large table fills as
+ *               fast as a small one.
+ *   --first     The number of the first key.
  */
 #include "order.h"
 #include "request.h"
@@ -43,7 +45,7 @@ struct connection {
     int host;
     uint64_t sent_ns;
     uint64_t sent_wall_ms;
-    bool idle; /* waits for its turn, with --rate */
+    bool idle; /* with --rate: waiting for a send slot */
     struct tc_buf in;
 };
 
@@ -55,10 +57,10 @@ static struct {
     uint32_t connections;
     uint32_t seconds;
     uint32_t bytes;
-    uint32_t actions; /* of a transaction */
+    uint32_t actions; /* per transaction */
     uint64_t keys;
     uint64_t first;
-    uint64_t rate; /* 0: as fast as it goes */
+    uint64_t rate; /* 0: unlimited */
     FILE *timeline;
     int sequential;
     int ranged;
@@ -105,7 +107,7 @@ static enum request_op pick_op(struct tc_prng *p) {
     return REQUEST_GET;
 }
 
-static uint64_t *stored; /* --stored: the order */
+static uint64_t *stored; /* with --stored: key numbers in storage order */
 
 /* Tokens begin at the current time, so that a later run does not repeat them. */
 static uint64_t next_token(void) {
@@ -137,7 +139,7 @@ static void send_next(struct connection *c, struct sigv4 *signer, struct tc_prng
     }
 }
 
-/* Length of the whole response once its head is there; 0: more bytes are needed. */
+/* Return the length of the complete response, or 0 if its headers have not all arrived. */
 static size_t response_len(const struct tc_buf *in) {
     const char *text = (const char *)in->data;
     const char *end = memmem(text, in->len, "\r\n\r\n", 4);
@@ -280,7 +282,7 @@ static void print_result(double seconds) {
            samples_us[n * 999 / 1000], cpu * 1e6 / (double)n);
 }
 
-/* With --rate: who is idle sends, one request per slot; slots that nobody could use are lost. */
+/* With --rate: an idle connection sends one request per slot. Unused slots are dropped. */
 static void send_due(struct sigv4 *signer, struct tc_prng *p, uint64_t *next_ns) {
     uint64_t slot_ns = 1000000000u / opt.rate;
     for (uint32_t i = 0; i < opt.connections && *next_ns <= now_ns(); i++) {

@@ -1,15 +1,17 @@
 #!/usr/bin/env python3
-"""Memory of the storage nodes while a table grows far beyond it, and what that does to latency.
+"""Measure the memory and latency of storage nodes while a table grows far beyond their memory.
 
-A local three-zone cluster takes ITEMS new items of 900 bytes, as fast as --rate and the machine allow: nine of ten in the order in which
-the table keeps them, which is quick, the others in no order. Every second the memory of each storage node is read. Before and after that,
-writes come at PROBE_RATE, which any machine bears, to random items of what is there: a fiftieth of the table at first, all of it in the end.
-In the end: the most memory that a node had, beside its budget (--cache-bytes and --wal-cache-bytes, and BASE_MB for everything else), and the
-99th percentiles of both probes. Then random items are read.
+A local three-zone cluster receives ITEMS new items of 900 bytes, as fast as --rate and the machine allow. Nine tenths arrive in storage order, which
+is fast, and the rest in random order. Each storage node's memory is sampled every second. Before and after the load, a probe writes random existing
+items at PROBE_RATE, which any machine can sustain: the first probe covers a fiftieth of the table, and the second all of it. Finally, random items
+are read.
+
+The report compares the peak memory of a node with its budget (--cache-bytes plus --wal-cache-bytes plus BASE_MB for everything else), and shows the
+99th percentile of both probes.
 
 Usage: bench/macro/memory.py BUILD_DIR [--items 200000] [--rate 1000] [--cache-mb 128] [--log-cache-mb 32] [--keep]
-       exit 1 when a node was over its budget, or the p99 grew by more than RATIO_MAX
-TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: where its data goes (7 GB for a million items).
+       exits with 1 if a node exceeded its budget, or the p99 grew by more than RATIO_MAX
+TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: its data directory (7 GB for a million items).
 """
 import argparse
 import json
@@ -24,18 +26,18 @@ from typing import Any
 import boto3
 
 PORT = int(os.environ.get("TERCET_BENCH_PORT", 18000))
-BASE_MB = 100  # program, connections, the index of the log, ids of recent requests, what each replica holds
+BASE_MB = 100  # the program, connections, the log index, recent request IDs and per-replica state
 READ_SECONDS = 20
 PROBE_RATE, PROBE_SECONDS, REST_SECONDS = 200, 60, 30
 RATIO_MAX = 1.5
-SLOWER_MAX = 4  # than the rate asked for; then the load ends before the last item
+SLOWER_MAX = 4  # the load is cut short if it is this many times slower than --rate
 
 
 def arguments() -> argparse.Namespace:
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("build", type=pathlib.Path)
     p.add_argument("--items", type=int, default=200_000)
-    p.add_argument("--rate", type=int, default=1000, help="new items a second")
+    p.add_argument("--rate", type=int, default=1000, help="new items per second")
     p.add_argument("--cache-mb", type=int, default=128)
     p.add_argument("--log-cache-mb", type=int, default=32)
     p.add_argument("--connections", type=int, default=32)
@@ -55,7 +57,7 @@ def storage_pids(build: pathlib.Path, data: str) -> dict[str, int]:
 
 
 def memory_mb(pid: int) -> float:
-    """What the process holds: its own pages and those of its program."""
+    """Return the resident memory of the process, including the pages of its executable."""
     return int(pathlib.Path(f"/proc/{pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 1e6
 
 
@@ -82,15 +84,15 @@ def load(build: pathlib.Path, table: str, op: str, seconds: int, timeline: pathl
 
 
 def probe(build: pathlib.Path, folder: pathlib.Path, items: int) -> float:
-    """The 99th percentile of writes to random ones of the first items, in ms."""
+    """Write random items among the first `items`, and return the 99th percentile latency in ms."""
     timeline = folder / f"probe-{items}"
-    time.sleep(REST_SECONDS)  # checkpoints of the load before
+    time.sleep(REST_SECONDS)  # let the checkpoints of the previous load finish
     load(build, "bench", "put", PROBE_SECONDS, timeline, items, PROBE_RATE, 4).wait()
     return p99_ms(read_timeline(timeline))
 
 
 def watch(process: subprocess.Popen[str], pids: dict[str, int], most: dict[str, float], timeline: pathlib.Path) -> dict[str, Any]:
-    """Sample memory until the load ends; a line of progress each minute."""
+    """Sample memory until the load ends, and print progress every minute."""
     began = told = time.monotonic()
     while process.poll() is None:
         time.sleep(1)
@@ -105,7 +107,7 @@ def watch(process: subprocess.Popen[str], pids: dict[str, int], most: dict[str, 
 
 
 def read_timeline(path: pathlib.Path) -> list[tuple[int, int]]:
-    rows = [line.split() for line in path.open()]  # the last line may be cut
+    rows = [line.split() for line in path.open()]  # the last line may be incomplete
     return [(int(row[0]), int(row[1])) for row in rows if len(row) == 3 and row[2] == "1"]
 
 
@@ -120,7 +122,7 @@ def main() -> int:
         make_table("bench", max(4000, 4 * args.rate))
         pids, most = storage_pids(build, data), {}  # type: dict[str, int], dict[str, float]
         idle = max(memory_mb(pid) for pid in pids.values())
-        seconds = SLOWER_MAX * -(-args.items // args.rate)  # it ends with the last item
+        seconds = SLOWER_MAX * -(-args.items // args.rate)  # an upper bound; the load ends with the last item
         few = max(args.items // 50, 1000)
         load(build, "bench", "put", seconds, timeline, few, args.rate, args.connections, "--sequential").wait()
         first = probe(build, pathlib.Path(data), few)
@@ -137,10 +139,10 @@ def main() -> int:
             subprocess.run(["rm", "-rf", data], check=True)
     budget = args.cache_mb * 1.048576 + args.log_cache_mb * 1.048576 + BASE_MB
     print(f"{args.items:,} items of 900 bytes, in order {put['rate']}/s, then {rest['rate']}/s; {put['errors'] + rest['errors']} errors")
-    print(f"memory of a storage node, MB: budget {budget:.0f}; idle {idle:.0f}; most while writing {writing:.0f}, and reading "
+    print(f"memory of a storage node, MB: budget {budget:.0f}; idle {idle:.0f}; peak while writing {writing:.0f}, and reading "
           f"{max(most.values()):.0f}")
-    print(f"p99 of {PROBE_RATE} writes a second, ms: {first:.1f} with {few:,} items, {last:.1f} with all, ratio {last / first:.2f}; of reads as fast as "
-          f"they go {get['p99_us'] / 1000:.1f}")
+    print(f"p99 of {PROBE_RATE} writes a second, ms: {first:.1f} with {few:,} items, {last:.1f} with all, ratio {last / first:.2f}; of reads at "
+          f"full speed {get['p99_us'] / 1000:.1f}")
     return 0 if max(most.values()) <= budget and last / first <= RATIO_MAX else 1
 
 

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 
 enum {
-    RANGED_ITEMS = 10, /* to a partition key */
+    RANGED_ITEMS = 10, /* per partition key */
 };
 
 void request_append_name(struct tc_buf *out, uint64_t key) {

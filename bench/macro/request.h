@@ -18,16 +18,16 @@ struct request_shape {
     const char *host; /* "127.0.0.1:8000" */
     const char *table;
     uint32_t item_bytes; /* payload attribute's length */
-    bool ranged;         /* the table has a sort key, ten items to a partition key */
-    uint32_t actions;    /* of a transaction */
-    uint64_t keys;       /* a transaction's items are spread over so many; ranged: they follow each
-                            other */
+    bool ranged;         /* the table has a sort key, with ten items per partition key */
+    uint32_t actions;    /* per transaction */
+    uint64_t keys;       /* number of keys over which a transaction's items are spread; if ranged,
+                            the items are consecutive */
     uint64_t token;      /* ClientRequestToken of a write transaction; 0: none */
 };
 
-/* The partition key numbered key. */
+/* Append the partition key with this number. */
 void request_append_name(struct tc_buf *out, uint64_t key);
-/* Append one whole HTTP request for the key numbered key. */
+/* Append one complete HTTP request for the key with this number. */
 void request_append(struct tc_buf *out, struct sigv4 *signer, const struct request_shape *shape,
                     enum request_op op, uint64_t key, uint64_t now_s);
 

@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
-"""How fast tables are imported, exported and restored to a point in time, and what that does to the clients of another table.
+"""Measure the speed of imports, exports and point-in-time restores, and their effect on the clients of another table.
 
-A local three-zone cluster imports ITEMS items of 900 bytes, exports that table and restores it to a moment. With --again the export is
-imported as well, as a table that is deleted before the restore. All the while a client reads and writes another table at a steady rate. Printed for each
-phase: items and MB a second, CPU seconds by daemon, the most memory that tercet-backup had, and the client's 99th percentiles. The last one
-is held against the quiet minute before the restore: more than RATIO_MAX of that, or a table that is not whole, and the exit status is 1.
+A local three-zone cluster imports ITEMS items of 900 bytes, exports the table, and restores it to a point in time. With --again it also imports the
+export, into a table that is deleted before the restore. Throughout, a client reads and writes another table at a steady rate.
+
+For each phase the benchmark prints items and MB per second, CPU seconds per daemon, the peak memory of tercet-backup, and the client's 99th
+percentiles. It exits with 1 if the restored table is incomplete, or if a percentile during the restore exceeds RATIO_MAX times that of the quiet
+minute before it.
 
 Usage: bench/macro/restore.py BUILD_DIR [--items 100000] [--rate 100] [--quiet 60] [--again] [--keep]
-TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: where its data goes (about 13 GB for a million items).
+TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: its data directory (about 13 GB for a million items).
 """
 import argparse
 import collections
@@ -38,8 +40,8 @@ def arguments() -> argparse.Namespace:
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("build", type=pathlib.Path)
     p.add_argument("--items", type=int, default=100_000)
-    p.add_argument("--rate", type=int, default=100, help="reads a second of the other table, and as many writes; 0: nobody asks")
-    p.add_argument("--quiet", type=int, default=60, help="seconds in which only the client works, before the restore")
+    p.add_argument("--rate", type=int, default=100, help="reads per second on the other table, and as many writes; 0 disables the client")
+    p.add_argument("--quiet", type=int, default=60, help="seconds of client load alone before the restore")
     p.add_argument("--again", action="store_true", help="import the export too")
     p.add_argument("--keep", action="store_true", help="leave the cluster running")
     return p.parse_args()
@@ -61,7 +63,7 @@ class Cluster:
         return done.stdout
 
     def cpu(self) -> collections.Counter[str]:
-        """Seconds by kind of daemon, so far."""
+        """Return the CPU seconds used so far, by kind of daemon."""
         total: collections.Counter[str] = collections.Counter()
         for d in self.daemons:
             fields = pathlib.Path(f"/proc/{d['pid']}/stat").read_text().rsplit(")", 1)[1].split()
@@ -72,7 +74,7 @@ class Cluster:
         return int(pathlib.Path(f"/proc/{self.backup}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 1e6
 
     def restorable(self, table: str) -> float:
-        """The newest moment."""
+        """Return the table's latest restorable time."""
         about = self.db.describe_continuous_backups(TableName=table)["ContinuousBackupsDescription"]["PointInTimeRecoveryDescription"]
         return float(about["LatestRestorableDateTime"].timestamp())
 
@@ -81,7 +83,7 @@ class Cluster:
 
 
 class Client:
-    """Reads and writes of the other table, each by one process that notes every answer."""
+    """The load on the other table: one process reads and one writes, and each logs every response."""
 
     def __init__(self, cluster: Cluster, rate: int) -> None:
         cluster.db.create_table(TableName="live", **TABLE)
@@ -99,7 +101,7 @@ class Client:
         for op, file in self.files.items():
             if not file.exists():
                 return {"get": float("nan"), "put": float("nan")}
-            rows = [line.split() for line in file.open()]  # the last line may be cut
+            rows = [line.split() for line in file.open()]  # the last line may be incomplete
             times = sorted(int(r[1]) for r in rows if len(r) == 3 and began * 1000 <= int(r[0]) < ended * 1000)
             out[op] = times[len(times) * 99 // 100] / 1000 if times else float("nan")
         return out
@@ -111,7 +113,7 @@ class Client:
 
 
 class Phase:
-    """From its making on everything is counted until the work is done."""
+    """Measures one phase, from the creation of this object until the work is done."""
 
     def __init__(self, cluster: Cluster, client: Client, name: str, items: int) -> None:
         self.cluster, self.client, self.name, self.items = cluster, client, name, items
@@ -156,7 +158,7 @@ def run_import(cluster: Cluster, client: Client, name: str, table: str, bucket: 
 
 
 def run_export(cluster: Cluster, client: Client, items: int) -> str:
-    """The folder of its data files."""
+    """Export the table and return the directory of the data files."""
     phase = Phase(cluster, client, "export", items)
     arn = cluster.db.export_table_to_point_in_time(TableArn=cluster.db.describe_table(TableName="first")["Table"]["TableArn"],
                                                    S3Bucket="exports")["ExportDescription"]["ExportArn"]
@@ -177,7 +179,7 @@ def delete(cluster: Cluster, table: str) -> None:
 
 
 def run_restore(cluster: Cluster, client: Client, items: int, quiet: int) -> bool:
-    """True: the clients of the other table hardly noticed."""
+    """Restore the table. Return True if it is complete and the other table's latency stayed within RATIO_MAX."""
     before = Phase(cluster, client, "nothing", 0)
     until = time.time() + quiet
     at = int(before.began)
@@ -187,10 +189,10 @@ def run_restore(cluster: Cluster, client: Client, items: int, quiet: int) -> boo
     during_ms = phase.until(lambda: cluster.status("restored") == "ACTIVE")
     logged = (cluster.data / "log/backup-a.log").read_text().count(f'"table restored" table=restored from=first items={items} ')
     ratios = {op: during_ms[op] / quiet_ms[op] for op in quiet_ms}
-    print("p99 during the restore, times that before it: " + ", ".join(f"{op} {ratio:.2f}" for op, ratio in ratios.items()))
+    print("p99 during the restore, relative to before: " + ", ".join(f"{op} {ratio:.2f}" for op, ratio in ratios.items()))
     if logged != 1:
-        print("the restored table has not as many items")
-    return logged == 1 and not max(ratios.values()) > RATIO_MAX  # nobody asked: not a number
+        print("the restored table has the wrong number of items")
+    return logged == 1 and not max(ratios.values()) > RATIO_MAX  # the ratios are NaN if the client is disabled
 
 
 def main() -> int:
@@ -205,8 +207,8 @@ def main() -> int:
     client = None
     try:
         client = Client(cluster, args.rate)
-        print(f"{args.items:,} items of {ITEM_BYTES} bytes, beside {args.rate} reads and as many writes a second of another table\n\n"
-              "| | seconds | items/s | MB/s | CPU seconds | tercet-backup, MB | reads; writes beside, p99 ms |\n|---|---|---|---|---|---|---|", flush=True)
+        print(f"{args.items:,} items of {ITEM_BYTES} bytes, with {args.rate} reads and as many writes per second on another table\n\n"
+              "| | seconds | items/s | MB/s | CPU seconds | tercet-backup, MB | client reads; writes, p99 ms |\n|---|---|---|---|---|---|---|", flush=True)
         run_import(cluster, client, "import", "first", "source", "", "NONE", args.items)
         shutil.rmtree(source)
         cluster.db.update_continuous_backups(TableName="first", PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})

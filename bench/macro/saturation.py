@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
-"""How answers slow down as the load grows: YCSB's workloads at 10 to 80 % of what the machine can do, reads and updates each by
-themselves, as a table and a picture. On a virtual machine the host gives its processors to others at times; every answer waits
-meanwhile, so the table says how much of them it took.
+"""Measure how latency grows with load: YCSB workloads at 10 to 80 % of the machine's peak throughput.
 
-The client has a processor to itself, as it would on a machine of its own; with --shared it waits for the daemons' threads, and that is
-counted as theirs. Each load is asked for in several rounds: figures are medians, with the least and the most of p99/p50.
+Reads and updates are reported separately, as a table and a plot. The table includes CPU steal time, because on a virtual machine every response is
+delayed while the host runs other guests.
+
+The client has its own processor, as it would on a separate machine. With --shared it competes with the daemons' threads, and that delay counts as
+server latency. Each load level runs for several rounds; the figures are medians, with the minimum and maximum of p99/p50.
 
 Usage: bench/macro/saturation.py BUILD_DIR [--workloads ab] [--seconds 6] [--rounds 3] [--shared] [--store-threads N]
-TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: where its data goes.
+TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: its data directory.
 """
 import argparse
 import os
@@ -29,7 +30,7 @@ Kinds = dict[str, tuple[float, float]]  # reads, updates: median and 99th percen
 
 
 def make_table(url: str) -> None:
-    """With partitions for all that this machine can serve, so that none is split meanwhile."""
+    """Create a table with enough partitions for this machine's peak throughput, so that none is split during the run."""
     db: Any = boto3.client("dynamodb", endpoint_url=url, region_name="us-east-1", aws_access_key_id="tercet", aws_secret_access_key="tercet-local-secret")
     db.create_table(TableName="tercet-bench", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}, {"AttributeName": "sk", "KeyType": "RANGE"}],
                     AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}, {"AttributeName": "sk", "AttributeType": "N"}],
@@ -37,8 +38,8 @@ def make_table(url: str) -> None:
     db.get_waiter("table_exists").wait(TableName="tercet-bench")
 
 
-def ask(tercet: pathlib.Path, url: str, workload: str, seconds: int, rate: int | None) -> tuple[int, Kinds]:
-    """Requests a second, and how long they took."""
+def run_workload(tercet: pathlib.Path, url: str, workload: str, seconds: int, rate: int | None) -> tuple[int, Kinds]:
+    """Run a workload. Return its requests per second and its latencies."""
     limit = ["--rate", str(rate)] if rate else []
     done = subprocess.run([tercet, "bench", workload, "--endpoint", url, "--seconds", str(seconds), "--records", "50000", *limit],
                           check=True, capture_output=True, text=True)
@@ -50,15 +51,15 @@ def ask(tercet: pathlib.Path, url: str, workload: str, seconds: int, rate: int |
 
 
 def processors() -> tuple[int, int]:
-    """Ticks since the machine began: all, and those that the host gave to others."""
+    """Return the CPU ticks since boot: the total, and those stolen by the host."""
     ticks = [int(n) for n in pathlib.Path("/proc/stat").read_text(encoding="ascii").split("\n", 1)[0].split()[1:9]]
     return sum(ticks), ticks[7]
 
 
 def measure(tercet: pathlib.Path, url: str, workload: str, rate: int, args: argparse.Namespace) -> Kinds:
-    """Prints the rest of a row."""
+    """Measure one load level, and print the remaining columns of its row."""
     before = processors()
-    rounds = [ask(tercet, url, workload, args.seconds, rate) for _ in range(args.rounds)]
+    rounds = [run_workload(tercet, url, workload, args.seconds, rate) for _ in range(args.rounds)]
     ticks, taken = (now - then for now, then in zip(processors(), before))
     print(f"{statistics.median(served for served, _ in rounds):>9.0f} {taken / ticks:>9.1%}", end="")
     medians = {}
@@ -90,7 +91,7 @@ def main() -> None:
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("build", type=pathlib.Path)
     p.add_argument("--workloads", default="ab")
-    p.add_argument("--seconds", type=int, default=6, help="of each load")
+    p.add_argument("--seconds", type=int, default=6, help="duration of each run")
     p.add_argument("--rounds", type=int, default=3)
     p.add_argument("--shared", action="store_true", help="client and daemons use all processors")
     p.add_argument("--store-threads", type=int, default=1)
@@ -107,9 +108,9 @@ def main() -> None:
             os.sched_setaffinity(0, cpus[-1:] if apart else cpus)
             make_table(url)
             for workload in args.workloads:
-                ask(tercet, url, workload, 3, None)
-                full = max(ask(tercet, url, workload, args.seconds, None)[0] for _ in range(2))
-                print(f"\nworkload {workload}: {full} a second\n{'load':>5} {'a second':>9}  {'host took':>9}  p50 ms, p99 ms, p99/p50")
+                run_workload(tercet, url, workload, 3, None)
+                full = max(run_workload(tercet, url, workload, args.seconds, None)[0] for _ in range(2))
+                print(f"\nworkload {workload}: {full} per second\n{'load':>5} {'req/s':>9}  {'CPU steal':>9}  p50 ms, p99 ms, p99/p50")
                 rows[workload] = []
                 for percent in PERCENTS:
                     print(f"{percent:>4}% ", end="")

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""What real daemons admit, and how tables follow their traffic, as figures and a picture.
+"""Measure admission control on real daemons and how tables adapt to their traffic. Prints figures and draws a plot.
 
-  skew      a table of 1,000 write units and ten partitions, its reserve used up: 950 units a second spread evenly, and on one partition
-  heat      new on-demand tables: zipfian writes of four times what a partition gives, 65 % of it, one hot item, keys in the order of time
+  skew      a table of 1,000 write units and ten partitions, without burst capacity: 950 units/s spread evenly, then on one partition
+  heat      new on-demand tables: zipfian writes at four times a partition's limit, at 65 % of it, one hot item, and time-ordered keys
   routers   three times a table's limit over 2, 4 and 8 routers, half of which are killed and started in turn; then without any gac
 
-TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: where its data goes.
+TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: its data directory.
 """
 import argparse
 import collections
@@ -31,7 +31,7 @@ Connection = importlib.import_module("wire").Connection
 
 PORT = int(os.environ.get("TERCET_BENCH_PORT", 18000))
 CLIENTS, MINUTE = 12, 60
-Keys = Callable[[int], tuple[str, int]]  # of the n-th write: partition key, sort key
+Keys = Callable[[int], tuple[str, int]]  # maps the number of a write to its partition key and sort key
 
 
 @dataclasses.dataclass
@@ -65,12 +65,12 @@ class Cluster:
 
 
 class Load:
-    """Writes of `units` each, `rate` units a second, never repeated; ports: of the routers, the list may change meanwhile."""
+    """Writes that cost `units` each, at `rate` units per second, without retries. `ports` lists the routers and may change during the run."""
 
     def __init__(self, table: str, keys: Keys, rate: int, units: int, seconds: int, ports: list[int] | None = None) -> None:
         self.table, self.keys, self.rate, self.units, self.ports = table, keys, rate, units, ports or [PORT, PORT + 1]
-        self.admitted, self.throttled = [0] * seconds, [0] * seconds  # units of each second
-        self.hottest: list[tuple[float, float]] = []  # time, units a second of its busiest partition
+        self.admitted, self.throttled = [0] * seconds, [0] * seconds  # units in each second
+        self.hottest: list[tuple[float, float]] = []  # (time, units per second of the busiest partition)
         self.began, self.numbers, self.lock = time.monotonic(), itertools.count(), threading.Lock()
         pool = concurrent.futures.ThreadPoolExecutor(CLIENTS)
         self.clients = [pool.submit(self.write) for _ in range(CLIENTS)]
@@ -114,20 +114,23 @@ def provisioned(units: int) -> dict[str, Any]:
 
 
 def use_reserve(table: str, limit: int) -> None:
-    """That of the table, and of the partition with the key "one". By an item of its own: a write costs by the item that it replaces, too."""
+    """Use up the burst capacity of the table and of the partition that holds the key "one".
+
+    This writes a separate item, because the cost of a write also depends on the size of the item that it replaces.
+    """
     while sum(Load(table, lambda _: ("one", 1), 20 * limit, limit // 10, 5).wait().admitted) > 6 * limit:
         pass
 
 
-# ---- scenes
+# ---- scenarios
 
 def skew(cluster: Cluster) -> dict[str, Load]:
-    tables: dict[str, Keys] = {"even": spread, "one-partition": lambda _: ("one", 0)}  # no split helps one item
+    tables: dict[str, Keys] = {"even": spread, "one-partition": lambda _: ("one", 0)}  # a split cannot divide the load on one item
     loads = {}
     for name, keys in tables.items():
         cluster.make_table(name, **provisioned(1000), WarmThroughput={"ReadUnitsPerSecond": 1, "WriteUnitsPerSecond": 10000})
         use_reserve(name, 1000)
-        time.sleep(3)  # what the last large items have overdrawn
+        time.sleep(3)  # repay the units that the last large items overdrew
         loads[name] = Load(name, keys, 950, 1, MINUTE).wait()
         print(f"{name:<16} {loads[name]}; {len({r['gid'] for r in cluster.rows('partitions') if r['table'] == name})} partitions", flush=True)
     return loads
@@ -140,7 +143,7 @@ def heat(cluster: Cluster) -> dict[str, Load]:
                                            "hot-item": (lambda _: ("one", 0), 4000), "time-ordered": (lambda n: ("log", n), 1200)}
     for name in tables:
         cluster.make_table(name)
-    loads = {name: Load(name, keys, rate, 16, 150) for name, (keys, rate) in tables.items()}  # large items: this client is slow
+    loads = {name: Load(name, keys, rate, 16, 150) for name, (keys, rate) in tables.items()}  # large items, because this client is slow
     hot: dict[str, list[Any]] = {}
     while loads["zipfian"].age() < 148:
         time.sleep(1)
@@ -218,7 +221,7 @@ def main() -> None:
     args = p.parse_args()
     loads: dict[str, Load] = {}
     for scene in args.scenes:
-        print(f"\n{scene}: some minutes", flush=True)
+        print(f"\n{scene}: this takes a few minutes", flush=True)
         with tempfile.TemporaryDirectory(prefix="traffic-", dir=os.environ.get("TERCET_BENCH_DIR")) as data:
             cluster = Cluster(args.build.resolve() / "bin/tercet", data)
             cluster.run("local", "up", "--port", str(PORT))

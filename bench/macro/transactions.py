@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""What transactions cost beside PutItem and GetItem of the same run: CPU over all daemons, p50 and p99, in turns.
+"""Compare transactions with PutItem and GetItem in alternating rounds: CPU of all daemons, p50 and p99.
 
 Usage: bench/macro/transactions.py BUILD_DIR [--rounds 5] [--seconds 3] [--connections 16]
-"near": all items in one partition; "far": each in another one, as far as there are as many.
-TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: where its data goes.
+"near" puts all items in one partition. "far" puts each item in a different partition, as long as there are enough partitions.
+TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: its data directory.
 """
 import argparse
 import os
@@ -41,8 +41,8 @@ def main() -> None:
         finally:
             side.tercet("local", "down")
     put = statistics.median(r["cpu_us_per_op"] for r in results["PutItem"])
-    print(f"{args.connections} connections, median of {args.rounds} rounds (least..most)")
-    print(f"{'':<28} {'a second':>8} {'p50 ms':>7} {'p99 ms':>7} {'CPU us':>22} {'x PutItem':>9} {'failed':>6}")
+    print(f"{args.connections} connections, median of {args.rounds} rounds (min..max)")
+    print(f"{'':<28} {'req/s':>8} {'p50 ms':>7} {'p99 ms':>7} {'CPU us':>22} {'x PutItem':>9} {'failed':>6}")
     for name, rounds in results.items():
         def median(key: str, rounds: list[dict[str, Any]] = rounds) -> float:
             return float(statistics.median(r[key] for r in rounds))

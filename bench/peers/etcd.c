@@ -1,6 +1,6 @@
-/* Puts into etcd, which does not speak the DynamoDB API: a closed loop over one gRPC connection,
- * OUTSTANDING puts at a time, each of BYTES to one of KEYS keys. Prints one JSON line with the
- * fields of bench_load.
+/* A load generator for etcd, which does not implement the DynamoDB API. It keeps OUTSTANDING puts
+ * in flight on one gRPC connection; each put writes BYTES bytes to one of KEYS keys. Prints one
+ * JSON line with the same fields as bench_load.
  *
  * Usage: bench_etcd HOST:PORT OUTSTANDING SECONDS KEYS BYTES */
 #include "base/assert.h"
@@ -16,7 +16,7 @@
 #include <time.h>
 
 enum {
-    OUTSTANDING_MAX = RPC_UNARY_CALLS_MAX / 2, /* an answered call counts until its callback ends */
+    OUTSTANDING_MAX = RPC_UNARY_CALLS_MAX / 2, /* a call counts until its callback has returned */
     SAMPLES_MAX = 8 * 1024 * 1024,
     DEADLINE_MS = 10000,
     CONNECT_TRIES = 20,
@@ -36,7 +36,7 @@ struct bench {
     uint64_t keys, end_ns;
     size_t bytes;
     struct put puts[OUTSTANDING_MAX];
-    pthread_mutex_t lock; /* guards what follows */
+    pthread_mutex_t lock; /* protects the fields below */
     pthread_cond_t ended;
     struct tc_prng prng;
     uint64_t outstanding;
@@ -50,7 +50,7 @@ static uint64_t now_ns(void) {
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-/* A field of protobuf's wire format with bytes in it: tag, length, and room for them. */
+/* Append the tag and length of a length-delimited protobuf field, and room for its bytes. */
 static uint8_t *append_field(struct tc_buf *out, uint8_t number, size_t len) {
     *tc_buf_extend(out, 1) = (uint8_t)(number << 3 | 2);
     size_t left = len;
@@ -85,7 +85,7 @@ static void send_put(struct put *p) {
     TC_ASSERT(err == TC_OK);
 }
 
-/* err is what a Tercet daemon says of itself; etcd's answer is good when it has its header. */
+/* err is meaningful only for Tercet daemons. An etcd response is valid if it has a header. */
 static void on_reply(void *user, const struct rpc_reply *reply) {
     struct put *p = user;
     struct bench *b = p->bench;
@@ -103,8 +103,8 @@ static void on_reply(void *user, const struct rpc_reply *reply) {
         send_put(p);
 }
 
-/* One put before the clock starts, so that connecting is not measured; a busy machine needs a few
- * tries. False: nobody answers. */
+/* Send one put before the clock starts, so that connecting is not measured. A busy machine needs
+ * several attempts. Return false if etcd does not respond. */
 static bool connected(struct bench *b) {
     struct tc_buf put = {0}, answer = {0};
     make_message(&put, 0, b->bytes);
@@ -175,7 +175,7 @@ int main(int argc, char **argv) {
     if (reached)
         run(&b, numbers[0], numbers[1]);
     else
-        fprintf(stderr, "bench_etcd: no answer from %s\n", b.target);
+        fprintf(stderr, "bench_etcd: no response from %s\n", b.target);
     rpc_stop(b.rpc);
     for (uint64_t i = 0; i < numbers[0]; i++)
         tc_buf_deinit(&b.puts[i].message);

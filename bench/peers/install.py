@@ -1,4 +1,4 @@
-"""Programs from their makers' own registries, each in a folder of its own that is kept between runs."""
+"""Install the compared programs from their official registries. Each gets its own directory, which is cached between runs."""
 import os
 import pathlib
 import shutil
@@ -7,19 +7,19 @@ import tempfile
 from collections.abc import Callable
 
 CACHE = pathlib.Path(os.environ.get("TERCET_PEERS_CACHE") or pathlib.Path.home() / ".cache/tercet/peers")
-LIMIT_S = 3600  # a crate is compiled, which takes minutes, and longer on a busy machine
+LIMIT_S = 3600  # compiling a crate takes minutes, and longer on a busy machine
 
 
-failures: dict[str, str] = {}  # of this run, so that nothing is tried twice
+failures: dict[str, str] = {}  # installations that failed in this run, which are not retried
 
 
 class Missing(Exception):
-    """Why a program cannot be measured, in one line."""
+    """A program is unavailable. The message gives the reason in one line."""
 
 
 def last_line(text: str) -> str:
     lines = [line.strip() for line in text.splitlines() if line.strip()]
-    return lines[-1][:200] if lines else "it said nothing"
+    return lines[-1][:200] if lines else "no output"
 
 
 def call(*args: str, cwd: pathlib.Path | None = None) -> None:
@@ -28,13 +28,13 @@ def call(*args: str, cwd: pathlib.Path | None = None) -> None:
     try:
         done = subprocess.run(args, check=False, cwd=cwd, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=LIMIT_S)
     except subprocess.TimeoutExpired:
-        raise Missing(f"{args[0]} was not done after {LIMIT_S} s") from None
+        raise Missing(f"{args[0]} did not finish within {LIMIT_S} s") from None
     if done.returncode:
-        raise Missing(f"{args[0]} ended with {done.returncode}: {last_line(done.stderr or done.stdout)}")
+        raise Missing(f"{args[0]} exited with status {done.returncode}: {last_line(done.stderr or done.stdout)}")
 
 
 def kept(name: str, source: str, fill: Callable[[pathlib.Path], None]) -> pathlib.Path:
-    """The folder of a program, filled once; a broken attempt leaves nothing behind."""
+    """Return a program's directory, calling fill() if it is not cached. A failed attempt leaves nothing behind."""
     folder = CACHE / name
     if folder.exists():
         return folder
@@ -66,7 +66,7 @@ def npm(name: str, version: str) -> pathlib.Path:
 
 
 def debian(package: str) -> pathlib.Path:
-    """A package's files without its installation: no service starts, nothing outside the folder changes."""
+    """Unpack a Debian package without installing it, so that no service starts and nothing outside the directory changes."""
     def fill(to: pathlib.Path) -> None:
         call("apt-get", "download", package, cwd=to)
         for file in to.glob("*.deb"):

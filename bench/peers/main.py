@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Tercet beside other programs on this machine: CPU, operations per second and latency of PutItem, GetItem and a Query of 10 items, each program
-loaded in turn by the same load generator, several rounds. Beside them rulers for writes: etcd's put, raw synced appends, and an HTTP server that
-does nothing. Programs come from their makers' registries into ~/.cache/tercet/peers (TERCET_PEERS_CACHE) and stay there for the next run.
+"""Compare Tercet with other programs on this machine: CPU, throughput and latency of PutItem, GetItem and a Query of 10 items.
 
-Writes peers.json and a picture for each number of connections into BUILD_DIR/bench.
+The same load generator drives each program in turn, for several rounds. Writes also have three baselines: etcd's put, raw synced appends, and an HTTP
+server that does nothing. The programs are installed from their official registries and cached in ~/.cache/tercet/peers (TERCET_PEERS_CACHE).
+
+Writes peers.json and one plot per connection count to BUILD_DIR/bench.
 TERCET_BENCH_PORT: first of 500 ports on loopback; TERCET_BENCH_DIR: where the data goes, removed at the end.
 """
 import argparse
@@ -29,19 +30,19 @@ from rulers import RULERS
 PORT = int(os.environ.get("TERCET_BENCH_PORT", "18000"))
 PORTS_TERCET, PORTS_EACH = 300, 10
 FILL_S, SETTLE_S = 120, 0.5
-ALL = PROGRAMS + RULERS  # Tercet first: the others are told as ratios to it
-SKIPPED = {"DynamoDB Local": "it comes under its vendor's own terms, not an open-source licence, so this command does not fetch it"}
+ALL = PROGRAMS + RULERS  # Tercet comes first, because the others are reported relative to it
+SKIPPED = {"DynamoDB Local": "it is not under an open-source license, so this command does not fetch it"}
 
 
 class Field:
-    """The programs that stand; who fails leaves it with one line, the others go on."""
+    """The running programs. A program that fails is dropped with a one-line message, and the others continue."""
 
     def __init__(self, build: pathlib.Path, data: pathlib.Path, names: list[str]):
         self.data, self.absent = data, dict(SKIPPED)
         self.standing: list[Program] = [kind(build) for kind in ALL if not names or kind.name in ("tercet", *names)]
 
     def leave(self, program: Program, why: object) -> None:
-        print(f"{program.label} is left out: {why}", flush=True)
+        print(f"{program.label} is skipped: {why}", flush=True)
         self.absent[program.label] = str(why)
         self.standing.remove(program)
         self.stop(program)
@@ -54,7 +55,7 @@ class Field:
 
     @contextlib.contextmanager
     def spared(self, program: Program) -> Iterator[None]:
-        """What fails in here costs this program its place, nobody else's."""
+        """Drop this program, and no other, if the block fails."""
         try:
             yield
         except (install.Missing, Broken, OSError) as e:
@@ -74,7 +75,7 @@ class Field:
         return any(p.name == "tercet" for p in self.standing)
 
     def measure(self, operation: str, load: Load, rounds: int) -> Section:
-        """Each round begins with another program, so that none always follows the same one."""
+        """Measure one operation. Each round starts with a different program, to reduce the effect of the order."""
         takers = [p for p in self.standing if operation in p.operations and not (p.name == "append-many" and load.connections == 1)]
         turns: dict[Program, list[Turn]] = {p: [] for p in takers}
         for r in range(rounds):
@@ -95,16 +96,16 @@ def save(path: pathlib.Path, sections: list[Section], absent: dict[str, str]) ->
 def arguments() -> argparse.Namespace:
     p = argparse.ArgumentParser(prog="./dev bench peers", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("build", type=pathlib.Path, help=argparse.SUPPRESS)
-    p.add_argument("--connections", type=int, nargs="+", default=[64], metavar="N", help="one table for each number (default 64)")
+    p.add_argument("--connections", type=int, nargs="+", default=[64], metavar="N", help="connection counts; each is reported separately (default 64)")
     p.add_argument("--rounds", type=int, default=5)
-    p.add_argument("--seconds", type=int, default=3, help="of a turn (default 3)")
-    p.add_argument("--keys", type=int, default=20_000, help="items of each table (default 20000)")
-    p.add_argument("--bytes", type=int, default=900, help="of an item (default 900)")
+    p.add_argument("--seconds", type=int, default=3, help="duration of each measurement (default 3)")
+    p.add_argument("--keys", type=int, default=20_000, help="items per table (default 20000)")
+    p.add_argument("--bytes", type=int, default=900, help="size of an item (default 900)")
     p.add_argument("--only", nargs="+", default=[], metavar="NAME", choices=[k.name for k in ALL],
-                   help="Tercet beside these alone: " + ", ".join(k.name for k in ALL[1:]))
+                   help="compare Tercet only with these: " + ", ".join(k.name for k in ALL[1:]))
     a = p.parse_args()
     if min(a.rounds, a.seconds, a.keys, a.bytes, *a.connections) < 1 or max(a.connections) > 512 or a.seconds > 9:
-        p.error("numbers start at 1; at most 512 connections, and 9 s for a turn")
+        p.error("all numbers must be at least 1, --connections at most 512, and --seconds at most 9")
     return a
 
 
@@ -126,7 +127,7 @@ def main() -> int:
             for operation in (PUT, GET, QUERY):
                 section = field.measure(operation, dataclasses.replace(load, connections=connections), a.rounds)
                 if not field.tercet_stands():
-                    return 1  # nothing to compare with; why was said
+                    return 1  # Tercet could not be measured; the reason has been printed
                 sections.append(section)
                 print("\n" + table(section), flush=True)
         print("\n" + machine(sections))

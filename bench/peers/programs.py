@@ -1,4 +1,4 @@
-"""The programs that speak the DynamoDB API: where each comes from, how it starts, what it promises before it answers a write."""
+"""The programs that implement the DynamoDB API: how each is installed and started, and how durable its acknowledged writes are."""
 import abc
 import json
 import pathlib
@@ -22,33 +22,33 @@ REQUESTS = {PUT: ("plain", "--op", "put"), GET: ("plain", "--op", "get"), QUERY:
 
 
 class Program(abc.ABC):
-    """One program, maybe as several processes. Raises install.Missing or Broken with one line that says why it cannot be measured."""
+    """A program, which may have several processes. Its methods raise install.Missing or Broken with a one-line reason if it cannot be measured."""
     name: str  # for --only
     label: str
     promise: str
     operations: tuple[str, ...] = (PUT,)
-    pictured = True  # not rulers that would shrink all else
+    pictured = True  # False for baselines that would dwarf the other bars
 
     def __init__(self, build: pathlib.Path):
         self.build = build
         self.processes: list[subprocess.Popen[bytes]] = []
 
     def install(self) -> None:
-        """Have it on this machine."""
+        """Install the program on this machine."""
 
     @abc.abstractmethod
     def start(self, folder: pathlib.Path, port: int) -> None:
-        """Serve on loopback, in the ports from port on, with data in folder."""
+        """Start serving on loopback, on ports from `port` upward, with the data in `folder`."""
 
     @abc.abstractmethod
     def measure(self, operation: str, load: Load) -> Turn:
         ...
 
     def fill(self, load: Load) -> None:
-        """Put in what reads will ask for."""
+        """Write the items that the reads will request."""
 
     def spawn(self, folder: pathlib.Path, *args: str | pathlib.Path) -> None:
-        """In a session of its own, as a service has, so that none shares the load generator's part of the processors."""
+        """Start a process in its own session, like a service, so that it does not share the load generator's CPU allocation."""
         folder.mkdir(parents=True, exist_ok=True)
         with open(folder / "log", "ab") as log:
             self.processes.append(subprocess.Popen(args, cwd=folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True))
@@ -59,7 +59,7 @@ class Program(abc.ABC):
     def check(self, folder: pathlib.Path) -> None:
         for p in self.processes:
             if p.poll() is not None:
-                raise Broken(f"it ended with {p.returncode}: {install.last_line((folder / 'log').read_text(errors='replace'))}")
+                raise Broken(f"it exited with status {p.returncode}: {install.last_line((folder / 'log').read_text(errors='replace'))}")
 
     def stop(self) -> None:
         for p in self.processes:
@@ -127,7 +127,7 @@ class Api(Program):
 
 class Tercet(Api):
     name, label = "tercet", "Tercet, three copies"
-    promise = "synced on two of three copies before the answer, on the third soon after"
+    promise = "synced on two of three copies before the response, on the third soon after"
 
     def tercet(self, *args: str) -> str:
         command = [str(self.build / "bin/tercet"), "local", *args, "--data", str(self.folder)]
@@ -151,11 +151,11 @@ class Tercet(Api):
 
 class Dynoxide(Api):
     name, label = "dynoxide-file", "dynoxide 3.2.0, SQLite file"
-    promise = "one copy, synced before the answer"
+    promise = "one copy, synced before the response"
     in_file = True
 
     def install(self) -> None:
-        # The server as its makers configure it; what is left out, imports and a port for agents, would only take time to compile.
+        # Build the server with its authors' configuration, but without imports and the agent port, which would only add compile time.
         self.binary = install.crate("dynoxide-rs", "3.2.0", "native-sqlite,http-server,cli") / "bin/dynoxide"
 
     def start(self, folder: pathlib.Path, port: int) -> None:

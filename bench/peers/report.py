@@ -1,4 +1,4 @@
-"""What was measured, as a table and as a picture."""
+"""Format the measurements as a table and as a plot."""
 import dataclasses
 import pathlib
 import statistics
@@ -10,15 +10,15 @@ from matplotlib.axes import Axes
 from measure import CORES, Load, Turn
 from programs import Program
 
-plt.switch_backend("Agg")  # no screen
+plt.switch_backend("Agg")  # needs no display
 
-OTHERS_MAX = 10  # % of the machine; programs that wait for their turn, and the kernel's own threads, take some
-GENERATOR_FULL = 0.9  # of a core: its one thread cannot ask much more
+OTHERS_MAX = 10  # percent of the machine; idle programs and kernel threads always use some
+GENERATOR_FULL = 0.9  # fraction of a core at which the single-threaded load generator is saturated
 
 
 @dataclasses.dataclass
 class Section:
-    """One operation at one number of connections: the turns of every program, the first program being Tercet."""
+    """The measurements of every program for one operation and one connection count. The first program is Tercet."""
     operation: str
     load: Load
     turns: dict[Program, list[Turn]]
@@ -27,7 +27,7 @@ class Section:
         return statistics.median(of(t) for t in self.turns[program])
 
     def ratios(self, program: Program, of: Callable[[Turn], float]) -> list[float]:
-        """To Tercet, round by round."""
+        """Return the program's figures relative to Tercet's, one per round."""
         first = next(iter(self.turns.values()))
         return [of(a) / of(b) for a, b in zip(self.turns[program], first, strict=False) if of(b) > 0]
 
@@ -55,7 +55,7 @@ def cell(section: Section, program: Program, of: Callable[[Turn], float]) -> str
 def table(section: Section) -> str:
     load, rounds = section.load, max(len(t) for t in section.turns.values())
     lines = [f"{section.operation}, {connections(load)}, items of {load.item_bytes} bytes, {rounds} rounds of {load.seconds} s in turns",
-             "median, and x Tercet's by round: median (least..most)",
+             "median, and ratio to Tercet per round: median (min..max)",
              f"{'':<43}{'CPU us/op':<28}{'operations/s':<28}{'p99 ms':<28}{'p50 ms':>7}{'generator':>11}"]
     notes: set[str] = set()
     for program, turns in section.turns.items():
@@ -66,25 +66,25 @@ def table(section: Section) -> str:
                      + cell(section, program, lambda t: t.p99_ms)
                      + f"{figure(section.mid(program, lambda t: t.p50_ms)):>7}{100 * generator / CORES:>9.0f} %{marks}")
     if "*" in notes:
-        lines.append("* the load generator had no more to give: the program can do more than this")
+        lines.append("* the load generator was saturated, so the program may be faster than this")
     if "!" in notes:
-        lines.append("! some requests were answered with an error; they are not counted as operations")
+        lines.append("! some requests failed; they are not counted as operations")
     return "\n".join(lines)
 
 
 def machine(sections: Sequence[Section]) -> str:
-    """How much of the processors went where, for who reads the figures."""
+    """Describe how much CPU the load generator and unrelated processes used."""
     turns = [t for s in sections for row in s.turns.values() for t in row if t.generator > 0]
     if not turns:
         return f"{CORES} cores"
     generator, others = [100 * t.generator / CORES for t in turns], [100 * t.others / CORES for t in turns]
     return (f"Of the machine's {CORES} cores the load generator took {min(generator):.0f} to {max(generator):.0f} % (column generator), "
-            f"all else that ran beside it and the measured program {statistics.median(others):.0f} %, at most {max(others):.0f} %"
-            + (": too much for figures to keep" if statistics.median(others) > OTHERS_MAX else ""))
+            f"unrelated processes took {statistics.median(others):.0f} %, at most {max(others):.0f} %"
+            + (": too much for reliable figures" if statistics.median(others) > OTHERS_MAX else ""))
 
 
 def draw_bars(axis: Axes, section: Section, programs: Sequence[Program], of: Callable[[Turn], float]) -> None:
-    """Medians as bars, the spread of the rounds as lines."""
+    """Draw medians as bars, and the range over the rounds as lines."""
     for place, program in enumerate(programs):
         mid, values = section.mid(program, of), [of(t) for t in section.turns[program]]
         axis.barh(place, mid, color=color(program), xerr=[[mid - min(values)], [max(values) - mid]], ecolor="#555555")
@@ -93,7 +93,7 @@ def draw_bars(axis: Axes, section: Section, programs: Sequence[Program], of: Cal
 
 
 def draw_latency(axis: Axes, section: Section, programs: Sequence[Program]) -> None:
-    """From the p50 to the p99, on the lines of the bars beside it."""
+    """Draw the range from p50 to p99, aligned with the bars in the other columns."""
     for place, program in enumerate(programs):
         low, high = section.mid(program, lambda t: t.p50_ms), section.mid(program, lambda t: t.p99_ms)
         axis.plot([low, high], [place, place], color=color(program), linewidth=3)
@@ -111,7 +111,7 @@ def color(program: Program) -> str:
 
 
 def draw(path: pathlib.Path, sections: Sequence[Section]) -> None:
-    """A row for each operation, a column for each figure."""
+    """Draw one row per operation and one column per metric."""
     rows = [(s, [p for p in s.turns if p.pictured][::-1]) for s in sections]
     heights = [0.9 + 0.36 * len(programs) for _, programs in rows]
     fig, axes = plt.subplots(len(rows), 3, figsize=(15, 0.6 + sum(heights)), squeeze=False, gridspec_kw={"height_ratios": heights})
@@ -124,7 +124,7 @@ def draw(path: pathlib.Path, sections: Sequence[Section]) -> None:
         row[1].set_yticks([])
         row[2].set_yticks([])
         row[0].set_ylabel(section.operation, fontsize=10, fontweight="bold")
-        for axis, title in zip(row, ("CPU, µs per operation", "operations per second", "latency, ms: half of the answers, 99 % of them"), strict=True):
+        for axis, title in zip(row, ("CPU, µs per operation", "operations per second", "latency, ms: p50 and p99"), strict=True):
             axis.set_title(title, fontsize=9)
     load = sections[0].load
     fig.suptitle(f"{connections(load)}, items of {load.item_bytes} bytes, {CORES} cores shared with the load generator", fontsize=11)

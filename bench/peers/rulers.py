@@ -1,4 +1,4 @@
-"""Rulers for a write: what others pay for three synced copies, a disk for one, and the load generator for asking."""
+"""Baselines for a write: three synced copies in etcd, one synced copy on the raw disk, and the load generator alone."""
 import json
 import os
 import pathlib
@@ -12,9 +12,9 @@ from programs import START_S, Program, within
 
 
 class Etcd(Program):
-    """Three members on this machine; the load goes to the leader, the shortest way."""
+    """Three etcd members on this machine. The load goes directly to the leader."""
     name, label = "etcd", "etcd's put, three copies"
-    promise = "synced on two of three copies before the answer; one gRPC connection with as many puts outstanding"
+    promise = "synced on two of three copies before the response; one gRPC connection with as many puts outstanding"
 
     def install(self) -> None:
         self.binary = install.debian("etcd-server") / "usr/bin/etcd"
@@ -52,7 +52,7 @@ def leads(url: str) -> bool:
 
 
 class Append(Program):
-    """The bytes of an item into a file that has its blocks already, one after the other, each write synced: no server, no copy."""
+    """Sequential synced writes of one item's size to a preallocated file, without a server or replication."""
     name, label = "append", "raw synced append, one item a write"
     promise = "one copy, O_DSYNC"
     FILE_BYTES = 16 << 20
@@ -99,9 +99,9 @@ class AppendMany(Append):
 
 
 class Echo(Program):
-    """What the load generator can ask at most on this machine."""
+    """An HTTP server that does no work, which shows the load generator's maximum rate on this machine."""
     name, label = "echo", "HTTP echo, the load generator's limit"
-    promise = "nothing: one thread answers every request with the same bytes"
+    promise = "nothing: one thread responds to every request with the same bytes"
     pictured = False
 
     def start(self, folder: pathlib.Path, port: int) -> None:

@@ -1,4 +1,4 @@
-# An application's tests beside a Tercet of their own, which is gone afterwards. Needs the image `tercet` (docker/README.md).
+# Runs an application's tests against a temporary Tercet. Needs the image `tercet` (docker/README.md).
 #   docker-compose up --build --abort-on-container-exit --exit-code-from tests
 services:
   tercet:

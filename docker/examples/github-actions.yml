@@ -1,5 +1,5 @@
-# .github/workflows/tests.yml of an application: its tests beside a Tercet of their own. The first run builds the image and
-# keeps it in the owner's registry; later ones start it as a service, which is healthy once it answers.
+# An example .github/workflows/tests.yml that runs an application's tests against its own Tercet. The first run builds the image and
+# pushes it to the owner's registry. Later runs start it as a service, which is healthy once it responds.
 name: tests
 on: [push, pull_request]
 
@@ -9,7 +9,7 @@ jobs:
     permissions:
       packages: write
     env:
-      TERCET: https://example.com/tercet.git#main # where you have Tercet from; its commit or branch
+      TERCET: https://example.com/tercet.git#main # the URL of your Tercet repository, and a commit or branch
       IMAGE: ghcr.io/${{ github.repository_owner }}/tercet:main
     steps:
       - run: |

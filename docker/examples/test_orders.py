@@ -1,4 +1,4 @@
-"""Tests of an application. With ENDPOINT they use the Tercet that is there; without it, one of their own by Testcontainers:
+"""Example application tests. They use the Tercet at ENDPOINT if that is set, and otherwise start one with Testcontainers:
 pip install boto3 pytest testcontainers && AWS_ACCESS_KEY_ID=tercet AWS_SECRET_ACCESS_KEY=tercet-local-secret AWS_DEFAULT_REGION=us-east-1 pytest
 """
 import os

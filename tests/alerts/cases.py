@@ -1,7 +1,7 @@
-"""What is broken, as /metrics show it, and exactly which alarms fire: no fewer and no others.
+"""Test cases for the alert rules: a fault as it appears in /metrics, and the exact set of alerts that must fire.
 
-Series are what a healthy cluster exports, at Prometheus' default interval of a minute; each case changes some of them
-from minute BREAK on. A value is a promtool expression that goes on for ever ("0+60" rises by 60 a minute); None: gone.
+The base series are those of a healthy cluster, scraped at Prometheus's default interval of one minute. Each case changes some of them from minute
+BREAK on. A value is an open-ended promtool expression ("0+60" rises by 60 per minute), or None if the series disappears.
 """
 BREAK = 10
 MINUTES = 60
@@ -38,7 +38,7 @@ def series(name, job, node, **labels):
 
 
 def metric(node, name, **labels):
-    """A daemon's own metric, by its short name."""
+    """Return the series of one daemon's metric, given its short name."""
     job = node.split("-")[0]
     return series(f"tercet_{job}_{name}", job, node, **labels)
 
@@ -73,7 +73,7 @@ def healthy():
 
 
 def gone(*nodes):
-    """The process is down: its target fails, and its series end."""
+    """Return the changes for daemons that are down: their scrapes fail and their series end."""
     change = {k: None for node in nodes for k in healthy() if f'instance="{node}"' in k}
     return change | {process(node, "up"): "0" for node in nodes}
 
@@ -86,7 +86,7 @@ LEADERLESS = {metric("storage-a", "replicas_leaderless"): "12", metric("storage-
               process("storage-a", "process_ready"): "0"}
 UNSERVED = {metric(r, "serving"): "0" for r in DAEMONS["router"]} | {process(r, "process_ready"): "0" for r in DAEMONS["router"]}
 
-# name: (changes, {minutes after the break: alarms that fire then})
+# name: (changed series, {minutes after the fault: alerts that fire at that time})
 CASES = {
     "all is well": ({}, {1: "", 45: ""}),
     "one storage node is down": (

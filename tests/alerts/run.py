@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""promtool test rules: each alarm of docs/alerts against series in which it must fire, and in which it must not.
+"""Test each alert in docs/alerts with `promtool test rules`, on series where it must fire and series where it must not.
 
 Usage: tests/alerts/run.py [--keep FILE]    exits with 1 if a case fails or promtool is missing
 """
@@ -19,7 +19,7 @@ RULES = ROOT / "docs/alerts/tercet.rules.yml"
 
 
 def until_the_end(value: str, minutes: int) -> str:
-    """"0+60" as promtool wants it: "0+60x30"; single values before it stay."""
+    """Add the repeat count that promtool requires: "0+60" becomes "0+60x30". Single values before it are unchanged."""
     *first, last = value.split()
     if "+" not in last:
         last += "+0"
@@ -40,7 +40,7 @@ def test_of(name: str, changes: dict, expected: dict) -> dict:
     firing = [{"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": f"{BREAK + minute}m",
                "exp_samples": [{"labels": f'{{alertname="{a}"}}', "value": 1} for a in sorted(alarms.split())]}
               for minute, alarms in expected.items()]
-    for f in firing: # how many instances fire is not the question
+    for f in firing: # the number of firing instances is not tested
         f["expr"] = f'{f["expr"]} > bool 0'
     return {"name": name, "interval": "1m", "input_series": rows, "promql_expr_test": firing}
 
@@ -53,13 +53,13 @@ def untested() -> set[str]:
 def main() -> int:
     missing = untested()
     for alarm in sorted(missing):
-        print(f"tests/alerts/cases.py: no case lets {alarm} fire")
+        print(f"tests/alerts/cases.py: no case makes {alarm} fire; add one")
     if shutil.which("promtool") is None:
         print("cannot test the alert rules because promtool is missing; install the Debian package prometheus")
         return 1
     tests = {"rule_files": [str(RULES)], "evaluation_interval": "1m", "tests": [test_of(n, *c) for n, c in CASES.items()]}
     with tempfile.NamedTemporaryFile("w", suffix=".yml") as f:
-        json.dump(tests, f) # which is YAML
+        json.dump(tests, f) # JSON is valid YAML
         f.flush()
         if len(sys.argv) > 2 and sys.argv[1] == "--keep":
             shutil.copy(f.name, sys.argv[2])
@@ -67,7 +67,7 @@ def main() -> int:
     if done.returncode:
         print(done.stdout + done.stderr)
     else:
-        print(f"{len(CASES)} cases: each brings exactly its alarms")
+        print(f"{len(CASES)} cases: each fires exactly the expected alerts")
     return 1 if done.returncode or missing else 0
 
 

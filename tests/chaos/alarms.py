@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Which alarms a real Prometheus raises when real daemons are broken, after how many seconds, and when they are over.
+"""Measure which alerts a real Prometheus fires when daemons fail, and how long they take to fire and to resolve.
 
 Usage: tests/chaos/alarms.py [--bin DIR] [--data DIR] [--port N] [--intervals 60,5] [--fault NAME]... [--table FILE]
 
-Each fault has a local three-zone cluster of its own (all in the 500 ports from N on), watched by one Prometheus for each
-scrape interval, all with docs/alerts/tercet.rules.yml as it is. Exit 1: an alarm that must fire did
-not, or one fired that the fault does not explain. Needs Debian's package prometheus. Takes about half an hour: alarms
-wait, and at the default interval of 60 s a rate forgets after five minutes.
+Each fault gets its own local three-zone cluster; all clusters use the 500 ports from N upward. One Prometheus per scrape interval watches each
+cluster, with the unmodified docs/alerts/tercet.rules.yml. Exits with 1 if a required alert did not fire, or if an unexpected one did. Needs the
+Debian package prometheus. A run takes about half an hour, because alerts have pending periods and, at the default scrape interval of 60 s, rates
+cover five minutes.
 """
 import argparse
 import concurrent.futures
@@ -21,10 +21,10 @@ import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RULES = ROOT / "docs/alerts/tercet.rules.yml"
-SETTLE_S = 1500  # at most, until everything that must fire has, and until all is over again
+SETTLE_S = 1500  # the time limit for all required alerts to fire, and again for all alerts to resolve
 KINDS = ("storage", "memds", "gac", "router", "archiver", "scrubber", "backup", "autoadmin", "canary")
 
-# name: (what happens, nodes killed one after the other, alarms that must fire, others that may)
+# name: (description, nodes to kill in order, alerts that must fire, other alerts that may fire)
 FAULTS = {
     "storage": ("one storage node is killed", ["storage-b"], {"TercetDaemonDown", "TercetGroupsShort"}, set()),
     "quorum": ("two storage nodes are killed", ["storage-b", "storage-c"],
@@ -40,7 +40,7 @@ FAULTS = {
 
 
 class Watch:
-    """One Prometheus over one cluster."""
+    """A Prometheus server that monitors one cluster."""
 
     def __init__(self, folder: pathlib.Path, port: int, interval_s: int, targets: dict[str, list[str]]):
         self.interval_s, self.url = interval_s, f"http://127.0.0.1:{port}"
@@ -76,7 +76,7 @@ def tercet(args: argparse.Namespace, data: pathlib.Path, *command: str) -> str:
 
 
 def follow(watches: list[Watch], wanted, until_s: float) -> dict[int, dict[str, float]]:
-    """For each watch, after how many seconds wanted(alarms firing now) first held for each alarm it names."""
+    """Poll until `wanted` is satisfied. Return, for each watch, the seconds after which `wanted` first named each alert."""
     began, seen = time.monotonic(), {w.interval_s: {} for w in watches}
     open_watches = list(watches)
     while open_watches and time.monotonic() < began + until_s:
@@ -91,7 +91,7 @@ def follow(watches: list[Watch], wanted, until_s: float) -> dict[int, dict[str, 
 
 
 def run(args: argparse.Namespace, place: int, name: str) -> tuple[list[str], list[str]]:
-    """Rows of the table, and what was wrong."""
+    """Inject one fault. Return its table rows and the problems found."""
     text, nodes, must, may = FAULTS[name]
     data, port = pathlib.Path(args.data) / name, args.port + place * 40
     tercet(args, data, "up", "--port", str(port))
@@ -102,7 +102,7 @@ def run(args: argparse.Namespace, place: int, name: str) -> tuple[list[str], lis
     rows, wrong = [], []
     try:
         time.sleep(2 * max(args.intervals) + 10)
-        follow(watches, lambda now, _: (set(), not now), SETTLE_S)  # a start is no fault
+        follow(watches, lambda now, _: (set(), not now), SETTLE_S)  # wait until alerts caused by the startup have resolved
         for node in nodes:
             tercet(args, data, "kill", node)
         print(f"{name}: {text}", flush=True)
@@ -115,8 +115,8 @@ def run(args: argparse.Namespace, place: int, name: str) -> tuple[list[str], lis
         for w, at_end, left in zip(watches, last, still):
             s = w.interval_s
             wrong += [f"{name}, every {s} s: {a} did not fire" for a in sorted(must - fired[s].keys())]
-            wrong += [f"{name}, every {s} s: {a} fired for no reason" for a in sorted((fired[s].keys() | at_end) - must - may)]
-            wrong += [f"{name}, every {s} s: {a} is not over" for a in sorted(left)]
+            wrong += [f"{name}, every {s} s: {a} fired unexpectedly" for a in sorted((fired[s].keys() | at_end) - must - may)]
+            wrong += [f"{name}, every {s} s: {a} did not resolve" for a in sorted(left)]
         for a in sorted(must):
             cells = [f"{seen[w.interval_s][a]:.0f}" if a in seen[w.interval_s] else "never" for w in watches for seen in (fired, over)]
             rows.append(f"| {text} | `{a}` | " + " | ".join(cells) + " |")
@@ -143,7 +143,7 @@ def main() -> int:
     names = args.fault or list(FAULTS)
     with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
         results = list(pool.map(lambda at: run(args, *at), enumerate(names)))
-    heads = [f"{what}, every {s} s" for s in args.intervals for what in ("fires after s", "over after s")]
+    heads = [f"{what}, every {s} s" for s in args.intervals for what in ("fires after s", "resolves after s")]
     table = [f"| fault | alarm | {' | '.join(heads)} |", "|---" * (2 + len(heads)) + "|"] + [r for rows, _ in results for r in rows]
     print("\n".join(table))
     if args.table:

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""The dashboard of docs/dashboard with real data, without Grafana: one hot table, then one dead node, drawn from Prometheus.
+"""Draw the dashboard of docs/dashboard from real Prometheus data, without Grafana. The data shows a hot table and then a dead node.
 
 Usage: tests/chaos/dashboard.py [--bin DIR] [--data DIR] [--port N] [--seconds N] [--picture FILE]
 
-Exit 1: a panel whose query Prometheus refuses or that shows nothing. Needs Debian's packages prometheus and python3-matplotlib.
+Exits with 1 if Prometheus rejects a panel's query or a panel has no data. Needs the Debian packages prometheus and python3-matplotlib.
 """
 import argparse
 import json
@@ -26,13 +26,13 @@ from load.client import OK, Client  # noqa: E402
 
 DASHBOARD = ROOT / "docs/dashboard/tercet.json"
 INTERVAL_S = 5
-TABLES = {"orders": 0.002, "sessions": 0.02, "events": 0.05}  # seconds between a client's requests; the first has a limit of 50 units
+TABLES = {"orders": 0.002, "sessions": 0.02, "events": 0.05}  # seconds between requests; the first table is limited to 50 units
 UNITS = {"percentunit": ("%", 100.0), "bytes": ("MiB", 2.0**-20), "s": ("s", 1.0), "reqps": ("/s", 1.0), "decbytes": ("MB", 1e-6)}
 EMPTY_MAY_BE = {"Replicas behind their leaders", "Exceptions"}
 
 
 class Source:
-    """Answers of one Prometheus."""
+    """A client for the queries to one Prometheus server."""
 
     def __init__(self, url: str, began: float, end: float):
         self.url, self.began, self.end = url, began, end
@@ -86,7 +86,7 @@ def draw_lines(ax, panel: dict, target: dict, found: list[dict], began: float) -
 
 
 def draw(source: Source, picture: pathlib.Path) -> list[str]:
-    """What is wrong with the panels."""
+    """Draw the panels and return the problems found."""
     panels = json.loads(DASHBOARD.read_text())["panels"]
     rows = max(p["gridPos"]["y"] + p["gridPos"]["h"] for p in panels)
     figure, wrong = plt.figure(figsize=(18, rows * 0.42)), []
@@ -100,7 +100,7 @@ def draw(source: Source, picture: pathlib.Path) -> list[str]:
             try:
                 found = source.ask(target["expr"], p["type"] == "stat")
             except OSError as e:
-                wrong.append(f"{p['title']}: Prometheus refuses the query: {e}")
+                wrong.append(f"{p['title']}: Prometheus rejects the query: {e}")
                 continue
             if not found and p["title"] not in EMPTY_MAY_BE:
                 wrong.append(f"{p['title']}: no data")

@@ -1,5 +1,7 @@
-"""Tables reshape themselves: splits and merges by load, leaderships and replicas moved by load, beside every fault. At the end the
-bank's tables are restored to moments of the run: transactions are whole or absent, so the accounts together have nothing."""
+"""A scenario in which load triggers splits, merges, leader transfers and replica moves while every kind of fault is injected.
+
+At the end the bank's tables are restored to several times in the run. Transactions must be restored atomically, so the balances must add up to zero.
+"""
 import random
 import time
 
@@ -13,7 +15,7 @@ RESTORES, BEHIND_S = 6, 8
 
 
 class Growth(Scenario):
-    """Partitions give little here, and every table has busy and quiet minutes in turn."""
+    """Partitions have low throughput limits, and each table alternates between busy and quiet minutes."""
     RATE, SLOTS, WIDE, TELLERS, NODES_PER_ZONE, WAVE_S = 480.0, 6, True, 32, 2, 90
 
     def prepare(self, cluster):
@@ -35,7 +37,7 @@ class Growth(Scenario):
 
     @staticmethod
     def call(client, operation, **body):
-        """Administration is asked again until it is done."""
+        """Retry a control plane request until it succeeds."""
         until = time.monotonic() + 60
         while True:
             outcome, answer = client.call(operation, body)
@@ -54,14 +56,14 @@ class Growth(Scenario):
             runner.pause(0.5)
         accounts = [bank.state_of(item) for t in targets for item in scan(client, t).values()]
         self.restored.append(time.monotonic() - began)
-        for target in targets:  # what an account may reserve in all is bounded
+        for target in targets:  # an account can reserve only limited throughput in total
             self.call(client, "DeleteTable", TableName=target)
         self.totals.append(sum(money for money, _ in accounts))
         if self.totals[-1] != 0:
-            runner.problems.append(f"restored to {at} the accounts together have {self.totals[-1]}: a transaction is there in part")
+            runner.problems.append(f"a transaction was partially restored: at {at} the balances add up to {self.totals[-1]}")
 
     def reshapes(self, runner):
-        """By the word of whoever planned them."""
+        """Count the operations, as reported by the autoadmin daemons that planned them."""
         lines = [line for d in runner.cluster.of("autoadmin") for line in d.log.read_text(errors="replace").splitlines() if "action done" in line]
         return {name: sum(f"action={name} " in line for line in lines) for name in ("split", "merge", "transfer", "change_replica")}
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# The daemons of a released commit, built once from this clone's history. Prints their folder, which has bin/.
+# Builds the daemons of a released commit from this clone's history, unless they are cached. Prints the directory that contains bin/.
 # Usage: tests/chaos/released.sh [COMMIT]    default: the newest one in tests/compat/released
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
-newest() { # by the commits' own dates: a clone gives every file the same one
+newest() { # by commit date, because all files of a clone have the same modification time
   local folder
   for folder in tests/compat/released/*/; do
     folder=$(basename "$folder")
@@ -14,7 +14,7 @@ commit=${1:-$(newest)}
 folder=$PWD/build/released/$commit
 if [[ ! -e $folder/done ]]; then
   git cat-file -e "$commit^{commit}" 2>/dev/null ||
-    { echo "released.sh: skipped: this clone does not have commit $commit; git fetch --unshallow brings it" >&2; exit 77; }
+    { echo "released.sh: skipped: this clone does not have commit $commit; run git fetch --unshallow" >&2; exit 77; }
   rm -rf "$folder"
   mkdir -p "$folder/source"
   git archive "$commit" | tar -x -C "$folder/source"

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# ./dev chaos: runs main.py in namespaces of its own for processes, mounts and network. When that ends, even by SIGKILL, the
-# kernel ends every process of the run and removes its mounts, loop devices, links and rules; folders are removed by the next run.
+# ./dev chaos: runs main.py in its own PID, mount and network namespaces. When main.py exits, even by SIGKILL, the kernel kills all
+# processes of the run and removes its mounts, loop devices, links and rules. The next run removes its directories.
 # Usage: tests/chaos/run.sh [options of main.py]
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 spaces=(unshare --net --mount --pid --fork --kill-child --mount-proc)
 
-problem() { # why this machine cannot run it; nothing if it can
+problem() { # prints why this machine cannot run the tests, or nothing if it can
   [[ $(id -u) == 0 ]] || { echo "it needs root, for namespaces and mounts"; return; }
   "${spaces[@]}" true 2>/dev/null || { echo "namespaces are not permitted here"; return; }
   local dir
@@ -17,7 +17,7 @@ problem() { # why this machine cannot run it; nothing if it can
   rm -rf "$dir"
 }
 
-# What runs that ended badly left behind: only folders.
+# Remove the directories that aborted runs left behind.
 sweep() {
   local work
   for work in build/chaos/*/work; do

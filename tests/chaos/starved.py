@@ -1,4 +1,4 @@
-"""A cluster with mutual TLS beside busy loops. Handshakes are slow there, and must not pile up."""
+"""A cluster with mutual TLS runs alongside busy loops. Handshakes are slow under that load, and must not pile up."""
 import os
 import pathlib
 import subprocess
@@ -8,12 +8,12 @@ from scenario import Scenario
 
 LOOPS = 50
 SAMPLE_S = 2
-SOCKETS_MAX = 200  # of one daemon; it has a few for each other daemon, and a router one for each client
+SOCKETS_MAX = 200  # per daemon; each has a few per peer, and a router also has one per client
 GAP_MAX_S = 30
 
 
 def sockets(daemon):
-    """The kernel's table has the sockets of a host; those in TIME-WAIT belong to no process."""
+    """Count the sockets of the daemon's host. Sockets in TIME-WAIT are excluded, because they belong to no process."""
     try:
         directory = pathlib.Path(f"/proc/{daemon.process.pid}")
         if daemon.host:

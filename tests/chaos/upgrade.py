@@ -1,4 +1,4 @@
-"""The daemons of a released version are replaced by this build's while clients write and read, and back, and again. Then the upgrade is finalized."""
+"""Upgrade a released version to this build under load, roll it back, upgrade again, and finalize the upgrade."""
 import contextlib
 import json
 import pathlib
@@ -9,16 +9,18 @@ import schedule
 from clients import make_table
 from scenario import Scenario
 
-ORDER = ("memds", "gac", "storage", "archiver", "scrubber", "backup", "autoadmin", "router", "canary")  # as `tercet upgrade run` has it
+ORDER = ("memds", "gac", "storage", "archiver", "scrubber", "backup", "autoadmin", "router", "canary")  # the order that `tercet upgrade run` uses
 
 
 class Upgrade(Scenario):
-    """--released: a folder with bin/ of the released version. Half way through each replacement a table is made and written to, so that
-    daemons of both versions take part."""
+    """--released names the directory that contains the released version's bin/.
+
+    Halfway through each replacement, the scenario creates a table and writes to it, so that daemons of both versions take part.
+    """
 
     def prepare(self, cluster):
         if not self.o.released:
-            raise ValueError("--released is needed: tests/chaos/released.sh builds one and prints its folder")
+            raise ValueError("--released is required; tests/chaos/released.sh builds a release and prints its directory")
         self.released = pathlib.Path(self.o.released).resolve()
         # Daemons that the release does not have exist only while this build runs.
         self.added = [d for d in cluster.daemons if not (self.released / f"bin/tercet-{d.kind}").exists()]
@@ -54,7 +56,7 @@ class Upgrade(Scenario):
             cluster.builds[d.node] = build
             cluster.start(d)
             if d.kind == "storage" and not cluster.settle(d):
-                runner.problems.append(f"{d.node} was not whole 30 s after it was replaced ({name})")
+                runner.problems.append(f"{d.node} had not recovered 30 s after it was replaced ({name})")
         one.ended = runner.episodes[-1].recovered = load.seconds()
         wrong = [d.node for d in daemons if not self.runs_build(d, build)]
         runner.problems += [f"{node} runs another version than it should" for node in wrong]
@@ -75,7 +77,7 @@ class Upgrade(Scenario):
 
     @staticmethod
     def levels(cluster):
-        """The format level in force, and the highest level that every storage node can read."""
+        """Return the active format level, and the highest level that every storage node can read."""
         status = json.loads(cluster.tercet("upgrade", "status", "--json").stdout)
         return status["format_level"], min(node["format_level"] for node in status["nodes"])
 

@@ -1,4 +1,4 @@
-"""One storage node's clock is hours or years wrong, in both directions, while items with expiry times are there and leaders die."""
+"""One storage node's clock is hours or years ahead or behind, while items with a TTL exist and leaders are killed."""
 import random
 import threading
 import time
@@ -14,15 +14,17 @@ TABLE = "expiring"
 
 
 class Expiring(threading.Thread):
-    """Puts items that are due in seconds, and others that only a wrong clock takes for due, and looks who is still there. Judged by the
-    clock of this machine, which is the true one."""
-    SOON_S, LATER_S = 6, (HOUR, 30 * 86400, 6 * YEAR)  # a clock ten years ahead takes what is due in one hour for no expiry time at all
+    """Writes items that expire within seconds, and items that only a wrong clock would consider expired, and checks which remain.
+
+    The checks use this machine's clock, which is correct.
+    """
+    SOON_S, LATER_S = 6, (HOUR, 30 * 86400, 6 * YEAR)  # a clock ten years ahead ignores a TTL that is due in one hour as too old
     LATE_S = 60
 
     def __init__(self, address: str) -> None:
         super().__init__(daemon=True)
         self.client, self.stopped, self.count = Client(address, 8000), threading.Event(), 0
-        self.due: dict[str, int] = {}  # what was acknowledged and is not gone
+        self.due: dict[str, int] = {}  # expiry times of the acknowledged items that still exist
         self.early: list[str] = []
         self.gone, self.longest_late_s = 0, 0.0
 
@@ -31,7 +33,7 @@ class Expiring(threading.Thread):
         body = {"TableName": TABLE, "TimeToLiveSpecification": {"Enabled": True, "AttributeName": "t"}}
         outcome, answer = self.client.call("UpdateTimeToLive", body)
         if outcome != "ok":
-            raise RuntimeError(f"no expiry times: {answer}")
+            raise RuntimeError(f"cannot enable TTL: {answer}")
 
     def run(self) -> None:
         while not self.stopped.wait(0.1):
@@ -49,7 +51,7 @@ class Expiring(threading.Thread):
             self.due[key] = due
 
     def present(self) -> set[str] | None:
-        """Every key, strongly read; None: not to be had now."""
+        """Return all keys from a strongly consistent scan, or None if the table is unavailable."""
         found: set[str] = set()
         body: dict[str, Any] = {"TableName": TABLE, "ConsistentRead": True, "ProjectionExpression": "pk"}
         while True:
@@ -68,11 +70,11 @@ class Expiring(threading.Thread):
             due = self.due.pop(key)
             self.gone += 1
             if now < due:
-                self.early.append(f"item {key} was gone {due - now:.1f} s before its time")
+                self.early.append(f"item {key} was deleted {due - now:.1f} s before its expiry time")
             self.longest_late_s = max(self.longest_late_s, now - due)
 
     def finish(self) -> list[str]:
-        """What is due goes, now that all clocks are right; then what was found wrong."""
+        """Wait until the expired items are deleted, which must happen once all clocks are correct. Return the problems found."""
         self.stopped.set()
         self.join()
         until = time.time() + self.LATE_S
@@ -81,12 +83,11 @@ class Expiring(threading.Thread):
             self.look()
         late = [k for k, due in self.due.items() if due < time.time()]
         self.client.close()
-        return self.early[:5] + ([f"{len(late)} items are still there {self.LATE_S} s after the load"] if late else [])
+        return self.early[:5] + ([f"{len(late)} expired items still exist {self.LATE_S} s after the load"] if late else [])
 
 
 class WrongClock(Scenario):
-    """Each of the four offsets in turn, on the node that leads the table at that moment. Then this one dies and comes back with the
-    same wrong clock."""
+    """Apply each of the four clock offsets to the table's current leader. Then kill that node and restart it with the same wrong clock."""
     OFFSETS_S = (2 * HOUR, -2 * HOUR, 10 * YEAR, -10 * YEAR)
     HOLD_S, TOLD_S, REST_S = 6.0, 10.0, 2.0
 
@@ -116,7 +117,7 @@ class WrongClock(Scenario):
         self.wrong += self.items.finish()
 
     def await_alarm(self, runner: Any, node: str, seconds: int) -> None:
-        """What TercetClockWrong fires on."""
+        """Wait for the condition that triggers the alert TercetClockWrong."""
         daemon, began = runner.cluster.named(node), time.monotonic()
         while time.monotonic() < began + self.TOLD_S:
             if runner.cluster.metric(daemon, "tercet_storage_clock_wrong") == 1:
@@ -126,7 +127,7 @@ class WrongClock(Scenario):
                     self.wrong.append(f"`tercet nodes` does not name the clock of {node}: {nodes}")
                 return
             time.sleep(0.1)
-        self.wrong.append(f"{node} did not say within {self.TOLD_S} s that its clock was {seconds} s wrong")
+        self.wrong.append(f"{node} did not report within {self.TOLD_S} s that its clock was {seconds} s wrong")
 
     def figures(self, runner: Any, run: Any) -> dict[str, Any]:
         return {"items with expiry times, gone, early": f"{self.items.count}, {self.items.gone}, {len(self.items.early)}",

@@ -1,4 +1,4 @@
-// A person at dynamodb-admin in a real browser: creates a table, adds an item, edits it, queries, scans with a filter, deletes.
+// Drives dynamodb-admin in a real browser: creates a table, adds and edits an item, queries, scans with a filter, and deletes.
 // Usage: node admin.mjs URL-OF-DYNAMODB-ADMIN FOLDER-FOR-SCREENSHOTS
 import assert from 'node:assert/strict'
 import puppeteer from 'puppeteer-core'
@@ -9,7 +9,7 @@ const browser = await puppeteer.launch({ executablePath: process.env.CHROMIUM ??
 const page = await browser.newPage()
 await page.setViewport({ width: 1100, height: 800 })
 page.setDefaultTimeout(20000)
-// Its form sends throughput as strings, which the service refuses, and so does Tercet: here the page sends numbers.
+// The form sends throughput as strings, which DynamoDB and Tercet both reject. Make the page send numbers instead.
 await page.evaluateOnNewDocument(() => {
   const send = window.fetch
   window.fetch = (target, options) => send(target, options?.method === 'post'

@@ -1,4 +1,4 @@
-// A web page with the AWS SDK for JavaScript v2, which checks the checksum of each answer that it may see: large ones come packed.
+// A web page that uses the AWS SDK for JavaScript v2. The SDK verifies each response checksum that it can read; large responses are compressed.
 // Usage: node page.mjs ENDPOINT
 import assert from 'node:assert/strict'
 import { createRequire } from 'node:module'

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# ./dev test clients: further clients against a local cluster: the Go and Java SDKs, PynamoDB, aiodynamo, Flask-Session,
+# ./dev test clients: runs more clients against a local cluster: the Go and Java SDKs, PynamoDB, aiodynamo, Flask-Session,
 # ElectroDB, onetable, toolbox, the aws command, Terraform where it is installed, dynamodb-admin and a page with the SDK in a headless browser.
 # Usage: tests/clients/run.sh BUILD_DIR [pytest options]; packages, programs and screenshots in BUILD_DIR/clients.
 set -euo pipefail
@@ -14,7 +14,7 @@ if [[ ! -d $TERCET_CLIENTS/node_modules/dynamodb-toolbox ]]; then
     dynamodb-admin@5.3.3 electrodb@3.9.3 puppeteer-core@24.43.1 >/dev/null)
 fi
 "$here/../integration/venv.sh" "$TERCET_CLIENTS/venv" "$here/requirements.txt"
-# The SDK asks for a newer Go than Debian 12 has; test_go_sdk is skipped, and says so, where there is none.
+# The SDK requires a newer Go than Debian 12 has. test_go_sdk is skipped with a message if none is available.
 rm -f "$TERCET_CLIENTS/go-client"
 wants=$(sed -n 's/^go //p' "$here/go/go.mod")
 has=$(go env GOVERSION 2>/dev/null | sed 's/^go//' || true)

@@ -16,7 +16,7 @@ import { execute as write } from 'dynamodb-toolbox/entity/actions/transactWrite'
 
 const client = new DynamoDBClient({ endpoint: process.argv[2], region: 'us-east-1' })
 
-// onetable: an account, and its first user, or neither
+// onetable: create an account and its first user atomically
 const table = new OneTable({ client: new Dynamo({ client }), name: 'one-accounts', partial: false, schema: { version: '0.0.1', format: 'onetable:1.1.0',
   indexes: { primary: { hash: 'pk', sort: 'sk' } }, models: {
     Account: { pk: { type: String, value: 'account:${name}' }, sk: { type: String, value: 'account:' }, name: { type: String, required: true }, users: { type: Number, default: 0 } },
@@ -49,7 +49,7 @@ const found = table.groupByType(await table.transact('get', reads, { parse: true
 assert.deepEqual(found.Account.map(a => [a.name, a.users]), [['acme', 1]])
 await table.deleteTable('DeleteTableForever')
 
-// toolbox: moves between counters of one table
+// toolbox: transfer amounts between counters in one table
 const { CreateTableCommand, DeleteTableCommand, waitUntilTableExists } = await import('@aws-sdk/client-dynamodb')
 await client.send(new CreateTableCommand({ TableName: 'toolbox', BillingMode: 'PAY_PER_REQUEST', AttributeDefinitions: [{ AttributeName: 'pk', AttributeType: 'S' }],
   KeySchema: [{ AttributeName: 'pk', KeyType: 'HASH' }] }))

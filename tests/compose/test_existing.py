@@ -1,4 +1,4 @@
-"""What worked with the released image and compose file still does."""
+"""Setups that worked with the released image and compose file still work."""
 import shutil
 
 import pytest

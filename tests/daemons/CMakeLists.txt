@@ -1,4 +1,4 @@
-# Every daemon of this build, under its sanitizer, probed by the canaries for a few seconds.
+# Runs every daemon of this build under its sanitizer for a few seconds, with the canaries as the load.
 add_test(NAME daemons COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run.sh ${PROJECT_BINARY_DIR})
 set_tests_properties(daemons PROPERTIES LABELS daemon TIMEOUT 240 RUN_SERIAL ON)
 foreach(daemon storage memds gac router archiver scrubber backup autoadmin canary)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# All daemons of a build as a local cluster: the canaries read and write through both routers, one
-# storage node stops and one is killed, everything stops; a sanitizer's report anywhere is a failure.
+# Runs all daemons of a build as a local cluster. The canaries read and write through both routers while one storage node
+# is stopped and another is killed. Then the cluster stops. Any sanitizer report fails the test.
 # Usage: tests/daemons/run.sh BUILD_DIR
 set -euo pipefail
 build=${1:?usage: run.sh BUILD_DIR}
@@ -22,18 +22,18 @@ for options in ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS; do
 done
 
 open() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
-free() { # the routers' ports, and those of every daemon's two listeners
+free() { # checks the routers' ports and both listeners of every daemon
   local p
   for p in "$1" $(($1 + 1)) $(seq $(($1 + 100)) $(($1 + 120))) $(seq $(($1 + 200)) $(($1 + 220))); do
     open "$p" && return 1
   done
   return 0
 }
-# Below the range that outgoing connections take their ports from.
+# Stay below the range of ephemeral ports.
 port=$((10000 + RANDOM % 70 * 300))
 until free "$port"; do port=$((10000 + RANDOM % 70 * 300)); done
 
-# Canary probes of any router that succeeded so far, by its own count.
+# Print how many probes the canary has counted as successful, through any router.
 probes() {
   local admin
   admin=$(tercet local ps --data "$dir/data" | awk '$2 == "canary-a" {print $7}')
@@ -41,17 +41,17 @@ probes() {
   printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3
   awk '/^tercet_canary_requests_total.*"ok"/ {n += $NF} END {print n + 0}' <&3
 }
-await_probes() { # more than there are now
+await_probes() { # waits until the number of successful probes has grown
   local goal i
   goal=$(($(probes) + $1))
   for i in $(seq 200); do
     (($(probes) >= goal)) && return 0
     sleep 0.2
   done
-  fail "the canary got no further in 40 s"
+  fail "the canary made no progress in 40 s"
 }
 
-tercet local up --port "$port" --data "$dir/data" --fresh >"$dir/up" 2>&1 || { cat "$dir/up" >&2; fail "no cluster"; }
+tercet local up --port "$port" --data "$dir/data" --fresh >"$dir/up" 2>&1 || { cat "$dir/up" >&2; fail "the cluster did not start"; }
 await_probes 10
 tercet local stop storage-a --data "$dir/data"
 await_probes 4

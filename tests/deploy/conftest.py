@@ -1,4 +1,4 @@
-"""The tests of one file use one cluster, in the order of the file."""
+"""The tests in a file share one cluster and run in file order."""
 import pathlib
 import tempfile
 

@@ -37,10 +37,10 @@ class Machine:
                 stdin=subprocess.DEVNULL, stdout=console, stderr=console, env={**os.environ, "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"})
 
     def power_off(self):
-        """Peers get no answer and no reset, as from a machine without power."""
+        """Simulate a power failure: peers get neither a response nor a connection reset."""
         run("ip", "-n", self.name, "link", "set", "eth0", "down")
         for pid in pathlib.Path(f"/proc/{self.container.pid}/task/{self.container.pid}/children").read_text().split():
-            os.kill(int(pid), signal.SIGKILL)  # its init; the kernel then ends the other processes
+            os.kill(int(pid), signal.SIGKILL)  # the machine's init process; the kernel then kills the others
         self.container.wait(30)
 
 
@@ -92,7 +92,7 @@ class Datacenter:
                                         "posix", self.buckets], env={"ROOT_ACCESS_KEY": S3_KEY_ID, "ROOT_SECRET_KEY": S3_SECRET}, stdout=log, stderr=log)
 
     def boot(self, *ips):
-        """A machine that has run before keeps its disk."""
+        """Boot the machines. A machine that has run before keeps its disk."""
         for ip in ips:
             if ip in self.machines:
                 self.machines[ip].power_on()

@@ -1,4 +1,4 @@
-"""What an operator does: follow the manual, run a client, and look at the cluster's health."""
+"""Helpers that act as an operator: follow the manual, run a client, and check the cluster's health."""
 import contextlib
 import itertools
 import json
@@ -18,7 +18,7 @@ A, B, C, B2, SUCCESSOR = (f"10.0.0.{n}" for n in range(1, 6))
 
 
 def blocks(page, heading):
-    """The indented blocks of one section."""
+    """Return the indented code blocks of one section of a page."""
     section = re.search(rf"^## {re.escape(heading)}\n(.*?)(?=^## |\Z)", page.read_text(), re.M | re.S)[1]
     found = re.findall(r"(?<=\n\n)(?:    .*\n)+", "\n" + section)
     assert found, f"'{heading}' has no commands"
@@ -47,7 +47,7 @@ def follow(datacenter, page, heading):
 
 
 class Ledger:
-    """Writes all the time through one router, and remembers what was acknowledged."""
+    """A client that writes continuously through one router and records the acknowledged writes."""
 
     def __init__(self, datacenter):
         self.directory, self.acknowledged, self.errors = datacenter.home / "cluster", set(), []
@@ -77,7 +77,7 @@ class Ledger:
 
     @contextlib.contextmanager
     def paused(self):
-        """For steps in which the cluster cannot serve."""
+        """Pause the writes during a step in which the cluster cannot serve."""
         with self.writing:
             yield
 

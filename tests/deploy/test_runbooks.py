@@ -1,4 +1,4 @@
-"""Each runbook's commands, on a cluster that has the runbook's fault."""
+"""Run each runbook's commands on a cluster that has the fault that the runbook describes."""
 import json
 import re
 import sys
@@ -24,7 +24,7 @@ class Runbook:
         self.datacenter, self.name = datacenter, name
 
     def run(self, host, command, expect="", codes=(0,), example=("", "")):
-        """The command must be in the runbook. example: a number in it, and what that stands for."""
+        """Run a command, which must appear in the runbook. `example` is a placeholder value in the command and its replacement."""
         assert (self.name, command) in COMMANDS
         NOT_RUN.discard((self.name, command))
         done = self.datacenter.ssh(host, command.replace(*example))
@@ -66,7 +66,7 @@ def recover(book):
     Runbook(book.datacenter, "lost-quorum").run(A, f"{lost} --apply 0083ccc2", example=("0083ccc2", plan))
 
 
-def test_commands_that_only_look(datacenter, ledger):
+def test_read_only_commands(datacenter, ledger):
     book = Runbook(datacenter, "failing-requests")
     book.run(C, "tercet health 7203", "ready")
     book.run(C, "tercet nodes", "storage-c")
@@ -191,7 +191,7 @@ def test_damaged_page(datacenter, ledger):
     on(datacenter, [B], "systemctl stop tercet@storage")
     damage.flip_in_leaf(datacenter.machines[B].root / DATA[1:] / f"replica-{gid:016x}.tree")
     on(datacenter, [B], "systemctl start tercet@storage")
-    book.run(A, "tercet scrub", codes=(0, 1))  # a write may meet the page first
+    book.run(A, "tercet scrub", codes=(0, 1))  # a write may hit the damaged page first
     book.run(B, "journalctl -u tercet@storage | grep 'damage found'", f"gid={gid}")
     wait_for("the replica is repaired", 60, lambda: not re.search("damaged|installing", book.run(A, "tercet partitions", codes=(0, 1))))
     book.run(A, "tercet scrub --group 101", example=("101", str(gid)))
@@ -200,7 +200,7 @@ def test_damaged_page(datacenter, ledger):
 
 def test_drain(datacenter, ledger):
     datacenter.boot(B2)
-    on(datacenter, [B], "systemctl restart tercet@storage")  # the status remembers its damage for an hour
+    on(datacenter, [B], "systemctl restart tercet@storage")  # otherwise the status reports the earlier damage for an hour
     follow(datacenter, SCALING, "Add a machine")
     book = Runbook(datacenter, "drain")
     book.run(A, "tercet nodes", "storage-b2")

@@ -1,4 +1,4 @@
-"""A cluster of release 3817545 is upgraded, rolled back and upgraded for good, as the deployment guide says."""
+"""A cluster of release 3817545 is upgraded, rolled back and upgraded permanently, following the deployment guide."""
 import os
 import re
 import shutil
@@ -36,7 +36,7 @@ def ledger(datacenter):
 
 
 def versions(datacenter):
-    """Of the storage nodes' processes, not of the files."""
+    """Return the versions of the running storage processes, which may differ from the installed files."""
     return {datacenter.ssh(host, "/proc/$(systemctl show --value -p MainPID tercet@storage)/exe --version").stdout for host in (A, B, C)}
 
 
@@ -58,7 +58,7 @@ def test_upgrade_and_roll_back(datacenter, ledger):
     assert scrubbed.returncode == 0, scrubbed
 
 
-def test_upgrade_for_good(datacenter, ledger):
+def test_permanent_upgrade(datacenter, ledger):
     execute(datacenter, UPGRADE)
     execute(datacenter, FINALIZE)
     ledger.check()

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# ./dev differential: a local three-zone cluster of its own, then main.py against both of its routers.
+# ./dev differential: starts a local three-zone cluster and runs main.py against both of its routers.
 # Usage: tests/differential/run.sh [options of main.py]
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."

@@ -1,4 +1,4 @@
-"""A client that writes all the time through the Service, and remembers what was acknowledged."""
+"""A client that writes continuously through the Service and records the acknowledged writes."""
 import itertools
 import threading
 

@@ -19,7 +19,7 @@ def template(values, release="tercet", chart=CHART):
 
 
 def render(values, **options):
-    """The objects by kind and name."""
+    """Render the chart and return the objects by kind and name."""
     done, objects = template(values, **options), collections.defaultdict(dict)
     assert done.returncode == 0, done.stderr
     for manifest in filter(None, yaml.load_all(done.stdout, yaml.CSafeLoader)):
@@ -48,7 +48,7 @@ def test_every_daemon_runs_in_at_least_two_zones():
     assert min(counts.values()) >= 2
 
 
-def test_pods_are_dealt_to_the_zones():
+def test_pods_are_distributed_over_the_zones():
     four = zones("a", "b", "c", "d")
     four[1]["storageReplicas"] = 3
     objects = render({"zones": four, "router": {"replicas": 6}}, release="db")

@@ -1,4 +1,7 @@
-"""A release is installed as docs/operating/kubernetes.md says, and serves while it is operated. The tests share it, in the order of this file."""
+"""Install a release following docs/operating/kubernetes.md, and check that it keeps serving during routine operations.
+
+The tests share the release and run in file order.
+"""
 import json
 import pathlib
 import re
@@ -139,7 +142,7 @@ def test_the_budget_refuses_the_eviction_that_would_break_quorum(cluster, ledger
 def test_the_budget_counts_a_zone_without_any_pod(cluster, ledger):
     run("kubectl", "-n", "tercet", "scale", "statefulset/tercet-storage-b", "--replicas=0")
     wait_for("the zone has no pod", 60, lambda: cluster.api.get(f"{PREFIX}/pods/{B0}") is None)
-    time.sleep(2)  # for the budget's controller
+    time.sleep(2)  # let the disruption controller update the budget
     assert cluster.evict(C0) == 429
     run("kubectl", "-n", "tercet", "scale", "statefulset/tercet-storage-b", "--replicas=1")
     cluster.wait_until_healthy()
@@ -214,7 +217,7 @@ def test_a_setting_replaces_storage_pods_one_at_a_time_and_drains_none(cluster, 
     ledger.check()
 
 
-def test_a_slow_restart_moves_no_data_to_a_neighbour(cluster, ledger):
+def test_a_slow_restart_moves_no_data_to_a_neighbor(cluster, ledger):
     replicas = cluster.replicas()
     cluster.stop(B0)
     time.sleep(20)  # longer than leaders and autoadmin wait by default

@@ -17,7 +17,7 @@ S3_KEYS = {"S3_KEY_ID": "tercetkey", "S3_SECRET": "tercetsecret"}
 
 
 def guide_blocks(heading):
-    """The indented blocks of one section."""
+    """Return the indented code blocks of one section of the guide."""
     section = re.search(rf"^## {re.escape(heading)}\n(.*?)(?=^## |\Z)", GUIDE.read_text(), re.M | re.S)[1]
     return [textwrap.dedent(block) for block in re.findall(r"(?<=\n\n)(?:    .*\n)+", "\n" + section)]
 
@@ -64,7 +64,7 @@ class Cluster:
         run("helm", "rollback", "tercet", revision, "-n", "tercet")
 
     def evict(self, pod, dry_run=False):
-        """Return the HTTP status."""
+        """Request the eviction of a pod and return the HTTP status."""
         body = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}}
         status, response = self.api.request("POST", f"{PREFIX}/pods/{pod}/eviction{'?dryRun=All' if dry_run else ''}", body)
         assert status == 201 or "disruption budget" in response["message"], response
@@ -76,7 +76,7 @@ class Cluster:
         run("kubectl", "-n", "tercet", "delete", "pod", *names)
 
     def tercet(self, *args, pod="tercet-storage-a-0"):
-        """As `kubectl exec POD -- tercet ARGS`."""
+        """Run `kubectl exec POD -- tercet ARGS`."""
         done = self.kubelet.current()[pod].container.execute("tercet", *map(str, args))
         assert done.returncode == 0, f"tercet {args}: {done.stdout}{done.stderr}"
         return done.stdout
@@ -96,5 +96,5 @@ class Cluster:
         return status
 
     def replicas(self):
-        """A replica gets a new id when it is moved or rebuilt."""
+        """Return the current replicas. A replica gets a new ID when it is moved or rebuilt."""
         return {(row["gid"], row["rid"], row["node"]) for row in json.loads(self.tercet("partitions", "--json"))}

@@ -1,5 +1,7 @@
-"""Several machines on this one, as docs/operating/deployment.md has them: a network namespace each, with an /etc/tercet and a
-/var/lib/tercet of its own. Run by test_deploy.py in namespaces that end with it.
+"""Simulate the multi-machine deployment of docs/operating/deployment.md on one host.
+
+Each machine is a network namespace with its own /etc/tercet and /var/lib/tercet. test_deploy.py runs this script in namespaces that are destroyed
+when it exits.
 
 Usage: unshare --net --mount --pid --fork --kill-child --mount-proc machines.py BIN FOLDER change|upgrade|lose|roles
 """
@@ -56,7 +58,7 @@ class Machine(Host):
         return self.enter("unshare", "--mount", "env", f"HOME={self.root}", "sh", "-c", f'{mounts} && exec "$@"', "sh", *map(str, args))
 
     def install(self):
-        """What `tar ... | ssh` and `systemctl enable --now` do."""
+        """Copy the configuration and start the daemons, as `tar ... | ssh` and `systemctl enable --now` do."""
         subprocess.run(["cp", "-r", f"{DEPLOY / self.ip}/.", self.root / "etc/tercet"], check=True)
         conf = (self.root / "etc/tercet/tercet.conf").read_text()
         for daemon in re.search(r"enable --now (.*)", conf).group(1).replace("tercet@", "").split():
@@ -73,8 +75,11 @@ class Machine(Host):
         self.daemons = {}
 
     def offer_ssh(self):
-        """WORK/ssh root@IP COMMAND runs it here, where apt-get "installs" a file that names a folder of programs, and systemctl
-        has the daemons restarted from there."""
+        """Create the script WORK/root@IP, which runs a command on this machine in place of ssh.
+
+        The command sees a fake apt-get, whose package is a file that names a directory of programs, and a fake systemctl, which restarts the daemons
+        from that directory.
+        """
         tools = self.root / "tools"
         tools.mkdir()
         for name, text in {"apt-get": "for last; do :; done; cp $last /etc/tercet/package",
@@ -112,7 +117,7 @@ class Machine(Host):
 def serves(machine):
     try:
         return machine.client().list_tables() is not None
-    except Exception:  # noqa: BLE001 - not yet, whatever the reason
+    except Exception:  # noqa: BLE001 - any error means that it does not serve yet
         return False
 
 
@@ -125,8 +130,8 @@ def count(db):
     return db.scan(TableName="things", ConsistentRead=True, Select="COUNT")["Count"]
 
 
-def whole(machine):
-    """No group has fewer than three storage replicas."""
+def is_healed(machine):
+    """Return whether every group has three storage replicas."""
     return machine.tercet("heal").returncode == 0
 
 
@@ -151,26 +156,26 @@ def change():
     d = Machine(D)
     d.install()
     wait_for("a fourth machine serves", 30, lambda: serves(d))
-    wait_for("it is among the nodes", 30, lambda: "storage-b2" in a.tercet("nodes").stdout)
+    wait_for("the new node is listed", 30, lambda: "storage-b2" in a.tercet("nodes").stdout)
     put(d.client(), ITEMS)
 
     told = a.tercet("nodes").stdout
     assert "do not use TLS" not in told and "publicly known" not in told, told
     b.stop(signal.SIGKILL)
-    wait_for("the lost machine's replicas stand on the fourth one", 60, lambda: whole(a))
+    wait_for("the lost machine's replicas are rebuilt on the fourth one", 60, lambda: is_healed(a))
     drained = a.tercet("drain", "storage-b")
     assert drained.returncode == 0, drained.stderr + drained.stdout
     init("--remove", B, f"b={E}")
     e = Machine(E)
     for m in (e, d):
         m.install()
-    wait_for("its successor serves", 30, lambda: serves(e))
+    wait_for("the replacement machine serves", 30, lambda: serves(e))
 
     drained = a.tercet("drain", "storage-b2", "--watch")
     assert drained.returncode == 0, drained.stderr + drained.stdout
     d.stop()
     init("--remove", D)
-    wait_for("all copies are whole without the removed machine", 60, lambda: whole(a))
+    wait_for("every group has three replicas without the removed machine", 60, lambda: is_healed(a))
     put(c.client(), 2 * ITEMS)
     assert count(e.client()) == 3 * ITEMS
     for m in (a, c, e):
@@ -179,7 +184,7 @@ def change():
 
 
 def lose():
-    """docs/runbooks/lost-everything.md: every disk is lost, and the first machine has the archive."""
+    """Follow docs/runbooks/lost-everything.md after every disk is lost. The archive is on the first machine."""
     a, b, c = three_machines()
     refused = a.tercet("restore")
     assert refused.returncode == 1 and "The cluster is still running" in refused.stderr, refused.stderr
@@ -197,7 +202,7 @@ def lose():
     assert count(a.client()) == ITEMS
     for m in (b, c):
         m.install()
-    wait_for("all copies are there again", 60, lambda: whole(a))
+    wait_for("every group has three replicas again", 60, lambda: is_healed(a))
     put(c.client(), ITEMS)
     assert count(b.client()) == 2 * ITEMS
     for m in (a, b, c):
@@ -233,7 +238,7 @@ def roles():
 
 
 def broken_programs():
-    """Their router ends at once."""
+    """Return a directory of programs whose router exits immediately."""
     folder = WORK / "broken"
     folder.mkdir()
     for program in BIN.glob("tercet*"):

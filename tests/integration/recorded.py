@@ -1,15 +1,16 @@
-"""Answers of Amazon DynamoDB that were recorded from the service in 2026, one row each; test_recorded.py asks Tercet for all of them.
+"""Responses recorded from Amazon DynamoDB in 2026, one per row. test_recorded.py sends the same requests to Tercet.
 
-A row: what is asked, the operation, its body, the exception's name (None: success) and its whole text, where "..." stands for what differs from call to
-call. `differs` says why Tercet answers something else; docs/using/compatibility.md lists those rows (tools/compat/compat.py writes them there).
-What the service answers to requests that succeed stands in recorded_answers.py.
+A row has a description, the operation, the request body, the exception name (None for success) and the complete message, in which "..." matches text
+that varies between calls. `differs` explains why Tercet responds differently; tools/compat/compat.py lists those rows in docs/using/compatibility.md.
+The contents of successful responses are in recorded_answers.py.
 """
 import dataclasses
 from typing import Any
 
-TABLE, HASH_ONLY, UNITS, NOWHERE = "recorded", "recorded-hash", "recorded-units", "recorded-nowhere"  # UNITS: provisioned, protected
+# The table UNITS is provisioned and has deletion protection.
+TABLE, HASH_ONLY, UNITS, NOWHERE = "recorded", "recorded-hash", "recorded-units", "recorded-nowhere"
 ARN = "arn:aws:dynamodb:us-east-1:000000000000:table/"
-ONE = "1 validation error detected: "  # the service counts the faults of writes of one item
+ONE = "1 validation error detected: "  # DynamoDB counts the validation errors of single-item writes
 WRONG = "One or more parameter values were invalid: "
 INVALID, MISSING, IN_USE = "ValidationException", "ResourceNotFoundException", "ResourceInUseException"
 MEMBER = "failed to satisfy constraint: Member must "

@@ -1,6 +1,6 @@
-"""What Amazon DynamoDB answered to requests that succeed, recorded in 2026; test_recorded.py asks Tercet the same.
+"""Successful responses recorded from Amazon DynamoDB in 2026. test_recorded.py sends the same requests to Tercet.
 
-A fact: requests in their order, and what stood in the answer to the last one. None: no such member.
+A fact is a sequence of requests and the expected members of the last response. None means that the member is absent.
 """
 import dataclasses
 from typing import Any

@@ -1,4 +1,4 @@
-"""Who a node is does not hang on where it answers: nodes come back at other addresses, new ones are found through one that is known."""
+"""A node's identity does not depend on its address. Nodes can restart at other addresses, and new nodes are discovered through a known one."""
 import contextlib
 import os
 import signal
@@ -15,7 +15,7 @@ SERVED_S = 10
 
 
 class ByHand:
-    """Daemons as an operator starts them; each node has a name and a data folder, its ports are any."""
+    """Daemons started manually, as an operator would. Each node has a fixed name and data directory, but arbitrary ports."""
 
     def __init__(self, folder, prefix=()):
         self.folder, self.base, self.running, self.rpc, self.prefix = folder, free_base(), {}, {}, list(prefix)
@@ -52,7 +52,7 @@ class ByHand:
         self.start("storage", node, "--memds", self.rpc["memds-a"], **kwargs)
 
     def nodes(self, seed):
-        """Names of the storage nodes that answer, found through one."""
+        """Return the names of the reachable storage nodes, discovered through `seed`."""
         done = subprocess.run([BIN / "tercet", "nodes", "--json", "--storage", seed], capture_output=True, text=True)
         import json
         return sorted(n["node"] for n in json.loads(done.stdout or "[]") if n["answers"])
@@ -87,7 +87,7 @@ def hand(tmp_path):
 
 
 class ByName(ByHand):
-    """Storage nodes are known by names, which lead to other addresses after each start."""
+    """Storage nodes are addressed by host names that resolve to a different address after each start."""
 
     def __init__(self, folder):
         self.hosts = folder / "hosts"
@@ -113,7 +113,7 @@ def client(hand):
 
 
 def served(db, stamp, seconds=SERVED_S):
-    """Seconds until a write and a strong read succeed."""
+    """Return the seconds until a write and a strongly consistent read succeed."""
     began = time.time()
 
     def once():
@@ -134,7 +134,7 @@ def moves(hand):
             return make_table(db, "things")
         except Exception:
             return None
-    wait_for("a table can be made", 20, made)
+    wait_for("a table can be created", 20, made)
     served(db, 0)
     took = []
     for stamp, moved in enumerate((["storage-a"], ["storage-a", "storage-b"], ["storage-a", "storage-b", "storage-c"]), 1):
@@ -145,17 +145,17 @@ def moves(hand):
     print("one, two, three nodes at other addresses: served after", ", ".join(f"{s:.1f} s" for s in took))
 
 
-def test_nodes_come_back_elsewhere(hand):
+def test_nodes_restart_at_other_addresses(hand):
     moves(hand)
     db = client(hand)
-    # autoadmin follows: a table is placed, and a node that nobody was told of takes part.
+    # autoadmin follows the changes: it places a table, and uses a new node that is in no other node's configuration.
     make_table(db, "more")
     hand.storage("storage-a2")
     wait_for("the new node is found", 20, lambda: "storage-a2" in hand.nodes(hand.rpc["storage-c"]))
     assert hand.nodes(hand.rpc["storage-c"]) == ["storage-a", "storage-a2", "storage-b", "storage-c"]
 
 
-def test_names_lead_elsewhere(tmp_path):
+def test_host_names_resolve_to_new_addresses(tmp_path):
     if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:
         pytest.skip("mount namespaces are not permitted here")
     c = ByName(tmp_path)
@@ -167,7 +167,7 @@ def test_names_lead_elsewhere(tmp_path):
 
 
 class Swapping(ByName):
-    """All storage nodes have the same port; `turn` says which of three addresses each one gets at its next start."""
+    """All storage nodes use the same port. `turn` selects which of three addresses each node gets at its next start."""
 
     turn = 0
 
@@ -181,13 +181,13 @@ class Swapping(ByName):
 
 
 def test_nodes_trade_addresses(tmp_path):
-    """Whoever called a node keeps calling that node, not the one that has its address now."""
+    """Calls must follow a node to its new address, and not reach the node that has taken over the old one."""
     if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:
         pytest.skip("mount namespaces are not permitted here")
     c = Swapping(tmp_path)
 
     def reached():
-        """Every replica answers the scrubber."""
+        """Return whether every replica responds to the scrubber."""
         command = [*c.prefix, BIN / "tercet", "scrub", "--scrubber", c.rpc["scrubber-a"], "--storage", c.rpc["storage-a"]]
         return subprocess.run(command, capture_output=True).returncode == 0
     archive = ["--archive", f"dir:{tmp_path}/archive"]
@@ -205,17 +205,17 @@ def test_nodes_trade_addresses(tmp_path):
         end(c)
 
 
-def test_a_folder_has_one_process(hand):
-    wait_for("the first one has it", 10, lambda: (hand.folder / "storage-a/addresses").exists())
+def test_a_data_directory_is_locked_by_one_process(hand):
+    wait_for("the first process has opened the directory", 10, lambda: (hand.folder / "storage-a/addresses").exists())
     hand.start("storage", "storage-x", "--data", hand.folder / "storage-a", "--memds", hand.rpc["memds-a"])
     assert hand.running.pop("storage-x").wait(10) == 1
     assert "another process is using this directory" in hand.log("storage-x") and f"pid={hand.running['storage-a'].pid}" in hand.log("storage-x")
 
 
-def test_a_copied_folder_is_refused(hand):
-    """The copy begins later than the node that it was taken from, and ends."""
-    wait_for("the node has begun", 10, lambda: (hand.folder / "storage-a/addresses").exists())
-    with hand.paused("storage-a"):  # as a snapshot of its disk would have it
+def test_a_copied_data_directory_is_rejected(hand):
+    """A node that starts from a copy of a running node's directory exits."""
+    wait_for("the node has started", 10, lambda: (hand.folder / "storage-a/addresses").exists())
+    with hand.paused("storage-a"):  # makes the copy consistent, like a disk snapshot
         subprocess.run(["cp", "-r", hand.folder / "storage-a", hand.folder / "copy"], check=True)
     hand.start("storage", "storage-x", "--data", hand.folder / "copy", "--memds", hand.rpc["memds-a"])
     assert hand.running.pop("storage-x").wait(10) != 0
@@ -223,7 +223,7 @@ def test_a_copied_folder_is_refused(hand):
     assert hand.running["storage-a"].poll() is None
 
 
-def test_a_running_cluster_stays_as_it_is(cluster):
+def test_a_running_cluster_is_left_unchanged(cluster):
     conf = (cluster.data / "cluster.conf").read_text()
     before = {d["node"]: d["pid"] for d in cluster.ps()}
     done = cluster.tercet("local", "up", "--data", cluster.data, "--port", str(cluster.port + 400), check=False)
@@ -232,7 +232,7 @@ def test_a_running_cluster_stays_as_it_is(cluster):
     assert {d["node"]: d["pid"] for d in cluster.ps()} == before
 
 
-def test_two_starts_at_once(tmp_path):
+def test_two_concurrent_starts(tmp_path):
     cluster = Cluster(tmp_path, free_base())
     args = [BIN / "tercet", "local", "up", "--data", tmp_path, "--port", str(cluster.port)]
     try:

@@ -1,4 +1,4 @@
-"""A cluster that has lost its whole archive gets a new one from its replicas (docs/runbooks/archive-down.md)."""
+"""A cluster that has lost its entire archive rebuilds it from the replicas (docs/runbooks/archive-down.md)."""
 import shutil
 import subprocess
 

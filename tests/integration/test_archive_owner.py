@@ -1,4 +1,4 @@
-"""An archive outlives restores of its own cluster, with the archiver left running, and rejects a second cluster."""
+"""An archive survives restores of its own cluster while the archiver keeps running, and rejects a second cluster."""
 import contextlib
 import os
 import shutil
@@ -14,7 +14,7 @@ FOREIGN = "the archive belongs to another cluster"
 
 
 def why_not_ready(cluster, node):
-    """The body of /readyz if it says no, otherwise an empty string."""
+    """Return the body of /readyz if the daemon is not ready, and otherwise an empty string."""
     try:
         http_get(next(d["admin_port"] for d in cluster.ps() if d["node"] == node), "/readyz")
         return ""

@@ -1,4 +1,4 @@
-"""An S3 server that answers as S3's documents allow: the archive is complete, or says that it is late, and is never wrong."""
+"""Under the faults that S3's documentation allows, the archive is never wrong: it is either complete or reported as lagging."""
 import re
 import urllib.error
 
@@ -15,7 +15,7 @@ TOLD = {"400 ExpiredToken": "the session has expired", "200 of a hotel": "an S3 
 
 
 def ready(cluster):
-    """(status, text) of the archiver's /readyz; 0 before it listens."""
+    """Return (status, text) of the archiver's /readyz. The status is 0 until the archiver listens."""
     port = next(d["admin_port"] for d in cluster.ps() if d["node"] == "archiver-a")
     try:
         return 200, http_get(port, "/readyz")
@@ -26,11 +26,11 @@ def ready(cluster):
 
 
 def check_lines(mock):
-    """Each group's manifests are one line: every version was stored once, behind the one before. Returns the newest ones."""
+    """Check that each group's manifest versions were stored once each and in order. Return the newest version of each group."""
     newest = {}
     for key in mock.store.stored:
         if found := re.search(r"groups/(\w+)/manifest/(\d+)$", key):
-            assert int(found[2]) == newest.get(found[1], 0) + 1, f"{key} was stored behind version {newest.get(found[1])}"
+            assert int(found[2]) == newest.get(found[1], 0) + 1, f"{key} was stored after version {newest.get(found[1])}"
             newest[found[1]] = int(found[2])
     return newest
 
@@ -43,7 +43,9 @@ def mock():
 
 @pytest.fixture
 def role(tmp_path, mock):
-    """What renews a role's credentials: a function that makes the store take other ones, and one that writes them to the file."""
+    """Simulate the renewal of a role's credentials with two functions: one makes the store require new credentials, the other writes them to the
+    file.
+    """
     file = tmp_path / "credentials"
 
     def write():
@@ -63,14 +65,14 @@ def s3_cluster(request, mock, role):
     yield from start(request, "--archive", f"{mock.url}&credentials={role[0]}&profile=archive", env=QUICK)
 
 
-def test_answers_that_s3_allows(s3_cluster, mock, role):
+def test_faults_that_s3_allows(s3_cluster, mock, role):
     cluster, plan = s3_cluster, mock.store.plan
     with Load(cluster, "load") as load:
         load.wait_for_progress()
         cluster.wait_until_archived()
         for fault, told in TOLD.items():
             plan.forced = fault
-            _, text = wait_for(f"not ready while the store answers {fault}", 30, lambda: (r := ready(cluster))[0] > 200 and r)
+            _, text = wait_for(f"the archiver is not ready while the store returns {fault}", 30, lambda: (r := ready(cluster))[0] > 200 and r)
             assert "groups are not archived, for" in text and told in text, text
             assert cluster.metrics("archiver-a")["tercet_archiver_late_groups"] > 0
             plan.forced = ""
@@ -80,7 +82,7 @@ def test_answers_that_s3_allows(s3_cluster, mock, role):
         _, text = wait_for("not ready with the old credentials", 30, lambda: (r := ready(cluster))[0] > 200 and r)
         assert "the server does not know the access key" in text, text
         write()
-        wait_for("the archiver to take the new ones by itself", 30, lambda: ready(cluster)[0] == 200)
+        wait_for("the archiver to load the new credentials", 30, lambda: ready(cluster)[0] == 200)
     assert not load.errors, load.errors
     plan.rate = 0
     wait_for("all to be archived", CATCH_UP_S, lambda: lag(cluster, load.table) == 0)
@@ -89,19 +91,19 @@ def test_answers_that_s3_allows(s3_cluster, mock, role):
     check_lines(mock)
 
 
-def test_an_archive_is_not_begun_twice(s3_cluster, mock):
-    """The archiver starts over a store that lists nothing, as of a wrong prefix: it must not take that for new groups."""
+def test_an_empty_listing_does_not_start_a_second_archive(s3_cluster, mock):
+    """The archiver starts on a store whose listings are empty, as with a wrong prefix. It must not conclude that the groups are new."""
     cluster, mock.store.plan.rate = s3_cluster, 0
     db, name = cluster.client(), make_table(cluster.client(), "twice")
     for i in range(50):
         db.put_item(TableName=name, Item={"pk": {"S": str(i)}})
-    wait_for("the archive to have it", CATCH_UP_S, lambda: lag(cluster, name) == 0)
+    wait_for("the table to be archived", CATCH_UP_S, lambda: lag(cluster, name) == 0)
     cluster.kill("archiver-a")
     mock.store.hidden = True
     before = check_lines(mock)
     cluster.tercet("local", "start", "archiver-a", "--data", cluster.data, check=False)
     db.put_item(TableName=name, Item={"pk": {"S": "more"}})
-    _, text = wait_for("the archiver to doubt it", 30, lambda: (r := ready(cluster))[0] > 200 and r)
+    _, text = wait_for("the archiver to distrust the listing", 30, lambda: (r := ready(cluster))[0] > 200 and r)
     assert "but storage nodes know" in text, text
     cluster.expect_alerts("TercetArchiveDoubted", "TercetArchiveFails", "TercetDaemonNotReady")
     stays_true("the archive is unchanged", 2, lambda: {g: v for g, v in check_lines(mock).items() if g in before} == before)

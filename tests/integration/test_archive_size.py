@@ -1,4 +1,4 @@
-"""The archive does not grow for ever: what no wanted moment needs is deleted, and all of the rest comes back."""
+"""The archive's size is bounded: objects that no retained restore point needs are deleted, and the rest can still be restored."""
 import json
 import os
 import shutil
@@ -24,7 +24,7 @@ def trimming(request):
 
 
 def archived_bytes(cluster, name):
-    """Of the groups that the table has now: if it became too hot for one, that was split."""
+    """Return the archive size of the table's current groups. The table may have been split under load."""
     folders = [cluster.data / "archive" / "groups" / f"{gid:016x}" for gid in gids_of(cluster, name)]
     return sum(size for f in folders for size in file_sizes(f).values())
 
@@ -34,12 +34,12 @@ def gids_of(cluster, name):
 
 
 def archived(cluster):
-    """Rows of `tercet archive --json` by table."""
+    """Return the rows of `tercet archive --json` by table."""
     return {r["table"]: r for r in json.loads(cluster.tercet("archive", "--json", "--data", cluster.data).stdout)}
 
 
 def overwrite(cluster, name, rounds):
-    """What the table holds in the end. Random bytes: nothing compresses them."""
+    """Overwrite every item `rounds` times and return the final content. Values are random so that they do not compress."""
     db, content = cluster.client(), {}
     for _ in range(rounds):
         for i in range(ITEMS):
@@ -79,11 +79,11 @@ def test_a_table_overwritten_many_times(trimming):
     done = cluster.tercet("recover", "--into", "storage-a", "--data", cluster.data, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     cluster.up()
-    assert wait_for("the table answers", 20, lambda: stored(cluster, name)) == content
+    assert wait_for("the table is readable", 20, lambda: stored(cluster, name)) == content
 
 
-def test_ended_groups_leave_nothing(trimming):
-    """One table is split and lives on, another one is deleted."""
+def test_archives_of_retired_groups_are_deleted(trimming):
+    """One group is retired by a split, and another by the deletion of its table."""
     cluster = trimming
     split, dropped = (make_table(cluster.client(), name) for name in ("split", "dropped"))
     content = {name: overwrite(cluster, name, 1) for name in (split, dropped)}
@@ -92,7 +92,7 @@ def test_ended_groups_leave_nothing(trimming):
     cluster.client().delete_table(TableName=dropped)
     folders = {gid: cluster.data / "archive" / "groups" / f"{gid:016x}" for gid in parents + gone}
     assert all(f.exists() for f in folders.values())
-    wait_for("their archives to go", 150, lambda: not any(f.exists() for f in folders.values()))
+    wait_for("their archives to be deleted", 150, lambda: not any(f.exists() for f in folders.values()))
     assert stored(cluster, split) == content[split]
     for gid in gids_of(cluster, split):
         code, groups = cluster.scrub(gid)

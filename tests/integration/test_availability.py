@@ -1,4 +1,4 @@
-"""Availability by table, from a client's requests to `tercet availability`."""
+"""Per-table availability is recorded, from a client's requests through to `tercet availability`."""
 import json
 
 import pytest
@@ -34,7 +34,7 @@ def test_requests_and_failures_are_counted_exactly(cluster):
         a.get_item(TableName="missing", Key=KEY)
     wait_for("five requests are in the archive", 30, lambda: counts(cluster, "orders") == (5, 0))
 
-    # The counts of an outage wait for the scrubber, and those in the archive outlive the router.
+    # Counts taken during an outage are kept until the scrubber is back. Counts in the archive survive a router restart.
     cluster.one("stop", "router-b")
     cluster.kill("scrubber-a", "storage-a", "storage-b")
     with pytest.raises(ClientError, match="ServiceUnavailable|InternalServerError"):

@@ -1,5 +1,7 @@
-"""Backups, point-in-time recovery, exports and imports: what the routers write and answer, on a cluster where nobody carries it out. What comes
-of it: test_restore.py."""
+"""The API for backups, point-in-time recovery, exports and imports, on a cluster where no daemon runs the jobs.
+
+These tests check what the routers record and return. test_restore.py checks the results of the jobs.
+"""
 import datetime
 
 import pytest
@@ -17,7 +19,7 @@ def cluster(request):
 
 
 def refused(call, code, text="", **parameters):
-    """The call fails with that exception, whose message begins with the text."""
+    """Check that the call fails with the exception `code` and a message that starts with `text`."""
     with pytest.raises(call.__self__.exceptions.ClientError) as failure:
         call(**parameters)
     error = failure.value.response["Error"]
@@ -37,7 +39,7 @@ def now():
     return datetime.datetime.now(datetime.UTC)
 
 
-def test_recovery_is_switched(db, table):
+def test_point_in_time_recovery_is_enabled_and_disabled(db, table):
     off = {"PointInTimeRecoveryStatus": "DISABLED"}
     assert db.describe_continuous_backups(TableName=table)["ContinuousBackupsDescription"] == {
         "ContinuousBackupsStatus": "ENABLED", "PointInTimeRecoveryDescription": off}
@@ -75,13 +77,13 @@ def test_restore_to_a_point_in_time_waits_for_its_items(cluster, db, table):
     assert db.describe_table(TableName=f"{table}-2")["Table"]["RestoreSummary"] == made["RestoreSummary"]
     refused(db.get_item, "ResourceNotFoundException", "Requested resource not found", TableName=f"{table}-2", Key={"pk": {"S": "a"}})
     refused(db.describe_continuous_backups, "TableNotFoundException", "", TableName=f"{table}-2")
-    wait_for("its groups", 20, lambda: cluster.replicas(f"{table}-2"))
+    wait_for("the new table has replicas", 20, lambda: cluster.replicas(f"{table}-2"))
     stays_true("the table is CREATING", 1, lambda: db.describe_table(TableName=f"{table}-2")["Table"]["TableStatus"] == "CREATING")
 
 
 # ---- backups
 
-def test_a_backup_is_on_record_until_it_is_deleted(db, table):
+def test_a_backup_is_in_the_catalog_until_it_is_deleted(db, table):
     source = db.describe_table(TableName=table)["Table"]
     made = db.create_backup(TableName=table, BackupName="first")["BackupDetails"]
     arn = made["BackupArn"]
@@ -141,7 +143,7 @@ def test_a_deleted_table_with_recovery_leaves_a_backup(db, table):
 
 # ---- exports and imports
 
-def test_an_export_is_on_record(db, table):
+def test_an_export_is_in_the_catalog(db, table):
     arn = db.describe_table(TableName=table)["Table"]["TableArn"]
     export = db.export_table_to_point_in_time
     refused(export, "PointInTimeRecoveryUnavailableException", f"Point in time recovery is not enabled for table '{table}'", TableArn=arn,
@@ -182,7 +184,7 @@ def creation(name, **more):
             "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}], **more}
 
 
-def test_an_import_makes_a_table_that_waits_for_its_items(db, table):
+def test_an_import_creates_a_table_that_waits_for_its_items(db, table):
     name, load = f"{table}-new", db.import_table
     wanted = {"S3BucketSource": {"S3Bucket": "b-1", "S3KeyPrefix": "data/"}, "InputFormat": "CSV", "InputCompressionType": "ZSTD",
              "InputFormatOptions": {"Csv": {"Delimiter": ";", "HeaderList": ["pk", "n"]}}, "TableCreationParameters": creation(name),
@@ -213,21 +215,21 @@ def test_imports_are_listed_in_pages(db, table):
     assert [a for a in listed if a in made] == made[::-1]
 
 
-def test_the_end_of_a_deleted_table_is_archived_first(cluster, db, table):
-    """What was written last is in the backup that the table leaves."""
+def test_the_last_writes_of_a_deleted_table_are_archived_first(cluster, db, table):
+    """The system backup of a deleted table includes its last writes."""
     switch(db, table, True)
     for i in range(20):
         db.put_item(TableName=table, Item={"pk": {"S": str(i)}, "sk": {"S": "last"}})
     written = {r["gid"]: max(x["commit"] for _, x in cluster.replicas(table) if x["gid"] == r["gid"]) for _, r in cluster.replicas(table)}
     db.delete_table(TableName=table)
-    wait_for("the table to go", 30, lambda: table not in [t for page in db.get_paginator("list_tables").paginate() for t in page["TableNames"]])
+    wait_for("the table to be deleted", 30, lambda: table not in [t for page in db.get_paginator("list_tables").paginate() for t in page["TableNames"]])
     for gid, index in written.items():
         ends = [int(f.name.split("-")[1]) for f in file_sizes(cluster.data / "archive" / "groups" / f"{gid:016x}" / "log")]
         assert ends and max(ends) >= index, (gid, index, ends)
 
 
 def test_fifty_tables_may_wait_for_items(db, table):
-    """The last test here: they wait for ever."""
+    """This test must be the last in the file, because its restores never finish."""
     at = switch(db, table, True)["PointInTimeRecoveryDescription"]["EarliestRestorableDateTime"]
     for i in range(51):
         try:

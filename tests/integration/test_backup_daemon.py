@@ -125,7 +125,7 @@ def test_a_late_manifest_does_not_change_an_export(cluster, db, store):
             complete, writes = files(), len(store.stored)
     idle(cluster)
     assert (done["ExportStatus"], done["ItemCount"]) == ("COMPLETED", 20)
-    wait_for("the former holder has written its manifest", 30, lambda: done["ExportManifest"] in store.stored[writes:])
+    wait_for("the former lease holder has written its manifest", 30, lambda: done["ExportManifest"] in store.stored[writes:])
     assert files() == complete
     summary = complete[done["ExportManifest"]]
     assert complete[done["ExportManifest"].replace(".json", ".md5")] == base64.b64encode(hashlib.md5(summary, usedforsecurity=False).digest())
@@ -160,7 +160,7 @@ def test_jobs_wait_for_a_daemon_that_is_down(cluster, db):
 
 
 def test_the_scrubber_runs_jobs_until_the_daemon_is_added(tmp_path):
-    """The data of a release without tercet-backup, first with only the daemons of that release."""
+    """Start from the data of a release that has no tercet-backup, at first with only the daemons of that release."""
     unpack("3817545", tmp_path)
     cluster = Cluster(tmp_path, free_base())
     conf = tmp_path / "cluster.conf"

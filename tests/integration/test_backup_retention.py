@@ -14,7 +14,7 @@ from test_restore import available, put, restored
 from waiting import let_time_pass, wait_past_next_second
 
 DAY = 86400
-# The scrubber writes snapshots at once, keeps one second, and collects garbage in every scrub.
+# The scrubber writes snapshots immediately, retains one second of history, and collects garbage in every scrub run.
 HASTY = {"TERCET_SNAPSHOT_BYTES": "1", "TERCET_TRIM_WINDOW_MS": "1s", "TERCET_TRIM_DELAY_MS": "0", "TERCET_TRIM_ENDED_MS": "0",
          "TERCET_IDLE_INTERVAL_MS": "100", "TERCET_MOMENT_INTERVAL_MS": "200", "TERCET_BUNDLE_AGE_MS": "200"}
 CLOCK = r"""
@@ -65,7 +65,7 @@ def group_of(cluster, table):
     return cluster.replicas(table)[0][1]["gid"]
 
 
-def test_a_backup_survives_trimming_and_its_table_and_then_goes(hasty):
+def test_a_backup_survives_trimming_and_table_deletion_until_it_is_deleted(hasty):
     db = hasty.client()
     table = make_table(db, "ledger")
     gid = group_of(hasty, table)
@@ -158,7 +158,7 @@ def test_damage_to_a_backup_is_reported_until_it_is_repaired(hasty, harm):
 
 
 @pytest.mark.parametrize("split", [False, True])
-def test_backups_recover_from_an_object_that_is_lost_for_good(hasty, split):
+def test_backups_recover_from_a_permanently_lost_object(hasty, split):
     db = hasty.client()
     table = make_table(db, f"scarred-{split}")
     gid = group_of(hasty, table)
@@ -205,7 +205,7 @@ def test_an_operator_deletes_a_system_backup(hasty):
 
 
 def long_ago(data, port):
-    """Runs in a process whose clock is set back, like those of the daemons."""
+    """Create the backups. This runs in a process whose clock is set back, like the clocks of the daemons."""
     cluster = Cluster(data, port)
     db = cluster.client()
     for table in ("kept", "idle", "dropped"):

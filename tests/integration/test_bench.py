@@ -1,9 +1,9 @@
-"""`tercet bench` makes its table, loads it, asks for it, and draws what it saw."""
+"""`tercet bench` creates a table, loads it, runs a workload, and plots the results."""
 import re
 import xml.etree.ElementTree as ET
 
 
-def test_a_workload_from_nothing_to_a_picture(cluster, tmp_path):
+def test_a_workload_creates_its_table_and_plots_the_results(cluster, tmp_path):
     picture = tmp_path / "run.svg"
     args = ["bench", "f", "--endpoint", cluster.endpoints[0], "--table", "ycsb", "--records", "500", "--seconds", "2", "--connections", "4"]
     done = cluster.tercet(*args, "--plot", picture)

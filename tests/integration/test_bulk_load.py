@@ -99,7 +99,7 @@ def test_imports_and_exports_outlast_throttling(bucket, db):
 
 
 def export_files(home):
-    """The objects of an export with two data files of five items."""
+    """Return the objects of an export with two data files of five items."""
     files = {f"{home}/data/{name}.json.gz": gzip.compress(lines(numbered(range(at, at + 5)))) for name, at in (("a", 0), ("b", 5))}
     listed = [{"itemCount": 5, "md5Checksum": base64.b64encode(hashlib.md5(content, usedforsecurity=False).digest()).decode(), "dataFileS3Key": key}
               for key, content in files.items()]

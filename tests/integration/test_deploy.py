@@ -1,4 +1,4 @@
-"""A cluster of several machines by `tercet init`, as docs/operating/deployment.md has it."""
+"""Multi-machine clusters set up with `tercet init`, as described in docs/operating/deployment.md."""
 import os
 import pathlib
 import subprocess
@@ -14,8 +14,13 @@ SPACES = ("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--m
 
 @pytest.mark.parametrize("what", ["change", "upgrade", "lose", "roles"])
 def test_machines(what):
-    """change: they join, are replaced and leave. upgrade: each gets a package, and the old one back when it is worse.
-    lose: all disks are lost at once. roles: restricted certificates and the canary's key are refused elsewhere."""
+    """Run one scenario of machines.py.
+
+    change: machines join, are replaced and leave.
+    upgrade: each machine gets a new package, and is rolled back if the package is broken.
+    lose: all disks are lost at the same time.
+    roles: restricted certificates and the canary's key are rejected outside their roles.
+    """
     if os.getuid() != 0 or subprocess.run([*SPACES, "true"], capture_output=True).returncode != 0:
         pytest.skip("network namespaces are not permitted here")
     with tempfile.TemporaryDirectory(prefix="tercet-test-") as work:
@@ -33,7 +38,7 @@ ip link set lo up && ip address add 10.77.0.1/32 dev lo
 """
 
 
-def test_a_cluster_that_lets_everybody_in_is_told():
+def test_a_cluster_with_default_credentials_warns():
     if os.getuid() != 0 or subprocess.run([*SPACES, "true"], capture_output=True).returncode != 0:
         pytest.skip("network namespaces are not permitted here")
     with tempfile.TemporaryDirectory(prefix="tercet-test-") as work:

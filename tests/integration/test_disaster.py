@@ -1,4 +1,4 @@
-"""Every disk lost under load: `tercet restore` brings the cluster back from its archive, at one moment."""
+"""After every disk is lost under load, `tercet restore` restores the cluster from its archive to a single point in time."""
 import datetime
 import functools
 import json
@@ -18,20 +18,21 @@ from waiting import let_time_pass, wait_for_restore_point
 from workload import Crew
 
 STORAGE = ("storage-a", "storage-b", "storage-c")
-DEFAULTS = {"TERCET_SEGMENT_AGE_MS": "5s", "TERCET_BUNDLE_WAIT_MS": "3s"}  # which run.sh shortens
+DEFAULTS = {"TERCET_SEGMENT_AGE_MS": "5s", "TERCET_BUNDLE_WAIT_MS": "3s"}  # run.sh overrides these with shorter intervals
 LOST_MAX_S = 10
 
 
 @pytest.fixture
 def default_age(request):
-    """A cluster that archives as often as one in production."""
+    """A cluster with the production archiving intervals."""
     yield from start(request, env=DEFAULTS)
 
 
 class Shop(Crew):
-    """Orders with indexes, and transfers that write one item in each of two tables.
+    """A load of orders in a table with indexes, and of transfers that write one item to each of two tables.
 
-    written: {(table, key): (sent, acknowledged)} in wall time, ms; transfers: the same of both items"""
+    `written` (orders) and `transfers` map each key to (sent, acknowledged), in wall clock milliseconds.
+    """
 
     def __init__(self, cluster, workers=3):
         self.cluster, self.written, self.transfers = cluster, {}, {}
@@ -78,7 +79,7 @@ def make_shop(db):
 
 
 def settings(db):
-    """What is said of the table besides its items."""
+    """Return the table's settings."""
     table = db.describe_table(TableName="orders")["Table"]
     recovery = db.describe_continuous_backups(TableName="orders")["ContinuousBackupsDescription"]["PointInTimeRecoveryDescription"]
     return {"keys": table["KeySchema"], "protected": table["DeletionProtectionEnabled"], "arn": table["TableArn"], "id": table["TableId"],
@@ -101,14 +102,14 @@ def restore(cluster, *args):
 
 
 def stop_restores(cluster):
-    """Killed again and again, each time a little later, until one run is done; what the last one said."""
+    """Kill the restore repeatedly, a little later each time, until one run completes. Return the output of that run."""
     opened = False
     for tenths in range(1, 60):
         run = subprocess.Popen([BIN / "tercet", "restore", "--data", cluster.data], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                                env=cluster.env)
         try:
             said, _ = run.communicate(timeout=tenths / 10)
-            print(f"done in the run number {tenths}\n{said}")
+            print(f"completed in run {tenths}\n{said}")
             assert run.returncode == 0 and (tenths < 4 or "Resuming an earlier run" in said)
             return said
         except subprocess.TimeoutExpired:
@@ -116,14 +117,14 @@ def stop_restores(cluster):
             said, _ = run.communicate()
         unfinished = (cluster.data / "storage-a" / "restoring").exists()
         if not unfinished and any((cluster.data / "storage-a").glob("*")):
-            assert "Complete up to" in said, "killed after its last step, and it never said what was lost"
+            assert "Complete up to" in said, "the restore was killed after its last step and never reported the restore point"
             return said
         if not opened and unfinished:
             cluster.one("start", "storage-a")
-            wait_for("the node refuses", 10, lambda: "is unfinished" in (cluster.data / "log" / "storage-a.log").read_text())
-            wait_for("its end", 10, lambda: not any(d["running"] for d in cluster.ps()))
+            wait_for("the node refuses to start", 10, lambda: "is unfinished" in (cluster.data / "log" / "storage-a.log").read_text())
+            wait_for("the daemons to exit", 10, lambda: not any(d["running"] for d in cluster.ps()))
             opened = True
-    raise AssertionError("no run was ever done")
+    raise AssertionError("no run of the restore completed")
 
 
 def complete_ms(text):
@@ -132,7 +133,7 @@ def complete_ms(text):
 
 
 def lose_everything(cluster):
-    """Every daemon at once, then the disks; when that was, ms."""
+    """Kill all daemons together and delete the storage directories. Return the time of the loss in milliseconds."""
     cluster.kill(*[d["node"] for d in cluster.ps()])
     at = time.time() * 1000
     for node in STORAGE:
@@ -140,22 +141,22 @@ def lose_everything(cluster):
     return at
 
 
-def judge(kept, written, until):
-    """All that was acknowledged by then is there, and nothing that was sent later."""
+def check_loss(kept, written, until):
+    """Check that every write acknowledged by `until` was kept, and none that was sent later. Return the lost keys."""
     lost = set(written) - kept
-    assert kept and all(written[k][1] > until for k in lost), f"lost, though it was said to be there: {min(written[k][1] for k in lost) - until} ms"
-    assert all(written[k][0] <= until + 1 for k in kept & set(written)), "there, though it was said to be lost"
+    assert kept and all(written[k][1] > until for k in lost), f"a write before the restore point was lost: {min(written[k][1] for k in lost) - until} ms"
+    assert all(written[k][0] <= until + 1 for k in kept & set(written)), "a write after the restore point was kept"
     return lost
 
 
-def check_whole(cluster, shop, until):
-    """Every table as of that moment, indexes equal to it, transactions whole; returns what is lost."""
+def check_restored(cluster, shop, until):
+    """Check that all tables match the restore point, indexes match their table, and transactions are atomic. Return the lost keys."""
     db = cluster.client()
-    kept = wait_for("the table answers", 30, lambda: stored(db, "orders", ConsistentRead=True))
+    kept = wait_for("the table is readable", 30, lambda: stored(db, "orders", ConsistentRead=True))
     debits, credits = stored(db, "debits", ConsistentRead=True), stored(db, "credits", ConsistentRead=True)
-    assert debits == credits, f"half of a transaction: {sorted(debits ^ credits)[:5]}"
+    assert debits == credits, f"partially restored transactions: {sorted(debits ^ credits)[:5]}"
     assert stored(db, "orders", IndexName="by-state") == kept == stored(db, "orders", IndexName="by-time", ConsistentRead=True)
-    return judge(kept, shop.written, until) | judge(debits, shop.transfers, until)
+    return check_loss(kept, shop.written, until) | check_loss(debits, shop.transfers, until)
 
 
 def test_everything_is_lost_under_load(default_age):
@@ -177,7 +178,7 @@ def test_everything_is_lost_under_load(default_age):
 
     cluster.up()
     db = cluster.client()
-    assert check_whole(cluster, shop, until), "the test loses nothing: it proves little"
+    assert check_restored(cluster, shop, until), "no write was lost, so the restore point was not tested"
     assert settings(db) == before
 
     db.put_item(TableName="orders", Item={"pk": {"S": "after"}, "sk": {"S": "x"}, "state": {"S": "s1"}, "at": {"N": "1"}})
@@ -187,7 +188,7 @@ def test_everything_is_lost_under_load(default_age):
 
 
 def reshape(cluster, stopped):
-    """Groups are split and merged again, tables come and go: what the records say is seldom what it was a second ago."""
+    """Keep splitting groups and creating and deleting tables, so that the catalog changes about every second."""
     db, n = cluster.client(), 0
     while not stopped.is_set():
         n += 1
@@ -199,15 +200,15 @@ def reshape(cluster, stopped):
             if n > 2:
                 db.delete_table(TableName=f"passing-{n - 2}")
         except (ClientError, BotoCoreError):
-            continue  # it has just gone
+            continue  # the cluster has just been killed
 
 
 def statuses(cluster):
     return {t["status"] for t in json.loads(cluster.tercet("tables", "--all", "--json", "--data", cluster.data, check=False).stdout or "[{}]")}
 
 
-def test_any_moment_is_whole(request, tmp_path):
-    """Restored to several moments of a busy time, each from a copy of the archive and on a machine that had no cluster."""
+def test_every_restore_point_is_consistent(request, tmp_path):
+    """Restore to several points in a busy period, each time from a copy of the archive and into an empty directory."""
     run = start(request, env={"TERCET_SEGMENT_AGE_MS": "1s"})
     cluster = next(run)
     make_shop(cluster.client())
@@ -220,17 +221,17 @@ def test_any_moment_is_whole(request, tmp_path):
     for i in range(moments):
         until = int(began + 4 + 14 * (i + 1) / (moments + 1)) + 0.999
         other = Cluster(tmp_path / f"data-{i}", cluster.port, cluster.env)
-        archive = other.data / "archive"  # in its own folder nobody else can write to it
+        archive = other.data / "archive"  # no other cluster can write to this private copy
         shutil.copytree(cluster.data / "archive", archive)
         text = datetime.datetime.fromtimestamp(until, datetime.UTC).strftime("%Y-%m-%dT%H:%M:%S.%f")[:-3]
         done = restore(other, "--archive", f"dir:{archive}", "--until", text, "--port", str(cluster.port))
         assert done.returncode == 0
         complete = complete_ms(done.stdout)
-        assert until * 1000 - 3000 < complete <= until * 1000  # a little before, if a group was being split just then
+        assert until * 1000 - 3000 < complete <= until * 1000  # slightly earlier if a group was being split at that time
         try:
             other.up()
-            check_whole(other, shop, complete)
-            wait_for("tables that were coming or going to be there or gone", 60, lambda c=other: statuses(c) == {"ACTIVE"})
+            check_restored(other, shop, complete)
+            wait_for("pending creations and deletions of tables to finish", 60, lambda c=other: statuses(c) == {"ACTIVE"})
             wait_for("a clean scrub", 120, lambda c=other: c.scrub()[0] == 0)
         except BaseException:
             print(other.logs())
@@ -241,7 +242,7 @@ def test_any_moment_is_whole(request, tmp_path):
 
 
 def test_only_the_bucket_is_left(request, tmp_path, monkeypatch):
-    """The machine is gone with all that was on it; the object store fails now and then, as S3 may."""
+    """The machine is lost with all its files, and the object store fails intermittently, as S3 may."""
     monkeypatch.setenv("TERCET_S3_KEY_ID", KEY_ID)
     monkeypatch.setenv("TERCET_S3_SECRET", SECRET)
     with MockS3(plan=Plan(seed=3, rate=0.1)) as mock:
@@ -252,22 +253,22 @@ def test_only_the_bucket_is_left(request, tmp_path, monkeypatch):
 
         def is_seen():
             tried = cluster.tercet(*beside, check=False)
-            assert tried.returncode != 0, "a restore ran beside the living cluster"
+            assert tried.returncode != 0, "a restore succeeded while the cluster was running"
             return "a running cluster is writing to" in tried.stderr
-        wait_for("its first writes to be archived, and seen", 30, is_seen)
+        wait_for("the restore to detect the running cluster", 30, is_seen)
         with Shop(cluster, workers=1) as shop:
             wait_for("100 orders and 20 transfers", 60, lambda: len(shop.written) >= 100 and len(shop.transfers) >= 20)
             wait_for_restore_point(cluster.restore_point_age)
             lose_everything(cluster)
-        next(run, None)  # the whole folder goes
+        next(run, None)  # deletes the entire data directory
         other = Cluster(tmp_path / "data", cluster.port, cluster.env)
-        with monkeypatch.context() as patch:  # an archive that could not be read at first may belong to a living cluster
+        with monkeypatch.context() as patch:  # an archive that is unreadable at first may belong to a running cluster
             denied = iter(["403 AccessDenied"] * 2)
             patch.setattr(mock.store.plan, "choose", lambda kind: next(denied, ""))
             unchecked = restore(other, "--archive", mock.url, "--port", str(cluster.port))
         assert unchecked.returncode == 1, unchecked.stdout
         assert "cannot be read" in unchecked.stderr
-        with monkeypatch.context() as patch:  # reads that fail while the archive is watched show neither a living nor a dead cluster
+        with monkeypatch.context() as patch:  # failed reads during the watch do not prove that the cluster is down
             denied_at = time.monotonic() + 5
             patch.setattr(mock.store.plan, "choose", lambda kind: "403 AccessDenied" if time.monotonic() > denied_at else "")
             unchecked = restore(other, "--archive", mock.url, "--port", str(cluster.port))
@@ -277,8 +278,8 @@ def test_only_the_bucket_is_left(request, tmp_path, monkeypatch):
         assert done.returncode == 0
         try:
             other.up()
-            check_whole(other, shop, complete_ms(done.stdout))
+            check_restored(other, shop, complete_ms(done.stdout))
             wait_for("a clean scrub", 120, lambda: other.scrub()[0] == 0)
         finally:
             other.down()
-        print(f"{mock.store.requests} requests met {sum(mock.store.plan.met.values())} faults")
+        print(f"{mock.store.requests} requests, {sum(mock.store.plan.met.values())} faults")

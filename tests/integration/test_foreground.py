@@ -11,7 +11,7 @@ from conftest import BIN, Cluster, free_base, make_table, wait_for
 
 @pytest.fixture
 def foreground():
-    """(cluster, start): start() runs it in a process and returns that once it serves."""
+    """Provide (cluster, start). start() runs the command in a child process, and returns the process when the cluster serves."""
     with tempfile.TemporaryDirectory(prefix="tercet-test-") as data:
         cluster, processes = Cluster(data, free_base()), []
 
@@ -28,14 +28,14 @@ def foreground():
                 p.wait(60)
 
 
-def test_it_looks_after_its_daemons_and_ends_with_them(foreground):
+def test_daemons_are_restarted_and_stop_with_the_command(foreground):
     cluster, start = foreground
     first = start()
     make_table(cluster.client(), "kept")
     cluster.client().put_item(TableName="kept", Item={"pk": {"S": "a"}})
     killed = cluster.pid("gac-a")
     os.kill(killed, signal.SIGKILL)
-    wait_for("it is started again", 30, lambda: all(d["running"] for d in cluster.ps()) and cluster.pid("gac-a") != killed)
+    wait_for("the daemon is restarted", 30, lambda: all(d["running"] for d in cluster.ps()) and cluster.pid("gac-a") != killed)
 
     refused = cluster.tercet("local", "stop", "storage-b", "--data", cluster.data, check=False)
     assert refused.returncode == 1 and f"process {first.pid} runs this cluster in the foreground" in refused.stderr

@@ -1,4 +1,4 @@
-"""A storage node that starts on a full disk waits or runs, and does not take the disk for a failed one."""
+"""A storage node that starts on a full disk either waits or runs, and does not treat the disk as failed."""
 import os
 import shutil
 import subprocess
@@ -53,7 +53,7 @@ def test_starts_on_a_full_disk(cluster, disk):
     cluster.one("stop", NODE)
     fill(disk, 0)
     with subprocess.Popen([BIN / "tercet", "local", "start", NODE, "--data", cluster.data], env=cluster.env) as starting:
-        wait_for("it waits for space", 30, lambda: "not enough disk space to open the store" in (cluster.data / f"log/{NODE}.log").read_text())
+        wait_for("the node waits for disk space", 30, lambda: "not enough disk space to open the store" in (cluster.data / f"log/{NODE}.log").read_text())
         (disk / "filler").unlink()
         assert starting.wait(60) == 0
     assert "is healthy" in cluster.tercet("status", "--wait", "100", "--data", cluster.data).stdout

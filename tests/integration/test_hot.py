@@ -1,4 +1,4 @@
-"""A partition near its limit is split where that halves its load, and only there; `tercet hot` says which keys are meant."""
+"""A partition near its throughput limit is split only if the split divides its load. `tercet hot` reports the hot keys."""
 import itertools
 import json
 import threading
@@ -9,7 +9,7 @@ import pytest
 from conftest import make_table, start, wait_for
 from waiting import stays_true
 
-UNITS = 40  # of one partition
+UNITS = 40  # write units per partition
 
 
 @pytest.fixture
@@ -18,7 +18,7 @@ def narrow(request):
 
 
 class Writer(threading.Thread):
-    """Twice what one partition gives, in few requests of four units: a busy machine keeps that pace, too."""
+    """Writes at twice a partition's limit. Each request costs four units, so that even a busy machine can sustain the rate."""
 
     def __init__(self, cluster, table, key):
         super().__init__()
@@ -35,7 +35,7 @@ def hot(cluster):
     return {row["table"]: row for row in json.loads(cluster.tercet("hot", "--json", "--data", cluster.data).stdout)}
 
 
-def test_what_a_split_divides_is_split(narrow):
+def test_a_partition_is_split_only_if_that_divides_the_load(narrow):
     db = narrow.client()
     make_table(db, "spread")
     make_table(db, "item")
@@ -47,7 +47,7 @@ def test_what_a_split_divides_is_split(narrow):
         w.start()
     try:
         wait_for("the spread load is divided", 60, lambda: len({r["gid"] for _, r in narrow.replicas("spread") if r["serving"]}) >= 2)
-        wait_for("why the others stay", 30, lambda: hot(narrow).get("item", {}).get("then") and hot(narrow).get("front", {}).get("then"))
+        wait_for("the reasons for not splitting", 30, lambda: hot(narrow).get("item", {}).get("then") and hot(narrow).get("front", {}).get("then"))
         stays_true("the other tables are not split", 3, lambda: all(len({r["gid"] for _, r in narrow.replicas(t)}) == 1 for t in ("item", "front")))
         told = hot(narrow)
     finally:
@@ -61,7 +61,7 @@ def test_what_a_split_divides_is_split(narrow):
 
 
 def test_every_kind_of_load_splits(narrow):
-    """Transactions, the rows that follow in an index, and eventually consistent reads that a follower serves."""
+    """Splits are triggered by transactions, by index updates, and by eventually consistent reads that a follower serves."""
     dbs, units = [narrow.client(router=0), narrow.client(router=1)], {"ProvisionedThroughput": {"ReadCapacityUnits": 300, "WriteCapacityUnits": 500}}
     make_table(dbs[0], "read", BillingMode="PROVISIONED", **units)
     dbs[0].create_table(TableName="written", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}], **units,
@@ -88,12 +88,12 @@ def test_every_kind_of_load_splits(narrow):
 
 @pytest.fixture
 def tiny(request):
-    """A claim counts as one unit, so a few transactions per second make a partition of the token table hot."""
+    """Claiming a request token costs one unit, so a few transactions per second make a partition of the token table hot."""
     yield from start(request, env={"TERCET_PARTITION_WRITE_UNITS": "8"})
 
 
 def test_the_token_table_splits_and_keeps_its_tokens(tiny):
-    """Claims are not throttled. They survive the split, a restart, and the deletion of the transaction's table."""
+    """Token claims are not throttled. They survive the split, a restart, and the deletion of the transaction's table."""
     db = tiny.client()
     make_table(db, "first")
     make_table(db, "second")

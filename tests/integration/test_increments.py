@@ -1,5 +1,7 @@
-"""Exports to an S3-compatible store, full and incremental: what changed in a table between two moments, as the service's own files, and put upon an earlier
-export again."""
+"""Full and incremental exports to an S3-compatible store.
+
+An incremental export lists the changes between two points in time, in DynamoDB's file format, and can be applied to an earlier export.
+"""
 import contextlib
 import datetime
 import gzip
@@ -20,20 +22,20 @@ from waiting import wait_until
 
 @pytest.fixture(scope="module")
 def store():
-    """The store that has the buckets."""
+    """The S3 server that holds the buckets."""
     with MockS3() as mock:
         yield mock.store
 
 
 @pytest.fixture(scope="module")
 def cluster(request, store):
-    """Periods may be short."""
+    """A cluster that allows short export periods."""
     yield from start(request, env={"TERCET_INCREMENT_MIN_MS": "1s", "TERCET_BUCKETS": f"s3:?endpoint=http://127.0.0.1:{store.ports[0]}",
                                    "TERCET_S3_KEY_ID": KEY_ID, "TERCET_S3_SECRET": SECRET})
 
 
 def export(db, table, **more):
-    """The description of one that has ended."""
+    """Run an export to its end and return its description."""
     arn = db.describe_table(TableName=table)["Table"]["TableArn"]
     started = db.export_table_to_point_in_time(TableArn=arn, S3Bucket=BUCKET, **more)["ExportDescription"]
     done = ended(db.describe_export, "ExportDescription", ExportArn=started["ExportArn"])
@@ -47,14 +49,14 @@ def increment(db, table, first, last, **more):
 
 
 def load(db, prefix, table):
-    """What became of an import."""
+    """Run an import to its end and return the result."""
     started = db.import_table(S3BucketSource={"S3Bucket": BUCKET, "S3KeyPrefix": prefix}, InputFormat="DYNAMODB_JSON", InputCompressionType="GZIP",
                               TableCreationParameters=creation(table))["ImportTableDescription"]
     return ended(db.describe_import, "ImportTableDescription", ImportArn=started["ImportArn"])
 
 
 def changes(store, description):
-    """{key: line} of the files that the manifest names, and the summary."""
+    """Return {key: line} for the data files in the manifest, and the export's summary."""
     objects = {key: content for key, (content, _) in store.objects.items()}
     summary = json.loads(objects[description["ExportManifest"]])
     files = [json.loads(line) for line in objects[summary["manifestFilesS3Key"]].splitlines()]
@@ -62,12 +64,12 @@ def changes(store, description):
     assert sum(f["itemCount"] for f in files) == len(lines) == summary["itemCount"] == description["ItemCount"]
     assert all(f["dataFileS3Key"].startswith("AWSDynamoDB/data/") for f in files)
     found = {line["Keys"]["pk"]["S"]: line for line in lines}
-    assert len(found) == len(lines), "a key stands there twice"
+    assert len(found) == len(lines), "a key is exported twice"
     return found, summary
 
 
 def test_what_changed_is_exported(cluster, db, store, tmp_path):
-    """Through a split and a merge; and a full export with what changed since gives the table."""
+    """The period includes a split and a merge. A full export plus the later changes must equal the table."""
     table = make_table(db, "changing")
     switch(db, table, True)
     put(db, table, range(60))
@@ -78,7 +80,7 @@ def test_what_changed_is_exported(cluster, db, store, tmp_path):
     put(db, table, range(50, 80), v={"S": "newer"})
     for n in range(10):
         db.delete_item(TableName=table, Key={"pk": {"S": f"k{n}"}})
-    put(db, table, range(20, 25))  # as they were
+    put(db, table, range(20, 25))  # rewritten with the same values
     next(shapes)
     db.transact_write_items(TransactItems=[
         {"Put": {"TableName": table, "Item": {"pk": {"S": f"t{n}"}, "b": {"B": b"\0"}}}} for n in range(5)
@@ -114,12 +116,12 @@ def test_what_changed_is_exported(cluster, db, store, tmp_path):
                           env={**cluster.env, "AWS_ENDPOINT_URL": cluster.endpoints[0]})
     assert done.returncode == 0, done.stderr
     assert scan(db, "changed") == after
-    taken = load(db, "AWSDynamoDB/data/", "unchanged")  # files of any number of exports: in which order?
+    taken = load(db, "AWSDynamoDB/data/", "unchanged")  # the files may belong to several exports, whose order is unknown
     assert (taken["ImportStatus"], taken["FailureCode"], taken["ImportedItemCount"]) == ("FAILED", "ItemValidationError", 0)
 
 
 def items_of(store, description):
-    """The items of a full export."""
+    """Return the items of a full export."""
     objects = {key: content for key, (content, _) in store.objects.items()}
     folder = description["ExportManifest"].rsplit("/", 1)[0]
     files = [json.loads(line)["dataFileS3Key"] for line in objects[f"{folder}/manifest-files.json"].splitlines()]
@@ -127,8 +129,8 @@ def items_of(store, description):
     return {item["pk"]["S"]: item for item in items}
 
 
-def test_moments_amid_writes(cluster, db, store):
-    """Whatever is under way at both moments: the earlier export with the changes upon it is the later one."""
+def test_export_times_during_concurrent_writes(cluster, db, store):
+    """The earlier export plus the changes must equal the later export, whichever writes were in flight at the two times."""
     table = make_table(db, "busy")
     switch(db, table, True)
     put(db, table, range(200))

@@ -41,7 +41,7 @@ def config(work, host):
 
 
 def hosts_of(work, role):
-    """By the list for `tercet status`."""
+    """Return the hosts that have this role in the daemon list of `tercet status`."""
     return re.findall(rf"^{role} \S+ \S+ ([\d.]+):", (work / "cluster/10.0.0.3/daemons").read_text(), re.M)
 
 
@@ -57,7 +57,7 @@ def assert_edited(path):
 
 
 def install(work, host, *options, directory="cluster", code=0):
-    """Return all of its output."""
+    """Run `tercet install` and return all of its output."""
     archive = subprocess.run(["tar", "-c", "-C", f"{directory}/{host}", "."], capture_output=True, check=True).stdout
     return "".join(tercet("install", "--to", work / "etc", "--user", getpass.getuser(), *options, input=archive, code=code))
 

@@ -1,4 +1,4 @@
-"""Contributor Insights: the setting of tables and global indexes, and the keys that `tercet hot TABLE` then tells."""
+"""Contributor Insights: the setting on tables and global indexes, and the keys that `tercet hot TABLE` then reports."""
 import json
 import re
 import time
@@ -17,7 +17,7 @@ def index(name, sort=None):
 
 
 def make_indexed(db, name, *indexes, **more):
-    """pk and sk (N); indexes over city, some with n as sort key."""
+    """Create a table with the keys pk and sk (a number). Its indexes have the partition key city, and some have the sort key n."""
     attributes = [("pk", "S"), ("sk", "N"), ("city", "S")] + ([("n", "N")] if any(len(i["KeySchema"]) > 1 for i in indexes) else [])
     db.create_table(TableName=name, BillingMode="PAY_PER_REQUEST", GlobalSecondaryIndexes=list(indexes),
                     KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}, {"AttributeName": "sk", "KeyType": "RANGE"}],
@@ -31,7 +31,7 @@ def without_metadata(answer):
 
 
 def rules(answer):
-    """Kind and subject of each rule; all of one moment."""
+    """Return the kind and subject of each rule, and check that all rules have the same timestamp."""
     parts = [re.fullmatch(r"DynamoDBContributorInsights-([A-Z]{3})-(.+)-(\d{13})", r).groups() for r in answer["ContributorInsightsRuleList"]]
     assert len({p[2] for p in parts}) == 1 and int(parts[0][2]) == round(answer["LastUpdateDateTime"].timestamp() * 1000)
     return [p[:2] for p in parts]
@@ -49,7 +49,7 @@ def test_a_table_is_enabled_changed_and_disabled(db):
     said = db.describe_contributor_insights(TableName="i-plain")
     assert (said["ContributorInsightsStatus"], said["ContributorInsightsMode"]) == ("ENABLED", "ACCESSED_AND_THROTTLED_KEYS")
     assert rules(said) == [("PKC", "i-plain"), ("PKT", "i-plain")]
-    enable(db, "i-plain")  # it is so already: the rules stay
+    enable(db, "i-plain")  # enabling it again keeps the rules
     assert db.describe_contributor_insights(TableName="i-plain")["ContributorInsightsRuleList"] == said["ContributorInsightsRuleList"]
     enable(db, "i-plain", ContributorInsightsMode="THROTTLED_KEYS")
     said = db.describe_contributor_insights(TableName="i-plain")
@@ -60,7 +60,7 @@ def test_a_table_is_enabled_changed_and_disabled(db):
     assert said.pop("LastUpdateDateTime") and said == {"TableName": "i-plain", "ContributorInsightsStatus": "DISABLED"}
 
 
-def test_an_index_has_its_own(db):
+def test_an_index_has_its_own_setting(db):
     make_indexed(db, "i-indexed", index("by-city"), index(LONG, sort=True))
     assert enable(db, "i-indexed", IndexName="by-city")["IndexName"] == "by-city"
     said = db.describe_contributor_insights(TableName="i-indexed", IndexName="by-city")
@@ -79,7 +79,7 @@ def test_an_index_has_its_own(db):
             ask(TableName="nowhere")
 
 
-def test_what_is_on_is_listed_page_by_page(db):
+def test_enabled_insights_are_listed_in_pages(db):
     for name in ("i-list-a", "i-list-b", "i-list-c"):
         make_indexed(db, name, index("two"), index("one"))
     enable(db, "i-list-a", IndexName="two", ContributorInsightsMode="THROTTLED_KEYS")
@@ -117,7 +117,7 @@ def told(cluster, name):
     return json.loads(hot(cluster, name, "--json").stdout)
 
 
-def test_keys_are_told_of_little_traffic(cluster, db):
+def test_keys_are_reported_under_light_traffic(cluster, db):
     name = make_indexed(db, "i-keys", index("by-city", sort=True))
     off = hot(cluster, name)
     assert off.returncode == 1 and "--table-name i-keys --contributor-insights-action ENABLE" in off.stderr
@@ -125,7 +125,7 @@ def test_keys_are_told_of_little_traffic(cluster, db):
     enable(db, name, IndexName="by-city")
     item = lambda pk, sk: {"pk": {"S": pk}, "sk": {"N": str(sk)}}  # noqa: E731
     db.put_item(TableName=name, Item=item("Zoë\n", -1.5) | {"city": {"S": "Köln"}, "n": {"N": "7"}})
-    wait_for("the other router knows, too", 10, lambda: (
+    wait_for("the other router has the new setting", 10, lambda: (
         cluster.client(1).get_item(TableName=name, Key=item("Zoë\n", -1.5), ConsistentRead=True) and told(cluster, name)["accessed_keys"]))
     for n in range(20):
         db.get_item(TableName=name, Key=item("Zoë\n", -1.5), ConsistentRead=bool(n % 2))
@@ -147,7 +147,7 @@ def test_keys_are_told_of_little_traffic(cluster, db):
 
 
 def exhaust(db, name, key, seconds=30):
-    """Write until 50 requests were refused."""
+    """Write until 50 requests have been throttled."""
     refused, until = 0, time.time() + seconds
     while refused < 50:
         assert time.time() < until, f"{refused} were refused"
@@ -157,8 +157,8 @@ def exhaust(db, name, key, seconds=30):
             refused += 1
 
 
-def test_keys_that_a_table_has_no_throughput_for_are_told(cluster):
-    """Routers refuse them, and storage learns of them with what it gets."""
+def test_throttled_keys_are_reported(cluster):
+    """Routers throttle these requests, and report the keys to the storage nodes along with the requests that they admit."""
     db = cluster.client(retries={"total_max_attempts": 1})
     make_table(db, "i-refused", BillingMode="PROVISIONED", ProvisionedThroughput={"ReadCapacityUnits": 10, "WriteCapacityUnits": 1})
     enable(db, "i-refused", ContributorInsightsMode="THROTTLED_KEYS")

@@ -1,4 +1,4 @@
-"""What /metrics tells of a table is what clients did with it, in names and forms that Prometheus' own checker takes."""
+"""A table's metrics match what clients did, and promtool accepts the names and the format."""
 import subprocess
 
 import pytest
@@ -6,17 +6,17 @@ from botocore.exceptions import ClientError
 
 from conftest import http_get, make_table, wait_for
 
-# Names of the first release that promtool finds unusual. They stay: dashboards and alarms use them.
+# promtool warns about these names from the first release. They are kept because dashboards and alerts use them.
 RELEASED_NAMES = {"tercet_storage_disk_write_outstanding_ms", "tercet_storage_mailbox_count", "tercet_storage_outbox_age_ms"}
 
 
 def series(cluster, daemon, name, **labels):
-    """Summed over the daemons of this kind."""
+    """Return the sum of a metric over all daemons of one kind."""
     want = "{" + ",".join(f'{k}="{v}"' for k, v in labels.items()) + "}"
     return sum(float(cluster.metrics(node).get(f"tercet_{daemon}_{name}{want}", 0)) for node in cluster.nodes(daemon))
 
 
-def test_a_table_s_traffic_is_told(cluster):
+def test_table_metrics_match_the_traffic(cluster):
     db = cluster.client(retries={"total_max_attempts": 1, "mode": "standard"})
     make_table(db, "told-of")
     for n in range(4):
@@ -32,15 +32,15 @@ def test_a_table_s_traffic_is_told(cluster):
     assert series(cluster, "router", "returned_items_total", **told, op="Scan") == 4
     assert series(cluster, "router", "table_request_seconds_count", **told, op="PutItem") == 4
     assert series(cluster, "router", "table_errors_total", **told, outcome="ConditionalCheckFailedException") == 1
-    make_table(db, "told-of-too")  # autoadmin looks at all of them now; at rest it does once a minute
-    wait_for("autoadmin's look at the table", 30, lambda: series(cluster, "autoadmin", "table_items", **told) == 4)
+    make_table(db, "told-of-too")  # makes autoadmin scan all tables; when idle it does so once a minute
+    wait_for("autoadmin to scan the table", 30, lambda: series(cluster, "autoadmin", "table_items", **told) == 4)
 
 
-def test_a_throttled_request_says_which_limit_refused_it(cluster):
+def test_a_throttled_request_is_counted_by_limit(cluster):
     db = cluster.client(retries={"total_max_attempts": 1, "mode": "standard"})
     make_table(db, "one-unit", BillingMode="PROVISIONED", ProvisionedThroughput={"ReadCapacityUnits": 1, "WriteCapacityUnits": 1})
     with pytest.raises(ClientError) as refused:
-        for n in range(10):  # 300 units are saved up at most, and each router may overdraw once
+        for n in range(10):  # the burst capacity is at most 300 units, and each router may overdraw once
             db.put_item(TableName="one-unit", Item={"pk": {"S": f"{n}"}, "v": {"S": "x" * 400_000}})
     reason, = refused.value.response["ThrottlingReasons"]
     assert reason["reason"] == "TableWriteProvisionedThroughputExceeded"
@@ -48,7 +48,7 @@ def test_a_throttled_request_says_which_limit_refused_it(cluster):
     assert series(cluster, "router", "throttled_total", table="one-unit", reason=reason["reason"]) == 1
 
 
-def test_prometheus_checker_finds_nothing(cluster):
+def test_promtool_accepts_the_metrics(cluster):
     for node in cluster.ps():
         text = http_get(node["admin_port"], "/metrics")
         tried = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True, text=True, check=False)

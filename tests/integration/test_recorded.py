@@ -1,4 +1,4 @@
-"""Tercet answers as the service was recorded to (recorded.py), but for the rows that say why not."""
+"""Tercet's responses match those recorded from DynamoDB (recorded.py), except in the rows that document a difference."""
 import pytest
 
 from conftest import make_table, wait_for

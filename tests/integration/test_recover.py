@@ -1,4 +1,4 @@
-"""A quorum of disks lost for good under load: what `tercet recover` says is lost is what a client finds lost."""
+"""After a quorum of disks is permanently lost under load, `tercet recover` reports exactly the data loss that clients observe."""
 import functools
 import json
 import os
@@ -24,7 +24,7 @@ def archiving(request):
 
 
 class Ledger(Crew):
-    """Writers of fresh items; written: {key: (sent, acknowledged)} in wall time, ms."""
+    """Writers of new items. `written` maps each key to (sent, acknowledged), in wall clock milliseconds."""
 
     def __init__(self, cluster, workers=4):
         self.cluster, self.written = cluster, {}
@@ -65,7 +65,7 @@ def stored(cluster):
 
 
 def lose_two_disks(cluster, archiver=True):
-    """The third one, which leads nothing, misses the last writes; the archive has most of them."""
+    """Destroy storage-b and storage-c. storage-a leads no group and misses the last writes; the archive has most of them."""
     survivor = cluster.pid("storage-a")
     for r in cluster.partitions():
         if r["node"] == "storage-a" and r["role"] == "leader":
@@ -74,7 +74,7 @@ def lose_two_disks(cluster, archiver=True):
         wait_for("100 writes", 60, lambda: len(ledger.written) >= 100)
         os.kill(survivor, signal.SIGSTOP)
         let_time_pass(1.5, "the stopped node must fall behind the archive")
-        wait_for("100 writes without it", 60, lambda: len(ledger.written) >= 200)
+        wait_for("100 more writes while storage-a is paused", 60, lambda: len(ledger.written) >= 200)
         if not archiver:
             cluster.kill("archiver-a")
         cluster.kill("storage-b", "storage-c")
@@ -85,15 +85,15 @@ def lose_two_disks(cluster, archiver=True):
     return ledger.written
 
 
-def judge(cluster, plan, written):
-    """What is there and what is lost, held against the plan."""
+def check_loss(cluster, plan, written):
+    """Check the kept and the lost writes against the recovery plan, and return both sets."""
     complete = [g["complete_ms"] for g in plan["groups"] if g["table"] == TABLE]
-    kept = wait_for("the table answers", 20, lambda: stored(cluster))
+    kept = wait_for("the table is readable", 20, lambda: stored(cluster))
     lost = set(written) - kept
     print(f"{len(written)} acknowledged, {len(lost)} lost, {sum(g['from_archive'] for g in plan['groups'])} entries from the archive")
     assert kept
-    assert all(written[k][1] >= min(complete) for k in lost), "lost, though it was said to be there"
-    assert all(written[k][0] <= max(complete) + 1 for k in kept & set(written)), "there, though it was said to be lost"
+    assert all(written[k][1] >= min(complete) for k in lost), "a write that the plan reported as kept was lost"
+    assert all(written[k][0] <= max(complete) + 1 for k in kept & set(written)), "a write that the plan reported as lost was kept"
     return kept, lost
 
 
@@ -116,11 +116,11 @@ def test_two_of_three_disks_lost(archiving):
     assert code == 1 and plan["possible"], plan
     code, _, said = recover(archiving, *LOST, "--apply", "00000000")
     assert code == 1 and "is not the current plan" in said
-    assert recover(archiving, *LOST)[1]["plan"] == plan["plan"]  # nothing was changed by looking
+    assert recover(archiving, *LOST)[1]["plan"] == plan["plan"]  # computing a plan changes nothing
 
     code, _, said = recover(archiving, *LOST, "--apply", plan["plan"])
     assert code == 0, said + archiving.logs()
-    kept, _ = judge(archiving, plan, written)
+    kept, _ = check_loss(archiving, plan, written)
     assert any(g["from_archive"] for g in plan["groups"])
 
     archiving.client().put_item(TableName=TABLE, Item={"pk": {"S": "after"}})
@@ -147,13 +147,13 @@ def test_all_disks_lost(archiving):
     assert done.returncode == 0, done.stdout + done.stderr
     assert "is not empty" in archiving.tercet(*into, check=False).stderr
     archiving.up()
-    assert wait_for("the table answers", 20, lambda: stored(archiving)) >= set(ledger.written)
+    assert wait_for("the table is readable", 20, lambda: stored(archiving)) >= set(ledger.written)
     archiving.client().put_item(TableName=TABLE, Item={"pk": {"S": "after"}})
     wait_for("three copies of every group", 90, lambda: all(c == [3, 3] for c in archiving.copies().values()))
     wait_for("a clean scrub", 60, lambda: archiving.scrub()[0] == 0)
 
 
-def test_an_archive_that_was_left_out_takes_the_log_again(archiving):
+def test_archiving_resumes_after_a_recovery_without_the_archive(archiving):
     make_table(archiving.client(), TABLE)
     written = lose_two_disks(archiving, archiver=False)
     wait_for_stable_plan(archiving, *LOST, "--without-archive")
@@ -163,12 +163,12 @@ def test_an_archive_that_was_left_out_takes_the_log_again(archiving):
     plan = recover(archiving, *options)[1]
     code, _, said = recover(archiving, *options, "--apply", plan["plan"])
     assert code == 0, said + archiving.logs()
-    assert judge(archiving, plan, written)[1]
+    assert check_loss(archiving, plan, written)[1]
 
     archiving.client().put_item(TableName=TABLE, Item={"pk": {"S": "after"}})
     goals = {gid: r["commit"] for gid, r in led(archiving).items()}
     archiving.one("start", "archiver-a")
-    wait_for("the archive has what the groups went on with", 60,
+    wait_for("the entries written after the recovery are archived", 60,
              lambda: all(r["archived"] >= goals.get(gid, 0) for gid, r in led(archiving).items()))
     assert archiving.metrics("archiver-a")["tercet_archiver_lines_given_up_total"] > 0
     for node in ("storage-b", "storage-c"):

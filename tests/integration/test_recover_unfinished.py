@@ -61,7 +61,7 @@ def test_a_table_and_an_index_are_created_on_the_new_disks(archiving):
     fill(db, "indexed")
     archiving.settle()
 
-    # Every node fails when it creates its next replica: a directory has the name of the descriptor.
+    # Make every node fail when it creates its next replica, by putting a directory in the place of the descriptor file.
     archiving.one("stop", "autoadmin-a")
     highest = max(r["gid"] for r in archiving.partitions())
     blocked = [archiving.data / node / f"replica-{gid:016x}.desc.new"
@@ -101,7 +101,7 @@ def test_a_split_and_a_deletion_that_the_survivor_missed_are_completed(archiving
     assert done.returncode == 0, done.stdout + done.stderr
     wait_for("the split is done", 60, lambda: sum(r["table"] == "split" and r["gid"] != parent for r in leaders(archiving)) == 2)
     goals = {r["gid"]: r["commit"] for r in leaders(archiving) if r["gid"] in (1, parent)}
-    wait_for("the archive has it", 60, lambda: all(r["archived"] >= goals.get(r["gid"], 0) for r in leaders(archiving)))
+    wait_for("the split is archived", 60, lambda: all(r["archived"] >= goals.get(r["gid"], 0) for r in leaders(archiving)))
     assert tables(archiving)["deleted"] == "DELETING"
 
     lose_two_disks_and_recover(archiving)

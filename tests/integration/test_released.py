@@ -1,4 +1,4 @@
-"""Data that released versions left opens whole, at other addresses than it was written at; what they offered is still there."""
+"""Data written by released versions opens intact, even at other addresses, and the released interface still exists."""
 import datetime
 import hashlib
 import json
@@ -20,7 +20,7 @@ COMMITS = sorted(p.parent.name for p in RELEASED.glob("*/data.tar.zst"))
 
 
 def plain(value):
-    """As JSON, sets in one order."""
+    """Return the value as JSON, with sets sorted."""
     if isinstance(value, bytes):
         return value.hex()
     if isinstance(value, list):
@@ -31,7 +31,7 @@ def plain(value):
 
 
 def content(db, name):
-    """Number of items and their checksum; name: TABLE or TABLE/INDEX."""
+    """Return the number of items and their checksum. `name` is TABLE or TABLE/INDEX."""
     table, _, index = name.partition("/")
     description = db.describe_table(TableName=table)["Table"]
     is_global = index in [i["IndexName"] for i in description.get("GlobalSecondaryIndexes", [])]
@@ -63,8 +63,8 @@ def check_backups(db, backups, prefix):
 
 
 @pytest.mark.parametrize("commit", COMMITS)
-def test_data_opens_whole(commit, tmp_path):
-    """At the format level of the release, and again after `tercet upgrade finalize` and a restart."""
+def test_released_data_opens_intact(commit, tmp_path):
+    """Check the data at the release's format level, and again after `tercet upgrade finalize` and a restart."""
     tables, backups = unpack(commit, tmp_path)
     cluster = Cluster(tmp_path, free_base())
     assert f"port = {cluster.port}\n" not in (tmp_path / "cluster.conf").read_text()
@@ -74,7 +74,7 @@ def test_data_opens_whole(commit, tmp_path):
             cluster.up()
             db = cluster.client()
             for name, expected in tables.items():
-                wait_for(f"{name} holds what it held", 20, lambda d=db, n=name, e=expected: content(d, n) == e)
+                wait_for(f"{name} has the expected content", 20, lambda d=db, n=name, e=expected: content(d, n) == e)
             check_backups(db, backups, phase)
             db.put_item(TableName="orders", Item={**key, "state": {"S": "new"}, "day": {"S": "2027-01-01"}})
             db.delete_item(TableName="orders", Key=key)
@@ -111,13 +111,13 @@ def test_backups_restore_years_later(tmp_path, monkeypatch):
 
 
 def sections(commit):
-    """{"tercet-memds --list-options": lines}"""
+    """Return the released output lines of each command, keyed by command, such as "tercet-memds --list-options"."""
     parts = re.split(r"^## (.*)\n", (RELEASED / commit / "interface.txt").read_text(), flags=re.M)
     return {command: text.splitlines() for command, text in zip(parts[1::2], parts[2::2])}
 
 
 def rows(lines):
-    """{name: {column: cell}} of a table with tabs."""
+    """Parse a tab-separated table into {name: {column: cell}}."""
     head = lines[0].split("\t")
     return {line.split("\t")[0]: dict(zip(head, line.split("\t"))) for line in lines[1:]}
 
@@ -127,7 +127,7 @@ def amount(text):
 
 
 @pytest.mark.parametrize("commit", COMMITS)
-def test_interface_stays(commit):
+def test_the_released_interface_still_exists(commit):
     missing = []
     for command, lines in sections(commit).items():
         now = subprocess.run([BIN / command.split()[0], *command.split()[1:]], capture_output=True, text=True).stdout
@@ -139,7 +139,7 @@ def test_interface_stays(commit):
         for name, was in old.items():
             same = ("type",) if "type" in was else ("kind", "unit", "labels")
             fits = name in new and all(new[name][c] == was[c] for c in same)
-            if fits and "type" in was:  # what was accepted is accepted
+            if fits and "type" in was:  # values that the release accepted must still be accepted
                 fits = amount(new[name]["min"]) <= amount(was["min"]) and amount(new[name]["max"]) >= amount(was["max"])
             missing += [] if fits else [f"{command}: {name}"]
     assert not missing

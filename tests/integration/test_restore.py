@@ -1,4 +1,4 @@
-"""Tables as they were: restored to a moment and from backups, out of the archive."""
+"""Tables are restored from the archive, to a point in time or from a backup."""
 import datetime
 
 import pytest
@@ -20,7 +20,7 @@ def put(db, table, ids, **more):
 
 
 def gap():
-    """A whole second with nothing written around it."""
+    """Return a time on a whole second, with no writes by this thread shortly before or after it."""
     return datetime.datetime.fromtimestamp(wait_past_next_second(), datetime.UTC)
 
 
@@ -34,7 +34,7 @@ def latest(db, table):
         "LatestRestorableDateTime"]
 
 
-def test_any_moment_comes_back(db):
+def test_any_point_in_time_is_restored(db):
     table = make_table(db, "moments")
     switch(db, table, True)
     put(db, table, range(60))
@@ -47,7 +47,7 @@ def test_any_moment_comes_back(db):
     second = gap()
     then = scan(db, table)
     put(db, table, range(200), v={"S": "newest"})
-    wait_for("the moment can be restored", 20, lambda: latest(db, table) >= second)
+    wait_for("the time is restorable", 20, lambda: latest(db, table) >= second)
     db.restore_table_to_point_in_time(SourceTableName=table, TargetTableName=f"{table}-1", RestoreDateTime=first)
     db.restore_table_to_point_in_time(SourceTableName=table, TargetTableName=f"{table}-2", RestoreDateTime=second)
     assert restored(db, f"{table}-1") == {f"k{n}": {"pk": {"S": f"k{n}"}, "n": {"N": str(n)}} for n in range(60)}
@@ -59,7 +59,7 @@ def test_a_backup_outlives_its_table(db):
     table = make_table(db, "backed-up")
     put(db, table, range(50))
     arn = db.create_backup(TableName=table, BackupName="before")["BackupDetails"]["BackupArn"]
-    put(db, table, range(50, 100))  # what begins after the answer is not in it
+    put(db, table, range(50, 100))  # writes that start after the response are not in the backup
     wait_for("the backup is available", 30,
              lambda: db.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
     db.delete_table(TableName=table)
@@ -92,12 +92,12 @@ def test_an_export_is_imported(cluster, db):
             "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}, {"AttributeName": "sk", "KeyType": "RANGE"}]})["ImportTableDescription"]
     done = ended(db.describe_import, "ImportTableDescription", ImportArn=started["ImportArn"])
     assert (done["ImportStatus"], done["ImportedItemCount"], done["ErrorCount"]) == ("COMPLETED", 100, 0), done
-    for router in (0, 1):  # it serves from then on, whoever is asked
+    for router in (0, 1):  # the table must be usable immediately through either router
         assert {int(i["sk"]["N"]): i for i in cluster.client(router).scan(TableName="imported")["Items"]} == items
 
 
-def test_an_import_does_not_come_again(cluster, db):
-    """A backup daemon that dies when the table serves already tells the end later, and writes over nothing."""
+def test_a_finished_import_is_not_repeated(cluster, db):
+    """If the backup daemon dies after the table became ACTIVE, it later records the end of the import without overwriting any item."""
     folder = cluster.data / "scrubber-a" / "buckets" / "again"
     folder.mkdir(parents=True)
     (folder / "list.csv").write_text("pk;n\na;1\n;2\nb;3\n")
@@ -114,8 +114,8 @@ def test_an_import_does_not_come_again(cluster, db):
     assert {i["n"]["S"] for i in scan(db, "t-again").values()} == {"mine", "3"}
 
 
-def test_buckets_with_nothing_in_them(cluster, db):
-    """An empty one makes an empty table; where there is none, or no such prefix, the table is gone once the import has failed."""
+def test_imports_from_empty_or_missing_buckets(cluster, db):
+    """An empty bucket produces an empty table. If the bucket or the prefix does not exist, the import fails and the table is deleted."""
     (cluster.data / "scrubber-a" / "buckets" / "nothing").mkdir(parents=True)
     for bucket, prefix, code in (("nothing", "", None), ("nothing", "june/", "S3NoSuchKey"), ("nowhere", "", "S3NoSuchBucket")):
         name = f"t-{bucket}-{prefix[:4]}"
@@ -146,8 +146,8 @@ def test_a_backup_is_restored_to_one_table_at_a_time(db, table):
     db.delete_backup(BackupArn=arn)
 
 
-def test_a_deleted_table_comes_back(db, table):
-    """With what was written right before."""
+def test_a_deleted_table_is_restored(db, table):
+    """The restored table includes the writes made just before the deletion."""
     switch(db, table, True)
     for i in range(20):
         db.put_item(TableName=table, Item={"pk": {"S": str(i)}, "sk": {"S": "last"}})
@@ -160,7 +160,7 @@ def test_a_deleted_table_comes_back(db, table):
 
 
 def reshape(cluster, table):
-    """Split the table's group; the next time, merge what came of it."""
+    """Split the table's group if it has one, and otherwise merge its two groups."""
     group, = leaves(cluster, table)
     split(cluster, group)
     wait_for("two groups", 30, lambda: len(leaves(cluster, table)) == 2 and settled(cluster, table))
@@ -170,8 +170,8 @@ def reshape(cluster, table):
     yield
 
 
-def test_moments_before_and_after_splits_and_merges(cluster, db):
-    """And the table as it was when it was deleted."""
+def test_restore_points_before_and_after_splits_and_merges(cluster, db):
+    """Also restore the table as it was when it was deleted."""
     table = make_table(db, "reshaped")
     switch(db, table, True)
     shapes, moments = reshape(cluster, table), []
@@ -180,7 +180,7 @@ def test_moments_before_and_after_splits_and_merges(cluster, db):
         moments.append((gap(), scan(db, table)))
         if step < 2:
             next(shapes)
-    wait_for("the moment can be restored", 20, lambda: latest(db, table) >= moments[-1][0])
+    wait_for("the time is restorable", 20, lambda: latest(db, table) >= moments[-1][0])
     for step, (at, _) in enumerate(moments):
         db.restore_table_to_point_in_time(SourceTableName=table, TargetTableName=f"{table}-{step}", RestoreDateTime=at)
     for step, (_, items) in enumerate(moments):
@@ -208,7 +208,7 @@ LOCAL = index("local", [PK, V])
 
 @pytest.fixture(scope="module")
 def backup(cluster):
-    """Of a table that has every setting."""
+    """A backup of a table that uses every setting."""
     db, table = cluster.client(), "settings"
     attributes = [{"AttributeName": name, "AttributeType": "S"} for name in ("pk", "sk", "v")]
     db.create_table(TableName=table, AttributeDefinitions=attributes, KeySchema=[PK, SK], BillingMode="PAY_PER_REQUEST",
@@ -234,7 +234,7 @@ def query(db, table, index, key, value):
 
 
 def test_what_a_restored_table_keeps(db, backup):
-    """Keys, indexes and billing. Not expiry, tags, recovery, class and protection."""
+    """Keys, indexes and billing mode are restored. TTL, tags, point-in-time recovery, table class and deletion protection are not."""
     source = db.describe_table(TableName="settings")["Table"]
     assert source["TableClassSummary"] and source["DeletionProtectionEnabled"]
     db.restore_table_from_backup(BackupArn=backup, TargetTableName="kept")
@@ -251,7 +251,7 @@ def test_what_a_restored_table_keeps(db, backup):
     assert query(db, "kept", "local", "pk", "k1") == [f"{n:02}" for n in range(1, 30, 3)]
 
 
-def test_a_restored_table_has_other_settings(db, backup):
+def test_a_restore_can_override_settings(db, backup):
     units = {"ReadCapacityUnits": 3, "WriteCapacityUnits": 4}
     restore = db.restore_table_from_backup
     wrong = "One or more parameter values were invalid: "
@@ -266,7 +266,7 @@ def test_a_restored_table_has_other_settings(db, backup):
         refused(restore, "ValidationException", wrong + text, **wanted, **more)
     restore(**wanted, BillingModeOverride="PROVISIONED", ProvisionedThroughputOverride=units, LocalSecondaryIndexOverride=[],
             GlobalSecondaryIndexOverride=[{**BY_V, "ProvisionedThroughput": {"ReadCapacityUnits": 1, "WriteCapacityUnits": 2}}])
-    wait_for("it is ACTIVE", 60, lambda: db.describe_table(TableName="other-settings")["Table"]["TableStatus"] == "ACTIVE")
+    wait_for("the table is ACTIVE", 60, lambda: db.describe_table(TableName="other-settings")["Table"]["TableStatus"] == "ACTIVE")
     made = db.describe_table(TableName="other-settings")["Table"]
     assert indexes(made) == ["by-v"]
     assert [[t["ProvisionedThroughput"][f"{k}CapacityUnits"] for k in ("Read", "Write")] for t in (made, *made["GlobalSecondaryIndexes"])] == [[3, 4], [1, 2]]

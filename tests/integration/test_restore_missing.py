@@ -1,4 +1,4 @@
-"""`tercet restore` from copies of one archive: with groups whose history is missing, and the times that it sets."""
+"""`tercet restore` on copies of one archive: how it handles groups whose history is missing, and which timestamps it sets."""
 import shutil
 import time
 
@@ -9,7 +9,7 @@ from test_disaster import complete_ms
 
 
 class Lost:
-    """A stopped cluster with a complete archive; groups: {table: its newest group}."""
+    """A stopped cluster with a complete archive. `groups` maps each table to its newest group."""
 
     def __init__(self, cluster, groups):
         self.cluster, self.groups = cluster, groups

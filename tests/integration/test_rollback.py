@@ -15,7 +15,7 @@ TABLE = "ledger"
 def archiving(request):
     for cluster in start(request, env={"TERCET_SEGMENT_AGE_MS": "300"}):
         make_table(cluster.client(), TABLE)
-        make_table(cluster.client(), "idle")  # no evidence about its group is in the archive
+        make_table(cluster.client(), "idle")  # the archive has no evidence about this table's group
         cluster.settle()
         yield cluster
 
@@ -93,7 +93,7 @@ def test_an_old_copy_does_not_vote_and_is_replaced(archiving):
     assert "old copy" in (archiving.data / "log" / "storage-b.log").read_text()
 
     launch(archiving, "storage-c")
-    assert wait_for("the table answers", 60, lambda: stored(archiving)) == keys
+    assert wait_for("the table is readable", 60, lambda: stored(archiving)) == keys
     wait_until_healed(archiving)
     assert all(r["rid"] != replica_ids[r["gid"]] for r in archiving.status("storage-b")["replicas"] if r["table"] == TABLE)
 
@@ -118,8 +118,8 @@ def test_late_evidence_keeps_the_only_copy(archiving):
     def recovered():
         plan = json.loads(archiving.tercet(*recover, check=False).stdout)
         return plan["possible"] and archiving.tercet(*recover, "--apply", plan["plan"], check=False).returncode == 0
-    wait_for("A goes on alone", 60, recovered, interval=0.5)
-    assert wait_for("the table answers", 60, lambda: stored(archiving)) == keys
+    wait_for("A has recovered without the others", 60, recovered, interval=0.5)
+    assert wait_for("the table is readable", 60, lambda: stored(archiving)) == keys
     for node in ("storage-b", "storage-c"):
         shutil.rmtree(archiving.data / node)
         archiving.one("start", node)
@@ -142,7 +142,7 @@ def test_keeping_the_other_side_skips_ids(archiving):
     first = recover("--accept-rollback", "storage-c")["next_id"]
     assert first > time.time()
 
-    # The distance depends on the time, so that two recoveries from one copy continue at different ids.
+    # The number of skipped IDs depends on the time, so that two recoveries from one copy continue at different IDs.
     began, skipped = int(time.time()), 1 << 20
     distance = recover("--skip-ids")["next_id"] - first
     assert distance in {skipped + now % skipped for now in range(began, int(time.time()) + 1)}
@@ -179,7 +179,7 @@ def test_the_archive_does_not_replace_the_side_that_is_kept(archiving, other_wri
              lambda: any("other side" in g["why_not"] for g in plan()["groups"] if g["table"] == TABLE))
     committed = {r["gid"]: r["commit"] for r in archiving.status("storage-a")["replicas"]}
     archiving.tercet(*recover, "--without-archive", "--apply", plan("--without-archive")["plan"])
-    assert wait_for("the table answers", 60, lambda: stored(archiving)) == keys
+    assert wait_for("the table is readable", 60, lambda: stored(archiving)) == keys
     wait_for("the archive of every group continues the log of A", 60,
              lambda: all(r["archived"] > committed[r["gid"]] for r in archiving.status("storage-a")["replicas"]))
 

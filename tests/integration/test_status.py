@@ -63,7 +63,7 @@ def test_a_healthy_cluster_is_found_without_options(cluster):
     assert partial.returncode == 1 and "only storage nodes were checked" in partial.stdout
 
 
-def test_settings_that_are_not_in_force_are_reported(cluster, config):
+def test_settings_that_are_not_in_effect_are_reported(cluster, config):
     def pending():
         return [w["text"] for w in json.loads(cluster.tercet("status", "--json", check=False).stdout)["warnings"] if "in effect" in w["text"]]
     assert not pending()
@@ -95,7 +95,7 @@ def test_exports_and_imports_cannot_reach_the_archive_or_unlisted_buckets(cluste
     assert export(BUCKET, "demonstration") == "COMPLETED"
 
 
-def test_it_is_not_green_while_the_object_store_rejects_writes(cluster, s3):
+def test_status_fails_while_the_object_store_rejects_writes(cluster, s3):
     wait_until_healthy(cluster)
     s3.store.plan.active = True
     try:

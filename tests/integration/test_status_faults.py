@@ -1,4 +1,4 @@
-"""`tercet status` names real faults. The faults that other tests cause anyway are checked there, with Cluster.expect_alerts."""
+"""`tercet status` reports real faults. Faults that other tests already cause are checked in those tests, with Cluster.expect_alerts."""
 import contextlib
 import os
 import pathlib
@@ -50,14 +50,14 @@ def restart(cluster, node, **variables):
 
 
 def take_control(cluster, node, **variables):
-    """Restart the daemon with a library that makes its disk slow or failing, and its clocks wrong."""
+    """Restart the daemon with a preloaded library that can slow down or fail its disk and skew its clocks."""
     control = Control(cluster.data / f"{node}.control")
     restart(cluster, node, LD_PRELOAD=str(BIN.parent / "chaos/chaos_shim.so"), TERCET_CHAOS_CONTROL=str(control.path), **variables)
     return control
 
 
 def kill_all(cluster):
-    """Storage nodes that lack their peers take long to stop."""
+    """Kill all daemons, because storage nodes take a long time to stop gracefully without their peers."""
     cluster.kill(*(d["node"] for d in cluster.ps()))
 
 
@@ -78,7 +78,7 @@ def test_faults_of_a_machine(cluster, tmp_path):
                         "-days", str(days), "-keyout", tmp_path / "key", "-out", tmp_path / "cert"], check=True, capture_output=True)
         restart(cluster, "router-b", TERCET_HTTPS_CERT=str(tmp_path / "cert"), TERCET_HTTPS_KEY=str(tmp_path / "key"))
         expect()
-    cluster.expect_alerts("TercetCanaryFails")  # they do not speak HTTPS
+    cluster.expect_alerts("TercetCanaryFails")  # the canaries do not use HTTPS
 
     control = take_control(cluster, "storage-b")
     control.step("realtime", HOUR_NS)
@@ -93,7 +93,7 @@ def test_faults_of_a_machine(cluster, tmp_path):
     control = take_control(cluster, "storage-c")
     for _ in range(8):  # the write that records the failure may fail too
         control.fail("write", 0.1)
-        wait_for("the node ends", 60, lambda: not next(d for d in cluster.ps() if d["node"] == "storage-c")["running"])
+        wait_for("the node exits", 60, lambda: not next(d for d in cluster.ps() if d["node"] == "storage-c")["running"])
         control.heal_disk()
         control = take_control(cluster, "storage-c")
         if poll(3, lambda: cluster.metrics("storage-c").get("tercet_storage_disk_errors_day")):
@@ -153,7 +153,7 @@ def test_a_stopped_archive(cluster):
     def advance_clock():
         backup.step("monotonic", HOUR_NS // 60)
         return cluster.metrics("backup-a")["tercet_backup_job_stalled_seconds"] > 1000
-    wait_for("the job has been failing for long", 60, advance_clock, interval=0.3)
+    wait_for("the job is reported as stalled", 60, advance_clock, interval=0.3)
     cluster.expect_alerts("TercetJobStalled")
     with contextlib.suppress(ClientError):
         for n in range(400):
@@ -184,9 +184,9 @@ def test_verification_that_fails_or_falls_behind(cluster):
     cluster.kill("storage-c")
     wait_for("a check has not run", 60, lambda: cluster.metrics("scrubber-a")["tercet_scrubber_groups_not_run"] > 0)
     pid = cluster.pid("scrubber-a")
-    for _ in range(600):  # the daemon notes its counters every ten seconds, and keeps them for 70 minutes
+    for _ in range(600):  # the daemon samples its counters every ten seconds and keeps 70 minutes of samples
         scrubber.step("monotonic", 10 * 10**9)
-        os.kill(pid, signal.SIGHUP)  # it wakes up and looks at its clock
+        os.kill(pid, signal.SIGHUP)  # wakes the daemon so that it reads its clock
         time.sleep(0.01)
     cluster.expect_alerts("TercetScrubNotRun")
 
@@ -237,7 +237,7 @@ def test_an_overloaded_node(cluster):
     assert not any("the disk is slow" in (cluster.data / f"log/{node}.log").read_text() for node in cluster.nodes("storage"))
 
 
-def test_a_transaction_whose_home_has_no_leader(six_nodes):
+def test_a_transaction_whose_primary_partition_has_no_leader(six_nodes):
     cluster, db = six_nodes, six_nodes.client(1, retries={"total_max_attempts": 1}, max_pool_connections=32)
     cluster.settle()
     home, other = make_table(db, "home"), make_table(db, "other")
@@ -264,7 +264,7 @@ def test_a_transaction_whose_home_has_no_leader(six_nodes):
         for n in range(32):
             pool.submit(write_until_it_fails, str(n))
         try:
-            wait_for("transactions are under way", 30, lambda: len(done) > 100)
+            wait_for("transactions are in progress", 30, lambda: len(done) > 100)
         finally:
             for pid in victims:
                 os.kill(pid, signal.SIGKILL)

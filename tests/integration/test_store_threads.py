@@ -1,4 +1,4 @@
-"""Several stores in each storage process: nodes of their own to the cluster, one daemon to the operator."""
+"""Several stores in one storage process. The cluster treats each store as a node, while the operator sees one daemon."""
 import json
 
 import pytest
@@ -19,7 +19,7 @@ def keys(db, table):
 
 
 def replicas(cluster, node):
-    """How many each of the daemon's stores has."""
+    """Return the number of replicas in each store of the daemon."""
     return [len(store["replicas"]) for store in cluster.status(node)["stores"]]
 
 
@@ -33,16 +33,16 @@ def test_stores_share_a_process(two_stores):
 
     nodes = json.loads(cluster.tercet("nodes", "--json", "--data", cluster.data).stdout)
     assert {n["node"] for n in nodes} >= {f"storage-{z}{s}" for z in "abc" for s in ("", ".2")}
-    for i in range(20):  # the first ones may come before the second stores are known
+    for i in range(20):  # the first tables may be created before the second stores have registered
         if all(all(replicas(cluster, node)) for node in cluster.nodes("storage")):
             break
         make_table(db, f"more-{i}")
     for node in cluster.nodes("storage"):
-        assert all(replicas(cluster, node)), "both stores take groups"
-        wait_for("the sum as one metric", 10, lambda n=node: cluster.metrics(n)["tercet_storage_replicas"] == sum(replicas(cluster, n)))
+        assert all(replicas(cluster, node)), "every store must have replicas"
+        wait_for("the metric is the sum over the stores", 10, lambda n=node: cluster.metrics(n)["tercet_storage_replicas"] == sum(replicas(cluster, n)))
 
     cluster.kill("storage-b")
-    assert keys(db, table) == written, "two of three copies serve"
+    assert keys(db, table) == written, "two of three replicas must be enough to serve"
     cluster.one("start", "storage-b")
     cluster.down()
     refused = cluster.tercet("local", "up", "--store-threads", "1", "--data", cluster.data, check=False)

@@ -1,4 +1,4 @@
-"""`tercet export` and `tercet import`: what goes out comes in again, after stops too, and in the real service's own layout."""
+"""`tercet export` and `tercet import`: round trips, resuming after an interruption, and DynamoDB's own export layout."""
 import base64
 import csv
 import gzip
@@ -33,14 +33,14 @@ def put_all(db, table, items):
 
 
 def equal(items):
-    """Sets in one order."""
+    """Normalize items for comparison by sorting their sets."""
     return json.dumps([{name: {t: sorted(map(str, v)) if t in ("SS", "NS", "BS") else str(v) for t, v in value.items()}
                         for name, value in sorted(item.items())} for item in items])
 
 
 @pytest.fixture
 def run(cluster, tmp_path):
-    """A command in a scratch folder; its state and bad rows go there."""
+    """Run a command in a scratch directory, which receives its state file and rejected rows."""
     env = {**os.environ, "AWS_ENDPOINT_URL": cluster.endpoints[0], "TERCET_S3_KEY_ID": KEY_ID, "TERCET_S3_SECRET": SECRET}
     env.pop("AWS_ENDPOINT_URL_S3", None)
 
@@ -54,7 +54,7 @@ def run(cluster, tmp_path):
     return command
 
 
-def test_out_deleted_and_in_again(db, table, run, tmp_path):
+def test_export_delete_and_import(db, table, run, tmp_path):
     put_all(db, table, ITEMS)
     before = equal(scan(db, table))
     assert "3,003 items" in run("export", table, "--to", "out")
@@ -62,11 +62,11 @@ def test_out_deleted_and_in_again(db, table, run, tmp_path):
     db.get_waiter("table_not_exists").wait(TableName=table, WaiterConfig={"Delay": 1})
     assert "3,003 rows" in run("import", "out", "--table", table, "--create", "pk:S,sk:S")
     assert equal(scan(db, table)) == before
-    assert sorted(p.name for p in tmp_path.iterdir()) == ["out"], "no state is left, no bad rows"
+    assert sorted(p.name for p in tmp_path.iterdir()) == ["out"], "a state file or a file of rejected rows was left behind"
     manifest, = tmp_path.glob("out/AWSDynamoDB/*/manifest-summary.json")
     summary = json.loads(manifest.read_text())
     assert summary["itemCount"] == 3003 and summary["tableArn"].endswith(table)
-    # A key that the table has already is written over; nothing is doubled.
+    # Importing again overwrites the existing keys and creates no duplicates.
     for compression in ("zstd", "none"):
         run("export", table, "--to", compression, "--compress", compression)
         run("import", compression, "--table", table)
@@ -82,10 +82,10 @@ def test_csv(db, table, run, tmp_path):
         rows = list(csv.DictReader(f))
     assert len(rows) == 40 and list(rows[0]) == ["pk", "sk", "n", "name"] and rows[0]["name"] == "Müller; x"
     run("import", file, "--table", "t-csv-copy", "--create", "pk:S,sk:S")
-    assert scan(db, "t-csv-copy") == [{**i, "n": {"S": i["n"]["N"]}} for i in scan(db, table)], "all but keys become strings"
+    assert scan(db, "t-csv-copy") == [{**i, "n": {"S": i["n"]["N"]}} for i in scan(db, table)], "all attributes except keys must become strings"
 
 
-def test_bad_rows_are_told_and_good_ones_kept(db, run, tmp_path):
+def test_bad_rows_are_reported_and_good_rows_imported(db, run, tmp_path):
     (tmp_path / "list.csv").write_bytes("Stock 2024\r\nid;count;where\r\na;1;Köln\r\nb;x;\r\n;2;\r\nc;3\r\nc;4;last\r\nc;5;wins\r\n".encode("cp1252"))
     said = run("import", "list.csv", "--table", "t-bad-rows", "--create", "id:S,count:N", status=1)
     assert "list.csv, line 2: using this line as the header" in said and "separated by ;" in said and "Windows-1252" in said
@@ -95,7 +95,7 @@ def test_bad_rows_are_told_and_good_ones_kept(db, run, tmp_path):
     assert '"x" is not a valid number' in bad[0]["cause"] and "Missing the key id" in bad[1]["cause"] and "2 cells" in bad[2]["cause"]
     got = db.scan(TableName="t-bad-rows")["Items"]
     assert {(i["id"]["S"], i["count"]["N"], i["where"]["S"]) for i in got} == {("a", "1", "Köln"), ("c", "4", "last"), ("c", "5", "wins")}
-    # What only the API knows: it refuses a batch for one item, whose key of an index is too long.
+    # Only the server detects this error: it rejects a batch because one item's index key is too long.
     key = {"KeySchema": [{"AttributeName": "city", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
     db.create_table(TableName="t-indexed", BillingMode="PAY_PER_REQUEST", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
                     AttributeDefinitions=[{"AttributeName": n, "AttributeType": "S"} for n in ("pk", "city")],
@@ -109,7 +109,7 @@ def test_bad_rows_are_told_and_good_ones_kept(db, run, tmp_path):
 
 
 def write_dump(folder, incremental=False):
-    """An export as the real service leaves it in a bucket, copied here: keys still name the bucket's folders."""
+    """Write a local copy of an export as DynamoDB stores it. The manifests still refer to the paths in the bucket."""
     ident, prefix = "01693685827463-2d8752fd", "backups/2024"
     data = folder / "AWSDynamoDB" / ("data" if incremental else f"{ident}/data")
     data.mkdir(parents=True)
@@ -134,13 +134,13 @@ def write_dump(folder, incremental=False):
 
 
 def change(i):
-    """Of an incremental export: even ones are put, odd ones deleted."""
+    """Return a record of an incremental export: a put for even i, and a deletion for odd i."""
     keys = {"pk": {"S": str(i)}}
     images = {"OldImage": {**keys, "n": {"N": str(i)}}, **({} if i % 2 else {"NewImage": {**keys, "n": {"N": str(i * 100)}}})}
     return {"Metadata": {"WriteTimestampMicros": {"N": "1680109764000000"}}, "Keys": keys, **images}
 
 
-def test_dumps_of_the_real_service(db, run, tmp_path):
+def test_exports_made_by_dynamodb(db, run, tmp_path):
     home = write_dump(tmp_path / "dump")
     table = make_table(db, "t-dump")
     everything = [(str(i), str(i)) for i in range(8)]
@@ -154,7 +154,7 @@ def test_dumps_of_the_real_service(db, run, tmp_path):
     later = write_dump(tmp_path / "later", incremental=True)
     run("import", tmp_path / "later", "--table", table)
     assert [(i["pk"]["S"], i["n"]["N"]) for i in scan(db, table)] == [(str(i), str(i * 100)) for i in range(0, 8, 2)]
-    # A file that was cut off on its way: what it still has is taken, and it is told.
+    # The readable part of a truncated file is imported, and the truncation is reported.
     file = later.parent / "data" / "asdl123dasas.json.gz"
     file.write_bytes(file.read_bytes()[:-10])
     run("import", file, "--table", table, status=1)
@@ -178,7 +178,7 @@ ROWS = 120_000
 
 @pytest.fixture(scope="module")
 def many(tmp_path_factory):
-    """A folder of three files; each thousandth row is bad."""
+    """A directory of three files in which every thousandth row is invalid."""
     folder = tmp_path_factory.mktemp("many")
     for n in range(3):
         with gzip.open(folder / f"{n}.json.gz", "wt", compresslevel=1) as f:
@@ -187,16 +187,16 @@ def many(tmp_path_factory):
     return folder
 
 
-def test_killed_and_gone_on(db, run, tmp_path, many):
-    """Neither loses nor doubles anything: of the import by its marks, of the export by its pages."""
+def test_killed_transfers_resume(db, run, tmp_path, many):
+    """No row is lost or duplicated. An import resumes from its saved positions, and an export from its last saved page."""
     table = make_table(db, "t-killed")
     state = tmp_path / "t-killed.import-state.json"
     for least, sig in ((1000, signal.SIGKILL), (ROWS // 3 + 1000, signal.SIGTERM)):
         process = run.start("import", many, "--table", table)
-        wait_for("rows that are done for good", 60, lambda: state_of(state).get("rows", 0) > least)  # noqa: B023
+        wait_for("the import to save more progress", 60, lambda: state_of(state).get("rows", 0) > least)  # noqa: B023
         process.send_signal(sig)
         process.wait()
-        assert least < state_of(state)["rows"] < ROWS, "it was too quick to be stopped"
+        assert least < state_of(state)["rows"] < ROWS, "the import finished before it could be interrupted"
     said = run("import", many, "--table", table, status=1)
     assert "resuming after" in said and f"{ROWS - ROWS // 1000:,} rows into" in said
     with open(tmp_path / "t-killed.bad-rows.csv", newline="") as f:

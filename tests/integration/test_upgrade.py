@@ -1,4 +1,4 @@
-"""`tercet upgrade run`: a cluster serves while its programs are replaced, and gets the old ones back when the new ones are worse."""
+"""`tercet upgrade run` replaces the programs while the cluster serves, and rolls back if the new programs are faulty."""
 import pathlib
 import re
 import sys
@@ -15,7 +15,7 @@ PRELOADED = BIN.parent / "chaos"
 
 
 def programs(folder, **broken):
-    """The programs of this build in another folder; those named are started with a library before them, or are another program."""
+    """Make this build's programs available in another directory. Those in `broken` get a preloaded library or are replaced by another program."""
     folder.mkdir()
     for program in BIN.glob("tercet*"):
         if "sim" not in program.name:
@@ -29,7 +29,7 @@ def programs(folder, **broken):
 
 
 def folders(cluster):
-    """Where the daemons' programs were started from."""
+    """Return the directories from which the running daemons were started."""
     return {d["node"]: pathlib.Path(pathlib.Path(f"/proc/{d['pid']}/cmdline").read_text().split("\0")[0]).parent for d in cluster.ps()}
 
 
@@ -38,7 +38,7 @@ def upgrade(cluster, *args, watch=1):
 
 
 class Writer(threading.Thread):
-    """An application with its SDK's usual retries: what it loses or is refused, users lose."""
+    """An application with the SDK's default retries. Any error or lost write that it sees would be visible to users."""
 
     def __init__(self, cluster):
         super().__init__()
@@ -87,9 +87,10 @@ def ending(_):
 
 
 @pytest.mark.parametrize("how", [slow, wrong, ending])
-def test_a_broken_version_is_taken_back(own_cluster, tmp_path, how):
+def test_a_broken_version_is_rolled_back(own_cluster, tmp_path, how):
     broken, why = how(tmp_path)
     before = folders(own_cluster)
-    done = upgrade(own_cluster, "--to", str(programs(tmp_path / "new", **broken)), "--only", ",".join(broken), watch=3)  # some dozen answers of the canaries
+    # Long enough for a few dozen canary probes.
+    done = upgrade(own_cluster, "--to", str(programs(tmp_path / "new", **broken)), "--only", ",".join(broken), watch=3)
     assert why in done and "The cluster runs its old version again" in done, done
     assert folders(own_cluster) == before

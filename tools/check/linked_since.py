@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Unit tests whose programs were linked after a file was written, as a regular expression for `ctest -R`; nothing: there are none.
+"""Print a `ctest -R` regular expression for the unit tests that were linked after FILE was written. Print nothing if there are none.
 
-Usage: tools/check/linked_since.py BUILD_DIR FILE      all of them if FILE does not exist
+Usage: tools/check/linked_since.py BUILD_DIR FILE      selects all tests if FILE does not exist
 """
 import json
 import os

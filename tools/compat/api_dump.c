@@ -1,4 +1,4 @@
-/* Prints the router's operation and parameter tables, one row a line, for compat.py: tab-separated
+/* Prints the router's operation and parameter tables, for compat.py, as tab-separated lines:
  * "op NAME built|unbuilt" and "row PATH KIND FLAGS MIN MAX ENUM-NAMES SHAPE". */
 #include "router/api/api_unbuilt.h"
 

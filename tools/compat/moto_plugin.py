@@ -1,6 +1,6 @@
-"""For pytest: moto's tests of DynamoDB ask Tercet instead of moto (see moto_suite.py).
+"""A pytest plugin that sends the requests of moto's DynamoDB tests to Tercet instead of moto (see moto_suite.py).
 
-They expect that a table, an index or a backup is there as soon as it was asked for, so this waits for them.
+Those tests expect a table, an index or a backup to be ready as soon as it is requested, so the plugin waits for it.
 """
 import time
 from typing import Any
@@ -12,7 +12,7 @@ CALL = botocore.client.BaseClient._make_api_call
 
 
 class Nothing:
-    """Stands where the tests turn moto on."""
+    """A no-op replacement for the decorator that enables moto."""
 
     def __call__(self, test: Any = None, **_: Any) -> Any:
         return test or self

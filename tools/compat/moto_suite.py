@@ -1,4 +1,4 @@
-"""The tests of DynamoDB in moto's repository that its authors ran on the service itself (marked aws_verified).
+"""Run those of moto's DynamoDB tests that its authors have verified against DynamoDB (marked aws_verified).
 
 moto's own S3 server holds the buckets that tables are exported to and imported from.
 """
@@ -13,7 +13,7 @@ from collections.abc import Iterator
 
 S3_PORT = 14900
 S3 = f"http://127.0.0.1:{S3_PORT}"
-WITHOUT = ("statements", "resource_policy")  # PartiQL and policies are not built
+WITHOUT = ("statements", "resource_policy")  # Tercet does not implement PartiQL or resource policies
 
 
 def install(folder: pathlib.Path) -> None:
@@ -22,7 +22,7 @@ def install(folder: pathlib.Path) -> None:
 
 
 def start_s3(folder: pathlib.Path) -> subprocess.Popen[bytes]:
-    """To be stopped by the caller. Clusters that are started from now on use it."""
+    """Start moto's S3 server, which clusters started afterwards will use. The caller must stop it."""
     os.environ.update(TERCET_BUCKETS=f"s3:?endpoint={S3}", TERCET_S3_KEY_ID="moto", TERCET_S3_SECRET="moto")
     server = subprocess.Popen([folder / "venv/bin/moto_server", "-p", str(S3_PORT)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     for _ in range(100):
@@ -36,7 +36,7 @@ def start_s3(folder: pathlib.Path) -> subprocess.Popen[bytes]:
 
 
 def run(folder: pathlib.Path, env: dict[str, str], only: str) -> Iterator[tuple[str, str, str, str]]:
-    """(area, test, status, why) of every test."""
+    """Run the tests and yield (area, test, status, reason) for each."""
     out = folder / "results.xml"
     out.unlink(missing_ok=True)
     here = {**env, "AWS_ENDPOINT_URL": S3, "AWS_ENDPOINT_URL_DYNAMODB": env["DYNAMODB_ENDPOINT"], "AWS_DEFAULT_REGION": "us-east-1",

@@ -28,7 +28,7 @@ def tracked(*patterns: str) -> list[str]:
 
 
 def variants(path: str) -> list[str]:
-    """`a/{b,c}.h` is two paths."""
+    """Expand braces: `a/{b,c}.h` yields two paths."""
     found = re.search(r"\{([^{}]*)\}", path)
     if not found:
         return [path]

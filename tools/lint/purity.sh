@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Purity of lib/core by its symbols: what the core archives leave undefined must come from base, from
-# core itself or from this short list. Catches time, rand, malloc, getenv and every system call.
+# Checks that lib/core is pure. Every undefined symbol in the core archives must come from base, from core itself,
+# or from the short list below. This catches time, rand, malloc, getenv and every system call.
 # Usage: tools/lint/purity.sh BUILD_DIR   (a build without sanitizers)
 set -euo pipefail
 build=${1:?usage: purity.sh BUILD_DIR}

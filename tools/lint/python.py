@@ -44,7 +44,7 @@ def main() -> int:
     checks = [["ruff", "check", "-q", *new],
               ["mypy", "--strict", "--allow-untyped-calls", "--ignore-missing-imports", "--follow-imports=silent", "--no-error-summary",
                "--explicit-package-bases", *typed]]
-    neighbours = {str((ROOT / f).parent) for f in typed}  # scripts find modules of their own folder
+    neighbours = {str((ROOT / f).parent) for f in typed}  # scripts import modules from their own directory
     env = {**os.environ, "MYPYPATH": os.pathsep.join(sorted(neighbours))}
     return max(subprocess.run([str(TOOLS / "bin" / command), *rest], cwd=ROOT, env=env).returncode for command, *rest in checks)
 

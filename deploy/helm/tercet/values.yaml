@@ -36,7 +36,7 @@ service:
 #   nodeSelector     in addition to the zone's
 #   tolerations
 #   podAnnotations
-# `replicas` is the total. The pods are dealt to the zones in the order of `zones`.
+# `replicas` is the total. The pods are assigned to the zones round-robin, in the order of `zones`.
 
 storage:
   replicasPerZone: 1

@@ -1,7 +1,8 @@
-"""Accounts and what was read of them (load/bank.py): is there one order of all transfers and reads, within their times?
+"""Check that the transfers and reads of the bank workload (load/bank.py) have a serial order that is consistent with real time.
 
-Each account counts its moves. A read must show those that were answered before it began and that any earlier read saw, and none that
-began after it ended or were refused. Of two reads of all accounts one is nowhere behind the other, and all money together is none.
+Each account counts its updates, called moves. A read must include every move that was acknowledged before the read began or that an earlier read saw.
+It must not include a move that was rejected or that began after the read ended. Of any two reads of all accounts, one must be at least as recent as
+the other for every account, and the balances must add up to zero.
 """
 import bisect
 import heapq
@@ -16,7 +17,7 @@ def touched(record):
 
 
 def bounds(records):
-    """(times at which moves were answered, times at which possible ones began), both sorted, by account."""
+    """Return, by account, the sorted times at which moves were acknowledged and the sorted start times of moves that may have been applied."""
     answered, begun = {}, {}
     for r in records:
         if r[3] not in ("transfer", "touch") or r[7] not in ("ok", "unknown"):
@@ -31,14 +32,14 @@ def bounds(records):
 
 
 def seen_by(record):
-    """account -> moves"""
+    """Return {account: moves} as seen by a read."""
     return {record[4]: record[8][1]} if record[3] == "account" else {i: s[1] for i, s in enumerate(record[8])}
 
 
 def check(records):
     answered, begun = bounds(records)
     reads = sorted((r for r in records if r[3] in ("statement", "account") and r[7] == "ok"), key=lambda r: r[5])
-    known, returned = {}, []  # moves that earlier reads saw; reads by the time of their answer
+    known, returned = {}, []  # the moves that earlier reads saw, and the reads ordered by response time
     for number, r in enumerate(reads):
         while returned and returned[0][0] < r[5]:
             for account, moves in seen_by(reads[heapq.heappop(returned)[1]]).items():
@@ -56,7 +57,7 @@ def check_statements(statements):
     statements = sorted(statements, key=lambda r: sum(s[1] for s in r[8]))
     for r in statements:
         if sum(s[0] for s in r[8]) != 0:
-            return Verdict(False, f"the accounts together have {sum(s[0] for s in r[8])}", [r])
+            return Verdict(False, f"the balances do not add up to zero but to {sum(s[0] for s in r[8])}", [r])
     for a, b in zip(statements, statements[1:]):
         if any(x[1] > y[1] for x, y in zip(a[8], b[8])):
             return Verdict(False, "two reads of all accounts contradict each other", [a, b])

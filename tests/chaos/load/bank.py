@@ -1,14 +1,14 @@
-"""Money moves between accounts in two tables of several partitions, by transactions; all accounts of a branch, as many as one
-transaction may have, are read at one moment. Money stays in its branch.
+"""The bank workload: transactions move money between accounts in two tables of several partitions.
 
-Records have the table "bank" and the branch as their key.
-An account is written as [money, moves]: `moves` counts the writes to it, so that reads can be ordered.
+Money stays within a branch. A branch has as many accounts as fit in one transaction, so that all of them can be read atomically. History records have
+the table "bank" and the branch as their key. An account is recorded as [money, moves], where `moves` counts the writes to the account so that reads
+can be ordered.
 
   kind        argument               result if ok
   transfer    [from, to, amount]     null
-  touch       account                null; one more move, by a plain update
+  touch       account                null; a plain update that adds one move
   statement   null                   every account
-  account     account                it alone, by a strong read
+  account     account                that account, from a strongly consistent read
 """
 TABLES, BRANCHES, ACCOUNTS = ("bank-0", "bank-1"), ("north", "south"), 100
 

@@ -1,4 +1,4 @@
-"""Backups and restores while faults go on. Three threads each repeat one kind of restore, and check the content of the new tables.
+"""Run backups and restores while faults are injected. Three threads each repeat one kind of restore and check the new tables.
 
   backup   a backup of the ledger is restored: it has exactly the writes up to the CreateBackup request
   ledger   the ledger is restored to a random time of the run: it has exactly the writes up to that time
@@ -20,11 +20,11 @@ from load import bank, ledger
 from load.client import OK, Client, make_table
 from load.operations import scan
 
-LIMIT_S = 240  # for one request or restore, with every fault that it meets
+LIMIT_S = 240  # the time limit for one request or restore, including delays caused by faults
 REST_S = 10
 BEHIND_S = 6  # restore points are at least this old
-CLOCK_SLACK_S = 1.0  # between this machine's clock and the times of writes, when a client names the restore point
-GONE_S = 15  # a new table that is not found for so long has been deleted
+CLOCK_SLACK_S = 1.0  # allowed difference between this machine's clock and write timestamps, when the client chooses the restore point
+GONE_S = 15  # a new table that is missing for this long counts as deleted
 
 Json = dict[str, Any]
 
@@ -102,7 +102,7 @@ class Restores:
         self.stopped = threading.Event()
         self.earliest = 0
         kinds = {"backup": self.restore_backup, "ledger": self.restore_ledger, "bank": self.restore_bank}
-        self.seconds: dict[str, list[float]] = {name: [] for name in kinds}  # of each restore that was correct
+        self.seconds: dict[str, list[float]] = {name: [] for name in kinds}  # the duration of each correct restore
         self.threads = [threading.Thread(target=self.repeat, args=(name, restore, i % 2), daemon=True) for i, (name, restore) in enumerate(kinds.items())]
 
     def __enter__(self) -> Self:

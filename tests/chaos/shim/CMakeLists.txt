@@ -1,4 +1,4 @@
-# Preloaded into daemons by tests. No sanitizer: it would have to be loaded before everything else.
+# Tests preload these libraries into daemons. They are built without sanitizers, whose runtime would have to be loaded first.
 function(preloaded name source)
     add_library(${name} MODULE ${source})
     target_compile_options(${name} PRIVATE ${TC_WARNINGS} -fno-sanitize=all)

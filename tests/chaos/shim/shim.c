@@ -1,6 +1,6 @@
-/* Preloaded into a storage daemon by tests/chaos: makes its disk slow or failing and its clocks
- * wrong, as control.h says at each moment. Without TERCET_CHAOS_CONTROL every call goes straight
- * through.
+/* A library that tests/chaos preloads into a storage daemon. It slows down or fails disk calls and
+ * skews clocks, according to the current settings in the control page (control.h). If
+ * TERCET_CHAOS_CONTROL is not set, all calls pass through unchanged.
  */
 #include "control.h"
 
@@ -56,7 +56,7 @@ static struct timespec from_ns(int64_t ns) {
     return (struct timespec){.tv_sec = ns / 1000000000, .tv_nsec = ns % 1000000000};
 }
 
-/* splitmix64 of a counter: cheap and without a lock; which call fails need not repeat. */
+/* splitmix64 of a counter: cheap and lock-free. The choice of calls need not be reproducible. */
 static uint64_t draw(void) {
     uint64_t z = (atomic_fetch_add(&draws, 1) + 1) * 0x9e3779b97f4a7c15u;
     z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9u;
@@ -64,7 +64,7 @@ static uint64_t draw(void) {
     return z ^ (z >> 31);
 }
 
-/* Meet the delay, then the error, if this call is one of those to suffer. True: errno is set. */
+/* Apply the delay and then the error, if this call is chosen. Return true if errno was set. */
 static bool suffers(const _Atomic uint64_t *delay_us, const _Atomic uint64_t *error) {
     if (control == NULL || draw() % 1000000 >= atomic_load(&control->chance_ppm))
         return false;
@@ -121,8 +121,8 @@ int fdatasync(int fd) {
     return (int)kernel(SYS_fdatasync, fd, 0, 0, 0, 0, 0);
 }
 
-/* A disk that lies is one whose cache a power cut empties: here the kernel's page cache plays it,
- * so what asks for direct or synchronous writes gets neither. */
+/* Simulate a disk that acknowledges writes from a volatile cache. The kernel's page cache stands in
+ * for that cache, so requests for direct or synchronous writes are ignored. */
 int open64(const char *path, int flags, ...) {
     va_list args;
     va_start(args, flags);
@@ -159,7 +159,7 @@ static int64_t offset_of(clockid_t id) {
     }
 }
 
-/* How far the clock the daemon sees is ahead of the true one. */
+/* Return how far the daemon's clock is ahead of the real one. */
 static int64_t ahead_ns(clockid_t id) {
     bool steered = id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE || id == CLOCK_MONOTONIC ||
                    id == CLOCK_MONOTONIC_COARSE || id == CLOCK_MONOTONIC_RAW ||
@@ -193,7 +193,7 @@ int gettimeofday(struct timeval *restrict t, void *restrict zone) {
     return 0;
 }
 
-/* Deadlines were computed from the clocks above and are waited for by the kernel's. */
+/* The daemon computes deadlines from the skewed clocks, but the kernel uses the real ones. */
 static struct timespec true_deadline(clockid_t id, const struct timespec *at) {
     return from_ns(in_ns(at) - ahead_ns(id));
 }
@@ -206,7 +206,7 @@ static clockid_t clock_of(const pthread_cond_t *cond) {
 int pthread_cond_timedwait(pthread_cond_t *restrict cond, pthread_mutex_t *restrict lock,
                            const struct timespec *restrict at) {
     static __typeof__(&pthread_cond_timedwait) next;
-    if (next == NULL) /* without the version, dlsym finds the one of before NPTL */
+    if (next == NULL) /* an unversioned dlsym finds the pre-NPTL function */
         next =
             (__typeof__(next))(uintptr_t)dlvsym(RTLD_NEXT, "pthread_cond_timedwait", "GLIBC_2.3.2");
     struct timespec end = true_deadline(clock_of(cond), at);
@@ -222,7 +222,7 @@ int pthread_cond_clockwait(pthread_cond_t *cond, pthread_mutex_t *lock, clockid_
     return next(cond, lock, id, &end);
 }
 
-/* What waits without glibc does it here: abseil's mutexes, and so gRPC. */
+/* Abseil's mutexes, and therefore gRPC, bypass glibc and wait through this function. */
 long syscall(long number, ...) {
     long a[6];
     va_list args;

@@ -1,5 +1,5 @@
-/* Preloaded into a router by tests/integration/test_upgrade.py: answers of GetItem lose their item.
- */
+/* A library that tests/integration/test_upgrade.py preloads into a router. It removes the item from
+ * GetItem responses. */
 #include <dlfcn.h>
 #include <string.h>
 #include <sys/socket.h>

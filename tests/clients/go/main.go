@@ -1,4 +1,4 @@
-// The Go SDK as people use it: typed structs, the expression builder, paginators and waiters against a running cluster.
+// Typical use of the Go SDK against a running cluster: typed structs, the expression builder, paginators and waiters.
 package main
 
 import (

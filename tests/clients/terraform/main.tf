@@ -1,4 +1,4 @@
-# Tables as people declare them. -var step=1 makes them, 2 and 3 change them; after each apply a plan must find no difference.
+# Typical table declarations. -var step=1 creates them, and steps 2 and 3 change them. After each apply, a plan must show no changes.
 terraform {
   required_providers {
     aws = { source = "hashicorp/aws" }
@@ -24,7 +24,7 @@ provider "aws" {
   }
 }
 
-# On demand, with everything that a table may have: indexes of both kinds, expiry, tags, no recovery.
+# An on-demand table with both kinds of index, TTL and tags, and without point-in-time recovery.
 resource "aws_dynamodb_table" "orders" {
   name                        = "tf-orders"
   billing_mode                = "PAY_PER_REQUEST"
@@ -79,7 +79,7 @@ resource "aws_dynamodb_table" "orders" {
   tags = var.step == 1 ? { team = "sales", stage = "test" } : { team = "billing", owner = "ann" }
 }
 
-# Provisioned, then on demand, and back with other figures.
+# A table that is provisioned, then on-demand, then provisioned with different throughput.
 resource "aws_dynamodb_table" "meters" {
   name           = "tf-meters"
   billing_mode   = var.step == 2 ? "PAY_PER_REQUEST" : "PROVISIONED"
@@ -102,7 +102,7 @@ resource "aws_dynamodb_table" "meters" {
     read_capacity   = var.step == 2 ? null : 2 + var.step
     write_capacity  = var.step == 2 ? null : 1 + var.step
   }
-  dynamic "ttl" { # once on, it stays: the service refuses a second change within the hour
+  dynamic "ttl" { # stays enabled, because DynamoDB rejects a second change within an hour
     for_each = var.step == 1 ? [] : ["until"]
     content {
       attribute_name = ttl.value

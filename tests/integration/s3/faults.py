@@ -1,7 +1,7 @@
-"""What an S3 server may answer instead of the truth, and when: a plan that a seed decides.
+"""Faults that the mock S3 server injects, and a seeded plan of when it injects them.
 
-Passing faults meet single requests. Lasting ones hold for a while, as when a session has ended or a bucket is gone, and end as
-if an operator had mended them.
+A transient fault affects one request. A lasting fault, such as an expired session or a missing bucket, affects all requests for a period and then
+ends, as if an operator had fixed it.
 """
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import random
 import threading
 import time
 
-# Fault -> the requests that it can meet (L: list, P: put, G: get, H: head, D: delete).
+# Maps each fault to the kinds of request that it can affect (L: list, P: put, G: get, H: head, D: delete).
 PASSING = {
     "error in a 200": "LPG",
     "empty page": "L",
@@ -34,25 +34,25 @@ LASTING = ["400 ExpiredToken", "404 NoSuchBucket", "403 AccessDenied", "301 Perm
 @dataclasses.dataclass
 class Period:
     fault: str
-    start: float  # seconds from the plan's beginning
+    start: float  # seconds since the start of the plan
     end: float
 
 
 class Plan:
-    """rate: the share of requests that meet a passing fault. periods: lasting faults."""
+    """`rate` is the fraction of requests that get a transient fault. `periods` lists the lasting faults."""
 
     def __init__(self, seed: int = 1, rate: float = 0.0, periods: list[Period] | None = None) -> None:
         self.dice = random.Random(seed)
         self.rate = rate
         self.periods = periods or []
         self.began = time.monotonic()
-        self.forced = ""  # a lasting fault that a test holds by hand
+        self.forced = ""  # a lasting fault that the test sets and clears itself
         self.met: dict[str, int] = {}
         self.lock = threading.Lock()
 
     @staticmethod
     def of_minutes(seed: int, rate: float, seconds: float, *, every: float = 45.0, lasts: float = 12.0) -> Plan:
-        """Each lasting fault in its turn, in an order of the seed's; the last minute is without them."""
+        """Return a plan that cycles through the lasting faults in a seeded order. The last minute has none."""
         dice = random.Random(seed)
         order: list[str] = []
         periods = []
@@ -68,7 +68,7 @@ class Plan:
         return self.forced or next((p.fault for p in self.periods if p.start <= now < p.end), "")
 
     def choose(self, kind: str) -> str:
-        """The fault that a request of this kind meets, or ''."""
+        """Return the fault to inject into a request of this kind, or an empty string."""
         with self.lock:
             fault = self.lasting()
             if not fault and self.dice.random() < self.rate:
@@ -86,7 +86,7 @@ class Throttle(Plan):
         self.kind, self.after, self.count = "", 0, 0
 
     def reject(self, kind: str, *, after: int = 0, count: int = 8) -> None:
-        """Serve `after` requests of the kind, then reject `count`. The default is more than one S3 call of Tercet attempts."""
+        """Serve `after` requests of this kind, then reject `count`. The default exceeds the number of attempts of one S3 call in Tercet."""
         with self.lock:
             self.kind, self.after, self.count = kind, after, count
 

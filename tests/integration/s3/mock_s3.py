@@ -1,8 +1,8 @@
-"""An S3 server on loopback that keeps objects, verifies signatures and misbehaves as S3's documents allow.
+"""A mock S3 server on loopback. It stores objects, verifies signatures, and injects the faults that S3's documentation allows.
 
 Usage, in tests/integration: python3 -m s3.mock_s3 PORT [--bucket NAME] [--seed N] [--rate SHARE]     key "tercetkey", secret "tercetsecret"
 
-A put replaces an object, unless it says If-None-Match: *. PORT + 1 is where redirects lead to.
+A put replaces an existing object unless it has If-None-Match: *. Redirects point to PORT + 1.
 """
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from s3.faults import Plan
 from s3.signature import refuses
 
 REGION, BUCKET, KEY_ID, SECRET = "us-east-1", "tercet-archive", "tercetkey", "tercetsecret"
-ANSWERS = {  # texts of S3's errors beside their codes
+ANSWERS = {  # the message of each S3 error code
     "NoSuchKey": "The specified key does not exist.", "NoSuchBucket": "The specified bucket does not exist",
     "ExpiredToken": "The provided token has expired.", "SlowDown": "Please reduce your request rate.",
 }
@@ -32,14 +32,14 @@ def etag(content: bytes) -> str:
 
 
 class Store:
-    """What both ports share."""
+    """The state that both ports share."""
 
     def __init__(self, bucket: str, plan: Plan) -> None:
         self.bucket, self.plan = bucket, plan
         self.objects: dict[str, tuple[bytes, str]] = {}  # key -> (content, CRC32C as it was sent)
-        self.stored: list[str] = []  # every key that was put, in that order
+        self.stored: list[str] = []  # the key of every put, in order
         self.keys: dict[str, tuple[str, str]] = {KEY_ID: (SECRET, "")}
-        self.hidden = False  # listings are whole and empty, as of another prefix
+        self.hidden = False  # listings succeed but are empty, as with a wrong prefix
         self.requests = 0
         self.lock = threading.Lock()
         self.ports: list[int] = []
@@ -47,14 +47,14 @@ class Store:
 
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
-    wbufsize = 1 << 16  # head and body in one packet: clients need not wait for a delayed acknowledgement
+    wbufsize = 1 << 16  # send headers and body in one packet, to avoid the delayed ACK
     disable_nagle_algorithm = True
     server: Server
 
     def log_message(self, format: str, *args: object) -> None:
         pass
 
-    # ---- answers
+    # ---- responses
 
     def answer(self, status: int, body: bytes = b"", headers: dict[str, str] | None = None, *, length: int | None = None) -> None:
         self.send_response(status)
@@ -100,7 +100,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     do_GET = do_PUT = do_HEAD = do_DELETE = serve
 
     def misbehave(self, fault: str) -> bool:
-        """True: the request is answered, or never will be."""
+        """Inject a fault. Return True if the request needs no further handling."""
         status, _, code = fault.partition(" ")
         if fault == "slow":
             time.sleep(1)
@@ -120,7 +120,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             more = f"<Region>{REGION}</Region><Endpoint>{self.server.store.bucket}.s3.{REGION}.example.org</Endpoint>"
             self.error(int(status), code, more if code in {"PermanentRedirect", "AuthorizationHeaderMalformed"} else "")
         else:
-            return False  # it meets the answer
+            return False  # this fault is applied to the response
         return True
 
     def act(self, fault: str) -> None:
@@ -189,7 +189,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         most = {"empty page": 0, "short page": 1}.get(fault, int(self.query.get("max-keys", 1000)))
         page = keys[:most]
         truncated = len(keys) > most
-        # An empty page goes on behind where it began, whatever follows: here a space, which is no key's end.
+        # After an empty page the listing must resume at the same place. The token ends in a space, which no key does.
         go_on = base64.b64encode((page[-1] if page else after or " ").encode()).decode()
         xml = [f"<Name>{store.bucket}</Name><Prefix>{escape(prefix)}</Prefix><KeyCount>{len(page)}</KeyCount>",
                f"<IsTruncated>{str(truncated).lower()}</IsTruncated>",
@@ -204,7 +204,7 @@ class Server(http.server.ThreadingHTTPServer):
     request_queue_size = 64
 
     def handle_error(self, request: object, client_address: object) -> None:
-        """A client that has gone is no news."""
+        """Ignore errors, because clients may disconnect at any time."""
 
     def __init__(self, port: int, store: Store) -> None:
         super().__init__(("127.0.0.1", port), Handler)
@@ -213,7 +213,7 @@ class Server(http.server.ThreadingHTTPServer):
 
 
 class MockS3:
-    """Two ports and their threads; port 0: any that is free."""
+    """The server's two listeners and their threads. Port 0 selects any free port."""
 
     def __init__(self, port: int = 0, *, bucket: str = BUCKET, plan: Plan | None = None) -> None:
         self.store = Store(bucket, plan or Plan())
@@ -237,7 +237,7 @@ def main() -> None:
     p.add_argument("port", type=int)
     p.add_argument("--bucket", default=BUCKET)
     p.add_argument("--seed", type=int, default=1)
-    p.add_argument("--rate", type=float, default=0.0, help="share of requests that meet a fault")
+    p.add_argument("--rate", type=float, default=0.0, help="fraction of requests that get a fault")
     o = p.parse_args()
     with MockS3(o.port, bucket=o.bucket, plan=Plan(o.seed, o.rate)) as mock:
         print(f"--archive '{mock.url}'", flush=True)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The S3 store against versitygw, an S3 server that verifies signatures, checksums and conditions.
+# Tests the S3 store against versitygw, an S3 server that verifies signatures, checksums and conditions.
 # Usage: tests/integration/s3/run.sh [BUILD_DIR]   (default build/dev; needs Go once, to install the server)
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."

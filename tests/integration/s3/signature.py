@@ -1,4 +1,4 @@
-"""Signature Version 4 of S3 requests, checked as the server does."""
+"""Server-side verification of the Signature Version 4 of S3 requests."""
 from __future__ import annotations
 
 import email.message
@@ -12,7 +12,7 @@ def _keyed(key: bytes, text: str) -> bytes:
 
 
 def refuses(method: str, target: str, headers: email.message.Message, body: bytes, keys: Mapping[str, tuple[str, str]], region: str) -> str:
-    """The error's code, or '' for a request signed by one of keys: id -> (secret, session token or '')."""
+    """Return an S3 error code, or an empty string if the signature is valid. `keys` maps a key ID to (secret, session token or '')."""
     authorization = headers.get("Authorization", "")
     if not authorization.startswith("AWS4-HMAC-SHA256 "):
         return "AccessDenied"

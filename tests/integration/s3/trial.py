@@ -1,10 +1,10 @@
-"""Minutes of writes into a cluster whose archive is an S3 server that misbehaves: complete, or loudly late, never wrong.
+"""Write for several minutes to a cluster that archives to a faulty S3 server. The archive must be correct, and any lag must be reported.
 
 Usage, in tests/integration: TERCET_BIN=BUILD/bin BUILD/venv/bin/python -m s3.trial [--minutes M] [--seed N] [--rate SHARE] [--port P]
 
-Single requests meet passing faults all the time, and every 45 s a lasting one holds for some seconds. Judged: while the oldest entry waits for
-longer than the patience, the archiver's /readyz says no; at the end every acknowledged write is served, everything is archived, each group has one
-line of manifests, and `tercet scrub` finds the replicas that it rebuilds from the archive equal to the live ones.
+Transient faults occur throughout, and a lasting fault begins every 45 s. The trial checks that the archiver's /readyz fails whenever the oldest
+unarchived entry is older than PATIENCE_S. At the end, every acknowledged write must be readable and archived, the manifests of each group must form a
+single sequence, and `tercet scrub` must find that replicas rebuilt from the archive equal the live ones.
 """
 import argparse
 import collections
@@ -21,17 +21,17 @@ from test_archive import QUICK, lag
 from test_archive_s3 import check_lines, ready
 from workload import Load
 
-PATIENCE_S = 15  # a call that is cut off or silent is tried again for so long before it counts as a failure
+PATIENCE_S = 15  # a call that is cut off or gets no response is retried this long before it fails
 CATCH_UP_S = 180
 
 
 def late(cluster):
-    """Seconds that the oldest entry waits for the archive, as the storage nodes see it."""
+    """Return the age in seconds of the oldest unarchived entry, according to the storage nodes."""
     return max(cluster.metrics(n)["tercet_storage_archive_late_seconds"] for n in cluster.nodes("storage"))
 
 
 def watch(cluster, plan, seconds):
-    """Samples of (lasting fault, seconds late, ready, text) while the load runs."""
+    """Return samples of (lasting fault, lag in seconds, ready, /readyz text) taken while the load runs."""
     samples, until, told = [], time.monotonic() + seconds, ""
     while time.monotonic() < until:
         status, text = ready(cluster)
@@ -45,18 +45,20 @@ def watch(cluster, plan, seconds):
     return samples
 
 
-def judge(samples):
+def check_samples(samples):
     silent = [s for s in samples if s[1] > PATIENCE_S and s[2]]
-    assert not silent, f"{len(silent)} of {len(samples)} times late and not told, e.g. {silent[0]}"
+    assert not silent, f"{len(silent)} of {len(samples)} samples lag without /readyz reporting it, e.g. {silent[0]}"
     told = collections.Counter(fault for fault, _, well, _ in samples if fault and not well)
     held = {fault for fault, *_ in samples if fault}
     assert held <= set(told), f"never told: {held - set(told)}"
-    print(f"{len(samples)} looks: latest {max(s[1] for s in samples):.0f} s, not ready {sum(not s[2] for s in samples)} times; "
-          f"lasting faults that were told: {dict(told)}")
+    print(f"{len(samples)} samples: largest lag {max(s[1] for s in samples):.0f} s, not ready {sum(not s[2] for s in samples)} times; "
+          f"lasting faults reported: {dict(told)}")
 
 
 def scrub(cluster):
-    """Groups found clean, one by one: thousands of objects are read again, and the machine may be busy."""
+    """Scrub the groups and return how many are clean. They are scrubbed one at a time, because thousands of objects are read on a machine that may be
+    busy.
+    """
     gids = sorted({p["gid"] for p in cluster.partitions()})
     for gid in gids:
         done = subprocess.run([BIN / "tercet", "scrub", "--json", "--group", str(gid), "--data", cluster.data], capture_output=True, text=True,
@@ -80,11 +82,11 @@ def run(o):
             began = time.monotonic()
             wait_for("all to be archived", CATCH_UP_S, lambda: lag(cluster, load.table) == 0)
             print(f"all archived {time.monotonic() - began:.0f} s after the last write")
-            print(f"{load.verify(cluster.client())} items acknowledged and served, {sum(load.counted)} increments; other answers: {load.errors or 'none'}")
-            judge(samples)
+            print(f"{load.verify(cluster.client())} items acknowledged and served, {sum(load.counted)} increments; errors: {load.errors or 'none'}")
+            check_samples(samples)
             check_lines(mock)
             print(f"{scrub(cluster)} groups clean, each rebuilt from the archive and compared")
-            print(f"{mock.store.requests} requests, {len(mock.store.objects)} objects, faults met: {dict(sorted(plan.met.items()))}")
+            print(f"{mock.store.requests} requests, {len(mock.store.objects)} objects, faults injected: {dict(sorted(plan.met.items()))}")
         finally:
             cluster.down()
             shutil.rmtree(data, ignore_errors=True)
@@ -94,8 +96,8 @@ def main():
     p = argparse.ArgumentParser(description=__doc__.split("\n")[0])
     p.add_argument("--minutes", type=float, default=10)
     p.add_argument("--seed", type=int, default=1)
-    p.add_argument("--rate", type=float, default=0.1, help="share of requests that meet a passing fault")
-    p.add_argument("--port", type=int, default=10000, help="first of the cluster's ports; the store listens 400 above")
+    p.add_argument("--rate", type=float, default=0.1, help="fraction of requests that get a transient fault")
+    p.add_argument("--port", type=int, default=10000, help="first port of the cluster; the S3 server listens on this port + 400")
     run(p.parse_args())
 
 

@@ -26,7 +26,7 @@ if ! marked=$(tercet drain --json | node_names); then
   exit 0
 fi
 
-# A mark outlives its pod. It would keep a pod of the same name empty after scaling up again, or after an abandoned drain.
+# A drain mark outlives its pod. It would keep a pod of the same name empty after scaling up again, or after an abandoned drain.
 for node in $marked; do
   if stays "$node"; then tercet drain "$node" --cancel; fi
 done

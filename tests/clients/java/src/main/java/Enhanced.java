@@ -49,7 +49,7 @@ class Enhanced {
         Main.waitUntilGone(db, table.tableName());
     }
 
-    /** A bean with a version is written only over the version that was read. */
+    /** A write of a versioned bean succeeds only if the stored version is the one that was read. */
     void versions() {
         Order order = new Order("ann", 1, "open", List.of("a", "b"));
         table.putItem(order);
@@ -58,14 +58,14 @@ class Enhanced {
         read.setState("paid");
         Main.require(table.updateItem(read).getVersion() == 2, "the version did not rise");
         try {
-            table.updateItem(read); // the version read first, once more
+            table.updateItem(read); // write the stale version again
             Main.require(false, "an old version was written");
         } catch (ConditionalCheckFailedException e) {
             Main.require(e.statusCode() == 400, "%s", e);
         }
     }
 
-    /** Batches know no conditions, and so no versions: a client without that extension writes them. */
+    /** Batch writes do not support conditions, so they use a client without the versioning extension. */
     void batches() {
         DynamoDbEnhancedClient plain = DynamoDbEnhancedClient.builder().dynamoDbClient(db).extensions(List.of()).build();
         DynamoDbTable<Order> table = plain.table(this.table.tableName(), this.table.tableSchema());
@@ -84,7 +84,7 @@ class Enhanced {
         Main.require(found == 20, "%d of 20 were found", found);
     }
 
-    /** Rows reach an index a moment after the item: asked until they are all there. */
+    /** A global index is eventually consistent, so poll until it has all rows. */
     void index() {
         List<Integer> want = IntStream.rangeClosed(5, 20).filter(n -> n % 2 == 0).boxed().collect(Collectors.toList());
         List<Integer> got = List.of();

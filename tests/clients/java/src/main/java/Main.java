@@ -1,5 +1,5 @@
-// The Java SDK v2 as people use it against a running cluster: the low-level client with waiters and paginators here, the enhanced client with a
-// bean, a global index, versions and batches in Enhanced.java. Usage: java -cp ... Main ENDPOINT
+// Typical use of the Java SDK v2 against a running cluster. This file tests the low-level client with waiters and paginators. Enhanced.java
+// tests the enhanced client with a bean, a global index, versions and batches. Usage: java -cp ... Main ENDPOINT
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import software.amazon.awssdk.enhanced.dynamodb.mapper.annotations.DynamoDbSecon
 import software.amazon.awssdk.enhanced.dynamodb.mapper.annotations.DynamoDbSecondarySortKey;
 import software.amazon.awssdk.enhanced.dynamodb.mapper.annotations.DynamoDbSortKey;
 
-/** What the enhanced client reads and writes; its annotations make the keys of the table and of the index by-state. */
+/** The bean that the enhanced client reads and writes. Its annotations define the keys of the table and of the index by-state. */
 @DynamoDbBean
 public class Order {
     private String customer;
