@@ -21,7 +21,7 @@ def test_commands_find_the_single_container():
 
 
 def test_volumes_of_the_released_compose_file(cluster):
-    """The released files run today's programs here; tests/integration/test_released.py covers the released data formats."""
+    """The released files run today's programs here; tests/integration/operations/test_released.py covers the released data formats."""
     if attempt("git", "-C", ROOT, "cat-file", "-e", RELEASE).returncode != 0:
         pytest.skip(f"this clone does not have commit {RELEASE}")
     for name in ("docker-compose.yml", "certificates.sh"):

@@ -7,6 +7,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 
 import boto3
@@ -14,6 +15,9 @@ import botocore.config
 import pytest
 
 from waiting import poll, wait_for
+
+# Test files import helpers from each other by their bare names, so file names must be unique across the subdirectories.
+sys.path.extend(sorted({str(p.parent) for p in pathlib.Path(__file__).resolve().parent.glob("*/test_*.py")}))
 
 BIN = pathlib.Path(os.environ["TERCET_BIN"])
 KEY, SECRET, REGION = "tercet", "tercet-local-secret", "us-east-1"

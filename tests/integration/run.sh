@@ -16,7 +16,7 @@ export TERCET_SEGMENT_AGE_MS=3000 TERCET_BUNDLE_WAIT_MS=100 TERCET_COUNT_INTERVA
 # The slowest files come first in both lists, so that none of them is left running alone at the end.
 api=(test_{indexes,released,restore,tables,transact,bad_input,items,batch,reads,limits,legacy,recorded,model,http,collections,units}.py)
 slow=(test_{disaster,deploy,backup_retention,status_faults,rollback,survival,archive_size,heal,recover,split,archive_owner}.py)
-mapfile -t others < <(printf '%s\n' test_*.py | grep -vxF "$(printf '%s\n' "${api[@]}" "${slow[@]}")")
+mapfile -t others < <(basename -a -- */test_*.py | grep -vxF "$(printf '%s\n' "${api[@]}" "${slow[@]}")")
 
 if [[ $* != --api && ! -d $TERCET_JS/node_modules/@aws-sdk/client-dynamodb ]]; then
   mkdir -p "$TERCET_JS"
@@ -24,7 +24,17 @@ if [[ $* != --api && ! -d $TERCET_JS/node_modules/@aws-sdk/client-dynamodb ]]; t
   (cd "$TERCET_JS" && npm ci --loglevel=error --no-audit --no-fund --ignore-scripts >/dev/null)
 fi
 
-run_pytest() { "$build/venv/bin/python" -m pytest -q -x -rfEs -p no:cacheprovider "$@"; }
+# A test file can be named without its subdirectory: test_items.py or test_items.py::test_name.
+run_pytest() {
+  local arg path args=()
+  for arg; do
+    if [[ $arg == test_*.py || $arg == test_*.py::* ]] && path=$(compgen -G "*/${arg%%::*}"); then
+      arg=${path%/*}/$arg
+    fi
+    args+=("$arg")
+  done
+  "$build/venv/bin/python" -m pytest -q -x -rfEs -p no:cacheprovider "${args[@]}"
+}
 case $* in
   --api) files=("${api[@]}") ;;
   --cluster) files=("${slow[@]}" "${others[@]}") ;;

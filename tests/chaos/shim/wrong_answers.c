@@ -1,5 +1,5 @@
-/* A library that tests/integration/test_upgrade.py preloads into a router. It removes the item from
- * GetItem responses. */
+/* A library that tests/integration/operations/test_upgrade.py preloads into a router. It removes
+ * the item from GetItem responses. */
 #include <dlfcn.h>
 #include <string.h>
 #include <sys/socket.h>

@@ -3,7 +3,7 @@ import pathlib
 import subprocess
 import sys
 
-MAIN = pathlib.Path(__file__).parents[1] / "differential" / "main.py"
+MAIN = pathlib.Path(__file__).parents[2] / "differential" / "main.py"
 
 
 def differential(cluster, *args):

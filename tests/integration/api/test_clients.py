@@ -7,7 +7,7 @@ import subprocess
 from conftest import KEY, REGION, SECRET, make_table
 from waiting import wait_for
 
-HERE = pathlib.Path(__file__).parent
+HERE = pathlib.Path(__file__).parents[1]
 
 
 def until(check, seconds=20):

@@ -10,7 +10,7 @@ import pytest
 import wire
 from conftest import make_table, start, wait_for
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 DDB, SERVICE = "com.amazonaws.dynamodb.v20120810", "com.amazon.coral.service"
 VALIDATE, AVAILABILITY = "com.amazon.coral.validate", "com.amazon.coral.availability"
 ARN = "arn:aws:dynamodb:us-east-1:000000000000:table/"

@@ -7,7 +7,7 @@ import pytest
 
 import wire
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "tools" / "compat"))
 
 import compat  # noqa: E402

@@ -8,7 +8,7 @@ import pytest
 
 from conftest import BIN, make_table
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "chaos"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "chaos"))
 from control import Control  # noqa: E402
 
 PRELOADED = BIN.parent / "chaos"

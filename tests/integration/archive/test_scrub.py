@@ -9,7 +9,7 @@ import pytest
 import damage
 from conftest import file_sizes, start, wait_for
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools" / "demo"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "tools" / "demo"))
 import demo  # noqa: E402
 
 SCALE = int(os.environ.get("TERCET_SCALE", "1000")) or None

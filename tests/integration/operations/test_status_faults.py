@@ -20,7 +20,7 @@ from conftest import BIN, make_table, start, wait_for
 from test_backup_api import switch
 from waiting import let_time_pass, poll
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.append(str(ROOT / "tests/chaos"))
 from control import Control  # noqa: E402
 
@@ -29,7 +29,7 @@ HOUR_NS = 3600 * 10**9
 
 def test_every_alert_has_a_real_fault():
     alerts = set(re.findall(r"- alert: (\w+)", (ROOT / "docs/alerts/tercet.rules.yml").read_text()))
-    tests = "".join(p.read_text() for directory in ("integration", "deploy") for p in (ROOT / "tests" / directory).glob("test_*.py"))
+    tests = "".join(p.read_text() for directory in ("integration", "deploy") for p in (ROOT / "tests" / directory).rglob("test_*.py"))
     assert alerts - set(re.findall(r"Tercet\w+", "".join(re.findall(r"expect_alerts\([^)]*\)", tests)))) == set()
 
 

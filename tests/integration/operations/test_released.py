@@ -12,10 +12,10 @@ import pytest
 
 from conftest import BIN, Cluster, free_base, wait_for
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "chaos"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "chaos"))
 from control import Control  # noqa: E402
 
-RELEASED = pathlib.Path(__file__).resolve().parents[1] / "compat/released"
+RELEASED = pathlib.Path(__file__).resolve().parents[2] / "compat/released"
 COMMITS = sorted(p.parent.name for p in RELEASED.glob("*/data.tar.zst"))
 
 

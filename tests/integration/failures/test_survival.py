@@ -10,7 +10,7 @@ import pytest
 from waiting import let_time_pass, poll, wait_for
 from workload import Load
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools" / "demo"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "tools" / "demo"))
 import demo  # noqa: E402
 
 SCALE = int(os.environ.get("TERCET_SCALE", "1500")) or None

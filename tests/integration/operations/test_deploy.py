@@ -24,7 +24,7 @@ def test_machines(what):
     if os.getuid() != 0 or subprocess.run([*SPACES, "true"], capture_output=True).returncode != 0:
         pytest.skip("network namespaces are not permitted here")
     with tempfile.TemporaryDirectory(prefix="tercet-test-") as work:
-        script = pathlib.Path(__file__).parent / "machines.py"
+        script = pathlib.Path(__file__).parents[1] / "machines.py"
         done = subprocess.run([*SPACES, sys.executable, script, BIN, work, what], capture_output=True, text=True, timeout=300)
         logs = "".join(f"\n== {p}\n{p.read_text()[-1500:]}" for p in sorted(pathlib.Path(work).glob("*/*.log"))) if done.returncode else ""
         assert done.returncode == 0, done.stdout + done.stderr + logs

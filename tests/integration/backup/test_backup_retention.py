@@ -225,7 +225,8 @@ def test_forty_days_later(tmp_path):
     cluster = Cluster(past.data, past.port, env)
     try:
         past.up()
-        subprocess.run([sys.executable, __file__, past.data, str(past.port)], env=past.env, check=True, cwd=os.path.dirname(__file__))
+        shared_modules = os.path.dirname(os.path.dirname(__file__))
+        subprocess.run([sys.executable, __file__, past.data, str(past.port)], env={**past.env, "PYTHONPATH": shared_modules}, check=True)
         past.down()
         cluster.up()
         db = cluster.client()

@@ -17,7 +17,7 @@ import pytest
 from conftest import KEY, REGION, SECRET, make_table, start, wait_for
 from waiting import stays_true
 
-GOLDEN = pathlib.Path(__file__).parent / "golden"
+GOLDEN = pathlib.Path(__file__).parents[1] / "golden"
 
 
 def call(cluster, op, body, router=0):
