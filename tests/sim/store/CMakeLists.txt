@@ -1,7 +1,7 @@
 # Whole nodes: the store as it is shipped under simulated disks, network and clocks. The same
 # sources are linked once more with the engine built with TC_MUTANTS (base/mutant.h): each deliberate
 # fault in mutants.txt must be caught. Neither is installed.
-file(GLOB sim_store_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
+file(GLOB sim_store_sources CONFIGURE_DEPENDS check/*.c control/*.c faults/*.c node/*.c workload/*.c)
 file(GLOB engine_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/engine/store/*.c
     ${PROJECT_SOURCE_DIR}/lib/engine/store/*/*.c ${PROJECT_SOURCE_DIR}/lib/core/txn/recovery.c
     ${PROJECT_SOURCE_DIR}/lib/engine/btree/*.c ${PROJECT_SOURCE_DIR}/lib/engine/wal/*.c)
@@ -15,7 +15,7 @@ target_compile_definitions(engine_mutants PRIVATE _GNU_SOURCE PUBLIC TC_MUTANTS)
 target_link_libraries(engine_mutants PUBLIC proto engine_system engine_addrbook core_heal core_heat core_fair core_paxos core_quorum core_expr
     core_txn core_index core_item core_key core_bucket core_disk core_clocks core_entry base)
 
-tc_library(sim_store LINK ${sim_store_links} ${store_links})
+tc_library(sim_store SOURCES ${sim_store_sources} LINK ${sim_store_links} ${store_links})
 
 set(engine engine_store)
 set(engine_mutant engine_mutants)

@@ -3,7 +3,7 @@
 #include "sim/store/world.h"
 
 #include "base/assert.h"
-#include "sim/store/revert.h"
+#include "sim/store/faults/rollback.h"
 
 #include <stdio.h>
 #include <stdlib.h>

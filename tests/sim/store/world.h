@@ -19,15 +19,15 @@
 #include "env/sim/sim.h"
 #include "sim/kit/heap.h"
 #include "sim/kit/net.h"
-#include "sim/store/clock.h"
-#include "sim/store/disk.h"
-#include "sim/store/follow.h"
-#include "sim/store/index.h"
+#include "sim/store/faults/clock.h"
+#include "sim/store/faults/disk.h"
+#include "sim/store/faults/missing_replica.h"
+#include "sim/store/faults/strand.h"
+#include "sim/store/node/addresses.h"
 #include "sim/store/run.h"
-#include "sim/store/strand.h"
 #include "sim/store/swarm.h"
-#include "sim/store/unmade.h"
-#include "sim/store/where.h"
+#include "sim/store/workload/derived.h"
+#include "sim/store/workload/index.h"
 
 enum {
     WORLD_NODES_MAX = 7,

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sim/store/revert.h"
+#include "sim/store/faults/rollback.h"
 #include "sim/store/world.h"
 
 enum {

@@ -1,4 +1,4 @@
-#include "sim/store/said.h"
+#include "sim/store/node/messages.h"
 
 #include "base/assert.h"
 #include "base/probe.h"

@@ -1,6 +1,6 @@
 /* Nodes A and B acknowledge writes, and B is then reverted to an earlier copy of its disk. The
  * oracle and the judge find any acknowledged write that is lost afterwards. */
-#include "sim/store/revert.h"
+#include "sim/store/faults/rollback.h"
 
 #include "base/assert.h"
 #include "base/probe.h"

@@ -1,8 +1,8 @@
 /* where: nodes come back at other addresses, one or all at once, also at one that was another
  * node's. A message to an address reaches who answers there now, or nobody. One address never
  * changes: that of a memds, where stores ask for each other. */
-#ifndef TC_SIM_STORE_WHERE_H
-#define TC_SIM_STORE_WHERE_H
+#ifndef TC_SIM_STORE_ADDRESSES_H
+#define TC_SIM_STORE_ADDRESSES_H
 
 #include "core/addrbook/addrbook.h"
 #include "engine/store/store.h"

@@ -6,11 +6,11 @@
  *
  * Chance would hardly ever do all this in this order, for a log replica gets its B-tree at once: so
  * B-trees do not cross meanwhile, and the random faults wait. */
-#include "sim/store/strand.h"
+#include "sim/store/faults/strand.h"
 
 #include "base/assert.h"
 #include "base/probe.h"
-#include "sim/store/said.h"
+#include "sim/store/node/messages.h"
 
 #include <stdlib.h>
 

@@ -2,8 +2,8 @@
  * (docs/internals/protocols/rollback.md). The scenario replaces the random faults in its own range
  * of seeds.
  */
-#ifndef TC_SIM_STORE_REVERT_H
-#define TC_SIM_STORE_REVERT_H
+#ifndef TC_SIM_STORE_ROLLBACK_H
+#define TC_SIM_STORE_ROLLBACK_H
 
 #include "sim/store/swarm.h"
 

@@ -5,7 +5,7 @@
  * Together with the floors checked while the run goes on (client.c) this is linearizability: the
  * log is the order, an operation stands at its index, and no operation stands below another one
  * that was answered before it was asked for. */
-#include "sim/store/judge.h"
+#include "sim/store/check/checker.h"
 
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-#include "sim/store/unmade.h"
+#include "sim/store/faults/missing_replica.h"
 
 #include "base/probe.h"
 #include "proto/bytes.h"

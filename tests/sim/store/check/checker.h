@@ -1,8 +1,8 @@
 /* judge: the verdict on a whole run, in two halves. replay.c replays the archive's log of a line of
  * groups and says what stood under each key at each index; judge.c holds the answers against that.
  */
-#ifndef TC_SIM_STORE_JUDGE_H
-#define TC_SIM_STORE_JUDGE_H
+#ifndef TC_SIM_STORE_CHECKER_H
+#define TC_SIM_STORE_CHECKER_H
 
 #include "sim/store/world.h"
 

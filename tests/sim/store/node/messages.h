@@ -1,7 +1,7 @@
 /* said: what a store says about its groups, whichever way it is packed, and which nodes run the
  * version before, that knows no joined messages (PaxosMessage.packed). */
-#ifndef TC_SIM_STORE_SAID_H
-#define TC_SIM_STORE_SAID_H
+#ifndef TC_SIM_STORE_MESSAGES_H
+#define TC_SIM_STORE_MESSAGES_H
 
 #include "sim/store/world.h"
 

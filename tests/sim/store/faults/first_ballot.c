@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/probe.h"
 #include "core/paxos/paxos.h"
-#include "sim/store/said.h"
+#include "sim/store/node/messages.h"
 
 #include <stdlib.h>
 

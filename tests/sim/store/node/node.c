@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "base/probe.h"
 #include "engine/store/store_private.h"
-#include "sim/store/revert.h"
+#include "sim/store/faults/rollback.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* A packed message arrives at a node: unpacked, and given to its store. */
-#include "sim/store/said.h"
+#include "sim/store/node/messages.h"
 
 #include "base/assert.h"
 

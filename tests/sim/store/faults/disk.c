@@ -1,4 +1,4 @@
-#include "sim/store/disk.h"
+#include "sim/store/faults/disk.h"
 
 #include "base/probe.h"
 #include "sim/store/world.h"

@@ -1,6 +1,6 @@
 /* The archive's log of each group is replayed from its first entry: every entry must be what its
  * request asked for in the state it met, and every request must be there at most once. */
-#include "sim/store/judge.h"
+#include "sim/store/check/checker.h"
 
 #include "base/assert.h"
 #include "base/hash.h"

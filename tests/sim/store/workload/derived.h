@@ -1,6 +1,6 @@
 /* Tables with a local index and an expiry time, whose schemas change under load (follow.c). */
-#ifndef TC_SIM_STORE_FOLLOW_H
-#define TC_SIM_STORE_FOLLOW_H
+#ifndef TC_SIM_STORE_DERIVED_H
+#define TC_SIM_STORE_DERIVED_H
 
 #include "base/buf.h"
 #include "base/prng.h"

@@ -2,8 +2,8 @@
  * made, the others were enough, and whoever made it went on. The group has to become whole by
  * itself. Some of the time the node is told after all, much too late: what came in between must not
  * suffer. */
-#ifndef TC_SIM_STORE_UNMADE_H
-#define TC_SIM_STORE_UNMADE_H
+#ifndef TC_SIM_STORE_MISSING_REPLICA_H
+#define TC_SIM_STORE_MISSING_REPLICA_H
 
 #include "base/buf.h"
 

@@ -1,0 +1,1 @@
+tc_daemon(tercet-sim DEVELOPERS LINK sim_core)
