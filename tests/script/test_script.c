@@ -68,7 +68,7 @@ static void drop_cluster(struct script *s) {
 }
 
 static void new_cluster(struct script *s, const struct words *w) {
-    struct sim_swarm swarm = {.members = (uint32_t)number_of(w, 1)};
+    struct sim_swarm swarm = {.members = (uint32_t)number_of(w, 1), .single_stream = true};
     unsigned spare = 0;
     swarm.net.delay_min_ns = swarm.net.delay_max_ns = 10 * SIM_MS;
     swarm.sync_min_ns = swarm.sync_max_ns = 2 * SIM_MS;

@@ -32,7 +32,7 @@ while (($#)); do
     --core) which=core ;;
     --store) which=store ;;
     --suite) which=suite ;;
-    --scenario) flags+=("$1" "${2:?--scenario wants a name}") && which=suite && shift ;;
+    --scenario) flags+=("$1" "${2:?--scenario wants a name}") && shift && { [[ $which != both ]] || which=suite; } ;;
     --trace | --probes) flags+=("$1") ;;
     *) usage ;;
   esac

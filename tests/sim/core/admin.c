@@ -9,6 +9,10 @@ enum {
     RESTATE_EVERY = 3,   /* looks of the administrator */
 };
 
+static struct tc_prng *admin_prng(struct sim_cluster *c) {
+    return sim_prng(c, SIM_STREAM_ADMIN, 0);
+}
+
 struct view {
     uint32_t leader; /* node */
     struct paxos_status status;
@@ -92,7 +96,7 @@ static bool is_dead(const struct sim_cluster *c, const struct view *v,
 }
 
 static int free_store(struct sim_cluster *c) {
-    uint32_t first = (uint32_t)tc_prng_below(&c->prng, c->swarm.nodes);
+    uint32_t first = (uint32_t)tc_prng_below(admin_prng(c), c->swarm.nodes);
     for (uint32_t i = 0; i < c->swarm.nodes; i++)
         if (c->nodes[(first + i) % c->swarm.nodes].replica_id == 0)
             return (int)((first + i) % c->swarm.nodes);
@@ -109,7 +113,7 @@ static void clean_up(struct sim_cluster *c, const struct view *v) {
             continue;
         bool told = node->up && paxos_status(node->paxos).role == PAXOS_EXCLUDED;
         bool learner = !node->up || !quorum_may_vote(paxos_config(node->paxos), node->replica_id);
-        if (told || (learner && tc_prng_chance(&c->prng, 1, 16)))
+        if (told || (learner && tc_prng_chance(admin_prng(c), 1, 16)))
             sim_store_wipe(c, n);
     }
 }
@@ -136,9 +140,9 @@ static bool choose_victim(struct sim_cluster *c, const struct view *v) {
         begin(c, v, SIM_NOBODY, /* move= */ false);
         return true;
     }
-    if (!c->swarm.moves || c->calm || tc_prng_chance(&c->prng, 7, 8))
+    if (!c->swarm.moves || c->calm || tc_prng_chance(admin_prng(c), 7, 8))
         return false;
-    uint64_t pick = tc_prng_below(&c->prng, v->config.sets[0].count);
+    uint64_t pick = tc_prng_below(admin_prng(c), v->config.sets[0].count);
     const struct quorum_member *m = &v->config.sets[0].members[pick];
     if (m->role == QUORUM_STORAGE)
         begin(c, v, m->replica_id, /* move= */ true);
@@ -164,7 +168,7 @@ static void heal(struct sim_cluster *c, const struct view *v) {
             continue;
         if (peer->has_tree)
             (void)sim_admin_upgrade(c, v->leader, m->replica_id);
-        else if (c->calm || tc_prng_chance(&c->prng, 1, 4))
+        else if (c->calm || tc_prng_chance(admin_prng(c), 1, 4))
             push_tree(c, v, m->replica_id);
         return;
     }

@@ -21,15 +21,16 @@ struct reply {
     uint64_t before;
 };
 
-static uint64_t link_delay(struct sim_cluster *c) {
-    return tc_prng_between(&c->prng, c->swarm.net.delay_min_ns, c->swarm.net.delay_max_ns);
+static uint64_t link_delay(struct sim_cluster *c, uint32_t client) {
+    return tc_prng_between(sim_prng(c, SIM_STREAM_CLIENT, client), c->swarm.net.delay_min_ns,
+                           c->swarm.net.delay_max_ns);
 }
 
 static void answer(struct sim_cluster *c, struct reply r) {
     struct reply *copy = malloc(sizeof *copy);
     TC_ASSERT(copy != NULL);
     *copy = r;
-    sim_schedule(c, SIM_EV_REPLY, 0, link_delay(c), 0, copy);
+    sim_schedule(c, SIM_EV_REPLY, 0, link_delay(c, r.client), 0, copy);
 }
 
 static uint64_t timeout_ns(const struct sim_cluster *c) {
@@ -37,12 +38,13 @@ static uint64_t timeout_ns(const struct sim_cluster *c) {
 }
 
 static void choose_target(struct sim_cluster *c, struct sim_client *cl) {
+    struct tc_prng *prng = sim_prng(c, SIM_STREAM_CLIENT, (uint32_t)(cl - c->clients));
     int leader = sim_leader(c);
-    bool wander = tc_prng_chance(&c->prng, 1, 4);
+    bool wander = tc_prng_chance(prng, 1, 4);
     if (leader >= 0 && !wander)
         cl->target = (uint32_t)leader;
-    else if (tc_prng_chance(&c->prng, 1, 2))
-        cl->target = (uint32_t)tc_prng_below(&c->prng, c->swarm.nodes);
+    else if (tc_prng_chance(prng, 1, 2))
+        cl->target = (uint32_t)tc_prng_below(prng, c->swarm.nodes);
 }
 
 void sim_client_think(struct sim_cluster *c, uint32_t client, uint64_t op_id) {
@@ -52,13 +54,13 @@ void sim_client_think(struct sim_cluster *c, uint32_t client, uint64_t op_id) {
     choose_target(c, cl);
     cl->op_id = ++c->next_op_id;
     cl->op = (struct sim_op){.value = cl->op_id};
-    cl->op.kind = (enum sim_op_kind)tc_prng_below(&c->prng, 3);
-    cl->op.key = (uint32_t)tc_prng_below(&c->prng, SIM_KEYS);
+    cl->op.kind = (enum sim_op_kind)tc_prng_below(sim_prng(c, SIM_STREAM_OPERATIONS, client), 3);
+    cl->op.key = (uint32_t)tc_prng_below(sim_prng(c, SIM_STREAM_OPERATIONS, client), SIM_KEYS);
     cl->op.expected = cl->known[cl->op.key];
     cl->invoked_ns = c->now_ns;
     sim_history_invoke(&c->history, &cl->op);
-    sim_schedule(c, SIM_EV_REQUEST, cl->target, link_delay(c), (uint64_t)client << 56 | cl->op_id,
-                 NULL);
+    sim_schedule(c, SIM_EV_REQUEST, cl->target, link_delay(c, client),
+                 (uint64_t)client << 56 | cl->op_id, NULL);
     sim_schedule(c, SIM_EV_THINK, client, timeout_ns(c), cl->op_id, NULL);
 }
 
@@ -88,7 +90,9 @@ static void propose(struct sim_cluster *c, uint32_t node, struct reply r, const 
         answer(c, r);
         return;
     }
-    struct tc_blob *body = sim_body(op->key, op->value, (size_t)tc_prng_below(&c->prng, 64));
+    struct tc_blob *body =
+        sim_body(op->key, op->value,
+                 (size_t)tc_prng_below(sim_prng(c, SIM_STREAM_WRITE_SIZE, r.client), 64));
     struct paxos_proposal item = {
         .type = PAXOS_WRITE, .body = body, .body_crc = tc_crc32c(0, body->data, body->len)};
     struct paxos_event ev = {.type = PAXOS_EV_PROPOSE, .propose = {.items = &item, .count = 1}};
@@ -173,6 +177,7 @@ void sim_client_reply(struct sim_cluster *c, void *data) {
         cl->done_count++;
         c->acked_count++;
     }
-    sim_schedule(c, SIM_EV_THINK, r.client, tc_prng_below(&c->prng, c->swarm.think_max_ns + 1), 0,
-                 NULL);
+    sim_schedule(c, SIM_EV_THINK, r.client,
+                 tc_prng_below(sim_prng(c, SIM_STREAM_CLIENT, r.client), c->swarm.think_max_ns + 1),
+                 0, NULL);
 }

@@ -2,6 +2,7 @@
 #include "base/mutant.h"
 
 #include "base/assert.h"
+#include "sim/kit/stream.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -48,6 +49,36 @@ void sim_schedule(struct sim_cluster *c, enum sim_kind kind, uint32_t node, uint
     sim_heap_push(&c->heap, ev);
 }
 
+struct tc_prng *sim_prng(struct sim_cluster *c, enum sim_stream_kind kind, uint32_t index) {
+    TC_ASSERT(kind < SIM_STREAM_COUNT && index < SIM_NODES_MAX);
+    return c->swarm.single_stream ? &c->streams[0][0] : &c->streams[kind][index];
+}
+
+static void init_streams(struct sim_cluster *c) {
+    static const char *const names[SIM_STREAM_COUNT] = {
+        [SIM_STREAM_NETWORK] = "network",
+        [SIM_STREAM_FAULTS] = "faults",
+        [SIM_STREAM_ADMIN] = "admin",
+        [SIM_STREAM_LOST_QUORUM] = "lost quorum",
+        [SIM_STREAM_CLOCK] = "clock",
+        [SIM_STREAM_PAXOS] = "paxos",
+        [SIM_STREAM_SYNC] = "sync",
+        [SIM_STREAM_DISK_DAMAGE] = "disk damage",
+        [SIM_STREAM_UPKEEP] = "upkeep",
+        [SIM_STREAM_TRANSFER] = "transfer",
+        [SIM_STREAM_WRITE_SIZE] = "write size",
+        [SIM_STREAM_OPERATIONS] = "operations",
+        [SIM_STREAM_CLIENT] = "client",
+    };
+    _Static_assert(SIM_CLIENTS_MAX <= SIM_NODES_MAX, "every client has its own streams");
+    for (uint32_t kind = 0; kind < SIM_STREAM_COUNT; kind++)
+        for (uint32_t i = 0; i < SIM_NODES_MAX; i++)
+            c->streams[kind][i] = sim_stream(c->seed, names[kind], i);
+    if (c->swarm.single_stream)
+        c->streams[0][0] = tc_prng(c->seed);
+    c->beat_prng = sim_stream(c->seed, "heartbeats", 0);
+}
+
 static void init_config(struct sim_cluster *c) {
     c->config.version = 1;
     c->config.sets[0].count = c->swarm.members;
@@ -65,33 +96,37 @@ static void init_config(struct sim_cluster *c) {
 static void init_node(struct sim_cluster *c, uint32_t i) {
     struct sim_node *n = &c->nodes[i];
     uint32_t wrong_ppm = TC_MUTANT("excessive-clock-drift") ? 300000 : c->swarm.drift_ppm;
-    int64_t drift = (int64_t)tc_prng_below(&c->prng, 2 * (uint64_t)wrong_ppm + 1);
+    int64_t drift =
+        (int64_t)tc_prng_below(sim_prng(c, SIM_STREAM_CLOCK, i), 2 * (uint64_t)wrong_ppm + 1);
     bool member = i < c->swarm.members;
     n->replica_id = member ? i + 1 : 0;
     n->cluster = c;
     n->disk.config = c->config;
     n->disk.log_only = !member;
-    n->clock.origin_ns = tc_prng_between(&c->prng, 1000000ull * SIM_MS, 5000000ull * SIM_MS);
+    n->clock.origin_ns =
+        tc_prng_between(sim_prng(c, SIM_STREAM_CLOCK, i), 1000000ull * SIM_MS, 5000000ull * SIM_MS);
     n->clock.rate_ppm = (int32_t)(drift - (int64_t)wrong_ppm);
     n->trace = (struct tc_trace){.line = NULL, .user = n};
     if (member)
         sim_schedule(c, SIM_EV_START, i, 0, 0, NULL);
     if (c->swarm.trims)
-        sim_schedule(c, SIM_EV_UPKEEP, i, tc_prng_below(&c->prng, 500 * SIM_MS), 0, NULL);
+        sim_schedule(c, SIM_EV_UPKEEP, i,
+                     tc_prng_below(sim_prng(c, SIM_STREAM_UPKEEP, i), 500 * SIM_MS), 0, NULL);
 }
 
 void sim_cluster_init(struct sim_cluster *c, uint64_t seed, const struct sim_swarm *swarm) {
-    *c = (struct sim_cluster){.seed = seed, .swarm = *swarm, .prng = tc_prng(seed)};
+    *c = (struct sim_cluster){.seed = seed, .swarm = *swarm};
     c->main = c;
-    c->beat_prng = tc_prng(seed ^ 0x6265617473);
+    init_streams(c);
     c->net.opt = swarm->net;
-    c->net.prng = &c->prng;
+    c->net.prng = sim_prng(c, SIM_STREAM_NETWORK, 0);
     init_config(c);
     for (uint32_t i = 0; i < swarm->nodes; i++)
         init_node(c, i);
     for (uint32_t i = 0; i < swarm->clients; i++) {
         c->clients[i].active = true;
-        sim_schedule(c, SIM_EV_THINK, i, tc_prng_below(&c->prng, 20 * SIM_MS), 0, NULL);
+        sim_schedule(c, SIM_EV_THINK, i,
+                     tc_prng_below(sim_prng(c, SIM_STREAM_CLIENT, i), 20 * SIM_MS), 0, NULL);
     }
     if (swarm->fault_every_ns)
         sim_schedule(c, SIM_EV_FAULT, 0, swarm->fault_every_ns, 0, NULL);
@@ -190,16 +225,17 @@ static void start_node(struct sim_cluster *c, uint32_t node) {
 static void admin(struct sim_cluster *c) {
     sim_admin(c);
     uint64_t lease = c->swarm.paxos.lease_ns;
-    sim_schedule(c, SIM_EV_ADMIN, 0, tc_prng_between(&c->prng, lease / 16, lease / 2), 0, NULL);
+    sim_schedule(c, SIM_EV_ADMIN, 0,
+                 tc_prng_between(sim_prng(c, SIM_STREAM_ADMIN, 0), lease / 16, lease / 2), 0, NULL);
 }
 
 /* Every draw is a statement of its own: the order of evaluation of arguments is not fixed. */
 static void upkeep(struct sim_cluster *c, uint32_t node) {
-    uint64_t lag = tc_prng_below(&c->prng, 20);
-    uint64_t keep = tc_prng_below(&c->prng, 30);
+    struct tc_prng *prng = sim_prng(c, SIM_STREAM_UPKEEP, node);
+    uint64_t lag = tc_prng_below(prng, 20);
+    uint64_t keep = tc_prng_below(prng, 30);
     sim_node_upkeep(c, node, lag, keep);
-    sim_schedule(c, SIM_EV_UPKEEP, node, tc_prng_between(&c->prng, 50 * SIM_MS, 600 * SIM_MS), 0,
-                 NULL);
+    sim_schedule(c, SIM_EV_UPKEEP, node, tc_prng_between(prng, 50 * SIM_MS, 600 * SIM_MS), 0, NULL);
 }
 
 static void handle(struct sim_cluster *c, struct sim_event *ev) {
@@ -292,4 +328,10 @@ bool sim_cluster_next(struct sim_cluster *c, uint64_t until_ns) {
               0x9e3779b97f4a7c15u;
     handle(c, &ev);
     return !c->failed;
+}
+
+void sim_cluster_run_for(struct sim_cluster *c, uint64_t ns) {
+    uint64_t until_ns = c->now_ns + ns;
+    while (sim_cluster_next(c, until_ns)) {
+    }
 }

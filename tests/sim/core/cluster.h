@@ -155,9 +155,10 @@ struct sim_swarm {
     bool long_deaths; /* nodes stay down until they are replaced */
     bool gray_links;  /* one direction of one link, for long */
     uint32_t drift_ppm;
-    bool beats;        /* nodes beat for their groups (core/support) */
-    uint32_t siblings; /* more groups on the same nodes */
-    bool loses_quorum; /* for good, after the faults; an operator recovers what is left */
+    bool beats;         /* nodes beat for their groups (core/support) */
+    uint32_t siblings;  /* more groups on the same nodes */
+    bool loses_quorum;  /* for good, after the faults; an operator recovers what is left */
+    bool single_stream; /* scripts: use one random stream, on which their recorded traces depend */
     struct sim_net_options net;
     struct paxos_options paxos;
 };
@@ -185,6 +186,25 @@ struct sim_observer {
     void (*launch)(void *user, uint32_t node, const struct paxos_msg *msg);
 };
 
+/* Each component draws from its own random stream, so that an extra draw in one component does not
+ * change what the others do. The comments say what the index of a stream is; the default is 0. */
+enum sim_stream_kind {
+    SIM_STREAM_NETWORK,
+    SIM_STREAM_FAULTS,
+    SIM_STREAM_ADMIN,
+    SIM_STREAM_LOST_QUORUM,
+    SIM_STREAM_CLOCK,       /* node */
+    SIM_STREAM_PAXOS,       /* node */
+    SIM_STREAM_SYNC,        /* node */
+    SIM_STREAM_DISK_DAMAGE, /* node */
+    SIM_STREAM_UPKEEP,      /* node */
+    SIM_STREAM_TRANSFER,    /* receiving node */
+    SIM_STREAM_WRITE_SIZE,  /* client */
+    SIM_STREAM_OPERATIONS,  /* client */
+    SIM_STREAM_CLIENT,      /* client: target node, delays and pauses */
+    SIM_STREAM_COUNT,
+};
+
 struct sim_cluster {
     uint64_t seed;
     const struct sim_observer *observer; /* NULL: nobody */
@@ -194,7 +214,7 @@ struct sim_cluster {
     uint32_t sibling_count;
     struct tc_prng beat_prng;
     struct sim_swarm swarm;
-    struct tc_prng prng;
+    struct tc_prng streams[SIM_STREAM_COUNT][SIM_NODES_MAX];
     uint64_t now_ns;
     struct sim_heap heap;
     struct sim_net net;
@@ -242,6 +262,9 @@ struct sim_chosen {
 
 void sim_cluster_init(struct sim_cluster *c, uint64_t seed, const struct sim_swarm *swarm);
 void sim_cluster_deinit(struct sim_cluster *c);
+struct tc_prng *sim_prng(struct sim_cluster *c, enum sim_stream_kind kind, uint32_t index);
+/* Handle all events of the next ns nanoseconds, or stop at a failure. */
+void sim_cluster_run_for(struct sim_cluster *c, uint64_t ns);
 /* Handle the next event. False at until_ns, at a failure, or when nothing is left. */
 bool sim_cluster_next(struct sim_cluster *c, uint64_t until_ns);
 void sim_fail(struct sim_cluster *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

@@ -1,6 +1,7 @@
 /* Faults by swarm: every seed switches a random third of them off, so that runs differ in kind. */
 #include "base/assert.h"
 #include "sim/core/cluster.h"
+#include "sim/kit/stream.h"
 
 enum fault {
     FAULT_CRASH,
@@ -13,6 +14,10 @@ enum fault {
     FAULT_GRAY_LINK,
     FAULT_COUNT,
 };
+
+static struct tc_prng *faults_prng(struct sim_cluster *c) {
+    return sim_prng(c, SIM_STREAM_FAULTS, 0);
+}
 
 static bool on(struct tc_prng *p) {
     return tc_prng_chance(p, 2, 3);
@@ -43,7 +48,7 @@ static void draw_paxos(struct tc_prng *p, struct paxos_options *o) {
 }
 
 struct sim_swarm sim_swarm_draw(uint64_t seed) {
-    struct tc_prng p = tc_prng(seed ^ 0x7377616d);
+    struct tc_prng p = sim_stream(seed, "swarm", 0);
     struct sim_swarm s = {.members = tc_prng_chance(&p, 1, 8) ? 5 : 3};
     draw_paxos(&p, &s.paxos);
     draw_net(&p, &s.net, s.paxos.lease_ns);
@@ -81,13 +86,13 @@ struct sim_swarm sim_swarm_draw(uint64_t seed) {
 
 static uint32_t victim(struct sim_cluster *c) {
     int leader = sim_leader(c);
-    if (leader >= 0 && c->swarm.leader_targeted && tc_prng_chance(&c->prng, 2, 3))
+    if (leader >= 0 && c->swarm.leader_targeted && tc_prng_chance(faults_prng(c), 2, 3))
         return (uint32_t)leader;
-    return (uint32_t)tc_prng_below(&c->prng, c->swarm.nodes);
+    return (uint32_t)tc_prng_below(faults_prng(c), c->swarm.nodes);
 }
 
 static uint64_t some_leases(struct sim_cluster *c, uint64_t max_percent) {
-    return c->swarm.paxos.lease_ns / 100 * tc_prng_between(&c->prng, 5, max_percent);
+    return c->swarm.paxos.lease_ns / 100 * tc_prng_between(faults_prng(c), 5, max_percent);
 }
 
 static void crash(struct sim_cluster *c) {
@@ -103,9 +108,9 @@ static void stop(struct sim_cluster *c) {
 
 static void partition(struct sim_cluster *c) {
     uint32_t node = victim(c);
-    uint64_t kind = tc_prng_below(&c->prng, 4);
+    uint64_t kind = tc_prng_below(faults_prng(c), 4);
     if (kind == 3) {
-        uint32_t other = (uint32_t)tc_prng_below(&c->prng, c->swarm.nodes);
+        uint32_t other = (uint32_t)tc_prng_below(faults_prng(c), c->swarm.nodes);
         sim_note(c, "    link %u to %u is cut", node + 1, other + 1);
         if (node != other)
             sim_net_cut(&c->net, node, other);
@@ -124,7 +129,7 @@ static void resign(struct sim_cluster *c) {
     struct paxos_out out;
     if (leader < 0 || c->nodes[leader].paused_until_ns > c->now_ns)
         return;
-    uint32_t target = (uint32_t)tc_prng_below(&c->prng, c->swarm.nodes + 1);
+    uint32_t target = (uint32_t)tc_prng_below(faults_prng(c), c->swarm.nodes + 1);
     bool any = target == (uint32_t)leader + 1;
     struct paxos_event ev = {.type = PAXOS_EV_RESIGN,
                              .resign = {.target = any ? 0 : target, .leaves = any}};
@@ -174,8 +179,8 @@ static void die_long(struct sim_cluster *c) {
 /* A follower does not hear the leader, who hears it: nobody may be elected for that. */
 static void gray_link(struct sim_cluster *c) {
     int leader = sim_leader(c);
-    uint32_t other = (uint32_t)tc_prng_below(&c->prng, c->swarm.nodes);
-    bool inward = tc_prng_chance(&c->prng, 1, 2);
+    uint32_t other = (uint32_t)tc_prng_below(faults_prng(c), c->swarm.nodes);
+    bool inward = tc_prng_chance(faults_prng(c), 1, 2);
     if (leader < 0 || other == (uint32_t)leader)
         return;
     sim_note(c, "    store %u %s %d", other + 1, inward ? "is not heard by" : "does not hear",
@@ -185,10 +190,10 @@ static void gray_link(struct sim_cluster *c) {
 }
 
 void sim_new_leader(struct sim_cluster *c, uint32_t node) {
-    if (c->calm || !c->swarm.kills_new_leaders || tc_prng_chance(&c->prng, 3, 4))
+    if (c->calm || !c->swarm.kills_new_leaders || tc_prng_chance(faults_prng(c), 3, 4))
         return;
-    sim_schedule(c, SIM_EV_CRASH, node, tc_prng_below(&c->prng, c->swarm.net.delay_max_ns * 4), 0,
-                 NULL);
+    sim_schedule(c, SIM_EV_CRASH, node,
+                 tc_prng_below(faults_prng(c), c->swarm.net.delay_max_ns * 4), 0, NULL);
     sim_schedule(c, SIM_EV_START, node, some_leases(c, 250), 0, NULL);
 }
 
@@ -199,7 +204,7 @@ void sim_fault(struct sim_cluster *c, uint64_t stage) {
         grudge(c, 1);
         return;
     }
-    enum fault f = (enum fault)tc_prng_below(&c->prng, FAULT_COUNT);
+    enum fault f = (enum fault)tc_prng_below(faults_prng(c), FAULT_COUNT);
     if (f == FAULT_CRASH && c->swarm.crashes)
         crash(c);
     if (f == FAULT_PAUSE && c->swarm.pauses)
@@ -216,8 +221,8 @@ void sim_fault(struct sim_cluster *c, uint64_t stage) {
         die_long(c);
     if (f == FAULT_GRAY_LINK && c->swarm.gray_links)
         gray_link(c);
-    sim_schedule(c, SIM_EV_FAULT, 0, tc_prng_below(&c->prng, 2 * c->swarm.fault_every_ns) + 1, 0,
-                 NULL);
+    sim_schedule(c, SIM_EV_FAULT, 0, tc_prng_below(faults_prng(c), 2 * c->swarm.fault_every_ns) + 1,
+                 0, NULL);
 }
 
 void sim_calm(struct sim_cluster *c) {

@@ -299,19 +299,13 @@ static uint64_t sent_by_groups(struct sim_cluster *c) {
     return count;
 }
 
-static void run_for(struct sim_cluster *c, uint64_t ns) {
-    uint64_t until_ns = c->now_ns + ns;
-    while (sim_cluster_next(c, until_ns)) {
-    }
-}
-
 /* The archive's end still rises for a while, and its followers are told. */
 void sim_check_quiet(struct sim_cluster *c) {
     uint64_t lease = c->swarm.paxos.lease_ns;
     bool quiet = !c->swarm.beats;
     for (int i = 0; i < 100 && !c->failed && !quiet; i++) {
         uint64_t before = sent_by_groups(c);
-        run_for(c, 3 * lease);
+        sim_cluster_run_for(c, 3 * lease);
         quiet = before == sent_by_groups(c) && all_quiet(c);
     }
     if (!quiet)

@@ -97,14 +97,15 @@ static void release_held(struct sim_cluster *c, uint32_t node) {
 
 static void start_sync(struct sim_cluster *c, uint32_t node) {
     struct sim_node *n = &c->nodes[node];
+    struct tc_prng *prng = sim_prng(c, SIM_STREAM_SYNC, node);
     struct sim_disk *d = &n->disk;
     if (d->syncing_seq != 0 || d->unit_count == 0)
         return;
     n->sync_since_ns = c->now_ns;
     d->syncing_seq = d->units[(d->unit_head + d->unit_count - 1) % SIM_UNITS_MAX].seq;
-    uint64_t delay = tc_prng_between(&c->prng, c->swarm.sync_min_ns, c->swarm.sync_max_ns);
-    if (c->swarm.slow_disk && !c->calm && tc_prng_chance(&c->prng, 1, 200))
-        delay += tc_prng_below(&c->prng, 2 * c->swarm.paxos.lease_ns);
+    uint64_t delay = tc_prng_between(prng, c->swarm.sync_min_ns, c->swarm.sync_max_ns);
+    if (c->swarm.slow_disk && !c->calm && tc_prng_chance(prng, 1, 200))
+        delay += tc_prng_below(prng, 2 * c->swarm.paxos.lease_ns);
     sim_schedule(c, SIM_EV_SYNCED, node, delay, n->boot, NULL);
 }
 
@@ -254,12 +255,13 @@ static bool dispensable(const struct sim_cluster *c, uint32_t node, const struct
 
 /* Rot: an entry's body becomes unreadable. */
 static void maybe_rot(struct sim_cluster *c, uint32_t node) {
+    struct tc_prng *prng = sim_prng(c, SIM_STREAM_DISK_DAMAGE, node);
     struct sim_disk *d = &c->nodes[node].disk;
     uint64_t count = sim_disk_last(d) - d->base.index;
-    if (!c->swarm.rot || c->calm || count == 0 || tc_prng_chance(&c->prng, 1, 2))
+    if (!c->swarm.rot || c->calm || count == 0 || tc_prng_chance(prng, 1, 2))
         return;
-    uint64_t back = tc_prng_chance(&c->prng, 1, 2) && count > 4 ? 4 : count;
-    struct paxos_entry *e = sim_disk_entry(d, sim_disk_last(d) - tc_prng_below(&c->prng, back));
+    uint64_t back = tc_prng_chance(prng, 1, 2) && count > 4 ? 4 : count;
+    struct paxos_entry *e = sim_disk_entry(d, sim_disk_last(d) - tc_prng_below(prng, back));
     if (!copied(c, node, e, 0) && !dispensable(c, node, e))
         return;
     if (TC_MUTANT("truncate-corrupt-entry")) {
@@ -290,7 +292,7 @@ void sim_node_start(struct sim_cluster *c, uint32_t node) {
     sim_beats_start(c, node);
     struct paxos_params params = {.group_id = 7 + c->group,
                                   .replica_id = n->replica_id,
-                                  .seed = tc_prng_u64(&c->prng),
+                                  .seed = tc_prng_u64(sim_prng(c, SIM_STREAM_PAXOS, node)),
                                   .now_ns = sim_node_now(c, node),
                                   .options = c->swarm.paxos,
                                   .trace = &n->trace,
@@ -327,7 +329,7 @@ void sim_node_crash(struct sim_cluster *c, uint32_t node) {
     tc_buf_clear(&n->held);
     if (c->observer)
         c->observer->crash(c->observer->user, node);
-    sim_disk_crash(&n->disk, &c->prng);
+    sim_disk_crash(&n->disk, sim_prng(c, SIM_STREAM_DISK_DAMAGE, node));
     paxos_free(n->paxos);
     n->paxos = NULL;
     sim_beats_crashed(c, node);

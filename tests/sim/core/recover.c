@@ -7,6 +7,10 @@ enum {
     PATIENCE_LEASES = 60,
 };
 
+static struct tc_prng *lost_quorum_prng(struct sim_cluster *c) {
+    return sim_prng(c, SIM_STREAM_LOST_QUORUM, 0);
+}
+
 /* ---- what was chosen is not any more, as far as nobody is left who has it */
 
 static struct sim_chosen *chosen(const struct sim_cluster *c) {
@@ -108,12 +112,6 @@ struct loss {
     uint32_t lost_count;
 };
 
-static void run_for(struct sim_cluster *c, uint64_t ns) {
-    uint64_t until_ns = c->now_ns + ns;
-    while (sim_cluster_next(c, until_ns)) {
-    }
-}
-
 /* Somebody leads, nothing is being changed, and every voter is there and sound. */
 static bool is_whole(const struct sim_cluster *c) {
     const struct quorum_config *now = &c->chosen_config;
@@ -132,8 +130,8 @@ static bool is_whole(const struct sim_cluster *c) {
 /* Who is left is no quorum, and one of them can lead. */
 static bool choose(struct sim_cluster *c, struct loss *l) {
     const struct quorum_set *s = &c->chosen_config.sets[0];
-    uint32_t left = (uint32_t)tc_prng_between(&c->prng, 1, (s->count - 1) / 2);
-    uint32_t first = (uint32_t)tc_prng_below(&c->prng, s->count);
+    uint32_t left = (uint32_t)tc_prng_between(lost_quorum_prng(c), 1, (s->count - 1) / 2);
+    uint32_t first = (uint32_t)tc_prng_below(lost_quorum_prng(c), s->count);
     for (uint32_t i = 0; i < s->count; i++) {
         const struct quorum_member *m = &s->members[(first + i) % s->count];
         int at = sim_store_of(c, m->replica_id);
@@ -152,9 +150,9 @@ static bool choose(struct sim_cluster *c, struct loss *l) {
 /* False: the one who was to be left has been replaced meanwhile, and nobody is lost. */
 static bool lose(struct sim_cluster *c, const struct loss *l) {
     uint64_t lease = c->swarm.paxos.lease_ns;
-    if (tc_prng_chance(&c->prng, 2, 3)) { /* it misses the last writes */
+    if (tc_prng_chance(lost_quorum_prng(c), 2, 3)) { /* it misses the last writes */
         sim_net_isolate(&c->net, l->survivor, c->swarm.nodes, true, true);
-        run_for(c, tc_prng_below(&c->prng, 2 * lease));
+        sim_cluster_run_for(c, tc_prng_below(lost_quorum_prng(c), 2 * lease));
     }
     if (!quorum_may_vote(&c->chosen_config, l->survivors[0])) {
         sim_net_heal(&c->net);
@@ -166,10 +164,10 @@ static bool lose(struct sim_cluster *c, const struct loss *l) {
             continue;
         c->nodes[at].given_up = true;
         sim_node_crash(c, (uint32_t)at);
-        run_for(c, tc_prng_below(&c->prng, lease / 4));
+        sim_cluster_run_for(c, tc_prng_below(lost_quorum_prng(c), lease / 4));
     }
     sim_net_heal(&c->net);
-    if (tc_prng_chance(&c->prng, 1, 4))
+    if (tc_prng_chance(lost_quorum_prng(c), 1, 4))
         sim_node_crash(c, l->survivor);
     for (uint32_t n = 0; n < c->swarm.nodes; n++)
         if (!c->nodes[n].given_up && !c->nodes[n].up)
@@ -200,11 +198,11 @@ static void come_back(struct sim_cluster *c) {
     for (uint32_t n = 0; n < c->swarm.nodes; n++) {
         if (!c->nodes[n].given_up)
             continue;
-        if (tc_prng_chance(&c->prng, 1, 2))
+        if (tc_prng_chance(lost_quorum_prng(c), 1, 2))
             sim_store_wipe(c, n);
         else
-            sim_schedule(c, SIM_EV_START, n, tc_prng_below(&c->prng, 4 * c->swarm.paxos.lease_ns),
-                         0, NULL);
+            sim_schedule(c, SIM_EV_START, n,
+                         tc_prng_below(lost_quorum_prng(c), 4 * c->swarm.paxos.lease_ns), 0, NULL);
     }
 }
 
@@ -245,14 +243,14 @@ void sim_lose_quorum(struct sim_cluster *c) {
     uint64_t lease = c->swarm.paxos.lease_ns;
     struct loss l = {.survivor_count = 0};
     for (int i = 0; i < PATIENCE_LEASES && !c->failed && !is_whole(c); i++)
-        run_for(c, lease);
+        sim_cluster_run_for(c, lease);
     if (c->failed || !is_whole(c) || !choose(c, &l))
         return;
     sim_note(c, "    a quorum is lost for good, %u is left", c->nodes[l.survivor].replica_id);
     if (!lose(c, &l))
         return;
     for (int i = 0; i < 4 * PATIENCE_LEASES && !c->failed && !c->forced; i++) {
-        run_for(c, lease / 4);
+        sim_cluster_run_for(c, lease / 4);
         if (!c->forced && c->nodes[l.survivor].up && order(c, &l) == TC_ENOTFOUND)
             break;
     }

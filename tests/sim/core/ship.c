@@ -60,7 +60,8 @@ void sim_ship_snapshot(struct sim_cluster *c, uint32_t node, uint32_t to, bool t
     snap->config = *paxos_config_at(n->paxos, snap->base.index);
     c->nodes[to].snapshot_on_way = true;
     uint64_t most = tree ? c->swarm.tree_max_ns : 50 * SIM_MS;
-    sim_schedule(c, SIM_EV_SNAPSHOT, to, tc_prng_between(&c->prng, SIM_MS, most), node, snap);
+    sim_schedule(c, SIM_EV_SNAPSHOT, to,
+                 tc_prng_between(sim_prng(c, SIM_STREAM_TRANSFER, to), SIM_MS, most), node, snap);
 }
 
 void sim_ship_again(struct sim_cluster *c, uint32_t node) {
@@ -74,7 +75,9 @@ static void want_restore(struct sim_cluster *c, uint32_t node, uint64_t from, ui
     struct wanted *w = malloc(sizeof *w);
     TC_ASSERT(w != NULL);
     *w = (struct wanted){.boot = c->nodes[node].boot, .from = from, .index = index};
-    sim_schedule(c, SIM_EV_RESTORE, node, tc_prng_between(&c->prng, SIM_MS, 50 * SIM_MS), 0, w);
+    sim_schedule(c, SIM_EV_RESTORE, node,
+                 tc_prng_between(sim_prng(c, SIM_STREAM_TRANSFER, node), SIM_MS, 50 * SIM_MS), 0,
+                 w);
 }
 
 /* A STORAGE member has one even if it has not answered this leader yet. */

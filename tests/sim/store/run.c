@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "sim/store/faults/rollback.h"
+#include "sim/store/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -116,10 +117,10 @@ static void finish(struct world *w) {
         world_revert_demand_none(w);
 }
 
-struct world_result world_run(uint64_t seed, void (*trace)(void *user, const char *line),
-                              void *user) {
+struct world_result world_run(const struct world_scenario *scenario, uint64_t seed,
+                              void (*trace)(void *user, const char *line), void *user) {
     struct world_swarm swarm =
-        world_reverts(seed) ? world_revert_swarm(seed) : world_swarm_draw(seed);
+        scenario ? world_scenario_swarm(scenario, seed) : world_swarm_draw(seed);
     struct world *w = calloc(1, sizeof *w);
     TC_ASSERT(w != NULL);
     w->trace = trace;
@@ -127,7 +128,7 @@ struct world_result world_run(uint64_t seed, void (*trace)(void *user, const cha
     world_init(w, seed, &swarm);
     while (world_next(w, swarm.safety_ns)) {
     }
-    if (!world_reverts(seed) || world_revert(w))
+    if (scenario == NULL || scenario->run == NULL || scenario->run(w))
         finish(w);
     count_trimmed(w);
     struct world_result r = result_of(w);

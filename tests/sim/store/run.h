@@ -36,7 +36,10 @@ struct world_result {
     uint64_t row_count; /* that the index's log took, gone ones included */
     char failure[WORLD_FAILURE_BYTES];
 };
-struct world_result world_run(uint64_t seed, void (*trace)(void *user, const char *line),
-                              void *user);
+struct world_scenario;
+
+/* Run one seed. `scenario` and `trace` may be NULL. */
+struct world_result world_run(const struct world_scenario *scenario, uint64_t seed,
+                              void (*trace)(void *user, const char *line), void *user);
 
 #endif

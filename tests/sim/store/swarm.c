@@ -45,7 +45,7 @@ static void draw_load(struct tc_prng *p, struct world_swarm *s) {
  * that is lost and one that rots at the same time may lose data for good. */
 static void draw_reshape(uint64_t seed, struct world_swarm *s) {
     static const uint64_t dead_ms[] = {600, 1200, 2500};
-    struct tc_prng prng = tc_prng(seed * 40503 + 5);
+    struct tc_prng prng = sim_stream(seed, "swarm reshape", 0);
     s->store.dead_ms = 0;
     if (seed % 3 != 0) /* so that --seed 3 --stride 3 runs these alone */
         return;
@@ -70,7 +70,7 @@ static void draw_reshape(uint64_t seed, struct world_swarm *s) {
 /* The same. Half of them have no store to spare: what is missing can only be made where it is
  * missing. */
 static void draw_unmade(uint64_t seed, struct world_swarm *s) {
-    struct tc_prng p = tc_prng(seed * 48271 + 23);
+    struct tc_prng p = sim_stream(seed, "swarm unmade", 0);
     if (!s->reshape || s->strands || !tc_prng_chance(&p, 1, 3))
         return;
     s->unmade = true;
@@ -81,7 +81,7 @@ static void draw_unmade(uint64_t seed, struct world_swarm *s) {
 
 /* From numbers of their own, so that seeds without splits stay what they were. */
 static void draw_splits(uint64_t seed, struct world_swarm *s) {
-    struct tc_prng p = tc_prng(seed * 40503 + 5);
+    struct tc_prng p = sim_stream(seed, "swarm splits", 0);
     if (s->reshape || tc_prng_chance(&p, 1, 3))
         return;
     s->splits = (uint32_t)tc_prng_between(&p, 1, WORLD_SPLITS_MAX);
@@ -100,7 +100,7 @@ static void draw_splits(uint64_t seed, struct world_swarm *s) {
 /* Groups that split and merge while their members change. Members of a child stay as they are for
  * half a minute (request ids), so these take longer. */
 static void draw_mixed(uint64_t seed, struct world_swarm *s) {
-    struct tc_prng p = tc_prng(seed * 16807 + 29);
+    struct tc_prng p = sim_stream(seed, "swarm mixed", 0);
     bool spare = s->nodes > 3; /* long runs: stores that failed twice take no replica for a day */
     if (!s->reshape || s->strands || !spare || !tc_prng_chance(&p, 1, 2))
         return;
@@ -122,7 +122,7 @@ static void draw_mixed(uint64_t seed, struct world_swarm *s) {
 
 /* The same. Where a replica was never made and no store is spare, each must be able to take one. */
 static void draw_disks(uint64_t seed, struct world_swarm *s) {
-    struct tc_prng p = tc_prng(seed * 22695477 + 31);
+    struct tc_prng p = sim_stream(seed, "swarm disks", 0);
     if (s->strands || s->unmade || !tc_prng_chance(&p, 1, 3))
         return;
     uint64_t which = tc_prng_between(&p, 1, 3);
@@ -141,7 +141,7 @@ static void draw_disks(uint64_t seed, struct world_swarm *s) {
 
 /* The same. A group left behind for good takes all the time there is, without an index too. */
 static void draw_index(uint64_t seed, struct world_swarm *s) {
-    struct tc_prng p = tc_prng(seed * 69621 + 11);
+    struct tc_prng p = sim_stream(seed, "swarm index", 0);
     if (s->strands || seed % 4 != 2) /* so that --seed 2 --stride 4 runs these alone */
         return;
     s->indexed = true;
@@ -164,7 +164,7 @@ static void draw_follow(uint64_t seed, struct world_swarm *s) {
 /* Where items have expiry times, or rows of an index that the newest hybrid time decides. Honest
  * clocks are as they should be, so that hybrid times can be held against the true time. */
 static void draw_clocks(uint64_t seed, struct world_swarm *s) {
-    struct tc_prng p = tc_prng(seed * 25214903917u + 37);
+    struct tc_prng p = sim_stream(seed, "swarm clocks", 0);
     if ((!s->follows && !s->indexed) || !tc_prng_chance(&p, 1, 2))
         return;
     s->clocks = true;
@@ -187,12 +187,12 @@ static void draw_versions(uint64_t seed, struct world_swarm *s) {
 
 /* Not where expiry times are compared with the true time. */
 static void draw_outages(uint64_t seed, struct world_swarm *s) {
-    struct tc_prng p = tc_prng(seed * 1103515245 + 41);
+    struct tc_prng p = sim_stream(seed, "swarm outages", 0);
     s->outages = !s->follows && !s->indexed && tc_prng_chance(&p, 1, 2);
 }
 
 struct world_swarm world_swarm_draw(uint64_t seed) {
-    struct tc_prng prng = tc_prng(seed * 2654435761u + 17);
+    struct tc_prng prng = sim_stream(seed, "swarm", 0);
     struct tc_prng *p = &prng;
     struct world_swarm s = {0};
     draw_load(p, &s);

@@ -40,10 +40,6 @@ void world_mix(struct world *w, struct tc_slice bytes) {
     w->hash = tc_hash64(bytes, w->hash);
 }
 
-uint64_t world_below(struct world *w, uint64_t bound) {
-    return tc_prng_below(&w->prng, bound);
-}
-
 struct world_parcel *world_parcel_new(enum world_parcel_kind kind, uint32_t from) {
     struct world_parcel *p = calloc(1, sizeof *p);
     TC_ASSERT(p != NULL);
@@ -74,13 +70,12 @@ void world_push(struct world *w, uint64_t delay_ns, enum world_event kind, uint3
 void world_init(struct world *w, uint64_t seed, const struct world_swarm *swarm) {
     w->seed = seed;
     w->swarm = *swarm;
-    w->prng = tc_prng(seed);
-    w->fault_prng = tc_prng(seed + 0x5eed);
-    w->reshape_prng = tc_prng(seed + 0xe5a9e);
-    w->split_prng = tc_prng(seed * 3 + 0x5b117);
-    w->disks.prng = tc_prng(seed * 5 + 0xd15c);
+    w->streams = world_streams(seed);
+    w->disks.prng = sim_stream(seed, "full and slow disks", 0);
+    for (uint32_t i = 0; i < swarm->clients; i++)
+        w->clients[i].streams = world_client_streams(seed, i);
     w->now_ns = WORLD_MS_NS;
-    w->net = (struct sim_net){.opt = swarm->net, .prng = &w->prng};
+    w->net = (struct sim_net){.opt = swarm->net, .prng = &w->streams.network};
     world_where_init(w);
     for (uint32_t i = 0; i < swarm->nodes; i++)
         world_node_init(w, i);
@@ -91,7 +86,8 @@ void world_init(struct world *w, uint64_t seed, const struct world_swarm *swarm)
     if (!w->failed)
         world_groups_create(w);
     for (uint32_t i = 0; i < swarm->clients; i++)
-        world_push(w, world_below(w, 2000 * (uint64_t)WORLD_MS_NS), EVENT_CLIENT, i, 0, NULL);
+        world_push(w, tc_prng_below(&w->clients[i].streams.pauses, 2000 * (uint64_t)WORLD_MS_NS),
+                   EVENT_CLIENT, i, 0, NULL);
     world_push(w, 1500 * (uint64_t)WORLD_MS_NS, EVENT_FAULT, 0, 0, NULL);
     world_push(w, WORLD_MS_NS, EVENT_ORACLE, 0, 0, NULL);
     if (swarm->splits)

@@ -25,6 +25,7 @@
 #include "sim/store/faults/strand.h"
 #include "sim/store/node/addresses.h"
 #include "sim/store/run.h"
+#include "sim/store/streams.h"
 #include "sim/store/swarm.h"
 #include "sim/store/workload/derived.h"
 #include "sim/store/workload/index.h"
@@ -102,7 +103,7 @@ struct world_node {
     struct sim_fs *fs;
     struct sim_clock clock;
     struct store_env env;
-    struct tc_prng prng;
+    struct world_node_streams streams;
     struct store *store; /* NULL: down */
     uint8_t uuid[STORE_UUID_BYTES];
     uint64_t life; /* rises with every start and stop: events of an older life are void */
@@ -183,6 +184,7 @@ struct world_scrub {
 };
 
 struct world_client {
+    struct world_client_streams streams;
     struct world_op *op;
     uint32_t node; /* where it asks next */
     uint64_t wake; /* number of the timer that counts */
@@ -195,8 +197,7 @@ struct world_client {
 struct world {
     uint64_t seed;
     struct world_swarm swarm;
-    struct tc_prng prng;
-    struct tc_prng fault_prng;
+    struct world_streams streams;
     uint64_t now_ns;
     struct sim_heap heap;
     struct sim_net net;
@@ -207,7 +208,6 @@ struct world {
     struct world_index index;
     struct world_follow follow;
     struct world_clock clock;
-    struct tc_prng split_prng;
     uint64_t split_count;       /* made */
     bool split_watch;           /* the next child's leader is to lose power as it begins */
     struct tc_map first_owners; /* group_id -> life of the node that began it; see first_ballot.c */
@@ -219,12 +219,10 @@ struct world {
     uint64_t op_cap;
     struct tc_map marks; /* tokens of scrub marks -> index */
     struct world_scrub scrubs[WORLD_GROUPS_MAX];
-    struct tc_prng reshape_prng;
     struct world_strand strand;
     struct world_unmade unmade;
     struct world_disks disks;
     struct world_where where;
-    struct tc_prng where_prng;
     bool reshape_notices; /* the control plane knows who is down */
     uint64_t directory_version;
     struct tc_map calls; /* tokens of calls in progress -> their answers, to be filled in */
@@ -267,7 +265,6 @@ bool world_settles(struct world *w, bool (*is_settled)(struct world *w, uint32_t
 void world_fail(struct world *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void world_trace(struct world *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void world_mix(struct world *w, struct tc_slice bytes);
-uint64_t world_below(struct world *w, uint64_t bound);
 
 enum world_event {
     EVENT_TICK,    /* node */

@@ -2,7 +2,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "sim/core/cluster.h"
+#include "sim/core/scenario.h"
 
 #include <getopt.h>
 #include <signal.h>
@@ -28,6 +28,7 @@ struct tail {
 };
 
 static uint64_t running_seed;
+static const struct sim_scenario *scenario; /* NULL: none */
 
 static void print_line(void *user, const char *line) {
     (void)user;
@@ -41,6 +42,8 @@ static void keep_line(void *user, const char *line) {
 
 static void print_replay(uint64_t seed) {
     printf("replay: tercet-sim --seed %llu", (unsigned long long)seed);
+    if (scenario)
+        printf(" --scenario %s", scenario->name);
     if (tc_mutant)
         printf(" --mutant %s", tc_mutant);
     puts(" --trace");
@@ -60,7 +63,7 @@ static void on_abort(int sig) {
 static void show_failure(uint64_t seed, const struct sim_result *r) {
     static struct tail tail;
     tail.count = 0;
-    (void)sim_run(seed, keep_line, &tail);
+    (void)sim_scenario_run(scenario, seed, keep_line, &tail);
     size_t from = tail.count > TAIL_LINES ? tail.count - TAIL_LINES : 0;
     for (size_t i = from; i < tail.count; i++)
         puts(tail.lines[i % TAIL_LINES]);
@@ -80,18 +83,28 @@ static void print_probe(void *user, const struct tc_probe *p) {
 }
 
 static int usage(void) {
-    fputs("usage: tercet-sim [--seeds N] [--seed FIRST] [--mutant M] [--trace] [--probes]\n"
-          "  Runs N seeds (default 100) from FIRST (default 1); --seed alone runs that one.\n"
-          "  --mutant M switches on deliberate fault M of tests/sim/core/mutants.txt.\n",
+    fputs("usage: tercet-sim [--seeds N] [--seed FIRST] [--scenario NAME] [--mutant NAME]\n"
+          "                  [--trace] [--probes]\n"
+          "  --seeds N        Run N seeds (default 100, or 1 if --seed is given).\n"
+          "  --seed FIRST     Start at this seed (default 1).\n"
+          "  --mutant NAME    Enable a mutant listed in tests/sim/core/mutants.txt.\n"
+          "  --trace          Print every trace line.\n"
+          "  --probes         Print how often each rare branch was reached.\n"
+          "  --scenario NAME  Concentrate on one kind of failure:\n",
           stderr);
+    for (const struct sim_scenario *s = sim_scenarios; s->name; s++)
+        fprintf(stderr, "    %-14s %s\n", s->name, s->summary);
     return 2;
 }
 
 static bool parse(int argc, char **argv, struct options *o) {
-    static const struct option table[] = {
-        {"seeds", required_argument, NULL, 'n'},  {"seed", required_argument, NULL, 's'},
-        {"mutant", required_argument, NULL, 'm'}, {"trace", no_argument, NULL, 't'},
-        {"probes", no_argument, NULL, 'p'},       {NULL, 0, NULL, 0}};
+    static const struct option table[] = {{"seeds", required_argument, NULL, 'n'},
+                                          {"seed", required_argument, NULL, 's'},
+                                          {"scenario", required_argument, NULL, 'c'},
+                                          {"mutant", required_argument, NULL, 'm'},
+                                          {"trace", no_argument, NULL, 't'},
+                                          {"probes", no_argument, NULL, 'p'},
+                                          {NULL, 0, NULL, 0}};
     bool one = false;
     bool many = false;
     int opt;
@@ -102,6 +115,10 @@ static bool parse(int argc, char **argv, struct options *o) {
         } else if (opt == 's') {
             o->seed = strtoull(optarg, NULL, 10);
             one = true;
+        } else if (opt == 'c') {
+            scenario = sim_scenario_find(optarg);
+            if (scenario == NULL)
+                return false;
         } else if (opt == 'm') {
             tc_mutant = optarg;
         } else if (opt == 't') {
@@ -126,7 +143,8 @@ int main(int argc, char **argv) {
     double start = seconds_now();
     for (uint64_t i = 0; i < o.seeds; i++) {
         running_seed = o.seed + i;
-        struct sim_result r = sim_run(running_seed, o.trace ? print_line : NULL, NULL);
+        struct sim_result r =
+            sim_scenario_run(scenario, running_seed, o.trace ? print_line : NULL, NULL);
         sum.event_count += r.event_count;
         sum.acked_count += r.acked_count;
         sum.election_count += r.election_count;

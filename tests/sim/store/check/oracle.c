@@ -56,13 +56,14 @@ void world_oracle_reply(struct world *w, const struct store_effect *e) {
 }
 
 void world_oracle_next(struct world *w) {
-    uint32_t group = (uint32_t)world_below(w, w->group_count);
+    uint32_t group = (uint32_t)tc_prng_below(&w->streams.oracle, w->group_count);
     struct world_group *g = &w->groups[group];
-    struct world_node *n = &w->nodes[g->nodes[world_below(w, g->count)]];
-    world_push(w, tc_prng_between(&w->prng, 1, 10) * WORLD_MS_NS, EVENT_ORACLE, 0, 0, NULL);
+    struct world_node *n = &w->nodes[g->nodes[tc_prng_below(&w->streams.oracle, g->count)]];
+    world_push(w, tc_prng_between(&w->streams.oracle, 1, 10) * WORLD_MS_NS, EVENT_ORACLE, 0, 0,
+               NULL);
     if (n->store == NULL || n->paused_until_ns > w->now_ns)
         return;
-    uint32_t k = g->from + (uint32_t)world_below(w, g->to - g->from);
+    uint32_t k = g->from + (uint32_t)tc_prng_below(&w->streams.oracle, g->to - g->from);
     struct tc_buf *key = &g->keys[k];
     Tercet__Pb__ItemRequest req = TERCET__PB__ITEM_REQUEST__INIT;
     req.group_id = g->group_id;

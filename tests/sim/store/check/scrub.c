@@ -16,7 +16,7 @@ void world_scrub_deinit(struct world_scrub *s) {
 
 static void ask(struct world *w, uint32_t group, struct world_scrub *s) {
     const struct world_group *g = &w->groups[group];
-    struct world_node *n = &w->nodes[g->nodes[world_below(w, g->count)]];
+    struct world_node *n = &w->nodes[g->nodes[tc_prng_below(&w->streams.scrub, g->count)]];
     if (n->store == NULL || n->paused_until_ns > w->now_ns)
         return;
     s->token = (uint64_t)1 << 63 | w->now_ns << 5 | group;

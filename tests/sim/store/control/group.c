@@ -39,8 +39,8 @@ static void make_keys(const struct world *w, struct world_group *g) {
 
 /* Three of the nodes, or all of them. */
 static void draw_members(struct world *w, struct world_group *g) {
-    uint32_t first = (uint32_t)world_below(w, w->swarm.nodes);
-    g->count = tc_prng_chance(&w->prng, 1, 2) ? w->swarm.nodes : 3;
+    uint32_t first = (uint32_t)tc_prng_below(&w->streams.placement, w->swarm.nodes);
+    g->count = tc_prng_chance(&w->streams.placement, 1, 2) ? w->swarm.nodes : 3;
     g->epoch = 1;
     if (w->swarm.reshape)
         g->count = 3;

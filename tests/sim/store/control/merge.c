@@ -61,7 +61,7 @@ static uint32_t right_neighbour(const struct world *w, uint32_t left) {
 
 /* The first pair from some group on; false: there is none. */
 static bool draw_pair(struct world *w, uint32_t *ret_left, uint32_t *ret_right) {
-    uint32_t first = (uint32_t)tc_prng_below(&w->split_prng, w->group_count);
+    uint32_t first = (uint32_t)tc_prng_below(&w->streams.merges, w->group_count);
     for (uint32_t i = 0; i < w->group_count; i++) {
         uint32_t left = (first + i) % w->group_count;
         uint32_t right = world_group_is_leaf(w, left) && w->groups[left].group_id != SYSTEM_GID
@@ -122,25 +122,25 @@ static void ask_merge(struct world *w, struct world_node *n, const struct world_
 /* The moments that only a merge has: the right one is sealed and nothing is decided, or the merge
  * is in the log and made nowhere. */
 static void lose_power_between(struct world *w, struct world_node *n) {
-    if (w->calm || !w->swarm.faults[FAULT_POWER] || !tc_prng_chance(&w->split_prng, 1, 3))
+    if (w->calm || !w->swarm.faults[FAULT_POWER] || !tc_prng_chance(&w->streams.merges, 1, 3))
         return;
     TC_PROBE("sim: a node loses power between a seal and its merge");
-    world_push(w, tc_prng_between(&w->split_prng, 1, KILL_MS_MAX * WORLD_MS_NS), EVENT_FAULT,
+    world_push(w, tc_prng_between(&w->streams.merges, 1, KILL_MS_MAX * WORLD_MS_NS), EVENT_FAULT,
                n->id + 1, 0, NULL);
 }
 
 /* Where members change: a disk that has both halves is lost right after the seal, and nobody asks
  * for the merge before the left one has had time to put somebody else in its place. */
 static void lose_disk_between(struct world *w, struct world_group *m) {
-    if (w->calm || !w->swarm.reshape || m->hold_ns || !tc_prng_chance(&w->split_prng, 1, 2))
+    if (w->calm || !w->swarm.reshape || m->hold_ns || !tc_prng_chance(&w->streams.merges, 1, 2))
         return;
     m->hold_ns = w->now_ns;
     const struct world_group *right = &w->groups[m->right];
-    uint32_t node = right->nodes[tc_prng_below(&w->split_prng, right->count)];
+    uint32_t node = right->nodes[tc_prng_below(&w->streams.merges, right->count)];
     if (!world_lose_disk(w, &w->nodes[node]))
         return;
     TC_PROBE("sim: a disk is lost between a seal and its merge");
-    m->hold_ns = w->now_ns + tc_prng_between(&w->split_prng, 2000, HOLD_MS_MAX) * WORLD_MS_NS;
+    m->hold_ns = w->now_ns + tc_prng_between(&w->streams.merges, 2000, HOLD_MS_MAX) * WORLD_MS_NS;
 }
 
 static void ask(struct world *w, struct world_node *n, struct world_group *m) {
@@ -169,10 +169,10 @@ static void ask(struct world *w, struct world_node *n, struct world_group *m) {
 void world_merge_next(struct world *w, uint32_t merged) {
     struct world_group *m = &w->groups[merged];
     const struct world_group *where = w->swarm.reshape ? &w->groups[m->parent] : m;
-    struct world_node *n = &w->nodes[where->nodes[tc_prng_below(&w->split_prng, where->count)]];
+    struct world_node *n = &w->nodes[where->nodes[tc_prng_below(&w->streams.merges, where->count)]];
     if (n->store && n->paused_until_ns <= w->now_ns)
         ask(w, n, m);
-    if (w->swarm.reshape && tc_prng_chance(&w->split_prng, 1, ALIGN_EVERY))
+    if (w->swarm.reshape && tc_prng_chance(&w->streams.merges, 1, ALIGN_EVERY))
         world_align(w, m);
     if (!world_merge_settled(w, m->parent) || !world_merge_settled(w, m->right))
         world_push(w, AGAIN_MS * (uint64_t)WORLD_MS_NS, EVENT_MERGE, merged, 0, NULL);

@@ -15,7 +15,7 @@ enum {
 };
 
 static uint64_t below(struct world *w, uint64_t bound) {
-    return tc_prng_below(&w->reshape_prng, bound);
+    return tc_prng_below(&w->streams.reshape, bound);
 }
 
 /* ---- what nodes tell */

@@ -87,7 +87,7 @@ static bool can_split(const struct world *w, uint32_t group) {
 
 /* Any group; where groups merge too, the first one from there on that can be split. */
 static uint32_t draw_parent(struct world *w) {
-    uint32_t first = (uint32_t)tc_prng_below(&w->split_prng, w->group_count);
+    uint32_t first = (uint32_t)tc_prng_below(&w->streams.splits, w->group_count);
     for (uint32_t i = 0; w->swarm.merging && i < w->group_count; i++)
         if (can_split(w, (first + i) % w->group_count))
             return (first + i) % w->group_count;
@@ -97,17 +97,17 @@ static uint32_t draw_parent(struct world *w) {
 static void draw(struct world *w) {
     uint32_t parent = draw_parent(w);
     struct world_group *g = &w->groups[parent];
-    uint64_t pause_ns = 1 + tc_prng_below(&w->split_prng, 2 * w->swarm.split_every_ns);
+    uint64_t pause_ns = 1 + tc_prng_below(&w->streams.splits, 2 * w->swarm.split_every_ns);
     if (w->calm || w->swarm.splits + w->swarm.merges == 0)
         return;
     world_push(w, pause_ns, EVENT_SPLIT, UINT32_MAX, 0, NULL);
-    if (w->swarm.merges && tc_prng_chance(&w->split_prng, 1, 2)) {
+    if (w->swarm.merges && tc_prng_chance(&w->streams.splits, 1, 2)) {
         world_merge_draw(w);
         return;
     }
     if (w->swarm.splits == 0 || !can_split(w, parent))
         return;
-    uint32_t key = (uint32_t)tc_prng_between(&w->split_prng, g->from + 1, g->to - 1);
+    uint32_t key = (uint32_t)tc_prng_between(&w->streams.splits, g->from + 1, g->to - 1);
     if (!world_groups_reserve(w, parent, key))
         return;
     w->swarm.splits--;
@@ -138,10 +138,10 @@ void world_split_next(struct world *w, uint32_t parent) {
         return;
     }
     struct world_group *g = &w->groups[parent];
-    struct world_node *n = &w->nodes[g->nodes[tc_prng_below(&w->split_prng, g->count)]];
+    struct world_node *n = &w->nodes[g->nodes[tc_prng_below(&w->streams.splits, g->count)]];
     Tercet__Pb__SplitState before = state_at(n, g->group_id);
     if (before == TERCET__PB__SPLIT_STATE__SPLIT_NONE)
-        w->split_watch = tc_prng_chance(&w->split_prng, 1, 2);
+        w->split_watch = tc_prng_chance(&w->streams.splits, 1, 2);
     if (n->store && n->paused_until_ns <= w->now_ns)
         TC_IGNORE(ask(w, n, g));
     if (!g->made && state_at(n, g->group_id) >= TERCET__PB__SPLIT_STATE__SPLIT_MADE) {

@@ -31,7 +31,7 @@ static void jump(struct world *w) {
 }
 
 void world_clock_init(struct world *w) {
-    w->clock.prng = tc_prng(w->seed * 11 + 0xc10c);
+    w->clock.prng = sim_stream(w->seed, "wrong clock", 0);
     w->clock.node = (uint32_t)tc_prng_below(&w->clock.prng, w->swarm.nodes);
     if (tc_prng_chance(&w->clock.prng, 1, 2))
         jump(w);
@@ -56,7 +56,7 @@ void world_clock_outage(struct world *w) {
     struct world_clock *k = &w->clock;
     if (!w->swarm.outages || k->outage_count == WORLD_OUTAGES_MAX)
         return;
-    bool back = w->swarm.format_level >= 3 && tc_prng_chance(&w->fault_prng, 1, 3);
+    bool back = w->swarm.format_level >= 3 && tc_prng_chance(&w->streams.faults, 1, 3);
     int64_t leap_ns = back ? -3 * DAY_NS : 40 * DAY_NS;
     int64_t before_ns = k->outage_count ? k->outages[k->outage_count - 1].shift_ns : 0;
     k->outages[k->outage_count++] = (struct world_outage){w->now_ns, before_ns + leap_ns};

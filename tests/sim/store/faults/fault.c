@@ -11,11 +11,11 @@
 #include <stdio.h>
 
 static uint64_t below(struct world *w, uint64_t bound) {
-    return tc_prng_below(&w->fault_prng, bound);
+    return tc_prng_below(&w->streams.faults, bound);
 }
 
 static uint64_t between_ms(struct world *w, uint64_t lo, uint64_t hi) {
-    return tc_prng_between(&w->fault_prng, lo, hi) * WORLD_MS_NS;
+    return tc_prng_between(&w->streams.faults, lo, hi) * WORLD_MS_NS;
 }
 
 static bool leads_any(struct world_node *n) {

@@ -18,7 +18,7 @@ static void lose_power(struct world *w, struct world_node *n) {
         return;
     w->split_watch = false;
     TC_PROBE("sim: a leader loses power when a child of its has just begun");
-    uint64_t lives_ns = tc_prng_between(&w->split_prng, 1, KILL_MS_MAX * WORLD_MS_NS);
+    uint64_t lives_ns = tc_prng_between(&w->streams.splits, 1, KILL_MS_MAX * WORLD_MS_NS);
     n->slow_until_ns = w->now_ns + lives_ns;
     world_push(w, lives_ns, EVENT_FAULT, n->id + 1, 0, NULL);
 }

@@ -20,8 +20,8 @@ enum {
 /* It holds the newest state of at least one group that serves. */
 static struct world_node *choose(struct world *w) {
     for (uint32_t tries = 0; tries < 4 * w->swarm.nodes; tries++) {
-        struct world_node *n = &w->nodes[world_below(w, w->swarm.nodes)];
-        uint32_t group = (uint32_t)world_below(w, w->group_count);
+        struct world_node *n = &w->nodes[tc_prng_below(&w->streams.lost_quorum, w->swarm.nodes)];
+        uint32_t group = (uint32_t)tc_prng_below(&w->streams.lost_quorum, w->group_count);
         if (n->store && !n->lost && world_group_is_leaf(w, group) &&
             world_node_has(n, w->groups[group].group_id))
             return n;
@@ -34,7 +34,7 @@ static void lose_others(struct world *w, const struct world_node *keep) {
         w->clients[i].idle = false;
     world_run_ms(w, LOAD_MS);
     sim_net_isolate(&w->net, keep->id, w->swarm.nodes, true, true);
-    world_run_ms(w, world_below(w, LAG_MS_MAX));
+    world_run_ms(w, tc_prng_below(&w->streams.lost_quorum, LAG_MS_MAX));
     for (uint32_t i = 0; i < w->swarm.nodes; i++)
         if (i != keep->id && w->nodes[i].store)
             world_node_stop(&w->nodes[i], /* power= */ true, NEVER_NS);

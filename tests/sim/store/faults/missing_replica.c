@@ -9,7 +9,7 @@ enum {
 };
 
 static uint64_t below(struct world *w, uint64_t bound) {
-    return tc_prng_below(&w->reshape_prng, bound);
+    return tc_prng_below(&w->streams.missing_replica, bound);
 }
 
 void world_unmade_draw(struct world *w) {

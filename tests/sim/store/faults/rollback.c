@@ -26,8 +26,8 @@ enum {
 
 #define NEVER_NS (86400u * (uint64_t)1000000000u)
 
-struct world_swarm world_revert_swarm(uint64_t seed) {
-    struct world_swarm drawn = world_swarm_draw(seed);
+void world_revert_adjust(struct world_swarm *swarm) {
+    struct world_swarm drawn = *swarm;
     struct world_swarm s = {.nodes = 3,
                             .groups = drawn.groups > 2 ? 2 : drawn.groups,
                             .clients = 2,
@@ -49,7 +49,7 @@ struct world_swarm world_revert_swarm(uint64_t seed) {
     s.store.dead_ms = 2500;
     s.store.lease_ms = 1000; /* time for the archive to answer before the first election */
     s.store.archive_required = true;
-    return s;
+    *swarm = s;
 }
 
 /* ---- copies of a disk */
@@ -161,10 +161,10 @@ static void write_and_revert(struct world *w, enum evidence evidence) {
     if (evidence >= EVIDENCE_RELAYED)
         stop(w, C);
     copy_disk(w->nodes[B].fs, copy);
-    for (uint64_t restarts = world_below(w, 3); restarts > 0; restarts--) {
+    for (uint64_t restarts = tc_prng_below(&w->streams.rollback, 3); restarts > 0; restarts--) {
         stop(w, B);
         start(w, B);
-        world_run_ms(w, world_below(w, WRITE_MS));
+        world_run_ms(w, tc_prng_below(&w->streams.rollback, WRITE_MS));
     }
     world_run_ms(w, WRITE_MS);
     if (evidence == EVIDENCE_PEER)

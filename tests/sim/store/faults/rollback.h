@@ -8,20 +8,14 @@
 #include "sim/store/swarm.h"
 
 enum {
-    WORLD_REVERT_SEED_FIRST = 900000000,
-    WORLD_REVERT_SEED_COUNT = 1000000,
     WORLD_REVERT_CASES = 5, /* so many consecutive seeds cover all situations */
 };
 
 struct world;
 struct world_node;
 
-static inline bool world_reverts(uint64_t seed) {
-    return seed - WORLD_REVERT_SEED_FIRST < WORLD_REVERT_SEED_COUNT;
-}
-
 /* Three nodes that heal their groups, without random faults. */
-struct world_swarm world_revert_swarm(uint64_t seed);
+void world_revert_adjust(struct world_swarm *swarm);
 /* Run the scenario. Returns true if the cluster must now serve with every acknowledged write. */
 bool world_revert(struct world *w);
 /* A store that has forgotten an acknowledged batch must fence itself if a peer knows of that batch.

@@ -24,7 +24,7 @@ enum {
 };
 
 static uint64_t below(struct world *w, uint64_t bound) {
-    return tc_prng_below(&w->reshape_prng, bound);
+    return tc_prng_below(&w->streams.strand, bound);
 }
 
 /* This node's replica of the group; *ret_info is to be freed if it is found. */

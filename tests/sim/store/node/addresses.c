@@ -12,7 +12,6 @@ const char *const world_seeds[1] = {MEMDS_ADDR};
 
 void world_where_init(struct world *w) {
     addrbook_init(&w->where.memds, 0);
-    w->where_prng = tc_prng(w->seed * 9 + 0x3e4e);
     for (uint32_t i = 0; i < w->swarm.nodes; i++) {
         w->nodes[i].at = i + 1;
         w->where.holders[i + 1] = i + 1;
@@ -31,7 +30,7 @@ static void move(struct world_node *n) {
     struct world_where *where = &n->w->where;
     uint32_t to;
     do
-        to = (uint32_t)tc_prng_between(&n->w->where_prng, 1, 2 * n->w->swarm.nodes);
+        to = (uint32_t)tc_prng_between(&n->w->streams.addresses, 1, 2 * n->w->swarm.nodes);
     while (where->holders[to] != 0 && n->w->nodes[where->holders[to] - 1].store != NULL);
     if (where->holders[to] != 0 && where->holders[to] != n->id + 1) {
         TC_PROBE("sim: a store begins where another one was");
@@ -48,7 +47,7 @@ static void move(struct world_node *n) {
 void world_where_start(struct world_node *n) {
     struct world *w = n->w;
     if (w->swarm.moves && !w->calm && n->life > 0)
-        n->moves = n->moves || tc_prng_chance(&w->where_prng, 1, 2);
+        n->moves = n->moves || tc_prng_chance(&w->streams.addresses, 1, 2);
     if (n->moves)
         move(n);
 }
@@ -76,8 +75,8 @@ uint32_t world_where_member(const Tercet__Pb__Member *m) {
 }
 
 void world_where_end(struct world *w) {
-    uint32_t count = (uint32_t)tc_prng_between(&w->where_prng, 1, 3);
-    uint32_t first = (uint32_t)tc_prng_below(&w->where_prng, w->swarm.nodes);
+    uint32_t count = (uint32_t)tc_prng_between(&w->streams.addresses, 1, 3);
+    uint32_t first = (uint32_t)tc_prng_below(&w->streams.addresses, w->swarm.nodes);
     if (count == 3)
         count = w->swarm.nodes;
     world_trace(w, "---- %u nodes begin again elsewhere", count);

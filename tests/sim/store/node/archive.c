@@ -9,12 +9,12 @@
 #include <stdlib.h>
 
 static uint64_t delay_ns(struct world *w) {
-    return tc_prng_between(&w->prng, 200000, 30 * (uint64_t)WORLD_MS_NS);
+    return tc_prng_between(&w->streams.archive, 200000, 30 * (uint64_t)WORLD_MS_NS);
 }
 
 static bool reachable(struct world *w) {
     return w->now_ns >= w->archive_out_until_ns &&
-           !tc_prng_chance(&w->prng, w->swarm.net.drop_ppm, 1000000);
+           !tc_prng_chance(&w->streams.archive, w->swarm.net.drop_ppm, 1000000);
 }
 
 static void lose(struct world *w, uint32_t node, uint64_t life, uint64_t group_id) {
@@ -104,10 +104,10 @@ static void answer(struct world *w, uint32_t node, const struct world_parcel *of
     Tercet__Pb__SegmentRange range = TERCET__PB__SEGMENT_RANGE__INIT, *ranges[1] = {&range};
     reply.archived = a->count;
     reply.archived_chain = chain_at(a, a->count);
-    if (a->count > a->base && tc_prng_chance(&w->prng, 1, 3)) {
+    if (a->count > a->base && tc_prng_chance(&w->streams.archive, 1, 3)) {
         uint64_t first = a->count - a->base > 50 ? a->count - 50 : a->base + 1;
-        range.first = tc_prng_between(&w->prng, first, a->count);
-        range.last = tc_prng_between(&w->prng, range.first, a->count);
+        range.first = tc_prng_between(&w->streams.archive, first, a->count);
+        range.last = tc_prng_between(&w->streams.archive, range.first, a->count);
         reply.verify = ranges;
         reply.n_verify = 1;
     }
@@ -122,8 +122,8 @@ enum {
 
 /* Until all is calm some pages are wrong, each in its own way: nobody may take them. */
 static void spoil(struct world *w, Tercet__Pb__LogEntry *e, uint64_t count) {
-    Tercet__Pb__LogEntry *bad = &e[tc_prng_below(&w->prng, count)];
-    switch (tc_prng_below(&w->prng, 4)) {
+    Tercet__Pb__LogEntry *bad = &e[tc_prng_below(&w->streams.archive, count)];
+    switch (tc_prng_below(&w->streams.archive, 4)) {
     case 0:
         bad->chain ^= 1; /* of another history */
         break;
@@ -142,7 +142,7 @@ static void give_back(struct world *w, uint32_t node, const struct world_parcel 
                       const Tercet__Pb__SegmentOffer *o, const struct world_archive *a) {
     Tercet__Pb__SegmentReply reply = TERCET__PB__SEGMENT_REPLY__INIT;
     Tercet__Pb__LogEntry page[PAGE_MAX], *pointers[PAGE_MAX];
-    uint64_t most = tc_prng_between(&w->prng, 1, PAGE_MAX);
+    uint64_t most = tc_prng_between(&w->streams.archive, 1, PAGE_MAX);
     char none[] = "nothing is archived there";
     for (uint64_t i = o->read_first;
          reply.n_entries < most && i > a->base && i <= a->count && i <= o->read_last; i++) {
@@ -161,7 +161,7 @@ static void give_back(struct world *w, uint32_t node, const struct world_parcel 
     reply.entries = pointers;
     if (reply.n_entries == 0)
         reply.problem = none;
-    else if (!w->calm && tc_prng_chance(&w->prng, 1, 8))
+    else if (!w->calm && tc_prng_chance(&w->streams.archive, 1, 8))
         spoil(w, page, reply.n_entries);
     world_trace(w, "archive  group %lu gives %lu entries back from %lu on to %u",
                 (unsigned long)o->group_id, (unsigned long)reply.n_entries,

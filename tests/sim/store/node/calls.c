@@ -20,7 +20,7 @@ static struct world_parcel *answer_new(const struct world_parcel *call, uint32_t
 static void ask_memds(struct world_node *n, const struct store_effect *e) {
     struct world *w = n->w;
     struct world_parcel sent = {.token = e->token, .life = n->life};
-    bool away = !w->calm && tc_prng_chance(&w->where_prng, 1, 4);
+    bool away = !w->calm && tc_prng_chance(&w->streams.addresses, 1, 4);
     struct world_parcel *answer = answer_new(&sent, n->id, away ? TC_EUNAVAILABLE : TC_OK);
     Tercet__Pb__AddressBook *asked =
         tercet__pb__address_book__unpack(NULL, e->payload.len, e->payload.data);
@@ -28,8 +28,8 @@ static void ask_memds(struct world_node *n, const struct store_effect *e) {
     if (!away)
         addrbook_handle_request(&w->where.memds, asked, w->now_ns, &answer->bytes);
     tercet__pb__address_book__free_unpacked(asked, NULL);
-    world_push(w, tc_prng_between(&w->where_prng, 1, 20) * WORLD_MS_NS, EVENT_PARCEL, n->id, 0,
-               answer);
+    world_push(w, tc_prng_between(&w->streams.addresses, 1, 20) * WORLD_MS_NS, EVENT_PARCEL, n->id,
+               0, answer);
 }
 
 void world_call(struct world_node *n, const struct store_effect *e) {

@@ -85,14 +85,15 @@ static void send_answer(struct world_node *n, struct store_effect *e) {
     }
     world_disk_answered(n, e->token, e->err == TC_OK);
     note_answer(w, e);
-    if (tc_prng_chance(&w->prng, w->swarm.net.drop_ppm, 1000000))
+    struct tc_prng *prng = &w->clients[w->ops[e->token / 64 - 1]->client].streams.network;
+    if (tc_prng_chance(prng, w->swarm.net.drop_ppm, 1000000))
         return;
     struct world_parcel *p = world_parcel_new(PARCEL_ITEM, n->id);
     p->token = e->token;
     p->err = e->err;
     p->bytes = e->payload;
     e->payload = (struct tc_buf){0};
-    uint64_t delay = tc_prng_between(&w->prng, w->net.opt.delay_min_ns, w->net.opt.delay_max_ns);
+    uint64_t delay = tc_prng_between(prng, w->net.opt.delay_min_ns, w->net.opt.delay_max_ns);
     world_push(w, delay, EVENT_ANSWER, n->id, 0, p);
 }
 

@@ -33,7 +33,7 @@ size_t world_said(const struct store_effect *e, struct world_said **ret_said) {
 bool world_is_old(const struct world_node *n) {
     if (!n->w->swarm.versions)
         return false;
-    struct tc_prng p = tc_prng(n->w->seed * 69621 + n->id * 131 + n->life);
+    struct tc_prng p = sim_stream(n->w->seed, "old version", n->life * WORLD_NODES_MAX + n->id);
     return tc_prng_chance(&p, 1, 2);
 }
 

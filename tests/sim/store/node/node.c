@@ -16,7 +16,7 @@ enum {
 };
 
 static uint64_t node_random(void *user) {
-    return tc_prng_u64(&((struct world_node *)user)->prng);
+    return tc_prng_u64(&((struct world_node *)user)->streams.store);
 }
 
 static void node_line(void *user, const char *text) {
@@ -36,12 +36,14 @@ void world_node_init(struct world *w, uint32_t id) {
     int32_t drift = w->swarm.drift_ppm;
     n->w = w;
     n->id = id;
-    n->fs = sim_fs_new(w->seed * 31 + id);
-    n->prng = tc_prng(w->seed * 77 + id);
-    n->origin_ns = tc_prng_between(&w->prng, 1, 1000) * 1000000000u;
-    n->drift_ppm = (int32_t)world_below(w, (uint64_t)(2 * drift + 1)) - drift;
+    struct tc_prng disk = sim_stream(w->seed, "disk", id);
+    n->fs = sim_fs_new(tc_prng_u64(&disk));
+    n->streams = world_node_streams(w->seed, id);
+    n->origin_ns = tc_prng_between(&n->streams.clock, 1, 1000) * 1000000000u;
+    n->drift_ppm = (int32_t)tc_prng_below(&n->streams.clock, (uint64_t)(2 * drift + 1)) - drift;
     sim_clock_init(&n->clock, n->origin_ns,
-                   WORLD_WALL_S * UINT64_C(1000000000) + world_below(w, 1000000000));
+                   WORLD_WALL_S * UINT64_C(1000000000) +
+                       tc_prng_below(&n->streams.clock, 1000000000));
     n->env = (struct store_env){
         .fs = sim_fs_fs(n->fs), .clock = &n->clock.clock, .random = node_random, .user = n};
     tc_err err = tc_fs_mkdir(n->env.fs, "d");
@@ -77,7 +79,7 @@ static void open_failed(struct world_node *n, tc_err err, const struct tc_buf *d
     sim_fs_heal(n->fs);
     n->failing = false;
     n->life++;
-    start_later(n, tc_prng_between(&w->fault_prng, 1, 500) * WORLD_MS_NS);
+    start_later(n, tc_prng_between(&n->streams.crashes, 1, 500) * WORLD_MS_NS);
 }
 
 static void learn_uuid(struct world_node *n) {
@@ -111,9 +113,9 @@ void world_node_start(struct world_node *n) {
     if (w->trace)
         n->env.trace = (struct tc_trace){.line = node_line, .user = n};
     world_node_set_clock(n);
-    if (!w->calm && n->life > 1 && tc_prng_chance(&w->fault_prng, 1, 12)) {
+    if (!w->calm && n->life > 1 && tc_prng_chance(&n->streams.crashes, 1, 12)) {
         n->failing = n->doubted = true; /* power goes again during recovery or soon after */
-        sim_fs_crash_after(n->fs, tc_prng_below(&w->fault_prng, 12));
+        sim_fs_crash_after(n->fs, tc_prng_below(&n->streams.crashes, 12));
     }
     struct tc_buf diag = {0};
     tc_err err = store_open(&n->env, "d", &o, &diag, &n->store);
@@ -173,8 +175,8 @@ static void process_ends(struct world_node *n) {
     if (!n->failing && !n->rotten && !n->disk.filled)
         world_fail(n->w, "node %u stopped itself with a healthy disk", n->id);
     TC_PROBE("sim: store ends its process after a disk error");
-    world_node_stop(n, sim_fs_is_down(n->fs) || tc_prng_chance(&n->w->fault_prng, 1, 2),
-                    tc_prng_between(&n->w->fault_prng, 10, 500) * WORLD_MS_NS);
+    world_node_stop(n, sim_fs_is_down(n->fs) || tc_prng_chance(&n->streams.crashes, 1, 2),
+                    tc_prng_between(&n->streams.crashes, 10, 500) * WORLD_MS_NS);
 }
 
 void world_node_pump(struct world_node *n) {

@@ -18,20 +18,21 @@ static void take_batch(struct world_node *n) {
     struct world *w = n->w;
     if (n->batch || (n->batch = store_batch_take(n->store)) == NULL)
         return;
-    n->batch_written = tc_prng_chance(&n->prng, 1, 2);
+    n->batch_written = tc_prng_chance(&n->streams.batches, 1, 2);
     if (n->batch_written)
         n->batch_err = store_batch_write(n->batch);
-    uint64_t delay = tc_prng_between(&n->prng, w->swarm.batch_min_ns, w->swarm.batch_max_ns);
+    uint64_t delay =
+        tc_prng_between(&n->streams.batches, w->swarm.batch_min_ns, w->swarm.batch_max_ns);
     world_push(w, world_disk_slowed(n, slowed(n, delay)), EVENT_BATCH, n->id, n->life, NULL);
 }
 
 static void take_job(struct world_node *n) {
     if (n->job || (n->job = store_job_take(n->store)) == NULL)
         return;
-    n->job_ran = tc_prng_chance(&n->prng, 1, 2);
+    n->job_ran = tc_prng_chance(&n->streams.jobs, 1, 2);
     if (n->job_ran)
         store_job_run(n->job);
-    uint64_t delay = tc_prng_between(&n->prng, 100000, n->w->swarm.job_max_ns);
+    uint64_t delay = tc_prng_between(&n->streams.jobs, 100000, n->w->swarm.job_max_ns);
     world_push(n->w, slowed(n, delay), EVENT_JOB, n->id, n->life, NULL);
 }
 
@@ -59,9 +60,9 @@ void world_work_job_done(struct world_node *n) {
 /* What is under way when the process ends is carried out in part: the disk stops at some write. */
 void world_work_end(struct world_node *n) {
     struct world *w = n->w;
-    if (!w->calm && tc_prng_chance(&w->fault_prng, 1, 2))
-        sim_fs_crash_after(n->fs, tc_prng_below(&w->fault_prng, n->job ? 20 : 2));
-    bool reaches_disk = tc_prng_chance(&w->fault_prng, 1, 2);
+    if (!w->calm && tc_prng_chance(&n->streams.crashes, 1, 2))
+        sim_fs_crash_after(n->fs, tc_prng_below(&n->streams.crashes, n->job ? 20 : 2));
+    bool reaches_disk = tc_prng_chance(&n->streams.crashes, 1, 2);
     if (n->batch) {
         if (!n->batch_written && reaches_disk)
             TC_IGNORE(store_batch_write(n->batch)); /* nobody hears of it */

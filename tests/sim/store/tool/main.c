@@ -3,6 +3,7 @@
  * Exit 0: every seed held. A failing seed is run a second time to print the end of its trace. */
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "sim/store/scenario.h"
 #include "sim/store/world.h"
 
 #include <getopt.h>
@@ -41,6 +42,7 @@ struct totals {
 };
 
 static uint64_t current_seed;
+static const struct world_scenario *scenario; /* NULL: none */
 static struct tail *abort_tail;
 
 static void keep_line(void *user, const char *line) {
@@ -50,6 +52,15 @@ static void keep_line(void *user, const char *line) {
     else
         snprintf(t->lines[t->count % TAIL_LINES], LINE_BYTES, "%s", line);
     t->count++;
+}
+
+static void print_replay_command(uint64_t seed) {
+    printf("  replay: ./dev sim --store --seed %" PRIu64, seed);
+    if (scenario)
+        printf(" --scenario %s", scenario->name);
+    if (tc_mutant)
+        printf(" --mutant %s", tc_mutant);
+    puts(" --trace");
 }
 
 static void print_tail(const struct tail *t) {
@@ -63,8 +74,8 @@ static void on_abort(int signal_number) {
     (void)signal_number;
     if (abort_tail)
         print_tail(abort_tail);
-    printf("FAIL seed %lu: an assertion failed\n  replay: ./dev sim --store --seed %lu --trace\n",
-           (unsigned long)current_seed, (unsigned long)current_seed);
+    printf("FAIL seed %" PRIu64 ": an assertion failed\n", current_seed);
+    print_replay_command(current_seed);
     fflush(stdout);
     _exit(1);
 }
@@ -97,9 +108,9 @@ static void add(struct totals *t, const struct world_result *r) {
 static void report_failure(uint64_t seed, const struct world_result *r, struct tail *tail) {
     printf("FAIL seed %" PRIu64 ": %s\n", seed, r->failure);
     tail->count = 0;
-    (void)world_run(seed, keep_line, tail);
+    (void)world_run(scenario, seed, keep_line, tail);
     print_tail(tail);
-    printf("  replay: ./dev sim --store --seed %" PRIu64 " --trace\n", seed);
+    print_replay_command(seed);
     fflush(stdout);
 }
 
@@ -108,7 +119,7 @@ static void run_seed(uint64_t seed, const struct options *o, struct totals *t) {
     current_seed = seed;
     tail = (struct tail){.all = o->trace};
     abort_tail = o->trace ? NULL : &tail;
-    struct world_result r = world_run(seed, o->trace ? keep_line : NULL, &tail);
+    struct world_result r = world_run(scenario, seed, o->trace ? keep_line : NULL, &tail);
     add(t, &r);
     if (o->trace)
         printf("seed %" PRIu64 ": %s, hash %016" PRIx64 "\n", seed, r.ok ? "ok" : r.failure,
@@ -148,7 +159,7 @@ static void print_probe(void *user, const struct tc_probe *p) {
 static bool report_probes(uint64_t seeds) {
     bool reached[DEMANDED_COUNT] = {false}, all = true;
     tc_probe_each(print_probe, reached);
-    for (size_t i = 0; i < DEMANDED_COUNT && seeds >= DEMANDED_SEEDS; i++) {
+    for (size_t i = 0; i < DEMANDED_COUNT && seeds >= DEMANDED_SEEDS && scenario == NULL; i++) {
         if (!reached[i])
             printf("  probe          0  %s  NOT REACHED\n", demanded[i]);
         all = all && reached[i];
@@ -177,13 +188,19 @@ static void summarize(const struct totals *t, double real_s) {
 }
 
 static _Noreturn void usage(void) {
-    fputs("usage: tercet-sim-store [--seeds N] [--seed FIRST] [--stride K] [--trace] [--probes]\n"
-          "                        [--mutant M]\n"
-          "  Runs N seeds (default 50) from FIRST (default 1), every K-th; --seed alone runs that\n"
-          "  one. --mutant M: with deliberate fault M of tests/sim/store/mutants.txt, and stop at "
-          "the\n"
-          "  first failing seed (tercet-sim-store_mutant only).\n",
+    fputs("usage: tercet-sim-store [--seeds N] [--seed FIRST] [--stride K] [--scenario NAME]\n"
+          "                        [--mutant NAME] [--trace] [--probes]\n"
+          "  --seeds N        Run N seeds (default 50, or 1 if --seed is given).\n"
+          "  --seed FIRST     Start at this seed (default 1).\n"
+          "  --stride K       Run every K-th seed (default 1).\n"
+          "  --mutant NAME    Enable a mutant listed in tests/sim/store/mutants.txt and stop at\n"
+          "                   the first failure. Requires tercet-sim-store_mutant.\n"
+          "  --trace          Print every trace line.\n"
+          "  --probes         Print how often each rare branch was reached.\n"
+          "  --scenario NAME  Concentrate on one kind of failure:\n",
           stderr);
+    for (const struct world_scenario *s = world_scenarios; s->name; s++)
+        fprintf(stderr, "    %-18s %s\n", s->name, s->summary);
     exit(2);
 }
 
@@ -214,6 +231,11 @@ static void parse_one(struct options *o, int opt) {
     case 'p':
         o->probes = true;
         break;
+    case 'c':
+        scenario = world_scenario_find(optarg);
+        if (scenario == NULL)
+            usage();
+        break;
     case 'm':
         set_mutant(optarg);
         o->one_failure = true;
@@ -224,13 +246,11 @@ static void parse_one(struct options *o, int opt) {
 }
 
 static struct options parse(int argc, char **argv) {
-    static const struct option table[] = {{"seeds", required_argument, NULL, 'n'},
-                                          {"seed", required_argument, NULL, 's'},
-                                          {"stride", required_argument, NULL, 'k'},
-                                          {"trace", no_argument, NULL, 't'},
-                                          {"probes", no_argument, NULL, 'p'},
-                                          {"mutant", required_argument, NULL, 'm'},
-                                          {NULL, 0, NULL, 0}};
+    static const struct option table[] = {
+        {"seeds", required_argument, NULL, 'n'},  {"seed", required_argument, NULL, 's'},
+        {"stride", required_argument, NULL, 'k'}, {"trace", no_argument, NULL, 't'},
+        {"probes", no_argument, NULL, 'p'},       {"scenario", required_argument, NULL, 'c'},
+        {"mutant", required_argument, NULL, 'm'}, {NULL, 0, NULL, 0}};
     struct options o = {.stride = 1};
     int opt;
     while ((opt = getopt_long(argc, argv, "", table, NULL)) != -1)

@@ -24,16 +24,17 @@ static bool is_strong(enum world_kind kind) {
 
 /* ---- beginning */
 
-static enum world_kind draw_kind(struct world *w, uint32_t key) {
+static enum world_kind draw_kind(struct tc_prng *prng, uint32_t key) {
     static const enum world_kind mix[] = {
         OP_GET, OP_GET, OP_GET,    OP_GET_EVENTUAL, OP_PUT,
         OP_PUT, OP_PUT, OP_PUT_IF, OP_PUT_IF,       OP_PUT_ABSENT,
         OP_ADD, OP_ADD, OP_DELETE, OP_RANGE,        OP_RANGE_EVENTUAL};
-    enum world_kind kind = mix[world_below(w, sizeof mix / sizeof mix[0])];
+    enum world_kind kind = mix[tc_prng_below(prng, sizeof mix / sizeof mix[0])];
     return key == 0 && world_op_is_write(kind) ? OP_ADD : kind;
 }
 
 static struct world_op *op_new(struct world *w, uint32_t client) {
+    struct world_client_streams *streams = &w->clients[client].streams;
     struct world_op *op = calloc(1, sizeof *op);
     TC_ASSERT(op != NULL);
     if (w->op_count == w->op_cap) {
@@ -44,15 +45,15 @@ static struct world_op *op_new(struct world *w, uint32_t client) {
     w->ops[w->op_count++] = op;
     op->id = w->op_count;
     op->client = client;
-    op->group = (uint32_t)world_below(w, w->swarm.groups);
-    op->key = (uint32_t)world_below(w, w->swarm.keys);
-    op->kind = draw_kind(w, op->key);
-    op->limit = (uint32_t)tc_prng_between(&w->prng, 1, WORLD_RANGE_ITEMS_MAX);
-    op->reverse = tc_prng_chance(&w->prng, 1, 2);
+    op->group = (uint32_t)tc_prng_below(&streams->operations, w->swarm.groups);
+    op->key = (uint32_t)tc_prng_below(&streams->operations, w->swarm.keys);
+    op->kind = draw_kind(&streams->operations, op->key);
+    op->limit = (uint32_t)tc_prng_between(&streams->ranges, 1, WORLD_RANGE_ITEMS_MAX);
+    op->reverse = tc_prng_chance(&streams->ranges, 1, 2);
     op->invoked_ns = w->now_ns;
     op->floor = world_split_reported(w, op->group, op->key);
-    op->part =
-        tc_prng_chance(&w->split_prng, 1, 5) ? op->group : world_split_leaf(w, op->group, op->key);
+    op->part = tc_prng_chance(&streams->routing, 1, 5) ? op->group
+                                                       : world_split_leaf(w, op->group, op->key);
     return op;
 }
 
@@ -88,7 +89,8 @@ static void finish(struct world *w, struct world_client *c, tc_err err) {
     world_trace(w, "client %u  op %lu done: %s index %lu", op->client, (unsigned long)op->id,
                 tc_err_name(err), (unsigned long)op->index);
     bool busy = w->now_ns < w->index.busy_until_ns;
-    sleep_for(w, c, tc_prng_between(&w->prng, 1000, busy ? WORLD_MS_NS : w->swarm.think_ns));
+    sleep_for(w, c,
+              tc_prng_between(&c->streams.pauses, 1000, busy ? WORLD_MS_NS : w->swarm.think_ns));
 }
 
 /* ---- attempts */
@@ -103,7 +105,7 @@ static bool is_member(const struct world_group *g, uint32_t node) {
 static void pick_node(struct world *w, struct world_client *c) {
     const struct world_group *g = &w->groups[c->op->part];
     if (!is_member(g, c->node) || !is_strong(c->op->kind))
-        c->node = g->nodes[world_below(w, g->count)];
+        c->node = g->nodes[tc_prng_below(&c->streams.routing, g->count)];
 }
 
 static void attempt(struct world *w, struct world_client *c) {
@@ -118,18 +120,18 @@ static void attempt(struct world *w, struct world_client *c) {
     }
     op->open_attempts |= bit;
     op->parts[token % 64] = (uint8_t)op->part;
-    if (!tc_prng_chance(&w->prng, w->swarm.net.drop_ppm, 1000000)) {
+    if (!tc_prng_chance(&c->streams.network, w->swarm.net.drop_ppm, 1000000)) {
         struct world_parcel *p = world_parcel_new(range ? PARCEL_RANGE : PARCEL_ITEM, 0);
         p->token = token;
         tc_buf_append_slice(&p->bytes, tc_buf_slice(&op->request));
-        bool late = tc_prng_chance(&w->prng, w->net.opt.late_ppm, 1000000);
-        uint64_t delay = tc_prng_between(&w->prng, w->net.opt.delay_min_ns,
+        bool late = tc_prng_chance(&c->streams.network, w->net.opt.late_ppm, 1000000);
+        uint64_t delay = tc_prng_between(&c->streams.network, w->net.opt.delay_min_ns,
                                          late ? w->net.opt.late_max_ns : w->net.opt.delay_max_ns);
         world_push(w, delay, EVENT_PARCEL, c->node, 0, p);
     } else {
         op->open_attempts &= ~bit;
     }
-    sleep_for(w, c, tc_prng_between(&w->prng, 150, 1200) * WORLD_MS_NS);
+    sleep_for(w, c, tc_prng_between(&c->streams.pauses, 150, 1200) * WORLD_MS_NS);
 }
 
 void world_client_wake(struct world *w, uint32_t client, uint64_t wake) {
@@ -146,8 +148,8 @@ void world_client_wake(struct world *w, uint32_t client, uint64_t wake) {
                c->op->attempts >= WORLD_ATTEMPTS_MAX) {
         finish(w, c, TC_EUNKNOWN);
         return;
-    } else if (tc_prng_chance(&w->prng, 1, 2)) {
-        c->node = (uint32_t)world_below(w, w->swarm.nodes);
+    } else if (tc_prng_chance(&c->streams.routing, 1, 2)) {
+        c->node = (uint32_t)tc_prng_below(&c->streams.routing, w->swarm.nodes);
     }
     attempt(w, c);
 }
@@ -186,7 +188,7 @@ static void follow_hint(struct world *w, struct world_client *c, tc_err err,
     if (node < w->swarm.nodes)
         c->hints[op->part] = c->node = node;
     else
-        c->node = g->nodes[world_below(w, g->count)];
+        c->node = g->nodes[tc_prng_below(&c->streams.routing, g->count)];
 }
 
 static void remember(struct world_client *c, uint32_t group, const struct world_seen *seen) {
@@ -302,6 +304,6 @@ void world_client_answer(struct world *w, const struct world_parcel *p) {
             c->hints[op->part] = p->from;
         finish(w, c, p->err);
     } else {
-        sleep_for(w, c, tc_prng_between(&w->prng, 1, 60) * WORLD_MS_NS);
+        sleep_for(w, c, tc_prng_between(&c->streams.pauses, 1, 60) * WORLD_MS_NS);
     }
 }

@@ -55,7 +55,7 @@ static void make_schema(struct world *w) {
 }
 
 void world_follow_init(struct world *w) {
-    w->follow.prng = tc_prng(w->seed * 7 + 0xf0110);
+    w->follow.prng = sim_stream(w->seed, "schema changes", 0);
     w->follow.version = w->follow.tag = 1;
     w->follow.ttl = below(w, 2) == 0;
     make_schema(w);

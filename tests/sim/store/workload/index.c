@@ -61,7 +61,7 @@ void world_index_init(struct world *w) {
     struct world_index *x = &w->index;
     x->base = 1;
     x->root = w->swarm.groups;
-    x->prng = tc_prng(w->seed * 5 + 0x1de);
+    x->prng = sim_stream(w->seed, "global index", 0);
     schema_of(INDEX_TABLE, &x->schema);
     schema_of(INDEX_GLOBAL, &x->own_schema);
     struct world_group *g = &w->groups[x->root];
