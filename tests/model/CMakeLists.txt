@@ -1,5 +1,5 @@
-# Exhaustive search of the Spin models in small scopes, and the comparison of the rules that traces are held
-# against with theirs; skipped where spin is not installed.
+# Exhaustive searches of small instances of the Spin models, and a comparison of models/trace.pml with
+# its C version. These tests are skipped if spin is not installed.
 find_program(SPIN_PROGRAM spin)
 if(SPIN_PROGRAM)
     foreach(model election_lease log_replica split transaction)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The rules in tests/model/machine and models/trace.pml are one machine: in small instances both reach
-# equally many states. Usage: tests/model/compare.sh MODEL_STATES [BALLOTS SLOTS]...   (needs spin, gcc)
+# Checks that tests/model/machine and models/trace.pml reach the same number of states in small instances.
+# Usage: tests/model/compare.sh MODEL_STATES [BALLOTS SLOTS]...   (needs spin, gcc)
 set -euo pipefail
 states=$(realpath "$1")
 shift
@@ -15,9 +15,9 @@ while (($#)); do
   out=$(./pan -E -m200000)
   spin=$(sed -n 's/^ *\([0-9.e+]*\) states, stored.*/\1/p' <<<"$out")
   own=$("$states" "$1" "$2")
-  # Spin counts the state before the processes run as one more.
+  # Spin counts one extra state, from before the processes start.
   echo "$1 ballots, $2 slots: $spin states by Spin, $own by the rules in C"
   grep -q "errors: 0" <<<"$out" || { echo "Spin found an error" >&2; exit 1; }
-  ((spin == own + 1)) || { echo "they differ" >&2; exit 1; }
+  ((spin == own + 1)) || { echo "the state counts differ" >&2; exit 1; }
   shift 2
 done

@@ -31,7 +31,8 @@ static void push(struct machine_log *l, uint64_t ballot, uint64_t id) {
     tc_buf_append(&l->entries, &e, sizeof e);
 }
 
-/* Equal entries stay, and what stands behind them; the first difference cuts. */
+/* Copy the first `count` entries. `to` is truncated at the first difference, and keeps its later
+ * entries if there is none. */
 static void take(struct machine_log *to, const struct machine_log *from, size_t count) {
     size_t at = 1;
     while (at <= count && at <= machine_len(to) && same(entry(to, at), entry(from, at)))
@@ -49,7 +50,7 @@ static bool better(const struct machine_log *a, const struct machine_log *b) {
     return last_a > last_b || (last_a == last_b && machine_len(a) > machine_len(b));
 }
 
-/* ---- life */
+/* ---- copying and serialization */
 
 static struct machine_ballot *ballots(const struct machine *m) {
     return (struct machine_ballot *)(void *)m->ballots.data;
@@ -106,7 +107,7 @@ static void append_log(const struct machine_log *l, struct tc_buf *out) {
         tc_buf_append_slice(out, tc_buf_slice(&l->entries));
 }
 
-/* Ballots in the order of their numbers, whoever campaigned first. */
+/* machine_append_state() appends ballots by number, so the order of campaigns does not matter. */
 static void append_ballot(const struct machine *m, const struct machine_ballot *b,
                           struct tc_buf *out) {
     tc_buf_append_varint(out, b->number);
@@ -158,7 +159,7 @@ static bool quorum(const struct machine *m, uint32_t set) {
 const char *machine_campaign(struct machine *m, uint32_t node, uint64_t ballot) {
     struct machine_node *n = &m->node[node];
     if (ballot <= n->promised)
-        return "campaign at or below the own promise";
+        return "campaign at or below the node's promise";
     if (machine_ballot(m, ballot))
         return "campaign at a ballot that was used before";
     struct machine_ballot b = {.number = ballot, .owner = node, .promisers = 1u << node};
@@ -172,7 +173,7 @@ const char *machine_promise(struct machine *m, uint32_t node, uint64_t ballot) {
     struct machine_node *n = &m->node[node];
     struct machine_ballot *b = machine_ballot(m, ballot);
     if (b == NULL || b->owner == node)
-        return "promise to a ballot that nobody else campaigns at";
+        return "promise to a ballot at which no other node campaigns";
     if (ballot <= n->promised)
         return "promise at or below an earlier one";
     n->promised = ballot;
@@ -185,7 +186,7 @@ const char *machine_promise(struct machine *m, uint32_t node, uint64_t ballot) {
 static const char *may_take(const struct machine *m, const struct machine_ballot *b, uint32_t from,
                             size_t count, const struct machine_log *own) {
     if (b == NULL || m->node[b->owner].promised != b->number)
-        return "adoption without a campaign in force";
+        return "adoption without an active campaign";
     if (from == b->owner || !(b->promisers & 1u << from))
         return "adoption from a node that did not promise";
     if (!quorum(m, b->promisers))
@@ -198,7 +199,7 @@ static const char *may_take(const struct machine *m, const struct machine_ballot
 const char *machine_adopt(struct machine *m, uint64_t ballot, uint32_t from, size_t count) {
     struct machine_ballot *b = machine_ballot(m, ballot);
     if (b == NULL || m->node[b->owner].runs != ballot || b->lead_at != 0)
-        return "adoption by a node that is no candidate";
+        return "adoption by a node that is not a candidate";
     const char *no = may_take(m, b, from, count, &b->log);
     if (no == NULL)
         take(&b->log, &b->said[from], count);
@@ -255,7 +256,7 @@ const char *machine_sync(struct machine *m, uint64_t ballot, size_t count) {
 static const char *may_heed(const struct machine *m, const struct machine_ballot *b,
                             uint32_t node) {
     if (b == NULL || b->lead_at == 0 || b->owner == node)
-        return "an accept of a ballot at which nobody else leads";
+        return "an accept of a ballot at which no other node leads";
     return b->number < m->node[node].promised ? "an accept below the promise" : NULL;
 }
 
@@ -283,7 +284,7 @@ const char *machine_torn(struct machine *m, uint32_t node, uint64_t ballot, size
 const char *machine_heed(struct machine *m, uint32_t node, uint64_t ballot) {
     const char *no = may_heed(m, machine_ballot(m, ballot), node);
     if (no == NULL && ballot == m->node[node].promised)
-        no = "nothing to heed";
+        no = "the ballot is already promised";
     if (no)
         return no;
     m->node[node].promised = ballot;
@@ -297,7 +298,7 @@ const char *machine_commit(struct machine *m, uint64_t ballot, size_t count) {
     if (b == NULL || b->lead_at == 0 || m->node[b->owner].runs != ballot)
         return "a commit by a node that does not lead";
     if (count < b->lead_at || count > machine_len(&b->log) || count <= b->commit)
-        return "a commit below LEAD, or of what is not there";
+        return "a commit below LEAD, past the end of the log, or of no new entry";
     for (uint32_t n = 0; n < m->nodes; n++)
         set |= b->acked[n] >= count ? 1u << n : 0;
     if (!quorum(m, set))

@@ -1,12 +1,11 @@
-/* machine: the transition rules of models/trace.pml as plain C, step for step.
+/* The transition rules of models/trace.pml in C, rule for rule.
  *
- * Each step function carries one step out and returns NULL, or leaves the machine as it is and says
- * why the rules do not allow it. The names are those of the model, whose comments say what each is;
- * tests/model/states enumerates all states of a small instance, and they must be as many as Spin
- * finds. Nodes are numbered from 0, slots and lengths count from 1, ballots are ordered by number.
+ * Each step function either performs its step and returns NULL, or leaves the machine unchanged and
+ * returns why the rules forbid the step. The names come from the model, whose comments explain
+ * them. tests/model/states counts the states of a small instance, and that count must match Spin's.
  *
- * Threads: one. Memory: heap, freed by machine_deinit; a zeroed struct with nodes set is the start.
- */
+ * Nodes are numbered from 0 and slots from 1. Ballots are ordered by number. The initial state is a
+ * zeroed struct with `nodes` set, and machine_deinit() frees its memory. Not thread-safe. */
 #ifndef TC_TESTS_MODEL_MACHINE_H
 #define TC_TESTS_MODEL_MACHINE_H
 
@@ -16,7 +15,7 @@ enum {
     MACHINE_NODES_MAX = 5,
 };
 
-/* The id tells entries of one ballot and slot apart: there must never be two. */
+/* `id` distinguishes entries of the same ballot and slot. Two such entries must never exist. */
 struct machine_entry {
     uint64_t ballot;
     uint64_t id;
@@ -28,14 +27,14 @@ struct machine_log {
 
 struct machine_node {
     uint64_t promised;
-    uint64_t runs; /* own ballot at which it is candidate or leader; 0: none */
+    uint64_t runs; /* the ballot at which it is candidate or leader; 0: none */
     struct machine_log log;
 };
 
 struct machine_ballot {
     uint64_t number;
     uint32_t owner;
-    uint32_t promisers; /* bits */
+    uint32_t promisers; /* one bit per node */
     struct machine_log said[MACHINE_NODES_MAX];
     struct machine_log log;
     size_t lead_at;
@@ -52,18 +51,19 @@ struct machine {
 
 void machine_deinit(struct machine *m);
 struct machine machine_copy(const struct machine *m);
-/* Everything that distinguishes two states, as bytes. */
+/* Serialize everything that distinguishes two states. */
 void machine_append_state(const struct machine *m, struct tc_buf *out);
 
 size_t machine_len(const struct machine_log *l);
 const struct machine_entry *machine_at(const struct machine_log *l, size_t slot);
-/* Of a ballot that nobody campaigned at: NULL. Valid until the next campaign. */
+/* Return NULL if no node has campaigned at this ballot. The pointer is valid until the next
+ * campaign. */
 struct machine_ballot *machine_ballot(const struct machine *m, uint64_t number);
 
 const char *machine_campaign(struct machine *m, uint32_t node, uint64_t ballot);
 const char *machine_promise(struct machine *m, uint32_t node, uint64_t ballot);
-/* Take the first count entries of what from said: what the candidate says from now on, and what its
- * disk holds. */
+/* Adopt the first `count` entries of the log that `from` sent with its promise. machine_adopt()
+ * changes the candidate's log in memory, and machine_adopted() changes its durable log. */
 const char *machine_adopt(struct machine *m, uint64_t ballot, uint32_t from, size_t count);
 const char *machine_adopted(struct machine *m, uint64_t ballot, uint32_t from, size_t count);
 const char *machine_win(struct machine *m, uint64_t ballot, uint64_t id);

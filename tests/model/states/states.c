@@ -1,7 +1,6 @@
-/* model_states: counts the states that the rules of tests/model/machine reach in a small instance.
- *
- * usage: model_states BALLOTS SLOTS    three nodes; prints the count. Spin's count of
- * models/trace.pml with the same figures must be equal (tests/model/compare.sh). */
+/* model_states BALLOTS SLOTS: prints how many states the rules of tests/model/machine reach with
+ * three nodes. The count must match Spin's for models/trace.pml with the same parameters
+ * (tests/model/compare.sh). */
 #include "base/map.h"
 #include "model/machine/machine.h"
 
@@ -39,7 +38,7 @@ static void visit(struct search *s, struct machine *m) {
     tc_buf_deinit(&key);
 }
 
-/* Carry one step out on a copy; a step that is not allowed leads nowhere. */
+/* Try one step on a copy of the state, and visit the result if the step is allowed. */
 #define TRY(step)                                                                                  \
     do {                                                                                           \
         struct machine next = machine_copy(from);                                                  \
@@ -98,7 +97,8 @@ int main(int argc, char **argv) {
     struct machine start = {.nodes = NODES};
     visit(&s, &start);
     while (s.head < s.count) {
-        struct machine m = s.queue[s.head++]; /* visit may move the queue */
+        struct machine m =
+            s.queue[s.head++]; /* a copy, because visiting may reallocate the queue */
         expand(&s, &m);
         machine_deinit(&m);
     }

@@ -1,4 +1,5 @@
-/* Runs of the core follow the model's rules, step by step; runs of a core with a fault do not. */
+/* Checks that runs of the core follow the model's rules step by step, and that runs with a mutant
+ * do not. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +17,7 @@ enum {
     MUTANT_SEEDS = 120,
 };
 
-/* One seed without what the model does not have. */
+/* Run one seed without the features that the model lacks. */
 static struct sim_result run(uint64_t seed, struct trace *t) {
     struct sim_swarm swarm = sim_swarm_draw(seed);
     swarm.nodes = swarm.members;

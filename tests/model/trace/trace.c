@@ -12,11 +12,11 @@ enum item_kind {
     ITEM_SYNC,
     ITEM_ACCEPT,
     ITEM_HEED,
-    ITEM_ACK,   /* an ACCEPT that changes nothing: take it if it is one */
-    ITEM_CHECK, /* the end of a unit: the node's log ends at count, with this entry */
+    ITEM_ACK,   /* an acknowledgement; counts as an accept if that leaves the log unchanged */
+    ITEM_CHECK, /* end of a write: the node's log must end at `count`, with entry `last` */
 };
 
-/* What becomes true when the unit seq is durable. */
+/* A model step that is taken when write `seq` becomes durable. */
 struct trace_item {
     uint64_t seq;
     enum item_kind kind;
@@ -41,7 +41,7 @@ static void reject(struct trace *t, uint32_t node, const char *fmt, ...) {
     snprintf(t->why, sizeof t->why, "%u: %s", node + 1, text);
 }
 
-/* A step of the machine was tried. */
+/* Count a model step, and reject the run if the rules forbade it (`no` is the reason). */
 static void took(struct trace *t, uint32_t node, const char *no, uint64_t ballot, uint64_t count) {
     t->step_count++;
     if (no)
@@ -57,10 +57,10 @@ static bool equal(const struct machine_entry *a, const struct machine_entry *b) 
     return a && a->ballot == b->ballot && a->id == b->id;
 }
 
-/* ---- what the disk makes true */
+/* ---- steps that are taken when a write becomes durable */
 
-/* True if the accept says nothing new of the node's own log, which then is what was acknowledged.
- */
+/* Record an acknowledgement. Returns false unless the node's durable log already has the
+ * acknowledged entries. */
 static bool ack(struct trace *t, uint32_t node, uint64_t ballot, size_t count) {
     struct machine *m = &t->machine;
     const struct machine_ballot *b = machine_ballot(m, ballot);
@@ -79,7 +79,7 @@ static bool ack(struct trace *t, uint32_t node, uint64_t ballot, size_t count) {
 static void check(struct trace *t, uint32_t node, const struct trace_item *i) {
     const struct machine_log *log = &t->machine.node[node].log;
     if (machine_len(log) != i->count || !equal(machine_at(log, i->count), &i->last))
-        reject(t, node, "its log does not end where the rules say: %lu there, %lu here",
+        reject(t, node, "its log ends at %lu in the model but at %lu on the node",
                (unsigned long)machine_len(log), (unsigned long)i->count);
 }
 
@@ -150,12 +150,12 @@ static void check_proposed(struct trace *t, uint32_t node, uint64_t ballot,
                            const struct paxos_entry *last) {
     const struct machine_ballot *b = machine_ballot(&t->machine, ballot);
     if (b == NULL || machine_len(&b->log) != last->index)
-        reject(t, node, "the entry it proposes stands at %lu, where the rules do not put it",
+        reject(t, node, "it proposes an entry at %lu, which is not the model's next slot",
                (unsigned long)last->index);
     later(t, node, (struct trace_item){.kind = ITEM_SYNC, .ballot = ballot, .count = last->index});
 }
 
-/* A promise became part of the unit: whose, and why? */
+/* The step wrote a promise. Queue the model step that explains it. */
 static void note_promise(struct trace *t, uint32_t node, const struct paxos_event *ev,
                          const struct paxos_out *out) {
     enum paxos_msg_type why = ev->type == PAXOS_EV_RECEIVE ? ev->msg->type : 0;
@@ -165,13 +165,13 @@ static void note_promise(struct trace *t, uint32_t node, const struct paxos_even
     else if (why == PAXOS_PREPARE && ev->msg->ballot == out->promised)
         i.kind = ITEM_PROMISE;
     else if (why == PAXOS_ACCEPT && ev->msg->ballot == out->promised)
-        i.kind = out->append_count ? ITEM_ACK : ITEM_HEED; /* ACCEPT itself raises the promise */
+        i.kind = out->append_count ? ITEM_ACK : ITEM_HEED; /* an ACCEPT raises the promise too */
     else
-        reject(t, node, "a promise that nobody asked for");
+        reject(t, node, "a promise that no message requested");
     later(t, node, i);
 }
 
-/* Entries became part of the unit: adopted, received or proposed. */
+/* The step wrote entries, which were adopted, received or proposed. */
 static void note_appends(struct trace *t, uint32_t node, const struct paxos_event *ev,
                          const struct paxos_out *out, const struct paxos_status *after,
                          bool leads_anew) {
@@ -202,7 +202,8 @@ static void note_appends(struct trace *t, uint32_t node, const struct paxos_even
           (struct trace_item){.kind = ITEM_CHECK, .count = last->index, .last = identity(last)});
 }
 
-/* Before anything else of the step: a leader that hands over commits and steps down in one. */
+/* This runs first, because a leader that transfers its leadership commits and steps down in the
+ * same step. */
 static void note_commit(struct trace *t, uint32_t node, const struct paxos_event *ev,
                         const struct paxos_status *after) {
     struct trace_node *n = &t->nodes[node];
@@ -259,7 +260,7 @@ static void check_accept(struct trace *t, uint32_t node, const struct paxos_msg 
     for (size_t i = 0; i < m->entry_count; i++) {
         struct machine_entry e = identity(&m->entries[i]);
         if (b == NULL || !equal(machine_at(&b->log, m->entries[i].index), &e))
-            reject(t, node, "it sends an entry at %lu that the rules do not give it",
+            reject(t, node, "it sends an entry at %lu that its log in the model does not have",
                    (unsigned long)m->entries[i].index);
     }
 }
@@ -271,7 +272,7 @@ static void on_launch(void *user, uint32_t node, const struct paxos_msg *m) {
     if (t->rejected || (m->flags & (PAXOS_F_REFUSED | PAXOS_F_MISMATCH)))
         return;
     if ((m->type == PAXOS_PROMISE || m->type == PAXOS_PREPARE) && !promised)
-        reject(t, node, "a %s leaves before its promise is durable", paxos_msg_name(m->type));
+        reject(t, node, "a %s is sent before its promise is durable", paxos_msg_name(m->type));
     else if (m->type == PAXOS_ACCEPTED && !ack(t, node, m->ballot, m->mark.index))
         reject(t, node, "it acknowledges %lu, which is not durable there",
                (unsigned long)m->mark.index);
@@ -299,8 +300,7 @@ static void on_crash(void *user, uint32_t node) {
         took(t, node, machine_stop(&t->machine, node), t->nodes[node].ballot, 0);
 }
 
-/* The crash may have torn the next unit: its entries are there up to some place, its promise not.
- */
+/* The crash may have torn the next write, leaving some of its entries but not its promise. */
 static bool tear(struct trace *t, uint32_t node, const struct paxos_recovery *r) {
     const struct tc_buf *q = &t->nodes[node].pending;
     const struct trace_item *i = (const struct trace_item *)(const void *)q->data;
@@ -313,13 +313,14 @@ static bool tear(struct trace *t, uint32_t node, const struct paxos_recovery *r)
         else if (i->kind == ITEM_ADOPTED)
             no = machine_adopted(&t->machine, i->ballot, i->from, r->entry_count);
         else if (i->kind == ITEM_ACK || i->kind == ITEM_CHECK)
-            continue; /* of the unit before, or of this one's promise */
+            continue; /* belongs to the previous write, or to this one's promise */
         return no == NULL && is_state(t, node, r);
     }
     return false;
 }
 
-/* Only if it explains what came back: the machine stays as it is otherwise. */
+/* Apply a torn write if that explains the recovered state. Otherwise leave the machine
+ * unchanged. */
 static bool recovered_torn(struct trace *t, uint32_t node, const struct paxos_recovery *r) {
     struct machine before = machine_copy(&t->machine);
     bool yes = tear(t, node, r);
@@ -337,8 +338,9 @@ static void on_start(void *user, uint32_t node, const struct paxos_recovery *r) 
     struct trace_node *n = &t->nodes[node];
     while (!t->rejected && !is_state(t, node, r))
         if (!recovered_torn(t, node, r) && !apply_first(t, node, UINT64_MAX))
-            reject(t, node, "it comes back with what it never had, or without what it said");
-    on_crash(t, node); /* a campaign that reached the disk is over all the same */
+            reject(t, node,
+                   "it recovers a state that it never had, or one that lacks a durable write");
+    on_crash(t, node); /* a crash ends even a durable campaign */
     tc_buf_clear(&n->pending);
     n->seq = n->durable_seq = n->commit = n->ballot = 0;
     n->role = PAXOS_FOLLOWER;

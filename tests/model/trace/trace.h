@@ -1,13 +1,13 @@
-/* trace: holds a run of the simulated core against the rules of models/trace.pml.
+/* Checks a run of the simulated core against the rules of models/trace.pml.
  *
- * It watches every step of every node (sim_observer), turns what was done into steps of the machine
- * and rejects the run at the first one that the rules do not allow, or after which the machine and
- * the node differ. The machine's nodes are what is durable: a step of theirs is taken when the unit
- * that holds it is, and what a restarted node recovered must be a state on that way.
+ * The trace observes every step of every node (sim_observer) and translates it into steps of the
+ * model machine. It rejects the run at the first step that the rules forbid, or after which the
+ * machine and the node differ. The machine's nodes represent durable state: a step is taken when
+ * its write becomes durable, and a restarted node must recover one of the states along that
+ * sequence.
  *
- * The runs must have one configuration, no trimming and no rot: the model has no snapshots, no
- * membership and no unreadable entries. Leases and reads are not looked at.
- */
+ * Runs must have one configuration, no trimming and no rot, because the model has no snapshots,
+ * membership changes or unreadable entries. Leases and reads are not checked. */
 #ifndef TC_TESTS_MODEL_TRACE_H
 #define TC_TESTS_MODEL_TRACE_H
 
@@ -16,7 +16,7 @@
 
 struct trace_node {
     struct tc_buf pending; /* struct trace_item[], oldest first */
-    uint64_t seq;          /* newest unit */
+    uint64_t seq;          /* sequence number of the newest write */
     uint64_t durable_seq;
     enum paxos_role role;
     uint64_t ballot;
@@ -26,8 +26,8 @@ struct trace_node {
 struct trace {
     struct machine machine;
     struct trace_node nodes[SIM_NODES_MAX];
-    struct sim_observer observer; /* give this to the simulator */
-    uint64_t step_count;          /* steps of the machine */
+    struct sim_observer observer; /* pass this to the simulator */
+    uint64_t step_count;          /* steps of the model machine */
     uint64_t restart_count;
     bool rejected;
     char why[SIM_TEXT_MAX];

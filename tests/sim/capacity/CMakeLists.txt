@@ -1,4 +1,5 @@
-# What reshapes tables and nodes, under loads of minutes and days; once more with deliberate faults (mutants.txt).
+# Simulates throttling, splitting and balancing under loads that last from minutes to days.
+# The _mutant program is built with the mutants of mutants.txt.
 set(capacity_sources)
 foreach(module fair heat plan)
     file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/core/${module}/*.c)
@@ -11,12 +12,12 @@ target_link_libraries(capacity_mutants PUBLIC core_bucket base)
 
 set(capacity core_fair core_heat core_plan)
 set(capacity_mutant capacity_mutants)
-foreach(flavour "" "_mutant")
-    set(target tercet-sim-capacity${flavour})
+foreach(flavor "" "_mutant")
+    set(target tercet-sim-capacity${flavor})
     add_executable(${target} main.c node.c keys.c growth.c balance.c)
     target_compile_options(${target} PRIVATE ${TC_WARNINGS})
     target_compile_definitions(${target} PRIVATE _GNU_SOURCE)
-    target_link_libraries(${target} PRIVATE ${capacity${flavour}} base m)
+    target_link_libraries(${target} PRIVATE ${capacity${flavor}} base m)
     set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 endforeach()
 

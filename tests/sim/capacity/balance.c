@@ -1,6 +1,6 @@
-/* A day of nine nodes in three zones with 36 groups, whose loads drift and are four times as high
- * for 20 minutes a day, each at its own time. core/plan looks at them every 10 s and hands
- * leaderships over and moves replicas; a copy takes two minutes. */
+/* One day of nine nodes in three zones with 36 groups. Each group's load drifts and is four times
+ * as high for 20 minutes at a random time. core/plan runs every 10 s to transfer leaderships and
+ * move replicas. Copying a replica takes two minutes. */
 #include "base/mutant.h"
 #include "base/prng.h"
 #include "capacity.h"
@@ -21,17 +21,17 @@ enum {
     FIRST_ID = 100,
     SPLIT_LOAD = 800,
     PEAK_S = 1200,
-    ROOM = 3, /* partitions at their limit that a node can lead */
+    ROOM = 3, /* number of fully loaded partitions that a node can lead */
 };
 
 struct group {
-    double base, now, steady; /* permille of a partition */
-    double peak_s;            /* when its peak begins */
-    uint32_t node[3], leader; /* index into node */
-    uint64_t term_s, copy_s;  /* the leader's begin; a copy ends then */
+    double base, now, steady; /* load, in thousandths of a partition's capacity */
+    double peak_s;            /* start of its peak */
+    uint32_t node[3], leader; /* `leader` is an index into `node` */
+    uint64_t term_s, copy_s;  /* start of the leader's term; end of the copy in progress */
     uint32_t to, from_member;
     uint64_t moved_s[3];
-    uint32_t last_leader; /* before the last hand-over */
+    uint32_t last_leader; /* the leader before the last transfer */
 };
 
 struct day {
@@ -44,8 +44,8 @@ struct day {
     struct plan_out out;
     char names[NODES][4];
     unsigned transfers, moves, undone;
-    unsigned hot_moves; /* of groups that wait to be split, and cannot be meanwhile */
-    double uneven;      /* the busiest node's load over the average, summed over the steps */
+    unsigned hot_moves; /* moves of groups that need a split, which a move delays */
+    double uneven;      /* load of the busiest node divided by the mean, summed over all steps */
     double now_s;
 };
 
@@ -81,13 +81,13 @@ static void drift(struct day *d) {
         g->base *= exp(0.01 * normal(&d->prng));
         g->base = fmin(fmax(g->base, 10), 600);
         bool peak = d->now_s >= g->peak_s && d->now_s < g->peak_s + PEAK_S;
-        double wanted = g->base * (peak ? 4 : 1) * exp(0.3 * normal(&d->prng)); /* it is noisy */
+        double wanted = g->base * (peak ? 4 : 1) * exp(0.3 * normal(&d->prng)); /* noise */
         g->now = fmin(wanted, 1500);
         g->steady += (g->now - g->steady) * STEP_S / 60;
     }
 }
 
-/* A leader's node does three times what its followers' do. */
+/* A group puts three times as much load on its leader's node as on a follower's. */
 static void weigh(const struct day *d, double loads[NODES]) {
     memset(loads, 0, NODES * sizeof *loads);
     for (uint32_t i = 0; i < GROUPS; i++)
@@ -196,13 +196,13 @@ bool scene_balance(uint64_t seed) {
         note_evenness(d);
     }
     double uneven = d->uneven / STEPS, undone = (double)d->undone / (d->transfers + 1);
-    printf("%-40s %10s %10s %10s %10s\n", "nine nodes, a day", "max/mean", "hand-overs", "undone",
+    printf("%-40s %10s %10s %10s %10s\n", "nine nodes, a day", "max/mean", "transfers", "undone",
            "moves");
     printf("%-40s %10.2f %10u %8.0f %% %10u\n", "", uneven, d->transfers, 100 * undone, d->moves);
-    bool fine = capacity_within("busiest node over the average", uneven, 1.2);
-    fine = capacity_within("hand-overs", d->transfers, 900) && fine;
+    bool fine = capacity_within("busiest node's load over the mean", uneven, 1.2);
+    fine = capacity_within("transfers", d->transfers, 900) && fine;
     fine = capacity_within("moves", d->moves, 200) && fine;
-    fine = capacity_within("moves that hold up a split", d->hot_moves, 0) && fine;
+    fine = capacity_within("moves that delay a split", d->hot_moves, 0) && fine;
     free(d);
     return capacity_within("undone", undone, 0.45) && fine;
 }

@@ -1,6 +1,6 @@
-/* An on-demand table with two peaks a day, of 10,000 and 8,000 writes a second, spread evenly over
- * its keys. core/plan splits its partitions while they are hot or have no room for twice their
- * load, and merges them when they have been cold for long; a split serves after five seconds. */
+/* An on-demand table with two daily peaks, of 10,000 and 8,000 writes per second, spread evenly
+ * over its keys. core/plan splits a partition that is hot or has no room for twice its load, and
+ * merges partitions that have been cold for a long time. A split takes five seconds. */
 #include "base/mutant.h"
 #include "capacity.h"
 #include "core/plan/plan_private.h"
@@ -12,7 +12,7 @@
 enum {
     STEP_S = 5,
     DAY_S = 24 * 3600,
-    DAYS = 4, /* the first two are for finding its size */
+    DAYS = 4, /* the first two are a warm-up */
     PEAK = 10000,
     GIVES = 1000,
     HALF_S = 60,
@@ -23,10 +23,10 @@ enum {
 };
 
 struct partition {
-    uint64_t group_id, first, last; /* hashes */
-    double saved;                   /* units of its reserve */
-    double half_s;                  /* above half of GIVES since */
-    double hot_s, warm_s;           /* above SPLIT_LOAD since; above COLD_LOAD last */
+    uint64_t group_id, first, last; /* `first` and `last` bound its hash range */
+    double saved;                   /* units in its burst reserve */
+    double half_s;                  /* load has been above half of GIVES since this time */
+    double hot_s, warm_s; /* above SPLIT_LOAD since hot_s; last above COLD_LOAD at warm_s */
 };
 
 struct table {
@@ -112,7 +112,7 @@ static int by_record_id(const void *a, const void *b) {
     return (x->group_id > y->group_id) - (x->group_id < y->group_id);
 }
 
-/* Both a day and a few minutes are long for a partition, but a table has its peaks every day. */
+/* A partition counts as cold only after a full day, because the table's peaks recur daily. */
 static void plan(const struct table *t, struct plan_out *out) {
     static struct plan_replica leaders[PLAN_PARTITIONS_PER_TABLE_MAX];
     static struct plan_partition records[PLAN_PARTITIONS_PER_TABLE_MAX];
@@ -149,7 +149,7 @@ static void plan(const struct table *t, struct plan_out *out) {
 bool scene_growth(uint64_t seed) {
     static struct plan_out out;
     static struct table t;
-    (void)seed; /* nothing in it is random */
+    (void)seed; /* this scene is not random */
     t = (struct table){.count = 1, .next_id = 2, .at[0] = {.group_id = 1, .last = UINT64_MAX}};
     for (t.now_s = 0; t.now_s < DAYS * DAY_S; t.now_s += STEP_S) {
         bool counts = serve(&t);
@@ -166,7 +166,7 @@ bool scene_growth(uint64_t seed) {
     printf("%-40s %8.2f %% %11.0f %10u\n", "", 100 * throttled, changes, t.count);
     bool fine = capacity_within("throttled", throttled, 0.001);
     for (uint32_t i = 0; i < t.count && fine; i++)
-        fine = capacity_within("a partition's part of twice the peak", 2 * PEAK * share(&t.at[i]),
+        fine = capacity_within("a partition's share of twice the peak", 2 * PEAK * share(&t.at[i]),
                                GIVES);
     return capacity_within("splits and merges a day", changes, 4) && fine;
 }

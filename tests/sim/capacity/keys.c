@@ -1,5 +1,5 @@
-/* A partition that is asked 2,000 times a second, and is split after ten seconds where core/heat
- * says: the larger child's part of what is asked for afterwards. */
+/* A partition receives 2,000 requests per second and is split after ten seconds at the key that
+ * core/heat chooses. The scene measures the larger child's share of the later requests. */
 #include "base/prng.h"
 #include "capacity.h"
 #include "core/heat/heat.h"
@@ -8,18 +8,18 @@
 #include <stdio.h>
 
 enum {
-    TRIES = 40, /* of each load */
+    TRIES = 40, /* per load */
     REQUESTS = 20000,
     KEYS = 10000,
 };
 
 struct load {
     const char *name;
-    double skew;     /* zipf */
-    unsigned hot;    /* percent of the requests that are for one item ... */
-    unsigned rising; /* ... for ever newer keys */
-    unsigned turns;  /* not 0: so many clients ask in turn, each for a key of its own */
-    double larger, refused, accepted; /* bounds */
+    double skew;     /* Zipf exponent */
+    unsigned hot;    /* percent of requests for a single item */
+    unsigned rising; /* percent of requests for ever-increasing keys */
+    unsigned turns;  /* if not 0, this many clients take turns, each with its own key */
+    double larger, refused, accepted; /* upper bounds */
 };
 
 static const struct load loads[] = {
@@ -68,7 +68,7 @@ static uint64_t next_value(struct client *c) {
     return draw < l->hot + l->rising ? (UINT64_C(1) << 63) + c->n : mixed(zipf(c) + 3);
 }
 
-/* Big endian, so that the order of keys is that of numbers. */
+/* Big endian, so that keys sort like the numbers. */
 static struct tc_slice next_key(struct client *c, uint8_t key[8]) {
     uint64_t value = next_value(c);
     for (int i = 0; i < 8; i++)
@@ -76,7 +76,8 @@ static struct tc_slice next_key(struct client *c, uint8_t key[8]) {
     return tc_slice(key, 8);
 }
 
-/* The larger child's part; negative: it is not split. */
+/* Return the larger child's share of the load, or a negative number if the partition is not
+ * split. */
 static double split(const struct load *l, uint64_t seed) {
     static struct client c;
     static struct heat h;
@@ -108,8 +109,8 @@ static bool run_load(const struct load *l, uint64_t seed) {
     double mean = refused < TRIES ? sum / (TRIES - refused) : 0;
     printf("%-40s %10.2f %8.0f %%\n", l->name, mean, 100 * refused / TRIES);
     bool fine = capacity_within("larger child", mean, l->larger);
-    fine = capacity_within("refused", refused / TRIES, l->refused) && fine;
-    return capacity_within("split in vain", 1 - refused / TRIES, l->accepted) && fine;
+    fine = capacity_within("not split", refused / TRIES, l->refused) && fine;
+    return capacity_within("useless splits", 1 - refused / TRIES, l->accepted) && fine;
 }
 
 bool scene_keys(uint64_t seed) {

@@ -1,6 +1,6 @@
-/* tercet-sim-capacity: what reshapes tables and nodes (core/fair, core/heat, core/plan), in
- * simulated time and under loads drawn from a seed. Each row has bounds that must hold; --mutant
- * NAME enables a mutant of mutants.txt. */
+/* tercet-sim-capacity: tests throttling, splitting and balancing (core/fair, core/heat, core/plan)
+ * in simulated time, under loads drawn from a seed. Each row of output has bounds that must hold.
+ * --mutant NAME enables a mutant of mutants.txt. */
 #include "base/mutant.h"
 #include "capacity.h"
 

@@ -1,6 +1,6 @@
-/* A node that can do 10,000 units a second, of which nothing in core/fair is told, with ten tables
- * of two partitions each, and a tenant whose fifteen partitions are asked for three times what the
- * node can do. Requests arrive at random in ticks of a millisecond and wait in one queue. */
+/* A node with a capacity of 10,000 units per second, which core/fair does not know. It has ten
+ * tables of two partitions each, and a greedy tenant whose fifteen partitions receive up to three
+ * times the node's capacity. Requests arrive at random in 1 ms ticks and wait in one queue. */
 #include "base/mutant.h"
 #include "base/prng.h"
 #include "capacity.h"
@@ -22,24 +22,24 @@ enum {
 
 struct load {
     const char *name;
-    double table; /* units a second that each table asks for */
+    double table; /* units per second that each table requests */
     unsigned provisioned;
-    double greedy;     /* the tenant, on demand */
-    unsigned jumps_s;  /* 95 % of a table's load go to one of its partitions, every so often to the
-                          other one */
-    unsigned follower; /* the tenant's writes are followed by a node that can do so much */
-    double throttled, queue_s,
-        served; /* bounds: of the tables, of any request, of the node's time */
+    double greedy;     /* units per second that the on-demand tenant requests */
+    unsigned jumps_s;  /* if not 0, one partition has 95 % of a table's load; it alternates at this
+                          interval */
+    unsigned follower; /* capacity of the node that follows the tenant's writes; 0: unlimited */
+    double throttled, queue_s, served; /* bounds: the tables' throttled share, the longest wait, and
+                                          the minimum utilization */
 };
 
 static const struct load loads[] = {
     {"tables within their rate, alone", 450, 500, 0, 0, 0, 0, 0.01, 0},
-    {"... and a tenant that wants 30,000", 450, 500, 30000, 0, 0, 0.003, 0.3, 0.85},
-    {"... each table on one partition", 450, 500, 30000, 60, 0, 0.01, 0.3, 0.85},
-    {"tables at 1.3 of the node", 1300, 500, 0, 0, 0, 0.35, 0.4, 0.85},
-    {"... and all of that is provisioned", 1300, 1300, 0, 0, 0, 0.35, 0.4, 0.85},
-    {"small tables want twice their rate", 1000, 500, 30000, 0, 0, 0.35, 0.4, 0.85},
-    {"a follower that can do half", 450, 500, 5000, 0, 2500, 0.003, 0.6, 0},
+    {"the same, plus a tenant at 30,000/s", 450, 500, 30000, 0, 0, 0.003, 0.3, 0.85},
+    {"the same, one hot partition per table", 450, 500, 30000, 60, 0, 0.01, 0.3, 0.85},
+    {"tables at 1.3 times the node's capacity", 1300, 500, 0, 0, 0, 0.35, 0.4, 0.85},
+    {"the same, all of it provisioned", 1300, 1300, 0, 0, 0, 0.35, 0.4, 0.85},
+    {"tables at twice their rate, plus tenant", 1000, 500, 30000, 0, 0, 0.35, 0.4, 0.85},
+    {"a follower with half the needed capacity", 450, 500, 5000, 0, 2500, 0.003, 0.6, 0},
 };
 
 struct run {
@@ -49,8 +49,8 @@ struct run {
     struct fair_meter meters[PARTS];
     uint64_t asked_mu[PARTS];
     double queue, follower_queue, longest_s, done;
-    double waited_s, follower_waited_s; /* the shortest of this step */
-    uint64_t asked, refused;            /* of the tables */
+    double waited_s, follower_waited_s; /* shortest queue wait in this step */
+    uint64_t asked, refused;            /* requests of the ten tables */
     uint64_t now_ns;
 };
 
@@ -67,7 +67,7 @@ static double rate_of(const struct run *r, size_t part) {
     return r->l->table * (part % 2 == hot ? 0.95 : 0.05);
 }
 
-/* Of a Poisson process with this mean; small ones only. */
+/* Draw from a Poisson distribution. Suitable for small means only. */
 static unsigned arrivals(struct run *r, double mean) {
     double left = exp(-mean), product = 1;
     for (unsigned n = 0;; n++) {

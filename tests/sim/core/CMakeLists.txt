@@ -1,4 +1,4 @@
-# The core as it is shipped, plus switchable faults in it: never installed.
+# The production Paxos core, built with its mutants (base/mutant.h). It is never installed.
 file(GLOB_RECURSE paxos_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/core/paxos/*.c)
 add_library(core_paxos_mutants STATIC ${paxos_sources})
 target_compile_options(core_paxos_mutants PRIVATE ${TC_WARNINGS})

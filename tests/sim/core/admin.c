@@ -1,12 +1,13 @@
-/* The administrator: replaces dead members by log replicas, heals these, and moves members. It
- * knows the leader's word (paxos_peers) and which stores are free, as the daemons' one does. */
+/* The simulated administrator: replaces dead members by log replicas, heals those, and moves
+ * members. Like the real one, it knows only the leader's view (paxos_peers) and which stores are
+ * free. */
 #include "base/assert.h"
 #include "sim/core/cluster.h"
 
 enum {
     PEERS_MAX = QUORUM_VOTERS_MAX + PAXOS_LEARNERS_MAX,
-    RESTATING_SEEDS = 8, /* one of so many */
-    RESTATE_EVERY = 3,   /* looks of the administrator */
+    RESTATING_SEEDS = 8, /* one seed in this many proposes unchanged configurations */
+    RESTATE_EVERY = 3,   /* it does so at every third poll */
 };
 
 static struct tc_prng *admin_prng(struct sim_cluster *c) {
@@ -14,7 +15,7 @@ static struct tc_prng *admin_prng(struct sim_cluster *c) {
 }
 
 struct view {
-    uint32_t leader; /* node */
+    uint32_t leader; /* node number */
     struct paxos_status status;
     struct quorum_config config;
     struct paxos_peer_status peers[PEERS_MAX];
@@ -103,8 +104,9 @@ static int free_store(struct sim_cluster *c) {
     return -1;
 }
 
-/* Stores of replicas that are no members: those that were told are deleted, learners that nobody
- * needs at once; who has not been told lives on until it is, or until its store is wanted. */
+/* Delete replicas that are not members. One that knows of its removal is deleted immediately, and
+ * an unneeded learner or stopped replica after a random delay. The others keep running until they
+ * are told. */
 static void clean_up(struct sim_cluster *c, const struct view *v) {
     for (uint32_t n = 0; n < c->swarm.nodes; n++) {
         struct sim_node *node = &c->nodes[n];
@@ -126,7 +128,7 @@ static void begin(struct sim_cluster *c, const struct view *v, uint32_t victim, 
     c->nodes[store].wants_tree = move;
     c->change = (struct sim_change){
         .victim = victim, .newcomer = replica_id, .move = move, .since_ns = c->now_ns};
-    sim_note(c, "    the administrator puts %u in the place of %u", replica_id, victim);
+    sim_note(c, "    the administrator adds %u to replace %u", replica_id, victim);
     (void)sim_admin_learn(c, v->leader, replica_id);
 }
 
@@ -136,7 +138,7 @@ static bool choose_victim(struct sim_cluster *c, const struct view *v) {
             begin(c, v, v->peers[i].replica_id, /* move= */ false);
             return true;
         }
-    if (v->config.sets[0].count < c->swarm.members) { /* members were given up */
+    if (v->config.sets[0].count < c->swarm.members) { /* after a forced recovery */
         begin(c, v, SIM_NOBODY, /* move= */ false);
         return true;
     }
@@ -149,7 +151,7 @@ static bool choose_victim(struct sim_cluster *c, const struct view *v) {
     return m->role == QUORUM_STORAGE;
 }
 
-/* The B-tree goes to a newcomer that needs one, now and then again until it is there. */
+/* Send the B-tree to a newcomer, unless a snapshot is already in flight. */
 static void push_tree(struct sim_cluster *c, const struct view *v, uint32_t replica_id) {
     int store = sim_store_of(c, replica_id);
     if (store < 0 || c->nodes[store].snapshot_on_way || !c->nodes[store].up ||
@@ -159,7 +161,7 @@ static void push_tree(struct sim_cluster *c, const struct view *v, uint32_t repl
     sim_ship_snapshot(c, v->leader, (uint32_t)store, /* tree= */ true);
 }
 
-/* A log replica among the members: it gets the B-tree, and with it the role. */
+/* Heal one log replica: send it the B-tree, then promote it. */
 static void heal(struct sim_cluster *c, const struct view *v) {
     for (uint32_t i = 0; i < v->config.sets[0].count; i++) {
         const struct quorum_member *m = &v->config.sets[0].members[i];
@@ -174,8 +176,8 @@ static void heal(struct sim_cluster *c, const struct view *v) {
     }
 }
 
-/* The new members of a joint configuration have lost their storage replicas: the others get the
- * B-tree. */
+/* If the new set of a joint configuration has lost all its storage replicas, send the B-tree to its
+ * log replicas. */
 static void settle(struct sim_cluster *c, const struct view *v) {
     const struct quorum_set *next = &v->config.sets[1];
     for (uint32_t i = 0; i < next->count; i++) {
@@ -190,7 +192,7 @@ static void settle(struct sim_cluster *c, const struct view *v) {
 
 static void abandon(struct sim_cluster *c, const struct view *v) {
     int store = sim_store_of(c, c->change.newcomer);
-    sim_note(c, "    the administrator gives %u up", c->change.newcomer);
+    sim_note(c, "    the administrator abandons newcomer %u", c->change.newcomer);
     unlearn(c, v->leader, c->change.newcomer);
     if (store >= 0)
         sim_store_wipe(c, (uint32_t)store);
@@ -216,7 +218,7 @@ static void go_on(struct sim_cluster *c, const struct view *v) {
         ch->match = new->match;
         ch->since_ns = c->now_ns;
     }
-    if (new == NULL) { /* another leader: it does not feed the newcomer yet */
+    if (new == NULL) { /* a new leader, which does not know the learner yet */
         (void)sim_admin_learn(c, v->leader, ch->newcomer);
         return;
     }
@@ -227,15 +229,15 @@ static void go_on(struct sim_cluster *c, const struct view *v) {
                                 new->has_tree ? QUORUM_STORAGE : QUORUM_LOG);
 }
 
-/* The same members once more, for the driver's bytes: between all other steps, in seeds of its own.
- */
+/* In some seeds, propose the same members again between other changes, as a driver does to update
+ * its own data in the configuration. */
 static bool restate(struct sim_cluster *c, const struct view *v) {
     bool restates = !c->calm && c->seed % RESTATING_SEEDS == RESTATING_SEEDS - 1;
     if (!restates || ++c->restate_count % RESTATE_EVERY != 0)
         return false;
     struct quorum_config next = v->config;
     next.version++;
-    sim_note(c, "    the administrator states the members again");
+    sim_note(c, "    the administrator proposes the same members again");
     (void)propose(c, v->leader, &next);
     return true;
 }
@@ -249,7 +251,7 @@ void sim_admin(struct sim_cluster *c) {
         return;
     }
     clean_up(c, &v);
-    if (!c->nodes[v.leader].up || restate(c, &v)) /* it may have been cleaned up itself */
+    if (!c->nodes[v.leader].up || restate(c, &v)) /* the cleanup may have deleted the leader */
         return;
     if (c->change.victim != 0)
         go_on(c, &v);

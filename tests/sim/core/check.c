@@ -1,4 +1,4 @@
-/* Invariants I1 to I9, looked at from outside after every step. */
+/* Checks invariants I1 to I9 from outside the core, after every step. */
 #include "base/assert.h"
 #include "sim/core/cluster.h"
 
@@ -14,7 +14,7 @@ const struct sim_chosen *sim_chosen_at(const struct sim_cluster *c, uint64_t ind
     return index >= 1 && index <= chosen_count(c) ? &chosen(c)[index - 1] : NULL;
 }
 
-/* The entry is durable at a quorum of the configuration that node goes by. */
+/* Return true if the entry is durable on a quorum of the node's current configuration. */
 static bool is_durable(const struct sim_cluster *c, uint32_t node, uint64_t index, uint64_t chain) {
     const struct quorum_config *now = paxos_config(c->nodes[node].paxos);
     uint32_t holders[QUORUM_VOTERS_MAX];
@@ -31,7 +31,7 @@ static bool is_durable(const struct sim_cluster *c, uint32_t node, uint64_t inde
     return quorum_has(now, holders, count);
 }
 
-/* The first commit of an index anywhere: from now on it is chosen. */
+/* Record an entry as chosen when the first replica commits it. */
 static void choose(struct sim_cluster *c, uint32_t node, const struct paxos_entry *e) {
     struct sim_chosen now = {.chain = e->chain, .ballot = e->ballot, .key = UINT32_MAX};
     if (!is_durable(c, node, e->index, e->chain))
@@ -76,7 +76,7 @@ void sim_check_step(struct sim_cluster *c, uint32_t node, const struct paxos_out
                      (unsigned long)out->appends[i].index);
     }
     if (s.promised < n->said_promise)
-        sim_fail(c, "I4: the promise of %u fell", node + 1);
+        sim_fail(c, "I4: the promise of %u decreased", node + 1);
     if (out->apply_index > sim_disk_last(&n->disk) && out->apply_index > n->state.applied)
         sim_fail(c, "I7: %u may apply %lu, not durable here", node + 1,
                  (unsigned long)out->apply_index);
@@ -124,12 +124,12 @@ void sim_check_acked(struct sim_cluster *c, uint32_t node, uint64_t index) {
 void sim_check_archived(struct sim_cluster *c, const struct paxos_entry *e) {
     const struct sim_chosen *known = sim_chosen_at(c, e->index);
     if (e->index != sim_archived(c) + 1)
-        sim_fail(c, "I9: archive hole, after %lu comes %lu", (unsigned long)sim_archived(c),
+        sim_fail(c, "I9: gap in the archive, after %lu comes %lu", (unsigned long)sim_archived(c),
                  (unsigned long)e->index);
     else if (known == NULL || known->chain != e->chain)
-        sim_fail(c, "I9: the archive takes %lu, which was not chosen", (unsigned long)e->index);
+        sim_fail(c, "I9: the archive stores %lu, which was not chosen", (unsigned long)e->index);
     else if ((e->flags & PAXOS_FAULTY) || (e->body == NULL && e->body_len > 0))
-        sim_fail(c, "I9: the archive takes %lu without its body", (unsigned long)e->index);
+        sim_fail(c, "I9: the archive stores %lu without its body", (unsigned long)e->index);
 }
 
 void sim_check_start(struct sim_cluster *c, uint32_t node) {
@@ -142,7 +142,7 @@ void sim_check_start(struct sim_cluster *c, uint32_t node) {
                  (unsigned long)n->owned);
 }
 
-/* Some member knows more than a replica that was removed, and the replica asks it. */
+/* Return true if the removed replica knows a current member that it can ask. */
 static bool can_be_reported(const struct sim_cluster *c, const struct paxos *removed) {
     struct quorum_replica_ids known = quorum_voters(paxos_config(removed));
     for (uint32_t i = 0; i < known.count; i++)

@@ -1,4 +1,4 @@
-/* Clients issue one operation at a time; the node's side of it is what the store's shell does. */
+/* Clients issue one operation at a time. The node's side of a request mirrors the store's shell. */
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/mutant.h"
@@ -7,15 +7,15 @@
 #include <stdlib.h>
 
 enum outcome {
-    DONE,    /* answered */
-    REFUSED, /* nothing happened */
+    DONE,    /* performed */
+    REFUSED, /* had no effect */
 };
 
 struct reply {
     uint32_t client;
     uint64_t op_id;
     enum outcome outcome;
-    bool as_read; /* a read, or a condition that failed */
+    bool as_read; /* a read, or a write whose condition failed */
     uint64_t version;
     uint64_t value;
     uint64_t before;
@@ -64,7 +64,7 @@ void sim_client_think(struct sim_cluster *c, uint32_t client, uint64_t op_id) {
     sim_schedule(c, SIM_EV_THINK, client, timeout_ns(c), cl->op_id, NULL);
 }
 
-/* A strong read of the applied state, if the machine allows it at this moment. */
+/* Serve a strong read from the applied state, if the core allows it. */
 static void serve_read(struct sim_cluster *c, uint32_t node, struct reply r, uint32_t key,
                        bool failed_condition) {
     const struct sim_node *n = &c->nodes[node];
@@ -125,7 +125,7 @@ void sim_client_request(struct sim_cluster *c, uint32_t node, uint32_t client, u
     struct sim_client *cl = &c->clients[client];
     struct reply r = {.client = client, .op_id = op_id, .outcome = REFUSED};
     if (!n->up || n->given_up || cl->op_id != op_id)
-        return; /* the request of a client that has given up is as good as lost */
+        return; /* a request that has timed out is treated as lost */
     struct sim_op op = cl->op;
     if (op.kind == SIM_CONDITIONAL && key_is_pending(n, op.key)) {
         answer(c, r);

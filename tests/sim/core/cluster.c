@@ -203,7 +203,7 @@ void sim_release(struct sim_cluster *c, uint32_t from, uint32_t to) {
             ev[kept++] = ev[i];
         else if (ev[i].kind != SIM_EV_MESSAGE)
             sim_beats_recv(c, &ev[i]);
-        else if (c->nodes[to].up) /* it has crossed the link already */
+        else if (c->nodes[to].up) /* it has already crossed the link */
             sim_node_message(c, to, ev[i].data);
         else
             sim_msg_unref(ev[i].data);
@@ -214,14 +214,14 @@ void sim_release(struct sim_cluster *c, uint32_t from, uint32_t to) {
 static void start_node(struct sim_cluster *c, uint32_t node) {
     struct sim_node *n = &c->nodes[node];
     if (n->given_up && !c->forced && c->swarm.loses_quorum)
-        return; /* it comes back when others went on without it */
+        return; /* it restarts only after the recovery */
     n->trace.line = c->trace ? node_line : NULL;
     if (!n->up && n->replica_id != 0 && c->event_count > c->swarm.members)
         sim_note(c, "    %u starts", n->replica_id);
     sim_node_start(c, node);
 }
 
-/* How often the administrator looks. */
+/* Run the administrator and schedule its next poll. */
 static void admin(struct sim_cluster *c) {
     sim_admin(c);
     uint64_t lease = c->swarm.paxos.lease_ns;
@@ -229,7 +229,8 @@ static void admin(struct sim_cluster *c) {
                  tc_prng_between(sim_prng(c, SIM_STREAM_ADMIN, 0), lease / 16, lease / 2), 0, NULL);
 }
 
-/* Every draw is a statement of its own: the order of evaluation of arguments is not fixed. */
+/* Each draw is a separate statement, because C does not define the order in which arguments are
+ * evaluated. */
 static void upkeep(struct sim_cluster *c, uint32_t node) {
     struct tc_prng *prng = sim_prng(c, SIM_STREAM_UPKEEP, node);
     uint64_t lag = tc_prng_below(prng, 20);
@@ -295,7 +296,7 @@ static void handle(struct sim_cluster *c, struct sim_event *ev) {
     }
 }
 
-/* A stopped process handles nothing; what arrives meanwhile waits in its queues, in order. */
+/* Postpone the events of a paused process until it resumes, in their original order. */
 static bool put_off(struct sim_cluster *c, const struct sim_event *ev) {
     bool own = ev->kind == SIM_EV_TICK || ev->kind == SIM_EV_MESSAGE || ev->kind == SIM_EV_SYNCED ||
                ev->kind == SIM_EV_REQUEST || ev->kind == SIM_EV_SNAPSHOT ||

@@ -101,7 +101,8 @@ void sim_disk_sync(struct sim_disk *d, uint64_t seq) {
         settle(d);
 }
 
-/* The unit in which the cut falls may be half there: its appends are single records. */
+/* The write in progress at the crash may be torn, because each appended entry is a separate
+ * record. */
 static void settle_torn(struct sim_disk *d, struct tc_prng *prng) {
     struct sim_unit *u = unit_at(d, 0);
     size_t keep = (size_t)tc_prng_below(prng, entry_count(&u->appends) + 1);
@@ -159,6 +160,6 @@ void sim_disk_install(struct sim_disk *d, struct paxos_mark base,
 bool sim_disk_holds(const struct sim_disk *d, uint64_t index, uint64_t chain) {
     const struct paxos_entry *e = sim_disk_entry(d, index);
     if (index <= d->base.index || (!d->log_only && index <= d->checkpoint.applied))
-        return true; /* only what was chosen is trimmed or checkpointed: checked elsewhere */
+        return true; /* check.c verifies that only chosen entries get here */
     return e != NULL && e->chain == chain;
 }

@@ -1,4 +1,5 @@
-/* Faults by swarm: every seed switches a random third of them off, so that runs differ in kind. */
+/* Draws the swarm and injects faults. Every seed disables a random third of the faults, so that
+ * runs differ in kind. */
 #include "base/assert.h"
 #include "sim/core/cluster.h"
 #include "sim/kit/stream.h"
@@ -79,7 +80,7 @@ struct sim_swarm sim_swarm_draw(uint64_t seed) {
     s.beats = on(&p);
     s.siblings = s.beats && !s.replaces ? (uint32_t)tc_prng_below(&p, SIM_SIBLINGS_MAX + 1) : 0;
     if (s.beats && tc_prng_chance(&p, 1, 3))
-        s.think_max_ns = 4 * s.paxos.lease_ns; /* long enough between two writes to fall quiet */
+        s.think_max_ns = 4 * s.paxos.lease_ns; /* long enough for a group to become quiet */
     s.loses_quorum = s.siblings == 0 && tc_prng_chance(&p, 1, 4);
     return s;
 }
@@ -136,8 +137,8 @@ static void resign(struct sim_cluster *c) {
     (void)sim_node_step(c, (uint32_t)leader, &ev, &out);
 }
 
-/* The leader loses one follower; when that one's grant has run out, the leader is cut off from
- * everybody and the follower that still grants it a lease crashes and comes back at once. */
+/* Cut the leader off from one follower. Later, when that follower's grant may have expired, isolate
+ * the leader and briefly crash the other followers, whose grants are still active. */
 static void grudge(struct sim_cluster *c, uint64_t stage) {
     int leader = sim_leader(c);
     if (leader < 0)
@@ -150,7 +151,7 @@ static void grudge(struct sim_cluster *c, uint64_t stage) {
         sim_schedule(c, SIM_EV_FAULT, 0, some_leases(c, 200), 1, NULL);
         return;
     }
-    sim_note(c, "    %d is cut off, the others forget", leader + 1);
+    sim_note(c, "    %d is cut off, the others restart", leader + 1);
     sim_net_isolate(&c->net, (uint32_t)leader, c->swarm.nodes, true, true);
     for (uint32_t n = 0; n < c->swarm.nodes; n++)
         if (n != first && n != (uint32_t)leader) {
@@ -160,7 +161,7 @@ static void grudge(struct sim_cluster *c, uint64_t stage) {
     sim_schedule(c, SIM_EV_HEAL, 0, some_leases(c, 300), 0, NULL);
 }
 
-/* With a new, empty disk under it the store is free for another replica. */
+/* The store gets an empty disk and is free for another replica. */
 static void lose_disk(struct sim_cluster *c) {
     uint32_t node = victim(c);
     if (!sim_store_may_lose(c, node))
@@ -169,14 +170,14 @@ static void lose_disk(struct sim_cluster *c) {
     sim_schedule(c, SIM_EV_START, node, some_leases(c, 100), 0, NULL);
 }
 
-/* Long enough to be replaced; then it comes back and finds itself removed, or not. */
+/* Keep a node down long enough to be replaced. It may find itself removed when it restarts. */
 static void die_long(struct sim_cluster *c) {
     uint32_t node = victim(c);
     sim_node_crash(c, node);
     sim_schedule(c, SIM_EV_START, node, some_leases(c, 1200), 0, NULL);
 }
 
-/* A follower does not hear the leader, who hears it: nobody may be elected for that. */
+/* Cut one direction between the leader and a follower. This must not cause an election. */
 static void gray_link(struct sim_cluster *c) {
     int leader = sim_leader(c);
     uint32_t other = (uint32_t)tc_prng_below(faults_prng(c), c->swarm.nodes);
@@ -227,7 +228,7 @@ void sim_fault(struct sim_cluster *c, uint64_t stage) {
 
 void sim_calm(struct sim_cluster *c) {
     c->calm = true;
-    sim_note(c, "    calm: everything heals");
+    sim_note(c, "    calm: all faults end");
     sim_net_heal(&c->net);
     c->net.opt.drop_ppm = c->net.opt.duplicate_ppm = c->net.opt.late_ppm = 0;
     for (uint32_t n = 0; n < c->swarm.nodes; n++) {

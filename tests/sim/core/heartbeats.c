@@ -1,14 +1,13 @@
-/* The node under several groups: one support machine, one clock, one process.
- */
+/* Nodes shared by several groups. Each node has one support machine, one clock and one process. */
 #include "base/assert.h"
 #include "sim/core/cluster.h"
 
 #include <stdlib.h>
 
-/* A beat on its way, with what the sender had committed where it led when it sent it. */
+/* A heartbeat in flight, with the sender's commit index in each group that it led when sending. */
 struct beat {
     struct support_beat beat;
-    uint64_t ballot[SIM_SIBLINGS_MAX + 1]; /* 0: it did not lead */
+    uint64_t ballot[SIM_SIBLINGS_MAX + 1]; /* 0: it did not lead that group */
     uint64_t commit[SIM_SIBLINGS_MAX + 1];
     struct support_wake wakes[];
 };
@@ -28,7 +27,7 @@ void sim_siblings_init(struct sim_cluster *c) {
     swarm.fault_every_ns = 0;
     swarm.kills_new_leaders = swarm.rot = swarm.long_deaths = swarm.gray_links = false;
     TC_ASSERT(c->swarm.siblings == 0 ||
-              !swarm.replaces); /* a store that is lost would be lost to every group */
+              !swarm.replaces); /* a lost store would be lost to every group */
     swarm.clients = 2;
     swarm.think_max_ns = 4 * swarm.paxos.lease_ns;
     for (uint32_t i = 0; i < c->swarm.siblings; i++) {
@@ -53,7 +52,7 @@ void sim_siblings_deinit(struct sim_cluster *c) {
     c->sibling_count = 0;
 }
 
-/* Links, stops and the calm are of the nodes. */
+/* Copy the main group's links, pauses and phase, which belong to the shared nodes. */
 static void mirror(struct sim_cluster *s) {
     const struct sim_cluster *c = s->main;
     memcpy(s->net.cut, c->net.cut, sizeof s->net.cut);
@@ -75,7 +74,7 @@ void sim_siblings_run(struct sim_cluster *c, uint64_t until_ns) {
     }
 }
 
-/* ---- the node's life */
+/* ---- node start and crash */
 
 static void schedule(struct sim_cluster *c, uint32_t node, uint64_t at_local_ns) {
     struct sim_node *n = &c->nodes[node];
@@ -90,7 +89,7 @@ static void schedule(struct sim_cluster *c, uint32_t node, uint64_t at_local_ns)
     sim_schedule(c, SIM_EV_BEATS, node, at - c->now_ns, n->boot, NULL);
 }
 
-/* As the administrator names a new replica's store. */
+/* Return the second byte of the replica's store ID, as new_member() in admin.c assigns it. */
 static uint8_t newcomer(const struct sim_cluster *c, uint32_t replica_id) {
     return replica_id > c->swarm.members ? (uint8_t)replica_id : 0;
 }
@@ -135,7 +134,7 @@ void sim_beats_crashed(struct sim_cluster *c, uint32_t node) {
     c->nodes[node].support = NULL;
 }
 
-/* ---- beats */
+/* ---- sending heartbeats */
 
 static void look_again(struct sim_cluster *c, uint32_t node) {
     if (!support_take_changed(c->nodes[node].support))
@@ -187,7 +186,7 @@ static void send_beat(struct sim_cluster *c, uint32_t node, const struct support
     free(m);
 }
 
-/* A sync of this store has hung for longer than a leader may wait (gray disk). */
+/* Return true if a sync on this store has hung for longer than a leader may wait. */
 static bool stalled(struct sim_cluster *c, uint32_t node) {
     for (uint32_t i = 0; i <= c->sibling_count; i++) {
         const struct sim_node *n = &group(c, i)->nodes[node];
@@ -212,7 +211,7 @@ void sim_beats_due(struct sim_cluster *c, uint32_t node, uint64_t boot) {
              sick ? local_now(c, node) + c->swarm.paxos.beat_ns : support_deadline_ns(n->support));
 }
 
-/* ---- what arrives */
+/* ---- receiving heartbeats */
 
 static void wake(struct sim_cluster *c, uint32_t node, uint32_t slot,
                  const struct support_wake *w) {
@@ -226,7 +225,8 @@ static void wake(struct sim_cluster *c, uint32_t node, uint32_t slot,
         (void)sim_node_step(g, node, &ev, &out);
 }
 
-/* A quiet follower takes the beat for its leader's word that nothing was committed beyond. */
+/* A quiet follower treats a heartbeat as proof that its leader has committed nothing newer. Check
+ * that this is true. */
 static void check_fresh(struct sim_cluster *c, uint32_t node, const struct beat *m) {
     for (uint32_t i = 0; i <= c->sibling_count; i++) {
         const struct sim_cluster *g = group(c, i);
@@ -235,7 +235,9 @@ static void check_fresh(struct sim_cluster *c, uint32_t node, const struct beat 
         struct paxos_status s = sim_node_status(g, node);
         bool fresh = paxos_fresh_ns(g->nodes[node].paxos) == local_now(c, node);
         if (fresh && s.ballot == m->ballot[i] && s.commit < m->commit[i])
-            sim_fail(c, "freshness: quiet %u is at %lu in group %u, its leader's node beat at %lu",
+            sim_fail(c,
+                     "freshness: quiet %u is at %lu in group %u, but its leader's heartbeat was "
+                     "sent at commit %lu",
                      node + 1, (unsigned long)s.commit, i, (unsigned long)m->commit[i]);
     }
 }
@@ -273,7 +275,7 @@ void sim_beats_recv(struct sim_cluster *c, struct sim_event *ev) {
     free(ev->data);
 }
 
-/* ---- the end */
+/* ---- final check */
 
 static bool group_is_quiet(const struct sim_cluster *g) {
     const struct quorum_set *members = &g->chosen_config.sets[0];
@@ -299,7 +301,8 @@ static uint64_t sent_by_groups(struct sim_cluster *c) {
     return count;
 }
 
-/* The archive's end still rises for a while, and its followers are told. */
+/* This takes several rounds, because archiving continues for a while and followers are told about
+ * it. */
 void sim_check_quiet(struct sim_cluster *c) {
     uint64_t lease = c->swarm.paxos.lease_ns;
     bool quiet = !c->swarm.beats;
@@ -309,5 +312,5 @@ void sim_check_quiet(struct sim_cluster *c) {
         quiet = before == sent_by_groups(c) && all_quiet(c);
     }
     if (!quiet)
-        sim_fail(c, "liveness: an idle group does not fall quiet");
+        sim_fail(c, "liveness: an idle group does not become quiet");
 }

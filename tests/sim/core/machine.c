@@ -1,5 +1,5 @@
-/* The replicated state: a few registers. Its sum depends on every entry applied, so two replicas
- * that ever differ stay different. */
+/* The replicated state machine: a few registers. Its checksum depends on every applied entry, so
+ * replicas that diverge once stay different. */
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/hash.h"

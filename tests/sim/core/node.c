@@ -1,4 +1,5 @@
-/* The driver of one replica: performs what a step put out, and reports back. */
+/* The driver of one replica: performs the output of each step and reports the results to the
+ * core. */
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/mutant.h"
@@ -29,8 +30,8 @@ int sim_leader(const struct sim_cluster *c) {
     return found;
 }
 
-/* Bodies that the core no longer holds come from the disk, by index, now: later the entry may be
- * another one. */
+/* Read the bodies that the core no longer caches from the disk. This must happen immediately,
+ * because the entry at an index may be replaced later. */
 static void fill_bodies(struct sim_cluster *c, const struct sim_node *n, struct sim_msg *m) {
     const struct paxos_msg *msg = sim_msg_get(m);
     for (size_t i = 0; i < msg->entry_count; i++) {
@@ -39,7 +40,7 @@ static void fill_bodies(struct sim_cluster *c, const struct sim_node *n, struct 
             continue;
         const struct paxos_entry *own = sim_disk_entry(&n->disk, e->index);
         if (own == NULL || own->chain != e->chain || own->body == NULL) {
-            sim_fail(c, "%u sends %lu, whose body is nowhere", n->replica_id,
+            sim_fail(c, "%u sends %lu, whose body is neither cached nor on disk", n->replica_id,
                      (unsigned long)e->index);
             return;
         }
@@ -53,7 +54,7 @@ static void launch(struct sim_cluster *c, uint32_t node, struct sim_msg *m) {
     int to = sim_store_of(c, msg->to);
     struct sim_node *n = &c->nodes[node];
     c->sent_count +=
-        quorum_may_vote(&c->chosen_config, n->replica_id); /* a stray replica may go on asking */
+        quorum_may_vote(&c->chosen_config, n->replica_id); /* a removed replica may keep sending */
     if ((msg->type == PAXOS_PROMISE || msg->type == PAXOS_ACCEPTED) &&
         !(msg->flags & PAXOS_F_REFUSED) && msg->ballot > n->said_promise)
         n->said_promise = msg->ballot;
@@ -64,7 +65,7 @@ static void launch(struct sim_cluster *c, uint32_t node, struct sim_msg *m) {
         sim_schedule(c, SIM_EV_MESSAGE, (uint32_t)to, delays[i], node, sim_msg_ref(m));
     c->in_flight += copies;
     if (c->in_flight > SIM_IN_FLIGHT_MAX)
-        sim_fail(c, "a storm: %lu messages are on their way", (unsigned long)c->in_flight);
+        sim_fail(c, "message storm: %lu messages are in flight", (unsigned long)c->in_flight);
     sim_msg_unref(m);
 }
 
@@ -198,7 +199,7 @@ tc_err sim_node_step(struct sim_cluster *c, uint32_t node, struct paxos_event *e
 
 void sim_node_message(struct sim_cluster *c, uint32_t node, struct sim_msg *msg) {
     struct paxos_out out;
-    if (sim_msg_get(msg)->to != c->nodes[node].replica_id) { /* another replica lives there now */
+    if (sim_msg_get(msg)->to != c->nodes[node].replica_id) { /* the store holds another replica */
         sim_msg_unref(msg);
         return;
     }
@@ -228,7 +229,7 @@ void sim_node_synced(struct sim_cluster *c, uint32_t node, uint64_t boot) {
     (void)sim_node_step(c, node, &ev, &out);
 }
 
-/* Another member holds a copy, readable or not. */
+/* Return true if another member has a copy. A flags_max of 0 requires a readable one. */
 static bool copied(const struct sim_cluster *c, uint32_t node, const struct paxos_entry *e,
                    uint16_t flags_max) {
     for (uint32_t other = 0; other < c->swarm.nodes; other++) {
@@ -240,9 +241,9 @@ static bool copied(const struct sim_cluster *c, uint32_t node, const struct paxo
     return false;
 }
 
-/* An entry that was not chosen may rot even where it is the only copy: its leader is down, so
- * nobody counts what is acknowledged of it any more. But then no member may be lost for good, for
- * it takes all the others to say that they never had it. */
+/* The only copy of an entry may rot if the entry was not chosen and its proposer is this stopped
+ * node, because its acknowledgements can no longer be counted. No member may be lost permanently,
+ * since all others must confirm that they never had it. */
 static bool dispensable(const struct sim_cluster *c, uint32_t node, const struct paxos_entry *e) {
     const struct sim_chosen *known = sim_chosen_at(c, e->index);
     struct quorum_replica_ids voters = quorum_voters(&c->chosen_config);
@@ -253,7 +254,7 @@ static bool dispensable(const struct sim_cluster *c, uint32_t node, const struct
            !copied(c, node, e, PAXOS_FAULTY);
 }
 
-/* Rot: an entry's body becomes unreadable. */
+/* Sometimes make the body of an entry unreadable. */
 static void maybe_rot(struct sim_cluster *c, uint32_t node) {
     struct tc_prng *prng = sim_prng(c, SIM_STREAM_DISK_DAMAGE, node);
     struct sim_disk *d = &c->nodes[node].disk;
@@ -342,7 +343,7 @@ void sim_node_pause(struct sim_cluster *c, uint32_t node, uint64_t for_ns) {
     if (!n->up)
         return;
     sim_note(c, "    %u stops for %lu ms", n->replica_id, (unsigned long)(for_ns / SIM_MS));
-    if (TC_MUTANT("clock-stops-in-pause")) /* a virtual machine: its clock stops too */
+    if (TC_MUTANT("clock-stops-in-pause")) /* as in a suspended virtual machine */
         n->clock.origin_ns -= for_ns;
     n->paused_until_ns = c->now_ns + for_ns;
 }

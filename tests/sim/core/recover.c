@@ -1,5 +1,6 @@
-/* A quorum is lost for good and given up (docs/internals/protocols/recover.md): nothing that the
- * survivors or the archive have may be missing afterwards, and who comes back must not matter. */
+/* Forced recovery after a quorum is lost permanently (docs/internals/protocols/recover.md).
+ * Everything that the survivors or the archive have must be kept, and lost nodes that return must
+ * have no effect. */
 #include "base/assert.h"
 #include "sim/core/cluster.h"
 
@@ -11,7 +12,7 @@ static struct tc_prng *lost_quorum_prng(struct sim_cluster *c) {
     return sim_prng(c, SIM_STREAM_LOST_QUORUM, 0);
 }
 
-/* ---- what was chosen is not any more, as far as nobody is left who has it */
+/* ---- discarding the chosen entries that no survivor has */
 
 static struct sim_chosen *chosen(const struct sim_cluster *c) {
     return (struct sim_chosen *)(void *)c->chosen.data;
@@ -21,7 +22,7 @@ static uint64_t chosen_count(const struct sim_cluster *c) {
     return c->chosen.len / sizeof(struct sim_chosen);
 }
 
-/* The newest chosen entry that this store holds, on disk. */
+/* Return the index of the newest chosen entry on this store's disk. */
 static uint64_t held_by(const struct sim_cluster *c, uint32_t node) {
     const struct sim_disk *d = &c->nodes[node].disk;
     uint64_t index = sim_disk_last(d);
@@ -31,7 +32,7 @@ static uint64_t held_by(const struct sim_cluster *c, uint32_t node) {
     return d->base.index;
 }
 
-/* The same of the log with which it leads. */
+/* Return the index of the newest chosen entry in the log with which this node leads. */
 static uint64_t led_by(const struct sim_cluster *c, uint32_t node) {
     const struct paxos *p = c->nodes[node].paxos;
     struct paxos_status s = paxos_status(p);
@@ -42,7 +43,7 @@ static uint64_t led_by(const struct sim_cluster *c, uint32_t node) {
     return s.base.index;
 }
 
-/* Clients begin anew: what they were told of what is lost binds nobody. */
+/* Restart the clients and make them forget the versions that recovery has discarded. */
 static void forget_reported(struct sim_cluster *c, uint64_t kept) {
     sim_history_deinit(&c->history);
     for (uint64_t i = 0; i < kept; i++)
@@ -79,7 +80,7 @@ void sim_forced(struct sim_cluster *c, uint32_t node) {
     forget_reported(c, kept);
 }
 
-/* ---- the order */
+/* ---- the recovery request */
 
 tc_err sim_force(struct sim_cluster *c, uint32_t node, const uint32_t *lost, size_t lost_count) {
     struct paxos_out out;
@@ -95,24 +96,25 @@ tc_err sim_force(struct sim_cluster *c, uint32_t node, const uint32_t *lost, siz
             c->nodes[at].given_up = true;
     }
     bool before = c->forcing;
-    c->forcing = true; /* a group of one may lead at once */
+    c->forcing = true; /* a single survivor may lead within this step */
     tc_err err = sim_node_step(c, node, &ev, &out);
     if (err != TC_OK)
         c->forcing = before;
     return err;
 }
 
-/* ---- a seed that loses a quorum under load */
+/* ---- losing a quorum under load */
 
 struct loss {
-    uint32_t survivor;                     /* node that is given the order */
-    uint32_t survivors[QUORUM_VOTERS_MAX]; /* replica_ids */
+    uint32_t survivor;                     /* node that receives the recovery request */
+    uint32_t survivors[QUORUM_VOTERS_MAX]; /* replica IDs */
     uint32_t survivor_count;
     uint32_t lost[QUORUM_VOTERS_MAX];
     uint32_t lost_count;
 };
 
-/* Somebody leads, nothing is being changed, and every voter is there and sound. */
+/* Return true if there is a leader, no change is in progress, and every voter is up and
+ * undamaged. */
 static bool is_whole(const struct sim_cluster *c) {
     const struct quorum_config *now = &c->chosen_config;
     int leader = sim_leader(c);
@@ -127,7 +129,7 @@ static bool is_whole(const struct sim_cluster *c) {
     return true;
 }
 
-/* Who is left is no quorum, and one of them can lead. */
+/* Choose survivors that are fewer than a quorum and include one that can lead. */
 static bool choose(struct sim_cluster *c, struct loss *l) {
     const struct quorum_set *s = &c->chosen_config.sets[0];
     uint32_t left = (uint32_t)tc_prng_between(lost_quorum_prng(c), 1, (s->count - 1) / 2);
@@ -147,10 +149,10 @@ static bool choose(struct sim_cluster *c, struct loss *l) {
     return l->survivor_count == left;
 }
 
-/* False: the one who was to be left has been replaced meanwhile, and nobody is lost. */
+/* Returns false, and loses no node, if the intended survivor has been replaced in the meantime. */
 static bool lose(struct sim_cluster *c, const struct loss *l) {
     uint64_t lease = c->swarm.paxos.lease_ns;
-    if (tc_prng_chance(lost_quorum_prng(c), 2, 3)) { /* it misses the last writes */
+    if (tc_prng_chance(lost_quorum_prng(c), 2, 3)) { /* the survivor misses the last writes */
         sim_net_isolate(&c->net, l->survivor, c->swarm.nodes, true, true);
         sim_cluster_run_for(c, tc_prng_below(lost_quorum_prng(c), 2 * lease));
     }
@@ -175,8 +177,8 @@ static bool lose(struct sim_cluster *c, const struct loss *l) {
     return true;
 }
 
-/* `tercet recover` names whoever the survivor takes for a voter and does not answer: members that
- * were replaced, too, if it missed that. These delete themselves. */
+/* Like `tercet recover`, list every unreachable replica that the survivor considers a voter. That
+ * includes members whose replacement it missed, which delete themselves. */
 static tc_err order(struct sim_cluster *c, const struct loss *l) {
     struct quorum_replica_ids known = quorum_voters(paxos_config(c->nodes[l->survivor].paxos));
     uint32_t lost[2 * QUORUM_VOTERS_MAX];
@@ -193,7 +195,7 @@ static tc_err order(struct sim_cluster *c, const struct loss *l) {
     return count > QUORUM_VOTERS_MAX ? TC_ELIMIT : sim_force(c, l->survivor, lost, count);
 }
 
-/* Some disks were lost, and their stores are free; others come back with what was on them. */
+/* Wipe some of the lost stores, and restart the others with their old disks. */
 static void come_back(struct sim_cluster *c) {
     for (uint32_t n = 0; n < c->swarm.nodes; n++) {
         if (!c->nodes[n].given_up)
@@ -206,9 +208,9 @@ static void come_back(struct sim_cluster *c) {
     }
 }
 
-/* The survivor's log lacks what its B-tree holds, so no copy is whole. An operator brings the group
- * back from the archive, into one replica in a new generation (engine/store/import), and no disk of
- * before is ever started again. */
+/* The survivor's log ends before its B-tree, so no copy is complete. An operator restores the group
+ * from the archive into one replica of a new generation (engine/store/import), and no old disk is
+ * ever started again. */
 static void import(struct sim_cluster *c, uint32_t node) {
     const struct paxos_entry *archive = (const struct paxos_entry *)(void *)c->archive.data;
     uint64_t end = sim_archived(c), before = 0;
@@ -235,7 +237,7 @@ static void import(struct sim_cluster *c, uint32_t node) {
     c->chosen_config = d->config;
     c->forced = true;
     forget_reported(c, end);
-    sim_note(c, "    %u comes back from the archive, which ends at %lu", replica_id,
+    sim_note(c, "    %u is restored from the archive, which ends at %lu", replica_id,
              (unsigned long)end);
 }
 
@@ -246,7 +248,7 @@ void sim_lose_quorum(struct sim_cluster *c) {
         sim_cluster_run_for(c, lease);
     if (c->failed || !is_whole(c) || !choose(c, &l))
         return;
-    sim_note(c, "    a quorum is lost for good, %u is left", c->nodes[l.survivor].replica_id);
+    sim_note(c, "    a quorum is lost permanently, %u is left", c->nodes[l.survivor].replica_id);
     if (!lose(c, &l))
         return;
     for (int i = 0; i < 4 * PATIENCE_LEASES && !c->failed && !c->forced; i++) {

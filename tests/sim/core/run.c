@@ -1,5 +1,4 @@
-/* One seed: a phase with faults in which nothing wrong may happen, then a calm one in which
- * something right must. */
+/* Runs one seed: a phase with faults that checks safety, then a calm phase that checks liveness. */
 #include "base/assert.h"
 #include "sim/core/cluster.h"
 
@@ -11,7 +10,7 @@ static void run_until(struct sim_cluster *c, uint64_t until_ns) {
     }
 }
 
-/* The first client that got nothing done; -1: all did something. */
+/* Return the first client that has completed no operation since done_before, or -1. */
 static int idle_client(const struct sim_cluster *c, const uint64_t *done_before) {
     for (uint32_t i = 0; i < c->swarm.clients; i++)
         if (c->clients[i].done_count == done_before[i])
@@ -19,7 +18,7 @@ static int idle_client(const struct sim_cluster *c, const uint64_t *done_before)
     return -1;
 }
 
-/* The store of the i-th member of the last configuration; -1: it is gone. */
+/* Return the store of member i of the latest configuration, or -1 if it is lost. */
 static int member_store(const struct sim_cluster *c, uint32_t i) {
     return sim_store_of(c, c->chosen_config.sets[0].members[i].replica_id);
 }
@@ -28,7 +27,7 @@ static uint64_t applied_at(const struct sim_cluster *c, uint32_t node) {
     return c->nodes[node].up ? sim_node_status(c, node).applied : 0;
 }
 
-/* Every member holds everything, and (if anybody heals) a B-tree. */
+/* Return true if every member has a B-tree and has applied every chosen entry. */
 static bool group_converged(const struct sim_cluster *c) {
     uint64_t chosen = c->chosen.len / sizeof(struct sim_chosen);
     for (uint32_t i = 0; i < c->chosen_config.sets[0].count; i++) {
@@ -79,15 +78,16 @@ static void calm_phase(struct sim_cluster *c) {
         done[i] = c->clients[i].done_count;
     run_until(c, c->now_ns + 14 * lease);
     for (int i = 0; i < 30 && !c->failed && idle_client(c, done) >= 0; i++)
-        run_until(c, c->now_ns + lease); /* some clients ask empty stores, and wait */
+        run_until(c, c->now_ns + lease); /* requests to empty stores must time out */
     if (idle_client(c, done) >= 0)
-        sim_fail(c, "liveness: client %d got nothing done in the calm phase", idle_client(c, done));
+        sim_fail(c, "liveness: client %d completed no operation in the calm phase",
+                 idle_client(c, done));
     for (uint32_t i = 0; i < c->swarm.clients; i++)
         c->clients[i].active = false;
     for (uint32_t i = 0; i < c->sibling_count; i++)
         for (uint32_t k = 0; k < c->siblings[i]->swarm.clients; k++)
             c->siblings[i]->clients[k].active = false;
-    int patience = c->forced ? 1000 : 100; /* newcomers join one by one */
+    int patience = c->forced ? 1000 : 100; /* new members join one at a time */
     for (int i = 0; i < patience && !c->failed && !converged(c); i++)
         run_until(c, c->now_ns + lease);
     if (!c->failed)

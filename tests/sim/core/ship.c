@@ -1,5 +1,4 @@
-/* What crosses from store to store beside messages: snapshots, and the archive of committed
- * entries. */
+/* Transfers other than Paxos messages: snapshots, and the archive of committed entries. */
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "sim/core/cluster.h"
@@ -7,14 +6,14 @@
 #include <stdlib.h>
 
 enum {
-    RESTORE_MAX = 64, /* entries of one answer of the archive */
+    RESTORE_MAX = 64, /* entries per archive response */
 };
 
 struct snapshot {
-    uint32_t replica_id; /* for whom */
+    uint32_t replica_id; /* the recipient */
     bool tree;
     struct sim_state state;
-    struct paxos_mark at; /* where it was taken */
+    struct paxos_mark at; /* log position of the snapshot */
     struct paxos_mark base;
     struct quorum_config config;
     uint64_t archived;
@@ -22,7 +21,7 @@ struct snapshot {
 
 struct wanted {
     uint64_t boot;
-    uint64_t from; /* 0: from the replica's commit on */
+    uint64_t from; /* 0: start after the replica's commit index */
     uint64_t index;
 };
 
@@ -80,7 +79,7 @@ static void want_restore(struct sim_cluster *c, uint32_t node, uint64_t from, ui
                  w);
 }
 
-/* A STORAGE member has one even if it has not answered this leader yet. */
+/* A STORAGE member has a B-tree even if it has not responded to this leader yet. */
 static bool holds_tree(const struct sim_cluster *c, uint32_t leader, uint32_t replica_id) {
     if (quorum_may_lead(paxos_config(c->nodes[leader].paxos), replica_id))
         return true;
@@ -104,8 +103,8 @@ void sim_ship(struct sim_cluster *c, uint32_t node, const struct paxos_out *out)
     }
 }
 
-/* Everything that was copied is here already, but the log ends below, or is unreadable where, the
- * sender has trimmed its own. */
+/* Return true if the node's B-tree is up to date, but its log ends or is unreadable in the part
+ * that the sender has trimmed. */
 static bool lacks_log(const struct sim_node *n, const struct snapshot *snap) {
     struct paxos_status s = paxos_status(n->paxos);
     return snap->tree && !n->disk.log_only && !s.tree_astray &&
@@ -114,7 +113,7 @@ static bool lacks_log(const struct sim_node *n, const struct snapshot *snap) {
             (s.faulty_count > 0 && snap->base.index > s.base.index));
 }
 
-/* It brings something, and the log it finds fits to it. */
+/* Return true if the snapshot adds something and is compatible with the node's log. */
 static bool useful(const struct sim_node *n, const struct snapshot *snap) {
     struct paxos_status s = paxos_status(n->paxos);
     const struct paxos_entry *e = paxos_entry_at(n->paxos, snap->base.index);
@@ -147,7 +146,7 @@ static void install(struct sim_cluster *c, uint32_t node, struct snapshot *snap)
                       .archived = snap->archived,
                       .log_only = !snap->tree}};
     if (sim_node_step(c, node, &ev, &out) != TC_OK)
-        sim_fail(c, "%u refused a snapshot", n->replica_id);
+        sim_fail(c, "%u rejected a snapshot", n->replica_id);
 }
 
 void sim_ship_arrives(struct sim_cluster *c, uint32_t node, void *data) {
@@ -187,19 +186,19 @@ void sim_ship_restore(struct sim_cluster *c, uint32_t node, void *data) {
                              .restored = {&archive(c)[from - 1], (size_t)count}};
     tc_err err = sim_node_step(c, node, &ev, &out);
     if (err != TC_OK && w.from == 0)
-        sim_fail(c, "%u refused entries of the archive", n->replica_id);
+        sim_fail(c, "%u rejected entries from the archive", n->replica_id);
     if (err == TC_OK && !c->failed && from + count <= w.index)
         want_restore(c, node, from + count, w.index);
 }
 
-/* The leader's log goes to the archive, entry by entry. */
+/* Archive the leader's log up to index. */
 static void archive_to(struct sim_cluster *c, uint32_t node, uint64_t index) {
     const struct sim_node *n = &c->nodes[node];
     for (uint64_t i = sim_archived(c) + 1; i <= index && !c->failed; i++) {
         uint64_t at = TC_MUTANT("archiver-skips-entry") && i % 16 == 0 ? i + 1 : i;
         const struct paxos_entry *e = paxos_entry_at(n->paxos, at);
         if (e == NULL) {
-            sim_fail(c, "I9: archive hole, entry %lu is gone at %u", (unsigned long)i,
+            sim_fail(c, "I9: gap in the archive, entry %lu is gone at %u", (unsigned long)i,
                      n->replica_id);
             return;
         }
@@ -224,7 +223,8 @@ static void checkpoint(struct sim_cluster *c, uint32_t node) {
     (void)sim_node_step(c, node, &ev, &out);
 }
 
-/* Without a leader a store asks the archive itself: what is archived may go, unreadable or not. */
+/* Without a leader, a store asks the archive directly. Archived entries can be trimmed even if they
+ * are unreadable. */
 static void ask_archive(struct sim_cluster *c, uint32_t node) {
     struct paxos_status s = sim_node_status(c, node);
     uint64_t done = sim_archived(c) < s.commit ? sim_archived(c) : s.commit;
@@ -254,5 +254,5 @@ void sim_node_upkeep(struct sim_cluster *c, uint32_t node, uint64_t lag, uint64_
     uint64_t max = paxos_trim_max(n->paxos);
     struct paxos_event ev = {.type = PAXOS_EV_TRIM, .index = max > keep ? max - keep : 0};
     if (sim_node_step(c, node, &ev, &out) != TC_OK)
-        sim_fail(c, "%u refused a trim", n->replica_id);
+        sim_fail(c, "%u rejected a trim", n->replica_id);
 }

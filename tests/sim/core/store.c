@@ -1,4 +1,4 @@
-/* Replicas come to stores and go: creation, removal, lost disks. */
+/* Creates and deletes the replicas on stores, and destroys disks. */
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "sim/core/cluster.h"
@@ -56,7 +56,7 @@ void sim_store_lose(struct sim_cluster *c, uint32_t node) {
         n->replica_id = 0;
 }
 
-/* Up, and everything that was committed anywhere is durable and readable here. */
+/* Return true if the node is up and has a durable, readable copy of every committed entry. */
 static bool intact(const struct sim_cluster *c, uint32_t node) {
     const struct sim_node *n = &c->nodes[node];
     uint64_t chosen = c->chosen.len / sizeof(struct sim_chosen);
@@ -71,7 +71,7 @@ static bool intact(const struct sim_cluster *c, uint32_t node) {
     return true;
 }
 
-/* Some other store has a readable copy of e. */
+/* Return true if another store has a readable copy of e. */
 static bool read_elsewhere(const struct sim_cluster *c, uint32_t node,
                            const struct paxos_entry *e) {
     for (uint32_t n = 0; n < c->swarm.nodes; n++) {
@@ -82,7 +82,8 @@ static bool read_elsewhere(const struct sim_cluster *c, uint32_t node,
     return false;
 }
 
-/* What rotted elsewhere can be read here alone. Chosen or not: nobody but this store can tell. */
+/* Return true if an entry that rotted elsewhere is readable only here. Whether or not it was
+ * chosen, the group needs this store to find out. */
 static bool holds_last_copy(const struct sim_cluster *c, uint32_t node) {
     for (uint32_t n = 0; n < c->swarm.nodes; n++) {
         const struct sim_disk *d = &c->nodes[n].disk;
@@ -110,7 +111,7 @@ bool sim_store_may_lose(const struct sim_cluster *c, uint32_t node) {
             continue;
         if (at < 0 || !intact(c, (uint32_t)at) ||
             !quorum_may_vote(paxos_config(c->nodes[at].paxos), voters.replica_ids[i]))
-            return false; /* one at a time */
+            return false; /* lose only one member at a time */
         left[count++] = voters.replica_ids[i];
         tree = tree || (quorum_may_lead(now, voters.replica_ids[i]) && !c->nodes[at].disk.log_only);
     }

@@ -1,6 +1,6 @@
-# Whole nodes: the store as it is shipped under simulated disks, network and clocks. The same
-# sources are linked once more with the engine built with TC_MUTANTS (base/mutant.h): each deliberate
-# fault in mutants.txt must be caught. Neither is installed.
+# The store simulator: the production store with simulated disks, network and clocks.
+# tercet-sim-store_mutant links the same simulator with an engine built with TC_MUTANTS
+# (base/mutant.h; see mutants.txt). Neither program is installed.
 file(GLOB sim_store_sources CONFIGURE_DEPENDS check/*.c control/*.c faults/*.c node/*.c workload/*.c)
 file(GLOB engine_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/engine/store/*.c
     ${PROJECT_SOURCE_DIR}/lib/engine/store/*/*.c ${PROJECT_SOURCE_DIR}/lib/core/txn/recovery.c
@@ -19,12 +19,12 @@ tc_library(sim_store SOURCES ${sim_store_sources} LINK ${sim_store_links} ${stor
 
 set(engine engine_store)
 set(engine_mutant engine_mutants)
-foreach(flavour "" "_mutant")
-    set(target tercet-sim-store${flavour})
+foreach(flavor "" "_mutant")
+    set(target tercet-sim-store${flavor})
     add_executable(${target} ${CMAKE_CURRENT_SOURCE_DIR}/tool/main.c)
     target_compile_options(${target} PRIVATE ${TC_WARNINGS})
     target_compile_definitions(${target} PRIVATE _GNU_SOURCE)
-    target_link_libraries(${target} PRIVATE sim_store ${engine${flavour}} ${store_links}
+    target_link_libraries(${target} PRIVATE sim_store ${engine${flavor}} ${store_links}
         ${sim_store_links})
     set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 endforeach()

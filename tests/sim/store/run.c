@@ -1,5 +1,4 @@
-/* One seed: a phase with faults in which nothing wrong may happen, then a calm one in which
- * something right must. */
+/* Runs one seed: a phase with faults that checks safety, then a calm phase that checks liveness. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -12,7 +11,7 @@
 enum {
     CALM_MS_MAX = 60000,
     CALM_STEP_MS = 500,
-    CALM_OPS_MIN = 5, /* that every client must get answered */
+    CALM_OPS_MIN = 5, /* operations that every client must complete */
 };
 
 static void demand_progress(struct world *w) {
@@ -28,7 +27,8 @@ static void demand_progress(struct world *w) {
         if (behind == 0)
             return;
     }
-    world_fail(w, "liveness: %u clients got too little done in a calm minute", behind);
+    world_fail(w, "liveness: %u clients completed too few operations in a minute without faults",
+               behind);
 }
 
 static void let_clients_end(struct world *w) {
@@ -82,7 +82,7 @@ static struct world_result result_of(const struct world *w) {
     return r;
 }
 
-/* The calm phase and its checks. */
+/* Run the calm phase and its checks. */
 static void finish(struct world *w) {
     const struct world_swarm swarm = w->swarm;
     if (!w->failed)

@@ -1,4 +1,4 @@
-/* One seed from beginning to end, and what came of it. */
+/* Runs one seed from start to finish and returns the result. */
 #ifndef TC_SIM_STORE_RUN_H
 #define TC_SIM_STORE_RUN_H
 
@@ -33,7 +33,7 @@ struct world_result {
     uint64_t split_count;
     uint64_t merge_count;
     bool indexed;
-    uint64_t row_count; /* that the index's log took, gone ones included */
+    uint64_t row_count; /* rows written to the index's logs, including tombstones */
     char failure[WORLD_FAILURE_BYTES];
 };
 struct world_scenario;

@@ -1,4 +1,5 @@
-/* Which world a seed means. */
+/* Draws the swarm of a seed. Each feature has its own random stream, so adding a feature does not
+ * change the draws of the others. */
 #include "sim/store/world.h"
 
 #include "engine/system/system.h"
@@ -41,13 +42,13 @@ static void draw_load(struct tc_prng *p, struct world_swarm *s) {
     s->value_bytes_max = value_bytes[tc_prng_below(p, 4)];
 }
 
-/* Drawn apart, so that a seed without it is the world that it was before. Rot stays out: a disk
- * that is lost and one that rots at the same time may lose data for good. */
+/* Rot and disk errors are disabled, because together with a lost disk they can lose data
+ * permanently. */
 static void draw_reshape(uint64_t seed, struct world_swarm *s) {
     static const uint64_t dead_ms[] = {600, 1200, 2500};
     struct tc_prng prng = sim_stream(seed, "swarm reshape", 0);
     s->store.dead_ms = 0;
-    if (seed % 3 != 0) /* so that --seed 3 --stride 3 runs these alone */
+    if (seed % 3 != 0) /* --seed 3 --stride 3 runs only these seeds */
         return;
     s->reshape = true;
     s->nodes = tc_prng_chance(&prng, 1, 2) ? 6 : 5;
@@ -67,8 +68,8 @@ static void draw_reshape(uint64_t seed, struct world_swarm *s) {
         s->safety_ns = 20000 * (uint64_t)WORLD_MS_NS;
 }
 
-/* The same. Half of them have no store to spare: what is missing can only be made where it is
- * missing. */
+/* Half of these seeds have no spare store, so the missing replica must be created on its original
+ * node. */
 static void draw_unmade(uint64_t seed, struct world_swarm *s) {
     struct tc_prng p = sim_stream(seed, "swarm unmade", 0);
     if (!s->reshape || s->strands || !tc_prng_chance(&p, 1, 3))
@@ -79,14 +80,13 @@ static void draw_unmade(uint64_t seed, struct world_swarm *s) {
     s->victim %= s->nodes;
 }
 
-/* From numbers of their own, so that seeds without splits stay what they were. */
 static void draw_splits(uint64_t seed, struct world_swarm *s) {
     struct tc_prng p = sim_stream(seed, "swarm splits", 0);
     if (s->reshape || tc_prng_chance(&p, 1, 3))
         return;
     s->splits = (uint32_t)tc_prng_between(&p, 1, WORLD_SPLITS_MAX);
     if (s->groups == 1)
-        s->groups = 2; /* the first is the system's, which is never split */
+        s->groups = 2; /* the first is the system group, which is never split */
     s->split_every_ns = tc_prng_between(&p, 200, 3000) * WORLD_MS_NS;
     if (!tc_prng_chance(&p, 2, 3))
         return;
@@ -94,21 +94,22 @@ static void draw_splits(uint64_t seed, struct world_swarm *s) {
     s->merges = (uint32_t)tc_prng_between(&p, 3, WORLD_MERGES_MAX);
     s->keys = (uint32_t)tc_prng_between(&p, 6, WORLD_KEYS_MAX);
     s->splits = (uint32_t)tc_prng_between(&p, 2, WORLD_SPLITS_MAX + 4);
-    s->split_every_ns /= 4; /* merges take their turns */
+    s->split_every_ns /= 4; /* splits and merges share this timer */
 }
 
-/* Groups that split and merge while their members change. Members of a child stay as they are for
- * half a minute (request ids), so these take longer. */
+/* Groups split and merge while their members change. These runs are longer, because a child's
+ * members cannot change for 30 s (request deduplication). */
 static void draw_mixed(uint64_t seed, struct world_swarm *s) {
     struct tc_prng p = sim_stream(seed, "swarm mixed", 0);
-    bool spare = s->nodes > 3; /* long runs: stores that failed twice take no replica for a day */
+    bool spare =
+        s->nodes > 3; /* needed because a store that failed twice accepts no replica for a day */
     if (!s->reshape || s->strands || !spare || !tc_prng_chance(&p, 1, 2))
         return;
     s->splits = (uint32_t)tc_prng_between(&p, 1, 3);
     s->split_every_ns = tc_prng_between(&p, 500, 4000) * WORLD_MS_NS;
     s->safety_ns = tc_prng_between(&p, 20000, 70000) * WORLD_MS_NS;
     if (s->groups == 1)
-        s->groups = 2; /* the first is the system's, which is never split */
+        s->groups = 2; /* the first is the system group, which is never split */
     if (s->keys < 4)
         s->keys = 4;
     if (s->value_bytes_max > 3000)
@@ -120,7 +121,8 @@ static void draw_mixed(uint64_t seed, struct world_swarm *s) {
     s->splits++;
 }
 
-/* The same. Where a replica was never made and no store is spare, each must be able to take one. */
+/* Not combined with a missing replica: without a spare store, every store must be able to accept
+ * one. */
 static void draw_disks(uint64_t seed, struct world_swarm *s) {
     struct tc_prng p = sim_stream(seed, "swarm disks", 0);
     if (s->strands || s->unmade || !tc_prng_chance(&p, 1, 3))
@@ -139,30 +141,31 @@ static void draw_disks(uint64_t seed, struct world_swarm *s) {
         s->safety_ns = 20000 * (uint64_t)WORLD_MS_NS;
 }
 
-/* The same. A group left behind for good takes all the time there is, without an index too. */
+/* Not combined with a stranded group, which takes long enough without an index. */
 static void draw_index(uint64_t seed, struct world_swarm *s) {
     struct tc_prng p = sim_stream(seed, "swarm index", 0);
-    if (s->strands || seed % 4 != 2) /* so that --seed 2 --stride 4 runs these alone */
+    if (s->strands || seed % 4 != 2) /* --seed 2 --stride 4 runs only these seeds */
         return;
     s->indexed = true;
-    s->store.tombstone_ms = tc_prng_chance(&p, 1, 2) ? 15000 : 900000; /* later than any message */
+    s->store.tombstone_ms =
+        tc_prng_chance(&p, 1, 2) ? 15000 : 900000; /* longer than any message delay */
     if (s->groups < 2)
-        s->groups = 2; /* the first is the system's */
+        s->groups = 2; /* the first is the system group */
     if (tc_prng_chance(&p, 1, 2))
         s->index_at_ns = tc_prng_between(&p, 500, 6000) * WORLD_MS_NS;
 }
 
-/* Tables whose items have rows that follow from them. */
+/* Tables with a local index and expiry times. */
 static void draw_follow(uint64_t seed, struct world_swarm *s) {
-    if (s->strands || seed % 4 != 0) /* so that --seed 4 --stride 4 runs these alone */
+    if (s->strands || seed % 4 != 0) /* --seed 4 --stride 4 runs only these seeds */
         return;
     s->follows = true;
     if (s->groups < 2)
-        s->groups = 2; /* the first is the system's */
+        s->groups = 2; /* the first is the system group */
 }
 
-/* Where items have expiry times, or rows of an index that the newest hybrid time decides. Honest
- * clocks are as they should be, so that hybrid times can be held against the true time. */
+/* A wrong clock matters where items expire or where hybrid time orders index rows. The other clocks
+ * do not jump, so that hybrid times can be compared with the true time. */
 static void draw_clocks(uint64_t seed, struct world_swarm *s) {
     struct tc_prng p = sim_stream(seed, "swarm clocks", 0);
     if ((!s->follows && !s->indexed) || !tc_prng_chance(&p, 1, 2))
@@ -171,21 +174,21 @@ static void draw_clocks(uint64_t seed, struct world_swarm *s) {
     s->faults[FAULT_WALL] = false;
 }
 
-/* Nodes that come back elsewhere, all of them at once now and then. */
+/* Nodes restart at other addresses, sometimes all together. */
 static void draw_moves(uint64_t seed, struct world_swarm *s) {
-    if (s->strands || seed % 5 != 1) /* so that --seed 1 --stride 5 runs these alone */
+    if (s->strands || seed % 5 != 1) /* --seed 1 --stride 5 runs only these seeds */
         return;
     s->moves = true;
     s->faults[FAULT_KILL] = s->faults[FAULT_ALL] = true;
 }
 
-/* A rolling upgrade that never ends: --seed 1 --stride 3 runs these alone. */
+/* A rolling upgrade that never ends. --seed 1 --stride 3 runs only these seeds. */
 static void draw_versions(uint64_t seed, struct world_swarm *s) {
     s->versions = seed % 3 == 1;
     s->format_level = s->versions ? 1 : SYSTEM_FORMAT_LEVEL;
 }
 
-/* Not where expiry times are compared with the true time. */
+/* Not combined with the features that compare times with the true time. */
 static void draw_outages(uint64_t seed, struct world_swarm *s) {
     struct tc_prng p = sim_stream(seed, "swarm outages", 0);
     s->outages = !s->follows && !s->indexed && tc_prng_chance(&p, 1, 2);
@@ -198,8 +201,8 @@ struct world_swarm world_swarm_draw(uint64_t seed) {
     draw_load(p, &s);
     draw_net(p, &s.net);
     draw_store(p, &s.store);
-    s.store.wal_cache_bytes = seed % 2 ? 0 : s.store.wal_cache_bytes; /* 0: the disk is read */
-    s.store.rest_ms = seed % 4 < 2 ? 200 : s.store.rest_ms; /* trees go to rest between writes */
+    s.store.wal_cache_bytes = seed % 2 ? 0 : s.store.wal_cache_bytes; /* 0: read the disk */
+    s.store.rest_ms = seed % 4 < 2 ? 200 : s.store.rest_ms; /* idle B-trees close sooner */
     s.store.files_max = seed % 5 < 2 ? 1 : 0;
     bool is_long = tc_prng_chance(p, 1, 5); /* long enough for logs to be trimmed */
     s.safety_ns = (is_long ? 60000 : tc_prng_between(p, 4000, 12000)) * (uint64_t)WORLD_MS_NS;

@@ -1,4 +1,4 @@
-/* The heart: one queue of events, one virtual time, one running hash of all that happens. */
+/* The event loop: one event queue, one virtual clock, and a running hash of all events. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -65,7 +65,7 @@ void world_push(struct world *w, uint64_t delay_ns, enum world_event kind, uint3
     sim_heap_push(&w->heap, ev);
 }
 
-/* ---- begin and end */
+/* ---- setup and teardown */
 
 void world_init(struct world *w, uint64_t seed, const struct world_swarm *swarm) {
     w->seed = seed;
@@ -145,7 +145,7 @@ void world_deinit(struct world *w) {
     world_where_deinit(w);
 }
 
-/* ---- one event */
+/* ---- event dispatch */
 
 static void dispatch(struct world *w, const struct sim_event *ev) {
     switch ((enum world_event)ev->kind) {

@@ -1,4 +1,4 @@
-/* tercet-sim: seeds of the replication core's simulation, and the replay of one. */
+/* tercet-sim: runs seeds of the core simulator, or replays one. */
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -49,7 +49,7 @@ static void print_replay(uint64_t seed) {
     puts(" --trace");
 }
 
-/* An assertion of the core ends the process: say at least which seed it was. */
+/* Print the seed before a failed assertion ends the process. */
 static void on_abort(int sig) {
     char text[64];
     int len =
@@ -158,7 +158,7 @@ int main(int argc, char **argv) {
     double took = seconds_now() - start;
     double simulated = (double)sum.simulated_ns / 1e9;
     printf("%llu seeds ok: %.1f simulated hours in %.1f s (x%.0f), %.1f seeds/s, %llu events, "
-           "%llu answers, %llu elections, hash %016llx\n",
+           "%llu responses, %llu elections, hash %016llx\n",
            (unsigned long long)o.seeds, simulated / 3600, took, simulated / took,
            (double)o.seeds / took, (unsigned long long)sum.event_count,
            (unsigned long long)sum.acked_count, (unsigned long long)sum.election_count,

@@ -1,6 +1,6 @@
-/* judge: the verdict on a whole run, in two halves. replay.c replays the archive's log of a line of
- * groups and says what stood under each key at each index; judge.c holds the answers against that.
- */
+/* The checker of a complete run. replay.c replays the archived logs of a root group and its
+ * descendants, and records each key's value at each index. history.c compares the clients'
+ * responses with that record. */
 #ifndef TC_SIM_STORE_CHECKER_H
 #define TC_SIM_STORE_CHECKER_H
 
@@ -8,27 +8,27 @@
 
 struct version {
     uint64_t index;
-    uint64_t stamp; /* 0: no item from here on */
+    uint64_t stamp; /* 0: the item does not exist from this index on */
     uint64_t count;
-    uint64_t due_s; /* 0: never */
+    uint64_t due_s; /* expiry time; 0: never */
 };
 
 struct versions {
-    struct version *at; /* ascending index; at[0] is the beginning: nothing */
+    struct version *at; /* by ascending index; at[0] is the initial state, with no item */
     size_t count;
 };
 
 struct judge {
     struct world *w;
     uint32_t group; /* the root */
-    uint32_t part;  /* the group whose log is replayed */
+    uint32_t part;  /* the group whose log is being replayed */
     struct versions keys[WORLD_KEYS_MAX];
-    uint64_t hlc_ns; /* of the newest entry */
+    uint64_t hlc_ns; /* hybrid time of the newest entry */
 };
 
 const struct version *judge_newest(const struct judge *j, uint32_t key);
 void judge_add_version(struct judge *j, uint32_t key, struct version v);
-/* Every group of the line, parents first: what breaks a rule is the failure of the world. */
+/* Replay the root group and its descendants, parents first. An invalid entry fails the run. */
 void judge_replay(struct judge *j);
 
 #endif

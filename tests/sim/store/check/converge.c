@@ -1,5 +1,5 @@
-/* After the faults: all copies come to agree, and a copy built from the archive alone agrees too.
- */
+/* Checks after the faults have ended: all replicas converge, and a copy rebuilt from the archive
+ * alone has the same content. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -15,8 +15,8 @@ enum {
 };
 
 struct converging {
-    uint64_t token; /* of the mark asked for; 0: none */
-    uint64_t index; /* of the mark; 0: not known yet */
+    uint64_t token; /* token of the scrub marker request; 0: none */
+    uint64_t index; /* index of the marker; 0: not known yet */
     bool done;
     struct tc_buf vector;
     char why[160];
@@ -29,8 +29,8 @@ static Tercet__Pb__ReplicaInfo *find_replica(Tercet__Pb__NodeInfoReply *info, ui
     return NULL;
 }
 
-/* The replica's log is damaged where nobody can vouch for it, or it was never made because that is
- * so of a group that it comes from. Parents have lower numbers, so this ends. */
+/* Return true if the replica's log is damaged beyond repair, or the replica was never created
+ * because an ancestor's log is. The recursion ends because parents have lower numbers. */
 static bool is_damaged(const struct world *w, Tercet__Pb__NodeInfoReply *info, uint32_t group) {
     const struct world_group *g = &w->groups[group];
     const Tercet__Pb__ReplicaInfo *r = find_replica(info, g->group_id);
@@ -40,7 +40,6 @@ static bool is_damaged(const struct world *w, Tercet__Pb__NodeInfoReply *info, u
            (is_damaged(w, info, g->parent) || (g->right != 0 && is_damaged(w, info, g->right)));
 }
 
-/* A replica that may never agree again: its disk rotted. */
 bool world_excused(struct world_node *n, uint64_t group_id) {
     if (n->lost)
         return true;
@@ -67,7 +66,7 @@ static void ask_mark(struct world *w, const struct world_group *g, struct conver
         world_node_pump(n);
         return;
     }
-    snprintf(c->why, sizeof c->why, "nobody leads");
+    snprintf(c->why, sizeof c->why, "there is no leader");
 }
 
 static void explain(struct world_node *n, uint64_t group_id, tc_err err, struct converging *c) {
@@ -80,7 +79,8 @@ static void explain(struct world_node *n, uint64_t group_id, tc_err err, struct 
         tercet__pb__node_info_reply__free_unpacked(info, NULL);
 }
 
-/* True if this replica has the mark and agrees with those before it. */
+/* Return true if this replica has reached the marker. Fails the run if its content differs from
+ * that of the replicas checked before. */
 static bool check_vector(struct world *w, struct world_node *n, const struct world_group *g,
                          struct converging *c) {
     struct tc_buf v = {0};
@@ -90,20 +90,20 @@ static bool check_vector(struct world *w, struct world_node *n, const struct wor
     if (err != TC_OK)
         explain(n, g->group_id, err, c);
     if (err == TC_ENOTFOUND)
-        c->token = 0; /* it came here by a snapshot: mark once more */
+        c->token = 0; /* it passed the marker through a snapshot; request a new marker */
     if (err == TC_OK && c->vector.len == 0)
         tc_buf_append_slice(&c->vector, tc_buf_slice(&v));
     else if (err == TC_OK && !tc_slice_eq(tc_buf_slice(&v), tc_buf_slice(&c->vector)))
-        world_fail(w, "I8: node %u has other content of group %lu at index %lu", n->id,
+        world_fail(w, "I8: node %u has different content of group %lu at index %lu", n->id,
                    (unsigned long)g->group_id, (unsigned long)c->index);
     tc_buf_deinit(&v);
     return err == TC_OK;
 }
 
-/* Where members change: the group is whole, and nobody else holds anything of it any more. */
+/* Return true if the group is fully replicated and no other node still has a replica of it. */
 static bool members_settled(struct world *w, struct world_group *g, struct converging *c) {
     if (!world_group_whole(w, g)) {
-        snprintf(c->why, sizeof c->why, "its leader does not report three whole replicas");
+        snprintf(c->why, sizeof c->why, "its leader does not report three healthy replicas");
         return false;
     }
     for (uint32_t i = 0; i < w->swarm.nodes; i++) {
@@ -116,7 +116,7 @@ static bool members_settled(struct world *w, struct world_group *g, struct conve
             tercet__pb__node_info_reply__free_unpacked(info, NULL);
         if (!stray)
             continue;
-        snprintf(c->why, sizeof c->why, "node %u still holds a replica and is no member", i);
+        snprintf(c->why, sizeof c->why, "node %u still has a replica but is not a member", i);
         return false;
     }
     return true;
@@ -133,7 +133,7 @@ static void step(struct world *w, uint32_t group, struct converging *c) {
     }
     const uint64_t *index = tc_map_get(&w->marks, tc_map_u64_key(&c->token));
     if (index == NULL || *index == 0) {
-        snprintf(c->why, sizeof c->why, "no mark can be logged");
+        snprintf(c->why, sizeof c->why, "no scrub marker can be logged");
         c->token = index ? 0 : c->token;
         return;
     }
@@ -145,15 +145,15 @@ static void step(struct world *w, uint32_t group, struct converging *c) {
         all = world_excused(n, g->group_id) || check_vector(w, n, g, c);
     }
     if (all && w->archives[group].count < c->index)
-        snprintf(c->why, sizeof c->why, "the archive ends at %lu, below the mark at %lu",
+        snprintf(c->why, sizeof c->why, "the archive ends at %lu, before the scrub marker at %lu",
                  (unsigned long)w->archives[group].count, (unsigned long)c->index);
     else
         c->done = all;
 }
 
-/* ---- the archive's own copy */
+/* ---- rebuilding a group from the archive */
 
-/* An empty one, in a file of its own. */
+/* Create an empty reference copy in its own file. */
 static struct reference *reference_of(struct world *w, uint32_t group, struct tc_fs *fs) {
     struct reference_opts opts = {.group_id = w->groups[w->groups[group].root].group_id};
     struct reference *r = NULL;
@@ -164,7 +164,8 @@ static struct reference *reference_of(struct world *w, uint32_t group, struct tc
     return r;
 }
 
-/* The last entry of a log that was sealed: only LEADs follow it. */
+/* Return the index of the last entry that is not a LEAD. In a sealed log, that is the sealing
+ * entry. */
 static uint64_t seal_index(const struct world_archive *a) {
     for (uint64_t i = a->count; i > a->base; i--)
         if (a->entries[i - 1 - a->base].type != PAXOS_LEAD)
@@ -180,7 +181,7 @@ struct rebuilding {
 static tc_err rebuild(const struct rebuilding *b, uint32_t group, struct reference *r,
                       uint64_t last);
 
-/* The entries of its parents first, up to what sealed them; then it goes on as their child. */
+/* Apply the parents' entries up to their sealing entries, then turn r into their child. */
 static tc_err rebuild_parents(const struct rebuilding *b, uint32_t group, struct reference *r) {
     struct world *w = b->w;
     const struct world_group *g = &w->groups[group];
@@ -240,7 +241,7 @@ static void check_reference(struct world *w, uint32_t group, const struct conver
         world_fail(w, "I9: group %u cannot be rebuilt from the archive: %s", group,
                    reference_problem(r));
     else if (!same_content(r, &c->vector))
-        world_fail(w, "I9: group %u rebuilt from the archive is not what the replicas hold", group);
+        world_fail(w, "I9: group %u rebuilt from the archive differs from its replicas", group);
     reference_free(r);
     sim_fs_free(fs);
 }
@@ -251,7 +252,7 @@ bool world_end_archived(const struct world *w, uint32_t group) {
     return at > a->base && paxos_entry_seals(a->entries[at - 1 - a->base].type);
 }
 
-/* A sealed group's content is judged by what it became. */
+/* The content of a sealed group is checked through its successors. */
 static void step_or_settle(struct world *w, uint32_t group, struct converging *c) {
     const struct world_group *g = &w->groups[group];
     if (!world_group_ends(g)) {
@@ -261,10 +262,11 @@ static void step_or_settle(struct world *w, uint32_t group, struct converging *c
     bool settled = world_end_settled(w, group);
     c->done = settled && world_end_archived(w, group);
     snprintf(c->why, sizeof c->why, "%s",
-             settled ? "its end is not archived" : "its split or merge is not finished everywhere");
+             settled ? "its sealing entry is not archived"
+                     : "its split or merge is not finished everywhere");
 }
 
-/* For whoever reads the trace: what every node says of the group. */
+/* Trace every node's state of the group, to help diagnose a failure. */
 static void trace_replicas(struct world *w, uint32_t group) {
     for (uint32_t i = 0; i < w->swarm.nodes; i++) {
         Tercet__Pb__NodeInfoReply *info = world_node_info(&w->nodes[i]);
@@ -275,16 +277,16 @@ static void trace_replicas(struct world *w, uint32_t group) {
                         r->state, r->change ? (int)r->change->state : -1, (unsigned long)r->applied,
                         (unsigned long)r->last);
         for (size_t k = 0; r && k < r->n_peers; k++)
-            world_trace(w, "%u    peer %u: tree %d, learner %d, silent %lu ms, match %lu", i,
-                        r->peers[k]->replica_id, r->peers[k]->has_tree, r->peers[k]->learner,
+            world_trace(w, "%u    peer %u: tree %d, learner %d, last heard %lu ms ago, match %lu",
+                        i, r->peers[k]->replica_id, r->peers[k]->has_tree, r->peers[k]->learner,
                         (unsigned long)r->peers[k]->silent_ms, (unsigned long)r->peers[k]->match);
         if (info)
             tercet__pb__node_info_reply__free_unpacked(info, NULL);
     }
 }
 
-/* A last request may be answered after its group has been found to agree: the judge, who reads the
- * archive, must find it there. */
+/* A last request may complete after its group has converged. The checker reads the archive, so that
+ * request must be archived too. */
 static bool is_reported_archived(const struct world *w, uint32_t group) {
     return w->archives[group].count >= w->groups[group].told;
 }

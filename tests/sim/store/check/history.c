@@ -1,17 +1,16 @@
-/* The verdict on a whole run. The archive's log of each group is replayed from its first entry:
- * every entry must be what its request asked for in the state it met, every request must be there
- * at most once, and every answer that a client got must be true at the index it names.
+/* Checks the clients' history against the archived logs that replay.c has replayed. Every response
+ * must be correct at the index it reports.
  *
- * Together with the floors checked while the run goes on (client.c) this is linearizability: the
- * log is the order, an operation stands at its index, and no operation stands below another one
- * that was answered before it was asked for. */
+ * Together with the floor checks in client.c this proves linearizability: the log defines the
+ * order, each operation takes effect at its index, and no operation is ordered before one that
+ * completed before it started. */
 #include "sim/store/check/checker.h"
 
 #include <stdlib.h>
 
 typedef unsigned long ul;
 
-/* Position of the version in force at index. */
+/* Return the position of the version that is current at index. */
 static size_t version_at(const struct versions *v, uint64_t index) {
     size_t lo = 0, hi = v->count;
     while (hi - lo > 1) {
@@ -36,7 +35,7 @@ static void check_seen(const struct judge *j, const struct world_op *op,
                    (ul)op->index, (ul)is->stamp, (ul)is->count);
 }
 
-/* The item that refused it was there at some time after it was asked for. */
+/* The item that failed the condition must have existed at some time after the request started. */
 static void check_refused(const struct judge *j, const struct world_op *op) {
     const struct versions *v = &j->keys[op->key];
     uint64_t stamp = op->seen[0].stamp;
@@ -47,10 +46,11 @@ static void check_refused(const struct judge *j, const struct world_op *op) {
     }
     bool unmet = op->kind == OP_PUT_ABSENT ? stamp != 0 : stamp != op->expected;
     if (!possible || !unmet)
-        world_fail(j->w, "op %lu (%s) was refused because of op %lu's item, which was not there",
+        world_fail(j->w,
+                   "op %lu (%s) failed its condition, which the item of op %lu does not explain",
                    (ul)op->id, world_op_name(op->kind), (ul)stamp);
     if (op->logged && !op->maybe)
-        world_fail(j->w, "op %lu (%s) was refused and is in the log at %lu", (ul)op->id,
+        world_fail(j->w, "op %lu (%s) failed its condition but is in the log at %lu", (ul)op->id,
                    world_op_name(op->kind), (ul)op->logged);
 }
 
@@ -70,7 +70,7 @@ static void check_range(const struct judge *j, const struct world_op *op) {
         check_seen(j, op, &op->seen[at++]);
     }
     if (at < op->seen_count)
-        world_fail(j->w, "op %lu (%s) at index %lu has an item too many", (ul)op->id,
+        world_fail(j->w, "op %lu (%s) at index %lu returned an extra item", (ul)op->id,
                    world_op_name(op->kind), (ul)op->index);
 }
 
@@ -78,8 +78,8 @@ static void check_op(const struct judge *j, const struct world_op *op) {
     if (!op->done || op->err == TC_EUNKNOWN)
         return;
     if (op->err == TC_OK && op->index > j->w->archives[op->part].count)
-        world_fail(j->w, "op %lu (%s) was answered at index %lu, which nobody ever committed",
-                   (ul)op->id, world_op_name(op->kind), (ul)op->index);
+        world_fail(j->w, "op %lu (%s) returned index %lu, which was never committed", (ul)op->id,
+                   world_op_name(op->kind), (ul)op->index);
     else if (op->err != TC_OK)
         check_refused(j, op);
     else if (op->kind == OP_RANGE || op->kind == OP_RANGE_EVENTUAL)
@@ -91,7 +91,8 @@ static void check_op(const struct judge *j, const struct world_op *op) {
         check_seen(j, op, &op->seen[0]);
 }
 
-/* By the clients' own count, without the log: what was acknowledged was added, nothing twice. */
+/* Check the counter without using the log: every acknowledged increment is counted, and none
+ * twice. */
 static void check_counter(const struct judge *j) {
     uint64_t acked = 0, unknown = 0, is = judge_newest(j, 0)->count;
     for (uint64_t i = 0; i < j->w->op_count; i++) {
@@ -101,8 +102,10 @@ static void check_counter(const struct judge *j) {
         unknown += adds && (!op->done || op->err != TC_OK);
     }
     if (is < acked || is > acked + unknown)
-        world_fail(j->w, "the counter of group %u stands at %lu after %lu known and %lu unknown",
-                   j->group, (ul)is, (ul)acked, (ul)unknown);
+        world_fail(
+            j->w,
+            "the counter of group %u is %lu after %lu acknowledged and %lu uncertain increments",
+            j->group, (ul)is, (ul)acked, (ul)unknown);
 }
 
 static void judge_group(struct judge *j) {

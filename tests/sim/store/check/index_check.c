@@ -1,6 +1,5 @@
-/* The verdict on an index: the archive's logs of the table's line and of the index's are replayed,
- * each into what it holds at its end, and both are compared by what a client would see. Nothing of
- * core/index is asked. */
+/* The checker of the global index. It replays the archived logs of the table and of the index, and
+ * compares their final contents as a client would see them. It uses no code from core/index. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -12,7 +11,7 @@
 
 typedef unsigned long ul;
 
-/* What a line of groups holds; rows of later entries replace those of earlier ones. */
+/* The rows of a root group and its descendants. Later entries replace earlier ones. */
 struct content {
     struct tc_map rows; /* storage key -> struct tc_buf, owned */
 };
@@ -69,8 +68,8 @@ static uint64_t replay_write(struct content *c, struct tc_slice body) {
     return count;
 }
 
-/* A group's number is above those of all that it comes from, and groups that exist side by side
- * have different keys: so this is an order in which everything was written. */
+/* Replaying by group number preserves the write order of each key, because ancestors have lower
+ * numbers and groups that coexist have disjoint keys. */
 static uint64_t replay_line(const struct world *w, uint32_t root, struct content *c) {
     uint64_t count = 0;
     for (uint32_t g = 0; g < w->group_count; g++) {
@@ -89,7 +88,7 @@ static struct tc_slice text_of(struct tc_slice item, const char *name) {
     return item_get(item, tc_slice_str(name), &v) ? v.body : TC_SLICE_EMPTY;
 }
 
-/* What clients may see of a row: everything but the attribute without a name. */
+/* Compare the attributes that clients can see, which excludes the one with an empty name. */
 static bool shows_same(struct tc_slice row, struct tc_slice item) {
     struct item_iter it = item_iter(row);
     struct tc_slice name;
@@ -109,7 +108,7 @@ static bool is_gone(struct tc_slice row) {
     return text_of(row, "pk").len == 0;
 }
 
-/* The row that shows the item with this key. */
+/* Return an index row of the item with this key, and set *ret_count to the number of such rows. */
 static const struct tc_buf *find_row(const struct content *index, struct tc_slice pk,
                                      size_t *ret_count) {
     const struct tc_buf *found = NULL;
@@ -135,7 +134,7 @@ static void check_item(struct world *w, const struct content *index, struct tc_s
         world_fail(w, "index: %.*s has %lu rows and should have %d", TC_SLICE_ARGS(pk), (ul)count,
                    wanted);
     else if (wanted && !shows_same(tc_buf_slice(row), item))
-        world_fail(w, "index: the row of %.*s shows op %.*s, the item is op %.*s's",
+        world_fail(w, "index: the row of %.*s shows op %.*s, but the item was written by op %.*s",
                    TC_SLICE_ARGS(pk), TC_SLICE_ARGS(text_of(tc_buf_slice(row), "w")),
                    TC_SLICE_ARGS(text_of(item, "w")));
 }

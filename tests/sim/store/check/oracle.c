@@ -1,8 +1,9 @@
-/* Who knew what, and when: the bound that every strong read must meet.
+/* The oracle records when each index was reported, which gives a lower bound for every later strong
+ * read. An index counts as known as soon as its response leaves the node, because it could arrive
+ * immediately.
  *
- * An index counts as known when the answer that tells it leaves its node, for it might arrive at
- * once. Besides the clients, the oracle itself asks some node for a strong read every few
- * milliseconds, without any network between: a node that serves beside a newer leader is seen. */
+ * The oracle also sends a strong read directly to a random node every few milliseconds, bypassing
+ * the network. This detects a node that still serves reads after a newer leader exists. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -48,8 +49,8 @@ void world_oracle_reply(struct world *w, const struct store_effect *e) {
     TC_ASSERT(m != NULL);
     if (m->index < told)
         world_fail(w,
-                   "lease oracle: a strong read of group %u is served at index %lu, %lu was "
-                   "known before",
+                   "lease oracle: a strong read of group %u is served at index %lu, but %lu was "
+                   "already reported",
                    group, (unsigned long)m->index, (unsigned long)told);
     world_oracle_answer(w, group, OP_GET, TC_OK, m->index);
     tercet__pb__item_reply__free_unpacked(m, NULL);

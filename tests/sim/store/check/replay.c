@@ -1,5 +1,5 @@
-/* The archive's log of each group is replayed from its first entry: every entry must be what its
- * request asked for in the state it met, and every request must be there at most once. */
+/* Replays each group's archived log from its first entry. Every entry must be the correct result of
+ * its request in the state at that point, and no request may appear twice. */
 #include "sim/store/check/checker.h"
 
 #include "base/assert.h"
@@ -9,12 +9,12 @@
 
 #include <stdlib.h>
 
-/* How a group's log ends, if it was split, sealed or merged. */
+/* The entry that ends a group's log: a SPLIT, SEAL or MERGE. */
 struct line_end {
-    uint64_t index; /* of that entry; 0: it goes on */
+    uint64_t index; /* 0: the log has not ended */
     uint16_t type;
     uint64_t chain;
-    uint64_t hlc_ns; /* of its newest entry */
+    uint64_t hlc_ns; /* hybrid time of the log's newest entry */
     struct tc_slice body;
 };
 
@@ -31,20 +31,20 @@ void judge_add_version(struct judge *j, uint32_t key, struct version v) {
     to->at[to->count++] = v;
 }
 
-/* What the operation does to the item it meets; NULL if that is what the entry did. */
+/* Return why the mutation is not the result of applying op to `old`, or NULL if it is. */
 static const char *wrong_effect(const struct world_op *op, const struct version *old,
                                 const struct entry_mutation *m, const struct world_seen *now) {
     bool deletes = m->op == ENTRY_DELETE;
     if ((op->kind == OP_DELETE) != deletes)
-        return "it puts where it should delete, or the other way round";
+        return "the entry confuses a put with a delete";
     if (!deletes && now->stamp != op->id)
-        return "the item is another operation's";
+        return "the item belongs to another operation";
     if (op->kind == OP_PUT_ABSENT && old->stamp != 0)
-        return "there was an item";
+        return "the item already existed";
     if (op->kind == OP_PUT_IF && old->stamp != op->expected)
-        return "the item was another than the condition allows";
+        return "the existing item does not meet the condition";
     if (op->kind == OP_ADD && now->count != old->count + 1)
-        return "the counter did not rise by one";
+        return "the counter did not increase by one";
     if (op->kind != OP_ADD && !deletes && tc_hash64(m->item, 0) != op->item_hash)
         return "the item is not what was sent";
     return NULL;
@@ -57,7 +57,7 @@ static void replay_mutation(struct judge *j, struct world_op *op, uint64_t index
     uint32_t key = world_key_find(w, g, m->key);
     const struct world_group *part = &w->groups[j->part];
     if (key != op->key || op->group != j->group || key < part->from || key >= part->to) {
-        world_fail(w, "op %lu was carried out on another key, at %lu", (ul)op->id, (ul)index);
+        world_fail(w, "op %lu was applied to the wrong key, at %lu", (ul)op->id, (ul)index);
         return;
     }
     struct world_seen now = world_item_read(g, key, m->item);
@@ -66,19 +66,19 @@ static void replay_mutation(struct judge *j, struct world_op *op, uint64_t index
         world_fail(w, "op %lu (%s) at %lu of group %u: %s", (ul)op->id, world_op_name(op->kind),
                    (ul)index, j->group, wrong);
     if (op->logged)
-        world_fail(w, "op %lu (%s) was done twice: at %lu and at %lu", (ul)op->id,
+        world_fail(w, "op %lu (%s) was applied twice: at %lu and at %lu", (ul)op->id,
                    world_op_name(op->kind), (ul)op->logged, (ul)index);
     op->logged = index;
     judge_add_version(j, key,
                       (struct version){index, now.stamp, now.count, world_follow_time(m->item)});
 }
 
-/* Rows that follow from items are judged by what they follow from (index_judge.c). */
+/* Derived rows are checked elsewhere against their items (index_check.c, derived.c). */
 static bool is_auxiliary(struct tc_slice key) {
     return key.len > 8 && key.data[8] >= 0x10;
 }
 
-/* A write of the leader's own: auxiliary rows alone. */
+/* Return true if the write contains only auxiliary rows, which the leader writes on its own. */
 static bool is_own(const struct entry_write *e) {
     struct entry_mutation m;
     for (struct entry_iter it = entry_iter(e); entry_next(&it, &m);)
@@ -87,7 +87,7 @@ static bool is_own(const struct entry_write *e) {
     return true;
 }
 
-/* One item's mutation comes first; none, or auxiliary rows, follow it. */
+/* The first mutation is the item's. Only auxiliary rows may follow it. */
 static void replay_mutations(struct judge *j, struct world_op *op, uint64_t index,
                              const struct entry_write *e) {
     struct entry_iter it = entry_iter(e);
@@ -99,7 +99,8 @@ static void replay_mutations(struct judge *j, struct world_op *op, uint64_t inde
             world_fail(j->w, "entry %lu of group %u writes a second item", (ul)index, j->group);
 }
 
-/* The leader's own delete of an item that was due, or rows alone. */
+/* Replay a write that no client requested: the deletion of an expired item, or auxiliary rows
+ * only. */
 static void replay_own(struct judge *j, uint64_t index, const struct entry_write *e) {
     struct world *w = j->w;
     struct entry_mutation m;
@@ -111,7 +112,8 @@ static void replay_own(struct judge *j, uint64_t index, const struct entry_write
     bool due = is && m.op == ENTRY_DELETE && is->stamp != 0 && is->due_s != 0 &&
                is->due_s <= e->hlc_ns / 1000000000u;
     if (!due) {
-        world_fail(w, "entry %lu of group %u deletes what is not due", (ul)index, j->group);
+        world_fail(w, "entry %lu of group %u deletes an item that has not expired", (ul)index,
+                   j->group);
         return;
     }
     w->follow.expired_count++;
@@ -125,19 +127,19 @@ static bool is_clients(const struct world *w, const uint64_t id[2]) {
     return id[0] != 0 && id[0] <= w->op_count && id[1] == w->seed;
 }
 
-/* The table's groups pay what they owe to their index. */
+/* Return true for the table with the global index, whose leaders write outbox rows on their own. */
 static bool is_indexed(const struct judge *j) {
     return j->w->swarm.indexed && j->group == j->w->index.base;
 }
 
-/* Hybrid time rises strictly along a log. A time that is ahead of the true one came from a wrong
- * clock. Every body with a time begins with a version and that time. */
+/* Hybrid time must increase strictly along a log, and a time ahead of the true time can only come
+ * from a wrong clock. Every body that has a time starts with a version byte and that time. */
 static void check_time(struct judge *j, uint64_t index, uint64_t at_ns, struct tc_slice body) {
     struct tc_reader reader = tc_reader(body);
     (void)tc_reader_u8(&reader);
     uint64_t hlc_ns = tc_reader_u64(&reader);
     if (hlc_ns <= j->hlc_ns)
-        world_fail(j->w, "time of group %u does not rise at entry %lu", j->part, (ul)index);
+        world_fail(j->w, "time of group %u does not increase at entry %lu", j->part, (ul)index);
     j->hlc_ns = hlc_ns;
     if (j->w->swarm.clocks && hlc_ns > world_clock_latest_ns(j->w, at_ns))
         world_fail(j->w, "entry %lu of group %u was written %lu s after it was archived", (ul)index,
@@ -156,7 +158,7 @@ static void replay_write(struct judge *j, uint64_t index, struct tc_slice body) 
     bool own =
         !is_clients(w, id) && (world_follow_is(w, j->group) || (is_indexed(j) && is_own(&e)));
     if (!own && !is_clients(w, id)) {
-        world_fail(w, "entry %lu of group %u is nobody's request", (ul)index, j->group);
+        world_fail(w, "entry %lu of group %u belongs to no request", (ul)index, j->group);
         return;
     }
     if (!own && w->swarm.outages &&
@@ -168,11 +170,11 @@ static void replay_write(struct judge *j, uint64_t index, struct tc_slice body) 
         replay_mutations(j, w->ops[id[0] - 1], index, &e);
 }
 
-/* What follows the entry that seals says nothing: leaders may still change. True: go on. */
+/* Only LEAD entries may follow the sealing entry. Returns false if this entry violates that. */
 static bool check_sealed(struct judge *j, uint64_t index, uint64_t seal, uint16_t type) {
     if (seal == 0 || type == PAXOS_LEAD)
         return true;
-    world_fail(j->w, "entry %lu of group %u stands behind its end at %lu", (ul)index, j->part,
+    world_fail(j->w, "entry %lu of group %u follows the sealing entry at %lu", (ul)index, j->part,
                (ul)seal);
     return false;
 }
@@ -207,7 +209,8 @@ static uint64_t max_u64(uint64_t a, uint64_t b) {
     return a > b ? a : b;
 }
 
-/* Where a child's log must begin by its parent's SPLIT, and its time; false: it is another's. */
+/* Compute a child's base index and time from its parent's SPLIT. Returns false if that entry does
+ * not name this child. */
 static bool begin_half(const struct judge *j, const struct line_end *parent, uint64_t *ret_base,
                        uint64_t *ret_hlc_ns) {
     const struct world_group *g = &j->w->groups[j->part];
@@ -220,7 +223,7 @@ static bool begin_half(const struct judge *j, const struct line_end *parent, uin
     return true;
 }
 
-/* The same of a merged group: above the ends of both. */
+/* The same for a merged group, which starts after the ends of both parents. */
 static bool begin_merged(const struct judge *j, const struct line_end *left,
                          const struct line_end *right, uint64_t *ret_base, uint64_t *ret_hlc_ns) {
     const struct world_group *g = &j->w->groups[j->part];
@@ -255,7 +258,7 @@ static void replay_part(struct judge *j, struct line_end *ends) {
     replay(j, &ends[j->part]);
 }
 
-/* A group's number is above those of all that it comes from. */
+/* Parents are replayed first because they have lower numbers. */
 void judge_replay(struct judge *j) {
     struct line_end ends[WORLD_GROUPS_MAX] = {{0}};
     for (j->part = 0; j->part < j->w->group_count && !j->w->failed; j->part++)

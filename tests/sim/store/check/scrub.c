@@ -1,12 +1,12 @@
-/* The scrub under load: while clients write and faults come, replicas are asked for their content
- * vectors at one marked index, each whenever it gets there, and the vectors must be equal. */
+/* Scrubbing under load and faults. Each replica reports its content vector at a scrub marker once
+ * it reaches that index, and all vectors must be equal. */
 #include "sim/store/world.h"
 
 #include "base/probe.h"
 
 enum {
     STEP_MS = 40,
-    PATIENCE_MS = 4000, /* then the next mark is asked for */
+    PATIENCE_MS = 4000, /* after this long, request a new marker */
     PAUSE_MS = 300,
 };
 
@@ -54,7 +54,7 @@ void world_scrub_next(struct world *w, uint32_t group) {
     bool refused = index && *index == 0;
     uint64_t pause_ms = STEP_MS;
     if (w->calm)
-        return; /* world_converge goes on */
+        return; /* world_converge() takes over */
     if (s->token == 0) {
         ask(w, group, s);
     } else if (refused || w->now_ns > s->asked_ns + PATIENCE_MS * (uint64_t)WORLD_MS_NS) {

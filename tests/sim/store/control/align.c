@@ -1,7 +1,7 @@
-/* Two groups that are to merge must stand on the same nodes. Where members change, somebody must
- * bring them together, as an order to merge does: before the seal the right one comes to the left
- * one, a replica at a time; after it the left one comes back to the right one, whose members stay
- * as they are. */
+/* Two groups can merge only if they are on the same nodes. In seeds with membership changes, this
+ * file moves replicas as a merge operation does. Before the seal, the right group moves to the left
+ * one, one replica at a time. After the seal the right group's members are fixed, so the left group
+ * moves. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -11,7 +11,7 @@
 
 struct side {
     Tercet__Pb__NodeInfoReply *info;
-    Tercet__Pb__ReplicaInfo *r; /* its leader, NULL: none */
+    Tercet__Pb__ReplicaInfo *r; /* its leader; NULL: none */
     struct world_node *n;
 };
 
@@ -38,7 +38,7 @@ static uint32_t node_of(const struct side *s, size_t at) {
     return world_where_member(s->r->partition->members[at]);
 }
 
-/* By its disk: a node that lost its disk has nothing of what stood there. */
+/* Compares store UUIDs, because a node that lost its disk no longer has its replicas. */
 static bool stands_on(const struct side *s, const uint8_t store[STORE_UUID_BYTES]) {
     for (size_t i = 0; i < s->r->partition->n_members; i++)
         if (memcmp(store_of(s, i), store, STORE_UUID_BYTES) == 0)
@@ -46,7 +46,7 @@ static bool stands_on(const struct side *s, const uint8_t store[STORE_UUID_BYTES
     return false;
 }
 
-/* The disk on which member k stands is still there, and takes replicas. */
+/* Return true if the disk of member k still exists and accepts replicas. */
 static bool may_come(const struct world *w, const struct side *to, size_t k) {
     const struct world_node *n = &w->nodes[node_of(to, k)];
     return memcmp(n->uuid, store_of(to, k), STORE_UUID_BYTES) == 0 && world_disk_takes_replicas(n);
@@ -73,12 +73,10 @@ static void spread_over_zones(struct world *w, const struct side *s) {
     }
 }
 
-/* One replica of moves goes from a node that to does not have to one that only to has, and that
- * takes replicas. False: there is none.
- *
- * A leader rejects a move that puts two members in one zone while another zone is usable. Once the
- * faults are over that answer is final, so the other moves are tried. If all are rejected, the
- * target group itself has two members in one zone. */
+/* Move one replica of `moves` from a node that `to` does not use to a node that only `to` uses and
+ * that accepts replicas. Returns false if there is no such move. A leader rejects a move that puts
+ * two members in one zone while another zone is usable. In the calm phase that rejection is final,
+ * so the other moves are tried. If all are rejected, `to` itself has two members in one zone. */
 static bool move_one(struct world *w, const struct side *moves, const struct side *to) {
     bool rejected = false;
     for (uint32_t i = 0; i < moves->r->partition->n_members; i++) {
@@ -99,14 +97,14 @@ static bool move_one(struct world *w, const struct side *moves, const struct sid
     return rejected;
 }
 
-/* Whoever leads the left one must have the sealed right one on its own node. */
+/* The left group's leader must be on a node that has a replica of the sealed right group. */
 static void come_back(struct world *w, const struct side *left, const struct side *right) {
     (void)move_one(w, left, right);
     if (stands_on(right, left->n->uuid))
         return;
     for (uint32_t i = 0; i < left->r->partition->n_members; i++)
         if (stands_on(right, store_of(left, i))) {
-            TC_PROBE("sim: a leadership comes to where the sealed neighbour is");
+            TC_PROBE("sim: a leadership moves to the node of the sealed neighbor");
             world_ask_transfer(w, left->n, left->r, i);
             return;
         }

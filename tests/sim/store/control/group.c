@@ -1,4 +1,4 @@
-/* Groups: who is a member of what, and which keys they hold. */
+/* The groups of a world: their members and keys. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -37,7 +37,7 @@ static void make_keys(const struct world *w, struct world_group *g) {
     }
 }
 
-/* Three of the nodes, or all of them. */
+/* A group has three nodes or all of them. */
 static void draw_members(struct world *w, struct world_group *g) {
     uint32_t first = (uint32_t)tc_prng_below(&w->streams.placement, w->swarm.nodes);
     g->count = tc_prng_chance(&w->streams.placement, 1, 2) ? w->swarm.nodes : 3;
@@ -97,7 +97,7 @@ static void create(struct world *w, struct world_group *g) {
     }
 }
 
-/* A new group of parent's line, with its keys and members. */
+/* Add a group that descends from parent and starts with its keys and members. */
 static uint32_t add_descendant(struct world *w, uint32_t parent) {
     const struct world_group *g = &w->groups[parent];
     struct world_group *c = &w->groups[w->group_count];
@@ -172,7 +172,7 @@ void world_group_set_schema(struct world *w, uint32_t group, struct tc_slice sch
     world_node_set_clock(n);
     tc_err err = store_set_schema(n->store, &req, &out);
     if (err != TC_OK && err != TC_ENOTFOUND && tc_err_class(err) != TC_CLASS_RETRY)
-        world_fail(w, "a schema is refused: %s", tc_err_name(err));
+        world_fail(w, "a schema change failed: %s", tc_err_name(err));
     world_node_pump(n);
     tc_buf_deinit(&out);
 }
@@ -201,6 +201,6 @@ uint32_t world_group_of(const struct world *w, uint64_t group_id) {
     for (uint32_t i = 0; i < w->group_count; i++)
         if (w->groups[i].group_id == group_id)
             return i;
-    TC_ASSERT(!"a group that was never made");
+    TC_ASSERT(!"unknown group ID");
     return 0;
 }

@@ -1,15 +1,15 @@
-/* Merges under load: somebody asks for the seal of the right one, then for the merge, of any node
- * and again and again, while nodes fail between the two. */
+/* Merges under load. The simulator repeatedly asks random nodes to seal the right group and then to
+ * merge, and injects failures between the two steps. */
 #include "sim/store/world.h"
 
 #include "base/probe.h"
 
 enum {
-    SYSTEM_GID = 1, /* is never merged */
+    SYSTEM_GID = 1, /* the system group is never merged */
     AGAIN_MS = 30,
     KILL_MS_MAX = 300,
     HOLD_MS_MAX = 30000,
-    ALIGN_EVERY = 8, /* so many times asked */
+    ALIGN_EVERY = 8, /* one request in this many also moves a replica */
 };
 
 struct merge_states {
@@ -35,7 +35,7 @@ static struct merge_states states_at(struct world_node *n, uint64_t group_id) {
 bool world_merge_settled(struct world *w, uint32_t group) {
     const struct world_group *g = &w->groups[group];
     bool right = w->groups[g->merged].right == group;
-    if (w->swarm.reshape) /* as in a split */
+    if (w->swarm.reshape) /* see world_split_settled() */
         return g->made;
     for (uint32_t i = 0; i < g->count; i++) {
         struct world_node *n = &w->nodes[g->nodes[i]];
@@ -48,7 +48,7 @@ bool world_merge_settled(struct world *w, uint32_t group) {
     return true;
 }
 
-/* ---- drawing */
+/* ---- choosing groups */
 
 static uint32_t right_neighbour(const struct world *w, uint32_t left) {
     const struct world_group *l = &w->groups[left];
@@ -59,7 +59,7 @@ static uint32_t right_neighbour(const struct world *w, uint32_t left) {
     return WORLD_GROUPS_MAX;
 }
 
-/* The first pair from some group on; false: there is none. */
+/* Find two neighbors, searching from a random group. Returns false if there are none. */
 static bool draw_pair(struct world *w, uint32_t *ret_left, uint32_t *ret_right) {
     uint32_t first = (uint32_t)tc_prng_below(&w->streams.merges, w->group_count);
     for (uint32_t i = 0; i < w->group_count; i++) {
@@ -81,20 +81,20 @@ void world_merge_draw(struct world *w) {
     if (merged == 0)
         return;
     w->swarm.merges--;
-    world_trace(w, "merge of groups %lu and %lu into %lu is wanted",
+    world_trace(w, "merge of groups %lu and %lu into %lu is requested",
                 (unsigned long)w->groups[left].group_id, (unsigned long)w->groups[right].group_id,
                 (unsigned long)w->groups[merged].group_id);
     world_push(w, 1, EVENT_MERGE, merged, 0, NULL);
     world_push(w, 2000 * (uint64_t)WORLD_MS_NS, EVENT_SCRUB, merged, 0, NULL);
 }
 
-/* ---- asking */
+/* ---- requests */
 
 static void check_answer(struct world *w, const char *what, tc_err err) {
-    bool not_here = err == TC_ENOTFOUND; /* this node has not made the neighbour yet */
+    bool not_here = err == TC_ENOTFOUND; /* this node has not created the neighbor yet */
     bool possible = err == TC_OK || not_here || tc_err_class(err) == TC_CLASS_RETRY;
     if (!possible)
-        world_fail(w, "%s is refused: %s", what, tc_err_name(err));
+        world_fail(w, "%s request failed: %s", what, tc_err_name(err));
 }
 
 static void ask_seal(struct world *w, struct world_node *n, const struct world_group *m) {
@@ -119,8 +119,8 @@ static void ask_merge(struct world *w, struct world_node *n, const struct world_
     tc_buf_deinit(&out);
 }
 
-/* The moments that only a merge has: the right one is sealed and nothing is decided, or the merge
- * is in the log and made nowhere. */
+/* Cut the power in the intermediate states of a merge: the right group is sealed but the merge is
+ * not logged, or the merge is logged but no node has built the merged group. */
 static void lose_power_between(struct world *w, struct world_node *n) {
     if (w->calm || !w->swarm.faults[FAULT_POWER] || !tc_prng_chance(&w->streams.merges, 1, 3))
         return;
@@ -129,8 +129,8 @@ static void lose_power_between(struct world *w, struct world_node *n) {
                n->id + 1, 0, NULL);
 }
 
-/* Where members change: a disk that has both halves is lost right after the seal, and nobody asks
- * for the merge before the left one has had time to put somebody else in its place. */
+/* In seeds with membership changes, destroy a disk that has both groups right after the seal. Then
+ * delay the merge so that the left group has time to replace that member. */
 static void lose_disk_between(struct world *w, struct world_group *m) {
     if (w->calm || !w->swarm.reshape || m->hold_ns || !tc_prng_chance(&w->streams.merges, 1, 2))
         return;
@@ -148,7 +148,7 @@ static void ask(struct world *w, struct world_node *n, struct world_group *m) {
     struct merge_states left = states_at(n, w->groups[m->parent].group_id);
     if (right.seal == TERCET__PB__SEAL_STATE__SEAL_DONE)
         lose_disk_between(w, m);
-    if (n->store == NULL) /* it was the one */
+    if (n->store == NULL) /* this node's disk was destroyed */
         return;
     world_node_set_clock(n);
     if (right.seal != TERCET__PB__SEAL_STATE__SEAL_DONE)

@@ -1,6 +1,6 @@
-/* The control plane, as far as groups are reshaped: it tells nodes of each other, has replicas
- * moved and leaderships transferred. And the loss of whole disks, which the groups must survive:
- * one at a time, and the next one only when every group is whole again. */
+/* The control plane of seeds with membership changes: it distributes the directory, moves replicas
+ * and transfers leaderships. It also destroys disks, one at a time and only while every group is
+ * fully replicated, so the groups must survive. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -10,15 +10,15 @@
 #include <stdlib.h>
 
 enum {
-    SILENT_MS_MAX = 600, /* of a member in a whole group */
-    LAG_MAX = 200,       /* entries */
+    SILENT_MS_MAX = 600, /* longest time without contact to a healthy member */
+    LAG_MAX = 200,       /* largest lag of a healthy member, in entries */
 };
 
 static uint64_t below(struct world *w, uint64_t bound) {
     return tc_prng_below(&w->streams.reshape, bound);
 }
 
-/* ---- what nodes tell */
+/* ---- what the nodes report */
 
 Tercet__Pb__ReplicaInfo *world_group_leader(struct world *w, uint64_t group_id,
                                             Tercet__Pb__NodeInfoReply **ret_info,
@@ -61,13 +61,14 @@ void world_group_learn(struct world *w, struct world_group *g, const Tercet__Pb_
             g->nodes[g->count++] = node_of(p->members[i]);
 }
 
-/* Its node runs, on the disk that the group knows. */
+/* Return true if the member's node is running and still has the same disk. */
 static bool is_there(const struct world *w, const Tercet__Pb__Member *m) {
     const struct world_node *n = &w->nodes[node_of(m)];
     return n->store && memcmp(n->uuid, m->store_uuid.data, sizeof n->uuid) == 0;
 }
 
-/* Three storage replicas that hear their leader and keep up, and no change. */
+/* Return true if there are three reachable, up-to-date storage replicas and no change in
+ * progress. */
 static bool is_whole(const struct world *w, const Tercet__Pb__ReplicaInfo *r) {
     if (r == NULL || r->change->state != TERCET__PB__CHANGE_STATE__CHANGE_NONE ||
         r->partition->n_members != 3 || r->n_peers != 2)
@@ -106,11 +107,12 @@ static void report_one(struct world_node *n, const Tercet__Pb__Directory *d) {
     tc_err err = store_set_directory(n->store, d);
     bool full = err == TC_EFULL && n->disk.filled;
     if (err != TC_OK && err != TC_ESTALE && !full && !n->failing)
-        world_fail(n->w, "node %u refuses the directory: %s", n->id, tc_err_name(err));
+        world_fail(n->w, "node %u rejects the directory: %s", n->id, tc_err_name(err));
     world_node_pump(n);
 }
 
-/* A node that is down keeps its last store; some of the time nobody has noticed yet. */
+/* A node that is down stays listed with its last store. Sometimes the directory still shows it as
+ * up. */
 static Tercet__Pb__DirectoryState state_of(struct world *w, const struct world_node *n) {
     if (n->store == NULL && w->reshape_notices)
         return TERCET__PB__DIRECTORY_STATE__DIRECTORY_DOWN;
@@ -195,8 +197,8 @@ void world_ask_transfer(struct world *w, struct world_node *n, const Tercet__Pb_
     world_node_pump(n);
 }
 
-/* A member whose store asks to be emptied goes to one that takes replicas; true: it was asked for.
- * All groups of that store at once. */
+/* Move a member off a store that asks to be drained. Returns true if a move was requested. All
+ * groups of that store move concurrently. */
 static bool move_off(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r) {
     for (uint32_t i = 0; i < r->partition->n_members; i++) {
         const Tercet__Pb__Member *m = r->partition->members[i];
@@ -205,14 +207,15 @@ static bool move_off(struct world *w, struct world_node *n, const Tercet__Pb__Re
         uint32_t to = (uint32_t)below(w, w->swarm.nodes);
         if (!world_disk_takes_replicas(&w->nodes[to]))
             return false;
-        TC_PROBE("sim: a replica moves away from a store that asks to be emptied");
+        TC_PROBE("sim: a replica moves away from a store that asks to be drained");
         (void)world_ask_move(w, n, r, i, to);
         return true;
     }
     return false;
 }
 
-/* True: its members are being changed. */
+/* Randomly move a member or transfer the leadership. Returns true if a membership change was in
+ * progress. */
 static bool reshape_group(struct world *w, struct world_group *g) {
     Tercet__Pb__NodeInfoReply *info = NULL;
     struct world_node *n = NULL;
@@ -237,10 +240,10 @@ static bool reshape_group(struct world *w, struct world_group *g) {
     return changes;
 }
 
-/* ---- a disk is lost */
+/* ---- losing a disk */
 
-/* Every group that serves has three replicas that keep up, and what has ended is in the archive:
- * nobody replaces the replicas of a group that was split or merged. */
+/* Every active group must be fully replicated. Groups that were split or merged must be archived to
+ * their end, because their replicas are never replaced. */
 static bool may_lose(struct world *w) {
     for (uint32_t g = 0; g < w->group_count; g++) {
         if (world_group_lives(w, g) && !world_group_whole(w, &w->groups[g]))
@@ -257,10 +260,10 @@ bool world_lose_disk(struct world *w, struct world_node *n) {
     uint64_t down_ms = 1000 + below(w, 12000);
     if (n->store == NULL || n->failing)
         return false;
-    world_trace(w, "%u  its disk is lost for good", n->id);
-    TC_PROBE("sim: a disk was lost for good");
+    world_trace(w, "%u  its disk is lost permanently", n->id);
+    TC_PROBE("sim: a disk was lost permanently");
     if (w->split_count + w->merge_count > 0)
-        TC_PROBE("sim: a disk was lost where groups split or merge");
+        TC_PROBE("sim: a disk is lost in a run with splits or merges");
     world_node_stop(n, /* power= */ true, down_ms * WORLD_MS_NS);
     sim_fs_wipe(n->fs);
     tc_err err = tc_fs_mkdir(n->env.fs, "d");
@@ -278,7 +281,7 @@ void world_reshape_next(struct world *w) {
         if (world_group_lives(w, g))
             changing += reshape_group(w, &w->groups[g]);
     if (changing > 1)
-        TC_PROBE("sim: the members of several groups change at once");
+        TC_PROBE("sim: the members of several groups change concurrently");
     if (!w->calm && !w->strand.no_copies && below(w, 4) == 0)
         (void)world_lose_disk(w, &w->nodes[below(w, w->swarm.nodes)]);
     world_push(w, (200 + below(w, 1500)) * WORLD_MS_NS, EVENT_RESHAPE, 0, 0, NULL);

@@ -1,5 +1,5 @@
-/* Splits and merges that are under way when the faults are over: they come to their end first,
- * before anybody asks whether all groups have what they should. */
+/* Waits for the splits and merges that are in progress when the faults end. They must finish before
+ * the contents of the groups are checked. */
 #include "sim/store/world.h"
 
 bool world_end_settled(struct world *w, uint32_t group) {

@@ -1,11 +1,11 @@
-/* Splits under load: somebody asks for one, asks again until it is finished, and clients find their
- * way by what they are told. */
+/* Splits under load. The simulator repeats each split request until the split has finished. Clients
+ * find the children through the hints in responses. */
 #include "sim/store/world.h"
 
 #include "core/paxos/paxos.h"
 
 enum {
-    SYSTEM_GID = 1, /* is never split */
+    SYSTEM_GID = 1, /* the system group is never split */
     AGAIN_MS = 30,
 };
 
@@ -67,7 +67,7 @@ static Tercet__Pb__SplitState state_at(struct world_node *n, uint64_t group_id) 
 
 bool world_split_settled(struct world *w, uint32_t group) {
     const struct world_group *g = &w->groups[group];
-    if (w->swarm.reshape) /* its disks may be lost; whole children are demanded by themselves */
+    if (w->swarm.reshape) /* disks may be lost; the children are checked separately */
         return g->made;
     for (uint32_t i = 0; i < g->count; i++) {
         struct world_node *n = &w->nodes[g->nodes[i]];
@@ -78,14 +78,14 @@ bool world_split_settled(struct world *w, uint32_t group) {
     return true;
 }
 
-/* ---- asking */
+/* ---- requests */
 
 static bool can_split(const struct world *w, uint32_t group) {
     const struct world_group *g = &w->groups[group];
     return world_group_is_leaf(w, group) && g->to - g->from >= 2 && g->group_id != SYSTEM_GID;
 }
 
-/* Any group; where groups merge too, the first one from there on that can be split. */
+/* Draw any group. In seeds with merges, take the first one from there on that can be split. */
 static uint32_t draw_parent(struct world *w) {
     uint32_t first = (uint32_t)tc_prng_below(&w->streams.splits, w->group_count);
     for (uint32_t i = 0; w->swarm.merging && i < w->group_count; i++)
@@ -111,7 +111,7 @@ static void draw(struct world *w) {
     if (!world_groups_reserve(w, parent, key))
         return;
     w->swarm.splits--;
-    world_trace(w, "split of group %lu before k%u is wanted", (unsigned long)g->group_id, key);
+    world_trace(w, "split of group %lu before k%u is requested", (unsigned long)g->group_id, key);
     world_push(w, 1, EVENT_SPLIT, parent, 0, NULL);
     for (int side = 0; side < 2; side++)
         world_push(w, 2000 * (uint64_t)WORLD_MS_NS, EVENT_SCRUB, g->children[side], 0, NULL);

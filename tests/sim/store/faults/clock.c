@@ -1,8 +1,7 @@
-/* One node's clock of the wall is two hours or ten years wrong, in either direction, from the
- * beginning or all of a sudden. Nothing may come of it: no item goes before its time, and the
- * hybrid times of all logs stay where true time is (replay.c, archive.c).
- *
- * In other seeds all clocks leap together while every node is down. */
+/* One node's wall clock is two hours or ten years wrong in either direction, from the start or
+ * suddenly. This must have no effect: no item expires early, and the hybrid times of all logs stay
+ * close to the true time (checked in replay.c). In other seeds all clocks leap together while every
+ * node is down. */
 #include "sim/store/world.h"
 
 #include "base/probe.h"

@@ -1,4 +1,4 @@
-/* One node whose clock of the wall is hours or years wrong, and what must not come of it. */
+/* Wall clock faults: one node's clock is hours or years wrong, or all clocks leap in an outage. */
 #ifndef TC_SIM_STORE_CLOCK_H
 #define TC_SIM_STORE_CLOCK_H
 
@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#define WORLD_WALL_S 1700000000u /* true time when a world begins */
+#define WORLD_WALL_S 1700000000u /* true time at the start of a run */
 
 enum {
     WORLD_OUTAGES_MAX = 8,
@@ -16,23 +16,24 @@ struct world;
 
 struct world_clock {
     struct tc_prng prng;
-    uint32_t node;  /* the one that is wrong */
-    int64_t off_ns; /* at present */
+    uint32_t node;  /* the node whose clock is wrong */
+    int64_t off_ns; /* its current error */
     struct world_outage {
         uint64_t at_ns;
-        int64_t shift_ns; /* of all clocks from then on, against the simulated time */
+        int64_t shift_ns; /* offset of all clocks from simulated time after at_ns */
     } outages[WORLD_OUTAGES_MAX];
     uint32_t outage_count;
 };
 
 void world_clock_init(struct world *w);
-/* It jumps, while there are faults; afterwards it stays as it is. */
+/* Make the wrong clock jump again. In the calm phase it keeps its last error. */
 void world_clock_next(struct world *w);
-/* True time and what honest clocks may be ahead of it by now: jitter, and their rate. */
+/* Return the latest time that a correct clock can show at now_ns, allowing for jitter and drift. */
 uint64_t world_clock_latest_ns(const struct world *w, uint64_t now_ns);
-/* All nodes are down. If the swarm has outages, 40 days pass, or all clocks are set back. */
+/* Call while all nodes are down. If the swarm has outages, all clocks move 40 days forward or 3
+ * days back. */
 void world_clock_outage(struct world *w);
-/* A lower bound for the hybrid time of a request made at now_ns in a swarm with outages. */
+/* Return a lower bound for the hybrid time of a request made at now_ns in a swarm with outages. */
 uint64_t world_clock_earliest_ns(const struct world *w, uint64_t now_ns);
 
 #endif

@@ -15,7 +15,7 @@ static uint64_t between(struct world *w, uint64_t lo, uint64_t hi) {
 
 /* ---- faults */
 
-/* So much of the disk is in use from now on, in permille. */
+/* Shrink the disk so that it is `permille` full, for `ms` milliseconds. */
 static void fill(struct world_node *n, uint64_t permille, uint64_t ms) {
     struct world *w = n->w;
     struct tc_fs_space space;
@@ -37,7 +37,7 @@ static void fill(struct world_node *n, uint64_t permille, uint64_t ms) {
 static void empty(struct world_node *n) {
     sim_fs_set_capacity(n->fs, 0);
     n->disk.full_until_ns = 0;
-    world_trace(n->w, "%u  its disk has room", n->id);
+    world_trace(n->w, "%u  its disk has free space", n->id);
 }
 
 static void drag(struct world_node *n, uint64_t ms) {
@@ -45,7 +45,7 @@ static void drag(struct world_node *n, uint64_t ms) {
     world_trace(n->w, "%u  its disk is slow for %lu ms", n->id, (unsigned long)ms);
 }
 
-/* Sometimes every disk: then nobody else can lead or take what does not fit. */
+/* Fill or slow down one disk. Sometimes all disks fill, so that no other node can take over. */
 static void inflict(struct world *w) {
     static const uint64_t permille[] = {870, 920, 960, 1000};
     uint32_t first = (uint32_t)between(w, 0, w->swarm.nodes - 1);
@@ -63,7 +63,7 @@ static void inflict(struct world *w) {
     }
 }
 
-/* ---- what stores say */
+/* ---- polling the stores */
 
 static void look(struct world_node *n) {
     struct world *w = n->w;
@@ -73,16 +73,16 @@ static void look(struct world_node *n) {
     struct store_disk is = store_disk(n->store);
     bool refuses = is.fill == DISK_NO_WRITES;
     if (n->disk.refused && !refuses)
-        TC_PROBE("sim: a store that took no writes takes them again");
+        TC_PROBE("sim: a store accepts writes again");
     n->disk.refused = refuses;
     bool drains = is.drain != NULL && is.slow && is.errors < DISK_ERRORS_DRAIN;
     if (drains && !n->disk.drains) {
-        TC_PROBE("sim: a store asks to be emptied because its disk is slow");
+        TC_PROBE("sim: a store asks to be drained because its disk is slow");
         w->disks.drained_count++;
-        world_trace(w, "%u  asks to be emptied: %s", n->id, is.drain);
+        world_trace(w, "%u  asks to be drained: %s", n->id, is.drain);
     }
     if (!drains && n->disk.drains)
-        TC_PROBE("sim: a store that asked to be emptied does so no more");
+        TC_PROBE("sim: a store no longer asks to be drained");
     n->disk.drains = drains;
 }
 
@@ -108,14 +108,14 @@ void world_disk_calm(struct world *w) {
     }
 }
 
-/* ---- what must be so */
+/* ---- checks */
 
 static bool is_well(struct world_node *n) {
     if (n->store == NULL)
         return n->lost;
     world_node_set_clock(n);
     struct store_disk is = store_disk(n->store);
-    bool failed = is.errors >= DISK_ERRORS_DRAIN; /* for a day */
+    bool failed = is.errors >= DISK_ERRORS_DRAIN; /* a store stays in this state for a day */
     return is.fill == DISK_ROOMY && !is.slow && (failed || is.drain == NULL);
 }
 
@@ -131,7 +131,7 @@ static bool all_well(struct world *w, uint32_t *ret_node) {
 void world_disk_settle(struct world *w) {
     uint32_t node = 0;
     if (!world_settles(w, all_well, &node))
-        world_fail(w, "liveness: node %u still takes its disk for full or slow", node);
+        world_fail(w, "liveness: node %u still considers its disk full or slow", node);
 }
 
 void world_disk_stopped(struct world_node *n) {
@@ -144,7 +144,7 @@ uint64_t world_disk_slowed(const struct world_node *n, uint64_t delay_ns) {
     return drags ? delay_ns + 2 * n->w->swarm.store.disk.slow_write_ns : delay_ns;
 }
 
-/* The system's own group may grow: what it holds is needed to make room. */
+/* The system group is exempt, because writing to it is necessary to free space. */
 void world_disk_asked(struct world_node *n, uint64_t token) {
     struct world_op *op = n->w->ops[token / 64 - 1];
     world_node_set_clock(n);
@@ -153,20 +153,21 @@ void world_disk_asked(struct world_node *n, uint64_t token) {
         op->refusing = true;
 }
 
-/* Nobody has asked before, so it is not the answer to a request that was carried out elsewhere. */
+/* Only a first attempt is checked. A retry may return the result of a write performed earlier. */
 void world_disk_answered(struct world_node *n, uint64_t token, bool done) {
     const struct world_op *op = n->w->ops[token / 64 - 1];
     if (token % 64 != 0 || !op->refusing)
         return;
-    TC_PROBE("sim: a write came to a store whose disk is full");
+    TC_PROBE("sim: a write reaches a store whose disk is full");
     if (done)
-        world_fail(n->w, "node %u took op %lu (%s) while its disk was full", n->id,
+        world_fail(n->w, "node %u accepted op %lu (%s) while its disk was full", n->id,
                    (unsigned long)op->id, world_op_name(op->kind));
 }
 
 void world_disk_took_replica(struct world_node *n, const struct store_disk *is) {
     if (is->fill >= DISK_NO_REPLICAS || is->slow || is->drain)
-        world_fail(n->w, "node %u took a replica on a disk that is full, slow or failing", n->id);
+        world_fail(n->w, "node %u accepted a replica on a disk that is full, slow or failing",
+                   n->id);
 }
 
 bool world_disk_drains(const struct world_node *n) {

@@ -1,6 +1,5 @@
-/* Disks that are full for a while, and disks that are slow for so long that their store asks to be
- * emptied (core/disk). Both come from numbers of their own, so a seed without them is what it was.
- */
+/* Disks that are temporarily full, and disks that stay slow until their store asks to be drained
+ * (core/disk). */
 #ifndef TC_SIM_STORE_DISK_H
 #define TC_SIM_STORE_DISK_H
 
@@ -13,37 +12,40 @@ struct store_disk;
 
 struct world_disks {
     struct tc_prng prng;
-    uint64_t next_ns;       /* of the next fault */
-    uint64_t full_count;    /* disks that got full */
-    uint64_t drained_count; /* stores that asked to be emptied because of a slow disk */
+    uint64_t next_ns;       /* time of the next fault */
+    uint64_t full_count;    /* disks that filled up */
+    uint64_t drained_count; /* stores that asked to be drained because of a slow disk */
 };
 
-/* Of one node. */
+/* The state of one node's disk. */
 struct world_disk {
-    uint64_t full_until_ns; /* 0: there is room */
-    bool filled;            /* it was full in this life: writes may have failed */
-    bool refused;           /* its store takes no writes, as far as was seen */
-    uint64_t drag_until_ns; /* log writes take long enough to count as slow */
-    bool drains;            /* its store was seen to ask for being emptied */
+    uint64_t full_until_ns; /* 0: the disk has free space */
+    bool filled;            /* was full since the process started, so writes may have failed */
+    bool refused;           /* the store rejected writes at the last poll */
+    uint64_t drag_until_ns; /* until then, log writes are slow enough for the store to notice */
+    bool drains;            /* the store asked to be drained at the last poll */
 };
 
-/* Look at every store, and now and then fill a disk or slow one down. */
+/* Poll every store, and occasionally fill a disk or slow one down. */
 void world_disk_next(struct world *w);
-/* Room for everybody, and quick disks, from now on. */
+/* Give all disks free space and normal speed for the rest of the run. */
 void world_disk_calm(struct world *w);
-/* Demand that every store takes writes and replicas again, but for those whose disks failed. */
+/* Fail the run unless every store accepts writes and replicas again, except stores whose disks
+ * failed. */
 void world_disk_settle(struct world *w);
-/* Its process ended; it starts again with a disk as full as it is. */
+/* Call when the node's process ends. A full disk stays full across the restart. */
 void world_disk_stopped(struct world_node *n);
-/* How long a batch takes on a disk that is slow for long, in ns. */
+/* Return delay_ns for a log batch, increased if the node's disk is in a long slow period. */
 uint64_t world_disk_slowed(const struct world_node *n, uint64_t delay_ns);
-/* A request is about to be given to n: note it if its store takes no writes. */
+/* Call before n receives a request, to record whether its store is rejecting writes. */
 void world_disk_asked(struct world_node *n, uint64_t token);
-/* ... and its answer, which must not be that it was done. */
+/* Call with the response. Fails the run if a store that was rejecting writes performed one. */
 void world_disk_answered(struct world_node *n, uint64_t token, bool done);
-/* n took a new replica; is: how its disk was before. */
+/* Call when n has accepted a new replica. Fails the run if `is`, the earlier disk state, forbade
+ * that. */
 void world_disk_took_replica(struct world_node *n, const struct store_disk *is);
-/* Its store asks to be emptied, or takes no replica: as the control plane knows. */
+/* What the control plane sees: whether the store asks to be drained, and whether it accepts
+ * replicas. */
 bool world_disk_drains(const struct world_node *n);
 bool world_disk_takes_replicas(const struct world_node *n);
 

@@ -1,8 +1,6 @@
-/* What goes wrong, when, and within which bounds.
- *
- * Bits rot on one node only (the victim of the seed), so every entry and every item always has an
- * intact copy: what the group must survive, it must survive. Power, processes, links and disks
- * that answer with errors fail everywhere and at once. */
+/* Random faults. Bits rot on only one node (the seed's victim), so every entry and item always has
+ * an intact copy and the group must survive. Power losses, crashes, link failures and disk errors
+ * can hit any nodes at the same time. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -25,7 +23,7 @@ static bool leads_any(struct world_node *n) {
     return led > 0;
 }
 
-/* Half of the time somebody who leads. */
+/* Pick a node. Half of the time, prefer one that leads a group. */
 static struct world_node *pick(struct world *w) {
     uint32_t first = (uint32_t)below(w, w->swarm.nodes);
     if (below(w, 2) == 0)
@@ -51,8 +49,8 @@ static void cut_link(struct world *w) {
         sim_net_cut(&w->net, from, to);
 }
 
-/* Now and then longer than request ids keep entries in the log: then only the archive's own word
- * keeps them. */
+/* Some outages last longer than entries are kept for request deduplication. The entries then stay
+ * in the log only because they are not archived. */
 static uint64_t archive_out_ns(struct world *w) {
     return below(w, 3) == 0 ? between_ms(w, 32000, 50000) : between_ms(w, 100, 5000);
 }
@@ -69,14 +67,14 @@ static void fail_disk(struct world *w) {
                           .hit_count = 1 + below(w, 3)};
     bool unreadable = f.kind == SIM_READ_ERROR;
     if (unreadable)
-        n = &w->nodes[w->swarm.victim]; /* an unreadable page counts as a damaged one */
+        n = &w->nodes[w->swarm.victim]; /* an unreadable page counts as damage */
     if (unreadable && f.path_part[0] == '.' && f.skip_count % 2)
-        f.kind = SIM_OPEN_ERROR; /* trees are closed and opened again */
+        f.kind = SIM_OPEN_ERROR; /* B-trees are closed and reopened */
     if (n->store == NULL || n->lost)
         return;
     n->doubted = n->doubted || unreadable;
     n->failing = true;
-    TC_IGNORE(sim_fs_fault(n->fs, &f)); /* at the bound: there are enough */
+    TC_IGNORE(sim_fs_fault(n->fs, &f)); /* fails only if enough faults are armed already */
     world_trace(w, "%u  disk fault %d in %s", n->id, (int)f.kind, f.path_part);
 }
 
@@ -89,7 +87,7 @@ struct rot {
     uint64_t found_count;
 };
 
-/* Every block that holds something is as likely as any other. */
+/* Reservoir sampling: every non-empty block is equally likely to be chosen. */
 static void weigh_file(struct rot *r, const char *path) {
     struct tc_file *f = NULL;
     uint8_t block[TC_FS_SECTOR_BYTES];
@@ -123,7 +121,7 @@ static void flip_one(struct world *w) {
     struct rot r = {.w = w, .fs = n->env.fs, .dir = below(w, 2) ? "d/wal" : "d"};
     if (n->lost || n->failing || sim_fs_is_down(n->fs))
         return;
-    TC_IGNORE(tc_fs_list(r.fs, r.dir, weigh_name, &r)); /* nothing found: nothing rots */
+    TC_IGNORE(tc_fs_list(r.fs, r.dir, weigh_name, &r)); /* if listing fails, nothing rots */
     if (r.found_count == 0)
         return;
     uint64_t offset = r.offset + below(w, 4096);
@@ -134,7 +132,8 @@ static void flip_one(struct world *w) {
     world_trace(w, "%u  a bit flips in %s at %lu", n->id, r.path, (unsigned long)offset);
 }
 
-/* Often found at once, because the node starts again and reads its log. */
+/* Half of the time the node also restarts, so that it reads its log and finds the damage
+ * immediately. */
 static void rot(struct world *w) {
     struct world_node *n = &w->nodes[w->swarm.victim];
     for (uint64_t i = below(w, 6) + 1; i > 0; i--)
@@ -162,7 +161,7 @@ static void drain(struct world *w) {
     world_node_pump(n);
 }
 
-/* ---- */
+/* ---- choosing a fault */
 
 static void inflict(struct world *w, enum world_fault kind) {
     struct world_node *n = pick(w);

@@ -1,5 +1,5 @@
-/* The first ballot of a child, which its leader uses without asking anybody: the moment at which
- * power goes, and that no second process ever uses it. */
+/* The first leader of a child uses its first ballot without an election. This file cuts the power
+ * at that point and checks that no later process uses that ballot again. */
 #include "base/assert.h"
 #include "base/probe.h"
 #include "core/paxos/paxos.h"
@@ -11,21 +11,21 @@ enum {
     KILL_MS_MAX = 400,
 };
 
-/* The one moment that only a split has: a child has just begun, its followers are sent the first
- * entries, and its leader's disk stands still until power goes: nothing of it is durable there. */
+/* Stall the leader's disk and then cut its power, just as it sends a new child's first entries. The
+ * followers then have entries that are not durable on the leader. */
 static void lose_power(struct world *w, struct world_node *n) {
     if (!w->split_watch || w->calm || !w->swarm.faults[FAULT_POWER])
         return;
     w->split_watch = false;
-    TC_PROBE("sim: a leader loses power when a child of its has just begun");
+    TC_PROBE("sim: a leader loses power just after starting a child");
     uint64_t lives_ns = tc_prng_between(&w->streams.splits, 1, KILL_MS_MAX * WORLD_MS_NS);
     n->slow_until_ns = w->now_ns + lives_ns;
     world_push(w, lives_ns, EVENT_FAULT, n->id + 1, 0, NULL);
 }
 
-/* Only the process that made the child may lead with the ballot that nobody was asked for: a later
- * start may have given its places away and forgotten it. Chain hashes save the logs even so, which
- * would hide the fault. */
+/* Only the process that created the child may lead with the first ballot. A restarted process may
+ * have forgotten which indexes it already assigned. Chain hashes would keep the logs consistent and
+ * so hide the bug, which is why it is checked here. */
 static void check_owner(struct world *w, const struct world_node *n, uint64_t group_id) {
     const uint64_t *known = tc_map_get(&w->first_owners, tc_map_u64_key(&group_id));
     if (known == NULL) {
@@ -34,8 +34,8 @@ static void check_owner(struct world *w, const struct world_node *n, uint64_t gr
         *life = n->life;
         (void)tc_map_put(&w->first_owners, tc_map_u64_key(&group_id), life);
     } else if (*known != n->life) {
-        world_fail(w, "group %lu began twice, in two lives of node %u", (unsigned long)group_id,
-                   n->id);
+        world_fail(w, "the first ballot of group %lu was used again after node %u restarted",
+                   (unsigned long)group_id, n->id);
     }
 }
 

@@ -1,6 +1,7 @@
-/* The last act of some seeds: all stores but one are lost for good, under load and while that one
- * lags; an operator orders it to go on (docs/internals/protocols/recover.md). It has to lead every
- * group that it holds, and what it said before of what may be missing has to be true. */
+/* The last phase of some seeds. All stores but one are lost permanently, under load and while the
+ * survivor lags, and an operator forces recovery on the survivor
+ * (docs/internals/protocols/recover.md). It must lead every group that it holds, and its report of
+ * what may be lost must be correct. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -12,12 +13,12 @@ enum {
     LAG_MS_MAX = 2000,
     STEP_MS = 50,
     STEPS_MAX = 1200,
-    SEEDS = 3, /* one of so many */
+    SEEDS = 3, /* one seed in this many has this phase */
 };
 
 #define NEVER_NS (86400u * (uint64_t)1000000000u)
 
-/* It holds the newest state of at least one group that serves. */
+/* Choose a node that has a replica of at least one active group. */
 static struct world_node *choose(struct world *w) {
     for (uint32_t tries = 0; tries < 4 * w->swarm.nodes; tries++) {
         struct world_node *n = &w->nodes[tc_prng_below(&w->streams.lost_quorum, w->swarm.nodes)];
@@ -41,10 +42,11 @@ static void lose_others(struct world *w, const struct world_node *keep) {
     sim_net_heal(&w->net);
     for (uint32_t i = 0; i < w->swarm.clients; i++)
         w->clients[i].idle = true;
-    world_run_ms(w, WORLD_GIVE_UP_NS / WORLD_MS_NS + 2000); /* what is asked for is given up */
+    world_run_ms(w,
+                 WORLD_GIVE_UP_NS / WORLD_MS_NS + 2000); /* let the requests in flight time out */
 }
 
-/* Who votes and is not this replica. */
+/* The voters other than this replica. */
 struct lost {
     uint32_t replica_ids[QUORUM_VOTERS_MAX];
     size_t count;
@@ -58,7 +60,7 @@ static struct lost lost_of(const Tercet__Pb__RecoverReply *reply, uint32_t repli
     return l;
 }
 
-/* One call. NULL: it answered with an error. */
+/* Send one Recover request. Returns NULL if it fails. */
 static Tercet__Pb__RecoverReply *call(struct world_node *n, uint64_t group_id, struct lost *lost,
                                       tc_err *ret_err) {
     Tercet__Pb__RecoverRequest req = TERCET__PB__RECOVER_REQUEST__INIT;
@@ -75,8 +77,9 @@ static Tercet__Pb__RecoverReply *call(struct world_node *n, uint64_t group_id, s
     return reply;
 }
 
-/* Nobody was told by then of anything that is not here. Clocks begin up to a second apart and
- * drift, and hybrid times with them: by so much the time may be wrong. */
+/* Check that no index above `kept` had been reported by the time that the response gives as
+ * complete. That time can be wrong by as much as the clocks, which start up to a second apart and
+ * drift. */
 static void check_complete(struct world *w, struct world_node *n,
                            const Tercet__Pb__RecoverReply *reply, uint64_t kept) {
     const struct world_group *g = &w->groups[world_group_of(w, reply->partition->group_id)];
@@ -88,15 +91,14 @@ static void check_complete(struct world *w, struct world_node *n,
         return;
     uint64_t told = world_oracle_reported(g, w->now_ns - ago_ns);
     if (told > kept)
-        world_fail(
-            w,
-            "recovery: group %lu is said to be complete until %lu ms ago, when %lu was told, "
-            "and ends at %lu",
-            (unsigned long)g->group_id, (unsigned long)(ago_ns / WORLD_MS_NS), (unsigned long)told,
-            (unsigned long)kept);
+        world_fail(w,
+                   "recovery: group %lu claims to be complete until %lu ms ago, when index %lu had "
+                   "been reported, but ends at %lu",
+                   (unsigned long)g->group_id, (unsigned long)(ago_ns / WORLD_MS_NS),
+                   (unsigned long)told, (unsigned long)kept);
 }
 
-/* What was told of the rest binds nobody any more. */
+/* Make the oracle forget the reported indexes that recovery has discarded. */
 static void forget_reported(struct world *w, uint64_t group_id, uint64_t kept) {
     struct world_group *g = &w->groups[world_group_of(w, group_id)];
     while (g->history.len > 0 && g->told > kept) {
@@ -117,8 +119,8 @@ static bool is_whole(struct world_node *n, uint64_t group_id) {
     return whole;
 }
 
-/* Look until the archive has answered, hold that against what was told, and give the order until
- * the group is led. */
+/* Poll until the store has heard from the archive, check its report, and then repeat the recovery
+ * request until the group has a leader. */
 static void recover_group(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r) {
     tc_err err = TC_OK;
     struct lost lost = {.count = 0};
@@ -133,7 +135,7 @@ static void recover_group(struct world *w, struct world_node *n, const Tercet__P
             return;
         }
         if (reply == NULL) {
-            world_fail(w, "recovery: group %lu is refused: %s",
+            world_fail(w, "recovery: the request for group %lu failed: %s",
                        (unsigned long)r->partition->group_id, tc_err_name(err));
             return;
         }
@@ -145,14 +147,14 @@ static void recover_group(struct world *w, struct world_node *n, const Tercet__P
             check_complete(w, n, reply, kept);
             forget_reported(w, reply->partition->group_id, kept);
             lost = lost_of(reply, r->replica_id);
-            done = lost.count == 0; /* it votes alone already */
+            done = lost.count == 0; /* it is already the only voter */
         }
         tercet__pb__recover_reply__free_unpacked(reply, NULL);
         if (done)
             return;
         world_run_ms(w, STEP_MS);
     }
-    world_fail(w, "recovery: group %lu is not led", (unsigned long)r->partition->group_id);
+    world_fail(w, "recovery: group %lu has no leader", (unsigned long)r->partition->group_id);
 }
 
 static void recover_all(struct world *w, struct world_node *n) {
@@ -164,7 +166,7 @@ static void recover_all(struct world *w, struct world_node *n) {
         tercet__pb__node_info_reply__free_unpacked(info, NULL);
 }
 
-/* Groups that the store led, and no longer leads because it has found rot in their only copy. */
+/* Count the groups that the store no longer leads because it found rot in their only copy. */
 static size_t count_rotted(struct world_node *n, const Tercet__Pb__NodeInfoReply *before) {
     Tercet__Pb__NodeInfoReply *now = n->rotten ? world_node_info(n) : NULL;
     size_t count = 0;
@@ -182,7 +184,7 @@ static size_t count_rotted(struct world_node *n, const Tercet__Pb__NodeInfoReply
     return count;
 }
 
-/* One of the lost comes back with its disk; nobody follows it. */
+/* Restart one of the lost nodes with its old disk. The survivor must keep all its leaderships. */
 static void come_back(struct world *w, struct world_node *keep) {
     struct world_node *n = &w->nodes[(keep->id + 1) % w->swarm.nodes];
     size_t led = 0, all = 0, before = 0;
@@ -192,7 +194,7 @@ static void come_back(struct world *w, struct world_node *keep) {
     Tercet__Pb__NodeInfoReply *info = world_node_info(keep);
     world_push(w, 0, EVENT_START, n->id, n->life, NULL);
     world_run_ms(w, 8000);
-    for (int i = 0; i < 5 && led < before && !w->failed; i++) { /* elections may be under way */
+    for (int i = 0; i < 5 && led < before && !w->failed; i++) { /* elections may be in progress */
         if (keep->store) {
             store_replica_counts(keep->store, &led, &all);
             led += count_rotted(keep, info);
@@ -202,8 +204,9 @@ static void come_back(struct world *w, struct world_node *keep) {
     }
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
     if (led < before)
-        world_fail(w, "recovery: %lu of %lu groups are led when a lost store is back",
-                   (unsigned long)led, (unsigned long)before);
+        world_fail(
+            w, "recovery: the survivor leads only %lu of %lu groups after a lost store returned",
+            (unsigned long)led, (unsigned long)before);
 }
 
 void world_lose_quorum(struct world *w) {
@@ -212,11 +215,11 @@ void world_lose_quorum(struct world *w) {
         keep = choose(w);
     if (keep == NULL)
         return;
-    world_trace(w, "---- all stores but %u are lost for good", keep->id);
+    world_trace(w, "---- all stores except %u are lost permanently", keep->id);
     lose_others(w, keep);
     if (keep->store == NULL || w->failed)
         return;
-    TC_PROBE("sim: all stores but one are given up");
+    TC_PROBE("sim: recovery is forced on the last store");
     recover_all(w, keep);
     if (!w->failed)
         come_back(w, keep);

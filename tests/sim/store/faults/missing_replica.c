@@ -37,7 +37,7 @@ void world_unmade_late(struct world *w) {
     if (n && n->store && n->paused_until_ns <= w->now_ns) {
         world_node_set_clock(n);
         tc_err err = store_create_replica(n->store, req);
-        TC_PROBE("sim: a replica is asked for long after its group was made");
+        TC_PROBE("sim: a replica is requested long after its group was created");
         world_trace(w, "%u  replica %u of group %lu, late: %s", n->id, req->replica_id,
                     (unsigned long)g->group_id, tc_err_name(err));
         world_node_pump(n);

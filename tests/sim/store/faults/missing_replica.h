@@ -1,7 +1,6 @@
-/* unmade: a group that begins without one of its replicas: the node was away when the group was
- * made, the others were enough, and whoever made it went on. The group has to become whole by
- * itself. Some of the time the node is told after all, much too late: what came in between must not
- * suffer. */
+/* A group starts without one of its replicas, because that node was unavailable when the group was
+ * created and the others were a quorum. The group must heal itself. In some seeds the node receives
+ * the create request much later, which must not damage anything. */
 #ifndef TC_SIM_STORE_MISSING_REPLICA_H
 #define TC_SIM_STORE_MISSING_REPLICA_H
 
@@ -13,11 +12,11 @@ struct world;
 
 struct world_unmade {
     uint32_t group;
-    uint32_t member;       /* index among the group's first members; its replica_id is one more */
-    struct tc_buf request; /* what its node was to be told; empty: all were made */
+    uint32_t member;       /* index among the group's initial members; replica_id is member + 1 */
+    struct tc_buf request; /* the create request that was withheld; empty: none */
 };
 
-/* Choose the replica that is not made, before groups are. */
+/* Choose the replica that is not created. Call before the groups are created. */
 void world_unmade_draw(struct world *w);
 bool world_unmade_is(const struct world *w, uint32_t group, uint32_t member);
 void world_unmade_late(struct world *w);

@@ -1,5 +1,5 @@
 /* Nodes A and B acknowledge writes, and B is then reverted to an earlier copy of its disk. The
- * oracle and the judge find any acknowledged write that is lost afterwards. */
+ * oracle and the checker detect any acknowledged write that is lost afterwards. */
 #include "sim/store/faults/rollback.h"
 
 #include "base/assert.h"
@@ -10,8 +10,8 @@
 
 enum evidence {
     EVIDENCE_QUORUM,  /* A and C keep running */
-    EVIDENCE_PEER,    /* only C has it, from before its own restart */
-    EVIDENCE_RELAYED, /* only C has it, from A */
+    EVIDENCE_PEER,    /* only C has the evidence, from before its own restart */
+    EVIDENCE_RELAYED, /* only C has the evidence, which it got from A */
     EVIDENCE_ARCHIVE, /* only the archive has it */
     EVIDENCE_LATE,    /* only A has it, and returns after B and C have elected leaders */
 };
@@ -47,7 +47,7 @@ void world_revert_adjust(struct world_swarm *swarm) {
                             .format_level = drawn.format_level,
                             .heals_per_node = 2};
     s.store.dead_ms = 2500;
-    s.store.lease_ms = 1000; /* time for the archive to answer before the first election */
+    s.store.lease_ms = 1000; /* time for the archive to respond before the first election */
     s.store.archive_required = true;
     *swarm = s;
 }
@@ -126,7 +126,7 @@ void world_revert_demand_none(struct world *w) {
             world_fail(w, "rollback: node %u has fenced replicas without a rollback", i);
 }
 
-/* The chain hashes at the ends of the node's logs. */
+/* Return the sum of the chain hashes at the ends of the node's logs. */
 static uint64_t log_ends(struct world *w, struct world_node *n) {
     uint64_t sum = 0;
     for (uint32_t g = 0; g < w->group_count; g++) {

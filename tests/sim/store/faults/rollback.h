@@ -1,28 +1,27 @@
-/* revert: a node is started from an old copy of its data directory, in five situations
- * (docs/internals/protocols/rollback.md). The scenario replaces the random faults in its own range
- * of seeds.
- */
+/* The rollback scenario: a node starts from an old copy of its data directory
+ * (docs/internals/protocols/rollback.md). The seed selects one of five cases, which differ in where
+ * the evidence of the rollback is. */
 #ifndef TC_SIM_STORE_ROLLBACK_H
 #define TC_SIM_STORE_ROLLBACK_H
 
 #include "sim/store/swarm.h"
 
 enum {
-    WORLD_REVERT_CASES = 5, /* so many consecutive seeds cover all situations */
+    WORLD_REVERT_CASES = 5, /* this many consecutive seeds cover all cases */
 };
 
 struct world;
 struct world_node;
 
-/* Three nodes that heal their groups, without random faults. */
+/* Reduce the swarm to three nodes that heal their groups, without random faults. */
 void world_revert_adjust(struct world_swarm *swarm);
 /* Run the scenario. Returns true if the cluster must now serve with every acknowledged write. */
 bool world_revert(struct world *w);
-/* A store that has forgotten an acknowledged batch must fence itself if a peer knows of that batch.
- * Seeds with rot replace no members, so its disk then counts as lost, like one that does not open.
- */
+/* Retire the node if bit rot made its store lose an acknowledged batch and the store has fenced
+ * itself. Seeds with rot replace no members, so the disk counts as lost, like one that cannot be
+ * opened. */
 void world_revert_give_up(struct world_node *n);
-/* Fail the run if a store has fenced a replica: nothing else in the simulator is a rollback. */
+/* Fail the run if a store has fenced a replica. Only the rollback scenario may cause that. */
 void world_revert_demand_none(struct world *w);
 
 #endif

@@ -1,11 +1,11 @@
-/* A group of which one storage replica is left, and that one far behind: the second died and was
- * replaced by a log replica, the third is heard but gets no entries (a link that passes small
- * messages only), the leader goes on, the log replica trims what is archived, and then the leader's
- * disk is lost. Nothing is lost with it: the log replica has the end of the log, the archive what
- * lies below, the one that is left the B-tree.
+/* Stages a sequence that random faults would hardly ever produce. One storage replica dies and is
+ * replaced by a log replica. A second one stays reachable but receives no entries, as over a link
+ * that passes only small messages. The leader continues, the log replica trims what is archived,
+ * and then the leader's disk is lost.
  *
- * Chance would hardly ever do all this in this order, for a log replica gets its B-tree at once: so
- * B-trees do not cross meanwhile, and the random faults wait. */
+ * No data is lost: the log replica has the end of the log, the archive has the entries before that,
+ * and the lagging replica has a B-tree. A log replica normally receives a B-tree immediately, so
+ * B-tree transfers are blocked meanwhile. Random faults are suspended too. */
 #include "sim/store/faults/strand.h"
 
 #include "base/assert.h"
@@ -15,11 +15,11 @@
 #include <stdlib.h>
 
 enum {
-    STAGE_WHOLE,    /* waits for all groups to be whole, then the second dies */
-    STAGE_REPLACED, /* ... for a log replica in its place, then the third gets no more */
-    STAGE_TRIMMED, /* ... for the log replica to trim above the third's end, then the leader dies */
+    STAGE_WHOLE,    /* wait until all groups are fully replicated, then kill a follower */
+    STAGE_REPLACED, /* wait until a log replica replaces it, then starve the other follower */
+    STAGE_TRIMMED,  /* wait until the log replica has trimmed past that one, then lose the leader */
     STAGE_OVER,
-    STAGE_MS_MAX = 60000, /* request ids keep entries in the log for 30 s */
+    STAGE_MS_MAX = 60000, /* request deduplication keeps entries in the log for 30 s */
     AGAIN_MS = 100,
 };
 
@@ -27,7 +27,7 @@ static uint64_t below(struct world *w, uint64_t bound) {
     return tc_prng_below(&w->streams.strand, bound);
 }
 
-/* This node's replica of the group; *ret_info is to be freed if it is found. */
+/* Return this node's replica of the group, or NULL. If it is found, the caller frees *ret_info. */
 static const Tercet__Pb__ReplicaInfo *replica_on(struct world *w, uint32_t node,
                                                  Tercet__Pb__NodeInfoReply **ret_info) {
     Tercet__Pb__NodeInfoReply *info = world_node_info(&w->nodes[node]);
@@ -47,11 +47,11 @@ static void drop(Tercet__Pb__NodeInfoReply *info) {
 }
 
 struct scene {
-    int leader; /* nodes; -1: none */
+    int leader; /* node number, like `log`; -1: none */
     int log;
     uint64_t log_base;
-    uint64_t last; /* of the one that is behind */
-    bool member;   /* it is one still, with a B-tree, and nobody is about to take its place */
+    uint64_t last; /* last index of the lagging replica */
+    bool member;   /* the lagging replica is still a storage replica and is not being replaced */
 };
 
 static bool names(const struct world *w, const Tercet__Pb__Partition *p, uint32_t node) {
@@ -65,9 +65,9 @@ static bool names(const struct world *w, const Tercet__Pb__Partition *p, uint32_
     return false;
 }
 
-/* Only a leader knows. Once the replacement is in the log, the leader has the only B-tree of the
- * next configuration, and losing its disk is more than a group can survive. A committed change
- * shows in the partition only when it is applied. */
+/* Only a leader knows this. Once the replacement is in the log, the leader has the only B-tree of
+ * the next configuration, and the group cannot survive losing its disk. A committed change appears
+ * in the partition only when it is applied. */
 static bool is_being_replaced(const Tercet__Pb__ReplicaInfo *r) {
     if (r->applied < r->commit)
         return true;
@@ -141,7 +141,8 @@ static void starve(struct world *w) {
     struct scene s = look(w);
     if (s.leader < 0 || s.log < 0 || (uint32_t)s.leader == w->strand.behind)
         return;
-    world_trace(w, "strand: %d is a log replica, %u gets no more", s.log, w->strand.behind);
+    world_trace(w, "strand: %d is a log replica, %u receives no more entries", s.log,
+                w->strand.behind);
     enter(w, STAGE_TRIMMED);
 }
 
@@ -149,7 +150,7 @@ static void lose_leader(struct world *w) {
     struct scene s = look(w);
     if (s.leader < 0 || s.log < 0 || s.log_base <= s.last || s.last == 0 || !s.member ||
         (uint32_t)s.leader == w->strand.behind)
-        return; /* perhaps it was replaced too: then this is given up in the end */
+        return; /* the lagging replica may have been replaced; the stage then times out */
     struct world_node *n = &w->nodes[s.leader];
     TC_PROBE("sim: the last storage replica of a group is behind its log replica's base");
     world_trace(w, "strand: %d begins at %lu, %u ends at %lu, the disk of %d is lost", s.log,
@@ -164,14 +165,14 @@ static void lose_leader(struct world *w) {
 
 void world_strand_end(struct world *w) {
     struct world_node *dead = &w->nodes[w->strand.dead];
-    if (w->strand.no_copies && dead->store == NULL) /* it comes back sooner than was said */
+    if (w->strand.no_copies && dead->store == NULL) /* restart it earlier than scheduled */
         world_push(w, (5000 + below(w, 9000)) * WORLD_MS_NS, EVENT_START, dead->id, dead->life,
                    NULL);
     w->strand.no_copies = false;
     w->strand.stage = STAGE_OVER;
 }
 
-/* A B-tree that travels. */
+/* Return true if the chunk is part of a B-tree transfer. */
 static bool is_tree(const struct store_effect *e) {
     Tercet__Pb__SnapshotChunk *c =
         tercet__pb__snapshot_chunk__unpack(NULL, e->payload.len, e->payload.data);

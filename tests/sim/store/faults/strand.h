@@ -1,5 +1,5 @@
-/* strand: a group whose last storage replica lags below what its log replica has trimmed, and which
- * the archive gives its entries back. */
+/* Strands a group: its last storage replica lags behind what its log replica has trimmed, so it
+ * must fetch the missing entries from the archive. */
 #ifndef TC_SIM_STORE_STRAND_H
 #define TC_SIM_STORE_STRAND_H
 
@@ -8,18 +8,18 @@
 struct world;
 
 struct world_strand {
-    uint32_t stage; /* 0: not begun */
+    uint32_t stage; /* 0: not started */
     uint32_t group;
     uint32_t dead;     /* node that stays down */
-    uint32_t behind;   /* node that gets no entries */
-    uint64_t until_ns; /* then the stage is given up */
-    bool no_copies;    /* B-trees do not cross */
+    uint32_t behind;   /* node that receives no entries */
+    uint64_t until_ns; /* deadline of the current stage */
+    bool no_copies;    /* B-tree transfers are blocked */
 };
 
 void world_strand_next(struct world *w);
-/* Everything heals: what is still held back is let go. */
+/* End the staged fault: unblock all messages and restart the dead node. */
 void world_strand_end(struct world *w);
-/* This message does not cross now. */
+/* Return true if the staged fault drops this message. */
 bool world_strand_stops(const struct world *w, const struct store_effect *e, uint32_t to);
 
 #endif

@@ -33,8 +33,8 @@ static void move(struct world_node *n) {
         to = (uint32_t)tc_prng_between(&n->w->streams.addresses, 1, 2 * n->w->swarm.nodes);
     while (where->holders[to] != 0 && n->w->nodes[where->holders[to] - 1].store != NULL);
     if (where->holders[to] != 0 && where->holders[to] != n->id + 1) {
-        TC_PROBE("sim: a store begins where another one was");
-        n->w->nodes[where->holders[to] - 1].moves = true; /* it has to go elsewhere */
+        TC_PROBE("sim: a store starts at another store's former address");
+        n->w->nodes[where->holders[to] - 1].moves = true; /* that node needs a new address */
     }
     if (where->holders[n->at] == n->id + 1)
         where->holders[n->at] = 0;
@@ -79,7 +79,7 @@ void world_where_end(struct world *w) {
     uint32_t first = (uint32_t)tc_prng_below(&w->streams.addresses, w->swarm.nodes);
     if (count == 3)
         count = w->swarm.nodes;
-    world_trace(w, "---- %u nodes begin again elsewhere", count);
+    world_trace(w, "---- %u nodes restart at new addresses", count);
     for (uint32_t i = 0; i < count; i++) {
         struct world_node *n = &w->nodes[(first + i) % w->swarm.nodes];
         n->moves = true;

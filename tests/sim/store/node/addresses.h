@@ -1,6 +1,6 @@
-/* where: nodes come back at other addresses, one or all at once, also at one that was another
- * node's. A message to an address reaches who answers there now, or nobody. One address never
- * changes: that of a memds, where stores ask for each other. */
+/* Nodes restart at other addresses, one at a time or all together, and may take an address that
+ * belonged to another node. A message reaches the node that currently has the address, if any. Only
+ * the address of the memds, where stores look each other up, never changes. */
 #ifndef TC_SIM_STORE_ADDRESSES_H
 #define TC_SIM_STORE_ADDRESSES_H
 
@@ -16,25 +16,25 @@ enum {
 };
 
 struct world_where {
-    uint32_t holders[WORLD_ADDRS_MAX]; /* node + 1; 0: nobody answers there */
+    uint32_t holders[WORLD_ADDRS_MAX]; /* by address: node + 1, or 0 if the address is unused */
     struct addrbook memds;
     uint64_t move_count;
 };
 
-extern const char *const world_seeds[1]; /* of every store */
+extern const char *const world_seeds[1]; /* the seed addresses of every store */
 
 void world_where_init(struct world *w);
 void world_where_deinit(struct world *w);
-/* Of this node now, as text. */
+/* Format the node's current address. */
 void world_where_addr(const struct world_node *n, char ret_addr[WORLD_ADDR_BYTES]);
-/* Its process begins: at another address than before, perhaps. */
+/* Call when the node's process starts. It may be given a new address. */
 void world_where_start(struct world_node *n);
-/* Who answers there; UINT32_MAX: nobody. */
+/* Return the node at this address, or UINT32_MAX if there is none. */
 uint32_t world_where_find(const struct world *w, const char *addr);
 bool world_where_is_memds(const char *addr);
-/* The node of that member, wherever it is. */
+/* Return the node of this member, whatever its current address. */
 uint32_t world_where_member(const Tercet__Pb__Member *m);
-/* One, two or all nodes begin again elsewhere: clients must be served all the same. */
+/* Restart one, two or all nodes at new addresses. Clients must still be served afterwards. */
 void world_where_end(struct world *w);
 
 #endif

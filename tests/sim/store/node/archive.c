@@ -1,5 +1,5 @@
-/* The archiver and its object store, as far as storage nodes can tell: it keeps every group's log
- * without a hole and compares whatever it is shown with what it has. */
+/* The archiver and its object store, as seen by storage nodes. It keeps every group's log without
+ * gaps and compares each offer with what it already has. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -44,7 +44,7 @@ void world_archive_offers(struct world_node *n) {
     tc_buf_deinit(&out);
 }
 
-/* ---- what it keeps */
+/* ---- storing offered entries */
 
 static uint64_t chain_at(const struct world_archive *a, uint64_t index) {
     return index == a->base ? a->base_chain : a->entries[index - 1 - a->base].chain;
@@ -73,19 +73,20 @@ static void take_entry(struct world *w, const Tercet__Pb__SegmentOffer *o, struc
     else if (e->index == a->count + 1)
         keep(w, a, e);
     else if (e->index > a->base && e->index <= a->count && chain_at(a, e->index) != e->chain)
-        world_fail(w, "I1: %s committed another entry at %lu of group %lu than the archive has",
+        world_fail(w, "I1: %s committed an entry at %lu of group %lu that differs from the archive",
                    o->node, (unsigned long)e->index, (unsigned long)o->group_id);
 }
 
-/* Chain hashes at both ends, for what the archive has of it. */
+/* Compare the chain hashes at both ends of the offer, where the archive has those entries. */
 static void compare(struct world *w, const Tercet__Pb__SegmentOffer *o,
                     const struct world_archive *a) {
     bool differs = o->first <= a->base ||
                    (o->first - 1 <= a->count && chain_at(a, o->first - 1) != o->chain_before) ||
                    (o->last <= a->count && chain_at(a, o->last) != o->chain_after);
     if (differs)
-        world_fail(w, "I9: %s has another log of group %lu in [%lu, %lu] than the archive", o->node,
-                   (unsigned long)o->group_id, (unsigned long)o->first, (unsigned long)o->last);
+        world_fail(w, "I9: the log of %s for group %lu differs from the archive in [%lu, %lu]",
+                   o->node, (unsigned long)o->group_id, (unsigned long)o->first,
+                   (unsigned long)o->last);
 }
 
 static void post(struct world *w, uint32_t node, const struct world_parcel *offer,
@@ -114,18 +115,18 @@ static void answer(struct world *w, uint32_t node, const struct world_parcel *of
     post(w, node, offer, &reply);
 }
 
-/* ---- entries that a replica asks for */
+/* ---- returning entries to a replica */
 
 enum {
     PAGE_MAX = 40,
 };
 
-/* Until all is calm some pages are wrong, each in its own way: nobody may take them. */
+/* Corrupt one entry of a page, in one of four ways. The store must reject the page. */
 static void spoil(struct world *w, Tercet__Pb__LogEntry *e, uint64_t count) {
     Tercet__Pb__LogEntry *bad = &e[tc_prng_below(&w->streams.archive, count)];
     switch (tc_prng_below(&w->streams.archive, 4)) {
     case 0:
-        bad->chain ^= 1; /* of another history */
+        bad->chain ^= 1; /* an entry of a different history */
         break;
     case 1:
         bad->body_crc++;
@@ -143,7 +144,7 @@ static void give_back(struct world *w, uint32_t node, const struct world_parcel 
     Tercet__Pb__SegmentReply reply = TERCET__PB__SEGMENT_REPLY__INIT;
     Tercet__Pb__LogEntry page[PAGE_MAX], *pointers[PAGE_MAX];
     uint64_t most = tc_prng_between(&w->streams.archive, 1, PAGE_MAX);
-    char none[] = "nothing is archived there";
+    char none[] = "no entries are archived at that index";
     for (uint64_t i = o->read_first;
          reply.n_entries < most && i > a->base && i <= a->count && i <= o->read_last; i++) {
         const struct world_entry *e = &a->entries[i - 1 - a->base];
@@ -169,12 +170,13 @@ static void give_back(struct world *w, uint32_t node, const struct world_parcel 
     post(w, node, offer, &reply);
 }
 
-/* The parent's log has this place, as far as the archive has it. */
+/* Return false if the parent's archived log has a different chain hash at index. */
 static bool continues(const struct world_archive *parent, uint64_t index, uint64_t chain) {
     return index < parent->base || index > parent->count || chain_at(parent, index) == chain;
 }
 
-/* A child begins where its parents were sealed, in the very logs that the archive has of them. */
+/* Start a child's log. It must continue the archived logs of its parents from where they were
+ * sealed. */
 static void begin_child(struct world *w, uint32_t group, const Tercet__Pb__SegmentOffer *o) {
     struct world_archive *a = &w->archives[group];
     const struct world_group *g = &w->groups[group];
@@ -185,8 +187,7 @@ static void begin_child(struct world *w, uint32_t group, const Tercet__Pb__Segme
                    (unsigned long)o->group_id, (unsigned long)o->parent_group_id,
                    (unsigned long)o->right_group_id);
     else if (a->base != 0 && (a->base != o->base_index || a->base_chain != o->base_chain))
-        world_fail(w, "archive: group %lu begins elsewhere than before",
-                   (unsigned long)o->group_id);
+        world_fail(w, "archive: the base of group %lu has changed", (unsigned long)o->group_id);
     else if (!continues(&w->archives[g->parent], merged ? o->parent_index : o->base_index,
                         o->parent_chain) ||
              (merged && !continues(&w->archives[g->right], o->right_index, o->right_chain)))
@@ -205,10 +206,12 @@ void world_archive_take(struct world *w, uint32_t node, struct world_parcel *off
     TC_ASSERT(o != NULL && o->group_id == offer->group_id);
     if (o->parent_group_id)
         begin_child(w, world_group_of(w, offer->group_id), o);
-    /* An archiver refuses to go on when a replica knows more than it has. */
+    /* A real archiver stops if a replica believes that more is archived than actually is. */
     if (o->known_archived > a->count)
-        world_fail(w, "archive: %s calls %lu of group %lu archived, and %lu is", o->node,
-                   (unsigned long)o->known_archived, (unsigned long)o->group_id,
+        world_fail(w,
+                   "archive: %s believes that index %lu of group %lu is archived, but the archive "
+                   "ends at %lu",
+                   o->node, (unsigned long)o->known_archived, (unsigned long)o->group_id,
                    (unsigned long)a->count);
     uint64_t before = a->count;
     for (size_t i = 0; i < o->n_entries; i++)
@@ -223,7 +226,7 @@ void world_archive_take(struct world *w, uint32_t node, struct world_parcel *off
     else if (reachable(w))
         answer(w, node, offer, a);
     else
-        lose(w, node, offer->life, offer->group_id); /* stored, and the answer never arrives */
+        lose(w, node, offer->life, offer->group_id); /* stored, but the response is lost */
     tercet__pb__segment_offer__free_unpacked(o, NULL);
     world_parcel_free(offer);
 }

@@ -1,4 +1,4 @@
-/* Unary calls between nodes: each has one answer, or its deadline passes. */
+/* Unary calls between nodes. Each call gets one response or times out. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -16,7 +16,7 @@ static struct world_parcel *answer_new(const struct world_parcel *call, uint32_t
     return p;
 }
 
-/* A memds answers within a while, or is away. */
+/* The memds responds within 20 ms, sometimes with TC_EUNAVAILABLE. */
 static void ask_memds(struct world_node *n, const struct store_effect *e) {
     struct world *w = n->w;
     struct world_parcel sent = {.token = e->token, .life = n->life};
@@ -62,7 +62,7 @@ static void send_answer(struct world_node *n, uint32_t to, struct world_parcel *
         world_push(w, delays[0], EVENT_PARCEL, to, 0, answer);
 }
 
-/* ---- at the node that is called */
+/* ---- the receiving node */
 
 static tc_err create(struct world_node *n, const struct world_parcel *p) {
     Tercet__Pb__CreateReplicaRequest *m =
@@ -118,7 +118,7 @@ static tc_err prepare_split(struct world_node *n, const struct world_parcel *p,
     return err;
 }
 
-/* The answer comes as an effect, perhaps after a call to a third node. */
+/* The response comes later as an effect, possibly after a call to a third node. */
 static void ask_alive(struct world_node *n, const struct world_parcel *p) {
     struct world *w = n->w;
     Tercet__Pb__ReplicaAliveRequest *m =
@@ -126,7 +126,7 @@ static void ask_alive(struct world_node *n, const struct world_parcel *p) {
     TC_ASSERT(m != NULL);
     uint64_t token = CALL_TOKEN | ++w->call_count;
     struct world_parcel *answer = answer_new(p, n->id, TC_OK);
-    answer->group_id = p->from; /* to whom */
+    answer->group_id = p->from; /* this field holds the calling node */
     (void)tc_map_put(&w->calls, tc_map_u64_key(&token), answer);
     store_replica_alive(n->store, token, m);
     tercet__pb__replica_alive_request__free_unpacked(m, NULL);

@@ -1,4 +1,4 @@
-/* A packed message arrives at a node: unpacked, and given to its store. */
+/* Unpacks a message that arrives at a node and passes it to the store. */
 #include "sim/store/node/messages.h"
 
 #include "base/assert.h"

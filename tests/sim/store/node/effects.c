@@ -1,4 +1,4 @@
-/* What a store wants done: messages to other nodes, calls, and answers to whoever asked. */
+/* Performs the effects of a store: messages to other nodes, calls and responses. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -45,7 +45,7 @@ static void keep_mark(struct world *w, const struct store_effect *e) {
         tercet__pb__scrub_mark_reply__free_unpacked(m, NULL);
 }
 
-/* The index that a client's answer tells, as soon as it is on its way. */
+/* Report the index of a response to the oracle as soon as the response is sent. */
 static void note_answer(struct world *w, const struct store_effect *e) {
     const struct world_op *op = w->ops[e->token / 64 - 1];
     uint64_t index = 0;
@@ -67,7 +67,7 @@ static void note_answer(struct world *w, const struct store_effect *e) {
 
 static void send_answer(struct world_node *n, struct store_effect *e) {
     struct world *w = n->w;
-    if (e->token >> 63) { /* asked by the checker itself */
+    if (e->token >> 63) { /* a scrub marker that the simulator requested */
         keep_mark(w, e);
         return;
     }

@@ -46,6 +46,6 @@ void world_old_beat(const struct world_node *from, const struct world_node *to,
 bool world_old_reads(const struct world_node *n, const Tercet__Pb__PaxosMessage *m) {
     if (m->n_packed == 0 || !world_is_old(n))
         return true;
-    TC_PROBE("sim: joined messages came to a node of the version before");
+    TC_PROBE("sim: packed messages reach a node of the previous version");
     return false;
 }

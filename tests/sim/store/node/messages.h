@@ -1,5 +1,5 @@
-/* said: what a store says about its groups, whichever way it is packed, and which nodes run the
- * version before, that knows no joined messages (PaxosMessage.packed). */
+/* Decodes the Paxos messages that a store sends, packed or not, and simulates nodes of the previous
+ * version, which do not understand packed messages (PaxosMessage.packed). */
 #ifndef TC_SIM_STORE_MESSAGES_H
 #define TC_SIM_STORE_MESSAGES_H
 
@@ -11,12 +11,14 @@ struct world_said {
     uint32_t type; /* enum paxos_msg_type */
     size_t entry_count;
 };
-/* The messages of a STORE_SEND, in order; the caller frees them. */
+/* Decode the messages of a STORE_SEND effect, in order, and return their count. The caller frees
+ * the array. */
 size_t world_said(const struct store_effect *e, struct world_said **ret_said);
 
-/* This life of the node is of the version before. */
+/* Return true if the node runs the previous version until its next restart. */
 bool world_is_old(const struct world_node *n);
-/* What such a node says and hears of itself; false: it can make nothing of this message. */
+/* world_old_beat() clears the capabilities in a heartbeat to or from such a node. world_old_reads()
+ * returns false if the node cannot decode the message. */
 void world_old_beat(const struct world_node *from, const struct world_node *to,
                     Tercet__Pb__NodeBeat *beat);
 bool world_old_reads(const struct world_node *n, const Tercet__Pb__PaxosMessage *m);

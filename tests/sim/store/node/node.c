@@ -1,5 +1,5 @@
-/* The shell around one store: its process begins and ends, and events come to it. effects.c lets
- * its answers out, work.c carries out its batches and jobs. */
+/* The simulated shell of one store: starts and stops its process and delivers events to it.
+ * effects.c performs the store's effects, and work.c runs its batches and jobs. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 enum {
-    TICK_MAX_NS = 10000000, /* the store wants a tick at least this often */
+    TICK_MAX_NS = 10000000, /* the store needs a tick at least this often */
     TICK_MIN_NS = 100000,
 };
 
@@ -57,13 +57,13 @@ static void start_later(struct world_node *n, uint64_t delay_ns) {
     world_push(n->w, delay_ns, EVENT_START, n->id, n->life, NULL);
 }
 
-/* A store may give its disk up only when bits were flipped on it. */
+/* A store may report a corrupt disk only if bits were flipped on it. */
 static void open_failed(struct world_node *n, tc_err err, const struct tc_buf *diag) {
     struct world *w = n->w;
     world_trace(w, "%u  store_open: %s %.*s", n->id, tc_err_name(err), (int)diag->len,
                 (const char *)diag->data);
     if (err == TC_ECORRUPT && n->rotten) {
-        TC_PROBE("sim: a rotten disk is given up");
+        TC_PROBE("sim: a corrupt disk is abandoned");
         n->lost = true;
         w->lost_count++;
         return;
@@ -88,7 +88,8 @@ static void learn_uuid(struct world_node *n) {
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
 }
 
-/* A directory without nodes, older than all that reshape.c sends. A failing disk may refuse it. */
+/* Send a directory that has no nodes and is older than any that reshape.c sends. Saving it may fail
+ * on a failing disk. */
 static void set_format_level(struct world_node *n) {
     Tercet__Pb__Directory d = TERCET__PB__DIRECTORY__INIT;
     d.format_level = n->w->swarm.format_level;
@@ -114,7 +115,7 @@ void world_node_start(struct world_node *n) {
         n->env.trace = (struct tc_trace){.line = node_line, .user = n};
     world_node_set_clock(n);
     if (!w->calm && n->life > 1 && tc_prng_chance(&n->streams.crashes, 1, 12)) {
-        n->failing = n->doubted = true; /* power goes again during recovery or soon after */
+        n->failing = n->doubted = true; /* power fails again during or soon after recovery */
         sim_fs_crash_after(n->fs, tc_prng_below(&n->streams.crashes, 12));
     }
     struct tc_buf diag = {0};
@@ -142,7 +143,7 @@ static void add_counters(struct world_node *n) {
     n->w->heal_count += c->heals_done;
     n->w->restored_count += c->restored;
     if (c->time_regressions)
-        world_fail(n->w, "node %u applied an entry whose time does not rise", n->id);
+        world_fail(n->w, "node %u applied an entry whose time does not increase", n->id);
     if (c->damage_found && !n->rotten && !n->doubted)
         world_fail(n->w, "node %u found damage where nothing was damaged", n->id);
 }
@@ -170,7 +171,7 @@ void world_node_stop(struct world_node *n, bool power, uint64_t delay_ns) {
     start_later(n, delay_ns);
 }
 
-/* The store said that it cannot go on. */
+/* Stop a node whose store has reported a fatal error. */
 static void process_ends(struct world_node *n) {
     if (!n->failing && !n->rotten && !n->disk.filled)
         world_fail(n->w, "node %u stopped itself with a healthy disk", n->id);
@@ -184,7 +185,7 @@ void world_node_pump(struct world_node *n) {
         return;
     store_end_round(n->store);
     world_effects_take(n);
-    store_end_round(n->store); /* what failed at once is an input */
+    store_end_round(n->store); /* an effect that failed immediately is a new input */
     world_work_take(n);
     world_effects_take(n);
     uint64_t group_id = 0;

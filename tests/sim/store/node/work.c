@@ -1,5 +1,5 @@
-/* Log batches and worker jobs: taken from the store, carried out on its disk, and reported later.
- */
+/* Takes log batches and worker jobs from the store, runs them on its disk and reports completion
+ * later. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -8,12 +8,12 @@ static uint64_t slowed(const struct world_node *n, uint64_t delay_ns) {
     if (n->w->now_ns >= n->slow_until_ns)
         return delay_ns;
     if (delay_ns % 16 == 0)
-        return delay_ns + 2500 * (uint64_t)WORLD_MS_NS; /* stands still for more than a lease */
+        return delay_ns + 2500 * (uint64_t)WORLD_MS_NS; /* a stall longer than a lease */
     return delay_ns * 40 + 20 * WORLD_MS_NS;
 }
 
-/* Some batches are written when taken and reported later, some written late: a crash between finds
- * the disk in either state. */
+/* Some batches are written immediately and others just before completion is reported, so a crash in
+ * between can find the disk in either state. */
 static void take_batch(struct world_node *n) {
     struct world *w = n->w;
     if (n->batch || (n->batch = store_batch_take(n->store)) == NULL)
@@ -46,7 +46,7 @@ void world_work_batch_done(struct world_node *n) {
     if (!n->batch_written)
         n->batch_err = store_batch_write(b);
     n->batch = NULL;
-    TC_IGNORE(store_batch_done(n->store, b, n->batch_err)); /* store_failed says it again */
+    TC_IGNORE(store_batch_done(n->store, b, n->batch_err)); /* store_failed() reports the error */
 }
 
 void world_work_job_done(struct world_node *n) {
@@ -57,7 +57,6 @@ void world_work_job_done(struct world_node *n) {
     store_job_done(n->store, j);
 }
 
-/* What is under way when the process ends is carried out in part: the disk stops at some write. */
 void world_work_end(struct world_node *n) {
     struct world *w = n->w;
     if (!w->calm && tc_prng_chance(&n->streams.crashes, 1, 2))
@@ -65,10 +64,11 @@ void world_work_end(struct world_node *n) {
     bool reaches_disk = tc_prng_chance(&n->streams.crashes, 1, 2);
     if (n->batch) {
         if (!n->batch_written && reaches_disk)
-            TC_IGNORE(store_batch_write(n->batch)); /* nobody hears of it */
-        /* A dead process marks no disk as failing. Only where a store that is marked twice, and
-         * takes no replica for a day, leaves no other; elsewhere it makes for more failing disks.
-         */
+            TC_IGNORE(store_batch_write(n->batch)); /* the store never sees the result */
+        /* A dead process cannot mark its disk as failing, so block that write. This is done only in
+         * seeds with a missing replica, where no other store could replace one that is marked twice
+         * and accepts no replica for a day. In other seeds the extra marks exercise failing
+         * disks. */
         if (w->swarm.unmade)
             sim_fs_crash_after(n->fs, 0);
         TC_IGNORE(store_batch_done(n->store, n->batch, TC_EIO));

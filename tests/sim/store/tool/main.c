@@ -1,6 +1,5 @@
-/* tercet-sim-store: runs seeds of the whole-node simulator, and replays one.
- *
- * Exit 0: every seed held. A failing seed is run a second time to print the end of its trace. */
+/* tercet-sim-store: runs seeds of the store simulator, or replays one. Exits with 0 if all seeds
+ * pass. A failing seed is run a second time to print the end of its trace. */
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "sim/store/scenario.h"
@@ -32,7 +31,7 @@ struct options {
     uint64_t stride;
     bool trace;
     bool probes;
-    bool one_failure; /* is enough: a mutant is caught */
+    bool one_failure; /* stop at the first failure, which means the mutant is caught */
 };
 
 struct totals {
@@ -69,7 +68,7 @@ static void print_tail(const struct tail *t) {
         printf("    %s\n", t->lines[i % TAIL_LINES]);
 }
 
-/* An assertion of the code under test: name the seed before the process ends. */
+/* Print the seed before a failed assertion ends the process. */
 static void on_abort(int signal_number) {
     (void)signal_number;
     if (abort_tail)
@@ -128,24 +127,25 @@ static void run_seed(uint64_t seed, const struct options *o, struct totals *t) {
         report_failure(seed, &r, &tail);
 }
 
-/* What many hundred seeds reach; one that none of them meets is a hole in the workload. */
+/* Probes that several hundred seeds must reach. A probe that none reaches shows a gap in the
+ * workload. */
 static const char *const demanded[] = {
-    "sim: a disk was lost where groups split or merge",
+    "sim: a disk is lost in a run with splits or merges",
     "sim: a disk is lost between a seal and its merge",
     "sim: a replica moves so that two groups can merge",
-    "sim: the members of several groups change at once",
+    "sim: the members of several groups change concurrently",
     "sim: a disk gets full",
-    "sim: a write came to a store whose disk is full",
-    "sim: a store that took no writes takes them again",
-    "sim: a store asks to be emptied because its disk is slow",
-    "sim: a replica moves away from a store that asks to be emptied",
-    "sim: a store that asked to be emptied does so no more",
+    "sim: a write reaches a store whose disk is full",
+    "sim: a store accepts writes again",
+    "sim: a store asks to be drained because its disk is slow",
+    "sim: a replica moves away from a store that asks to be drained",
+    "sim: a store no longer asks to be drained",
     "store: an entry that found no room on the disk is applied again",
 };
 
 enum {
     DEMANDED_COUNT = sizeof demanded / sizeof demanded[0],
-    DEMANDED_SEEDS = 500, /* fewer may miss one */
+    DEMANDED_SEEDS = 500, /* fewer seeds may miss a probe */
 };
 
 static void print_probe(void *user, const struct tc_probe *p) {
@@ -155,7 +155,7 @@ static void print_probe(void *user, const struct tc_probe *p) {
         reached[i] = reached[i] || (p->count && strcmp(demanded[i], p->name) == 0);
 }
 
-/* False: a demanded one was not reached. */
+/* Print all probes. Returns false if a required one was not reached. */
 static bool report_probes(uint64_t seeds) {
     bool reached[DEMANDED_COUNT] = {false}, all = true;
     tc_probe_each(print_probe, reached);
@@ -179,9 +179,9 @@ static void summarize(const struct totals *t, double real_s) {
         "store: %" PRIu64 " seeds, %.0f s simulated in %.1f s (x%.0f), %" PRIu64 " failures; "
         "%" PRIu64 " operations (%" PRIu64 " acknowledged, %" PRIu64 " unknown), %" PRIu64
         " faults, %" PRIu64 " restarts, %" PRIu64 " snapshots, %" PRIu64 " damaged, %" PRIu64
-        " disks given up, %" PRIu64 " entries trimmed, %" PRIu64 " disks lost, %" PRIu64
+        " disks abandoned, %" PRIu64 " entries trimmed, %" PRIu64 " disks lost, %" PRIu64
         " moves, %" PRIu64 " log replicas joined, %" PRIu64 " healed, %" PRIu64 " splits, %" PRIu64
-        " merges, %" PRIu64 " entries restored, %" PRIu64 " indexes that took %" PRIu64 " rows\n",
+        " merges, %" PRIu64 " entries restored, %" PRIu64 " indexes with %" PRIu64 " rows\n",
         t->seeds, sim_s, real_s, sim_s / (real_s > 0 ? real_s : 1), t->failures, t->ops, t->acked,
         t->unknown, t->faults, t->restarts, t->snapshots, t->damage, t->lost, t->trimmed, t->wiped,
         t->moves, t->joins, t->heals, t->splits, t->merges, t->restored, t->indexes, t->rows);
@@ -208,7 +208,7 @@ static void set_mutant(const char *name) {
 #ifdef TC_MUTANTS
     tc_mutant = name;
 #else
-    fprintf(stderr, "tercet-sim-store is built without mutant %s; use tercet-sim-store_mutant\n",
+    fprintf(stderr, "tercet-sim-store cannot enable mutant %s; use tercet-sim-store_mutant\n",
             name);
     exit(2);
 #endif

@@ -1,5 +1,6 @@
-/* Clients with a router's habits: one request at a time, repeated under the same id until it is
- * answered for good or its time is over, at the leader that the last answer named. */
+/* Clients that behave like a router. Each has one request in flight and retries it with the same
+ * request ID, at the leader that the last response named, until it gets a final response or times
+ * out. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -22,7 +23,7 @@ static bool is_strong(enum world_kind kind) {
     return kind != OP_GET_EVENTUAL && kind != OP_RANGE_EVENTUAL;
 }
 
-/* ---- beginning */
+/* ---- starting an operation */
 
 static enum world_kind draw_kind(struct tc_prng *prng, uint32_t key) {
     static const enum world_kind mix[] = {
@@ -73,7 +74,7 @@ static void begin(struct world *w, struct world_client *c) {
                 world_op_name(op->kind), op->group, op->key, (unsigned long)op->floor);
 }
 
-/* ---- ending */
+/* ---- finishing an operation */
 
 static void finish(struct world *w, struct world_client *c, tc_err err) {
     struct world_op *op = c->op;
@@ -114,7 +115,7 @@ static void attempt(struct world *w, struct world_client *c) {
     uint64_t token = op->id * 64 + op->attempts++;
     bool range = op->kind == OP_RANGE || op->kind == OP_RANGE_EVENTUAL;
     pick_node(w, c);
-    if (w->swarm.epochs_change) { /* with the epoch known by now */
+    if (w->swarm.epochs_change) { /* rebuild it with the newest known epoch */
         tc_buf_clear(&op->request);
         world_request_build(w, op);
     }
@@ -154,7 +155,7 @@ void world_client_wake(struct world *w, uint32_t client, uint64_t wake) {
     attempt(w, c);
 }
 
-/* ---- answers */
+/* ---- responses */
 
 static uint32_t leader_of(const Tercet__Pb__Partition *p) {
     for (size_t i = 0; i < p->n_members; i++)
@@ -163,7 +164,7 @@ static uint32_t leader_of(const Tercet__Pb__Partition *p) {
     return UINT32_MAX;
 }
 
-/* The line goes on in another group: ask that one from now on. */
+/* Send further attempts to `part`, which has taken over the key after a split or merge. */
 static void ask_part(struct world *w, struct world_client *c, uint32_t part) {
     if (part == c->op->part)
         return;
@@ -208,7 +209,8 @@ static void read_item(struct world *w, struct world_client *c, const struct worl
     op->seen[0] = world_item_read(g, op->key, tc_slice(item.data, item.len));
     op->seen_count = 1;
     if (m->found != (op->seen[0].stamp != 0))
-        world_fail(w, "op %lu: found %d does not fit the item", (unsigned long)op->id, m->found);
+        world_fail(w, "op %lu: found=%d contradicts the returned item", (unsigned long)op->id,
+                   m->found);
     remember(c, op->group, &op->seen[0]);
 }
 
@@ -220,18 +222,19 @@ static void read_items(struct world *w, struct world_op *op, const Tercet__Pb__R
         struct tc_slice item = tc_reader_lenbytes(&r);
         uint32_t key = world_key_of_item(w, g, item);
         if (!tc_reader_ok(&r) || key == WORLD_KEYS_MAX) {
-            world_fail(w, "op %lu: a range holds what nobody put", (unsigned long)op->id);
+            world_fail(w, "op %lu: a range read returned an item that no client wrote",
+                       (unsigned long)op->id);
             return;
         }
         op->seen[op->seen_count++] = world_item_read(g, key, item);
     }
     if (op->seen_count != m->count)
-        world_fail(w, "op %lu: count %u of %u items", (unsigned long)op->id, m->count,
-                   op->seen_count);
+        world_fail(w, "op %lu: the response has count %u but %u items", (unsigned long)op->id,
+                   m->count, op->seen_count);
 }
 
-/* A strong answer is never older than what anybody was told before it was asked for; any other by
- * more than a second and what clocks may be wrong. */
+/* A strong response must not be older than any response sent before the request started. An
+ * eventually consistent one may be older by at most stale_max_ns. */
 static void check_floor(struct world *w, const struct world_op *op, tc_err err) {
     bool is_write = world_op_is_write(op->kind);
     uint64_t lag_ns = w->swarm.stale_max_ns;
@@ -242,24 +245,26 @@ static void check_floor(struct world *w, const struct world_op *op, tc_err err) 
                                                                           op->invoked_ns - lag_ns)
                                                 : 0;
         if (op->index < told)
-            world_fail(w, "staleness: op %lu (%s) answered index %lu, %lu was known long before",
-                       (unsigned long)op->id, world_op_name(op->kind), (unsigned long)op->index,
-                       (unsigned long)told);
+            world_fail(
+                w, "staleness: op %lu (%s) returned index %lu, but %lu was reported long before",
+                (unsigned long)op->id, world_op_name(op->kind), (unsigned long)op->index,
+                (unsigned long)told);
         return;
     }
     if (is_write ? op->index <= op->floor : op->index < op->floor)
-        world_fail(w, "linearizability: op %lu (%s) answered index %lu, %lu was known before",
+        world_fail(w,
+                   "linearizability: op %lu (%s) returned index %lu, but %lu was already reported",
                    (unsigned long)op->id, world_op_name(op->kind), (unsigned long)op->index,
                    (unsigned long)op->floor);
 }
 
-/* False: to be tried again. */
+/* Handle a response. Returns false if the operation must be retried. */
 static bool settles(struct world *w, struct world_client *c, const struct world_parcel *p) {
     struct world_op *op = c->op;
     bool range = op->kind == OP_RANGE || op->kind == OP_RANGE_EVENTUAL;
     bool final = p->err == TC_OK || tc_err_class(p->err) == TC_CLASS_NONE;
     if (final && p->err != TC_OK && p->err != TC_ECONDITION)
-        world_fail(w, "op %lu (%s) was refused: %s", (unsigned long)op->id, world_op_name(op->kind),
+        world_fail(w, "op %lu (%s) failed: %s", (unsigned long)op->id, world_op_name(op->kind),
                    tc_err_name(p->err));
     if (range) {
         Tercet__Pb__RangeReply *m =
@@ -294,8 +299,8 @@ void world_client_answer(struct world *w, const struct world_parcel *p) {
         op->open_attempts &= ~((uint64_t)1 << (p->token % 64));
     if (op->done || c->op != op)
         return;
-    world_trace(w, "client %u  op %lu answer of %u: %s", op->client, (unsigned long)op->id, p->from,
-                tc_err_name(p->err));
+    world_trace(w, "client %u  op %lu response from %u: %s", op->client, (unsigned long)op->id,
+                p->from, tc_err_name(p->err));
     uint32_t part = op->parts[p->token % 64];
     if (settles(w, c, p)) {
         op->part = part;

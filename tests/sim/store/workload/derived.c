@@ -1,6 +1,6 @@
-/* What follows from items in the groups of the item itself: rows of a local index, sizes of item
- * collections, expiry times. Schemas come and go under load, also while groups split, merge and
- * change their members; items are put that are due within seconds. */
+/* Rows that a group derives from its own items: local index rows, item collection sizes and expiry
+ * times. Schemas change under load, including during splits, merges and membership changes. Some
+ * items expire within seconds. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -27,7 +27,7 @@ static uint64_t below(struct world *w, uint64_t bound) {
 }
 
 bool world_follow_is(const struct world *w, uint32_t root) {
-    return w->swarm.follows && root != 0; /* the first is the system's */
+    return w->swarm.follows && root != 0; /* group 0 is the system group */
 }
 
 /* ---- schemas */
@@ -104,7 +104,8 @@ static void put_number(struct tc_buf *out, uint64_t v) {
     TC_ASSERT(err == TC_OK);
 }
 
-/* Due within seconds, never, a text, or far ahead: for a clock that is wrong in an hour. */
+/* The expiry attribute is a few seconds ahead, absent, a string, or far ahead. With wrong clocks
+ * "far" is one hour, so that trusting such a clock expires the item. */
 static void put_time(const struct world *w, const struct world_op *op, struct tc_buf *out) {
     switch (op->id % 4) {
     case 0:
@@ -156,7 +157,7 @@ uint64_t world_follow_time(struct tc_slice item) {
     return seconds;
 }
 
-/* ---- the end */
+/* ---- final checks */
 
 static struct replica *replica_of(struct world *w, uint32_t group, uint32_t member) {
     const struct world_group *g = &w->groups[group];
@@ -165,7 +166,7 @@ static struct replica *replica_of(struct world *w, uint32_t group, uint32_t memb
     return r && r->state == REPLICA_OK && r->tree && !world_excused(n, g->group_id) ? r : NULL;
 }
 
-/* What the newest leader says. */
+/* Return true if the newest leader has the current schema and has finished its backfill. */
 static bool is_filled(struct world *w, uint32_t group) {
     uint64_t round = 0;
     bool filled = false;
@@ -187,7 +188,7 @@ static bool is_filled(struct world *w, uint32_t group) {
     return filled;
 }
 
-/* Of what may be due no row is left. */
+/* Return true if the leader has no expiry row left that could be due. */
 static bool is_expired(struct world *w, uint32_t group) {
     for (uint32_t i = 0; i < w->groups[group].count; i++) {
         const struct replica *r = replica_of(w, group, i);
@@ -210,9 +211,8 @@ void world_follow_settle(struct world *w) {
     uint32_t group = 0;
     set_ttl(w, true);
     if (!world_settles(w, is_settled, &group))
-        world_fail(w,
-                   "liveness: group %u: its expiry times are not all there (%d), or not all gone",
-                   group, is_filled(w, group));
+        world_fail(w, "liveness: group %u: expiry has not finished (backfill done: %d)", group,
+                   is_filled(w, group));
 }
 
 static void check(struct world *w, uint32_t group, const struct world_node *n, struct replica *r) {
@@ -239,16 +239,16 @@ static void check(struct world *w, uint32_t group, const struct world_node *n, s
     }
     btree_cursor_deinit(&c);
     if (err == TC_ECORRUPT && n->rotten)
-        TC_PROBE("sim: rot is found by the last look");
+        TC_PROBE("sim: the final check finds rot");
     else if (err != TC_EEND)
         world_fail(w, "group %u cannot be read: %s", group, tc_err_name(err));
     else if (!index_rows_check(&rows))
         world_fail(w, "group %u: %s", group, rows.problem);
     else if (rows.auxiliary != r->data.aux.count)
-        world_fail(w, "group %u has %lu auxiliary rows and counts %lu", group,
+        world_fail(w, "group %u has %lu auxiliary rows but counts %lu", group,
                    (unsigned long)rows.auxiliary, (unsigned long)r->data.aux.count);
     else if (rows.locals != locals.count || rows.local_bytes != locals.bytes)
-        world_fail(w, "group %u has %lu rows of its local index and counts %lu", group,
+        world_fail(w, "group %u has %lu local index rows but counts %lu", group,
                    (unsigned long)rows.locals, (unsigned long)locals.count);
     index_rows_deinit(&rows);
 }

@@ -1,5 +1,5 @@
-/* A global index of the second group's table: its schema and keys, the control plane that puts the
- * schema in force, and when the index has everything. */
+/* A global index on the table of the second group: its schema and keys, the control plane that
+ * activates the schema, and the wait for the index to catch up. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -34,7 +34,7 @@ static void schema_of(enum index_schema_kind kind, struct tc_buf *out) {
     TC_ASSERT(err == TC_OK);
 }
 
-/* The key of the row that an item with this key and letter has. */
+/* Build the index row key of the item with this key and index attribute. */
 static void row_key(const struct world_group *base, uint32_t key, char letter, struct tc_buf *out) {
     struct tc_buf item = {0}, pk = {0}, g = {0};
     struct item_builder b = {0};
@@ -89,7 +89,7 @@ void world_index_deinit(struct world *w) {
 
 /* ---- the control plane */
 
-/* What a group's leader says of itself, the newest by round. */
+/* What the leader with the newest round reports about a group. */
 struct said {
     uint64_t round;
     uint64_t schema_version;
@@ -126,8 +126,8 @@ static bool is_leaf_of_table(const struct world *w, uint32_t group) {
     return w->groups[group].root == w->index.base && world_group_is_leaf(w, group);
 }
 
-/* Writes that were decided without the schema are still under way when it is in force: clients
- * hurry and disks are slow. */
+/* Speed up the clients and slow down the disks, so that writes prepared under the old schema are
+ * still in flight when the new one takes effect. */
 static void crowd(struct world *w) {
     if (w->index.busy_until_ns > 0)
         return;
@@ -136,7 +136,8 @@ static void crowd(struct world *w) {
         w->nodes[i].slow_until_ns = w->index.busy_until_ns;
 }
 
-/* Asked for ever: a group that is about to be split takes no schema, its children have none. */
+/* This repeats for the whole run. A group that is about to split rejects the schema, so its
+ * children need it later. */
 void world_index_schema_next(struct world *w) {
     crowd(w);
     for (uint32_t g = 0; g < w->group_count && !w->failed; g++)
@@ -145,7 +146,7 @@ void world_index_schema_next(struct world *w) {
     world_push(w, SCHEMA_AGAIN_MS * (uint64_t)WORLD_MS_NS, EVENT_SCHEMA, 0, 0, NULL);
 }
 
-/* ---- the end */
+/* ---- final wait */
 
 static bool is_settled(struct world *w, uint32_t *ret_group) {
     for (uint32_t g = 0; g < w->group_count; g++) {
@@ -164,7 +165,7 @@ void world_index_settle(struct world *w) {
     if (world_settles(w, is_settled, &group))
         return;
     struct said said = ask_leader(w, group);
-    world_fail(w, "liveness: group %u still owes its index %lu items (schema %lu, filled %d)",
+    world_fail(w, "liveness: group %u still has %lu items in its outbox (schema %lu, filled %d)",
                group, (unsigned long)said.outbox_count, (unsigned long)said.schema_version,
                said.filled);
 }

@@ -1,4 +1,4 @@
-/* A global index of the second group's table: rows on their way, schemas, and the verdict. */
+/* A global index on the table of the second group: schemas, delivery of rows, and the checker. */
 #ifndef TC_SIM_STORE_INDEX_H
 #define TC_SIM_STORE_INDEX_H
 
@@ -11,11 +11,12 @@ struct world_node;
 struct world_parcel;
 struct world_shipment;
 
-/* A part of the rows of one effect, for one group of the index; kept until it is answered. */
+/* The rows of one store effect that go to one index group. A part is kept until it has a
+ * response. */
 struct world_part {
     uint64_t id;
-    uint32_t node; /* that sends it */
-    uint64_t life; /* ... in this life; a later one knows nothing of it */
+    uint32_t node; /* the sender */
+    uint64_t life; /* the sender's life; a restarted sender knows nothing of the part */
     struct world_shipment *shipment;
     size_t first;
     size_t count;
@@ -26,40 +27,41 @@ struct world_part {
 };
 
 struct world_index {
-    uint32_t base; /* roots: of the table, and of the index */
+    uint32_t base; /* root groups of the table and of the index */
     uint32_t root;
-    struct tc_buf schema;     /* of the table's groups */
-    struct tc_buf own_schema; /* of the index's */
+    struct tc_buf schema;     /* schema of the table's groups */
+    struct tc_buf own_schema; /* schema of the index's groups */
     struct tc_prng prng;
     struct tc_map parts; /* id -> struct world_part */
     uint64_t part_count;
-    uint64_t busy_until_ns; /* clients do not rest: a schema comes into force */
-    uint64_t row_count;     /* in the index's logs */
+    uint64_t
+        busy_until_ns;  /* until then clients barely pause, because the schema is being changed */
+    uint64_t row_count; /* rows written to the index's logs */
 };
 
 /* ---- index.c */
-/* Schemas and keys of the table and its index; before groups are created. */
+/* Create the schemas and keys of the table and its index. Call before the groups are created. */
 void world_index_init(struct world *w);
 void world_index_deinit(struct world *w);
-/* Bytes of the schema that the group begins with; empty: none. */
+/* Return the encoded initial schema of the group, or an empty slice if it has none. */
 struct tc_slice world_index_schema(const struct world *w, uint32_t group);
-/* Ask every group of the table to keep the index, until each does. */
+/* Send the schema with the index to every group of the table that does not have it yet. */
 void world_index_schema_next(struct world *w);
-/* Nothing is pending any more, and every item is carried over; fails when that takes too long. */
+/* Wait until all outboxes are empty and the backfill is complete. Fails the run on timeout. */
 void world_index_settle(struct world *w);
 
 /* ---- index_send.c */
-/* A node's store wants rows sent. */
+/* Send the index rows of a store effect. */
 void world_index_send(struct world_node *n, const struct store_effect *e);
 void world_index_deliver(struct world_node *n, const struct world_parcel *p);
 bool world_index_owns(uint64_t token);
 void world_index_reply(struct world_node *n, const struct store_effect *e);
 void world_index_again(struct world *w, uint64_t arg);
-/* Rows that are still under way at the end. */
+/* Free the parts that are still in flight at the end of the run. */
 void world_index_parts_deinit(struct world *w);
 
-/* ---- index_judge.c */
-/* By the archive's logs alone: the index holds a row for each item that has one, and no other. */
+/* ---- check/index_check.c */
+/* Check, using only the archived logs, that the index has exactly one row for each indexed item. */
 void world_index_judge(struct world *w);
 
 #endif

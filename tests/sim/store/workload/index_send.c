@@ -1,8 +1,6 @@
-/* What the shell does with rows that a store wants sent to the index.
- *
- * Rows go as packed requests to some node of the group that holds their keys as far as the world
- * has seen; they are lost, doubled and late like any message, and repeated under one request id
- * until they are answered or given up. */
+/* Delivers index rows as the shell does. Rows go as packed requests to a node of the newest
+ * observed group that holds their keys. They are lost, duplicated and delayed like any message, and
+ * retried with the same request ID until they get a response or time out. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -20,7 +18,7 @@ enum {
 
 _Static_assert(ATTEMPTS_MAX < 1 << ATTEMPT_BITS, "an attempt's number fits in a token");
 
-/* The rows of one effect. */
+/* The rows of one store effect. */
 struct world_shipment {
     uint64_t token;
     Tercet__Pb__IndexRequest *rows;
@@ -43,7 +41,7 @@ static void shipment_free(struct world_shipment *h) {
     free(h);
 }
 
-/* Every row of the part has this answer; nobody hears it if the sender's process is another one. */
+/* Give all rows of the part this result. The store is not notified if it has restarted since. */
 static void end_part(struct world *w, struct world_part *p, tc_err err) {
     struct world_shipment *h = p->shipment;
     struct world_node *n = &w->nodes[p->node];
@@ -62,7 +60,7 @@ static void end_part(struct world *w, struct world_part *p, tc_err err) {
     free(p);
 }
 
-/* The group of the index that holds the row's key, as far as the world has seen. */
+/* Return the newest observed index group that holds the key. */
 static uint32_t leaf_of(const struct world *w, struct tc_slice key) {
     const struct world_group *root = &w->groups[w->index.root];
     uint32_t at = 0;
@@ -102,7 +100,7 @@ static void attempt(struct world *w, struct world_part *p) {
     world_push(w, (100 + below(w, 700)) * WORLD_MS_NS, EVENT_PART, 0, arg, NULL);
 }
 
-/* One part for each group, as far as the world has seen. */
+/* Divide the rows into one part per index group and send the parts. */
 static void divide(struct world_node *n, struct world_shipment *h, size_t first, size_t end,
                    uint64_t begun_ns) {
     struct world *w = n->w;
@@ -141,7 +139,7 @@ void world_index_send(struct world_node *n, const struct store_effect *e) {
 void world_index_again(struct world *w, uint64_t arg) {
     struct world_part *p = find(w, arg >> ATTEMPT_BITS);
     if (p == NULL || p->attempts != (arg & ((1 << ATTEMPT_BITS) - 1)) + 1)
-        return; /* answered, or tried again since */
+        return; /* already completed or retried */
     struct world_node *n = &w->nodes[p->node];
     bool over = n->life != p->life || p->attempts >= ATTEMPTS_MAX ||
                 w->now_ns > p->begun_ns + GIVE_UP_MS * (uint64_t)WORLD_MS_NS;
@@ -153,7 +151,7 @@ void world_index_again(struct world *w, uint64_t arg) {
     world_node_pump(n);
 }
 
-/* ---- answers */
+/* ---- responses */
 
 static uint32_t leader_of(const Tercet__Pb__Partition *p) {
     for (size_t i = 0; p && i < p->n_members; i++)
@@ -170,7 +168,7 @@ static void take_hint(struct world *w, struct world_part *p, const Tercet__Pb__P
     p->to = leader < w->swarm.nodes ? leader : UINT32_MAX;
 }
 
-/* The rows stand in more than one group, or in another one. */
+/* Divide a part again, because its rows belong to more than one group after a split. */
 static void divide_again(struct world *w, struct world_part *p) {
     struct world_node *n = &w->nodes[p->node];
     struct world_shipment *h = p->shipment;
@@ -187,7 +185,7 @@ static void take_answer(struct world *w, struct world_part *p, const struct worl
     TC_ASSERT(m != NULL);
     bool final = parcel->err == TC_OK || tc_err_class(parcel->err) == TC_CLASS_NONE;
     if (final && parcel->err != TC_OK)
-        world_fail(w, "rows of the index were refused: %s", tc_err_name(parcel->err));
+        world_fail(w, "index rows were rejected: %s", tc_err_name(parcel->err));
     if (!final)
         take_hint(w, p, m->moved);
     uint32_t leaf = leaf_of(w, proto_slice(p->shipment->rows->rows[p->first]->key));

@@ -1,8 +1,6 @@
-/* What clients send, and what they read out of answers.
- *
- * Every item carries the id of the operation that wrote it (w), a counter (n, absent unless added
- * to) and bytes that make it as long as the seed wants (p), so any item seen anywhere names its
- * writer. */
+/* Builds client requests and parses the items in responses. Every item has the ID of the operation
+ * that wrote it (w), a counter (n, absent until incremented) and padding (p), so any item
+ * identifies its writer. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"
@@ -43,7 +41,7 @@ static void build_item(const struct world *w, const struct world_op *op, bool wh
         item_builder_add(&b, TC_SLICE_LIT("w"), tc_buf_slice(&stamp));
         item_builder_add(&b, TC_SLICE_LIT("p"), tc_buf_slice(&padding));
     }
-    if (w->swarm.indexed && op->id % WORLD_INDEX_VALUES != 0) { /* by this it is indexed */
+    if (w->swarm.indexed && op->id % WORLD_INDEX_VALUES != 0) { /* the key of the global index */
         char letter[2] = {(char)('a' + op->id % WORLD_INDEX_VALUES), 0};
         item_put_string(&group, tc_slice_str(letter));
         item_builder_add(&b, TC_SLICE_LIT("g"), tc_buf_slice(&group));
@@ -59,7 +57,7 @@ static void build_item(const struct world *w, const struct world_op *op, bool wh
     tc_buf_deinit(&padding);
 }
 
-/* text may name :s (a stamp) and :o (the number one). */
+/* `text` may refer to :s (the stamp) and :o (the number one). */
 static void compile(enum expr_kind kind, const char *text, uint64_t stamp, bool adds,
                     struct tc_buf *out) {
     struct tc_buf diag = {0}, s = {0}, one = {0};
@@ -161,7 +159,7 @@ void world_request_build(struct world *w, struct world_op *op) {
     tc_buf_deinit(&update);
 }
 
-/* ---- reading */
+/* ---- parsing responses */
 
 struct world_seen world_item_read(const struct world_group *g, uint32_t key, struct tc_slice item) {
     struct world_seen seen = {.key = key};
