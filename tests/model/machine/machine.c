@@ -8,15 +8,15 @@ size_t machine_len(const struct machine_log *l) {
     return l->entries.len / sizeof(struct machine_entry);
 }
 
-static struct machine_entry *entry(const struct machine_log *l, size_t slot) {
+static struct machine_entry *log_entry(const struct machine_log *l, size_t slot) {
     return (struct machine_entry *)(void *)l->entries.data + (slot - 1);
 }
 
 const struct machine_entry *machine_at(const struct machine_log *l, size_t slot) {
-    return slot >= 1 && slot <= machine_len(l) ? entry(l, slot) : NULL;
+    return slot >= 1 && slot <= machine_len(l) ? log_entry(l, slot) : NULL;
 }
 
-static bool same(const struct machine_entry *a, const struct machine_entry *b) {
+static bool same_entry(const struct machine_entry *a, const struct machine_entry *b) {
     return a->ballot == b->ballot && a->id == b->id;
 }
 
@@ -26,33 +26,34 @@ static void copy_log(struct machine_log *to, const struct machine_log *from) {
         tc_buf_append_slice(&to->entries, tc_buf_slice(&from->entries));
 }
 
-static void push(struct machine_log *l, uint64_t ballot, uint64_t id) {
+static void push_entry(struct machine_log *l, uint64_t ballot, uint64_t id) {
     struct machine_entry e = {.ballot = ballot, .id = id};
     tc_buf_append(&l->entries, &e, sizeof e);
 }
 
 /* Copy the first `count` entries. `to` is truncated at the first difference, and keeps its later
  * entries if there is none. */
-static void take(struct machine_log *to, const struct machine_log *from, size_t count) {
+static void copy_prefix(struct machine_log *to, const struct machine_log *from, size_t count) {
     size_t at = 1;
-    while (at <= count && at <= machine_len(to) && same(entry(to, at), entry(from, at)))
+    while (at <= count && at <= machine_len(to) &&
+           same_entry(log_entry(to, at), log_entry(from, at)))
         at++;
     if (at > count)
         return;
     to->entries.len = (at - 1) * sizeof(struct machine_entry);
     for (; at <= count; at++)
-        push(to, entry(from, at)->ballot, entry(from, at)->id);
+        push_entry(to, log_entry(from, at)->ballot, log_entry(from, at)->id);
 }
 
-static bool better(const struct machine_log *a, const struct machine_log *b) {
-    uint64_t last_a = machine_len(a) ? entry(a, machine_len(a))->ballot : 0;
-    uint64_t last_b = machine_len(b) ? entry(b, machine_len(b))->ballot : 0;
+static bool is_better_log(const struct machine_log *a, const struct machine_log *b) {
+    uint64_t last_a = machine_len(a) ? log_entry(a, machine_len(a))->ballot : 0;
+    uint64_t last_b = machine_len(b) ? log_entry(b, machine_len(b))->ballot : 0;
     return last_a > last_b || (last_a == last_b && machine_len(a) > machine_len(b));
 }
 
 /* ---- copying and serialization */
 
-static struct machine_ballot *ballots(const struct machine *m) {
+static struct machine_ballot *ballot_array(const struct machine *m) {
     return (struct machine_ballot *)(void *)m->ballots.data;
 }
 
@@ -62,16 +63,16 @@ static size_t ballot_count(const struct machine *m) {
 
 struct machine_ballot *machine_ballot(const struct machine *m, uint64_t number) {
     for (size_t i = ballot_count(m); i-- > 0;)
-        if (ballots(m)[i].number == number)
-            return &ballots(m)[i];
+        if (ballot_array(m)[i].number == number)
+            return &ballot_array(m)[i];
     return NULL;
 }
 
 void machine_deinit(struct machine *m) {
     for (size_t i = 0; i < ballot_count(m); i++) {
         for (uint32_t n = 0; n < MACHINE_NODES_MAX; n++)
-            tc_buf_deinit(&ballots(m)[i].said[n].entries);
-        tc_buf_deinit(&ballots(m)[i].log.entries);
+            tc_buf_deinit(&ballot_array(m)[i].said[n].entries);
+        tc_buf_deinit(&ballot_array(m)[i].log.entries);
     }
     for (uint32_t n = 0; n < MACHINE_NODES_MAX; n++)
         tc_buf_deinit(&m->node[n].log.entries);
@@ -92,7 +93,7 @@ struct machine machine_copy(const struct machine *m) {
     for (uint32_t n = 0; n < m->nodes; n++)
         c.node[n].log = dup_log(&m->node[n].log);
     for (size_t i = 0; i < ballot_count(m); i++) {
-        struct machine_ballot b = ballots(m)[i];
+        struct machine_ballot b = ballot_array(m)[i];
         b.log = dup_log(&b.log);
         for (uint32_t n = 0; n < m->nodes; n++)
             b.said[n] = dup_log(&b.said[n]);
@@ -132,7 +133,7 @@ void machine_append_state(const struct machine *m, struct tc_buf *out) {
     for (;;) {
         const struct machine_ballot *next = NULL;
         for (size_t i = 0; i < ballot_count(m); i++) {
-            const struct machine_ballot *b = &ballots(m)[i];
+            const struct machine_ballot *b = &ballot_array(m)[i];
             if (b->number > above && (next == NULL || b->number < next->number))
                 next = b;
         }
@@ -145,15 +146,15 @@ void machine_append_state(const struct machine *m, struct tc_buf *out) {
 
 /* ---- rules */
 
-static uint32_t bits(uint32_t set) {
+static uint32_t count_bits(uint32_t set) {
     uint32_t count = 0;
     for (; set; set &= set - 1)
         count++;
     return count;
 }
 
-static bool quorum(const struct machine *m, uint32_t set) {
-    return bits(set) > m->nodes / 2;
+static bool is_quorum(const struct machine *m, uint32_t set) {
+    return count_bits(set) > m->nodes / 2;
 }
 
 const char *machine_campaign(struct machine *m, uint32_t node, uint64_t ballot) {
@@ -189,9 +190,9 @@ static const char *may_take(const struct machine *m, const struct machine_ballot
         return "adoption without an active campaign";
     if (from == b->owner || !(b->promisers & 1u << from))
         return "adoption from a node that did not promise";
-    if (!quorum(m, b->promisers))
+    if (!is_quorum(m, b->promisers))
         return "adoption before a quorum promised";
-    if (count > machine_len(&b->said[from]) || !better(&b->said[from], own))
+    if (count > machine_len(&b->said[from]) || !is_better_log(&b->said[from], own))
         return "adoption of entries that no better log has";
     return NULL;
 }
@@ -202,7 +203,7 @@ const char *machine_adopt(struct machine *m, uint64_t ballot, uint32_t from, siz
         return "adoption by a node that is not a candidate";
     const char *no = may_take(m, b, from, count, &b->log);
     if (no == NULL)
-        take(&b->log, &b->said[from], count);
+        copy_prefix(&b->log, &b->said[from], count);
     return no;
 }
 
@@ -210,7 +211,7 @@ const char *machine_adopted(struct machine *m, uint64_t ballot, uint32_t from, s
     struct machine_ballot *b = machine_ballot(m, ballot);
     const char *no = may_take(m, b, from, count, b ? &m->node[b->owner].log : NULL);
     if (no == NULL)
-        take(&m->node[b->owner].log, &b->said[from], count);
+        copy_prefix(&m->node[b->owner].log, &b->said[from], count);
     return no;
 }
 
@@ -221,11 +222,11 @@ const char *machine_win(struct machine *m, uint64_t ballot, uint64_t id) {
         return "leads without a durable campaign of its own";
     uint32_t set = 1u << b->owner;
     for (uint32_t n = 0; n < m->nodes; n++)
-        if ((b->promisers & 1u << n) && n != b->owner && !better(&b->said[n], &b->log))
+        if ((b->promisers & 1u << n) && n != b->owner && !is_better_log(&b->said[n], &b->log))
             set |= 1u << n;
-    if (!quorum(m, set))
+    if (!is_quorum(m, set))
         return "leads without promises of a quorum whose logs are not better";
-    push(&b->log, ballot, id);
+    push_entry(&b->log, ballot, id);
     b->lead_at = machine_len(&b->log);
     return NULL;
 }
@@ -234,11 +235,11 @@ const char *machine_append(struct machine *m, uint64_t ballot, uint64_t id) {
     struct machine_ballot *b = machine_ballot(m, ballot);
     if (b == NULL || b->lead_at == 0 || m->node[b->owner].runs != ballot)
         return "an entry is proposed by a node that does not lead";
-    push(&b->log, ballot, id);
+    push_entry(&b->log, ballot, id);
     return NULL;
 }
 
-static void ack(struct machine_ballot *b, uint32_t node, size_t count) {
+static void record_ack(struct machine_ballot *b, uint32_t node, size_t count) {
     if (b->acked[node] < count)
         b->acked[node] = count;
 }
@@ -248,8 +249,8 @@ const char *machine_sync(struct machine *m, uint64_t ballot, size_t count) {
     if (b == NULL || b->lead_at == 0 || m->node[b->owner].promised != ballot ||
         count > machine_len(&b->log))
         return "a leader's entries are durable that it did not propose";
-    take(&m->node[b->owner].log, &b->log, count);
-    ack(b, b->owner, count);
+    copy_prefix(&m->node[b->owner].log, &b->log, count);
+    record_ack(b, b->owner, count);
     return NULL;
 }
 
@@ -265,7 +266,7 @@ const char *machine_accept(struct machine *m, uint32_t node, uint64_t ballot, si
     if (no)
         return no;
     m->node[node].promised = ballot;
-    ack(machine_ballot(m, ballot), node, count);
+    record_ack(machine_ballot(m, ballot), node, count);
     return NULL;
 }
 
@@ -277,7 +278,7 @@ const char *machine_torn(struct machine *m, uint32_t node, uint64_t ballot, size
     if (no)
         return no;
     m->node[node].runs = 0;
-    take(&m->node[node].log, &b->log, count);
+    copy_prefix(&m->node[node].log, &b->log, count);
     return NULL;
 }
 
@@ -301,12 +302,12 @@ const char *machine_commit(struct machine *m, uint64_t ballot, size_t count) {
         return "a commit below LEAD, past the end of the log, or of no new entry";
     for (uint32_t n = 0; n < m->nodes; n++)
         set |= b->acked[n] >= count ? 1u << n : 0;
-    if (!quorum(m, set))
+    if (!is_quorum(m, set))
         return "a commit that no quorum holds";
     for (size_t at = 1; at <= count; at++) {
         if (at > machine_len(&m->chosen))
-            push(&m->chosen, entry(&b->log, at)->ballot, entry(&b->log, at)->id);
-        else if (at > b->commit && !same(entry(&m->chosen, at), entry(&b->log, at)))
+            push_entry(&m->chosen, log_entry(&b->log, at)->ballot, log_entry(&b->log, at)->id);
+        else if (at > b->commit && !same_entry(log_entry(&m->chosen, at), log_entry(&b->log, at)))
             return "two entries are committed in one slot";
     }
     b->commit = count;

@@ -20,7 +20,7 @@ struct search {
     size_t head, count, cap;
 };
 
-static void visit(struct search *s, struct machine *m) {
+static void visit_state(struct search *s, struct machine *m) {
     static int mark;
     struct tc_buf key = {0};
     machine_append_state(m, &key);
@@ -44,7 +44,7 @@ static void visit(struct search *s, struct machine *m) {
         struct machine next = machine_copy(from);                                                  \
         struct machine *m = &next;                                                                 \
         if ((step) == NULL)                                                                        \
-            visit(s, m);                                                                           \
+            visit_state(s, m);                                                                     \
         else                                                                                       \
             machine_deinit(m);                                                                     \
     } while (0)
@@ -66,7 +66,7 @@ static void try_counts(struct search *s, const struct machine *from, uint64_t ba
     }
 }
 
-static void expand(struct search *s, const struct machine *from) {
+static void expand_state(struct search *s, const struct machine *from) {
     for (uint64_t ballot = 1; ballot <= s->ballots; ballot++) {
         TRY(machine_campaign(m, (uint32_t)ballot - 1, ballot));
         if (has_room(s, from, ballot)) {
@@ -95,11 +95,11 @@ int main(int argc, char **argv) {
     if (s.ballots < 1 || s.ballots > NODES || s.slots < 1)
         return 2;
     struct machine start = {.nodes = NODES};
-    visit(&s, &start);
+    visit_state(&s, &start);
     while (s.head < s.count) {
         struct machine m =
             s.queue[s.head++]; /* a copy, because visiting may reallocate the queue */
-        expand(&s, &m);
+        expand_state(&s, &m);
         machine_deinit(&m);
     }
     printf("%zu\n", s.count);

@@ -18,7 +18,7 @@ enum {
 };
 
 /* Run one seed without the features that the model lacks. */
-static struct sim_result run(uint64_t seed, struct trace *t) {
+static struct sim_result run_traced(uint64_t seed, struct trace *t) {
     struct sim_swarm swarm = sim_swarm_draw(seed);
     swarm.nodes = swarm.members;
     swarm.trims = swarm.rot = false;
@@ -41,7 +41,7 @@ static void test_core_follows_the_model(void **state) {
     uint64_t restarts = 0;
     for (uint64_t seed = 1; seed <= seeds; seed++) {
         struct trace t;
-        struct sim_result r = run(seed, &t);
+        struct sim_result r = run_traced(seed, &t);
         if (t.rejected || !r.ok)
             fail_msg("seed %lu: %s%s", (unsigned long)seed, t.why, r.failure);
         assert_true(machine_len(&t.machine.chosen) > 0);
@@ -54,7 +54,7 @@ static void test_core_follows_the_model(void **state) {
     assert_true(steps > 1000 && restarts > 0);
 }
 
-static void test_faults_are_rejected(void **state) {
+static void test_mutants_are_rejected(void **state) {
     (void)state;
     static const char *const mutants[] = {
         "follower-acks-before-sync", "leader-counts-unsynced-entry", "promise-not-durable",
@@ -65,7 +65,7 @@ static void test_faults_are_rejected(void **state) {
         tc_mutant = mutants[i];
         for (uint64_t seed = 1; seed <= MUTANT_SEEDS && !rejected; seed++) {
             struct trace t;
-            (void)run(seed, &t);
+            (void)run_traced(seed, &t);
             rejected = t.rejected;
             if (rejected)
                 print_message("mutant %s, seed %lu: %s\n", mutants[i], (unsigned long)seed, t.why);
@@ -80,7 +80,7 @@ static void test_faults_are_rejected(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_core_follows_the_model),
-        cmocka_unit_test(test_faults_are_rejected),
+        cmocka_unit_test(test_mutants_are_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,10 +26,10 @@ struct trace_item {
     struct machine_entry last;
 };
 
-static void reject(struct trace *t, uint32_t node, const char *fmt, ...)
+static void reject_run(struct trace *t, uint32_t node, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-static void reject(struct trace *t, uint32_t node, const char *fmt, ...) {
+static void reject_run(struct trace *t, uint32_t node, const char *fmt, ...) {
     char text[SIM_TEXT_MAX - 16];
     va_list args;
     if (t->rejected)
@@ -42,18 +42,20 @@ static void reject(struct trace *t, uint32_t node, const char *fmt, ...) {
 }
 
 /* Count a model step, and reject the run if the rules forbade it (`no` is the reason). */
-static void took(struct trace *t, uint32_t node, const char *no, uint64_t ballot, uint64_t count) {
+static void record_step(struct trace *t, uint32_t node, const char *no, uint64_t ballot,
+                        uint64_t count) {
     t->step_count++;
     if (no)
-        reject(t, node, "%s (ballot %lu.%u, %lu)", no, (unsigned long)paxos_ballot_round(ballot),
-               paxos_ballot_replica_id(ballot), (unsigned long)count);
+        reject_run(t, node, "%s (ballot %lu.%u, %lu)", no,
+                   (unsigned long)paxos_ballot_round(ballot), paxos_ballot_replica_id(ballot),
+                   (unsigned long)count);
 }
 
-static struct machine_entry identity(const struct paxos_entry *e) {
+static struct machine_entry model_entry(const struct paxos_entry *e) {
     return (struct machine_entry){.ballot = e->ballot, .id = e->chain};
 }
 
-static bool equal(const struct machine_entry *a, const struct machine_entry *b) {
+static bool same_entry(const struct machine_entry *a, const struct machine_entry *b) {
     return a && a->ballot == b->ballot && a->id == b->id;
 }
 
@@ -61,7 +63,7 @@ static bool equal(const struct machine_entry *a, const struct machine_entry *b) 
 
 /* Record an acknowledgement. Returns false unless the node's durable log already has the
  * acknowledged entries. */
-static bool ack(struct trace *t, uint32_t node, uint64_t ballot, size_t count) {
+static bool record_ack(struct trace *t, uint32_t node, uint64_t ballot, size_t count) {
     struct machine *m = &t->machine;
     const struct machine_ballot *b = machine_ballot(m, ballot);
     if (b && b->acked[node] >= count)
@@ -70,45 +72,45 @@ static bool ack(struct trace *t, uint32_t node, uint64_t ballot, size_t count) {
         count > machine_len(&m->node[node].log))
         return false;
     for (size_t at = 1; at <= count; at++)
-        if (!equal(machine_at(&m->node[node].log, at), machine_at(&b->log, at)))
+        if (!same_entry(machine_at(&m->node[node].log, at), machine_at(&b->log, at)))
             return false;
     t->step_count++;
     return machine_accept(m, node, ballot, count) == NULL;
 }
 
-static void check(struct trace *t, uint32_t node, const struct trace_item *i) {
+static void check_log_end(struct trace *t, uint32_t node, const struct trace_item *i) {
     const struct machine_log *log = &t->machine.node[node].log;
-    if (machine_len(log) != i->count || !equal(machine_at(log, i->count), &i->last))
-        reject(t, node, "its log ends at %lu in the model but at %lu on the node",
-               (unsigned long)machine_len(log), (unsigned long)i->count);
+    if (machine_len(log) != i->count || !same_entry(machine_at(log, i->count), &i->last))
+        reject_run(t, node, "its log ends at %lu in the model but at %lu on the node",
+                   (unsigned long)machine_len(log), (unsigned long)i->count);
 }
 
-static void apply(struct trace *t, uint32_t node, const struct trace_item *i) {
+static void apply_item(struct trace *t, uint32_t node, const struct trace_item *i) {
     struct machine *m = &t->machine;
     switch (i->kind) {
     case ITEM_CAMPAIGN:
-        took(t, node, machine_campaign(m, node, i->ballot), i->ballot, 0);
+        record_step(t, node, machine_campaign(m, node, i->ballot), i->ballot, 0);
         break;
     case ITEM_PROMISE:
-        took(t, node, machine_promise(m, node, i->ballot), i->ballot, 0);
+        record_step(t, node, machine_promise(m, node, i->ballot), i->ballot, 0);
         break;
     case ITEM_ADOPTED:
-        took(t, node, machine_adopted(m, i->ballot, i->from, i->count), i->ballot, i->count);
+        record_step(t, node, machine_adopted(m, i->ballot, i->from, i->count), i->ballot, i->count);
         break;
     case ITEM_SYNC:
-        took(t, node, machine_sync(m, i->ballot, i->count), i->ballot, i->count);
+        record_step(t, node, machine_sync(m, i->ballot, i->count), i->ballot, i->count);
         break;
     case ITEM_ACCEPT:
-        took(t, node, machine_accept(m, node, i->ballot, i->count), i->ballot, i->count);
+        record_step(t, node, machine_accept(m, node, i->ballot, i->count), i->ballot, i->count);
         break;
     case ITEM_HEED:
-        took(t, node, machine_heed(m, node, i->ballot), i->ballot, 0);
+        record_step(t, node, machine_heed(m, node, i->ballot), i->ballot, 0);
         break;
     case ITEM_ACK:
-        (void)ack(t, node, i->ballot, i->count);
+        (void)record_ack(t, node, i->ballot, i->count);
         break;
     case ITEM_CHECK:
-        check(t, node, i);
+        check_log_end(t, node, i);
         break;
     }
 }
@@ -123,7 +125,7 @@ static bool apply_first(struct trace *t, uint32_t node, uint64_t seq) {
         return false;
     memmove(q->data, q->data + sizeof first, q->len - sizeof first);
     q->len -= sizeof first;
-    apply(t, node, &first);
+    apply_item(t, node, &first);
     return true;
 }
 
@@ -134,7 +136,7 @@ static void on_durable(void *user, uint32_t node, uint64_t seq) {
     }
 }
 
-static void later(struct trace *t, uint32_t node, struct trace_item i) {
+static void queue_item(struct trace *t, uint32_t node, struct trace_item i) {
     i.seq = t->nodes[node].seq;
     tc_buf_append(&t->nodes[node].pending, &i, sizeof i);
 }
@@ -143,16 +145,17 @@ static void later(struct trace *t, uint32_t node, struct trace_item i) {
 
 static void append_own(struct trace *t, uint32_t node, uint64_t ballot,
                        const struct paxos_entry *e) {
-    took(t, node, machine_append(&t->machine, ballot, e->chain), ballot, e->index);
+    record_step(t, node, machine_append(&t->machine, ballot, e->chain), ballot, e->index);
 }
 
 static void check_proposed(struct trace *t, uint32_t node, uint64_t ballot,
                            const struct paxos_entry *last) {
     const struct machine_ballot *b = machine_ballot(&t->machine, ballot);
     if (b == NULL || machine_len(&b->log) != last->index)
-        reject(t, node, "it proposes an entry at %lu, which is not the model's next slot",
-               (unsigned long)last->index);
-    later(t, node, (struct trace_item){.kind = ITEM_SYNC, .ballot = ballot, .count = last->index});
+        reject_run(t, node, "it proposes an entry at %lu, which is not the model's next slot",
+                   (unsigned long)last->index);
+    queue_item(t, node,
+               (struct trace_item){.kind = ITEM_SYNC, .ballot = ballot, .count = last->index});
 }
 
 /* The step wrote a promise. Queue the model step that explains it. */
@@ -167,8 +170,8 @@ static void note_promise(struct trace *t, uint32_t node, const struct paxos_even
     else if (why == PAXOS_ACCEPT && ev->msg->ballot == out->promised)
         i.kind = out->append_count ? ITEM_ACK : ITEM_HEED; /* an ACCEPT raises the promise too */
     else
-        reject(t, node, "a promise that no message requested");
-    later(t, node, i);
+        reject_run(t, node, "a promise that no message requested");
+    queue_item(t, node, i);
 }
 
 /* The step wrote entries, which were adopted, received or proposed. */
@@ -181,25 +184,26 @@ static void note_appends(struct trace *t, uint32_t node, const struct paxos_even
     if (why == PAXOS_PROMISE && foreign >= out->appends[0].index) {
         uint64_t ballot = t->nodes[node].ballot;
         uint32_t from = ev->msg->from - 1;
-        took(t, node, machine_adopt(&t->machine, ballot, from, foreign), ballot, foreign);
-        later(t, node,
-              (struct trace_item){
-                  .kind = ITEM_ADOPTED, .ballot = ballot, .from = from, .count = foreign});
+        record_step(t, node, machine_adopt(&t->machine, ballot, from, foreign), ballot, foreign);
+        queue_item(t, node,
+                   (struct trace_item){
+                       .kind = ITEM_ADOPTED, .ballot = ballot, .from = from, .count = foreign});
     } else if (why == PAXOS_ACCEPT) {
-        later(t, node,
-              (struct trace_item){
-                  .kind = ITEM_ACCEPT, .ballot = ev->msg->ballot, .count = last->index});
+        queue_item(t, node,
+                   (struct trace_item){
+                       .kind = ITEM_ACCEPT, .ballot = ev->msg->ballot, .count = last->index});
     }
     if (leads_anew)
-        took(t, node, machine_win(&t->machine, after->ballot, last->chain), after->ballot,
-             last->index);
+        record_step(t, node, machine_win(&t->machine, after->ballot, last->chain), after->ballot,
+                    last->index);
     else if (after->role == PAXOS_LEADER)
         for (size_t i = 0; i < out->append_count; i++)
             append_own(t, node, after->ballot, &out->appends[i]);
     if (after->role == PAXOS_LEADER)
         check_proposed(t, node, after->ballot, last);
-    later(t, node,
-          (struct trace_item){.kind = ITEM_CHECK, .count = last->index, .last = identity(last)});
+    queue_item(
+        t, node,
+        (struct trace_item){.kind = ITEM_CHECK, .count = last->index, .last = model_entry(last)});
 }
 
 /* This runs first, because a leader that transfers its leadership commits and steps down in the
@@ -212,18 +216,18 @@ static void note_commit(struct trace *t, uint32_t node, const struct paxos_event
         return;
     n->commit = after->commit;
     if (n->role == PAXOS_LEADER && !told)
-        took(t, node, machine_commit(&t->machine, n->ballot, after->commit), n->ballot,
-             after->commit);
+        record_step(t, node, machine_commit(&t->machine, n->ballot, after->commit), n->ballot,
+                    after->commit);
     else if (after->commit > machine_len(&t->machine.chosen))
-        reject(t, node, "it counts %lu as committed, which no leader committed",
-               (unsigned long)after->commit);
+        reject_run(t, node, "it counts %lu as committed, which no leader committed",
+                   (unsigned long)after->commit);
 }
 
 static void note_acks(struct trace *t, uint32_t node, const struct paxos_out *out) {
     for (size_t i = 0; i < out->send_count; i++) {
         const struct paxos_msg *m = &out->sends[i].msg;
         if (m->type == PAXOS_ACCEPTED && !(m->flags & (PAXOS_F_REFUSED | PAXOS_F_MISMATCH)))
-            later(
+            queue_item(
                 t, node,
                 (struct trace_item){.kind = ITEM_ACK, .ballot = m->ballot, .count = m->mark.index});
     }
@@ -242,7 +246,7 @@ static void on_step(void *user, uint32_t node, const struct paxos_event *ev,
     note_commit(t, node, ev, after);
     if ((after->role == PAXOS_FOLLOWER || after->ballot != n->ballot) &&
         t->machine.node[node].runs != 0 && t->machine.node[node].runs == n->ballot)
-        took(t, node, machine_stop(&t->machine, node), n->ballot, 0);
+        record_step(t, node, machine_stop(&t->machine, node), n->ballot, 0);
     if (out->hardstate)
         note_promise(t, node, ev, out);
     if (out->append_count > 0)
@@ -258,10 +262,10 @@ static void on_step(void *user, uint32_t node, const struct paxos_event *ev,
 static void check_accept(struct trace *t, uint32_t node, const struct paxos_msg *m) {
     const struct machine_ballot *b = machine_ballot(&t->machine, m->ballot);
     for (size_t i = 0; i < m->entry_count; i++) {
-        struct machine_entry e = identity(&m->entries[i]);
-        if (b == NULL || !equal(machine_at(&b->log, m->entries[i].index), &e))
-            reject(t, node, "it sends an entry at %lu that its log in the model does not have",
-                   (unsigned long)m->entries[i].index);
+        struct machine_entry e = model_entry(&m->entries[i]);
+        if (b == NULL || !same_entry(machine_at(&b->log, m->entries[i].index), &e))
+            reject_run(t, node, "it sends an entry at %lu that its log in the model does not have",
+                       (unsigned long)m->entries[i].index);
     }
 }
 
@@ -272,10 +276,10 @@ static void on_launch(void *user, uint32_t node, const struct paxos_msg *m) {
     if (t->rejected || (m->flags & (PAXOS_F_REFUSED | PAXOS_F_MISMATCH)))
         return;
     if ((m->type == PAXOS_PROMISE || m->type == PAXOS_PREPARE) && !promised)
-        reject(t, node, "a %s is sent before its promise is durable", paxos_msg_name(m->type));
-    else if (m->type == PAXOS_ACCEPTED && !ack(t, node, m->ballot, m->mark.index))
-        reject(t, node, "it acknowledges %lu, which is not durable there",
-               (unsigned long)m->mark.index);
+        reject_run(t, node, "a %s is sent before its promise is durable", paxos_msg_name(m->type));
+    else if (m->type == PAXOS_ACCEPTED && !record_ack(t, node, m->ballot, m->mark.index))
+        reject_run(t, node, "it acknowledges %lu, which is not durable there",
+                   (unsigned long)m->mark.index);
     else if (m->type == PAXOS_ACCEPT)
         check_accept(t, node, m);
 }
@@ -287,8 +291,8 @@ static bool is_state(const struct trace *t, uint32_t node, const struct paxos_re
     if (n->promised != r->promised || machine_len(&n->log) != r->entry_count)
         return false;
     for (size_t i = 0; i < r->entry_count; i++) {
-        struct machine_entry e = identity(&r->entries[i]);
-        if (!equal(machine_at(&n->log, i + 1), &e))
+        struct machine_entry e = model_entry(&r->entries[i]);
+        if (!same_entry(machine_at(&n->log, i + 1), &e))
             return false;
     }
     return true;
@@ -297,11 +301,11 @@ static bool is_state(const struct trace *t, uint32_t node, const struct paxos_re
 static void on_crash(void *user, uint32_t node) {
     struct trace *t = user;
     if (t->machine.node[node].runs != 0)
-        took(t, node, machine_stop(&t->machine, node), t->nodes[node].ballot, 0);
+        record_step(t, node, machine_stop(&t->machine, node), t->nodes[node].ballot, 0);
 }
 
 /* The crash may have torn the next write, leaving some of its entries but not its promise. */
-static bool tear(struct trace *t, uint32_t node, const struct paxos_recovery *r) {
+static bool apply_torn_write(struct trace *t, uint32_t node, const struct paxos_recovery *r) {
     const struct tc_buf *q = &t->nodes[node].pending;
     const struct trace_item *i = (const struct trace_item *)(const void *)q->data;
     for (size_t left = q->len / sizeof *i; left > 0; i++, left--) {
@@ -323,7 +327,7 @@ static bool tear(struct trace *t, uint32_t node, const struct paxos_recovery *r)
  * unchanged. */
 static bool recovered_torn(struct trace *t, uint32_t node, const struct paxos_recovery *r) {
     struct machine before = machine_copy(&t->machine);
-    bool yes = tear(t, node, r);
+    bool yes = apply_torn_write(t, node, r);
     if (!yes) {
         struct machine torn = t->machine;
         t->machine = before;
@@ -338,8 +342,8 @@ static void on_start(void *user, uint32_t node, const struct paxos_recovery *r) 
     struct trace_node *n = &t->nodes[node];
     while (!t->rejected && !is_state(t, node, r))
         if (!recovered_torn(t, node, r) && !apply_first(t, node, UINT64_MAX))
-            reject(t, node,
-                   "it recovers a state that it never had, or one that lacks a durable write");
+            reject_run(t, node,
+                       "it recovers a state that it never had, or one that lacks a durable write");
     on_crash(t, node); /* a crash ends even a durable campaign */
     tc_buf_clear(&n->pending);
     n->seq = n->durable_seq = n->commit = n->ballot = 0;

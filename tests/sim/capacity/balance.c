@@ -49,14 +49,14 @@ struct day {
     double now_s;
 };
 
-static double normal(struct tc_prng *prng) {
+static double draw_normal(struct tc_prng *prng) {
     double sum = -6;
     for (int i = 0; i < 12; i++)
         sum += (double)tc_prng_below(prng, UINT32_MAX) / UINT32_MAX;
     return sum;
 }
 
-static void begin(struct day *d, uint64_t seed) {
+static void init_day(struct day *d, uint64_t seed) {
     d->prng = tc_prng(seed);
     for (uint32_t i = 0; i < NODES; i++) {
         (void)snprintf(d->names[i], sizeof d->names[i], "%c%u", 'a' + (char)(i % 3), i / 3 % 10);
@@ -68,27 +68,27 @@ static void begin(struct day *d, uint64_t seed) {
     }
     for (uint32_t i = 0; i < GROUPS; i++) {
         struct group *g = &d->groups[i];
-        *g = (struct group){.base = 150 * exp(0.8 * normal(&d->prng)), .leader = i % 3};
+        *g = (struct group){.base = 150 * exp(0.8 * draw_normal(&d->prng)), .leader = i % 3};
         g->peak_s = (double)tc_prng_below(&d->prng, 24 * 3600);
         for (uint32_t k = 0; k < 3; k++)
             g->node[k] = k + 3 * (uint32_t)tc_prng_below(&d->prng, 3);
     }
 }
 
-static void drift(struct day *d) {
+static void drift_loads(struct day *d) {
     for (uint32_t i = 0; i < GROUPS; i++) {
         struct group *g = &d->groups[i];
-        g->base *= exp(0.01 * normal(&d->prng));
+        g->base *= exp(0.01 * draw_normal(&d->prng));
         g->base = fmin(fmax(g->base, 10), 600);
         bool peak = d->now_s >= g->peak_s && d->now_s < g->peak_s + PEAK_S;
-        double wanted = g->base * (peak ? 4 : 1) * exp(0.3 * normal(&d->prng)); /* noise */
+        double wanted = g->base * (peak ? 4 : 1) * exp(0.3 * draw_normal(&d->prng)); /* noise */
         g->now = fmin(wanted, 1500);
         g->steady += (g->now - g->steady) * STEP_S / 60;
     }
 }
 
 /* A group puts three times as much load on its leader's node as on a follower's. */
-static void weigh(const struct day *d, double loads[NODES]) {
+static void sum_node_loads(const struct day *d, double loads[NODES]) {
     memset(loads, 0, NODES * sizeof *loads);
     for (uint32_t i = 0; i < GROUPS; i++)
         for (uint32_t k = 0; k < 3; k++)
@@ -96,9 +96,9 @@ static void weigh(const struct day *d, double loads[NODES]) {
                 d->groups[i].steady / ROOM * (k == d->groups[i].leader ? 1 : 1.0 / 3);
 }
 
-static struct plan_snapshot look(struct day *d) {
+static struct plan_snapshot build_snapshot(struct day *d) {
     double loads[NODES];
-    weigh(d, loads);
+    sum_node_loads(d, loads);
     for (uint32_t i = 0; i < NODES; i++)
         d->nodes[i].busy = (uint32_t)fmin(loads[i], 1000);
     for (uint32_t i = 0; i < GROUPS; i++) {
@@ -139,7 +139,7 @@ static struct plan_snapshot look(struct day *d) {
                                   .pace = {.changes_max = 4, .changes_per_node_max = 1}};
 }
 
-static void act(struct day *d, const struct plan_action *a) {
+static void apply_action(struct day *d, const struct plan_action *a) {
     struct group *g = &d->groups[a->group_id - FIRST_ID];
     uint64_t now_s = (uint64_t)d->now_s;
     if (a->type == PLAN_TRANSFER) {
@@ -171,7 +171,7 @@ static void finish_copies(struct day *d) {
 
 static void note_evenness(struct day *d) {
     double loads[NODES], sum = 0, most = 0;
-    weigh(d, loads);
+    sum_node_loads(d, loads);
     for (uint32_t i = 0; i < NODES; i++) {
         sum += loads[i];
         most = fmax(most, loads[i]);
@@ -183,26 +183,26 @@ bool scene_balance(uint64_t seed) {
     struct day *d = calloc(1, sizeof *d);
     if (d == NULL)
         return false;
-    begin(d, seed);
+    init_day(d, seed);
     for (unsigned step = 1; step <= STEPS; step++) {
         d->now_s = (double)step * STEP_S;
-        drift(d);
+        drift_loads(d);
         finish_copies(d);
         d->out = (struct plan_out){0};
-        struct plan_snapshot s = look(d);
+        struct plan_snapshot s = build_snapshot(d);
         plan_heal(&s, &d->out);
         for (uint32_t i = 0; i < d->out.count; i++)
-            act(d, &d->out.actions[i]);
+            apply_action(d, &d->out.actions[i]);
         note_evenness(d);
     }
     double uneven = d->uneven / STEPS, undone = (double)d->undone / (d->transfers + 1);
     printf("%-40s %10s %10s %10s %10s\n", "nine nodes, a day", "max/mean", "transfers", "undone",
            "moves");
     printf("%-40s %10.2f %10u %8.0f %% %10u\n", "", uneven, d->transfers, 100 * undone, d->moves);
-    bool fine = capacity_within("busiest node's load over the mean", uneven, 1.2);
-    fine = capacity_within("transfers", d->transfers, 900) && fine;
-    fine = capacity_within("moves", d->moves, 200) && fine;
-    fine = capacity_within("moves that delay a split", d->hot_moves, 0) && fine;
+    bool ok = capacity_within("busiest node's load over the mean", uneven, 1.2);
+    ok = capacity_within("transfers", d->transfers, 900) && ok;
+    ok = capacity_within("moves", d->moves, 200) && ok;
+    ok = capacity_within("moves that delay a split", d->hot_moves, 0) && ok;
     free(d);
-    return capacity_within("undone", undone, 0.45) && fine;
+    return capacity_within("undone", undone, 0.45) && ok;
 }

@@ -14,7 +14,7 @@ enum {
     DAY_S = 24 * 3600,
     DAYS = 4, /* the first two are a warm-up */
     PEAK = 10000,
-    GIVES = 1000,
+    PARTITION_CAPACITY = 1000,
     HALF_S = 60,
     SPLIT_LOAD = 800,
     SPLIT_S = 10,
@@ -25,7 +25,7 @@ enum {
 struct partition {
     uint64_t group_id, first, last; /* `first` and `last` bound its hash range */
     double saved;                   /* units in its burst reserve */
-    double half_s;                  /* load has been above half of GIVES since this time */
+    double half_s;        /* load has been above half of PARTITION_CAPACITY since this time */
     double hot_s, warm_s; /* above SPLIT_LOAD since hot_s; last above COLD_LOAD at warm_s */
 };
 
@@ -37,27 +37,29 @@ struct table {
     unsigned splits, merges;
 };
 
-static double wanted(double now_s) {
+static double demand_at(double now_s) {
     double hour = now_s / 3600 - 24 * (double)(uint64_t)(now_s / DAY_S);
     return hour >= 8 && hour < 10 ? PEAK : hour >= 18 && hour < 20 ? 8000 : 500;
 }
 
-static double share(const struct partition *p) {
+static double key_share(const struct partition *p) {
     return ((double)(p->last - p->first) + 1) / 18446744073709551616.0;
 }
 
-static bool serve(struct table *t) {
+static bool serve_step(struct table *t) {
     bool counts = t->now_s >= 2 * DAY_S;
     for (uint32_t i = 0; i < t->count; i++) {
         struct partition *p = &t->at[i];
-        double load = wanted(t->now_s) * share(p);
-        double left = p->saved + (GIVES - load) * STEP_S;
+        double load = demand_at(t->now_s) * key_share(p);
+        double left = p->saved + (PARTITION_CAPACITY - load) * STEP_S;
         t->asked += counts ? load * STEP_S : 0;
         t->refused += counts && left < 0 ? -left : 0;
-        p->saved = left < 0 ? 0 : left > SAVED_S * GIVES ? SAVED_S * GIVES : left;
+        p->saved = left < 0                              ? 0
+                   : left > SAVED_S * PARTITION_CAPACITY ? SAVED_S * PARTITION_CAPACITY
+                                                         : left;
         if (load < SPLIT_LOAD)
             p->hot_s = t->now_s;
-        if (2 * load < GIVES)
+        if (2 * load < PARTITION_CAPACITY)
             p->half_s = t->now_s;
         if (load >= COLD_LOAD)
             p->warm_s = t->now_s;
@@ -72,7 +74,7 @@ static uint32_t place_of(const struct table *t, uint64_t group_id) {
     return i;
 }
 
-static void split(struct table *t, const struct plan_action *a, bool counts) {
+static void apply_split(struct table *t, const struct plan_action *a, bool counts) {
     uint32_t i = place_of(t, a->group_id);
     if (i == t->count || t->count == PLAN_PARTITIONS_PER_TABLE_MAX)
         return;
@@ -90,7 +92,7 @@ static void split(struct table *t, const struct plan_action *a, bool counts) {
     t->splits += counts;
 }
 
-static void merge(struct table *t, const struct plan_action *a, bool counts) {
+static void apply_merge(struct table *t, const struct plan_action *a, bool counts) {
     uint32_t i = place_of(t, a->group_id);
     if (i + 1 >= t->count || t->at[i + 1].group_id != a->right_group_id)
         return;
@@ -113,7 +115,7 @@ static int by_record_id(const void *a, const void *b) {
 }
 
 /* A partition counts as cold only after a full day, because the table's peaks recur daily. */
-static void plan(const struct table *t, struct plan_out *out) {
+static void run_planner(const struct table *t, struct plan_out *out) {
     static struct plan_replica leaders[PLAN_PARTITIONS_PER_TABLE_MAX];
     static struct plan_partition records[PLAN_PARTITIONS_PER_TABLE_MAX];
     static uint64_t group_ids[PLAN_PARTITIONS_PER_TABLE_MAX];
@@ -152,21 +154,21 @@ bool scene_growth(uint64_t seed) {
     (void)seed; /* this scene is not random */
     t = (struct table){.count = 1, .next_id = 2, .at[0] = {.group_id = 1, .last = UINT64_MAX}};
     for (t.now_s = 0; t.now_s < DAYS * DAY_S; t.now_s += STEP_S) {
-        bool counts = serve(&t);
-        plan(&t, &out);
+        bool counts = serve_step(&t);
+        run_planner(&t, &out);
         for (uint32_t i = 0; i < out.count; i++)
             if (out.actions[i].type == PLAN_SPLIT)
-                split(&t, &out.actions[i], counts);
+                apply_split(&t, &out.actions[i], counts);
             else if (out.actions[i].type == PLAN_MERGE)
-                merge(&t, &out.actions[i], counts);
+                apply_merge(&t, &out.actions[i], counts);
     }
     double throttled = t.refused / t.asked, changes = (t.splits + t.merges) / (DAYS - 2.0);
     printf("%-40s %10s %10s %10s\n", "a table with two peaks a day", "throttled", "changes/day",
            "partitions");
     printf("%-40s %8.2f %% %11.0f %10u\n", "", 100 * throttled, changes, t.count);
-    bool fine = capacity_within("throttled", throttled, 0.001);
-    for (uint32_t i = 0; i < t.count && fine; i++)
-        fine = capacity_within("a partition's share of twice the peak", 2 * PEAK * share(&t.at[i]),
-                               GIVES);
-    return capacity_within("splits and merges a day", changes, 4) && fine;
+    bool ok = capacity_within("throttled", throttled, 0.001);
+    for (uint32_t i = 0; i < t.count && ok; i++)
+        ok = capacity_within("a partition's share of twice the peak",
+                             2 * PEAK * key_share(&t.at[i]), PARTITION_CAPACITY);
+    return capacity_within("splits and merges a day", changes, 4) && ok;
 }

@@ -39,12 +39,12 @@ struct client {
     double sum[KEYS];
 };
 
-static uint64_t mixed(uint64_t x) {
+static uint64_t mix_bits(uint64_t x) {
     x = (x ^ x >> 31) * UINT64_C(0x7fb5d329728ea185);
     return (x ^ x >> 27) * UINT64_C(0x81dadef4bc2dd44d);
 }
 
-static uint32_t zipf(struct client *c) {
+static uint32_t draw_zipf(struct client *c) {
     double at = (double)tc_prng_below(&c->prng, UINT32_MAX) / UINT32_MAX * c->sum[KEYS - 1];
     uint32_t low = 0, high = KEYS - 1;
     while (low < high) {
@@ -62,10 +62,10 @@ static uint64_t next_value(struct client *c) {
     uint64_t draw = tc_prng_below(&c->prng, 100);
     c->n++;
     if (l->turns)
-        return mixed(c->n % l->turns + 3);
+        return mix_bits(c->n % l->turns + 3);
     if (draw < l->hot)
-        return mixed(1);
-    return draw < l->hot + l->rising ? (UINT64_C(1) << 63) + c->n : mixed(zipf(c) + 3);
+        return mix_bits(1);
+    return draw < l->hot + l->rising ? (UINT64_C(1) << 63) + c->n : mix_bits(draw_zipf(c) + 3);
 }
 
 /* Big endian, so that keys sort like the numbers. */
@@ -78,7 +78,7 @@ static struct tc_slice next_key(struct client *c, uint8_t key[8]) {
 
 /* Return the larger child's share of the load, or a negative number if the partition is not
  * split. */
-static double split(const struct load *l, uint64_t seed) {
+static double measure_split(const struct load *l, uint64_t seed) {
     static struct client c;
     static struct heat h;
     uint8_t key[8];
@@ -102,21 +102,21 @@ static double split(const struct load *l, uint64_t seed) {
 static bool run_load(const struct load *l, uint64_t seed) {
     double sum = 0, refused = 0;
     for (uint64_t i = 0; i < TRIES; i++) {
-        double larger = split(l, seed * TRIES + i);
+        double larger = measure_split(l, seed * TRIES + i);
         sum += fmax(larger, 0);
         refused += larger < 0;
     }
     double mean = refused < TRIES ? sum / (TRIES - refused) : 0;
     printf("%-40s %10.2f %8.0f %%\n", l->name, mean, 100 * refused / TRIES);
-    bool fine = capacity_within("larger child", mean, l->larger);
-    fine = capacity_within("not split", refused / TRIES, l->refused) && fine;
-    return capacity_within("useless splits", 1 - refused / TRIES, l->accepted) && fine;
+    bool ok = capacity_within("larger child", mean, l->larger);
+    ok = capacity_within("not split", refused / TRIES, l->refused) && ok;
+    return capacity_within("useless splits", 1 - refused / TRIES, l->accepted) && ok;
 }
 
 bool scene_keys(uint64_t seed) {
-    bool fine = true;
+    bool ok = true;
     printf("%-40s %10s %10s\n", "split points", "larger", "not split");
     for (size_t i = 0; i < sizeof loads / sizeof loads[0]; i++)
-        fine = run_load(&loads[i], seed) && fine;
-    return fine;
+        ok = run_load(&loads[i], seed) && ok;
+    return ok;
 }

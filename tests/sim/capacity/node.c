@@ -11,7 +11,7 @@
 #include <string.h>
 
 enum {
-    CAN = 10000,
+    NODE_CAPACITY = 10000,
     TABLES = 10,
     GREEDY_PARTS = 15,
     PARTS = 2 * TABLES + GREEDY_PARTS,
@@ -68,7 +68,7 @@ static double rate_of(const struct run *r, size_t part) {
 }
 
 /* Draw from a Poisson distribution. Suitable for small means only. */
-static unsigned arrivals(struct run *r, double mean) {
+static unsigned draw_arrivals(struct run *r, double mean) {
     double left = exp(-mean), product = 1;
     for (unsigned n = 0;; n++) {
         product *= (double)(tc_prng_below(&r->prng, UINT32_MAX) + 1) / UINT32_MAX;
@@ -77,9 +77,9 @@ static unsigned arrivals(struct run *r, double mean) {
     }
 }
 
-static void serve(struct run *r, size_t part) {
+static void admit_arrivals(struct run *r, size_t part) {
     bool greedy = part >= 2 * TABLES, counts = r->now_ns > WARM_S * UINT64_C(1000000000);
-    for (unsigned n = arrivals(r, rate_of(r, part) / 1000); n > 0; n--) {
+    for (unsigned n = draw_arrivals(r, rate_of(r, part) / 1000); n > 0; n--) {
         bool open = fair_meter_open(&r->meters[part], r->now_ns);
         r->asked_mu[part] += UNIT_MU;
         r->asked += counts && !greedy;
@@ -92,7 +92,7 @@ static void serve(struct run *r, size_t part) {
     }
 }
 
-static void step(struct run *r) {
+static void adjust_limits(struct run *r) {
     struct fair_owner owners[TABLES + 1];
     struct fair_part parts[PARTS];
     fair_adjust(&r->fair, (uint64_t)(r->waited_s * 1000));
@@ -116,13 +116,13 @@ static void step(struct run *r) {
         fair_meter_allow(&r->meters[i], parts[i].allowed, r->now_ns);
 }
 
-static void work(struct run *r) {
-    double can = CAN / 1000.0, follower_can = r->l->follower / 1000.0;
+static void drain_queues(struct run *r) {
+    double can = NODE_CAPACITY / 1000.0, follower_can = r->l->follower / 1000.0;
     double did = r->queue < can ? r->queue : can;
     r->queue -= did;
     r->done += did;
     r->follower_queue -= r->follower_queue < follower_can ? r->follower_queue : follower_can;
-    double waits_s = r->queue / CAN;
+    double waits_s = r->queue / NODE_CAPACITY;
     double follower_s = r->l->follower ? r->follower_queue / r->l->follower : 0;
     r->waited_s = fmin(r->waited_s, waits_s);
     r->follower_waited_s = fmin(r->follower_waited_s, follower_s);
@@ -138,23 +138,23 @@ static bool run_load(const struct load *l, uint64_t seed) {
     for (uint64_t ms = 1; ms <= SECONDS * 1000; ms++) {
         r.now_ns = ms * 1000000u;
         for (size_t i = 0; i < PARTS; i++)
-            serve(&r, i);
-        work(&r);
+            admit_arrivals(&r, i);
+        drain_queues(&r);
         if (ms % FAIR_STEP_MS == 0)
-            step(&r);
+            adjust_limits(&r);
     }
     double throttled = (double)r.refused / (double)(r.asked + 1);
-    double used = r.done / ((double)CAN * SECONDS);
+    double used = r.done / ((double)NODE_CAPACITY * SECONDS);
     printf("%-40s %8.2f %% %8.3f s %7.0f %%\n", l->name, 100 * throttled, r.longest_s, 100 * used);
-    bool fine = capacity_within("throttled", throttled, l->throttled);
-    fine = capacity_within("queue", r.longest_s, l->queue_s) && fine;
-    return capacity_within("unused", 1 - used, 1 - l->served) && fine;
+    bool ok = capacity_within("throttled", throttled, l->throttled);
+    ok = capacity_within("queue", r.longest_s, l->queue_s) && ok;
+    return capacity_within("unused", 1 - used, 1 - l->served) && ok;
 }
 
 bool scene_node(uint64_t seed) {
-    bool fine = true;
+    bool ok = true;
     printf("%-40s %10s %10s %9s\n", "one node", "throttled", "queue", "used");
     for (size_t i = 0; i < sizeof loads / sizeof loads[0]; i++)
-        fine = run_load(&loads[i], seed) && fine;
-    return fine;
+        ok = run_load(&loads[i], seed) && ok;
+    return ok;
 }

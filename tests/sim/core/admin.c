@@ -22,7 +22,8 @@ struct view {
     size_t count;
 };
 
-static tc_err propose(struct sim_cluster *c, uint32_t node, const struct quorum_config *next) {
+static tc_err propose_config(struct sim_cluster *c, uint32_t node,
+                             const struct quorum_config *next) {
     struct paxos_out out;
     struct paxos_event ev = {.type = PAXOS_EV_CONFIGURE,
                              .configure = {.config = next, .driver = TC_SLICE_LIT("sim")}};
@@ -42,12 +43,12 @@ tc_err sim_admin_replace(struct sim_cluster *c, uint32_t node, uint32_t victim, 
     struct quorum_config next = *paxos_config(c->nodes[node].paxos);
     next.version++;
     next.sets[1] = next.sets[0];
-    if (victim == SIM_NOBODY)
+    if (victim == SIM_NO_VICTIM)
         next.sets[1].members[next.sets[1].count++] = new_member(c, newcomer, role);
     for (uint32_t i = 0; i < next.sets[1].count; i++)
         if (next.sets[1].members[i].replica_id == victim)
             next.sets[1].members[i] = new_member(c, newcomer, role);
-    return propose(c, node, &next);
+    return propose_config(c, node, &next);
 }
 
 tc_err sim_admin_upgrade(struct sim_cluster *c, uint32_t node, uint32_t replica_id) {
@@ -56,7 +57,7 @@ tc_err sim_admin_upgrade(struct sim_cluster *c, uint32_t node, uint32_t replica_
     for (uint32_t i = 0; i < next.sets[0].count; i++)
         if (next.sets[0].members[i].replica_id == replica_id)
             next.sets[0].members[i].role = QUORUM_STORAGE;
-    return propose(c, node, &next);
+    return propose_config(c, node, &next);
 }
 
 tc_err sim_admin_learn(struct sim_cluster *c, uint32_t node, uint32_t replica_id) {
@@ -65,13 +66,13 @@ tc_err sim_admin_learn(struct sim_cluster *c, uint32_t node, uint32_t replica_id
     return sim_node_step(c, node, &ev, &out);
 }
 
-static void unlearn(struct sim_cluster *c, uint32_t node, uint32_t replica_id) {
+static void remove_learner(struct sim_cluster *c, uint32_t node, uint32_t replica_id) {
     struct paxos_out out;
     struct paxos_event ev = {.type = PAXOS_EV_UNLEARN, .target = replica_id};
     (void)sim_node_step(c, node, &ev, &out);
 }
 
-static bool look(const struct sim_cluster *c, struct view *v) {
+static bool read_leader_view(const struct sim_cluster *c, struct view *v) {
     int leader = sim_leader(c);
     if (leader < 0 || c->nodes[leader].paused_until_ns > c->now_ns)
         return false;
@@ -107,7 +108,7 @@ static int free_store(struct sim_cluster *c) {
 /* Delete replicas that are not members. One that knows of its removal is deleted immediately, and
  * an unneeded learner or stopped replica after a random delay. The others keep running until they
  * are told. */
-static void clean_up(struct sim_cluster *c, const struct view *v) {
+static void delete_non_members(struct sim_cluster *c, const struct view *v) {
     for (uint32_t n = 0; n < c->swarm.nodes; n++) {
         struct sim_node *node = &c->nodes[n];
         if (node->replica_id == 0 || node->replica_id == c->change.newcomer ||
@@ -120,7 +121,7 @@ static void clean_up(struct sim_cluster *c, const struct view *v) {
     }
 }
 
-static void begin(struct sim_cluster *c, const struct view *v, uint32_t victim, bool move) {
+static void begin_change(struct sim_cluster *c, const struct view *v, uint32_t victim, bool move) {
     int store = free_store(c);
     if (store < 0 || c->next_replica_id == SIM_RIDS_MAX)
         return;
@@ -135,11 +136,11 @@ static void begin(struct sim_cluster *c, const struct view *v, uint32_t victim, 
 static bool choose_victim(struct sim_cluster *c, const struct view *v) {
     for (size_t i = 0; i < v->count; i++)
         if (!v->peers[i].learner && is_dead(c, v, &v->peers[i])) {
-            begin(c, v, v->peers[i].replica_id, /* move= */ false);
+            begin_change(c, v, v->peers[i].replica_id, /* move= */ false);
             return true;
         }
     if (v->config.sets[0].count < c->swarm.members) { /* after a forced recovery */
-        begin(c, v, SIM_NOBODY, /* move= */ false);
+        begin_change(c, v, SIM_NO_VICTIM, /* move= */ false);
         return true;
     }
     if (!c->swarm.moves || c->calm || tc_prng_chance(admin_prng(c), 7, 8))
@@ -147,14 +148,14 @@ static bool choose_victim(struct sim_cluster *c, const struct view *v) {
     uint64_t pick = tc_prng_below(admin_prng(c), v->config.sets[0].count);
     const struct quorum_member *m = &v->config.sets[0].members[pick];
     if (m->role == QUORUM_STORAGE)
-        begin(c, v, m->replica_id, /* move= */ true);
+        begin_change(c, v, m->replica_id, /* move= */ true);
     return m->role == QUORUM_STORAGE;
 }
 
 /* Send the B-tree to a newcomer, unless a snapshot is already in flight. */
 static void push_tree(struct sim_cluster *c, const struct view *v, uint32_t replica_id) {
     int store = sim_store_of(c, replica_id);
-    if (store < 0 || c->nodes[store].snapshot_on_way || !c->nodes[store].up ||
+    if (store < 0 || c->nodes[store].snapshot_in_flight || !c->nodes[store].up ||
         !sim_net_open(&c->net, v->leader, (uint32_t)store))
         return;
     c->nodes[store].wants_tree = true;
@@ -162,7 +163,7 @@ static void push_tree(struct sim_cluster *c, const struct view *v, uint32_t repl
 }
 
 /* Heal one log replica: send it the B-tree, then promote it. */
-static void heal(struct sim_cluster *c, const struct view *v) {
+static void heal_log_replica(struct sim_cluster *c, const struct view *v) {
     for (uint32_t i = 0; i < v->config.sets[0].count; i++) {
         const struct quorum_member *m = &v->config.sets[0].members[i];
         const struct paxos_peer_status *peer = find_peer(v, m->replica_id);
@@ -178,7 +179,7 @@ static void heal(struct sim_cluster *c, const struct view *v) {
 
 /* If the new set of a joint configuration has lost all its storage replicas, send the B-tree to its
  * log replicas. */
-static void settle(struct sim_cluster *c, const struct view *v) {
+static void unblock_joint_config(struct sim_cluster *c, const struct view *v) {
     const struct quorum_set *next = &v->config.sets[1];
     for (uint32_t i = 0; i < next->count; i++) {
         const struct paxos_peer_status *peer = find_peer(v, next->members[i].replica_id);
@@ -190,16 +191,16 @@ static void settle(struct sim_cluster *c, const struct view *v) {
             push_tree(c, v, next->members[i].replica_id);
 }
 
-static void abandon(struct sim_cluster *c, const struct view *v) {
+static void abandon_change(struct sim_cluster *c, const struct view *v) {
     int store = sim_store_of(c, c->change.newcomer);
     sim_note(c, "    the administrator abandons newcomer %u", c->change.newcomer);
-    unlearn(c, v->leader, c->change.newcomer);
+    remove_learner(c, v->leader, c->change.newcomer);
     if (store >= 0)
         sim_store_wipe(c, (uint32_t)store);
     c->change = (struct sim_change){0};
 }
 
-static void go_on(struct sim_cluster *c, const struct view *v) {
+static void continue_change(struct sim_cluster *c, const struct view *v) {
     struct sim_change *ch = &c->change;
     bool too_long = ch->since_ns + 20 * c->swarm.paxos.lease_ns < c->now_ns;
     const struct paxos_peer_status *old = find_peer(v, ch->victim);
@@ -209,9 +210,9 @@ static void go_on(struct sim_cluster *c, const struct view *v) {
         return;
     }
     bool well = ch->victim == c->nodes[v->leader].replica_id || (old && !is_dead(c, v, old));
-    bool gone = ch->victim != SIM_NOBODY && !quorum_may_vote(&v->config, ch->victim);
+    bool gone = ch->victim != SIM_NO_VICTIM && !quorum_may_vote(&v->config, ch->victim);
     if (gone || sim_store_of(c, ch->newcomer) < 0 || too_long || (!ch->move && well)) {
-        abandon(c, v);
+        abandon_change(c, v);
         return;
     }
     if (new &&new->match > ch->match) {
@@ -231,30 +232,31 @@ static void go_on(struct sim_cluster *c, const struct view *v) {
 
 /* In some seeds, propose the same members again between other changes, as a driver does to update
  * its own data in the configuration. */
-static bool restate(struct sim_cluster *c, const struct view *v) {
+static bool restate_members(struct sim_cluster *c, const struct view *v) {
     bool restates = !c->calm && c->seed % RESTATING_SEEDS == RESTATING_SEEDS - 1;
     if (!restates || ++c->restate_count % RESTATE_EVERY != 0)
         return false;
     struct quorum_config next = v->config;
     next.version++;
     sim_note(c, "    the administrator proposes the same members again");
-    (void)propose(c, v->leader, &next);
+    (void)propose_config(c, v->leader, &next);
     return true;
 }
 
 void sim_admin(struct sim_cluster *c) {
     struct view v;
-    if (!look(c, &v))
+    if (!read_leader_view(c, &v))
         return;
     if (!v.status.config_settled) {
-        settle(c, &v);
+        unblock_joint_config(c, &v);
         return;
     }
-    clean_up(c, &v);
-    if (!c->nodes[v.leader].up || restate(c, &v)) /* the cleanup may have deleted the leader */
+    delete_non_members(c, &v);
+    if (!c->nodes[v.leader].up ||
+        restate_members(c, &v)) /* the cleanup may have deleted the leader */
         return;
     if (c->change.victim != 0)
-        go_on(c, &v);
+        continue_change(c, &v);
     else if (!choose_victim(c, &v))
-        heal(c, &v);
+        heal_log_replica(c, &v);
 }

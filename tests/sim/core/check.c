@@ -2,7 +2,7 @@
 #include "base/assert.h"
 #include "sim/core/cluster.h"
 
-static struct sim_chosen *chosen(const struct sim_cluster *c) {
+static struct sim_chosen *chosen_entries(const struct sim_cluster *c) {
     return (struct sim_chosen *)(void *)c->chosen.data;
 }
 
@@ -11,7 +11,7 @@ static uint64_t chosen_count(const struct sim_cluster *c) {
 }
 
 const struct sim_chosen *sim_chosen_at(const struct sim_cluster *c, uint64_t index) {
-    return index >= 1 && index <= chosen_count(c) ? &chosen(c)[index - 1] : NULL;
+    return index >= 1 && index <= chosen_count(c) ? &chosen_entries(c)[index - 1] : NULL;
 }
 
 /* Return true if the entry is durable on a quorum of the node's current configuration. */
@@ -32,7 +32,7 @@ static bool is_durable(const struct sim_cluster *c, uint32_t node, uint64_t inde
 }
 
 /* Record an entry as chosen when the first replica commits it. */
-static void choose(struct sim_cluster *c, uint32_t node, const struct paxos_entry *e) {
+static void record_chosen(struct sim_cluster *c, uint32_t node, const struct paxos_entry *e) {
     struct sim_chosen now = {.chain = e->chain, .ballot = e->ballot, .key = UINT32_MAX};
     if (!is_durable(c, node, e->index, e->chain))
         sim_fail(c, "I3: %u committed %lu without a durable quorum", node + 1,
@@ -52,7 +52,7 @@ static void check_commit(struct sim_cluster *c, uint32_t node, const struct paxo
         const struct paxos_entry *e = paxos_entry_at(n->paxos, i);
         TC_ASSERT(e != NULL);
         if (i == chosen_count(c) + 1)
-            choose(c, node, e);
+            record_chosen(c, node, e);
         const struct sim_chosen *known = sim_chosen_at(c, i);
         if (known == NULL)
             sim_fail(c, "I1: %u committed %lu above a gap", node + 1, (unsigned long)i);
@@ -75,7 +75,7 @@ void sim_check_step(struct sim_cluster *c, uint32_t node, const struct paxos_out
             sim_fail(c, "I5: %u overwrites committed %lu", node + 1,
                      (unsigned long)out->appends[i].index);
     }
-    if (s.promised < n->said_promise)
+    if (s.promised < n->sent_promise)
         sim_fail(c, "I4: the promise of %u decreased", node + 1);
     if (out->apply_index > sim_disk_last(&n->disk) && out->apply_index > n->state.applied)
         sim_fail(c, "I7: %u may apply %lu, not durable here", node + 1,
@@ -96,7 +96,7 @@ void sim_check_applied(struct sim_cluster *c, uint32_t node, const struct paxos_
         sim_fail(c, "I7: %u applied %lu, not chosen", node + 1, (unsigned long)e->index);
         return;
     }
-    struct sim_chosen *known = &chosen(c)[e->index - 1];
+    struct sim_chosen *known = &chosen_entries(c)[e->index - 1];
     if (own == NULL || own->chain != e->chain)
         sim_fail(c, "I7: %u applied %lu, not durable here", node + 1, (unsigned long)e->index);
     if (known->sum == 0) {
@@ -134,7 +134,7 @@ void sim_check_archived(struct sim_cluster *c, const struct paxos_entry *e) {
 
 void sim_check_start(struct sim_cluster *c, uint32_t node) {
     const struct sim_node *n = &c->nodes[node];
-    if (n->disk.promised < n->said_promise)
+    if (n->disk.promised < n->sent_promise)
         sim_fail(c, "I4: the promise of %u did not survive its restart", n->replica_id);
     if (sim_disk_last(&n->disk) < n->owned &&
         (n->disk.log_only || n->disk.checkpoint.applied < n->owned))
@@ -151,7 +151,7 @@ static bool can_be_reported(const struct sim_cluster *c, const struct paxos *rem
     return false;
 }
 
-void sim_check_silenced(struct sim_cluster *c) {
+void sim_check_removed(struct sim_cluster *c) {
     for (uint32_t n = 0; n < c->swarm.nodes; n++) {
         const struct sim_node *node = &c->nodes[n];
         if (!node->up || quorum_may_vote(&c->chosen_config, node->replica_id) ||

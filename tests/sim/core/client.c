@@ -26,7 +26,7 @@ static uint64_t link_delay(struct sim_cluster *c, uint32_t client) {
                            c->swarm.net.delay_max_ns);
 }
 
-static void answer(struct sim_cluster *c, struct reply r) {
+static void send_response(struct sim_cluster *c, struct reply r) {
     struct reply *copy = malloc(sizeof *copy);
     TC_ASSERT(copy != NULL);
     *copy = r;
@@ -80,14 +80,15 @@ static void serve_read(struct sim_cluster *c, uint32_t node, struct reply r, uin
     r.value = n->state.value[key];
     if (r.outcome == DONE)
         sim_check_read(c, node, ballot);
-    answer(c, r);
+    send_response(c, r);
 }
 
-static void propose(struct sim_cluster *c, uint32_t node, struct reply r, const struct sim_op *op) {
+static void propose_write(struct sim_cluster *c, uint32_t node, struct reply r,
+                          const struct sim_op *op) {
     struct sim_node *n = &c->nodes[node];
     struct paxos_out out;
     if (n->waiting_count == SIM_WAITING_MAX) {
-        answer(c, r);
+        send_response(c, r);
         return;
     }
     struct tc_blob *body =
@@ -103,7 +104,7 @@ static void propose(struct sim_cluster *c, uint32_t node, struct reply r, const 
                               .op_id = r.op_id};
     if (sim_node_step(c, node, &ev, &out) != TC_OK) {
         n->waiting_count--;
-        answer(c, r);
+        send_response(c, r);
     }
     tc_blob_unref(body);
 }
@@ -128,14 +129,14 @@ void sim_client_request(struct sim_cluster *c, uint32_t node, uint32_t client, u
         return; /* a request that has timed out is treated as lost */
     struct sim_op op = cl->op;
     if (op.kind == SIM_CONDITIONAL && key_is_pending(n, op.key)) {
-        answer(c, r);
+        send_response(c, r);
         return;
     }
     bool failed = op.kind == SIM_CONDITIONAL && n->state.version[op.key] != op.expected;
     if (op.kind == SIM_READ || failed)
         serve_read(c, node, r, op.key, failed);
     else
-        propose(c, node, r, &op);
+        propose_write(c, node, r, &op);
 }
 
 void sim_client_applied(struct sim_cluster *c, uint32_t node, const struct paxos_entry *e,
@@ -149,11 +150,11 @@ void sim_client_applied(struct sim_cluster *c, uint32_t node, const struct paxos
         if (w.ballot != e->ballot)
             return;
         sim_check_acked(c, node, e->index);
-        answer(c, (struct reply){.client = w.client,
-                                 .op_id = w.op_id,
-                                 .outcome = DONE,
-                                 .version = e->index,
-                                 .before = before});
+        send_response(c, (struct reply){.client = w.client,
+                                        .op_id = w.op_id,
+                                        .outcome = DONE,
+                                        .version = e->index,
+                                        .before = before});
         return;
     }
 }

@@ -168,7 +168,7 @@ void sim_cluster_deinit(struct sim_cluster *c) {
     tc_buf_deinit(&c->chosen);
 }
 
-static void tick(struct sim_cluster *c, const struct sim_event *ev) {
+static void tick_node(struct sim_cluster *c, const struct sim_event *ev) {
     struct paxos_out out;
     struct paxos_event tick = {.type = PAXOS_EV_TICK};
     struct sim_node *n = &c->nodes[ev->node];
@@ -180,7 +180,7 @@ static void tick(struct sim_cluster *c, const struct sim_event *ev) {
         (void)sim_node_step(c, ev->node, &tick, &out);
 }
 
-static void deliver(struct sim_cluster *c, struct sim_event *ev) {
+static void deliver_message(struct sim_cluster *c, struct sim_event *ev) {
     c->in_flight--;
     if (c->hold[ev->arg][ev->node]) {
         tc_buf_append(&c->parked, ev, sizeof *ev);
@@ -222,7 +222,7 @@ static void start_node(struct sim_cluster *c, uint32_t node) {
 }
 
 /* Run the administrator and schedule its next poll. */
-static void admin(struct sim_cluster *c) {
+static void poll_admin(struct sim_cluster *c) {
     sim_admin(c);
     uint64_t lease = c->swarm.paxos.lease_ns;
     sim_schedule(c, SIM_EV_ADMIN, 0,
@@ -231,7 +231,7 @@ static void admin(struct sim_cluster *c) {
 
 /* Each draw is a separate statement, because C does not define the order in which arguments are
  * evaluated. */
-static void upkeep(struct sim_cluster *c, uint32_t node) {
+static void run_upkeep(struct sim_cluster *c, uint32_t node) {
     struct tc_prng *prng = sim_prng(c, SIM_STREAM_UPKEEP, node);
     uint64_t lag = tc_prng_below(prng, 20);
     uint64_t keep = tc_prng_below(prng, 30);
@@ -239,13 +239,13 @@ static void upkeep(struct sim_cluster *c, uint32_t node) {
     sim_schedule(c, SIM_EV_UPKEEP, node, tc_prng_between(prng, 50 * SIM_MS, 600 * SIM_MS), 0, NULL);
 }
 
-static void handle(struct sim_cluster *c, struct sim_event *ev) {
+static void handle_event(struct sim_cluster *c, struct sim_event *ev) {
     switch ((enum sim_kind)ev->kind) {
     case SIM_EV_TICK:
-        tick(c, ev);
+        tick_node(c, ev);
         break;
     case SIM_EV_MESSAGE:
-        deliver(c, ev);
+        deliver_message(c, ev);
         break;
     case SIM_EV_SYNCED:
         sim_node_synced(c, ev->node, ev->arg);
@@ -281,10 +281,10 @@ static void handle(struct sim_cluster *c, struct sim_event *ev) {
         sim_ship_restore(c, ev->node, ev->data);
         break;
     case SIM_EV_ADMIN:
-        admin(c);
+        poll_admin(c);
         break;
     case SIM_EV_UPKEEP:
-        upkeep(c, ev->node);
+        run_upkeep(c, ev->node);
         break;
     case SIM_EV_BEATS:
         sim_beats_due(c, ev->node, ev->arg);
@@ -297,7 +297,7 @@ static void handle(struct sim_cluster *c, struct sim_event *ev) {
 }
 
 /* Postpone the events of a paused process until it resumes, in their original order. */
-static bool put_off(struct sim_cluster *c, const struct sim_event *ev) {
+static bool postpone_if_paused(struct sim_cluster *c, const struct sim_event *ev) {
     bool own = ev->kind == SIM_EV_TICK || ev->kind == SIM_EV_MESSAGE || ev->kind == SIM_EV_SYNCED ||
                ev->kind == SIM_EV_REQUEST || ev->kind == SIM_EV_SNAPSHOT ||
                ev->kind == SIM_EV_UPKEEP || ev->kind == SIM_EV_RESTORE ||
@@ -322,12 +322,12 @@ bool sim_cluster_next(struct sim_cluster *c, uint64_t until_ns) {
     }
     sim_siblings_run(c, ev.at_ns);
     c->now_ns = ev.at_ns;
-    if (put_off(c, &ev))
+    if (postpone_if_paused(c, &ev))
         return true;
     c->event_count++;
     c->hash = (c->hash ^ ev.at_ns ^ (uint64_t)ev.kind << 56 ^ (uint64_t)ev.node << 48) *
               0x9e3779b97f4a7c15u;
-    handle(c, &ev);
+    handle_event(c, &ev);
     return !c->failed;
 }
 

@@ -101,9 +101,9 @@ struct sim_node {
     uint64_t tick_at_ns; /* virtual time of the scheduled tick */
     uint64_t durable_seq;
     uint64_t checked_commit;
-    uint64_t said_promise;   /* highest promise that this node has sent */
+    uint64_t sent_promise;   /* highest promise that this node has sent */
     uint64_t owned;          /* highest index committed and durable here; must never be lost */
-    bool snapshot_on_way;    /* a snapshot is in flight to this node */
+    bool snapshot_in_flight; /* a snapshot is in flight to this node */
     bool wants_tree;         /* being promoted to STORAGE, so snapshots include the B-tree */
     bool patient;            /* scripts: its timers are stopped while it is a follower */
     struct support *support; /* main group only; NULL: groups send their own heartbeats */
@@ -160,7 +160,7 @@ struct sim_swarm {
     struct paxos_options paxos;
 };
 
-#define SIM_NOBODY UINT32_MAX /* as a victim: the newcomer is added and replaces no member */
+#define SIM_NO_VICTIM UINT32_MAX /* as a victim: the newcomer is added and replaces no member */
 
 /* The administrator's membership change in progress. There is none if victim is 0. */
 struct sim_change {
@@ -326,7 +326,7 @@ void sim_ship(struct sim_cluster *c, uint32_t node, const struct paxos_out *out)
 /* Send a snapshot from node to `to`: the start of the log, and the B-tree if `tree`. */
 void sim_ship_snapshot(struct sim_cluster *c, uint32_t node, uint32_t to, bool tree);
 /* Have the leader send a new B-tree to node, whose own is unusable. */
-void sim_ship_again(struct sim_cluster *c, uint32_t node);
+void sim_ship_replace_tree(struct sim_cluster *c, uint32_t node);
 void sim_ship_arrives(struct sim_cluster *c, uint32_t node, void *snapshot);
 void sim_ship_restore(struct sim_cluster *c, uint32_t node, void *wanted);
 /* Checkpoint the node, archive all but the last `lag` applied entries if it leads, and trim its
@@ -419,7 +419,7 @@ void sim_check_archived(struct sim_cluster *c, const struct paxos_entry *e);
 /* Check that a starting replica still has its promise and its committed entries. */
 void sim_check_start(struct sim_cluster *c, uint32_t node);
 /* Check at the end that every removed replica that can reach a member knows of its removal. */
-void sim_check_silenced(struct sim_cluster *c);
+void sim_check_removed(struct sim_cluster *c);
 const struct sim_chosen *sim_chosen_at(const struct sim_cluster *c, uint64_t index);
 
 /* fault.c */

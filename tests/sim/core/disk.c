@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-static struct paxos_entry *entries(const struct tc_buf *b) {
+static struct paxos_entry *buf_entries(const struct tc_buf *b) {
     return (struct paxos_entry *)(void *)b->data;
 }
 
@@ -11,7 +11,7 @@ static size_t entry_count(const struct tc_buf *b) {
     return b->len / sizeof(struct paxos_entry);
 }
 
-static void push(struct tc_buf *b, const struct paxos_entry *e) {
+static void push_entry(struct tc_buf *b, const struct paxos_entry *e) {
     if (e->body)
         tc_blob_ref(e->body);
     tc_buf_append(b, e, sizeof *e);
@@ -19,7 +19,7 @@ static void push(struct tc_buf *b, const struct paxos_entry *e) {
 
 static void drop_from(struct tc_buf *b, size_t from) {
     for (size_t i = from; i < entry_count(b); i++)
-        tc_blob_unref(entries(b)[i].body);
+        tc_blob_unref(buf_entries(b)[i].body);
     if (from < entry_count(b))
         b->len = from * sizeof(struct paxos_entry);
 }
@@ -55,29 +55,29 @@ uint64_t sim_disk_last(const struct sim_disk *d) {
 struct paxos_entry *sim_disk_entry(const struct sim_disk *d, uint64_t index) {
     if (index <= d->base.index || index > sim_disk_last(d))
         return NULL;
-    return &entries(&d->log)[index - d->base.index - 1];
+    return &buf_entries(&d->log)[index - d->base.index - 1];
 }
 
 void sim_disk_write(struct sim_disk *d, const struct paxos_out *out) {
     TC_ASSERT(d->unit_count < SIM_UNITS_MAX);
     struct sim_unit u = {.seq = out->seq, .hardstate = out->hardstate, .promised = out->promised};
     for (size_t i = 0; i < out->append_count; i++)
-        push(&u.appends, &out->appends[i]);
+        push_entry(&u.appends, &out->appends[i]);
     for (size_t i = 0; i < out->repair_count; i++)
-        push(&u.repairs, &out->repairs[i]);
+        push_entry(&u.repairs, &out->repairs[i]);
     *unit_at(d, d->unit_count) = u;
     d->unit_count++;
 }
 
-static void settle_append(struct sim_disk *d, const struct paxos_entry *e) {
+static void persist_append(struct sim_disk *d, const struct paxos_entry *e) {
     if (e->index <= d->base.index)
         return;
     TC_ASSERT(e->index <= sim_disk_last(d) + 1);
     drop_from(&d->log, (size_t)(e->index - d->base.index - 1));
-    push(&d->log, e);
+    push_entry(&d->log, e);
 }
 
-static void settle_repair(struct sim_disk *d, const struct paxos_entry *e) {
+static void persist_repair(struct sim_disk *d, const struct paxos_entry *e) {
     struct paxos_entry *own = sim_disk_entry(d, e->index);
     if (own == NULL || own->chain != e->chain || !(own->flags & PAXOS_FAULTY))
         return;
@@ -85,12 +85,12 @@ static void settle_repair(struct sim_disk *d, const struct paxos_entry *e) {
     own->body = e->body ? tc_blob_ref(e->body) : NULL;
 }
 
-static void settle(struct sim_disk *d) {
+static void persist_oldest_unit(struct sim_disk *d) {
     const struct sim_unit *u = unit_at(d, 0);
     for (size_t i = 0; i < entry_count(&u->repairs); i++)
-        settle_repair(d, &entries(&u->repairs)[i]);
+        persist_repair(d, &buf_entries(&u->repairs)[i]);
     for (size_t i = 0; i < entry_count(&u->appends); i++)
-        settle_append(d, &entries(&u->appends)[i]);
+        persist_append(d, &buf_entries(&u->appends)[i]);
     if (u->hardstate && u->promised > d->promised)
         d->promised = u->promised;
     pop_unit(d);
@@ -98,25 +98,25 @@ static void settle(struct sim_disk *d) {
 
 void sim_disk_sync(struct sim_disk *d, uint64_t seq) {
     while (d->unit_count > 0 && unit_at(d, 0)->seq <= seq)
-        settle(d);
+        persist_oldest_unit(d);
 }
 
 /* The write in progress at the crash may be torn, because each appended entry is a separate
  * record. */
-static void settle_torn(struct sim_disk *d, struct tc_prng *prng) {
+static void persist_torn_unit(struct sim_disk *d, struct tc_prng *prng) {
     struct sim_unit *u = unit_at(d, 0);
     size_t keep = (size_t)tc_prng_below(prng, entry_count(&u->appends) + 1);
     u->hardstate = false;
     drop_from(&u->appends, keep);
-    settle(d);
+    persist_oldest_unit(d);
 }
 
 void sim_disk_crash(struct sim_disk *d, struct tc_prng *prng) {
     uint64_t keep = tc_prng_chance(prng, 1, 2) ? 0 : tc_prng_below(prng, d->unit_count + 1);
     for (; keep > 0; keep--)
-        settle(d);
+        persist_oldest_unit(d);
     if (d->unit_count > 0 && tc_prng_chance(prng, 1, 4))
-        settle_torn(d, prng);
+        persist_torn_unit(d, prng);
     while (d->unit_count > 0)
         pop_unit(d);
     d->syncing_seq = 0;
@@ -132,7 +132,7 @@ void sim_disk_trim(struct sim_disk *d, struct paxos_mark base, const struct quor
     if (count > entry_count(&d->log))
         count = entry_count(&d->log);
     for (size_t i = 0; i < count; i++)
-        tc_blob_unref(entries(&d->log)[i].body);
+        tc_blob_unref(buf_entries(&d->log)[i].body);
     size_t left = d->log.len - count * sizeof(struct paxos_entry);
     if (left > 0)
         memmove(d->log.data, d->log.data + (d->log.len - left), left);

@@ -20,16 +20,16 @@ static struct tc_prng *faults_prng(struct sim_cluster *c) {
     return sim_prng(c, SIM_STREAM_FAULTS, 0);
 }
 
-static bool on(struct tc_prng *p) {
+static bool draw_enabled(struct tc_prng *p) {
     return tc_prng_chance(p, 2, 3);
 }
 
 static void draw_net(struct tc_prng *p, struct sim_net_options *net, uint64_t lease_ns) {
     net->delay_min_ns = tc_prng_between(p, SIM_MS / 10, SIM_MS);
-    net->delay_max_ns = net->delay_min_ns + (on(p) ? lease_ns / 20 : SIM_MS / 2);
-    net->drop_ppm = on(p) ? (uint32_t)tc_prng_below(p, 150000) : 0;
-    net->duplicate_ppm = on(p) ? (uint32_t)tc_prng_below(p, 150000) : 0;
-    net->late_ppm = on(p) ? (uint32_t)tc_prng_below(p, 20000) : 0;
+    net->delay_max_ns = net->delay_min_ns + (draw_enabled(p) ? lease_ns / 20 : SIM_MS / 2);
+    net->drop_ppm = draw_enabled(p) ? (uint32_t)tc_prng_below(p, 150000) : 0;
+    net->duplicate_ppm = draw_enabled(p) ? (uint32_t)tc_prng_below(p, 150000) : 0;
+    net->late_ppm = draw_enabled(p) ? (uint32_t)tc_prng_below(p, 20000) : 0;
     net->late_min_ns = lease_ns / 4;
     net->late_max_ns = lease_ns * 4;
 }
@@ -44,8 +44,8 @@ static void draw_paxos(struct tc_prng *p, struct paxos_options *o) {
     o->drift_ppm = 10000;
     o->batch_count_max = (uint32_t)(1u << tc_prng_below(p, 7));
     o->window_count_max = o->batch_count_max * (uint32_t)tc_prng_between(p, 1, 4);
-    o->batch_bytes_max = on(p) ? 1 << 20 : 100;
-    o->tail_bytes_max = on(p) ? 1 << 20 : 200;
+    o->batch_bytes_max = draw_enabled(p) ? 1 << 20 : 100;
+    o->tail_bytes_max = draw_enabled(p) ? 1 << 20 : 200;
 }
 
 struct sim_swarm sim_swarm_draw(uint64_t seed) {
@@ -55,29 +55,29 @@ struct sim_swarm sim_swarm_draw(uint64_t seed) {
     draw_net(&p, &s.net, s.paxos.lease_ns);
     s.clients = (uint32_t)tc_prng_between(&p, 2, SIM_CLIENTS_MAX);
     s.safety_ns = 40 * s.paxos.lease_ns;
-    s.think_max_ns = s.paxos.lease_ns / (on(&p) ? 20 : 200);
+    s.think_max_ns = s.paxos.lease_ns / (draw_enabled(&p) ? 20 : 200);
     s.sync_min_ns = SIM_MS / 10;
-    s.sync_max_ns = s.sync_min_ns + (on(&p) ? s.paxos.lease_ns / 30 : SIM_MS / 5);
+    s.sync_max_ns = s.sync_min_ns + (draw_enabled(&p) ? s.paxos.lease_ns / 30 : SIM_MS / 5);
     s.fault_every_ns = s.paxos.lease_ns * tc_prng_between(&p, 1, 4) / 2;
-    s.crashes = on(&p);
-    s.pauses = on(&p);
-    s.partitions = on(&p);
-    s.leader_targeted = on(&p);
-    s.resigns = on(&p);
-    s.grudges = on(&p);
-    s.kills_new_leaders = on(&p);
-    s.trims = on(&p);
-    s.rot = on(&p);
-    s.slow_disk = on(&p);
-    s.drift_ppm = on(&p) ? 9900 : 0;
-    s.replaces = on(&p);
+    s.crashes = draw_enabled(&p);
+    s.pauses = draw_enabled(&p);
+    s.partitions = draw_enabled(&p);
+    s.leader_targeted = draw_enabled(&p);
+    s.resigns = draw_enabled(&p);
+    s.grudges = draw_enabled(&p);
+    s.kills_new_leaders = draw_enabled(&p);
+    s.trims = draw_enabled(&p);
+    s.rot = draw_enabled(&p);
+    s.slow_disk = draw_enabled(&p);
+    s.drift_ppm = draw_enabled(&p) ? 9900 : 0;
+    s.replaces = draw_enabled(&p);
     s.nodes = s.members + (s.replaces ? (uint32_t)tc_prng_between(&p, 1, 4) : 0);
-    s.moves = s.replaces && on(&p);
-    s.lost_disks = s.replaces && on(&p);
-    s.long_deaths = on(&p);
-    s.gray_links = on(&p);
-    s.tree_max_ns = on(&p) ? 50 * SIM_MS : 2 * s.paxos.lease_ns;
-    s.beats = on(&p);
+    s.moves = s.replaces && draw_enabled(&p);
+    s.lost_disks = s.replaces && draw_enabled(&p);
+    s.long_deaths = draw_enabled(&p);
+    s.gray_links = draw_enabled(&p);
+    s.tree_max_ns = draw_enabled(&p) ? 50 * SIM_MS : 2 * s.paxos.lease_ns;
+    s.beats = draw_enabled(&p);
     s.siblings = s.beats && !s.replaces ? (uint32_t)tc_prng_below(&p, SIM_SIBLINGS_MAX + 1) : 0;
     if (s.beats && tc_prng_chance(&p, 1, 3))
         s.think_max_ns = 4 * s.paxos.lease_ns; /* long enough for a group to become quiet */
@@ -85,7 +85,7 @@ struct sim_swarm sim_swarm_draw(uint64_t seed) {
     return s;
 }
 
-static uint32_t victim(struct sim_cluster *c) {
+static uint32_t pick_victim(struct sim_cluster *c) {
     int leader = sim_leader(c);
     if (leader >= 0 && c->swarm.leader_targeted && tc_prng_chance(faults_prng(c), 2, 3))
         return (uint32_t)leader;
@@ -96,19 +96,19 @@ static uint64_t some_leases(struct sim_cluster *c, uint64_t max_percent) {
     return c->swarm.paxos.lease_ns / 100 * tc_prng_between(faults_prng(c), 5, max_percent);
 }
 
-static void crash(struct sim_cluster *c) {
-    uint32_t node = victim(c);
+static void crash_node(struct sim_cluster *c) {
+    uint32_t node = pick_victim(c);
     sim_node_crash(c, node);
     sim_schedule(c, SIM_EV_START, node, some_leases(c, 250), 0, NULL);
 }
 
-static void stop(struct sim_cluster *c) {
-    uint32_t node = victim(c);
+static void pause_node(struct sim_cluster *c) {
+    uint32_t node = pick_victim(c);
     sim_node_pause(c, node, some_leases(c, 300));
 }
 
-static void partition(struct sim_cluster *c) {
-    uint32_t node = victim(c);
+static void partition_network(struct sim_cluster *c) {
+    uint32_t node = pick_victim(c);
     uint64_t kind = tc_prng_below(faults_prng(c), 4);
     if (kind == 3) {
         uint32_t other = (uint32_t)tc_prng_below(faults_prng(c), c->swarm.nodes);
@@ -125,7 +125,7 @@ static void partition(struct sim_cluster *c) {
     sim_schedule(c, SIM_EV_HEAL, 0, some_leases(c, 400), 0, NULL);
 }
 
-static void resign(struct sim_cluster *c) {
+static void resign_leader(struct sim_cluster *c) {
     int leader = sim_leader(c);
     struct paxos_out out;
     if (leader < 0 || c->nodes[leader].paused_until_ns > c->now_ns)
@@ -139,7 +139,7 @@ static void resign(struct sim_cluster *c) {
 
 /* Cut the leader off from one follower. Later, when that follower's grant may have expired, isolate
  * the leader and briefly crash the other followers, whose grants are still active. */
-static void grudge(struct sim_cluster *c, uint64_t stage) {
+static void inject_grudge(struct sim_cluster *c, uint64_t stage) {
     int leader = sim_leader(c);
     if (leader < 0)
         return;
@@ -163,7 +163,7 @@ static void grudge(struct sim_cluster *c, uint64_t stage) {
 
 /* The store gets an empty disk and is free for another replica. */
 static void lose_disk(struct sim_cluster *c) {
-    uint32_t node = victim(c);
+    uint32_t node = pick_victim(c);
     if (!sim_store_may_lose(c, node))
         return;
     sim_store_lose(c, node);
@@ -171,8 +171,8 @@ static void lose_disk(struct sim_cluster *c) {
 }
 
 /* Keep a node down long enough to be replaced. It may find itself removed when it restarts. */
-static void die_long(struct sim_cluster *c) {
-    uint32_t node = victim(c);
+static void crash_for_long(struct sim_cluster *c) {
+    uint32_t node = pick_victim(c);
     sim_node_crash(c, node);
     sim_schedule(c, SIM_EV_START, node, some_leases(c, 1200), 0, NULL);
 }
@@ -202,24 +202,24 @@ void sim_fault(struct sim_cluster *c, uint64_t stage) {
     if (c->calm)
         return;
     if (stage == 1) {
-        grudge(c, 1);
+        inject_grudge(c, 1);
         return;
     }
     enum fault f = (enum fault)tc_prng_below(faults_prng(c), FAULT_COUNT);
     if (f == FAULT_CRASH && c->swarm.crashes)
-        crash(c);
+        crash_node(c);
     if (f == FAULT_PAUSE && c->swarm.pauses)
-        stop(c);
+        pause_node(c);
     if (f == FAULT_PARTITION && c->swarm.partitions)
-        partition(c);
+        partition_network(c);
     if (f == FAULT_RESIGN && c->swarm.resigns)
-        resign(c);
+        resign_leader(c);
     if (f == FAULT_GRUDGE && c->swarm.grudges)
-        grudge(c, 0);
+        inject_grudge(c, 0);
     if (f == FAULT_LOST_DISK && c->swarm.lost_disks)
         lose_disk(c);
     if (f == FAULT_LONG_DEATH && c->swarm.long_deaths)
-        die_long(c);
+        crash_for_long(c);
     if (f == FAULT_GRAY_LINK && c->swarm.gray_links)
         gray_link(c);
     sim_schedule(c, SIM_EV_FAULT, 0, tc_prng_below(faults_prng(c), 2 * c->swarm.fault_every_ns) + 1,

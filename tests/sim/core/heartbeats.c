@@ -16,7 +16,7 @@ static uint64_t local_now(const struct sim_cluster *c, uint32_t node) {
     return sim_clock_local(&c->nodes[node].clock, c->now_ns);
 }
 
-static struct sim_cluster *group(struct sim_cluster *c, uint32_t i) {
+static struct sim_cluster *group_at(struct sim_cluster *c, uint32_t i) {
     return i == 0 ? c : c->siblings[i - 1];
 }
 
@@ -53,7 +53,7 @@ void sim_siblings_deinit(struct sim_cluster *c) {
 }
 
 /* Copy the main group's links, pauses and phase, which belong to the shared nodes. */
-static void mirror(struct sim_cluster *s) {
+static void mirror_node_state(struct sim_cluster *s) {
     const struct sim_cluster *c = s->main;
     memcpy(s->net.cut, c->net.cut, sizeof s->net.cut);
     s->net.opt = c->net.opt;
@@ -65,7 +65,7 @@ static void mirror(struct sim_cluster *s) {
 void sim_siblings_run(struct sim_cluster *c, uint64_t until_ns) {
     for (uint32_t i = 0; i < c->sibling_count; i++) {
         struct sim_cluster *s = c->siblings[i];
-        mirror(s);
+        mirror_node_state(s);
         while (sim_cluster_next(s, until_ns)) {
         }
         if (s->failed)
@@ -76,7 +76,7 @@ void sim_siblings_run(struct sim_cluster *c, uint64_t until_ns) {
 
 /* ---- node start and crash */
 
-static void schedule(struct sim_cluster *c, uint32_t node, uint64_t at_local_ns) {
+static void schedule_support_tick(struct sim_cluster *c, uint32_t node, uint64_t at_local_ns) {
     struct sim_node *n = &c->nodes[node];
     if (at_local_ns == UINT64_MAX)
         return;
@@ -90,7 +90,7 @@ static void schedule(struct sim_cluster *c, uint32_t node, uint64_t at_local_ns)
 }
 
 /* Return the second byte of the replica's store ID, as new_member() in admin.c assigns it. */
-static uint8_t newcomer(const struct sim_cluster *c, uint32_t replica_id) {
+static uint8_t store_id_suffix(const struct sim_cluster *c, uint32_t replica_id) {
     return replica_id > c->swarm.members ? (uint8_t)replica_id : 0;
 }
 
@@ -99,7 +99,7 @@ void sim_beats_start(struct sim_cluster *c, uint32_t node) {
         return;
     const struct paxos_options *o = &c->swarm.paxos;
     uint32_t replica_id = c->nodes[node].replica_id;
-    struct support_params params = {.store = {(uint8_t)(node + 1), newcomer(c, replica_id)},
+    struct support_params params = {.store = {(uint8_t)(node + 1), store_id_suffix(c, replica_id)},
                                     .boot = c->nodes[node].boot + 1,
                                     .lease_ns = o->lease_ns,
                                     .beat_ns = o->beat_ns,
@@ -119,7 +119,7 @@ void sim_beats_started(struct sim_cluster *c, uint32_t node) {
         sim_node_start(c->siblings[i], node);
     }
     c->nodes[node].beats_at_ns = 0;
-    schedule(c, node, support_deadline_ns(c->nodes[node].support));
+    schedule_support_tick(c, node, support_deadline_ns(c->nodes[node].support));
 }
 
 void sim_beats_crash(struct sim_cluster *c, uint32_t node) {
@@ -136,11 +136,11 @@ void sim_beats_crashed(struct sim_cluster *c, uint32_t node) {
 
 /* ---- sending heartbeats */
 
-static void look_again(struct sim_cluster *c, uint32_t node) {
+static void tick_groups_on_change(struct sim_cluster *c, uint32_t node) {
     if (!support_take_changed(c->nodes[node].support))
         return;
     for (uint32_t i = 0; i <= c->sibling_count && !c->failed; i++) {
-        struct sim_cluster *g = group(c, i);
+        struct sim_cluster *g = group_at(c, i);
         struct paxos_out out;
         struct paxos_event tick = {.type = PAXOS_EV_TICK};
         g->now_ns = c->now_ns;
@@ -152,8 +152,8 @@ static void look_again(struct sim_cluster *c, uint32_t node) {
     }
 }
 
-static void launch(struct sim_cluster *c, uint32_t from, uint32_t to, enum sim_kind kind,
-                   const void *data, size_t len) {
+static void send_over_network(struct sim_cluster *c, uint32_t from, uint32_t to, enum sim_kind kind,
+                              const void *data, size_t len) {
     uint64_t delays[SIM_NET_COPIES_MAX];
     struct sim_net net = c->net;
     net.prng = &c->beat_prng;
@@ -174,7 +174,7 @@ static void send_beat(struct sim_cluster *c, uint32_t node, const struct support
     if (b->wake_count > 0)
         memcpy(m->wakes, b->wakes, b->wake_count * sizeof b->wakes[0]);
     for (uint32_t i = 0; i <= c->sibling_count; i++) {
-        const struct sim_cluster *g = group(c, i);
+        const struct sim_cluster *g = group_at(c, i);
         struct paxos_status s =
             g->nodes[node].up ? sim_node_status(g, node) : (struct paxos_status){0};
         if (s.role != PAXOS_LEADER)
@@ -182,14 +182,14 @@ static void send_beat(struct sim_cluster *c, uint32_t node, const struct support
         m->ballot[i] = s.ballot;
         m->commit[i] = s.commit;
     }
-    launch(c, node, b->to[0] - 1u, SIM_EV_BEAT, m, len);
+    send_over_network(c, node, b->to[0] - 1u, SIM_EV_BEAT, m, len);
     free(m);
 }
 
 /* Return true if a sync on this store has hung for longer than a leader may wait. */
-static bool stalled(struct sim_cluster *c, uint32_t node) {
+static bool is_disk_stalled(struct sim_cluster *c, uint32_t node) {
     for (uint32_t i = 0; i <= c->sibling_count; i++) {
-        const struct sim_node *n = &group(c, i)->nodes[node];
+        const struct sim_node *n = &group_at(c, i)->nodes[node];
         if (n->disk.syncing_seq != 0 && n->sync_since_ns + c->swarm.paxos.stall_ns < c->now_ns)
             return true;
     }
@@ -203,21 +203,22 @@ void sim_beats_due(struct sim_cluster *c, uint32_t node, uint64_t boot) {
         return;
     n->beats_at_ns = 0;
     support_tick(n->support, local_now(c, node));
-    bool sick = stalled(c, node);
+    bool sick = is_disk_stalled(c, node);
     while (!sick && support_next_beat(n->support, local_now(c, node), &b))
         send_beat(c, node, &b);
-    look_again(c, node);
-    schedule(c, node,
-             sick ? local_now(c, node) + c->swarm.paxos.beat_ns : support_deadline_ns(n->support));
+    tick_groups_on_change(c, node);
+    schedule_support_tick(c, node,
+                          sick ? local_now(c, node) + c->swarm.paxos.beat_ns
+                               : support_deadline_ns(n->support));
 }
 
 /* ---- receiving heartbeats */
 
-static void wake(struct sim_cluster *c, uint32_t node, uint32_t slot,
-                 const struct support_wake *w) {
+static void wake_group(struct sim_cluster *c, uint32_t node, uint32_t slot,
+                       const struct support_wake *w) {
     uint32_t i = (uint32_t)(w->group_id - 7);
     TC_ASSERT(i <= c->sibling_count);
-    struct sim_cluster *g = group(c, i);
+    struct sim_cluster *g = group_at(c, i);
     struct paxos_out out;
     struct paxos_event ev = {.type = PAXOS_EV_WOKEN, .woken = {.slot = slot, .number = w->number}};
     g->now_ns = c->now_ns;
@@ -229,7 +230,7 @@ static void wake(struct sim_cluster *c, uint32_t node, uint32_t slot,
  * that this is true. */
 static void check_fresh(struct sim_cluster *c, uint32_t node, const struct beat *m) {
     for (uint32_t i = 0; i <= c->sibling_count; i++) {
-        const struct sim_cluster *g = group(c, i);
+        const struct sim_cluster *g = group_at(c, i);
         if (!g->nodes[node].up || m->ballot[i] == 0)
             continue;
         struct paxos_status s = sim_node_status(g, node);
@@ -251,11 +252,11 @@ static void recv_beat(struct sim_cluster *c, uint32_t node, uint32_t from, const
         return;
     uint32_t slot = support_find(n->support, b.from);
     for (size_t i = 0; i < b.wake_count && !c->failed; i++)
-        wake(c, node, slot, &b.wakes[i]);
-    look_again(c, node);
+        wake_group(c, node, slot, &b.wakes[i]);
+    tick_groups_on_change(c, node);
     if (!c->failed)
         check_fresh(c, node, m);
-    launch(c, node, from, SIM_EV_ACK, &ack, sizeof ack);
+    send_over_network(c, node, from, SIM_EV_ACK, &ack, sizeof ack);
 }
 
 void sim_beats_recv(struct sim_cluster *c, struct sim_event *ev) {
@@ -269,8 +270,8 @@ void sim_beats_recv(struct sim_cluster *c, struct sim_event *ev) {
             recv_beat(c, ev->node, (uint32_t)ev->arg, ev->data);
         else
             support_recv_ack(n->support, local_now(c, ev->node), ev->data);
-        look_again(c, ev->node);
-        schedule(c, ev->node, support_deadline_ns(n->support));
+        tick_groups_on_change(c, ev->node);
+        schedule_support_tick(c, ev->node, support_deadline_ns(n->support));
     }
     free(ev->data);
 }
@@ -289,7 +290,7 @@ static bool group_is_quiet(const struct sim_cluster *g) {
 
 static bool all_quiet(struct sim_cluster *c) {
     for (uint32_t i = 0; i <= c->sibling_count; i++)
-        if (!group_is_quiet(group(c, i)))
+        if (!group_is_quiet(group_at(c, i)))
             return false;
     return true;
 }
@@ -297,7 +298,7 @@ static bool all_quiet(struct sim_cluster *c) {
 static uint64_t sent_by_groups(struct sim_cluster *c) {
     uint64_t count = 0;
     for (uint32_t i = 0; i <= c->sibling_count; i++)
-        count += group(c, i)->sent_count;
+        count += group_at(c, i)->sent_count;
     return count;
 }
 

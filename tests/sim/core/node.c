@@ -48,7 +48,7 @@ static void fill_bodies(struct sim_cluster *c, const struct sim_node *n, struct 
     }
 }
 
-static void launch(struct sim_cluster *c, uint32_t node, struct sim_msg *m) {
+static void send_message(struct sim_cluster *c, uint32_t node, struct sim_msg *m) {
     uint64_t delays[SIM_NET_COPIES_MAX];
     const struct paxos_msg *msg = sim_msg_get(m);
     int to = sim_store_of(c, msg->to);
@@ -56,8 +56,8 @@ static void launch(struct sim_cluster *c, uint32_t node, struct sim_msg *m) {
     c->sent_count +=
         quorum_may_vote(&c->chosen_config, n->replica_id); /* a removed replica may keep sending */
     if ((msg->type == PAXOS_PROMISE || msg->type == PAXOS_ACCEPTED) &&
-        !(msg->flags & PAXOS_F_REFUSED) && msg->ballot > n->said_promise)
-        n->said_promise = msg->ballot;
+        !(msg->flags & PAXOS_F_REFUSED) && msg->ballot > n->sent_promise)
+        n->sent_promise = msg->ballot;
     if (c->observer)
         c->observer->launch(c->observer->user, node, msg);
     uint32_t copies = to < 0 ? 0 : sim_net_route(&c->net, node, (uint32_t)to, delays);
@@ -76,7 +76,7 @@ static void send_all(struct sim_cluster *c, uint32_t node, const struct paxos_ou
         fill_bodies(c, n, m);
         struct sim_held held = {.after_seq = out->sends[i].after_seq, .msg = m};
         if (held.after_seq <= n->durable_seq)
-            launch(c, node, m);
+            send_message(c, node, m);
         else
             tc_buf_append(&n->held, &held, sizeof held);
     }
@@ -89,7 +89,7 @@ static void release_held(struct sim_cluster *c, uint32_t node) {
     size_t kept = 0;
     for (size_t i = 0; i < count; i++) {
         if (held[i].after_seq <= n->durable_seq)
-            launch(c, node, held[i].msg);
+            send_message(c, node, held[i].msg);
         else
             held[kept++] = held[i];
     }
@@ -131,7 +131,7 @@ static bool apply_to(struct sim_cluster *c, uint32_t node, uint64_t index) {
     if (n->disk.log_only)
         return false;
     if (sim_node_status(c, node).tree_astray) {
-        sim_ship_again(c, node);
+        sim_ship_replace_tree(c, node);
         return false;
     }
     while (n->state.applied < index && !c->failed) {
@@ -153,7 +153,7 @@ static bool apply_to(struct sim_cluster *c, uint32_t node, uint64_t index) {
     return any;
 }
 
-static void perform(struct sim_cluster *c, uint32_t node, const struct paxos_out *out) {
+static void perform_output(struct sim_cluster *c, uint32_t node, const struct paxos_out *out) {
     struct sim_node *n = &c->nodes[node];
     if (out->seq != 0) {
         TC_ASSERT(n->disk.unit_count < SIM_UNITS_MAX);
@@ -186,7 +186,7 @@ tc_err sim_node_step(struct sim_cluster *c, uint32_t node, struct paxos_event *e
         c->observer->step(c->observer->user, node, ev, out, &after);
     }
     sim_check_step(c, node, out);
-    perform(c, node, out);
+    perform_output(c, node, out);
     c->hash = (c->hash ^ out->apply_index ^ out->send_count << 32) * 0x9e3779b97f4a7c15u;
     if (!c->failed && apply_to(c, node, out->apply_index)) {
         struct paxos_out more;
@@ -230,8 +230,8 @@ void sim_node_synced(struct sim_cluster *c, uint32_t node, uint64_t boot) {
 }
 
 /* Return true if another member has a copy. A flags_max of 0 requires a readable one. */
-static bool copied(const struct sim_cluster *c, uint32_t node, const struct paxos_entry *e,
-                   uint16_t flags_max) {
+static bool has_other_copy(const struct sim_cluster *c, uint32_t node, const struct paxos_entry *e,
+                           uint16_t flags_max) {
     for (uint32_t other = 0; other < c->swarm.nodes; other++) {
         const struct paxos_entry *copy = sim_disk_entry(&c->nodes[other].disk, e->index);
         if (other != node && copy && copy->chain == e->chain && copy->flags <= flags_max &&
@@ -244,14 +244,15 @@ static bool copied(const struct sim_cluster *c, uint32_t node, const struct paxo
 /* The only copy of an entry may rot if the entry was not chosen and its proposer is this stopped
  * node, because its acknowledgements can no longer be counted. No member may be lost permanently,
  * since all others must confirm that they never had it. */
-static bool dispensable(const struct sim_cluster *c, uint32_t node, const struct paxos_entry *e) {
+static bool may_rot_only_copy(const struct sim_cluster *c, uint32_t node,
+                              const struct paxos_entry *e) {
     const struct sim_chosen *known = sim_chosen_at(c, e->index);
     struct quorum_replica_ids voters = quorum_voters(&c->chosen_config);
     for (uint32_t i = 0; i < voters.count; i++)
         if (sim_store_of(c, voters.replica_ids[i]) < 0)
             return false;
     return paxos_ballot_replica_id(e->ballot) == c->nodes[node].replica_id && known == NULL &&
-           !copied(c, node, e, PAXOS_FAULTY);
+           !has_other_copy(c, node, e, PAXOS_FAULTY);
 }
 
 /* Sometimes make the body of an entry unreadable. */
@@ -263,7 +264,7 @@ static void maybe_rot(struct sim_cluster *c, uint32_t node) {
         return;
     uint64_t back = tc_prng_chance(prng, 1, 2) && count > 4 ? 4 : count;
     struct paxos_entry *e = sim_disk_entry(d, sim_disk_last(d) - tc_prng_below(prng, back));
-    if (!copied(c, node, e, 0) && !dispensable(c, node, e))
+    if (!has_other_copy(c, node, e, 0) && !may_rot_only_copy(c, node, e))
         return;
     if (TC_MUTANT("truncate-corrupt-entry")) {
         sim_disk_cut(d, e->index);

@@ -14,7 +14,7 @@ static struct tc_prng *lost_quorum_prng(struct sim_cluster *c) {
 
 /* ---- discarding the chosen entries that no survivor has */
 
-static struct sim_chosen *chosen(const struct sim_cluster *c) {
+static struct sim_chosen *chosen_entries(const struct sim_cluster *c) {
     return (struct sim_chosen *)(void *)c->chosen.data;
 }
 
@@ -27,7 +27,7 @@ static uint64_t held_by(const struct sim_cluster *c, uint32_t node) {
     const struct sim_disk *d = &c->nodes[node].disk;
     uint64_t index = sim_disk_last(d);
     for (index = index < chosen_count(c) ? index : chosen_count(c); index > d->base.index; index--)
-        if (sim_disk_entry(d, index)->chain == chosen(c)[index - 1].chain)
+        if (sim_disk_entry(d, index)->chain == chosen_entries(c)[index - 1].chain)
             return index;
     return d->base.index;
 }
@@ -38,7 +38,7 @@ static uint64_t led_by(const struct sim_cluster *c, uint32_t node) {
     struct paxos_status s = paxos_status(p);
     uint64_t index = s.lead_index - 1;
     for (index = index < chosen_count(c) ? index : chosen_count(c); index > s.base.index; index--)
-        if (paxos_entry_at(p, index)->chain == chosen(c)[index - 1].chain)
+        if (paxos_entry_at(p, index)->chain == chosen_entries(c)[index - 1].chain)
             return index;
     return s.base.index;
 }
@@ -47,8 +47,8 @@ static uint64_t led_by(const struct sim_cluster *c, uint32_t node) {
 static void forget_reported(struct sim_cluster *c, uint64_t kept) {
     sim_history_deinit(&c->history);
     for (uint64_t i = 0; i < kept; i++)
-        if (chosen(c)[i].key < SIM_KEYS)
-            c->history.told[chosen(c)[i].key] = i + 1;
+        if (chosen_entries(c)[i].key < SIM_KEYS)
+            c->history.told[chosen_entries(c)[i].key] = i + 1;
     for (uint32_t i = 0; i < c->swarm.clients; i++) {
         struct sim_client *cl = &c->clients[i];
         cl->op_id = 0;
@@ -89,7 +89,8 @@ tc_err sim_force(struct sim_cluster *c, uint32_t node, const uint32_t *lost, siz
         .type = PAXOS_EV_FORCE,
         .force = {.lost = lost, .lost_count = lost_count, .driver = TC_SLICE_LIT("sim")}};
     if (end > 0)
-        ev.force.archived = (struct paxos_mark){.index = end, .chain = chosen(c)[end - 1].chain};
+        ev.force.archived =
+            (struct paxos_mark){.index = end, .chain = chosen_entries(c)[end - 1].chain};
     for (size_t i = 0; i < lost_count; i++) {
         int at = sim_store_of(c, lost[i]);
         if (at >= 0)
@@ -115,7 +116,7 @@ struct loss {
 
 /* Return true if there is a leader, no change is in progress, and every voter is up and
  * undamaged. */
-static bool is_whole(const struct sim_cluster *c) {
+static bool is_group_healthy(const struct sim_cluster *c) {
     const struct quorum_config *now = &c->chosen_config;
     int leader = sim_leader(c);
     if (leader < 0 || quorum_is_joint(now) || c->change.victim != 0 ||
@@ -130,7 +131,7 @@ static bool is_whole(const struct sim_cluster *c) {
 }
 
 /* Choose survivors that are fewer than a quorum and include one that can lead. */
-static bool choose(struct sim_cluster *c, struct loss *l) {
+static bool choose_survivors(struct sim_cluster *c, struct loss *l) {
     const struct quorum_set *s = &c->chosen_config.sets[0];
     uint32_t left = (uint32_t)tc_prng_between(lost_quorum_prng(c), 1, (s->count - 1) / 2);
     uint32_t first = (uint32_t)tc_prng_below(lost_quorum_prng(c), s->count);
@@ -150,7 +151,7 @@ static bool choose(struct sim_cluster *c, struct loss *l) {
 }
 
 /* Returns false, and loses no node, if the intended survivor has been replaced in the meantime. */
-static bool lose(struct sim_cluster *c, const struct loss *l) {
+static bool lose_members(struct sim_cluster *c, const struct loss *l) {
     uint64_t lease = c->swarm.paxos.lease_ns;
     if (tc_prng_chance(lost_quorum_prng(c), 2, 3)) { /* the survivor misses the last writes */
         sim_net_isolate(&c->net, l->survivor, c->swarm.nodes, true, true);
@@ -179,7 +180,7 @@ static bool lose(struct sim_cluster *c, const struct loss *l) {
 
 /* Like `tercet recover`, list every unreachable replica that the survivor considers a voter. That
  * includes members whose replacement it missed, which delete themselves. */
-static tc_err order(struct sim_cluster *c, const struct loss *l) {
+static tc_err request_recovery(struct sim_cluster *c, const struct loss *l) {
     struct quorum_replica_ids known = quorum_voters(paxos_config(c->nodes[l->survivor].paxos));
     uint32_t lost[2 * QUORUM_VOTERS_MAX];
     size_t count = l->lost_count;
@@ -196,7 +197,7 @@ static tc_err order(struct sim_cluster *c, const struct loss *l) {
 }
 
 /* Wipe some of the lost stores, and restart the others with their old disks. */
-static void come_back(struct sim_cluster *c) {
+static void return_lost_nodes(struct sim_cluster *c) {
     for (uint32_t n = 0; n < c->swarm.nodes; n++) {
         if (!c->nodes[n].given_up)
             continue;
@@ -211,7 +212,7 @@ static void come_back(struct sim_cluster *c) {
 /* The survivor's log ends before its B-tree, so no copy is complete. An operator restores the group
  * from the archive into one replica of a new generation (engine/store/import), and no old disk is
  * ever started again. */
-static void import(struct sim_cluster *c, uint32_t node) {
+static void restore_from_archive(struct sim_cluster *c, uint32_t node) {
     const struct paxos_entry *archive = (const struct paxos_entry *)(void *)c->archive.data;
     uint64_t end = sim_archived(c), before = 0;
     uint32_t key = 0;
@@ -244,24 +245,24 @@ static void import(struct sim_cluster *c, uint32_t node) {
 void sim_lose_quorum(struct sim_cluster *c) {
     uint64_t lease = c->swarm.paxos.lease_ns;
     struct loss l = {.survivor_count = 0};
-    for (int i = 0; i < PATIENCE_LEASES && !c->failed && !is_whole(c); i++)
+    for (int i = 0; i < PATIENCE_LEASES && !c->failed && !is_group_healthy(c); i++)
         sim_cluster_run_for(c, lease);
-    if (c->failed || !is_whole(c) || !choose(c, &l))
+    if (c->failed || !is_group_healthy(c) || !choose_survivors(c, &l))
         return;
     sim_note(c, "    a quorum is lost permanently, %u is left", c->nodes[l.survivor].replica_id);
-    if (!lose(c, &l))
+    if (!lose_members(c, &l))
         return;
     for (int i = 0; i < 4 * PATIENCE_LEASES && !c->failed && !c->forced; i++) {
         sim_cluster_run_for(c, lease / 4);
-        if (!c->forced && c->nodes[l.survivor].up && order(c, &l) == TC_ENOTFOUND)
+        if (!c->forced && c->nodes[l.survivor].up && request_recovery(c, &l) == TC_ENOTFOUND)
             break;
     }
     if (!c->failed && !c->forced && c->nodes[l.survivor].up &&
         sim_node_status(c, l.survivor).tail_missing) {
-        import(c, l.survivor);
+        restore_from_archive(c, l.survivor);
         return;
     }
     if (!c->forced)
         sim_fail(c, "recovery: %u does not lead", c->nodes[l.survivor].replica_id);
-    come_back(c);
+    return_lost_nodes(c);
 }

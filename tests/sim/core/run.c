@@ -38,7 +38,7 @@ static bool group_converged(const struct sim_cluster *c) {
     return !quorum_is_joint(&c->chosen_config) && c->change.victim == 0;
 }
 
-static bool converged(const struct sim_cluster *c) {
+static bool all_converged(const struct sim_cluster *c) {
     for (uint32_t i = 0; i < c->sibling_count; i++)
         if (!group_converged(c->siblings[i]))
             return false;
@@ -65,7 +65,7 @@ static void check_convergence(struct sim_cluster *c) {
             sim_fail(c, "I8: the state of %u differs at the end", c->nodes[node].replica_id);
         sum = s->sum;
     }
-    sim_check_silenced(c);
+    sim_check_removed(c);
 }
 
 static void calm_phase(struct sim_cluster *c) {
@@ -88,7 +88,7 @@ static void calm_phase(struct sim_cluster *c) {
         for (uint32_t k = 0; k < c->siblings[i]->swarm.clients; k++)
             c->siblings[i]->clients[k].active = false;
     int patience = c->forced ? 1000 : 100; /* new members join one at a time */
-    for (int i = 0; i < patience && !c->failed && !converged(c); i++)
+    for (int i = 0; i < patience && !c->failed && !all_converged(c); i++)
         run_until(c, c->now_ns + lease);
     if (!c->failed)
         check_convergence(c);

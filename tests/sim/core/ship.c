@@ -25,7 +25,7 @@ struct wanted {
     uint64_t index;
 };
 
-static struct paxos_entry *archive(const struct sim_cluster *c) {
+static struct paxos_entry *archive_entries(const struct sim_cluster *c) {
     return (struct paxos_entry *)(void *)c->archive.data;
 }
 
@@ -57,20 +57,21 @@ void sim_ship_snapshot(struct sim_cluster *c, uint32_t node, uint32_t to, bool t
                               .base = mark_at(n, index),
                               .archived = s.archived};
     snap->config = *paxos_config_at(n->paxos, snap->base.index);
-    c->nodes[to].snapshot_on_way = true;
+    c->nodes[to].snapshot_in_flight = true;
     uint64_t most = tree ? c->swarm.tree_max_ns : 50 * SIM_MS;
     sim_schedule(c, SIM_EV_SNAPSHOT, to,
                  tc_prng_between(sim_prng(c, SIM_STREAM_TRANSFER, to), SIM_MS, most), node, snap);
 }
 
-void sim_ship_again(struct sim_cluster *c, uint32_t node) {
+void sim_ship_replace_tree(struct sim_cluster *c, uint32_t node) {
     int leader = sim_leader(c);
-    if (leader >= 0 && !c->nodes[node].snapshot_on_way &&
+    if (leader >= 0 && !c->nodes[node].snapshot_in_flight &&
         sim_net_open(&c->net, (uint32_t)leader, node))
         sim_ship_snapshot(c, (uint32_t)leader, node, /* tree= */ true);
 }
 
-static void want_restore(struct sim_cluster *c, uint32_t node, uint64_t from, uint64_t index) {
+static void schedule_archive_read(struct sim_cluster *c, uint32_t node, uint64_t from,
+                                  uint64_t index) {
     struct wanted *w = malloc(sizeof *w);
     TC_ASSERT(w != NULL);
     *w = (struct wanted){.boot = c->nodes[node].boot, .from = from, .index = index};
@@ -93,10 +94,10 @@ static bool holds_tree(const struct sim_cluster *c, uint32_t leader, uint32_t re
 
 void sim_ship(struct sim_cluster *c, uint32_t node, const struct paxos_out *out) {
     if (out->restore_index != 0)
-        want_restore(c, node, /* from= */ 0, out->restore_index);
+        schedule_archive_read(c, node, /* from= */ 0, out->restore_index);
     for (size_t i = 0; i < out->snapshot_count; i++) {
         int to = sim_store_of(c, out->snapshots[i]);
-        if (to < 0 || c->nodes[to].snapshot_on_way || !sim_net_open(&c->net, node, (uint32_t)to))
+        if (to < 0 || c->nodes[to].snapshot_in_flight || !sim_net_open(&c->net, node, (uint32_t)to))
             continue;
         bool tree = holds_tree(c, node, out->snapshots[i]) || c->nodes[to].wants_tree;
         sim_ship_snapshot(c, node, (uint32_t)to, tree);
@@ -114,7 +115,7 @@ static bool lacks_log(const struct sim_node *n, const struct snapshot *snap) {
 }
 
 /* Return true if the snapshot adds something and is compatible with the node's log. */
-static bool useful(const struct sim_node *n, const struct snapshot *snap) {
+static bool is_snapshot_useful(const struct sim_node *n, const struct snapshot *snap) {
     struct paxos_status s = paxos_status(n->paxos);
     const struct paxos_entry *e = paxos_entry_at(n->paxos, snap->base.index);
     bool held = e && e->chain == snap->base.chain;
@@ -128,7 +129,7 @@ static bool useful(const struct sim_node *n, const struct snapshot *snap) {
            (held || snap->base.index > s.commit);
 }
 
-static void install(struct sim_cluster *c, uint32_t node, struct snapshot *snap) {
+static void install_snapshot(struct sim_cluster *c, uint32_t node, struct snapshot *snap) {
     struct sim_node *n = &c->nodes[node];
     struct paxos_out out;
     if (lacks_log(n, snap))
@@ -160,9 +161,9 @@ void sim_ship_arrives(struct sim_cluster *c, uint32_t node, void *data) {
         sim_schedule(c, SIM_EV_SNAPSHOT, node, SIM_MS / 4, 0, data);
         return;
     }
-    n->snapshot_on_way = false;
-    if (n->up && useful(n, snap))
-        install(c, node, snap);
+    n->snapshot_in_flight = false;
+    if (n->up && is_snapshot_useful(n, snap))
+        install_snapshot(c, node, snap);
     free(snap);
 }
 
@@ -183,12 +184,12 @@ void sim_ship_restore(struct sim_cluster *c, uint32_t node, void *data) {
     uint64_t count = w.index - from + 1 < RESTORE_MAX ? w.index - from + 1 : RESTORE_MAX;
     struct paxos_out out;
     struct paxos_event ev = {.type = PAXOS_EV_RESTORED,
-                             .restored = {&archive(c)[from - 1], (size_t)count}};
+                             .restored = {&archive_entries(c)[from - 1], (size_t)count}};
     tc_err err = sim_node_step(c, node, &ev, &out);
     if (err != TC_OK && w.from == 0)
         sim_fail(c, "%u rejected entries from the archive", n->replica_id);
     if (err == TC_OK && !c->failed && from + count <= w.index)
-        want_restore(c, node, from + count, w.index);
+        schedule_archive_read(c, node, from + count, w.index);
 }
 
 /* Archive the leader's log up to index. */
@@ -213,7 +214,7 @@ static void archive_to(struct sim_cluster *c, uint32_t node, uint64_t index) {
     }
 }
 
-static void checkpoint(struct sim_cluster *c, uint32_t node) {
+static void write_checkpoint(struct sim_cluster *c, uint32_t node) {
     struct sim_node *n = &c->nodes[node];
     struct paxos_out out;
     if (n->disk.log_only)
@@ -239,7 +240,7 @@ void sim_node_upkeep(struct sim_cluster *c, uint32_t node, uint64_t lag, uint64_
     struct paxos_out out;
     if (!n->up)
         return;
-    checkpoint(c, node);
+    write_checkpoint(c, node);
     if (!c->failed && sim_node_status(c, node).serving) {
         archive_to(c, node, n->state.applied > lag ? n->state.applied - lag : 0);
         uint64_t done = sim_archived(c);

@@ -10,21 +10,21 @@ int sim_store_of(const struct sim_cluster *c, uint32_t replica_id) {
     return -1;
 }
 
-static void forget(struct sim_cluster *c, uint32_t node) {
+static void reset_node(struct sim_cluster *c, uint32_t node) {
     struct sim_node *n = &c->nodes[node];
     TC_ASSERT(!n->up);
     sim_disk_deinit(&n->disk);
     n->disk = (struct sim_disk){.log_only = true, .config = c->config};
     n->state = (struct sim_state){0};
     n->waiting_count = 0;
-    n->said_promise = n->owned = n->checked_commit = 0;
-    n->snapshot_on_way = n->wants_tree = n->given_up = false;
+    n->sent_promise = n->owned = n->checked_commit = 0;
+    n->snapshot_in_flight = n->wants_tree = n->given_up = false;
 }
 
 uint32_t sim_store_create(struct sim_cluster *c, uint32_t node) {
     struct sim_node *n = &c->nodes[node];
     TC_ASSERT(n->replica_id == 0 && c->next_replica_id < SIM_RIDS_MAX);
-    forget(c, node);
+    reset_node(c, node);
     n->replica_id = c->next_replica_id++;
     sim_note(c, "    store %u is given replica %u", node + 1, n->replica_id);
     sim_schedule(c, SIM_EV_START, node, 0, 0, NULL);
@@ -37,7 +37,7 @@ void sim_store_wipe(struct sim_cluster *c, uint32_t node) {
         return;
     sim_node_crash(c, node);
     sim_note(c, "    replica %u is deleted", n->replica_id);
-    forget(c, node);
+    reset_node(c, node);
     n->replica_id = 0;
 }
 
@@ -49,7 +49,7 @@ void sim_store_lose(struct sim_cluster *c, uint32_t node) {
     c->lost = n->disk;
     c->lost_replica_id = n->replica_id;
     n->disk = (struct sim_disk){.log_only = true};
-    forget(c, node);
+    reset_node(c, node);
     if (TC_MUTANT("lost-disk-keeps-replica-id"))
         n->disk.log_only = false;
     else
@@ -57,7 +57,7 @@ void sim_store_lose(struct sim_cluster *c, uint32_t node) {
 }
 
 /* Return true if the node is up and has a durable, readable copy of every committed entry. */
-static bool intact(const struct sim_cluster *c, uint32_t node) {
+static bool is_intact(const struct sim_cluster *c, uint32_t node) {
     const struct sim_node *n = &c->nodes[node];
     uint64_t chosen = c->chosen.len / sizeof(struct sim_chosen);
     if (!n->up || sim_disk_last(&n->disk) < chosen)
@@ -109,7 +109,7 @@ bool sim_store_may_lose(const struct sim_cluster *c, uint32_t node) {
         int at = sim_store_of(c, voters.replica_ids[i]);
         if (at == (int)node)
             continue;
-        if (at < 0 || !intact(c, (uint32_t)at) ||
+        if (at < 0 || !is_intact(c, (uint32_t)at) ||
             !quorum_may_vote(paxos_config(c->nodes[at].paxos), voters.replica_ids[i]))
             return false; /* lose only one member at a time */
         left[count++] = voters.replica_ids[i];

@@ -14,7 +14,7 @@ enum {
     CALM_OPS_MIN = 5, /* operations that every client must complete */
 };
 
-static void demand_progress(struct world *w) {
+static void require_progress(struct world *w) {
     uint64_t wanted[WORLD_CLIENTS_MAX];
     uint32_t behind = 0;
     for (uint32_t i = 0; i < w->swarm.clients; i++)
@@ -34,7 +34,7 @@ static void demand_progress(struct world *w) {
 static void let_clients_end(struct world *w) {
     for (uint32_t i = 0; i < w->swarm.clients; i++)
         w->clients[i].idle = true;
-    world_run_ms(w, WORLD_GIVE_UP_NS / WORLD_MS_NS / 4);
+    world_run_ms(w, WORLD_RETRY_LIMIT_NS / WORLD_MS_NS / 4);
 }
 
 static void count_trimmed(struct world *w) {
@@ -83,38 +83,38 @@ static struct world_result result_of(const struct world *w) {
 }
 
 /* Run the calm phase and its checks. */
-static void finish(struct world *w) {
+static void run_calm_phase(struct world *w) {
     const struct world_swarm swarm = w->swarm;
     if (!w->failed)
         world_calm(w);
     if (!w->failed)
-        world_revert_demand_none(w);
+        world_rollback_check_no_fences(w);
     if (!w->failed && swarm.moves)
-        world_where_end(w);
+        world_address_restart_nodes(w);
     if (!w->failed)
-        demand_progress(w);
+        require_progress(w);
     if (!w->failed)
         let_clients_end(w);
-    if (!w->failed && (swarm.fills || swarm.drags))
+    if (!w->failed && (swarm.full_disks || swarm.slow_disks))
         world_disk_settle(w);
-    if (!w->failed && (swarm.indexed || swarm.follows))
+    if (!w->failed && (swarm.indexed || swarm.derived_rows))
         world_ends_settle(w);
     if (!w->failed && w->swarm.indexed)
         world_index_settle(w);
-    if (!w->failed && swarm.follows)
-        world_follow_settle(w);
+    if (!w->failed && swarm.derived_rows)
+        world_derived_settle(w);
     if (!w->failed)
         world_converge(w);
-    if (!w->failed && swarm.follows)
-        world_follow_check(w);
+    if (!w->failed && swarm.derived_rows)
+        world_derived_check(w);
     if (!w->failed)
-        world_judge(w);
+        world_check_history(w);
     if (!w->failed && w->swarm.indexed)
-        world_index_judge(w);
+        world_index_check(w);
     if (!w->failed)
         world_lose_quorum(w);
     if (!w->failed)
-        world_revert_demand_none(w);
+        world_rollback_check_no_fences(w);
 }
 
 struct world_result world_run(const struct world_scenario *scenario, uint64_t seed,
@@ -129,7 +129,7 @@ struct world_result world_run(const struct world_scenario *scenario, uint64_t se
     while (world_next(w, swarm.safety_ns)) {
     }
     if (scenario == NULL || scenario->run == NULL || scenario->run(w))
-        finish(w);
+        run_calm_phase(w);
     count_trimmed(w);
     struct world_result r = result_of(w);
     w->calm = true;

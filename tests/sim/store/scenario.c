@@ -14,8 +14,8 @@ static bool is_short(const struct world_swarm *s) {
 
 /* Three nodes with fixed groups, and no indexes or full disks. */
 static bool is_plain(const struct world_swarm *s) {
-    return is_short(s) && s->nodes == 3 && s->splits == 0 && !s->indexed && !s->follows &&
-           !s->fills;
+    return is_short(s) && s->nodes == 3 && s->splits == 0 && !s->indexed && !s->derived_rows &&
+           !s->full_disks;
 }
 
 static bool has_splits(const struct world_swarm *s) {
@@ -27,8 +27,8 @@ static bool has_merges(const struct world_swarm *s) {
 }
 
 static bool has_merges_and_few_faults(const struct world_swarm *s) {
-    return has_merges(s) && !s->indexed && !s->follows && !s->fills && !s->faults[FAULT_ALL] &&
-           s->fault_every_ns > 500 * (uint64_t)WORLD_MS_NS;
+    return has_merges(s) && !s->indexed && !s->derived_rows && !s->full_disks &&
+           !s->faults[FAULT_ALL] && s->fault_every_ns > 500 * (uint64_t)WORLD_MS_NS;
 }
 
 static bool has_merges_with_moves(const struct world_swarm *s) {
@@ -40,7 +40,7 @@ static bool has_moves(const struct world_swarm *s) {
 }
 
 static bool has_missing_replica(const struct world_swarm *s) {
-    return s->unmade && s->safety_ns <= 20000 * (uint64_t)WORLD_MS_NS;
+    return s->missing_replica && s->safety_ns <= 20000 * (uint64_t)WORLD_MS_NS;
 }
 
 static bool has_stranded_replica(const struct world_swarm *s) {
@@ -56,7 +56,7 @@ static bool has_backfill(const struct world_swarm *s) {
 }
 
 static bool has_local_index(const struct world_swarm *s) {
-    return s->follows && s->splits > 0 && is_short(s);
+    return s->derived_rows && s->splits > 0 && is_short(s);
 }
 
 static bool has_wrong_clock(const struct world_swarm *s) {
@@ -68,11 +68,11 @@ static bool has_clock_leaps(const struct world_swarm *s) {
 }
 
 static bool has_full_disk(const struct world_swarm *s) {
-    return s->fills && is_short(s);
+    return s->full_disks && is_short(s);
 }
 
 static bool has_drain(const struct world_swarm *s) {
-    return s->reshape && s->drags && s->fills && s->splits == 0;
+    return s->reshape && s->slow_disks && s->full_disks && s->splits == 0;
 }
 
 /* ---- how a scenario changes its swarm */
@@ -169,8 +169,8 @@ const struct world_scenario world_scenarios[] = {
      .accepts = has_drain},
     {.name = "rollback",
      .summary = "a node starts from an old copy of its disk",
-     .adjust = world_revert_adjust,
-     .run = world_revert},
+     .adjust = world_rollback_adjust,
+     .run = world_rollback_run},
     {.name = NULL},
 };
 

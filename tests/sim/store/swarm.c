@@ -70,11 +70,11 @@ static void draw_reshape(uint64_t seed, struct world_swarm *s) {
 
 /* Half of these seeds have no spare store, so the missing replica must be created on its original
  * node. */
-static void draw_unmade(uint64_t seed, struct world_swarm *s) {
+static void draw_missing_replica(uint64_t seed, struct world_swarm *s) {
     struct tc_prng p = sim_stream(seed, "swarm unmade", 0);
     if (!s->reshape || s->strands || !tc_prng_chance(&p, 1, 3))
         return;
-    s->unmade = true;
+    s->missing_replica = true;
     if (tc_prng_chance(&p, 1, 2))
         s->nodes = 3;
     s->victim %= s->nodes;
@@ -125,14 +125,14 @@ static void draw_mixed(uint64_t seed, struct world_swarm *s) {
  * one. */
 static void draw_disks(uint64_t seed, struct world_swarm *s) {
     struct tc_prng p = sim_stream(seed, "swarm disks", 0);
-    if (s->strands || s->unmade || !tc_prng_chance(&p, 1, 3))
+    if (s->strands || s->missing_replica || !tc_prng_chance(&p, 1, 3))
         return;
     uint64_t which = tc_prng_between(&p, 1, 3);
-    s->fills = which != 2;
-    s->drags = which != 1;
-    if (s->fills)
+    s->full_disks = which != 2;
+    s->slow_disks = which != 1;
+    if (s->full_disks)
         s->store.disk.ample_bytes = UINT64_MAX;
-    if (!s->drags)
+    if (!s->slow_disks)
         return;
     s->store.disk.slow_write_ns = 100 * (uint64_t)WORLD_MS_NS;
     s->store.disk.slow_window_ns = tc_prng_between(&p, 500, 2000) * WORLD_MS_NS;
@@ -156,10 +156,10 @@ static void draw_index(uint64_t seed, struct world_swarm *s) {
 }
 
 /* Tables with a local index and expiry times. */
-static void draw_follow(uint64_t seed, struct world_swarm *s) {
+static void draw_derived(uint64_t seed, struct world_swarm *s) {
     if (s->strands || seed % 4 != 0) /* --seed 4 --stride 4 runs only these seeds */
         return;
-    s->follows = true;
+    s->derived_rows = true;
     if (s->groups < 2)
         s->groups = 2; /* the first is the system group */
 }
@@ -168,7 +168,7 @@ static void draw_follow(uint64_t seed, struct world_swarm *s) {
  * do not jump, so that hybrid times can be compared with the true time. */
 static void draw_clocks(uint64_t seed, struct world_swarm *s) {
     struct tc_prng p = sim_stream(seed, "swarm clocks", 0);
-    if ((!s->follows && !s->indexed) || !tc_prng_chance(&p, 1, 2))
+    if ((!s->derived_rows && !s->indexed) || !tc_prng_chance(&p, 1, 2))
         return;
     s->clocks = true;
     s->faults[FAULT_WALL] = false;
@@ -191,7 +191,7 @@ static void draw_versions(uint64_t seed, struct world_swarm *s) {
 /* Not combined with the features that compare times with the true time. */
 static void draw_outages(uint64_t seed, struct world_swarm *s) {
     struct tc_prng p = sim_stream(seed, "swarm outages", 0);
-    s->outages = !s->follows && !s->indexed && tc_prng_chance(&p, 1, 2);
+    s->outages = !s->derived_rows && !s->indexed && tc_prng_chance(&p, 1, 2);
 }
 
 struct world_swarm world_swarm_draw(uint64_t seed) {
@@ -221,16 +221,16 @@ struct world_swarm world_swarm_draw(uint64_t seed) {
     if (s.faults[FAULT_PAUSE])
         s.stale_max_ns += 3 * s.store.lease_ms * WORLD_MS_NS;
     draw_reshape(seed, &s);
-    draw_unmade(seed, &s);
+    draw_missing_replica(seed, &s);
     draw_splits(seed, &s);
     draw_mixed(seed, &s);
     draw_index(seed, &s);
-    draw_follow(seed, &s);
+    draw_derived(seed, &s);
     draw_disks(seed, &s);
     draw_clocks(seed, &s);
     draw_moves(seed, &s);
     draw_versions(seed, &s);
     draw_outages(seed, &s);
-    s.epochs_change = s.reshape || s.follows || s.index_at_ns != 0;
+    s.epochs_change = s.reshape || s.derived_rows || s.index_at_ns != 0;
     return s;
 }

@@ -47,9 +47,9 @@ struct world_swarm {
     bool reshape;
     uint32_t heals_per_node;
     bool strands;            /* once, the last storage replica of a group is left far behind */
-    bool fills;              /* disks fill up and get space again */
-    bool drags;              /* disks stay slow until their stores ask to be drained */
-    bool unmade;             /* one group starts without one of its replicas */
+    bool full_disks;         /* disks fill up and get space again */
+    bool slow_disks;         /* disks stay slow until their stores ask to be drained */
+    bool missing_replica;    /* one group starts without one of its replicas */
     uint32_t splits;         /* splits left to request */
     uint64_t split_every_ns; /* mean interval */
     uint32_t merges;         /* merges left to request */
@@ -63,7 +63,7 @@ struct world_swarm {
     bool epochs_change;    /* members or schemas change, so clients learn epochs from responses */
     bool moves;            /* nodes restart at other addresses */
     bool versions;         /* nodes sometimes run the previous version (node/messages.h) */
-    bool follows; /* tables have a local index and expiry times, and their schemas change */
+    bool derived_rows; /* tables have a local index and expiry times, and their schemas change */
 };
 
 struct world_swarm world_swarm_draw(uint64_t seed);

@@ -36,7 +36,7 @@ void world_fail(struct world *w, const char *fmt, ...) {
     world_trace(w, "FAILED: %s", w->failure);
 }
 
-void world_mix(struct world *w, struct tc_slice bytes) {
+void world_hash_bytes(struct world *w, struct tc_slice bytes) {
     w->hash = tc_hash64(bytes, w->hash);
 }
 
@@ -76,12 +76,12 @@ void world_init(struct world *w, uint64_t seed, const struct world_swarm *swarm)
         w->clients[i].streams = world_client_streams(seed, i);
     w->now_ns = WORLD_MS_NS;
     w->net = (struct sim_net){.opt = swarm->net, .prng = &w->streams.network};
-    world_where_init(w);
+    world_address_init(w);
     for (uint32_t i = 0; i < swarm->nodes; i++)
         world_node_init(w, i);
-    if (swarm->follows) {
-        world_follow_init(w);
-        world_push(w, 1000 * (uint64_t)WORLD_MS_NS, EVENT_FOLLOW, 0, 0, NULL);
+    if (swarm->derived_rows) {
+        world_derived_init(w);
+        world_push(w, 1000 * (uint64_t)WORLD_MS_NS, EVENT_DERIVED, 0, 0, NULL);
     }
     if (!w->failed)
         world_groups_create(w);
@@ -98,7 +98,7 @@ void world_init(struct world *w, uint64_t seed, const struct world_swarm *swarm)
         world_push(w, swarm->index_at_ns, EVENT_SCHEMA, 0, 0, NULL);
     if (swarm->reshape)
         world_push(w, 100 * (uint64_t)WORLD_MS_NS, EVENT_RESHAPE, 0, 0, NULL);
-    if (swarm->fills || swarm->drags)
+    if (swarm->full_disks || swarm->slow_disks)
         world_push(w, 2500 * (uint64_t)WORLD_MS_NS, EVENT_DISK, 0, 0, NULL);
     if (swarm->clocks)
         world_clock_init(w);
@@ -131,10 +131,10 @@ void world_deinit(struct world *w) {
         for (uint32_t k = 0; k < WORLD_KEYS_MAX; k++)
             tc_buf_deinit(&w->groups[g].keys[k]);
     }
-    tc_buf_deinit(&w->unmade.request);
+    tc_buf_deinit(&w->missing_replica.request);
     world_calls_deinit(w);
     world_index_deinit(w);
-    world_follow_deinit(w);
+    world_derived_deinit(w);
     size_t at = 0;
     struct tc_slice key;
     void *value;
@@ -142,12 +142,12 @@ void world_deinit(struct world *w) {
         free(value);
     tc_map_deinit(&w->marks);
     world_first_ballot_deinit(w);
-    world_where_deinit(w);
+    world_address_deinit(w);
 }
 
 /* ---- event dispatch */
 
-static void dispatch(struct world *w, const struct sim_event *ev) {
+static void dispatch_event(struct world *w, const struct sim_event *ev) {
     switch ((enum world_event)ev->kind) {
     case EVENT_TICK:
     case EVENT_PARCEL:
@@ -157,8 +157,8 @@ static void dispatch(struct world *w, const struct sim_event *ev) {
     case EVENT_ARCHIVE:
         world_node_event(&w->nodes[ev->node], ev);
         break;
-    case EVENT_ANSWER:
-        world_client_answer(w, ev->data);
+    case EVENT_RESPONSE:
+        world_client_response(w, ev->data);
         world_parcel_free(ev->data);
         break;
     case EVENT_CLIENT:
@@ -182,8 +182,8 @@ static void dispatch(struct world *w, const struct sim_event *ev) {
     case EVENT_STRAND:
         world_strand_next(w);
         break;
-    case EVENT_UNMADE:
-        world_unmade_late(w);
+    case EVENT_LATE_CREATE:
+        world_missing_replica_late(w);
         break;
     case EVENT_RESHAPE:
         world_reshape_next(w);
@@ -195,13 +195,13 @@ static void dispatch(struct world *w, const struct sim_event *ev) {
         world_merge_next(w, ev->node);
         break;
     case EVENT_PART:
-        world_index_again(w, ev->arg);
+        world_index_retry(w, ev->arg);
         break;
     case EVENT_SCHEMA:
         world_index_schema_next(w);
         break;
-    case EVENT_FOLLOW:
-        world_follow_next(w);
+    case EVENT_DERIVED:
+        world_derived_next(w);
         break;
     case EVENT_DISK:
         world_disk_next(w);
@@ -214,10 +214,10 @@ static void dispatch(struct world *w, const struct sim_event *ev) {
 
 static void mix_event(struct world *w, const struct sim_event *ev) {
     uint64_t words[4] = {ev->at_ns, ev->seq, ((uint64_t)ev->kind << 32) | ev->node, ev->arg};
-    world_mix(w, tc_slice(words, sizeof words));
+    world_hash_bytes(w, tc_slice(words, sizeof words));
     const struct world_parcel *p = ev->data;
     if (p)
-        world_mix(w, tc_buf_slice(&p->bytes));
+        world_hash_bytes(w, tc_buf_slice(&p->bytes));
 }
 
 bool world_next(struct world *w, uint64_t until_ns) {
@@ -232,7 +232,7 @@ bool world_next(struct world *w, uint64_t until_ns) {
     w->now_ns = ev.at_ns;
     w->event_count++;
     mix_event(w, &ev);
-    dispatch(w, &ev);
+    dispatch_event(w, &ev);
     return true;
 }
 

@@ -41,8 +41,8 @@ enum {
     WORLD_INDEX_VALUES = 4,  /* values of the index key: three letters, or absent */
 };
 
-#define WORLD_MS_NS      1000000u
-#define WORLD_GIVE_UP_NS 9000000000u /* routers retry a request ID for at most 10 s */
+#define WORLD_MS_NS          1000000u
+#define WORLD_RETRY_LIMIT_NS 9000000000u /* routers retry a request ID for at most 10 s */
 
 /* The first swarm.groups groups are roots. A split adds two children, which divide the parent's
  * keys and continue its log indexes. A merge adds one group, which has the keys of two neighbors
@@ -55,7 +55,7 @@ struct world_group {
     uint32_t merged;      /* the group that this one is being merged into; 0: none */
     uint32_t children[2]; /* 0: no split was requested */
     uint32_t split_key;   /* first key of the right child */
-    bool made;            /* its children or its merged group have been observed */
+    bool superseded;      /* its children or its merged group have been observed */
     uint64_t hold_ns;     /* merged group: the merge is not requested before this time */
     uint32_t from, to;    /* its keys: [from, to) */
     uint32_t count;       /* number of members; initially replica i + 1 is on nodes[i] */
@@ -63,7 +63,7 @@ struct world_group {
     uint64_t epoch;                     /* epoch of that membership, as clients know it */
     struct tc_buf keys[WORLD_KEYS_MAX]; /* storage keys, ascending */
     char names[WORLD_KEYS_MAX][12];     /* the key attribute of each key */
-    uint64_t told;                      /* highest index reported in any response */
+    uint64_t reported;                  /* highest index reported in any response */
     struct tc_buf history;              /* struct world_reported, ascending */
 };
 
@@ -114,13 +114,13 @@ struct world_node {
     int32_t drift_ppm;
     uint64_t paused_until_ns;
     uint64_t slow_until_ns;
-    uint64_t durable_lsn; /* end of its durable log when its process last ended */
-    bool forgot;          /* rot made an acknowledged batch look torn, and recovery truncated it */
-    bool lost;            /* the disk was permanently abandoned because of rot */
-    bool rotten;          /* a bit was flipped in some file */
+    uint64_t durable_lsn;  /* end of its durable log when its process last ended */
+    bool lost_acked_batch; /* rot made an acknowledged batch look torn, and recovery truncated it */
+    bool lost;             /* the disk was permanently abandoned because of rot */
+    bool rotten;           /* a bit was flipped in some file */
     struct world_disk disk;
-    bool failing; /* a disk fault is armed or has happened in this life */
-    bool doubted; /* a B-tree was deliberately damaged or discarded in this life */
+    bool failing;         /* a disk fault is armed or has happened in this life */
+    bool damage_expected; /* a B-tree was deliberately damaged or discarded in this life */
 };
 
 enum world_kind {
@@ -162,8 +162,8 @@ struct world_op {
     uint64_t open_attempts; /* one bit per attempt that may still be executed */
     bool refusing;          /* its first attempt reached a store that was rejecting writes */
     bool done;
-    bool maybe; /* an attempt without a response may have been executed, or may still be */
-    tc_err err; /* TC_EUNKNOWN: the client gave up */
+    bool maybe_applied; /* an attempt without a response may have been executed, or may still be */
+    tc_err err;         /* TC_EUNKNOWN: the client gave up */
     uint64_t index;
     struct world_seen seen[WORLD_RANGE_ITEMS_MAX];
     uint32_t seen_count;
@@ -202,7 +202,7 @@ struct world {
     uint32_t group_count;
     uint32_t root_count;
     struct world_index index;
-    struct world_follow follow;
+    struct world_derived derived;
     struct world_clock clock;
     uint64_t split_count;       /* completed splits */
     bool split_watch;           /* the leader of the next child loses power right after it starts */
@@ -216,9 +216,9 @@ struct world {
     struct tc_map marks; /* token of a scrub marker -> its index */
     struct world_scrub scrubs[WORLD_GROUPS_MAX];
     struct world_strand strand;
-    struct world_unmade unmade;
+    struct world_missing_replica missing_replica;
     struct world_disks disks;
-    struct world_where where;
+    struct world_addresses addresses;
     bool reshape_notices; /* the directory shows which nodes are down or draining */
     uint64_t directory_version;
     struct tc_map calls; /* token of a call in progress -> its response parcel */
@@ -261,29 +261,29 @@ bool world_settles(struct world *w, bool (*is_settled)(struct world *w, uint32_t
                    uint32_t *ret_group);
 void world_fail(struct world *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void world_trace(struct world *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-void world_mix(struct world *w, struct tc_slice bytes);
+void world_hash_bytes(struct world *w, struct tc_slice bytes);
 
 enum world_event {
-    EVENT_TICK,    /* node */
-    EVENT_PARCEL,  /* node; data: struct world_parcel */
-    EVENT_BATCH,   /* node, arg: life */
-    EVENT_JOB,     /* node, arg: life */
-    EVENT_START,   /* node, arg: life */
-    EVENT_ANSWER,  /* data: parcel for a client */
-    EVENT_CLIENT,  /* node: client, arg: wake */
-    EVENT_OFFER,   /* node; data: parcel for the archive */
-    EVENT_ARCHIVE, /* node; data: parcel from the archive */
-    EVENT_FAULT,   /* node: 0: any fault; else this node + 1 loses power */
+    EVENT_TICK,     /* node */
+    EVENT_PARCEL,   /* node; data: struct world_parcel */
+    EVENT_BATCH,    /* node, arg: life */
+    EVENT_JOB,      /* node, arg: life */
+    EVENT_START,    /* node, arg: life */
+    EVENT_RESPONSE, /* data: parcel for a client */
+    EVENT_CLIENT,   /* node: client, arg: wake */
+    EVENT_OFFER,    /* node; data: parcel for the archive */
+    EVENT_ARCHIVE,  /* node; data: parcel from the archive */
+    EVENT_FAULT,    /* node: 0: any fault; else this node + 1 loses power */
     EVENT_ORACLE,
-    EVENT_SCRUB,  /* node: group */
-    EVENT_UNMADE, /* the withheld create request of a missing replica arrives */
+    EVENT_SCRUB,       /* node: group */
+    EVENT_LATE_CREATE, /* the withheld create request of a missing replica arrives */
     EVENT_RESHAPE,
     EVENT_STRAND,
     EVENT_SPLIT, /* node: the parent, or UINT32_MAX to draw a new split or merge */
     EVENT_MERGE, /* node: the merged group */
     EVENT_PART,  /* arg: part and attempt; retry sending these index rows */
     EVENT_SCHEMA,
-    EVENT_FOLLOW,
+    EVENT_DERIVED,
     EVENT_DISK,
     EVENT_CLOCK,
 };
@@ -404,7 +404,7 @@ uint32_t world_key_of_item(const struct world *w, const struct world_group *g,
 
 /* ---- workload/client.c */
 void world_client_wake(struct world *w, uint32_t client, uint64_t wake);
-void world_client_answer(struct world *w, const struct world_parcel *p);
+void world_client_response(struct world *w, const struct world_parcel *p);
 bool world_op_is_write(enum world_kind kind);
 const char *world_op_name(enum world_kind kind);
 
@@ -422,7 +422,7 @@ void world_calm(struct world *w);
 
 /* ---- check/oracle.c */
 /* Record a response as it leaves its node. From then on a client may know its index. */
-void world_oracle_answer(struct world *w, uint32_t group, enum world_kind kind, tc_err err,
+void world_oracle_record(struct world *w, uint32_t group, enum world_kind kind, tc_err err,
                          uint64_t index);
 /* Return the highest index that had been reported at at_ns. */
 uint64_t world_oracle_reported(const struct world_group *g, uint64_t at_ns);
@@ -454,25 +454,25 @@ Tercet__Pb__ReplicaInfo *world_group_leader(struct world *w, uint64_t group_id,
                                             struct world_node **ret_node);
 /* Ask leader n, which reported r, to move member `at` to node `to`, or to transfer leadership to
  * it. */
-tc_err world_ask_move(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
-                      uint32_t at, uint32_t to);
-void world_ask_transfer(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
-                        uint32_t at);
+tc_err world_request_move(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
+                          uint32_t at, uint32_t to);
+void world_request_transfer(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
+                            uint32_t at);
 /* Destroy the disk of n if every group can survive that. Returns false otherwise. */
 bool world_lose_disk(struct world *w, struct world_node *n);
 /* Return true if the leader reports three reachable, up-to-date storage replicas. Also updates g's
  * members. */
-bool world_group_whole(struct world *w, struct world_group *g);
+bool world_group_fully_replicated(struct world *w, struct world_group *g);
 
 /* ---- control/align.c */
 /* Take one step to bring the two groups of a requested merge onto the same nodes. */
 void world_align(struct world *w, struct world_group *merged);
 /* Return true if the group is about to merge, so its members must not be moved at random. */
-bool world_align_holds(const struct world_group *g);
+bool world_align_pins_members(const struct world_group *g);
 
 /* ---- check/history.c */
 /* Replay the archived logs and check every response against them. */
-void world_judge(struct world *w);
+void world_check_history(struct world *w);
 
 /* ---- faults/lost_quorum.c */
 /* In some seeds, lose all stores but one permanently and force recovery on the survivor. */
@@ -488,7 +488,7 @@ void world_ends_settle(struct world *w);
 /* Return true if the entry that ended this group's log is archived. */
 bool world_end_archived(const struct world *w, uint32_t group);
 /* Return true if this replica may never converge because its disk rotted. */
-bool world_excused(struct world_node *n, uint64_t group_id);
+bool world_replica_excused(struct world_node *n, uint64_t group_id);
 /* Check that all replicas reach the same content, and that the archive reproduces it. */
 void world_converge(struct world *w);
 

@@ -97,7 +97,7 @@ static int usage(void) {
     return 2;
 }
 
-static bool parse(int argc, char **argv, struct options *o) {
+static bool parse_options(int argc, char **argv, struct options *o) {
     static const struct option table[] = {{"seeds", required_argument, NULL, 'n'},
                                           {"seed", required_argument, NULL, 's'},
                                           {"scenario", required_argument, NULL, 'c'},
@@ -137,7 +137,7 @@ static bool parse(int argc, char **argv, struct options *o) {
 int main(int argc, char **argv) {
     struct options o = {.seed = 1, .seeds = 100};
     struct sim_result sum = {0};
-    if (!parse(argc, argv, &o))
+    if (!parse_options(argc, argv, &o))
         return usage();
     signal(SIGABRT, on_abort);
     double start = seconds_now();

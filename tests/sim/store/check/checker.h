@@ -18,7 +18,7 @@ struct versions {
     size_t count;
 };
 
-struct judge {
+struct checker {
     struct world *w;
     uint32_t group; /* the root */
     uint32_t part;  /* the group whose log is being replayed */
@@ -26,9 +26,9 @@ struct judge {
     uint64_t hlc_ns; /* hybrid time of the newest entry */
 };
 
-const struct version *judge_newest(const struct judge *j, uint32_t key);
-void judge_add_version(struct judge *j, uint32_t key, struct version v);
+const struct version *checker_newest(const struct checker *j, uint32_t key);
+void checker_add_version(struct checker *j, uint32_t key, struct version v);
 /* Replay the root group and its descendants, parents first. An invalid entry fails the run. */
-void judge_replay(struct judge *j);
+void checker_replay(struct checker *j);
 
 #endif

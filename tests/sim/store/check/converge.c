@@ -40,7 +40,7 @@ static bool is_damaged(const struct world *w, Tercet__Pb__NodeInfoReply *info, u
            (is_damaged(w, info, g->parent) || (g->right != 0 && is_damaged(w, info, g->right)));
 }
 
-bool world_excused(struct world_node *n, uint64_t group_id) {
+bool world_replica_excused(struct world_node *n, uint64_t group_id) {
     if (n->lost)
         return true;
     Tercet__Pb__NodeInfoReply *info = n->rotten ? world_node_info(n) : NULL;
@@ -50,7 +50,7 @@ bool world_excused(struct world_node *n, uint64_t group_id) {
     return lost;
 }
 
-static void ask_mark(struct world *w, const struct world_group *g, struct converging *c) {
+static void request_marker(struct world *w, const struct world_group *g, struct converging *c) {
     for (uint32_t i = 0; i < g->count; i++) {
         struct world_node *n = &w->nodes[g->nodes[i]];
         Tercet__Pb__NodeInfoReply *info = world_node_info(n);
@@ -69,7 +69,8 @@ static void ask_mark(struct world *w, const struct world_group *g, struct conver
     snprintf(c->why, sizeof c->why, "there is no leader");
 }
 
-static void explain(struct world_node *n, uint64_t group_id, tc_err err, struct converging *c) {
+static void explain_lagging_replica(struct world_node *n, uint64_t group_id, tc_err err,
+                                    struct converging *c) {
     Tercet__Pb__NodeInfoReply *info = world_node_info(n);
     const Tercet__Pb__ReplicaInfo *r = find_replica(info, group_id);
     snprintf(c->why, sizeof c->why, "node %u: %s; %s, applied %lu, last %lu, base %lu", n->id,
@@ -88,7 +89,7 @@ static bool check_vector(struct world *w, struct world_node *n, const struct wor
     if (n->store)
         err = store_scrub_vector(n->store, g->group_id, c->index, &v);
     if (err != TC_OK)
-        explain(n, g->group_id, err, c);
+        explain_lagging_replica(n, g->group_id, err, c);
     if (err == TC_ENOTFOUND)
         c->token = 0; /* it passed the marker through a snapshot; request a new marker */
     if (err == TC_OK && c->vector.len == 0)
@@ -102,7 +103,7 @@ static bool check_vector(struct world *w, struct world_node *n, const struct wor
 
 /* Return true if the group is fully replicated and no other node still has a replica of it. */
 static bool members_settled(struct world *w, struct world_group *g, struct converging *c) {
-    if (!world_group_whole(w, g)) {
+    if (!world_group_fully_replicated(w, g)) {
         snprintf(c->why, sizeof c->why, "its leader does not report three healthy replicas");
         return false;
     }
@@ -122,13 +123,13 @@ static bool members_settled(struct world *w, struct world_group *g, struct conve
     return true;
 }
 
-static void step(struct world *w, uint32_t group, struct converging *c) {
+static void advance_convergence(struct world *w, uint32_t group, struct converging *c) {
     const struct world_group *g = &w->groups[group];
     if (w->swarm.reshape && !members_settled(w, &w->groups[group], c))
         return;
     if (c->token == 0) {
         c->index = 0;
-        ask_mark(w, g, c);
+        request_marker(w, g, c);
         return;
     }
     const uint64_t *index = tc_map_get(&w->marks, tc_map_u64_key(&c->token));
@@ -142,7 +143,7 @@ static void step(struct world *w, uint32_t group, struct converging *c) {
     bool all = true;
     for (uint32_t i = 0; i < g->count && all; i++) {
         struct world_node *n = &w->nodes[g->nodes[i]];
-        all = world_excused(n, g->group_id) || check_vector(w, n, g, c);
+        all = world_replica_excused(n, g->group_id) || check_vector(w, n, g, c);
     }
     if (all && w->archives[group].count < c->index)
         snprintf(c->why, sizeof c->why, "the archive ends at %lu, before the scrub marker at %lu",
@@ -178,8 +179,8 @@ struct rebuilding {
     struct tc_fs *fs;
 };
 
-static tc_err rebuild(const struct rebuilding *b, uint32_t group, struct reference *r,
-                      uint64_t last);
+static tc_err rebuild_from_archive(const struct rebuilding *b, uint32_t group, struct reference *r,
+                                   uint64_t last);
 
 /* Apply the parents' entries up to their sealing entries, then turn r into their child. */
 static tc_err rebuild_parents(const struct rebuilding *b, uint32_t group, struct reference *r) {
@@ -187,19 +188,19 @@ static tc_err rebuild_parents(const struct rebuilding *b, uint32_t group, struct
     const struct world_group *g = &w->groups[group];
     if (g->parent == group)
         return TC_OK;
-    TC_TRY(rebuild(b, g->parent, r, seal_index(&w->archives[g->parent])));
+    TC_TRY(rebuild_from_archive(b, g->parent, r, seal_index(&w->archives[g->parent])));
     if (g->right == 0)
         return reference_child(r, g->group_id);
     struct reference *right = reference_of(w, g->right, b->fs);
-    tc_err err = rebuild(b, g->right, right, seal_index(&w->archives[g->right]));
+    tc_err err = rebuild_from_archive(b, g->right, right, seal_index(&w->archives[g->right]));
     if (err == TC_OK)
         err = reference_merge(r, right, g->group_id);
     reference_free(right);
     return err;
 }
 
-static tc_err rebuild(const struct rebuilding *b, uint32_t group, struct reference *r,
-                      uint64_t last) {
+static tc_err rebuild_from_archive(const struct rebuilding *b, uint32_t group, struct reference *r,
+                                   uint64_t last) {
     const struct world_archive *a = &b->w->archives[group];
     TC_TRY(rebuild_parents(b, group, r));
     for (uint64_t i = a->base + 1; i <= last; i++) {
@@ -236,7 +237,7 @@ static void check_reference(struct world *w, uint32_t group, const struct conver
     TC_ASSERT(err == TC_OK);
     struct rebuilding b = {.w = w, .fs = sim_fs_fs(fs)};
     struct reference *r = reference_of(w, group, b.fs);
-    err = rebuild(&b, group, r, c->index);
+    err = rebuild_from_archive(&b, group, r, c->index);
     if (err != TC_OK)
         world_fail(w, "I9: group %u cannot be rebuilt from the archive: %s", group,
                    reference_problem(r));
@@ -256,7 +257,7 @@ bool world_end_archived(const struct world *w, uint32_t group) {
 static void step_or_settle(struct world *w, uint32_t group, struct converging *c) {
     const struct world_group *g = &w->groups[group];
     if (!world_group_ends(g)) {
-        step(w, group, c);
+        advance_convergence(w, group, c);
         return;
     }
     bool settled = world_end_settled(w, group);
@@ -288,7 +289,7 @@ static void trace_replicas(struct world *w, uint32_t group) {
 /* A last request may complete after its group has converged. The checker reads the archive, so that
  * request must be archived too. */
 static bool is_reported_archived(const struct world *w, uint32_t group) {
-    return w->archives[group].count >= w->groups[group].told;
+    return w->archives[group].count >= w->groups[group].reported;
 }
 
 void world_converge(struct world *w) {

@@ -23,7 +23,7 @@ static size_t version_at(const struct versions *v, uint64_t index) {
     return lo;
 }
 
-static void check_seen(const struct judge *j, const struct world_op *op,
+static void check_seen(const struct checker *j, const struct world_op *op,
                        const struct world_seen *seen) {
     const struct versions *v = &j->keys[seen->key];
     const struct version *is = &v->at[version_at(v, op->index)];
@@ -36,7 +36,7 @@ static void check_seen(const struct judge *j, const struct world_op *op,
 }
 
 /* The item that failed the condition must have existed at some time after the request started. */
-static void check_refused(const struct judge *j, const struct world_op *op) {
+static void check_failed_condition(const struct checker *j, const struct world_op *op) {
     const struct versions *v = &j->keys[op->key];
     uint64_t stamp = op->seen[0].stamp;
     bool possible = false;
@@ -49,12 +49,12 @@ static void check_refused(const struct judge *j, const struct world_op *op) {
         world_fail(j->w,
                    "op %lu (%s) failed its condition, which the item of op %lu does not explain",
                    (ul)op->id, world_op_name(op->kind), (ul)stamp);
-    if (op->logged && !op->maybe)
+    if (op->logged && !op->maybe_applied)
         world_fail(j->w, "op %lu (%s) failed its condition but is in the log at %lu", (ul)op->id,
                    world_op_name(op->kind), (ul)op->logged);
 }
 
-static void check_range(const struct judge *j, const struct world_op *op) {
+static void check_range(const struct checker *j, const struct world_op *op) {
     const struct world_group *part = &j->w->groups[op->part];
     uint32_t at = 0, keys = part->to - part->from;
     for (uint32_t i = 0; i < keys && at < op->limit; i++) {
@@ -74,14 +74,14 @@ static void check_range(const struct judge *j, const struct world_op *op) {
                    world_op_name(op->kind), (ul)op->index);
 }
 
-static void check_op(const struct judge *j, const struct world_op *op) {
+static void check_op(const struct checker *j, const struct world_op *op) {
     if (!op->done || op->err == TC_EUNKNOWN)
         return;
     if (op->err == TC_OK && op->index > j->w->archives[op->part].count)
         world_fail(j->w, "op %lu (%s) returned index %lu, which was never committed", (ul)op->id,
                    world_op_name(op->kind), (ul)op->index);
     else if (op->err != TC_OK)
-        check_refused(j, op);
+        check_failed_condition(j, op);
     else if (op->kind == OP_RANGE || op->kind == OP_RANGE_EVENTUAL)
         check_range(j, op);
     else if (world_op_is_write(op->kind) && op->logged != op->index)
@@ -93,8 +93,8 @@ static void check_op(const struct judge *j, const struct world_op *op) {
 
 /* Check the counter without using the log: every acknowledged increment is counted, and none
  * twice. */
-static void check_counter(const struct judge *j) {
-    uint64_t acked = 0, unknown = 0, is = judge_newest(j, 0)->count;
+static void check_counter(const struct checker *j) {
+    uint64_t acked = 0, unknown = 0, is = checker_newest(j, 0)->count;
     for (uint64_t i = 0; i < j->w->op_count; i++) {
         const struct world_op *op = j->w->ops[i];
         bool adds = op->group == j->group && op->key == 0 && op->kind == OP_ADD;
@@ -108,10 +108,10 @@ static void check_counter(const struct judge *j) {
             j->group, (ul)is, (ul)acked, (ul)unknown);
 }
 
-static void judge_group(struct judge *j) {
+static void check_group(struct checker *j) {
     for (uint32_t k = 0; k < WORLD_KEYS_MAX; k++)
-        judge_add_version(j, k, (struct version){0, 0, 0, 0});
-    judge_replay(j);
+        checker_add_version(j, k, (struct version){0, 0, 0, 0});
+    checker_replay(j);
     for (uint64_t i = 0; i < j->w->op_count && !j->w->failed; i++)
         if (j->w->ops[i]->group == j->group)
             check_op(j, j->w->ops[i]);
@@ -121,9 +121,9 @@ static void judge_group(struct judge *j) {
         free(j->keys[k].at);
 }
 
-void world_judge(struct world *w) {
+void world_check_history(struct world *w) {
     for (uint32_t g = 0; g < w->swarm.groups && !w->failed; g++) {
-        struct judge j = {.w = w, .group = g, .part = g};
-        judge_group(&j);
+        struct checker j = {.w = w, .group = g, .part = g};
+        check_group(&j);
     }
 }

@@ -70,7 +70,7 @@ static uint64_t replay_write(struct content *c, struct tc_slice body) {
 
 /* Replaying by group number preserves the write order of each key, because ancestors have lower
  * numbers and groups that coexist have disjoint keys. */
-static uint64_t replay_line(const struct world *w, uint32_t root, struct content *c) {
+static uint64_t replay_descendants(const struct world *w, uint32_t root, struct content *c) {
     uint64_t count = 0;
     for (uint32_t g = 0; g < w->group_count; g++) {
         const struct world_archive *a = &w->archives[g];
@@ -89,7 +89,7 @@ static struct tc_slice text_of(struct tc_slice item, const char *name) {
 }
 
 /* Compare the attributes that clients can see, which excludes the one with an empty name. */
-static bool shows_same(struct tc_slice row, struct tc_slice item) {
+static bool row_matches_item(struct tc_slice row, struct tc_slice item) {
     struct item_iter it = item_iter(row);
     struct tc_slice name;
     struct item_value v, other;
@@ -104,7 +104,7 @@ static bool shows_same(struct tc_slice row, struct tc_slice item) {
     return count == item_iter(item).left;
 }
 
-static bool is_gone(struct tc_slice row) {
+static bool is_tombstone(struct tc_slice row) {
     return text_of(row, "pk").len == 0;
 }
 
@@ -133,26 +133,26 @@ static void check_item(struct world *w, const struct content *index, struct tc_s
     if (count != wanted)
         world_fail(w, "index: %.*s has %lu rows and should have %d", TC_SLICE_ARGS(pk), (ul)count,
                    wanted);
-    else if (wanted && !shows_same(tc_buf_slice(row), item))
+    else if (wanted && !row_matches_item(tc_buf_slice(row), item))
         world_fail(w, "index: the row of %.*s shows op %.*s, but the item was written by op %.*s",
                    TC_SLICE_ARGS(pk), TC_SLICE_ARGS(text_of(tc_buf_slice(row), "w")),
                    TC_SLICE_ARGS(text_of(item, "w")));
 }
 
-void world_index_judge(struct world *w) {
+void world_index_check(struct world *w) {
     struct content table = {0}, index = {0};
     size_t at = 0, items = 0, rows = 0, expected = 0;
     struct tc_slice key;
     void *value;
-    (void)replay_line(w, w->index.base, &table);
-    w->index.row_count = replay_line(w, w->index.root, &index);
+    (void)replay_descendants(w, w->index.base, &table);
+    w->index.row_count = replay_descendants(w, w->index.root, &index);
     while (tc_map_next(&table.rows, &at, &key, &value) && !w->failed) {
         check_item(w, &index, tc_buf_slice(value));
         expected += text_of(tc_buf_slice(value), "g").len > 0;
         items++;
     }
     for (at = 0; tc_map_next(&index.rows, &at, &key, &value);)
-        rows += !is_gone(tc_buf_slice(value));
+        rows += !is_tombstone(tc_buf_slice(value));
     if (!w->failed && rows != expected)
         world_fail(w, "index: %lu rows for %lu items, of which %lu should have one", (ul)rows,
                    (ul)items, (ul)expected);

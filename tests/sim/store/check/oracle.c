@@ -10,13 +10,13 @@
 
 #define ORACLE_TOKEN ((uint64_t)1 << 62)
 
-void world_oracle_answer(struct world *w, uint32_t group, enum world_kind kind, tc_err err,
+void world_oracle_record(struct world *w, uint32_t group, enum world_kind kind, tc_err err,
                          uint64_t index) {
     struct world_group *g = &w->groups[group];
     bool strong = kind != OP_GET_EVENTUAL && kind != OP_RANGE_EVENTUAL;
-    if (err != TC_OK || !strong || index <= g->told)
+    if (err != TC_OK || !strong || index <= g->reported)
         return;
-    g->told = index;
+    g->reported = index;
     struct world_reported t = {.at_ns = w->now_ns, .index = index};
     tc_buf_append(&g->history, &t, sizeof t);
 }
@@ -43,16 +43,16 @@ void world_oracle_reply(struct world *w, const struct store_effect *e) {
     uint32_t key = (uint32_t)(e->token / WORLD_GROUPS_MAX % WORLD_GROUPS_MAX);
     if (e->err != TC_OK)
         return;
-    uint64_t told = world_split_reported(w, w->groups[group].root, key);
+    uint64_t reported = world_split_reported(w, w->groups[group].root, key);
     Tercet__Pb__ItemReply *m =
         tercet__pb__item_reply__unpack(NULL, e->payload.len, e->payload.data);
     TC_ASSERT(m != NULL);
-    if (m->index < told)
+    if (m->index < reported)
         world_fail(w,
                    "lease oracle: a strong read of group %u is served at index %lu, but %lu was "
                    "already reported",
-                   group, (unsigned long)m->index, (unsigned long)told);
-    world_oracle_answer(w, group, OP_GET, TC_OK, m->index);
+                   group, (unsigned long)m->index, (unsigned long)reported);
+    world_oracle_record(w, group, OP_GET, TC_OK, m->index);
     tercet__pb__item_reply__free_unpacked(m, NULL);
 }
 

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 /* The entry that ends a group's log: a SPLIT, SEAL or MERGE. */
-struct line_end {
+struct log_end {
     uint64_t index; /* 0: the log has not ended */
     uint16_t type;
     uint64_t chain;
@@ -20,11 +20,11 @@ struct line_end {
 
 typedef unsigned long ul;
 
-const struct version *judge_newest(const struct judge *j, uint32_t key) {
+const struct version *checker_newest(const struct checker *j, uint32_t key) {
     return &j->keys[key].at[j->keys[key].count - 1];
 }
 
-void judge_add_version(struct judge *j, uint32_t key, struct version v) {
+void checker_add_version(struct checker *j, uint32_t key, struct version v) {
     struct versions *to = &j->keys[key];
     to->at = realloc(to->at, (to->count + 1) * sizeof *to->at);
     TC_ASSERT(to->at != NULL);
@@ -50,7 +50,7 @@ static const char *wrong_effect(const struct world_op *op, const struct version 
     return NULL;
 }
 
-static void replay_mutation(struct judge *j, struct world_op *op, uint64_t index,
+static void replay_mutation(struct checker *j, struct world_op *op, uint64_t index,
                             const struct entry_mutation *m) {
     struct world *w = j->w;
     const struct world_group *g = &w->groups[j->group];
@@ -61,7 +61,7 @@ static void replay_mutation(struct judge *j, struct world_op *op, uint64_t index
         return;
     }
     struct world_seen now = world_item_read(g, key, m->item);
-    const char *wrong = wrong_effect(op, judge_newest(j, key), m, &now);
+    const char *wrong = wrong_effect(op, checker_newest(j, key), m, &now);
     if (wrong)
         world_fail(w, "op %lu (%s) at %lu of group %u: %s", (ul)op->id, world_op_name(op->kind),
                    (ul)index, j->group, wrong);
@@ -69,8 +69,8 @@ static void replay_mutation(struct judge *j, struct world_op *op, uint64_t index
         world_fail(w, "op %lu (%s) was applied twice: at %lu and at %lu", (ul)op->id,
                    world_op_name(op->kind), (ul)op->logged, (ul)index);
     op->logged = index;
-    judge_add_version(j, key,
-                      (struct version){index, now.stamp, now.count, world_follow_time(m->item)});
+    checker_add_version(
+        j, key, (struct version){index, now.stamp, now.count, world_derived_expiry_s(m->item)});
 }
 
 /* Derived rows are checked elsewhere against their items (index_check.c, derived.c). */
@@ -79,7 +79,7 @@ static bool is_auxiliary(struct tc_slice key) {
 }
 
 /* Return true if the write contains only auxiliary rows, which the leader writes on its own. */
-static bool is_own(const struct entry_write *e) {
+static bool has_only_auxiliary_rows(const struct entry_write *e) {
     struct entry_mutation m;
     for (struct entry_iter it = entry_iter(e); entry_next(&it, &m);)
         if (!is_auxiliary(m.key))
@@ -88,27 +88,28 @@ static bool is_own(const struct entry_write *e) {
 }
 
 /* The first mutation is the item's. Only auxiliary rows may follow it. */
-static void replay_mutations(struct judge *j, struct world_op *op, uint64_t index,
+static void replay_mutations(struct checker *j, struct world_op *op, uint64_t index,
                              const struct entry_write *e) {
     struct entry_iter it = entry_iter(e);
     struct entry_mutation m;
     if (entry_next(&it, &m))
         replay_mutation(j, op, index, &m);
     while (entry_next(&it, &m))
-        if (!(j->w->swarm.indexed || world_follow_is(j->w, j->group)) || !is_auxiliary(m.key))
+        if (!(j->w->swarm.indexed || world_has_derived_rows(j->w, j->group)) ||
+            !is_auxiliary(m.key))
             world_fail(j->w, "entry %lu of group %u writes a second item", (ul)index, j->group);
 }
 
 /* Replay a write that no client requested: the deletion of an expired item, or auxiliary rows
  * only. */
-static void replay_own(struct judge *j, uint64_t index, const struct entry_write *e) {
+static void replay_leader_write(struct checker *j, uint64_t index, const struct entry_write *e) {
     struct world *w = j->w;
     struct entry_mutation m;
     struct entry_iter it = entry_iter(e);
-    if (is_own(e) || !entry_next(&it, &m))
+    if (has_only_auxiliary_rows(e) || !entry_next(&it, &m))
         return;
     uint32_t key = world_key_find(w, &w->groups[j->group], m.key);
-    const struct version *is = key < WORLD_KEYS_MAX ? judge_newest(j, key) : NULL;
+    const struct version *is = key < WORLD_KEYS_MAX ? checker_newest(j, key) : NULL;
     bool due = is && m.op == ENTRY_DELETE && is->stamp != 0 && is->due_s != 0 &&
                is->due_s <= e->hlc_ns / 1000000000u;
     if (!due) {
@@ -116,25 +117,25 @@ static void replay_own(struct judge *j, uint64_t index, const struct entry_write
                    j->group);
         return;
     }
-    w->follow.expired_count++;
-    judge_add_version(j, key, (struct version){index, 0, 0, 0});
+    w->derived.expired_count++;
+    checker_add_version(j, key, (struct version){index, 0, 0, 0});
     while (entry_next(&it, &m))
         if (!is_auxiliary(m.key))
             world_fail(w, "entry %lu of group %u deletes a second item", (ul)index, j->group);
 }
 
-static bool is_clients(const struct world *w, const uint64_t id[2]) {
+static bool is_client_request(const struct world *w, const uint64_t id[2]) {
     return id[0] != 0 && id[0] <= w->op_count && id[1] == w->seed;
 }
 
 /* Return true for the table with the global index, whose leaders write outbox rows on their own. */
-static bool is_indexed(const struct judge *j) {
+static bool is_indexed(const struct checker *j) {
     return j->w->swarm.indexed && j->group == j->w->index.base;
 }
 
 /* Hybrid time must increase strictly along a log, and a time ahead of the true time can only come
  * from a wrong clock. Every body that has a time starts with a version byte and that time. */
-static void check_time(struct judge *j, uint64_t index, uint64_t at_ns, struct tc_slice body) {
+static void check_time(struct checker *j, uint64_t index, uint64_t at_ns, struct tc_slice body) {
     struct tc_reader reader = tc_reader(body);
     (void)tc_reader_u8(&reader);
     uint64_t hlc_ns = tc_reader_u64(&reader);
@@ -146,7 +147,7 @@ static void check_time(struct judge *j, uint64_t index, uint64_t at_ns, struct t
                    j->group, (ul)((hlc_ns - world_clock_latest_ns(j->w, at_ns)) / 1000000000u));
 }
 
-static void replay_write(struct judge *j, uint64_t index, struct tc_slice body) {
+static void replay_write(struct checker *j, uint64_t index, struct tc_slice body) {
     struct world *w = j->w;
     struct entry_write e;
     uint64_t id[2];
@@ -155,9 +156,9 @@ static void replay_write(struct judge *j, uint64_t index, struct tc_slice body) 
         return;
     }
     memcpy(id, e.request_id, sizeof id);
-    bool own =
-        !is_clients(w, id) && (world_follow_is(w, j->group) || (is_indexed(j) && is_own(&e)));
-    if (!own && !is_clients(w, id)) {
+    bool own = !is_client_request(w, id) && (world_has_derived_rows(w, j->group) ||
+                                             (is_indexed(j) && has_only_auxiliary_rows(&e)));
+    if (!own && !is_client_request(w, id)) {
         world_fail(w, "entry %lu of group %u belongs to no request", (ul)index, j->group);
         return;
     }
@@ -165,13 +166,13 @@ static void replay_write(struct judge *j, uint64_t index, struct tc_slice body) 
         e.hlc_ns < world_clock_earliest_ns(w, w->ops[id[0] - 1]->invoked_ns))
         world_fail(w, "entry %lu of group %u has a time from before an outage", (ul)index, j->part);
     if (own)
-        replay_own(j, index, &e);
+        replay_leader_write(j, index, &e);
     else
         replay_mutations(j, w->ops[id[0] - 1], index, &e);
 }
 
 /* Only LEAD entries may follow the sealing entry. Returns false if this entry violates that. */
-static bool check_sealed(struct judge *j, uint64_t index, uint64_t seal, uint16_t type) {
+static bool check_sealed(struct checker *j, uint64_t index, uint64_t seal, uint16_t type) {
     if (seal == 0 || type == PAXOS_LEAD)
         return true;
     world_fail(j->w, "entry %lu of group %u follows the sealing entry at %lu", (ul)index, j->part,
@@ -179,7 +180,7 @@ static bool check_sealed(struct judge *j, uint64_t index, uint64_t seal, uint16_
     return false;
 }
 
-static void replay(struct judge *j, struct line_end *end) {
+static void replay_log(struct checker *j, struct log_end *end) {
     const struct world_archive *a = &j->w->archives[j->part];
     uint64_t chain = a->base_chain;
     for (uint64_t i = a->base + 1; i <= a->count && !j->w->failed; i++) {
@@ -195,7 +196,7 @@ static void replay(struct judge *j, struct line_end *end) {
         if (!check_sealed(j, i, end->index, e->type))
             return;
         if (paxos_entry_seals(e->type))
-            *end = (struct line_end){
+            *end = (struct log_end){
                 .index = i, .type = e->type, .body = tc_buf_slice(&e->body), .chain = chain};
         if (e->type == PAXOS_WRITE || e->type == PAXOS_SCRUB || paxos_entry_seals(e->type))
             check_time(j, i, e->at_ns, tc_buf_slice(&e->body));
@@ -211,7 +212,7 @@ static uint64_t max_u64(uint64_t a, uint64_t b) {
 
 /* Compute a child's base index and time from its parent's SPLIT. Returns false if that entry does
  * not name this child. */
-static bool begin_half(const struct judge *j, const struct line_end *parent, uint64_t *ret_base,
+static bool begin_half(const struct checker *j, const struct log_end *parent, uint64_t *ret_base,
                        uint64_t *ret_hlc_ns) {
     const struct world_group *g = &j->w->groups[j->part];
     struct entry_split s;
@@ -224,8 +225,8 @@ static bool begin_half(const struct judge *j, const struct line_end *parent, uin
 }
 
 /* The same for a merged group, which starts after the ends of both parents. */
-static bool begin_merged(const struct judge *j, const struct line_end *left,
-                         const struct line_end *right, uint64_t *ret_base, uint64_t *ret_hlc_ns) {
+static bool begin_merged(const struct checker *j, const struct log_end *left,
+                         const struct log_end *right, uint64_t *ret_base, uint64_t *ret_hlc_ns) {
     const struct world_group *g = &j->w->groups[j->part];
     struct entry_merge m;
     struct entry_seal s;
@@ -240,7 +241,7 @@ static bool begin_merged(const struct judge *j, const struct line_end *left,
     return true;
 }
 
-static void replay_part(struct judge *j, struct line_end *ends) {
+static void replay_part(struct checker *j, struct log_end *ends) {
     const struct world_group *g = &j->w->groups[j->part];
     const struct world_archive *a = &j->w->archives[j->part];
     uint64_t base = 0, hlc_ns = 0;
@@ -255,12 +256,12 @@ static void replay_part(struct judge *j, struct line_end *ends) {
         return;
     }
     j->hlc_ns = hlc_ns;
-    replay(j, &ends[j->part]);
+    replay_log(j, &ends[j->part]);
 }
 
 /* Parents are replayed first because they have lower numbers. */
-void judge_replay(struct judge *j) {
-    struct line_end ends[WORLD_GROUPS_MAX] = {{0}};
+void checker_replay(struct checker *j) {
+    struct log_end ends[WORLD_GROUPS_MAX] = {{0}};
     for (j->part = 0; j->part < j->w->group_count && !j->w->failed; j->part++)
         if (j->w->groups[j->part].root == j->group)
             replay_part(j, ends);

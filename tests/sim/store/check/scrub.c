@@ -14,7 +14,7 @@ void world_scrub_deinit(struct world_scrub *s) {
     tc_buf_deinit(&s->vector);
 }
 
-static void ask(struct world *w, uint32_t group, struct world_scrub *s) {
+static void request_marker(struct world *w, uint32_t group, struct world_scrub *s) {
     const struct world_group *g = &w->groups[group];
     struct world_node *n = &w->nodes[g->nodes[tc_prng_below(&w->streams.scrub, g->count)]];
     if (n->store == NULL || n->paused_until_ns > w->now_ns)
@@ -27,8 +27,8 @@ static void ask(struct world *w, uint32_t group, struct world_scrub *s) {
     world_node_pump(n);
 }
 
-static void compare(struct world *w, uint32_t group, struct world_scrub *s, uint64_t index,
-                    uint32_t node) {
+static void compare_vector(struct world *w, uint32_t group, struct world_scrub *s, uint64_t index,
+                           uint32_t node) {
     struct tc_buf v = {0};
     uint64_t group_id = w->groups[group].group_id;
     if (w->nodes[node].store &&
@@ -56,13 +56,13 @@ void world_scrub_next(struct world *w, uint32_t group) {
     if (w->calm)
         return; /* world_converge() takes over */
     if (s->token == 0) {
-        ask(w, group, s);
+        request_marker(w, group, s);
     } else if (refused || w->now_ns > s->asked_ns + PATIENCE_MS * (uint64_t)WORLD_MS_NS) {
         s->token = 0;
         pause_ms = refused ? STEP_MS : PAUSE_MS;
     } else if (index) {
         for (uint32_t i = 0; i < g->count && !w->failed; i++)
-            compare(w, group, s, *index, g->nodes[i]);
+            compare_vector(w, group, s, *index, g->nodes[i]);
     }
     world_push(w, pause_ms * WORLD_MS_NS, EVENT_SCRUB, group, 0, NULL);
 }

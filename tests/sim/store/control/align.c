@@ -35,11 +35,11 @@ static const uint8_t *store_of(const struct side *s, size_t at) {
 }
 
 static uint32_t node_of(const struct side *s, size_t at) {
-    return world_where_member(s->r->partition->members[at]);
+    return world_member_node(s->r->partition->members[at]);
 }
 
 /* Compares store UUIDs, because a node that lost its disk no longer has its replicas. */
-static bool stands_on(const struct side *s, const uint8_t store[STORE_UUID_BYTES]) {
+static bool has_member_on(const struct side *s, const uint8_t store[STORE_UUID_BYTES]) {
     for (size_t i = 0; i < s->r->partition->n_members; i++)
         if (memcmp(store_of(s, i), store, STORE_UUID_BYTES) == 0)
             return true;
@@ -47,7 +47,7 @@ static bool stands_on(const struct side *s, const uint8_t store[STORE_UUID_BYTES
 }
 
 /* Return true if the disk of member k still exists and accepts replicas. */
-static bool may_come(const struct world *w, const struct side *to, size_t k) {
+static bool may_move_to(const struct world *w, const struct side *to, size_t k) {
     const struct world_node *n = &w->nodes[node_of(to, k)];
     return memcmp(n->uuid, store_of(to, k), STORE_UUID_BYTES) == 0 && world_disk_takes_replicas(n);
 }
@@ -67,7 +67,7 @@ static void spread_over_zones(struct world *w, const struct side *s) {
         for (uint32_t node = 0; node < w->swarm.nodes; node++) {
             if (members_in_zone(w, s, node) > 0 || !world_disk_takes_replicas(&w->nodes[node]))
                 continue;
-            (void)world_ask_move(w, s->n, s->r, i, node);
+            (void)world_request_move(w, s->n, s->r, i, node);
             return;
         }
     }
@@ -77,16 +77,16 @@ static void spread_over_zones(struct world *w, const struct side *s) {
  * that accepts replicas. Returns false if there is no such move. A leader rejects a move that puts
  * two members in one zone while another zone is usable. In the calm phase that rejection is final,
  * so the other moves are tried. If all are rejected, `to` itself has two members in one zone. */
-static bool move_one(struct world *w, const struct side *moves, const struct side *to) {
+static bool move_one_replica(struct world *w, const struct side *moves, const struct side *to) {
     bool rejected = false;
     for (uint32_t i = 0; i < moves->r->partition->n_members; i++) {
-        if (stands_on(to, store_of(moves, i)))
+        if (has_member_on(to, store_of(moves, i)))
             continue;
         for (uint32_t k = 0; k < to->r->partition->n_members; k++) {
-            if (stands_on(moves, store_of(to, k)) || !may_come(w, to, k))
+            if (has_member_on(moves, store_of(to, k)) || !may_move_to(w, to, k))
                 continue;
             TC_PROBE("sim: a replica moves so that two groups can merge");
-            tc_err err = world_ask_move(w, moves->n, moves->r, i, node_of(to, k));
+            tc_err err = world_request_move(w, moves->n, moves->r, i, node_of(to, k));
             if (err != TC_EINVAL || !w->calm || moves->n->store == NULL)
                 return true;
             rejected = true;
@@ -98,14 +98,15 @@ static bool move_one(struct world *w, const struct side *moves, const struct sid
 }
 
 /* The left group's leader must be on a node that has a replica of the sealed right group. */
-static void come_back(struct world *w, const struct side *left, const struct side *right) {
-    (void)move_one(w, left, right);
-    if (stands_on(right, left->n->uuid))
+static void move_to_sealed_group(struct world *w, const struct side *left,
+                                 const struct side *right) {
+    (void)move_one_replica(w, left, right);
+    if (has_member_on(right, left->n->uuid))
         return;
     for (uint32_t i = 0; i < left->r->partition->n_members; i++)
-        if (stands_on(right, store_of(left, i))) {
+        if (has_member_on(right, store_of(left, i))) {
             TC_PROBE("sim: a leadership moves to the node of the sealed neighbor");
-            world_ask_transfer(w, left->n, left->r, i);
+            world_request_transfer(w, left->n, left->r, i);
             return;
         }
 }
@@ -116,13 +117,13 @@ void world_align(struct world *w, struct world_group *merged) {
     bool may = left.r && right.r && left.n->store && right.n->store &&
                left.n->paused_until_ns <= w->now_ns && right.n->paused_until_ns <= w->now_ns;
     if (may && right.r->seal)
-        come_back(w, &left, &right);
-    else if (may && !move_one(w, &right, &left))
-        (void)move_one(w, &left, &right);
+        move_to_sealed_group(w, &left, &right);
+    else if (may && !move_one_replica(w, &right, &left))
+        (void)move_one_replica(w, &left, &right);
     side_deinit(&left);
     side_deinit(&right);
 }
 
-bool world_align_holds(const struct world_group *g) {
+bool world_align_pins_members(const struct world_group *g) {
     return g->merged != 0;
 }

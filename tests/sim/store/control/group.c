@@ -14,7 +14,7 @@ static void make_key(struct world_group *g, uint32_t at, uint32_t number, bool r
     item_put_string(&v, tc_slice_str(g->names[at]));
     key_append_hash(&g->keys[at], item_value_at(tc_buf_slice(&v)));
     if (ranged)
-        world_follow_append_range(&g->keys[at]);
+        world_derived_append_range(&g->keys[at]);
     tc_buf_deinit(&v);
 }
 
@@ -30,7 +30,7 @@ static void swap_keys(struct world_group *g, uint32_t a, uint32_t b) {
 
 static void make_keys(const struct world *w, struct world_group *g) {
     for (uint32_t i = 0; i < w->swarm.keys; i++) {
-        make_key(g, i, i, world_follow_is(w, g->root));
+        make_key(g, i, i, world_has_derived_rows(w, g->root));
         for (uint32_t at = i; at > 0; at--)
             if (tc_slice_cmp(tc_buf_slice(&g->keys[at - 1]), tc_buf_slice(&g->keys[at])) > 0)
                 swap_keys(g, at - 1, at);
@@ -52,7 +52,7 @@ char world_zone(const struct world *w, uint32_t node) {
     return (char)('a' + (w->swarm.reshape ? node % 3 : node));
 }
 
-static void create(struct world *w, struct world_group *g) {
+static void create_replicas(struct world *w, struct world_group *g) {
     Tercet__Pb__Member members[WORLD_NODES_MAX], *pointers[WORLD_NODES_MAX];
     char addr[WORLD_NODES_MAX][WORLD_ADDR_BYTES], name[WORLD_NODES_MAX][16],
         zone[WORLD_NODES_MAX][2], table[] = "things";
@@ -60,8 +60,8 @@ static void create(struct world *w, struct world_group *g) {
     p.group_id = g->group_id;
     p.table_id = g == &w->groups[w->index.root] && w->swarm.indexed ? WORLD_INDEX_TABLE : 5;
     struct tc_slice schema = world_index_schema(w, (uint32_t)(g - w->groups));
-    if (w->swarm.follows)
-        schema = world_follow_schema(w, (uint32_t)(g - w->groups));
+    if (w->swarm.derived_rows)
+        schema = world_derived_schema(w, (uint32_t)(g - w->groups));
     p.schema = (ProtobufCBinaryData){.len = schema.len, .data = (uint8_t *)(uintptr_t)schema.data};
     p.epoch = 1;
     p.members = pointers;
@@ -69,7 +69,7 @@ static void create(struct world *w, struct world_group *g) {
     for (uint32_t i = 0; i < g->count; i++) {
         struct world_node *n = &w->nodes[g->nodes[i]];
         tercet__pb__member__init(&members[i]);
-        world_where_addr(n, addr[i]);
+        world_address_format(n, addr[i]);
         snprintf(name[i], sizeof name[i], "storage-%u", n->id);
         zone[i][0] = world_zone(w, n->id);
         zone[i][1] = 0;
@@ -85,8 +85,8 @@ static void create(struct world *w, struct world_group *g) {
         req.partition = &p;
         req.replica_id = i + 1;
         req.table_name = table;
-        if (world_unmade_is(w, (uint32_t)(g - w->groups), i)) {
-            proto_append(&w->unmade.request, &req.base);
+        if (world_replica_is_missing(w, (uint32_t)(g - w->groups), i)) {
+            proto_append(&w->missing_replica.request, &req.base);
             continue;
         }
         tc_err err = store_create_replica(w->nodes[g->nodes[i]].store, &req);
@@ -106,9 +106,9 @@ static uint32_t add_descendant(struct world *w, uint32_t parent) {
     c->epoch = g->epoch + 1;
     c->parent = parent;
     c->children[0] = c->children[1] = c->right = c->merged = 0;
-    c->made = false;
+    c->superseded = false;
     c->hold_ns = 0;
-    c->told = 0;
+    c->reported = 0;
     c->history = (struct tc_buf){0};
     for (uint32_t k = 0; k < WORLD_KEYS_MAX; k++) {
         c->keys[k] = (struct tc_buf){0};
@@ -152,7 +152,7 @@ bool world_group_ends(const struct world_group *g) {
 
 bool world_group_lives(const struct world *w, uint32_t group) {
     const struct world_group *g = &w->groups[group];
-    return !g->made && (g->parent == group || w->groups[g->parent].made);
+    return !g->superseded && (g->parent == group || w->groups[g->parent].superseded);
 }
 
 bool world_group_is_leaf(const struct world *w, uint32_t group) {
@@ -190,10 +190,10 @@ void world_groups_create(struct world *w) {
     }
     if (w->swarm.indexed)
         world_index_init(w);
-    world_unmade_draw(w);
+    world_missing_replica_draw(w);
     for (uint32_t i = 0; i < w->root_count; i++) {
         draw_members(w, &w->groups[i]);
-        create(w, &w->groups[i]);
+        create_replicas(w, &w->groups[i]);
     }
 }
 

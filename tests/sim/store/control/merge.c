@@ -6,7 +6,7 @@
 
 enum {
     SYSTEM_GID = 1, /* the system group is never merged */
-    AGAIN_MS = 30,
+    RETRY_MS = 30,
     KILL_MS_MAX = 300,
     HOLD_MS_MAX = 30000,
     ALIGN_EVERY = 8, /* one request in this many also moves a replica */
@@ -36,13 +36,13 @@ bool world_merge_settled(struct world *w, uint32_t group) {
     const struct world_group *g = &w->groups[group];
     bool right = w->groups[g->merged].right == group;
     if (w->swarm.reshape) /* see world_split_settled() */
-        return g->made;
+        return g->superseded;
     for (uint32_t i = 0; i < g->count; i++) {
         struct world_node *n = &w->nodes[g->nodes[i]];
         struct merge_states s = states_at(n, g->group_id);
         bool done = right ? s.seal == TERCET__PB__SEAL_STATE__SEAL_DONE
                           : s.merge == TERCET__PB__MERGE_STATE__MERGE_DONE;
-        if (!done && !world_excused(n, g->group_id))
+        if (!done && !world_replica_excused(n, g->group_id))
             return false;
     }
     return true;
@@ -50,7 +50,7 @@ bool world_merge_settled(struct world *w, uint32_t group) {
 
 /* ---- choosing groups */
 
-static uint32_t right_neighbour(const struct world *w, uint32_t left) {
+static uint32_t right_neighbor(const struct world *w, uint32_t left) {
     const struct world_group *l = &w->groups[left];
     for (uint32_t i = 0; i < w->group_count; i++)
         if (w->groups[i].root == l->root && w->groups[i].from == l->to && i != left &&
@@ -65,7 +65,7 @@ static bool draw_pair(struct world *w, uint32_t *ret_left, uint32_t *ret_right) 
     for (uint32_t i = 0; i < w->group_count; i++) {
         uint32_t left = (first + i) % w->group_count;
         uint32_t right = world_group_is_leaf(w, left) && w->groups[left].group_id != SYSTEM_GID
-                             ? right_neighbour(w, left)
+                             ? right_neighbor(w, left)
                              : WORLD_GROUPS_MAX;
         *ret_left = left;
         *ret_right = right;
@@ -90,32 +90,32 @@ void world_merge_draw(struct world *w) {
 
 /* ---- requests */
 
-static void check_answer(struct world *w, const char *what, tc_err err) {
+static void check_response(struct world *w, const char *what, tc_err err) {
     bool not_here = err == TC_ENOTFOUND; /* this node has not created the neighbor yet */
     bool possible = err == TC_OK || not_here || tc_err_class(err) == TC_CLASS_RETRY;
     if (!possible)
         world_fail(w, "%s request failed: %s", what, tc_err_name(err));
 }
 
-static void ask_seal(struct world *w, struct world_node *n, const struct world_group *m) {
+static void request_seal(struct world *w, struct world_node *n, const struct world_group *m) {
     Tercet__Pb__SealRequest req = TERCET__PB__SEAL_REQUEST__INIT;
     struct tc_buf out = {0};
     req.group_id = w->groups[m->right].group_id;
     req.left_group_id = w->groups[m->parent].group_id;
     req.merged_group_id = m->group_id;
     tc_err err = store_seal(n->store, &req, &out);
-    check_answer(w, "a seal", err);
+    check_response(w, "a seal", err);
     tc_buf_deinit(&out);
 }
 
-static void ask_merge(struct world *w, struct world_node *n, const struct world_group *m) {
+static void request_merge(struct world *w, struct world_node *n, const struct world_group *m) {
     Tercet__Pb__MergeRequest req = TERCET__PB__MERGE_REQUEST__INIT;
     struct tc_buf out = {0};
     req.group_id = w->groups[m->parent].group_id;
     req.right_group_id = w->groups[m->right].group_id;
     req.merged_group_id = m->group_id;
     tc_err err = store_merge(n->store, &req, &out);
-    check_answer(w, "a merge", err);
+    check_response(w, "a merge", err);
     tc_buf_deinit(&out);
 }
 
@@ -143,7 +143,7 @@ static void lose_disk_between(struct world *w, struct world_group *m) {
     m->hold_ns = w->now_ns + tc_prng_between(&w->streams.merges, 2000, HOLD_MS_MAX) * WORLD_MS_NS;
 }
 
-static void ask(struct world *w, struct world_node *n, struct world_group *m) {
+static void advance_merge(struct world *w, struct world_node *n, struct world_group *m) {
     struct merge_states right = states_at(n, w->groups[m->right].group_id);
     struct merge_states left = states_at(n, w->groups[m->parent].group_id);
     if (right.seal == TERCET__PB__SEAL_STATE__SEAL_DONE)
@@ -152,16 +152,16 @@ static void ask(struct world *w, struct world_node *n, struct world_group *m) {
         return;
     world_node_set_clock(n);
     if (right.seal != TERCET__PB__SEAL_STATE__SEAL_DONE)
-        ask_seal(w, n, m);
+        request_seal(w, n, m);
     else if (w->calm || w->now_ns >= m->hold_ns)
-        ask_merge(w, n, m);
+        request_merge(w, n, m);
     world_node_pump(n);
     struct merge_states right_now = states_at(n, w->groups[m->right].group_id);
     struct merge_states left_now = states_at(n, w->groups[m->parent].group_id);
     if (right.seal != right_now.seal || left.merge != left_now.merge)
         lose_power_between(w, n);
-    if (left_now.merge >= TERCET__PB__MERGE_STATE__MERGE_MADE && !w->groups[m->parent].made) {
-        w->groups[m->parent].made = w->groups[m->right].made = true;
+    if (left_now.merge >= TERCET__PB__MERGE_STATE__MERGE_MADE && !w->groups[m->parent].superseded) {
+        w->groups[m->parent].superseded = w->groups[m->right].superseded = true;
         w->merge_count++;
     }
 }
@@ -171,9 +171,9 @@ void world_merge_next(struct world *w, uint32_t merged) {
     const struct world_group *where = w->swarm.reshape ? &w->groups[m->parent] : m;
     struct world_node *n = &w->nodes[where->nodes[tc_prng_below(&w->streams.merges, where->count)]];
     if (n->store && n->paused_until_ns <= w->now_ns)
-        ask(w, n, m);
+        advance_merge(w, n, m);
     if (w->swarm.reshape && tc_prng_chance(&w->streams.merges, 1, ALIGN_EVERY))
         world_align(w, m);
     if (!world_merge_settled(w, m->parent) || !world_merge_settled(w, m->right))
-        world_push(w, AGAIN_MS * (uint64_t)WORLD_MS_NS, EVENT_MERGE, merged, 0, NULL);
+        world_push(w, RETRY_MS * (uint64_t)WORLD_MS_NS, EVENT_MERGE, merged, 0, NULL);
 }

@@ -10,11 +10,11 @@
 #include <stdlib.h>
 
 enum {
-    SILENT_MS_MAX = 600, /* longest time without contact to a healthy member */
-    LAG_MAX = 200,       /* largest lag of a healthy member, in entries */
+    UNREACHABLE_MS_MAX = 600, /* longest time without contact to a healthy member */
+    LAG_MAX = 200,            /* largest lag of a healthy member, in entries */
 };
 
-static uint64_t below(struct world *w, uint64_t bound) {
+static uint64_t draw_below(struct world *w, uint64_t bound) {
     return tc_prng_below(&w->streams.reshape, bound);
 }
 
@@ -48,7 +48,7 @@ Tercet__Pb__ReplicaInfo *world_group_leader(struct world *w, uint64_t group_id,
 }
 
 static uint32_t node_of(const Tercet__Pb__Member *m) {
-    return world_where_member(m);
+    return world_member_node(m);
 }
 
 void world_group_learn(struct world *w, struct world_group *g, const Tercet__Pb__Partition *p) {
@@ -62,35 +62,35 @@ void world_group_learn(struct world *w, struct world_group *g, const Tercet__Pb_
 }
 
 /* Return true if the member's node is running and still has the same disk. */
-static bool is_there(const struct world *w, const Tercet__Pb__Member *m) {
+static bool is_member_running(const struct world *w, const Tercet__Pb__Member *m) {
     const struct world_node *n = &w->nodes[node_of(m)];
     return n->store && memcmp(n->uuid, m->store_uuid.data, sizeof n->uuid) == 0;
 }
 
 /* Return true if there are three reachable, up-to-date storage replicas and no change in
  * progress. */
-static bool is_whole(const struct world *w, const Tercet__Pb__ReplicaInfo *r) {
+static bool is_fully_replicated(const struct world *w, const Tercet__Pb__ReplicaInfo *r) {
     if (r == NULL || r->change->state != TERCET__PB__CHANGE_STATE__CHANGE_NONE ||
         r->partition->n_members != 3 || r->n_peers != 2)
         return false;
     for (size_t i = 0; i < r->n_peers; i++) {
         const Tercet__Pb__PeerInfo *p = r->peers[i];
-        if (p->learner || !p->has_tree || p->silent_ms > SILENT_MS_MAX ||
+        if (p->learner || !p->has_tree || p->silent_ms > UNREACHABLE_MS_MAX ||
             p->match + LAG_MAX < r->last)
             return false;
     }
     for (size_t i = 0; i < r->partition->n_members; i++)
         if (r->partition->members[i]->role != TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE ||
-            !is_there(w, r->partition->members[i]))
+            !is_member_running(w, r->partition->members[i]))
             return false;
     return true;
 }
 
-bool world_group_whole(struct world *w, struct world_group *g) {
+bool world_group_fully_replicated(struct world *w, struct world_group *g) {
     Tercet__Pb__NodeInfoReply *info = NULL;
     struct world_node *n = NULL;
     const Tercet__Pb__ReplicaInfo *r = world_group_leader(w, g->group_id, &info, &n);
-    bool whole = is_whole(w, r);
+    bool whole = is_fully_replicated(w, r);
     if (r)
         world_group_learn(w, g, r->partition);
     if (info)
@@ -116,7 +116,7 @@ static void report_one(struct world_node *n, const Tercet__Pb__Directory *d) {
 static Tercet__Pb__DirectoryState state_of(struct world *w, const struct world_node *n) {
     if (n->store == NULL && w->reshape_notices)
         return TERCET__PB__DIRECTORY_STATE__DIRECTORY_DOWN;
-    if ((w->swarm.fills || w->swarm.drags) && w->reshape_notices) {
+    if ((w->swarm.full_disks || w->swarm.slow_disks) && w->reshape_notices) {
         if (world_disk_drains(n))
             return TERCET__PB__DIRECTORY_STATE__DIRECTORY_DRAINING;
         if (!world_disk_takes_replicas(n))
@@ -139,7 +139,7 @@ static void report_directory(struct world *w) {
         struct world_node *n = &w->nodes[i];
         tercet__pb__directory_node__init(&nodes[i]);
         snprintf(name[i], sizeof name[i], "storage-%u", i);
-        world_where_addr(n, addr[i]);
+        world_address_format(n, addr[i]);
         zone[i][0] = world_zone(w, i);
         zone[i][1] = 0;
         nodes[i].node = name[i];
@@ -155,8 +155,8 @@ static void report_directory(struct world *w) {
 
 /* ---- moves */
 
-tc_err world_ask_move(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
-                      uint32_t at, uint32_t node) {
+tc_err world_request_move(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
+                          uint32_t at, uint32_t node) {
     const Tercet__Pb__Partition *p = r->partition;
     struct world_node *to = &w->nodes[node];
     Tercet__Pb__ChangeReplicaRequest req = TERCET__PB__CHANGE_REPLICA_REQUEST__INIT;
@@ -164,7 +164,7 @@ tc_err world_ask_move(struct world *w, struct world_node *n, const Tercet__Pb__R
     char name[24], addr[WORLD_ADDR_BYTES], zone[2] = {world_zone(w, to->id), 0};
     struct tc_buf out = {0};
     snprintf(name, sizeof name, "storage-%u", to->id);
-    world_where_addr(to, addr);
+    world_address_format(to, addr);
     add.node = name;
     add.addr = addr;
     add.zone = zone;
@@ -182,8 +182,8 @@ tc_err world_ask_move(struct world *w, struct world_node *n, const Tercet__Pb__R
     return err;
 }
 
-void world_ask_transfer(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
-                        uint32_t at) {
+void world_request_transfer(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
+                            uint32_t at) {
     const Tercet__Pb__Partition *p = r->partition;
     Tercet__Pb__TransferRequest req = TERCET__PB__TRANSFER_REQUEST__INIT;
     struct tc_buf out = {0};
@@ -199,16 +199,17 @@ void world_ask_transfer(struct world *w, struct world_node *n, const Tercet__Pb_
 
 /* Move a member off a store that asks to be drained. Returns true if a move was requested. All
  * groups of that store move concurrently. */
-static bool move_off(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r) {
+static bool move_off_draining_store(struct world *w, struct world_node *n,
+                                    const Tercet__Pb__ReplicaInfo *r) {
     for (uint32_t i = 0; i < r->partition->n_members; i++) {
         const Tercet__Pb__Member *m = r->partition->members[i];
-        if (!is_there(w, m) || !world_disk_drains(&w->nodes[node_of(m)]))
+        if (!is_member_running(w, m) || !world_disk_drains(&w->nodes[node_of(m)]))
             continue;
-        uint32_t to = (uint32_t)below(w, w->swarm.nodes);
+        uint32_t to = (uint32_t)draw_below(w, w->swarm.nodes);
         if (!world_disk_takes_replicas(&w->nodes[to]))
             return false;
         TC_PROBE("sim: a replica moves away from a store that asks to be drained");
-        (void)world_ask_move(w, n, r, i, to);
+        (void)world_request_move(w, n, r, i, to);
         return true;
     }
     return false;
@@ -223,16 +224,16 @@ static bool reshape_group(struct world *w, struct world_group *g) {
     if (r)
         world_group_learn(w, g, r->partition);
     bool changes = r && r->change->state != TERCET__PB__CHANGE_STATE__CHANGE_NONE;
-    bool may = w->strand.stage == 0 || !w->strand.no_copies;
+    bool may = w->strand.stage == 0 || !w->strand.trees_blocked;
     if (r && n->store && n->paused_until_ns <= w->now_ns && !w->calm && may) {
-        uint64_t what = below(w, 8);
-        if (w->swarm.drags && !world_align_holds(g) && move_off(w, n, r))
+        uint64_t what = draw_below(w, 8);
+        if (w->swarm.slow_disks && !world_align_pins_members(g) && move_off_draining_store(w, n, r))
             what = 8;
-        if (what < 2 && !world_align_holds(g)) {
-            uint32_t to = (uint32_t)below(w, w->swarm.nodes);
-            (void)world_ask_move(w, n, r, (uint32_t)below(w, r->partition->n_members), to);
+        if (what < 2 && !world_align_pins_members(g)) {
+            uint32_t to = (uint32_t)draw_below(w, w->swarm.nodes);
+            (void)world_request_move(w, n, r, (uint32_t)draw_below(w, r->partition->n_members), to);
         } else if (what == 2) {
-            world_ask_transfer(w, n, r, (uint32_t)below(w, r->partition->n_members));
+            world_request_transfer(w, n, r, (uint32_t)draw_below(w, r->partition->n_members));
         }
     }
     if (info)
@@ -244,20 +245,20 @@ static bool reshape_group(struct world *w, struct world_group *g) {
 
 /* Every active group must be fully replicated. Groups that were split or merged must be archived to
  * their end, because their replicas are never replaced. */
-static bool may_lose(struct world *w) {
+static bool may_lose_disk(struct world *w) {
     for (uint32_t g = 0; g < w->group_count; g++) {
-        if (world_group_lives(w, g) && !world_group_whole(w, &w->groups[g]))
+        if (world_group_lives(w, g) && !world_group_fully_replicated(w, &w->groups[g]))
             return false;
-        if (w->groups[g].made && !world_end_archived(w, g))
+        if (w->groups[g].superseded && !world_end_archived(w, g))
             return false;
     }
     return true;
 }
 
 bool world_lose_disk(struct world *w, struct world_node *n) {
-    if (!may_lose(w))
+    if (!may_lose_disk(w))
         return false;
-    uint64_t down_ms = 1000 + below(w, 12000);
+    uint64_t down_ms = 1000 + draw_below(w, 12000);
     if (n->store == NULL || n->failing)
         return false;
     world_trace(w, "%u  its disk is lost permanently", n->id);
@@ -274,15 +275,15 @@ bool world_lose_disk(struct world *w, struct world_node *n) {
 
 void world_reshape_next(struct world *w) {
     uint32_t changing = 0;
-    w->reshape_notices = below(w, 2) == 0;
-    if (below(w, 3) > 0 || w->calm)
+    w->reshape_notices = draw_below(w, 2) == 0;
+    if (draw_below(w, 3) > 0 || w->calm)
         report_directory(w);
     for (uint32_t g = 0; g < w->group_count && !w->failed; g++)
         if (world_group_lives(w, g))
             changing += reshape_group(w, &w->groups[g]);
     if (changing > 1)
         TC_PROBE("sim: the members of several groups change concurrently");
-    if (!w->calm && !w->strand.no_copies && below(w, 4) == 0)
-        (void)world_lose_disk(w, &w->nodes[below(w, w->swarm.nodes)]);
-    world_push(w, (200 + below(w, 1500)) * WORLD_MS_NS, EVENT_RESHAPE, 0, 0, NULL);
+    if (!w->calm && !w->strand.trees_blocked && draw_below(w, 4) == 0)
+        (void)world_lose_disk(w, &w->nodes[draw_below(w, w->swarm.nodes)]);
+    world_push(w, (200 + draw_below(w, 1500)) * WORLD_MS_NS, EVENT_RESHAPE, 0, 0, NULL);
 }

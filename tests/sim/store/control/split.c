@@ -6,17 +6,17 @@
 
 enum {
     SYSTEM_GID = 1, /* the system group is never split */
-    AGAIN_MS = 30,
+    RETRY_MS = 30,
 };
 
-static bool holds(const struct world *w, uint32_t group, uint32_t root, uint32_t key) {
+static bool holds_key(const struct world *w, uint32_t group, uint32_t root, uint32_t key) {
     const struct world_group *g = &w->groups[group];
     return g->root == root && key >= g->from && key < g->to;
 }
 
 uint32_t world_split_leaf(const struct world *w, uint32_t root, uint32_t key) {
     uint32_t at = root;
-    while (w->groups[at].made) {
+    while (w->groups[at].superseded) {
         const struct world_group *g = &w->groups[at];
         at = g->merged ? g->merged : g->children[key < g->split_key ? 0 : 1];
     }
@@ -24,21 +24,22 @@ uint32_t world_split_leaf(const struct world *w, uint32_t root, uint32_t key) {
 }
 
 uint64_t world_split_reported(const struct world *w, uint32_t root, uint32_t key) {
-    uint64_t told = 0;
+    uint64_t reported = 0;
     for (uint32_t i = 0; i < w->group_count; i++)
-        if (holds(w, i, root, key) && w->groups[i].told > told)
-            told = w->groups[i].told;
-    return told;
+        if (holds_key(w, i, root, key) && w->groups[i].reported > reported)
+            reported = w->groups[i].reported;
+    return reported;
 }
 
 uint64_t world_split_reported_at(const struct world *w, uint32_t root, uint32_t key,
                                  uint64_t at_ns) {
-    uint64_t told = 0;
+    uint64_t reported = 0;
     for (uint32_t i = 0; i < w->group_count; i++) {
-        uint64_t here = holds(w, i, root, key) ? world_oracle_reported(&w->groups[i], at_ns) : 0;
-        told = here > told ? here : told;
+        uint64_t here =
+            holds_key(w, i, root, key) ? world_oracle_reported(&w->groups[i], at_ns) : 0;
+        reported = here > reported ? here : reported;
     }
-    return told;
+    return reported;
 }
 
 uint32_t world_split_seen(struct world *w, uint32_t root, uint64_t group_id) {
@@ -46,9 +47,9 @@ uint32_t world_split_seen(struct world *w, uint32_t root, uint64_t group_id) {
         if (w->groups[i].group_id != group_id || w->groups[i].root != root)
             continue;
         if (w->groups[i].parent != i)
-            w->groups[w->groups[i].parent].made = true;
+            w->groups[w->groups[i].parent].superseded = true;
         if (w->groups[i].right)
-            w->groups[w->groups[i].right].made = true;
+            w->groups[w->groups[i].right].superseded = true;
         return i;
     }
     return WORLD_GROUPS_MAX;
@@ -68,10 +69,10 @@ static Tercet__Pb__SplitState state_at(struct world_node *n, uint64_t group_id) 
 bool world_split_settled(struct world *w, uint32_t group) {
     const struct world_group *g = &w->groups[group];
     if (w->swarm.reshape) /* disks may be lost; the children are checked separately */
-        return g->made;
+        return g->superseded;
     for (uint32_t i = 0; i < g->count; i++) {
         struct world_node *n = &w->nodes[g->nodes[i]];
-        if (!world_excused(n, g->group_id) &&
+        if (!world_replica_excused(n, g->group_id) &&
             state_at(n, g->group_id) != TERCET__PB__SPLIT_STATE__SPLIT_DONE)
             return false;
     }
@@ -94,7 +95,7 @@ static uint32_t draw_parent(struct world *w) {
     return first;
 }
 
-static void draw(struct world *w) {
+static void draw_split_or_merge(struct world *w) {
     uint32_t parent = draw_parent(w);
     struct world_group *g = &w->groups[parent];
     uint64_t pause_ns = 1 + tc_prng_below(&w->streams.splits, 2 * w->swarm.split_every_ns);
@@ -117,7 +118,7 @@ static void draw(struct world *w) {
         world_push(w, 2000 * (uint64_t)WORLD_MS_NS, EVENT_SCRUB, g->children[side], 0, NULL);
 }
 
-static tc_err ask(struct world *w, struct world_node *n, const struct world_group *g) {
+static tc_err request_split(struct world *w, struct world_node *n, const struct world_group *g) {
     Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
     const struct tc_buf *key = &g->keys[g->split_key];
     struct tc_buf out = {0};
@@ -134,7 +135,7 @@ static tc_err ask(struct world *w, struct world_node *n, const struct world_grou
 
 void world_split_next(struct world *w, uint32_t parent) {
     if (parent == UINT32_MAX) {
-        draw(w);
+        draw_split_or_merge(w);
         return;
     }
     struct world_group *g = &w->groups[parent];
@@ -143,11 +144,11 @@ void world_split_next(struct world *w, uint32_t parent) {
     if (before == TERCET__PB__SPLIT_STATE__SPLIT_NONE)
         w->split_watch = tc_prng_chance(&w->streams.splits, 1, 2);
     if (n->store && n->paused_until_ns <= w->now_ns)
-        TC_IGNORE(ask(w, n, g));
-    if (!g->made && state_at(n, g->group_id) >= TERCET__PB__SPLIT_STATE__SPLIT_MADE) {
-        g->made = true;
+        TC_IGNORE(request_split(w, n, g));
+    if (!g->superseded && state_at(n, g->group_id) >= TERCET__PB__SPLIT_STATE__SPLIT_MADE) {
+        g->superseded = true;
         w->split_count++;
     }
     if (!world_split_settled(w, parent))
-        world_push(w, AGAIN_MS * (uint64_t)WORLD_MS_NS, EVENT_SPLIT, parent, 0, NULL);
+        world_push(w, RETRY_MS * (uint64_t)WORLD_MS_NS, EVENT_SPLIT, parent, 0, NULL);
 }

@@ -16,7 +16,7 @@ enum {
     EVERY_MS_MAX = 8000,
 };
 
-static void set(struct world *w, int64_t off_ns) {
+static void set_clock_error(struct world *w, int64_t off_ns) {
     struct world_clock *k = &w->clock;
     w->nodes[k->node].clock.wall_offset_ns += (uint64_t)(off_ns - k->off_ns);
     k->off_ns = off_ns;
@@ -24,23 +24,23 @@ static void set(struct world *w, int64_t off_ns) {
                 off_ns / 1000000000);
 }
 
-static void jump(struct world *w) {
+static void jump_wrong_clock(struct world *w) {
     static const int64_t offs[] = {2 * HOUR_NS, -2 * HOUR_NS, YEARS_NS, -YEARS_NS, 0};
-    set(w, offs[tc_prng_below(&w->clock.prng, sizeof offs / sizeof offs[0])]);
+    set_clock_error(w, offs[tc_prng_below(&w->clock.prng, sizeof offs / sizeof offs[0])]);
 }
 
 void world_clock_init(struct world *w) {
     w->clock.prng = sim_stream(w->seed, "wrong clock", 0);
     w->clock.node = (uint32_t)tc_prng_below(&w->clock.prng, w->swarm.nodes);
     if (tc_prng_chance(&w->clock.prng, 1, 2))
-        jump(w);
+        jump_wrong_clock(w);
     world_push(w, 1000 * (uint64_t)WORLD_MS_NS, EVENT_CLOCK, 0, 0, NULL);
 }
 
 void world_clock_next(struct world *w) {
     if (w->calm)
         return;
-    jump(w);
+    jump_wrong_clock(w);
     world_push(w, tc_prng_between(&w->clock.prng, 1, EVERY_MS_MAX) * WORLD_MS_NS, EVENT_CLOCK, 0, 0,
                NULL);
 }

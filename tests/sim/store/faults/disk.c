@@ -4,19 +4,19 @@
 #include "sim/store/world.h"
 
 enum {
-    LOOK_MS = 100,
+    POLL_MS = 100,
     EVERY_MS_MIN = 1000,
     EVERY_MS_MAX = 8000,
 };
 
-static uint64_t between(struct world *w, uint64_t lo, uint64_t hi) {
+static uint64_t draw_between(struct world *w, uint64_t lo, uint64_t hi) {
     return tc_prng_between(&w->disks.prng, lo, hi);
 }
 
 /* ---- faults */
 
 /* Shrink the disk so that it is `permille` full, for `ms` milliseconds. */
-static void fill(struct world_node *n, uint64_t permille, uint64_t ms) {
+static void fill_disk(struct world_node *n, uint64_t permille, uint64_t ms) {
     struct world *w = n->w;
     struct tc_fs_space space;
     sim_fs_set_capacity(n->fs, UINT64_C(1) << 50);
@@ -34,38 +34,38 @@ static void fill(struct world_node *n, uint64_t permille, uint64_t ms) {
                 (unsigned long)ms);
 }
 
-static void empty(struct world_node *n) {
+static void free_disk_space(struct world_node *n) {
     sim_fs_set_capacity(n->fs, 0);
     n->disk.full_until_ns = 0;
     world_trace(n->w, "%u  its disk has free space", n->id);
 }
 
-static void drag(struct world_node *n, uint64_t ms) {
-    n->disk.drag_until_ns = n->w->now_ns + ms * WORLD_MS_NS;
+static void slow_down_disk(struct world_node *n, uint64_t ms) {
+    n->disk.slow_until_ns = n->w->now_ns + ms * WORLD_MS_NS;
     world_trace(n->w, "%u  its disk is slow for %lu ms", n->id, (unsigned long)ms);
 }
 
 /* Fill or slow down one disk. Sometimes all disks fill, so that no other node can take over. */
-static void inflict(struct world *w) {
+static void inject_disk_fault(struct world *w) {
     static const uint64_t permille[] = {870, 920, 960, 1000};
-    uint32_t first = (uint32_t)between(w, 0, w->swarm.nodes - 1);
-    uint32_t count = between(w, 0, 5) == 0 ? w->swarm.nodes : 1;
-    bool slows = w->swarm.drags && (!w->swarm.fills || between(w, 0, 1));
-    uint64_t used = permille[between(w, 0, 3)];
+    uint32_t first = (uint32_t)draw_between(w, 0, w->swarm.nodes - 1);
+    uint32_t count = draw_between(w, 0, 5) == 0 ? w->swarm.nodes : 1;
+    bool slows = w->swarm.slow_disks && (!w->swarm.full_disks || draw_between(w, 0, 1));
+    uint64_t used = permille[draw_between(w, 0, 3)];
     uint64_t drain_ms = w->swarm.store.disk.slow_drain_ns / WORLD_MS_NS;
-    uint64_t ms = slows ? between(w, 1000, 4 * drain_ms) : between(w, 1000, 10000);
+    uint64_t ms = slows ? draw_between(w, 1000, 4 * drain_ms) : draw_between(w, 1000, 10000);
     for (uint32_t i = 0; i < count; i++) {
         struct world_node *n = &w->nodes[(first + i) % w->swarm.nodes];
         if (slows && count == 1)
-            drag(n, ms);
+            slow_down_disk(n, ms);
         else if (!slows && n->store && !n->lost)
-            fill(n, used, ms);
+            fill_disk(n, used, ms);
     }
 }
 
 /* ---- polling the stores */
 
-static void look(struct world_node *n) {
+static void poll_store(struct world_node *n) {
     struct world *w = n->w;
     if (n->store == NULL)
         return;
@@ -90,27 +90,27 @@ void world_disk_next(struct world *w) {
     for (uint32_t i = 0; i < w->swarm.nodes; i++) {
         struct world_node *n = &w->nodes[i];
         if (n->disk.full_until_ns && w->now_ns >= n->disk.full_until_ns)
-            empty(n);
-        look(n);
+            free_disk_space(n);
+        poll_store(n);
     }
-    if (!w->calm && !w->strand.no_copies && w->now_ns >= w->disks.next_ns) {
-        inflict(w);
-        w->disks.next_ns = w->now_ns + between(w, EVERY_MS_MIN, EVERY_MS_MAX) * WORLD_MS_NS;
+    if (!w->calm && !w->strand.trees_blocked && w->now_ns >= w->disks.next_ns) {
+        inject_disk_fault(w);
+        w->disks.next_ns = w->now_ns + draw_between(w, EVERY_MS_MIN, EVERY_MS_MAX) * WORLD_MS_NS;
     }
-    world_push(w, LOOK_MS * (uint64_t)WORLD_MS_NS, EVENT_DISK, 0, 0, NULL);
+    world_push(w, POLL_MS * (uint64_t)WORLD_MS_NS, EVENT_DISK, 0, 0, NULL);
 }
 
 void world_disk_calm(struct world *w) {
     for (uint32_t i = 0; i < w->swarm.nodes; i++) {
-        w->nodes[i].disk.drag_until_ns = 0;
+        w->nodes[i].disk.slow_until_ns = 0;
         if (w->nodes[i].disk.full_until_ns)
-            empty(&w->nodes[i]);
+            free_disk_space(&w->nodes[i]);
     }
 }
 
 /* ---- checks */
 
-static bool is_well(struct world_node *n) {
+static bool is_disk_healthy(struct world_node *n) {
     if (n->store == NULL)
         return n->lost;
     world_node_set_clock(n);
@@ -119,10 +119,10 @@ static bool is_well(struct world_node *n) {
     return is.fill == DISK_ROOMY && !is.slow && (failed || is.drain == NULL);
 }
 
-static bool all_well(struct world *w, uint32_t *ret_node) {
+static bool all_disks_healthy(struct world *w, uint32_t *ret_node) {
     for (uint32_t i = 0; i < w->swarm.nodes; i++) {
         *ret_node = i;
-        if (!is_well(&w->nodes[i]))
+        if (!is_disk_healthy(&w->nodes[i]))
             return false;
     }
     return true;
@@ -130,7 +130,7 @@ static bool all_well(struct world *w, uint32_t *ret_node) {
 
 void world_disk_settle(struct world *w) {
     uint32_t node = 0;
-    if (!world_settles(w, all_well, &node))
+    if (!world_settles(w, all_disks_healthy, &node))
         world_fail(w, "liveness: node %u still considers its disk full or slow", node);
 }
 
@@ -140,12 +140,12 @@ void world_disk_stopped(struct world_node *n) {
 }
 
 uint64_t world_disk_slowed(const struct world_node *n, uint64_t delay_ns) {
-    bool drags = n->w->now_ns < n->disk.drag_until_ns;
-    return drags ? delay_ns + 2 * n->w->swarm.store.disk.slow_write_ns : delay_ns;
+    bool slow_disks = n->w->now_ns < n->disk.slow_until_ns;
+    return slow_disks ? delay_ns + 2 * n->w->swarm.store.disk.slow_write_ns : delay_ns;
 }
 
 /* The system group is exempt, because writing to it is necessary to free space. */
-void world_disk_asked(struct world_node *n, uint64_t token) {
+void world_disk_note_request(struct world_node *n, uint64_t token) {
     struct world_op *op = n->w->ops[token / 64 - 1];
     world_node_set_clock(n);
     bool grows = world_op_is_write(op->kind) && op->kind != OP_DELETE && op->group != 0;
@@ -154,7 +154,7 @@ void world_disk_asked(struct world_node *n, uint64_t token) {
 }
 
 /* Only a first attempt is checked. A retry may return the result of a write performed earlier. */
-void world_disk_answered(struct world_node *n, uint64_t token, bool done) {
+void world_disk_check_response(struct world_node *n, uint64_t token, bool done) {
     const struct world_op *op = n->w->ops[token / 64 - 1];
     if (token % 64 != 0 || !op->refusing)
         return;
@@ -164,7 +164,7 @@ void world_disk_answered(struct world_node *n, uint64_t token, bool done) {
                    (unsigned long)op->id, world_op_name(op->kind));
 }
 
-void world_disk_took_replica(struct world_node *n, const struct store_disk *is) {
+void world_disk_check_new_replica(struct world_node *n, const struct store_disk *is) {
     if (is->fill >= DISK_NO_REPLICAS || is->slow || is->drain)
         world_fail(n->w, "node %u accepted a replica on a disk that is full, slow or failing",
                    n->id);

@@ -22,7 +22,7 @@ struct world_disk {
     uint64_t full_until_ns; /* 0: the disk has free space */
     bool filled;            /* was full since the process started, so writes may have failed */
     bool refused;           /* the store rejected writes at the last poll */
-    uint64_t drag_until_ns; /* until then, log writes are slow enough for the store to notice */
+    uint64_t slow_until_ns; /* until then, log writes are slow enough for the store to notice */
     bool drains;            /* the store asked to be drained at the last poll */
 };
 
@@ -38,12 +38,12 @@ void world_disk_stopped(struct world_node *n);
 /* Return delay_ns for a log batch, increased if the node's disk is in a long slow period. */
 uint64_t world_disk_slowed(const struct world_node *n, uint64_t delay_ns);
 /* Call before n receives a request, to record whether its store is rejecting writes. */
-void world_disk_asked(struct world_node *n, uint64_t token);
+void world_disk_note_request(struct world_node *n, uint64_t token);
 /* Call with the response. Fails the run if a store that was rejecting writes performed one. */
-void world_disk_answered(struct world_node *n, uint64_t token, bool done);
+void world_disk_check_response(struct world_node *n, uint64_t token, bool done);
 /* Call when n has accepted a new replica. Fails the run if `is`, the earlier disk state, forbade
  * that. */
-void world_disk_took_replica(struct world_node *n, const struct store_disk *is);
+void world_disk_check_new_replica(struct world_node *n, const struct store_disk *is);
 /* What the control plane sees: whether the store asks to be drained, and whether it accepts
  * replicas. */
 bool world_disk_drains(const struct world_node *n);

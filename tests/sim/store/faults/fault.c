@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-static uint64_t below(struct world *w, uint64_t bound) {
+static uint64_t draw_below(struct world *w, uint64_t bound) {
     return tc_prng_below(&w->streams.faults, bound);
 }
 
@@ -24,9 +24,9 @@ static bool leads_any(struct world_node *n) {
 }
 
 /* Pick a node. Half of the time, prefer one that leads a group. */
-static struct world_node *pick(struct world *w) {
-    uint32_t first = (uint32_t)below(w, w->swarm.nodes);
-    if (below(w, 2) == 0)
+static struct world_node *pick_node(struct world *w) {
+    uint32_t first = (uint32_t)draw_below(w, w->swarm.nodes);
+    if (draw_below(w, 2) == 0)
         for (uint32_t i = 0; i < w->swarm.nodes; i++)
             if (leads_any(&w->nodes[(first + i) % w->swarm.nodes]))
                 return &w->nodes[(first + i) % w->swarm.nodes];
@@ -34,17 +34,17 @@ static struct world_node *pick(struct world *w) {
 }
 
 static uint64_t down_ns(struct world *w) {
-    return below(w, 6) == 0 ? between_ms(w, 2000, 8000) : between_ms(w, 5, 1500);
+    return draw_below(w, 6) == 0 ? between_ms(w, 2000, 8000) : between_ms(w, 5, 1500);
 }
 
-static void cut(struct world *w) {
-    uint64_t how = below(w, 3);
-    sim_net_isolate(&w->net, pick(w)->id, w->swarm.nodes, how != 0, how != 1);
+static void isolate_node(struct world *w) {
+    uint64_t how = draw_below(w, 3);
+    sim_net_isolate(&w->net, pick_node(w)->id, w->swarm.nodes, how != 0, how != 1);
 }
 
 static void cut_link(struct world *w) {
-    uint32_t from = (uint32_t)below(w, w->swarm.nodes);
-    uint32_t to = (uint32_t)below(w, w->swarm.nodes);
+    uint32_t from = (uint32_t)draw_below(w, w->swarm.nodes);
+    uint32_t to = (uint32_t)draw_below(w, w->swarm.nodes);
     if (from != to)
         sim_net_cut(&w->net, from, to);
 }
@@ -52,7 +52,7 @@ static void cut_link(struct world *w) {
 /* Some outages last longer than entries are kept for request deduplication. The entries then stay
  * in the log only because they are not archived. */
 static uint64_t archive_out_ns(struct world *w) {
-    return below(w, 3) == 0 ? between_ms(w, 32000, 50000) : between_ms(w, 100, 5000);
+    return draw_below(w, 3) == 0 ? between_ms(w, 32000, 50000) : between_ms(w, 100, 5000);
 }
 
 /* ---- disks */
@@ -60,11 +60,11 @@ static uint64_t archive_out_ns(struct world *w) {
 static void fail_disk(struct world *w) {
     static const enum sim_fault_kind kinds[] = {SIM_WRITE_ERROR, SIM_SYNC_ERROR, SIM_FULL,
                                                 SIM_READ_ERROR};
-    struct world_node *n = pick(w);
-    struct sim_fault f = {.kind = kinds[below(w, 4)],
-                          .path_part = below(w, 2) ? "wal" : ".tree",
-                          .skip_count = below(w, 10),
-                          .hit_count = 1 + below(w, 3)};
+    struct world_node *n = pick_node(w);
+    struct sim_fault f = {.kind = kinds[draw_below(w, 4)],
+                          .path_part = draw_below(w, 2) ? "wal" : ".tree",
+                          .skip_count = draw_below(w, 10),
+                          .hit_count = 1 + draw_below(w, 3)};
     bool unreadable = f.kind == SIM_READ_ERROR;
     if (unreadable)
         n = &w->nodes[w->swarm.victim]; /* an unreadable page counts as damage */
@@ -72,7 +72,7 @@ static void fail_disk(struct world *w) {
         f.kind = SIM_OPEN_ERROR; /* B-trees are closed and reopened */
     if (n->store == NULL || n->lost)
         return;
-    n->doubted = n->doubted || unreadable;
+    n->damage_expected = n->damage_expected || unreadable;
     n->failing = true;
     TC_IGNORE(sim_fs_fault(n->fs, &f)); /* fails only if enough faults are armed already */
     world_trace(w, "%u  disk fault %d in %s", n->id, (int)f.kind, f.path_part);
@@ -88,7 +88,7 @@ struct rot {
 };
 
 /* Reservoir sampling: every non-empty block is equally likely to be chosen. */
-static void weigh_file(struct rot *r, const char *path) {
+static void sample_blocks(struct rot *r, const char *path) {
     struct tc_file *f = NULL;
     uint8_t block[TC_FS_SECTOR_BYTES];
     uint64_t size = 0;
@@ -99,7 +99,7 @@ static void weigh_file(struct rot *r, const char *path) {
     for (uint64_t at = 0; at + sizeof block <= size; at += 4096) {
         if (tc_file_read_at(f, at, block, sizeof block) != TC_OK || (block[0] | block[9]) == 0)
             continue;
-        if (below(r->w, ++r->found_count) == 0) {
+        if (draw_below(r->w, ++r->found_count) == 0) {
             snprintf(r->path, sizeof r->path, "%s", path);
             r->offset = at;
         }
@@ -107,25 +107,25 @@ static void weigh_file(struct rot *r, const char *path) {
     tc_file_close(f);
 }
 
-static void weigh_name(void *user, const char *name) {
+static void sample_file(void *user, const char *name) {
     struct rot *r = user;
     char path[64];
     bool wanted = strncmp(name, "seg-", 4) == 0 || strstr(name, ".tree") != NULL;
     int len = snprintf(path, sizeof path, "%s/%s", r->dir, name);
     if (wanted && len > 0 && (size_t)len < sizeof path)
-        weigh_file(r, path);
+        sample_blocks(r, path);
 }
 
-static void flip_one(struct world *w) {
+static void flip_one_bit(struct world *w) {
     struct world_node *n = &w->nodes[w->swarm.victim];
-    struct rot r = {.w = w, .fs = n->env.fs, .dir = below(w, 2) ? "d/wal" : "d"};
+    struct rot r = {.w = w, .fs = n->env.fs, .dir = draw_below(w, 2) ? "d/wal" : "d"};
     if (n->lost || n->failing || sim_fs_is_down(n->fs))
         return;
-    TC_IGNORE(tc_fs_list(r.fs, r.dir, weigh_name, &r)); /* if listing fails, nothing rots */
+    TC_IGNORE(tc_fs_list(r.fs, r.dir, sample_file, &r)); /* if listing fails, nothing rots */
     if (r.found_count == 0)
         return;
-    uint64_t offset = r.offset + below(w, 4096);
-    if (sim_fs_flip(n->fs, r.path, offset, (unsigned)below(w, 8)) != TC_OK)
+    uint64_t offset = r.offset + draw_below(w, 4096);
+    if (sim_fs_flip(n->fs, r.path, offset, (unsigned)draw_below(w, 8)) != TC_OK)
         return;
     n->rotten = true;
     TC_PROBE("sim: a bit rots");
@@ -134,26 +134,26 @@ static void flip_one(struct world *w) {
 
 /* Half of the time the node also restarts, so that it reads its log and finds the damage
  * immediately. */
-static void rot(struct world *w) {
+static void inject_rot(struct world *w) {
     struct world_node *n = &w->nodes[w->swarm.victim];
-    for (uint64_t i = below(w, 6) + 1; i > 0; i--)
-        flip_one(w);
-    if (n->rotten && below(w, 2) == 0)
-        world_node_stop(n, below(w, 2) == 0, down_ns(w));
+    for (uint64_t i = draw_below(w, 6) + 1; i > 0; i--)
+        flip_one_bit(w);
+    if (n->rotten && draw_below(w, 2) == 0)
+        world_node_stop(n, draw_below(w, 2) == 0, down_ns(w));
 }
 
-static void take_tree_again(struct world *w) {
+static void reinstall_tree(struct world *w) {
     struct world_node *n = &w->nodes[w->swarm.victim];
     if (n->store == NULL)
         return;
-    n->doubted = true;
+    n->damage_expected = true;
     world_node_set_clock(n);
-    TC_IGNORE(store_reinstall(n->store, w->groups[below(w, w->group_count)].group_id));
+    TC_IGNORE(store_reinstall(n->store, w->groups[draw_below(w, w->group_count)].group_id));
     world_node_pump(n);
 }
 
-static void drain(struct world *w) {
-    struct world_node *n = pick(w);
+static void drain_node(struct world *w) {
+    struct world_node *n = pick_node(w);
     if (n->store == NULL || n->paused_until_ns > w->now_ns)
         return;
     world_node_set_clock(n);
@@ -163,8 +163,8 @@ static void drain(struct world *w) {
 
 /* ---- choosing a fault */
 
-static void inflict(struct world *w, enum world_fault kind) {
-    struct world_node *n = pick(w);
+static void inject_fault(struct world *w, enum world_fault kind) {
+    struct world_node *n = pick_node(w);
     uint64_t lease_ms = w->swarm.store.lease_ms;
     switch (kind) {
     case FAULT_POWER:
@@ -180,7 +180,7 @@ static void inflict(struct world *w, enum world_fault kind) {
         n->paused_until_ns = w->now_ns + between_ms(w, lease_ms / 4, 3 * lease_ms);
         break;
     case FAULT_CUT:
-        cut(w);
+        isolate_node(w);
         break;
     case FAULT_LINK:
         cut_link(w);
@@ -195,10 +195,10 @@ static void inflict(struct world *w, enum world_fault kind) {
         fail_disk(w);
         break;
     case FAULT_ROT:
-        rot(w);
+        inject_rot(w);
         break;
     case FAULT_TREE:
-        take_tree_again(w);
+        reinstall_tree(w);
         break;
     case FAULT_ARCHIVE:
         w->archive_out_until_ns = w->now_ns + archive_out_ns(w);
@@ -207,7 +207,7 @@ static void inflict(struct world *w, enum world_fault kind) {
         n->clock.wall_offset_ns += between_ms(w, 0, 4000) - 2000 * (uint64_t)WORLD_MS_NS;
         break;
     case FAULT_DRAIN:
-        drain(w);
+        drain_node(w);
         break;
     case FAULT_KINDS:
         break;
@@ -225,15 +225,15 @@ void world_fault_next(struct world *w) {
                                                    "tree",  "archive", "wall", "drain"};
     if (w->calm)
         return;
-    enum world_fault kind = (enum world_fault)below(w, FAULT_KINDS);
-    if (kind == FAULT_ALL && below(w, 3) > 0)
+    enum world_fault kind = (enum world_fault)draw_below(w, FAULT_KINDS);
+    if (kind == FAULT_ALL && draw_below(w, 3) > 0)
         kind = FAULT_HEAL;
-    if ((w->swarm.faults[kind] || kind == FAULT_HEAL) && !w->strand.no_copies) {
+    if ((w->swarm.faults[kind] || kind == FAULT_HEAL) && !w->strand.trees_blocked) {
         world_trace(w, "fault: %s", names[kind]);
         w->fault_count++;
-        inflict(w, kind);
+        inject_fault(w, kind);
     }
-    world_push(w, 1 + below(w, 2 * w->swarm.fault_every_ns), EVENT_FAULT, 0, 0, NULL);
+    world_push(w, 1 + draw_below(w, 2 * w->swarm.fault_every_ns), EVENT_FAULT, 0, 0, NULL);
 }
 
 void world_fault_end_dead(struct world *w) {

@@ -42,16 +42,16 @@ static void check_owner(struct world *w, const struct world_node *n, uint64_t gr
 void world_first_ballot(struct world *w, struct world_node *n, const struct store_effect *e) {
     if (w->split_count == 0 && !w->split_watch)
         return;
-    struct world_said *said;
-    size_t count = world_said(e, &said);
+    struct world_message *messages;
+    size_t count = world_decode_messages(e, &messages);
     for (size_t i = 0; i < count; i++) {
-        if (said[i].type != PAXOS_ACCEPT || paxos_ballot_round(said[i].ballot) != 1 ||
-            w->groups[world_group_of(w, said[i].group_id)].epoch <= 1)
+        if (messages[i].type != PAXOS_ACCEPT || paxos_ballot_round(messages[i].ballot) != 1 ||
+            w->groups[world_group_of(w, messages[i].group_id)].epoch <= 1)
             continue;
         lose_power(w, n);
-        check_owner(w, n, said[i].group_id);
+        check_owner(w, n, messages[i].group_id);
     }
-    free(said);
+    free(messages);
 }
 
 void world_first_ballot_deinit(struct world *w) {

@@ -19,7 +19,7 @@ enum {
 #define NEVER_NS (86400u * (uint64_t)1000000000u)
 
 /* Choose a node that has a replica of at least one active group. */
-static struct world_node *choose(struct world *w) {
+static struct world_node *choose_survivor(struct world *w) {
     for (uint32_t tries = 0; tries < 4 * w->swarm.nodes; tries++) {
         struct world_node *n = &w->nodes[tc_prng_below(&w->streams.lost_quorum, w->swarm.nodes)];
         uint32_t group = (uint32_t)tc_prng_below(&w->streams.lost_quorum, w->group_count);
@@ -42,8 +42,8 @@ static void lose_others(struct world *w, const struct world_node *keep) {
     sim_net_heal(&w->net);
     for (uint32_t i = 0; i < w->swarm.clients; i++)
         w->clients[i].idle = true;
-    world_run_ms(w,
-                 WORLD_GIVE_UP_NS / WORLD_MS_NS + 2000); /* let the requests in flight time out */
+    world_run_ms(w, WORLD_RETRY_LIMIT_NS / WORLD_MS_NS +
+                        2000); /* let the requests in flight time out */
 }
 
 /* The voters other than this replica. */
@@ -61,8 +61,8 @@ static struct lost lost_of(const Tercet__Pb__RecoverReply *reply, uint32_t repli
 }
 
 /* Send one Recover request. Returns NULL if it fails. */
-static Tercet__Pb__RecoverReply *call(struct world_node *n, uint64_t group_id, struct lost *lost,
-                                      tc_err *ret_err) {
+static Tercet__Pb__RecoverReply *send_recover_request(struct world_node *n, uint64_t group_id,
+                                                      struct lost *lost, tc_err *ret_err) {
     Tercet__Pb__RecoverRequest req = TERCET__PB__RECOVER_REQUEST__INIT;
     struct tc_buf out = {0};
     req.group_id = group_id;
@@ -89,26 +89,26 @@ static void check_complete(struct world *w, struct world_node *n,
     bool odd = w->swarm.clocks || w->swarm.faults[FAULT_WALL] || w->clock.outage_count > 0;
     if (odd || reply->complete_ms == 0 || ago_ns >= w->now_ns)
         return;
-    uint64_t told = world_oracle_reported(g, w->now_ns - ago_ns);
-    if (told > kept)
+    uint64_t reported = world_oracle_reported(g, w->now_ns - ago_ns);
+    if (reported > kept)
         world_fail(w,
                    "recovery: group %lu claims to be complete until %lu ms ago, when index %lu had "
                    "been reported, but ends at %lu",
                    (unsigned long)g->group_id, (unsigned long)(ago_ns / WORLD_MS_NS),
-                   (unsigned long)told, (unsigned long)kept);
+                   (unsigned long)reported, (unsigned long)kept);
 }
 
 /* Make the oracle forget the reported indexes that recovery has discarded. */
 static void forget_reported(struct world *w, uint64_t group_id, uint64_t kept) {
     struct world_group *g = &w->groups[world_group_of(w, group_id)];
-    while (g->history.len > 0 && g->told > kept) {
+    while (g->history.len > 0 && g->reported > kept) {
         TC_PROBE("sim: an acknowledged write was lost with a quorum");
         g->history.len -= sizeof(struct world_reported);
-        g->told = world_oracle_reported(g, UINT64_MAX);
+        g->reported = world_oracle_reported(g, UINT64_MAX);
     }
 }
 
-static bool is_whole(struct world_node *n, uint64_t group_id) {
+static bool is_replica_ok(struct world_node *n, uint64_t group_id) {
     Tercet__Pb__NodeInfoReply *info = world_node_info(n);
     bool whole = false;
     for (size_t i = 0; info && i < info->n_replicas; i++)
@@ -125,12 +125,13 @@ static void recover_group(struct world *w, struct world_node *n, const Tercet__P
     tc_err err = TC_OK;
     struct lost lost = {.count = 0};
     for (int i = 0; i < STEPS_MAX && !w->failed; i++) {
-        Tercet__Pb__RecoverReply *reply = call(n, r->partition->group_id, &lost, &err);
-        if (err == TC_EINVAL && n->rotten && !is_whole(n, r->partition->group_id)) {
+        Tercet__Pb__RecoverReply *reply =
+            send_recover_request(n, r->partition->group_id, &lost, &err);
+        if (err == TC_EINVAL && n->rotten && !is_replica_ok(n, r->partition->group_id)) {
             TC_PROBE("sim: the last copy of a group is damaged: only the archive has it");
             return;
         }
-        if (err == TC_ENOTFOUND && is_whole(n, r->partition->group_id)) {
+        if (err == TC_ENOTFOUND && is_replica_ok(n, r->partition->group_id)) {
             TC_PROBE("sim: the log behind the last copy's snapshot is lost: the archive has more");
             return;
         }
@@ -185,7 +186,7 @@ static size_t count_rotted(struct world_node *n, const Tercet__Pb__NodeInfoReply
 }
 
 /* Restart one of the lost nodes with its old disk. The survivor must keep all its leaderships. */
-static void come_back(struct world *w, struct world_node *keep) {
+static void restart_lost_node(struct world *w, struct world_node *keep) {
     struct world_node *n = &w->nodes[(keep->id + 1) % w->swarm.nodes];
     size_t led = 0, all = 0, before = 0;
     store_replica_counts(keep->store, &before, &all);
@@ -212,7 +213,7 @@ static void come_back(struct world *w, struct world_node *keep) {
 void world_lose_quorum(struct world *w) {
     struct world_node *keep = NULL;
     if (w->seed % SEEDS == 1 && !w->swarm.reshape)
-        keep = choose(w);
+        keep = choose_survivor(w);
     if (keep == NULL)
         return;
     world_trace(w, "---- all stores except %u are lost permanently", keep->id);
@@ -222,5 +223,5 @@ void world_lose_quorum(struct world *w) {
     TC_PROBE("sim: recovery is forced on the last store");
     recover_all(w, keep);
     if (!w->failed)
-        come_back(w, keep);
+        restart_lost_node(w, keep);
 }

@@ -10,15 +10,15 @@
 
 struct world;
 
-struct world_unmade {
+struct world_missing_replica {
     uint32_t group;
     uint32_t member;       /* index among the group's initial members; replica_id is member + 1 */
     struct tc_buf request; /* the create request that was withheld; empty: none */
 };
 
 /* Choose the replica that is not created. Call before the groups are created. */
-void world_unmade_draw(struct world *w);
-bool world_unmade_is(const struct world *w, uint32_t group, uint32_t member);
-void world_unmade_late(struct world *w);
+void world_missing_replica_draw(struct world *w);
+bool world_replica_is_missing(const struct world *w, uint32_t group, uint32_t member);
+void world_missing_replica_late(struct world *w);
 
 #endif

@@ -26,7 +26,7 @@ enum {
 
 #define NEVER_NS (86400u * (uint64_t)1000000000u)
 
-void world_revert_adjust(struct world_swarm *swarm) {
+void world_rollback_adjust(struct world_swarm *swarm) {
     struct world_swarm drawn = *swarm;
     struct world_swarm s = {.nodes = 3,
                             .groups = drawn.groups > 2 ? 2 : drawn.groups,
@@ -106,13 +106,13 @@ static size_t count_state(struct world_node *n, const char *prefix) {
     return count;
 }
 
-static void demand_all(struct world *w, uint32_t node, const char *state) {
+static void require_replica_state(struct world *w, uint32_t node, const char *state) {
     if (count_state(&w->nodes[node], state) != w->group_count)
         world_fail(w, "rollback: not all replicas of node %u are \"%s\"", node, state);
 }
 
-void world_revert_give_up(struct world_node *n) {
-    if (!n->forgot || count_state(n, "fenced: rolled back") == 0)
+void world_rollback_retire_if_fenced(struct world_node *n) {
+    if (!n->lost_acked_batch || count_state(n, "fenced: rolled back") == 0)
         return;
     TC_PROBE("sim: a store that lost its last batch to rot has fenced itself");
     world_node_stop(n, /* power= */ false, 0);
@@ -120,7 +120,7 @@ void world_revert_give_up(struct world_node *n) {
     n->w->lost_count++;
 }
 
-void world_revert_demand_none(struct world *w) {
+void world_rollback_check_no_fences(struct world *w) {
     for (uint32_t i = 0; i < w->swarm.nodes; i++)
         if (count_state(&w->nodes[i], "fenced") > 0)
             world_fail(w, "rollback: node %u has fenced replicas without a rollback", i);
@@ -146,11 +146,11 @@ static uint64_t log_ends(struct world *w, struct world_node *n) {
 
 /* ---- the scenario */
 
-static void stop(struct world *w, uint32_t node) {
+static void stop_node(struct world *w, uint32_t node) {
     world_node_stop(&w->nodes[node], /* power= */ true, NEVER_NS);
 }
 
-static void start(struct world *w, uint32_t node) {
+static void start_node(struct world *w, uint32_t node) {
     if (w->nodes[node].store == NULL)
         world_node_start(&w->nodes[node]);
 }
@@ -159,49 +159,49 @@ static void start(struct world *w, uint32_t node) {
 static void write_and_revert(struct world *w, enum evidence evidence) {
     struct sim_fs *copy = sim_fs_new(w->seed);
     if (evidence >= EVIDENCE_RELAYED)
-        stop(w, C);
+        stop_node(w, C);
     copy_disk(w->nodes[B].fs, copy);
     for (uint64_t restarts = tc_prng_below(&w->streams.rollback, 3); restarts > 0; restarts--) {
-        stop(w, B);
-        start(w, B);
+        stop_node(w, B);
+        start_node(w, B);
         world_run_ms(w, tc_prng_below(&w->streams.rollback, WRITE_MS));
     }
     world_run_ms(w, WRITE_MS);
     if (evidence == EVIDENCE_PEER)
-        stop(w, C);
+        stop_node(w, C);
     world_run_ms(w, WRITE_MS);
-    stop(w, B);
+    stop_node(w, B);
     world_run_ms(w, WRITE_MS); /* no message of B is in flight any more */
     if (evidence == EVIDENCE_RELAYED) {
-        start(w, C);
+        start_node(w, C);
         world_run_ms(w, WRITE_MS);
     }
     if (evidence != EVIDENCE_QUORUM)
-        stop(w, A);
+        stop_node(w, A);
     copy_disk(copy, w->nodes[B].fs);
     sim_fs_free(copy);
     world_trace(w, "---- node %d is reverted to an old copy", B);
 }
 
 /* Without evidence the loss cannot be prevented. When A returns, it must keep its logs. */
-static void diverge(struct world *w) {
+static void run_diverged_case(struct world *w) {
     Tercet__Pb__RecoverRequest accept = TERCET__PB__RECOVER_REQUEST__INIT;
     struct tc_buf out = {0};
     for (uint32_t g = 0; g < w->group_count; g++) {
-        w->groups[g].told = 0;
+        w->groups[g].reported = 0;
         tc_buf_clear(&w->groups[g].history);
     }
-    start(w, B);
-    start(w, C);
+    start_node(w, B);
+    start_node(w, C);
     world_run_ms(w, WAIT_MS);
-    start(w, A);
+    start_node(w, A);
     uint64_t before = log_ends(w, &w->nodes[A]);
     world_run_ms(w, 2 * (uint64_t)WAIT_MS);
-    stop(w, A);
-    start(w, A);
+    stop_node(w, A);
+    start_node(w, A);
     world_run_ms(w, WAIT_MS);
     for (uint32_t node = A; node <= C; node++)
-        demand_all(w, node, "fenced: diverged");
+        require_replica_state(w, node, "fenced: diverged");
     if (log_ends(w, &w->nodes[A]) != before)
         world_fail(w, "rollback: the only copy of acknowledged writes was changed");
     accept.accept_rollback = true;
@@ -210,13 +210,13 @@ static void diverge(struct world *w) {
         world_fail(w, "rollback: the operator's choice is rejected");
     tc_buf_deinit(&out);
     world_run_ms(w, WAIT_MS);
-    demand_all(w, A, "ok");
-    demand_all(w, B, "fenced: diverged");
+    require_replica_state(w, A, "ok");
+    require_replica_state(w, B, "fenced: diverged");
 }
 
 static bool is_healed(struct world *w, uint32_t *ret_group) {
     for (*ret_group = 0; *ret_group < w->group_count; ++*ret_group)
-        if (!world_group_whole(w, &w->groups[*ret_group]))
+        if (!world_group_fully_replicated(w, &w->groups[*ret_group]))
             return false;
     return count_state(&w->nodes[B], "ok") == w->group_count;
 }
@@ -224,21 +224,21 @@ static bool is_healed(struct world *w, uint32_t *ret_group) {
 /* B and C must elect no leader, also after both have restarted. */
 static void wait_for_a(struct world *w, enum evidence evidence) {
     for (int round = 0; round < 2; round++) {
-        stop(w, B);
-        stop(w, C);
-        start(w, B);
+        stop_node(w, B);
+        stop_node(w, C);
+        start_node(w, B);
         if (round == 0 || evidence == EVIDENCE_ARCHIVE)
-            start(w, C);
+            start_node(w, C);
         world_run_ms(w, WAIT_MS);
         if (evidence != EVIDENCE_ARCHIVE)
-            demand_all(w, B, "fenced: rolled back");
+            require_replica_state(w, B, "fenced: rolled back");
     }
-    start(w, C);
-    start(w, A);
+    start_node(w, C);
+    start_node(w, A);
 }
 
-bool world_revert(struct world *w) {
-    enum evidence evidence = (enum evidence)(w->seed % WORLD_REVERT_CASES);
+bool world_rollback_run(struct world *w) {
+    enum evidence evidence = (enum evidence)(w->seed % WORLD_ROLLBACK_CASES);
     uint32_t group = 0;
     world_calm(w);
     if (evidence != EVIDENCE_QUORUM && evidence != EVIDENCE_ARCHIVE)
@@ -248,12 +248,12 @@ bool world_revert(struct world *w) {
     if (evidence == EVIDENCE_LATE) {
         for (uint32_t i = 0; i < w->swarm.clients; i++)
             w->clients[i].idle = true;
-        world_run_ms(w, WORLD_GIVE_UP_NS / WORLD_MS_NS + 2000);
-        diverge(w);
+        world_run_ms(w, WORLD_RETRY_LIMIT_NS / WORLD_MS_NS + 2000);
+        run_diverged_case(w);
         return false;
     }
     if (evidence == EVIDENCE_QUORUM)
-        start(w, B);
+        start_node(w, B);
     else
         wait_for_a(w, evidence);
     w->archive_out_until_ns = 0;

@@ -10,10 +10,10 @@ struct world;
 struct world_strand {
     uint32_t stage; /* 0: not started */
     uint32_t group;
-    uint32_t dead;     /* node that stays down */
-    uint32_t behind;   /* node that receives no entries */
-    uint64_t until_ns; /* deadline of the current stage */
-    bool no_copies;    /* B-tree transfers are blocked */
+    uint32_t dead;      /* node that stays down */
+    uint32_t behind;    /* node that receives no entries */
+    uint64_t until_ns;  /* deadline of the current stage */
+    bool trees_blocked; /* B-tree transfers are blocked */
 };
 
 void world_strand_next(struct world *w);

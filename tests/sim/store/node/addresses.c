@@ -10,46 +10,46 @@
 
 const char *const world_seeds[1] = {MEMDS_ADDR};
 
-void world_where_init(struct world *w) {
-    addrbook_init(&w->where.memds, 0);
+void world_address_init(struct world *w) {
+    addrbook_init(&w->addresses.memds, 0);
     for (uint32_t i = 0; i < w->swarm.nodes; i++) {
         w->nodes[i].at = i + 1;
-        w->where.holders[i + 1] = i + 1;
+        w->addresses.holders[i + 1] = i + 1;
     }
 }
 
-void world_where_deinit(struct world *w) {
-    addrbook_deinit(&w->where.memds);
+void world_address_deinit(struct world *w) {
+    addrbook_deinit(&w->addresses.memds);
 }
 
-void world_where_addr(const struct world_node *n, char ret_addr[WORLD_ADDR_BYTES]) {
+void world_address_format(const struct world_node *n, char ret_addr[WORLD_ADDR_BYTES]) {
     snprintf(ret_addr, WORLD_ADDR_BYTES, "node:%u", n->at);
 }
 
-static void move(struct world_node *n) {
-    struct world_where *where = &n->w->where;
+static void assign_new_address(struct world_node *n) {
+    struct world_addresses *addresses = &n->w->addresses;
     uint32_t to;
     do
         to = (uint32_t)tc_prng_between(&n->w->streams.addresses, 1, 2 * n->w->swarm.nodes);
-    while (where->holders[to] != 0 && n->w->nodes[where->holders[to] - 1].store != NULL);
-    if (where->holders[to] != 0 && where->holders[to] != n->id + 1) {
+    while (addresses->holders[to] != 0 && n->w->nodes[addresses->holders[to] - 1].store != NULL);
+    if (addresses->holders[to] != 0 && addresses->holders[to] != n->id + 1) {
         TC_PROBE("sim: a store starts at another store's former address");
-        n->w->nodes[where->holders[to] - 1].moves = true; /* that node needs a new address */
+        n->w->nodes[addresses->holders[to] - 1].moves = true; /* that node needs a new address */
     }
-    if (where->holders[n->at] == n->id + 1)
-        where->holders[n->at] = 0;
-    where->holders[to] = n->id + 1;
+    if (addresses->holders[n->at] == n->id + 1)
+        addresses->holders[n->at] = 0;
+    addresses->holders[to] = n->id + 1;
     n->at = to;
     n->moves = false;
-    where->move_count++;
+    addresses->move_count++;
 }
 
-void world_where_start(struct world_node *n) {
+void world_address_start(struct world_node *n) {
     struct world *w = n->w;
     if (w->swarm.moves && !w->calm && n->life > 0)
         n->moves = n->moves || tc_prng_chance(&w->streams.addresses, 1, 2);
     if (n->moves)
-        move(n);
+        assign_new_address(n);
 }
 
 static uint32_t number_of(const char *addr) {
@@ -59,22 +59,22 @@ static uint32_t number_of(const char *addr) {
     return number;
 }
 
-uint32_t world_where_find(const struct world *w, const char *addr) {
-    uint32_t holder = w->where.holders[number_of(addr)];
+uint32_t world_address_find(const struct world *w, const char *addr) {
+    uint32_t holder = w->addresses.holders[number_of(addr)];
     return holder ? holder - 1 : UINT32_MAX;
 }
 
-bool world_where_is_memds(const char *addr) {
+bool world_address_is_memds(const char *addr) {
     return strcmp(addr, MEMDS_ADDR) == 0;
 }
 
-uint32_t world_where_member(const Tercet__Pb__Member *m) {
+uint32_t world_member_node(const Tercet__Pb__Member *m) {
     const char *dash = strrchr(m->node, '-');
     TC_ASSERT(dash != NULL);
     return (uint32_t)strtoul(dash + 1, NULL, 10);
 }
 
-void world_where_end(struct world *w) {
+void world_address_restart_nodes(struct world *w) {
     uint32_t count = (uint32_t)tc_prng_between(&w->streams.addresses, 1, 3);
     uint32_t first = (uint32_t)tc_prng_below(&w->streams.addresses, w->swarm.nodes);
     if (count == 3)

@@ -12,12 +12,12 @@ static uint64_t delay_ns(struct world *w) {
     return tc_prng_between(&w->streams.archive, 200000, 30 * (uint64_t)WORLD_MS_NS);
 }
 
-static bool reachable(struct world *w) {
+static bool is_reachable(struct world *w) {
     return w->now_ns >= w->archive_out_until_ns &&
            !tc_prng_chance(&w->streams.archive, w->swarm.net.drop_ppm, 1000000);
 }
 
-static void lose(struct world *w, uint32_t node, uint64_t life, uint64_t group_id) {
+static void report_offer_lost(struct world *w, uint32_t node, uint64_t life, uint64_t group_id) {
     struct world_parcel *p = world_parcel_new(PARCEL_ARCHIVE_LOST, node);
     p->life = life;
     p->group_id = group_id;
@@ -29,7 +29,7 @@ void world_archive_offers(struct world_node *n) {
     struct tc_buf out = {0};
     uint64_t group_id = 0;
     while (store_segment_next(n->store, &out, &group_id) == TC_OK) {
-        if (reachable(w)) {
+        if (is_reachable(w)) {
             struct world_parcel *p = world_parcel_new(PARCEL_ARCHIVE, n->id);
             p->life = n->life;
             p->group_id = group_id;
@@ -37,7 +37,7 @@ void world_archive_offers(struct world_node *n) {
             out = (struct tc_buf){0};
             world_push(w, delay_ns(w), EVENT_OFFER, n->id, 0, p);
         } else {
-            lose(w, n->id, n->life, group_id);
+            report_offer_lost(w, n->id, n->life, group_id);
         }
         tc_buf_clear(&out);
     }
@@ -50,7 +50,8 @@ static uint64_t chain_at(const struct world_archive *a, uint64_t index) {
     return index == a->base ? a->base_chain : a->entries[index - 1 - a->base].chain;
 }
 
-static void keep(const struct world *w, struct world_archive *a, const Tercet__Pb__LogEntry *e) {
+static void store_entry(const struct world *w, struct world_archive *a,
+                        const Tercet__Pb__LogEntry *e) {
     if (a->count - a->base == a->cap) {
         a->cap = a->cap ? 2 * a->cap : 256;
         a->entries = realloc(a->entries, a->cap * sizeof *a->entries);
@@ -71,15 +72,15 @@ static void take_entry(struct world *w, const Tercet__Pb__SegmentOffer *o, struc
         world_fail(w, "archive: %s offers a damaged entry %lu of group %lu", o->node,
                    (unsigned long)e->index, (unsigned long)o->group_id);
     else if (e->index == a->count + 1)
-        keep(w, a, e);
+        store_entry(w, a, e);
     else if (e->index > a->base && e->index <= a->count && chain_at(a, e->index) != e->chain)
         world_fail(w, "I1: %s committed an entry at %lu of group %lu that differs from the archive",
                    o->node, (unsigned long)e->index, (unsigned long)o->group_id);
 }
 
 /* Compare the chain hashes at both ends of the offer, where the archive has those entries. */
-static void compare(struct world *w, const Tercet__Pb__SegmentOffer *o,
-                    const struct world_archive *a) {
+static void compare_chain_hashes(struct world *w, const Tercet__Pb__SegmentOffer *o,
+                                 const struct world_archive *a) {
     bool differs = o->first <= a->base ||
                    (o->first - 1 <= a->count && chain_at(a, o->first - 1) != o->chain_before) ||
                    (o->last <= a->count && chain_at(a, o->last) != o->chain_after);
@@ -89,8 +90,8 @@ static void compare(struct world *w, const Tercet__Pb__SegmentOffer *o,
                    (unsigned long)o->last);
 }
 
-static void post(struct world *w, uint32_t node, const struct world_parcel *offer,
-                 const Tercet__Pb__SegmentReply *reply) {
+static void send_reply(struct world *w, uint32_t node, const struct world_parcel *offer,
+                       const Tercet__Pb__SegmentReply *reply) {
     struct world_parcel *p = world_parcel_new(PARCEL_ARCHIVE, node);
     p->life = offer->life;
     p->group_id = offer->group_id;
@@ -99,8 +100,8 @@ static void post(struct world *w, uint32_t node, const struct world_parcel *offe
     world_push(w, delay_ns(w), EVENT_ARCHIVE, node, 0, p);
 }
 
-static void answer(struct world *w, uint32_t node, const struct world_parcel *offer,
-                   const struct world_archive *a) {
+static void acknowledge_offer(struct world *w, uint32_t node, const struct world_parcel *offer,
+                              const struct world_archive *a) {
     Tercet__Pb__SegmentReply reply = TERCET__PB__SEGMENT_REPLY__INIT;
     Tercet__Pb__SegmentRange range = TERCET__PB__SEGMENT_RANGE__INIT, *ranges[1] = {&range};
     reply.archived = a->count;
@@ -112,7 +113,7 @@ static void answer(struct world *w, uint32_t node, const struct world_parcel *of
         reply.verify = ranges;
         reply.n_verify = 1;
     }
-    post(w, node, offer, &reply);
+    send_reply(w, node, offer, &reply);
 }
 
 /* ---- returning entries to a replica */
@@ -122,7 +123,7 @@ enum {
 };
 
 /* Corrupt one entry of a page, in one of four ways. The store must reject the page. */
-static void spoil(struct world *w, Tercet__Pb__LogEntry *e, uint64_t count) {
+static void corrupt_page(struct world *w, Tercet__Pb__LogEntry *e, uint64_t count) {
     Tercet__Pb__LogEntry *bad = &e[tc_prng_below(&w->streams.archive, count)];
     switch (tc_prng_below(&w->streams.archive, 4)) {
     case 0:
@@ -139,8 +140,8 @@ static void spoil(struct world *w, Tercet__Pb__LogEntry *e, uint64_t count) {
     }
 }
 
-static void give_back(struct world *w, uint32_t node, const struct world_parcel *offer,
-                      const Tercet__Pb__SegmentOffer *o, const struct world_archive *a) {
+static void return_entries(struct world *w, uint32_t node, const struct world_parcel *offer,
+                           const Tercet__Pb__SegmentOffer *o, const struct world_archive *a) {
     Tercet__Pb__SegmentReply reply = TERCET__PB__SEGMENT_REPLY__INIT;
     Tercet__Pb__LogEntry page[PAGE_MAX], *pointers[PAGE_MAX];
     uint64_t most = tc_prng_between(&w->streams.archive, 1, PAGE_MAX);
@@ -163,15 +164,16 @@ static void give_back(struct world *w, uint32_t node, const struct world_parcel 
     if (reply.n_entries == 0)
         reply.problem = none;
     else if (!w->calm && tc_prng_chance(&w->streams.archive, 1, 8))
-        spoil(w, page, reply.n_entries);
-    world_trace(w, "archive  group %lu gives %lu entries back from %lu on to %u",
+        corrupt_page(w, page, reply.n_entries);
+    world_trace(w, "archive  group %lu returns %lu entries from index %lu to %u",
                 (unsigned long)o->group_id, (unsigned long)reply.n_entries,
                 (unsigned long)o->read_first, node);
-    post(w, node, offer, &reply);
+    send_reply(w, node, offer, &reply);
 }
 
 /* Return false if the parent's archived log has a different chain hash at index. */
-static bool continues(const struct world_archive *parent, uint64_t index, uint64_t chain) {
+static bool continues_parent_log(const struct world_archive *parent, uint64_t index,
+                                 uint64_t chain) {
     return index < parent->base || index > parent->count || chain_at(parent, index) == chain;
 }
 
@@ -188,9 +190,10 @@ static void begin_child(struct world *w, uint32_t group, const Tercet__Pb__Segme
                    (unsigned long)o->right_group_id);
     else if (a->base != 0 && (a->base != o->base_index || a->base_chain != o->base_chain))
         world_fail(w, "archive: the base of group %lu has changed", (unsigned long)o->group_id);
-    else if (!continues(&w->archives[g->parent], merged ? o->parent_index : o->base_index,
-                        o->parent_chain) ||
-             (merged && !continues(&w->archives[g->right], o->right_index, o->right_chain)))
+    else if (!continues_parent_log(&w->archives[g->parent],
+                                   merged ? o->parent_index : o->base_index, o->parent_chain) ||
+             (merged &&
+              !continues_parent_log(&w->archives[g->right], o->right_index, o->right_chain)))
         world_fail(w, "I9: group %lu does not continue its parents' logs",
                    (unsigned long)o->group_id);
     if (a->base != 0 || w->failed)
@@ -217,16 +220,17 @@ void world_archive_take(struct world *w, uint32_t node, struct world_parcel *off
     for (size_t i = 0; i < o->n_entries; i++)
         take_entry(w, o, a, o->entries[i]);
     if (o->first > 0)
-        compare(w, o, a);
+        compare_chain_hashes(w, o, a);
     if (a->count > before)
         world_trace(w, "archive  group %lu [%lu, %lu] from %u", (unsigned long)o->group_id,
                     (unsigned long)before + 1, (unsigned long)a->count, node);
-    if (reachable(w) && o->read_first != 0)
-        give_back(w, node, offer, o, a);
-    else if (reachable(w))
-        answer(w, node, offer, a);
+    if (is_reachable(w) && o->read_first != 0)
+        return_entries(w, node, offer, o, a);
+    else if (is_reachable(w))
+        acknowledge_offer(w, node, offer, a);
     else
-        lose(w, node, offer->life, offer->group_id); /* stored, but the response is lost */
+        report_offer_lost(w, node, offer->life,
+                          offer->group_id); /* stored, but the response is lost */
     tercet__pb__segment_offer__free_unpacked(o, NULL);
     world_parcel_free(offer);
 }

@@ -8,7 +8,8 @@
 
 #define CALL_TOKEN ((uint64_t)1 << 61)
 
-static struct world_parcel *answer_new(const struct world_parcel *call, uint32_t from, tc_err err) {
+static struct world_parcel *response_new(const struct world_parcel *call, uint32_t from,
+                                         tc_err err) {
     struct world_parcel *p = world_parcel_new(PARCEL_CALLED, from);
     p->token = call->token;
     p->life = call->life;
@@ -17,32 +18,32 @@ static struct world_parcel *answer_new(const struct world_parcel *call, uint32_t
 }
 
 /* The memds responds within 20 ms, sometimes with TC_EUNAVAILABLE. */
-static void ask_memds(struct world_node *n, const struct store_effect *e) {
+static void call_memds(struct world_node *n, const struct store_effect *e) {
     struct world *w = n->w;
     struct world_parcel sent = {.token = e->token, .life = n->life};
     bool away = !w->calm && tc_prng_chance(&w->streams.addresses, 1, 4);
-    struct world_parcel *answer = answer_new(&sent, n->id, away ? TC_EUNAVAILABLE : TC_OK);
+    struct world_parcel *response = response_new(&sent, n->id, away ? TC_EUNAVAILABLE : TC_OK);
     Tercet__Pb__AddressBook *asked =
         tercet__pb__address_book__unpack(NULL, e->payload.len, e->payload.data);
     TC_ASSERT(asked != NULL);
     if (!away)
-        addrbook_handle_request(&w->where.memds, asked, w->now_ns, &answer->bytes);
+        addrbook_handle_request(&w->addresses.memds, asked, w->now_ns, &response->bytes);
     tercet__pb__address_book__free_unpacked(asked, NULL);
     world_push(w, tc_prng_between(&w->streams.addresses, 1, 20) * WORLD_MS_NS, EVENT_PARCEL, n->id,
-               0, answer);
+               0, response);
 }
 
 void world_call(struct world_node *n, const struct store_effect *e) {
     struct world *w = n->w;
     uint64_t delays[SIM_NET_COPIES_MAX];
-    if (world_where_is_memds(e->addr)) {
-        ask_memds(n, e);
+    if (world_address_is_memds(e->addr)) {
+        call_memds(n, e);
         return;
     }
-    uint32_t to = world_where_find(w, e->addr);
+    uint32_t to = world_address_find(w, e->addr);
     struct world_parcel sent = {.token = e->token, .life = n->life};
     world_push(w, e->deadline_ms * (uint64_t)WORLD_MS_NS, EVENT_PARCEL, n->id, 0,
-               answer_new(&sent, n->id, TC_ETIMEOUT));
+               response_new(&sent, n->id, TC_ETIMEOUT));
     if (to == UINT32_MAX || sim_net_route(&w->net, n->id, to, delays) == 0)
         return;
     struct world_parcel *p = world_parcel_new(PARCEL_CALL, n->id);
@@ -53,18 +54,18 @@ void world_call(struct world_node *n, const struct store_effect *e) {
     world_push(w, delays[0], EVENT_PARCEL, to, 0, p);
 }
 
-static void send_answer(struct world_node *n, uint32_t to, struct world_parcel *answer) {
+static void send_response(struct world_node *n, uint32_t to, struct world_parcel *response) {
     struct world *w = n->w;
     uint64_t delays[SIM_NET_COPIES_MAX];
     if (sim_net_route(&w->net, n->id, to, delays) == 0)
-        world_parcel_free(answer);
+        world_parcel_free(response);
     else
-        world_push(w, delays[0], EVENT_PARCEL, to, 0, answer);
+        world_push(w, delays[0], EVENT_PARCEL, to, 0, response);
 }
 
 /* ---- the receiving node */
 
-static tc_err create(struct world_node *n, const struct world_parcel *p) {
+static tc_err handle_create_replica(struct world_node *n, const struct world_parcel *p) {
     Tercet__Pb__CreateReplicaRequest *m =
         tercet__pb__create_replica_request__unpack(NULL, p->bytes.len, p->bytes.data);
     TC_ASSERT(m != NULL);
@@ -72,14 +73,14 @@ static tc_err create(struct world_node *n, const struct world_parcel *p) {
     struct store_disk disk = store_disk(n->store);
     tc_err err = store_create_replica(n->store, m);
     if (err == TC_OK && !known)
-        world_disk_took_replica(n, &disk);
+        world_disk_check_new_replica(n, &disk);
     world_trace(n->w, "%u  learner %u of group %lu: %s", n->id, m->replica_id,
                 (unsigned long)m->partition->group_id, tc_err_name(err));
     tercet__pb__create_replica_request__free_unpacked(m, NULL);
     return err;
 }
 
-static tc_err delete (struct world_node *n, const struct world_parcel *p) {
+static tc_err handle_delete_replica(struct world_node *n, const struct world_parcel *p) {
     Tercet__Pb__DeleteReplicaRequest *m =
         tercet__pb__delete_replica_request__unpack(NULL, p->bytes.len, p->bytes.data);
     TC_ASSERT(m != NULL);
@@ -92,9 +93,9 @@ static void get_partition(struct world_node *n, const struct world_parcel *p) {
     Tercet__Pb__GetPartitionRequest *m =
         tercet__pb__get_partition_request__unpack(NULL, p->bytes.len, p->bytes.data);
     TC_ASSERT(m != NULL);
-    struct world_parcel *answer = answer_new(p, n->id, TC_OK);
-    answer->err = store_get_partition(n->store, m->group_id, &answer->bytes);
-    send_answer(n, p->from, answer);
+    struct world_parcel *response = response_new(p, n->id, TC_OK);
+    response->err = store_get_partition(n->store, m->group_id, &response->bytes);
+    send_response(n, p->from, response);
     tercet__pb__get_partition_request__free_unpacked(m, NULL);
 }
 
@@ -102,9 +103,9 @@ static void report_addresses(struct world_node *n, const struct world_parcel *p)
     Tercet__Pb__AddressBook *m =
         tercet__pb__address_book__unpack(NULL, p->bytes.len, p->bytes.data);
     TC_ASSERT(m != NULL);
-    struct world_parcel *answer = answer_new(p, n->id, TC_OK);
-    store_addresses(n->store, m, &answer->bytes);
-    send_answer(n, p->from, answer);
+    struct world_parcel *response = response_new(p, n->id, TC_OK);
+    store_addresses(n->store, m, &response->bytes);
+    send_response(n, p->from, response);
     tercet__pb__address_book__free_unpacked(m, NULL);
 }
 
@@ -119,15 +120,15 @@ static tc_err prepare_split(struct world_node *n, const struct world_parcel *p,
 }
 
 /* The response comes later as an effect, possibly after a call to a third node. */
-static void ask_alive(struct world_node *n, const struct world_parcel *p) {
+static void handle_replica_alive(struct world_node *n, const struct world_parcel *p) {
     struct world *w = n->w;
     Tercet__Pb__ReplicaAliveRequest *m =
         tercet__pb__replica_alive_request__unpack(NULL, p->bytes.len, p->bytes.data);
     TC_ASSERT(m != NULL);
     uint64_t token = CALL_TOKEN | ++w->call_count;
-    struct world_parcel *answer = answer_new(p, n->id, TC_OK);
-    answer->group_id = p->from; /* this field holds the calling node */
-    (void)tc_map_put(&w->calls, tc_map_u64_key(&token), answer);
+    struct world_parcel *response = response_new(p, n->id, TC_OK);
+    response->group_id = p->from; /* this field holds the calling node */
+    (void)tc_map_put(&w->calls, tc_map_u64_key(&token), response);
     store_replica_alive(n->store, token, m);
     tercet__pb__replica_alive_request__free_unpacked(m, NULL);
 }
@@ -139,7 +140,7 @@ void world_call_deliver(struct world_node *n, const struct world_parcel *p) {
         return;
     }
     if (strcmp(p->method, "/tercet.Storage/ReplicaAlive") == 0) {
-        ask_alive(n, p);
+        handle_replica_alive(n, p);
         return;
     }
     if (strcmp(p->method, "/tercet.Storage/GetPartition") == 0) {
@@ -151,20 +152,20 @@ void world_call_deliver(struct world_node *n, const struct world_parcel *p) {
         return;
     }
     if (strcmp(p->method, "/tercet.Storage/NodeInfo") == 0) {
-        struct world_parcel *answer = answer_new(p, n->id, TC_OK);
-        store_node_info(n->store, 0, &answer->bytes);
-        send_answer(n, p->from, answer);
+        struct world_parcel *response = response_new(p, n->id, TC_OK);
+        store_node_info(n->store, 0, &response->bytes);
+        send_response(n, p->from, response);
         return;
     }
     if (strcmp(p->method, "/tercet.Storage/Split") == 0) {
-        struct world_parcel *answer = answer_new(p, n->id, TC_OK);
-        answer->err = prepare_split(n, p, &answer->bytes);
-        send_answer(n, p->from, answer);
+        struct world_parcel *response = response_new(p, n->id, TC_OK);
+        response->err = prepare_split(n, p, &response->bytes);
+        send_response(n, p->from, response);
         return;
     }
     bool creates = strcmp(p->method, "/tercet.Storage/CreateReplica") == 0;
-    tc_err err = creates ? create(n, p) : delete (n, p);
-    send_answer(n, p->from, answer_new(p, n->id, err));
+    tc_err err = creates ? handle_create_replica(n, p) : handle_delete_replica(n, p);
+    send_response(n, p->from, response_new(p, n->id, err));
 }
 
 bool world_call_owns(uint64_t token) {
@@ -172,12 +173,12 @@ bool world_call_owns(uint64_t token) {
 }
 
 void world_call_reply(struct world_node *n, const struct store_effect *e) {
-    struct world_parcel *answer = tc_map_del(&n->w->calls, tc_map_u64_key(&e->token));
-    if (answer == NULL)
+    struct world_parcel *response = tc_map_del(&n->w->calls, tc_map_u64_key(&e->token));
+    if (response == NULL)
         return;
-    answer->err = e->err;
-    tc_buf_append_slice(&answer->bytes, tc_buf_slice(&e->payload));
-    send_answer(n, (uint32_t)answer->group_id, answer);
+    response->err = e->err;
+    tc_buf_append_slice(&response->bytes, tc_buf_slice(&e->payload));
+    send_response(n, (uint32_t)response->group_id, response);
 }
 
 void world_calls_deinit(struct world *w) {

@@ -16,7 +16,7 @@ static enum world_parcel_kind parcel_kind(enum store_effect_type type) {
 static void send_parcel(struct world_node *n, struct store_effect *e) {
     struct world *w = n->w;
     uint64_t delays[SIM_NET_COPIES_MAX];
-    uint32_t to = world_where_find(w, e->addr);
+    uint32_t to = world_address_find(w, e->addr);
     if (e->type == STORE_SEND)
         world_first_ballot(w, n, e);
     if (to == UINT32_MAX)
@@ -32,7 +32,7 @@ static void send_parcel(struct world_node *n, struct store_effect *e) {
     }
 }
 
-static void keep_mark(struct world *w, const struct store_effect *e) {
+static void record_marker(struct world *w, const struct store_effect *e) {
     Tercet__Pb__ScrubMarkReply *m =
         e->err == TC_OK
             ? tercet__pb__scrub_mark_reply__unpack(NULL, e->payload.len, e->payload.data)
@@ -46,7 +46,7 @@ static void keep_mark(struct world *w, const struct store_effect *e) {
 }
 
 /* Report the index of a response to the oracle as soon as the response is sent. */
-static void note_answer(struct world *w, const struct store_effect *e) {
+static void report_to_oracle(struct world *w, const struct store_effect *e) {
     const struct world_op *op = w->ops[e->token / 64 - 1];
     uint64_t index = 0;
     if (op->kind == OP_RANGE || op->kind == OP_RANGE_EVENTUAL) {
@@ -62,13 +62,13 @@ static void note_answer(struct world *w, const struct store_effect *e) {
         index = m->index;
         tercet__pb__item_reply__free_unpacked(m, NULL);
     }
-    world_oracle_answer(w, op->parts[e->token % 64], op->kind, e->err, index);
+    world_oracle_record(w, op->parts[e->token % 64], op->kind, e->err, index);
 }
 
-static void send_answer(struct world_node *n, struct store_effect *e) {
+static void send_response(struct world_node *n, struct store_effect *e) {
     struct world *w = n->w;
     if (e->token >> 63) { /* a scrub marker that the simulator requested */
-        keep_mark(w, e);
+        record_marker(w, e);
         return;
     }
     if (world_index_owns(e->token)) {
@@ -83,8 +83,8 @@ static void send_answer(struct world_node *n, struct store_effect *e) {
         world_oracle_reply(w, e);
         return;
     }
-    world_disk_answered(n, e->token, e->err == TC_OK);
-    note_answer(w, e);
+    world_disk_check_response(n, e->token, e->err == TC_OK);
+    report_to_oracle(w, e);
     struct tc_prng *prng = &w->clients[w->ops[e->token / 64 - 1]->client].streams.network;
     if (tc_prng_chance(prng, w->swarm.net.drop_ppm, 1000000))
         return;
@@ -94,7 +94,7 @@ static void send_answer(struct world_node *n, struct store_effect *e) {
     p->bytes = e->payload;
     e->payload = (struct tc_buf){0};
     uint64_t delay = tc_prng_between(prng, w->net.opt.delay_min_ns, w->net.opt.delay_max_ns);
-    world_push(w, delay, EVENT_ANSWER, n->id, 0, p);
+    world_push(w, delay, EVENT_RESPONSE, n->id, 0, p);
 }
 
 void world_effects_take(struct world_node *n) {
@@ -102,7 +102,7 @@ void world_effects_take(struct world_node *n) {
     while ((e = store_effect_next(n->store)) != NULL) {
         switch (e->type) {
         case STORE_REPLY:
-            send_answer(n, e);
+            send_response(n, e);
             break;
         case STORE_SEND:
         case STORE_SEND_CHUNK:

@@ -7,26 +7,26 @@
 
 #include <stdlib.h>
 
-static struct world_said unpack(const Tercet__Pb__PaxosMessage *m, size_t i) {
+static struct world_message unpack_message(const Tercet__Pb__PaxosMessage *m, size_t i) {
     struct store_packed p;
     uint32_t ends = store__pack_ends(m->from_store.data, m->to_store.data);
     tc_err err = store__pack_open(proto_slice(m->packed[i]), ends, &p);
     TC_ASSERT(err == TC_OK);
-    return (struct world_said){p.head.group_id, p.head.ballot, p.head.type, p.head.entry_count};
+    return (struct world_message){p.head.group_id, p.head.ballot, p.head.type, p.head.entry_count};
 }
 
-size_t world_said(const struct store_effect *e, struct world_said **ret_said) {
+size_t world_decode_messages(const struct store_effect *e, struct world_message **ret_messages) {
     Tercet__Pb__PaxosMessage *m =
         tercet__pb__paxos_message__unpack(NULL, e->payload.len, e->payload.data);
     TC_ASSERT(m != NULL);
     size_t count = m->n_packed ? m->n_packed : 1;
-    struct world_said *said = calloc(count, sizeof *said);
-    TC_ASSERT(said != NULL);
-    said[0] = (struct world_said){m->group_id, m->ballot, m->type, m->n_entries};
+    struct world_message *messages = calloc(count, sizeof *messages);
+    TC_ASSERT(messages != NULL);
+    messages[0] = (struct world_message){m->group_id, m->ballot, m->type, m->n_entries};
     for (size_t i = 0; i < m->n_packed; i++)
-        said[i] = unpack(m, i);
+        messages[i] = unpack_message(m, i);
     tercet__pb__paxos_message__free_unpacked(m, NULL);
-    *ret_said = said;
+    *ret_messages = messages;
     return count;
 }
 

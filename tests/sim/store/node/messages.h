@@ -5,7 +5,7 @@
 
 #include "sim/store/world.h"
 
-struct world_said {
+struct world_message {
     uint64_t group_id;
     uint64_t ballot;
     uint32_t type; /* enum paxos_msg_type */
@@ -13,7 +13,7 @@ struct world_said {
 };
 /* Decode the messages of a STORE_SEND effect, in order, and return their count. The caller frees
  * the array. */
-size_t world_said(const struct store_effect *e, struct world_said **ret_said);
+size_t world_decode_messages(const struct store_effect *e, struct world_message **ret_messages);
 
 /* Return true if the node runs the previous version until its next restart. */
 bool world_is_old(const struct world_node *n);

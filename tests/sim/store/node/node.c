@@ -102,8 +102,8 @@ void world_node_start(struct world_node *n) {
     char name[16], addr[WORLD_ADDR_BYTES], zone[2] = {world_zone(w, n->id), 0};
     TC_ASSERT(n->store == NULL && !n->lost);
     snprintf(name, sizeof name, "storage-%u", n->id);
-    world_where_start(n);
-    world_where_addr(n, addr);
+    world_address_start(n);
+    world_address_format(n, addr);
     struct store_options o = w->swarm.store;
     o.node = name;
     o.addr = addr;
@@ -115,7 +115,8 @@ void world_node_start(struct world_node *n) {
         n->env.trace = (struct tc_trace){.line = node_line, .user = n};
     world_node_set_clock(n);
     if (!w->calm && n->life > 1 && tc_prng_chance(&n->streams.crashes, 1, 12)) {
-        n->failing = n->doubted = true; /* power fails again during or soon after recovery */
+        n->failing = n->damage_expected =
+            true; /* power fails again during or soon after recovery */
         sim_fs_crash_after(n->fs, tc_prng_below(&n->streams.crashes, 12));
     }
     struct tc_buf diag = {0};
@@ -126,7 +127,8 @@ void world_node_start(struct world_node *n) {
         open_failed(n, err, &diag);
     } else {
         w->restart_count += n->life > 1;
-        n->forgot = n->forgot || (n->rotten && n->store->runtime.durable_lsn < n->durable_lsn);
+        n->lost_acked_batch =
+            n->lost_acked_batch || (n->rotten && n->store->runtime.durable_lsn < n->durable_lsn);
         learn_uuid(n);
         set_format_level(n);
         world_push(w, TICK_MIN_NS, EVENT_TICK, n->id, n->life, NULL);
@@ -144,7 +146,7 @@ static void add_counters(struct world_node *n) {
     n->w->restored_count += c->restored;
     if (c->time_regressions)
         world_fail(n->w, "node %u applied an entry whose time does not increase", n->id);
-    if (c->damage_found && !n->rotten && !n->doubted)
+    if (c->damage_found && !n->rotten && !n->damage_expected)
         world_fail(n->w, "node %u found damage where nothing was damaged", n->id);
 }
 
@@ -162,7 +164,7 @@ void world_node_stop(struct world_node *n, bool power, uint64_t delay_ns) {
     n->life++;
     n->paused_until_ns = 0;
     n->failing = false;
-    n->doubted = false;
+    n->damage_expected = false;
     world_disk_stopped(n);
     if (power)
         sim_fs_crash(n->fs);
@@ -172,7 +174,7 @@ void world_node_stop(struct world_node *n, bool power, uint64_t delay_ns) {
 }
 
 /* Stop a node whose store has reported a fatal error. */
-static void process_ends(struct world_node *n) {
+static void stop_failed_store(struct world_node *n) {
     if (!n->failing && !n->rotten && !n->disk.filled)
         world_fail(n->w, "node %u stopped itself with a healthy disk", n->id);
     TC_PROBE("sim: store ends its process after a disk error");
@@ -194,14 +196,14 @@ void world_node_pump(struct world_node *n) {
         world_fail(n->w, "node %u, group %llu: invariant violated: %s", n->id,
                    (unsigned long long)group_id, violated);
     if (store_failed(n->store))
-        process_ends(n);
+        stop_failed_store(n);
     else
-        world_revert_give_up(n);
+        world_rollback_retire_if_fenced(n);
 }
 
 /* ---- events */
 
-static void tick(struct world_node *n) {
+static void tick_store(struct world_node *n) {
     store_tick(n->store);
     world_archive_offers(n);
     uint64_t due = store_deadline_ns(n->store), now = n->clock.now_ns;
@@ -210,12 +212,12 @@ static void tick(struct world_node *n) {
     world_push(n->w, wait, EVENT_TICK, n->id, n->life, NULL);
 }
 
-static void act(struct world_node *n, const struct sim_event *ev) {
+static void handle_event(struct world_node *n, const struct sim_event *ev) {
     bool current = ev->arg == n->life;
     switch ((enum world_event)ev->kind) {
     case EVENT_TICK:
         if (current)
-            tick(n);
+            tick_store(n);
         break;
     case EVENT_BATCH:
         if (current)
@@ -232,20 +234,20 @@ static void act(struct world_node *n, const struct sim_event *ev) {
         world_deliver_archive(n, ev->data);
         break;
     case EVENT_START:
-    case EVENT_ANSWER:
+    case EVENT_RESPONSE:
     case EVENT_CLIENT:
     case EVENT_OFFER:
     case EVENT_FAULT:
     case EVENT_ORACLE:
     case EVENT_SCRUB:
-    case EVENT_UNMADE:
+    case EVENT_LATE_CREATE:
     case EVENT_RESHAPE:
     case EVENT_STRAND:
     case EVENT_SPLIT:
     case EVENT_MERGE:
     case EVENT_PART:
     case EVENT_SCHEMA:
-    case EVENT_FOLLOW:
+    case EVENT_DERIVED:
     case EVENT_DISK:
     case EVENT_CLOCK:
         break;
@@ -264,7 +266,7 @@ void world_node_event(struct world_node *n, const struct sim_event *ev) {
             world_node_start(n);
     } else if (n->store) {
         world_node_set_clock(n);
-        act(n, ev);
+        handle_event(n, ev);
         world_node_pump(n);
     }
     world_parcel_free(ev->data);

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 
-static uint64_t slowed(const struct world_node *n, uint64_t delay_ns) {
+static uint64_t apply_slowdown(const struct world_node *n, uint64_t delay_ns) {
     if (n->w->now_ns >= n->slow_until_ns)
         return delay_ns;
     if (delay_ns % 16 == 0)
@@ -23,7 +23,8 @@ static void take_batch(struct world_node *n) {
         n->batch_err = store_batch_write(n->batch);
     uint64_t delay =
         tc_prng_between(&n->streams.batches, w->swarm.batch_min_ns, w->swarm.batch_max_ns);
-    world_push(w, world_disk_slowed(n, slowed(n, delay)), EVENT_BATCH, n->id, n->life, NULL);
+    world_push(w, world_disk_slowed(n, apply_slowdown(n, delay)), EVENT_BATCH, n->id, n->life,
+               NULL);
 }
 
 static void take_job(struct world_node *n) {
@@ -33,7 +34,7 @@ static void take_job(struct world_node *n) {
     if (n->job_ran)
         store_job_run(n->job);
     uint64_t delay = tc_prng_between(&n->streams.jobs, 100000, n->w->swarm.job_max_ns);
-    world_push(n->w, slowed(n, delay), EVENT_JOB, n->id, n->life, NULL);
+    world_push(n->w, apply_slowdown(n, delay), EVENT_JOB, n->id, n->life, NULL);
 }
 
 void world_work_take(struct world_node *n) {
@@ -69,7 +70,7 @@ void world_work_end(struct world_node *n) {
          * seeds with a missing replica, where no other store could replace one that is marked twice
          * and accepts no replica for a day. In other seeds the extra marks exercise failing
          * disks. */
-        if (w->swarm.unmade)
+        if (w->swarm.missing_replica)
             sim_fs_crash_after(n->fs, 0);
         TC_IGNORE(store_batch_done(n->store, n->batch, TC_EIO));
     }

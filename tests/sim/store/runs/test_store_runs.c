@@ -73,7 +73,7 @@ static void test_entries_come_back_from_the_archive(void **state) {
 
 static void test_a_node_is_started_from_an_old_copy(void **state) {
     (void)state;
-    for (uint64_t seed = 1; seed <= WORLD_REVERT_CASES; seed++)
+    for (uint64_t seed = 1; seed <= WORLD_ROLLBACK_CASES; seed++)
         assert_true(run_passing(world_scenario_find("rollback"), seed).acked_count > 0);
 }
 

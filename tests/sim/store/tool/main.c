@@ -79,7 +79,7 @@ static void on_abort(int signal_number) {
     _exit(1);
 }
 
-static void add(struct totals *t, const struct world_result *r) {
+static void add_result(struct totals *t, const struct world_result *r) {
     t->seeds++;
     t->failures += !r->ok;
     t->simulated_ns += r->simulated_ns;
@@ -119,7 +119,7 @@ static void run_seed(uint64_t seed, const struct options *o, struct totals *t) {
     tail = (struct tail){.all = o->trace};
     abort_tail = o->trace ? NULL : &tail;
     struct world_result r = world_run(scenario, seed, o->trace ? keep_line : NULL, &tail);
-    add(t, &r);
+    add_result(t, &r);
     if (o->trace)
         printf("seed %" PRIu64 ": %s, hash %016" PRIx64 "\n", seed, r.ok ? "ok" : r.failure,
                r.hash);
@@ -129,7 +129,7 @@ static void run_seed(uint64_t seed, const struct options *o, struct totals *t) {
 
 /* Probes that several hundred seeds must reach. A probe that none reaches shows a gap in the
  * workload. */
-static const char *const demanded[] = {
+static const char *const required_probes[] = {
     "sim: a disk is lost in a run with splits or merges",
     "sim: a disk is lost between a seal and its merge",
     "sim: a replica moves so that two groups can merge",
@@ -144,36 +144,36 @@ static const char *const demanded[] = {
 };
 
 enum {
-    DEMANDED_COUNT = sizeof demanded / sizeof demanded[0],
-    DEMANDED_SEEDS = 500, /* fewer seeds may miss a probe */
+    REQUIRED_COUNT = sizeof required_probes / sizeof required_probes[0],
+    REQUIRED_SEEDS = 500, /* fewer seeds may miss a probe */
 };
 
 static void print_probe(void *user, const struct tc_probe *p) {
     bool *reached = user;
     printf("  probe %10" PRIu64 "  %s\n", p->count, p->name);
-    for (size_t i = 0; i < DEMANDED_COUNT; i++)
-        reached[i] = reached[i] || (p->count && strcmp(demanded[i], p->name) == 0);
+    for (size_t i = 0; i < REQUIRED_COUNT; i++)
+        reached[i] = reached[i] || (p->count && strcmp(required_probes[i], p->name) == 0);
 }
 
 /* Print all probes. Returns false if a required one was not reached. */
 static bool report_probes(uint64_t seeds) {
-    bool reached[DEMANDED_COUNT] = {false}, all = true;
+    bool reached[REQUIRED_COUNT] = {false}, all = true;
     tc_probe_each(print_probe, reached);
-    for (size_t i = 0; i < DEMANDED_COUNT && seeds >= DEMANDED_SEEDS && scenario == NULL; i++) {
+    for (size_t i = 0; i < REQUIRED_COUNT && seeds >= REQUIRED_SEEDS && scenario == NULL; i++) {
         if (!reached[i])
-            printf("  probe          0  %s  NOT REACHED\n", demanded[i]);
+            printf("  probe          0  %s  NOT REACHED\n", required_probes[i]);
         all = all && reached[i];
     }
     return all;
 }
 
-static double seconds(void) {
+static double seconds_now(void) {
     struct timespec t;
     clock_gettime(CLOCK_MONOTONIC, &t);
     return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
 }
 
-static void summarize(const struct totals *t, double real_s) {
+static void print_summary(const struct totals *t, double real_s) {
     double sim_s = (double)t->simulated_ns / 1e9;
     printf(
         "store: %" PRIu64 " seeds, %.0f s simulated in %.1f s (x%.0f), %" PRIu64 " failures; "
@@ -214,7 +214,7 @@ static void set_mutant(const char *name) {
 #endif
 }
 
-static void parse_one(struct options *o, int opt) {
+static void parse_option(struct options *o, int opt) {
     switch (opt) {
     case 'n':
         o->seeds = strtoull(optarg, NULL, 10);
@@ -245,7 +245,7 @@ static void parse_one(struct options *o, int opt) {
     }
 }
 
-static struct options parse(int argc, char **argv) {
+static struct options parse_options(int argc, char **argv) {
     static const struct option table[] = {
         {"seeds", required_argument, NULL, 'n'},  {"seed", required_argument, NULL, 's'},
         {"stride", required_argument, NULL, 'k'}, {"trace", no_argument, NULL, 't'},
@@ -254,7 +254,7 @@ static struct options parse(int argc, char **argv) {
     struct options o = {.stride = 1};
     int opt;
     while ((opt = getopt_long(argc, argv, "", table, NULL)) != -1)
-        parse_one(&o, opt);
+        parse_option(&o, opt);
     if (optind != argc || o.stride == 0)
         usage();
     if (o.seeds == 0)
@@ -265,16 +265,16 @@ static struct options parse(int argc, char **argv) {
 }
 
 int main(int argc, char **argv) {
-    struct options o = parse(argc, argv);
+    struct options o = parse_options(argc, argv);
     struct totals t = {0};
-    double began = seconds();
+    double began = seconds_now();
     signal(SIGABRT, on_abort);
     for (uint64_t i = 0; i < o.seeds; i++) {
         run_seed(o.from + i * o.stride, &o, &t);
         if (o.one_failure && t.failures)
             break;
     }
-    summarize(&t, seconds() - began);
+    print_summary(&t, seconds_now() - began);
     bool reached = !o.probes || report_probes(o.seeds);
     return t.failures > 0 || !reached;
 }

@@ -62,7 +62,7 @@ static void sleep_for(struct world *w, struct world_client *c, uint64_t delay_ns
     world_push(w, delay_ns, EVENT_CLIENT, (uint32_t)(c - w->clients), ++c->wake, NULL);
 }
 
-static void begin(struct world *w, struct world_client *c) {
+static void begin_operation(struct world *w, struct world_client *c) {
     struct world_op *op = op_new(w, (uint32_t)(c - w->clients));
     op->expected = c->last_stamp[op->group][op->key];
     if (op->kind == OP_PUT_IF && op->expected == 0)
@@ -76,11 +76,11 @@ static void begin(struct world *w, struct world_client *c) {
 
 /* ---- finishing an operation */
 
-static void finish(struct world *w, struct world_client *c, tc_err err) {
+static void finish_operation(struct world *w, struct world_client *c, tc_err err) {
     struct world_op *op = c->op;
     op->done = true;
     op->err = err;
-    op->maybe = op->open_attempts != 0;
+    op->maybe_applied = op->open_attempts != 0;
     tc_buf_deinit(&op->request);
     c->op = NULL;
     c->done_count += err != TC_EUNKNOWN;
@@ -109,7 +109,7 @@ static void pick_node(struct world *w, struct world_client *c) {
         c->node = g->nodes[tc_prng_below(&c->streams.routing, g->count)];
 }
 
-static void attempt(struct world *w, struct world_client *c) {
+static void send_attempt(struct world *w, struct world_client *c) {
     struct world_op *op = c->op;
     uint64_t bit = (uint64_t)1 << op->attempts;
     uint64_t token = op->id * 64 + op->attempts++;
@@ -144,15 +144,15 @@ void world_client_wake(struct world *w, uint32_t client, uint64_t wake) {
             sleep_for(w, c, 100 * (uint64_t)WORLD_MS_NS);
             return;
         }
-        begin(w, c);
-    } else if (w->now_ns > c->op->invoked_ns + WORLD_GIVE_UP_NS ||
+        begin_operation(w, c);
+    } else if (w->now_ns > c->op->invoked_ns + WORLD_RETRY_LIMIT_NS ||
                c->op->attempts >= WORLD_ATTEMPTS_MAX) {
-        finish(w, c, TC_EUNKNOWN);
+        finish_operation(w, c, TC_EUNKNOWN);
         return;
     } else if (tc_prng_chance(&c->streams.routing, 1, 2)) {
         c->node = (uint32_t)tc_prng_below(&c->streams.routing, w->swarm.nodes);
     }
-    attempt(w, c);
+    send_attempt(w, c);
 }
 
 /* ---- responses */
@@ -160,12 +160,12 @@ void world_client_wake(struct world *w, uint32_t client, uint64_t wake) {
 static uint32_t leader_of(const Tercet__Pb__Partition *p) {
     for (size_t i = 0; i < p->n_members; i++)
         if (p->leader_replica_id != 0 && p->members[i]->replica_id == p->leader_replica_id)
-            return world_where_member(p->members[i]);
+            return world_member_node(p->members[i]);
     return UINT32_MAX;
 }
 
 /* Send further attempts to `part`, which has taken over the key after a split or merge. */
-static void ask_part(struct world *w, struct world_client *c, uint32_t part) {
+static void switch_to_part(struct world *w, struct world_client *c, uint32_t part) {
     if (part == c->op->part)
         return;
     c->op->part = part;
@@ -179,7 +179,7 @@ static void follow_hint(struct world *w, struct world_client *c, tc_err err,
         uint32_t part = moved ? world_split_seen(w, op->group, moved->group_id) : WORLD_GROUPS_MAX;
         bool holds = part < WORLD_GROUPS_MAX && op->key >= w->groups[part].from &&
                      op->key < w->groups[part].to;
-        ask_part(w, c, holds ? part : world_split_leaf(w, op->group, op->key));
+        switch_to_part(w, c, holds ? part : world_split_leaf(w, op->group, op->key));
     }
     const struct world_group *g = &w->groups[op->part];
     bool fits = moved && moved->group_id == g->group_id;
@@ -192,7 +192,7 @@ static void follow_hint(struct world *w, struct world_client *c, tc_err err,
         c->node = g->nodes[tc_prng_below(&c->streams.routing, g->count)];
 }
 
-static void remember(struct world_client *c, uint32_t group, const struct world_seen *seen) {
+static void remember_stamp(struct world_client *c, uint32_t group, const struct world_seen *seen) {
     c->last_stamp[group][seen->key] = seen->stamp;
 }
 
@@ -202,7 +202,7 @@ static void read_item(struct world *w, struct world_client *c, const struct worl
     const struct world_group *g = &w->groups[op->group];
     bool refused = p->err == TC_ECONDITION;
     if (world_op_is_write(op->kind) && !refused) {
-        remember(c, op->group, &(struct world_seen){.key = op->key, .stamp = op->id});
+        remember_stamp(c, op->group, &(struct world_seen){.key = op->key, .stamp = op->id});
         return;
     }
     ProtobufCBinaryData item = refused ? m->old_item : m->new_item;
@@ -211,7 +211,7 @@ static void read_item(struct world *w, struct world_client *c, const struct worl
     if (m->found != (op->seen[0].stamp != 0))
         world_fail(w, "op %lu: found=%d contradicts the returned item", (unsigned long)op->id,
                    m->found);
-    remember(c, op->group, &op->seen[0]);
+    remember_stamp(c, op->group, &op->seen[0]);
 }
 
 static void read_items(struct world *w, struct world_op *op, const Tercet__Pb__RangeReply *m) {
@@ -241,14 +241,15 @@ static void check_floor(struct world *w, const struct world_op *op, tc_err err) 
     if (err != TC_OK)
         return;
     if (!is_strong(op->kind)) {
-        uint64_t told = op->invoked_ns > lag_ns ? world_split_reported_at(w, op->group, op->key,
-                                                                          op->invoked_ns - lag_ns)
-                                                : 0;
-        if (op->index < told)
+        uint64_t reported =
+            op->invoked_ns > lag_ns
+                ? world_split_reported_at(w, op->group, op->key, op->invoked_ns - lag_ns)
+                : 0;
+        if (op->index < reported)
             world_fail(
                 w, "staleness: op %lu (%s) returned index %lu, but %lu was reported long before",
                 (unsigned long)op->id, world_op_name(op->kind), (unsigned long)op->index,
-                (unsigned long)told);
+                (unsigned long)reported);
         return;
     }
     if (is_write ? op->index <= op->floor : op->index < op->floor)
@@ -259,7 +260,7 @@ static void check_floor(struct world *w, const struct world_op *op, tc_err err) 
 }
 
 /* Handle a response. Returns false if the operation must be retried. */
-static bool settles(struct world *w, struct world_client *c, const struct world_parcel *p) {
+static bool handle_response(struct world *w, struct world_client *c, const struct world_parcel *p) {
     struct world_op *op = c->op;
     bool range = op->kind == OP_RANGE || op->kind == OP_RANGE_EVENTUAL;
     bool final = p->err == TC_OK || tc_err_class(p->err) == TC_CLASS_NONE;
@@ -290,7 +291,7 @@ static bool settles(struct world *w, struct world_client *c, const struct world_
     return final;
 }
 
-void world_client_answer(struct world *w, const struct world_parcel *p) {
+void world_client_response(struct world *w, const struct world_parcel *p) {
     uint64_t id = p->token / 64;
     TC_ASSERT(id >= 1 && id <= w->op_count);
     struct world_op *op = w->ops[id - 1];
@@ -302,12 +303,12 @@ void world_client_answer(struct world *w, const struct world_parcel *p) {
     world_trace(w, "client %u  op %lu response from %u: %s", op->client, (unsigned long)op->id,
                 p->from, tc_err_name(p->err));
     uint32_t part = op->parts[p->token % 64];
-    if (settles(w, c, p)) {
+    if (handle_response(w, c, p)) {
         op->part = part;
         check_floor(w, op, p->err);
         if (p->err == TC_OK)
             c->hints[op->part] = p->from;
-        finish(w, c, p->err);
+        finish_operation(w, c, p->err);
     } else {
         sleep_for(w, c, tc_prng_between(&c->streams.pauses, 1, 60) * WORLD_MS_NS);
     }

@@ -17,23 +17,23 @@
 enum {
     LOCAL_ID = 3,
     EVERY_MS_MAX = 3000,
-    AGAIN_MS = 200,
+    RETRY_MS = 200,
 };
 
 #define HOUR_S 3600u
 
-static uint64_t below(struct world *w, uint64_t bound) {
-    return tc_prng_below(&w->follow.prng, bound);
+static uint64_t draw_below(struct world *w, uint64_t bound) {
+    return tc_prng_below(&w->derived.prng, bound);
 }
 
-bool world_follow_is(const struct world *w, uint32_t root) {
-    return w->swarm.follows && root != 0; /* group 0 is the system group */
+bool world_has_derived_rows(const struct world *w, uint32_t root) {
+    return w->swarm.derived_rows && root != 0; /* group 0 is the system group */
 }
 
 /* ---- schemas */
 
 static void make_schema(struct world *w) {
-    struct world_follow *f = &w->follow;
+    struct world_derived *f = &w->derived;
     struct index_schema s = {.version = f->version,
                              .kind = INDEX_TABLE,
                              .hash = {TC_SLICE_LIT("pk"), ITEM_S},
@@ -54,46 +54,46 @@ static void make_schema(struct world *w) {
     TC_ASSERT(err == TC_OK);
 }
 
-void world_follow_init(struct world *w) {
-    w->follow.prng = sim_stream(w->seed, "schema changes", 0);
-    w->follow.version = w->follow.tag = 1;
-    w->follow.ttl = below(w, 2) == 0;
+void world_derived_init(struct world *w) {
+    w->derived.prng = sim_stream(w->seed, "schema changes", 0);
+    w->derived.version = w->derived.tag = 1;
+    w->derived.ttl = draw_below(w, 2) == 0;
     make_schema(w);
 }
 
-void world_follow_deinit(struct world *w) {
-    tc_buf_deinit(&w->follow.schema);
+void world_derived_deinit(struct world *w) {
+    tc_buf_deinit(&w->derived.schema);
 }
 
-struct tc_slice world_follow_schema(const struct world *w, uint32_t group) {
-    return world_follow_is(w, w->groups[group].root) ? tc_buf_slice(&w->follow.schema)
-                                                     : TC_SLICE_EMPTY;
+struct tc_slice world_derived_schema(const struct world *w, uint32_t group) {
+    return world_has_derived_rows(w, w->groups[group].root) ? tc_buf_slice(&w->derived.schema)
+                                                            : TC_SLICE_EMPTY;
 }
 
 static void set_ttl(struct world *w, bool ttl) {
-    w->follow.tag += ttl && !w->follow.ttl;
-    w->follow.ttl = ttl;
-    w->follow.version++;
+    w->derived.tag += ttl && !w->derived.ttl;
+    w->derived.ttl = ttl;
+    w->derived.version++;
     make_schema(w);
 }
 
 static bool is_leaf(const struct world *w, uint32_t group) {
-    return world_follow_is(w, w->groups[group].root) && world_group_is_leaf(w, group);
+    return world_has_derived_rows(w, w->groups[group].root) && world_group_is_leaf(w, group);
 }
 
-void world_follow_next(struct world *w) {
-    if (!w->calm && below(w, 3) == 0)
-        set_ttl(w, below(w, 2) == 0);
+void world_derived_next(struct world *w) {
+    if (!w->calm && draw_below(w, 3) == 0)
+        set_ttl(w, draw_below(w, 2) == 0);
     for (uint32_t g = 0; g < w->group_count && !w->failed; g++)
         if (is_leaf(w, g))
-            world_group_set_schema(w, g, tc_buf_slice(&w->follow.schema), &w->follow.prng);
-    uint64_t pause_ms = w->calm ? AGAIN_MS : 1 + below(w, EVERY_MS_MAX);
-    world_push(w, pause_ms * WORLD_MS_NS, EVENT_FOLLOW, 0, 0, NULL);
+            world_group_set_schema(w, g, tc_buf_slice(&w->derived.schema), &w->derived.prng);
+    uint64_t pause_ms = w->calm ? RETRY_MS : 1 + draw_below(w, EVERY_MS_MAX);
+    world_push(w, pause_ms * WORLD_MS_NS, EVENT_DERIVED, 0, 0, NULL);
 }
 
 /* ---- items */
 
-void world_follow_append_range(struct tc_buf *key) {
+void world_derived_append_range(struct tc_buf *key) {
     tc_buf_append_str(key, "s");
 }
 
@@ -122,33 +122,33 @@ static void put_time(const struct world *w, const struct world_op *op, struct tc
     }
 }
 
-static void add(struct item_builder *b, struct tc_slice name, const struct tc_buf *value) {
+static void add_if_set(struct item_builder *b, struct tc_slice name, const struct tc_buf *value) {
     if (value->len > 0)
         item_builder_add(b, name, tc_buf_slice(value));
 }
 
-void world_follow_add(const struct world *w, const struct world_op *op, bool whole,
-                      struct item_builder *b, struct world_follow_attrs *attrs) {
-    *attrs = (struct world_follow_attrs){0};
-    if (!world_follow_is(w, op->group))
+void world_derived_add(const struct world *w, const struct world_op *op, bool whole,
+                       struct item_builder *b, struct world_derived_attrs *attrs) {
+    *attrs = (struct world_derived_attrs){0};
+    if (!world_has_derived_rows(w, op->group))
         return;
     item_put_string(&attrs->sk, TC_SLICE_LIT("s"));
     if (whole && op->id % 7 != 0)
         put_number(&attrs->l, op->id % 5);
     if (whole)
         put_time(w, op, &attrs->t);
-    add(b, TC_SLICE_LIT("sk"), &attrs->sk);
-    add(b, TC_SLICE_LIT("l"), &attrs->l);
-    add(b, TC_SLICE_LIT("t"), &attrs->t);
+    add_if_set(b, TC_SLICE_LIT("sk"), &attrs->sk);
+    add_if_set(b, TC_SLICE_LIT("l"), &attrs->l);
+    add_if_set(b, TC_SLICE_LIT("t"), &attrs->t);
 }
 
-void world_follow_attrs_deinit(struct world_follow_attrs *attrs) {
+void world_derived_attrs_deinit(struct world_derived_attrs *attrs) {
     tc_buf_deinit(&attrs->sk);
     tc_buf_deinit(&attrs->l);
     tc_buf_deinit(&attrs->t);
 }
 
-uint64_t world_follow_time(struct tc_slice item) {
+uint64_t world_derived_expiry_s(struct tc_slice item) {
     struct item_value v;
     uint64_t seconds = 0;
     if (item.len == 0 || !item_get(item, TC_SLICE_LIT("t"), &v) || v.type != ITEM_N ||
@@ -163,7 +163,8 @@ static struct replica *replica_of(struct world *w, uint32_t group, uint32_t memb
     const struct world_group *g = &w->groups[group];
     struct world_node *n = &w->nodes[g->nodes[member]];
     struct replica *r = n->store ? store__find(n->store, g->group_id) : NULL;
-    return r && r->state == REPLICA_OK && r->tree && !world_excused(n, g->group_id) ? r : NULL;
+    return r && r->state == REPLICA_OK && r->tree && !world_replica_excused(n, g->group_id) ? r
+                                                                                            : NULL;
 }
 
 /* Return true if the newest leader has the current schema and has finished its backfill. */
@@ -179,7 +180,7 @@ static bool is_filled(struct world *w, uint32_t group) {
                 r->partition->leader_round < round)
                 continue;
             round = r->partition->leader_round;
-            filled = r->schema_version == w->follow.version && r->n_backfills == 1 &&
+            filled = r->schema_version == w->derived.version && r->n_backfills == 1 &&
                      r->backfills[0]->done;
         }
         if (info)
@@ -207,7 +208,7 @@ static bool is_settled(struct world *w, uint32_t *ret_group) {
     return true;
 }
 
-void world_follow_settle(struct world *w) {
+void world_derived_settle(struct world *w) {
     uint32_t group = 0;
     set_ttl(w, true);
     if (!world_settles(w, is_settled, &group))
@@ -215,7 +216,8 @@ void world_follow_settle(struct world *w) {
                    is_filled(w, group));
 }
 
-static void check(struct world *w, uint32_t group, const struct world_node *n, struct replica *r) {
+static void check_derived_rows(struct world *w, uint32_t group, const struct world_node *n,
+                               struct replica *r) {
     struct btree_cursor c;
     struct tc_slice value;
     struct index_rows rows = {.local_id = LOCAL_ID,
@@ -253,14 +255,14 @@ static void check(struct world *w, uint32_t group, const struct world_node *n, s
     index_rows_deinit(&rows);
 }
 
-void world_follow_check(struct world *w) {
+void world_derived_check(struct world *w) {
     for (uint32_t g = 0; g < w->group_count; g++) {
         if (!is_leaf(w, g))
             continue;
         for (uint32_t i = 0; i < w->groups[g].count && !w->failed; i++) {
             struct replica *r = replica_of(w, g, i);
             if (r)
-                check(w, g, &w->nodes[w->groups[g].nodes[i]], r);
+                check_derived_rows(w, g, &w->nodes[w->groups[g].nodes[i]], r);
         }
     }
 }

@@ -16,7 +16,7 @@ enum {
 
 /* ---- schemas and keys */
 
-static struct index_def definition(void) {
+static struct index_def index_definition(void) {
     return (struct index_def){.id = INDEX_ID,
                               .global = true,
                               .table_id = WORLD_INDEX_TABLE,
@@ -29,7 +29,7 @@ static struct index_def definition(void) {
 static void schema_of(enum index_schema_kind kind, struct tc_buf *out) {
     struct index_schema s = {
         .version = 1, .kind = kind, .hash = {TC_SLICE_LIT("pk"), ITEM_S}, .def_count = 1};
-    s.defs[0] = definition();
+    s.defs[0] = index_definition();
     tc_err err = index_schema_encode(&s, out);
     TC_ASSERT(err == TC_OK);
 }
@@ -38,7 +38,7 @@ static void schema_of(enum index_schema_kind kind, struct tc_buf *out) {
 static void row_key(const struct world_group *base, uint32_t key, char letter, struct tc_buf *out) {
     struct tc_buf item = {0}, pk = {0}, g = {0};
     struct item_builder b = {0};
-    struct index_def def = definition();
+    struct index_def def = index_definition();
     item_put_string(&pk, tc_slice_str(base->names[key]));
     item_put_string(&g, tc_slice(&letter, 1));
     item_builder_add(&b, TC_SLICE_LIT("pk"), tc_buf_slice(&pk));
@@ -90,36 +90,37 @@ void world_index_deinit(struct world *w) {
 /* ---- the control plane */
 
 /* What the leader with the newest round reports about a group. */
-struct said {
+struct leader_report {
     uint64_t round;
     uint64_t schema_version;
     uint64_t outbox_count;
     bool filled;
 };
 
-static void listen(const Tercet__Pb__NodeInfoReply *info, uint64_t group_id, struct said *said) {
+static void read_leader_report(const Tercet__Pb__NodeInfoReply *info, uint64_t group_id,
+                               struct leader_report *report) {
     for (size_t i = 0; info && i < info->n_replicas; i++) {
         const Tercet__Pb__ReplicaInfo *r = info->replicas[i];
         if (r->partition->group_id != group_id ||
             r->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER ||
-            r->partition->leader_round < said->round)
+            r->partition->leader_round < report->round)
             continue;
-        said->round = r->partition->leader_round;
-        said->schema_version = r->schema_version;
-        said->outbox_count = r->outbox_count;
-        said->filled = r->n_backfills == 1 && r->backfills[0]->done;
+        report->round = r->partition->leader_round;
+        report->schema_version = r->schema_version;
+        report->outbox_count = r->outbox_count;
+        report->filled = r->n_backfills == 1 && r->backfills[0]->done;
     }
 }
 
-static struct said ask_leader(struct world *w, uint32_t group) {
-    struct said said = {0};
+static struct leader_report poll_leader(struct world *w, uint32_t group) {
+    struct leader_report report = {0};
     for (uint32_t i = 0; i < w->swarm.nodes; i++) {
         Tercet__Pb__NodeInfoReply *info = world_node_info(&w->nodes[i]);
-        listen(info, w->groups[group].group_id, &said);
+        read_leader_report(info, w->groups[group].group_id, &report);
         if (info)
             tercet__pb__node_info_reply__free_unpacked(info, NULL);
     }
-    return said;
+    return report;
 }
 
 static bool is_leaf_of_table(const struct world *w, uint32_t group) {
@@ -128,7 +129,7 @@ static bool is_leaf_of_table(const struct world *w, uint32_t group) {
 
 /* Speed up the clients and slow down the disks, so that writes prepared under the old schema are
  * still in flight when the new one takes effect. */
-static void crowd(struct world *w) {
+static void provoke_writes_in_flight(struct world *w) {
     if (w->index.busy_until_ns > 0)
         return;
     w->index.busy_until_ns = w->now_ns + BUSY_MS * (uint64_t)WORLD_MS_NS;
@@ -139,9 +140,9 @@ static void crowd(struct world *w) {
 /* This repeats for the whole run. A group that is about to split rejects the schema, so its
  * children need it later. */
 void world_index_schema_next(struct world *w) {
-    crowd(w);
+    provoke_writes_in_flight(w);
     for (uint32_t g = 0; g < w->group_count && !w->failed; g++)
-        if (is_leaf_of_table(w, g) && ask_leader(w, g).schema_version == 0)
+        if (is_leaf_of_table(w, g) && poll_leader(w, g).schema_version == 0)
             world_group_set_schema(w, g, tc_buf_slice(&w->index.schema), &w->index.prng);
     world_push(w, SCHEMA_AGAIN_MS * (uint64_t)WORLD_MS_NS, EVENT_SCHEMA, 0, 0, NULL);
 }
@@ -152,9 +153,10 @@ static bool is_settled(struct world *w, uint32_t *ret_group) {
     for (uint32_t g = 0; g < w->group_count; g++) {
         if (!is_leaf_of_table(w, g))
             continue;
-        struct said said = ask_leader(w, g);
+        struct leader_report report = poll_leader(w, g);
         *ret_group = g;
-        if (said.round == 0 || said.schema_version == 0 || said.outbox_count > 0 || !said.filled)
+        if (report.round == 0 || report.schema_version == 0 || report.outbox_count > 0 ||
+            !report.filled)
             return false;
     }
     return true;
@@ -164,8 +166,8 @@ void world_index_settle(struct world *w) {
     uint32_t group = 0;
     if (world_settles(w, is_settled, &group))
         return;
-    struct said said = ask_leader(w, group);
+    struct leader_report report = poll_leader(w, group);
     world_fail(w, "liveness: group %u still has %lu items in its outbox (schema %lu, filled %d)",
-               group, (unsigned long)said.outbox_count, (unsigned long)said.schema_version,
-               said.filled);
+               group, (unsigned long)report.outbox_count, (unsigned long)report.schema_version,
+               report.filled);
 }

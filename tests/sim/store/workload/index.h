@@ -56,12 +56,12 @@ void world_index_send(struct world_node *n, const struct store_effect *e);
 void world_index_deliver(struct world_node *n, const struct world_parcel *p);
 bool world_index_owns(uint64_t token);
 void world_index_reply(struct world_node *n, const struct store_effect *e);
-void world_index_again(struct world *w, uint64_t arg);
+void world_index_retry(struct world *w, uint64_t arg);
 /* Free the parts that are still in flight at the end of the run. */
 void world_index_parts_deinit(struct world *w);
 
 /* ---- check/index_check.c */
 /* Check, using only the archived logs, that the index has exactly one row for each indexed item. */
-void world_index_judge(struct world *w);
+void world_index_check(struct world *w);
 
 #endif

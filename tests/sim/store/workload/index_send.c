@@ -13,7 +13,7 @@
 enum {
     ATTEMPTS_MAX = 40,
     ATTEMPT_BITS = 6,
-    GIVE_UP_MS = 5000,
+    RETRY_LIMIT_MS = 5000,
 };
 
 _Static_assert(ATTEMPTS_MAX < 1 << ATTEMPT_BITS, "an attempt's number fits in a token");
@@ -26,13 +26,13 @@ struct world_shipment {
     size_t left;
 };
 
-static uint64_t below(struct world *w, uint64_t bound) {
+static uint64_t draw_below(struct world *w, uint64_t bound) {
     return tc_prng_below(&w->index.prng, bound);
 }
 
 /* ---- parts */
 
-static struct world_part *find(const struct world *w, uint64_t id) {
+static struct world_part *find_part(const struct world *w, uint64_t id) {
     return tc_map_get(&w->index.parts, tc_map_u64_key(&id));
 }
 
@@ -69,8 +69,8 @@ static uint32_t leaf_of(const struct world *w, struct tc_slice key) {
     return world_split_leaf(w, w->index.root, at);
 }
 
-static void pack(const struct world *w, const struct world_part *p, uint32_t leaf,
-                 struct tc_buf *out) {
+static void pack_request(const struct world *w, const struct world_part *p, uint32_t leaf,
+                         struct tc_buf *out) {
     Tercet__Pb__IndexRequest req = TERCET__PB__INDEX_REQUEST__INIT;
     const struct world_group *g = &w->groups[leaf];
     req.group_id = g->group_id;
@@ -82,27 +82,27 @@ static void pack(const struct world *w, const struct world_part *p, uint32_t lea
     proto_append(out, &req.base);
 }
 
-static void attempt(struct world *w, struct world_part *p) {
+static void send_attempt(struct world *w, struct world_part *p) {
     uint64_t delays[SIM_NET_COPIES_MAX];
     uint32_t leaf = leaf_of(w, proto_slice(p->shipment->rows->rows[p->first]->key));
     const struct world_group *g = &w->groups[leaf];
     uint64_t arg = p->id << ATTEMPT_BITS | p->attempts++;
     if (p->to == UINT32_MAX)
-        p->to = g->nodes[below(w, g->count)];
+        p->to = g->nodes[draw_below(w, g->count)];
     uint32_t copies = sim_net_route(&w->net, p->node, p->to, delays);
     for (uint32_t i = 0; i < copies; i++) {
         struct world_parcel *parcel = world_parcel_new(PARCEL_ROWS, p->node);
         parcel->token = PART_TOKEN | arg;
-        pack(w, p, leaf, &parcel->bytes);
+        pack_request(w, p, leaf, &parcel->bytes);
         world_push(w, delays[i], EVENT_PARCEL, p->to, 0, parcel);
     }
     p->to = UINT32_MAX;
-    world_push(w, (100 + below(w, 700)) * WORLD_MS_NS, EVENT_PART, 0, arg, NULL);
+    world_push(w, (100 + draw_below(w, 700)) * WORLD_MS_NS, EVENT_PART, 0, arg, NULL);
 }
 
 /* Divide the rows into one part per index group and send the parts. */
-static void divide(struct world_node *n, struct world_shipment *h, size_t first, size_t end,
-                   uint64_t begun_ns) {
+static void send_in_parts(struct world_node *n, struct world_shipment *h, size_t first, size_t end,
+                          uint64_t begun_ns) {
     struct world *w = n->w;
     while (first < end) {
         uint32_t leaf = leaf_of(w, proto_slice(h->rows->rows[first]->key));
@@ -121,7 +121,7 @@ static void divide(struct world_node *n, struct world_shipment *h, size_t first,
                                  .begun_ns = begun_ns,
                                  .request_id = {w->index.part_count, ~w->seed}};
         (void)tc_map_put(&w->index.parts, tc_map_u64_key(&p->id), p);
-        attempt(w, p);
+        send_attempt(w, p);
         first = at;
     }
 }
@@ -133,18 +133,18 @@ void world_index_send(struct world_node *n, const struct store_effect *e) {
     h->rows = tercet__pb__index_request__unpack(NULL, e->payload.len, e->payload.data);
     TC_ASSERT(h->rows != NULL && h->rows->n_rows > 0);
     h->left = h->rows->n_rows;
-    divide(n, h, 0, h->rows->n_rows, n->w->now_ns);
+    send_in_parts(n, h, 0, h->rows->n_rows, n->w->now_ns);
 }
 
-void world_index_again(struct world *w, uint64_t arg) {
-    struct world_part *p = find(w, arg >> ATTEMPT_BITS);
+void world_index_retry(struct world *w, uint64_t arg) {
+    struct world_part *p = find_part(w, arg >> ATTEMPT_BITS);
     if (p == NULL || p->attempts != (arg & ((1 << ATTEMPT_BITS) - 1)) + 1)
         return; /* already completed or retried */
     struct world_node *n = &w->nodes[p->node];
     bool over = n->life != p->life || p->attempts >= ATTEMPTS_MAX ||
-                w->now_ns > p->begun_ns + GIVE_UP_MS * (uint64_t)WORLD_MS_NS;
+                w->now_ns > p->begun_ns + RETRY_LIMIT_MS * (uint64_t)WORLD_MS_NS;
     if (!over) {
-        attempt(w, p);
+        send_attempt(w, p);
         return;
     }
     end_part(w, p, TC_EUNAVAILABLE);
@@ -156,7 +156,7 @@ void world_index_again(struct world *w, uint64_t arg) {
 static uint32_t leader_of(const Tercet__Pb__Partition *p) {
     for (size_t i = 0; p && i < p->n_members; i++)
         if (p->leader_replica_id != 0 && p->members[i]->replica_id == p->leader_replica_id)
-            return world_where_member(p->members[i]);
+            return world_member_node(p->members[i]);
     return UINT32_MAX;
 }
 
@@ -176,10 +176,11 @@ static void divide_again(struct world *w, struct world_part *p) {
     uint64_t begun_ns = p->begun_ns;
     (void)tc_map_del(&w->index.parts, tc_map_u64_key(&p->id));
     free(p);
-    divide(n, h, first, end, begun_ns);
+    send_in_parts(n, h, first, end, begun_ns);
 }
 
-static void take_answer(struct world *w, struct world_part *p, const struct world_parcel *parcel) {
+static void handle_response(struct world *w, struct world_part *p,
+                            const struct world_parcel *parcel) {
     Tercet__Pb__IndexReply *m =
         tercet__pb__index_reply__unpack(NULL, parcel->bytes.len, parcel->bytes.data);
     TC_ASSERT(m != NULL);
@@ -192,7 +193,7 @@ static void take_answer(struct world *w, struct world_part *p, const struct worl
     uint32_t last = leaf_of(w, proto_slice(p->shipment->rows->rows[p->first + p->count - 1]->key));
     if (final)
         end_part(w, p, parcel->err);
-    else if (leaf != last && w->now_ns < p->begun_ns + GIVE_UP_MS * (uint64_t)WORLD_MS_NS)
+    else if (leaf != last && w->now_ns < p->begun_ns + RETRY_LIMIT_MS * (uint64_t)WORLD_MS_NS)
         divide_again(w, p);
     tercet__pb__index_reply__free_unpacked(m, NULL);
 }
@@ -206,9 +207,10 @@ void world_index_deliver(struct world_node *n, const struct world_parcel *p) {
         tercet__pb__index_request__free_unpacked(m, NULL);
         return;
     }
-    struct world_part *part = find(n->w, (p->token & (((uint64_t)1 << 52) - 1)) >> ATTEMPT_BITS);
+    struct world_part *part =
+        find_part(n->w, (p->token & (((uint64_t)1 << 52) - 1)) >> ATTEMPT_BITS);
     if (part && part->life == n->life)
-        take_answer(n->w, part, p);
+        handle_response(n->w, part, p);
 }
 
 bool world_index_owns(uint64_t token) {

@@ -31,7 +31,7 @@ static void put_padding(struct tc_buf *out, const struct world *w, uint64_t id) 
 static void build_item(const struct world *w, const struct world_op *op, bool whole,
                        struct tc_buf *out) {
     struct tc_buf key = {0}, stamp = {0}, padding = {0}, group = {0};
-    struct world_follow_attrs attrs;
+    struct world_derived_attrs attrs;
     struct item_builder b = {0};
     item_put_string(&key, tc_slice_str(w->groups[op->group].names[op->key]));
     item_builder_add(&b, TC_SLICE_LIT("pk"), tc_buf_slice(&key));
@@ -46,11 +46,11 @@ static void build_item(const struct world *w, const struct world_op *op, bool wh
         item_put_string(&group, tc_slice_str(letter));
         item_builder_add(&b, TC_SLICE_LIT("g"), tc_buf_slice(&group));
     }
-    world_follow_add(w, op, whole, &b, &attrs);
+    world_derived_add(w, op, whole, &b, &attrs);
     tc_err err = item_builder_finish(&b, out);
     TC_ASSERT(err == TC_OK);
     item_builder_deinit(&b);
-    world_follow_attrs_deinit(&attrs);
+    world_derived_attrs_deinit(&attrs);
     tc_buf_deinit(&group);
     tc_buf_deinit(&key);
     tc_buf_deinit(&stamp);
@@ -58,8 +58,8 @@ static void build_item(const struct world *w, const struct world_op *op, bool wh
 }
 
 /* `text` may refer to :s (the stamp) and :o (the number one). */
-static void compile(enum expr_kind kind, const char *text, uint64_t stamp, bool adds,
-                    struct tc_buf *out) {
+static void compile_expression(enum expr_kind kind, const char *text, uint64_t stamp, bool adds,
+                               struct tc_buf *out) {
     struct tc_buf diag = {0}, s = {0}, one = {0};
     struct tc_arena scratch = {0};
     put_stamp(&s, stamp);
@@ -79,7 +79,7 @@ static void compile(enum expr_kind kind, const char *text, uint64_t stamp, bool 
     tc_arena_deinit(&scratch);
 }
 
-static ProtobufCBinaryData view(const struct tc_buf *b) {
+static ProtobufCBinaryData buf_as_proto_bytes(const struct tc_buf *b) {
     return (ProtobufCBinaryData){.len = b->len, .data = b->data};
 }
 
@@ -123,11 +123,11 @@ static void build_programs(const struct world *w, struct world_op *op, struct tc
     if (puts)
         op->item_hash = tc_hash64(tc_buf_slice(item), 0);
     if (op->kind == OP_PUT_ABSENT)
-        compile(EXPR_CONDITION, "attribute_not_exists(pk)", 0, false, condition);
+        compile_expression(EXPR_CONDITION, "attribute_not_exists(pk)", 0, false, condition);
     if (op->kind == OP_PUT_IF)
-        compile(EXPR_CONDITION, "w = :s", op->expected, false, condition);
+        compile_expression(EXPR_CONDITION, "w = :s", op->expected, false, condition);
     if (op->kind == OP_ADD)
-        compile(EXPR_UPDATE, "SET w = :s ADD n :o", op->id, true, update);
+        compile_expression(EXPR_UPDATE, "SET w = :s ADD n :o", op->id, true, update);
 }
 
 void world_request_build(struct world *w, struct world_op *op) {
@@ -144,13 +144,13 @@ void world_request_build(struct world *w, struct world_op *op) {
     req.group_id = g->group_id;
     req.epoch = g->epoch;
     req.op = wire_op(op->kind);
-    req.key = view(&g->keys[op->key]);
+    req.key = buf_as_proto_bytes(&g->keys[op->key]);
     req.consistent = op->kind == OP_GET;
     if (world_op_is_write(op->kind))
         req.request_id = (ProtobufCBinaryData){.len = sizeof id, .data = (uint8_t *)id};
-    req.item = view(&item);
-    req.condition = view(&condition);
-    req.update = view(&update);
+    req.item = buf_as_proto_bytes(&item);
+    req.condition = buf_as_proto_bytes(&condition);
+    req.update = buf_as_proto_bytes(&update);
     req.want = 4;
     size_t size = tercet__pb__item_request__get_packed_size(&req);
     (void)tercet__pb__item_request__pack(&req, tc_buf_extend(&op->request, size));
