@@ -66,7 +66,7 @@ static const char *item_json(int number, bool final) {
 static size_t rows_after_rejection(struct cluster *c) {
     row_count = 0;
     index_put(c, GID, item_json(0, /* final= */ true));
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     cluster_run(c, 1000);
     c->on_rows = accept_rows;
     cluster_run(c, 10000);

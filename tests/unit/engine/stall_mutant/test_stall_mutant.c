@@ -24,7 +24,7 @@ static bool recovers_from_full_disk(struct cluster *c) {
     cluster_run(c, 3000);
     int follower = (index_leader(c, GID) + 1) % NODES;
     fill_disk(&c->nodes[follower]);
-    index_put_in_force(c, 1);
+    index_install_schema(c, 1);
     cluster_run(c, 5000);
     assert_false(replica_is_ok(c, follower));
     sim_fs_set_capacity(c->nodes[follower].fs, 0);
