@@ -6,7 +6,7 @@ Usage: tools/mutants/mutants.py [--quick] [--list] [--check] [--jobs N] [--bin D
   A line of a list:   name | what is wrong | how it must be caught
   how:   seeds N            within the simulator's seeds 1 to N
          seeds N from S     within seeds S to S+N-1 (a bug found far out keeps its seed)
-         scenario NAME seeds N [from S]   likewise, in a scenario of the simulator of whole clusters
+         scenario NAME seeds N [from S]   likewise, in a named scenario of that simulator
          script NAME        by tests/script/*/NAME.txt, which switches the mutant on and expects a failure
          test NAME          by the ctest NAME, which must pass with the mutant switched on inside it
   The folder of the list says which simulator is meant (SIMULATORS below).
