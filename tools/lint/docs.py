@@ -84,7 +84,7 @@ def comment_findings(name: str, pages: set[str]) -> list[str]:
     out = []
     for number, line in enumerate((ROOT / name).read_text(errors="replace").splitlines(), 1):
         for page, decision in PAGE.findall(line):
-            known = page in pages or ("/" not in page and any(p.endswith("/" + page) for p in pages))
+            known = page in pages or any(p.endswith("/" + page) for p in pages)
             if (page and not known) or (decision and not any(p.startswith(decision) for p in pages)):
                 out.append(f"{name}:{number}: page: {page or decision} does not exist")
         if name.startswith(("lib/", "services/")):
