@@ -158,7 +158,7 @@ LATER_ON = {
     "streams": ["ExpiredIteratorException", "TrimmedDataAccessException"],
 }
 ELSEWHERE = {"TransactionConflictException",  # test_transact.py: it takes a router that dies
-             "TransactionInProgressException",  # tests/sim/suite/call.c: it takes a leader that changes meanwhile
+             "TransactionInProgressException",  # tests/sim/suite/client/call.c: it takes a leader that changes meanwhile
              "RequestLimitExceeded",  # test_capacity.py: it takes an option
              "BackupInUseException", "InvalidRestoreTimeException", "TableAlreadyExistsException", "TableInUseException",  # test_backup_api.py
              "ExportConflictException", "ImportConflictException", "InvalidExportTimeException"}

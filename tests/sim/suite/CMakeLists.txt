@@ -106,7 +106,7 @@ static const struct suite_image suite_images[] = {
 " @ONLY)
 
 file(GLOB suite_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/lifetime/*.c)
+    ${CMAKE_CURRENT_SOURCE_DIR}/*/*.c)
 set(suite_wraps pthread_create pthread_join pthread_self pthread_setname_np pthread_sigmask
     pthread_mutex_init pthread_mutex_destroy pthread_mutex_lock pthread_mutex_unlock
     pthread_condattr_init pthread_condattr_destroy pthread_condattr_setclock pthread_cond_init
@@ -144,7 +144,7 @@ target_link_libraries(suite_archive_mutants PUBLIC ${suite_jobs_links})
 set(suite_faults_mutant suite_router_mutants suite_archive_mutants engine_mutants core_paxos_mutants)
 foreach(flavour "" "_mutant")
     set(target tercet-sim-suite${flavour})
-    add_executable(${target} tool/main.c tool/probes.c ${suite_sources} ${suite_objects})
+    add_executable(${target} ${suite_sources} ${suite_objects})
     target_compile_options(${target} PRIVATE ${TC_WARNINGS})
     target_compile_definitions(${target} PRIVATE _GNU_SOURCE)
     target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}

@@ -1,6 +1,6 @@
 /* Which daemons a run has, with which options, and what the seed chose. */
+#include "sim/suite/net/wire.h"
 #include "sim/suite/suite.h"
-#include "sim/suite/wire.h"
 
 #include "base/assert.h"
 

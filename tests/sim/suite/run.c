@@ -1,10 +1,10 @@
 /* One seed: safety under faults, then calm, then what must hold. */
-#include "sim/suite/admission.h"
-#include "sim/suite/bank.h"
-#include "sim/suite/client.h"
+#include "sim/suite/client/client.h"
 #include "sim/suite/lifetime/lifetime.h"
-#include "sim/suite/restore.h"
-#include "sim/suite/scenario.h"
+#include "sim/suite/scenario/admission.h"
+#include "sim/suite/scenario/bank.h"
+#include "sim/suite/scenario/restore.h"
+#include "sim/suite/scenario/scenario.h"
 
 #include "base/assert.h"
 #include "daemon/log.h"

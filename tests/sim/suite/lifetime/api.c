@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "core/json/json.h"
-#include "sim/suite/client.h"
+#include "sim/suite/client/client.h"
 #include "sim/suite/lifetime/world.h"
 
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* The course of one run: 400 days of actions and idle periods, then the final checks. */
-#include "sim/suite/client.h"
+#include "sim/suite/client/client.h"
 #include "sim/suite/lifetime/lifetime.h"
 #include "sim/suite/lifetime/world.h"
 

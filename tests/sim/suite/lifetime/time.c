@@ -3,7 +3,7 @@
  * A skip looks to the daemons as if all machines had been suspended together: both clocks jump,
  * leases and connections expire, and every timer is overdue. */
 #include "proto/scrubber.pb-c.h"
-#include "sim/suite/ask.h"
+#include "sim/suite/admin/query.h"
 #include "sim/suite/lifetime/world.h"
 
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* The `tercet` command as a simulated process. */
 #include "base/assert.h"
 #include "sim/suite/lifetime/world.h"
-#include "sim/suite/wire.h"
+#include "sim/suite/net/wire.h"
 
 #include <stdarg.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #include "cli/recovery/restore_place.h"
 #include "engine/store/store_import.h"
 #include "recovery/restore_state.h"
-#include "sim/suite/wire.h"
+#include "sim/suite/net/wire.h"
 
 #include <stdlib.h>
 #include <string.h>

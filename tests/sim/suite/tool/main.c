@@ -3,7 +3,7 @@
  * Exit 0: every seed held. A failing seed is run a second time, its trace to a file. */
 #include "base/mutant.h"
 #include "sim/quota/load.h"
-#include "sim/suite/scenario.h"
+#include "sim/suite/scenario/scenario.h"
 #include "sim/suite/tool/probes.h"
 
 #include <getopt.h>

@@ -1,0 +1,460 @@
+#include "sim/suite/scenario/bank.h"
+
+#include "base/assert.h"
+#include "engine/store/store_private.h"
+#include "sim/suite/admin/query.h"
+#include "sim/suite/client/table.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    ACCOUNTS = 8,
+    COUNTS = 2 * ACCOUNTS, /* of each account its transfers, then of each its single writes */
+    TELLERS = 8,
+    OVERDRAFT = 9, /* who owes more gives nothing */
+    KEPT = 64,     /* reads that a new one is held against */
+    RECENT = 32,   /* tokens that a second request may reuse */
+    AMOUNT_MAX = 9,
+    PATIENCE_MIN_MS = 150,
+    PATIENCE_MAX_MS = 2500,
+};
+
+struct statement {
+    uint64_t counts[COUNTS];
+};
+
+#define TOKEN_WINDOW_NS (540 * SUITE_S) /* a minute less than a token lasts, for retries */
+
+struct transfer {
+    uint32_t from, to;
+    int amount;
+    bool checks;   /* it also has a condition on a third account */
+    bool reversed; /* the first two actions are swapped */
+};
+
+struct token {
+    struct transfer first;
+    uint64_t sent_ns;
+    bool reused;    /* a second, different request was sent with it */
+    bool committed; /* one of its requests has succeeded */
+};
+
+static struct bank {
+    bool open;
+    uint64_t begun[COUNTS];           /* that may show */
+    struct statement answered, known; /* that must show; known: by answers or reads */
+    struct statement kept[KEPT];
+    uint64_t reads;
+    struct tc_buf tokens; /* of struct token, by number */
+} bank;
+
+struct teller {
+    struct suite *suite;
+    uint32_t from, to;
+    bool committed;  /* it counts once, whatever comes */
+    bool too_late;   /* the token's other request had succeeded before this one was sent */
+    uint64_t number; /* of its token */
+    struct tc_buf body;
+    struct statement known; /* when the read began */
+    uint32_t account;       /* read by itself */
+};
+
+static void next(struct suite *s, void *arg);
+
+static const char *table_of(uint32_t account) {
+    return account % 2 ? "bank" : "suite";
+}
+
+static void put_key(struct tc_buf *b, uint32_t account) {
+    suite_client_json(b,
+                      "\"TableName\":\"%s\",\"Key\":{\"pk\":{\"S\":\"account%u\"},\"sk\":{\"S\":"
+                      "\"a\"}}",
+                      table_of(account), account);
+}
+
+static void again(struct teller *t) {
+    struct suite *s = t->suite;
+    tc_buf_deinit(&t->body);
+    free(t);
+    s->clients->out--;
+    suite_after(s, 1 + suite_below(s, s->swarm.think_ns), next, NULL);
+}
+
+/* ---- statements */
+
+static uint64_t number_in(struct tc_slice item, const char *name, bool *ret_negative) {
+    char want[32];
+    snprintf(want, sizeof want, "\"%s\":{\"N\":\"", name);
+    const char *at = item.len ? memmem(item.data, item.len, want, strlen(want)) : NULL;
+    if (at == NULL)
+        return 0;
+    at += strlen(want);
+    *ret_negative = *at == '-';
+    return strtoull(at + (*at == '-'), NULL, 10);
+}
+
+static const char *const names[] = {"moves", "touches"};
+
+static void check_count(struct suite *s, uint32_t i, uint64_t count, uint64_t known) {
+    const char *name = names[i / ACCOUNTS];
+    uint32_t account = i % ACCOUNTS;
+    if (count < known)
+        suite_fail(s, "account %u shows %lu %s, %lu were known before", account,
+                   (unsigned long)count, name, (unsigned long)known);
+    if (count > bank.begun[i])
+        suite_fail(s, "account %u shows %lu %s, only %lu may be there", account,
+                   (unsigned long)count, name, (unsigned long)bank.begun[i]);
+    if (count > bank.known.counts[i])
+        bank.known.counts[i] = count;
+}
+
+/* One item, flat; empty: there is none. */
+static void check_account(struct suite *s, uint32_t account, struct tc_slice item,
+                          const struct statement *known, struct statement *ret_now) {
+    for (uint32_t i = account; i < COUNTS; i += ACCOUNTS) {
+        bool negative = false;
+        ret_now->counts[i] = number_in(item, names[i / ACCOUNTS], &negative);
+        check_count(s, i, ret_now->counts[i], known->counts[i]);
+    }
+    suite_trace(s, "bank: account %u had %lu moves, %lu touches", account,
+                (unsigned long)ret_now->counts[account],
+                (unsigned long)ret_now->counts[account + ACCOUNTS]);
+}
+
+/* Is one of the two nowhere behind the other? */
+static bool are_ordered(const struct statement *a, const struct statement *b) {
+    bool less = false, more = false;
+    for (uint32_t i = 0; i < COUNTS; i++) {
+        less = less || a->counts[i] < b->counts[i];
+        more = more || a->counts[i] > b->counts[i];
+    }
+    return !less || !more;
+}
+
+/* {"Responses":[{"Item":{...}},{}]}: items are flat. */
+static void check_statement(struct suite *s, struct tc_slice body, const struct statement *known) {
+    struct statement now = {0};
+    int64_t money = 0;
+    const uint8_t *end = body.data + body.len;
+    const uint8_t *at = memmem(body.data, body.len, "[", 1);
+    for (uint32_t i = 0; i < ACCOUNTS; i++) {
+        TC_ASSERT(at != NULL);
+        bool missing = at[1] == '{' && at[2] == '}', negative = false;
+        const uint8_t *stop = missing ? at + 3 : memmem(at, (size_t)(end - at), "}}}", 3);
+        TC_ASSERT(stop != NULL);
+        struct tc_slice item = tc_slice(at, missing ? 0 : (size_t)(stop - at));
+        uint64_t amount = number_in(item, "money", &negative);
+        money += negative ? -(int64_t)amount : (int64_t)amount;
+        check_account(s, i, item, known, &now);
+        at = missing ? stop : stop + 3;
+    }
+    if (money != 0)
+        suite_fail(s, "the accounts together have %ld", (long)money);
+    for (size_t i = 0; i < KEPT && i < bank.reads; i++)
+        if (!are_ordered(&now, &bank.kept[i]))
+            suite_fail(s, "two reads of all accounts contradict each other");
+    bank.kept[bank.reads++ % KEPT] = now;
+}
+
+static void stated(void *user, enum suite_class class, struct tc_slice body) {
+    struct teller *t = user;
+    if (class == CLASS_OK)
+        check_statement(t->suite, body, &t->known);
+    again(t);
+}
+
+static void put_statement(struct tc_buf *b) {
+    suite_client_json(b, "{\"TransactItems\":[");
+    for (uint32_t i = 0; i < ACCOUNTS; i++) {
+        suite_client_json(b, "%s{\"Get\":{", i ? "," : "");
+        put_key(b, i);
+        suite_client_json(b, "}}");
+    }
+    suite_client_json(b, "]}");
+}
+
+/* ---- one account, by a plain strong read */
+
+static void looked(void *user, enum suite_class class, struct tc_slice body) {
+    struct teller *t = user;
+    struct statement now;
+    if (class == CLASS_OK)
+        check_account(t->suite, t->account, body, &t->known, &now);
+    again(t);
+}
+
+/* ---- the accounts of one table, by a strong Scan: each as by a read of its own */
+
+static void scanned(void *user, enum suite_class class, struct tc_slice body) {
+    struct teller *t = user;
+    struct tc_slice items[ACCOUNTS] = {0};
+    struct statement now;
+    const uint8_t *end = body.data + body.len;
+    const uint8_t *at = class == CLASS_OK ? memmem(body.data, body.len, "\"Items\":[", 9) : NULL;
+    TC_ASSERT(at != NULL || class != CLASS_OK);
+    for (at = at ? at + 9 : end; at < end && *at == '{'; at += *at == ',') {
+        const uint8_t *stop = memmem(at, (size_t)(end - at), "}}", 2);
+        const uint8_t *name = memmem(at, (size_t)(end - at), "\"account", 8);
+        TC_ASSERT(stop != NULL && name != NULL && name < stop && name[8] - '0' < ACCOUNTS);
+        items[name[8] - '0'] = tc_slice(at, (size_t)(stop + 1 - at));
+        at = stop + 2;
+    }
+    for (uint32_t i = 1; i < ACCOUNTS && class == CLASS_OK; i += 2)
+        check_account(t->suite, i, items[i], &t->known, &now);
+    again(t);
+}
+
+/* ---- one account, written by itself */
+
+static void count_answered(uint32_t i) {
+    if (++bank.answered.counts[i] > bank.known.counts[i])
+        bank.known.counts[i] = bank.answered.counts[i];
+}
+
+static void touched(void *user, enum suite_class class, struct tc_slice body) {
+    struct teller *t = user;
+    (void)body;
+    if (class == CLASS_OK)
+        count_answered(t->account + ACCOUNTS);
+    else if (class != CLASS_UNKNOWN)
+        bank.begun[t->account + ACCOUNTS]--;
+    again(t);
+}
+
+static void touch(struct teller *t) {
+    suite_client_json(&t->body, "{");
+    put_key(&t->body, t->account);
+    suite_client_json(&t->body, ",\"UpdateExpression\":\"ADD touches :one\","
+                                "\"ExpressionAttributeValues\":{\":one\":{\"N\":\"1\"}}}");
+    bank.begun[t->account + ACCOUNTS]++;
+    suite_call(t->suite, "UpdateItem", tc_buf_slice(&t->body), touched, t);
+}
+
+/* ---- transfers */
+
+static void send_transfer(struct teller *t);
+
+static uint64_t token_count(void) {
+    return bank.tokens.len / sizeof(struct token);
+}
+
+static struct token *token_at(uint64_t number) {
+    return (struct token *)(void *)bank.tokens.data + number;
+}
+
+/* At most one request succeeds under a token, and a later one gets the mismatch error. */
+static void check_token(struct teller *t, enum suite_class class, struct tc_slice body) {
+    static const char error[] = "IdempotentParameterMismatch";
+    struct token *token = token_at(t->number);
+    bool mismatch = body.len > 0 && memmem(body.data, body.len, error, strlen(error)) != NULL;
+    bool unsigned_request = body.len > 0 && memmem(body.data, body.len, "Signature", 9) != NULL;
+    if (class == CLASS_OK && token->committed && !t->committed)
+        suite_fail(t->suite, "two different requests succeeded with token %lu",
+                   (unsigned long)t->number);
+    else if (class != CLASS_UNKNOWN && !unsigned_request &&
+             (mismatch ? !token->reused : t->too_late))
+        suite_fail(t->suite, "wrong response for token %lu, which was %s: %.*s",
+                   (unsigned long)t->number, token->reused ? "reused" : "not reused",
+                   TC_SLICE_ARGS(body));
+    token->committed = token->committed || class == CLASS_OK;
+}
+
+/* Whoever hears nothing asks again with the same token, of some router, until it is known what
+ * became of the transfer. Then it is so for good: what was refused never shows. */
+static void moved(void *user, enum suite_class class, struct tc_slice body) {
+    struct teller *t = user;
+    struct suite *s = t->suite;
+    suite_trace(s, "bank: transfer %lu, %u to %u: answered %d", (unsigned long)t->number, t->from,
+                t->to, (int)class);
+    check_token(t, class, body);
+    if (class == CLASS_OK && !t->committed) {
+        count_answered(t->from);
+        count_answered(t->to);
+        t->committed = true;
+        s->clients->ok++;
+    } else if (class != CLASS_OK && class != CLASS_UNKNOWN) {
+        if (t->committed)
+            suite_fail(s, "transfer %lu was answered, and then refused: %.*s",
+                       (unsigned long)t->number, (int)body.len, (const char *)body.data);
+        bank.begun[t->from]--;
+        bank.begun[t->to]--;
+    }
+    if (class == CLASS_UNKNOWN ? !t->committed || !s->clients->resting
+                               : class == CLASS_OK && suite_below(s, 8) == 0)
+        send_transfer(t);
+    else
+        again(t);
+}
+
+/* Some give a request up while its router still works on it. */
+static void send_transfer(struct teller *t) {
+    struct suite *s = t->suite;
+    uint64_t patience_ns = SUITE_PATIENCE_NS;
+    if (!s->calm && suite_below(s, 3) == 0)
+        patience_ns = tc_prng_between(&s->prng, PATIENCE_MIN_MS, PATIENCE_MAX_MS) * SUITE_MS;
+    suite_call_for(s, patience_ns, "TransactWriteItems", tc_buf_slice(&t->body), moved, t);
+}
+
+static void put_update(struct tc_buf *b, uint32_t account, int amount) {
+    suite_client_json(b, "{\"Update\":{");
+    put_key(b, account);
+    if (amount < 0)
+        suite_client_json(b,
+                          ",\"ConditionExpression\":\"attribute_not_exists(money) OR money > :o\"");
+    suite_client_json(b,
+                      ",\"UpdateExpression\":\"ADD money :a, moves :one\","
+                      "\"ExpressionAttributeValues\":{\":a\":{\"N\":\"%d\"},\":one\":{\"N\":\"1\"}",
+                      amount);
+    if (amount < 0)
+        suite_client_json(b, ",\":o\":{\"N\":\"-%d\"}", OVERDRAFT);
+    suite_client_json(b, "}}}");
+}
+
+static void put_transfer(struct tc_buf *b, uint64_t number, const struct transfer *x) {
+    suite_client_json(b, "{\"ClientRequestToken\":\"t%lu\",\"TransactItems\":[",
+                      (unsigned long)number);
+    put_update(b, x->reversed ? x->to : x->from, x->reversed ? x->amount : -x->amount);
+    suite_client_json(b, ",");
+    put_update(b, x->reversed ? x->from : x->to, x->reversed ? -x->amount : x->amount);
+    if (x->checks) {
+        suite_client_json(b, ",{\"ConditionCheck\":{");
+        put_key(b, (x->from + 3) % ACCOUNTS);
+        suite_client_json(b, ",\"ConditionExpression\":\"attribute_not_exists(nothing)\"}}");
+    }
+    suite_client_json(b, "]}");
+}
+
+/* Turn x into a second request under a recent token, whose first request may still be running. It
+ * has either the same actions in another order or unrelated ones. False: no token was chosen. */
+static bool reuse_token(struct teller *t, struct transfer *x) {
+    struct suite *s = t->suite;
+    uint64_t back = suite_below(s, 2) ? 0 : suite_below(s, RECENT);
+    if (back >= token_count())
+        return false;
+    t->number = token_count() - 1 - back;
+    struct token *token = token_at(t->number);
+    if (token->reused || s->now_ns > token->sent_ns + TOKEN_WINDOW_NS)
+        return false;
+    token->reused = true;
+    t->too_late = token->committed;
+    if (suite_below(s, 2)) {
+        *x = token->first;
+        x->reversed = true;
+    } else {
+        x->amount = token->first.amount % AMOUNT_MAX + 1;
+    }
+    return true;
+}
+
+static void move(struct teller *t) {
+    struct suite *s = t->suite;
+    struct transfer x = {.from = t->from, .amount = (int)suite_below(s, AMOUNT_MAX) + 1};
+    x.to = (x.from + 1 + (uint32_t)suite_below(s, ACCOUNTS - 1)) % ACCOUNTS;
+    x.checks = (x.from + 3) % ACCOUNTS != x.to && suite_below(s, 3) == 0;
+    if (suite_below(s, 6) != 0 || !reuse_token(t, &x)) {
+        const struct token token = {.first = x, .sent_ns = s->now_ns};
+        t->number = token_count();
+        tc_buf_append(&bank.tokens, &token, sizeof token);
+    }
+    t->from = x.from;
+    t->to = x.to;
+    put_transfer(&t->body, t->number, &x);
+    bank.begun[t->from]++;
+    bank.begun[t->to]++;
+    send_transfer(t);
+}
+
+static void next(struct suite *s, void *arg) {
+    (void)arg;
+    if (s->clients->resting)
+        return;
+    struct teller *t = calloc(1, sizeof *t);
+    TC_ASSERT(t != NULL);
+    t->suite = s;
+    t->known = bank.known;
+    t->from = t->account = (uint32_t)suite_below(s, ACCOUNTS);
+    s->clients->out++;
+    /* Half of the seeds mostly read, half mostly write. */
+    uint64_t roll = s->seed / 2 % 2 && suite_below(s, 2) ? 5 : suite_below(s, 10);
+    if (roll < 5) {
+        move(t);
+    } else if (roll < 7) {
+        put_statement(&t->body);
+        suite_call(s, "TransactGetItems", tc_buf_slice(&t->body), stated, t);
+    } else if (roll == 7) {
+        touch(t);
+    } else if (roll == 8) {
+        suite_call(s, "Scan", TC_SLICE_LIT("{\"TableName\":\"bank\",\"ConsistentRead\":true}"),
+                   scanned, t);
+    } else {
+        suite_client_json(&t->body, "{\"ConsistentRead\":true,");
+        put_key(&t->body, t->account);
+        suite_client_json(&t->body, "}");
+        suite_call(s, "GetItem", tc_buf_slice(&t->body), looked, t);
+    }
+}
+
+/* ---- the second table */
+
+bool __real_store__overload_admits(struct replica *r);
+bool __wrap_store__overload_admits(struct replica *r);
+
+/* In a third of the seeds its nodes throttle it now and then, as crowded ones do: also the repeat
+ * of a request that has taken hold. */
+bool __wrap_store__overload_admits(struct replica *r) {
+    struct suite *s = suite_now;
+    if (bank.open && !s->calm && s->seed % 3 == 0 && strcmp(r->desc->table_name, "bank") == 0 &&
+        suite_below(s, 4) == 0)
+        return false;
+    return __real_store__overload_admits(r);
+}
+
+static void opened(struct suite *s) {
+    bank.open = true;
+    for (int i = 0; i < TELLERS; i++)
+        suite_after(s, suite_below(s, s->swarm.think_ns), next, NULL);
+}
+
+void suite_bank_begin(struct suite *s) {
+    tc_buf_deinit(&bank.tokens);
+    bank = (struct bank){0};
+    suite_table_create(s, "bank", opened);
+}
+
+bool suite_bank_is_open(void) {
+    return bank.open;
+}
+
+/* ---- the end */
+
+static enum suite_class last_class;
+static struct tc_buf last_body;
+
+static void last_stated(void *user, enum suite_class class, struct tc_slice body) {
+    (void)user;
+    last_class = class;
+    tc_buf_append_slice(&last_body, body);
+}
+
+static bool last_answered(struct suite *s) {
+    (void)s;
+    return last_body.len > 0;
+}
+
+void suite_bank_judge(struct suite *s) {
+    struct tc_buf body = {0};
+    const struct statement known = bank.known;
+    tc_buf_clear(&last_body);
+    put_statement(&body);
+    suite_call(s, "TransactGetItems", tc_buf_slice(&body), last_stated, NULL);
+    if (!suite_within(s, 20 * SUITE_S, last_answered) || last_class != CLASS_OK)
+        suite_fail(s, "all accounts cannot be read although all is well again: %.*s",
+                   (int)last_body.len, (const char *)last_body.data);
+    else
+        check_statement(s, tc_buf_slice(&last_body), &known);
+    if (bank.reads == 0)
+        suite_fail(s, "the accounts were never read");
+    tc_buf_deinit(&body);
+}

@@ -1,0 +1,446 @@
+#include "sim/suite/scenario/ledger.h"
+
+#include "base/assert.h"
+#include "sim/suite/client/client.h"
+#include "sim/suite/client/table.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    WRITERS = 6,
+    PARTS_MAX = 4,
+    ATTEMPTS_MAX = 64, /* then nobody waits for an end any more */
+};
+
+#define AGAIN_NS       (100 * SUITE_MS)
+#define OUTAGE_NS      (3 * SUITE_S)  /* without any write */
+#define LATE_CREATE_NS (60 * SUITE_S) /* so long may an attempt to make an item still arrive */
+
+enum part_kind {
+    PART_PUT,
+    PART_UPDATE,
+    PART_DELETE,
+};
+
+struct item {
+    struct ledger_change *changes; /* the last one is how it stands */
+    size_t count, cap;
+    bool busy;
+    uint64_t stays_until_ns; /* it is not deleted before */
+};
+
+static struct ledger {
+    struct item items[LEDGER_ITEMS];
+    uint64_t stamps, groups, changes;
+    void (*opened)(struct suite *s);
+} ledger;
+
+struct part {
+    uint32_t item;
+    enum part_kind kind;
+    int64_t money;
+};
+
+struct attempt {
+    uint64_t stamp; /* of all parts */
+    uint64_t call_ns;
+};
+
+/* One write until it is known what became of it. */
+struct write {
+    struct suite *suite;
+    struct part parts[PARTS_MAX];
+    uint32_t part_count;
+    struct attempt attempts[ATTEMPTS_MAX]; /* that may have taken effect */
+    uint32_t attempt_count;
+};
+
+const char *suite_ledger_table(uint32_t table) {
+    return table ? "ledger" : "suite";
+}
+
+uint64_t suite_ledger_changes(void) {
+    return ledger.changes;
+}
+
+static struct ledger_change *last_of(uint32_t item) {
+    struct item *i = &ledger.items[item];
+    return &i->changes[i->count - 1];
+}
+
+static void add_change(uint32_t item, const struct ledger_change *c) {
+    struct item *i = &ledger.items[item];
+    if (i->count == i->cap) {
+        i->cap = i->cap ? 2 * i->cap : 64;
+        i->changes = realloc(i->changes, i->cap * sizeof *i->changes);
+        TC_ASSERT(i->changes != NULL);
+    }
+    i->changes[i->count++] = *c;
+}
+
+/* ---- requests */
+
+static void put_key(struct tc_buf *b, uint32_t item) {
+    suite_client_json(b, "\"pk\":{\"S\":\"r%u\"},\"sk\":{\"S\":\"a\"}", item);
+}
+
+static void put_part(struct tc_buf *b, const struct part *p, uint64_t stamp) {
+    const struct ledger_change *old = last_of(p->item);
+    suite_client_json(b, "{\"TableName\":\"%s\",", suite_ledger_table(p->item % 2));
+    suite_client_json(b, p->kind == PART_PUT ? "\"Item\":{" : "\"Key\":{");
+    put_key(b, p->item);
+    if (p->kind == PART_PUT)
+        suite_client_json(b, ",\"stamp\":{\"N\":\"%lu\"},\"money\":{\"N\":\"%ld\"}",
+                          (unsigned long)stamp, (long)p->money);
+    if (p->kind == PART_UPDATE)
+        suite_client_json(b, "},\"UpdateExpression\":\"SET stamp = :s, money = :m\"");
+    else
+        suite_client_json(b, "}");
+    suite_client_json(b, ",\"ConditionExpression\":\"%s\"",
+                      old->stamp ? "stamp = :o" : "attribute_not_exists(pk)");
+    if (old->stamp || p->kind == PART_UPDATE)
+        suite_client_json(b, ",\"ExpressionAttributeValues\":{");
+    if (old->stamp)
+        suite_client_json(b, "\":o\":{\"N\":\"%lu\"}%s", (unsigned long)old->stamp,
+                          p->kind == PART_UPDATE ? "," : "}");
+    if (p->kind == PART_UPDATE)
+        suite_client_json(b, "\":s\":{\"N\":\"%lu\"},\":m\":{\"N\":\"%ld\"}}", (unsigned long)stamp,
+                          (long)p->money);
+    suite_client_json(b, "}");
+}
+
+static const char *build(const struct write *w, struct tc_buf *b, uint64_t stamp) {
+    static const char *const operations[] = {"PutItem", "UpdateItem", "DeleteItem"};
+    static const char *const names[] = {"Put", "Update", "Delete"};
+    if (w->part_count == 1) {
+        put_part(b, &w->parts[0], stamp);
+        return operations[w->parts[0].kind];
+    }
+    suite_client_json(b, "{\"TransactItems\":[");
+    for (uint32_t i = 0; i < w->part_count; i++) {
+        suite_client_json(b, "%s{\"%s\":", i ? "," : "", names[w->parts[i].kind]);
+        put_part(b, &w->parts[i], stamp);
+        suite_client_json(b, "}");
+    }
+    suite_client_json(b, "]}");
+    return "TransactWriteItems";
+}
+
+/* ---- what became of it */
+
+static void next(struct suite *s, void *arg);
+static void try_it(struct suite *s, void *arg);
+
+static void end(struct write *w) {
+    struct suite *s = w->suite;
+    for (uint32_t i = 0; i < w->part_count; i++)
+        ledger.items[w->parts[i].item].busy = false;
+    free(w);
+    s->clients->out--;
+    suite_after(s, 1 + suite_below(s, s->swarm.think_ns), next, NULL);
+}
+
+static void took_effect(struct write *w, const struct attempt *a) {
+    struct suite *s = w->suite;
+    ledger.groups++;
+    for (uint32_t i = 0; i < w->part_count; i++) {
+        const struct part *p = &w->parts[i];
+        bool deleted = p->kind == PART_DELETE;
+        const struct ledger_change c = {.stamp = deleted ? 0 : a->stamp,
+                                        .money = deleted ? 0 : p->money,
+                                        .from_ns = a->call_ns,
+                                        .to_ns = s->now_ns,
+                                        .group = ledger.groups};
+        if (last_of(p->item)->stamp == 0 && w->attempt_count > 1)
+            ledger.items[p->item].stays_until_ns = s->now_ns + LATE_CREATE_NS;
+        add_change(p->item, &c);
+        ledger.changes++;
+    }
+    s->clients->ok++;
+    end(w);
+}
+
+static uint64_t number_in(struct tc_slice item, const char *name, bool *ret_negative) {
+    char want[32];
+    int len = snprintf(want, sizeof want, "\"%s\":{\"N\":\"", name);
+    const char *at = item.len ? memmem(item.data, item.len, want, (size_t)len) : NULL;
+    *ret_negative = at && at[len] == '-';
+    return at ? strtoull(at + len + *ret_negative, NULL, 10) : 0;
+}
+
+/* One that shows which attempt it was; where all are deleted it does not matter. */
+static const struct part *telling_part(const struct write *w) {
+    uint32_t i = 0;
+    while (i + 1 < w->part_count && w->parts[i].kind == PART_DELETE)
+        i++;
+    return &w->parts[i];
+}
+
+static void look(struct suite *s, void *arg);
+
+/* One of several attempts did: the item says which. */
+static void looked(void *user, enum suite_class class, struct tc_slice body) {
+    struct write *w = user;
+    bool negative;
+    if (class != CLASS_OK) {
+        suite_after(w->suite, AGAIN_NS, look, w);
+        return;
+    }
+    const struct part *p = telling_part(w);
+    uint64_t stamp = number_in(body, "stamp", &negative);
+    for (uint32_t i = 0; i < w->attempt_count; i++)
+        if (p->kind == PART_DELETE ? stamp == 0 : w->attempts[i].stamp == stamp) {
+            took_effect(w, &w->attempts[i]);
+            return;
+        }
+    suite_fail(w->suite, "item %u has stamp %lu, which nobody may have written", p->item,
+               (unsigned long)stamp);
+}
+
+static void look(struct suite *s, void *arg) {
+    uint32_t item = telling_part(arg)->item;
+    struct tc_buf b = {0};
+    suite_client_json(&b, "{\"TableName\":\"%s\",\"ConsistentRead\":true,\"Key\":{",
+                      suite_ledger_table(item % 2));
+    put_key(&b, item);
+    suite_client_json(&b, "}}");
+    suite_call(s, "GetItem", tc_buf_slice(&b), looked, arg);
+    tc_buf_deinit(&b);
+}
+
+static void answered(void *user, enum suite_class class, struct tc_slice body) {
+    struct write *w = user;
+    struct suite *s = w->suite;
+    struct attempt *last = &w->attempts[w->attempt_count - 1];
+    (void)body;
+    s->clients->unknown += class == CLASS_UNKNOWN;
+    if (class == CLASS_OK) {
+        took_effect(w, last);
+        return;
+    }
+    if (class != CLASS_UNKNOWN)
+        w->attempt_count--; /* this one did not */
+    if (class == CLASS_CONDITION && w->attempt_count == 0)
+        suite_fail(s, "item %u or another one is not what was written last", w->parts[0].item);
+    else if (class == CLASS_CONDITION)
+        look(s, w);
+    else if (w->attempt_count == 0)
+        end(w);
+    else if (w->attempt_count == ATTEMPTS_MAX)
+        suite_fail(s, "%d attempts to write item %u, none with an answer", ATTEMPTS_MAX,
+                   w->parts[0].item);
+    else /* later each time: an outage may be long */
+        suite_after(s, 1 + w->attempt_count * suite_below(s, AGAIN_NS), try_it, w);
+}
+
+static void try_it(struct suite *s, void *arg) {
+    struct write *w = arg;
+    struct tc_buf b = {0};
+    uint64_t stamp = ++ledger.stamps;
+    const char *operation = build(w, &b, stamp);
+    w->attempts[w->attempt_count++] = (struct attempt){.stamp = stamp, .call_ns = s->now_ns};
+    suite_call(s, operation, tc_buf_slice(&b), answered, w);
+    tc_buf_deinit(&b);
+}
+
+/* ---- drawing one */
+
+static bool take_item(struct write *w) {
+    uint32_t item = (uint32_t)suite_below(w->suite, LEDGER_ITEMS);
+    struct item *i = &ledger.items[item];
+    if (i->busy)
+        return false;
+    i->busy = true;
+    struct part p = {.item = item, .money = last_of(item)->money};
+    if (last_of(item)->stamp && suite_below(w->suite, 2))
+        p.kind = PART_UPDATE;
+    w->parts[w->part_count++] = p;
+    return true;
+}
+
+/* Only what exists and has no money. */
+static void draw_delete(const struct write *w, struct part *p) {
+    const struct suite *s = w->suite;
+    if (last_of(p->item)->stamp && p->money == 0 &&
+        s->now_ns >= ledger.items[p->item].stays_until_ns && suite_below(w->suite, 3) == 0)
+        p->kind = PART_DELETE;
+}
+
+/* From each to the next one; some give all that they have. */
+static void move_money(struct write *w) {
+    struct suite *s = w->suite;
+    for (uint32_t i = 0; i + 1 < w->part_count; i++) {
+        int64_t amount = suite_below(s, 2) ? w->parts[i].money : (int64_t)suite_below(s, 9) + 1;
+        w->parts[i].money -= amount;
+        w->parts[i + 1].money += amount;
+    }
+}
+
+static void next(struct suite *s, void *arg) {
+    (void)arg;
+    if (s->clients->resting)
+        return;
+    struct write *w = calloc(1, sizeof *w);
+    TC_ASSERT(w != NULL);
+    w->suite = s;
+    s->clients->out++;
+    uint64_t wanted = suite_below(s, 3) ? 1 : 2 + suite_below(s, PARTS_MAX - 1);
+    for (uint64_t i = 0; i < wanted; i++)
+        (void)take_item(w);
+    if (w->part_count == 0) {
+        end(w);
+        return;
+    }
+    move_money(w);
+    for (uint32_t i = 0; i < w->part_count; i++)
+        draw_delete(w, &w->parts[i]);
+    try_it(s, w);
+}
+
+/* ---- the beginning */
+
+static void open_second(struct suite *s) {
+    ledger.opened(s);
+}
+
+void suite_ledger_begin(struct suite *s, void (*opened)(struct suite *s)) {
+    static const struct ledger_change nothing;
+    ledger = (struct ledger){.opened = opened};
+    for (uint32_t i = 0; i < LEDGER_ITEMS; i++)
+        add_change(i, &nothing);
+    suite_table_create(s, suite_ledger_table(1), open_second);
+}
+
+void suite_ledger_write(struct suite *s) {
+    for (int i = 0; i < WRITERS; i++)
+        suite_after(s, suite_below(s, s->swarm.think_ns), next, NULL);
+}
+
+/* ---- what was there at a moment */
+
+void suite_ledger_read(struct ledger_state *state, uint32_t table, struct tc_slice text) {
+    while (text.len > 0) {
+        const uint8_t *stop = memmem(text.data, text.len, "}}", 2);
+        if (stop == NULL)
+            return;
+        struct tc_slice one = tc_slice(text.data, (size_t)(stop - text.data));
+        const char *at = memmem(one.data, one.len, "\"pk\":{\"S\":\"r", 12);
+        uint64_t item = at ? strtoull(at + 12, NULL, 10) : 0;
+        bool negative = false;
+        if (at && (item >= LEDGER_ITEMS || item % 2 != table || state->rows[item].stamp))
+            state->others++;
+        else if (at) {
+            state->rows[item].stamp = number_in(one, "stamp", &negative);
+            int64_t money = (int64_t)number_in(one, "money", &negative);
+            state->rows[item].money = negative ? -money : money;
+        }
+        text = tc_slice(stop + 2, text.len - one.len - 2);
+    }
+}
+
+/* When all storage nodes have been down, the first writes may bear the time before that
+ * (docs/reference/known-issues.md). So a moment of an outage may show what was under way when it
+ * ended. */
+static uint64_t latest_at(uint64_t at_ns, uint64_t apart_ns) {
+    uint64_t from_ns = 0, to_ns = UINT64_MAX;
+    for (uint32_t i = 0; i < LEDGER_ITEMS; i++)
+        for (size_t k = 1; k < ledger.items[i].count; k++) {
+            uint64_t done_ns = ledger.items[i].changes[k].to_ns;
+            if (done_ns <= at_ns && done_ns > from_ns)
+                from_ns = done_ns;
+            if (done_ns > at_ns && done_ns < to_ns)
+                to_ns = done_ns;
+        }
+    bool is_outage = to_ns != UINT64_MAX && to_ns - from_ns > OUTAGE_NS;
+    return is_outage && to_ns > at_ns + apart_ns ? to_ns : at_ns + apart_ns;
+}
+
+/* The changes that may have been the last ones then: from the first to the last one of them. */
+static void range_at(const struct item *i, uint64_t at_ns, uint64_t apart_ns, uint64_t latest_ns,
+                     size_t *ret_first, size_t *ret_last) {
+    *ret_first = *ret_last = 0;
+    for (size_t k = 1; k < i->count; k++) {
+        if (i->changes[k].to_ns + apart_ns <= at_ns)
+            *ret_first = k;
+        if (i->changes[k].from_ns <= latest_ns)
+            *ret_last = k;
+    }
+}
+
+/* What of its changes an item shows. */
+struct shown {
+    size_t last;   /* this one and those before it */
+    bool is_clear; /* deletions look alike: it may be by another one that it is gone */
+};
+
+/* False: it shows none that it may. */
+static bool find_change(const struct item *i, const struct ledger_row *row, size_t first,
+                        size_t last, struct shown *ret) {
+    uint32_t found = 0;
+    for (size_t k = first; k <= last; k++)
+        if (i->changes[k].stamp == row->stamp && i->changes[k].money == row->money) {
+            ret->last = k;
+            found++;
+        }
+    ret->is_clear = found == 1;
+    return found > 0;
+}
+
+/* The item's change of that number; 0: it has none. Numbers rise. */
+static size_t change_of(const struct item *i, uint64_t group) {
+    size_t from = 0, to = i->count;
+    while (to - from > 1) {
+        size_t middle = from + (to - from) / 2;
+        if (i->changes[middle].group <= group)
+            from = middle;
+        else
+            to = middle;
+    }
+    return i->changes[from].group == group ? from : 0;
+}
+
+/* Of the newest change that an item shows, and of the next one that it does not, the other parts do
+ * likewise. */
+static bool is_whole(const struct shown *all, uint32_t item, char *text, size_t max) {
+    const struct item *i = &ledger.items[item];
+    size_t last = all[item].last;
+    for (size_t k = last ? last : 1; k < i->count && k <= last + 1; k++)
+        for (uint32_t other = 0; other < LEDGER_ITEMS; other++) {
+            size_t same = change_of(&ledger.items[other], i->changes[k].group);
+            if (same == 0 || !all[other].is_clear || (same <= all[other].last) == (k <= last))
+                continue;
+            snprintf(text, max, "a transaction is there by halves: items %u and %u", item, other);
+            return false;
+        }
+    return true;
+}
+
+bool suite_ledger_held(const struct ledger_state *state, uint64_t at_ns, uint64_t apart_ns,
+                       char *text, size_t max) {
+    struct shown shown[LEDGER_ITEMS];
+    uint64_t latest_ns = latest_at(at_ns, apart_ns);
+    int64_t money = 0;
+    for (uint32_t i = 0; i < LEDGER_ITEMS; i++) {
+        const struct item *item = &ledger.items[i];
+        size_t first, last;
+        money += state->rows[i].money;
+        range_at(item, at_ns, apart_ns, latest_ns, &first, &last);
+        if (find_change(item, &state->rows[i], first, last, &shown[i]))
+            continue;
+        snprintf(text, max,
+                 "item %u has stamp %lu and money %ld, and not %lu and %ld (or %zu later)", i,
+                 (unsigned long)state->rows[i].stamp, (long)state->rows[i].money,
+                 (unsigned long)item->changes[first].stamp, (long)item->changes[first].money,
+                 last - first);
+        return false;
+    }
+    for (uint32_t i = 0; i < LEDGER_ITEMS; i++)
+        if (shown[i].is_clear && !is_whole(shown, i, text, max))
+            return false;
+    if (money != 0 || state->others)
+        snprintf(text, max, "all money together is %ld, and %u rows are of nobody", (long)money,
+                 state->others);
+    return money == 0 && state->others == 0;
+}

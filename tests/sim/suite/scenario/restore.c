@@ -1,0 +1,345 @@
+/* What tables held at moments of the run, read from the archive while the faults go on. */
+#include "base/assert.h"
+#include "core/json/json_item.h"
+#include "engine/archive/tails.h"
+#include "env/posix/posix.h"
+#include "objstore/url.h"
+#include "restore/history/history.h"
+#include "rpc/unary.h"
+#include "sim/suite/admin/query.h"
+#include "sim/suite/admin/task.h"
+#include "sim/suite/client/client.h"
+#include "sim/suite/client/table.h"
+#include "sim/suite/scenario/restore_private.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    MOMENTS = 50,
+    MOMENTS_MAX = 100,
+    LATE_MS = 0, /* a moment is so old at least */
+    ARCHIVE_WAIT_MS = 5000,
+    SINCE_MS = 2000, /* a router's clock may say so much later when recovery was switched on */
+    FAILED_MAX = 20, /* while all is well */
+};
+
+#define EVERY_NS   (3 * SUITE_S) /* or longer in a long run, which has MOMENTS / 2 */
+#define GIVE_UP_NS (120 * SUITE_S)
+#define APART_NS   (100 * SUITE_MS) /* clocks that are kept right */
+
+struct moment {
+    uint64_t at_ms;
+    const char *how;
+    struct ledger_state state;
+};
+
+static struct restore {
+    bool open;
+    uint32_t step;     /* of switching recovery off and on */
+    uint64_t since_ms; /* it is on for both tables; 0: it is not */
+    struct moment read[MOMENTS_MAX];
+    uint32_t count;
+    struct tc_prng dice;
+} restore;
+
+static uint64_t now_ms(const struct suite *s) {
+    return suite_true_ns(s) / SUITE_MS;
+}
+
+uint64_t suite_restore_draw(struct suite *s, uint64_t age_ms) {
+    if (restore.since_ms == 0 || now_ms(s) < restore.since_ms + age_ms)
+        return 0;
+    uint64_t at_ms = now_ms(s) - age_ms;
+    if (tc_prng_chance(&restore.dice, 3, 4))
+        at_ms = tc_prng_between(&restore.dice, restore.since_ms, at_ms);
+    if (tc_prng_chance(&restore.dice, 1, 2) && at_ms / 1000 * 1000 >= restore.since_ms)
+        at_ms = at_ms / 1000 * 1000;
+    return at_ms;
+}
+
+void suite_restore_note(struct suite *s, uint64_t at_ms, const char *how,
+                        const struct ledger_state *is) {
+    if (restore.count == MOMENTS_MAX)
+        return;
+    suite_trace(s, "restore: read %s: %lu", how, (unsigned long)at_ms);
+    restore.read[restore.count++] = (struct moment){at_ms, how, *is};
+}
+
+/* ---- from the archive */
+
+/* What past sees of the outside, on a fiber of some process. */
+struct reading {
+    struct suite *suite;
+    struct rpc *rpc;
+    struct posix_fs fs;
+    struct posix_clock clock;
+    struct objstore *store;
+    struct ledger_state state;
+    uint32_t table;
+    struct tc_buf text;
+    struct tc_buf why;
+};
+
+static tc_err ask(void *user, const char *addr, const char *method, struct tc_slice request,
+                  uint32_t deadline_ms, struct tc_buf *ret_reply) {
+    struct reading *r = user;
+    return rpc_unary_wait(r->rpc, addr, method, request, deadline_ms, ret_reply);
+}
+
+static bool pause_ms(void *user, uint32_t ms) {
+    struct reading *r = user;
+    suite_sleep(ms * SUITE_MS);
+    return !r->suite->failed;
+}
+
+static uint64_t wall_ms(void *user) {
+    (void)user;
+    return posix_wall_ms();
+}
+
+static tc_err visit(void *user, struct tc_slice key, struct tc_slice item) {
+    struct reading *r = user;
+    (void)key;
+    tc_buf_clear(&r->text);
+    json_item_write(&r->text, item);
+    suite_ledger_read(&r->state, r->table, tc_buf_slice(&r->text));
+    return TC_OK;
+}
+
+/* The table's number, by its name. */
+static tc_err find_table(struct catalog *c, const char *name, uint64_t *ret_id) {
+    struct tc_arena arena = {0};
+    struct catalog_records found = {0};
+    tc_err err = catalog_read(c, SYSTEM_KIND_TABLE, &arena, &found);
+    *ret_id = 0;
+    for (size_t i = 0; err == TC_OK && i < found.count; i++) {
+        Tercet__Pb__TableDescriptor *d =
+            tercet__pb__table_descriptor__unpack(NULL, found.at[i].data.len, found.at[i].data.data);
+        if (d && strcmp(d->name, name) == 0)
+            *ret_id = d->table_id;
+        if (d)
+            tercet__pb__table_descriptor__free_unpacked(d, NULL);
+    }
+    tc_arena_deinit(&arena);
+    return err;
+}
+
+static tc_err read_tables(struct reading *r, struct catalog *c, struct restore_history *past) {
+    for (r->table = 0; r->table < LEDGER_TABLES; r->table++) {
+        uint64_t id;
+        TC_TRY(find_table(c, suite_ledger_table(r->table), &id));
+        TC_TRY(restore_history_items(past, id, visit, r, &r->why));
+    }
+    return TC_OK;
+}
+
+static tc_err open_archive(struct reading *r) {
+    posix_fs_init(&r->fs);
+    posix_clock_init(&r->clock);
+    const struct objstore_url_env env = {.fs = &r->fs.fs, .clock = &r->clock.clock};
+    tc_err err = tc_fs_mkdir(&r->fs.fs, "past");
+    if (err != TC_OK && err != TC_EEXISTS)
+        return err;
+    return objstore_url_open("dir:archive", &env, &r->store);
+}
+
+static void read_moment(struct suite_errand *e, struct catalog *c) {
+    struct reading r = {.suite = e->suite, .rpc = c->rpc};
+    struct restore_history *past = NULL;
+    struct scrub_nodes nodes;
+    const char *addrs[SUITE_PROCS_MAX];
+    for (uint32_t i = 0; i < e->storage_count; i++)
+        addrs[i] = e->addrs[i];
+    if (open_archive(&r) != TC_OK) { /* the host's disk is new, or fails */
+        e->err = TC_EUNAVAILABLE;
+        return;
+    }
+    const struct scrub_env env = {.ask = ask,
+                                  .pause = pause_ms,
+                                  .wall_ms = wall_ms,
+                                  .user = &r,
+                                  .fs = &r.fs.fs,
+                                  .dir = "past",
+                                  .store = r.store,
+                                  .tails = archive_tails_new(r.store),
+                                  .archive_wait_ms = ARCHIVE_WAIT_MS};
+    scrub_nodes_query(&env, addrs, e->storage_count, &nodes);
+    e->err = restore_history_open(&env, &nodes, e->at_ms, &past, &r.why);
+    if (e->err == TC_OK)
+        e->err = read_tables(&r, c, past);
+    if (e->err == TC_OK)
+        suite_restore_note(e->suite, e->at_ms, "from the archive", &r.state);
+    else
+        suite_trace(e->suite, "restore: %lu cannot be read: %s: %.*s", (unsigned long)e->at_ms,
+                    tc_err_name(e->err), TC_SLICE_ARGS(tc_buf_slice(&r.why)));
+    snprintf(e->text, sizeof e->text, "%s: %.*s", tc_err_name(e->err),
+             TC_SLICE_ARGS(tc_buf_slice(&r.why)));
+    restore_history_close(past);
+    scrub_nodes_deinit(&nodes);
+    archive_tails_free(env.tails);
+    objstore_free(r.store);
+    tc_buf_deinit(&r.text);
+    tc_buf_deinit(&r.why);
+}
+
+/* Whoever reads goes on for a while when its host has ended by itself, beside the next one. */
+static struct suite_errand *begin_reading(struct suite *s, struct suite_proc *host,
+                                          uint64_t at_ms) {
+    struct suite_errand *e = suite_errand_new(s, host, read_moment);
+    e->at_ms = at_ms;
+    return e;
+}
+
+/* What never comes, however often it is tried, unless recovery was switched off meanwhile; and
+ * damage, for nobody damages this archive. */
+static void check_error(struct suite *s, const struct suite_errand *e) {
+    if (restore.since_ms == 0 || e->at_ms < restore.since_ms)
+        return;
+    if (e->err == TC_ENOTFOUND || e->err == TC_EUNSUPPORTED || e->err == TC_EINVAL ||
+        e->err == TC_ELIMIT || e->err == TC_ECORRUPT)
+        suite_fail(s, "what was there at %lu cannot be had: %s", (unsigned long)e->at_ms, e->text);
+}
+
+static struct suite_proc *any_alive(struct suite *s) {
+    for (uint32_t i = 0; i < 20; i++) {
+        struct suite_proc *p = &s->procs[tc_prng_below(&restore.dice, s->proc_count)];
+        if (p->alive)
+            return p;
+    }
+    return NULL;
+}
+
+/* One at a time, while the faults go on; its host may die. */
+static void next_moment(struct suite *s, void *arg) {
+    static uint64_t began_ns;
+    static const struct suite_proc *host;
+    static uint64_t life;
+    struct suite_errand *before = arg;
+    bool lives = before && !before->done && host && host->alive && host->life == life;
+    if (before && before->done) {
+        check_error(s, before);
+        suite_errand_free(before);
+        before = NULL;
+    }
+    if (s->calm && !lives)
+        return;
+    if (!lives) {
+        struct suite_proc *p = any_alive(s);
+        uint64_t at_ms = suite_restore_draw(s, LATE_MS);
+        before = NULL;
+        if (p && at_ms) {
+            began_ns = s->now_ns;
+            host = p;
+            life = p->life;
+            before = begin_reading(s, p, at_ms);
+        }
+    } else if (s->now_ns > began_ns + GIVE_UP_NS) {
+        suite_trace(s, "restore: %lu takes long", (unsigned long)before->at_ms);
+        began_ns = s->now_ns;
+    }
+    uint64_t share_ns = 2 * s->swarm.safety_ns / MOMENTS;
+    suite_after(s, share_ns > EVERY_NS ? share_ns : EVERY_NS, next_moment, before);
+}
+
+/* ---- recovery */
+
+/* Off for both tables, then on for both. */
+enum {
+    STEP_ON = LEDGER_TABLES,
+    STEPS = 2 * LEDGER_TABLES,
+};
+
+static void set_recovery(struct suite *s, void *arg);
+
+static void begin(struct suite *s) {
+    restore.open = true;
+    suite_ledger_write(s);
+    suite_after(s, EVERY_NS, next_moment, NULL);
+    suite_restore_api_begin(s);
+}
+
+static void recovery_set(void *user, enum suite_class class, struct tc_slice body) {
+    struct suite *s = user;
+    (void)body;
+    restore.step += class == CLASS_OK;
+    if (restore.step < STEPS) {
+        suite_after(s, class == CLASS_OK ? 1 : 200 * SUITE_MS, set_recovery, NULL);
+        return;
+    }
+    restore.since_ms = now_ms(s) + SINCE_MS;
+    if (!restore.open)
+        begin(s);
+}
+
+static void set_recovery(struct suite *s, void *arg) {
+    struct tc_buf b = {0};
+    (void)arg;
+    suite_client_json(&b,
+                      "{\"TableName\":\"%s\",\"PointInTimeRecoverySpecification\":{"
+                      "\"PointInTimeRecoveryEnabled\":%s}}",
+                      suite_ledger_table(restore.step % LEDGER_TABLES),
+                      restore.step >= STEP_ON ? "true" : "false");
+    suite_call(s, "UpdateContinuousBackups", tc_buf_slice(&b), recovery_set, s);
+    tc_buf_deinit(&b);
+}
+
+void suite_restore_forget(struct suite *s) {
+    suite_trace(s, "restore: recovery is switched off and on");
+    restore.since_ms = 0;
+    restore.step = 0;
+    set_recovery(s, NULL);
+}
+
+/* ---- the beginning */
+
+static void opened(struct suite *s) {
+    restore.step = STEP_ON;
+    set_recovery(s, NULL);
+}
+
+void suite_restore_begin(struct suite *s) {
+    restore = (struct restore){.dice = tc_prng(s->seed * 11 + 5)};
+    suite_ledger_begin(s, opened);
+}
+
+bool suite_restore_is_open(void) {
+    return restore.open;
+}
+
+/* ---- the end */
+
+static struct suite_errand *last;
+
+static bool is_done(struct suite *s) {
+    (void)s;
+    return last->done;
+}
+
+static void judge_one(struct suite *s, const struct moment *m) {
+    char text[300];
+    uint64_t at_ns = (m->at_ms + 1) * SUITE_MS - (suite_true_ns(s) - s->now_ns);
+    if (!suite_ledger_held(&m->state, at_ns, APART_NS, text, sizeof text))
+        suite_fail(s, "restored %s to %lu (%lu.%03lu s): %s", m->how, (unsigned long)m->at_ms,
+                   (unsigned long)(at_ns / SUITE_S), (unsigned long)(at_ns / SUITE_MS % 1000),
+                   text);
+}
+
+void suite_restore_judge(struct suite *s) {
+    uint32_t failed = 0;
+    suite_restore_api_end(s);
+    while (restore.count < MOMENTS && !s->failed) {
+        last = begin_reading(s, suite_proc_find(s, "autoadmin-b"), suite_restore_draw(s, LATE_MS));
+        if (!suite_within(s, GIVE_UP_NS, is_done))
+            suite_fail(s, "what was there at %lu is not read within %lu s",
+                       (unsigned long)last->at_ms, (unsigned long)(GIVE_UP_NS / SUITE_S));
+        else if (last->err != TC_OK && ++failed > FAILED_MAX)
+            suite_fail(s, "%lu cannot be read although all is well again: %s",
+                       (unsigned long)last->at_ms, last->text);
+        else
+            check_error(s, last);
+    }
+    for (uint32_t i = 0; i < restore.count && !s->failed; i++)
+        judge_one(s, &restore.read[i]);
+}
