@@ -1,6 +1,6 @@
 #include "sim/kit/heap.h"
 
-static struct sim_event *items(const struct sim_heap *h) {
+static struct sim_event *heap_events(const struct sim_heap *h) {
     return (struct sim_event *)(void *)h->mem.data;
 }
 
@@ -8,7 +8,7 @@ static size_t count_of(const struct sim_heap *h) {
     return h->mem.len / sizeof(struct sim_event);
 }
 
-static bool before(const struct sim_event *a, const struct sim_event *b) {
+static bool is_earlier(const struct sim_event *a, const struct sim_event *b) {
     return a->at_ns != b->at_ns ? a->at_ns < b->at_ns : a->seq < b->seq;
 }
 
@@ -20,9 +20,9 @@ void sim_heap_deinit(struct sim_heap *h) {
 void sim_heap_push(struct sim_heap *h, struct sim_event ev) {
     ev.seq = h->next_seq++;
     tc_buf_append(&h->mem, &ev, sizeof ev);
-    struct sim_event *v = items(h);
+    struct sim_event *v = heap_events(h);
     size_t at = count_of(h) - 1;
-    while (at > 0 && before(&ev, &v[(at - 1) / 2])) {
+    while (at > 0 && is_earlier(&ev, &v[(at - 1) / 2])) {
         v[at] = v[(at - 1) / 2];
         at = (at - 1) / 2;
     }
@@ -31,7 +31,7 @@ void sim_heap_push(struct sim_heap *h, struct sim_event ev) {
 
 bool sim_heap_pop(struct sim_heap *h, struct sim_event *ret_event) {
     size_t count = count_of(h);
-    struct sim_event *v = items(h);
+    struct sim_event *v = heap_events(h);
     if (count == 0)
         return false;
     *ret_event = v[0];
@@ -42,9 +42,9 @@ bool sim_heap_pop(struct sim_heap *h, struct sim_event *ret_event) {
         size_t child = 2 * at + 1;
         if (child >= count)
             break;
-        if (child + 1 < count && before(&v[child + 1], &v[child]))
+        if (child + 1 < count && is_earlier(&v[child + 1], &v[child]))
             child++;
-        if (!before(&v[child], &moved))
+        if (!is_earlier(&v[child], &moved))
             break;
         v[at] = v[child];
         at = child;

@@ -31,7 +31,7 @@ static bool value_agrees(struct sim_history *h, uint64_t version, uint64_t value
     return true;
 }
 
-static void tell(struct sim_history *h, uint32_t key, uint64_t version) {
+static void record_completion(struct sim_history *h, uint32_t key, uint64_t version) {
     h->completed_count++;
     if (version > h->told[key])
         h->told[key] = version;
@@ -43,7 +43,7 @@ const char *sim_history_read(struct sim_history *h, const struct sim_op *op, uin
         return "linearizability: a read went back in time";
     if (version != 0 && !value_agrees(h, version, value))
         return "linearizability: two values for one version";
-    tell(h, op->key, version);
+    record_completion(h, op->key, version);
     return NULL;
 }
 
@@ -55,6 +55,6 @@ const char *sim_history_write(struct sim_history *h, const struct sim_op *op, ui
         return "linearizability: a conditional write replaced another version";
     if (!value_agrees(h, version, op->value))
         return "linearizability: two values for one version";
-    tell(h, op->key, version);
+    record_completion(h, op->key, version);
     return NULL;
 }

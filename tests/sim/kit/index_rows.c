@@ -48,7 +48,7 @@ static uint8_t kind_of(const struct index_row *row) {
     return row->key.len > HASH ? row->key.data[HASH] : 0;
 }
 
-static bool problem(struct index_rows *r, const char *what, struct tc_slice key) {
+static bool report_problem(struct index_rows *r, const char *what, struct tc_slice key) {
     size_t len = 0;
     if (r->problem[0])
         return false;
@@ -58,7 +58,7 @@ static bool problem(struct index_rows *r, const char *what, struct tc_slice key)
     return false;
 }
 
-static struct index_row *find(struct index_rows *r, struct tc_slice key) {
+static struct index_row *find_row(struct index_rows *r, struct tc_slice key) {
     size_t low = 0, high = r->count;
     while (low < high) {
         size_t mid = low + (high - low) / 2;
@@ -73,13 +73,13 @@ static struct index_row *find(struct index_rows *r, struct tc_slice key) {
     return NULL;
 }
 
-static void expect(struct index_rows *r, const char *what, struct tc_buf *key,
-                   const struct tc_buf *value) {
-    struct index_row *row = find(r, tc_buf_slice(key));
+static void expect_row(struct index_rows *r, const char *what, struct tc_buf *key,
+                       const struct tc_buf *value) {
+    struct index_row *row = find_row(r, tc_buf_slice(key));
     if (row == NULL)
-        problem(r, what, tc_buf_slice(key));
+        report_problem(r, what, tc_buf_slice(key));
     else if (value && !tc_slice_eq(tc_buf_slice(&row->value), tc_buf_slice(value)))
-        problem(r, "a row has another value than its item says", tc_buf_slice(key));
+        report_problem(r, "a row has another value than its item says", tc_buf_slice(key));
     else
         row->expected = true;
     tc_buf_deinit(key);
@@ -93,7 +93,7 @@ static size_t range_at(struct tc_slice key) {
     return at + 2;
 }
 
-static void append_home(struct tc_buf *out, struct tc_slice key, uint8_t kind) {
+static void append_collection_prefix(struct tc_buf *out, struct tc_slice key, uint8_t kind) {
     tc_buf_append(out, key.data, HASH);
     tc_buf_append_u8(out, kind);
     tc_buf_append(out, key.data + HASH, range_at(key) - HASH);
@@ -121,7 +121,7 @@ static uint64_t expect_local(struct index_rows *r, struct tc_slice key, struct t
     struct tc_buf at = {0}, row = {0};
     if (r->local_id == 0 || !item_get(item, tc_slice_str(r->local), &v))
         return 0;
-    append_home(&at, key, LOCAL);
+    append_collection_prefix(&at, key, LOCAL);
     tc_buf_append_u8(&at, r->local_id);
     append_escaped(&at, v);
     tc_buf_append_slice(&at, tc_slice_from(key, range_at(key)));
@@ -132,7 +132,7 @@ static uint64_t expect_local(struct index_rows *r, struct tc_slice key, struct t
     TC_ASSERT(err == TC_OK);
     item_builder_deinit(&b);
     uint64_t bytes = item_size_bytes(tc_buf_slice(&row));
-    expect(r, "an item has no local row", &at, &row);
+    expect_row(r, "an item has no local row", &at, &row);
     tc_buf_deinit(&row);
     return bytes;
 }
@@ -149,8 +149,8 @@ static void expect_expiry(struct index_rows *r, struct tc_slice key, struct tc_s
     tc_buf_append_u64be(&at, seconds);
     tc_buf_append_slice(&at, key);
     if (r->ttl_items)
-        expect(r, "an item has no expiry row", &at, NULL);
-    struct index_row *row = at.len ? find(r, tc_buf_slice(&at)) : NULL;
+        expect_row(r, "an item has no expiry row", &at, NULL);
+    struct index_row *row = at.len ? find_row(r, tc_buf_slice(&at)) : NULL;
     if (row)
         row->expected = true;
     tc_buf_deinit(&at);
@@ -161,9 +161,9 @@ static void expect_collection(struct index_rows *r, struct tc_slice key, uint64_
     struct tc_buf at = {0}, value = {0};
     if (r->local_id == 0 || bytes == 0)
         return;
-    append_home(&at, key, COLLECTION);
+    append_collection_prefix(&at, key, COLLECTION);
     tc_buf_append_u64be(&value, bytes);
-    expect(r, "an item collection has no size", &at, &value);
+    expect_row(r, "an item collection has no size", &at, &value);
     tc_buf_deinit(&value);
 }
 
@@ -189,25 +189,27 @@ static void expect_all(struct index_rows *r) {
     expect_collection(r, of, bytes);
 }
 
-static bool inside(const struct index_rows *r, struct tc_slice key) {
+static bool is_in_range(const struct index_rows *r, struct tc_slice key) {
     return tc_slice_cmp(key, r->start) >= 0 && (r->end.len == 0 || tc_slice_cmp(key, r->end) < 0);
 }
 
 /* A row that no item asks for: outbox and backfill rows may stand; an expiry row may be left of a
  * time when the items were not followed. */
-static bool may_stand(struct index_rows *r, const struct index_row *row) {
+static bool is_row_allowed(struct index_rows *r, const struct index_row *row) {
     struct tc_slice key = tc_buf_slice(&row->key);
     switch (kind_of(row)) {
     case OUTBOX:
-        return inside(r, tc_slice_from(key, HASH + 1)) || problem(r, "not of this group", key);
+        return is_in_range(r, tc_slice_from(key, HASH + 1)) ||
+               report_problem(r, "not of this group", key);
     case BACKFILL:
         return true;
     case EXPIRY:
-        if (!inside(r, tc_slice_from(key, HASH + 1 + 8)))
-            return problem(r, "not of this group", key);
-        return !r->ttl_strict || row->expected || problem(r, "an expiry row without an item", key);
+        if (!is_in_range(r, tc_slice_from(key, HASH + 1 + 8)))
+            return report_problem(r, "not of this group", key);
+        return !r->ttl_strict || row->expected ||
+               report_problem(r, "an expiry row without an item", key);
     default:
-        return row->expected || problem(r, "a row without an item", key);
+        return row->expected || report_problem(r, "a row without an item", key);
     }
 }
 
@@ -216,12 +218,12 @@ bool index_rows_check(struct index_rows *r) {
     for (size_t i = 0; i < r->count; i++) {
         const struct index_row *row = &r->rows[i];
         if (kind_of(row) < COLLECTION) {
-            if (!inside(r, tc_buf_slice(&row->key)))
-                return problem(r, "an item of another group", tc_buf_slice(&row->key));
+            if (!is_in_range(r, tc_buf_slice(&row->key)))
+                return report_problem(r, "an item of another group", tc_buf_slice(&row->key));
             continue;
         }
         r->auxiliary++;
-        if (!may_stand(r, row))
+        if (!is_row_allowed(r, row))
             return false;
     }
     return r->problem[0] == 0;

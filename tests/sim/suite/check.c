@@ -50,7 +50,7 @@ static void trace_history(struct suite *s, const struct suite_history *h) {
     }
 }
 
-static void judge_histories(struct suite *s) {
+static void check_histories(struct suite *s) {
     for (uint32_t k = 0; k < s->swarm.keys && !s->failed; k++) {
         const struct suite_history *h = &s->clients->keys[k];
         enum suite_lin_verdict v = suite_lin_check(h->ops, h->count, LIN_STEPS_MAX);
@@ -63,29 +63,29 @@ static void judge_histories(struct suite *s) {
 }
 
 static bool clients_done(struct suite *s) {
-    return s->clients->out == 0;
+    return s->clients->in_flight == 0;
 }
 
 /* ---- a read of every key, which nobody may refuse */
 
 struct last_reads {
-    uint32_t out, failed;
+    uint32_t in_flight, failed;
 };
 
 static struct last_reads last;
 
-static void read_done(void *user, enum suite_class class, struct tc_slice body) {
+static void read_done(void *user, enum suite_outcome outcome, struct tc_slice body) {
     (void)user, (void)body;
-    last.out--;
-    last.failed += class != CLASS_OK;
+    last.in_flight--;
+    last.failed += outcome != OUTCOME_OK;
 }
 
 static bool reads_done(struct suite *s) {
     (void)s;
-    return last.out == 0;
+    return last.in_flight == 0;
 }
 
-static void judge_service(struct suite *s) {
+static void check_reads(struct suite *s) {
     last = (struct last_reads){0};
     for (uint32_t k = 0; k < s->swarm.keys; k++) {
         struct tc_buf body = {0};
@@ -93,40 +93,41 @@ static void judge_service(struct suite *s) {
                       "{\"TableName\":\"suite\",\"ConsistentRead\":true,\"Key\":{\"pk\":{\"S\":"
                       "\"p%u\"},\"sk\":{\"S\":\"k%u\"}}}",
                       k % 2, k);
-        last.out++;
+        last.in_flight++;
         suite_call(s, "GetItem", tc_buf_slice(&body), read_done, NULL);
         tc_buf_deinit(&body);
     }
-    if (!suite_within(s, 20 * SUITE_S, reads_done) || last.failed)
-        suite_fail(s, "%u of %u reads fail although all is well again", last.failed + last.out,
-                   s->swarm.keys);
+    if (!suite_run_until(s, 20 * SUITE_S, reads_done) || last.failed)
+        suite_fail(s, "%u of %u reads fail although all is well again",
+                   last.failed + last.in_flight, s->swarm.keys);
 }
 
 /* ---- the canary is well, too; what it complains of is in its log, which is judged as it comes */
 
-static uint64_t probes_wanted;
+static uint64_t canary_target;
 
 static bool canary_served(struct suite *s) {
-    return s->probe_count >= probes_wanted;
+    return s->canary_ok_count >= canary_target;
 }
 
-static void judge_canary(struct suite *s) {
-    probes_wanted = s->probe_count + 6;
-    if (s->swarm.canary && !suite_within(s, 10 * SUITE_S, canary_served))
+static void check_canary(struct suite *s) {
+    canary_target = s->canary_ok_count + 6;
+    if (s->swarm.canary && !suite_run_until(s, 10 * SUITE_S, canary_served))
         suite_fail(s, "the canary is not served although all is well again");
 }
 
 /* ---- healing: every group has three storage replicas again */
 
 /* Three members, all with a B-tree, the other two heard of lately. */
-static bool is_whole(const Tercet__Pb__ReplicaInfo *r) {
+static bool is_fully_replicated(const Tercet__Pb__ReplicaInfo *r) {
     uint32_t heard = 0;
     for (size_t i = 0; i < r->n_peers; i++)
         heard += !r->peers[i]->learner && r->peers[i]->has_tree && r->peers[i]->silent_ms < 2000;
-    bool whole = r->partition->n_members == 3 && heard == 2;
+    bool complete = r->partition->n_members == 3 && heard == 2;
     for (size_t k = 0; k < r->partition->n_members; k++)
-        whole = whole && r->partition->members[k]->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE;
-    return whole;
+        complete =
+            complete && r->partition->members[k]->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE;
+    return complete;
 }
 
 static void report_broken(struct suite *s, const char *node, const Tercet__Pb__ReplicaInfo *r) {
@@ -144,7 +145,7 @@ static uint32_t broken_groups(struct suite *s, const Tercet__Pb__NodeInfoReply *
     for (size_t i = 0; i < info->n_replicas; i++) {
         const Tercet__Pb__ReplicaInfo *r = info->replicas[i];
         if (r->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER || r->partition == NULL ||
-            is_whole(r))
+            is_fully_replicated(r))
             continue;
         report_broken(s, info->node, r);
         broken++;
@@ -153,14 +154,14 @@ static uint32_t broken_groups(struct suite *s, const Tercet__Pb__NodeInfoReply *
 }
 
 static uint32_t count_broken_at(struct suite *s, const char *process, uint32_t store) {
-    struct suite_question q = {.asker = "autoadmin-a", .deadline_ms = 120000, .store = store};
+    struct suite_query q = {.caller = "autoadmin-a", .deadline_ms = 120000, .store = store};
     Tercet__Pb__NodeInfoReply *info = NULL;
-    if (suite_ask(s, &q, process, "/tercet.Storage/NodeInfo"))
+    if (suite_query_run(s, &q, process, "/tercet.Storage/NodeInfo"))
         info = tercet__pb__node_info_reply__unpack(NULL, q.reply.len, q.reply.data);
     uint32_t broken = info ? broken_groups(s, info) : 1;
     if (info)
         tercet__pb__node_info_reply__free_unpacked(info, NULL);
-    suite_question_deinit(&q);
+    suite_query_deinit(&q);
     return broken;
 }
 
@@ -177,18 +178,18 @@ static bool never(struct suite *s) {
     return false;
 }
 
-static void judge_healing(struct suite *s) {
+static void check_healing(struct suite *s) {
     uint64_t until_ns = s->now_ns + HEAL_NS;
     uint32_t broken;
     while ((broken = count_broken(s)) > 0 && !s->failed && s->now_ns < until_ns)
-        (void)suite_within(s, SUITE_S, never);
+        (void)suite_run_until(s, SUITE_S, never);
     if (broken)
         suite_fail(s, "%u groups have not three storage replicas again", broken);
 }
 
 /* ---- scrub */
 
-static void judge_group(struct suite *s, const Tercet__Pb__ScrubGroup *g) {
+static void check_scrubbed_group(struct suite *s, const Tercet__Pb__ScrubGroup *g) {
     for (size_t i = 0; i < g->n_checks; i++)
         if (g->checks[i]->state != TERCET__PB__SCRUB_STATE__SCRUB_CLEAN)
             suite_fail(s, "scrub of group %lu: %s: %s", (unsigned long)g->group_id,
@@ -198,46 +199,46 @@ static void judge_group(struct suite *s, const Tercet__Pb__ScrubGroup *g) {
                    g->findings[i]->copy, g->findings[i]->what);
 }
 
-static void judge_scrub(struct suite *s) {
+static void check_scrub(struct suite *s) {
     Tercet__Pb__ScrubRunRequest all = TERCET__PB__SCRUB_RUN_REQUEST__INIT;
-    struct suite_question q = {.asker = "autoadmin-a", .deadline_ms = 120000};
+    struct suite_query q = {.caller = "autoadmin-a", .deadline_ms = 120000};
     (void)tercet__pb__scrub_run_request__pack(
         &all, tc_buf_extend(&q.request, tercet__pb__scrub_run_request__get_packed_size(&all)));
-    if (!suite_ask(s, &q, "scrubber-a", "/tercet.Scrubber/Run"))
+    if (!suite_query_run(s, &q, "scrubber-a", "/tercet.Scrubber/Run"))
         suite_fail(s, "the scrub does not end: %s", tc_err_name(q.err));
     Tercet__Pb__ScrubRunReply *r =
         tercet__pb__scrub_run_reply__unpack(NULL, q.reply.len, q.reply.data);
     if (r == NULL || r->n_groups == 0 || r->problem[0])
         suite_fail(s, "the scrub is incomplete: %s", r ? r->problem : "no reply");
     for (size_t i = 0; r && i < r->n_groups; i++)
-        judge_group(s, r->groups[i]);
+        check_scrubbed_group(s, r->groups[i]);
     if (r)
         tercet__pb__scrub_run_reply__free_unpacked(r, NULL);
-    suite_question_deinit(&q);
+    suite_query_deinit(&q);
 }
 
-void suite_judge(struct suite *s) {
-    (void)suite_clients_rest(s);
-    if (!suite_within(s, SUITE_PATIENCE_NS + SUITE_S, clients_done))
+void suite_check(struct suite *s) {
+    (void)suite_clients_stop(s);
+    if (!suite_run_until(s, SUITE_CALL_TIMEOUT_NS + SUITE_S, clients_done))
         suite_fail(s, "requests are neither answered nor given up");
     if (!s->failed)
-        judge_service(s);
+        check_reads(s);
     if (!s->failed)
-        judge_canary(s);
+        check_canary(s);
     if (!s->failed)
-        judge_histories(s);
+        check_histories(s);
     if (!s->failed && s->scenario == SCENARIO_BANK)
-        suite_bank_judge(s);
+        suite_bank_check(s);
     if (!s->failed && s->scenario == SCENARIO_RESTORE)
-        suite_restore_judge(s);
-    if (s->scenario == SCENARIO_CROWD)
+        suite_restore_check(s);
+    if (s->scenario == SCENARIO_OVERLOAD)
         return; /* looking at each group's records and copies is the other runs' job */
     if (!s->failed)
-        suite_orders_judge(s);
+        suite_reshape_check(s);
     if (!s->failed)
-        judge_healing(s);
+        check_healing(s);
     if (!s->failed)
-        suite_index_judge(s);
+        suite_index_check(s);
     if (!s->failed)
-        judge_scrub(s);
+        check_scrub(s);
 }

@@ -24,7 +24,7 @@ enum suite_fault {
 
 #define SUPERVISE_NS (250 * SUITE_MS)
 
-static uint64_t below(struct suite *s, uint64_t bound) {
+static uint64_t draw_below(struct suite *s, uint64_t bound) {
     return tc_prng_below(&s->fault_prng, bound);
 }
 
@@ -32,9 +32,9 @@ static bool is_storage(const struct suite_proc *p) {
     return strcmp(p->kind, "storage") == 0;
 }
 
-static struct suite_proc *any(struct suite *s, bool storage) {
+static struct suite_proc *pick_proc(struct suite *s, bool storage) {
     for (;;) {
-        struct suite_proc *p = &s->procs[below(s, s->proc_count)];
+        struct suite_proc *p = &s->procs[draw_below(s, s->proc_count)];
         if (is_storage(p) == storage)
             return p;
     }
@@ -65,7 +65,7 @@ static void count_tree(void *user, const char *name) {
     c->others += strcmp(name, c->tree) == 0;
 }
 
-static void look_elsewhere(void *user, const char *name) {
+static void count_other_copies(void *user, const char *name) {
     struct copies *c = user;
     size_t len = strlen(name);
     if (len < 5 || strcmp(name + len - 5, ".tree") != 0)
@@ -82,35 +82,35 @@ static void look_elsewhere(void *user, const char *name) {
 
 /* Groups are made while a node is away, and have two copies then: with one of these they would be
  * lost, as anybody expects. */
-static bool two_copies_stay(struct suite *s, const struct suite_proc *lost) {
+static bool has_two_other_copies(struct suite *s, const struct suite_proc *lost) {
     struct copies c = {.suite = s, .lost = lost, .enough = true};
-    TC_IGNORE(tc_fs_list(sim_fs_fs(lost->fs), "d", look_elsewhere, &c));
+    TC_IGNORE(tc_fs_list(sim_fs_fs(lost->fs), "d", count_other_copies, &c));
     return c.enough;
 }
 
-static void power_all(struct suite *s) {
+static void cut_all_power(struct suite *s) {
     for (uint32_t i = 0; i < s->proc_count; i++)
         suite_proc_kill(&s->procs[i], /* power= */ true);
 }
 
-static bool is_far(const struct suite_proc *p) {
+static bool has_large_skew(const struct suite_proc *p) {
     int64_t near_ns = 100 * (int64_t)SUITE_S;
     return p->wall_skew_ns < -near_ns || p->wall_skew_ns > near_ns;
 }
 
 /* By up to 100 s, or one of them all by hours or years: it stays so when all is calm. */
-static void wall_jumps(struct suite *s, struct suite_proc *p) {
+static void jump_wall_clock(struct suite *s, struct suite_proc *p) {
     static const int64_t far_s[] = {7200, -7200, 315360000, -315360000};
     if (s->swarm.timed && is_storage(p))
         return;
-    uint64_t draw = below(s, 200 * SUITE_S);
+    uint64_t draw = draw_below(s, 200 * SUITE_S);
     p->wall_skew_ns = (int64_t)draw - (int64_t)(100 * SUITE_S);
     if (draw % 3 == 0) {
         for (uint32_t i = 0; i < s->proc_count; i++)
-            if (is_far(&s->procs[i])) {
+            if (has_large_skew(&s->procs[i])) {
                 s->procs[i].wall_skew_ns = 0;
-                s->clocks_ns = s->now_ns;
-                s->clock_mended = &s->procs[i];
+                s->clock_corrected_ns = s->now_ns;
+                s->corrected_proc = &s->procs[i];
             }
         p->wall_skew_ns = far_s[draw / 3 % 4] * (int64_t)SUITE_S;
     }
@@ -118,9 +118,9 @@ static void wall_jumps(struct suite *s, struct suite_proc *p) {
                 (long long)(p->wall_skew_ns / (int64_t)SUITE_S));
 }
 
-static void inflict(struct suite *s, enum suite_fault kind) {
-    struct suite_proc *p = any(s, kind != FAULT_KILL_OTHER);
-    struct suite_proc *whoever = &s->procs[below(s, s->proc_count)];
+static void inject_fault(struct suite *s, enum suite_fault kind) {
+    struct suite_proc *p = pick_proc(s, kind != FAULT_KILL_OTHER);
+    struct suite_proc *other = &s->procs[draw_below(s, s->proc_count)];
     switch (kind) {
     case FAULT_KILL_STORAGE:
     case FAULT_KILL_OTHER:
@@ -132,16 +132,16 @@ static void inflict(struct suite *s, enum suite_fault kind) {
     case FAULT_POWER_LATER:
         suite_trace(s, "%s  will lose power in a write", p->name);
         if (p->alive) {
-            sim_fs_crash_after(p->fs, below(s, 40));
-            p->armed = true;
+            sim_fs_crash_after(p->fs, draw_below(s, 40));
+            p->power_loss_armed = true;
         }
         break;
     case FAULT_POWER_ALL:
-        if (below(s, 4) == 0)
-            power_all(s);
+        if (draw_below(s, 4) == 0)
+            cut_all_power(s);
         break;
     case FAULT_LOSE_DISK:
-        if (s->disk_lost || below(s, 3) != 0 || !two_copies_stay(s, p))
+        if (s->disk_lost || draw_below(s, 3) != 0 || !has_two_other_copies(s, p))
             break;
         s->disk_lost = true;
         suite_proc_kill(p, /* power= */ true);
@@ -149,11 +149,11 @@ static void inflict(struct suite *s, enum suite_fault kind) {
         sim_fs_wipe(p->fs);
         break;
     case FAULT_STOP:
-        suite_trace(s, "%s  is asked to stop", whoever->name);
-        suite_proc_stop(whoever);
+        suite_trace(s, "%s  is asked to stop", other->name);
+        suite_proc_stop(other);
         break;
     case FAULT_PAUSE:
-        suite_proc_pause(whoever, (50 + below(s, 3000)) * SUITE_MS);
+        suite_proc_pause(other, (50 + draw_below(s, 3000)) * SUITE_MS);
         break;
     case FAULT_CUT_IN:
     case FAULT_CUT_OUT:
@@ -161,9 +161,9 @@ static void inflict(struct suite *s, enum suite_fault kind) {
         cut_all(s, p, kind == FAULT_CUT_IN, kind == FAULT_CUT_OUT);
         break;
     case FAULT_CUT_LINK:
-        suite_trace(s, "link %s to %s is cut", p->name, whoever->name);
-        if (p != whoever)
-            suite_net_cut(s, p->id, whoever->id);
+        suite_trace(s, "link %s to %s is cut", p->name, other->name);
+        if (p != other)
+            suite_net_cut(s, p->id, other->id);
         break;
     case FAULT_HEAL:
         suite_trace(s, "links are mended");
@@ -171,10 +171,10 @@ static void inflict(struct suite *s, enum suite_fault kind) {
         break;
     case FAULT_SLOW:
         suite_trace(s, "the disk of %s is slow", p->name);
-        p->slow_until_ns = s->now_ns + (100 + below(s, 2000)) * SUITE_MS;
+        p->slow_until_ns = s->now_ns + (100 + draw_below(s, 2000)) * SUITE_MS;
         break;
     case FAULT_WALL:
-        wall_jumps(s, whoever);
+        jump_wall_clock(s, other);
         break;
     case FAULT_ARCHIVE:
         cut_all(s, suite_proc_find(s, "archiver-a"), true, true);
@@ -187,43 +187,43 @@ static void inflict(struct suite *s, enum suite_fault kind) {
 
 static void next_fault(struct suite *s, void *arg) {
     (void)arg;
-    if (s->calm)
+    if (s->faults_ended)
         return;
-    enum suite_fault kind = (enum suite_fault)below(s, FAULT_KINDS);
+    enum suite_fault kind = (enum suite_fault)draw_below(s, FAULT_KINDS);
     if (kind == FAULT_HEAL || s->swarm.faults >> kind & 1) {
         s->fault_count++;
-        inflict(s, kind);
+        inject_fault(s, kind);
     }
-    suite_after(s, 1 + below(s, 2 * s->swarm.fault_every_ns), next_fault, NULL);
+    suite_after(s, 1 + draw_below(s, 2 * s->swarm.fault_every_ns), next_fault, NULL);
 }
 
 /* As systemd or a container engine would; a dead process stays dead for a while of its own. */
-static void supervise(struct suite *s, void *arg) {
+static void restart_dead_procs(struct suite *s, void *arg) {
     (void)arg;
     for (uint32_t i = 0; i < s->proc_count; i++)
-        if (!s->procs[i].alive && (s->calm || below(s, 6) == 0))
+        if (!s->procs[i].alive && (s->faults_ended || draw_below(s, 6) == 0))
             suite_proc_start(&s->procs[i]);
-    suite_after(s, SUPERVISE_NS, supervise, NULL);
+    suite_after(s, SUPERVISE_NS, restart_dead_procs, NULL);
 }
 
 void suite_faults_begin(struct suite *s) {
     suite_after(s, s->swarm.fault_every_ns, next_fault, NULL);
-    suite_after(s, SUPERVISE_NS, supervise, NULL);
+    suite_after(s, SUPERVISE_NS, restart_dead_procs, NULL);
 }
 
-void suite_calm(struct suite *s) {
+void suite_faults_end(struct suite *s) {
     suite_trace(s, "---- calm");
-    s->calm = true;
+    s->faults_ended = true;
     suite_net_heal(s);
     for (uint32_t i = 0; i < s->proc_count; i++) {
-        if (s->procs[i].armed) /* and it has not met the write yet */
+        if (s->procs[i].power_loss_armed) /* and it has not met the write yet */
             suite_proc_kill(&s->procs[i], /* power= */ true);
-        if (s->procs[i].armed) { /* it is down: its next start must not meet it */
+        if (s->procs[i].power_loss_armed) { /* it is down: its next start must not meet it */
             sim_fs_restart(s->procs[i].fs);
-            s->procs[i].armed = false;
+            s->procs[i].power_loss_armed = false;
         }
         s->procs[i].slow_until_ns = 0;
-        if (!is_far(&s->procs[i]))
+        if (!has_large_skew(&s->procs[i]))
             s->procs[i].wall_skew_ns = 0;
     }
 }

@@ -13,12 +13,12 @@ enum {
 
 /* Half of the seeds have orders, and half of these faults for so long that they meet replicas of
  * retired groups as they go. Draws of its own, so that the others stay what they were. */
-static void draw_orders(uint64_t seed, struct suite_swarm *w) {
+static void draw_reshapes(uint64_t seed, struct suite_swarm *w) {
     struct tc_prng p = tc_prng(seed ^ 0x6f7264657273ull);
     if (!tc_prng_chance(&p, 1, 2))
         return;
-    w->order_every_ns = tc_prng_between(&p, 800, 6000) * SUITE_MS;
-    w->safety_ns += tc_prng_chance(&p, 1, 2) ? 35 * SUITE_S : 0;
+    w->operation_every_ns = tc_prng_between(&p, 800, 6000) * SUITE_MS;
+    w->faults_ns += tc_prng_chance(&p, 1, 2) ? 35 * SUITE_S : 0;
     w->merges = tc_prng_chance(&p, 1, 2);
 }
 
@@ -44,20 +44,20 @@ struct suite_swarm suite_swarm_draw(uint64_t seed) {
         .stores = 1,
         .clients = (uint32_t)tc_prng_between(&p, 2, SUITE_CLIENTS_MAX),
         .keys = (uint32_t)tc_prng_between(&p, 3, SUITE_KEYS_MAX),
-        .safety_ns = tc_prng_between(&p, 15, 50) * SUITE_S,
+        .faults_ns = tc_prng_between(&p, 15, 50) * SUITE_S,
         .fault_every_ns = tc_prng_between(&p, 80, 1500) * SUITE_MS,
         .think_ns = tc_prng_between(&p, 20, 400) * SUITE_MS,
         .disk_sync_ns = tc_prng_between(&p, 50, 3000) * 1000,
         /* About a third of the kinds of faults is off. */
         .faults = (uint32_t)(tc_prng_u64(&p) | tc_prng_u64(&p)),
     };
-    draw_orders(seed, &w);
+    draw_reshapes(seed, &w);
     draw_indexes(seed, &w);
     draw_canary(seed, &w);
     return w;
 }
 
-static void add(struct suite *s, const char *kind, uint32_t count) {
+static void add_procs(struct suite *s, const char *kind, uint32_t count) {
     for (uint32_t i = 0; i < count; i++) {
         char name[32], zone = (char)('a' + i % 3);
         snprintf(name, sizeof name, i < 3 ? "%s-%c" : "%s-%c%u", kind, zone, i / 3 + 1);
@@ -68,7 +68,8 @@ static void add(struct suite *s, const char *kind, uint32_t count) {
 }
 
 /* "127.0.0.1:7000,127.0.0.1:7001": everyone of a kind; for HTTP or rpc. */
-static void arg_list(struct suite_proc *p, const char *option, const char *kind, bool http) {
+static void add_address_list(struct suite_proc *p, const char *option, const char *kind,
+                             bool http) {
     struct tc_buf list = {0};
     for (uint32_t i = 0; i < p->suite->proc_count; i++)
         if (strcmp(p->suite->procs[i].kind, kind) == 0)
@@ -79,7 +80,7 @@ static void arg_list(struct suite_proc *p, const char *option, const char *kind,
     tc_buf_deinit(&list);
 }
 
-static void args_common(struct suite_proc *p) {
+static void add_common_args(struct suite_proc *p) {
     suite_proc_arg(p, "tercet-%s", p->kind);
     suite_proc_arg(p, "--node=%s", p->name);
     suite_proc_arg(p, "--zone=%s", p->zone);
@@ -92,7 +93,7 @@ static void args_common(struct suite_proc *p) {
 }
 
 /* Small and quick, so that checkpoints, trims and segments happen in seconds. */
-static void args_storage(struct suite_proc *p) {
+static void add_storage_args(struct suite_proc *p) {
     suite_proc_arg(p, "--wal-segment-bytes=16M");
     suite_proc_arg(p, "--wal-max-bytes=128M");
     suite_proc_arg(p, "--cache-bytes=1M");
@@ -106,7 +107,7 @@ static void args_storage(struct suite_proc *p) {
 
 /* Snapshots are written and what they replace is deleted while the faults go on. A cut loses
  * answers here, where TCP would break the connection within seconds. */
-static void args_scrubber(struct suite_proc *p) {
+static void add_scrubber_args(struct suite_proc *p) {
     suite_proc_arg(p, "--pages-deadline-ms=20s");
     suite_proc_arg(p, "--quick-interval-ms=3s");
     suite_proc_arg(p, "--deep-interval-ms=5s");
@@ -119,7 +120,7 @@ static void args_scrubber(struct suite_proc *p) {
 
 /* Retention keeps its defaults. Snapshots are written for small tables too, and the archive follows
  * within a second, because every second of waiting costs CPU time. */
-static void args_lifetime(struct suite_proc *p) {
+static void add_lifetime_args(struct suite_proc *p) {
     if (strcmp(p->kind, "scrubber") == 0) {
         suite_proc_arg(p, "--snapshot-bytes=%s", p->suite->seed % 4 ? "64K" : "256K");
         suite_proc_arg(p, "--moment-interval-ms=1s");
@@ -129,12 +130,12 @@ static void args_lifetime(struct suite_proc *p) {
     if (strcmp(p->kind, "archiver") == 0)
         suite_proc_arg(p, "--bundle-wait-ms=50ms");
     if (strcmp(p->kind, "router") == 0 && p->suite->seed % 5 == 0) {
-        arg_list(p, "--scrubber", "scrubber", /* http= */ false);
+        add_address_list(p, "--scrubber", "scrubber", /* http= */ false);
         suite_proc_arg(p, "--availability-interval-ms=3s");
     }
 }
 
-static void args_of(struct suite_proc *p) {
+static void add_args(struct suite_proc *p) {
     static const struct {
         const char *kind, *option, *of;
     } links[] = {
@@ -143,56 +144,56 @@ static void args_of(struct suite_proc *p) {
         {"router", "--gac", "gac"},         {"scrubber", "--storage", "storage"},
         {"backup", "--storage", "storage"}, {"autoadmin", "--storage", "storage"},
     };
-    args_common(p);
+    add_common_args(p);
     for (size_t i = 0; i < sizeof links / sizeof links[0]; i++)
         if (strcmp(p->kind, links[i].kind) == 0)
-            arg_list(p, links[i].option, links[i].of, /* http= */ false);
+            add_address_list(p, links[i].option, links[i].of, /* http= */ false);
     if (strcmp(p->kind, "storage") == 0)
-        args_storage(p);
+        add_storage_args(p);
     if (strcmp(p->kind, "backup") == 0)
         suite_proc_arg(p, "--archive=dir:archive");
     if (strcmp(p->kind, "canary") == 0)
-        arg_list(p, "--routers", "router", /* http= */ true);
+        add_address_list(p, "--routers", "router", /* http= */ true);
     if (strcmp(p->kind, "router") == 0)
         suite_proc_arg(p, "--http-listen=127.0.0.1:%u", HTTP_PORT_BASE + p->id);
-    if (strcmp(p->kind, "router") == 0 && p->suite->scenario == SCENARIO_CROWD) {
+    if (strcmp(p->kind, "router") == 0 && p->suite->scenario == SCENARIO_OVERLOAD) {
         suite_proc_arg(p, "--table-units-max=1000000");
         suite_proc_arg(p, "--account-units-max=1000000000");
     }
     if (strcmp(p->kind, "archiver") == 0 || strcmp(p->kind, "scrubber") == 0)
         suite_proc_arg(p, "--archive=dir:archive");
     if (p->suite->scenario == SCENARIO_LIFETIME)
-        args_lifetime(p);
+        add_lifetime_args(p);
     else if (strcmp(p->kind, "scrubber") == 0)
-        args_scrubber(p);
+        add_scrubber_args(p);
 }
 
 static void start_all(struct suite *s) {
     for (uint32_t i = 0; i < s->proc_count; i++) {
-        args_of(&s->procs[i]);
+        add_args(&s->procs[i]);
         suite_proc_start(&s->procs[i]);
     }
 }
 
 void suite_layout_gacs(struct suite *s, uint32_t count) {
-    add(s, "gac", count);
+    add_procs(s, "gac", count);
     start_all(s);
 }
 
 void suite_layout(struct suite *s) {
     /* Most runs of the lifetime scenario save the CPU time of redundant daemons. */
     uint32_t copies = s->scenario == SCENARIO_LIFETIME && s->seed % 5 != 0 ? 1 : 2;
-    add(s, "storage", s->swarm.storage_count);
-    add(s, "memds", copies);
-    add(s, "gac", copies);
-    add(s, "router", 2);
-    add(s, "archiver", s->scenario == SCENARIO_LIFETIME ? copies : 1);
-    add(s, "scrubber", s->scenario == SCENARIO_LIFETIME ? copies : 1);
-    add(s, "autoadmin", copies);
-    add(s, "canary", s->swarm.canary);
+    add_procs(s, "storage", s->swarm.storage_count);
+    add_procs(s, "memds", copies);
+    add_procs(s, "gac", copies);
+    add_procs(s, "router", 2);
+    add_procs(s, "archiver", s->scenario == SCENARIO_LIFETIME ? copies : 1);
+    add_procs(s, "scrubber", s->scenario == SCENARIO_LIFETIME ? copies : 1);
+    add_procs(s, "autoadmin", copies);
+    add_procs(s, "canary", s->swarm.canary);
     /* The timed scenarios are those that use jobs. Without a backup daemon the scrubber runs them.
      */
-    add(s, "backup", s->swarm.timed ? (uint32_t)((s->seed + 1) % 3) : 0);
+    add_procs(s, "backup", s->swarm.timed ? (uint32_t)((s->seed + 1) % 3) : 0);
     s->archive_fs = sim_fs_new(s->seed * 131);
     tc_err err = tc_fs_mkdir(sim_fs_fs(s->archive_fs), "archive");
     TC_ASSERT(err == TC_OK);

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-void suite_mix(struct suite *s, const void *bytes, size_t len) {
+void suite_hash(struct suite *s, const void *bytes, size_t len) {
     const uint8_t *at = bytes;
     for (size_t i = 0; i < len; i++)
         s->hash = (s->hash ^ at[i]) * UINT64_C(0x100000001b3);
@@ -35,7 +35,7 @@ void suite_fail(struct suite *s, const char *fmt, ...) {
     suite_trace(s, "FAILURE %s", s->failure);
 }
 
-static void print(const struct suite *s, const char *fmt, va_list args) {
+static void print_trace_line(const struct suite *s, const char *fmt, va_list args) {
     fprintf(s->trace_to, "%10.6f ", (double)(s->now_ns - s->skipped_ns) / 1e9);
     if (s->scenario == SCENARIO_LIFETIME)
         fprintf(s->trace_to, "day %.2f ", (double)s->now_ns / 86400e9);
@@ -48,13 +48,13 @@ void suite_trace(struct suite *s, const char *fmt, ...) {
     if (!s->trace)
         return;
     va_start(args, fmt);
-    print(s, fmt, args);
+    print_trace_line(s, fmt, args);
     va_end(args);
 }
 
 /* One clock may stay hours off. Its peers hear of it when they come to share a group with it, and
  * a few may know of a second one that was wrong when it was last heard. */
-static bool is_about_a_clock_that_is_off(const struct suite *s, const char *text) {
+static bool is_expected_clock_warning(const struct suite *s, const char *text) {
     const int64_t hour_ns = 3600 * (int64_t)SUITE_S;
     bool off = false;
     for (uint32_t i = 0; i < s->proc_count; i++)
@@ -82,9 +82,9 @@ void __wrap_daemon_log_write(struct daemon_log *log, enum daemon_log_level level
     if (p->suite->scenario == SCENARIO_LIFETIME)
         suite_lifetime_log(p, level, text);
     bool canary = strcmp(p->kind, "canary") == 0;
-    if (is_about_a_clock_that_is_off(p->suite, text))
+    if (is_expected_clock_warning(p->suite, text))
         return;
-    if (p->suite->judging && (level == DAEMON_LOG_ERROR || (canary && level == DAEMON_LOG_WARN)))
+    if (p->suite->checking && (level == DAEMON_LOG_ERROR || (canary && level == DAEMON_LOG_WARN)))
         suite_fail(p->suite, "%s says although all is well again: %s", p->name, text);
     else if (canary && level == DAEMON_LOG_ERROR)
         suite_fail(p->suite, "%s says: %s", p->name, text);
@@ -95,7 +95,7 @@ void __wrap_daemon_log_text(struct daemon_log *log, enum daemon_log_level level,
     __wrap_daemon_log_write(log, level, "%s: %s", what, text);
 }
 
-static void world_begin(struct suite *s, uint64_t seed, bool trace) {
+static void init_world(struct suite *s, uint64_t seed, bool trace) {
     s->seed = seed;
     s->trace = trace;
     s->trace_to = stdout;
@@ -108,7 +108,7 @@ static void world_begin(struct suite *s, uint64_t seed, bool trace) {
     s->net.stall_ppm = (uint32_t)suite_below(s, 5000);
     s->net.stall_ns = tc_prng_between(&s->prng, 50, 800) * SUITE_MS;
     suite_scenario_swarm(s);
-    suite_now = s;
+    suite_current = s;
 }
 
 static void pass(struct suite *s, uint64_t ns) {
@@ -117,19 +117,19 @@ static void pass(struct suite *s, uint64_t ns) {
     }
 }
 
-static void faults(struct suite *s) {
-    if (!suite_scenario_swarms(s)) {
+static void run_faults(struct suite *s) {
+    if (!suite_scenario_has_random_faults(s)) {
         suite_scenario_run(s);
         return;
     }
     suite_faults_begin(s);
-    suite_orders_begin(s);
-    pass(s, s->swarm.safety_ns);
+    suite_reshape_begin(s);
+    pass(s, s->swarm.faults_ns);
 }
 
 /* The tables are there, and whole: who loses one of two replicas loses the group. */
-static bool serves(const struct suite *s) {
-    return s->clients->created && (!s->swarm.canary || s->probe_count > 0) &&
+static bool is_serving(const struct suite *s) {
+    return s->clients->created && (!s->swarm.canary || s->canary_ok_count > 0) &&
            (s->scenario != SCENARIO_BANK || suite_bank_is_open()) &&
            (s->scenario != SCENARIO_RESTORE || suite_restore_is_open());
 }
@@ -137,22 +137,22 @@ static bool serves(const struct suite *s) {
 static void run_cluster(struct suite *s) {
     suite_layout(s);
     suite_clients_begin(s);
-    for (uint64_t t = 0; t < 60 && !serves(s) && !s->failed; t++)
+    for (uint64_t t = 0; t < 60 && !is_serving(s) && !s->failed; t++)
         pass(s, SUITE_S);
-    if (!serves(s))
+    if (!is_serving(s))
         suite_fail(s, "a new cluster serves no table within 60 s");
-    faults(s);
-    suite_calm(s);
+    run_faults(s);
+    suite_faults_end(s);
     pass(s, 20 * SUITE_S);
-    s->judging = true;
+    s->checking = true;
     if (!s->failed)
-        suite_judge(s);
+        suite_check(s);
 }
 
 struct suite_result suite_run(uint64_t seed, enum suite_scenario scenario, bool trace) {
     static struct suite s;
     s.scenario = scenario;
-    world_begin(&s, seed, trace);
+    init_world(&s, seed, trace);
     if (scenario == SCENARIO_ADMISSION)
         suite_admission_run(&s);
     else if (scenario == SCENARIO_LIFETIME)
@@ -170,13 +170,13 @@ struct suite_result suite_run(uint64_t seed, enum suite_scenario scenario, bool 
                              .ops = s.clients ? s.clients->ok : 0,
                              .unknowns = s.clients ? s.clients->unknown : 0,
                              .undecided = s.undecided,
-                             .orders = s.order_count,
-                             .lost_elections = s.lost_elections,
-                             .chosen_elections = s.chosen_elections,
-                             .stood_ms = s.stood_ms,
-                             .crowd_groups = s.crowd_groups,
-                             .crowd_slowest_ms = s.crowd_slowest_ms,
-                             .crowd_led_ms = s.crowd_led_ms};
+                             .reshapes = s.reshape_count,
+                             .timeout_elections = s.timeout_elections,
+                             .transfer_elections = s.transfer_elections,
+                             .stall_ms = s.stall_ms,
+                             .overload_groups = s.overload_groups,
+                             .overload_slowest_ms = s.overload_slowest_ms,
+                             .overload_led_ms = s.overload_led_ms};
     snprintf(r.failure, sizeof r.failure, "%s", s.failure);
     return r;
 }

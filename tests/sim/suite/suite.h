@@ -89,7 +89,7 @@ struct suite_cpu *suite_fiber_cpu(struct suite_fiber *f);
 /* Of the thread with that id; 0: it is gone. */
 uint64_t suite_fiber_starved_ns(const struct suite_proc *p, int tid);
 /* What the fiber that runs does takes so long on a CPU of its own; nothing where code is free. */
-void suite_cpu_owe(uint64_t ns);
+void suite_cpu_charge(uint64_t ns);
 /* Let it take that time now: a thread may be interrupted here. */
 void suite_cpu_pay(void);
 
@@ -114,12 +114,12 @@ struct suite_proc {
     struct tc_buf args; /* NUL ended strings */
     size_t arg_count;
     bool alive;
-    bool stop_asked;
-    int exit_code; /* of the last main() that returned */
-    uint64_t life; /* rises with every start and end */
+    bool stop_requested;
+    int exit_code;        /* of the last main() that returned */
+    uint64_t incarnation; /* rises with every start and end */
     uint64_t paused_until_ns;
-    struct sim_fs *fs; /* of its node */
-    bool armed;        /* that disk will lose power in one of its next writes */
+    struct sim_fs *fs;     /* of its node */
+    bool power_loss_armed; /* that disk will lose power in one of its next writes */
     uint64_t slow_until_ns;
     uint64_t hangs_until_ns; /* each write to its disk takes a second */
     uint32_t cpu_slowness; /* code takes so many times as long as on an idle machine; 0: no time */
@@ -180,16 +180,16 @@ void suite_rpc_killed(struct suite_proc *p);
 
 /* Hand one HTTP request to a router; done runs on the scheduler's stack when the answer left it,
  * or never if the router dies before. */
-struct suite_answer {
+struct suite_response {
     unsigned status;
     uint64_t date_s; /* the Date header */
     struct tc_slice body;
 };
-typedef void (*suite_answer_fn)(void *user, const struct suite_answer *a);
+typedef void (*suite_response_fn)(void *user, const struct suite_response *a);
 /* False: the router does not listen. hung_up becomes true when the client closes the connection;
  * NULL: it never does. */
-bool suite_front_request(struct suite_proc *router, struct tc_slice head, struct tc_slice body,
-                         const bool *hung_up, suite_answer_fn done, void *user);
+bool suite_http_request(struct suite_proc *router, struct tc_slice head, struct tc_slice body,
+                        const bool *hung_up, suite_response_fn done, void *user);
 
 /* ---- events -------------------------------------------------------------------------------------
  */
@@ -205,7 +205,7 @@ enum suite_scenario {
     SCENARIO_NONE, /* faults by swarm */
     SCENARIO_ONE_WAY,
     SCENARIO_ROLLING,
-    SCENARIO_CROWD,
+    SCENARIO_OVERLOAD,
     SCENARIO_HANGING,
     SCENARIO_STORES,    /* as without one, but with several stores in each storage process */
     SCENARIO_BANK,      /* as without one, with transactions; see bank.h */
@@ -218,17 +218,17 @@ struct suite_swarm {
     uint32_t storage_count; /* 3 or 6: one or two per zone */
     uint32_t clients;
     uint32_t keys;
-    uint64_t safety_ns;
+    uint64_t faults_ns;
     uint64_t fault_every_ns;
     uint64_t think_ns;
     uint64_t disk_sync_ns;
-    uint32_t faults;         /* bits of enum suite_fault */
-    uint64_t order_every_ns; /* between orders to split a group; 0: none are given */
-    bool merges;             /* some of them merge two */
-    bool transfers;          /* they are that another replica leads, instead */
-    bool indexed;            /* the table has a local and a global index */
-    bool index_cycles;       /* another global one comes and goes */
-    bool canary;             /* one runs */
+    uint32_t faults;             /* bits of enum suite_fault */
+    uint64_t operation_every_ns; /* between orders to split a group; 0: none are given */
+    bool merges;                 /* some of them merge two */
+    bool transfers;              /* they are that another replica leads, instead */
+    bool indexed;                /* the table has a local and a global index */
+    bool index_cycles;           /* another global one comes and goes */
+    bool canary;                 /* one runs */
     bool timed;      /* clocks of storage nodes are kept right: what is logged bears its time */
     uint32_t stores; /* in each storage process */
     uint32_t local_projection, global_projection; /* everything, some attributes, keys */
@@ -258,29 +258,29 @@ struct suite {
     uint64_t message_count;
     uint64_t fault_count;
     uint64_t kill_count;
-    uint64_t order_count;
-    uint64_t probe_count; /* requests of the canary that went well */
-    uint64_t undecided;   /* histories that the checker gave up */
-    uint64_t lost_elections,
-        chosen_elections; /* of a scenario: because nobody was heard, by choice */
-    uint64_t stood_ms;    /* longest time without a success of a partition */
-    uint64_t crowd_groups, crowd_slowest_ms, crowd_led_ms; /* crowd.h */
-    uint64_t clocks_ns; /* a second clock is far off, and the first was until just then */
-    const struct suite_proc *clock_mended; /* the first */
+    uint64_t reshape_count;
+    uint64_t canary_ok_count; /* requests of the canary that went well */
+    uint64_t undecided;       /* histories that the checker gave up */
+    uint64_t timeout_elections,
+        transfer_elections; /* of a scenario: because nobody was heard, by choice */
+    uint64_t stall_ms;      /* longest time without a success of a partition */
+    uint64_t overload_groups, overload_slowest_ms, overload_led_ms; /* crowd.h */
+    uint64_t clock_corrected_ns; /* a second clock is far off, and the first was until just then */
+    const struct suite_proc *corrected_proc; /* the first */
     bool disk_lost;
-    bool calm;    /* no faults any more */
-    bool judging; /* and time enough to recover has passed */
+    bool faults_ended; /* no faults any more */
+    bool checking;     /* and time enough to recover has passed */
     bool failed;
     char failure[SUITE_FAILURE_BYTES];
     bool trace;
     FILE *trace_to; /* stdout, which is redirected while the tercet command runs */
 };
 
-extern struct suite *suite_now; /* the one that runs */
+extern struct suite *suite_current; /* the one that runs */
 
 void suite_fail(struct suite *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void suite_trace(struct suite *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-void suite_mix(struct suite *s, const void *bytes, size_t len);
+void suite_hash(struct suite *s, const void *bytes, size_t len);
 uint64_t suite_below(struct suite *s, uint64_t bound);
 
 /* layout.c */
@@ -290,25 +290,25 @@ void suite_layout(struct suite *s);
 void suite_layout_gacs(struct suite *s, uint32_t count);
 /* fault.c */
 void suite_faults_begin(struct suite *s);
-void suite_calm(struct suite *s);
+void suite_faults_end(struct suite *s);
 /* client.c */
 void suite_clients_begin(struct suite *s);
 /* Nothing new is begun; true once nothing is out. */
-bool suite_clients_rest(struct suite *s);
+bool suite_clients_stop(struct suite *s);
 /* judge.c: histories are linearizable, and after the calm all goes on. */
-void suite_judge(struct suite *s);
+void suite_check(struct suite *s);
 /* order.c, order_judge.c */
-void suite_orders_begin(struct suite *s);
+void suite_reshape_begin(struct suite *s);
 /* Every order is closed, and what is on record is what lives. */
-void suite_orders_judge(struct suite *s);
+void suite_reshape_check(struct suite *s);
 /* run.c */
 struct suite_result {
     bool ok;
     uint64_t hash;
     uint64_t simulated_ns;
-    uint64_t events, switches, messages, faults, kills, ops, unknowns, undecided, orders;
-    uint64_t lost_elections, chosen_elections, stood_ms;
-    uint64_t crowd_groups, crowd_slowest_ms, crowd_led_ms;
+    uint64_t events, switches, messages, faults, kills, ops, unknowns, undecided, reshapes;
+    uint64_t timeout_elections, transfer_elections, stall_ms;
+    uint64_t overload_groups, overload_slowest_ms, overload_led_ms;
     char failure[SUITE_FAILURE_BYTES];
 };
 struct suite_result suite_run(uint64_t seed, enum suite_scenario scenario, bool trace);

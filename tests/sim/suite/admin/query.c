@@ -4,16 +4,16 @@
 
 #include <stdio.h>
 
-bool suite_within(struct suite *s, uint64_t ns, bool (*holds)(struct suite *s)) {
+bool suite_run_until(struct suite *s, uint64_t ns, bool (*holds)(struct suite *s)) {
     uint64_t until_ns = s->now_ns + ns;
     while (!holds(s) && suite_step(s, until_ns)) {
     }
     return !s->failed && holds(s);
 }
 
-static void *ask_main(void *arg) {
+static void *query_main(void *arg) {
     const struct rpc_config config = {.self = {"sim", "tool", "tool", ""}};
-    struct suite_question *q = arg;
+    struct suite_query *q = arg;
     struct rpc *rpc = NULL;
     q->err = rpc_start(&config, &rpc);
     if (q->err == TC_OK)
@@ -24,26 +24,27 @@ static void *ask_main(void *arg) {
     return NULL;
 }
 
-static struct suite_question *asked;
+static struct suite_query *current_query;
 
-static bool answered(struct suite *s) {
+static bool is_query_done(struct suite *s) {
     (void)s;
-    return asked->done;
+    return current_query->done;
 }
 
-bool suite_ask(struct suite *s, struct suite_question *q, const char *process, const char *method) {
+bool suite_query_run(struct suite *s, struct suite_query *q, const char *process,
+                     const char *method) {
     q->method = method;
     q->done = false;
     snprintf(q->target, sizeof q->target, "127.0.0.1:%u",
              wire_port(s, suite_proc_find(s, process)->id, q->store));
     tc_buf_clear(&q->reply);
-    asked = q;
-    (void)suite_fiber_new(suite_proc_find(s, q->asker), "ask", ask_main, q);
-    return suite_within(s, (q->deadline_ms + UINT64_C(10000)) * SUITE_MS, answered) &&
+    current_query = q;
+    (void)suite_fiber_new(suite_proc_find(s, q->caller), "query", query_main, q);
+    return suite_run_until(s, (q->deadline_ms + UINT64_C(10000)) * SUITE_MS, is_query_done) &&
            q->err == TC_OK;
 }
 
-void suite_question_deinit(struct suite_question *q) {
+void suite_query_deinit(struct suite_query *q) {
     tc_buf_deinit(&q->request);
     tc_buf_deinit(&q->reply);
 }

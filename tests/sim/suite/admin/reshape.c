@@ -16,13 +16,13 @@ enum {
     GROWTH_MAX = 12, /* groups of a table, after which nobody asks for more */
 };
 
-static struct tc_prng dice;
+static struct tc_prng prng;
 
 /* The storage key of one of the keys that clients use: a split there parts two neighbours. */
 static void client_key(struct suite *s, struct tc_buf *out) {
     char pk[8], sk[8];
     struct tc_buf value = {0};
-    uint32_t key = (uint32_t)tc_prng_below(&dice, s->swarm.keys);
+    uint32_t key = (uint32_t)tc_prng_below(&prng, s->swarm.keys);
     snprintf(pk, sizeof pk, "p%u", key % 2);
     snprintf(sk, sizeof sk, "k%u", key);
     item_put_string(&value, tc_slice_str(pk));
@@ -34,39 +34,39 @@ static void client_key(struct suite *s, struct tc_buf *out) {
 }
 
 static void hash_key(struct tc_buf *out) {
-    uint64_t at = tc_prng_u64(&dice);
+    uint64_t at = tc_prng_u64(&prng);
     for (int shift = 56; shift >= 0; shift -= 8)
         tc_buf_append_u8(out, (uint8_t)(at >> shift));
 }
 
-static bool lives(const Tercet__Pb__ReplicaInfo *r) {
+static bool is_live(const Tercet__Pb__ReplicaInfo *r) {
     return r->split == NULL && r->merge == NULL && r->seal == NULL;
 }
 
-static bool holds(const Tercet__Pb__ReplicaInfo *r, uint64_t table_id, struct tc_slice key) {
+static bool leads_key(const Tercet__Pb__ReplicaInfo *r, uint64_t table_id, struct tc_slice key) {
     const Tercet__Pb__Partition *p = r->partition;
-    return p && r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER && lives(r) &&
+    return p && r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER && is_live(r) &&
            p->table_id >= SUITE_FIRST_TABLE_ID && (table_id == 0 || p->table_id == table_id) &&
            key_in_range(key, tc_slice(p->start.data, p->start.len),
                         tc_slice(p->end.data, p->end.len));
 }
 
 /* A table's, or an index's, if table_id is 0. */
-static const Tercet__Pb__Partition *find_leader(const struct suite_errand *e, uint64_t table_id,
+static const Tercet__Pb__Partition *find_leader(const struct suite_task *e, uint64_t table_id,
                                                 struct tc_slice key) {
     const Tercet__Pb__Partition *found = NULL;
     uint64_t others = 0;
     for (uint32_t i = 0; i < e->storage_count; i++)
         for (size_t k = 0; e->infos[i] && k < e->infos[i]->n_replicas; k++)
-            if (holds(e->infos[i]->replicas[k], table_id, key) &&
-                tc_prng_below(&dice, ++others) == 0)
+            if (leads_key(e->infos[i]->replicas[k], table_id, key) &&
+                tc_prng_below(&prng, ++others) == 0)
                 found = e->infos[i]->replicas[k]->partition;
     return found;
 }
 
-static void give_split(struct suite_errand *e, struct catalog *c) {
+static void request_split(struct suite_task *e, struct catalog *c) {
     struct tc_buf key = {0};
-    if (tc_prng_chance(&dice, 1, 2))
+    if (tc_prng_chance(&prng, 1, 2))
         client_key(e->suite, &key);
     else
         hash_key(&key);
@@ -79,7 +79,7 @@ static void give_split(struct suite_errand *e, struct catalog *c) {
         order.table_id = p->table_id;
         order.key = (ProtobufCBinaryData){.len = key.len, .data = key.data};
         tc_err err = catalog_reshape_submit(c, &order);
-        e->suite->order_count += err == TC_OK;
+        e->suite->reshape_count += err == TC_OK;
         suite_trace(e->suite, "order to split group %lu: %s", (unsigned long)group_id,
                     tc_err_name(err));
     }
@@ -87,16 +87,16 @@ static void give_split(struct suite_errand *e, struct catalog *c) {
 }
 
 /* The group that begins where p ends. */
-static const Tercet__Pb__Partition *find_right(const struct suite_errand *e,
+static const Tercet__Pb__Partition *find_right(const struct suite_task *e,
                                                const Tercet__Pb__Partition *p) {
     struct tc_slice end = tc_slice(p->end.data, p->end.len);
     const Tercet__Pb__Partition *right = end.len ? find_leader(e, p->table_id, end) : NULL;
-    bool neighbour = right && right->table_id == p->table_id &&
-                     tc_slice_eq(tc_slice(right->start.data, right->start.len), end);
-    return neighbour ? right : NULL;
+    bool adjacent = right && right->table_id == p->table_id &&
+                    tc_slice_eq(tc_slice(right->start.data, right->start.len), end);
+    return adjacent ? right : NULL;
 }
 
-static void give_merge(struct suite_errand *e, struct catalog *c) {
+static void request_merge(struct suite_task *e, struct catalog *c) {
     struct tc_buf key = {0};
     hash_key(&key);
     const Tercet__Pb__Partition *left = find_leader(e, 0, tc_buf_slice(&key));
@@ -111,19 +111,20 @@ static void give_merge(struct suite_errand *e, struct catalog *c) {
     order.n_parents = 2;
     order.table_id = left->table_id;
     tc_err err = catalog_reshape_submit(c, &order);
-    e->suite->order_count += err == TC_OK;
+    e->suite->reshape_count += err == TC_OK;
     suite_trace(e->suite, "order to merge groups %lu and %lu: %s", (unsigned long)group_ids[0],
                 (unsigned long)group_ids[1], tc_err_name(err));
 }
 
 /* What a router writes when more throughput is asked for: autoadmin splits until it is there. */
-static void ask_for_more(struct suite_errand *e, struct catalog *c, const struct system_record *r) {
+static void raise_partition_count(struct suite_task *e, struct catalog *c,
+                                  const struct system_record *r) {
     Tercet__Pb__TableDescriptor *d =
         tercet__pb__table_descriptor__unpack(NULL, r->data.len, r->data.data);
     struct tc_buf data = {0};
     if (d && d->status == TERCET__PB__TABLE_STATUS__TABLE_ACTIVE && d->n_group_ids > 0 &&
         d->n_group_ids < GROWTH_MAX) {
-        d->partitions_wanted = (uint32_t)d->n_group_ids + 1 + (uint32_t)tc_prng_below(&dice, 3);
+        d->partitions_wanted = (uint32_t)d->n_group_ids + 1 + (uint32_t)tc_prng_below(&prng, 3);
         d->version = r->version + 1;
         proto_append(&data, &d->base);
         struct system_record fresh = {r->kind, r->name, d->version, tc_buf_slice(&data)};
@@ -136,22 +137,22 @@ static void ask_for_more(struct suite_errand *e, struct catalog *c, const struct
     tc_buf_deinit(&data);
 }
 
-static void give_growth(struct suite_errand *e, struct catalog *c) {
+static void request_growth(struct suite_task *e, struct catalog *c) {
     struct tc_arena arena = {0};
     struct catalog_records tables = {0};
     if (catalog_read(c, SYSTEM_KIND_TABLE, &arena, &tables) == TC_OK && tables.count > 0)
-        ask_for_more(e, c, &tables.at[tc_prng_below(&dice, tables.count)]);
+        raise_partition_count(e, c, &tables.at[tc_prng_below(&prng, tables.count)]);
     tc_arena_deinit(&arena);
 }
 
 /* In a fourth of the seeds. */
-static bool grows(const struct suite *s) {
+static bool tables_grow(const struct suite *s) {
     return s->seed % 4 == 1;
 }
 
 /* Somebody wants another node to lead. */
-static void give_transfer(struct suite_errand *e, struct catalog *c) {
-    Tercet__Pb__TransferRequest wish = TERCET__PB__TRANSFER_REQUEST__INIT;
+static void request_transfer(struct suite_task *e, struct catalog *c) {
+    Tercet__Pb__TransferRequest transfer = TERCET__PB__TRANSFER_REQUEST__INIT;
     uint64_t others = 0;
     uint32_t from = 0;
     for (uint32_t i = 0; i < e->storage_count; i++)
@@ -159,42 +160,42 @@ static void give_transfer(struct suite_errand *e, struct catalog *c) {
             const Tercet__Pb__ReplicaInfo *r = e->infos[i]->replicas[k];
             if (r->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER || r->partition == NULL ||
                 r->partition->table_id < SUITE_FIRST_TABLE_ID || r->partition->n_members == 0 ||
-                tc_prng_below(&dice, ++others) > 0)
+                tc_prng_below(&prng, ++others) > 0)
                 continue;
-            size_t to = tc_prng_below(&dice, r->partition->n_members);
-            wish.group_id = r->partition->group_id;
-            wish.replica_id = r->partition->members[to]->replica_id;
+            size_t to = tc_prng_below(&prng, r->partition->n_members);
+            transfer.group_id = r->partition->group_id;
+            transfer.replica_id = r->partition->members[to]->replica_id;
             from = i;
         }
     if (others == 0)
         return;
     struct tc_buf request = {0}, reply = {0};
-    proto_append(&request, &wish.base);
+    proto_append(&request, &transfer.base);
     tc_err err = rpc_unary_wait(c->rpc, e->addrs[from], "/tercet.Storage/Transfer",
                                 tc_buf_slice(&request), 1000, &reply);
     suite_trace(e->suite, "transfer of group %lu to its replica %u: %s",
-                (unsigned long)wish.group_id, wish.replica_id, tc_err_name(err));
+                (unsigned long)transfer.group_id, transfer.replica_id, tc_err_name(err));
     tc_buf_deinit(&request);
     tc_buf_deinit(&reply);
 }
 
-static void give(struct suite_errand *e, struct catalog *c) {
-    suite_errand_ask(e, c);
+static void run_operation(struct suite_task *e, struct catalog *c) {
+    suite_task_get_node_info(e, c);
     if (e->suite->swarm.transfers) {
-        give_transfer(e, c);
+        request_transfer(e, c);
         return;
     }
-    if (grows(e->suite) && tc_prng_chance(&dice, 1, 3))
-        give_growth(e, c);
-    else if (e->suite->swarm.merges && tc_prng_chance(&dice, 2, 5))
-        give_merge(e, c);
+    if (tables_grow(e->suite) && tc_prng_chance(&prng, 1, 3))
+        request_growth(e, c);
+    else if (e->suite->swarm.merges && tc_prng_chance(&prng, 2, 5))
+        request_merge(e, c);
     else
-        give_split(e, c);
+        request_split(e, c);
 }
 
 static struct suite_proc *any_alive(struct suite *s) {
     for (uint32_t i = 0; i < 20; i++) {
-        struct suite_proc *p = &s->procs[tc_prng_below(&dice, s->proc_count)];
+        struct suite_proc *p = &s->procs[tc_prng_below(&prng, s->proc_count)];
         if (p->alive)
             return p;
     }
@@ -202,23 +203,23 @@ static struct suite_proc *any_alive(struct suite *s) {
 }
 
 /* One at a time; what its host takes along when it dies was never given, or not heard of. */
-static void next_order(struct suite *s, void *arg) {
-    struct suite_errand *before = arg;
+static void next_operation(struct suite *s, void *arg) {
+    struct suite_task *before = arg;
     if (before && before->done) {
-        suite_errand_free(before);
+        suite_task_free(before);
         before = NULL;
     }
-    if (s->calm)
+    if (s->faults_ended)
         return;
     struct suite_proc *host = any_alive(s);
     if (host)
-        before = suite_errand_new(s, host, give);
-    suite_after(s, s->swarm.order_every_ns + tc_prng_below(&dice, s->swarm.order_every_ns),
-                next_order, before);
+        before = suite_task_new(s, host, run_operation);
+    suite_after(s, s->swarm.operation_every_ns + tc_prng_below(&prng, s->swarm.operation_every_ns),
+                next_operation, before);
 }
 
-void suite_orders_begin(struct suite *s) {
-    dice = tc_prng(s->seed * 9 + 7);
-    if (s->swarm.order_every_ns)
-        suite_after(s, s->swarm.order_every_ns, next_order, NULL);
+void suite_reshape_begin(struct suite *s) {
+    prng = tc_prng(s->seed * 9 + 7);
+    if (s->swarm.operation_every_ns)
+        suite_after(s, s->swarm.operation_every_ns, next_operation, NULL);
 }

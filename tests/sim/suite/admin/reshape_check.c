@@ -19,7 +19,7 @@ enum {
 
 #define CLOSE_NS (240 * SUITE_S)
 
-static void find_open(struct suite_errand *e, const struct catalog_records *orders) {
+static void find_unfinished_operation(struct suite_task *e, const struct catalog_records *orders) {
     for (size_t i = 0; i < orders->count && e->text[0] == 0; i++) {
         struct tc_slice data = orders->at[i].data;
         Tercet__Pb__ReshapeOrder *o = tercet__pb__reshape_order__unpack(NULL, data.len, data.data);
@@ -34,7 +34,7 @@ static void find_open(struct suite_errand *e, const struct catalog_records *orde
 }
 
 /* A table, or one of its global indexes: groups that cover all keys once. */
-struct whole {
+struct key_space {
     const char *name;
     uint64_t table_id;
     const uint64_t *group_ids;
@@ -49,7 +49,7 @@ struct known {
     size_t count;
 };
 
-static bool is_listed(const struct whole *t, uint64_t group_id) {
+static bool is_listed(const struct key_space *t, uint64_t group_id) {
     for (size_t i = 0; i < t->group_id_count; i++)
         if (t->group_ids[i] == group_id)
             return true;
@@ -64,26 +64,26 @@ static int by_start(const void *a, const void *b) {
 }
 
 /* Records and table name the same groups, and these tile all keys in the order of the table. */
-static void check_cover(struct suite_errand *e, const struct whole *t) {
+static void check_cover(struct suite_task *e, const struct key_space *t) {
     Tercet__Pb__Partition *parts[GROUPS_MAX];
     memcpy(parts, t->parts, sizeof parts);
     qsort(parts, t->count, sizeof *parts, by_start);
-    bool sound = t->count == t->group_id_count && t->count > 0 && parts[0]->start.len == 0 &&
-                 parts[t->count - 1]->end.len == 0;
-    for (size_t i = 0; sound && i < t->count; i++)
-        sound = is_listed(t, parts[i]->group_id);
-    for (size_t i = 0; sound && i + 1 < t->count; i++)
-        sound = parts[i]->end.len > 0 &&
-                tc_slice_eq(tc_slice(parts[i]->end.data, parts[i]->end.len),
-                            tc_slice(parts[i + 1]->start.data, parts[i + 1]->start.len));
-    if (!sound)
+    bool covered = t->count == t->group_id_count && t->count > 0 && parts[0]->start.len == 0 &&
+                   parts[t->count - 1]->end.len == 0;
+    for (size_t i = 0; covered && i < t->count; i++)
+        covered = is_listed(t, parts[i]->group_id);
+    for (size_t i = 0; covered && i + 1 < t->count; i++)
+        covered = parts[i]->end.len > 0 &&
+                  tc_slice_eq(tc_slice(parts[i]->end.data, parts[i]->end.len),
+                              tc_slice(parts[i + 1]->start.data, parts[i + 1]->start.len));
+    if (!covered)
         snprintf(e->text, sizeof e->text,
                  "%s names %zu groups, %zu are on record, and they do not cover its keys once",
                  t->name, t->group_id_count, t->count);
 }
 
 /* Whatever lives is named, and whatever is named is led. */
-static void check_replicas(struct suite_errand *e, const struct whole *t) {
+static void check_replicas(struct suite_task *e, const struct key_space *t) {
     size_t led = 0;
     for (uint32_t i = 0; i < e->storage_count; i++)
         for (size_t k = 0; e->infos[i] && k < e->infos[i]->n_replicas; k++) {
@@ -100,8 +100,8 @@ static void check_replicas(struct suite_errand *e, const struct whole *t) {
                  t->name);
 }
 
-static void check_whole(struct suite_errand *e, struct whole *t,
-                        const struct catalog_records *partitions) {
+static void check_key_space(struct suite_task *e, struct key_space *t,
+                            const struct catalog_records *partitions) {
     for (size_t i = 0; i < partitions->count && t->count < GROUPS_MAX; i++) {
         struct tc_slice data = partitions->at[i].data;
         Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, data.len, data.data);
@@ -117,12 +117,12 @@ static void check_whole(struct suite_errand *e, struct whole *t,
         tercet__pb__partition__free_unpacked(t->parts[i], NULL);
 }
 
-static void know(struct known *known, uint64_t id) {
+static void add_known_table(struct known *known, uint64_t id) {
     TC_ASSERT(known->count < TABLES_MAX);
     known->ids[known->count++] = id;
 }
 
-static void check_table(struct suite_errand *e, const struct system_record *record,
+static void check_table(struct suite_task *e, const struct system_record *record,
                         const struct catalog_records *partitions, struct known *known) {
     Tercet__Pb__TableDescriptor *d =
         tercet__pb__table_descriptor__unpack(NULL, record->data.len, record->data.data);
@@ -130,22 +130,22 @@ static void check_table(struct suite_errand *e, const struct system_record *reco
         snprintf(e->text, sizeof e->text, "a table's record cannot be read");
         return;
     }
-    struct whole table = {.name = d->name,
-                          .table_id = d->table_id,
-                          .group_ids = d->group_ids,
-                          .group_id_count = d->n_group_ids};
-    know(known, d->table_id);
-    check_whole(e, &table, partitions);
+    struct key_space table = {.name = d->name,
+                              .table_id = d->table_id,
+                              .group_ids = d->group_ids,
+                              .group_id_count = d->n_group_ids};
+    add_known_table(known, d->table_id);
+    check_key_space(e, &table, partitions);
     for (size_t i = 0; i < d->n_indexes && e->text[0] == 0; i++) {
         const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
-        struct whole index = {.name = x->name,
-                              .table_id = x->table_id,
-                              .group_ids = x->group_ids,
-                              .group_id_count = x->n_group_ids};
+        struct key_space index = {.name = x->name,
+                                  .table_id = x->table_id,
+                                  .group_ids = x->group_ids,
+                                  .group_id_count = x->n_group_ids};
         if (!x->global || x->table_id == 0)
             continue;
-        know(known, x->table_id);
-        check_whole(e, &index, partitions);
+        add_known_table(known, x->table_id);
+        check_key_space(e, &index, partitions);
     }
     if (e->text[0] == 0 && d->n_group_ids < d->partitions_wanted)
         snprintf(e->text, sizeof e->text, "the table has %zu of the %u groups that it was promised",
@@ -154,7 +154,7 @@ static void check_table(struct suite_errand *e, const struct system_record *reco
 }
 
 /* Whatever lives belongs to something on record: an index that was dropped has left nothing. */
-static void check_strays(struct suite_errand *e, const struct known *known) {
+static void check_strays(struct suite_task *e, const struct known *known) {
     for (uint32_t i = 0; i < e->storage_count; i++)
         for (size_t k = 0; e->infos[i] && k < e->infos[i]->n_replicas; k++) {
             const Tercet__Pb__Partition *p = e->infos[i]->replicas[k]->partition;
@@ -167,17 +167,17 @@ static void check_strays(struct suite_errand *e, const struct known *known) {
         }
 }
 
-static void inspect(struct suite_errand *e, struct catalog *c) {
+static void inspect_cluster(struct suite_task *e, struct catalog *c) {
     struct tc_arena arena = {0};
     struct catalog_records orders = {0}, tables = {0}, partitions = {0};
     struct known known = {0};
-    suite_errand_ask(e, c);
+    suite_task_get_node_info(e, c);
     if (catalog_read(c, SYSTEM_KIND_RESHAPE, &arena, &orders) != TC_OK ||
         catalog_read(c, SYSTEM_KIND_TABLE, &arena, &tables) != TC_OK ||
         catalog_read(c, SYSTEM_KIND_PARTITION, &arena, &partitions) != TC_OK)
         snprintf(e->text, sizeof e->text, "the records cannot be read");
     if (e->text[0] == 0)
-        find_open(e, &orders);
+        find_unfinished_operation(e, &orders);
     for (size_t i = 0; i < tables.count && e->text[0] == 0; i++)
         check_table(e, &tables.at[i], &partitions, &known);
     if (e->text[0] == 0)
@@ -190,26 +190,26 @@ static bool never(struct suite *s) {
     return false;
 }
 
-static struct suite_errand *inspection;
+static struct suite_task *inspection;
 
-static bool inspected(struct suite *s) {
+static bool is_inspection_done(struct suite *s) {
     (void)s;
     return inspection->done;
 }
 
-void suite_orders_judge(struct suite *s) {
+void suite_reshape_check(struct suite *s) {
     uint64_t until_ns = s->now_ns + CLOSE_NS;
     char text[SUITE_FAILURE_BYTES] = "?";
     while (text[0] && !s->failed && s->now_ns < until_ns) {
-        inspection = suite_errand_new(s, suite_proc_find(s, "autoadmin-a"), inspect);
-        if (!suite_within(s, 60 * SUITE_S, inspected)) {
+        inspection = suite_task_new(s, suite_proc_find(s, "autoadmin-a"), inspect_cluster);
+        if (!suite_run_until(s, 60 * SUITE_S, is_inspection_done)) {
             suite_fail(s, "nobody answers what the records say");
             return;
         }
         memcpy(text, inspection->text, sizeof text);
-        suite_errand_free(inspection);
+        suite_task_free(inspection);
         if (text[0])
-            (void)suite_within(s, SUITE_S, never);
+            (void)suite_run_until(s, SUITE_S, never);
     }
     if (text[0])
         suite_fail(s, "the records are not right after all orders: %s", text);

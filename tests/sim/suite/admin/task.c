@@ -13,8 +13,8 @@ enum {
     INFO_DEADLINE_MS = 2000,
 };
 
-static void *errand_main(void *arg) {
-    struct suite_errand *e = arg;
+static void *task_main(void *arg) {
+    struct suite_task *e = arg;
     const struct rpc_config config = {.self = {"sim", "tool", "tool", ""}};
     const char *addrs[SUITE_PROCS_MAX];
     struct rpc *rpc = NULL;
@@ -33,9 +33,9 @@ static void *errand_main(void *arg) {
     return NULL;
 }
 
-struct suite_errand *suite_errand_new(struct suite *s, struct suite_proc *host,
-                                      void (*run)(struct suite_errand *e, struct catalog *c)) {
-    struct suite_errand *e = calloc(1, sizeof *e);
+struct suite_task *suite_task_new(struct suite *s, struct suite_proc *host,
+                                  void (*run)(struct suite_task *e, struct catalog *c)) {
+    struct suite_task *e = calloc(1, sizeof *e);
     TC_ASSERT(e != NULL);
     e->suite = s;
     e->run = run;
@@ -43,11 +43,11 @@ struct suite_errand *suite_errand_new(struct suite *s, struct suite_proc *host,
         for (uint32_t k = 0; strcmp(s->procs[i].kind, "storage") == 0 && k < s->swarm.stores; k++)
             snprintf(e->addrs[e->storage_count++], sizeof e->addrs[0], "127.0.0.1:%u",
                      wire_port(s, i, k));
-    (void)suite_fiber_new(host, "errand", errand_main, e);
+    (void)suite_fiber_new(host, "task", task_main, e);
     return e;
 }
 
-void suite_errand_ask(struct suite_errand *e, struct catalog *c) {
+void suite_task_get_node_info(struct suite_task *e, struct catalog *c) {
     for (uint32_t i = 0; i < e->storage_count; i++) {
         struct tc_buf reply = {0};
         tc_err err = rpc_unary_wait(c->rpc, e->addrs[i], "/tercet.Storage/NodeInfo", TC_SLICE_EMPTY,
@@ -58,7 +58,7 @@ void suite_errand_ask(struct suite_errand *e, struct catalog *c) {
     }
 }
 
-void suite_errand_free(struct suite_errand *e) {
+void suite_task_free(struct suite_task *e) {
     for (uint32_t i = 0; i < e->storage_count; i++)
         if (e->infos[i])
             tercet__pb__node_info_reply__free_unpacked(e->infos[i], NULL);

@@ -11,15 +11,15 @@ struct call {
     struct suite *suite;
     struct tc_buf head;
     struct tc_buf body;
-    bool orders; /* the caller decides whether a rejection is a failure */
+    bool may_be_rejected; /* the caller decides whether a rejection is a failure */
     suite_call_fn done;
     void *user;
-    bool over;
+    bool finished;
 };
 
 static struct sigv4 *signer;
 
-static void sign(struct call *c, const char *operation) {
+static void sign_request(struct call *c, const char *operation) {
     struct tc_buf target = {0};
     tc_buf_printf(&target, "DynamoDB_20120810.%s", operation);
     const struct sigv4_header headers[] = {
@@ -66,96 +66,97 @@ static bool reaches_memds(const struct suite *s, const struct suite_proc *p) {
 /* The routers have both clocks' word that it is another time: they are the majority, until the
  * node whose clock was mended has had time to say so. */
 static bool is_outvoted(struct suite *s) {
-    const uint64_t told_ns = 10 * SUITE_S;
-    if (s->clocks_ns == 0 || s->now_ns >= s->clocks_ns + told_ns)
+    const uint64_t report_ns = 10 * SUITE_S;
+    if (s->clock_corrected_ns == 0 || s->now_ns >= s->clock_corrected_ns + report_ns)
         return false;
-    if (!reaches_memds(s, s->clock_mended))
-        s->clocks_ns = s->now_ns;
+    if (!reaches_memds(s, s->corrected_proc))
+        s->clock_corrected_ns = s->now_ns;
     return true;
 }
 
-static enum suite_class class_of(const struct call *c, const struct suite_answer *a) {
+static enum suite_outcome classify_response(const struct call *c, const struct suite_response *a) {
     struct suite *s = c->suite;
-    static const char *const nothing[] = {
+    static const char *const rejections[] = {
         "ThrottlingException", "ProvisionedThroughputExceeded",     "RequestLimitExceeded",
         "ResourceInUse",       "does not have the specified index", "Cannot read from backfilling",
         "ThrottlingError",     "IdempotentParameterMismatch",       "TransactionConflict"};
     bool outvoted = is_outvoted(s);
     if (a->status == 200)
-        return CLASS_OK;
+        return OUTCOME_OK;
     if (a->status >= 500 || has(a->body, "TransactionInProgress"))
-        return CLASS_UNKNOWN;
+        return OUTCOME_UNKNOWN;
     if (has(a->body, "ConditionalCheckFailed"))
-        return CLASS_CONDITION;
-    if (c->orders || (outvoted && has(a->body, "InvalidSignature")))
-        return CLASS_NOTHING;
-    for (size_t i = 0; i < sizeof nothing / sizeof nothing[0]; i++)
-        if (has(a->body, nothing[i]))
-            return CLASS_NOTHING;
+        return OUTCOME_CONDITION_FAILED;
+    if (c->may_be_rejected || (outvoted && has(a->body, "InvalidSignature")))
+        return OUTCOME_REJECTED;
+    for (size_t i = 0; i < sizeof rejections / sizeof rejections[0]; i++)
+        if (has(a->body, rejections[i]))
+            return OUTCOME_REJECTED;
     suite_fail(s, "a client was refused: %u %.*s", a->status, (int)a->body.len,
                (const char *)a->body.data);
-    return CLASS_NOTHING;
+    return OUTCOME_REJECTED;
 }
 
-static void finish(struct call *c, enum suite_class class, struct tc_slice body) {
-    if (c->over)
+static void finish_call(struct call *c, enum suite_outcome outcome, struct tc_slice body) {
+    if (c->finished)
         return;
-    c->over = true;
-    if (class != CLASS_OK)
+    c->finished = true;
+    if (outcome != OUTCOME_OK)
         suite_trace(c->suite, "client  asked %.*s, is told %.*s",
                     TC_SLICE_ARGS(tc_buf_slice(&c->body)), TC_SLICE_ARGS(body));
-    c->done(c->user, class, body);
+    c->done(c->user, outcome, body);
     tc_buf_deinit(&c->head);
     tc_buf_deinit(&c->body);
 }
 
-static void answered(void *user, const struct suite_answer *a) {
+static void on_response(void *user, const struct suite_response *a) {
     struct call *c = user;
-    if (!c->over)
-        finish(c, class_of(c, a), a->body);
+    if (!c->finished)
+        finish_call(c, classify_response(c, a), a->body);
 }
 
-static void impatient(struct suite *s, void *arg) {
+static void on_timeout(struct suite *s, void *arg) {
     (void)s;
-    finish(arg, CLASS_UNKNOWN, TC_SLICE_EMPTY);
+    finish_call(arg, OUTCOME_UNKNOWN, TC_SLICE_EMPTY);
 }
 
 /* One router after the other; when none listens, again soon. */
-static void send(struct suite *s, void *arg) {
+static void send_to_router(struct suite *s, void *arg) {
     struct call *c = arg;
     uint64_t first = suite_below(s, s->proc_count);
-    for (uint32_t i = 0; i < s->proc_count && !c->over; i++) {
+    for (uint32_t i = 0; i < s->proc_count && !c->finished; i++) {
         struct suite_proc *p = &s->procs[(first + i) % s->proc_count];
         if (strcmp(p->kind, "router") == 0 &&
-            suite_front_request(p, tc_buf_slice(&c->head), tc_buf_slice(&c->body), &c->over,
-                                answered, c))
+            suite_http_request(p, tc_buf_slice(&c->head), tc_buf_slice(&c->body), &c->finished,
+                               on_response, c))
             return;
     }
-    if (!c->over)
-        suite_after(s, 100 * SUITE_MS, send, c);
+    if (!c->finished)
+        suite_after(s, 100 * SUITE_MS, send_to_router, c);
 }
 
-static bool is_order(const char *operation) {
-    static const char *const orders[] = {"UpdateTable", "DeleteTable", "RestoreTableToPointInTime"};
-    for (size_t i = 0; i < sizeof orders / sizeof orders[0]; i++)
-        if (strcmp(operation, orders[i]) == 0)
+static bool is_table_operation(const char *operation) {
+    static const char *const operations[] = {"UpdateTable", "DeleteTable",
+                                             "RestoreTableToPointInTime"};
+    for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++)
+        if (strcmp(operation, operations[i]) == 0)
             return true;
     return false;
 }
 
-void suite_call_for(struct suite *s, uint64_t patience_ns, const char *operation,
-                    struct tc_slice body, suite_call_fn done, void *user) {
+void suite_call_with_timeout(struct suite *s, uint64_t timeout_ns, const char *operation,
+                             struct tc_slice body, suite_call_fn done, void *user) {
     struct call *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
     *c = (struct call){.suite = s, .done = done, .user = user};
-    c->orders = is_order(operation) || s->scenario == SCENARIO_LIFETIME;
+    c->may_be_rejected = is_table_operation(operation) || s->scenario == SCENARIO_LIFETIME;
     tc_buf_append_slice(&c->body, body);
-    sign(c, operation);
-    suite_after(s, suite_net_delay_ns(s), send, c);
-    suite_after(s, patience_ns, impatient, c);
+    sign_request(c, operation);
+    suite_after(s, suite_net_delay_ns(s), send_to_router, c);
+    suite_after(s, timeout_ns, on_timeout, c);
 }
 
 void suite_call(struct suite *s, const char *operation, struct tc_slice body, suite_call_fn done,
                 void *user) {
-    suite_call_for(s, SUITE_PATIENCE_NS, operation, body, done, user);
+    suite_call_with_timeout(s, SUITE_CALL_TIMEOUT_NS, operation, body, done, user);
 }

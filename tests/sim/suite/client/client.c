@@ -77,7 +77,7 @@ static void record_query(struct suite_op *op, struct tc_slice body) {
     }
 }
 
-static void learn(struct suite_op *op, struct tc_slice body) {
+static void parse_result(struct suite_op *op, struct tc_slice body) {
     switch (op->lin.kind) {
     case LIN_READ:
         op->lin.result = number_after(body, "\"Item\"", field_of(op->key));
@@ -97,40 +97,40 @@ static void learn(struct suite_op *op, struct tc_slice body) {
     }
 }
 
-static void record_one(struct suite_op *op, enum suite_class class, struct tc_slice body) {
-    if (class == CLASS_OK)
-        learn(op, body);
+static void record_one(struct suite_op *op, enum suite_outcome outcome, struct tc_slice body) {
+    if (outcome == OUTCOME_OK)
+        parse_result(op, body);
     suite_client_record(op->suite->clients, op->key, op->lin);
 }
 
-static void next(struct suite *s, void *arg);
+static void send_next_op(struct suite *s, void *arg);
 
-static void done(void *user, enum suite_class class, struct tc_slice body) {
+static void on_op_done(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct suite_op *op = user;
     struct suite *s = op->suite;
     struct suite_clients *c = s->clients;
-    c->out--;
-    c->ok += class == CLASS_OK || class == CLASS_CONDITION;
-    c->unknown += class == CLASS_UNKNOWN;
-    c->refused += class == CLASS_NOTHING;
-    if (class == CLASS_OK || class == CLASS_CONDITION)
+    c->in_flight--;
+    c->ok += outcome == OUTCOME_OK || outcome == OUTCOME_CONDITION_FAILED;
+    c->unknown += outcome == OUTCOME_UNKNOWN;
+    c->rejected += outcome == OUTCOME_REJECTED;
+    if (outcome == OUTCOME_OK || outcome == OUTCOME_CONDITION_FAILED)
         suite_scenario_served(s, op->partition, op->lin.kind == LIN_READ ? op->lin.call_ns : 0);
-    op->lin.return_ns = class == CLASS_UNKNOWN ? UINT64_MAX : s->now_ns;
+    op->lin.return_ns = outcome == OUTCOME_UNKNOWN ? UINT64_MAX : s->now_ns;
     if (op->what > OP_QUERY)
-        suite_index_answered(op, class, body);
-    else if (op->what == OP_QUERY && class == CLASS_OK)
+        suite_index_check_response(op, outcome, body);
+    else if (op->what == OP_QUERY && outcome == OUTCOME_OK)
         record_query(op, body);
-    else if (op->what == OP_ITEM && class != CLASS_NOTHING)
-        record_one(op, class, body);
+    else if (op->what == OP_ITEM && outcome != OUTCOME_REJECTED)
+        record_one(op, outcome, body);
     free(op);
-    suite_after(s, 1 + suite_below(s, s->swarm.think_ns), next, NULL);
+    suite_after(s, 1 + suite_below(s, s->swarm.think_ns), send_next_op, NULL);
 }
 
-static void next(struct suite *s, void *arg) {
+static void send_next_op(struct suite *s, void *arg) {
     struct suite_clients *c = s->clients;
     struct tc_buf body = {0};
     (void)arg;
-    if (c->resting)
+    if (c->stopping)
         return;
     struct suite_op *op = calloc(1, sizeof *op);
     TC_ASSERT(op != NULL);
@@ -141,31 +141,31 @@ static void next(struct suite *s, void *arg) {
     const char *operation = suite_index_build(op, &body);
     if (operation == NULL)
         operation = suite_client_build(op, &body);
-    c->out++;
-    suite_call(s, operation, tc_buf_slice(&body), done, op);
+    c->in_flight++;
+    suite_call(s, operation, tc_buf_slice(&body), on_op_done, op);
     tc_buf_deinit(&body);
 }
 
 /* ---- the table */
 
-static void described(void *user, enum suite_class class, struct tc_slice body);
+static void on_described(void *user, enum suite_outcome outcome, struct tc_slice body);
 
-static void describe(struct suite *s, void *arg) {
+static void describe_table(struct suite *s, void *arg) {
     (void)arg;
-    suite_call(s, "DescribeTable", tc_slice_str("{" SUITE_TABLE "}"), described, s);
+    suite_call(s, "DescribeTable", tc_slice_str("{" SUITE_TABLE "}"), on_described, s);
 }
 
-static void described(void *user, enum suite_class class, struct tc_slice body) {
+static void on_described(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct suite *s = user;
-    bool active = class == CLASS_OK && memmem(body.data, body.len, "\"ACTIVE\"", 8) != NULL;
+    bool active = outcome == OUTCOME_OK && memmem(body.data, body.len, "\"ACTIVE\"", 8) != NULL;
     if (!active) {
-        suite_after(s, 200 * SUITE_MS, describe, NULL);
+        suite_after(s, 200 * SUITE_MS, describe_table, NULL);
         return;
     }
     suite_trace(s, "the table is active");
     s->clients->created = true;
     for (uint32_t i = 0; i < s->swarm.clients; i++)
-        suite_after(s, suite_below(s, s->swarm.think_ns), next, NULL);
+        suite_after(s, suite_below(s, s->swarm.think_ns), send_next_op, NULL);
     suite_index_begin(s);
     if (s->scenario == SCENARIO_BANK)
         suite_bank_begin(s);
@@ -173,18 +173,18 @@ static void described(void *user, enum suite_class class, struct tc_slice body) 
         suite_restore_begin(s);
 }
 
-static void create(struct suite *s, void *arg);
+static void create_table(struct suite *s, void *arg);
 
-static void created(void *user, enum suite_class class, struct tc_slice body) {
+static void on_created(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct suite *s = user;
     (void)body;
-    if (class == CLASS_UNKNOWN)
-        suite_after(s, 200 * SUITE_MS, create, NULL);
+    if (outcome == OUTCOME_UNKNOWN)
+        suite_after(s, 200 * SUITE_MS, create_table, NULL);
     else
-        describe(s, NULL);
+        describe_table(s, NULL);
 }
 
-static void create(struct suite *s, void *arg) {
+static void create_table(struct suite *s, void *arg) {
     struct tc_buf b = {0};
     (void)arg;
     suite_client_json(&b,
@@ -199,7 +199,7 @@ static void create(struct suite *s, void *arg) {
                                        : "");
     suite_index_put_definitions(s, &b);
     suite_client_json(&b, "}");
-    suite_call(s, "CreateTable", tc_buf_slice(&b), created, s);
+    suite_call(s, "CreateTable", tc_buf_slice(&b), on_created, s);
     tc_buf_deinit(&b);
 }
 
@@ -209,10 +209,10 @@ void suite_clients_begin(struct suite *s) {
     s->clients->index = calloc(1, sizeof *s->clients->index);
     TC_ASSERT(s->clients->index != NULL);
     s->clients->index->filler_count = SUITE_FILLERS_LIVE;
-    create(s, NULL);
+    create_table(s, NULL);
 }
 
-bool suite_clients_rest(struct suite *s) {
-    s->clients->resting = true;
-    return s->clients->out == 0;
+bool suite_clients_stop(struct suite *s) {
+    s->clients->stopping = true;
+    return s->clients->in_flight == 0;
 }

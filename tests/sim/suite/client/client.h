@@ -5,22 +5,22 @@
 #include "sim/suite/client/linearizability.h"
 #include "sim/suite/suite.h"
 
-enum suite_class {
-    CLASS_OK,
-    CLASS_CONDITION, /* refused by its condition */
-    CLASS_NOTHING,   /* refused, nothing happened */
-    CLASS_UNKNOWN,
+enum suite_outcome {
+    OUTCOME_OK,
+    OUTCOME_CONDITION_FAILED, /* refused by its condition */
+    OUTCOME_REJECTED,         /* refused, nothing happened */
+    OUTCOME_UNKNOWN,
 };
 
 /* Sends one API request to some router; done gets the class and the answer's body, exactly once: a
- * request without an answer for SUITE_PATIENCE_NS is CLASS_UNKNOWN. */
-#define SUITE_PATIENCE_NS (12 * SUITE_S)
-typedef void (*suite_call_fn)(void *user, enum suite_class c, struct tc_slice body);
+ * request without an answer for SUITE_CALL_TIMEOUT_NS is OUTCOME_UNKNOWN. */
+#define SUITE_CALL_TIMEOUT_NS (12 * SUITE_S)
+typedef void (*suite_call_fn)(void *user, enum suite_outcome c, struct tc_slice body);
 void suite_call(struct suite *s, const char *operation, struct tc_slice body, suite_call_fn done,
                 void *user);
 /* ... of a client that gives it up after so long, while its router may still work on it. */
-void suite_call_for(struct suite *s, uint64_t patience_ns, const char *operation,
-                    struct tc_slice body, suite_call_fn done, void *user);
+void suite_call_with_timeout(struct suite *s, uint64_t timeout_ns, const char *operation,
+                             struct tc_slice body, suite_call_fn done, void *user);
 
 struct suite_history {
     struct suite_lin_op *ops;
@@ -28,7 +28,7 @@ struct suite_history {
     size_t cap;
 };
 
-enum suite_what {
+enum suite_op_kind {
     OP_ITEM,   /* one key */
     OP_QUERY,  /* all keys of one partition key value */
     OP_LOCAL,  /* the same in the local index, all or with one letter */
@@ -39,7 +39,7 @@ enum suite_what {
 /* One operation of a client, until its answer. */
 struct suite_op {
     struct suite *suite;
-    enum suite_what what;
+    enum suite_op_kind what;
     uint32_t key;
     uint32_t partition;
     uint64_t letter; /* of an index; 0: all */
@@ -52,11 +52,11 @@ struct suite_index; /* index.h */
 struct suite_clients {
     struct suite_history keys[SUITE_KEYS_MAX];
     uint64_t last_seen[SUITE_KEYS_MAX];
-    uint64_t stamps; /* unique values */
-    uint32_t out;    /* operations without an answer */
-    bool resting;
+    uint64_t stamps;    /* unique values */
+    uint32_t in_flight; /* operations without an answer */
+    bool stopping;
     bool created; /* the table serves */
-    uint64_t ok, unknown, refused;
+    uint64_t ok, unknown, rejected;
     struct suite_index *index;
 };
 

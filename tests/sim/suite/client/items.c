@@ -8,7 +8,7 @@
 
 /* ---- reading */
 
-static const uint8_t *find(struct tc_slice in, const char *text) {
+static const uint8_t *find_text(struct tc_slice in, const char *text) {
     return in.len ? memmem(in.data, in.len, text, strlen(text)) : NULL;
 }
 
@@ -16,7 +16,7 @@ static const uint8_t *find(struct tc_slice in, const char *text) {
 static struct tc_slice value_of(struct tc_slice item, const char *name, char type) {
     char want[32];
     int len = snprintf(want, sizeof want, "\"%s\":{\"%c\":\"", name, type);
-    const uint8_t *at = find(item, want);
+    const uint8_t *at = find_text(item, want);
     if (at == NULL)
         return TC_SLICE_EMPTY;
     at += len;
@@ -39,7 +39,7 @@ static uint64_t number_of(struct tc_slice item, const char *name, char type, siz
     return strtoull(digits, NULL, 10);
 }
 
-static struct suite_item *add(struct suite_items *list) {
+static struct suite_item *add_item(struct suite_items *list) {
     if (list->count == list->cap) {
         list->cap = list->cap ? 2 * list->cap : 64;
         list->at = realloc(list->at, list->cap * sizeof *list->at);
@@ -50,7 +50,7 @@ static struct suite_item *add(struct suite_items *list) {
 }
 
 static void read_one(struct suite_items *list, struct tc_slice text) {
-    struct suite_item *i = add(list);
+    struct suite_item *i = add_item(list);
     text_of(text, "pk", i->pk, sizeof i->pk);
     text_of(text, "sk", i->sk, sizeof i->sk);
     i->stamp = number_of(text, "stamp", 'N', 0);
@@ -61,10 +61,10 @@ static void read_one(struct suite_items *list, struct tc_slice text) {
 }
 
 void suite_items_read(struct suite_items *list, struct tc_slice body) {
-    const uint8_t *at = find(body, "\"Items\":[");
+    const uint8_t *at = find_text(body, "\"Items\":[");
     const uint8_t *end = at ? memchr(at + 9, ']', (size_t)(body.data + body.len - (at + 9))) : NULL;
     while (end) {
-        const uint8_t *stop = find(tc_slice(at, (size_t)(end - at)), "}}");
+        const uint8_t *stop = find_text(tc_slice(at, (size_t)(end - at)), "}}");
         if (stop == NULL)
             return;
         read_one(list, tc_slice(at, (size_t)(stop - at)));
@@ -80,12 +80,12 @@ static int by_key(const void *a, const void *b) {
     return order ? order : strcmp(x->sk, y->sk);
 }
 
-static void sort(struct suite_items *list) {
+static void sort_items(struct suite_items *list) {
     if (list->count > 1)
         qsort(list->at, list->count, sizeof *list->at, by_key);
 }
 
-static bool has(const struct suite_item *i, unsigned attributes) {
+static bool has_attributes(const struct suite_item *i, unsigned attributes) {
     return (!(attributes & ITEM_STAMP) || i->stamp) && (!(attributes & ITEM_GLOBAL) || i->global) &&
            (!(attributes & ITEM_LOCAL) || i->local);
 }
@@ -95,9 +95,9 @@ void suite_items_derive(const struct suite_items *table, unsigned needs, unsigne
     unsigned shows = needs | projects;
     for (size_t i = 0; i < table->count; i++) {
         const struct suite_item *from = &table->at[i];
-        if (!has(from, needs))
+        if (!has_attributes(from, needs))
             continue;
-        struct suite_item *to = add(ret);
+        struct suite_item *to = add_item(ret);
         memcpy(to->pk, from->pk, sizeof to->pk);
         memcpy(to->sk, from->sk, sizeof to->sk);
         to->stamp = shows & ITEM_STAMP ? from->stamp : 0;
@@ -108,12 +108,12 @@ void suite_items_derive(const struct suite_items *table, unsigned needs, unsigne
     }
 }
 
-static bool same(const struct suite_item *a, const struct suite_item *b) {
+static bool items_equal(const struct suite_item *a, const struct suite_item *b) {
     return by_key(a, b) == 0 && a->stamp == b->stamp && a->count == b->count &&
            a->local == b->local && a->global == b->global && a->more == b->more;
 }
 
-static void describe(const struct suite_item *i, char *out, size_t max) {
+static void describe_item(const struct suite_item *i, char *out, size_t max) {
     if (i == NULL)
         snprintf(out, max, "nothing");
     else
@@ -122,19 +122,20 @@ static void describe(const struct suite_item *i, char *out, size_t max) {
                  (unsigned long)i->global, (unsigned long)i->more);
 }
 
-bool suite_items_equal(struct suite_items *is, struct suite_items *should, char *text, size_t max) {
+bool suite_items_equal(struct suite_items *actual, struct suite_items *expected, char *text,
+                       size_t max) {
     char seen[160], wanted[160];
-    sort(is);
-    sort(should);
-    for (size_t i = 0; i < is->count || i < should->count; i++) {
-        const struct suite_item *a = i < is->count ? &is->at[i] : NULL;
-        const struct suite_item *b = i < should->count ? &should->at[i] : NULL;
-        if (a && b && same(a, b))
+    sort_items(actual);
+    sort_items(expected);
+    for (size_t i = 0; i < actual->count || i < expected->count; i++) {
+        const struct suite_item *a = i < actual->count ? &actual->at[i] : NULL;
+        const struct suite_item *b = i < expected->count ? &expected->at[i] : NULL;
+        if (a && b && items_equal(a, b))
             continue;
-        describe(a, seen, sizeof seen);
-        describe(b, wanted, sizeof wanted);
-        snprintf(text, max, "%zu rows where %zu should be; first: %s, should be: %s", is->count,
-                 should->count, seen, wanted);
+        describe_item(a, seen, sizeof seen);
+        describe_item(b, wanted, sizeof wanted);
+        snprintf(text, max, "%zu rows where %zu should be; first: %s, should be: %s", actual->count,
+                 expected->count, seen, wanted);
         return false;
     }
     return true;
@@ -169,27 +170,27 @@ struct scan {
 
 static void next_page(struct scan *scan, struct tc_slice start);
 
-static void end(struct scan *scan, enum suite_class class) {
-    scan->done(scan->suite, class, &scan->items);
+static void finish_scan(struct scan *scan, enum suite_outcome outcome) {
+    scan->done(scan->suite, outcome, &scan->items);
     suite_items_deinit(&scan->items);
     free(scan);
 }
 
-static void page_done(void *user, enum suite_class class, struct tc_slice body) {
+static void page_done(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct scan *scan = user;
-    if (class != CLASS_OK) {
-        end(scan, class);
+    if (outcome != OUTCOME_OK) {
+        finish_scan(scan, outcome);
         return;
     }
     suite_items_read(&scan->items, body);
-    const uint8_t *at = find(body, "\"LastEvaluatedKey\":");
+    const uint8_t *at = find_text(body, "\"LastEvaluatedKey\":");
     if (at == NULL) {
-        end(scan, CLASS_OK);
+        finish_scan(scan, OUTCOME_OK);
         return;
     }
     at += strlen("\"LastEvaluatedKey\":");
     struct tc_slice rest = tc_slice(at, (size_t)(body.data + body.len - at));
-    const uint8_t *stop = find(rest, "}}");
+    const uint8_t *stop = find_text(rest, "}}");
     TC_ASSERT(stop != NULL);
     next_page(scan, tc_slice(at, (size_t)(stop - at) + 2));
 }

@@ -40,7 +40,8 @@ void suite_items_read(struct suite_items *list, struct tc_slice body);
 void suite_items_derive(const struct suite_items *table, unsigned needs, unsigned projects,
                         struct suite_items *ret);
 /* Sorts both; false: the text says how they differ. */
-bool suite_items_equal(struct suite_items *is, struct suite_items *should, char *text, size_t max);
+bool suite_items_equal(struct suite_items *actual, struct suite_items *expected, char *text,
+                       size_t max);
 const struct suite_item *suite_items_find(const struct suite_items *list, const char *pk,
                                           const char *sk);
 void suite_items_clear(struct suite_items *list);
@@ -48,7 +49,7 @@ void suite_items_deinit(struct suite_items *list);
 
 /* All pages of a scan; index NULL: the table itself, read strongly. The items are lent for the
  * call of done. */
-typedef void (*suite_scan_fn)(struct suite *s, enum suite_class class,
+typedef void (*suite_scan_fn)(struct suite *s, enum suite_outcome outcome,
                               const struct suite_items *items);
 void suite_scan(struct suite *s, const char *index, bool strong, suite_scan_fn done);
 

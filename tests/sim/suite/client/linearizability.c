@@ -11,24 +11,24 @@ enum {
 };
 
 /* The history as a list of calls and returns in the order of time; a call knows its return. */
-struct moment {
+struct event {
     uint64_t at_ns;
     uint32_t op;
     bool is_return;
-    struct moment *match; /* of a call: its return, NULL when the outcome is unknown */
-    struct moment *prev, *next;
+    struct event *match; /* of a call: its return, NULL when the outcome is unknown */
+    struct event *prev, *next;
 };
 
 struct step {
-    struct moment *call;
+    struct event *call;
     uint64_t state;
 };
 
 struct search {
     const struct suite_lin_op *ops;
-    struct moment head;
-    struct moment *moments;
-    size_t moment_count;
+    struct event head;
+    struct event *events;
+    size_t event_count;
     uint64_t taken[WORDS];
     struct step *stack;
     size_t depth;
@@ -39,7 +39,7 @@ struct search {
 };
 
 /* May op take effect in this state, and what becomes of the state? */
-static bool apply(const struct suite_lin_op *op, uint64_t state, uint64_t *ret_state) {
+static bool apply_op(const struct suite_lin_op *op, uint64_t state, uint64_t *ret_state) {
     bool known = op->return_ns != UINT64_MAX;
     *ret_state = state;
     switch (op->kind) {
@@ -65,7 +65,7 @@ static bool apply(const struct suite_lin_op *op, uint64_t state, uint64_t *ret_s
 }
 
 static int by_time(const void *a, const void *b) {
-    const struct moment *x = a, *y = b;
+    const struct event *x = a, *y = b;
     if (x->at_ns != y->at_ns)
         return x->at_ns < y->at_ns ? -1 : 1;
     if (x->is_return != y->is_return)
@@ -73,12 +73,12 @@ static int by_time(const void *a, const void *b) {
     return x->op < y->op ? -1 : x->op > y->op;
 }
 
-static void link_moments(struct search *s) {
-    struct moment **calls = calloc(SUITE_LIN_OPS_MAX, sizeof(struct moment *));
-    struct moment *last = &s->head;
+static void link_events(struct search *s) {
+    struct event **calls = calloc(SUITE_LIN_OPS_MAX, sizeof(struct event *));
+    struct event *last = &s->head;
     TC_ASSERT(calls != NULL);
-    for (size_t i = 0; i < s->moment_count; i++) {
-        struct moment *m = &s->moments[i];
+    for (size_t i = 0; i < s->event_count; i++) {
+        struct event *m = &s->events[i];
         m->prev = last;
         last->next = m;
         last = m;
@@ -91,48 +91,48 @@ static void link_moments(struct search *s) {
     free(calls);
 }
 
-static void prepare(struct search *s, const struct suite_lin_op *ops, size_t count) {
+static void prepare_search(struct search *s, const struct suite_lin_op *ops, size_t count) {
     s->ops = ops;
-    s->moments = calloc(2 * count + 1, sizeof *s->moments);
+    s->events = calloc(2 * count + 1, sizeof *s->events);
     s->stack = calloc(count + 1, sizeof *s->stack);
-    TC_ASSERT(s->moments != NULL && s->stack != NULL);
+    TC_ASSERT(s->events != NULL && s->stack != NULL);
     for (size_t i = 0; i < count; i++) {
-        s->moments[s->moment_count++] = (struct moment){.at_ns = ops[i].call_ns, .op = (uint32_t)i};
+        s->events[s->event_count++] = (struct event){.at_ns = ops[i].call_ns, .op = (uint32_t)i};
         if (ops[i].return_ns != UINT64_MAX)
-            s->moments[s->moment_count++] =
-                (struct moment){.at_ns = ops[i].return_ns, .op = (uint32_t)i, .is_return = true};
+            s->events[s->event_count++] =
+                (struct event){.at_ns = ops[i].return_ns, .op = (uint32_t)i, .is_return = true};
         s->returns_left += ops[i].return_ns != UINT64_MAX;
     }
-    qsort(s->moments, s->moment_count, sizeof *s->moments, by_time);
-    link_moments(s);
+    qsort(s->events, s->event_count, sizeof *s->events, by_time);
+    link_events(s);
 }
 
-static void unlink_one(struct moment *m) {
+static void unlink_one(struct event *m) {
     m->prev->next = m->next;
     if (m->next)
         m->next->prev = m->prev;
 }
 
-static void relink(struct moment *m) {
+static void relink_one(struct event *m) {
     m->prev->next = m;
     if (m->next)
         m->next->prev = m;
 }
 
-static void lift(struct moment *call) {
+static void unlink_op(struct event *call) {
     unlink_one(call);
     if (call->match)
         unlink_one(call->match);
 }
 
-static void unlift(struct moment *call) {
+static void relink_op(struct event *call) {
     if (call->match)
-        relink(call->match);
-    relink(call);
+        relink_one(call->match);
+    relink_one(call);
 }
 
 /* True when this set of operations with this state was not met before. */
-static bool fresh(struct search *s, uint64_t state) {
+static bool is_new_configuration(struct search *s, uint64_t state) {
     uint64_t key[WORDS + 1];
     static uint8_t here;
     memcpy(key, s->taken, sizeof s->taken);
@@ -144,49 +144,49 @@ static bool fresh(struct search *s, uint64_t state) {
     return true;
 }
 
-static void flip(struct search *s, uint32_t op) {
+static void toggle_taken(struct search *s, uint32_t op) {
     s->taken[op / 64] ^= UINT64_C(1) << (op % 64);
 }
 
 /* Take the call into the order, if that leads somewhere new. */
-static bool take(struct search *s, struct moment *call) {
+static bool try_op(struct search *s, struct event *call) {
     uint64_t state;
-    if (!apply(&s->ops[call->op], s->state, &state))
+    if (!apply_op(&s->ops[call->op], s->state, &state))
         return false;
-    flip(s, call->op);
-    if (!fresh(s, state)) {
-        flip(s, call->op);
+    toggle_taken(s, call->op);
+    if (!is_new_configuration(s, state)) {
+        toggle_taken(s, call->op);
         return false;
     }
     s->stack[s->depth++] = (struct step){call, s->state};
     s->state = state;
     s->returns_left -= call->match != NULL;
-    lift(call);
+    unlink_op(call);
     return true;
 }
 
-static struct moment *take_back(struct search *s) {
+static struct event *undo_last_op(struct search *s) {
     struct step last = s->stack[--s->depth];
     s->state = last.state;
-    flip(s, last.call->op);
-    unlift(last.call);
+    toggle_taken(s, last.call->op);
+    relink_op(last.call);
     s->returns_left += last.call->match != NULL;
     return last.call->next;
 }
 
-static enum suite_lin_verdict search(struct search *s, uint64_t steps_max) {
-    struct moment *at = s->head.next;
+static enum suite_lin_verdict run_search(struct search *s, uint64_t steps_max) {
+    struct event *at = s->head.next;
     while (s->returns_left > 0) {
         if (++s->steps > steps_max)
             return LIN_GAVE_UP;
         if (at && !at->is_return) {
-            at = take(s, at) ? s->head.next : at->next;
+            at = try_op(s, at) ? s->head.next : at->next;
             continue;
         }
         /* A return whose call was not taken in time: what was taken last was wrong. */
         if (s->depth == 0)
             return LIN_VIOLATED;
-        at = take_back(s);
+        at = undo_last_op(s);
     }
     return LIN_OK;
 }
@@ -196,10 +196,10 @@ enum suite_lin_verdict suite_lin_check(const struct suite_lin_op *ops, size_t co
     struct search s = {0};
     if (count > SUITE_LIN_OPS_MAX)
         return LIN_GAVE_UP;
-    prepare(&s, ops, count);
-    enum suite_lin_verdict verdict = search(&s, steps_max);
+    prepare_search(&s, ops, count);
+    enum suite_lin_verdict verdict = run_search(&s, steps_max);
     tc_map_deinit(&s.seen);
-    free(s.moments);
+    free(s.events);
     free(s.stack);
     return verdict;
 }

@@ -5,8 +5,8 @@
 #include "sim/suite/client/client.h"
 
 /* opened is called once, when it serves. The name outlives the call. */
-void suite_table_create(struct suite *s, const char *name, void (*opened)(struct suite *s));
+void suite_table_create(struct suite *s, const char *name, void (*on_active)(struct suite *s));
 /* Ask until the table is ACTIVE; one that is being created is waited for. */
-void suite_table_await(struct suite *s, const char *name, void (*opened)(struct suite *s));
+void suite_table_await(struct suite *s, const char *name, void (*on_active)(struct suite *s));
 
 #endif

@@ -18,25 +18,26 @@ enum {
 
 static struct {
     bool done;
-    enum suite_class class;
+    enum suite_outcome outcome;
     struct suite_items *items;
 } last;
 
-static void keep(const struct suite_items *from, struct suite_items *to) {
+static void copy_items(const struct suite_items *from, struct suite_items *to) {
     suite_items_derive(from, 0, ITEM_EVERYTHING, to);
 }
 
-static void scanned(struct suite *s, enum suite_class class, const struct suite_items *items) {
+static void on_scanned(struct suite *s, enum suite_outcome outcome,
+                       const struct suite_items *items) {
     (void)s;
     last.done = true;
-    last.class = class;
-    keep(items, last.items);
+    last.outcome = outcome;
+    copy_items(items, last.items);
 }
 
-static void queried(void *user, enum suite_class class, struct tc_slice body) {
+static void on_queried(void *user, enum suite_outcome outcome, struct tc_slice body) {
     (void)user;
     last.done = true;
-    last.class = class;
+    last.outcome = outcome;
     suite_items_read(last.items, body);
 }
 
@@ -46,25 +47,25 @@ static bool is_done(struct suite *s) {
 }
 
 /* False and no failure: a router may not know yet that by-h is ACTIVE. */
-static bool wait(struct suite *s, const char *what) {
-    if (suite_within(s, 30 * SUITE_S, is_done) && last.class == CLASS_OK)
+static bool wait_for_items(struct suite *s, const char *what) {
+    if (suite_run_until(s, 30 * SUITE_S, is_done) && last.outcome == OUTCOME_OK)
         return true;
-    if (last.done && last.class == CLASS_NOTHING && strcmp(what, "by-h") == 0)
+    if (last.done && last.outcome == OUTCOME_REJECTED && strcmp(what, "by-h") == 0)
         return false;
     suite_fail(s, "%s cannot be read although all is well again", what);
     return false;
 }
 
-static bool scan(struct suite *s, const char *index, bool strong, struct suite_items *ret) {
+static bool scan_items(struct suite *s, const char *index, bool strong, struct suite_items *ret) {
     last.done = false;
     last.items = ret;
     suite_items_clear(ret);
-    suite_scan(s, index, strong, scanned);
-    return wait(s, index ? index : "the table");
+    suite_scan(s, index, strong, on_scanned);
+    return wait_for_items(s, index ? index : "the table");
 }
 
 /* Every letter of a global index by itself. */
-static bool query(struct suite *s, const char *index, struct suite_items *ret) {
+static bool query_all_letters(struct suite *s, const char *index, struct suite_items *ret) {
     suite_items_clear(ret);
     for (uint32_t letter = 1; letter <= LETTERS; letter++) {
         struct tc_buf b = {0};
@@ -74,9 +75,9 @@ static bool query(struct suite *s, const char *index, struct suite_items *ret) {
                       index, letter);
         last.done = false;
         last.items = ret;
-        suite_call(s, "Query", tc_buf_slice(&b), queried, s);
+        suite_call(s, "Query", tc_buf_slice(&b), on_queried, s);
         tc_buf_deinit(&b);
-        if (!wait(s, index))
+        if (!wait_for_items(s, index))
             return false;
     }
     return true;
@@ -84,7 +85,7 @@ static bool query(struct suite *s, const char *index, struct suite_items *ret) {
 
 /* ---- the table itself */
 
-static void judge_fillers(struct suite *s, const struct suite_items *table) {
+static void check_fillers(struct suite *s, const struct suite_items *table) {
     const struct suite_index *x = s->clients->index;
     char name[16];
     for (uint32_t i = SUITE_FILLERS_LIVE; i < x->filler_count; i++) {
@@ -101,15 +102,15 @@ static void judge_fillers(struct suite *s, const struct suite_items *table) {
 
 /* ---- indexes */
 
-static void judge_local(struct suite *s, const struct suite_items *table) {
-    struct suite_items rows = {0}, should = {0};
+static void check_local_index(struct suite *s, const struct suite_items *table) {
+    struct suite_items rows = {0}, expected = {0};
     char text[400];
-    suite_items_derive(table, ITEM_LOCAL, suite_index_projects(s, /* global= */ false), &should);
-    if (scan(s, "by-l", /* strong= */ true, &rows) &&
-        !suite_items_equal(&rows, &should, text, sizeof text))
+    suite_items_derive(table, ITEM_LOCAL, suite_index_projects(s, /* global= */ false), &expected);
+    if (scan_items(s, "by-l", /* strong= */ true, &rows) &&
+        !suite_items_equal(&rows, &expected, text, sizeof text))
         suite_fail(s, "by-l does not show what the table says: %s", text);
     suite_items_deinit(&rows);
-    suite_items_deinit(&should);
+    suite_items_deinit(&expected);
 }
 
 static bool never(struct suite *s) {
@@ -118,44 +119,45 @@ static bool never(struct suite *s) {
 }
 
 /* Replicas may be a little behind, and rows on their way. */
-static void judge_global(struct suite *s, const char *name, unsigned needs,
-                         const struct suite_items *table) {
-    struct suite_items rows = {0}, should = {0};
+static void check_global_index(struct suite *s, const char *name, unsigned needs,
+                               const struct suite_items *table) {
+    struct suite_items rows = {0}, expected = {0};
     uint64_t until_ns = s->now_ns + CONVERGE_NS;
     char text[400] = "it is not read";
     bool equal = false;
-    suite_items_derive(table, needs, suite_index_projects(s, /* global= */ true), &should);
+    suite_items_derive(table, needs, suite_index_projects(s, /* global= */ true), &expected);
     while (!equal && !s->failed && s->now_ns < until_ns) {
-        equal = scan(s, name, /* strong= */ false, &rows) &&
-                suite_items_equal(&rows, &should, text, sizeof text) && query(s, name, &rows) &&
-                suite_items_equal(&rows, &should, text, sizeof text);
+        equal = scan_items(s, name, /* strong= */ false, &rows) &&
+                suite_items_equal(&rows, &expected, text, sizeof text) &&
+                query_all_letters(s, name, &rows) &&
+                suite_items_equal(&rows, &expected, text, sizeof text);
         if (!equal)
-            (void)suite_within(s, SUITE_S, never);
+            (void)suite_run_until(s, SUITE_S, never);
     }
     if (!equal)
         suite_fail(s, "%s does not show what the table says: %s", name, text);
     suite_items_deinit(&rows);
-    suite_items_deinit(&should);
+    suite_items_deinit(&expected);
 }
 
 static bool is_settled(struct suite *s) {
-    return s->clients->index->is_there && s->clients->index->fillers_out == 0;
+    return s->clients->index->is_active && s->clients->index->fillers_in_flight == 0;
 }
 
-void suite_index_judge(struct suite *s) {
+void suite_index_check(struct suite *s) {
     struct suite_items table = {0};
     if (!s->swarm.indexed)
         return;
-    if (s->swarm.index_cycles && !suite_within(s, SETTLE_NS, is_settled))
+    if (s->swarm.index_cycles && !suite_run_until(s, SETTLE_NS, is_settled))
         suite_fail(s, "by-h is not made although all is well again");
-    if (s->failed || !scan(s, NULL, /* strong= */ true, &table))
+    if (s->failed || !scan_items(s, NULL, /* strong= */ true, &table))
         return;
-    judge_fillers(s, &table);
+    check_fillers(s, &table);
     if (!s->failed)
-        judge_local(s, &table);
+        check_local_index(s, &table);
     if (!s->failed)
-        judge_global(s, "by-g", ITEM_GLOBAL, &table);
+        check_global_index(s, "by-g", ITEM_GLOBAL, &table);
     if (!s->failed && s->swarm.index_cycles)
-        judge_global(s, "by-h", ITEM_GLOBAL | ITEM_STAMP, &table);
+        check_global_index(s, "by-h", ITEM_GLOBAL | ITEM_STAMP, &table);
     suite_items_deinit(&table);
 }

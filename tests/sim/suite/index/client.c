@@ -125,14 +125,14 @@ struct fill {
     suite_fn done;
 };
 
-static void filled(void *user, enum suite_class class, struct tc_slice body) {
+static void on_filler_written(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct fill *f = user;
     struct suite_filler *filler = &f->suite->clients->index->fillers[f->filler];
     (void)body;
-    filler->known = filler->known && class == CLASS_OK;
+    filler->known = filler->known && outcome == OUTCOME_OK;
     if (--f->left > 0)
         return;
-    f->suite->clients->index->fillers_out--;
+    f->suite->clients->index->fillers_in_flight--;
     f->done(f->suite, NULL);
     free(f);
 }
@@ -140,7 +140,7 @@ static void filled(void *user, enum suite_class class, struct tc_slice body) {
 static void put_one(struct fill *f, uint64_t stamp) {
     struct tc_buf b = {0};
     put_filler(f->suite, &b, f->filler, stamp);
-    suite_call(f->suite, "PutItem", tc_buf_slice(&b), filled, f);
+    suite_call(f->suite, "PutItem", tc_buf_slice(&b), on_filler_written, f);
     tc_buf_deinit(&b);
 }
 
@@ -163,7 +163,7 @@ bool suite_index_fill(struct suite *s, suite_fn done) {
     struct suite_filler *filler = &x->fillers[f->filler];
     filler->stamp = filler->other = filler_stamp(s);
     filler->known = true;
-    x->fillers_out++;
+    x->fillers_in_flight++;
     if (suite_below(s, 2)) {
         filler->other = filler_stamp(s);
         f->left++;
@@ -235,7 +235,7 @@ const char *suite_index_build(struct suite_op *op, struct tc_buf *b) {
 /* ---- answers */
 
 /* Some state of the item, as far as the index shows it. */
-static bool is_sound(const struct suite *s, const struct suite_item *i, unsigned shows) {
+static bool is_possible_item(const struct suite *s, const struct suite_item *i, unsigned shows) {
     bool counter = i->stamp == 0;
     bool issued = i->stamp >> 2 * LETTER_BITS <= s->clients->stamps;
     if (!(shows & ITEM_STAMP) || counter)
@@ -248,7 +248,7 @@ static bool is_sound(const struct suite *s, const struct suite_item *i, unsigned
 static void check_global(const struct suite_op *op, const struct suite_items *items) {
     struct suite *s = op->suite;
     for (size_t i = 0; i < items->count; i++)
-        if (items->at[i].global != op->letter || !is_sound(s, &items->at[i], op->shows))
+        if (items->at[i].global != op->letter || !is_possible_item(s, &items->at[i], op->shows))
             suite_fail(s, "by-g shows under g%lu a row that no item ever had: %s/%s stamp %lu",
                        (unsigned long)op->letter, items->at[i].pk, items->at[i].sk,
                        (unsigned long)items->at[i].stamp);
@@ -258,7 +258,7 @@ static void check_local(const struct suite_op *op, const struct suite_items *ite
     for (size_t i = 0; i < items->count; i++) {
         const struct suite_item *row = &items->at[i];
         bool known = row->local != 0 && (op->letter == 0 || row->local == op->letter);
-        if (!known || !is_sound(op->suite, row, op->shows))
+        if (!known || !is_possible_item(op->suite, row, op->shows))
             suite_fail(op->suite, "by-l shows an item that is not under l %lu: %s/%s stamp %lu",
                        (unsigned long)op->letter, row->pk, row->sk, (unsigned long)row->stamp);
         for (size_t k = 0; k < i; k++)
@@ -288,9 +288,10 @@ static void record_local(const struct suite_op *op, const struct suite_items *it
     }
 }
 
-void suite_index_answered(struct suite_op *op, enum suite_class class, struct tc_slice body) {
+void suite_index_check_response(struct suite_op *op, enum suite_outcome outcome,
+                                struct tc_slice body) {
     struct suite_items items = {0};
-    if (class != CLASS_OK || op->what == OP_FILLER)
+    if (outcome != OUTCOME_OK || op->what == OP_FILLER)
         return;
     suite_items_read(&items, body);
     if (op->what == OP_GLOBAL) {

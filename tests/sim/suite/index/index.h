@@ -30,8 +30,8 @@ struct suite_filler {
 struct suite_index {
     struct suite_filler fillers[SUITE_FILLERS_MAX];
     uint32_t filler_count;
-    uint32_t fillers_out;
-    bool is_there;       /* by-h is ACTIVE, seen by a look after `judging` */
+    uint32_t fillers_in_flight;
+    bool is_active;      /* by-h is ACTIVE, seen by a look after `judging` */
     uint64_t made, gone; /* how often by-h was ACTIVE, was dropped */
 };
 
@@ -48,7 +48,8 @@ void suite_index_put_values(struct suite *s, struct tc_buf *b, uint64_t stamp);
 void suite_index_put_letters(struct suite *s, struct tc_buf *b);
 /* An operation on indexes or fillers; NULL: not this time. */
 const char *suite_index_build(struct suite_op *op, struct tc_buf *b);
-void suite_index_answered(struct suite_op *op, enum suite_class class, struct tc_slice body);
+void suite_index_check_response(struct suite_op *op, enum suite_outcome outcome,
+                                struct tc_slice body);
 /* CreateTable's members. */
 void suite_index_put_definitions(struct suite *s, struct tc_buf *b);
 /* What by-g and by-h, or by-l, project besides their keys: bits of enum suite_attribute. */
@@ -65,6 +66,6 @@ void suite_index_begin(struct suite *s);
 
 /* ---- index_judge.c */
 
-void suite_index_judge(struct suite *s);
+void suite_index_check(struct suite *s);
 
 #endif

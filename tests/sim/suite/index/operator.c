@@ -5,8 +5,8 @@
 #include <string.h>
 
 enum {
-    CROWD = 6,           /* writers while the index is made */
-    CROWD_FILLERS = 100, /* of one creation */
+    WRITERS = 6,                /* writers while the index is made */
+    FILLERS_PER_CREATION = 100, /* of one creation */
     KEEP_MS_MAX = 8000,
 };
 
@@ -25,20 +25,20 @@ static struct {
     uint32_t fillers_max; /* while this index is made */
 } x;
 
-static void look(struct suite *s, void *arg);
+static void describe_table(struct suite *s, void *arg);
 
-static void look_after(struct suite *s, uint64_t ms) {
-    suite_after(s, ms * SUITE_MS, look, NULL);
+static void describe_after(struct suite *s, uint64_t ms) {
+    suite_after(s, ms * SUITE_MS, describe_table, NULL);
 }
 
 /* ---- orders */
 
-static void ordered(void *user, enum suite_class class, struct tc_slice body) {
-    (void)class, (void)body;
-    look_after(user, 50);
+static void on_table_updated(void *user, enum suite_outcome outcome, struct tc_slice body) {
+    (void)outcome, (void)body;
+    describe_after(user, 50);
 }
 
-static void create(struct suite *s) {
+static void create_index(struct suite *s) {
     struct tc_buf b = {0};
     tc_buf_append_str(
         &b, "{\"TableName\":\"suite\",\"AttributeDefinitions\":["
@@ -49,43 +49,43 @@ static void create(struct suite *s) {
             "{\"AttributeName\":\"stamp\",\"KeyType\":\"RANGE\"}],\"Projection\":");
     suite_index_put_projection(s, /* global= */ true, &b);
     tc_buf_append_str(&b, "}}]}");
-    x.fillers_max = s->clients->index->filler_count + CROWD_FILLERS;
+    x.fillers_max = s->clients->index->filler_count + FILLERS_PER_CREATION;
     suite_trace(s, "by-h is to be created");
-    suite_call(s, "UpdateTable", tc_buf_slice(&b), ordered, s);
+    suite_call(s, "UpdateTable", tc_buf_slice(&b), on_table_updated, s);
     tc_buf_deinit(&b);
 }
 
-static void drop(struct suite *s) {
+static void drop_index(struct suite *s) {
     suite_trace(s, "by-h is to be dropped");
     suite_call(s, "UpdateTable",
                tc_slice_str("{\"TableName\":\"suite\",\"GlobalSecondaryIndexUpdates\":[{\"Delete\":"
                             "{\"IndexName\":\"by-h\"}}]}"),
-               ordered, s);
+               on_table_updated, s);
 }
 
 /* ---- the crowd */
 
-static void fill(struct suite *s, void *arg);
+static void write_filler(struct suite *s, void *arg);
 
-static void filled(struct suite *s, void *arg) {
+static void on_filler_written(struct suite *s, void *arg) {
     (void)arg;
     /* Densely when the schema comes into force: then writes are under way that were decided without
      * the index. */
     uint64_t pause_ms = x.state == FILLING ? 1 + suite_below(s, 10) : 100 + suite_below(s, 400);
-    suite_after(s, pause_ms * SUITE_MS, fill, NULL);
+    suite_after(s, pause_ms * SUITE_MS, write_filler, NULL);
 }
 
-static void fill(struct suite *s, void *arg) {
+static void write_filler(struct suite *s, void *arg) {
     bool wanted = (x.state == CREATING || x.state == FILLING) && !s->failed &&
                   s->clients->index->filler_count < x.fillers_max;
     (void)arg;
-    if (!wanted || !suite_index_fill(s, filled))
+    if (!wanted || !suite_index_fill(s, on_filler_written))
         x.writers--;
 }
 
-static void crowd(struct suite *s) {
-    for (; x.writers < CROWD; x.writers++)
-        suite_after(s, suite_below(s, 20 * SUITE_MS), fill, NULL);
+static void start_writers(struct suite *s) {
+    for (; x.writers < WRITERS; x.writers++)
+        suite_after(s, suite_below(s, 20 * SUITE_MS), write_filler, NULL);
 }
 
 /* ---- before it is dropped */
@@ -102,11 +102,12 @@ static bool shows_all(const struct suite *s, const struct suite_items *rows) {
     return true;
 }
 
-static void scanned(struct suite *s, enum suite_class class, const struct suite_items *rows) {
-    if (class == CLASS_OK && !s->calm && shows_all(s, rows))
-        drop(s);
+static void on_scanned(struct suite *s, enum suite_outcome outcome,
+                       const struct suite_items *rows) {
+    if (outcome == OUTCOME_OK && !s->faults_ended && shows_all(s, rows))
+        drop_index(s);
     else
-        look_after(s, 1000);
+        describe_after(s, 1000);
 }
 
 /* ---- looking */
@@ -131,29 +132,30 @@ static enum state read_state(struct tc_slice body) {
     return ACTIVE;
 }
 
-static void act_active(struct suite *s) {
-    s->clients->index->is_there = s->judging;
-    if (s->calm)
-        look_after(s, 500);
+static void step_while_active(struct suite *s) {
+    s->clients->index->is_active = s->checking;
+    if (s->faults_ended)
+        describe_after(s, 500);
     else if (s->now_ns < x.keep_until_ns)
-        look_after(s, 300);
+        describe_after(s, 300);
     else
-        suite_scan(s, "by-h", /* strong= */ false, scanned);
+        suite_scan(s, "by-h", /* strong= */ false, on_scanned);
 }
 
-static void act(struct suite *s) {
-    bool changes_mind = !s->calm && suite_below(s, 80) == 0;
-    if (x.state == ABSENT && (s->calm || suite_below(s, 3) == 0))
-        create(s);
+static void take_next_step(struct suite *s) {
+    bool changes_mind = !s->faults_ended && suite_below(s, 80) == 0;
+    if (x.state == ABSENT && (s->faults_ended || suite_below(s, 3) == 0))
+        create_index(s);
     else if (x.state == ACTIVE)
-        act_active(s);
+        step_while_active(s);
     else if ((x.state == CREATING || x.state == FILLING) && changes_mind)
-        drop(s);
+        drop_index(s);
     else
-        look_after(s, x.state == CREATING || x.state == FILLING ? 40 + suite_below(s, 60) : 400);
+        describe_after(s,
+                       x.state == CREATING || x.state == FILLING ? 40 + suite_below(s, 60) : 400);
 }
 
-static void enter(struct suite *s, enum state now) {
+static void enter_state(struct suite *s, enum state now) {
     static const char *const names[] = {"absent", "CREATING", "CREATING, backfilling", "ACTIVE",
                                         "DELETING"};
     if (now == x.state)
@@ -166,26 +168,26 @@ static void enter(struct suite *s, enum state now) {
     x.state = now;
 }
 
-static void looked(void *user, enum suite_class class, struct tc_slice body) {
+static void on_described(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct suite *s = user;
     if (s->failed)
         return;
-    if (class != CLASS_OK) {
-        look_after(s, 200);
+    if (outcome != OUTCOME_OK) {
+        describe_after(s, 200);
         return;
     }
-    enter(s, read_state(body));
+    enter_state(s, read_state(body));
     if (x.state == CREATING || x.state == FILLING)
-        crowd(s);
-    act(s);
+        start_writers(s);
+    take_next_step(s);
 }
 
-static void look(struct suite *s, void *arg) {
+static void describe_table(struct suite *s, void *arg) {
     (void)arg;
-    suite_call(s, "DescribeTable", tc_slice_str("{\"TableName\":\"suite\"}"), looked, s);
+    suite_call(s, "DescribeTable", tc_slice_str("{\"TableName\":\"suite\"}"), on_described, s);
 }
 
 void suite_index_begin(struct suite *s) {
     if (s->swarm.indexed && s->swarm.index_cycles)
-        look(s, NULL);
+        describe_table(s, NULL);
 }

@@ -109,7 +109,7 @@ void life_retire_backup(size_t i) {
     while (life_ok() && find_summary(list_backups(&c), b).len > 0) {
         struct tc_slice arn = await_backup(b, &c);
         if (!life_call(&c, "DeleteBackup", "{'BackupArn':'%.*s'}", TC_SLICE_ARGS(arn)) &&
-            !life_call_says(&c, "Backup is being changed"))
+            !life_call_contains(&c, "Backup is being changed"))
             (void)life_call_require(&c, "BackupNotFound");
     }
     forget_backup(i);

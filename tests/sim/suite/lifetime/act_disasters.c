@@ -10,7 +10,7 @@ enum {
 
 static const char *const nodes[] = {"storage-a", "storage-b", "storage-c"};
 
-static struct suite_proc *node(size_t i) {
+static struct suite_proc *storage_node(size_t i) {
     return suite_proc_find(life.suite, nodes[i % 3]);
 }
 
@@ -28,7 +28,7 @@ static void await_healing(void) {
         life_sleep_ms(QUIET_MS);
 }
 
-static void calm_down(void) {
+static void wait_until_healthy(void) {
     life_heal();
     await_healing();
     if (life.disturbed) /* the archive catches up, and locks of dead coordinators are resolved */
@@ -52,12 +52,12 @@ void life_act_recover(void) {
     struct tc_buf out = {0};
     char command[200], plan[20];
     size_t first = life_below(3);
-    calm_down();
+    wait_until_healthy();
     life_sleep_ms(QUIET_MS);
-    lose_disk(node(first));
-    lose_disk(node(first + 1));
-    snprintf(command, sizeof command, "recover --lost %s --lost %s %s", node(first)->name,
-             node(first + 1)->name, life_tool_cluster());
+    lose_disk(storage_node(first));
+    lose_disk(storage_node(first + 1));
+    snprintf(command, sizeof command, "recover --lost %s --lost %s %s", storage_node(first)->name,
+             storage_node(first + 1)->name, life_tool_cluster());
     life_sleep_ms(ARCHIVE_LAG_MS);
     uint64_t since_ns = life.suite->now_ns;
     do { /* the plan changes until the remaining node has given up its leaderships */
@@ -89,7 +89,7 @@ static void roll_back(struct life_table *t, uint64_t since_ms) {
 void life_act_restore_cluster(void) {
     struct suite *s = life.suite;
     struct tc_buf out = {0};
-    calm_down();
+    wait_until_healthy();
     life_sleep_ms(ARCHIVE_LAG_MS);
     for (uint32_t n = life_below(4); n > 0; n--) {
         life_act_write();
@@ -98,7 +98,7 @@ void life_act_restore_cluster(void) {
     }
     uint64_t safe_ms = life_now_ms() - ARCHIVE_LAG_MS;
     for (size_t i = 0; i < 3; i++)
-        lose_disk(node(i));
+        lose_disk(storage_node(i));
     for (uint32_t i = 0; i < s->proc_count; i++)
         if (strcmp(s->procs[i].kind, "autoadmin") == 0)
             life_stop(&s->procs[i]);
@@ -106,7 +106,7 @@ void life_act_restore_cluster(void) {
     life_skip(LIFE_HOUR_MS / 4);
     if (life_tool(&out, "restore") != 0)
         suite_fail(s, "tercet restore fails: %.*s", TC_SLICE_ARGS(tc_buf_slice(&out)));
-    life_start(node(0));
+    life_start(storage_node(0));
     life_start(suite_proc_find(s, "autoadmin-a"));
     for (size_t i = 0; i < life.table_count; i++)
         roll_back(life.tables[i], safe_ms);

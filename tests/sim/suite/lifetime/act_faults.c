@@ -19,16 +19,16 @@ static bool is_daemon(const struct suite_proc *p) {
     return strcmp(p->kind, "tool") != 0;
 }
 
-static void supervise(struct suite *s, void *arg) {
+static void restart_dead_daemons(struct suite *s, void *arg) {
     (void)arg;
     for (uint32_t i = 0; i < s->proc_count; i++)
         if (is_daemon(&s->procs[i]) && s->now_ns >= down_until_ns[i])
             suite_proc_start(&s->procs[i]);
-    suite_after(s, SUPERVISE_NS, supervise, NULL);
+    suite_after(s, SUPERVISE_NS, restart_dead_daemons, NULL);
 }
 
 void life_faults_init(void) {
-    suite_after(life.suite, SUPERVISE_NS, supervise, NULL);
+    suite_after(life.suite, SUPERVISE_NS, restart_dead_daemons, NULL);
 }
 
 void life_stop(struct suite_proc *p) {
@@ -59,7 +59,7 @@ void life_heal(void) {
             life_start(&s->procs[i]);
 }
 
-static void restart(struct suite *s, void *arg) {
+static void restart_daemons(struct suite *s, void *arg) {
     if ((uintptr_t)arg != generation)
         return;
     s->fault_count++;
@@ -78,16 +78,16 @@ static void begin_outage(struct suite *s, void *arg) {
     suite_trace(s, "the object store is down for %u ms", ms);
 }
 
-static void schedule(suite_fn fault) {
+static void schedule_fault(suite_fn fault) {
     life.disturbed = true;
     uint32_t delay_ms = life_below(life_one_in(2) ? DELAY_MAX_MS : DELAY_MAX_MS / 20);
     suite_after(life.suite, delay_ms * SUITE_MS, fault, (void *)generation);
 }
 
 void life_act_restart(void) {
-    schedule(restart);
+    schedule_fault(restart_daemons);
 }
 
 void life_act_outage(void) {
-    schedule(begin_outage);
+    schedule_fault(begin_outage);
 }

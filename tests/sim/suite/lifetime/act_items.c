@@ -48,11 +48,11 @@ static const struct write *find_forbidden(const struct write *writes, size_t cou
 
 /* Wait for a request and record its writes. An index may reject it, possibly after an earlier
  * attempt has succeeded. Return true if it took effect. */
-static bool finish(struct life_call *c, const struct write *writes, size_t count,
-                   uint32_t request) {
+static bool finish_writes(struct life_call *c, const struct write *writes, size_t count,
+                          uint32_t request) {
     const struct write *forbidden = find_forbidden(writes, count);
     bool applied = life_call_wait(c);
-    if (!applied && forbidden && life_call_says(c, "Validation")) {
+    if (!applied && forbidden && life_call_contains(c, "Validation")) {
         struct life_content content;
         applied = c->retried && life_scan(forbidden->table->name, -1, &content) &&
                   content.items[forbidden->key].stamp == forbidden->item.stamp;
@@ -80,7 +80,7 @@ static void write_keys(struct life_table *t, uint32_t count) {
         tc_buf_deinit(&b);
     }
     for (uint32_t i = 0; i < count; i++)
-        (void)finish(&calls[i], &writes[i], 1, 0);
+        (void)finish_writes(&calls[i], &writes[i], 1, 0);
 }
 
 void life_write_many(struct life_table *t, uint32_t count) {
@@ -148,7 +148,7 @@ bool life_transact(struct life_table *t, int wrong) {
                     "{'ClientRequestToken':'token-%u','TransactItems':[%.*s]}", life.stamps,
                     TC_SLICE_ARGS(tc_buf_slice(&b)));
     tc_buf_deinit(&b);
-    bool applied = finish(&c, writes, count, life.stamps);
+    bool applied = finish_writes(&c, writes, count, life.stamps);
     if (applied && t->indexes >> LIFE_LOCAL & 1 && life_one_in(2))
         query_local_index(&writes[count - 1]);
     return applied;

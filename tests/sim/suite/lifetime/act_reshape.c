@@ -64,16 +64,16 @@ static const struct group *draw_group(const struct life_table *t, size_t min, si
 }
 
 /* The command may reject the request, for example while another one is in progress. */
-static void split(const struct life_table *t) {
+static void request_split(const struct life_table *t) {
     struct tc_buf out = {0};
     const struct group *g = draw_group(t, 1, PARTITIONS_MAX - 1);
     if (g && life_tool(&out, "split %" PRIu64 " --no-wait %s", g->id, life_tool_cluster()) == 0)
-        life.suite->order_count++;
+        life.suite->reshape_count++;
     tc_buf_deinit(&out);
 }
 
 void life_act_split(void) {
-    split(life_any_table());
+    request_split(life_any_table());
     life_sleep_ms(life_below(1000));
 }
 
@@ -86,7 +86,7 @@ void life_act_merge(void) {
                        life_tool_cluster()) == 0 ||
              life_tool(&out, "merge %" PRIu64 " %" PRIu64 " --no-wait %s", g->id, left->id,
                        life_tool_cluster()) == 0)) {
-            life.suite->order_count++;
+            life.suite->reshape_count++;
             break;
         }
     tc_buf_deinit(&out);
@@ -104,7 +104,7 @@ void life_act_lagging_replica(void) {
     life_skip(REQUEST_IDS_MS);
     life_sleep_ms(TRIM_MS);
     if (!life_one_in(4))
-        split(t);
+        request_split(t);
     life_sleep_ms(life_below(1500));
     life_start(p);
     life_sleep_ms(TRIM_MS);

@@ -13,8 +13,8 @@
 
 /* ---- JSON */
 
-__attribute__((format(printf, 2, 0))) static void append(struct tc_buf *b, const char *fmt,
-                                                         va_list args) {
+__attribute__((format(printf, 2, 0))) static void append_json(struct tc_buf *b, const char *fmt,
+                                                              va_list args) {
     char *text = NULL;
     int len = vasprintf(&text, fmt, args);
     TC_ASSERT(len >= 0);
@@ -26,11 +26,11 @@ __attribute__((format(printf, 2, 0))) static void append(struct tc_buf *b, const
 void life_json_append(struct tc_buf *b, const char *fmt, ...) {
     va_list args;
     va_start(args, fmt);
-    append(b, fmt, args);
+    append_json(b, fmt, args);
     va_end(args);
 }
 
-static struct tc_slice member(struct tc_slice object, struct tc_slice name) {
+static struct tc_slice find_member(struct tc_slice object, struct tc_slice name) {
     struct tc_arena arena = {0};
     struct json_reader r = json_reader(object, &arena, JSON_DEPTH_MAX);
     struct tc_slice key, value, found = TC_SLICE_EMPTY;
@@ -46,7 +46,7 @@ static struct tc_slice member(struct tc_slice object, struct tc_slice name) {
 struct tc_slice life_json_get(struct tc_slice json, const char *path) {
     while (*path) {
         size_t len = strcspn(path, ".");
-        json = member(json, tc_slice(path, len));
+        json = find_member(json, tc_slice(path, len));
         path += len + (path[len] == '.');
     }
     return json.len >= 2 && json.data[0] == '"' ? tc_slice(json.data + 1, json.len - 2) : json;
@@ -79,7 +79,7 @@ struct tc_slice life_json_at(struct tc_slice array, size_t i) {
 
 /* ---- requests */
 
-bool life_call_says(const struct life_call *c, const char *text) {
+bool life_call_contains(const struct life_call *c, const char *text) {
     for (size_t len; *text && c->response.len > 0; text += len + (text[len] == '|')) {
         len = strcspn(text, "|");
         if (memmem(c->response.data, c->response.len, text, len))
@@ -93,63 +93,63 @@ struct tc_slice life_call_get(const struct life_call *c, const char *path) {
 }
 
 static bool is_transient(const struct life_call *c) {
-    return life_call_says(c, "Throttling|ProvisionedThroughputExceeded|RequestLimitExceeded|"
-                             "TransactionConflict");
+    return life_call_contains(c, "Throttling|ProvisionedThroughputExceeded|RequestLimitExceeded|"
+                                 "TransactionConflict");
 }
 
-static void attempt(struct suite *s, void *arg);
+static void send_attempt(struct suite *s, void *arg);
 
-static void responded(void *user, enum suite_class class, struct tc_slice body) {
+static void on_response(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct life_call *c = user;
     tc_buf_clear(&c->response);
     tc_buf_append_slice(&c->response, body);
-    c->retried |= class == CLASS_UNKNOWN;
-    suite_now->clients->unknown += class == CLASS_UNKNOWN;
-    if (class == CLASS_UNKNOWN || (class != CLASS_OK && is_transient(c))) {
-        suite_after(suite_now, RETRY_NS, attempt, c);
+    c->retried |= outcome == OUTCOME_UNKNOWN;
+    suite_current->clients->unknown += outcome == OUTCOME_UNKNOWN;
+    if (outcome == OUTCOME_UNKNOWN || (outcome != OUTCOME_OK && is_transient(c))) {
+        suite_after(suite_current, RETRY_NS, send_attempt, c);
         return;
     }
-    c->ok = class == CLASS_OK;
+    c->ok = outcome == OUTCOME_OK;
     c->done = true;
-    suite_now->clients->ok += c->ok;
+    suite_current->clients->ok += c->ok;
     c->span.until_ms = life_now_ms();
 }
 
-static void attempt(struct suite *s, void *arg) {
+static void send_attempt(struct suite *s, void *arg) {
     struct life_call *c = arg;
-    suite_call(s, c->operation, tc_buf_slice(&c->request), responded, c);
+    suite_call(s, c->operation, tc_buf_slice(&c->request), on_response, c);
 }
 
 void life_call_start(struct life_call *c, const char *operation, const char *fmt, ...) {
     va_list args;
     struct tc_buf request = {0}; /* the arguments may point into the previous response */
     va_start(args, fmt);
-    append(&request, fmt, args);
+    append_json(&request, fmt, args);
     va_end(args);
     life_call_deinit(c);
     *c = (struct life_call){
         .operation = operation, .request = request, .span.from_ms = life_now_ms()};
-    if (!suite_now->failed)
-        attempt(suite_now, c);
+    if (!suite_current->failed)
+        send_attempt(suite_current, c);
 }
 
 bool life_call_wait(struct life_call *c) {
-    uint64_t until_ns = suite_now->now_ns + LIFE_PATIENCE_NS;
-    while (!c->done && suite_step(suite_now, until_ns)) {
+    uint64_t until_ns = suite_current->now_ns + LIFE_TIMEOUT_NS;
+    while (!c->done && suite_step(suite_current, until_ns)) {
     }
     if (!c->done)
-        suite_fail(suite_now, "%s %.*s keeps failing: %.*s", c->operation,
+        suite_fail(suite_current, "%s %.*s keeps failing: %.*s", c->operation,
                    TC_SLICE_ARGS(tc_buf_slice(&c->request)),
                    TC_SLICE_ARGS(tc_buf_slice(&c->response)));
-    return c->ok && !suite_now->failed;
+    return c->ok && !suite_current->failed;
 }
 
 bool life_call_require(struct life_call *c, const char *already) {
-    if (!life_call_wait(c) && !(c->retried && already && life_call_says(c, already)))
-        suite_fail(suite_now, "%s %.*s was rejected: %.*s", c->operation,
+    if (!life_call_wait(c) && !(c->retried && already && life_call_contains(c, already)))
+        suite_fail(suite_current, "%s %.*s was rejected: %.*s", c->operation,
                    TC_SLICE_ARGS(tc_buf_slice(&c->request)),
                    TC_SLICE_ARGS(tc_buf_slice(&c->response)));
-    return !suite_now->failed;
+    return !suite_current->failed;
 }
 
 void life_call_deinit(struct life_call *c) {

@@ -41,7 +41,7 @@ bool life_call_wait(struct life_call *c);
  * `already` (may be NULL) because an earlier attempt had taken effect. */
 bool life_call_require(struct life_call *c, const char *already);
 /* Return true if the response contains one of the texts, which are separated by |. */
-bool life_call_says(const struct life_call *c, const char *text);
+bool life_call_contains(const struct life_call *c, const char *text);
 struct tc_slice life_call_get(const struct life_call *c, const char *path);
 void life_call_deinit(struct life_call *c);
 

@@ -17,37 +17,37 @@ struct object {
 
 static struct object *objects;
 
-static tc_err request(struct transfer_place *p) {
+static tc_err simulate_request(struct transfer_place *p) {
     suite_sleep(REQUEST_NS);
-    p->transient = suite_now->now_ns < suite_now->archive_down_until_ns;
+    p->transient = suite_current->now_ns < suite_current->archive_down_until_ns;
     return p->transient ? TC_EUNAVAILABLE : TC_OK;
 }
 
 /* The link to the first object whose name is not below this one. */
-static struct object **seek(const char *name) {
+static struct object **seek_object(const char *name) {
     struct object **link = &objects;
     while (*link && strcmp((*link)->name, name) < 0)
         link = &(*link)->next;
     return link;
 }
 
-static struct object *find(const char *name) {
-    struct object *o = *seek(name);
+static struct object *find_object(const char *name) {
+    struct object *o = *seek_object(name);
     return o && strcmp(o->name, name) == 0 ? o : NULL;
 }
 
-static tc_err list(struct transfer_place *p, const char *prefix, transfer_place_visit *visit,
-                   void *user) {
-    TC_TRY(request(p));
-    for (struct object *o = *seek(prefix); o && !strncmp(o->name, prefix, strlen(prefix));
+static tc_err list_objects(struct transfer_place *p, const char *prefix,
+                           transfer_place_visit *visit, void *user) {
+    TC_TRY(simulate_request(p));
+    for (struct object *o = *seek_object(prefix); o && !strncmp(o->name, prefix, strlen(prefix));
          o = o->next)
         visit(user, o->name, o->bytes.len);
     return TC_OK;
 }
 
-static tc_err size(struct transfer_place *p, const char *name, uint64_t *ret_bytes) {
-    TC_TRY(request(p));
-    const struct object *o = find(name);
+static tc_err get_size(struct transfer_place *p, const char *name, uint64_t *ret_bytes) {
+    TC_TRY(simulate_request(p));
+    const struct object *o = find_object(name);
     if (o == NULL)
         return TC_ENOTFOUND;
     *ret_bytes = o->bytes.len;
@@ -57,16 +57,16 @@ static tc_err size(struct transfer_place *p, const char *name, uint64_t *ret_byt
 static tc_err read_range(struct transfer_place *p, const char *name, uint64_t offset, size_t len,
                          struct tc_buf *out) {
     uint64_t bytes = 0;
-    TC_TRY(size(p, name, &bytes));
+    TC_TRY(get_size(p, name, &bytes));
     if (offset < bytes)
-        tc_buf_append(out, find(name)->bytes.data + offset,
+        tc_buf_append(out, find_object(name)->bytes.data + offset,
                       len < bytes - offset ? len : bytes - offset);
     return TC_OK;
 }
 
 static tc_err write_object(struct transfer_place *p, const char *name, struct tc_slice bytes) {
-    TC_TRY(request(p));
-    struct object *o = find(name), **link = seek(name);
+    TC_TRY(simulate_request(p));
+    struct object *o = find_object(name), **link = seek_object(name);
     if (o == NULL) {
         o = calloc(1, sizeof *o);
         TC_ASSERT(o != NULL);
@@ -80,10 +80,10 @@ static tc_err write_object(struct transfer_place *p, const char *name, struct tc
 }
 
 static tc_err remove_object(struct transfer_place *p, const char *name) {
-    TC_TRY(request(p));
-    struct object *o = find(name);
+    TC_TRY(simulate_request(p));
+    struct object *o = find_object(name);
     if (o) {
-        *seek(name) = o->next;
+        *seek_object(name) = o->next;
         tc_buf_deinit(&o->bytes);
         free(o->name);
         free(o);
@@ -91,7 +91,7 @@ static tc_err remove_object(struct transfer_place *p, const char *name) {
     return TC_OK;
 }
 
-static const char *why(struct transfer_place *p) {
+static const char *last_error(struct transfer_place *p) {
     (void)p;
     return "";
 }
@@ -103,12 +103,12 @@ static void close_place(struct transfer_place *p) {
 tc_err __wrap_transfer_place_dir(const char *path, bool create, struct transfer_place **ret_place);
 
 tc_err __wrap_transfer_place_dir(const char *path, bool create, struct transfer_place **ret_place) {
-    static const struct transfer_place_ops ops = {.list = list,
-                                                  .size = size,
+    static const struct transfer_place_ops ops = {.list = list_objects,
+                                                  .size = get_size,
                                                   .read = read_range,
                                                   .write = write_object,
                                                   .remove = remove_object,
-                                                  .why = why,
+                                                  .why = last_error,
                                                   .free = close_place};
     static struct transfer_place place = {.ops = &ops};
     (void)path, (void)create;

@@ -59,7 +59,7 @@ static void check_index(const char *name, unsigned index, bool has_ttl) {
         if (key < 0)
             return;
         if (index == LIFE_LOCAL && !(has_ttl && table.items[key].expires_s))
-            since_ns -= 2 * LIFE_PATIENCE_NS; /* no second try */
+            since_ns -= 2 * LIFE_TIMEOUT_NS; /* no second try */
         (void)life_poll(since_ns, "item %d of %s has stamp %u, but its row in index by-%s has %u",
                         key, name, table.items[key].stamp, life_attribute_names[index],
                         rows.items[key].stamp);

@@ -36,16 +36,16 @@ static uint64_t draw_idle_ms(void) {
     }
 }
 
-static void act(void) {
+static void run_actions(void) {
     for (uint32_t n = 1 + life_below(ACTIONS_MAX); n > 0 && life_ok(); n--)
         life_actions_step();
 }
 
-static void live(void) {
+static void run_lifetime(void) {
     uint64_t end_ms = life_now_ms() + DAYS * LIFE_DAY_MS;
     for (uint32_t n = 1 + life_below(LIFE_TABLES_MAX - 1); n > 0; n--)
         life_act_create_table();
-    act();
+    run_actions();
     while (life_ok() && life_now_ms() < end_ms) {
         uint64_t idle_ms = draw_idle_ms(), now_ms = life_now_ms();
         if (now_ms + idle_ms > end_ms + LIFE_DAY_MS && now_ms < end_ms)
@@ -54,7 +54,7 @@ static void live(void) {
         life_check_backup_list();
         if (idle_ms < LIFE_RETENTION_DAYS * LIFE_DAY_MS) /* the last writes may be restorable */
             life_act_restore_point();
-        act();
+        run_actions();
     }
 }
 
@@ -104,7 +104,7 @@ void suite_lifetime_run(struct suite *s) {
     life_tool_init();
     life_faults_init();
     life_actions_choose();
-    live();
+    run_lifetime();
     if (life_ok())
         check_everything();
     if (life_ok())

@@ -49,7 +49,7 @@ void life_items_read(const struct life_call *c, struct life_content *ret_content
         tc_buf_clear(&again); /* the same length proves that there is no other attribute */
         life_item_write(&again, key, &item);
         if (key >= LIFE_KEYS || item.stamp == 0 || again.len != json.len)
-            suite_fail(suite_now, "%s %.*s returned an unknown item: %.*s", c->operation,
+            suite_fail(suite_current, "%s %.*s returned an unknown item: %.*s", c->operation,
                        TC_SLICE_ARGS(tc_buf_slice(&c->request)), TC_SLICE_ARGS(json));
         else if (ret_content->items[key].stamp != 0)
             ret_content->items[key].stamp = UINT32_MAX;
@@ -57,7 +57,8 @@ void life_items_read(const struct life_call *c, struct life_content *ret_content
             ret_content->items[key] = item;
     }
     if (life_call_get(c, "LastEvaluatedKey").len > 0)
-        suite_fail(suite_now, "%s of at most %d items has a second page", c->operation, LIFE_KEYS);
+        suite_fail(suite_current, "%s of at most %d items has a second page", c->operation,
+                   LIFE_KEYS);
     tc_buf_deinit(&again);
 }
 
@@ -71,5 +72,5 @@ bool life_scan(const char *table, int index, struct life_content *ret_content) {
     (void)life_call_require(&c, NULL);
     life_items_read(&c, ret_content);
     life_call_deinit(&c);
-    return !suite_now->failed;
+    return !suite_current->failed;
 }

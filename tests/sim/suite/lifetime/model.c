@@ -40,8 +40,8 @@ uint64_t life_model_due_ms(const struct life_table *t, const struct life_item *i
 }
 
 /* Return true if reading `seen` during the span is a correct result of writing `written`. */
-static bool explains(const struct life_table *t, const struct life_item *written,
-                     const struct life_item *seen, struct life_span span) {
+static bool write_explains_read(const struct life_table *t, const struct life_item *written,
+                                const struct life_item *seen, struct life_span span) {
     return life_item_equal(written, seen) ||
            (seen->stamp == 0 &&
             life_model_due_ms(t, written) <= span.until_ms + LIFE_CLOCK_ERROR_MS);
@@ -58,7 +58,7 @@ static long find_change(const struct life_table *t, uint32_t key, const struct l
         const struct life_change *c = &all[count];
         if (c->key != key || c->span.from_ms > span.until_ms + LIFE_CLOCK_ERROR_MS)
             continue;
-        if (explains(t, &c->item, seen, span))
+        if (write_explains_read(t, &c->item, seen, span))
             return (long)count + 1;
         *ret_expected = c->item.stamp;
         if (c->span.until_ms + LIFE_CLOCK_ERROR_MS < span.from_ms)
@@ -111,7 +111,7 @@ static long oldest_explanation(const struct life_table *t, uint32_t key,
         const struct life_change *c = &all[count];
         if (c->key != key)
             continue;
-        if (explains(t, &c->item, seen, span))
+        if (write_explains_read(t, &c->item, seen, span))
             oldest = (long)count + 1;
         if (c->span.until_ms + LIFE_CLOCK_ERROR_MS < span.from_ms)
             return oldest;

@@ -20,7 +20,7 @@ void life_sleep_ms(uint64_t ms) {
 }
 
 bool life_poll(uint64_t since_ns, const char *fmt, ...) {
-    if (life.suite->now_ns - since_ns > LIFE_PATIENCE_NS) {
+    if (life.suite->now_ns - since_ns > LIFE_TIMEOUT_NS) {
         char text[SUITE_FAILURE_BYTES];
         va_list args;
         va_start(args, fmt);
@@ -56,14 +56,14 @@ void life_skip(uint64_t ms) {
 }
 
 static bool is_busy(const struct suite_proc *scrubber) {
-    struct suite_question q = {.asker = "router-a", .deadline_ms = 2000};
+    struct suite_query q = {.caller = "router-a", .deadline_ms = 2000};
     Tercet__Pb__ScrubProgressReply *reply = NULL;
-    if (suite_ask(life.suite, &q, scrubber->name, "/tercet.Scrubber/Progress"))
+    if (suite_query_run(life.suite, &q, scrubber->name, "/tercet.Scrubber/Progress"))
         reply = tercet__pb__scrub_progress_reply__unpack(NULL, q.reply.len, q.reply.data);
     bool busy = reply == NULL || reply->running;
     if (reply)
         tercet__pb__scrub_progress_reply__free_unpacked(reply, NULL);
-    suite_question_deinit(&q);
+    suite_query_deinit(&q);
     return busy;
 }
 

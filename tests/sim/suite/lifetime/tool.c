@@ -35,9 +35,9 @@ static void set_arguments(const char *line) {
     }
 }
 
-static void run(const char *line) {
+static void run_command(const char *line) {
     struct suite *s = life.suite;
-    uint64_t until_ns = s->now_ns + 2 * LIFE_PATIENCE_NS;
+    uint64_t until_ns = s->now_ns + 2 * LIFE_TIMEOUT_NS;
     set_arguments(line);
     suite_proc_start(tool);
     while (tool->alive && suite_step(s, until_ns)) {
@@ -59,7 +59,7 @@ int life_tool(struct tc_buf *ret_output, const char *fmt, ...) {
     stderr = open_memstream(&err, &err_len);
     TC_ASSERT(stdout != NULL && stderr != NULL);
     if (life_ok())
-        run(line);
+        run_command(line);
     (void)fclose(stdout);
     (void)fclose(stderr);
     stdout = real_out;

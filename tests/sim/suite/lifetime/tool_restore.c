@@ -17,7 +17,7 @@ bool restore_place_find(const struct restore_place_options *o, struct restore_pl
     *ret = (struct restore_place){
         .archive = "dir:archive", .directory = "d", .node = "storage-a", .zone = "a"};
     snprintf(ret->address, sizeof ret->address, "127.0.0.1:%u",
-             wire_port(suite_now, suite_proc_find(suite_now, "storage-a")->id, 0));
+             wire_port(suite_current, suite_proc_find(suite_current, "storage-a")->id, 0));
     return true;
 }
 

@@ -8,9 +8,9 @@
 
 #include "sim/suite/lifetime/api.h"
 
-#define LIFE_HOUR_MS     UINT64_C(3600000)
-#define LIFE_DAY_MS      (24 * LIFE_HOUR_MS)
-#define LIFE_PATIENCE_NS (120 * SUITE_S) /* for anything that must happen eventually */
+#define LIFE_HOUR_MS    UINT64_C(3600000)
+#define LIFE_DAY_MS     (24 * LIFE_HOUR_MS)
+#define LIFE_TIMEOUT_NS (120 * SUITE_S) /* for anything that must happen eventually */
 
 enum {
     LIFE_TABLES_MAX = 3,

@@ -37,13 +37,13 @@ struct easy {
 };
 
 /* A request on its way. Whoever sent it may die or give up before the answer comes. */
-struct trip {
+struct transfer {
     struct suite_proc *from, *to;
-    uint64_t life;
-    bool left;
+    uint64_t incarnation;
+    bool abandoned;
     bool refused;
-    bool answered;
-    struct tc_buf head, body, answer;
+    bool responded;
+    struct tc_buf head, body, response;
     long status;
     uint64_t date_s;
 };
@@ -72,7 +72,7 @@ static uint32_t router_of(const char *url) {
     return (uint32_t)strtoul(colon + 1, NULL, 10) - HTTP_PORT_BASE;
 }
 
-static void set(struct easy *e, CURLoption option, va_list args) {
+static void set_option(struct easy *e, CURLoption option, va_list args) {
     switch ((int)option) {
     case CURLOPT_URL:
         e->router = router_of(va_arg(args, const char *));
@@ -107,7 +107,7 @@ static void set(struct easy *e, CURLoption option, va_list args) {
 CURLcode __wrap_curl_easy_setopt(CURL *curl, CURLoption option, ...) {
     va_list args;
     va_start(args, option);
-    set(curl, option, args);
+    set_option(curl, option, args);
     va_end(args);
     return CURLE_OK;
 }
@@ -134,47 +134,47 @@ CURLHcode __wrap_curl_easy_header(CURL *curl, const char *name, size_t index, un
 
 /* ---- one request */
 
-static void trip_free(struct trip *t) {
+static void transfer_free(struct transfer *t) {
     tc_buf_deinit(&t->head);
     tc_buf_deinit(&t->body);
-    tc_buf_deinit(&t->answer);
+    tc_buf_deinit(&t->response);
     free(t);
 }
 
 /* Back at the process that sent it, if it still is and waits. */
-static void come_back(struct trip *t) {
-    if (t->left || !t->from->alive || t->from->life != t->life)
-        trip_free(t);
+static void wake_sender(struct transfer *t) {
+    if (t->abandoned || !t->from->alive || t->from->incarnation != t->incarnation)
+        transfer_free(t);
     else
         suite_wake(t->from, t, /* all= */ true);
 }
 
-static void answered(void *user, const struct suite_answer *a) {
-    struct trip *t = user;
+static void on_response(void *user, const struct suite_response *a) {
+    struct transfer *t = user;
     if (!suite_net_open(t->from->suite, t->to->id, t->from->id))
         return; /* it waits in vain */
-    t->answered = true;
+    t->responded = true;
     t->status = (long)a->status;
     t->date_s = a->date_s;
-    tc_buf_append_slice(&t->answer, a->body);
-    come_back(t);
+    tc_buf_append_slice(&t->response, a->body);
+    wake_sender(t);
 }
 
-static void arrive(struct suite *s, void *arg) {
-    struct trip *t = arg;
+static void request_arrives(struct suite *s, void *arg) {
+    struct transfer *t = arg;
     if (!suite_net_open(s, t->from->id, t->to->id))
         return;
-    t->refused = !suite_front_request(t->to, tc_buf_slice(&t->head), tc_buf_slice(&t->body), NULL,
-                                      answered, t);
+    t->refused = !suite_http_request(t->to, tc_buf_slice(&t->head), tc_buf_slice(&t->body), NULL,
+                                     on_response, t);
     if (t->refused)
-        come_back(t);
+        wake_sender(t);
 }
 
-static struct trip *trip_new(const struct easy *e) {
-    struct trip *t = calloc(1, sizeof *t);
+static struct transfer *transfer_new(const struct easy *e) {
+    struct transfer *t = calloc(1, sizeof *t);
     TC_ASSERT(t != NULL);
     t->from = suite_proc_self();
-    t->life = t->from->life;
+    t->incarnation = t->from->incarnation;
     TC_ASSERT(e->router < t->from->suite->proc_count);
     t->to = &t->from->suite->procs[e->router];
     tc_buf_append_str(&t->head, "POST / HTTP/1.1\r\n");
@@ -188,15 +188,15 @@ static struct trip *trip_new(const struct easy *e) {
 
 CURLcode __wrap_curl_easy_perform(CURL *curl) {
     struct easy *e = curl;
-    struct trip *t = trip_new(e);
+    struct transfer *t = transfer_new(e);
     struct suite *s = t->from->suite;
     uint64_t until_ns = s->now_ns + e->timeout_ns;
     e->status = 0;
-    suite_after(s, suite_net_delay_ns(s), arrive, t);
-    while (!t->answered && !t->refused && suite_park(t, until_ns)) {
+    suite_after(s, suite_net_delay_ns(s), request_arrives, t);
+    while (!t->responded && !t->refused && suite_park(t, until_ns)) {
     }
-    if (!t->answered && !t->refused) {
-        t->left = true;
+    if (!t->responded && !t->refused) {
+        t->abandoned = true;
         return CURLE_OPERATION_TIMEDOUT;
     }
     CURLcode code = t->refused ? CURLE_COULDNT_CONNECT : CURLE_OK;
@@ -204,9 +204,9 @@ CURLcode __wrap_curl_easy_perform(CURL *curl) {
     time_t date_s = (time_t)t->date_s;
     struct tm tm;
     strftime(e->date, sizeof e->date, "%a, %d %b %Y %H:%M:%S GMT", gmtime_r(&date_s, &tm));
-    if (t->answered)
-        e->write((char *)t->answer.data, 1, t->answer.len, e->user);
-    s->probe_count += t->answered && t->status == 200;
-    trip_free(t);
+    if (t->responded)
+        e->write((char *)t->response.data, 1, t->response.len, e->user);
+    s->canary_ok_count += t->responded && t->status == 200;
+    transfer_free(t);
     return code;
 }

@@ -22,12 +22,12 @@ struct http_server {
     bool stopping;
 };
 
-struct visit {
+struct exchange {
     struct http_request request; /* first: what the API holds */
     struct tc_list link;
     struct http_server *server;
     uint64_t date_s;
-    suite_answer_fn done;
+    suite_response_fn done;
     void *user;
     const bool *hung_up; /* the client's; NULL: it waits */
 };
@@ -36,23 +36,23 @@ struct http_options http_options_default(void) {
     return (struct http_options){.loop_count = 1};
 }
 
-static void serve(struct http_server *h) {
+static void serve_queue(struct http_server *h) {
     struct tc_list *l;
     h->options.turn_begin(h->options.turn_user);
     while ((l = tc_list_pop_front(&h->queue)) != NULL)
-        h->options.handler(h->options.user, &TC_CONTAINER(l, struct visit, link)->request);
+        h->options.handler(h->options.user, &TC_CONTAINER(l, struct exchange, link)->request);
     h->options.turn_end(h->options.turn_user);
 }
 
-static void *loop(void *arg) {
+static void *run_loop(void *arg) {
     struct http_server *h = arg;
     while (!h->stopping) {
         if (tc_list_empty(&h->queue))
             (void)suite_park(h, UINT64_MAX);
         else
-            serve(h);
+            serve_queue(h);
     }
-    serve(h); /* what came while the process stood still */
+    serve_queue(h); /* what came while the process stood still */
     return NULL;
 }
 
@@ -68,7 +68,7 @@ tc_err http_server_start(const struct http_options *options, struct http_server 
     h->proc = p;
     h->options = *options;
     tc_list_init(&h->queue);
-    h->loop = suite_fiber_new(p, "http", loop, h);
+    h->loop = suite_fiber_new(p, "http", run_loop, h);
     p->http = h;
     *ret_server = h;
     return TC_OK;
@@ -107,10 +107,10 @@ void http_server_free(struct http_server *s) {
     free(s);
 }
 
-static void leave(struct suite *s, void *arg) {
-    struct visit *v = arg;
+static void deliver_response(struct suite *s, void *arg) {
+    struct exchange *v = arg;
     (void)s;
-    struct suite_answer a = {v->request.status, v->date_s, tc_buf_slice(&v->request.answer)};
+    struct suite_response a = {v->request.status, v->date_s, tc_buf_slice(&v->request.answer)};
     v->done(v->user, &a);
     tc_buf_deinit(&v->request.headers);
     tc_buf_deinit(&v->request.answer);
@@ -120,7 +120,7 @@ static void leave(struct suite *s, void *arg) {
 }
 
 bool http_request_hung_up(const struct http_request *r) {
-    const struct visit *v = TC_CONTAINER(r, struct visit, request);
+    const struct exchange *v = TC_CONTAINER(r, struct exchange, request);
     return v->hung_up && *v->hung_up;
 }
 
@@ -136,18 +136,18 @@ bool http_response_reserve(struct http_request *r, size_t len) {
 }
 
 void http_respond(struct http_request *r) {
-    struct visit *v = TC_CONTAINER(r, struct visit, request);
+    struct exchange *v = TC_CONTAINER(r, struct exchange, request);
     v->server->in_flight--;
     v->date_s = v->server->options.now_s(v->server->options.now_user);
-    suite_after(suite_now, suite_net_delay_ns(suite_now), leave, v);
+    suite_after(suite_current, suite_net_delay_ns(suite_current), deliver_response, v);
 }
 
-bool suite_front_request(struct suite_proc *router, struct tc_slice head, struct tc_slice body,
-                         const bool *hung_up, suite_answer_fn done, void *user) {
+bool suite_http_request(struct suite_proc *router, struct tc_slice head, struct tc_slice body,
+                        const bool *hung_up, suite_response_fn done, void *user) {
     struct http_server *h = router->alive ? router->http : NULL;
     if (h == NULL || h->draining)
         return false;
-    struct visit *v = calloc(1, sizeof *v);
+    struct exchange *v = calloc(1, sizeof *v);
     TC_ASSERT(v != NULL);
     v->server = h;
     v->hung_up = hung_up;
@@ -198,7 +198,7 @@ void __wrap_daemon_wait(struct daemon *d);
 
 void __wrap_daemon_wait(struct daemon *d) {
     struct suite_proc *p = suite_proc_self();
-    while (!p->stop_asked)
-        (void)suite_park(&p->stop_asked, UINT64_MAX);
+    while (!p->stop_requested)
+        (void)suite_park(&p->stop_requested, UINT64_MAX);
     d->stop_signaled = true;
 }

@@ -15,7 +15,7 @@ struct post {
 };
 
 bool wire_alive(const struct rpc *rpc) {
-    return rpc->proc->alive && rpc->proc->life == rpc->life;
+    return rpc->proc->alive && rpc->proc->incarnation == rpc->incarnation;
 }
 
 void wire_post(struct rpc *rpc, wire_fn fn, void *arg) {
@@ -40,7 +40,7 @@ static bool run_callback(struct rpc *rpc) {
     return true;
 }
 
-static void *callbacks(void *arg) {
+static void *run_callbacks(void *arg) {
     struct rpc *rpc = arg;
     for (;;) {
         rpc->running = true;
@@ -104,7 +104,7 @@ void wire_poll_resume(struct rpc *rpc, bool paused) {
         rpc_poll_begin(rpc);
 }
 
-static const char *keep(char *to, const char *from) {
+static const char *copy_name(char *to, const char *from) {
     snprintf(to, RPC_NAME_BYTES_MAX, "%s", from ? from : "");
     return to;
 }
@@ -113,16 +113,16 @@ tc_err rpc_start(const struct rpc_config *config, struct rpc **ret_rpc) {
     struct rpc *r = calloc(1, sizeof *r);
     TC_ASSERT(r != NULL);
     r->proc = suite_proc_self();
-    r->life = r->proc->life;
+    r->incarnation = r->proc->incarnation;
     r->self = (struct rpc_identity){
-        keep(r->cluster, config->self.cluster), keep(r->daemon, config->self.daemon),
-        keep(r->node, config->self.node), keep(r->zone, config->self.zone)};
+        copy_name(r->cluster, config->self.cluster), copy_name(r->daemon, config->self.daemon),
+        copy_name(r->node, config->self.node), copy_name(r->zone, config->self.zone)};
     tc_list_init(&r->posts);
     tc_list_init(&r->peers);
     tc_list_init(&r->servers);
     tc_list_init(&r->calls);
     tc_list_push_back(&r->proc->rpcs, &r->link);
-    r->fiber = suite_fiber_new(r->proc, "rpc", callbacks, r);
+    r->fiber = suite_fiber_new(r->proc, "rpc", run_callbacks, r);
     *ret_rpc = r;
     return TC_OK;
 }
@@ -166,7 +166,7 @@ static uint32_t port_of(const char *target) {
 }
 
 uint32_t wire_proc_of(const char *target) {
-    return (port_of(target) - WIRE_PORT_BASE) / suite_now->swarm.stores;
+    return (port_of(target) - WIRE_PORT_BASE) / suite_current->swarm.stores;
 }
 
 struct rpc_server *wire_listener(struct suite *s, const char *target) {

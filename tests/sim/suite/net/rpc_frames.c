@@ -25,7 +25,7 @@ struct wire_frame *wire_frame_new(struct rpc_frame head, struct tc_slice payload
     TC_ASSERT(f != NULL);
     f->head = head;
     tc_buf_append_slice(&f->payload, payload);
-    suite_cpu_owe(FRAME_CPU_NS);
+    suite_cpu_charge(FRAME_CPU_NS);
     return f;
 }
 
@@ -62,7 +62,7 @@ struct rpc_frames *wire_frames_take(struct tc_list *frames) {
     return &b->view;
 }
 
-struct rpc_frames *wire_frames_some(struct rpc_frames *f, bool replies) {
+struct rpc_frames *wire_frames_filter(struct rpc_frames *f, bool replies) {
     struct box *b = box_new(f->count);
     for (size_t i = 0; i < f->count; i++)
         if (f->frames[i].reply == replies)
@@ -95,7 +95,7 @@ void rpc_frames_unref(struct rpc_frames *f) {
     struct box *b = box_of(f);
     TC_ASSERT(b->refs == 0);
     if (b->source == NULL) /* who lets go of a message has worked on it */
-        suite_cpu_owe(b->view.count * FRAME_CPU_NS);
+        suite_cpu_charge(b->view.count * FRAME_CPU_NS);
     if (f->conn)
         rpc_conn_unref(f->conn);
     rpc_frames_unref(b->source);

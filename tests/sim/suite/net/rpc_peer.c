@@ -12,21 +12,21 @@ static struct tc_map open_peers; /* by number; those of processes that died stay
 
 /* ---- connecting */
 
-struct rpc_peer *wire_peer_still(const struct wire_peer_ref *a) {
-    if (!a->proc->alive || a->proc->life != a->life)
+struct rpc_peer *wire_peer_find(const struct wire_peer_ref *a) {
+    if (!a->proc->alive || a->proc->incarnation != a->incarnation)
         return NULL;
     struct rpc_peer *p = tc_map_get(&open_peers, tc_map_u64_key(&a->number));
     return p && p->state != RPC_PEER_CLOSED ? p : NULL;
 }
 
-static void again_after(struct rpc_peer *p, uint64_t ns, suite_fn fn) {
+static void schedule_peer_event(struct rpc_peer *p, uint64_t ns, suite_fn fn) {
     struct wire_peer_ref *a = calloc(1, sizeof *a);
     TC_ASSERT(a != NULL);
-    *a = (struct wire_peer_ref){p->rpc->proc, p->rpc->life, p->number};
-    suite_after(suite_now, ns, fn, a);
+    *a = (struct wire_peer_ref){p->rpc->proc, p->rpc->incarnation, p->number};
+    suite_after(suite_current, ns, fn, a);
 }
 
-static void connect(struct suite *s, void *arg);
+static void connect_peer(struct suite *s, void *arg);
 
 static uint64_t backoff_ns(const struct rpc_peer *p) {
     return (p->failures <= 1 ? 50 : p->failures == 2 ? 200 : 500) * SUITE_MS;
@@ -39,9 +39,9 @@ static void set_state(struct rpc_peer *p, enum rpc_peer_state state) {
         p->config.on_state(p->config.user, p, state);
 }
 
-static void fell_back(void *arg) {
+static void enter_backoff(void *arg) {
     struct wire_peer_ref *a = arg;
-    struct rpc_peer *p = wire_peer_still(a);
+    struct rpc_peer *p = wire_peer_find(a);
     free(a);
     if (p == NULL || p->state == RPC_PEER_UP)
         return;
@@ -50,27 +50,27 @@ static void fell_back(void *arg) {
     wire_peer_fail(p);
 }
 
-static void try_later(struct suite *s, void *arg) {
+static void retry_connect(struct suite *s, void *arg) {
     struct wire_peer_ref *a = arg;
-    struct rpc_peer *p = wire_peer_still(a);
+    struct rpc_peer *p = wire_peer_find(a);
     (void)s;
     free(a);
     if (p == NULL)
         return;
     p->state = RPC_PEER_CONNECTING;
-    again_after(p, suite_net_delay_ns(suite_now), connect);
+    schedule_peer_event(p, suite_net_delay_ns(suite_current), connect_peer);
 }
 
-static void refused(struct rpc_peer *p) {
+static void on_connect_refused(struct rpc_peer *p) {
     struct wire_peer_ref *a = calloc(1, sizeof *a);
     TC_ASSERT(a != NULL);
-    *a = (struct wire_peer_ref){p->rpc->proc, p->rpc->life, p->number};
+    *a = (struct wire_peer_ref){p->rpc->proc, p->rpc->incarnation, p->number};
     p->failures++;
-    wire_post(p->rpc, fell_back, a);
-    again_after(p, backoff_ns(p), try_later);
+    wire_post(p->rpc, enter_backoff, a);
+    schedule_peer_event(p, backoff_ns(p), retry_connect);
 }
 
-static struct rpc_server *reach(struct suite *s, const struct rpc_peer *p) {
+static struct rpc_server *find_server(struct suite *s, const struct rpc_peer *p) {
     struct rpc_server *server = wire_listener(s, p->target);
     uint32_t from = p->rpc->proc->id, to = wire_proc_of(p->target);
     if (server == NULL || !suite_net_open(s, from, to) || !suite_net_open(s, to, from))
@@ -80,26 +80,26 @@ static struct rpc_server *reach(struct suite *s, const struct rpc_peer *p) {
     return same && (p->expected[0] == 0 || strcmp(p->expected, id->node) == 0) ? server : NULL;
 }
 
-static void came_up(void *arg) {
+static void on_connected(void *arg) {
     struct wire_session *w = arg;
     if (w->peer)
         wire_peer_up(w->peer, w);
 }
 
-static void connect(struct suite *s, void *arg) {
+static void connect_peer(struct suite *s, void *arg) {
     struct wire_peer_ref *a = arg;
-    struct rpc_peer *p = wire_peer_still(a);
+    struct rpc_peer *p = wire_peer_find(a);
     free(a);
     if (p == NULL)
         return;
-    struct rpc_server *server = reach(s, p);
+    struct rpc_server *server = find_server(s, p);
     if (server == NULL || server->config.on_frames == NULL) {
-        refused(p);
+        on_connect_refused(p);
         return;
     }
     p->failures = 0;
     p->session = wire_session_new(p, server);
-    wire_post(p->rpc, came_up, p->session);
+    wire_post(p->rpc, on_connected, p->session);
 }
 
 void wire_peer_up(struct rpc_peer *p, struct wire_session *w) {
@@ -118,14 +118,14 @@ void wire_peer_lost(struct rpc_peer *p, struct wire_session *w) {
     p->rpc->stats.reconnects++;
     wire_frames_drop(&w->outbox[WIRE_UP]);
     wire_frames_drop(&p->early);
-    again_after(p, backoff_ns(p), try_later);
+    schedule_peer_event(p, backoff_ns(p), retry_connect);
     set_state(p, RPC_PEER_BACKOFF);
     wire_peer_fail(p);
 }
 
 /* ---- life */
 
-static void copy(char *to, size_t cap, const char *from) {
+static void copy_text(char *to, size_t cap, const char *from) {
     snprintf(to, cap, "%s", from ? from : "");
 }
 
@@ -135,20 +135,20 @@ tc_err rpc_peer_open(struct rpc *rpc, const struct rpc_peer_config *config,
     TC_ASSERT(p != NULL);
     p->rpc = rpc;
     p->config = *config;
-    p->number = wire_number();
-    copy(p->target, sizeof p->target, config->target);
-    copy(p->expected, sizeof p->expected, config->node);
+    p->number = wire_next_id();
+    copy_text(p->target, sizeof p->target, config->target);
+    copy_text(p->expected, sizeof p->expected, config->node);
     p->config.frames_max = config->frames_max ? config->frames_max : 4096;
     tc_list_init(&p->early);
     tc_list_init(&p->slots);
     tc_list_push_back(&rpc->peers, &p->link);
     tc_map_put(&open_peers, tc_map_u64_key(&p->number), p);
-    again_after(p, suite_net_delay_ns(suite_now), connect);
+    schedule_peer_event(p, suite_net_delay_ns(suite_current), connect_peer);
     *ret_peer = p;
     return TC_OK;
 }
 
-static void finish(void *arg) {
+static void finish_close(void *arg) {
     struct rpc_peer *p = arg;
     wire_peer_fail(p);
     p->finished = true;
@@ -164,7 +164,7 @@ void rpc_peer_close(struct rpc_peer *peer) {
     peer->session = NULL;
     wire_frames_drop(&peer->early);
     bool paused = wire_poll_pause(peer->rpc);
-    wire_post(peer->rpc, finish, peer);
+    wire_post(peer->rpc, finish_close, peer);
     while (!peer->finished)
         (void)suite_park(peer, UINT64_MAX);
     wire_poll_resume(peer->rpc, paused);

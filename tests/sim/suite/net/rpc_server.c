@@ -28,7 +28,7 @@ uint16_t rpc_server_port(const struct rpc_server *server) {
     return (uint16_t)server->port;
 }
 
-static void opened(void *arg) {
+static void on_opened(void *arg) {
     struct rpc_conn *c = arg;
     if (c->session && c->server->config.on_open)
         c->server->config.on_open(c->server->config.user, c);
@@ -48,7 +48,7 @@ struct rpc_conn *wire_conn_new(struct rpc_server *server, const struct rpc *clie
     c->session = w;
     c->refs = 2; /* the server's, and that of the opening */
     tc_list_push_back(&server->conns, &c->link);
-    wire_post(server->rpc, opened, c);
+    wire_post(server->rpc, on_opened, c);
     return c;
 }
 
@@ -107,7 +107,7 @@ void *rpc_conn_user(const struct rpc_conn *conn) {
     return conn->user;
 }
 
-static void push(struct rpc_conn *c, struct wire_frame *f) {
+static void push_frame(struct rpc_conn *c, struct wire_frame *f) {
     wire_session_push(c->session, WIRE_DOWN, f);
 }
 
@@ -115,20 +115,20 @@ void rpc_conn_reply(struct rpc_conn *conn, uint64_t id, uint32_t kind, tc_err er
                     struct tc_slice payload) {
     struct rpc_frame head = {.id = id, .kind = kind, .err = err, .reply = true};
     if (conn->session)
-        push(conn, wire_frame_new(head, payload));
+        push_frame(conn, wire_frame_new(head, payload));
 }
 
 void rpc_conn_reply_message(struct rpc_conn *conn, uint64_t id, uint32_t kind, tc_err err,
                             const ProtobufCMessage *message) {
     struct rpc_frame head = {.id = id, .kind = kind, .err = err, .reply = true};
     if (conn->session)
-        push(conn, wire_frame_new_message(head, message));
+        push_frame(conn, wire_frame_new_message(head, message));
 }
 
 tc_err rpc_conn_send(struct rpc_conn *conn, uint32_t kind, struct tc_slice payload) {
     if (conn->session == NULL)
         return TC_ECLOSED;
-    push(conn, wire_frame_new((struct rpc_frame){.kind = kind}, payload));
+    push_frame(conn, wire_frame_new((struct rpc_frame){.kind = kind}, payload));
     return TC_OK;
 }
 
@@ -136,11 +136,11 @@ tc_err rpc_conn_send_message(struct rpc_conn *conn, uint32_t kind,
                              const ProtobufCMessage *message) {
     if (conn->session == NULL)
         return TC_ECLOSED;
-    push(conn, wire_frame_new_message((struct rpc_frame){.kind = kind}, message));
+    push_frame(conn, wire_frame_new_message((struct rpc_frame){.kind = kind}, message));
     return TC_OK;
 }
 
-static void cut(void *arg) {
+static void close_conn(void *arg) {
     struct rpc_conn *c = arg;
     if (c->session) {
         wire_session_leave(c->session, WIRE_DOWN);
@@ -150,5 +150,5 @@ static void cut(void *arg) {
 }
 
 void rpc_conn_close(struct rpc_conn *conn) {
-    wire_post(conn->server->rpc, cut, rpc_conn_ref(conn));
+    wire_post(conn->server->rpc, close_conn, rpc_conn_ref(conn));
 }

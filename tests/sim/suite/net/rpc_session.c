@@ -5,9 +5,9 @@
 
 #include <stdlib.h>
 
-#define FLUSH_NS   UINT64_C(20000) /* what is queued within it leaves together */
-#define STALLED_NS (100 * SUITE_MS)
-#define BEAT_NS    SUITE_S
+#define FLUSH_NS     UINT64_C(20000) /* what is queued within it leaves together */
+#define STALLED_NS   (100 * SUITE_MS)
+#define HEARTBEAT_NS SUITE_S
 
 static struct tc_list sessions = {&sessions, &sessions};
 
@@ -39,17 +39,18 @@ void suite_net_heal(struct suite *s) {
             s->net.cut[i][k] = false;
 }
 
-static bool open_way(const struct wire_session *w, enum wire_way way) {
-    uint32_t from = w->ends[way == WIRE_UP ? 0 : 1], to = w->ends[way == WIRE_UP ? 1 : 0];
-    return suite_net_open(suite_now, from, to) && !window_full(suite_now, from, to);
+static bool is_direction_open(const struct wire_session *w, enum wire_direction direction) {
+    uint32_t from = w->ends[direction == WIRE_UP ? 0 : 1],
+             to = w->ends[direction == WIRE_UP ? 1 : 0];
+    return suite_net_open(suite_current, from, to) && !window_full(suite_current, from, to);
 }
 
 /* ---- ends */
 
 static bool end_alive(const struct wire_session *w, int end) {
-    const struct suite_proc *p = &suite_now->procs[w->ends[end]];
-    bool there = end == 0 ? w->peer != NULL : w->conn != NULL;
-    return there && p->alive && p->life == w->lives[end];
+    const struct suite_proc *p = &suite_current->procs[w->ends[end]];
+    bool present = end == 0 ? w->peer != NULL : w->conn != NULL;
+    return present && p->alive && p->incarnation == w->incarnations[end];
 }
 
 static void lose_peer(void *arg) {
@@ -84,27 +85,27 @@ struct reset {
 
 static void reset_arrives(struct suite *s, void *arg) {
     struct reset *r = arg;
-    enum wire_way way = r->end == 1 ? WIRE_UP : WIRE_DOWN;
+    enum wire_direction direction = r->end == 1 ? WIRE_UP : WIRE_DOWN;
     (void)s;
-    if (open_way(r->w, way))
+    if (is_direction_open(r->w, direction))
         lose_end(r->w, r->end);
     free(r);
 }
 
-static void report_other(struct wire_session *w, int other) {
+static void send_reset(struct wire_session *w, int other) {
     struct reset *r = calloc(1, sizeof *r);
     TC_ASSERT(r != NULL);
     *r = (struct reset){w, other};
-    suite_after(suite_now, suite_net_delay_ns(suite_now), reset_arrives, r);
+    suite_after(suite_current, suite_net_delay_ns(suite_current), reset_arrives, r);
 }
 
-void wire_session_leave(struct wire_session *w, enum wire_way from_end) {
+void wire_session_leave(struct wire_session *w, enum wire_direction from_end) {
     if (from_end == WIRE_UP)
         w->peer = NULL;
     else
         w->conn = NULL;
     wire_frames_drop(&w->outbox[from_end]);
-    report_other(w, from_end == WIRE_UP ? 1 : 0);
+    send_reset(w, from_end == WIRE_UP ? 1 : 0);
 }
 
 void suite_rpc_killed(struct suite_proc *p) {
@@ -112,7 +113,7 @@ void suite_rpc_killed(struct suite_proc *p) {
         struct wire_session *w = TC_CONTAINER(l, struct wire_session, link);
         for (int end = 0; end < 2; end++)
             if (w->ends[end] == p->id && end_alive(w, 1 - end))
-                report_other(w, 1 - end);
+                send_reset(w, 1 - end);
     }
     wire_calls_killed(p);
     tc_list_init(&p->rpcs);
@@ -120,25 +121,25 @@ void suite_rpc_killed(struct suite_proc *p) {
 
 /* ---- heartbeats */
 
-static bool beats(const struct wire_session *w, int end) {
-    const struct suite_proc *p = &suite_now->procs[w->ends[end]];
-    return end_alive(w, end) && p->paused_until_ns <= suite_now->now_ns;
+static bool can_heartbeat(const struct wire_session *w, int end) {
+    const struct suite_proc *p = &suite_current->procs[w->ends[end]];
+    return end_alive(w, end) && p->paused_until_ns <= suite_current->now_ns;
 }
 
-static void beat(struct suite *s, void *arg) {
+static void check_heartbeats(struct suite *s, void *arg) {
     struct wire_session *w = arg;
-    bool up = beats(w, 0) && open_way(w, WIRE_UP);
-    bool down = up && beats(w, 1) && open_way(w, WIRE_DOWN);
+    bool up = can_heartbeat(w, 0) && is_direction_open(w, WIRE_UP);
+    bool down = up && can_heartbeat(w, 1) && is_direction_open(w, WIRE_DOWN);
     if (up)
         w->heard_ns[1] = s->now_ns;
     if (down)
         w->heard_ns[0] = s->now_ns;
-    if (beats(w, 0) && s->now_ns - w->heard_ns[0] > 3 * SUITE_S)
+    if (can_heartbeat(w, 0) && s->now_ns - w->heard_ns[0] > 3 * SUITE_S)
         lose_end(w, 0);
-    if (beats(w, 1) && s->now_ns - w->heard_ns[1] > 5 * SUITE_S)
+    if (can_heartbeat(w, 1) && s->now_ns - w->heard_ns[1] > 5 * SUITE_S)
         lose_end(w, 1);
     if (end_alive(w, 0) || end_alive(w, 1))
-        suite_after(s, BEAT_NS, beat, w);
+        suite_after(s, HEARTBEAT_NS, check_heartbeats, w);
     else
         tc_list_remove(&w->link);
 }
@@ -148,17 +149,17 @@ struct wire_session *wire_session_new(struct rpc_peer *peer, struct rpc_server *
     TC_ASSERT(w != NULL);
     w->ends[0] = peer->rpc->proc->id;
     w->ends[1] = server->rpc->proc->id;
-    w->lives[0] = peer->rpc->proc->life;
-    w->lives[1] = server->rpc->proc->life;
+    w->incarnations[0] = peer->rpc->proc->incarnation;
+    w->incarnations[1] = server->rpc->proc->incarnation;
     w->peer = peer;
-    w->heard_ns[0] = w->heard_ns[1] = suite_now->now_ns;
+    w->heard_ns[0] = w->heard_ns[1] = suite_current->now_ns;
     for (int i = 0; i < 2; i++) {
         tc_list_init(&w->outbox[i]);
-        tc_list_init(&w->under_way[i]);
+        tc_list_init(&w->in_flight[i]);
     }
     tc_list_push_back(&sessions, &w->link);
     w->conn = wire_conn_new(server, peer->rpc, w);
-    suite_after(suite_now, BEAT_NS, beat, w);
+    suite_after(suite_current, HEARTBEAT_NS, check_heartbeats, w);
     return w;
 }
 
@@ -192,100 +193,104 @@ static void deliver_down(void *arg) {
     free(d);
 }
 
-static void deliver(struct wire_session *w, enum wire_way way, struct rpc_frames *frames) {
+static void deliver_frames(struct wire_session *w, enum wire_direction direction,
+                           struct rpc_frames *frames) {
     struct delivery *d = calloc(1, sizeof *d);
     TC_ASSERT(d != NULL);
     *d = (struct delivery){w, frames};
-    frames->received_ns = suite_proc_mono_ns(&suite_now->procs[w->ends[way == WIRE_UP ? 1 : 0]]);
-    suite_now->message_count++;
+    frames->received_ns =
+        suite_proc_mono_ns(&suite_current->procs[w->ends[direction == WIRE_UP ? 1 : 0]]);
+    suite_current->message_count++;
     for (size_t i = 0; i < frames->count; i++)
-        suite_mix(suite_now, frames->frames[i].payload.data, frames->frames[i].payload.len);
-    w->heard_ns[way == WIRE_UP ? 1 : 0] = suite_now->now_ns;
-    if (way == WIRE_UP)
+        suite_hash(suite_current, frames->frames[i].payload.data, frames->frames[i].payload.len);
+    w->heard_ns[direction == WIRE_UP ? 1 : 0] = suite_current->now_ns;
+    if (direction == WIRE_UP)
         wire_post(w->conn->server->rpc, deliver_up, d);
     else
         wire_post(w->peer->rpc, deliver_down, d);
 }
 
-static void arrive(struct wire_session *w, enum wire_way way);
+static void receive_packet(struct wire_session *w, enum wire_direction direction);
 
 static void arrive_up(struct suite *s, void *arg) {
     (void)s;
-    arrive(arg, WIRE_UP);
+    receive_packet(arg, WIRE_UP);
 }
 
 static void arrive_down(struct suite *s, void *arg) {
     (void)s;
-    arrive(arg, WIRE_DOWN);
+    receive_packet(arg, WIRE_DOWN);
 }
 
-static void arrive_after(struct wire_session *w, enum wire_way way, uint64_t ns) {
-    suite_after(suite_now, ns, way == WIRE_UP ? arrive_up : arrive_down, w);
+static void arrive_after(struct wire_session *w, enum wire_direction direction, uint64_t ns) {
+    suite_after(suite_current, ns, direction == WIRE_UP ? arrive_up : arrive_down, w);
 }
 
 /* When a stalled way is tried again: TCP waits twice as long each time. */
-static uint64_t next_try_ns(struct wire_session *w, enum wire_way way) {
-    if (suite_now->net.window_ns == 0)
+static uint64_t next_try_ns(struct wire_session *w, enum wire_direction direction) {
+    if (suite_current->net.window_ns == 0)
         return STALLED_NS;
-    uint64_t last_ns = w->stalled_ns[way];
-    w->stalled_ns[way] = last_ns ? 2 * last_ns : 2 * STALLED_NS;
-    return w->stalled_ns[way];
+    uint64_t last_ns = w->stalled_ns[direction];
+    w->stalled_ns[direction] = last_ns ? 2 * last_ns : 2 * STALLED_NS;
+    return w->stalled_ns[direction];
 }
 
 /* In order: the first under way, unless the link is cut; then all wait behind it. */
-static void arrive(struct wire_session *w, enum wire_way way) {
-    if (tc_list_empty(&w->under_way[way]))
+static void receive_packet(struct wire_session *w, enum wire_direction direction) {
+    if (tc_list_empty(&w->in_flight[direction]))
         return;
-    struct wire_parcel *p = TC_CONTAINER(w->under_way[way].next, struct wire_parcel, link);
-    if (p->at_ns > suite_now->now_ns)
+    struct wire_packet *p = TC_CONTAINER(w->in_flight[direction].next, struct wire_packet, link);
+    if (p->at_ns > suite_current->now_ns)
         return; /* an alarm of a parcel that went earlier; its own comes */
-    if (end_alive(w, way == WIRE_UP ? 1 : 0) && !open_way(w, way)) {
-        arrive_after(w, way, next_try_ns(w, way));
+    if (end_alive(w, direction == WIRE_UP ? 1 : 0) && !is_direction_open(w, direction)) {
+        arrive_after(w, direction, next_try_ns(w, direction));
         return;
     }
-    w->stalled_ns[way] = 0;
+    w->stalled_ns[direction] = 0;
     tc_list_remove(&p->link);
-    if (end_alive(w, way == WIRE_UP ? 1 : 0))
-        deliver(w, way, p->frames);
+    if (end_alive(w, direction == WIRE_UP ? 1 : 0))
+        deliver_frames(w, direction, p->frames);
     else
         rpc_frames_unref(p->frames);
     free(p);
-    if (!tc_list_empty(&w->under_way[way]))
-        arrive_after(w, way, 0);
+    if (!tc_list_empty(&w->in_flight[direction]))
+        arrive_after(w, direction, 0);
 }
 
-static void flush(struct wire_session *w, enum wire_way way) {
-    w->flushing[way] = false;
-    if (!end_alive(w, way == WIRE_UP ? 0 : 1) || tc_list_empty(&w->outbox[way]))
+static void flush_outbox(struct wire_session *w, enum wire_direction direction) {
+    w->flushing[direction] = false;
+    if (!end_alive(w, direction == WIRE_UP ? 0 : 1) || tc_list_empty(&w->outbox[direction]))
         return;
-    struct wire_parcel *p = calloc(1, sizeof *p);
+    struct wire_packet *p = calloc(1, sizeof *p);
     TC_ASSERT(p != NULL);
-    p->frames = wire_frames_take(&w->outbox[way]);
-    if (way == WIRE_UP)
+    p->frames = wire_frames_take(&w->outbox[direction]);
+    if (direction == WIRE_UP)
         wire_peer_sent(w->peer, p->frames);
-    p->at_ns = suite_now->now_ns + suite_net_delay_ns(suite_now);
-    if (!tc_list_empty(&w->under_way[way])) {
-        struct wire_parcel *last = TC_CONTAINER(w->under_way[way].prev, struct wire_parcel, link);
+    p->at_ns = suite_current->now_ns + suite_net_delay_ns(suite_current);
+    if (!tc_list_empty(&w->in_flight[direction])) {
+        struct wire_packet *last =
+            TC_CONTAINER(w->in_flight[direction].prev, struct wire_packet, link);
         p->at_ns = p->at_ns > last->at_ns ? p->at_ns : last->at_ns;
     }
-    tc_list_push_back(&w->under_way[way], &p->link);
-    arrive_after(w, way, p->at_ns - suite_now->now_ns);
+    tc_list_push_back(&w->in_flight[direction], &p->link);
+    arrive_after(w, direction, p->at_ns - suite_current->now_ns);
 }
 
 static void flush_up(struct suite *s, void *arg) {
     (void)s;
-    flush(arg, WIRE_UP);
+    flush_outbox(arg, WIRE_UP);
 }
 
 static void flush_down(struct suite *s, void *arg) {
     (void)s;
-    flush(arg, WIRE_DOWN);
+    flush_outbox(arg, WIRE_DOWN);
 }
 
-void wire_session_push(struct wire_session *w, enum wire_way way, struct wire_frame *f) {
-    tc_list_push_back(&w->outbox[way], &f->link);
-    if (w->flushing[way])
+void wire_session_push(struct wire_session *w, enum wire_direction direction,
+                       struct wire_frame *f) {
+    tc_list_push_back(&w->outbox[direction], &f->link);
+    if (w->flushing[direction])
         return;
-    w->flushing[way] = true;
-    suite_after(suite_now, FLUSH_NS, way == WIRE_UP ? flush_up : flush_down, w);
+    w->flushing[direction] = true;
+    suite_after(suite_current, FLUSH_NS, direction == WIRE_UP ? flush_up : flush_down, w);
 }

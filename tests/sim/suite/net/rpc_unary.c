@@ -15,7 +15,7 @@ struct rpc_call {
     struct tc_list all_link; /* in all outstanding calls */
     struct rpc *rpc;
     uint32_t client, server;
-    uint64_t client_life;
+    uint64_t client_incarnation;
     char target[128];
     char method[RPC_NAME_BYTES_MAX];
     struct tc_buf request;
@@ -26,60 +26,60 @@ struct rpc_call {
     void *user;
     rpc_method_fn fn;
     void *fn_user;
-    bool sent, answered, over;
+    bool sent, responded, finished;
 };
 
 static struct tc_list all = {&all, &all};
 
-static bool client_there(const struct rpc_call *c) {
-    const struct suite_proc *p = &suite_now->procs[c->client];
-    return !c->over && p->alive && p->life == c->client_life;
+static bool is_client_waiting(const struct rpc_call *c) {
+    const struct suite_proc *p = &suite_current->procs[c->client];
+    return !c->finished && p->alive && p->incarnation == c->client_incarnation;
 }
 
 /* ---- the end, on the client's fiber */
 
-static void finish(void *arg) {
+static void finish_call(void *arg) {
     struct rpc_call *c = arg;
-    if (c->over)
+    if (c->finished)
         return;
-    c->over = true;
+    c->finished = true;
     tc_list_remove(&c->link);
     tc_list_remove(&c->all_link);
     struct rpc_reply reply = {
-        .err = c->err, .from_peer = c->answered, .payload = tc_buf_slice(&c->response)};
+        .err = c->err, .from_peer = c->responded, .payload = tc_buf_slice(&c->response)};
     c->done(c->user, &reply);
 }
 
-static void end(struct rpc_call *c, tc_err err, bool answered) {
-    if (!client_there(c))
+static void end_call(struct rpc_call *c, tc_err err, bool responded) {
+    if (!is_client_waiting(c))
         return;
     c->err = err;
-    c->answered = answered;
-    wire_post(c->rpc, finish, c);
+    c->responded = responded;
+    wire_post(c->rpc, finish_call, c);
 }
 
-static void expires(struct suite *s, void *arg) {
+static void on_deadline(struct suite *s, void *arg) {
     struct rpc_call *c = arg;
     (void)s;
-    if (client_there(c) && !c->answered)
-        end(c, c->sent ? TC_ETIMEOUT : TC_EUNAVAILABLE, false);
+    if (is_client_waiting(c) && !c->responded)
+        end_call(c, c->sent ? TC_ETIMEOUT : TC_EUNAVAILABLE, false);
 }
 
 /* ---- at the server */
 
-static void serve(void *arg) {
+static void serve_call(void *arg) {
     struct rpc_call *c = arg;
-    suite_cpu_owe(CALL_CPU_NS);
+    suite_cpu_charge(CALL_CPU_NS);
     c->fn(c->fn_user, c, tc_buf_slice(&c->request));
 }
 
-static void arrives(struct suite *s, void *arg) {
+static void request_arrives(struct suite *s, void *arg) {
     struct rpc_call *c = arg;
-    if (!client_there(c) || !suite_net_open(s, c->client, c->server))
+    if (!is_client_waiting(c) || !suite_net_open(s, c->client, c->server))
         return; /* the deadline tells */
     struct rpc_server *server = wire_listener(s, c->target);
     if (server == NULL) {
-        end(c, TC_EUNAVAILABLE, false);
+        end_call(c, TC_EUNAVAILABLE, false);
         return;
     }
     c->sent = true;
@@ -89,24 +89,24 @@ static void arrives(struct suite *s, void *arg) {
             c->fn_user = server->methods[i].user;
         }
     if (c->fn == NULL)
-        end(c, TC_EUNSUPPORTED, false);
+        end_call(c, TC_EUNSUPPORTED, false);
     else
-        wire_post(server->rpc, serve, c);
+        wire_post(server->rpc, serve_call, c);
 }
 
-static void answer_arrives(struct suite *s, void *arg) {
+static void response_arrives(struct suite *s, void *arg) {
     struct rpc_call *c = arg;
     if (suite_net_open(s, c->server, c->client))
-        end(c, c->err, true);
+        end_call(c, c->err, true);
 }
 
 void rpc_call_reply(struct rpc_call *call, tc_err err, struct tc_slice payload) {
-    if (call->over || call->answered)
+    if (call->finished || call->responded)
         return;
-    suite_cpu_owe(CALL_CPU_NS);
+    suite_cpu_charge(CALL_CPU_NS);
     tc_buf_append_slice(&call->response, payload);
     call->err = err;
-    suite_after(suite_now, suite_net_delay_ns(suite_now), answer_arrives, call);
+    suite_after(suite_current, suite_net_delay_ns(suite_current), response_arrives, call);
 }
 
 void rpc_call_reply_message(struct rpc_call *call, tc_err err, const ProtobufCMessage *message) {
@@ -130,7 +130,7 @@ tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct
     TC_ASSERT(c != NULL && deadline_ms > 0);
     *c = (struct rpc_call){.rpc = rpc,
                            .client = rpc->proc->id,
-                           .client_life = rpc->life,
+                           .client_incarnation = rpc->incarnation,
                            .server = wire_proc_of(target),
                            .deadline_ms = deadline_ms,
                            .done = done,
@@ -140,8 +140,8 @@ tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct
     tc_buf_append_slice(&c->request, payload);
     tc_list_push_back(&rpc->calls, &c->link);
     tc_list_push_back(&all, &c->all_link);
-    suite_after(suite_now, suite_net_delay_ns(suite_now), arrives, c);
-    suite_after(suite_now, deadline_ms * SUITE_MS, expires, c);
+    suite_after(suite_current, suite_net_delay_ns(suite_current), request_arrives, c);
+    suite_after(suite_current, deadline_ms * SUITE_MS, on_deadline, c);
     return TC_OK;
 }
 
@@ -152,7 +152,7 @@ struct waiting {
     struct suite_proc *proc;
 };
 
-static void woken(void *user, const struct rpc_reply *reply) {
+static void wake_caller(void *user, const struct rpc_reply *reply) {
     struct waiting *w = user;
     w->done = true;
     w->err = reply->err;
@@ -163,7 +163,7 @@ static void woken(void *user, const struct rpc_reply *reply) {
 tc_err rpc_unary_wait(struct rpc *rpc, const char *target, const char *method,
                       struct tc_slice payload, uint32_t deadline_ms, struct tc_buf *ret_payload) {
     struct waiting w = {.payload = ret_payload, .proc = rpc->proc};
-    TC_TRY(rpc_unary(rpc, target, method, payload, deadline_ms, woken, &w));
+    TC_TRY(rpc_unary(rpc, target, method, payload, deadline_ms, wake_caller, &w));
     bool paused = wire_poll_pause(rpc);
     while (!w.done)
         (void)suite_park(&w, UINT64_MAX);
@@ -173,26 +173,26 @@ tc_err rpc_unary_wait(struct rpc *rpc, const char *target, const char *method,
 
 void wire_calls_finish(struct rpc *rpc) {
     for (struct tc_list *l = rpc->calls.next; l != &rpc->calls; l = l->next)
-        end(TC_CONTAINER(l, struct rpc_call, link), TC_ECLOSED, false);
+        end_call(TC_CONTAINER(l, struct rpc_call, link), TC_ECLOSED, false);
     while (!tc_list_empty(&rpc->calls))
         suite_sleep(SUITE_MS);
 }
 
 static void reset_arrives(struct suite *s, void *arg) {
     struct rpc_call *c = arg;
-    if (client_there(c) && !c->answered && suite_net_open(s, c->server, c->client))
-        end(c, TC_ECLOSED, false);
+    if (is_client_waiting(c) && !c->responded && suite_net_open(s, c->server, c->client))
+        end_call(c, TC_ECLOSED, false);
 }
 
 void wire_calls_killed(struct suite_proc *p) {
     for (struct tc_list *l = all.next; l != &all;) {
         struct rpc_call *c = TC_CONTAINER(l, struct rpc_call, all_link);
         l = l->next;
-        if (c->client == p->id && c->client_life != p->life && !c->over) {
-            c->over = true; /* nobody is left to hear of it; its memory is the dead process's */
+        if (c->client == p->id && c->client_incarnation != p->incarnation && !c->finished) {
+            c->finished = true; /* nobody is left to hear of it; its memory is the dead process's */
             tc_list_remove(&c->all_link);
         } else if (c->server == p->id && c->sent) {
-            suite_after(suite_now, suite_net_delay_ns(suite_now), reset_arrives, c);
+            suite_after(suite_current, suite_net_delay_ns(suite_current), reset_arrives, c);
         }
     }
 }

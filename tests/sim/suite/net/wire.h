@@ -21,7 +21,7 @@ enum {
     WIRE_METHODS_MAX = RPC_METHODS_MAX,
 };
 
-enum wire_way {
+enum wire_direction {
     WIRE_UP,   /* peer to connection */
     WIRE_DOWN, /* connection to peer */
 };
@@ -33,7 +33,7 @@ struct wire_frame {
     struct tc_buf payload;
 };
 
-struct wire_parcel {
+struct wire_packet {
     struct tc_list link;
     uint64_t at_ns;
     struct rpc_frames *frames;
@@ -43,12 +43,12 @@ struct wire_parcel {
 struct wire_session {
     struct tc_list link; /* in all sessions */
     uint32_t ends[2];    /* process of the peer, of the connection */
-    uint64_t lives[2];
+    uint64_t incarnations[2];
     struct rpc_peer *peer; /* NULL: that end is gone */
     struct rpc_conn *conn;
     struct tc_list outbox[2]; /* wire_frame, by way */
     bool flushing[2];
-    struct tc_list under_way[2]; /* wire_parcel */
+    struct tc_list in_flight[2]; /* wire_packet */
     uint64_t stalled_ns[2];      /* how long the last try waited for the link, by way */
     uint64_t heard_ns[2];        /* by the peer, by the connection */
 };
@@ -58,7 +58,7 @@ typedef void (*wire_fn)(void *arg);
 struct rpc {
     struct tc_list link; /* in its process */
     struct suite_proc *proc;
-    uint64_t life;
+    uint64_t incarnation;
     char cluster[RPC_NAME_BYTES_MAX];
     char daemon[RPC_NAME_BYTES_MAX];
     char node[RPC_NAME_BYTES_MAX];
@@ -138,31 +138,31 @@ struct wire_frame *wire_frame_new_message(struct rpc_frame head, const ProtobufC
 /* Take the queued frames over as one batch. */
 struct rpc_frames *wire_frames_take(struct tc_list *frames);
 /* A batch of those that are replies (or are not), payloads shared; NULL: there are none. */
-struct rpc_frames *wire_frames_some(struct rpc_frames *f, bool replies);
+struct rpc_frames *wire_frames_filter(struct rpc_frames *f, bool replies);
 void wire_frames_drop(struct tc_list *frames);
 
 /* rpc_session.c */
 struct wire_session *wire_session_new(struct rpc_peer *peer, struct rpc_server *server);
-void wire_session_push(struct wire_session *w, enum wire_way way, struct wire_frame *f);
+void wire_session_push(struct wire_session *w, enum wire_direction direction, struct wire_frame *f);
 /* One end leaves; the other hears of it if the network lets it. */
-void wire_session_leave(struct wire_session *w, enum wire_way from_end);
+void wire_session_leave(struct wire_session *w, enum wire_direction from_end);
 
 /* rpc_peer.c */
 /* Events name a peer by its number: it may be gone when they come. */
 struct wire_peer_ref {
     struct suite_proc *proc;
-    uint64_t life;
+    uint64_t incarnation;
     uint64_t number;
 };
 /* NULL: it is gone. */
-struct rpc_peer *wire_peer_still(const struct wire_peer_ref *a);
+struct rpc_peer *wire_peer_find(const struct wire_peer_ref *a);
 void wire_peer_up(struct rpc_peer *p, struct wire_session *w);
 void wire_peer_lost(struct rpc_peer *p, struct wire_session *w);
 void wire_peer_finish(struct rpc_peer *p);
 
 /* rpc_request.c */
 /* Unique in the process. */
-uint64_t wire_number(void);
+uint64_t wire_next_id(void);
 /* Every request that is out fails. */
 void wire_peer_fail(struct rpc_peer *p);
 void wire_peer_take(struct rpc_peer *p, struct rpc_frames *frames);

@@ -10,7 +10,7 @@
 pid_t __wrap_gettid(void);
 uint64_t __wrap_posix_cpu_wait_ns(int tid);
 
-void suite_cpu_owe(uint64_t ns) {
+void suite_cpu_charge(uint64_t ns) {
     struct suite_fiber *f = suite_fiber_self();
     if (f && suite_fiber_proc(f)->cpu_slowness)
         suite_fiber_cpu(f)->pending_ns += ns;

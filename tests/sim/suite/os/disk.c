@@ -17,18 +17,18 @@ struct disk_file {
     bool dsync;
 };
 
-static struct sim_fs *of_path(const char *path) {
+static struct sim_fs *fs_of_path(const char *path) {
     struct suite_proc *p = suite_proc_self();
     return strncmp(path, "archive", 7) == 0 ? p->suite->archive_fs : p->fs;
 }
 
-static bool is_out(const char *path) {
-    return of_path(path) == suite_now->archive_fs &&
-           suite_now->now_ns < suite_now->archive_down_until_ns;
+static bool is_in_outage(const char *path) {
+    return fs_of_path(path) == suite_current->archive_fs &&
+           suite_current->now_ns < suite_current->archive_down_until_ns;
 }
 
 /* What the call cost; sixteen times that while the disk is slow. */
-static tc_err spent(struct sim_fs *fs, tc_err err) {
+static tc_err charge_io_time(struct sim_fs *fs, tc_err err) {
     struct suite_proc *p = suite_proc_self();
     uint64_t ns = sim_fs_take_busy_ns(fs);
     if (p->suite->now_ns < p->slow_until_ns)
@@ -39,8 +39,8 @@ static tc_err spent(struct sim_fs *fs, tc_err err) {
 }
 
 /* A write or sync becomes durable at its end: until then a crash undoes it. */
-static void before_durable(void) {
-    suite_cpu_owe(WRITE_CPU_NS);
+static void wait_for_sync(void) {
+    suite_cpu_charge(WRITE_CPU_NS);
     suite_cpu_pay();
     struct suite_proc *p = suite_proc_self();
     uint64_t ns = p->suite->swarm.disk_sync_ns;
@@ -55,20 +55,20 @@ static struct disk_file *file_of(struct tc_file *f) {
 
 static tc_err file_read_at(struct tc_file *f, uint64_t offset, void *data, size_t len) {
     struct disk_file *d = file_of(f);
-    return spent(d->fs, tc_file_read_at(d->inner, offset, data, len));
+    return charge_io_time(d->fs, tc_file_read_at(d->inner, offset, data, len));
 }
 
 static tc_err file_write_at(struct tc_file *f, uint64_t offset, const void *data, size_t len) {
     struct disk_file *d = file_of(f);
     if (d->dsync)
-        before_durable();
-    return spent(d->fs, tc_file_write_at(d->inner, offset, data, len));
+        wait_for_sync();
+    return charge_io_time(d->fs, tc_file_write_at(d->inner, offset, data, len));
 }
 
 static tc_err file_sync(struct tc_file *f) {
     struct disk_file *d = file_of(f);
-    before_durable();
-    return spent(d->fs, tc_file_sync(d->inner));
+    wait_for_sync();
+    return charge_io_time(d->fs, tc_file_sync(d->inner));
 }
 
 static tc_err file_size(struct tc_file *f, uint64_t *ret_bytes) {
@@ -81,7 +81,7 @@ static tc_err file_truncate(struct tc_file *f, uint64_t size_bytes) {
 
 static tc_err file_prewrite(struct tc_file *f, uint64_t size_bytes) {
     struct disk_file *d = file_of(f);
-    return spent(d->fs, tc_file_prewrite(d->inner, size_bytes));
+    return charge_io_time(d->fs, tc_file_prewrite(d->inner, size_bytes));
 }
 
 static void file_close(struct tc_file *f) {
@@ -103,9 +103,9 @@ static const struct tc_file_ops file_ops = {
 static tc_err disk_open(struct tc_fs *fs, const char *path, unsigned flags,
                         struct tc_file **ret_file) {
     (void)fs;
-    if (is_out(path))
+    if (is_in_outage(path))
         return TC_EIO;
-    struct sim_fs *sim = of_path(path);
+    struct sim_fs *sim = fs_of_path(path);
     struct tc_file *inner = NULL;
     TC_TRY(tc_fs_open(sim_fs_fs(sim), path, flags, &inner));
     struct disk_file *d = calloc(1, sizeof *d);
@@ -117,50 +117,50 @@ static tc_err disk_open(struct tc_fs *fs, const char *path, unsigned flags,
 
 static tc_err disk_rename(struct tc_fs *fs, const char *from, const char *to) {
     (void)fs;
-    if (is_out(from))
+    if (is_in_outage(from))
         return TC_EIO;
-    return tc_fs_rename(sim_fs_fs(of_path(from)), from, to);
+    return tc_fs_rename(sim_fs_fs(fs_of_path(from)), from, to);
 }
 
 static tc_err disk_rename_new(struct tc_fs *fs, const char *from, const char *to) {
     (void)fs;
-    if (is_out(from))
+    if (is_in_outage(from))
         return TC_EIO;
-    return tc_fs_rename_new(sim_fs_fs(of_path(from)), from, to);
+    return tc_fs_rename_new(sim_fs_fs(fs_of_path(from)), from, to);
 }
 
 static tc_err disk_unlink(struct tc_fs *fs, const char *path) {
     (void)fs;
-    if (is_out(path))
+    if (is_in_outage(path))
         return TC_EIO;
-    return tc_fs_unlink(sim_fs_fs(of_path(path)), path);
+    return tc_fs_unlink(sim_fs_fs(fs_of_path(path)), path);
 }
 
 static tc_err disk_mkdir(struct tc_fs *fs, const char *path) {
     (void)fs;
-    if (is_out(path))
+    if (is_in_outage(path))
         return TC_EIO;
-    return tc_fs_mkdir(sim_fs_fs(of_path(path)), path);
+    return tc_fs_mkdir(sim_fs_fs(fs_of_path(path)), path);
 }
 
 static tc_err disk_list(struct tc_fs *fs, const char *dir, tc_fs_visit *visit, void *user) {
     (void)fs;
-    if (is_out(dir))
+    if (is_in_outage(dir))
         return TC_EIO;
-    return tc_fs_list(sim_fs_fs(of_path(dir)), dir, visit, user);
+    return tc_fs_list(sim_fs_fs(fs_of_path(dir)), dir, visit, user);
 }
 
 static tc_err disk_sync_dir(struct tc_fs *fs, const char *dir) {
     (void)fs;
-    if (is_out(dir))
+    if (is_in_outage(dir))
         return TC_EIO;
-    struct sim_fs *sim = of_path(dir);
-    return spent(sim, tc_fs_sync_dir(sim_fs_fs(sim), dir));
+    struct sim_fs *sim = fs_of_path(dir);
+    return charge_io_time(sim, tc_fs_sync_dir(sim_fs_fs(sim), dir));
 }
 
 static tc_err disk_space(struct tc_fs *fs, const char *dir, struct tc_fs_space *ret_space) {
     (void)fs;
-    return tc_fs_space(sim_fs_fs(of_path(dir)), dir, ret_space);
+    return tc_fs_space(sim_fs_fs(fs_of_path(dir)), dir, ret_space);
 }
 
 static const struct tc_fs_ops fs_ops = {

@@ -102,7 +102,7 @@ static void switch_context(struct context *from, struct context *to) {
     swapcontext(&from->start, &to->start);
 }
 #else
-__attribute__((noinline)) static void resume(struct context *to) {
+__attribute__((noinline)) static void resume_context(struct context *to) {
     if (to->started)
         __builtin_longjmp(to->jump, 1);
     setcontext(&to->start);
@@ -112,7 +112,7 @@ __attribute__((noinline)) static void resume(struct context *to) {
 __attribute__((noinline)) static void switch_context(struct context *from, struct context *to) {
     from->started = true;
     if (__builtin_setjmp(from->jump) == 0)
-        resume(to);
+        resume_context(to);
 }
 #endif
 
@@ -133,7 +133,7 @@ static void fiber_main(void) {
     TC_ASSERT(!"an ended fiber was resumed");
 }
 
-static void run(struct suite *s, struct suite_fiber *f) {
+static void run_fiber(struct suite *s, struct suite_fiber *f) {
     f->state = FIBER_RUNNING;
     fibers.self = f;
     s->switch_count++;
@@ -179,7 +179,7 @@ struct suite_fiber *suite_fiber_new(struct suite_proc *proc, const char *name,
 }
 
 /* The struct stays, for an alarm may still be set on it. */
-static void fiber_bury(struct suite_fiber *f) {
+static void release_fiber(struct suite_fiber *f) {
     tc_list_remove(&f->link);
     munmap(f->stack, STACK_BYTES);
 }
@@ -187,7 +187,7 @@ static void fiber_bury(struct suite_fiber *f) {
 void *suite_fiber_join(struct suite_fiber *f) {
     while (f->state != FIBER_ENDED)
         (void)suite_park(f, UINT64_MAX);
-    fiber_bury(f);
+    release_fiber(f);
     return f->result;
 }
 
@@ -219,7 +219,7 @@ struct alarm {
     uint64_t parked;
 };
 
-static void ring(struct suite *s, void *arg) {
+static void fire_alarm(struct suite *s, void *arg) {
     struct alarm *a = arg;
     (void)s;
     if (a->fiber->state == FIBER_PARKED && a->fiber->parked == a->parked) {
@@ -252,7 +252,7 @@ bool suite_park(const void *on, uint64_t until_ns) {
         struct alarm *a = malloc(sizeof *a);
         TC_ASSERT(a != NULL);
         *a = (struct alarm){f, f->parked};
-        suite_after(s, until_ns > s->now_ns ? until_ns - s->now_ns : 0, ring, a);
+        suite_after(s, until_ns > s->now_ns ? until_ns - s->now_ns : 0, fire_alarm, a);
     }
     to_scheduler(f);
     return !f->timed_out;
@@ -279,7 +279,7 @@ void suite_wake(struct suite_proc *proc, const void *on, bool all) {
 /* ---- the scheduler */
 
 /* One of those that are ready and not of a paused process; NULL: none. */
-static struct suite_fiber *pick(struct suite *s) {
+static struct suite_fiber *pick_ready_fiber(struct suite *s) {
     struct suite_fiber **at = (struct suite_fiber **)(void *)s->ready.data;
     size_t count = s->ready.len / sizeof(struct suite_fiber *);
     size_t start = count > 1 ? suite_below(s, count) : 0;
@@ -297,8 +297,8 @@ static struct suite_fiber *pick(struct suite *s) {
 
 bool suite_step(struct suite *s, uint64_t until_ns) {
     struct suite_fiber *f;
-    while (!s->failed && (f = pick(s)) != NULL)
-        run(s, f);
+    while (!s->failed && (f = pick_ready_fiber(s)) != NULL)
+        run_fiber(s, f);
     struct sim_event ev;
     if (s->failed || !sim_heap_pop(&s->heap, &ev))
         return false;
@@ -311,7 +311,7 @@ bool suite_step(struct suite *s, uint64_t until_ns) {
     if (ev.at_ns > s->now_ns)
         s->now_ns = ev.at_ns;
     s->event_count++;
-    suite_mix(s, &ev.at_ns, sizeof ev.at_ns);
+    suite_hash(s, &ev.at_ns, sizeof ev.at_ns);
     ((suite_fn)(uintptr_t)ev.arg)(s, ev.data);
     return true;
 }

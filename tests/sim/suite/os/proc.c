@@ -10,7 +10,7 @@
 
 #define WALL_START_NS (UINT64_C(1700000000) * SUITE_S)
 
-struct suite *suite_now;
+struct suite *suite_current;
 
 struct suite_proc *suite_proc_self(void) {
     struct suite_fiber *f = suite_fiber_self();
@@ -98,13 +98,13 @@ static void *process_main(void *arg) {
     int code = p->image.main((int)p->arg_count, argv);
     suite_trace(p->suite, "%s  exits with %d", p->name, code);
     p->exit_code = code;
-    if (code != 0 && !p->stop_asked && p->suite->calm)
+    if (code != 0 && !p->stop_requested && p->suite->faults_ended)
         suite_fail(p->suite, "%s does not start: exit code %d", p->name, code);
     p->alive = false;
-    p->life++;
+    p->incarnation++;
     if (sim_fs_is_down(p->fs)) {
         sim_fs_crash(p->fs);
-        p->armed = false;
+        p->power_loss_armed = false;
     }
     suite_rpc_killed(p);
     return NULL;
@@ -115,11 +115,11 @@ void suite_proc_start(struct suite_proc *p) {
         return;
     zero_statics(p);
     p->alive = true;
-    p->stop_asked = false;
+    p->stop_requested = false;
     p->http = NULL;
     p->paused_until_ns = 0;
     p->cpu_free_ns = 0;
-    p->life++;
+    p->incarnation++;
     tc_list_init(&p->fibers);
     suite_trace(p->suite, "%s  starts", p->name);
     (void)suite_fiber_new(p, "main", process_main, p);
@@ -130,12 +130,12 @@ void suite_proc_kill(struct suite_proc *p, bool power) {
         return;
     suite_trace(p->suite, "%s  dies (%s)", p->name, power ? "power" : "process");
     p->alive = false;
-    p->life++;
+    p->incarnation++;
     p->suite->kill_count++;
     suite_fibers_drop(p);
     suite_rpc_killed(p);
     p->http = NULL;
-    p->armed = false;
+    p->power_loss_armed = false;
     if (power)
         sim_fs_crash(p->fs);
     else
@@ -143,18 +143,18 @@ void suite_proc_kill(struct suite_proc *p, bool power) {
 }
 
 void suite_proc_stop(struct suite_proc *p) {
-    p->stop_asked = true;
-    suite_wake(p, &p->stop_asked, /* all= */ true);
+    p->stop_requested = true;
+    suite_wake(p, &p->stop_requested, /* all= */ true);
 }
 
-static void resume(struct suite *s, void *arg) {
+static void end_pause(struct suite *s, void *arg) {
     (void)s, (void)arg; /* the event itself makes the scheduler look again */
 }
 
 void suite_proc_pause(struct suite_proc *p, uint64_t ns) {
     suite_trace(p->suite, "%s  stands still for %lu ms", p->name, (unsigned long)(ns / SUITE_MS));
     p->paused_until_ns = p->suite->now_ns + ns;
-    suite_after(p->suite, ns, resume, NULL);
+    suite_after(p->suite, ns, end_pause, NULL);
 }
 
 struct suite_proc *suite_proc_find(struct suite *s, const char *name) {

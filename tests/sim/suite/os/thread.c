@@ -69,7 +69,7 @@ int __wrap_pthread_sigmask(int how, const sigset_t *set, sigset_t *old) {
 
 /* ---- mutexes: the first bytes are the owner */
 
-static struct suite_fiber *owner(const pthread_mutex_t *m) {
+static struct suite_fiber *mutex_owner(const pthread_mutex_t *m) {
     struct suite_fiber *f;
     memcpy(&f, m, sizeof f);
     return f;
@@ -86,23 +86,23 @@ int __wrap_pthread_mutex_init(pthread_mutex_t *m, const pthread_mutexattr_t *att
 }
 
 int __wrap_pthread_mutex_destroy(pthread_mutex_t *m) {
-    TC_ASSERT(owner(m) == NULL);
+    TC_ASSERT(mutex_owner(m) == NULL);
     return 0;
 }
 
 /* Callbacks that run on the scheduler's stack take no locks: there they find them free. */
 int __wrap_pthread_mutex_lock(pthread_mutex_t *m) {
     struct suite_fiber *self = suite_fiber_self();
-    TC_ASSERT(self != NULL && owner(m) != self);
+    TC_ASSERT(self != NULL && mutex_owner(m) != self);
     suite_cpu_pay();
-    while (owner(m) != NULL)
+    while (mutex_owner(m) != NULL)
         (void)suite_park(m, UINT64_MAX);
     set_owner(m, self);
     return 0;
 }
 
 int __wrap_pthread_mutex_unlock(pthread_mutex_t *m) {
-    TC_ASSERT(owner(m) == suite_fiber_self());
+    TC_ASSERT(mutex_owner(m) == suite_fiber_self());
     set_owner(m, NULL);
     suite_wake(suite_proc_self(), m, /* all= */ false);
     return 0;

@@ -20,7 +20,7 @@ unsigned __wrap_alarm(unsigned seconds);
 static uint64_t clock_ns(clockid_t clock) {
     struct suite_proc *p = suite_proc_self();
     if (p == NULL)
-        return suite_now ? suite_now->now_ns : 0;
+        return suite_current ? suite_current->now_ns : 0;
     suite_cpu_pay();
     bool wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
     return wall ? suite_proc_wall_ns(p) : suite_proc_mono_ns(p);
@@ -65,7 +65,7 @@ int __wrap_sched_yield(void) {
 void __wrap__exit(int code) {
     struct suite_proc *p = suite_proc_self();
     suite_trace(p->suite, "%s  ends itself with %d", p->name, code);
-    p->stop_asked = true;
+    p->stop_requested = true;
     suite_proc_kill(p, /* power= */ sim_fs_is_down(p->fs));
     for (;;)
         (void)suite_park(NULL, UINT64_MAX);
@@ -73,13 +73,13 @@ void __wrap__exit(int code) {
 
 struct alarm {
     struct suite_proc *proc;
-    uint64_t life;
+    uint64_t incarnation;
 };
 
-static void ring(struct suite *s, void *arg) {
+static void fire_alarm(struct suite *s, void *arg) {
     struct alarm *a = arg;
     (void)s;
-    if (a->proc->alive && a->proc->life == a->life)
+    if (a->proc->alive && a->proc->incarnation == a->incarnation)
         suite_proc_kill(a->proc, /* power= */ false);
     free(a);
 }
@@ -88,8 +88,8 @@ static void ring(struct suite *s, void *arg) {
 unsigned __wrap_alarm(unsigned seconds) {
     struct alarm *a = malloc(sizeof *a);
     TC_ASSERT(a != NULL);
-    *a = (struct alarm){.proc = suite_proc_self(), .life = suite_proc_self()->life};
-    suite_after(suite_now, seconds * SUITE_S, ring, a);
+    *a = (struct alarm){.proc = suite_proc_self(), .incarnation = suite_proc_self()->incarnation};
+    suite_after(suite_current, seconds * SUITE_S, fire_alarm, a);
     return 0;
 }
 
@@ -98,7 +98,7 @@ static uint64_t mono_ns(struct tc_clock *c) {
     return clock_ns(CLOCK_MONOTONIC);
 }
 
-static struct tc_wall wall(struct tc_clock *c) {
+static struct tc_wall read_wall_clock(struct tc_clock *c) {
     (void)c;
     return (struct tc_wall){.unix_ns = clock_ns(CLOCK_REALTIME)};
 }
@@ -108,9 +108,9 @@ uint64_t posix_mono_ns(void) {
 }
 
 uint64_t posix_wall_ms(void) {
-    return tc_wall_ms(wall(NULL));
+    return tc_wall_ms(read_wall_clock(NULL));
 }
 
 void posix_clock_init(struct posix_clock *p) {
-    p->clock = (struct tc_clock){.mono_ns = mono_ns, .wall = wall};
+    p->clock = (struct tc_clock){.mono_ns = mono_ns, .wall = read_wall_clock};
 }

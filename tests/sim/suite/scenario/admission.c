@@ -44,16 +44,16 @@ void __wrap_quota_share_init(struct quota_share *s, const struct quota_limit *li
     __real_quota_share_init(s, &held, now_ns);
 }
 
-static void begin(struct router *r) {
+static void start_router(struct router *r) {
     tc_err err = rpc_start(&(struct rpc_config){.self = {"sim", "router", r->name, "a"}}, &r->rpc);
     TC_ASSERT(err == TC_OK);
     struct admit_config config = {.rpc = r->rpc, .gac = &run.gacs, .router = r->name};
     err = admit_new(&config, &r->admit);
     TC_ASSERT(err == TC_OK);
-    r->serves_ns = suite_now->now_ns + START_NS;
+    r->serves_ns = suite_current->now_ns + START_NS;
 }
 
-static void end(struct router *r) {
+static void stop_router(struct router *r) {
     struct rpc_stats stats;
     rpc_stats(r->rpc, &stats);
     run.asks += stats.frames_sent;
@@ -61,9 +61,9 @@ static void end(struct router *r) {
     rpc_stop(r->rpc);
 }
 
-static bool admit(void *user, size_t router) {
+static bool admit_write(void *user, size_t router) {
     struct admit *a = run.routers[router].admit;
-    bool open = suite_now->now_ns >= run.routers[router].serves_ns &&
+    bool open = suite_current->now_ns >= run.routers[router].serves_ns &&
                 admit_open(a, &run.table, /* write= */ true);
     (void)user;
     if (open)
@@ -71,7 +71,7 @@ static bool admit(void *user, size_t router) {
     return open;
 }
 
-static void trouble(struct suite *s, uint64_t tick) {
+static void inject_faults(struct suite *s, uint64_t tick) {
     bool away = sim_load_gacs_are_away(run.row, tick);
     for (size_t g = 0; g < SIM_LOAD_GACS; g++) {
         struct suite_proc *gac = &s->procs[g];
@@ -84,27 +84,27 @@ static void trouble(struct suite *s, uint64_t tick) {
     }
     if (sim_load_router_restarts(run.row, tick)) {
         struct router *r = &run.routers[tc_prng_below(&s->fault_prng, run.row->routers)];
-        end(r);
-        begin(r);
+        stop_router(r);
+        start_router(r);
     }
 }
 
 static int routers_main(int argc, char **argv) {
-    struct suite *s = suite_now;
-    struct sim_load *load = sim_load_new(run.row, s->seed, admit, NULL);
+    struct suite *s = suite_current;
+    struct sim_load *load = sim_load_new(run.row, s->seed, admit_write, NULL);
     (void)argc, (void)argv;
     suite_sleep(SUITE_S); /* the gacs listen */
     for (size_t i = 0; i < run.row->routers; i++) {
         snprintf(run.routers[i].name, sizeof run.routers[i].name, "router-%zu", i);
-        begin(&run.routers[i]);
+        start_router(&run.routers[i]);
     }
     for (uint64_t tick = 1; tick < sim_load_ticks(run.row); tick++) {
         suite_sleep(SIM_LOAD_TICK_NS);
-        trouble(s, tick);
+        inject_faults(s, tick);
         sim_load_offer(load, tick);
     }
     for (size_t i = 0; i < run.row->routers; i++)
-        end(&run.routers[i]);
+        stop_router(&run.routers[i]);
     if (!sim_load_check(load, run.asks))
         suite_fail(s, "%s", run.row->name);
     sim_load_free(load);

@@ -17,8 +17,8 @@ enum {
     KEPT = 64,     /* reads that a new one is held against */
     RECENT = 32,   /* tokens that a second request may reuse */
     AMOUNT_MAX = 9,
-    PATIENCE_MIN_MS = 150,
-    PATIENCE_MAX_MS = 2500,
+    TIMEOUT_MIN_MS = 150,
+    TIMEOUT_MAX_MS = 2500,
 };
 
 struct statement {
@@ -43,8 +43,8 @@ struct token {
 
 static struct bank {
     bool open;
-    uint64_t begun[COUNTS];           /* that may show */
-    struct statement answered, known; /* that must show; known: by answers or reads */
+    uint64_t begun[COUNTS];               /* that may show */
+    struct statement acknowledged, known; /* that must show; known: by answers or reads */
     struct statement kept[KEPT];
     uint64_t reads;
     struct tc_buf tokens; /* of struct token, by number */
@@ -61,7 +61,7 @@ struct teller {
     uint32_t account;       /* read by itself */
 };
 
-static void next(struct suite *s, void *arg);
+static void send_next_request(struct suite *s, void *arg);
 
 static const char *table_of(uint32_t account) {
     return account % 2 ? "bank" : "suite";
@@ -74,12 +74,12 @@ static void put_key(struct tc_buf *b, uint32_t account) {
                       table_of(account), account);
 }
 
-static void again(struct teller *t) {
+static void finish_request(struct teller *t) {
     struct suite *s = t->suite;
     tc_buf_deinit(&t->body);
     free(t);
-    s->clients->out--;
-    suite_after(s, 1 + suite_below(s, s->swarm.think_ns), next, NULL);
+    s->clients->in_flight--;
+    suite_after(s, 1 + suite_below(s, s->swarm.think_ns), send_next_request, NULL);
 }
 
 /* ---- statements */
@@ -158,11 +158,11 @@ static void check_statement(struct suite *s, struct tc_slice body, const struct 
     bank.kept[bank.reads++ % KEPT] = now;
 }
 
-static void stated(void *user, enum suite_class class, struct tc_slice body) {
+static void on_all_accounts_read(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct teller *t = user;
-    if (class == CLASS_OK)
+    if (outcome == OUTCOME_OK)
         check_statement(t->suite, body, &t->known);
-    again(t);
+    finish_request(t);
 }
 
 static void put_statement(struct tc_buf *b) {
@@ -177,23 +177,24 @@ static void put_statement(struct tc_buf *b) {
 
 /* ---- one account, by a plain strong read */
 
-static void looked(void *user, enum suite_class class, struct tc_slice body) {
+static void on_account_read(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct teller *t = user;
     struct statement now;
-    if (class == CLASS_OK)
+    if (outcome == OUTCOME_OK)
         check_account(t->suite, t->account, body, &t->known, &now);
-    again(t);
+    finish_request(t);
 }
 
 /* ---- the accounts of one table, by a strong Scan: each as by a read of its own */
 
-static void scanned(void *user, enum suite_class class, struct tc_slice body) {
+static void on_scanned(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct teller *t = user;
     struct tc_slice items[ACCOUNTS] = {0};
     struct statement now;
     const uint8_t *end = body.data + body.len;
-    const uint8_t *at = class == CLASS_OK ? memmem(body.data, body.len, "\"Items\":[", 9) : NULL;
-    TC_ASSERT(at != NULL || class != CLASS_OK);
+    const uint8_t *at =
+        outcome == OUTCOME_OK ? memmem(body.data, body.len, "\"Items\":[", 9) : NULL;
+    TC_ASSERT(at != NULL || outcome != OUTCOME_OK);
     for (at = at ? at + 9 : end; at < end && *at == '{'; at += *at == ',') {
         const uint8_t *stop = memmem(at, (size_t)(end - at), "}}", 2);
         const uint8_t *name = memmem(at, (size_t)(end - at), "\"account", 8);
@@ -201,35 +202,35 @@ static void scanned(void *user, enum suite_class class, struct tc_slice body) {
         items[name[8] - '0'] = tc_slice(at, (size_t)(stop + 1 - at));
         at = stop + 2;
     }
-    for (uint32_t i = 1; i < ACCOUNTS && class == CLASS_OK; i += 2)
+    for (uint32_t i = 1; i < ACCOUNTS && outcome == OUTCOME_OK; i += 2)
         check_account(t->suite, i, items[i], &t->known, &now);
-    again(t);
+    finish_request(t);
 }
 
 /* ---- one account, written by itself */
 
-static void count_answered(uint32_t i) {
-    if (++bank.answered.counts[i] > bank.known.counts[i])
-        bank.known.counts[i] = bank.answered.counts[i];
+static void count_acknowledged(uint32_t i) {
+    if (++bank.acknowledged.counts[i] > bank.known.counts[i])
+        bank.known.counts[i] = bank.acknowledged.counts[i];
 }
 
-static void touched(void *user, enum suite_class class, struct tc_slice body) {
+static void on_touched(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct teller *t = user;
     (void)body;
-    if (class == CLASS_OK)
-        count_answered(t->account + ACCOUNTS);
-    else if (class != CLASS_UNKNOWN)
+    if (outcome == OUTCOME_OK)
+        count_acknowledged(t->account + ACCOUNTS);
+    else if (outcome != OUTCOME_UNKNOWN)
         bank.begun[t->account + ACCOUNTS]--;
-    again(t);
+    finish_request(t);
 }
 
-static void touch(struct teller *t) {
+static void touch_account(struct teller *t) {
     suite_client_json(&t->body, "{");
     put_key(&t->body, t->account);
     suite_client_json(&t->body, ",\"UpdateExpression\":\"ADD touches :one\","
                                 "\"ExpressionAttributeValues\":{\":one\":{\"N\":\"1\"}}}");
     bank.begun[t->account + ACCOUNTS]++;
-    suite_call(t->suite, "UpdateItem", tc_buf_slice(&t->body), touched, t);
+    suite_call(t->suite, "UpdateItem", tc_buf_slice(&t->body), on_touched, t);
 }
 
 /* ---- transfers */
@@ -245,56 +246,57 @@ static struct token *token_at(uint64_t number) {
 }
 
 /* At most one request succeeds under a token, and a later one gets the mismatch error. */
-static void check_token(struct teller *t, enum suite_class class, struct tc_slice body) {
+static void check_token(struct teller *t, enum suite_outcome outcome, struct tc_slice body) {
     static const char error[] = "IdempotentParameterMismatch";
     struct token *token = token_at(t->number);
     bool mismatch = body.len > 0 && memmem(body.data, body.len, error, strlen(error)) != NULL;
     bool unsigned_request = body.len > 0 && memmem(body.data, body.len, "Signature", 9) != NULL;
-    if (class == CLASS_OK && token->committed && !t->committed)
+    if (outcome == OUTCOME_OK && token->committed && !t->committed)
         suite_fail(t->suite, "two different requests succeeded with token %lu",
                    (unsigned long)t->number);
-    else if (class != CLASS_UNKNOWN && !unsigned_request &&
+    else if (outcome != OUTCOME_UNKNOWN && !unsigned_request &&
              (mismatch ? !token->reused : t->too_late))
         suite_fail(t->suite, "wrong response for token %lu, which was %s: %.*s",
                    (unsigned long)t->number, token->reused ? "reused" : "not reused",
                    TC_SLICE_ARGS(body));
-    token->committed = token->committed || class == CLASS_OK;
+    token->committed = token->committed || outcome == OUTCOME_OK;
 }
 
 /* Whoever hears nothing asks again with the same token, of some router, until it is known what
  * became of the transfer. Then it is so for good: what was refused never shows. */
-static void moved(void *user, enum suite_class class, struct tc_slice body) {
+static void on_transfer_response(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct teller *t = user;
     struct suite *s = t->suite;
     suite_trace(s, "bank: transfer %lu, %u to %u: answered %d", (unsigned long)t->number, t->from,
-                t->to, (int)class);
-    check_token(t, class, body);
-    if (class == CLASS_OK && !t->committed) {
-        count_answered(t->from);
-        count_answered(t->to);
+                t->to, (int)outcome);
+    check_token(t, outcome, body);
+    if (outcome == OUTCOME_OK && !t->committed) {
+        count_acknowledged(t->from);
+        count_acknowledged(t->to);
         t->committed = true;
         s->clients->ok++;
-    } else if (class != CLASS_OK && class != CLASS_UNKNOWN) {
+    } else if (outcome != OUTCOME_OK && outcome != OUTCOME_UNKNOWN) {
         if (t->committed)
             suite_fail(s, "transfer %lu was answered, and then refused: %.*s",
                        (unsigned long)t->number, (int)body.len, (const char *)body.data);
         bank.begun[t->from]--;
         bank.begun[t->to]--;
     }
-    if (class == CLASS_UNKNOWN ? !t->committed || !s->clients->resting
-                               : class == CLASS_OK && suite_below(s, 8) == 0)
+    if (outcome == OUTCOME_UNKNOWN ? !t->committed || !s->clients->stopping
+                                   : outcome == OUTCOME_OK && suite_below(s, 8) == 0)
         send_transfer(t);
     else
-        again(t);
+        finish_request(t);
 }
 
 /* Some give a request up while its router still works on it. */
 static void send_transfer(struct teller *t) {
     struct suite *s = t->suite;
-    uint64_t patience_ns = SUITE_PATIENCE_NS;
-    if (!s->calm && suite_below(s, 3) == 0)
-        patience_ns = tc_prng_between(&s->prng, PATIENCE_MIN_MS, PATIENCE_MAX_MS) * SUITE_MS;
-    suite_call_for(s, patience_ns, "TransactWriteItems", tc_buf_slice(&t->body), moved, t);
+    uint64_t timeout_ns = SUITE_CALL_TIMEOUT_NS;
+    if (!s->faults_ended && suite_below(s, 3) == 0)
+        timeout_ns = tc_prng_between(&s->prng, TIMEOUT_MIN_MS, TIMEOUT_MAX_MS) * SUITE_MS;
+    suite_call_with_timeout(s, timeout_ns, "TransactWriteItems", tc_buf_slice(&t->body),
+                            on_transfer_response, t);
 }
 
 static void put_update(struct tc_buf *b, uint32_t account, int amount) {
@@ -348,7 +350,7 @@ static bool reuse_token(struct teller *t, struct transfer *x) {
     return true;
 }
 
-static void move(struct teller *t) {
+static void start_transfer(struct teller *t) {
     struct suite *s = t->suite;
     struct transfer x = {.from = t->from, .amount = (int)suite_below(s, AMOUNT_MAX) + 1};
     x.to = (x.from + 1 + (uint32_t)suite_below(s, ACCOUNTS - 1)) % ACCOUNTS;
@@ -366,33 +368,33 @@ static void move(struct teller *t) {
     send_transfer(t);
 }
 
-static void next(struct suite *s, void *arg) {
+static void send_next_request(struct suite *s, void *arg) {
     (void)arg;
-    if (s->clients->resting)
+    if (s->clients->stopping)
         return;
     struct teller *t = calloc(1, sizeof *t);
     TC_ASSERT(t != NULL);
     t->suite = s;
     t->known = bank.known;
     t->from = t->account = (uint32_t)suite_below(s, ACCOUNTS);
-    s->clients->out++;
+    s->clients->in_flight++;
     /* Half of the seeds mostly read, half mostly write. */
     uint64_t roll = s->seed / 2 % 2 && suite_below(s, 2) ? 5 : suite_below(s, 10);
     if (roll < 5) {
-        move(t);
+        start_transfer(t);
     } else if (roll < 7) {
         put_statement(&t->body);
-        suite_call(s, "TransactGetItems", tc_buf_slice(&t->body), stated, t);
+        suite_call(s, "TransactGetItems", tc_buf_slice(&t->body), on_all_accounts_read, t);
     } else if (roll == 7) {
-        touch(t);
+        touch_account(t);
     } else if (roll == 8) {
         suite_call(s, "Scan", TC_SLICE_LIT("{\"TableName\":\"bank\",\"ConsistentRead\":true}"),
-                   scanned, t);
+                   on_scanned, t);
     } else {
         suite_client_json(&t->body, "{\"ConsistentRead\":true,");
         put_key(&t->body, t->account);
         suite_client_json(&t->body, "}");
-        suite_call(s, "GetItem", tc_buf_slice(&t->body), looked, t);
+        suite_call(s, "GetItem", tc_buf_slice(&t->body), on_account_read, t);
     }
 }
 
@@ -404,23 +406,23 @@ bool __wrap_store__overload_admits(struct replica *r);
 /* In a third of the seeds its nodes throttle it now and then, as crowded ones do: also the repeat
  * of a request that has taken hold. */
 bool __wrap_store__overload_admits(struct replica *r) {
-    struct suite *s = suite_now;
-    if (bank.open && !s->calm && s->seed % 3 == 0 && strcmp(r->desc->table_name, "bank") == 0 &&
-        suite_below(s, 4) == 0)
+    struct suite *s = suite_current;
+    if (bank.open && !s->faults_ended && s->seed % 3 == 0 &&
+        strcmp(r->desc->table_name, "bank") == 0 && suite_below(s, 4) == 0)
         return false;
     return __real_store__overload_admits(r);
 }
 
-static void opened(struct suite *s) {
+static void on_table_active(struct suite *s) {
     bank.open = true;
     for (int i = 0; i < TELLERS; i++)
-        suite_after(s, suite_below(s, s->swarm.think_ns), next, NULL);
+        suite_after(s, suite_below(s, s->swarm.think_ns), send_next_request, NULL);
 }
 
 void suite_bank_begin(struct suite *s) {
     tc_buf_deinit(&bank.tokens);
     bank = (struct bank){0};
-    suite_table_create(s, "bank", opened);
+    suite_table_create(s, "bank", on_table_active);
 }
 
 bool suite_bank_is_open(void) {
@@ -429,27 +431,27 @@ bool suite_bank_is_open(void) {
 
 /* ---- the end */
 
-static enum suite_class last_class;
+static enum suite_outcome last_outcome;
 static struct tc_buf last_body;
 
-static void last_stated(void *user, enum suite_class class, struct tc_slice body) {
+static void on_final_read(void *user, enum suite_outcome outcome, struct tc_slice body) {
     (void)user;
-    last_class = class;
+    last_outcome = outcome;
     tc_buf_append_slice(&last_body, body);
 }
 
-static bool last_answered(struct suite *s) {
+static bool has_final_response(struct suite *s) {
     (void)s;
     return last_body.len > 0;
 }
 
-void suite_bank_judge(struct suite *s) {
+void suite_bank_check(struct suite *s) {
     struct tc_buf body = {0};
     const struct statement known = bank.known;
     tc_buf_clear(&last_body);
     put_statement(&body);
-    suite_call(s, "TransactGetItems", tc_buf_slice(&body), last_stated, NULL);
-    if (!suite_within(s, 20 * SUITE_S, last_answered) || last_class != CLASS_OK)
+    suite_call(s, "TransactGetItems", tc_buf_slice(&body), on_final_read, NULL);
+    if (!suite_run_until(s, 20 * SUITE_S, has_final_response) || last_outcome != OUTCOME_OK)
         suite_fail(s, "all accounts cannot be read although all is well again: %.*s",
                    (int)last_body.len, (const char *)last_body.data);
     else

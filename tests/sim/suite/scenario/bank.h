@@ -19,6 +19,6 @@
 
 void suite_bank_begin(struct suite *s);
 bool suite_bank_is_open(void); /* its table is there */
-void suite_bank_judge(struct suite *s);
+void suite_bank_check(struct suite *s);
 
 #endif

@@ -14,7 +14,7 @@ enum {
     ATTEMPTS_MAX = 64, /* then nobody waits for an end any more */
 };
 
-#define AGAIN_NS       (100 * SUITE_MS)
+#define RETRY_NS       (100 * SUITE_MS)
 #define OUTAGE_NS      (3 * SUITE_S)  /* without any write */
 #define LATE_CREATE_NS (60 * SUITE_S) /* so long may an attempt to make an item still arrive */
 
@@ -34,7 +34,7 @@ struct item {
 static struct ledger {
     struct item items[LEDGER_ITEMS];
     uint64_t stamps, groups, changes;
-    void (*opened)(struct suite *s);
+    void (*on_active)(struct suite *s);
 } ledger;
 
 struct part {
@@ -111,7 +111,7 @@ static void put_part(struct tc_buf *b, const struct part *p, uint64_t stamp) {
     suite_client_json(b, "}");
 }
 
-static const char *build(const struct write *w, struct tc_buf *b, uint64_t stamp) {
+static const char *build_request(const struct write *w, struct tc_buf *b, uint64_t stamp) {
     static const char *const operations[] = {"PutItem", "UpdateItem", "DeleteItem"};
     static const char *const names[] = {"Put", "Update", "Delete"};
     if (w->part_count == 1) {
@@ -130,19 +130,19 @@ static const char *build(const struct write *w, struct tc_buf *b, uint64_t stamp
 
 /* ---- what became of it */
 
-static void next(struct suite *s, void *arg);
-static void try_it(struct suite *s, void *arg);
+static void start_next_write(struct suite *s, void *arg);
+static void send_attempt(struct suite *s, void *arg);
 
-static void end(struct write *w) {
+static void finish_write(struct write *w) {
     struct suite *s = w->suite;
     for (uint32_t i = 0; i < w->part_count; i++)
         ledger.items[w->parts[i].item].busy = false;
     free(w);
-    s->clients->out--;
-    suite_after(s, 1 + suite_below(s, s->swarm.think_ns), next, NULL);
+    s->clients->in_flight--;
+    suite_after(s, 1 + suite_below(s, s->swarm.think_ns), start_next_write, NULL);
 }
 
-static void took_effect(struct write *w, const struct attempt *a) {
+static void record_write(struct write *w, const struct attempt *a) {
     struct suite *s = w->suite;
     ledger.groups++;
     for (uint32_t i = 0; i < w->part_count; i++) {
@@ -159,7 +159,7 @@ static void took_effect(struct write *w, const struct attempt *a) {
         ledger.changes++;
     }
     s->clients->ok++;
-    end(w);
+    finish_write(w);
 }
 
 static uint64_t number_in(struct tc_slice item, const char *name, bool *ret_negative) {
@@ -171,77 +171,77 @@ static uint64_t number_in(struct tc_slice item, const char *name, bool *ret_nega
 }
 
 /* One that shows which attempt it was; where all are deleted it does not matter. */
-static const struct part *telling_part(const struct write *w) {
+static const struct part *identifying_part(const struct write *w) {
     uint32_t i = 0;
     while (i + 1 < w->part_count && w->parts[i].kind == PART_DELETE)
         i++;
     return &w->parts[i];
 }
 
-static void look(struct suite *s, void *arg);
+static void read_back(struct suite *s, void *arg);
 
 /* One of several attempts did: the item says which. */
-static void looked(void *user, enum suite_class class, struct tc_slice body) {
+static void on_read_back(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct write *w = user;
     bool negative;
-    if (class != CLASS_OK) {
-        suite_after(w->suite, AGAIN_NS, look, w);
+    if (outcome != OUTCOME_OK) {
+        suite_after(w->suite, RETRY_NS, read_back, w);
         return;
     }
-    const struct part *p = telling_part(w);
+    const struct part *p = identifying_part(w);
     uint64_t stamp = number_in(body, "stamp", &negative);
     for (uint32_t i = 0; i < w->attempt_count; i++)
         if (p->kind == PART_DELETE ? stamp == 0 : w->attempts[i].stamp == stamp) {
-            took_effect(w, &w->attempts[i]);
+            record_write(w, &w->attempts[i]);
             return;
         }
     suite_fail(w->suite, "item %u has stamp %lu, which nobody may have written", p->item,
                (unsigned long)stamp);
 }
 
-static void look(struct suite *s, void *arg) {
-    uint32_t item = telling_part(arg)->item;
+static void read_back(struct suite *s, void *arg) {
+    uint32_t item = identifying_part(arg)->item;
     struct tc_buf b = {0};
     suite_client_json(&b, "{\"TableName\":\"%s\",\"ConsistentRead\":true,\"Key\":{",
                       suite_ledger_table(item % 2));
     put_key(&b, item);
     suite_client_json(&b, "}}");
-    suite_call(s, "GetItem", tc_buf_slice(&b), looked, arg);
+    suite_call(s, "GetItem", tc_buf_slice(&b), on_read_back, arg);
     tc_buf_deinit(&b);
 }
 
-static void answered(void *user, enum suite_class class, struct tc_slice body) {
+static void on_write_response(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct write *w = user;
     struct suite *s = w->suite;
     struct attempt *last = &w->attempts[w->attempt_count - 1];
     (void)body;
-    s->clients->unknown += class == CLASS_UNKNOWN;
-    if (class == CLASS_OK) {
-        took_effect(w, last);
+    s->clients->unknown += outcome == OUTCOME_UNKNOWN;
+    if (outcome == OUTCOME_OK) {
+        record_write(w, last);
         return;
     }
-    if (class != CLASS_UNKNOWN)
+    if (outcome != OUTCOME_UNKNOWN)
         w->attempt_count--; /* this one did not */
-    if (class == CLASS_CONDITION && w->attempt_count == 0)
+    if (outcome == OUTCOME_CONDITION_FAILED && w->attempt_count == 0)
         suite_fail(s, "item %u or another one is not what was written last", w->parts[0].item);
-    else if (class == CLASS_CONDITION)
-        look(s, w);
+    else if (outcome == OUTCOME_CONDITION_FAILED)
+        read_back(s, w);
     else if (w->attempt_count == 0)
-        end(w);
+        finish_write(w);
     else if (w->attempt_count == ATTEMPTS_MAX)
         suite_fail(s, "%d attempts to write item %u, none with an answer", ATTEMPTS_MAX,
                    w->parts[0].item);
     else /* later each time: an outage may be long */
-        suite_after(s, 1 + w->attempt_count * suite_below(s, AGAIN_NS), try_it, w);
+        suite_after(s, 1 + w->attempt_count * suite_below(s, RETRY_NS), send_attempt, w);
 }
 
-static void try_it(struct suite *s, void *arg) {
+static void send_attempt(struct suite *s, void *arg) {
     struct write *w = arg;
     struct tc_buf b = {0};
     uint64_t stamp = ++ledger.stamps;
-    const char *operation = build(w, &b, stamp);
+    const char *operation = build_request(w, &b, stamp);
     w->attempts[w->attempt_count++] = (struct attempt){.stamp = stamp, .call_ns = s->now_ns};
-    suite_call(s, operation, tc_buf_slice(&b), answered, w);
+    suite_call(s, operation, tc_buf_slice(&b), on_write_response, w);
     tc_buf_deinit(&b);
 }
 
@@ -278,36 +278,36 @@ static void move_money(struct write *w) {
     }
 }
 
-static void next(struct suite *s, void *arg) {
+static void start_next_write(struct suite *s, void *arg) {
     (void)arg;
-    if (s->clients->resting)
+    if (s->clients->stopping)
         return;
     struct write *w = calloc(1, sizeof *w);
     TC_ASSERT(w != NULL);
     w->suite = s;
-    s->clients->out++;
+    s->clients->in_flight++;
     uint64_t wanted = suite_below(s, 3) ? 1 : 2 + suite_below(s, PARTS_MAX - 1);
     for (uint64_t i = 0; i < wanted; i++)
         (void)take_item(w);
     if (w->part_count == 0) {
-        end(w);
+        finish_write(w);
         return;
     }
     move_money(w);
     for (uint32_t i = 0; i < w->part_count; i++)
         draw_delete(w, &w->parts[i]);
-    try_it(s, w);
+    send_attempt(s, w);
 }
 
 /* ---- the beginning */
 
 static void open_second(struct suite *s) {
-    ledger.opened(s);
+    ledger.on_active(s);
 }
 
-void suite_ledger_begin(struct suite *s, void (*opened)(struct suite *s)) {
+void suite_ledger_begin(struct suite *s, void (*on_active)(struct suite *s)) {
     static const struct ledger_change nothing;
-    ledger = (struct ledger){.opened = opened};
+    ledger = (struct ledger){.on_active = on_active};
     for (uint32_t i = 0; i < LEDGER_ITEMS; i++)
         add_change(i, &nothing);
     suite_table_create(s, suite_ledger_table(1), open_second);
@@ -315,7 +315,7 @@ void suite_ledger_begin(struct suite *s, void (*opened)(struct suite *s)) {
 
 void suite_ledger_write(struct suite *s) {
     for (int i = 0; i < WRITERS; i++)
-        suite_after(s, suite_below(s, s->swarm.think_ns), next, NULL);
+        suite_after(s, suite_below(s, s->swarm.think_ns), start_next_write, NULL);
 }
 
 /* ---- what was there at a moment */
@@ -343,7 +343,7 @@ void suite_ledger_read(struct ledger_state *state, uint32_t table, struct tc_sli
 /* When all storage nodes have been down, the first writes may bear the time before that
  * (docs/reference/known-issues.md). So a moment of an outage may show what was under way when it
  * ended. */
-static uint64_t latest_at(uint64_t at_ns, uint64_t apart_ns) {
+static uint64_t latest_at(uint64_t at_ns, uint64_t clock_error_ns) {
     uint64_t from_ns = 0, to_ns = UINT64_MAX;
     for (uint32_t i = 0; i < LEDGER_ITEMS; i++)
         for (size_t k = 1; k < ledger.items[i].count; k++) {
@@ -354,15 +354,15 @@ static uint64_t latest_at(uint64_t at_ns, uint64_t apart_ns) {
                 to_ns = done_ns;
         }
     bool is_outage = to_ns != UINT64_MAX && to_ns - from_ns > OUTAGE_NS;
-    return is_outage && to_ns > at_ns + apart_ns ? to_ns : at_ns + apart_ns;
+    return is_outage && to_ns > at_ns + clock_error_ns ? to_ns : at_ns + clock_error_ns;
 }
 
 /* The changes that may have been the last ones then: from the first to the last one of them. */
-static void range_at(const struct item *i, uint64_t at_ns, uint64_t apart_ns, uint64_t latest_ns,
-                     size_t *ret_first, size_t *ret_last) {
+static void range_at(const struct item *i, uint64_t at_ns, uint64_t clock_error_ns,
+                     uint64_t latest_ns, size_t *ret_first, size_t *ret_last) {
     *ret_first = *ret_last = 0;
     for (size_t k = 1; k < i->count; k++) {
-        if (i->changes[k].to_ns + apart_ns <= at_ns)
+        if (i->changes[k].to_ns + clock_error_ns <= at_ns)
             *ret_first = k;
         if (i->changes[k].from_ns <= latest_ns)
             *ret_last = k;
@@ -371,8 +371,8 @@ static void range_at(const struct item *i, uint64_t at_ns, uint64_t apart_ns, ui
 
 /* What of its changes an item shows. */
 struct shown {
-    size_t last;   /* this one and those before it */
-    bool is_clear; /* deletions look alike: it may be by another one that it is gone */
+    size_t last;         /* this one and those before it */
+    bool is_unambiguous; /* deletions look alike: it may be by another one that it is gone */
 };
 
 /* False: it shows none that it may. */
@@ -384,7 +384,7 @@ static bool find_change(const struct item *i, const struct ledger_row *row, size
             ret->last = k;
             found++;
         }
-    ret->is_clear = found == 1;
+    ret->is_unambiguous = found == 1;
     return found > 0;
 }
 
@@ -403,13 +403,13 @@ static size_t change_of(const struct item *i, uint64_t group) {
 
 /* Of the newest change that an item shows, and of the next one that it does not, the other parts do
  * likewise. */
-static bool is_whole(const struct shown *all, uint32_t item, char *text, size_t max) {
+static bool is_atomic(const struct shown *all, uint32_t item, char *text, size_t max) {
     const struct item *i = &ledger.items[item];
     size_t last = all[item].last;
     for (size_t k = last ? last : 1; k < i->count && k <= last + 1; k++)
         for (uint32_t other = 0; other < LEDGER_ITEMS; other++) {
             size_t same = change_of(&ledger.items[other], i->changes[k].group);
-            if (same == 0 || !all[other].is_clear || (same <= all[other].last) == (k <= last))
+            if (same == 0 || !all[other].is_unambiguous || (same <= all[other].last) == (k <= last))
                 continue;
             snprintf(text, max, "a transaction is there by halves: items %u and %u", item, other);
             return false;
@@ -417,16 +417,16 @@ static bool is_whole(const struct shown *all, uint32_t item, char *text, size_t 
     return true;
 }
 
-bool suite_ledger_held(const struct ledger_state *state, uint64_t at_ns, uint64_t apart_ns,
-                       char *text, size_t max) {
+bool suite_ledger_matches(const struct ledger_state *state, uint64_t at_ns, uint64_t clock_error_ns,
+                          char *text, size_t max) {
     struct shown shown[LEDGER_ITEMS];
-    uint64_t latest_ns = latest_at(at_ns, apart_ns);
+    uint64_t latest_ns = latest_at(at_ns, clock_error_ns);
     int64_t money = 0;
     for (uint32_t i = 0; i < LEDGER_ITEMS; i++) {
         const struct item *item = &ledger.items[i];
         size_t first, last;
         money += state->rows[i].money;
-        range_at(item, at_ns, apart_ns, latest_ns, &first, &last);
+        range_at(item, at_ns, clock_error_ns, latest_ns, &first, &last);
         if (find_change(item, &state->rows[i], first, last, &shown[i]))
             continue;
         snprintf(text, max,
@@ -437,7 +437,7 @@ bool suite_ledger_held(const struct ledger_state *state, uint64_t at_ns, uint64_
         return false;
     }
     for (uint32_t i = 0; i < LEDGER_ITEMS; i++)
-        if (shown[i].is_clear && !is_whole(shown, i, text, max))
+        if (shown[i].is_unambiguous && !is_atomic(shown, i, text, max))
             return false;
     if (money != 0 || state->others)
         snprintf(text, max, "all money together is %ld, and %u rows are of nobody", (long)money,

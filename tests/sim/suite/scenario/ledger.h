@@ -39,15 +39,15 @@ struct ledger_state {
 
 const char *suite_ledger_table(uint32_t table);
 /* Create the second table and begin to write; opened is called when both are there. */
-void suite_ledger_begin(struct suite *s, void (*opened)(struct suite *s));
+void suite_ledger_begin(struct suite *s, void (*on_active)(struct suite *s));
 void suite_ledger_write(struct suite *s);
 /* Writes that are known to have happened. */
 uint64_t suite_ledger_changes(void);
 /* Take items of the table from text in which each ends with "}}". */
 void suite_ledger_read(struct ledger_state *state, uint32_t table, struct tc_slice text);
-/* Is that what both held at the moment? Clocks may be apart by apart_ns. Only once nothing is under
- * way any more. False: the text says what is wrong. */
-bool suite_ledger_held(const struct ledger_state *state, uint64_t at_ns, uint64_t apart_ns,
-                       char *text, size_t max);
+/* Is that what both held at the moment? Clocks may be apart by clock_error_ns. Only once nothing is
+ * under way any more. False: the text says what is wrong. */
+bool suite_ledger_matches(const struct ledger_state *state, uint64_t at_ns, uint64_t clock_error_ns,
+                          char *text, size_t max);
 
 #endif

@@ -25,11 +25,11 @@ enum {
 #define SLOWEST_MAX_MS UINT64_C(3500)
 #define THINK_NS       (100 * SUITE_MS)
 
-void suite_crowd_swarm(struct suite *s) {
+void suite_overload_swarm(struct suite *s) {
     s->swarm.storage_count = 3;
     s->swarm.clients = 2;
     s->swarm.canary = false;
-    s->swarm.order_every_ns = 0;
+    s->swarm.operation_every_ns = 0;
     s->net.delay_max_ns = SUITE_MS;
     s->net.window_ns = 0;
 }
@@ -44,46 +44,48 @@ static bool never(struct suite *s) {
 }
 
 static void pass(struct suite *s, uint64_t ns) {
-    (void)suite_within(s, ns, never);
+    (void)suite_run_until(s, ns, never);
 }
 
 /* ---- tables */
 
 static uint32_t tables_active;
 
-static void describe(struct suite *s, void *arg);
+static void describe_table(struct suite *s, void *arg);
 
-static void described(void *user, enum suite_class class, struct tc_slice body) {
-    if (class == CLASS_OK && memmem(body.data, body.len, "\"ACTIVE\"", 8) != NULL)
+static void on_described(void *user, enum suite_outcome outcome, struct tc_slice body) {
+    if (outcome == OUTCOME_OK && memmem(body.data, body.len, "\"ACTIVE\"", 8) != NULL)
         tables_active++;
     else
-        suite_after(suite_now, SUITE_S, describe, user);
+        suite_after(suite_current, SUITE_S, describe_table, user);
 }
 
-static void describe(struct suite *s, void *arg) {
+static void describe_table(struct suite *s, void *arg) {
     struct tc_buf b = {0};
-    tc_buf_printf(&b, "{\"TableName\":\"crowd%lu\"}", (unsigned long)(uintptr_t)arg);
-    suite_call(s, "DescribeTable", tc_buf_slice(&b), described, arg);
+    tc_buf_printf(&b, "{\"TableName\":\"overload%lu\"}", (unsigned long)(uintptr_t)arg);
+    suite_call(s, "DescribeTable", tc_buf_slice(&b), on_described, arg);
     tc_buf_deinit(&b);
 }
 
-static void created(void *user, enum suite_class class, struct tc_slice body);
+static void on_created(void *user, enum suite_outcome outcome, struct tc_slice body);
 
-static void create(struct suite *s, void *arg) {
+static void create_table(struct suite *s, void *arg) {
     struct tc_buf b = {0};
-    tc_buf_printf(&b,
-                  "{\"TableName\":\"crowd%lu\",\"AttributeDefinitions\":[{\"AttributeName\":\"pk\","
-                  "\"AttributeType\":\"S\"}],\"KeySchema\":[{\"AttributeName\":\"pk\",\"KeyType\":"
-                  "\"HASH\"}],\"BillingMode\":\"PROVISIONED\",\"ProvisionedThroughput\":{"
-                  "\"ReadCapacityUnits\":1000,\"WriteCapacityUnits\":%u}}",
-                  (unsigned long)(uintptr_t)arg, 1000 * TABLE_GROUPS);
-    suite_call(s, "CreateTable", tc_buf_slice(&b), created, arg);
+    tc_buf_printf(
+        &b,
+        "{\"TableName\":\"overload%lu\",\"AttributeDefinitions\":[{\"AttributeName\":\"pk\","
+        "\"AttributeType\":\"S\"}],\"KeySchema\":[{\"AttributeName\":\"pk\",\"KeyType\":"
+        "\"HASH\"}],\"BillingMode\":\"PROVISIONED\",\"ProvisionedThroughput\":{"
+        "\"ReadCapacityUnits\":1000,\"WriteCapacityUnits\":%u}}",
+        (unsigned long)(uintptr_t)arg, 1000 * TABLE_GROUPS);
+    suite_call(s, "CreateTable", tc_buf_slice(&b), on_created, arg);
     tc_buf_deinit(&b);
 }
 
-static void created(void *user, enum suite_class class, struct tc_slice body) {
+static void on_created(void *user, enum suite_outcome outcome, struct tc_slice body) {
     (void)body;
-    suite_after(suite_now, SUITE_S, class == CLASS_UNKNOWN ? create : describe, user);
+    suite_after(suite_current, SUITE_S, outcome == OUTCOME_UNKNOWN ? create_table : describe_table,
+                user);
 }
 
 static bool all_active(struct suite *s) {
@@ -103,12 +105,12 @@ static size_t count_led(struct suite *s) {
     static uint64_t group_ids[GROUPS_MAX];
     size_t count = 0, led = 0;
     for (uint32_t i = 0; i < s->proc_count; i++) {
-        struct suite_question q = {.asker = "router-a", .deadline_ms = 10000};
+        struct suite_query q = {.caller = "router-a", .deadline_ms = 10000};
         Tercet__Pb__NodeInfoReply *info = NULL;
         if (is_storage(&s->procs[i]) &&
-            suite_ask(s, &q, s->procs[i].name, "/tercet.Storage/NodeInfo"))
+            suite_query_run(s, &q, s->procs[i].name, "/tercet.Storage/NodeInfo"))
             info = tercet__pb__node_info_reply__unpack(NULL, q.reply.len, q.reply.data);
-        suite_question_deinit(&q);
+        suite_query_deinit(&q);
         for (size_t k = 0; info && k < info->n_replicas && count < GROUPS_MAX; k++)
             if (info->replicas[k]->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER &&
                 info->replicas[k]->partition)
@@ -133,69 +135,70 @@ struct user {
 };
 
 static struct user users[USED_TABLES];
-static bool resting;
+static bool stopping;
 
-static void note(struct suite *s, const struct user *u) {
+static void record_latency(struct suite *s, const struct user *u) {
     uint64_t ms = (s->now_ns - u->began_ns) / SUITE_MS;
     if (ms >= 1000)
-        suite_trace(s, "---- a request to table crowd%u takes %lu ms", u->table, (unsigned long)ms);
-    if (ms > s->crowd_slowest_ms)
-        s->crowd_slowest_ms = ms;
+        suite_trace(s, "---- a request to table overload%u takes %lu ms", u->table,
+                    (unsigned long)ms);
+    if (ms > s->overload_slowest_ms)
+        s->overload_slowest_ms = ms;
 }
 
-static void use(struct suite *s, void *arg);
+static void send_request(struct suite *s, void *arg);
 
-static void used(void *arg, enum suite_class class, struct tc_slice body) {
-    struct suite *s = suite_now;
+static void on_response(void *arg, enum suite_outcome outcome, struct tc_slice body) {
+    struct suite *s = suite_current;
     struct user *u = arg;
     (void)body;
-    if (class == CLASS_OK) {
-        note(s, u);
+    if (outcome == OUTCOME_OK) {
+        record_latency(s, u);
         u->began_ns = 0;
         u->count++;
         s->clients->ok++;
     }
-    suite_after(s, THINK_NS, use, u);
+    suite_after(s, THINK_NS, send_request, u);
 }
 
-static void use(struct suite *s, void *arg) {
+static void send_request(struct suite *s, void *arg) {
     struct user *u = arg;
     struct tc_buf b = {0};
     if (u->began_ns == 0) {
-        if (resting)
+        if (stopping)
             return;
         u->began_ns = s->now_ns;
         u->key = (uint32_t)suite_below(s, USED_KEYS);
     }
     bool writes = u->count % 2 == 0;
-    tc_buf_printf(&b, "{\"TableName\":\"crowd%u\",\"%s\":{\"pk\":{\"S\":\"k%u\"}}%s}", u->table,
+    tc_buf_printf(&b, "{\"TableName\":\"overload%u\",\"%s\":{\"pk\":{\"S\":\"k%u\"}}%s}", u->table,
                   writes ? "Item" : "Key", u->key, writes ? "" : ",\"ConsistentRead\":true");
-    suite_call(s, writes ? "PutItem" : "GetItem", tc_buf_slice(&b), used, u);
+    suite_call(s, writes ? "PutItem" : "GetItem", tc_buf_slice(&b), on_response, u);
     tc_buf_deinit(&b);
 }
 
 static void use_tables(struct suite *s) {
     for (uint32_t i = 0; i < USED_TABLES; i++) {
         users[i] = (struct user){.table = i * TABLES / USED_TABLES};
-        suite_after(s, SUITE_MS, use, &users[i]);
+        suite_after(s, SUITE_MS, send_request, &users[i]);
     }
 }
 
 /* ---- the end of the whole, and its start */
 
-static bool all_ended(struct suite *s) {
+static bool all_exited(struct suite *s) {
     for (uint32_t i = 0; i < s->proc_count; i++)
         if (s->procs[i].alive)
             return false;
     return true;
 }
 
-static void end_all(struct suite *s) {
+static void stop_all(struct suite *s) {
     bool drained = s->seed % 2 == 0;
     for (uint32_t i = 0; i < s->proc_count && drained; i++)
         suite_proc_stop(&s->procs[i]);
     if (drained)
-        (void)suite_within(s, 20 * SUITE_S, all_ended);
+        (void)suite_run_until(s, 20 * SUITE_S, all_exited);
     for (uint32_t i = 0; i < s->proc_count; i++)
         suite_proc_kill(&s->procs[i], /* power= */ false);
     s->fault_count++;
@@ -207,28 +210,28 @@ static void set_slowness(struct suite *s, uint32_t slowness) {
             s->procs[i].cpu_slowness = slowness;
 }
 
-static uint64_t elections(void) {
+static uint64_t count_elections(void) {
     return tc_probe_count("paxos: a campaign because no leader was heard") +
            tc_probe_count("paxos: a campaign on a resignation");
 }
 
 /* Notes when every group was led for the first time. */
-static void watch(struct suite *s, uint64_t from_ns) {
+static void poll_leaders(struct suite *s, uint64_t from_ns) {
     pass(s, WATCH_EVERY_NS);
     size_t led = count_led(s);
     suite_trace(s, "---- %zu groups are led", led);
-    if (led >= s->crowd_groups && s->crowd_led_ms == 0)
-        s->crowd_led_ms = (s->now_ns - from_ns) / SUITE_MS;
+    if (led >= s->overload_groups && s->overload_led_ms == 0)
+        s->overload_led_ms = (s->now_ns - from_ns) / SUITE_MS;
 }
 
-static void judge(struct suite *s, uint64_t given) {
-    if (s->crowd_led_ms == 0)
+static void check_results(struct suite *s, uint64_t given) {
+    if (s->overload_led_ms == 0)
         suite_fail(s, "not every group is led although the machines are idle again");
-    else if (s->crowd_slowest_ms > SLOWEST_MAX_MS)
-        suite_fail(s, "a request took %lu ms", (unsigned long)s->crowd_slowest_ms);
-    else if (s->lost_elections > ELECTIONS_PER_GROUP_MAX * s->crowd_groups)
-        suite_fail(s, "%lu elections for %lu groups", (unsigned long)s->lost_elections,
-                   (unsigned long)s->crowd_groups);
+    else if (s->overload_slowest_ms > SLOWEST_MAX_MS)
+        suite_fail(s, "a request took %lu ms", (unsigned long)s->overload_slowest_ms);
+    else if (s->timeout_elections > ELECTIONS_PER_GROUP_MAX * s->overload_groups)
+        suite_fail(s, "%lu elections for %lu groups", (unsigned long)s->timeout_elections,
+                   (unsigned long)s->overload_groups);
     else if (given)
         suite_fail(s, "%lu leaderships were given away because of a disk, all are quick",
                    (unsigned long)given);
@@ -240,32 +243,32 @@ static void start_all(struct suite *s) {
         suite_proc_start(&s->procs[i]);
 }
 
-void suite_crowd_run(struct suite *s) {
+void suite_overload_run(struct suite *s) {
     for (uintptr_t i = 0; i < TABLES; i++)
-        create(s, (void *)i);
-    if (!suite_within(s, 300 * SUITE_S, all_active))
+        create_table(s, (void *)i);
+    if (!suite_run_until(s, 300 * SUITE_S, all_active))
         suite_fail(s, "%u of %d tables are active", tables_active, TABLES);
     pass(s, 5 * SUITE_S);
-    s->crowd_groups = count_led(s);
-    if (s->crowd_groups < TABLES * TABLE_GROUPS)
-        suite_fail(s, "%lu groups are led before the end", (unsigned long)s->crowd_groups);
-    suite_trace(s, "---- %lu groups; all processes end", (unsigned long)s->crowd_groups);
-    end_all(s);
+    s->overload_groups = count_led(s);
+    if (s->overload_groups < TABLES * TABLE_GROUPS)
+        suite_fail(s, "%lu groups are led before the end", (unsigned long)s->overload_groups);
+    suite_trace(s, "---- %lu groups; all processes end", (unsigned long)s->overload_groups);
+    stop_all(s);
     pass(s, SUITE_S);
-    uint64_t before = elections(), given = tc_probe_count(DISK_PROBE), from_ns = s->now_ns;
+    uint64_t before = count_elections(), given = tc_probe_count(DISK_PROBE), from_ns = s->now_ns;
     start_all(s);
     use_tables(s);
     while (!s->failed && s->now_ns < from_ns + BUSY_NS)
-        watch(s, from_ns);
+        poll_leaders(s, from_ns);
     for (uint32_t i = 0; i < USED_TABLES; i++)
         if (users[i].began_ns)
-            note(s, &users[i]);
+            record_latency(s, &users[i]);
     suite_trace(s, "---- the machines are idle again");
     set_slowness(s, 1);
-    while (!s->failed && s->crowd_led_ms == 0 && s->now_ns < from_ns + BUSY_NS + LED_MAX_NS)
-        watch(s, from_ns);
-    resting = true;
+    while (!s->failed && s->overload_led_ms == 0 && s->now_ns < from_ns + BUSY_NS + LED_MAX_NS)
+        poll_leaders(s, from_ns);
+    stopping = true;
     set_slowness(s, 0);
-    s->lost_elections = elections() - before;
-    judge(s, tc_probe_count(DISK_PROBE) - given);
+    s->timeout_elections = count_elections() - before;
+    check_results(s, tc_probe_count(DISK_PROBE) - given);
 }

@@ -11,7 +11,7 @@
 
 #include "sim/suite/suite.h"
 
-void suite_crowd_swarm(struct suite *s);
-void suite_crowd_run(struct suite *s);
+void suite_overload_swarm(struct suite *s);
+void suite_overload_run(struct suite *s);
 
 #endif

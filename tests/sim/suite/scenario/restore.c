@@ -17,19 +17,19 @@
 #include <string.h>
 
 enum {
-    MOMENTS = 50,
-    MOMENTS_MAX = 100,
-    LATE_MS = 0, /* a moment is so old at least */
+    POINTS = 50,
+    POINTS_MAX = 100,
+    AGE_MIN_MS = 0, /* a moment is so old at least */
     ARCHIVE_WAIT_MS = 5000,
     SINCE_MS = 2000, /* a router's clock may say so much later when recovery was switched on */
     FAILED_MAX = 20, /* while all is well */
 };
 
-#define EVERY_NS   (3 * SUITE_S) /* or longer in a long run, which has MOMENTS / 2 */
-#define GIVE_UP_NS (120 * SUITE_S)
-#define APART_NS   (100 * SUITE_MS) /* clocks that are kept right */
+#define EVERY_NS       (3 * SUITE_S) /* or longer in a long run, which has MOMENTS / 2 */
+#define GIVE_UP_NS     (120 * SUITE_S)
+#define CLOCK_ERROR_NS (100 * SUITE_MS) /* clocks that are kept right */
 
-struct moment {
+struct restore_point {
     uint64_t at_ms;
     const char *how;
     struct ledger_state state;
@@ -39,9 +39,9 @@ static struct restore {
     bool open;
     uint32_t step;     /* of switching recovery off and on */
     uint64_t since_ms; /* it is on for both tables; 0: it is not */
-    struct moment read[MOMENTS_MAX];
+    struct restore_point read[POINTS_MAX];
     uint32_t count;
-    struct tc_prng dice;
+    struct tc_prng prng;
 } restore;
 
 static uint64_t now_ms(const struct suite *s) {
@@ -52,19 +52,19 @@ uint64_t suite_restore_draw(struct suite *s, uint64_t age_ms) {
     if (restore.since_ms == 0 || now_ms(s) < restore.since_ms + age_ms)
         return 0;
     uint64_t at_ms = now_ms(s) - age_ms;
-    if (tc_prng_chance(&restore.dice, 3, 4))
-        at_ms = tc_prng_between(&restore.dice, restore.since_ms, at_ms);
-    if (tc_prng_chance(&restore.dice, 1, 2) && at_ms / 1000 * 1000 >= restore.since_ms)
+    if (tc_prng_chance(&restore.prng, 3, 4))
+        at_ms = tc_prng_between(&restore.prng, restore.since_ms, at_ms);
+    if (tc_prng_chance(&restore.prng, 1, 2) && at_ms / 1000 * 1000 >= restore.since_ms)
         at_ms = at_ms / 1000 * 1000;
     return at_ms;
 }
 
-void suite_restore_note(struct suite *s, uint64_t at_ms, const char *how,
-                        const struct ledger_state *is) {
-    if (restore.count == MOMENTS_MAX)
+void suite_restore_record(struct suite *s, uint64_t at_ms, const char *how,
+                          const struct ledger_state *state) {
+    if (restore.count == POINTS_MAX)
         return;
     suite_trace(s, "restore: read %s: %lu", how, (unsigned long)at_ms);
-    restore.read[restore.count++] = (struct moment){at_ms, how, *is};
+    restore.read[restore.count++] = (struct restore_point){at_ms, how, *state};
 }
 
 /* ---- from the archive */
@@ -82,8 +82,8 @@ struct reading {
     struct tc_buf why;
 };
 
-static tc_err ask(void *user, const char *addr, const char *method, struct tc_slice request,
-                  uint32_t deadline_ms, struct tc_buf *ret_reply) {
+static tc_err call_node(void *user, const char *addr, const char *method, struct tc_slice request,
+                        uint32_t deadline_ms, struct tc_buf *ret_reply) {
     struct reading *r = user;
     return rpc_unary_wait(r->rpc, addr, method, request, deadline_ms, ret_reply);
 }
@@ -99,7 +99,7 @@ static uint64_t wall_ms(void *user) {
     return posix_wall_ms();
 }
 
-static tc_err visit(void *user, struct tc_slice key, struct tc_slice item) {
+static tc_err visit_item(void *user, struct tc_slice key, struct tc_slice item) {
     struct reading *r = user;
     (void)key;
     tc_buf_clear(&r->text);
@@ -126,11 +126,11 @@ static tc_err find_table(struct catalog *c, const char *name, uint64_t *ret_id) 
     return err;
 }
 
-static tc_err read_tables(struct reading *r, struct catalog *c, struct restore_history *past) {
+static tc_err read_tables(struct reading *r, struct catalog *c, struct restore_history *history) {
     for (r->table = 0; r->table < LEDGER_TABLES; r->table++) {
         uint64_t id;
         TC_TRY(find_table(c, suite_ledger_table(r->table), &id));
-        TC_TRY(restore_history_items(past, id, visit, r, &r->why));
+        TC_TRY(restore_history_items(history, id, visit_item, r, &r->why));
     }
     return TC_OK;
 }
@@ -145,9 +145,9 @@ static tc_err open_archive(struct reading *r) {
     return objstore_url_open("dir:archive", &env, &r->store);
 }
 
-static void read_moment(struct suite_errand *e, struct catalog *c) {
+static void read_point(struct suite_task *e, struct catalog *c) {
     struct reading r = {.suite = e->suite, .rpc = c->rpc};
-    struct restore_history *past = NULL;
+    struct restore_history *history = NULL;
     struct scrub_nodes nodes;
     const char *addrs[SUITE_PROCS_MAX];
     for (uint32_t i = 0; i < e->storage_count; i++)
@@ -156,27 +156,27 @@ static void read_moment(struct suite_errand *e, struct catalog *c) {
         e->err = TC_EUNAVAILABLE;
         return;
     }
-    const struct scrub_env env = {.ask = ask,
-                                  .pause = pause_ms,
-                                  .wall_ms = wall_ms,
-                                  .user = &r,
-                                  .fs = &r.fs.fs,
-                                  .dir = "past",
-                                  .store = r.store,
-                                  .tails = archive_tails_new(r.store),
-                                  .archive_wait_ms = ARCHIVE_WAIT_MS};
+    const struct scrub_env env = {.ask = call_node,
+                                 .pause = pause_ms,
+                                 .wall_ms = wall_ms,
+                                 .user = &r,
+                                 .fs = &r.fs.fs,
+                                 .dir = "past",
+                                 .store = r.store,
+                                 .tails = archive_tails_new(r.store),
+                                 .archive_wait_ms = ARCHIVE_WAIT_MS};
     scrub_nodes_query(&env, addrs, e->storage_count, &nodes);
-    e->err = restore_history_open(&env, &nodes, e->at_ms, &past, &r.why);
+    e->err = restore_history_open(&env, &nodes, e->at_ms, &history, &r.why);
     if (e->err == TC_OK)
-        e->err = read_tables(&r, c, past);
+        e->err = read_tables(&r, c, history);
     if (e->err == TC_OK)
-        suite_restore_note(e->suite, e->at_ms, "from the archive", &r.state);
+        suite_restore_record(e->suite, e->at_ms, "from the archive", &r.state);
     else
         suite_trace(e->suite, "restore: %lu cannot be read: %s: %.*s", (unsigned long)e->at_ms,
                     tc_err_name(e->err), TC_SLICE_ARGS(tc_buf_slice(&r.why)));
     snprintf(e->text, sizeof e->text, "%s: %.*s", tc_err_name(e->err),
              TC_SLICE_ARGS(tc_buf_slice(&r.why)));
-    restore_history_close(past);
+    restore_history_close(history);
     scrub_nodes_deinit(&nodes);
     archive_tails_free(env.tails);
     objstore_free(r.store);
@@ -185,16 +185,15 @@ static void read_moment(struct suite_errand *e, struct catalog *c) {
 }
 
 /* Whoever reads goes on for a while when its host has ended by itself, beside the next one. */
-static struct suite_errand *begin_reading(struct suite *s, struct suite_proc *host,
-                                          uint64_t at_ms) {
-    struct suite_errand *e = suite_errand_new(s, host, read_moment);
+static struct suite_task *begin_reading(struct suite *s, struct suite_proc *host, uint64_t at_ms) {
+    struct suite_task *e = suite_task_new(s, host, read_point);
     e->at_ms = at_ms;
     return e;
 }
 
 /* What never comes, however often it is tried, unless recovery was switched off meanwhile; and
  * damage, for nobody damages this archive. */
-static void check_error(struct suite *s, const struct suite_errand *e) {
+static void check_error(struct suite *s, const struct suite_task *e) {
     if (restore.since_ms == 0 || e->at_ms < restore.since_ms)
         return;
     if (e->err == TC_ENOTFOUND || e->err == TC_EUNSUPPORTED || e->err == TC_EINVAL ||
@@ -204,7 +203,7 @@ static void check_error(struct suite *s, const struct suite_errand *e) {
 
 static struct suite_proc *any_alive(struct suite *s) {
     for (uint32_t i = 0; i < 20; i++) {
-        struct suite_proc *p = &s->procs[tc_prng_below(&restore.dice, s->proc_count)];
+        struct suite_proc *p = &s->procs[tc_prng_below(&restore.prng, s->proc_count)];
         if (p->alive)
             return p;
     }
@@ -212,35 +211,36 @@ static struct suite_proc *any_alive(struct suite *s) {
 }
 
 /* One at a time, while the faults go on; its host may die. */
-static void next_moment(struct suite *s, void *arg) {
+static void next_point(struct suite *s, void *arg) {
     static uint64_t began_ns;
     static const struct suite_proc *host;
-    static uint64_t life;
-    struct suite_errand *before = arg;
-    bool lives = before && !before->done && host && host->alive && host->life == life;
+    static uint64_t incarnation;
+    struct suite_task *before = arg;
+    bool running =
+        before && !before->done && host && host->alive && host->incarnation == incarnation;
     if (before && before->done) {
         check_error(s, before);
-        suite_errand_free(before);
+        suite_task_free(before);
         before = NULL;
     }
-    if (s->calm && !lives)
+    if (s->faults_ended && !running)
         return;
-    if (!lives) {
+    if (!running) {
         struct suite_proc *p = any_alive(s);
-        uint64_t at_ms = suite_restore_draw(s, LATE_MS);
+        uint64_t at_ms = suite_restore_draw(s, AGE_MIN_MS);
         before = NULL;
         if (p && at_ms) {
             began_ns = s->now_ns;
             host = p;
-            life = p->life;
+            incarnation = p->incarnation;
             before = begin_reading(s, p, at_ms);
         }
     } else if (s->now_ns > began_ns + GIVE_UP_NS) {
         suite_trace(s, "restore: %lu takes long", (unsigned long)before->at_ms);
         began_ns = s->now_ns;
     }
-    uint64_t share_ns = 2 * s->swarm.safety_ns / MOMENTS;
-    suite_after(s, share_ns > EVERY_NS ? share_ns : EVERY_NS, next_moment, before);
+    uint64_t share_ns = 2 * s->swarm.faults_ns / POINTS;
+    suite_after(s, share_ns > EVERY_NS ? share_ns : EVERY_NS, next_point, before);
 }
 
 /* ---- recovery */
@@ -253,24 +253,24 @@ enum {
 
 static void set_recovery(struct suite *s, void *arg);
 
-static void begin(struct suite *s) {
+static void start_workload(struct suite *s) {
     restore.open = true;
     suite_ledger_write(s);
-    suite_after(s, EVERY_NS, next_moment, NULL);
+    suite_after(s, EVERY_NS, next_point, NULL);
     suite_restore_api_begin(s);
 }
 
-static void recovery_set(void *user, enum suite_class class, struct tc_slice body) {
+static void on_recovery_set(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct suite *s = user;
     (void)body;
-    restore.step += class == CLASS_OK;
+    restore.step += outcome == OUTCOME_OK;
     if (restore.step < STEPS) {
-        suite_after(s, class == CLASS_OK ? 1 : 200 * SUITE_MS, set_recovery, NULL);
+        suite_after(s, outcome == OUTCOME_OK ? 1 : 200 * SUITE_MS, set_recovery, NULL);
         return;
     }
     restore.since_ms = now_ms(s) + SINCE_MS;
     if (!restore.open)
-        begin(s);
+        start_workload(s);
 }
 
 static void set_recovery(struct suite *s, void *arg) {
@@ -281,11 +281,11 @@ static void set_recovery(struct suite *s, void *arg) {
                       "\"PointInTimeRecoveryEnabled\":%s}}",
                       suite_ledger_table(restore.step % LEDGER_TABLES),
                       restore.step >= STEP_ON ? "true" : "false");
-    suite_call(s, "UpdateContinuousBackups", tc_buf_slice(&b), recovery_set, s);
+    suite_call(s, "UpdateContinuousBackups", tc_buf_slice(&b), on_recovery_set, s);
     tc_buf_deinit(&b);
 }
 
-void suite_restore_forget(struct suite *s) {
+void suite_restore_reset_pitr(struct suite *s) {
     suite_trace(s, "restore: recovery is switched off and on");
     restore.since_ms = 0;
     restore.step = 0;
@@ -294,14 +294,14 @@ void suite_restore_forget(struct suite *s) {
 
 /* ---- the beginning */
 
-static void opened(struct suite *s) {
+static void on_table_active(struct suite *s) {
     restore.step = STEP_ON;
     set_recovery(s, NULL);
 }
 
 void suite_restore_begin(struct suite *s) {
-    restore = (struct restore){.dice = tc_prng(s->seed * 11 + 5)};
-    suite_ledger_begin(s, opened);
+    restore = (struct restore){.prng = tc_prng(s->seed * 11 + 5)};
+    suite_ledger_begin(s, on_table_active);
 }
 
 bool suite_restore_is_open(void) {
@@ -310,28 +310,29 @@ bool suite_restore_is_open(void) {
 
 /* ---- the end */
 
-static struct suite_errand *last;
+static struct suite_task *last;
 
 static bool is_done(struct suite *s) {
     (void)s;
     return last->done;
 }
 
-static void judge_one(struct suite *s, const struct moment *m) {
+static void check_point(struct suite *s, const struct restore_point *m) {
     char text[300];
     uint64_t at_ns = (m->at_ms + 1) * SUITE_MS - (suite_true_ns(s) - s->now_ns);
-    if (!suite_ledger_held(&m->state, at_ns, APART_NS, text, sizeof text))
+    if (!suite_ledger_matches(&m->state, at_ns, CLOCK_ERROR_NS, text, sizeof text))
         suite_fail(s, "restored %s to %lu (%lu.%03lu s): %s", m->how, (unsigned long)m->at_ms,
                    (unsigned long)(at_ns / SUITE_S), (unsigned long)(at_ns / SUITE_MS % 1000),
                    text);
 }
 
-void suite_restore_judge(struct suite *s) {
+void suite_restore_check(struct suite *s) {
     uint32_t failed = 0;
     suite_restore_api_end(s);
-    while (restore.count < MOMENTS && !s->failed) {
-        last = begin_reading(s, suite_proc_find(s, "autoadmin-b"), suite_restore_draw(s, LATE_MS));
-        if (!suite_within(s, GIVE_UP_NS, is_done))
+    while (restore.count < POINTS && !s->failed) {
+        last =
+            begin_reading(s, suite_proc_find(s, "autoadmin-b"), suite_restore_draw(s, AGE_MIN_MS));
+        if (!suite_run_until(s, GIVE_UP_NS, is_done))
             suite_fail(s, "what was there at %lu is not read within %lu s",
                        (unsigned long)last->at_ms, (unsigned long)(GIVE_UP_NS / SUITE_S));
         else if (last->err != TC_OK && ++failed > FAILED_MAX)
@@ -341,5 +342,5 @@ void suite_restore_judge(struct suite *s) {
             check_error(s, last);
     }
     for (uint32_t i = 0; i < restore.count && !s->failed; i++)
-        judge_one(s, &restore.read[i]);
+        check_point(s, &restore.read[i]);
 }

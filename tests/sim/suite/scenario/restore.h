@@ -13,6 +13,6 @@
 void suite_restore_begin(struct suite *s);
 bool suite_restore_is_open(void); /* both tables are there, with recovery */
 /* Read what is left, and judge all. Clients rest. */
-void suite_restore_judge(struct suite *s);
+void suite_restore_check(struct suite *s);
 
 #endif

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define AGAIN_NS (300 * SUITE_MS)
+#define RETRY_NS (300 * SUITE_MS)
 #define PAUSE_NS (5 * SUITE_S)
 #define END_NS   (180 * SUITE_S)
 
@@ -14,166 +14,169 @@ enum {
     AGE_MS = 8000, /* the latest moment that can be asked for is 5 s old, by a router's clock */
 };
 
-static struct turn {
-    bool lives;
-    bool forgot; /* recovery was switched off and on */
+static struct round {
+    bool running;
+    bool pitr_was_reset; /* recovery was switched off and on */
     uint32_t number, done;
     uint64_t at_ms;
     uint32_t table; /* the one that is dealt with */
     char names[LEDGER_TABLES][24];
     struct ledger_state state;
-} turn;
+} current;
 
-static void begin(struct suite *s, void *arg);
-static void step(struct suite *s, const char *operation, const char *rest, suite_call_fn done);
+static void begin_round(struct suite *s, void *arg);
+static void call_on_table(struct suite *s, const char *operation, const char *rest,
+                          suite_call_fn done);
 
 static bool has(struct tc_slice in, const char *text) {
     return in.len && memmem(in.data, in.len, text, strlen(text)) != NULL;
 }
 
 static void pause_then(struct suite *s, suite_fn fn) {
-    suite_after(s, AGAIN_NS, fn, NULL);
+    suite_after(s, RETRY_NS, fn, NULL);
 }
 
 /* The next table's turn; false: both had theirs. */
 static bool next_table(void) {
-    turn.table = (turn.table + 1) % LEDGER_TABLES;
-    return turn.table != 0;
+    current.table = (current.table + 1) % LEDGER_TABLES;
+    return current.table != 0;
 }
 
 /* ---- the end of a round */
 
-static void delete (struct suite *s, void *arg);
+static void delete_table(struct suite *s, void *arg);
 
-static void deleted(void *user, enum suite_class class, struct tc_slice body) {
+static void on_deleted(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct suite *s = user;
     (void)body;
-    if (class == CLASS_UNKNOWN || has(body, "ResourceInUse")) {
-        pause_then(s, delete);
+    if (outcome == OUTCOME_UNKNOWN || has(body, "ResourceInUse")) {
+        pause_then(s, delete_table);
     } else if (next_table()) {
-        delete (s, NULL);
+        delete_table(s, NULL);
     } else {
-        turn.lives = false;
-        suite_after(s, PAUSE_NS, begin, NULL);
+        current.running = false;
+        suite_after(s, PAUSE_NS, begin_round, NULL);
     }
 }
 
-static void delete (struct suite *s, void *arg) {
+static void delete_table(struct suite *s, void *arg) {
     (void)arg;
-    step(s, "DeleteTable", "", deleted);
+    call_on_table(s, "DeleteTable", "", on_deleted);
 }
 
 /* ---- looking at both */
 
-static void scan(struct suite *s, void *arg);
+static void scan_table(struct suite *s, void *arg);
 
-static void scanned(void *user, enum suite_class class, struct tc_slice body) {
+static void on_scanned(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct suite *s = user;
-    if (class != CLASS_OK) {
-        pause_then(s, scan);
+    if (outcome != OUTCOME_OK) {
+        pause_then(s, scan_table);
         return;
     }
     if (has(body, "LastEvaluatedKey"))
         suite_fail(s, "a restored table has more than one page");
-    suite_ledger_read(&turn.state, turn.table, body);
+    suite_ledger_read(&current.state, current.table, body);
     if (next_table()) {
-        scan(s, NULL);
+        scan_table(s, NULL);
         return;
     }
-    suite_restore_note(s, turn.at_ms, "through the API", &turn.state);
-    turn.done++;
-    delete (s, NULL);
+    suite_restore_record(s, current.at_ms, "through the API", &current.state);
+    current.done++;
+    delete_table(s, NULL);
 }
 
-static void scan(struct suite *s, void *arg) {
+static void scan_table(struct suite *s, void *arg) {
     (void)arg;
-    step(s, "Scan", ",\"ConsistentRead\":true", scanned);
+    call_on_table(s, "Scan", ",\"ConsistentRead\":true", on_scanned);
 }
 
-static void is_there(struct suite *s) {
+static void on_table_active(struct suite *s) {
     if (next_table())
-        suite_table_await(s, turn.names[turn.table], is_there);
+        suite_table_await(s, current.names[current.table], on_table_active);
     else
-        scan(s, NULL);
+        scan_table(s, NULL);
 }
 
 /* ---- asking for them */
 
-static void restore(struct suite *s, void *arg);
+static void restore_table(struct suite *s, void *arg);
 
-static void restored(void *user, enum suite_class class, struct tc_slice body) {
+static void on_restore_response(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct suite *s = user;
-    bool taken = class == CLASS_OK || has(body, "TableAlreadyExists") || has(body, "TableInUse");
-    if (!taken && class == CLASS_UNKNOWN) {
-        pause_then(s, restore);
-    } else if (!taken && turn.table == 0) { /* the router's clock may be the wrong one */
+    bool accepted =
+        outcome == OUTCOME_OK || has(body, "TableAlreadyExists") || has(body, "TableInUse");
+    if (!accepted && outcome == OUTCOME_UNKNOWN) {
+        pause_then(s, restore_table);
+    } else if (!accepted && current.table == 0) { /* the router's clock may be the wrong one */
         suite_trace(s, "restore: %.*s", (int)body.len, (const char *)body.data);
-        turn.lives = false;
-        pause_then(s, begin);
-    } else if (!taken || next_table()) {
-        pause_then(s, restore);
+        current.running = false;
+        pause_then(s, begin_round);
+    } else if (!accepted || next_table()) {
+        pause_then(s, restore_table);
     } else {
-        suite_table_await(s, turn.names[0], is_there);
+        suite_table_await(s, current.names[0], on_table_active);
     }
 }
 
-static void restore(struct suite *s, void *arg) {
+static void restore_table(struct suite *s, void *arg) {
     struct tc_buf b = {0};
     (void)arg;
     suite_client_json(&b,
                       "{\"SourceTableName\":\"%s\",\"TargetTableName\":\"%s\","
                       "\"RestoreDateTime\":%lu.%03lu}",
-                      suite_ledger_table(turn.table), turn.names[turn.table],
-                      (unsigned long)(turn.at_ms / 1000), (unsigned long)(turn.at_ms % 1000));
-    suite_call(s, "RestoreTableToPointInTime", tc_buf_slice(&b), restored, s);
+                      suite_ledger_table(current.table), current.names[current.table],
+                      (unsigned long)(current.at_ms / 1000), (unsigned long)(current.at_ms % 1000));
+    suite_call(s, "RestoreTableToPointInTime", tc_buf_slice(&b), on_restore_response, s);
     tc_buf_deinit(&b);
 }
 
 /* ---- rounds */
 
 /* One request about the round's table. */
-static void step(struct suite *s, const char *operation, const char *rest, suite_call_fn done) {
+static void call_on_table(struct suite *s, const char *operation, const char *rest,
+                          suite_call_fn done) {
     struct tc_buf b = {0};
-    suite_client_json(&b, "{\"TableName\":\"%s\"%s}", turn.names[turn.table], rest);
+    suite_client_json(&b, "{\"TableName\":\"%s\"%s}", current.names[current.table], rest);
     suite_call(s, operation, tc_buf_slice(&b), done, s);
     tc_buf_deinit(&b);
 }
 
-static void begin(struct suite *s, void *arg) {
+static void begin_round(struct suite *s, void *arg) {
     (void)arg;
-    if (s->calm && turn.done > 0)
+    if (s->faults_ended && current.done > 0)
         return;
-    if (turn.number == 1 && s->seed % 2 == 0 && !turn.forgot && !s->calm) {
-        turn.forgot = true;
-        suite_restore_forget(s);
+    if (current.number == 1 && s->seed % 2 == 0 && !current.pitr_was_reset && !s->faults_ended) {
+        current.pitr_was_reset = true;
+        suite_restore_reset_pitr(s);
     }
     uint64_t at_ms = suite_restore_draw(s, AGE_MS);
     if (at_ms == 0) {
-        pause_then(s, begin);
+        pause_then(s, begin_round);
         return;
     }
-    turn = (struct turn){.lives = true,
-                         .number = turn.number + 1,
-                         .done = turn.done,
-                         .forgot = turn.forgot,
-                         .at_ms = at_ms};
+    current = (struct round){.running = true,
+                             .number = current.number + 1,
+                             .done = current.done,
+                             .pitr_was_reset = current.pitr_was_reset,
+                             .at_ms = at_ms};
     for (uint32_t i = 0; i < LEDGER_TABLES; i++)
-        snprintf(turn.names[i], sizeof turn.names[i], "back%u-%u", turn.number, i);
-    restore(s, NULL);
+        snprintf(current.names[i], sizeof current.names[i], "back%u-%u", current.number, i);
+    restore_table(s, NULL);
 }
 
 void suite_restore_api_begin(struct suite *s) {
-    turn = (struct turn){0};
-    begin(s, NULL);
+    current = (struct round){0};
+    begin_round(s, NULL);
 }
 
 static bool is_over(struct suite *s) {
     (void)s;
-    return !turn.lives && turn.done > 0;
+    return !current.running && current.done > 0;
 }
 
 void suite_restore_api_end(struct suite *s) {
-    if (!suite_within(s, END_NS, is_over))
+    if (!suite_run_until(s, END_NS, is_over))
         suite_fail(s, "tables are not restored to %lu although all is well again",
-                   (unsigned long)turn.at_ms);
+                   (unsigned long)current.at_ms);
 }

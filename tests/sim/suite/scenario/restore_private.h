@@ -10,12 +10,12 @@
  * there is none yet. */
 uint64_t suite_restore_draw(struct suite *s, uint64_t age_ms);
 /* That is what the tables are said to have held then. */
-void suite_restore_note(struct suite *s, uint64_t at_ms, const char *how,
-                        const struct ledger_state *is);
+void suite_restore_record(struct suite *s, uint64_t at_ms, const char *how,
+                          const struct ledger_state *state);
 
 /* Moments until now can be had no more, and those from now on can: what was kept for the others is
  * trimmed. */
-void suite_restore_forget(struct suite *s);
+void suite_restore_reset_pitr(struct suite *s);
 
 /* ---- restore_api.c: both tables are restored to one moment through the API, scanned, and deleted;
  * again and again until all is calm. */

@@ -7,34 +7,34 @@
 
 #include <string.h>
 
-#define SETTLE_NS     (20 * SUITE_S)          /* autoadmin has spread the leaders by then */
-#define QUICK_DISK_NS (100 * SUITE_MS / 1000) /* between the hangs */
-#define STAND_MAX_MS  UINT64_C(500)           /* half a lease: less than any election lost costs */
-#define NOTED_MS      UINT64_C(150)
-#define LOST_PROBE    "paxos: a campaign because no leader was heard"
-#define CHOICE_PROBE  "paxos: a campaign on a resignation"
-#define PARTITION_MAX 2
+#define SETTLE_NS       (20 * SUITE_S)          /* autoadmin has spread the leaders by then */
+#define QUICK_DISK_NS   (100 * SUITE_MS / 1000) /* between the hangs */
+#define STALL_MAX_MS    UINT64_C(500) /* half a lease: less than any election lost costs */
+#define TRACED_STALL_MS UINT64_C(150)
+#define TIMEOUT_PROBE   "paxos: a campaign because no leader was heard"
+#define TRANSFER_PROBE  "paxos: a campaign on a resignation"
+#define PARTITION_MAX   2
 
 /* What was served when, since the scenario began. */
 static uint64_t served_ns[PARTITION_MAX];
 static bool counting;
 
-static uint64_t lasts_ns; /* 0: as the seed has it */
+static uint64_t duration_ns; /* 0: as the seed has it */
 
-static void one_way(struct suite *s);
-static void rolling(struct suite *s);
-static void hang(struct suite *s);
+static void run_one_way_round(struct suite *s);
+static void run_rolling_round(struct suite *s);
+static void run_hanging_disk_round(struct suite *s);
 
 static const struct {
     const char *name;
-    uint64_t stand_max_ms;
+    uint64_t stall_max_ms;
     void (*round)(struct suite *s);
 } scenarios[] = {
     [SCENARIO_NONE] = {"random", UINT64_MAX, NULL},
-    [SCENARIO_ONE_WAY] = {"one-way", STAND_MAX_MS, one_way},
-    [SCENARIO_ROLLING] = {"rolling", STAND_MAX_MS, rolling},
-    [SCENARIO_CROWD] = {"crowd", UINT64_MAX, NULL},
-    [SCENARIO_HANGING] = {"hanging-disk", STAND_MAX_MS, hang},
+    [SCENARIO_ONE_WAY] = {"one-way", STALL_MAX_MS, run_one_way_round},
+    [SCENARIO_ROLLING] = {"rolling", STALL_MAX_MS, run_rolling_round},
+    [SCENARIO_OVERLOAD] = {"crowd", UINT64_MAX, NULL},
+    [SCENARIO_HANGING] = {"hanging-disk", STALL_MAX_MS, run_hanging_disk_round},
     [SCENARIO_STORES] = {"stores", UINT64_MAX, NULL},
     [SCENARIO_BANK] = {"bank", UINT64_MAX, NULL},
     [SCENARIO_RESTORE] = {"restore", UINT64_MAX, NULL},
@@ -55,7 +55,7 @@ const char *suite_scenario_name(enum suite_scenario scenario) {
     return scenarios[scenario].name;
 }
 
-bool suite_scenario_swarms(const struct suite *s) {
+bool suite_scenario_has_random_faults(const struct suite *s) {
     return s->scenario == SCENARIO_NONE || s->scenario == SCENARIO_STORES ||
            s->scenario == SCENARIO_BANK || s->scenario == SCENARIO_RESTORE;
 }
@@ -65,26 +65,26 @@ void suite_scenario_swarm(struct suite *s) {
         s->swarm.stores = 2;
     if ((s->scenario == SCENARIO_BANK || s->scenario == SCENARIO_RESTORE) &&
         s->seed % 2) { /* in every other seed partitions change */
-        s->swarm.order_every_ns = 5 * SUITE_S;
+        s->swarm.operation_every_ns = 5 * SUITE_S;
         s->swarm.merges = true;
     } else if (s->scenario == SCENARIO_BANK) { /* ... and leaders in the others */
-        s->swarm.order_every_ns = SUITE_S / 2;
+        s->swarm.operation_every_ns = SUITE_S / 2;
         s->swarm.transfers = true;
     }
     s->swarm.timed = s->scenario == SCENARIO_RESTORE;
-    if (lasts_ns)
-        s->swarm.safety_ns = lasts_ns;
-    if (suite_scenario_swarms(s))
+    if (duration_ns)
+        s->swarm.faults_ns = duration_ns;
+    if (suite_scenario_has_random_faults(s))
         return;
     s->swarm.clients = SUITE_CLIENTS_MAX;
     s->swarm.keys = SUITE_KEYS_MAX;
     s->swarm.think_ns = 150 * SUITE_MS;
-    s->swarm.safety_ns = 90 * SUITE_S;
+    s->swarm.faults_ns = 90 * SUITE_S;
     s->swarm.faults = 0;
     s->swarm.indexed = false;
     s->net.stall_ppm = 0;
-    if (s->scenario == SCENARIO_CROWD)
-        suite_crowd_swarm(s);
+    if (s->scenario == SCENARIO_OVERLOAD)
+        suite_overload_swarm(s);
     if (s->scenario == SCENARIO_HANGING)
         s->swarm.disk_sync_ns = QUICK_DISK_NS;
     /* Half of the runs: TCP, which sends no more than a window into a direction whose
@@ -92,7 +92,7 @@ void suite_scenario_swarm(struct suite *s) {
     s->net.window_ns = s->seed % 2 ? 250 * SUITE_MS : 0;
 }
 
-static uint64_t below(struct suite *s, uint64_t bound) {
+static uint64_t draw_below(struct suite *s, uint64_t bound) {
     return tc_prng_below(&s->fault_prng, bound);
 }
 
@@ -106,18 +106,18 @@ static void pass(struct suite *s, uint64_t ns) {
     }
 }
 
-void suite_scenario_last(uint64_t ns) {
-    lasts_ns = ns;
+void suite_scenario_set_duration(uint64_t ns) {
+    duration_ns = ns;
 }
 
 /* ---- figures */
 
-static void note_stand(struct suite *s, uint32_t partition) {
-    uint64_t stood_ms = (s->now_ns - served_ns[partition]) / SUITE_MS;
-    if (stood_ms >= NOTED_MS)
-        suite_trace(s, "---- partition p%u stood for %lu ms", partition, (unsigned long)stood_ms);
-    if (stood_ms > s->stood_ms)
-        s->stood_ms = stood_ms;
+static void record_stall(struct suite *s, uint32_t partition) {
+    uint64_t stall_ms = (s->now_ns - served_ns[partition]) / SUITE_MS;
+    if (stall_ms >= TRACED_STALL_MS)
+        suite_trace(s, "---- partition p%u stood for %lu ms", partition, (unsigned long)stall_ms);
+    if (stall_ms > s->stall_ms)
+        s->stall_ms = stall_ms;
 }
 
 void suite_scenario_served(struct suite *s, uint32_t partition, uint64_t read_ns) {
@@ -127,79 +127,80 @@ void suite_scenario_served(struct suite *s, uint32_t partition, uint64_t read_ns
         served_ns[partition] = read_ns;
     }
     if (counting)
-        note_stand(s, partition);
+        record_stall(s, partition);
     served_ns[partition] = s->now_ns;
 }
 
 /* ---- one-way */
 
-static struct suite_proc *any(struct suite *s, const char *kind) {
+static struct suite_proc *pick_proc(struct suite *s, const char *kind) {
     for (;;) {
-        struct suite_proc *p = &s->procs[below(s, s->proc_count)];
+        struct suite_proc *p = &s->procs[draw_below(s, s->proc_count)];
         if (is_kind(p, kind))
             return p;
     }
 }
 
 /* Somebody wants a leadership of a's to go to `to`, if it leads a group of both. */
-static void transfer(struct suite *s, const struct suite_proc *a, const struct suite_proc *to,
-                     const Tercet__Pb__NodeInfoReply *info) {
-    Tercet__Pb__TransferRequest wish = TERCET__PB__TRANSFER_REQUEST__INIT;
+static void request_transfer(struct suite *s, const struct suite_proc *a,
+                             const struct suite_proc *to, const Tercet__Pb__NodeInfoReply *info) {
+    Tercet__Pb__TransferRequest request = TERCET__PB__TRANSFER_REQUEST__INIT;
     for (size_t i = 0; info && i < info->n_replicas; i++) {
         const Tercet__Pb__Partition *p = info->replicas[i]->partition;
         for (size_t k = 0; info->replicas[i]->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER &&
                            p && k < p->n_members;
              k++)
             if (strcmp(p->members[k]->node, to->name) == 0) {
-                wish.group_id = p->group_id;
-                wish.replica_id = p->members[k]->replica_id;
+                request.group_id = p->group_id;
+                request.replica_id = p->members[k]->replica_id;
             }
     }
-    if (wish.group_id == 0)
+    if (request.group_id == 0)
         return;
-    struct suite_question q = {.asker = "router-a", .deadline_ms = 2000};
+    struct suite_query q = {.caller = "router-a", .deadline_ms = 2000};
     (void)tercet__pb__transfer_request__pack(
-        &wish, tc_buf_extend(&q.request, tercet__pb__transfer_request__get_packed_size(&wish)));
-    (void)suite_ask(s, &q, a->name, "/tercet.Storage/Transfer");
-    suite_trace(s, "---- transfer of group %lu from %s to %s: %s", (unsigned long)wish.group_id,
+        &request,
+        tc_buf_extend(&q.request, tercet__pb__transfer_request__get_packed_size(&request)));
+    (void)suite_query_run(s, &q, a->name, "/tercet.Storage/Transfer");
+    suite_trace(s, "---- transfer of group %lu from %s to %s: %s", (unsigned long)request.group_id,
                 a->name, to->name, tc_err_name(q.err));
-    suite_question_deinit(&q);
+    suite_query_deinit(&q);
 }
 
-static Tercet__Pb__NodeInfoReply *info_of(struct suite *s, const struct suite_proc *p) {
-    struct suite_question q = {.asker = "router-a", .deadline_ms = 2000};
+static Tercet__Pb__NodeInfoReply *get_node_info(struct suite *s, const struct suite_proc *p) {
+    struct suite_query q = {.caller = "router-a", .deadline_ms = 2000};
     Tercet__Pb__NodeInfoReply *info = NULL;
-    if (suite_ask(s, &q, p->name, "/tercet.Storage/NodeInfo"))
+    if (suite_query_run(s, &q, p->name, "/tercet.Storage/NodeInfo"))
         info = tercet__pb__node_info_reply__unpack(NULL, q.reply.len, q.reply.data);
-    suite_question_deinit(&q);
+    suite_query_deinit(&q);
     return info;
 }
 
-static void one_way(struct suite *s) {
+static void run_one_way_round(struct suite *s) {
     static const char *const others[] = {"storage", "storage", "storage", "autoadmin", "memds"};
-    struct suite_proc *a = any(s, "storage"), *b = a;
-    const char *kind = others[below(s, sizeof others / sizeof others[0])];
+    struct suite_proc *a = pick_proc(s, "storage"), *b = a;
+    const char *kind = others[draw_below(s, sizeof others / sizeof others[0])];
     while (b == a)
-        b = any(s, kind);
-    bool from_a = below(s, 2) == 0;
-    Tercet__Pb__NodeInfoReply *info = is_kind(b, "storage") ? info_of(s, a) : NULL;
+        b = pick_proc(s, kind);
+    bool from_a = draw_below(s, 2) == 0;
+    Tercet__Pb__NodeInfoReply *info = is_kind(b, "storage") ? get_node_info(s, a) : NULL;
     suite_trace(s, "---- %s hears nothing of %s", from_a ? b->name : a->name,
                 from_a ? a->name : b->name);
     suite_net_cut(s, from_a ? a->id : b->id, from_a ? b->id : a->id);
     s->fault_count++;
-    pass(s, below(s, 600) * SUITE_MS);
-    transfer(s, a, below(s, 4) ? b : any(s, "storage"), info);
+    pass(s, draw_below(s, 600) * SUITE_MS);
+    request_transfer(s, a, draw_below(s, 4) ? b : pick_proc(s, "storage"), info);
     if (info)
         tercet__pb__node_info_reply__free_unpacked(info, NULL);
-    pass(s, (500 + below(s, below(s, 8) ? 9500 : 30000)) * SUITE_MS);
+    pass(s, (500 + draw_below(s, draw_below(s, 8) ? 9500 : 30000)) * SUITE_MS);
     suite_trace(s, "---- links are mended");
     suite_net_heal(s);
-    pass(s, (100 + below(s, 4000)) * SUITE_MS);
+    pass(s, (100 + draw_below(s, 4000)) * SUITE_MS);
 }
 
 /* ---- rolling */
 
-static void roll(struct suite *s, struct suite_proc *p) {
+static void restart_gracefully(struct suite *s, struct suite_proc *p) {
     suite_trace(s, "---- %s is drained", p->name);
     s->fault_count++;
     suite_proc_stop(p);
@@ -210,49 +211,49 @@ static void roll(struct suite *s, struct suite_proc *p) {
         return;
     }
     suite_proc_start(p);
-    pass(s, (500 + below(s, 3000)) * SUITE_MS);
+    pass(s, (500 + draw_below(s, 3000)) * SUITE_MS);
 }
 
-static void rolling(struct suite *s) {
+static void run_rolling_round(struct suite *s) {
     for (uint32_t i = 0; i < s->proc_count && !s->failed; i++)
         if (is_kind(&s->procs[i], "storage"))
-            roll(s, &s->procs[i]);
-    pass(s, (1000 + below(s, 4000)) * SUITE_MS);
+            restart_gracefully(s, &s->procs[i]);
+    pass(s, (1000 + draw_below(s, 4000)) * SUITE_MS);
 }
 
 /* ---- hanging disk */
 
-static void hang(struct suite *s) {
-    struct suite_proc *p = any(s, "storage");
+static void run_hanging_disk_round(struct suite *s) {
+    struct suite_proc *p = pick_proc(s, "storage");
     suite_trace(s, "---- each write to the disk of %s takes a second", p->name);
     s->fault_count++;
-    p->hangs_until_ns = s->now_ns + (100 + below(s, 4000)) * SUITE_MS;
+    p->hangs_until_ns = s->now_ns + (100 + draw_below(s, 4000)) * SUITE_MS;
     pass(s, p->hangs_until_ns - s->now_ns + 1000 * SUITE_MS);
     suite_trace(s, "---- the disk is quick again");
-    pass(s, below(s, 6000) * SUITE_MS);
+    pass(s, draw_below(s, 6000) * SUITE_MS);
 }
 
 /* ---- the whole */
 
 void suite_scenario_run(struct suite *s) {
-    if (s->scenario == SCENARIO_CROWD) {
-        suite_crowd_run(s);
+    if (s->scenario == SCENARIO_OVERLOAD) {
+        suite_overload_run(s);
         return;
     }
     pass(s, SETTLE_NS);
-    uint64_t lost = tc_probe_count(LOST_PROBE), choice = tc_probe_count(CHOICE_PROBE);
-    uint64_t until_ns = s->now_ns + s->swarm.safety_ns;
+    uint64_t lost = tc_probe_count(TIMEOUT_PROBE), choice = tc_probe_count(TRANSFER_PROBE);
+    uint64_t until_ns = s->now_ns + s->swarm.faults_ns;
     counting = true;
     while (!s->failed && s->now_ns < until_ns)
         scenarios[s->scenario].round(s);
     for (uint32_t i = 0; i < PARTITION_MAX && s->scenario != SCENARIO_HANGING; i++)
-        note_stand(s, i);
+        record_stall(s, i);
     counting = false;
-    s->lost_elections = tc_probe_count(LOST_PROBE) - lost;
-    s->chosen_elections = tc_probe_count(CHOICE_PROBE) - choice;
-    if (s->lost_elections)
+    s->timeout_elections = tc_probe_count(TIMEOUT_PROBE) - lost;
+    s->transfer_elections = tc_probe_count(TRANSFER_PROBE) - choice;
+    if (s->timeout_elections)
         suite_fail(s, "%lu elections because no leader was heard, none was needed",
-                   (unsigned long)s->lost_elections);
-    else if (s->stood_ms > scenarios[s->scenario].stand_max_ms)
-        suite_fail(s, "a partition stood for %lu ms", (unsigned long)s->stood_ms);
+                   (unsigned long)s->timeout_elections);
+    else if (s->stall_ms > scenarios[s->scenario].stall_max_ms)
+        suite_fail(s, "a partition stood for %lu ms", (unsigned long)s->stall_ms);
 }

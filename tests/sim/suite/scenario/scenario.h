@@ -36,12 +36,12 @@
 bool suite_scenario_find(const char *name, enum suite_scenario *ret);
 const char *suite_scenario_name(enum suite_scenario scenario);
 /* Its faults are those that the swarm drew. */
-bool suite_scenario_swarms(const struct suite *s);
+bool suite_scenario_has_random_faults(const struct suite *s);
 /* The faults of every run from now on last so long. */
-void suite_scenario_last(uint64_t ns);
+void suite_scenario_set_duration(uint64_t ns);
 /* What the swarm drew, calmed: load without pause, a network that loses nothing by itself. */
 void suite_scenario_swarm(struct suite *s);
-/* Run the scenario's faults for swarm.safety_ns, and judge what they cost. */
+/* Run the scenario's faults for swarm.faults_ns, and judge what they cost. */
 void suite_scenario_run(struct suite *s);
 /* A client's request on that partition key succeeded; read_ns: when it was sent, if it only read.
  */

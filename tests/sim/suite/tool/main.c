@@ -35,7 +35,7 @@ static const struct option longs[] = {
     {"probes", no_argument, NULL, 'p'},         {"lasts", required_argument, NULL, 'l'},
     {"help", no_argument, NULL, 'h'},           {0}};
 
-static int usage(FILE *to, int code) {
+static int print_usage(FILE *to, int code) {
     fprintf(
         to,
         "usage: tercet-sim-suite [--seeds N] [--seed FIRST] [--trace] [--twice]\n\n"
@@ -87,11 +87,11 @@ static bool run_child(const struct options *o, uint64_t seed, bool trace,
     return got == sizeof *ret;
 }
 
-static uint64_t larger(uint64_t a, uint64_t b) {
+static uint64_t max_u64(uint64_t a, uint64_t b) {
     return a > b ? a : b;
 }
 
-static void add(struct totals *t, const struct suite_result *r) {
+static void add_result(struct totals *t, const struct suite_result *r) {
     struct suite_result *s = &t->sum;
     t->seeds++;
     s->simulated_ns += r->simulated_ns;
@@ -103,16 +103,16 @@ static void add(struct totals *t, const struct suite_result *r) {
     s->ops += r->ops;
     s->unknowns += r->unknowns;
     s->undecided += r->undecided;
-    s->orders += r->orders;
-    s->lost_elections += r->lost_elections;
-    s->chosen_elections += r->chosen_elections;
-    s->stood_ms = larger(r->stood_ms, s->stood_ms);
-    s->crowd_groups += r->crowd_groups;
-    s->crowd_slowest_ms = larger(r->crowd_slowest_ms, s->crowd_slowest_ms);
-    s->crowd_led_ms = larger(r->crowd_led_ms, s->crowd_led_ms);
+    s->reshapes += r->reshapes;
+    s->timeout_elections += r->timeout_elections;
+    s->transfer_elections += r->transfer_elections;
+    s->stall_ms = max_u64(r->stall_ms, s->stall_ms);
+    s->overload_groups += r->overload_groups;
+    s->overload_slowest_ms = max_u64(r->overload_slowest_ms, s->overload_slowest_ms);
+    s->overload_led_ms = max_u64(r->overload_led_ms, s->overload_led_ms);
 }
 
-static void one(const struct options *o, uint64_t seed, struct totals *t) {
+static void run_seed(const struct options *o, uint64_t seed, struct totals *t) {
     struct suite_result r = {0}, again = {0};
     if (!run_child(o, seed, o->trace, &r)) {
         snprintf(r.failure, sizeof r.failure, "an assertion failed, or the process died");
@@ -122,7 +122,7 @@ static void one(const struct options *o, uint64_t seed, struct totals *t) {
                  (unsigned long)r.hash, (unsigned long)again.hash);
         r.ok = false;
     }
-    add(t, &r);
+    add_result(t, &r);
     if (r.ok)
         return;
     t->failures++;
@@ -162,7 +162,7 @@ int main(int argc, char **argv) {
         else if (c == 'm')
             o.mutant = optarg;
         else if (c == 'l')
-            suite_scenario_last(strtoull(optarg, NULL, 10) * SUITE_S);
+            suite_scenario_set_duration(strtoull(optarg, NULL, 10) * SUITE_S);
         else if (c == '2')
             o.twice = true;
         else if (c == 'p')
@@ -170,7 +170,7 @@ int main(int argc, char **argv) {
         else if (c == 'c' && suite_scenario_find(optarg, &o.scenario))
             continue;
         else
-            return usage(c == 'h' ? stdout : stderr, c == 'h' ? 0 : 2);
+            return print_usage(c == 'h' ? stdout : stderr, c == 'h' ? 0 : 2);
     }
     if (!set_mutant(o.mutant)) {
         fprintf(stderr,
@@ -181,7 +181,7 @@ int main(int argc, char **argv) {
         sim_load_print_head();
     double began = now_s();
     for (uint64_t i = 0; i < o.seeds && !(o.mutant && t.failures); i++) /* one says it all */
-        one(&o, o.from + i, &t);
+        run_seed(&o, o.from + i, &t);
     double took = now_s() - began;
     const struct suite_result *s = &t.sum;
     printf(
@@ -190,20 +190,20 @@ int main(int argc, char **argv) {
         (unsigned long)(t.seeds - t.failures), (unsigned long)t.seeds,
         (double)s->simulated_ns / 1e9, took, (double)s->simulated_ns / 1e9 / took,
         (unsigned long)s->ops, (unsigned long)s->unknowns, (unsigned long)s->faults,
-        (unsigned long)s->kills, (unsigned long)s->orders, (unsigned long)s->messages,
+        (unsigned long)s->kills, (unsigned long)s->reshapes, (unsigned long)s->messages,
         (unsigned long)s->undecided);
-    if (o.scenario == SCENARIO_CROWD)
+    if (o.scenario == SCENARIO_OVERLOAD)
         printf("crowd: %lu groups, %lu elections, slowest request %lu ms, all groups led "
                "%lu ms after the start\n",
-               (unsigned long)s->crowd_groups, (unsigned long)s->lost_elections,
-               (unsigned long)s->crowd_slowest_ms, (unsigned long)s->crowd_led_ms);
+               (unsigned long)s->overload_groups, (unsigned long)s->timeout_elections,
+               (unsigned long)s->overload_slowest_ms, (unsigned long)s->overload_led_ms);
     else if (o.scenario == SCENARIO_ONE_WAY || o.scenario == SCENARIO_ROLLING ||
              o.scenario == SCENARIO_HANGING)
         printf("%s: %lu faults, %lu elections because no leader was heard, %lu by choice, longest "
                "stand of a partition %lu ms\n",
                suite_scenario_name(o.scenario), (unsigned long)s->faults,
-               (unsigned long)s->lost_elections, (unsigned long)s->chosen_elections,
-               (unsigned long)s->stood_ms);
+               (unsigned long)s->timeout_elections, (unsigned long)s->transfer_elections,
+               (unsigned long)s->stall_ms);
     bool reached = !o.probes || probes_report();
     return t.failures || !reached ? 1 : 0;
 }

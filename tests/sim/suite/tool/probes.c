@@ -20,7 +20,7 @@ static struct record sums[PROBES_MAX];
 static size_t sum_count;
 
 /* What a few hundred seeds reach; one that none of them meets is a hole in the workload. */
-static const char *const demanded[] = {
+static const char *const required[] = {
     "index: rows reached an index twice",
     "index: a row arrived after a newer one",
     "index: an answer waited for what made its rows old",
@@ -47,7 +47,7 @@ void probes_write(int fd) {
     tc_probe_each(write_one, &fd);
 }
 
-static void add(const char *name, uint64_t count) {
+static void add_count(const char *name, uint64_t count) {
     size_t at = 0;
     while (at < sum_count && strcmp(sums[at].name, name) != 0)
         at++;
@@ -68,15 +68,15 @@ void probes_read(int fd) {
         if (got < sizeof r)
             continue;
         r.name[sizeof r.name - 1] = 0;
-        add(r.name, r.count);
+        add_count(r.name, r.count);
         got = 0;
     }
 }
 
 bool probes_report(void) {
     bool all = true;
-    for (size_t i = 0; i < sizeof demanded / sizeof demanded[0]; i++)
-        add(demanded[i], 0);
+    for (size_t i = 0; i < sizeof required / sizeof required[0]; i++)
+        add_count(required[i], 0);
     for (size_t i = 0; i < sum_count; i++) {
         printf("  probe %10" PRIu64 "  %s%s\n", sums[i].count, sums[i].name,
                sums[i].count ? "" : "  NOT REACHED");
