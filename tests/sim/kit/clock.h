@@ -1,13 +1,12 @@
-/* sim_clock: one node's monotonic clock: virtual time, seen at a rate that is a little wrong and
- * from an origin of its own. Both mappings are exact inverses up to rounding down.
- */
+/* sim_clock: a node's monotonic clock, which shows virtual time with its own origin and a small
+ * rate error. The two conversions are inverses of each other, apart from rounding. */
 #ifndef TC_SIM_CLOCK_H
 #define TC_SIM_CLOCK_H
 
 #include <stdint.h>
 
 struct sim_clock {
-    uint64_t origin_ns; /* what it shows at virtual time 0 */
+    uint64_t origin_ns; /* the clock's reading at virtual time 0 */
     int32_t rate_ppm;   /* +10000: runs 1 % fast */
 };
 

@@ -1,7 +1,7 @@
-/* sim_heap: the future of a simulation, ordered by (virtual time, order of scheduling).
+/* sim_heap: the pending events of a simulation, ordered by virtual time.
  *
- * Ties are broken by scheduling order, never by address, so one seed gives one run.
- * Memory: heap through tc_buf; payloads belong to whoever schedules and pops.
+ * Ties are broken by scheduling order, never by address, so that a seed always gives the same
+ * run. Memory: heap, through tc_buf. The caller owns each event's data.
  */
 #ifndef TC_SIM_HEAP_H
 #define TC_SIM_HEAP_H
@@ -24,7 +24,7 @@ struct sim_heap {
 
 void sim_heap_deinit(struct sim_heap *h);
 void sim_heap_push(struct sim_heap *h, struct sim_event ev);
-/* False when nothing is left. */
+/* Remove the earliest event. Return false if the heap is empty. */
 bool sim_heap_pop(struct sim_heap *h, struct sim_event *ret_event);
 
 #endif

@@ -19,7 +19,7 @@ void sim_history_invoke(struct sim_history *h, struct sim_op *op) {
     op->floor = h->told[op->key];
 }
 
-/* One version of the log is one value, whoever tells it. */
+/* All responses with the same version must have the same value. */
 static bool value_agrees(struct sim_history *h, uint64_t version, uint64_t value) {
     uint64_t *known = tc_map_get(&h->values, tc_map_u64_key(&version));
     if (known)

@@ -1,12 +1,12 @@
-/* sim_history: linearizability of reads, writes and conditional writes, judged from outside.
+/* sim_history: checks the linearizability of reads, writes and conditional writes.
  *
- * Every answer carries the version (log index) of the value read or written, so the order that must
- * explain the history is given and needs no search: an operation is legal iff its version is not
- * below the newest version of its key that anybody had been told before it was invoked (a write's
- * must be above it), and equal versions of a key mean equal values. Judged at each completion.
- * Operations whose outcome is unknown are simply never completed.
+ * Every response carries the version (log index) of the value read or written, which fixes the
+ * order of operations without a search. A read is valid if its version is at least the newest
+ * version of the key that any client had seen before the read was invoked. A write's version
+ * must be higher than that. Equal versions must have equal values. Each operation is checked
+ * when it completes; one with an unknown outcome is never completed.
  *
- * Memory: heap; a zeroed struct is an empty history.
+ * Memory: heap. A zeroed struct is an empty history.
  */
 #ifndef TC_SIM_HISTORY_H
 #define TC_SIM_HISTORY_H
@@ -32,18 +32,19 @@ struct sim_op {
 };
 
 struct sim_history {
-    uint64_t told[SIM_HISTORY_KEYS_MAX]; /* newest version anyone knows of, per key */
-    struct tc_map values;                /* version -> value, of what was told */
+    uint64_t told[SIM_HISTORY_KEYS_MAX]; /* per key, the newest version that a client has seen */
+    struct tc_map values;                /* version -> value, from all responses */
     uint64_t completed_count;
 };
 
 void sim_history_deinit(struct sim_history *h);
 void sim_history_invoke(struct sim_history *h, struct sim_op *op);
-/* A read (or a condition that failed, which is a read) told this version and value; version 0 is a
- * key never written. Returns what is wrong, or NULL. */
+/* Complete a read, or a write whose condition failed. Version 0 means that the key was never
+ * written. Return a description of the violation, or NULL. */
 const char *sim_history_read(struct sim_history *h, const struct sim_op *op, uint64_t version,
                              uint64_t value);
-/* A write was acknowledged with version; before is the version it replaced. */
+/* Complete an acknowledged write; `before` is the version that it replaced. Return a description
+ * of the violation, or NULL. */
 const char *sim_history_write(struct sim_history *h, const struct sim_op *op, uint64_t version,
                               uint64_t before);
 

@@ -79,13 +79,13 @@ static void expect_row(struct index_rows *r, const char *what, struct tc_buf *ke
     if (row == NULL)
         report_problem(r, what, tc_buf_slice(key));
     else if (value && !tc_slice_eq(tc_buf_slice(&row->value), tc_buf_slice(value)))
-        report_problem(r, "a row has another value than its item says", tc_buf_slice(key));
+        report_problem(r, "a row's value does not match its item", tc_buf_slice(key));
     else
         row->expected = true;
     tc_buf_deinit(key);
 }
 
-/* Where the sort key begins: behind 00 00, where 00 FF is a zero byte. */
+/* Return the offset of the sort key. It follows the terminator 00 00; 00 FF is an escaped zero. */
 static size_t range_at(struct tc_slice key) {
     size_t at = HASH + 1;
     while (at + 1 < key.len && !(key.data[at] == 0 && key.data[at + 1] == 0))
@@ -156,7 +156,7 @@ static void expect_expiry(struct index_rows *r, struct tc_slice key, struct tc_s
     tc_buf_deinit(&at);
 }
 
-/* Items of one collection stand together; its size is known when the next one begins. */
+/* A collection's items are adjacent, so its size is known when the next collection begins. */
 static void expect_collection(struct index_rows *r, struct tc_slice key, uint64_t bytes) {
     struct tc_buf at = {0}, value = {0};
     if (r->local_id == 0 || bytes == 0)
@@ -193,8 +193,8 @@ static bool is_in_range(const struct index_rows *r, struct tc_slice key) {
     return tc_slice_cmp(key, r->start) >= 0 && (r->end.len == 0 || tc_slice_cmp(key, r->end) < 0);
 }
 
-/* A row that no item asks for: outbox and backfill rows may stand; an expiry row may be left of a
- * time when the items were not followed. */
+/* Outbox and backfill rows need no matching item. Unless ttl_strict is set, neither does an
+ * expiry row, which may remain from a time when TTL was disabled. */
 static bool is_row_allowed(struct index_rows *r, const struct index_row *row) {
     struct tc_slice key = tc_buf_slice(&row->key);
     switch (kind_of(row)) {

@@ -1,10 +1,10 @@
-/* index_rows: do the auxiliary rows of a group say what its items say?
+/* index_rows: checks that a group's auxiliary rows match its items.
  *
- * It shares no code with core/index: what a local row, a size of a collection or an expiry row must
- * be is written here once more, by the page (docs/internals/protocols/index.md). One local index
- * over one attribute with the keys projected, and one expiry attribute.
+ * It shares no code with core/index. It derives local index rows, item collection sizes and
+ * expiry rows independently, from docs/internals/protocols/index.md. It supports one KEYS_ONLY
+ * local index and one TTL attribute.
  *
- * Rows are fed in the order of the B-tree and copied. One thread; heap.
+ * Add the rows in B-tree order; they are copied to the heap. Not thread-safe.
  */
 #ifndef TC_SIM_KIT_INDEX_ROWS_H
 #define TC_SIM_KIT_INDEX_ROWS_H
@@ -21,18 +21,18 @@ struct index_rows {
     struct tc_slice start; /* the group's range */
     struct tc_slice end;
     bool ttl_items;  /* every item must have its expiry row */
-    bool ttl_strict; /* ... and no expiry row is without its item */
+    bool ttl_strict; /* every expiry row must have its item */
     struct index_row *rows;
     size_t count;
     uint64_t items;
     uint64_t auxiliary;
-    uint64_t locals; /* rows of local indexes, and their bytes with keys */
+    uint64_t locals; /* number of local index rows, and their size including keys */
     uint64_t local_bytes;
-    char problem[256]; /* "" as long as all is well */
+    char problem[256]; /* the first mismatch, or "" */
 };
 
 void index_rows_add(struct index_rows *r, struct tc_slice key, struct tc_slice value);
-/* Every row was added: false, and problem says what is wrong. */
+/* Call after adding all rows. Return false on a mismatch, which r->problem describes. */
 bool index_rows_check(struct index_rows *r);
 void index_rows_deinit(struct index_rows *r);
 

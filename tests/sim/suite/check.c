@@ -1,5 +1,5 @@
-/* What must hold: every key's history is linearizable; after the calm requests succeed again, and a
- * scrub finds all copies and the archive equal. */
+/* The checks at the end of a run: every key's history is linearizable, requests succeed again,
+ * and a scrub finds all replicas and the archive equal. */
 #include "sim/suite/admin/query.h"
 #include "sim/suite/index/index.h"
 #include "sim/suite/scenario/bank.h"
@@ -14,7 +14,7 @@
 #define HEAL_NS       (90 * SUITE_S)
 #define LIN_STEPS_MAX UINT64_C(3000000)
 
-/* The first answer that no order explains, with the later ones taken as unknown. */
+/* Find the first response that cannot be linearized, treating later outcomes as unknown. */
 static size_t first_unexplained(const struct suite_history *h) {
     static struct suite_lin_op ops[SUITE_LIN_OPS_MAX];
     size_t low = 0, high = h->count - 1;
@@ -46,7 +46,7 @@ static void trace_history(struct suite *s, const struct suite_history *h) {
         suite_trace(s, "%.6f to %.6f: %s value=%lu expected=%lu result=%lu won=%d%s",
                     (double)op->call_ns / 1e9, return_s, kinds[op->kind], (unsigned long)op->value,
                     (unsigned long)op->expected, (unsigned long)op->result, op->won,
-                    i == wrong ? "  <- no order explains this" : "");
+                    i == wrong ? "  <- not linearizable" : "");
     }
 }
 
@@ -57,7 +57,7 @@ static void check_histories(struct suite *s) {
         if (v == LIN_VIOLATED && s->trace)
             trace_history(s, h);
         if (v == LIN_VIOLATED)
-            suite_fail(s, "key %u: no order explains its %zu operations", k, h->count);
+            suite_fail(s, "key %u: the history of %zu operations is not linearizable", k, h->count);
         s->undecided += v == LIN_GAVE_UP;
     }
 }
@@ -66,7 +66,7 @@ static bool clients_done(struct suite *s) {
     return s->clients->in_flight == 0;
 }
 
-/* ---- a read of every key, which nobody may refuse */
+/* ---- every key can be read */
 
 struct last_reads {
     uint32_t in_flight, failed;
@@ -98,11 +98,11 @@ static void check_reads(struct suite *s) {
         tc_buf_deinit(&body);
     }
     if (!suite_run_until(s, 20 * SUITE_S, reads_done) || last.failed)
-        suite_fail(s, "%u of %u reads fail although all is well again",
-                   last.failed + last.in_flight, s->swarm.keys);
+        suite_fail(s, "%u of %u reads failed after the faults ended", last.failed + last.in_flight,
+                   s->swarm.keys);
 }
 
-/* ---- the canary is well, too; what it complains of is in its log, which is judged as it comes */
+/* ---- the canary succeeds again; run.c checks its log for errors */
 
 static uint64_t canary_target;
 
@@ -113,12 +113,12 @@ static bool canary_served(struct suite *s) {
 static void check_canary(struct suite *s) {
     canary_target = s->canary_ok_count + 6;
     if (s->swarm.canary && !suite_run_until(s, 10 * SUITE_S, canary_served))
-        suite_fail(s, "the canary is not served although all is well again");
+        suite_fail(s, "the canary's requests still fail after the faults ended");
 }
 
 /* ---- healing: every group has three storage replicas again */
 
-/* Three members, all with a B-tree, the other two heard of lately. */
+/* Return true if the group has three storage replicas and both followers responded recently. */
 static bool is_fully_replicated(const Tercet__Pb__ReplicaInfo *r) {
     uint32_t heard = 0;
     for (size_t i = 0; i < r->n_peers; i++)
@@ -131,15 +131,15 @@ static bool is_fully_replicated(const Tercet__Pb__ReplicaInfo *r) {
 }
 
 static void report_broken(struct suite *s, const char *node, const Tercet__Pb__ReplicaInfo *r) {
-    suite_trace(s, "group %lu is not whole, says %s: %zu members",
+    suite_trace(s, "group %lu is not fully replicated, according to %s: %zu members",
                 (unsigned long)r->partition->group_id, node, r->partition->n_members);
     for (size_t i = 0; i < r->n_peers; i++)
-        suite_trace(s, "  peer %u: silent for %lu ms%s%s", r->peers[i]->replica_id,
+        suite_trace(s, "  peer %u: unreachable for %lu ms%s%s", r->peers[i]->replica_id,
                     (unsigned long)r->peers[i]->silent_ms, r->peers[i]->learner ? ", learner" : "",
                     r->peers[i]->has_tree ? "" : ", no tree");
 }
 
-/* Groups led by this node that are not whole. */
+/* Count the groups that this node leads and that are not fully replicated. */
 static uint32_t broken_groups(struct suite *s, const Tercet__Pb__NodeInfoReply *info) {
     uint32_t broken = 0;
     for (size_t i = 0; i < info->n_replicas; i++) {
@@ -184,7 +184,7 @@ static void check_healing(struct suite *s) {
     while ((broken = count_broken(s)) > 0 && !s->failed && s->now_ns < until_ns)
         (void)suite_run_until(s, SUITE_S, never);
     if (broken)
-        suite_fail(s, "%u groups have not three storage replicas again", broken);
+        suite_fail(s, "%u groups did not return to three storage replicas", broken);
 }
 
 /* ---- scrub */
@@ -205,7 +205,7 @@ static void check_scrub(struct suite *s) {
     (void)tercet__pb__scrub_run_request__pack(
         &all, tc_buf_extend(&q.request, tercet__pb__scrub_run_request__get_packed_size(&all)));
     if (!suite_query_run(s, &q, "scrubber-a", "/tercet.Scrubber/Run"))
-        suite_fail(s, "the scrub does not end: %s", tc_err_name(q.err));
+        suite_fail(s, "the scrub did not finish: %s", tc_err_name(q.err));
     Tercet__Pb__ScrubRunReply *r =
         tercet__pb__scrub_run_reply__unpack(NULL, q.reply.len, q.reply.data);
     if (r == NULL || r->n_groups == 0 || r->problem[0])
@@ -220,7 +220,7 @@ static void check_scrub(struct suite *s) {
 void suite_check(struct suite *s) {
     (void)suite_clients_stop(s);
     if (!suite_run_until(s, SUITE_CALL_TIMEOUT_NS + SUITE_S, clients_done))
-        suite_fail(s, "requests are neither answered nor given up");
+        suite_fail(s, "some requests neither completed nor timed out");
     if (!s->failed)
         check_reads(s);
     if (!s->failed)

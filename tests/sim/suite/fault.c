@@ -1,4 +1,4 @@
-/* What goes wrong, by swarm; and the supervisor that starts again what died. */
+/* Random faults, and the supervisor that restarts dead processes. */
 #include "sim/suite/suite.h"
 
 #include <string.h>
@@ -8,9 +8,9 @@ enum suite_fault {
     FAULT_POWER_STORAGE,
     FAULT_POWER_LATER, /* in the middle of one of its next writes */
     FAULT_POWER_ALL,
-    FAULT_LOSE_DISK,  /* once in a run: two copies of everything stay */
+    FAULT_LOSE_DISK,  /* at most once per run, and only if two other copies remain */
     FAULT_KILL_OTHER, /* router, memds, gac, archiver, scrubber, autoadmin */
-    FAULT_STOP,       /* SIGTERM: it drains */
+    FAULT_STOP,       /* SIGTERM */
     FAULT_PAUSE,
     FAULT_CUT_IN,
     FAULT_CUT_OUT,
@@ -18,7 +18,7 @@ enum suite_fault {
     FAULT_HEAL,
     FAULT_SLOW,
     FAULT_WALL,
-    FAULT_ARCHIVE, /* the object store's daemon is cut off from everybody */
+    FAULT_ARCHIVE, /* the archiver is disconnected from all other daemons */
     FAULT_KINDS,
 };
 
@@ -49,9 +49,9 @@ static void cut_all(struct suite *s, const struct suite_proc *p, bool in, bool o
     }
 }
 
-/* ---- whose disk may be lost */
+/* ---- which disks can be lost safely */
 
-/* B-trees of one group on the disks of the storage nodes, those of a copy on its way left out. */
+/* Counts the complete copies of a group's B-tree on the other storage nodes. */
 struct copies {
     struct suite *suite;
     const struct suite_proc *lost;
@@ -80,8 +80,8 @@ static void count_other_copies(void *user, const char *name) {
     c->enough = c->enough && c->others >= 2;
 }
 
-/* Groups are made while a node is away, and have two copies then: with one of these they would be
- * lost, as anybody expects. */
+/* A group that was created while a node was down has only two copies. It is not expected to
+ * survive the loss of one of them. */
 static bool has_two_other_copies(struct suite *s, const struct suite_proc *lost) {
     struct copies c = {.suite = s, .lost = lost, .enough = true};
     TC_IGNORE(tc_fs_list(sim_fs_fs(lost->fs), "d", count_other_copies, &c));
@@ -98,7 +98,8 @@ static bool has_large_skew(const struct suite_proc *p) {
     return p->wall_skew_ns < -near_ns || p->wall_skew_ns > near_ns;
 }
 
-/* By up to 100 s, or one of them all by hours or years: it stays so when all is calm. */
+/* Set a wall clock up to 100 s wrong, or wrong by hours or years. At most one clock has such a
+ * large error, and it keeps the error after the faults have ended. */
 static void jump_wall_clock(struct suite *s, struct suite_proc *p) {
     static const int64_t far_s[] = {7200, -7200, 315360000, -315360000};
     if (s->swarm.timed && is_storage(p))
@@ -149,7 +150,7 @@ static void inject_fault(struct suite *s, enum suite_fault kind) {
         sim_fs_wipe(p->fs);
         break;
     case FAULT_STOP:
-        suite_trace(s, "%s  is asked to stop", other->name);
+        suite_trace(s, "%s  receives SIGTERM", other->name);
         suite_proc_stop(other);
         break;
     case FAULT_PAUSE:
@@ -166,7 +167,7 @@ static void inject_fault(struct suite *s, enum suite_fault kind) {
             suite_net_cut(s, p->id, other->id);
         break;
     case FAULT_HEAL:
-        suite_trace(s, "links are mended");
+        suite_trace(s, "all links are restored");
         suite_net_heal(s);
         break;
     case FAULT_SLOW:
@@ -178,7 +179,7 @@ static void inject_fault(struct suite *s, enum suite_fault kind) {
         break;
     case FAULT_ARCHIVE:
         cut_all(s, suite_proc_find(s, "archiver-a"), true, true);
-        suite_trace(s, "the archive is out of reach");
+        suite_trace(s, "the archiver is unreachable");
         break;
     case FAULT_KINDS:
         break;
@@ -197,7 +198,7 @@ static void next_fault(struct suite *s, void *arg) {
     suite_after(s, 1 + draw_below(s, 2 * s->swarm.fault_every_ns), next_fault, NULL);
 }
 
-/* As systemd or a container engine would; a dead process stays dead for a while of its own. */
+/* Restart dead processes after a random delay, as systemd or a container engine would. */
 static void restart_dead_procs(struct suite *s, void *arg) {
     (void)arg;
     for (uint32_t i = 0; i < s->proc_count; i++)
@@ -212,13 +213,14 @@ void suite_faults_begin(struct suite *s) {
 }
 
 void suite_faults_end(struct suite *s) {
-    suite_trace(s, "---- calm");
+    suite_trace(s, "---- faults end");
     s->faults_ended = true;
     suite_net_heal(s);
     for (uint32_t i = 0; i < s->proc_count; i++) {
-        if (s->procs[i].power_loss_armed) /* and it has not met the write yet */
+        if (s->procs[i].power_loss_armed) /* the fatal write has not happened yet */
             suite_proc_kill(&s->procs[i], /* power= */ true);
-        if (s->procs[i].power_loss_armed) { /* it is down: its next start must not meet it */
+        if (s->procs[i]
+                .power_loss_armed) { /* the process is down; disarm its disk for the next start */
             sim_fs_restart(s->procs[i].fs);
             s->procs[i].power_loss_armed = false;
         }

@@ -1,4 +1,4 @@
-/* Which daemons a run has, with which options, and what the seed chose. */
+/* The random parameters of a run, and its daemons with their options. */
 #include "sim/suite/net/wire.h"
 #include "sim/suite/suite.h"
 
@@ -11,8 +11,8 @@ enum {
     ADMIN_PORT_BASE = 9000,
 };
 
-/* Half of the seeds have orders, and half of these faults for so long that they meet replicas of
- * retired groups as they go. Draws of its own, so that the others stay what they were. */
+/* Half of the seeds split groups. In half of those, the faults last long enough to hit the
+ * deletion of retired replicas. */
 static void draw_reshapes(uint64_t seed, struct suite_swarm *w) {
     struct tc_prng p = tc_prng(seed ^ 0x6f7264657273ull);
     if (!tc_prng_chance(&p, 1, 2))
@@ -22,7 +22,7 @@ static void draw_reshapes(uint64_t seed, struct suite_swarm *w) {
     w->merges = tc_prng_chance(&p, 1, 2);
 }
 
-/* Half of the seeds have a table with indexes; in most of these another index comes and goes. */
+/* Half of the seeds have indexes. Most of those also create and drop a second global index. */
 static void draw_indexes(uint64_t seed, struct suite_swarm *w) {
     struct tc_prng p = tc_prng(seed ^ 0x696e6465786573ull);
     w->indexed = tc_prng_chance(&p, 1, 2);
@@ -48,7 +48,7 @@ struct suite_swarm suite_swarm_draw(uint64_t seed) {
         .fault_every_ns = tc_prng_between(&p, 80, 1500) * SUITE_MS,
         .think_ns = tc_prng_between(&p, 20, 400) * SUITE_MS,
         .disk_sync_ns = tc_prng_between(&p, 50, 3000) * 1000,
-        /* About a third of the kinds of faults is off. */
+        /* Each kind of fault is disabled with a probability of 1/4. */
         .faults = (uint32_t)(tc_prng_u64(&p) | tc_prng_u64(&p)),
     };
     draw_reshapes(seed, &w);
@@ -67,7 +67,7 @@ static void add_procs(struct suite *s, const char *kind, uint32_t count) {
     }
 }
 
-/* "127.0.0.1:7000,127.0.0.1:7001": everyone of a kind; for HTTP or rpc. */
+/* Add an option that lists the HTTP or RPC addresses of all daemons of a kind. */
 static void add_address_list(struct suite_proc *p, const char *option, const char *kind,
                              bool http) {
     struct tc_buf list = {0};
@@ -92,7 +92,7 @@ static void add_common_args(struct suite_proc *p) {
         suite_proc_arg(p, "--log-level=debug");
 }
 
-/* Small and quick, so that checkpoints, trims and segments happen in seconds. */
+/* Small sizes and short timers make checkpoints, trims and segments happen within seconds. */
 static void add_storage_args(struct suite_proc *p) {
     suite_proc_arg(p, "--wal-segment-bytes=16M");
     suite_proc_arg(p, "--wal-max-bytes=128M");
@@ -105,8 +105,9 @@ static void add_storage_args(struct suite_proc *p) {
         suite_proc_arg(p, "--store-threads=%u", p->suite->swarm.stores);
 }
 
-/* Snapshots are written and what they replace is deleted while the faults go on. A cut loses
- * answers here, where TCP would break the connection within seconds. */
+/* Short timers make the scrubber write snapshots and trim the archive during the faults. The
+ * page deadline is short because a cut link silently loses responses here, whereas TCP would
+ * break the connection within seconds. */
 static void add_scrubber_args(struct suite_proc *p) {
     suite_proc_arg(p, "--pages-deadline-ms=20s");
     suite_proc_arg(p, "--quick-interval-ms=3s");

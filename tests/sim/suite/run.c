@@ -1,4 +1,4 @@
-/* One seed: safety under faults, then calm, then what must hold. */
+/* One run: start a cluster, inject faults, let the cluster recover, and check it. */
 #include "sim/suite/client/client.h"
 #include "sim/suite/lifetime/lifetime.h"
 #include "sim/suite/scenario/admission.h"
@@ -52,8 +52,9 @@ void suite_trace(struct suite *s, const char *fmt, ...) {
     va_end(args);
 }
 
-/* One clock may stay hours off. Its peers hear of it when they come to share a group with it, and
- * a few may know of a second one that was wrong when it was last heard. */
+/* One clock may remain hours wrong after the faults have ended. A peer logs that when it first
+ * shares a group with the node. Some peers may also remember a second clock that was wrong when
+ * they last heard from its node. */
 static bool is_expected_clock_warning(const struct suite *s, const char *text) {
     const int64_t hour_ns = 3600 * (int64_t)SUITE_S;
     bool off = false;
@@ -62,7 +63,7 @@ static bool is_expected_clock_warning(const struct suite *s, const char *text) {
     return off && strstr(text, "look at the NTP service") != NULL;
 }
 
-/* The daemons' own log lines become lines of the trace. After the calm an error is a failure. */
+/* The daemons' log lines go to the trace. After the recovery period, an error fails the run. */
 void __wrap_daemon_log_write(struct daemon_log *log, enum daemon_log_level level, const char *fmt,
                              ...) __attribute__((format(printf, 3, 4)));
 void __wrap_daemon_log_text(struct daemon_log *log, enum daemon_log_level level, const char *what,
@@ -85,9 +86,9 @@ void __wrap_daemon_log_write(struct daemon_log *log, enum daemon_log_level level
     if (is_expected_clock_warning(p->suite, text))
         return;
     if (p->suite->checking && (level == DAEMON_LOG_ERROR || (canary && level == DAEMON_LOG_WARN)))
-        suite_fail(p->suite, "%s says although all is well again: %s", p->name, text);
+        suite_fail(p->suite, "%s logged this after the faults ended: %s", p->name, text);
     else if (canary && level == DAEMON_LOG_ERROR)
-        suite_fail(p->suite, "%s says: %s", p->name, text);
+        suite_fail(p->suite, "%s logged an error: %s", p->name, text);
 }
 
 void __wrap_daemon_log_text(struct daemon_log *log, enum daemon_log_level level, const char *what,
@@ -127,7 +128,8 @@ static void run_faults(struct suite *s) {
     pass(s, s->swarm.faults_ns);
 }
 
-/* The tables are there, and whole: who loses one of two replicas loses the group. */
+/* Return true once the tables are fully created. A group that still has only two replicas would
+ * not survive the loss of one. */
 static bool is_serving(const struct suite *s) {
     return s->clients->created && (!s->swarm.canary || s->canary_ok_count > 0) &&
            (s->scenario != SCENARIO_BANK || suite_bank_is_open()) &&
@@ -140,7 +142,7 @@ static void run_cluster(struct suite *s) {
     for (uint64_t t = 0; t < 60 && !is_serving(s) && !s->failed; t++)
         pass(s, SUITE_S);
     if (!is_serving(s))
-        suite_fail(s, "a new cluster serves no table within 60 s");
+        suite_fail(s, "the new cluster did not serve a table within 60 s");
     run_faults(s);
     suite_faults_end(s);
     pass(s, 20 * SUITE_S);

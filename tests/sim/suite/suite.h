@@ -1,27 +1,25 @@
-/* suite: every daemon of a cluster in one thread and one virtual time, from one seed.
+/* suite: simulates every daemon of a cluster in one thread, in virtual time, from one seed.
  *
- * What runs is what ships: each daemon's own main() with its own options, shells, workers and
- * locks. Only what a process gets from outside is simulated: threads are fibers under one
- * deterministic scheduler (thread.c), clocks and randomness belong to the node (time.c), disks are
- * env/sim (disk.c), streams and calls between daemons carry the same packed messages over a network
- * that delays, loses and partitions (rpc_*.c), and the front door hands requests to the API without
- * a socket (front.c, curl.c). A process may be killed between any two steps, paused, or cut off.
+ * Each simulated process runs the daemon's real main(), with its own options, shells, workers
+ * and locks. Only the environment is simulated. A process can be killed between any two steps,
+ * paused, or disconnected.
  *
- *   proc.c   processes: start, kill, pause        fiber.c  fibers and the scheduler
- *   layout.c which daemons, with which options    client.c operations through the API
- *   lin.c    linearizability of one key           fault.c  faults by swarm
- *   judge.c  what must hold at the end            run.c    one seed
- *   order.c  splits, and what is on record        errand.c what a person with a tool does
- *   index.h  the table's indexes: clients, operator, judge
- *   curl.c   what the canary asks of libcurl
- *   ledger.c writers whose every write is known     restore*.c what was there at moments of the run
- *   scenario.c  one kind of fault again and again, counted
- *   lifetime/   400 days of tables, backups and restores
- *   admission.c  a thousand routers share a table's limit
- *   cpu.c    what code costs            crowd.c  thousands of groups start on busy machines
+ *   run.c      one run: start the cluster, inject faults, end them, check the result
+ *   layout.c   the daemons and their options
+ *   fault.c    random faults
+ *   check.c    the checks at the end of a run
+ *   os/        processes, threads (fibers under one scheduler), clocks, CPU time and disks
+ *   net/       RPC, the HTTP server and libcurl over a network that delays and partitions
+ *   client/    clients of the DynamoDB API, and the linearizability checker
+ *   admin/     RPCs of an operator; random splits, merges and leadership transfers
+ *   index/     the workload and the checks for secondary indexes
+ *   scenario/  runs with a particular workload or a single kind of fault
+ *   lifetime/  400 days of tables, backups and restores
+ *   tool/      the command line
  *
- * Threads: one. One suite per process (fibers need a current one); seeds run in child processes.
- * Memory: what a killed process held is lost until the child process ends, as its code cannot free.
+ * Randomness: each component draws from its own stream (sim/kit/stream.h).
+ * Threads: one. An OS process can hold only one suite, so each seed runs in a child process.
+ * Memory: the memory of a killed daemon is leaked until that child process exits.
  */
 #ifndef TC_SIM_SUITE_H
 #define TC_SIM_SUITE_H
@@ -50,53 +48,50 @@ struct suite;
 struct suite_proc;
 struct suite_fiber;
 
-/* ---- fiber.c ----------------------------------------------------------------------------------
- */
+/* ---- os/fiber.c */
 
-/* A thread of a simulated process. It runs until it parks; nothing preempts it. */
+/* Start a thread of a simulated process. It runs until it parks and is never preempted. */
 struct suite_fiber *suite_fiber_new(struct suite_proc *proc, const char *name,
                                     void *(*fn)(void *arg), void *arg);
-/* The fiber that runs, NULL on the scheduler's own stack. */
+/* Return the running fiber, or NULL on the scheduler's own stack. */
 struct suite_fiber *suite_fiber_self(void);
 struct suite_proc *suite_fiber_proc(const struct suite_fiber *f);
-/* Wait until woken through this address, or until virtual time until_ns. False: time ran out. */
+/* Wait for suite_wake on this address. Return false if virtual time reaches until_ns first. */
 bool suite_park(const void *on, uint64_t until_ns);
 void suite_sleep(uint64_t ns);
-/* Wake fibers of this process that wait on the address: the longest waiting one, or all. */
+/* Wake the process's fibers that wait on the address: all, or the one that has waited longest. */
 void suite_wake(struct suite_proc *proc, const void *on, bool all);
-/* Wait until another fiber has ended; its result. */
+/* Wait for a fiber to end, and return its result. */
 void *suite_fiber_join(struct suite_fiber *f);
-/* All fibers of a process vanish where they stand. */
+/* Destroy all fibers of a process, without unwinding their stacks. */
 void suite_fibers_drop(struct suite_proc *proc);
-/* Run every fiber that can, and then the next event; false when the next one lies after until_ns.
- */
+/* Run all ready fibers, then the next event. Return false if there is no event up to until_ns,
+ * or if the run has failed. */
 bool suite_step(struct suite *s, uint64_t until_ns);
 /* Advance all clocks by ns without running anything, as if every machine were suspended. Events
  * that fall due in the meantime run at the end, in their order. */
 void suite_skip(struct suite *s, uint64_t ns);
 
-/* ---- cpu.c ------------------------------------------------------------------------------------
- */
+/* ---- os/cpu.c */
 
-/* Of a thread. */
+/* The CPU accounting of one thread. */
 struct suite_cpu {
-    int tid;             /* what gettid says */
-    uint64_t pending_ns; /* it has done so much that took no virtual time yet */
-    uint64_t starved_ns; /* waited for a CPU so far */
+    int tid;             /* returned by gettid */
+    uint64_t pending_ns; /* CPU time that was charged but has not passed yet */
+    uint64_t starved_ns; /* total time spent waiting for a CPU */
 };
 
 struct suite_cpu *suite_fiber_cpu(struct suite_fiber *f);
-/* Of the thread with that id; 0: it is gone. */
+/* Return the starved_ns of a thread, or 0 if the thread has ended. */
 uint64_t suite_fiber_starved_ns(const struct suite_proc *p, int tid);
-/* What the fiber that runs does takes so long on a CPU of its own; nothing where code is free. */
+/* Charge ns of CPU time to the running fiber. No effect if its process has no cpu_slowness. */
 void suite_cpu_charge(uint64_t ns);
-/* Let it take that time now: a thread may be interrupted here. */
+/* Sleep for the charged CPU time. Other threads may run in the meantime. */
 void suite_cpu_pay(void);
 
-/* ---- proc.c -----------------------------------------------------------------------------------
- */
+/* ---- os/proc.c */
 
-/* One daemon: which main, which slot of its kind, and where its zeroed statics lie. */
+/* One copy of a daemon's program: its main() and its zero-initialized static variables. */
 struct suite_image {
     const char *kind;
     int (*main)(int argc, char **argv);
@@ -111,19 +106,19 @@ struct suite_proc {
     char name[32];
     char zone[2];
     struct suite_image image;
-    struct tc_buf args; /* NUL ended strings */
+    struct tc_buf args; /* NUL-terminated strings */
     size_t arg_count;
     bool alive;
     bool stop_requested;
     int exit_code;        /* of the last main() that returned */
-    uint64_t incarnation; /* rises with every start and end */
+    uint64_t incarnation; /* incremented at every start and exit */
     uint64_t paused_until_ns;
-    struct sim_fs *fs;     /* of its node */
-    bool power_loss_armed; /* that disk will lose power in one of its next writes */
+    struct sim_fs *fs;     /* the disk of its node */
+    bool power_loss_armed; /* the disk will lose power in an upcoming write */
     uint64_t slow_until_ns;
-    uint64_t hangs_until_ns; /* each write to its disk takes a second */
-    uint32_t cpu_slowness; /* code takes so many times as long as on an idle machine; 0: no time */
-    uint64_t cpu_free_ns;  /* until then its threads have the CPU */
+    uint64_t hangs_until_ns; /* until then, each sync of its disk takes a second */
+    uint32_t cpu_slowness;   /* factor on charged CPU time; 0: code takes no time */
+    uint64_t cpu_free_ns;    /* its CPU is busy until then */
     struct tc_prng prng;
     uint64_t origin_ns; /* of its monotonic clock */
     int32_t drift_ppm;
@@ -133,38 +128,37 @@ struct suite_proc {
     struct http_server *http; /* routers */
 };
 
-/* Its program is the daemon of that kind. */
+/* Add a process that runs the daemon of this kind. */
 struct suite_proc *suite_proc_add(struct suite *s, const char *kind, const char *name, char zone);
 struct suite_proc *suite_proc_add_program(struct suite *s, struct suite_image image,
                                           const char *name, char zone);
 void suite_proc_arg(struct suite_proc *p, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 void suite_proc_start(struct suite_proc *p);
-/* The process is gone between two steps; power: what its disk had not synced is lost too. */
+/* Kill the process between two steps. With `power`, its disk also loses all unsynced data. */
 void suite_proc_kill(struct suite_proc *p, bool power);
-/* As SIGTERM: it drains and leaves. */
+/* Send SIGTERM: the process drains and exits. */
 void suite_proc_stop(struct suite_proc *p);
 void suite_proc_pause(struct suite_proc *p, uint64_t ns);
 struct suite_proc *suite_proc_find(struct suite *s, const char *name);
-/* The process of the fiber that runs; NULL outside. */
+/* Return the process of the running fiber, or NULL on the scheduler's stack. */
 struct suite_proc *suite_proc_self(void);
 uint64_t suite_proc_mono_ns(const struct suite_proc *p);
 uint64_t suite_proc_wall_ns(const struct suite_proc *p);
-/* Since 1970, as clients have it. */
+/* Return the true time since 1970, which the clients use. */
 uint64_t suite_true_ns(const struct suite *s);
 
-/* ---- net: in rpc_net.c -------------------------------------------------------------------------
- */
+/* ---- net/rpc_session.c */
 
 struct suite_net {
     uint64_t delay_min_ns;
     uint64_t delay_max_ns;
-    uint32_t stall_ppm; /* a message waits for stall_ns more, as after a loss */
+    uint32_t stall_ppm; /* share of messages delayed by another stall_ns, as after packet loss */
     uint64_t stall_ns;
     bool cut[SUITE_PROCS_MAX][SUITE_PROCS_MAX]; /* [from][to] */
     uint64_t cut_ns[SUITE_PROCS_MAX][SUITE_PROCS_MAX];
-    /* 0: a way works as long as it is not cut itself. Else so long after the way back was cut, for
-     * then nothing is acknowledged and the sender's window is full. */
+    /* When one direction of a link is cut, the other one stalls after this time, because the
+     * sender gets no acknowledgments and its window fills. 0: the directions are independent. */
     uint64_t window_ns;
 };
 
@@ -172,66 +166,65 @@ bool suite_net_open(const struct suite *s, uint32_t from, uint32_t to);
 uint64_t suite_net_delay_ns(struct suite *s);
 void suite_net_cut(struct suite *s, uint32_t from, uint32_t to);
 void suite_net_heal(struct suite *s);
-/* Connections of a process that died are reset at the other ends. */
+/* Reset the connections of a dead process at their other ends. */
 void suite_rpc_killed(struct suite_proc *p);
 
-/* ---- front.c -----------------------------------------------------------------------------------
- */
+/* ---- net/http.c */
 
-/* Hand one HTTP request to a router; done runs on the scheduler's stack when the answer left it,
- * or never if the router dies before. */
 struct suite_response {
     unsigned status;
     uint64_t date_s; /* the Date header */
     struct tc_slice body;
 };
 typedef void (*suite_response_fn)(void *user, const struct suite_response *a);
-/* False: the router does not listen. hung_up becomes true when the client closes the connection;
- * NULL: it never does. */
+/* Pass an HTTP request to a router; return false if the router is not listening. `done` runs on
+ * the scheduler's stack when the response arrives, and never if the router dies first. The
+ * client sets *hung_up when it closes the connection; pass NULL if it never does. */
 bool suite_http_request(struct suite_proc *router, struct tc_slice head, struct tc_slice body,
                         const bool *hung_up, suite_response_fn done, void *user);
 
-/* ---- events -------------------------------------------------------------------------------------
- */
+/* ---- events */
 
 typedef void (*suite_fn)(struct suite *s, void *arg);
 /* Run fn on the scheduler's stack after delay_ns. */
 void suite_after(struct suite *s, uint64_t delay_ns, suite_fn fn, void *arg);
+/* Run the simulation until the condition holds. Return false after ns, or if the run fails. */
+bool suite_run_until(struct suite *s, uint64_t ns, bool (*holds)(struct suite *s));
 
-/* ---- the whole ----------------------------------------------------------------------------------
- */
+/* ---- one run */
 
 enum suite_scenario {
-    SCENARIO_NONE, /* faults by swarm */
+    SCENARIO_NONE, /* random faults */
     SCENARIO_ONE_WAY,
     SCENARIO_ROLLING,
     SCENARIO_OVERLOAD,
     SCENARIO_HANGING,
-    SCENARIO_STORES,    /* as without one, but with several stores in each storage process */
-    SCENARIO_BANK,      /* as without one, with transactions; see bank.h */
-    SCENARIO_RESTORE,   /* as without one, and moments are restored; see restore.h */
-    SCENARIO_ADMISSION, /* no cluster: gacs, and routers by the hundred; see admission.h */
+    SCENARIO_STORES,    /* random faults, with several stores in each storage process */
+    SCENARIO_BANK,      /* random faults and transactions; see scenario/bank.h */
+    SCENARIO_RESTORE,   /* random faults and restores; see scenario/restore.h */
+    SCENARIO_ADMISSION, /* only gacs and routers; see scenario/admission.h */
     SCENARIO_LIFETIME,  /* 400 days with every feature; see lifetime/lifetime.h */
 };
 
+/* The parameters of a run. Each seed draws its own sizes, timers and enabled faults. */
 struct suite_swarm {
     uint32_t storage_count; /* 3 or 6: one or two per zone */
     uint32_t clients;
     uint32_t keys;
-    uint64_t faults_ns;
+    uint64_t faults_ns; /* how long faults are injected */
     uint64_t fault_every_ns;
     uint64_t think_ns;
     uint64_t disk_sync_ns;
     uint32_t faults;             /* bits of enum suite_fault */
-    uint64_t operation_every_ns; /* between orders to split a group; 0: none are given */
-    bool merges;                 /* some of them merge two */
-    bool transfers;              /* they are that another replica leads, instead */
+    uint64_t operation_every_ns; /* least time between split requests; 0: there are none */
+    bool merges;                 /* some requests are merges */
+    bool transfers;              /* the requests are leadership transfers instead */
     bool indexed;                /* the table has a local and a global index */
-    bool index_cycles;           /* another global one comes and goes */
-    bool canary;                 /* one runs */
-    bool timed;      /* clocks of storage nodes are kept right: what is logged bears its time */
+    bool index_cycles;           /* a second global index is repeatedly created and dropped */
+    bool canary;                 /* the cluster has a canary */
+    bool timed;      /* storage nodes have correct wall clocks, so log timestamps are true */
     uint32_t stores; /* in each storage process */
-    uint32_t local_projection, global_projection; /* everything, some attributes, keys */
+    uint32_t local_projection, global_projection; /* 0: ALL, 1: INCLUDE, 2: KEYS_ONLY */
 };
 
 struct suite_clients;
@@ -249,34 +242,35 @@ struct suite {
     struct suite_net net;
     struct suite_proc procs[SUITE_PROCS_MAX];
     uint32_t proc_count;
-    struct sim_fs *archive_fs;      /* the object store's disk: outlives every node */
+    struct sim_fs *archive_fs;      /* the object store's disk, which node faults do not affect */
     uint64_t archive_down_until_ns; /* until then every request to the object store fails */
     struct suite_clients *clients;
-    uint64_t hash; /* of everything that happened */
+    uint64_t hash; /* of all events and messages */
     uint64_t event_count;
     uint64_t switch_count;
     uint64_t message_count;
     uint64_t fault_count;
     uint64_t kill_count;
     uint64_t reshape_count;
-    uint64_t canary_ok_count; /* requests of the canary that went well */
-    uint64_t undecided;       /* histories that the checker gave up */
-    uint64_t timeout_elections,
-        transfer_elections; /* of a scenario: because nobody was heard, by choice */
-    uint64_t stall_ms;      /* longest time without a success of a partition */
-    uint64_t overload_groups, overload_slowest_ms, overload_led_ms; /* crowd.h */
-    uint64_t clock_corrected_ns; /* a second clock is far off, and the first was until just then */
-    const struct suite_proc *corrected_proc; /* the first */
+    uint64_t canary_ok_count;    /* successful requests of the canary */
+    uint64_t undecided;          /* histories that were too expensive to check */
+    uint64_t timeout_elections;  /* during a scenario, because a leader was unreachable */
+    uint64_t transfer_elections; /* during a scenario, because a leader resigned */
+    uint64_t stall_ms;           /* longest time without a successful request to a partition */
+    uint64_t overload_groups, overload_slowest_ms, overload_led_ms; /* scenario/overload.h */
+    uint64_t
+        clock_corrected_ns; /* when one badly wrong clock was corrected and another went wrong */
+    const struct suite_proc *corrected_proc; /* the process whose clock was corrected */
     bool disk_lost;
-    bool faults_ended; /* no faults any more */
-    bool checking;     /* and time enough to recover has passed */
+    bool faults_ended;
+    bool checking; /* faults have ended and the cluster has had time to recover */
     bool failed;
     char failure[SUITE_FAILURE_BYTES];
     bool trace;
     FILE *trace_to; /* stdout, which is redirected while the tercet command runs */
 };
 
-extern struct suite *suite_current; /* the one that runs */
+extern struct suite *suite_current;
 
 void suite_fail(struct suite *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void suite_trace(struct suite *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -286,20 +280,20 @@ uint64_t suite_below(struct suite *s, uint64_t bound);
 /* layout.c */
 struct suite_swarm suite_swarm_draw(uint64_t seed);
 void suite_layout(struct suite *s);
-/* Instead of it: so many gacs and nothing else. */
+/* Instead of suite_layout: start `count` gacs and nothing else. */
 void suite_layout_gacs(struct suite *s, uint32_t count);
 /* fault.c */
 void suite_faults_begin(struct suite *s);
 void suite_faults_end(struct suite *s);
-/* client.c */
+/* client/client.c */
 void suite_clients_begin(struct suite *s);
-/* Nothing new is begun; true once nothing is out. */
+/* Stop sending new requests. Return true if none is in flight. */
 bool suite_clients_stop(struct suite *s);
-/* judge.c: histories are linearizable, and after the calm all goes on. */
+/* check.c: check that the histories are linearizable and that the cluster has recovered. */
 void suite_check(struct suite *s);
-/* order.c, order_judge.c */
+/* admin/reshape.c, admin/reshape_check.c */
 void suite_reshape_begin(struct suite *s);
-/* Every order is closed, and what is on record is what lives. */
+/* Check that all splits and merges have finished and that the catalog matches the replicas. */
 void suite_reshape_check(struct suite *s);
 /* run.c */
 struct suite_result {

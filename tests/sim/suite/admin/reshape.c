@@ -1,5 +1,5 @@
-/* An operator who has groups split and merged at random times, and clients who ask for more
- * throughput. order_judge.c says what must be true at the end. */
+/* Requests splits, merges, leadership transfers and more throughput at random times.
+ * reshape_check.c checks the result. */
 #include "sim/suite/admin/query.h"
 #include "sim/suite/admin/task.h"
 
@@ -13,12 +13,12 @@
 #include <stdio.h>
 
 enum {
-    GROWTH_MAX = 12, /* groups of a table, after which nobody asks for more */
+    GROWTH_MAX = 12, /* a table with this many groups gets no more throughput */
 };
 
 static struct tc_prng prng;
 
-/* The storage key of one of the keys that clients use: a split there parts two neighbours. */
+/* Append the storage key of a client's item, so that a split there separates two neighbors. */
 static void client_key(struct suite *s, struct tc_buf *out) {
     char pk[8], sk[8];
     struct tc_buf value = {0};
@@ -51,7 +51,7 @@ static bool leads_key(const Tercet__Pb__ReplicaInfo *r, uint64_t table_id, struc
                         tc_slice(p->end.data, p->end.len));
 }
 
-/* A table's, or an index's, if table_id is 0. */
+/* Find a led partition that holds the key. With table_id 0, pick among all tables and indexes. */
 static const Tercet__Pb__Partition *find_leader(const struct suite_task *e, uint64_t table_id,
                                                 struct tc_slice key) {
     const Tercet__Pb__Partition *found = NULL;
@@ -80,7 +80,7 @@ static void request_split(struct suite_task *e, struct catalog *c) {
         order.key = (ProtobufCBinaryData){.len = key.len, .data = key.data};
         tc_err err = catalog_reshape_submit(c, &order);
         e->suite->reshape_count += err == TC_OK;
-        suite_trace(e->suite, "order to split group %lu: %s", (unsigned long)group_id,
+        suite_trace(e->suite, "request to split group %lu: %s", (unsigned long)group_id,
                     tc_err_name(err));
     }
     tc_buf_deinit(&key);
@@ -112,11 +112,11 @@ static void request_merge(struct suite_task *e, struct catalog *c) {
     order.table_id = left->table_id;
     tc_err err = catalog_reshape_submit(c, &order);
     e->suite->reshape_count += err == TC_OK;
-    suite_trace(e->suite, "order to merge groups %lu and %lu: %s", (unsigned long)group_ids[0],
+    suite_trace(e->suite, "request to merge groups %lu and %lu: %s", (unsigned long)group_ids[0],
                 (unsigned long)group_ids[1], tc_err_name(err));
 }
 
-/* What a router writes when more throughput is asked for: autoadmin splits until it is there. */
+/* Update the table as a router does for more throughput. autoadmin then splits its groups. */
 static void raise_partition_count(struct suite_task *e, struct catalog *c,
                                   const struct system_record *r) {
     Tercet__Pb__TableDescriptor *d =
@@ -129,8 +129,8 @@ static void raise_partition_count(struct suite_task *e, struct catalog *c,
         proto_append(&data, &d->base);
         struct system_record fresh = {r->kind, r->name, d->version, tc_buf_slice(&data)};
         tc_err err = catalog_write(c, &fresh, r->version);
-        suite_trace(e->suite, "table %s is to have %u groups: %s", d->name, d->partitions_wanted,
-                    tc_err_name(err));
+        suite_trace(e->suite, "request that table %s have %u groups: %s", d->name,
+                    d->partitions_wanted, tc_err_name(err));
     }
     if (d)
         tercet__pb__table_descriptor__free_unpacked(d, NULL);
@@ -145,12 +145,11 @@ static void request_growth(struct suite_task *e, struct catalog *c) {
     tc_arena_deinit(&arena);
 }
 
-/* In a fourth of the seeds. */
 static bool tables_grow(const struct suite *s) {
     return s->seed % 4 == 1;
 }
 
-/* Somebody wants another node to lead. */
+/* Transfer the leadership of a random group to a random member. */
 static void request_transfer(struct suite_task *e, struct catalog *c) {
     Tercet__Pb__TransferRequest transfer = TERCET__PB__TRANSFER_REQUEST__INIT;
     uint64_t others = 0;
@@ -202,7 +201,7 @@ static struct suite_proc *any_alive(struct suite *s) {
     return NULL;
 }
 
-/* One at a time; what its host takes along when it dies was never given, or not heard of. */
+/* Start the next request on a random process. The request is lost if that process dies. */
 static void next_operation(struct suite *s, void *arg) {
     struct suite_task *before = arg;
     if (before && before->done) {

@@ -1,5 +1,6 @@
-/* At the end every order is closed, the table's record names groups that cover its keys once, as
- * many as it was promised, each of them is led, and nothing is left of those that were split. */
+/* Checks that every split and merge has finished, that each table has the requested number of
+ * groups, that these cover its keys exactly once and have leaders, and that no replica of a
+ * retired group remains. */
 #include "sim/suite/admin/query.h"
 #include "sim/suite/admin/task.h"
 
@@ -14,7 +15,7 @@
 
 enum {
     GROUPS_MAX = 64,
-    TABLES_MAX = 16, /* with indexes */
+    TABLES_MAX = 16, /* including global indexes */
 };
 
 #define CLOSE_NS (240 * SUITE_S)
@@ -24,16 +25,16 @@ static void find_unfinished_operation(struct suite_task *e, const struct catalog
         struct tc_slice data = orders->at[i].data;
         Tercet__Pb__ReshapeOrder *o = tercet__pb__reshape_order__unpack(NULL, data.len, data.data);
         if (o == NULL)
-            snprintf(e->text, sizeof e->text, "an order cannot be read");
+            snprintf(e->text, sizeof e->text, "a split or merge record cannot be decoded");
         else if (!catalog_reshape_is_closed(o))
-            snprintf(e->text, sizeof e->text, "the order for group %lu is at step %d: %s",
+            snprintf(e->text, sizeof e->text, "the split or merge of group %lu is at step %d: %s",
                      (unsigned long)o->parents[0], (int)o->step, o->waits);
         if (o)
             tercet__pb__reshape_order__free_unpacked(o, NULL);
     }
 }
 
-/* A table, or one of its global indexes: groups that cover all keys once. */
+/* A table or a global index. Its groups must cover all keys exactly once. */
 struct key_space {
     const char *name;
     uint64_t table_id;
@@ -43,7 +44,7 @@ struct key_space {
     size_t count;
 };
 
-/* Table ids on record. */
+/* The table IDs in the catalog. */
 struct known {
     uint64_t ids[TABLES_MAX];
     size_t count;
@@ -63,7 +64,7 @@ static int by_start(const void *a, const void *b) {
                         tc_slice(y->start.data, y->start.len));
 }
 
-/* Records and table name the same groups, and these tile all keys in the order of the table. */
+/* Check that the partition records and the table list the same groups, without gap or overlap. */
 static void check_cover(struct suite_task *e, const struct key_space *t) {
     Tercet__Pb__Partition *parts[GROUPS_MAX];
     memcpy(parts, t->parts, sizeof parts);
@@ -77,12 +78,13 @@ static void check_cover(struct suite_task *e, const struct key_space *t) {
                   tc_slice_eq(tc_slice(parts[i]->end.data, parts[i]->end.len),
                               tc_slice(parts[i + 1]->start.data, parts[i + 1]->start.len));
     if (!covered)
-        snprintf(e->text, sizeof e->text,
-                 "%s names %zu groups, %zu are on record, and they do not cover its keys once",
-                 t->name, t->group_id_count, t->count);
+        snprintf(
+            e->text, sizeof e->text,
+            "%s lists %zu groups and the catalog has %zu; they do not cover its keys exactly once",
+            t->name, t->group_id_count, t->count);
 }
 
-/* Whatever lives is named, and whatever is named is led. */
+/* Check that every replica belongs to a listed group, and that every listed group has a leader. */
 static void check_replicas(struct suite_task *e, const struct key_space *t) {
     size_t led = 0;
     for (uint32_t i = 0; i < e->storage_count; i++)
@@ -92,12 +94,12 @@ static void check_replicas(struct suite_task *e, const struct key_space *t) {
                 continue;
             led += r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER;
             if (!is_listed(t, r->partition->group_id))
-                snprintf(e->text, sizeof e->text, "a replica of group %lu is left",
+                snprintf(e->text, sizeof e->text, "a replica of retired group %lu remains",
                          (unsigned long)r->partition->group_id);
         }
     if (e->text[0] == 0 && led != t->group_id_count)
-        snprintf(e->text, sizeof e->text, "%zu of %zu groups of %s are led", led, t->group_id_count,
-                 t->name);
+        snprintf(e->text, sizeof e->text, "%zu of %zu groups of %s have a leader", led,
+                 t->group_id_count, t->name);
 }
 
 static void check_key_space(struct suite_task *e, struct key_space *t,
@@ -148,12 +150,12 @@ static void check_table(struct suite_task *e, const struct system_record *record
         check_key_space(e, &index, partitions);
     }
     if (e->text[0] == 0 && d->n_group_ids < d->partitions_wanted)
-        snprintf(e->text, sizeof e->text, "the table has %zu of the %u groups that it was promised",
+        snprintf(e->text, sizeof e->text, "the table has only %zu of the %u requested groups",
                  d->n_group_ids, d->partitions_wanted);
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
 }
 
-/* Whatever lives belongs to something on record: an index that was dropped has left nothing. */
+/* Check that every replica belongs to a table in the catalog, and not to a dropped index. */
 static void check_strays(struct suite_task *e, const struct known *known) {
     for (uint32_t i = 0; i < e->storage_count; i++)
         for (size_t k = 0; e->infos[i] && k < e->infos[i]->n_replicas; k++) {
@@ -162,7 +164,7 @@ static void check_strays(struct suite_task *e, const struct known *known) {
             for (size_t n = 0; n < known->count && !found; n++)
                 found = known->ids[n] == p->table_id;
             if (!found)
-                snprintf(e->text, sizeof e->text, "a replica of group %lu is left of no table",
+                snprintf(e->text, sizeof e->text, "a replica of group %lu belongs to no table",
                          (unsigned long)p->group_id);
         }
 }
@@ -175,7 +177,7 @@ static void inspect_cluster(struct suite_task *e, struct catalog *c) {
     if (catalog_read(c, SYSTEM_KIND_RESHAPE, &arena, &orders) != TC_OK ||
         catalog_read(c, SYSTEM_KIND_TABLE, &arena, &tables) != TC_OK ||
         catalog_read(c, SYSTEM_KIND_PARTITION, &arena, &partitions) != TC_OK)
-        snprintf(e->text, sizeof e->text, "the records cannot be read");
+        snprintf(e->text, sizeof e->text, "the catalog cannot be read");
     if (e->text[0] == 0)
         find_unfinished_operation(e, &orders);
     for (size_t i = 0; i < tables.count && e->text[0] == 0; i++)
@@ -203,7 +205,7 @@ void suite_reshape_check(struct suite *s) {
     while (text[0] && !s->failed && s->now_ns < until_ns) {
         inspection = suite_task_new(s, suite_proc_find(s, "autoadmin-a"), inspect_cluster);
         if (!suite_run_until(s, 60 * SUITE_S, is_inspection_done)) {
-            suite_fail(s, "nobody answers what the records say");
+            suite_fail(s, "reading the catalog timed out");
             return;
         }
         memcpy(text, inspection->text, sizeof text);
@@ -212,5 +214,5 @@ void suite_reshape_check(struct suite *s) {
             (void)suite_run_until(s, SUITE_S, never);
     }
     if (text[0])
-        suite_fail(s, "the records are not right after all orders: %s", text);
+        suite_fail(s, "the cluster is inconsistent after the splits and merges: %s", text);
 }

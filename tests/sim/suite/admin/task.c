@@ -1,4 +1,3 @@
-/* What a person with a tool does: calls and records, over rpc, from a fiber of some process. */
 #include "sim/suite/admin/task.h"
 
 #include "base/assert.h"

@@ -1,4 +1,4 @@
-/* One API request: signed, sent to a router that listens, classified by what came back. */
+/* Signs an API request, sends it to a listening router, and classifies the response. */
 #include "sim/suite/client/client.h"
 
 #include "base/assert.h"
@@ -63,8 +63,9 @@ static bool reaches_memds(const struct suite *s, const struct suite_proc *p) {
     return reaches;
 }
 
-/* The routers have both clocks' word that it is another time: they are the majority, until the
- * node whose clock was mended has had time to say so. */
+/* Return true if the routers may be using a wrong time. When one clock is corrected just as
+ * another goes wrong, the two wrong readings form a majority until the corrected node has
+ * reported its new time to the memds daemons. */
 static bool is_outvoted(struct suite *s) {
     const uint64_t report_ns = 10 * SUITE_S;
     if (s->clock_corrected_ns == 0 || s->now_ns >= s->clock_corrected_ns + report_ns)
@@ -92,7 +93,7 @@ static enum suite_outcome classify_response(const struct call *c, const struct s
     for (size_t i = 0; i < sizeof rejections / sizeof rejections[0]; i++)
         if (has(a->body, rejections[i]))
             return OUTCOME_REJECTED;
-    suite_fail(s, "a client was refused: %u %.*s", a->status, (int)a->body.len,
+    suite_fail(s, "a client got an unexpected error: %u %.*s", a->status, (int)a->body.len,
                (const char *)a->body.data);
     return OUTCOME_REJECTED;
 }
@@ -102,7 +103,7 @@ static void finish_call(struct call *c, enum suite_outcome outcome, struct tc_sl
         return;
     c->finished = true;
     if (outcome != OUTCOME_OK)
-        suite_trace(c->suite, "client  asked %.*s, is told %.*s",
+        suite_trace(c->suite, "client  request %.*s, response %.*s",
                     TC_SLICE_ARGS(tc_buf_slice(&c->body)), TC_SLICE_ARGS(body));
     c->done(c->user, outcome, body);
     tc_buf_deinit(&c->head);
@@ -120,7 +121,7 @@ static void on_timeout(struct suite *s, void *arg) {
     finish_call(arg, OUTCOME_UNKNOWN, TC_SLICE_EMPTY);
 }
 
-/* One router after the other; when none listens, again soon. */
+/* Try each router in turn. If none is listening, retry shortly. */
 static void send_to_router(struct suite *s, void *arg) {
     struct call *c = arg;
     uint64_t first = suite_below(s, s->proc_count);

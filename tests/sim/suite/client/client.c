@@ -1,4 +1,4 @@
-/* What clients do, one operation at a time each, and how it enters the histories. */
+/* Each client runs one operation at a time and records the result in the key's history. */
 #include "sim/suite/index/index.h"
 #include "sim/suite/scenario/bank.h"
 #include "sim/suite/scenario/restore.h"
@@ -29,7 +29,7 @@ void suite_client_record(struct suite_clients *c, uint32_t key, struct suite_lin
         c->last_seen[key] = op.result;
 }
 
-/* The number in "field":{"N":"..."} after the text `from`; 0: there is none. */
+/* Return the number in "field":{"N":"..."} after the text `from`, or 0 if there is none. */
 static uint64_t number_after(struct tc_slice body, const char *from, const char *field) {
     const char *at = body.len ? memmem(body.data, body.len, from, strlen(from)) : NULL;
     if (at == NULL)
@@ -45,9 +45,9 @@ static const char *field_of(uint32_t key) {
     return key < SUITE_COUNTERS ? "count" : "stamp";
 }
 
-/* ---- answers */
+/* ---- responses */
 
-/* The item of a key among a query's items: its values are flat, so each item ends with "}}". */
+/* Find a key's item in a Query response. Values are flat, so each item ends with "}}". */
 static struct tc_slice item_of(struct tc_slice body, uint32_t key) {
     char mark[32];
     snprintf(mark, sizeof mark, "\"k%u\"", key);
@@ -65,7 +65,7 @@ static struct tc_slice item_of(struct tc_slice body, uint32_t key) {
     return TC_SLICE_EMPTY;
 }
 
-/* Every key of the partition key value was read at some moment of the call. */
+/* A query counts as one read of each key under its partition key value. */
 static void record_query(struct suite_op *op, struct tc_slice body) {
     struct suite *s = op->suite;
     for (uint32_t k = 0; k < s->swarm.keys; k++) {

@@ -12,7 +12,7 @@ static const uint8_t *find_text(struct tc_slice in, const char *text) {
     return in.len ? memmem(in.data, in.len, text, strlen(text)) : NULL;
 }
 
-/* What stands in "name":{"T":"..."}; empty: there is none. */
+/* Return the text in "name":{"T":"..."}, or an empty slice if the attribute is missing. */
 static struct tc_slice value_of(struct tc_slice item, const char *name, char type) {
     char want[32];
     int len = snprintf(want, sizeof want, "\"%s\":{\"%c\":\"", name, type);
@@ -29,7 +29,7 @@ static void text_of(struct tc_slice item, const char *name, char *out, size_t ma
     snprintf(out, max, "%.*s", (int)v.len, (const char *)v.data);
 }
 
-/* The number in a value, behind as many letters. */
+/* Parse the number in a value, after a prefix of `letters` characters. */
 static uint64_t number_of(struct tc_slice item, const char *name, char type, size_t letters) {
     char digits[24];
     struct tc_slice v = value_of(item, name, type);
@@ -134,8 +134,8 @@ bool suite_items_equal(struct suite_items *actual, struct suite_items *expected,
             continue;
         describe_item(a, seen, sizeof seen);
         describe_item(b, wanted, sizeof wanted);
-        snprintf(text, max, "%zu rows where %zu should be; first: %s, should be: %s", actual->count,
-                 expected->count, seen, wanted);
+        snprintf(text, max, "%zu rows, expected %zu; first difference: %s, expected: %s",
+                 actual->count, expected->count, seen, wanted);
         return false;
     }
     return true;

@@ -1,7 +1,7 @@
-/* items: what a table or an index shows, read from answers of the API and compared.
+/* items: parses and compares the items of Scan and Query responses.
  *
- * Values are flat, so each item of an answer ends with "}}". An attribute that is not there is 0:
- * no client writes a 0. Memory: heap, until suite_items_deinit.
+ * Values are flat, so each item of a response ends with "}}". A missing attribute is read as 0,
+ * which no client writes. Lists are allocated on the heap until suite_items_deinit.
  */
 #ifndef TC_SIM_SUITE_ITEMS_H
 #define TC_SIM_SUITE_ITEMS_H
@@ -33,13 +33,13 @@ struct suite_items {
     size_t cap;
 };
 
-/* The items of an answer, behind what is there. */
+/* Append the items of a response to the list. */
 void suite_items_read(struct suite_items *list, struct tc_slice body);
-/* Those of the table that an index has, with no more attributes than it projects; needs, projects:
- * bits of enum suite_attribute. */
+/* Append the rows that an index must have: the items with all attributes in `needs`, reduced to
+ * those and `projects`. Both are bits of enum suite_attribute. */
 void suite_items_derive(const struct suite_items *table, unsigned needs, unsigned projects,
                         struct suite_items *ret);
-/* Sorts both; false: the text says how they differ. */
+/* Sort and compare both lists. If they differ, describe the difference in text. */
 bool suite_items_equal(struct suite_items *actual, struct suite_items *expected, char *text,
                        size_t max);
 const struct suite_item *suite_items_find(const struct suite_items *list, const char *pk,
@@ -47,8 +47,8 @@ const struct suite_item *suite_items_find(const struct suite_items *list, const 
 void suite_items_clear(struct suite_items *list);
 void suite_items_deinit(struct suite_items *list);
 
-/* All pages of a scan; index NULL: the table itself, read strongly. The items are lent for the
- * call of done. */
+/* Scan all pages of an index, or of the table if index is NULL. The items are valid only during
+ * the call of `done`. */
 typedef void (*suite_scan_fn)(struct suite *s, enum suite_outcome outcome,
                               const struct suite_items *items);
 void suite_scan(struct suite *s, const char *index, bool strong, suite_scan_fn done);

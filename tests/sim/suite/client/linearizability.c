@@ -10,7 +10,7 @@ enum {
     WORDS = SUITE_LIN_OPS_MAX / 64,
 };
 
-/* The history as a list of calls and returns in the order of time; a call knows its return. */
+/* A call or a return. The history is a list of these, in time order. */
 struct event {
     uint64_t at_ns;
     uint32_t op;
@@ -38,7 +38,7 @@ struct search {
     size_t returns_left;
 };
 
-/* May op take effect in this state, and what becomes of the state? */
+/* Return true if op's result is possible in this state, and compute the next state. */
 static bool apply_op(const struct suite_lin_op *op, uint64_t state, uint64_t *ret_state) {
     bool known = op->return_ns != UINT64_MAX;
     *ret_state = state;
@@ -69,7 +69,7 @@ static int by_time(const void *a, const void *b) {
     if (x->at_ns != y->at_ns)
         return x->at_ns < y->at_ns ? -1 : 1;
     if (x->is_return != y->is_return)
-        return x->is_return ? 1 : -1; /* at one instant both overlap */
+        return x->is_return ? 1 : -1; /* operations that touch overlap */
     return x->op < y->op ? -1 : x->op > y->op;
 }
 
@@ -131,7 +131,7 @@ static void relink_op(struct event *call) {
     relink_one(call);
 }
 
-/* True when this set of operations with this state was not met before. */
+/* Return true if the search has not yet visited this set of operations with this state. */
 static bool is_new_configuration(struct search *s, uint64_t state) {
     uint64_t key[WORDS + 1];
     static uint8_t here;
@@ -148,7 +148,7 @@ static void toggle_taken(struct search *s, uint32_t op) {
     s->taken[op / 64] ^= UINT64_C(1) << (op % 64);
 }
 
-/* Take the call into the order, if that leads somewhere new. */
+/* Linearize this call next, if it is valid and leads to a new configuration. */
 static bool try_op(struct search *s, struct event *call) {
     uint64_t state;
     if (!apply_op(&s->ops[call->op], s->state, &state))
@@ -183,7 +183,7 @@ static enum suite_lin_verdict run_search(struct search *s, uint64_t steps_max) {
             at = try_op(s, at) ? s->head.next : at->next;
             continue;
         }
-        /* A return whose call was not taken in time: what was taken last was wrong. */
+        /* An operation returned before it was linearized, so backtrack. */
         if (s->depth == 0)
             return LIN_VIOLATED;
         at = undo_last_op(s);

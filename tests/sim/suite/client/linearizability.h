@@ -1,10 +1,11 @@
-/* suite_lin: is the history of one key linearizable? Judged from what clients saw, nothing else.
+/* suite_lin: checks that the history of one key is linearizable, using only what clients saw.
  *
- * Search in the manner of Wing and Gong with Lowe's memory of configurations: operations are tried
- * in every order that real time allows, until one explains every answer. An operation whose outcome
- * nobody learnt may have taken effect at any time after its call, or never.
+ * This is Wing and Gong's search with Lowe's memoization: it tries every order of the operations
+ * that real time allows, until one explains all responses. An operation with an unknown outcome
+ * may have taken effect at any time after its call, or never.
  *
- * Memory: heap. Limits: SUITE_LIN_OPS_MAX operations; a search of more than steps_max is given up.
+ * Memory: heap. The result is LIN_GAVE_UP beyond SUITE_LIN_OPS_MAX operations or steps_max
+ * steps.
  */
 #ifndef TC_SIM_SUITE_LINEARIZABILITY_H
 #define TC_SIM_SUITE_LINEARIZABILITY_H
@@ -23,8 +24,7 @@ enum suite_lin_kind {
     LIN_EXCHANGE,  /* state becomes value; saw result before */
     LIN_CAS,       /* if state is expected it becomes value; won says whether it was */
     LIN_INCREMENT, /* state rises by one; saw result after */
-    LIN_MISS,      /* saw no row of the local index with letter expected (0: any): the lowest two
-                      bits of a state are its letter */
+    LIN_MISS,      /* saw no local index row with letter `expected` (0: any); see index/index.h */
 };
 
 struct suite_lin_op {

@@ -1,4 +1,4 @@
-/* What clients ask for: one operation drawn, and its request in JSON. */
+/* Chooses a client's next operation and builds its JSON request. */
 #include "sim/suite/index/index.h"
 
 #include <stdarg.h>

@@ -1,20 +1,20 @@
-/* When nobody writes any more: the local index shows what the table says at once, the global ones
- * soon: every row, the projected attributes, no row too many, whether scanned or asked for by key.
- */
+/* Checks the indexes after all writes have ended. The local index must match the table
+ * immediately and the global ones eventually: exactly the expected rows and projected
+ * attributes, both by Scan and by Query. */
 #include "sim/suite/admin/query.h"
 #include "sim/suite/index/index.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define SETTLE_NS   (150 * SUITE_S) /* by-h is made */
+#define SETTLE_NS   (150 * SUITE_S) /* for the creation of by-h */
 #define CONVERGE_NS (60 * SUITE_S)
 
 enum {
     LETTERS = 3,
 };
 
-/* ---- one answer after the other, while time passes */
+/* ---- synchronous reads */
 
 static struct {
     bool done;
@@ -46,13 +46,13 @@ static bool is_done(struct suite *s) {
     return last.done;
 }
 
-/* False and no failure: a router may not know yet that by-h is ACTIVE. */
+/* A rejected read of by-h does not fail the run: the router may not know yet that it is ACTIVE. */
 static bool wait_for_items(struct suite *s, const char *what) {
     if (suite_run_until(s, 30 * SUITE_S, is_done) && last.outcome == OUTCOME_OK)
         return true;
     if (last.done && last.outcome == OUTCOME_REJECTED && strcmp(what, "by-h") == 0)
         return false;
-    suite_fail(s, "%s cannot be read although all is well again", what);
+    suite_fail(s, "%s cannot be read after the faults ended", what);
     return false;
 }
 
@@ -64,7 +64,7 @@ static bool scan_items(struct suite *s, const char *index, bool strong, struct s
     return wait_for_items(s, index ? index : "the table");
 }
 
-/* Every letter of a global index by itself. */
+/* Read a global index with one Query per letter. */
 static bool query_all_letters(struct suite *s, const char *index, struct suite_items *ret) {
     suite_items_clear(ret);
     for (uint32_t letter = 1; letter <= LETTERS; letter++) {
@@ -94,9 +94,9 @@ static void check_fillers(struct suite *s, const struct suite_items *table) {
         bool right =
             item && (item->stamp == x->fillers[i].stamp || item->stamp == x->fillers[i].other);
         if (x->fillers[i].known && !right)
-            suite_fail(s, "%s was written with stamp %lu or %lu, and is %s", name,
+            suite_fail(s, "%s was written with stamp %lu or %lu, but is %s", name,
                        (unsigned long)x->fillers[i].stamp, (unsigned long)x->fillers[i].other,
-                       item ? "another one" : "not there");
+                       item ? "different" : "missing");
     }
 }
 
@@ -108,7 +108,7 @@ static void check_local_index(struct suite *s, const struct suite_items *table) 
     suite_items_derive(table, ITEM_LOCAL, suite_index_projects(s, /* global= */ false), &expected);
     if (scan_items(s, "by-l", /* strong= */ true, &rows) &&
         !suite_items_equal(&rows, &expected, text, sizeof text))
-        suite_fail(s, "by-l does not show what the table says: %s", text);
+        suite_fail(s, "by-l does not match the table: %s", text);
     suite_items_deinit(&rows);
     suite_items_deinit(&expected);
 }
@@ -118,12 +118,12 @@ static bool never(struct suite *s) {
     return false;
 }
 
-/* Replicas may be a little behind, and rows on their way. */
+/* Retry for a while, because replicas may lag and index rows may be in flight. */
 static void check_global_index(struct suite *s, const char *name, unsigned needs,
                                const struct suite_items *table) {
     struct suite_items rows = {0}, expected = {0};
     uint64_t until_ns = s->now_ns + CONVERGE_NS;
-    char text[400] = "it is not read";
+    char text[400] = "it could not be read";
     bool equal = false;
     suite_items_derive(table, needs, suite_index_projects(s, /* global= */ true), &expected);
     while (!equal && !s->failed && s->now_ns < until_ns) {
@@ -135,7 +135,7 @@ static void check_global_index(struct suite *s, const char *name, unsigned needs
             (void)suite_run_until(s, SUITE_S, never);
     }
     if (!equal)
-        suite_fail(s, "%s does not show what the table says: %s", name, text);
+        suite_fail(s, "%s does not match the table: %s", name, text);
     suite_items_deinit(&rows);
     suite_items_deinit(&expected);
 }
@@ -149,7 +149,7 @@ void suite_index_check(struct suite *s) {
     if (!s->swarm.indexed)
         return;
     if (s->swarm.index_cycles && !suite_run_until(s, SETTLE_NS, is_settled))
-        suite_fail(s, "by-h is not made although all is well again");
+        suite_fail(s, "by-h did not become ACTIVE after the faults ended");
     if (s->failed || !scan_items(s, NULL, /* strong= */ true, &table))
         return;
     check_fillers(s, &table);

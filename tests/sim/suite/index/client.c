@@ -1,4 +1,4 @@
-/* What clients do with the indexes, and what an answer of one must look like. */
+/* Client operations on the indexes, and the checks of their responses. */
 #include "sim/suite/index/index.h"
 
 #include "base/assert.h"
@@ -14,7 +14,7 @@ enum {
 
 #define TABLE "\"TableName\":\"suite\""
 
-/* ---- stamps and what they say */
+/* ---- stamps */
 
 static uint64_t local_of(uint64_t stamp) {
     return stamp & LETTER_MASK;
@@ -121,7 +121,7 @@ static void put_filler(struct suite *s, struct tc_buf *b, uint32_t filler, uint6
 struct fill {
     struct suite *suite;
     uint32_t filler;
-    uint32_t left; /* writes without an answer */
+    uint32_t left; /* writes in flight */
     suite_fn done;
 };
 
@@ -173,7 +173,7 @@ bool suite_index_fill(struct suite *s, suite_fn done) {
     return true;
 }
 
-/* One of the live ones, from one set of keys to another one, or away. */
+/* Overwrite one of the live fillers with new index keys, or delete it. */
 static const char *build_filler(struct suite_op *op, struct tc_buf *b) {
     struct suite *s = op->suite;
     uint32_t filler = (uint32_t)suite_below(s, SUITE_FILLERS_LIVE);
@@ -190,7 +190,7 @@ static const char *build_filler(struct suite_op *op, struct tc_buf *b) {
 
 /* ---- reading */
 
-/* All of one partition key value, or those with one letter. */
+/* Query the local index for one partition key value, and optionally one letter. */
 static const char *build_local(struct suite_op *op, struct tc_buf *b) {
     struct suite *s = op->suite;
     op->what = OP_LOCAL;
@@ -232,9 +232,9 @@ const char *suite_index_build(struct suite_op *op, struct tc_buf *b) {
     return roll == 3 ? build_filler(op, b) : NULL;
 }
 
-/* ---- answers */
+/* ---- responses */
 
-/* Some state of the item, as far as the index shows it. */
+/* Return true if the projected attributes match a state that the item may have had. */
 static bool is_possible_item(const struct suite *s, const struct suite_item *i, unsigned shows) {
     bool counter = i->stamp == 0;
     bool issued = i->stamp >> 2 * LETTER_BITS <= s->clients->stamps;
@@ -267,8 +267,8 @@ static void check_local(const struct suite_op *op, const struct suite_items *ite
     }
 }
 
-/* Each key of the partition key value was among them or not, at some moment of the call. A counter
- * always has some letter. */
+/* Record the query as a read of each key under its partition key value. A missing row is an
+ * observation too. A counter that exists always has a letter. */
 static void record_local(const struct suite_op *op, const struct suite_items *items) {
     struct suite *s = op->suite;
     for (uint32_t k = op->partition; k < s->swarm.keys; k += SUITE_PARTITIONS) {

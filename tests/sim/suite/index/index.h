@@ -1,15 +1,17 @@
-/* index: the table with a local and a global index, and a global one that comes and goes.
+/* index: the workload and checks for a table with secondary indexes.
  *
- * Each stamp that a client writes says by its lowest four bits which keys of the indexes the item
- * has (suite_stamp_local, suite_stamp_global; 0: none), so a state of an item tells which rows it
- * must have, and a strong read of the local index is one more read of the keys' histories.
+ *   by-l   local, on pk and l
+ *   by-g   global, on g
+ *   by-h   global, on g and stamp; repeatedly created and dropped (operator.c)
  *
- *   by-l   local: pk, l                         by-g   global: g
- *   by-h   global: g, stamp; an operator creates and drops it (index_order.c)
+ * The attributes l and g have one of three values, called letters, or are absent (letter 0). The
+ * lowest four bits of each stamp that a client writes encode both letters. The stamp thus
+ * determines the item's index rows, and a consistent read of the local index counts as another
+ * read in the keys' histories.
  *
- * Besides the keys with histories there are fillers, one a partition key value: the first ones come
- * and go, the others are written once, or twice at the same
- * time, most of them while by-h is being filled.
+ * Besides the keys with histories, the table has filler items, one per partition key value. The
+ * first SUITE_FILLERS_LIVE are repeatedly written and deleted. The others are written once, or
+ * twice concurrently, mostly while by-h is backfilled.
  */
 #ifndef TC_SIM_SUITE_INDEX_H
 #define TC_SIM_SUITE_INDEX_H
@@ -23,48 +25,48 @@ enum {
 
 struct suite_filler {
     uint64_t stamp;
-    uint64_t other; /* half of them are written twice at the same time; else the stamp again */
-    bool known;     /* all answers were good, and nobody writes it again */
+    uint64_t other; /* the stamp of a concurrent second write, or else equal to stamp */
+    bool known;     /* no write of it has failed */
 };
 
 struct suite_index {
     struct suite_filler fillers[SUITE_FILLERS_MAX];
     uint32_t filler_count;
     uint32_t fillers_in_flight;
-    bool is_active;      /* by-h is ACTIVE, seen by a look after `judging` */
-    uint64_t made, gone; /* how often by-h was ACTIVE, was dropped */
+    bool is_active;      /* by-h was seen ACTIVE during the final checks */
+    uint64_t made, gone; /* how often by-h became ACTIVE and was dropped */
 };
 
-/* ---- index_client.c: what clients do with indexes */
+/* ---- client.c */
 
-/* A stamp with letters; just a number without indexes. */
+/* Return a new stamp. It encodes random letters if the table has indexes. */
 uint64_t suite_stamp_new(struct suite *s);
-/* ,"l":{...},"g":{...},"more":{...} of a stamp. */
+/* Append the attributes l, g and more that belong to a stamp. */
 void suite_index_put_attributes(struct suite *s, struct tc_buf *b, uint64_t stamp);
-/* More of an UpdateExpression's SET and REMOVE, and its values. */
+/* Append the same attributes to an UpdateExpression, and to its attribute values. */
 void suite_index_put_update(struct suite *s, struct tc_buf *b, uint64_t stamp);
 void suite_index_put_values(struct suite *s, struct tc_buf *b, uint64_t stamp);
-/* Values :l and :g of any letters, for an item without a stamp. */
+/* Append random values for :l and :g, for an item without a stamp. */
 void suite_index_put_letters(struct suite *s, struct tc_buf *b);
-/* An operation on indexes or fillers; NULL: not this time. */
+/* Sometimes build an operation on an index or a filler, and return its name. Else return NULL. */
 const char *suite_index_build(struct suite_op *op, struct tc_buf *b);
 void suite_index_check_response(struct suite_op *op, enum suite_outcome outcome,
                                 struct tc_slice body);
-/* CreateTable's members. */
+/* Append the index definitions of a CreateTable request. */
 void suite_index_put_definitions(struct suite *s, struct tc_buf *b);
-/* What by-g and by-h, or by-l, project besides their keys: bits of enum suite_attribute. */
+/* Return the non-key attributes of the global or local indexes, as enum suite_attribute bits. */
 unsigned suite_index_projects(const struct suite *s, bool global);
-/* "ProjectionType":... */
+/* Append the Projection object of an index definition. */
 void suite_index_put_projection(const struct suite *s, bool global, struct tc_buf *b);
 void suite_index_filler_name(uint32_t filler, char *out, size_t max);
-/* Write a filler that nobody has written; done is called with it. False: there are enough. */
+/* Write a new filler and call `done` afterwards. Return false if all fillers are used up. */
 bool suite_index_fill(struct suite *s, suite_fn done);
 
-/* ---- index_order.c: the operator */
+/* ---- operator.c */
 
 void suite_index_begin(struct suite *s);
 
-/* ---- index_judge.c */
+/* ---- check.c */
 
 void suite_index_check(struct suite *s);
 

@@ -1,19 +1,20 @@
-/* The operator of by-h: created, filled while clients write what nobody writes again, dropped only
- * when it shows all of that, created again. At the end it is there. */
+/* Repeatedly creates and drops the index by-h. During each backfill, writers put items that are
+ * never written again, and the index is dropped only once it has all of them. The index exists
+ * at the end of the run. */
 #include "sim/suite/index/index.h"
 
 #include <string.h>
 
 enum {
-    WRITERS = 6,                /* writers while the index is made */
-    FILLERS_PER_CREATION = 100, /* of one creation */
+    WRITERS = 6, /* concurrent writers while the index is created */
+    FILLERS_PER_CREATION = 100,
     KEEP_MS_MAX = 8000,
 };
 
 enum state {
     ABSENT,
-    CREATING, /* its groups are made */
-    FILLING,  /* it is in the schema, or will be at once */
+    CREATING, /* its groups are being created */
+    FILLING,  /* it is in the schema, or is about to be */
     ACTIVE,
     DELETING,
 };
@@ -22,7 +23,7 @@ static struct {
     enum state state;
     uint64_t keep_until_ns; /* once ACTIVE */
     uint32_t writers;
-    uint32_t fillers_max; /* while this index is made */
+    uint32_t fillers_max; /* the limit of filler_count during this creation */
 } x;
 
 static void describe_table(struct suite *s, void *arg);
@@ -31,7 +32,7 @@ static void describe_after(struct suite *s, uint64_t ms) {
     suite_after(s, ms * SUITE_MS, describe_table, NULL);
 }
 
-/* ---- orders */
+/* ---- UpdateTable requests */
 
 static void on_table_updated(void *user, enum suite_outcome outcome, struct tc_slice body) {
     (void)outcome, (void)body;
@@ -50,27 +51,27 @@ static void create_index(struct suite *s) {
     suite_index_put_projection(s, /* global= */ true, &b);
     tc_buf_append_str(&b, "}}]}");
     x.fillers_max = s->clients->index->filler_count + FILLERS_PER_CREATION;
-    suite_trace(s, "by-h is to be created");
+    suite_trace(s, "creating by-h");
     suite_call(s, "UpdateTable", tc_buf_slice(&b), on_table_updated, s);
     tc_buf_deinit(&b);
 }
 
 static void drop_index(struct suite *s) {
-    suite_trace(s, "by-h is to be dropped");
+    suite_trace(s, "dropping by-h");
     suite_call(s, "UpdateTable",
                tc_slice_str("{\"TableName\":\"suite\",\"GlobalSecondaryIndexUpdates\":[{\"Delete\":"
                             "{\"IndexName\":\"by-h\"}}]}"),
                on_table_updated, s);
 }
 
-/* ---- the crowd */
+/* ---- the writers */
 
 static void write_filler(struct suite *s, void *arg);
 
 static void on_filler_written(struct suite *s, void *arg) {
     (void)arg;
-    /* Densely when the schema comes into force: then writes are under way that were decided without
-     * the index. */
+    /* Write rapidly while the new schema takes effect, so that writes that were evaluated
+     * without the index are still in flight. */
     uint64_t pause_ms = x.state == FILLING ? 1 + suite_below(s, 10) : 100 + suite_below(s, 400);
     suite_after(s, pause_ms * SUITE_MS, write_filler, NULL);
 }
@@ -90,7 +91,7 @@ static void start_writers(struct suite *s) {
 
 /* ---- before it is dropped */
 
-/* What was written once, and is known to be, has its row. */
+/* Return true if every filler whose write was acknowledged has a row. */
 static bool shows_all(const struct suite *s, const struct suite_items *rows) {
     const struct suite_index *index = s->clients->index;
     char name[16];
@@ -110,13 +111,13 @@ static void on_scanned(struct suite *s, enum suite_outcome outcome,
         describe_after(s, 1000);
 }
 
-/* ---- looking */
+/* ---- polling the status */
 
 static bool has(struct tc_slice in, const char *text) {
     return memmem(in.data, in.len, text, strlen(text)) != NULL;
 }
 
-/* Of one index: its name comes before its status in the answer. */
+/* Parse the status of by-h. In the response, an index's name precedes its status. */
 static enum state read_state(struct tc_slice body) {
     static const char mark[] = "\"IndexName\":\"by-h\"";
     const uint8_t *at = memmem(body.data, body.len, mark, strlen(mark));

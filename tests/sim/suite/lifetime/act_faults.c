@@ -1,5 +1,5 @@
-/* Faults. Each starts after a short random delay and ends by itself, so that it hits the actions
- * that follow. */
+/* Faults. Each starts after a short random delay and ends automatically, so that it hits the
+ * actions that follow. */
 #include "sim/suite/lifetime/world.h"
 
 #include <string.h>

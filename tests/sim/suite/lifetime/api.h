@@ -30,7 +30,7 @@ uint64_t life_json_u64(struct tc_slice json, const char *path);
 /* Element i of an array; empty beyond the end. */
 struct tc_slice life_json_at(struct tc_slice array, size_t i);
 
-/* Start a request. It is retried in the background until it succeeds or is rejected for good. */
+/* Start a request. It is retried in the background until it succeeds or is permanently rejected. */
 void life_call_start(struct life_call *c, const char *operation, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /* Wait for the response; return true on success. */

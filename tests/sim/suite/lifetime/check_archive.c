@@ -69,7 +69,7 @@ static bool enter_group(struct walk *w, const char *key, struct archive_manifest
 /* ---- old log */
 
 /* The newest snapshot of each group before the scrubber's last round. A snapshot replaces log only
- * when a later pass has read it back, so those of the last round do not count yet. */
+ * when a later scrub run has read it back, so those of the last round do not count yet. */
 static struct {
     uint64_t group_id;
     uint64_t index;
@@ -141,7 +141,7 @@ static void check_old_log(struct walk *w, const char *key) {
     if (!enter_group(w, key, &m))
         return;
     /* A group that has ended is deleted as a whole, and the newest segment always stays. The
-     * archiver may have added another one since the scrubber's last pass. */
+     * archiver may have added another one since the scrubber's last run. */
     bool trimmed = life_group_table(w->group_id) != NULL;
     for (size_t i = 0; trimmed && i + 2 < m.segment_count; i++)
         if (m.segments[i].last_ms != 0 && span_of_segment(&m, i, &span) &&

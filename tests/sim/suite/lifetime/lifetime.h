@@ -1,7 +1,7 @@
 /* lifetime: 400 days in the life of a cluster, with default retention.
  *
  * The run alternates between a few random actions (actions.c) and an idle period, which is skipped
- * (time.c). After each idle period the scrubber completes its overdue passes. Each seed enables a
+ * (time.c). After each idle period the scrubber completes its overdue runs. Each seed enables a
  * random subset of the actions.
  *
  * The checker (check.c) compares what the API returns with a model (model.c):

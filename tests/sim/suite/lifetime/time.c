@@ -48,7 +48,7 @@ void life_skip(uint64_t ms) {
     await_silence();
     suite_trace(s, "---- %.2f days pass", (double)ms / (double)LIFE_DAY_MS);
     suite_skip(s, ms * SUITE_MS);
-    /* The scrubber's overdue pass would find no leaders, and the next one is ten minutes later. */
+    /* The scrubber's overdue run would find no leaders, and the next one is ten minutes later. */
     for (uint32_t i = 0; i < s->proc_count; i++)
         if (strcmp(s->procs[i].kind, "scrubber") == 0)
             suite_proc_pause(&s->procs[i], ELECTIONS_MS * SUITE_MS);
@@ -89,6 +89,6 @@ void life_idle(uint64_t ms) {
     life.disturbed = false;
     life_skip(ms);
     uint64_t since_ns = life.suite->now_ns;
-    while (life_poll(since_ns, "the scrubber does not finish its pass") && scrubber_is_busy()) {
+    while (life_poll(since_ns, "the scrubber does not finish its run") && scrubber_is_busy()) {
     }
 }

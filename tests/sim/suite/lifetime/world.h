@@ -99,7 +99,7 @@ void life_check_copy(const char *name, const char *origin, const struct life_tab
 
 /* ---- check_archive.c */
 
-/* Call before the scrubber's last pass: the checks count only the snapshots that exist now. */
+/* Call before the scrubber's last run: the checks count only the snapshots that exist now. */
 void life_note_snapshots(void);
 /* The following checks expect that the scrubber has had some days since the last change. */
 void life_check_archive_is_trimmed(void);

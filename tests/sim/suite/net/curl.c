@@ -1,6 +1,6 @@
-/* What the canary asks of libcurl: one request at a time, over the simulated network, to the front
- * door of a router (front.c). The linker sends its calls here (--wrap). An answer that a cut link
- * lost, or a router that died, is a timeout; a router that does not listen cannot be reached. */
+/* The part of libcurl that the canary uses; the linker redirects its calls here (--wrap). One
+ * request at a time goes over the simulated network to a router (http.c). A cut link or a
+ * router's death causes a timeout, and a router that is not listening a connection error. */
 #define CURL_DISABLE_TYPECHECK
 
 #include "sim/suite/net/wire.h"
@@ -25,7 +25,7 @@ CURLHcode __wrap_curl_easy_header(CURL *curl, const char *name, size_t index, un
 void __wrap_curl_easy_cleanup(CURL *curl);
 
 struct easy {
-    uint32_t router; /* process */
+    uint32_t router; /* process ID */
     uint64_t timeout_ns;
     curl_write_callback write;
     void *user;
@@ -36,7 +36,7 @@ struct easy {
     struct curl_header date_header;
 };
 
-/* A request on its way. Whoever sent it may die or give up before the answer comes. */
+/* A request in flight. Its sender may die or time out before the response arrives. */
 struct transfer {
     struct suite_proc *from, *to;
     uint64_t incarnation;
@@ -95,12 +95,12 @@ static void set_option(struct easy *e, CURLoption option, va_list args) {
     case CURLOPT_POSTFIELDSIZE:
         e->body.len = (size_t)va_arg(args, long);
         break;
-    case CURLOPT_PROXY: /* nothing of the kind is here */
+    case CURLOPT_PROXY: /* irrelevant in the simulation */
     case CURLOPT_NOSIGNAL:
     case CURLOPT_PROTOCOLS_STR:
         break;
     default:
-        TC_ASSERT(!"an option of libcurl that nobody simulates");
+        TC_ASSERT(!"this libcurl option is not simulated");
     }
 }
 
@@ -141,7 +141,7 @@ static void transfer_free(struct transfer *t) {
     free(t);
 }
 
-/* Back at the process that sent it, if it still is and waits. */
+/* Wake the sender if it is still waiting; otherwise free the request. */
 static void wake_sender(struct transfer *t) {
     if (t->abandoned || !t->from->alive || t->from->incarnation != t->incarnation)
         transfer_free(t);
@@ -152,7 +152,7 @@ static void wake_sender(struct transfer *t) {
 static void on_response(void *user, const struct suite_response *a) {
     struct transfer *t = user;
     if (!suite_net_open(t->from->suite, t->to->id, t->from->id))
-        return; /* it waits in vain */
+        return; /* the sender will time out */
     t->responded = true;
     t->status = (long)a->status;
     t->date_s = a->date_s;
@@ -179,7 +179,7 @@ static struct transfer *transfer_new(const struct easy *e) {
     t->to = &t->from->suite->procs[e->router];
     tc_buf_append_str(&t->head, "POST / HTTP/1.1\r\n");
     for (const struct curl_slist *h = e->headers; h; h = h->next)
-        if (h->data[strlen(h->data) - 1] != ':') /* one without a value is left out */
+        if (h->data[strlen(h->data) - 1] != ':') /* libcurl omits headers without a value */
             tc_buf_printf(&t->head, "%s\r\n", h->data);
     tc_buf_printf(&t->head, "Content-Length: %zu\r\n\r\n", e->body.len);
     tc_buf_append_slice(&t->body, e->body);

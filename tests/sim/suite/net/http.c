@@ -1,6 +1,5 @@
-/* The edges of a daemon that are sockets and signals: the HTTP front door, the admin endpoint, the
- * wait for SIGTERM. Requests reach the API as parsed heads and bodies, on the router's own thread.
- */
+/* Replaces the daemons' HTTP server, admin endpoint and wait for SIGTERM. Requests reach the API
+ * as a parsed head and a body, on a thread of the router. */
 #include "sim/suite/suite.h"
 
 #include "base/assert.h"
@@ -15,7 +14,7 @@ struct http_server {
     struct suite_proc *proc;
     struct http_options options;
     struct suite_fiber *loop;
-    struct tc_list queue; /* struct visit */
+    struct tc_list queue; /* struct exchange */
     uint64_t in_flight;
     uint64_t count;
     bool draining;
@@ -23,13 +22,13 @@ struct http_server {
 };
 
 struct exchange {
-    struct http_request request; /* first: what the API holds */
+    struct http_request request; /* must be first; the API holds this part */
     struct tc_list link;
     struct http_server *server;
     uint64_t date_s;
     suite_response_fn done;
     void *user;
-    const bool *hung_up; /* the client's; NULL: it waits */
+    const bool *hung_up; /* set by the client; NULL: it never disconnects */
 };
 
 struct http_options http_options_default(void) {
@@ -52,7 +51,7 @@ static void *run_loop(void *arg) {
         else
             serve_queue(h);
     }
-    serve_queue(h); /* what came while the process stood still */
+    serve_queue(h); /* requests that arrived while the process was paused */
     return NULL;
 }
 
@@ -89,7 +88,7 @@ bool http_cert_usable(const char *cert_file, const char *key_file) {
 
 tc_err http_server_renew_cert(struct http_server *s, const char *cert_file, const char *key_file) {
     (void)s, (void)cert_file, (void)key_file;
-    return TC_EINVAL; /* no router here has one */
+    return TC_EINVAL; /* simulated routers do not use TLS */
 }
 
 void http_server_drain(struct http_server *s) {
@@ -168,7 +167,7 @@ bool suite_http_request(struct suite_proc *router, struct tc_slice head, struct 
     return true;
 }
 
-/* ---- admin endpoint: nobody asks */
+/* ---- the admin endpoint, which receives no requests */
 
 struct daemon_admin {
     struct daemon_admin_config config;

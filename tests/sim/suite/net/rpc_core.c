@@ -1,4 +1,4 @@
-/* struct rpc: a fiber that runs callbacks in the order in which they fell due. */
+/* The simulated struct rpc: a fiber that runs callbacks in the order in which they were posted. */
 #include "rpc/poll.h"
 
 #include "base/assert.h"
@@ -29,7 +29,7 @@ void wire_post(struct rpc *rpc, wire_fn fn, void *arg) {
     suite_wake(rpc->proc, rpc->poller ? (void *)&rpc->poller : rpc, /* all= */ true);
 }
 
-/* False: there is none. */
+/* Run the oldest posted callback. Return false if there is none. */
 static bool run_callback(struct rpc *rpc) {
     struct tc_list *l = tc_list_pop_front(&rpc->posts);
     if (l == NULL)
@@ -91,7 +91,7 @@ void rpc_poll_end(struct rpc *rpc) {
     suite_wake(rpc->proc, rpc, /* all= */ true);
 }
 
-/* Around a wait for callbacks, which the fiber that polls must leave to the other one. */
+/* A polling fiber that blocks on a callback must first hand the callbacks back to the rpc fiber. */
 bool wire_poll_pause(struct rpc *rpc) {
     bool polls = rpc->poller != NULL && rpc->poller == suite_fiber_self();
     if (polls)
@@ -142,7 +142,7 @@ void rpc_stop(struct rpc *rpc) {
     free(rpc);
 }
 
-/* What is queued at one moment leaves as one message anyway. */
+/* Nothing to do: frames that are queued at the same time already leave as one message. */
 void rpc_hold(struct rpc *rpc) {
     (void)rpc;
 }

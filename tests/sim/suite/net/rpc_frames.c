@@ -1,4 +1,4 @@
-/* Batches of frames: what one message carries. */
+/* Batches of frames. Each message carries one batch. */
 #include "sim/suite/net/wire.h"
 
 #include "base/assert.h"
@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FRAME_CPU_NS UINT64_C(15000) /* to make one, or to unpack it and do what it says */
+#define FRAME_CPU_NS UINT64_C(15000) /* to build a frame, or to unpack and handle one */
 
 struct box {
-    struct rpc_frames view; /* first: what callers hold */
+    struct rpc_frames view; /* must be first; callers hold this part */
     int refs;
-    struct rpc_frames *source; /* whose payloads these are; NULL: own */
+    struct rpc_frames *source; /* the batch that owns the payloads; NULL: this one does */
     struct tc_list owned;      /* wire_frame */
     struct rpc_frame frames[];
 };
@@ -94,7 +94,7 @@ void rpc_frames_unref(struct rpc_frames *f) {
         return;
     struct box *b = box_of(f);
     TC_ASSERT(b->refs == 0);
-    if (b->source == NULL) /* who lets go of a message has worked on it */
+    if (b->source == NULL) /* charge the thread that handled the batch */
         suite_cpu_charge(b->view.count * FRAME_CPU_NS);
     if (f->conn)
         rpc_conn_unref(f->conn);

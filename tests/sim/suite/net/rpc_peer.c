@@ -1,5 +1,4 @@
-/* The client's end of streams: how a peer is reached, lost and reached again. rpc_request.c sends.
- */
+/* The client side of streams: connecting and reconnecting. rpc_request.c does the sending. */
 #include "sim/suite/net/wire.h"
 
 #include "base/assert.h"
@@ -8,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static struct tc_map open_peers; /* by number; those of processes that died stay */
+static struct tc_map open_peers; /* by number; includes the peers of dead processes */
 
 /* ---- connecting */
 
@@ -123,7 +122,7 @@ void wire_peer_lost(struct rpc_peer *p, struct wire_session *w) {
     wire_peer_fail(p);
 }
 
-/* ---- life */
+/* ---- opening and closing */
 
 static void copy_text(char *to, size_t cap, const char *from) {
     snprintf(to, cap, "%s", from ? from : "");

@@ -1,4 +1,4 @@
-/* Requests and frames on the client's end of a stream: sent, answered, or past their deadline. */
+/* The client side of streams: sending requests, and completing them by response or deadline. */
 #include "sim/suite/net/wire.h"
 
 #include "base/assert.h"

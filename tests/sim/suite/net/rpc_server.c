@@ -1,4 +1,4 @@
-/* The server's end of streams. */
+/* The server side of streams. */
 #include "sim/suite/net/wire.h"
 
 #include "base/assert.h"
@@ -46,7 +46,7 @@ struct rpc_conn *wire_conn_new(struct rpc_server *server, const struct rpc *clie
     c->identity = (struct rpc_identity){c->names[0], c->names[1], c->names[2], c->names[3]};
     c->server = server;
     c->session = w;
-    c->refs = 2; /* the server's, and that of the opening */
+    c->refs = 2; /* one for the server, one for on_opened */
     tc_list_push_back(&server->conns, &c->link);
     wire_post(server->rpc, on_opened, c);
     return c;
@@ -76,8 +76,8 @@ static void close_all(void *arg) {
 void rpc_server_stop(struct rpc_server *server) {
     if (server == NULL)
         return;
-    tc_list_remove(&server->link); /* nobody finds it any more */
-    suite_sleep(SUITE_MS);         /* queued answers leave */
+    tc_list_remove(&server->link); /* accept no new connections */
+    suite_sleep(SUITE_MS);         /* let queued responses leave */
     wire_post(server->rpc, close_all, server);
     while (!server->finished)
         (void)suite_park(server, UINT64_MAX);

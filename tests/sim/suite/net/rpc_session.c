@@ -1,11 +1,11 @@
-/* Streams over the network: delays, stalls, silence, resets. */
+/* The simulated network and its streams: delays, stalls, heartbeat timeouts and resets. */
 #include "sim/suite/net/wire.h"
 
 #include "base/assert.h"
 
 #include <stdlib.h>
 
-#define FLUSH_NS     UINT64_C(20000) /* what is queued within it leaves together */
+#define FLUSH_NS     UINT64_C(20000) /* frames queued within this time leave together */
 #define STALLED_NS   (100 * SUITE_MS)
 #define HEARTBEAT_NS SUITE_S
 
@@ -22,7 +22,7 @@ void suite_net_cut(struct suite *s, uint32_t from, uint32_t to) {
     s->net.cut_ns[from][to] = s->now_ns;
 }
 
-/* What the sender's window holds has been sent, and nothing is acknowledged. */
+/* Return true if the sender's window is full because its acknowledgments are being lost. */
 static bool window_full(const struct suite *s, uint32_t from, uint32_t to) {
     return s->net.window_ns != 0 && s->net.cut[to][from] &&
            s->now_ns >= s->net.cut_ns[to][from] + s->net.window_ns;
@@ -226,7 +226,7 @@ static void arrive_after(struct wire_session *w, enum wire_direction direction, 
     suite_after(suite_current, ns, direction == WIRE_UP ? arrive_up : arrive_down, w);
 }
 
-/* When a stalled way is tried again: TCP waits twice as long each time. */
+/* Return the delay until a stalled direction is retried. TCP doubles it each time. */
 static uint64_t next_try_ns(struct wire_session *w, enum wire_direction direction) {
     if (suite_current->net.window_ns == 0)
         return STALLED_NS;
@@ -235,13 +235,13 @@ static uint64_t next_try_ns(struct wire_session *w, enum wire_direction directio
     return w->stalled_ns[direction];
 }
 
-/* In order: the first under way, unless the link is cut; then all wait behind it. */
+/* Deliver the oldest packet in flight. If the link is cut, all later packets wait behind it. */
 static void receive_packet(struct wire_session *w, enum wire_direction direction) {
     if (tc_list_empty(&w->in_flight[direction]))
         return;
     struct wire_packet *p = TC_CONTAINER(w->in_flight[direction].next, struct wire_packet, link);
     if (p->at_ns > suite_current->now_ns)
-        return; /* an alarm of a parcel that went earlier; its own comes */
+        return; /* a stale event; this packet has its own */
     if (end_alive(w, direction == WIRE_UP ? 1 : 0) && !is_direction_open(w, direction)) {
         arrive_after(w, direction, next_try_ns(w, direction));
         return;

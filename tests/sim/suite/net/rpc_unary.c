@@ -9,7 +9,7 @@
 
 #define CALL_CPU_NS UINT64_C(50000)
 
-/* Both sides of one call; lives to the end of the run. */
+/* Both sides of one call. It is never freed. */
 struct rpc_call {
     struct tc_list link;     /* in its client's list, while outstanding */
     struct tc_list all_link; /* in all outstanding calls */
@@ -36,7 +36,7 @@ static bool is_client_waiting(const struct rpc_call *c) {
     return !c->finished && p->alive && p->incarnation == c->client_incarnation;
 }
 
-/* ---- the end, on the client's fiber */
+/* ---- completion, on the client's fiber */
 
 static void finish_call(void *arg) {
     struct rpc_call *c = arg;
@@ -76,7 +76,7 @@ static void serve_call(void *arg) {
 static void request_arrives(struct suite *s, void *arg) {
     struct rpc_call *c = arg;
     if (!is_client_waiting(c) || !suite_net_open(s, c->client, c->server))
-        return; /* the deadline tells */
+        return; /* the call will time out */
     struct rpc_server *server = wire_listener(s, c->target);
     if (server == NULL) {
         end_call(c, TC_EUNAVAILABLE, false);
@@ -189,7 +189,7 @@ void wire_calls_killed(struct suite_proc *p) {
         struct rpc_call *c = TC_CONTAINER(l, struct rpc_call, all_link);
         l = l->next;
         if (c->client == p->id && c->client_incarnation != p->incarnation && !c->finished) {
-            c->finished = true; /* nobody is left to hear of it; its memory is the dead process's */
+            c->finished = true; /* the client is dead, so no callback runs */
             tc_list_remove(&c->all_link);
         } else if (c->server == p->id && c->sent) {
             suite_after(suite_current, suite_net_delay_ns(suite_current), reset_arrives, c);

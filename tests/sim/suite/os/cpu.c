@@ -1,8 +1,9 @@
-/* What code costs, where a scenario wants it to: a process has one CPU, or a share of it.
+/* CPU time, for scenarios that enable it. Each process has one CPU, or a share of one.
  *
- * A thread that handles or makes a message, or writes to the log, owes the time that this takes. It
- * pays before it takes a lock or reads the clock, as a thread may lose its CPU there: it waits
- * until the process had so much of its CPU, behind the process's other threads. */
+ * A thread is charged for building or handling a message and for writing to the log. The charged
+ * time passes when the thread next takes a lock or reads the clock, which is where it may lose
+ * its CPU. The thread then queues for the CPU behind the other threads of its process.
+ */
 #include "sim/suite/suite.h"
 
 #include <sys/types.h>

@@ -1,5 +1,5 @@
-/* The node's disk under the name that daemons know: env/posix, made of env/sim. Each call costs its
- * thread virtual time. Paths below "archive" are the object store's own disk. */
+/* The env/posix file system, implemented with env/sim. Each call costs its thread virtual time.
+ * Paths under "archive" are on the object store's own disk. */
 #include "sim/suite/suite.h"
 
 #include "base/assert.h"
@@ -27,7 +27,7 @@ static bool is_in_outage(const char *path) {
            suite_current->now_ns < suite_current->archive_down_until_ns;
 }
 
-/* What the call cost; sixteen times that while the disk is slow. */
+/* Sleep for the duration of the last call, or 16 times as long on a slow disk. Return err. */
 static tc_err charge_io_time(struct sim_fs *fs, tc_err err) {
     struct suite_proc *p = suite_proc_self();
     uint64_t ns = sim_fs_take_busy_ns(fs);
@@ -38,7 +38,7 @@ static tc_err charge_io_time(struct sim_fs *fs, tc_err err) {
     return err;
 }
 
-/* A write or sync becomes durable at its end: until then a crash undoes it. */
+/* A write or sync becomes durable only when it completes; a crash before that undoes it. */
 static void wait_for_sync(void) {
     suite_cpu_charge(WRITE_CPU_NS);
     suite_cpu_pay();
@@ -178,7 +178,7 @@ void posix_fs_init(struct posix_fs *p) {
     p->fs = (struct tc_fs){&fs_ops};
 }
 
-/* A node of a run has one process at a time. */
+/* No lock is needed, because a simulated node runs one process at a time. */
 tc_err posix_lock(const char *folder, long *ret_pid) {
     (void)folder;
     *ret_pid = 0;

@@ -1,4 +1,4 @@
-/* Fibers on stacks of their own, and the scheduler that picks one by the seed. */
+/* Fibers, each with its own stack, and the scheduler that picks a ready one at random. */
 #include "sim/suite/suite.h"
 
 #include "base/assert.h"
@@ -43,8 +43,8 @@ struct suite_fiber {
     void *(*fn)(void *arg);
     void *arg;
     void *result;
-    const void *on;  /* what it waits for */
-    uint64_t parked; /* number of the parking, so that an old alarm wakes nobody */
+    const void *on;  /* the address that it waits on */
+    uint64_t parked; /* identifies this wait, so that the alarm of an earlier one is ignored */
     bool timed_out;
     struct suite_cpu cpu;
 };
@@ -143,7 +143,7 @@ static void run_fiber(struct suite *s, struct suite_fiber *f) {
     fibers.self = NULL;
 }
 
-/* ---- life */
+/* ---- creation and destruction */
 
 static void make_ready(struct suite_fiber *f) {
     tc_list_remove(&f->queued);
@@ -166,7 +166,7 @@ struct suite_fiber *suite_fiber_new(struct suite_proc *proc, const char *name,
                     MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     TC_ASSERT(f->stack != MAP_FAILED);
 #ifdef __SANITIZE_ADDRESS__
-    __asan_unpoison_memory_region(f->stack, STACK_BYTES); /* marks of a stack that lay there */
+    __asan_unpoison_memory_region(f->stack, STACK_BYTES); /* clear the marks of an earlier stack */
 #endif
     int err = getcontext(&f->context.start);
     TC_ASSERT(err == 0);
@@ -178,7 +178,7 @@ struct suite_fiber *suite_fiber_new(struct suite_proc *proc, const char *name,
     return f;
 }
 
-/* The struct stays, for an alarm may still be set on it. */
+/* The struct is not freed, because a pending alarm may still point to it. */
 static void release_fiber(struct suite_fiber *f) {
     tc_list_remove(&f->link);
     munmap(f->stack, STACK_BYTES);
@@ -229,7 +229,7 @@ static void fire_alarm(struct suite *s, void *arg) {
     free(a);
 }
 
-/* Addresses may share one. */
+/* Return the wait queue of an address. Several addresses may share a queue. */
 static struct tc_list *queue_of(const void *on) {
     struct tc_list *queue =
         &fibers.queues[(uintptr_t)on * UINT64_C(0x9e3779b97f4a7c15) >> (64 - QUEUE_BITS)];
@@ -246,7 +246,7 @@ bool suite_park(const void *on, uint64_t until_ns) {
     f->on = on;
     f->parked = ++fibers.parkings;
     f->timed_out = false;
-    if (on != NULL) /* else its process has ended, and nobody may wake it */
+    if (on != NULL) /* NULL: the process has exited, and the fiber must never wake */
         tc_list_push_back(queue_of(on), &f->queued);
     if (until_ns != UINT64_MAX) {
         struct alarm *a = malloc(sizeof *a);
@@ -260,7 +260,7 @@ bool suite_park(const void *on, uint64_t until_ns) {
 
 void suite_sleep(uint64_t ns) {
     struct suite_fiber *f = fibers.self;
-    (void)suite_park(f, f->proc->suite->now_ns + ns); /* nobody wakes it through itself */
+    (void)suite_park(f, f->proc->suite->now_ns + ns); /* only the timeout ends this wait */
 }
 
 void suite_wake(struct suite_proc *proc, const void *on, bool all) {
@@ -278,7 +278,7 @@ void suite_wake(struct suite_proc *proc, const void *on, bool all) {
 
 /* ---- the scheduler */
 
-/* One of those that are ready and not of a paused process; NULL: none. */
+/* Return a random ready fiber whose process is not paused, or NULL. */
 static struct suite_fiber *pick_ready_fiber(struct suite *s) {
     struct suite_fiber **at = (struct suite_fiber **)(void *)s->ready.data;
     size_t count = s->ready.len / sizeof(struct suite_fiber *);

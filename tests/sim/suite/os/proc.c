@@ -1,4 +1,4 @@
-/* Processes: a daemon's main on a fiber of its own, with zeroed statics, on its node's disk. */
+/* A simulated process runs a daemon's main() on a fiber, with fresh static variables. */
 #include "sim/suite/suite.h"
 
 #include "base/assert.h"
@@ -82,7 +82,8 @@ void suite_proc_arg(struct suite_proc *p, const char *fmt, ...) {
     tc_buf_append(&p->args, text, strlen(text) + 1);
 }
 
-/* As the kernel does before main; not by memset, for the sanitizer guards the gaps between. */
+/* Zero the static variables, as the kernel does before main(). memset would touch the redzones
+ * that AddressSanitizer puts between them. */
 __attribute__((no_sanitize("address"))) static void zero_statics(struct suite_proc *p) {
     for (volatile uint8_t *at = p->image.bss; at < p->image.bss_end; at++)
         *at = 0;
@@ -99,7 +100,7 @@ static void *process_main(void *arg) {
     suite_trace(p->suite, "%s  exits with %d", p->name, code);
     p->exit_code = code;
     if (code != 0 && !p->stop_requested && p->suite->faults_ended)
-        suite_fail(p->suite, "%s does not start: exit code %d", p->name, code);
+        suite_fail(p->suite, "%s failed to start: exit code %d", p->name, code);
     p->alive = false;
     p->incarnation++;
     if (sim_fs_is_down(p->fs)) {
@@ -148,11 +149,11 @@ void suite_proc_stop(struct suite_proc *p) {
 }
 
 static void end_pause(struct suite *s, void *arg) {
-    (void)s, (void)arg; /* the event itself makes the scheduler look again */
+    (void)s, (void)arg; /* the event itself makes the scheduler check for ready fibers */
 }
 
 void suite_proc_pause(struct suite_proc *p, uint64_t ns) {
-    suite_trace(p->suite, "%s  stands still for %lu ms", p->name, (unsigned long)(ns / SUITE_MS));
+    suite_trace(p->suite, "%s  is paused for %lu ms", p->name, (unsigned long)(ns / SUITE_MS));
     p->paused_until_ns = p->suite->now_ns + ns;
     suite_after(p->suite, ns, end_pause, NULL);
 }

@@ -1,5 +1,4 @@
-/* What daemons ask of POSIX threads, answered by fibers. The linker sends their calls here
- * (--wrap); objects that daemons keep (mutexes, conditions) are only addresses and an owner. */
+/* POSIX threads implemented with fibers. The linker redirects the daemons' calls here (--wrap). */
 #include "sim/suite/suite.h"
 
 #include "base/assert.h"
@@ -67,7 +66,7 @@ int __wrap_pthread_sigmask(int how, const sigset_t *set, sigset_t *old) {
     return 0;
 }
 
-/* ---- mutexes: the first bytes are the owner */
+/* ---- mutexes: the first bytes hold the owning fiber */
 
 static struct suite_fiber *mutex_owner(const pthread_mutex_t *m) {
     struct suite_fiber *f;
@@ -90,7 +89,7 @@ int __wrap_pthread_mutex_destroy(pthread_mutex_t *m) {
     return 0;
 }
 
-/* Callbacks that run on the scheduler's stack take no locks: there they find them free. */
+/* Only fibers may lock a mutex; callbacks on the scheduler's stack must not. */
 int __wrap_pthread_mutex_lock(pthread_mutex_t *m) {
     struct suite_fiber *self = suite_fiber_self();
     TC_ASSERT(self != NULL && mutex_owner(m) != self);
@@ -108,7 +107,7 @@ int __wrap_pthread_mutex_unlock(pthread_mutex_t *m) {
     return 0;
 }
 
-/* ---- conditions: nothing but an address */
+/* ---- condition variables: only their address is used */
 
 int __wrap_pthread_condattr_init(pthread_condattr_t *a) {
     memset(a, 0, sizeof *a);
@@ -122,7 +121,7 @@ int __wrap_pthread_condattr_destroy(pthread_condattr_t *a) {
 
 int __wrap_pthread_condattr_setclock(pthread_condattr_t *a, clockid_t clock) {
     (void)a;
-    TC_ASSERT(clock == CLOCK_MONOTONIC); /* the only one that timed waits here mean */
+    TC_ASSERT(clock == CLOCK_MONOTONIC); /* timed waits support no other clock */
     return 0;
 }
 

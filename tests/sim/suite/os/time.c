@@ -1,4 +1,4 @@
-/* Clocks and randomness of a node, and the ways out of a process. */
+/* The clocks and random numbers of a simulated process, and its calls to _exit and alarm. */
 #include "sim/suite/suite.h"
 
 #include "base/assert.h"
@@ -61,10 +61,10 @@ int __wrap_sched_yield(void) {
     return 0;
 }
 
-/* The process ends itself: its log cannot be trusted any more. Its supervisor starts it again. */
+/* A daemon calls _exit when it can no longer trust its log. The supervisor restarts it. */
 void __wrap__exit(int code) {
     struct suite_proc *p = suite_proc_self();
-    suite_trace(p->suite, "%s  ends itself with %d", p->name, code);
+    suite_trace(p->suite, "%s  calls _exit with %d", p->name, code);
     p->stop_requested = true;
     suite_proc_kill(p, /* power= */ sim_fs_is_down(p->fs));
     for (;;)
@@ -84,7 +84,7 @@ static void fire_alarm(struct suite *s, void *arg) {
     free(a);
 }
 
-/* Nobody takes one back. */
+/* Canceling an alarm is not simulated, because no daemon does it. */
 unsigned __wrap_alarm(unsigned seconds) {
     struct alarm *a = malloc(sizeof *a);
     TC_ASSERT(a != NULL);

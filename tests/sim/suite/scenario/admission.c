@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define LATE_NS  (400 * SUITE_MS) /* a router waits 300 ms for an answer */
-#define START_NS (5 * SUITE_MS)   /* a new router has reached memds, and knows the table */
+#define LATE_NS  (400 * SUITE_MS) /* a router waits 300 ms for a response */
+#define START_NS (5 * SUITE_MS)   /* until a new router has the table's metadata */
 
 struct router {
     char name[32];
@@ -26,11 +26,11 @@ static struct {
     struct daemon_addrs gacs;
     Tercet__Pb__TableDescriptor table;
     struct router *routers;
-    uint64_t asks; /* of routers that have ended */
+    uint64_t asks; /* messages sent by the routers that have stopped */
 } run;
 
-/* A table saves 300 s of its limit, which would hide every error: here it saves what the row says.
- */
+/* A table normally accumulates 300 s of burst capacity, which would hide every error. Use the
+ * row's value instead. */
 void __real_quota_share_init(struct quota_share *s, const struct quota_limit *limit,
                              uint64_t now_ns);
 void __wrap_quota_share_init(struct quota_share *s, const struct quota_limit *limit,
@@ -93,7 +93,7 @@ static int routers_main(int argc, char **argv) {
     struct suite *s = suite_current;
     struct sim_load *load = sim_load_new(run.row, s->seed, admit_write, NULL);
     (void)argc, (void)argv;
-    suite_sleep(SUITE_S); /* the gacs listen */
+    suite_sleep(SUITE_S); /* wait for the gacs to listen */
     for (size_t i = 0; i < run.row->routers; i++) {
         snprintf(run.routers[i].name, sizeof run.routers[i].name, "router-%zu", i);
         start_router(&run.routers[i]);
@@ -128,7 +128,7 @@ void suite_admission_run(struct suite *s) {
     for (uint32_t g = 0; g < SIM_LOAD_GACS; g++) {
         snprintf(run.addrs[g], sizeof run.addrs[g], "127.0.0.1:%u", wire_port(s, g, 0));
         run.gacs.items[run.gacs.count++] = run.addrs[g];
-        s->procs[g].drift_ppm = 0; /* a gac's clock is the measure of the limit */
+        s->procs[g].drift_ppm = 0; /* the limit is measured by the gacs' clocks */
     }
     struct suite_image image = {.kind = "routers", .main = routers_main};
     struct suite_proc *routers = suite_proc_add_program(s, image, "routers", 'a');

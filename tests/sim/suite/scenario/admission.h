@@ -1,19 +1,19 @@
-/* admission: the rows of sim/quota/load.h on the daemons' own code.
+/* admission: runs the load patterns (rows) of sim/quota/load.h on the real daemon code.
  *
- * Three gacs run as in every cluster. One more process stands for all routers: each of them is the
- * router's admission (services/router/admit) with its own thread and its own streams to the gacs,
- * and is asked whether a write of one unit may pass. There is no storage.
+ * Three gacs run as in any cluster, and there are no storage nodes. One more process hosts all
+ * routers. Each router is an instance of services/router/admit with its own thread and its own
+ * streams to the gacs, and decides whether to admit writes of one unit.
  *
- * Seed 1 is the first row, seed 2 the second, and after the last one they begin again. Where no gac
- * answers, they are killed in the first round and stand still in the second, and so on in turns.
- * A stream loses no message: those that a row calls lost come after their deadline.
+ * Seed 1 runs the first row, seed 2 the second, and so on cyclically. If a row has a gac outage,
+ * the gacs are killed in odd cycles and paused in even ones. Streams never lose messages, so a
+ * row's lost messages arrive after their deadline instead.
  */
 #ifndef TC_SIM_SUITE_ADMISSION_H
 #define TC_SIM_SUITE_ADMISSION_H
 
 #include "sim/suite/suite.h"
 
-/* Lays the processes out, runs the seed's row, prints its figures and judges them. */
+/* Start the processes, run the seed's row, and print and check its results. */
 void suite_admission_run(struct suite *s);
 
 #endif

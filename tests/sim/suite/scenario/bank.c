@@ -11,10 +11,10 @@
 
 enum {
     ACCOUNTS = 8,
-    COUNTS = 2 * ACCOUNTS, /* of each account its transfers, then of each its single writes */
+    COUNTS = 2 * ACCOUNTS, /* each account's transfers, then each account's single writes */
     TELLERS = 8,
-    OVERDRAFT = 9, /* who owes more gives nothing */
-    KEPT = 64,     /* reads that a new one is held against */
+    OVERDRAFT = 9, /* an account with this much debt cannot send money */
+    KEPT = 64,     /* earlier reads that each new one is compared with */
     RECENT = 32,   /* tokens that a second request may reuse */
     AMOUNT_MAX = 9,
     TIMEOUT_MIN_MS = 150,
@@ -43,8 +43,8 @@ struct token {
 
 static struct bank {
     bool open;
-    uint64_t begun[COUNTS];               /* that may show */
-    struct statement acknowledged, known; /* that must show; known: by answers or reads */
+    uint64_t begun[COUNTS];               /* upper bound of each counter */
+    struct statement acknowledged, known; /* lower bounds; known also includes observed counts */
     struct statement kept[KEPT];
     uint64_t reads;
     struct tc_buf tokens; /* of struct token, by number */
@@ -53,12 +53,12 @@ static struct bank {
 struct teller {
     struct suite *suite;
     uint32_t from, to;
-    bool committed;  /* it counts once, whatever comes */
+    bool committed;  /* counted once, even if it is sent again */
     bool too_late;   /* the token's other request had succeeded before this one was sent */
     uint64_t number; /* of its token */
     struct tc_buf body;
     struct statement known; /* when the read began */
-    uint32_t account;       /* read by itself */
+    uint32_t account;       /* for single-item requests */
 };
 
 static void send_next_request(struct suite *s, void *arg);
@@ -101,16 +101,16 @@ static void check_count(struct suite *s, uint32_t i, uint64_t count, uint64_t kn
     const char *name = names[i / ACCOUNTS];
     uint32_t account = i % ACCOUNTS;
     if (count < known)
-        suite_fail(s, "account %u shows %lu %s, %lu were known before", account,
+        suite_fail(s, "account %u shows %lu %s, but %lu were already acknowledged or read", account,
                    (unsigned long)count, name, (unsigned long)known);
     if (count > bank.begun[i])
-        suite_fail(s, "account %u shows %lu %s, only %lu may be there", account,
+        suite_fail(s, "account %u shows %lu %s, but only %lu can have succeeded", account,
                    (unsigned long)count, name, (unsigned long)bank.begun[i]);
     if (count > bank.known.counts[i])
         bank.known.counts[i] = count;
 }
 
-/* One item, flat; empty: there is none. */
+/* Check one account. `item` is empty if the account does not exist. */
 static void check_account(struct suite *s, uint32_t account, struct tc_slice item,
                           const struct statement *known, struct statement *ret_now) {
     for (uint32_t i = account; i < COUNTS; i += ACCOUNTS) {
@@ -123,7 +123,7 @@ static void check_account(struct suite *s, uint32_t account, struct tc_slice ite
                 (unsigned long)ret_now->counts[account + ACCOUNTS]);
 }
 
-/* Is one of the two nowhere behind the other? */
+/* Return true if all counters of one statement are at least those of the other. */
 static bool are_ordered(const struct statement *a, const struct statement *b) {
     bool less = false, more = false;
     for (uint32_t i = 0; i < COUNTS; i++) {
@@ -151,7 +151,7 @@ static void check_statement(struct suite *s, struct tc_slice body, const struct 
         at = missing ? stop : stop + 3;
     }
     if (money != 0)
-        suite_fail(s, "the accounts together have %ld", (long)money);
+        suite_fail(s, "the balances add up to %ld instead of 0", (long)money);
     for (size_t i = 0; i < KEPT && i < bank.reads; i++)
         if (!are_ordered(&now, &bank.kept[i]))
             suite_fail(s, "two reads of all accounts contradict each other");
@@ -185,7 +185,7 @@ static void on_account_read(void *user, enum suite_outcome outcome, struct tc_sl
     finish_request(t);
 }
 
-/* ---- the accounts of one table, by a strong Scan: each as by a read of its own */
+/* ---- a consistent Scan of one table, checked as separate reads of its accounts */
 
 static void on_scanned(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct teller *t = user;
@@ -207,7 +207,7 @@ static void on_scanned(void *user, enum suite_outcome outcome, struct tc_slice b
     finish_request(t);
 }
 
-/* ---- one account, written by itself */
+/* ---- a single write to one account */
 
 static void count_acknowledged(uint32_t i) {
     if (++bank.acknowledged.counts[i] > bank.known.counts[i])
@@ -262,12 +262,12 @@ static void check_token(struct teller *t, enum suite_outcome outcome, struct tc_
     token->committed = token->committed || outcome == OUTCOME_OK;
 }
 
-/* Whoever hears nothing asks again with the same token, of some router, until it is known what
- * became of the transfer. Then it is so for good: what was refused never shows. */
+/* Retry with the same token until the outcome is known. The outcome is then final: a rejected
+ * transfer must never become visible. */
 static void on_transfer_response(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct teller *t = user;
     struct suite *s = t->suite;
-    suite_trace(s, "bank: transfer %lu, %u to %u: answered %d", (unsigned long)t->number, t->from,
+    suite_trace(s, "bank: transfer %lu, %u to %u: outcome %d", (unsigned long)t->number, t->from,
                 t->to, (int)outcome);
     check_token(t, outcome, body);
     if (outcome == OUTCOME_OK && !t->committed) {
@@ -277,7 +277,7 @@ static void on_transfer_response(void *user, enum suite_outcome outcome, struct 
         s->clients->ok++;
     } else if (outcome != OUTCOME_OK && outcome != OUTCOME_UNKNOWN) {
         if (t->committed)
-            suite_fail(s, "transfer %lu was answered, and then refused: %.*s",
+            suite_fail(s, "transfer %lu succeeded, but its retry was rejected: %.*s",
                        (unsigned long)t->number, (int)body.len, (const char *)body.data);
         bank.begun[t->from]--;
         bank.begun[t->to]--;
@@ -289,7 +289,7 @@ static void on_transfer_response(void *user, enum suite_outcome outcome, struct 
         finish_request(t);
 }
 
-/* Some give a request up while its router still works on it. */
+/* Some clients time out while the router is still working on the request. */
 static void send_transfer(struct teller *t) {
     struct suite *s = t->suite;
     uint64_t timeout_ns = SUITE_CALL_TIMEOUT_NS;
@@ -403,8 +403,8 @@ static void send_next_request(struct suite *s, void *arg) {
 bool __real_store__overload_admits(struct replica *r);
 bool __wrap_store__overload_admits(struct replica *r);
 
-/* In a third of the seeds its nodes throttle it now and then, as crowded ones do: also the repeat
- * of a request that has taken hold. */
+/* In a third of the seeds, storage nodes sometimes throttle requests to the second table, as
+ * overloaded nodes do. This includes retries of requests that have already taken effect. */
 bool __wrap_store__overload_admits(struct replica *r) {
     struct suite *s = suite_current;
     if (bank.open && !s->faults_ended && s->seed % 3 == 0 &&
@@ -429,7 +429,7 @@ bool suite_bank_is_open(void) {
     return bank.open;
 }
 
-/* ---- the end */
+/* ---- the final check */
 
 static enum suite_outcome last_outcome;
 static struct tc_buf last_body;
@@ -452,7 +452,7 @@ void suite_bank_check(struct suite *s) {
     put_statement(&body);
     suite_call(s, "TransactGetItems", tc_buf_slice(&body), on_final_read, NULL);
     if (!suite_run_until(s, 20 * SUITE_S, has_final_response) || last_outcome != OUTCOME_OK)
-        suite_fail(s, "all accounts cannot be read although all is well again: %.*s",
+        suite_fail(s, "reading all accounts failed after the faults ended: %.*s",
                    (int)last_body.len, (const char *)last_body.data);
     else
         check_statement(s, tc_buf_slice(&last_body), &known);

@@ -1,16 +1,18 @@
-/* bank: clients that move money between accounts in two tables, by TransactWriteItems, and read all
- * accounts at one moment, by TransactGetItems, beside everything else that happens.
+/* bank: clients transfer money between accounts in two tables with TransactWriteItems, and read
+ * all accounts at once with TransactGetItems, alongside the usual workload and faults.
  *
- * Each transfer also counts itself at both accounts (`moves`), as single writes do (`touches`), so
- * that the counts order what was read. Some clients give a transfer up early and send it again with
- * its token, until it was done or refused. In every other seed partitions are split and merged, in
- * the others their leaders change all the time. Judged, of every read and at the end:
- *   - all money together is none;
- *   - an account has the counts that were answered before the read began, or that another read saw,
- *     and none that never began or were refused: so nothing is lost, done twice or by halves;
- *   - of two reads one shows the earlier state of all accounts;
- *   - of two different requests with one token at most one succeeds, and one that is sent after the
- *     other's success gets IdempotentParameterMismatchException.
+ * Each transfer increments `moves` in both accounts, and each single write increments `touches`,
+ * so the counters put the reads in order. Some clients time out early and retry a transfer with
+ * its token until it succeeds or is rejected. Odd seeds split and merge partitions; even seeds
+ * transfer leaderships continuously.
+ *
+ * Every read, and a final one, is checked:
+ *   - the balances add up to zero;
+ *   - each counter includes every write that was acknowledged or observed before the read began,
+ *     and no write that was rejected or not yet sent. No write is lost, repeated or partial;
+ *   - of any two reads, one shows an earlier or equal state of all accounts;
+ *   - of two different requests with one token at most one succeeds, and one that is sent after
+ *     the other's success gets IdempotentParameterMismatchException.
  */
 #ifndef TC_SIM_SUITE_BANK_H
 #define TC_SIM_SUITE_BANK_H
@@ -18,7 +20,7 @@
 #include "sim/suite/client/client.h"
 
 void suite_bank_begin(struct suite *s);
-bool suite_bank_is_open(void); /* its table is there */
+bool suite_bank_is_open(void); /* true once the second table is ACTIVE */
 void suite_bank_check(struct suite *s);
 
 #endif

@@ -11,12 +11,12 @@
 enum {
     WRITERS = 6,
     PARTS_MAX = 4,
-    ATTEMPTS_MAX = 64, /* then nobody waits for an end any more */
+    ATTEMPTS_MAX = 64, /* the run fails after this many */
 };
 
 #define RETRY_NS       (100 * SUITE_MS)
-#define OUTAGE_NS      (3 * SUITE_S)  /* without any write */
-#define LATE_CREATE_NS (60 * SUITE_S) /* so long may an attempt to make an item still arrive */
+#define OUTAGE_NS      (3 * SUITE_S)  /* this long without a write counts as an outage */
+#define LATE_CREATE_NS (60 * SUITE_S) /* how late a create attempt may still arrive */
 
 enum part_kind {
     PART_PUT,
@@ -25,10 +25,10 @@ enum part_kind {
 };
 
 struct item {
-    struct ledger_change *changes; /* the last one is how it stands */
+    struct ledger_change *changes; /* the last one is the current state */
     size_t count, cap;
     bool busy;
-    uint64_t stays_until_ns; /* it is not deleted before */
+    uint64_t stays_until_ns; /* the item must not be deleted before this time */
 };
 
 static struct ledger {
@@ -48,7 +48,7 @@ struct attempt {
     uint64_t call_ns;
 };
 
-/* One write until it is known what became of it. */
+/* One write, until its outcome is known. */
 struct write {
     struct suite *suite;
     struct part parts[PARTS_MAX];
@@ -128,7 +128,7 @@ static const char *build_request(const struct write *w, struct tc_buf *b, uint64
     return "TransactWriteItems";
 }
 
-/* ---- what became of it */
+/* ---- outcomes */
 
 static void start_next_write(struct suite *s, void *arg);
 static void send_attempt(struct suite *s, void *arg);
@@ -170,7 +170,8 @@ static uint64_t number_in(struct tc_slice item, const char *name, bool *ret_nega
     return at ? strtoull(at + len + *ret_negative, NULL, 10) : 0;
 }
 
-/* One that shows which attempt it was; where all are deleted it does not matter. */
+/* Return a part whose stamp identifies the successful attempt. If all parts are deletes, the
+ * attempt does not matter. */
 static const struct part *identifying_part(const struct write *w) {
     uint32_t i = 0;
     while (i + 1 < w->part_count && w->parts[i].kind == PART_DELETE)
@@ -180,7 +181,7 @@ static const struct part *identifying_part(const struct write *w) {
 
 static void read_back(struct suite *s, void *arg);
 
-/* One of several attempts did: the item says which. */
+/* An earlier attempt took effect, and the item's stamp shows which one. */
 static void on_read_back(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct write *w = user;
     bool negative;
@@ -195,7 +196,7 @@ static void on_read_back(void *user, enum suite_outcome outcome, struct tc_slice
             record_write(w, &w->attempts[i]);
             return;
         }
-    suite_fail(w->suite, "item %u has stamp %lu, which nobody may have written", p->item,
+    suite_fail(w->suite, "item %u has stamp %lu, which no attempt wrote", p->item,
                (unsigned long)stamp);
 }
 
@@ -221,17 +222,18 @@ static void on_write_response(void *user, enum suite_outcome outcome, struct tc_
         return;
     }
     if (outcome != OUTCOME_UNKNOWN)
-        w->attempt_count--; /* this one did not */
+        w->attempt_count--; /* this attempt had no effect */
     if (outcome == OUTCOME_CONDITION_FAILED && w->attempt_count == 0)
-        suite_fail(s, "item %u or another one is not what was written last", w->parts[0].item);
+        suite_fail(s, "item %u, or another item of its transaction, lost its last write",
+                   w->parts[0].item);
     else if (outcome == OUTCOME_CONDITION_FAILED)
         read_back(s, w);
     else if (w->attempt_count == 0)
         finish_write(w);
     else if (w->attempt_count == ATTEMPTS_MAX)
-        suite_fail(s, "%d attempts to write item %u, none with an answer", ATTEMPTS_MAX,
+        suite_fail(s, "%d attempts to write item %u, all without a response", ATTEMPTS_MAX,
                    w->parts[0].item);
-    else /* later each time: an outage may be long */
+    else /* back off, because an outage may be long */
         suite_after(s, 1 + w->attempt_count * suite_below(s, RETRY_NS), send_attempt, w);
 }
 
@@ -245,7 +247,7 @@ static void send_attempt(struct suite *s, void *arg) {
     tc_buf_deinit(&b);
 }
 
-/* ---- drawing one */
+/* ---- choosing a write */
 
 static bool take_item(struct write *w) {
     uint32_t item = (uint32_t)suite_below(w->suite, LEDGER_ITEMS);
@@ -260,7 +262,7 @@ static bool take_item(struct write *w) {
     return true;
 }
 
-/* Only what exists and has no money. */
+/* Sometimes turn the part into a delete, if the item exists and its balance is zero. */
 static void draw_delete(const struct write *w, struct part *p) {
     const struct suite *s = w->suite;
     if (last_of(p->item)->stamp && p->money == 0 &&
@@ -268,7 +270,7 @@ static void draw_delete(const struct write *w, struct part *p) {
         p->kind = PART_DELETE;
 }
 
-/* From each to the next one; some give all that they have. */
+/* Move money from each part to the next: a small amount or the whole balance. */
 static void move_money(struct write *w) {
     struct suite *s = w->suite;
     for (uint32_t i = 0; i + 1 < w->part_count; i++) {
@@ -299,7 +301,7 @@ static void start_next_write(struct suite *s, void *arg) {
     send_attempt(s, w);
 }
 
-/* ---- the beginning */
+/* ---- setup */
 
 static void open_second(struct suite *s) {
     ledger.on_active(s);
@@ -318,7 +320,7 @@ void suite_ledger_write(struct suite *s) {
         suite_after(s, suite_below(s, s->swarm.think_ns), start_next_write, NULL);
 }
 
-/* ---- what was there at a moment */
+/* ---- checking a restored state */
 
 void suite_ledger_read(struct ledger_state *state, uint32_t table, struct tc_slice text) {
     while (text.len > 0) {
@@ -340,9 +342,10 @@ void suite_ledger_read(struct ledger_state *state, uint32_t table, struct tc_sli
     }
 }
 
-/* When all storage nodes have been down, the first writes may bear the time before that
- * (docs/reference/known-issues.md). So a moment of an outage may show what was under way when it
- * ended. */
+/* Return the latest send time of a write that may be visible at at_ns. After all storage nodes
+ * were down, the first writes may get timestamps from before the outage
+ * (docs/reference/known-issues.md). A restore to a time during the outage may therefore include
+ * writes that were in flight when it ended. */
 static uint64_t latest_at(uint64_t at_ns, uint64_t clock_error_ns) {
     uint64_t from_ns = 0, to_ns = UINT64_MAX;
     for (uint32_t i = 0; i < LEDGER_ITEMS; i++)
@@ -357,7 +360,7 @@ static uint64_t latest_at(uint64_t at_ns, uint64_t clock_error_ns) {
     return is_outage && to_ns > at_ns + clock_error_ns ? to_ns : at_ns + clock_error_ns;
 }
 
-/* The changes that may have been the last ones then: from the first to the last one of them. */
+/* Find the range of changes that may have been the item's newest at at_ns. */
 static void range_at(const struct item *i, uint64_t at_ns, uint64_t clock_error_ns,
                      uint64_t latest_ns, size_t *ret_first, size_t *ret_last) {
     *ret_first = *ret_last = 0;
@@ -369,13 +372,13 @@ static void range_at(const struct item *i, uint64_t at_ns, uint64_t clock_error_
     }
 }
 
-/* What of its changes an item shows. */
+/* The change that a restored item reflects. */
 struct shown {
-    size_t last;         /* this one and those before it */
-    bool is_unambiguous; /* deletions look alike: it may be by another one that it is gone */
+    size_t last;         /* includes all earlier changes */
+    bool is_unambiguous; /* false if several deletes could explain a missing item */
 };
 
-/* False: it shows none that it may. */
+/* Find the change in [first, last] that matches the row. Return false if there is none. */
 static bool find_change(const struct item *i, const struct ledger_row *row, size_t first,
                         size_t last, struct shown *ret) {
     uint32_t found = 0;
@@ -388,7 +391,7 @@ static bool find_change(const struct item *i, const struct ledger_row *row, size
     return found > 0;
 }
 
-/* The item's change of that number; 0: it has none. Numbers rise. */
+/* Return the position of the item's change with this group number, or 0. The numbers ascend. */
 static size_t change_of(const struct item *i, uint64_t group) {
     size_t from = 0, to = i->count;
     while (to - from > 1) {
@@ -401,8 +404,8 @@ static size_t change_of(const struct item *i, uint64_t group) {
     return i->changes[from].group == group ? from : 0;
 }
 
-/* Of the newest change that an item shows, and of the next one that it does not, the other parts do
- * likewise. */
+/* Check the item's newest visible change and the one after it. The other parts of the same
+ * transaction must be visible in the first case and invisible in the second. */
 static bool is_atomic(const struct shown *all, uint32_t item, char *text, size_t max) {
     const struct item *i = &ledger.items[item];
     size_t last = all[item].last;
@@ -411,7 +414,8 @@ static bool is_atomic(const struct shown *all, uint32_t item, char *text, size_t
             size_t same = change_of(&ledger.items[other], i->changes[k].group);
             if (same == 0 || !all[other].is_unambiguous || (same <= all[other].last) == (k <= last))
                 continue;
-            snprintf(text, max, "a transaction is there by halves: items %u and %u", item, other);
+            snprintf(text, max, "a transaction is only partly visible: items %u and %u", item,
+                     other);
             return false;
         }
     return true;
@@ -430,8 +434,9 @@ bool suite_ledger_matches(const struct ledger_state *state, uint64_t at_ns, uint
         if (find_change(item, &state->rows[i], first, last, &shown[i]))
             continue;
         snprintf(text, max,
-                 "item %u has stamp %lu and money %ld, and not %lu and %ld (or %zu later)", i,
-                 (unsigned long)state->rows[i].stamp, (long)state->rows[i].money,
+                 "item %u has stamp %lu and money %ld, expected %lu and %ld (or one of %zu later "
+                 "changes)",
+                 i, (unsigned long)state->rows[i].stamp, (long)state->rows[i].money,
                  (unsigned long)item->changes[first].stamp, (long)item->changes[first].money,
                  last - first);
         return false;
@@ -440,7 +445,7 @@ bool suite_ledger_matches(const struct ledger_state *state, uint64_t at_ns, uint
         if (shown[i].is_unambiguous && !is_atomic(shown, i, text, max))
             return false;
     if (money != 0 || state->others)
-        snprintf(text, max, "all money together is %ld, and %u rows are of nobody", (long)money,
+        snprintf(text, max, "the balances add up to %ld, and %u rows are unexpected", (long)money,
                  state->others);
     return money == 0 && state->others == 0;
 }

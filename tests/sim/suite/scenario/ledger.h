@@ -1,11 +1,13 @@
-/* ledger: writers whose every write is known, in two tables, so that it can be said what these held
- * at any moment.
+/* ledger: writers that track the outcome of every write to two tables, so that a checker knows
+ * what the tables held at any time.
  *
- * An item has one write under way at a time. Each write has a number of its own, expects the number
- * that the item had (or no item), and is repeated until it is known which of the attempts took
- * effect: once another one did, none of the others can any more. So an item's past is a row of
- * changes, each with the interval in which it happened. A third of the writes are transactions over
- * two to four items of both tables that also move money; all money together is none.
+ * Each item has at most one write in flight. Every attempt carries a unique stamp and is
+ * conditional on the item's previous stamp (or absence), so at most one attempt can succeed. A
+ * write is retried until the writer knows which attempt took effect. An item's history is thus a
+ * sequence of changes, each with the interval in which it happened.
+ *
+ * A third of the writes are transactions over two to four items of both tables. They also move
+ * money, and the balances always add up to zero.
  */
 #ifndef TC_SIM_SUITE_LEDGER_H
 #define TC_SIM_SUITE_LEDGER_H
@@ -17,36 +19,36 @@ enum {
     LEDGER_TABLES = 2,
 };
 
-/* What an item became. */
+/* The state of an item after a write. */
 struct ledger_change {
-    uint64_t stamp; /* 0: there is none */
+    uint64_t stamp; /* 0: the item does not exist */
     int64_t money;
-    uint64_t from_ns, to_ns; /* it happened in between */
+    uint64_t from_ns, to_ns; /* the write took effect in this interval */
     uint64_t group;          /* changes of one transaction have the same number */
 };
 
-/* An item as somebody found it. */
+/* An item as it was read. */
 struct ledger_row {
     uint64_t stamp;
     int64_t money;
 };
 
-/* Both tables as they are said to have been. */
+/* The contents of both tables, as they were read. */
 struct ledger_state {
     struct ledger_row rows[LEDGER_ITEMS];
-    uint32_t others; /* rows that are no item of the ledger, or stand there twice */
+    uint32_t others; /* unexpected or duplicate rows */
 };
 
 const char *suite_ledger_table(uint32_t table);
-/* Create the second table and begin to write; opened is called when both are there. */
+/* Create the second table, and call on_active when it is ACTIVE. */
 void suite_ledger_begin(struct suite *s, void (*on_active)(struct suite *s));
 void suite_ledger_write(struct suite *s);
-/* Writes that are known to have happened. */
+/* Return the number of item changes that are known to have happened. */
 uint64_t suite_ledger_changes(void);
-/* Take items of the table from text in which each ends with "}}". */
+/* Add a table's items to state. Each item in `text` must end with "}}". */
 void suite_ledger_read(struct ledger_state *state, uint32_t table, struct tc_slice text);
-/* Is that what both held at the moment? Clocks may be apart by clock_error_ns. Only once nothing is
- * under way any more. False: the text says what is wrong. */
+/* Return true if both tables may have had this state at at_ns; otherwise describe the difference
+ * in text. Call this only when no write is in flight. */
 bool suite_ledger_matches(const struct ledger_state *state, uint64_t at_ns, uint64_t clock_error_ns,
                           char *text, size_t max);
 

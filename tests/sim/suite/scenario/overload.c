@@ -13,7 +13,7 @@ enum {
     TABLE_GROUPS = 64,
     GROUPS_MAX = 2 * TABLES * TABLE_GROUPS,
     USED_TABLES = 4,
-    USED_KEYS = 4, /* of each */
+    USED_KEYS = 4, /* per table */
     SLOWNESS = 20, /* a share of 5 % of a CPU */
     ELECTIONS_PER_GROUP_MAX = 3,
 };
@@ -93,14 +93,14 @@ static bool all_active(struct suite *s) {
     return tables_active == TABLES;
 }
 
-/* ---- what storage nodes say */
+/* ---- the state of the storage nodes */
 
 static int by_number(const void *a, const void *b) {
     uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
     return (x > y) - (x < y);
 }
 
-/* Groups that some node leads. */
+/* Count the groups that have a leader. */
 static size_t count_led(struct suite *s) {
     static uint64_t group_ids[GROUPS_MAX];
     size_t count = 0, led = 0;
@@ -116,7 +116,7 @@ static size_t count_led(struct suite *s) {
                 info->replicas[k]->partition)
                 group_ids[count++] = info->replicas[k]->partition->group_id;
         if (info && info->disk_slow)
-            suite_fail(s, "%s calls its disk slow, but only its CPU is busy", info->node);
+            suite_fail(s, "%s reports a slow disk, but only its CPU is busy", info->node);
         if (info)
             tercet__pb__node_info_reply__free_unpacked(info, NULL);
     }
@@ -126,7 +126,7 @@ static size_t count_led(struct suite *s) {
     return led;
 }
 
-/* ---- clients: each goes on with one request until it succeeds */
+/* ---- clients, which retry each request until it succeeds */
 
 struct user {
     uint32_t table, key;
@@ -184,7 +184,7 @@ static void use_tables(struct suite *s) {
     }
 }
 
-/* ---- the end of the whole, and its start */
+/* ---- restarting the cluster */
 
 static bool all_exited(struct suite *s) {
     for (uint32_t i = 0; i < s->proc_count; i++)
@@ -215,25 +215,26 @@ static uint64_t count_elections(void) {
            tc_probe_count("paxos: a campaign on a resignation");
 }
 
-/* Notes when every group was led for the first time. */
+/* Wait for one interval, then record the time if all groups have a leader for the first time. */
 static void poll_leaders(struct suite *s, uint64_t from_ns) {
     pass(s, WATCH_EVERY_NS);
     size_t led = count_led(s);
-    suite_trace(s, "---- %zu groups are led", led);
+    suite_trace(s, "---- %zu groups have a leader", led);
     if (led >= s->overload_groups && s->overload_led_ms == 0)
         s->overload_led_ms = (s->now_ns - from_ns) / SUITE_MS;
 }
 
 static void check_results(struct suite *s, uint64_t given) {
     if (s->overload_led_ms == 0)
-        suite_fail(s, "not every group is led although the machines are idle again");
+        suite_fail(s, "some groups have no leader although the machines are idle again");
     else if (s->overload_slowest_ms > SLOWEST_MAX_MS)
         suite_fail(s, "a request took %lu ms", (unsigned long)s->overload_slowest_ms);
     else if (s->timeout_elections > ELECTIONS_PER_GROUP_MAX * s->overload_groups)
         suite_fail(s, "%lu elections for %lu groups", (unsigned long)s->timeout_elections,
                    (unsigned long)s->overload_groups);
     else if (given)
-        suite_fail(s, "%lu leaderships were given away because of a disk, all are quick",
+        suite_fail(s,
+                   "%lu leaderships were transferred because of a slow disk, but no disk is slow",
                    (unsigned long)given);
 }
 
@@ -251,8 +252,9 @@ void suite_overload_run(struct suite *s) {
     pass(s, 5 * SUITE_S);
     s->overload_groups = count_led(s);
     if (s->overload_groups < TABLES * TABLE_GROUPS)
-        suite_fail(s, "%lu groups are led before the end", (unsigned long)s->overload_groups);
-    suite_trace(s, "---- %lu groups; all processes end", (unsigned long)s->overload_groups);
+        suite_fail(s, "only %lu groups have a leader before the restart",
+                   (unsigned long)s->overload_groups);
+    suite_trace(s, "---- %lu groups; stopping all processes", (unsigned long)s->overload_groups);
     stop_all(s);
     pass(s, SUITE_S);
     uint64_t before = count_elections(), given = tc_probe_count(DISK_PROBE), from_ns = s->now_ns;

@@ -1,10 +1,12 @@
-/* crowd: a cluster with some thousand idle groups ends whole (killed, in every other seed drained)
- * and starts again on machines that leave its storage nodes a small share of a CPU (cpu.c). A few
- * clients go on using a handful of the tables.
+/* overload: a cluster with about a thousand idle groups is killed (in even seeds, drained) and
+ * restarts on machines that give each storage node a small share of a CPU (os/cpu.c). A few
+ * clients keep using some of the tables.
  *
- * Judged: no request takes longer than SLOWEST_MAX_MS, from the first try to success; elections
- * stay within a small multiple of the groups, so no storm feeds itself; no disk is called slow;
- * once the machines are idle again every group has a leader within LED_MAX_NS.
+ * The run fails if:
+ *   - a request takes longer than SLOWEST_MAX_MS from its first attempt to success;
+ *   - there are more than a few elections per group, which indicates an election storm;
+ *   - a store reports its disk as slow;
+ *   - a group has no leader LED_MAX_NS after the machines have become idle.
  */
 #ifndef TC_SIM_SUITE_OVERLOAD_H
 #define TC_SIM_SUITE_OVERLOAD_H

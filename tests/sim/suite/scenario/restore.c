@@ -1,4 +1,4 @@
-/* What tables held at moments of the run, read from the archive while the faults go on. */
+/* Reads random restore points from the archive while faults are injected. */
 #include "base/assert.h"
 #include "core/json/json_item.h"
 #include "engine/archive/tails.h"
@@ -19,15 +19,15 @@
 enum {
     POINTS = 50,
     POINTS_MAX = 100,
-    AGE_MIN_MS = 0, /* a moment is so old at least */
+    AGE_MIN_MS = 0, /* minimum age of a restore point */
     ARCHIVE_WAIT_MS = 5000,
-    SINCE_MS = 2000, /* a router's clock may say so much later when recovery was switched on */
-    FAILED_MAX = 20, /* while all is well */
+    SINCE_MS = 2000, /* a router's clock may date the start of recovery this much later */
+    FAILED_MAX = 20, /* failed reads that are tolerated after the faults have ended */
 };
 
-#define EVERY_NS       (3 * SUITE_S) /* or longer in a long run, which has MOMENTS / 2 */
+#define EVERY_NS       (3 * SUITE_S) /* longer in a long run, which reads POINTS / 2 */
 #define GIVE_UP_NS     (120 * SUITE_S)
-#define CLOCK_ERROR_NS (100 * SUITE_MS) /* clocks that are kept right */
+#define CLOCK_ERROR_NS (100 * SUITE_MS) /* between synchronized clocks */
 
 struct restore_point {
     uint64_t at_ms;
@@ -37,8 +37,8 @@ struct restore_point {
 
 static struct restore {
     bool open;
-    uint32_t step;     /* of switching recovery off and on */
-    uint64_t since_ms; /* it is on for both tables; 0: it is not */
+    uint32_t step;     /* progress of turning recovery off and on */
+    uint64_t since_ms; /* since when recovery is on for both tables; 0: it is off */
     struct restore_point read[POINTS_MAX];
     uint32_t count;
     struct tc_prng prng;
@@ -69,7 +69,7 @@ void suite_restore_record(struct suite *s, uint64_t at_ms, const char *how,
 
 /* ---- from the archive */
 
-/* What past sees of the outside, on a fiber of some process. */
+/* The environment and the result of reading one restore point. */
 struct reading {
     struct suite *suite;
     struct rpc *rpc;
@@ -108,7 +108,7 @@ static tc_err visit_item(void *user, struct tc_slice key, struct tc_slice item) 
     return TC_OK;
 }
 
-/* The table's number, by its name. */
+/* Look up a table's ID by name. */
 static tc_err find_table(struct catalog *c, const char *name, uint64_t *ret_id) {
     struct tc_arena arena = {0};
     struct catalog_records found = {0};
@@ -184,21 +184,22 @@ static void read_point(struct suite_task *e, struct catalog *c) {
     tc_buf_deinit(&r.why);
 }
 
-/* Whoever reads goes on for a while when its host has ended by itself, beside the next one. */
+/* Start reading a restore point. If the host exits normally, the task may keep running for a
+ * while, concurrently with the next one. */
 static struct suite_task *begin_reading(struct suite *s, struct suite_proc *host, uint64_t at_ms) {
     struct suite_task *e = suite_task_new(s, host, read_point);
     e->at_ms = at_ms;
     return e;
 }
 
-/* What never comes, however often it is tried, unless recovery was switched off meanwhile; and
- * damage, for nobody damages this archive. */
+/* Fail the run on an error that no retry can fix, unless recovery was turned off in the
+ * meantime. That includes corruption, because this scenario never damages the archive. */
 static void check_error(struct suite *s, const struct suite_task *e) {
     if (restore.since_ms == 0 || e->at_ms < restore.since_ms)
         return;
     if (e->err == TC_ENOTFOUND || e->err == TC_EUNSUPPORTED || e->err == TC_EINVAL ||
         e->err == TC_ELIMIT || e->err == TC_ECORRUPT)
-        suite_fail(s, "what was there at %lu cannot be had: %s", (unsigned long)e->at_ms, e->text);
+        suite_fail(s, "restore point %lu is unavailable: %s", (unsigned long)e->at_ms, e->text);
 }
 
 static struct suite_proc *any_alive(struct suite *s) {
@@ -210,7 +211,7 @@ static struct suite_proc *any_alive(struct suite *s) {
     return NULL;
 }
 
-/* One at a time, while the faults go on; its host may die. */
+/* Start the next read once the previous one has finished or its host has died. */
 static void next_point(struct suite *s, void *arg) {
     static uint64_t began_ns;
     static const struct suite_proc *host;
@@ -236,7 +237,7 @@ static void next_point(struct suite *s, void *arg) {
             before = begin_reading(s, p, at_ms);
         }
     } else if (s->now_ns > began_ns + GIVE_UP_NS) {
-        suite_trace(s, "restore: %lu takes long", (unsigned long)before->at_ms);
+        suite_trace(s, "restore: reading %lu is slow", (unsigned long)before->at_ms);
         began_ns = s->now_ns;
     }
     uint64_t share_ns = 2 * s->swarm.faults_ns / POINTS;
@@ -245,7 +246,7 @@ static void next_point(struct suite *s, void *arg) {
 
 /* ---- recovery */
 
-/* Off for both tables, then on for both. */
+/* The steps turn recovery off for both tables, then on for both. */
 enum {
     STEP_ON = LEDGER_TABLES,
     STEPS = 2 * LEDGER_TABLES,
@@ -292,7 +293,7 @@ void suite_restore_reset_pitr(struct suite *s) {
     set_recovery(s, NULL);
 }
 
-/* ---- the beginning */
+/* ---- setup */
 
 static void on_table_active(struct suite *s) {
     restore.step = STEP_ON;
@@ -308,7 +309,7 @@ bool suite_restore_is_open(void) {
     return restore.open;
 }
 
-/* ---- the end */
+/* ---- the final check */
 
 static struct suite_task *last;
 
@@ -333,10 +334,10 @@ void suite_restore_check(struct suite *s) {
         last =
             begin_reading(s, suite_proc_find(s, "autoadmin-b"), suite_restore_draw(s, AGE_MIN_MS));
         if (!suite_run_until(s, GIVE_UP_NS, is_done))
-            suite_fail(s, "what was there at %lu is not read within %lu s",
-                       (unsigned long)last->at_ms, (unsigned long)(GIVE_UP_NS / SUITE_S));
+            suite_fail(s, "restore point %lu was not read within %lu s", (unsigned long)last->at_ms,
+                       (unsigned long)(GIVE_UP_NS / SUITE_S));
         else if (last->err != TC_OK && ++failed > FAILED_MAX)
-            suite_fail(s, "%lu cannot be read although all is well again: %s",
+            suite_fail(s, "restore point %lu cannot be read after the faults ended: %s",
                        (unsigned long)last->at_ms, last->text);
         else
             check_error(s, last);

@@ -1,9 +1,9 @@
-/* restore: what tables held at moments of the run, against what their writers know (ledger.h).
+/* restore: checks point-in-time restores against the writers' history (ledger.h).
  *
- * While everything else goes on, faults, splits, merges, snapshots and trimming, moments of the
- * past are read from the archive by what restores use (restore/past), and both tables are restored
- * to one moment through the API. The rest of the moments is read at the end. Judged of each: every
- * item is as it was at that moment, transactions are whole or absent, all money together is none.
+ * During faults, splits, merges, snapshots and trimming, the scenario reads restore points from
+ * the archive with the code that restores use, and also restores both tables through the API. It
+ * reads the remaining points at the end. At each point, every item must have its state of that
+ * time, transactions must be complete or absent, and the balances must add up to zero.
  */
 #ifndef TC_SIM_SUITE_RESTORE_H
 #define TC_SIM_SUITE_RESTORE_H
@@ -11,8 +11,8 @@
 #include "sim/suite/suite.h"
 
 void suite_restore_begin(struct suite *s);
-bool suite_restore_is_open(void); /* both tables are there, with recovery */
-/* Read what is left, and judge all. Clients rest. */
+bool suite_restore_is_open(void); /* true once both tables have point-in-time recovery */
+/* Read the remaining restore points and check all of them. The clients must have stopped. */
 void suite_restore_check(struct suite *s);
 
 #endif

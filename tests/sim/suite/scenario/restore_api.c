@@ -11,7 +11,7 @@
 #define END_NS   (180 * SUITE_S)
 
 enum {
-    AGE_MS = 8000, /* the latest moment that can be asked for is 5 s old, by a router's clock */
+    AGE_MS = 8000, /* the API accepts times at least 5 s old, by the router's clock */
 };
 
 static struct round {
@@ -19,7 +19,7 @@ static struct round {
     bool pitr_was_reset; /* recovery was switched off and on */
     uint32_t number, done;
     uint64_t at_ms;
-    uint32_t table; /* the one that is dealt with */
+    uint32_t table; /* the table being worked on */
     char names[LEDGER_TABLES][24];
     struct ledger_state state;
 } current;
@@ -36,7 +36,7 @@ static void pause_then(struct suite *s, suite_fn fn) {
     suite_after(s, RETRY_NS, fn, NULL);
 }
 
-/* The next table's turn; false: both had theirs. */
+/* Advance to the next table. Return false after the last one. */
 static bool next_table(void) {
     current.table = (current.table + 1) % LEDGER_TABLES;
     return current.table != 0;
@@ -64,7 +64,7 @@ static void delete_table(struct suite *s, void *arg) {
     call_on_table(s, "DeleteTable", "", on_deleted);
 }
 
-/* ---- looking at both */
+/* ---- scanning the restored tables */
 
 static void scan_table(struct suite *s, void *arg);
 
@@ -98,7 +98,7 @@ static void on_table_active(struct suite *s) {
         scan_table(s, NULL);
 }
 
-/* ---- asking for them */
+/* ---- requesting the restores */
 
 static void restore_table(struct suite *s, void *arg);
 
@@ -108,7 +108,7 @@ static void on_restore_response(void *user, enum suite_outcome outcome, struct t
         outcome == OUTCOME_OK || has(body, "TableAlreadyExists") || has(body, "TableInUse");
     if (!accepted && outcome == OUTCOME_UNKNOWN) {
         pause_then(s, restore_table);
-    } else if (!accepted && current.table == 0) { /* the router's clock may be the wrong one */
+    } else if (!accepted && current.table == 0) { /* the router's clock may be wrong */
         suite_trace(s, "restore: %.*s", (int)body.len, (const char *)body.data);
         current.running = false;
         pause_then(s, begin_round);
@@ -133,7 +133,7 @@ static void restore_table(struct suite *s, void *arg) {
 
 /* ---- rounds */
 
-/* One request about the round's table. */
+/* Send a request for the current restored table. */
 static void call_on_table(struct suite *s, const char *operation, const char *rest,
                           suite_call_fn done) {
     struct tc_buf b = {0};
@@ -177,6 +177,6 @@ static bool is_over(struct suite *s) {
 
 void suite_restore_api_end(struct suite *s) {
     if (!suite_run_until(s, END_NS, is_over))
-        suite_fail(s, "tables are not restored to %lu although all is well again",
+        suite_fail(s, "the restore to %lu did not finish after the faults ended",
                    (unsigned long)current.at_ms);
 }

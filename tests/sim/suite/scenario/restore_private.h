@@ -1,4 +1,4 @@
-/* restore, private: what its files share. */
+/* The functions that the files of the restore scenario share. */
 #ifndef TC_SIM_SUITE_RESTORE_PRIVATE_H
 #define TC_SIM_SUITE_RESTORE_PRIVATE_H
 
@@ -6,21 +6,21 @@
 #include "sim/suite/scenario/restore.h"
 
 /* ---- restore.c */
-/* Some moment since recovery is on, at least age_ms ago; every other one is a whole second. 0:
- * there is none yet. */
+/* Return a random restore point that is at least age_ms old, or 0 if there is none yet. Half of
+ * them are whole seconds. */
 uint64_t suite_restore_draw(struct suite *s, uint64_t age_ms);
-/* That is what the tables are said to have held then. */
+/* Record the state that was restored for at_ms, for the final check. */
 void suite_restore_record(struct suite *s, uint64_t at_ms, const char *how,
                           const struct ledger_state *state);
 
-/* Moments until now can be had no more, and those from now on can: what was kept for the others is
- * trimmed. */
+/* Turn recovery off and on. All earlier restore points expire, and the scrubber trims their
+ * data. */
 void suite_restore_reset_pitr(struct suite *s);
 
-/* ---- restore_api.c: both tables are restored to one moment through the API, scanned, and deleted;
- * again and again until all is calm. */
+/* ---- restore_api.c: repeatedly restores both tables to one point through the API, scans them
+ * and deletes them, until the faults end. */
 void suite_restore_api_begin(struct suite *s);
-/* Have the last round end, or one be made if there was none. */
+/* Wait until the current round has ended and at least one round has succeeded. */
 void suite_restore_api_end(struct suite *s);
 
 #endif

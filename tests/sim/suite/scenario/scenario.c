@@ -9,17 +9,17 @@
 
 #define SETTLE_NS       (20 * SUITE_S)          /* autoadmin has spread the leaders by then */
 #define QUICK_DISK_NS   (100 * SUITE_MS / 1000) /* between the hangs */
-#define STALL_MAX_MS    UINT64_C(500) /* half a lease: less than any election lost costs */
+#define STALL_MAX_MS    UINT64_C(500)           /* half a lease, less than any failover takes */
 #define TRACED_STALL_MS UINT64_C(150)
 #define TIMEOUT_PROBE   "paxos: a campaign because no leader was heard"
 #define TRANSFER_PROBE  "paxos: a campaign on a resignation"
 #define PARTITION_MAX   2
 
-/* What was served when, since the scenario began. */
+/* The time of the last successful request to each partition. */
 static uint64_t served_ns[PARTITION_MAX];
 static bool counting;
 
-static uint64_t duration_ns; /* 0: as the seed has it */
+static uint64_t duration_ns; /* 0: the seed chooses */
 
 static void run_one_way_round(struct suite *s);
 static void run_rolling_round(struct suite *s);
@@ -33,7 +33,7 @@ static const struct {
     [SCENARIO_NONE] = {"random", UINT64_MAX, NULL},
     [SCENARIO_ONE_WAY] = {"one-way", STALL_MAX_MS, run_one_way_round},
     [SCENARIO_ROLLING] = {"rolling", STALL_MAX_MS, run_rolling_round},
-    [SCENARIO_OVERLOAD] = {"crowd", UINT64_MAX, NULL},
+    [SCENARIO_OVERLOAD] = {"overload", UINT64_MAX, NULL},
     [SCENARIO_HANGING] = {"hanging-disk", STALL_MAX_MS, run_hanging_disk_round},
     [SCENARIO_STORES] = {"stores", UINT64_MAX, NULL},
     [SCENARIO_BANK] = {"bank", UINT64_MAX, NULL},
@@ -43,6 +43,8 @@ static const struct {
 };
 
 bool suite_scenario_find(const char *name, enum suite_scenario *ret) {
+    if (strcmp(name, "crowd") == 0) /* an alias */
+        name = "overload";
     for (size_t i = 0; i < sizeof scenarios / sizeof scenarios[0]; i++)
         if (strcmp(name, scenarios[i].name) == 0) {
             *ret = (enum suite_scenario)i;
@@ -64,10 +66,10 @@ void suite_scenario_swarm(struct suite *s) {
     if (s->scenario == SCENARIO_STORES)
         s->swarm.stores = 2;
     if ((s->scenario == SCENARIO_BANK || s->scenario == SCENARIO_RESTORE) &&
-        s->seed % 2) { /* in every other seed partitions change */
+        s->seed % 2) { /* odd seeds split and merge */
         s->swarm.operation_every_ns = 5 * SUITE_S;
         s->swarm.merges = true;
-    } else if (s->scenario == SCENARIO_BANK) { /* ... and leaders in the others */
+    } else if (s->scenario == SCENARIO_BANK) { /* even seeds transfer leaderships */
         s->swarm.operation_every_ns = SUITE_S / 2;
         s->swarm.transfers = true;
     }
@@ -87,8 +89,7 @@ void suite_scenario_swarm(struct suite *s) {
         suite_overload_swarm(s);
     if (s->scenario == SCENARIO_HANGING)
         s->swarm.disk_sync_ns = QUICK_DISK_NS;
-    /* Half of the runs: TCP, which sends no more than a window into a direction whose
-     * acknowledgements do not come back. */
+    /* Half of the runs model TCP, which stops sending once a window is unacknowledged. */
     s->net.window_ns = s->seed % 2 ? 250 * SUITE_MS : 0;
 }
 
@@ -110,18 +111,18 @@ void suite_scenario_set_duration(uint64_t ns) {
     duration_ns = ns;
 }
 
-/* ---- figures */
+/* ---- statistics */
 
 static void record_stall(struct suite *s, uint32_t partition) {
     uint64_t stall_ms = (s->now_ns - served_ns[partition]) / SUITE_MS;
     if (stall_ms >= TRACED_STALL_MS)
-        suite_trace(s, "---- partition p%u stood for %lu ms", partition, (unsigned long)stall_ms);
+        suite_trace(s, "---- partition p%u stalled for %lu ms", partition, (unsigned long)stall_ms);
     if (stall_ms > s->stall_ms)
         s->stall_ms = stall_ms;
 }
 
 void suite_scenario_served(struct suite *s, uint32_t partition, uint64_t read_ns) {
-    if (s->scenario == SCENARIO_HANGING) { /* a write may wait for that disk, a read may not */
+    if (s->scenario == SCENARIO_HANGING) { /* writes may wait for the disk, but reads must not */
         if (read_ns == 0)
             return;
         served_ns[partition] = read_ns;
@@ -141,7 +142,7 @@ static struct suite_proc *pick_proc(struct suite *s, const char *kind) {
     }
 }
 
-/* Somebody wants a leadership of a's to go to `to`, if it leads a group of both. */
+/* If `a` leads a group that `to` is a member of, request a transfer of that leadership. */
 static void request_transfer(struct suite *s, const struct suite_proc *a,
                              const struct suite_proc *to, const Tercet__Pb__NodeInfoReply *info) {
     Tercet__Pb__TransferRequest request = TERCET__PB__TRANSFER_REQUEST__INIT;
@@ -184,7 +185,7 @@ static void run_one_way_round(struct suite *s) {
         b = pick_proc(s, kind);
     bool from_a = draw_below(s, 2) == 0;
     Tercet__Pb__NodeInfoReply *info = is_kind(b, "storage") ? get_node_info(s, a) : NULL;
-    suite_trace(s, "---- %s hears nothing of %s", from_a ? b->name : a->name,
+    suite_trace(s, "---- %s receives nothing from %s", from_a ? b->name : a->name,
                 from_a ? a->name : b->name);
     suite_net_cut(s, from_a ? a->id : b->id, from_a ? b->id : a->id);
     s->fault_count++;
@@ -193,7 +194,7 @@ static void run_one_way_round(struct suite *s) {
     if (info)
         tercet__pb__node_info_reply__free_unpacked(info, NULL);
     pass(s, (500 + draw_below(s, draw_below(s, 8) ? 9500 : 30000)) * SUITE_MS);
-    suite_trace(s, "---- links are mended");
+    suite_trace(s, "---- all links are restored");
     suite_net_heal(s);
     pass(s, (100 + draw_below(s, 4000)) * SUITE_MS);
 }
@@ -207,7 +208,7 @@ static void restart_gracefully(struct suite *s, struct suite_proc *p) {
     for (int i = 0; i < 400 && p->alive; i++)
         pass(s, 50 * SUITE_MS);
     if (p->alive) {
-        suite_fail(s, "%s does not end although it was asked to", p->name);
+        suite_fail(s, "%s did not exit after SIGTERM", p->name);
         return;
     }
     suite_proc_start(p);
@@ -229,11 +230,11 @@ static void run_hanging_disk_round(struct suite *s) {
     s->fault_count++;
     p->hangs_until_ns = s->now_ns + (100 + draw_below(s, 4000)) * SUITE_MS;
     pass(s, p->hangs_until_ns - s->now_ns + 1000 * SUITE_MS);
-    suite_trace(s, "---- the disk is quick again");
+    suite_trace(s, "---- the disk is fast again");
     pass(s, draw_below(s, 6000) * SUITE_MS);
 }
 
-/* ---- the whole */
+/* ---- running a scenario */
 
 void suite_scenario_run(struct suite *s) {
     if (s->scenario == SCENARIO_OVERLOAD) {
@@ -252,8 +253,8 @@ void suite_scenario_run(struct suite *s) {
     s->timeout_elections = tc_probe_count(TIMEOUT_PROBE) - lost;
     s->transfer_elections = tc_probe_count(TRANSFER_PROBE) - choice;
     if (s->timeout_elections)
-        suite_fail(s, "%lu elections because no leader was heard, none was needed",
+        suite_fail(s, "%lu needless elections started because a leader seemed unreachable",
                    (unsigned long)s->timeout_elections);
     else if (s->stall_ms > scenarios[s->scenario].stall_max_ms)
-        suite_fail(s, "a partition stood for %lu ms", (unsigned long)s->stall_ms);
+        suite_fail(s, "a partition stalled for %lu ms", (unsigned long)s->stall_ms);
 }

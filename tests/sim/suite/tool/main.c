@@ -1,6 +1,7 @@
-/* tercet-sim-suite: runs seeds of whole clusters, each in a child process, and replays one.
+/* tercet-sim-suite: simulates whole clusters, each seed in a child process.
  *
- * Exit 0: every seed held. A failing seed is run a second time, its trace to a file. */
+ * Exits with 0 if every seed passes. For a failing seed it prints the command that replays it.
+ */
 #include "base/mutant.h"
 #include "sim/quota/load.h"
 #include "sim/suite/scenario/scenario.h"
@@ -36,29 +37,30 @@ static const struct option longs[] = {
     {"help", no_argument, NULL, 'h'},           {0}};
 
 static int print_usage(FILE *to, int code) {
-    fprintf(
-        to,
-        "usage: tercet-sim-suite [--seeds N] [--seed FIRST] [--trace] [--twice]\n\n"
-        "Simulates whole clusters: the daemons' own programs under one deterministic\n"
-        "scheduler, simulated disks, clocks and network; kills, pauses, partitions.\n\n"
-        "  --seeds N   how many seeds (1)\n  --seed S    the first one (1)\n"
-        "  --trace     print what happens\n"
-        "  --mutant M  with the deliberate fault M, until a seed fails (tercet-sim-suite_mutant "
-        "only)\n"
-        "  --scenario NAME  one-way, rolling, hanging-disk or crowd: one kind of fault, counted;\n"
-        "                   stores: all kinds, with two stores in each storage process;\n"
-        "                   bank: all kinds, with transactions\n"
-        "                   restore: all kinds, and tables are restored to moments of the run\n"
-        "                   admission: gacs and up to 1,000 routers; each seed is a row of a "
-        "table\n"
-        "                   lifetime: 400 days of tables, backups, restores and disasters\n"
-        "  --lasts S   the faults last so many seconds of simulated time\n"
-        "  --probes    rare branches that were reached; a demanded one that was not is a failure\n"
-        "  --twice     run each seed again: both runs must be the same to the byte\n");
+    fprintf(to,
+            "usage: tercet-sim-suite [--seeds N] [--seed FIRST] [--trace] [--twice]\n\n"
+            "Simulate whole clusters. The real daemons run under a deterministic scheduler, with\n"
+            "simulated disks, clocks and network, and are killed, paused and partitioned.\n\n"
+            "  --seeds N   number of seeds to run (default 1)\n"
+            "  --seed S    first seed (default 1)\n"
+            "  --trace     print the faults and the daemons' log lines\n"
+            "  --mutant M  enable mutant M and stop at the first failure (tercet-sim-suite_mutant "
+            "only)\n"
+            "  --scenario NAME  one-way, rolling, hanging-disk, overload: one kind of fault\n"
+            "                   stores: random faults, with two stores in each storage process\n"
+            "                   bank: random faults, with transactions\n"
+            "                   restore: random faults, with point-in-time restores\n"
+            "                   admission: gacs and up to 1,000 routers; each seed is one load "
+            "pattern\n"
+            "                   lifetime: 400 days of tables, backups, restores and disasters\n"
+            "  --lasts S   inject faults for S seconds of simulated time\n"
+            "  --probes    list the rare branches reached; fail if a required one was not\n"
+            "  --twice     run each seed twice; fail unless both runs are identical\n");
     return code;
 }
 
-/* In a child, since killed daemons cannot give their memory back. False: the child broke. */
+/* Run a seed in a child process, because killed daemons cannot free their memory. Return false
+ * if the child crashed. */
 static bool run_child(const struct options *o, uint64_t seed, bool trace,
                       struct suite_result *ret) {
     int pipes[2];
@@ -174,33 +176,35 @@ int main(int argc, char **argv) {
     }
     if (!set_mutant(o.mutant)) {
         fprintf(stderr,
-                "tercet-sim-suite: this build has no mutants; tercet-sim-suite_mutant has\n");
+                "tercet-sim-suite: this build has no mutants; use tercet-sim-suite_mutant\n");
         return 2;
     }
     if (o.scenario == SCENARIO_ADMISSION)
         sim_load_print_head();
     double began = now_s();
-    for (uint64_t i = 0; i < o.seeds && !(o.mutant && t.failures); i++) /* one says it all */
+    for (uint64_t i = 0; i < o.seeds && !(o.mutant && t.failures);
+         i++) /* one failure catches a mutant */
         run_seed(&o, o.from + i, &t);
     double took = now_s() - began;
     const struct suite_result *s = &t.sum;
     printf(
-        "suite: %lu of %lu seeds ok, %.0f s simulated in %.1f s (x%.0f), %lu requests answered, "
-        "%lu unknown, %lu faults, %lu kills, %lu orders, %lu messages, %lu histories undecided\n",
+        "suite: %lu of %lu seeds ok, %.0f s simulated in %.1f s (x%.0f), %lu requests completed, "
+        "%lu unknown, %lu faults, %lu kills, %lu splits and merges, %lu messages, %lu histories "
+        "undecided\n",
         (unsigned long)(t.seeds - t.failures), (unsigned long)t.seeds,
         (double)s->simulated_ns / 1e9, took, (double)s->simulated_ns / 1e9 / took,
         (unsigned long)s->ops, (unsigned long)s->unknowns, (unsigned long)s->faults,
         (unsigned long)s->kills, (unsigned long)s->reshapes, (unsigned long)s->messages,
         (unsigned long)s->undecided);
     if (o.scenario == SCENARIO_OVERLOAD)
-        printf("crowd: %lu groups, %lu elections, slowest request %lu ms, all groups led "
+        printf("overload: %lu groups, %lu elections, slowest request %lu ms, all groups led "
                "%lu ms after the start\n",
                (unsigned long)s->overload_groups, (unsigned long)s->timeout_elections,
                (unsigned long)s->overload_slowest_ms, (unsigned long)s->overload_led_ms);
     else if (o.scenario == SCENARIO_ONE_WAY || o.scenario == SCENARIO_ROLLING ||
              o.scenario == SCENARIO_HANGING)
-        printf("%s: %lu faults, %lu elections because no leader was heard, %lu by choice, longest "
-               "stand of a partition %lu ms\n",
+        printf("%s: %lu faults, %lu elections after a timeout, %lu after a transfer, longest stall "
+               "of a partition %lu ms\n",
                suite_scenario_name(o.scenario), (unsigned long)s->faults,
                (unsigned long)s->timeout_elections, (unsigned long)s->transfer_elections,
                (unsigned long)s->stall_ms);

@@ -19,7 +19,7 @@ struct record {
 static struct record sums[PROBES_MAX];
 static size_t sum_count;
 
-/* What a few hundred seeds reach; one that none of them meets is a hole in the workload. */
+/* A few hundred seeds must reach these probes. A missed one is a gap in the workload. */
 static const char *const required[] = {
     "index: rows reached an index twice",
     "index: a row arrived after a newer one",

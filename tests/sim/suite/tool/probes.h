@@ -1,15 +1,14 @@
-/* probes: rare branches that the daemons reached (base/probe.h), summed over the runs' processes,
- * and those that runs must reach. */
+/* probes: counts the rare branches that the daemons reached (base/probe.h) across all seeds. */
 #ifndef TC_SIM_SUITE_TOOL_PROBES_H
 #define TC_SIM_SUITE_TOOL_PROBES_H
 
 #include <stdbool.h>
 
-/* In the child: write what it reached. */
+/* In the child process: write its probe counts to fd. */
 void probes_write(int fd);
-/* In the parent: add what a child wrote, until its end. */
+/* In the parent process: read a child's counts until end of file, and add them to the totals. */
 void probes_read(int fd);
-/* Print all of them, the demanded ones that nobody reached as well; false: there are such. */
+/* Print the totals. Return false if a required probe was never reached. */
 bool probes_report(void);
 
 #endif
