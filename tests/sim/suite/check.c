@@ -173,16 +173,11 @@ static uint32_t count_broken(struct suite *s) {
     return broken;
 }
 
-static bool never(struct suite *s) {
-    (void)s;
-    return false;
-}
-
 static void check_healing(struct suite *s) {
     uint64_t until_ns = s->now_ns + HEAL_NS;
     uint32_t broken;
     while ((broken = count_broken(s)) > 0 && !s->failed && s->now_ns < until_ns)
-        (void)suite_run_until(s, SUITE_S, never);
+        suite_run_for(s, SUITE_S);
     if (broken)
         suite_fail(s, "%u groups did not return to three storage replicas", broken);
 }

@@ -28,14 +28,10 @@ static uint64_t draw_below(struct suite *s, uint64_t bound) {
     return tc_prng_below(&s->fault_prng, bound);
 }
 
-static bool is_storage(const struct suite_proc *p) {
-    return strcmp(p->kind, "storage") == 0;
-}
-
 static struct suite_proc *pick_proc(struct suite *s, bool storage) {
     for (;;) {
         struct suite_proc *p = &s->procs[draw_below(s, s->proc_count)];
-        if (is_storage(p) == storage)
+        if (suite_proc_is(p, "storage") == storage)
             return p;
     }
 }
@@ -74,7 +70,7 @@ static void count_other_copies(void *user, const char *name) {
     c->others = 0;
     for (uint32_t i = 0; i < c->suite->proc_count; i++) {
         struct suite_proc *p = &c->suite->procs[i];
-        if (is_storage(p) && p != c->lost)
+        if (suite_proc_is(p, "storage") && p != c->lost)
             TC_IGNORE(tc_fs_list(sim_fs_fs(p->fs), "d", count_tree, c));
     }
     c->enough = c->enough && c->others >= 2;
@@ -102,7 +98,7 @@ static bool has_large_skew(const struct suite_proc *p) {
  * large error, and it keeps the error after the faults have ended. */
 static void jump_wall_clock(struct suite *s, struct suite_proc *p) {
     static const int64_t far_s[] = {7200, -7200, 315360000, -315360000};
-    if (s->swarm.timed && is_storage(p))
+    if (s->swarm.timed && suite_proc_is(p, "storage"))
         return;
     uint64_t draw = draw_below(s, 200 * SUITE_S);
     p->wall_skew_ns = (int64_t)draw - (int64_t)(100 * SUITE_S);

@@ -112,12 +112,6 @@ static void init_world(struct suite *s, uint64_t seed, bool trace) {
     suite_current = s;
 }
 
-static void pass(struct suite *s, uint64_t ns) {
-    uint64_t until_ns = s->now_ns + ns;
-    while (suite_step(s, until_ns)) {
-    }
-}
-
 static void run_faults(struct suite *s) {
     if (!suite_scenario_has_random_faults(s)) {
         suite_scenario_run(s);
@@ -125,7 +119,7 @@ static void run_faults(struct suite *s) {
     }
     suite_faults_begin(s);
     suite_reshape_begin(s);
-    pass(s, s->swarm.faults_ns);
+    suite_run_for(s, s->swarm.faults_ns);
 }
 
 /* Return true once the tables are fully created. A group that still has only two replicas would
@@ -140,12 +134,12 @@ static void run_cluster(struct suite *s) {
     suite_layout(s);
     suite_clients_begin(s);
     for (uint64_t t = 0; t < 60 && !is_serving(s) && !s->failed; t++)
-        pass(s, SUITE_S);
+        suite_run_for(s, SUITE_S);
     if (!is_serving(s))
         suite_fail(s, "the new cluster did not serve a table within 60 s");
     run_faults(s);
     suite_faults_end(s);
-    pass(s, 20 * SUITE_S);
+    suite_run_for(s, 20 * SUITE_S);
     s->checking = true;
     if (!s->failed)
         suite_check(s);

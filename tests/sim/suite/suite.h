@@ -141,6 +141,9 @@ void suite_proc_kill(struct suite_proc *p, bool power);
 void suite_proc_stop(struct suite_proc *p);
 void suite_proc_pause(struct suite_proc *p, uint64_t ns);
 struct suite_proc *suite_proc_find(struct suite *s, const char *name);
+bool suite_proc_is(const struct suite_proc *p, const char *kind);
+/* Return a random live process, or NULL if a few draws find none. */
+struct suite_proc *suite_proc_pick_alive(struct suite *s, struct tc_prng *prng);
 /* Return the process of the running fiber, or NULL on the scheduler's stack. */
 struct suite_proc *suite_proc_self(void);
 uint64_t suite_proc_mono_ns(const struct suite_proc *p);
@@ -190,6 +193,8 @@ typedef void (*suite_fn)(struct suite *s, void *arg);
 void suite_after(struct suite *s, uint64_t delay_ns, suite_fn fn, void *arg);
 /* Run the simulation until the condition holds. Return false after ns, or if the run fails. */
 bool suite_run_until(struct suite *s, uint64_t ns, bool (*holds)(struct suite *s));
+/* Run the simulation for ns, or until the run fails. */
+void suite_run_for(struct suite *s, uint64_t ns);
 
 /* ---- one run */
 

@@ -4,13 +4,6 @@
 
 #include <stdio.h>
 
-bool suite_run_until(struct suite *s, uint64_t ns, bool (*holds)(struct suite *s)) {
-    uint64_t until_ns = s->now_ns + ns;
-    while (!holds(s) && suite_step(s, until_ns)) {
-    }
-    return !s->failed && holds(s);
-}
-
 static void *query_main(void *arg) {
     const struct rpc_config config = {.self = {"sim", "tool", "tool", ""}};
     struct suite_query *q = arg;

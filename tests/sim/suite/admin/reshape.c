@@ -192,15 +192,6 @@ static void run_operation(struct suite_task *e, struct catalog *c) {
         request_split(e, c);
 }
 
-static struct suite_proc *any_alive(struct suite *s) {
-    for (uint32_t i = 0; i < 20; i++) {
-        struct suite_proc *p = &s->procs[tc_prng_below(&prng, s->proc_count)];
-        if (p->alive)
-            return p;
-    }
-    return NULL;
-}
-
 /* Start the next request on a random process. The request is lost if that process dies. */
 static void next_operation(struct suite *s, void *arg) {
     struct suite_task *before = arg;
@@ -210,7 +201,7 @@ static void next_operation(struct suite *s, void *arg) {
     }
     if (s->faults_ended)
         return;
-    struct suite_proc *host = any_alive(s);
+    struct suite_proc *host = suite_proc_pick_alive(s, &prng);
     if (host)
         before = suite_task_new(s, host, run_operation);
     suite_after(s, s->swarm.operation_every_ns + tc_prng_below(&prng, s->swarm.operation_every_ns),

@@ -187,11 +187,6 @@ static void inspect_cluster(struct suite_task *e, struct catalog *c) {
     tc_arena_deinit(&arena);
 }
 
-static bool never(struct suite *s) {
-    (void)s;
-    return false;
-}
-
 static struct suite_task *inspection;
 
 static bool is_inspection_done(struct suite *s) {
@@ -211,7 +206,7 @@ void suite_reshape_check(struct suite *s) {
         memcpy(text, inspection->text, sizeof text);
         suite_task_free(inspection);
         if (text[0])
-            (void)suite_run_until(s, SUITE_S, never);
+            suite_run_for(s, SUITE_S);
     }
     if (text[0])
         suite_fail(s, "the cluster is inconsistent after the splits and merges: %s", text);

@@ -51,8 +51,16 @@ static void sign_request(struct call *c, const char *operation) {
     tc_buf_deinit(&target);
 }
 
-static bool has(struct tc_slice body, const char *word) {
-    return body.len > 0 && memmem(body.data, body.len, word, strlen(word)) != NULL;
+bool suite_contains(struct tc_slice body, const char *text) {
+    return body.len > 0 && memmem(body.data, body.len, text, strlen(text)) != NULL;
+}
+
+uint64_t suite_item_number(struct tc_slice item, const char *name, bool *ret_negative) {
+    char prefix[32];
+    int len = snprintf(prefix, sizeof prefix, "\"%s\":{\"N\":\"", name);
+    const char *at = item.len ? memmem(item.data, item.len, prefix, (size_t)len) : NULL;
+    *ret_negative = at && at[len] == '-';
+    return at ? strtoull(at + len + *ret_negative, NULL, 10) : 0;
 }
 
 static bool reaches_memds(const struct suite *s, const struct suite_proc *p) {
@@ -84,14 +92,14 @@ static enum suite_outcome classify_response(const struct call *c, const struct s
     bool outvoted = is_outvoted(s);
     if (a->status == 200)
         return OUTCOME_OK;
-    if (a->status >= 500 || has(a->body, "TransactionInProgress"))
+    if (a->status >= 500 || suite_contains(a->body, "TransactionInProgress"))
         return OUTCOME_UNKNOWN;
-    if (has(a->body, "ConditionalCheckFailed"))
+    if (suite_contains(a->body, "ConditionalCheckFailed"))
         return OUTCOME_CONDITION_FAILED;
-    if (c->may_be_rejected || (outvoted && has(a->body, "InvalidSignature")))
+    if (c->may_be_rejected || (outvoted && suite_contains(a->body, "InvalidSignature")))
         return OUTCOME_REJECTED;
     for (size_t i = 0; i < sizeof rejections / sizeof rejections[0]; i++)
-        if (has(a->body, rejections[i]))
+        if (suite_contains(a->body, rejections[i]))
             return OUTCOME_REJECTED;
     suite_fail(s, "a client got an unexpected error: %u %.*s", a->status, (int)a->body.len,
                (const char *)a->body.data);

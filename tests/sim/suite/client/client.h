@@ -23,6 +23,10 @@ void suite_call(struct suite *s, const char *operation, struct tc_slice body, su
 void suite_call_with_timeout(struct suite *s, uint64_t timeout_ns, const char *operation,
                              struct tc_slice body, suite_call_fn done, void *user);
 
+bool suite_contains(struct tc_slice body, const char *text);
+/* Return the absolute value of a numeric attribute in a JSON item, or 0 if it is missing. */
+uint64_t suite_item_number(struct tc_slice item, const char *name, bool *ret_negative);
+
 struct suite_history {
     struct suite_lin_op *ops;
     size_t count;

@@ -113,11 +113,6 @@ static void check_local_index(struct suite *s, const struct suite_items *table) 
     suite_items_deinit(&expected);
 }
 
-static bool never(struct suite *s) {
-    (void)s;
-    return false;
-}
-
 /* Retry for a while, because replicas may lag and index rows may be in flight. */
 static void check_global_index(struct suite *s, const char *name, unsigned needs,
                                const struct suite_items *table) {
@@ -132,7 +127,7 @@ static void check_global_index(struct suite *s, const char *name, unsigned needs
                 query_all_letters(s, name, &rows) &&
                 suite_items_equal(&rows, &expected, text, sizeof text);
         if (!equal)
-            (void)suite_run_until(s, SUITE_S, never);
+            suite_run_for(s, SUITE_S);
     }
     if (!equal)
         suite_fail(s, "%s does not match the table: %s", name, text);

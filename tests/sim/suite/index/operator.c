@@ -113,10 +113,6 @@ static void on_scanned(struct suite *s, enum suite_outcome outcome,
 
 /* ---- polling the status */
 
-static bool has(struct tc_slice in, const char *text) {
-    return memmem(in.data, in.len, text, strlen(text)) != NULL;
-}
-
 /* Parse the status of by-h. In the response, an index's name precedes its status. */
 static enum state read_state(struct tc_slice body) {
     static const char mark[] = "\"IndexName\":\"by-h\"";
@@ -126,10 +122,10 @@ static enum state read_state(struct tc_slice body) {
     struct tc_slice rest = tc_slice(at, (size_t)(body.data + body.len - at));
     const uint8_t *end = memmem(rest.data, rest.len, "\"IndexArn\"", 10);
     rest.len = end ? (size_t)(end - rest.data) : rest.len;
-    if (has(rest, "\"DELETING\""))
+    if (suite_contains(rest, "\"DELETING\""))
         return DELETING;
-    if (has(rest, "\"CREATING\""))
-        return has(rest, "\"Backfilling\":true") ? FILLING : CREATING;
+    if (suite_contains(rest, "\"CREATING\""))
+        return suite_contains(rest, "\"Backfilling\":true") ? FILLING : CREATING;
     return ACTIVE;
 }
 

@@ -14,9 +14,7 @@ enum {
 };
 
 void life_sleep_ms(uint64_t ms) {
-    uint64_t until_ns = life.suite->now_ns + ms * SUITE_MS;
-    while (suite_step(life.suite, until_ns)) {
-    }
+    suite_run_for(life.suite, ms * SUITE_MS);
 }
 
 bool life_poll(uint64_t since_ns, const char *fmt, ...) {

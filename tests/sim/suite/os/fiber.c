@@ -316,6 +316,19 @@ bool suite_step(struct suite *s, uint64_t until_ns) {
     return true;
 }
 
+bool suite_run_until(struct suite *s, uint64_t ns, bool (*holds)(struct suite *s)) {
+    uint64_t until_ns = s->now_ns + ns;
+    while (!holds(s) && suite_step(s, until_ns)) {
+    }
+    return !s->failed && holds(s);
+}
+
+void suite_run_for(struct suite *s, uint64_t ns) {
+    uint64_t until_ns = s->now_ns + ns;
+    while (suite_step(s, until_ns)) {
+    }
+}
+
 void suite_skip(struct suite *s, uint64_t ns) {
     s->now_ns += ns;
     s->skipped_ns += ns;

@@ -164,3 +164,16 @@ struct suite_proc *suite_proc_find(struct suite *s, const char *name) {
             return &s->procs[i];
     return NULL;
 }
+
+bool suite_proc_is(const struct suite_proc *p, const char *kind) {
+    return strcmp(p->kind, kind) == 0;
+}
+
+struct suite_proc *suite_proc_pick_alive(struct suite *s, struct tc_prng *prng) {
+    for (uint32_t i = 0; i < 20; i++) {
+        struct suite_proc *p = &s->procs[tc_prng_below(prng, s->proc_count)];
+        if (p->alive)
+            return p;
+    }
+    return NULL;
+}

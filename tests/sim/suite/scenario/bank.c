@@ -84,17 +84,6 @@ static void finish_request(struct teller *t) {
 
 /* ---- statements */
 
-static uint64_t number_in(struct tc_slice item, const char *name, bool *ret_negative) {
-    char want[32];
-    snprintf(want, sizeof want, "\"%s\":{\"N\":\"", name);
-    const char *at = item.len ? memmem(item.data, item.len, want, strlen(want)) : NULL;
-    if (at == NULL)
-        return 0;
-    at += strlen(want);
-    *ret_negative = *at == '-';
-    return strtoull(at + (*at == '-'), NULL, 10);
-}
-
 static const char *const names[] = {"moves", "touches"};
 
 static void check_count(struct suite *s, uint32_t i, uint64_t count, uint64_t known) {
@@ -115,7 +104,7 @@ static void check_account(struct suite *s, uint32_t account, struct tc_slice ite
                           const struct statement *known, struct statement *ret_now) {
     for (uint32_t i = account; i < COUNTS; i += ACCOUNTS) {
         bool negative = false;
-        ret_now->counts[i] = number_in(item, names[i / ACCOUNTS], &negative);
+        ret_now->counts[i] = suite_item_number(item, names[i / ACCOUNTS], &negative);
         check_count(s, i, ret_now->counts[i], known->counts[i]);
     }
     suite_trace(s, "bank: account %u had %lu moves, %lu touches", account,
@@ -145,7 +134,7 @@ static void check_statement(struct suite *s, struct tc_slice body, const struct 
         const uint8_t *stop = missing ? at + 3 : memmem(at, (size_t)(end - at), "}}}", 3);
         TC_ASSERT(stop != NULL);
         struct tc_slice item = tc_slice(at, missing ? 0 : (size_t)(stop - at));
-        uint64_t amount = number_in(item, "money", &negative);
+        uint64_t amount = suite_item_number(item, "money", &negative);
         money += negative ? -(int64_t)amount : (int64_t)amount;
         check_account(s, i, item, known, &now);
         at = missing ? stop : stop + 3;

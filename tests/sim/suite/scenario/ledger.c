@@ -162,14 +162,6 @@ static void record_write(struct write *w, const struct attempt *a) {
     finish_write(w);
 }
 
-static uint64_t number_in(struct tc_slice item, const char *name, bool *ret_negative) {
-    char want[32];
-    int len = snprintf(want, sizeof want, "\"%s\":{\"N\":\"", name);
-    const char *at = item.len ? memmem(item.data, item.len, want, (size_t)len) : NULL;
-    *ret_negative = at && at[len] == '-';
-    return at ? strtoull(at + len + *ret_negative, NULL, 10) : 0;
-}
-
 /* Return a part whose stamp identifies the successful attempt. If all parts are deletes, the
  * attempt does not matter. */
 static const struct part *identifying_part(const struct write *w) {
@@ -190,7 +182,7 @@ static void on_read_back(void *user, enum suite_outcome outcome, struct tc_slice
         return;
     }
     const struct part *p = identifying_part(w);
-    uint64_t stamp = number_in(body, "stamp", &negative);
+    uint64_t stamp = suite_item_number(body, "stamp", &negative);
     for (uint32_t i = 0; i < w->attempt_count; i++)
         if (p->kind == PART_DELETE ? stamp == 0 : w->attempts[i].stamp == stamp) {
             record_write(w, &w->attempts[i]);
@@ -334,8 +326,8 @@ void suite_ledger_read(struct ledger_state *state, uint32_t table, struct tc_sli
         if (at && (item >= LEDGER_ITEMS || item % 2 != table || state->rows[item].stamp))
             state->others++;
         else if (at) {
-            state->rows[item].stamp = number_in(one, "stamp", &negative);
-            int64_t money = (int64_t)number_in(one, "money", &negative);
+            state->rows[item].stamp = suite_item_number(one, "stamp", &negative);
+            int64_t money = (int64_t)suite_item_number(one, "money", &negative);
             state->rows[item].money = negative ? -money : money;
         }
         text = tc_slice(stop + 2, text.len - one.len - 2);

@@ -34,19 +34,6 @@ void suite_overload_swarm(struct suite *s) {
     s->net.window_ns = 0;
 }
 
-static bool is_storage(const struct suite_proc *p) {
-    return strcmp(p->kind, "storage") == 0;
-}
-
-static bool never(struct suite *s) {
-    (void)s;
-    return false;
-}
-
-static void pass(struct suite *s, uint64_t ns) {
-    (void)suite_run_until(s, ns, never);
-}
-
 /* ---- tables */
 
 static uint32_t tables_active;
@@ -107,7 +94,7 @@ static size_t count_led(struct suite *s) {
     for (uint32_t i = 0; i < s->proc_count; i++) {
         struct suite_query q = {.caller = "router-a", .deadline_ms = 10000};
         Tercet__Pb__NodeInfoReply *info = NULL;
-        if (is_storage(&s->procs[i]) &&
+        if (suite_proc_is(&s->procs[i], "storage") &&
             suite_query_run(s, &q, s->procs[i].name, "/tercet.Storage/NodeInfo"))
             info = tercet__pb__node_info_reply__unpack(NULL, q.reply.len, q.reply.data);
         suite_query_deinit(&q);
@@ -206,7 +193,7 @@ static void stop_all(struct suite *s) {
 
 static void set_slowness(struct suite *s, uint32_t slowness) {
     for (uint32_t i = 0; i < s->proc_count; i++)
-        if (is_storage(&s->procs[i]))
+        if (suite_proc_is(&s->procs[i], "storage"))
             s->procs[i].cpu_slowness = slowness;
 }
 
@@ -217,7 +204,7 @@ static uint64_t count_elections(void) {
 
 /* Wait for one interval, then record the time if all groups have a leader for the first time. */
 static void poll_leaders(struct suite *s, uint64_t from_ns) {
-    pass(s, WATCH_EVERY_NS);
+    suite_run_for(s, WATCH_EVERY_NS);
     size_t led = count_led(s);
     suite_trace(s, "---- %zu groups have a leader", led);
     if (led >= s->overload_groups && s->overload_led_ms == 0)
@@ -249,14 +236,14 @@ void suite_overload_run(struct suite *s) {
         create_table(s, (void *)i);
     if (!suite_run_until(s, 300 * SUITE_S, all_active))
         suite_fail(s, "%u of %d tables are active", tables_active, TABLES);
-    pass(s, 5 * SUITE_S);
+    suite_run_for(s, 5 * SUITE_S);
     s->overload_groups = count_led(s);
     if (s->overload_groups < TABLES * TABLE_GROUPS)
         suite_fail(s, "only %lu groups have a leader before the restart",
                    (unsigned long)s->overload_groups);
     suite_trace(s, "---- %lu groups; stopping all processes", (unsigned long)s->overload_groups);
     stop_all(s);
-    pass(s, SUITE_S);
+    suite_run_for(s, SUITE_S);
     uint64_t before = count_elections(), given = tc_probe_count(DISK_PROBE), from_ns = s->now_ns;
     start_all(s);
     use_tables(s);

@@ -202,15 +202,6 @@ static void check_error(struct suite *s, const struct suite_task *e) {
         suite_fail(s, "restore point %lu is unavailable: %s", (unsigned long)e->at_ms, e->text);
 }
 
-static struct suite_proc *any_alive(struct suite *s) {
-    for (uint32_t i = 0; i < 20; i++) {
-        struct suite_proc *p = &s->procs[tc_prng_below(&restore.prng, s->proc_count)];
-        if (p->alive)
-            return p;
-    }
-    return NULL;
-}
-
 /* Start the next read once the previous one has finished or its host has died. */
 static void next_point(struct suite *s, void *arg) {
     static uint64_t began_ns;
@@ -227,7 +218,7 @@ static void next_point(struct suite *s, void *arg) {
     if (s->faults_ended && !running)
         return;
     if (!running) {
-        struct suite_proc *p = any_alive(s);
+        struct suite_proc *p = suite_proc_pick_alive(s, &restore.prng);
         uint64_t at_ms = suite_restore_draw(s, AGE_MIN_MS);
         before = NULL;
         if (p && at_ms) {

@@ -28,10 +28,6 @@ static void begin_round(struct suite *s, void *arg);
 static void call_on_table(struct suite *s, const char *operation, const char *rest,
                           suite_call_fn done);
 
-static bool has(struct tc_slice in, const char *text) {
-    return in.len && memmem(in.data, in.len, text, strlen(text)) != NULL;
-}
-
 static void pause_then(struct suite *s, suite_fn fn) {
     suite_after(s, RETRY_NS, fn, NULL);
 }
@@ -49,7 +45,7 @@ static void delete_table(struct suite *s, void *arg);
 static void on_deleted(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct suite *s = user;
     (void)body;
-    if (outcome == OUTCOME_UNKNOWN || has(body, "ResourceInUse")) {
+    if (outcome == OUTCOME_UNKNOWN || suite_contains(body, "ResourceInUse")) {
         pause_then(s, delete_table);
     } else if (next_table()) {
         delete_table(s, NULL);
@@ -74,7 +70,7 @@ static void on_scanned(void *user, enum suite_outcome outcome, struct tc_slice b
         pause_then(s, scan_table);
         return;
     }
-    if (has(body, "LastEvaluatedKey"))
+    if (suite_contains(body, "LastEvaluatedKey"))
         suite_fail(s, "a restored table has more than one page");
     suite_ledger_read(&current.state, current.table, body);
     if (next_table()) {
@@ -104,8 +100,8 @@ static void restore_table(struct suite *s, void *arg);
 
 static void on_restore_response(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct suite *s = user;
-    bool accepted =
-        outcome == OUTCOME_OK || has(body, "TableAlreadyExists") || has(body, "TableInUse");
+    bool accepted = outcome == OUTCOME_OK || suite_contains(body, "TableAlreadyExists") ||
+                    suite_contains(body, "TableInUse");
     if (!accepted && outcome == OUTCOME_UNKNOWN) {
         pause_then(s, restore_table);
     } else if (!accepted && current.table == 0) { /* the router's clock may be wrong */

@@ -97,16 +97,6 @@ static uint64_t draw_below(struct suite *s, uint64_t bound) {
     return tc_prng_below(&s->fault_prng, bound);
 }
 
-static bool is_kind(const struct suite_proc *p, const char *kind) {
-    return strcmp(p->kind, kind) == 0;
-}
-
-static void pass(struct suite *s, uint64_t ns) {
-    uint64_t until_ns = s->now_ns + ns;
-    while (!s->failed && suite_step(s, until_ns)) {
-    }
-}
-
 void suite_scenario_set_duration(uint64_t ns) {
     duration_ns = ns;
 }
@@ -137,7 +127,7 @@ void suite_scenario_served(struct suite *s, uint32_t partition, uint64_t read_ns
 static struct suite_proc *pick_proc(struct suite *s, const char *kind) {
     for (;;) {
         struct suite_proc *p = &s->procs[draw_below(s, s->proc_count)];
-        if (is_kind(p, kind))
+        if (suite_proc_is(p, kind))
             return p;
     }
 }
@@ -184,19 +174,19 @@ static void run_one_way_round(struct suite *s) {
     while (b == a)
         b = pick_proc(s, kind);
     bool from_a = draw_below(s, 2) == 0;
-    Tercet__Pb__NodeInfoReply *info = is_kind(b, "storage") ? get_node_info(s, a) : NULL;
+    Tercet__Pb__NodeInfoReply *info = suite_proc_is(b, "storage") ? get_node_info(s, a) : NULL;
     suite_trace(s, "---- %s receives nothing from %s", from_a ? b->name : a->name,
                 from_a ? a->name : b->name);
     suite_net_cut(s, from_a ? a->id : b->id, from_a ? b->id : a->id);
     s->fault_count++;
-    pass(s, draw_below(s, 600) * SUITE_MS);
+    suite_run_for(s, draw_below(s, 600) * SUITE_MS);
     request_transfer(s, a, draw_below(s, 4) ? b : pick_proc(s, "storage"), info);
     if (info)
         tercet__pb__node_info_reply__free_unpacked(info, NULL);
-    pass(s, (500 + draw_below(s, draw_below(s, 8) ? 9500 : 30000)) * SUITE_MS);
+    suite_run_for(s, (500 + draw_below(s, draw_below(s, 8) ? 9500 : 30000)) * SUITE_MS);
     suite_trace(s, "---- all links are restored");
     suite_net_heal(s);
-    pass(s, (100 + draw_below(s, 4000)) * SUITE_MS);
+    suite_run_for(s, (100 + draw_below(s, 4000)) * SUITE_MS);
 }
 
 /* ---- rolling */
@@ -206,20 +196,20 @@ static void restart_gracefully(struct suite *s, struct suite_proc *p) {
     s->fault_count++;
     suite_proc_stop(p);
     for (int i = 0; i < 400 && p->alive; i++)
-        pass(s, 50 * SUITE_MS);
+        suite_run_for(s, 50 * SUITE_MS);
     if (p->alive) {
         suite_fail(s, "%s did not exit after SIGTERM", p->name);
         return;
     }
     suite_proc_start(p);
-    pass(s, (500 + draw_below(s, 3000)) * SUITE_MS);
+    suite_run_for(s, (500 + draw_below(s, 3000)) * SUITE_MS);
 }
 
 static void run_rolling_round(struct suite *s) {
     for (uint32_t i = 0; i < s->proc_count && !s->failed; i++)
-        if (is_kind(&s->procs[i], "storage"))
+        if (suite_proc_is(&s->procs[i], "storage"))
             restart_gracefully(s, &s->procs[i]);
-    pass(s, (1000 + draw_below(s, 4000)) * SUITE_MS);
+    suite_run_for(s, (1000 + draw_below(s, 4000)) * SUITE_MS);
 }
 
 /* ---- hanging disk */
@@ -229,9 +219,9 @@ static void run_hanging_disk_round(struct suite *s) {
     suite_trace(s, "---- each write to the disk of %s takes a second", p->name);
     s->fault_count++;
     p->hangs_until_ns = s->now_ns + (100 + draw_below(s, 4000)) * SUITE_MS;
-    pass(s, p->hangs_until_ns - s->now_ns + 1000 * SUITE_MS);
+    suite_run_for(s, p->hangs_until_ns - s->now_ns + 1000 * SUITE_MS);
     suite_trace(s, "---- the disk is fast again");
-    pass(s, draw_below(s, 6000) * SUITE_MS);
+    suite_run_for(s, draw_below(s, 6000) * SUITE_MS);
 }
 
 /* ---- running a scenario */
@@ -241,7 +231,7 @@ void suite_scenario_run(struct suite *s) {
         suite_overload_run(s);
         return;
     }
-    pass(s, SETTLE_NS);
+    suite_run_for(s, SETTLE_NS);
     uint64_t lost = tc_probe_count(TIMEOUT_PROBE), choice = tc_probe_count(TRANSFER_PROBE);
     uint64_t until_ns = s->now_ns + s->swarm.faults_ns;
     counting = true;
