@@ -198,7 +198,7 @@ static void next_fault(struct suite *s, void *arg) {
 static void restart_dead_procs(struct suite *s, void *arg) {
     (void)arg;
     for (uint32_t i = 0; i < s->proc_count; i++)
-        if (!s->procs[i].alive && (s->faults_ended || draw_below(s, 6) == 0))
+        if (!s->procs[i].alive && (s->faults_ended || tc_prng_chance(&s->supervisor_prng, 1, 6)))
             suite_proc_start(&s->procs[i]);
     suite_after(s, SUPERVISE_NS, restart_dead_procs, NULL);
 }

@@ -14,7 +14,7 @@ enum {
 /* Half of the seeds split groups. In half of those, the faults last long enough to hit the
  * deletion of retired replicas. */
 static void draw_reshapes(uint64_t seed, struct suite_swarm *w) {
-    struct tc_prng p = tc_prng(seed ^ 0x6f7264657273ull);
+    struct tc_prng p = sim_stream(seed, "reshape parameters", 0);
     if (!tc_prng_chance(&p, 1, 2))
         return;
     w->operation_every_ns = tc_prng_between(&p, 800, 6000) * SUITE_MS;
@@ -24,7 +24,7 @@ static void draw_reshapes(uint64_t seed, struct suite_swarm *w) {
 
 /* Half of the seeds have indexes. Most of those also create and drop a second global index. */
 static void draw_indexes(uint64_t seed, struct suite_swarm *w) {
-    struct tc_prng p = tc_prng(seed ^ 0x696e6465786573ull);
+    struct tc_prng p = sim_stream(seed, "index parameters", 0);
     w->indexed = tc_prng_chance(&p, 1, 2);
     w->index_cycles = tc_prng_chance(&p, 3, 4);
     w->local_projection = (uint32_t)tc_prng_below(&p, 3);
@@ -33,12 +33,12 @@ static void draw_indexes(uint64_t seed, struct suite_swarm *w) {
 
 /* Half of the seeds have a canary, which uses both routers all the time. */
 static void draw_canary(uint64_t seed, struct suite_swarm *w) {
-    struct tc_prng p = tc_prng(seed ^ 0x70726f626573ull);
+    struct tc_prng p = sim_stream(seed, "canary parameters", 0);
     w->canary = tc_prng_chance(&p, 1, 2);
 }
 
 struct suite_swarm suite_swarm_draw(uint64_t seed) {
-    struct tc_prng p = tc_prng(seed ^ 0x737569746573ull);
+    struct tc_prng p = sim_stream(seed, "parameters", 0);
     struct suite_swarm w = {
         .storage_count = tc_prng_chance(&p, 1, 3) ? 6 : 3,
         .stores = 1,
@@ -195,7 +195,7 @@ void suite_layout(struct suite *s) {
     /* The timed scenarios are those that use jobs. Without a backup daemon the scrubber runs them.
      */
     add_procs(s, "backup", s->swarm.timed ? (uint32_t)((s->seed + 1) % 3) : 0);
-    s->archive_fs = sim_fs_new(s->seed * 131);
+    s->archive_fs = suite_disk_new(s, "archive");
     tc_err err = tc_fs_mkdir(sim_fs_fs(s->archive_fs), "archive");
     TC_ASSERT(err == TC_OK);
     start_all(s);

@@ -20,10 +20,6 @@ void suite_hash(struct suite *s, const void *bytes, size_t len) {
         s->hash = (s->hash ^ at[i]) * UINT64_C(0x100000001b3);
 }
 
-uint64_t suite_below(struct suite *s, uint64_t bound) {
-    return tc_prng_below(&s->prng, bound);
-}
-
 void suite_fail(struct suite *s, const char *fmt, ...) {
     va_list args;
     if (s->failed)
@@ -102,12 +98,15 @@ static void init_world(struct suite *s, uint64_t seed, bool trace) {
     s->trace_to = stdout;
     s->hash = UINT64_C(0xcbf29ce484222325);
     s->swarm = suite_swarm_draw(seed);
-    s->prng = tc_prng(seed);
-    s->fault_prng = tc_prng(seed * 5 + 3);
+    s->scheduler_prng = sim_stream(seed, "scheduler", 0);
+    s->network_prng = sim_stream(seed, "network", 0);
+    s->balancer_prng = sim_stream(seed, "balancer", 0);
+    s->fault_prng = sim_stream(seed, "fault", 0);
+    s->supervisor_prng = sim_stream(seed, "supervisor", 0);
     s->net.delay_min_ns = 50 * 1000;
-    s->net.delay_max_ns = tc_prng_between(&s->prng, 200, 20000) * 1000;
-    s->net.stall_ppm = (uint32_t)suite_below(s, 5000);
-    s->net.stall_ns = tc_prng_between(&s->prng, 50, 800) * SUITE_MS;
+    s->net.delay_max_ns = tc_prng_between(&s->network_prng, 200, 20000) * 1000;
+    s->net.stall_ppm = (uint32_t)tc_prng_below(&s->network_prng, 5000);
+    s->net.stall_ns = tc_prng_between(&s->network_prng, 50, 800) * SUITE_MS;
     suite_scenario_swarm(s);
     suite_current = s;
 }

@@ -29,6 +29,7 @@
 #include "base/prng.h"
 #include "env/sim/sim.h"
 #include "sim/kit/heap.h"
+#include "sim/kit/stream.h"
 
 #include <stdio.h>
 
@@ -119,8 +120,8 @@ struct suite_proc {
     uint64_t hangs_until_ns; /* until then, each sync of its disk takes a second */
     uint32_t cpu_slowness;   /* factor on charged CPU time; 0: code takes no time */
     uint64_t cpu_free_ns;    /* its CPU is busy until then */
-    struct tc_prng prng;
-    uint64_t origin_ns; /* of its monotonic clock */
+    struct tc_prng prng;     /* for getrandom */
+    uint64_t origin_ns;      /* of its monotonic clock */
     int32_t drift_ppm;
     int64_t wall_skew_ns;
     struct tc_list fibers;
@@ -238,8 +239,11 @@ struct suite {
     uint64_t seed;
     enum suite_scenario scenario;
     struct suite_swarm swarm;
-    struct tc_prng prng;       /* scheduling and network */
-    struct tc_prng fault_prng; /* faults, so that they do not shift the rest */
+    struct tc_prng scheduler_prng;
+    struct tc_prng network_prng;
+    struct tc_prng balancer_prng; /* chooses the router of each request */
+    struct tc_prng fault_prng;
+    struct tc_prng supervisor_prng; /* decides when dead processes restart */
     uint64_t now_ns;
     uint64_t skipped_ns; /* the part of now_ns that suite_skip added */
     struct sim_heap heap;
@@ -280,7 +284,8 @@ extern struct suite *suite_current;
 void suite_fail(struct suite *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void suite_trace(struct suite *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void suite_hash(struct suite *s, const void *bytes, size_t len);
-uint64_t suite_below(struct suite *s, uint64_t bound);
+/* Create a disk with its own random stream, which decides what a crash loses. */
+struct sim_fs *suite_disk_new(const struct suite *s, const char *owner);
 
 /* layout.c */
 struct suite_swarm suite_swarm_draw(uint64_t seed);

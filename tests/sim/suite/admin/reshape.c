@@ -209,7 +209,7 @@ static void next_operation(struct suite *s, void *arg) {
 }
 
 void suite_reshape_begin(struct suite *s) {
-    prng = tc_prng(s->seed * 9 + 7);
+    prng = sim_stream(s->seed, "reshape", 0);
     if (s->swarm.operation_every_ns)
         suite_after(s, s->swarm.operation_every_ns, next_operation, NULL);
 }

@@ -132,7 +132,7 @@ static void on_timeout(struct suite *s, void *arg) {
 /* Try each router in turn. If none is listening, retry shortly. */
 static void send_to_router(struct suite *s, void *arg) {
     struct call *c = arg;
-    uint64_t first = suite_below(s, s->proc_count);
+    uint64_t first = tc_prng_below(&s->balancer_prng, s->proc_count);
     for (uint32_t i = 0; i < s->proc_count && !c->finished; i++) {
         struct suite_proc *p = &s->procs[(first + i) % s->proc_count];
         if (strcmp(p->kind, "router") == 0 &&

@@ -122,20 +122,21 @@ static void on_op_done(void *user, enum suite_outcome outcome, struct tc_slice b
         record_query(op, body);
     else if (op->what == OP_ITEM && outcome != OUTCOME_REJECTED)
         record_one(op, outcome, body);
+    suite_after(s, 1 + tc_prng_below(op->prng, s->swarm.think_ns), send_next_op, op->prng);
     free(op);
-    suite_after(s, 1 + suite_below(s, s->swarm.think_ns), send_next_op, NULL);
 }
 
+/* arg is the random stream of the client. */
 static void send_next_op(struct suite *s, void *arg) {
     struct suite_clients *c = s->clients;
     struct tc_buf body = {0};
-    (void)arg;
     if (c->stopping)
         return;
     struct suite_op *op = calloc(1, sizeof *op);
     TC_ASSERT(op != NULL);
     op->suite = s;
-    op->key = (uint32_t)suite_below(s, s->swarm.keys);
+    op->prng = arg;
+    op->key = (uint32_t)tc_prng_below(op->prng, s->swarm.keys);
     op->partition = partition_of(op->key);
     op->lin.call_ns = s->now_ns;
     const char *operation = suite_index_build(op, &body);
@@ -164,8 +165,11 @@ static void on_described(void *user, enum suite_outcome outcome, struct tc_slice
     }
     suite_trace(s, "the table is active");
     s->clients->created = true;
-    for (uint32_t i = 0; i < s->swarm.clients; i++)
-        suite_after(s, suite_below(s, s->swarm.think_ns), send_next_op, NULL);
+    for (uint32_t i = 0; i < s->swarm.clients; i++) {
+        struct tc_prng *prng = &s->clients->prngs[i];
+        *prng = sim_stream(s->seed, "client", i);
+        suite_after(s, tc_prng_below(prng, s->swarm.think_ns), send_next_op, prng);
+    }
     suite_index_begin(s);
     if (s->scenario == SCENARIO_BANK)
         suite_bank_begin(s);

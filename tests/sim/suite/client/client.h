@@ -44,6 +44,7 @@ enum suite_op_kind {
 /* One operation of a client, while it is in flight. */
 struct suite_op {
     struct suite *suite;
+    struct tc_prng *prng; /* the stream of its client */
     enum suite_op_kind what;
     uint32_t key;
     uint32_t partition;
@@ -55,6 +56,7 @@ struct suite_op {
 struct suite_index; /* index/index.h */
 
 struct suite_clients {
+    struct tc_prng prngs[SUITE_CLIENTS_MAX]; /* one stream per client */
     struct suite_history keys[SUITE_KEYS_MAX];
     uint64_t last_seen[SUITE_KEYS_MAX];
     uint64_t stamps;    /* counter for unique values */

@@ -37,7 +37,7 @@ static const char *build_put(struct suite_op *op, struct tc_buf *b, bool cas) {
     uint64_t old = op->suite->clients->last_seen[op->key];
     op->lin.kind = cas ? LIN_CAS : LIN_WRITE;
     op->lin.expected = old;
-    op->lin.value = suite_stamp_new(op->suite);
+    op->lin.value = suite_stamp_new(op);
     suite_client_json(b, "{" SUITE_TABLE ",\"Item\":{" KEY_FMT ",\"stamp\":{\"N\":\"%lu\"}",
                       op->partition, op->key, (unsigned long)op->lin.value);
     suite_index_put_attributes(op->suite, b, op->lin.value);
@@ -62,7 +62,7 @@ static const char *build_delete(struct suite_op *op, struct tc_buf *b) {
 
 static const char *build_exchange(struct suite_op *op, struct tc_buf *b) {
     op->lin.kind = LIN_EXCHANGE;
-    op->lin.value = suite_stamp_new(op->suite);
+    op->lin.value = suite_stamp_new(op);
     suite_client_json(
         b, "{" SUITE_TABLE ",\"Key\":{" KEY_FMT "},\"UpdateExpression\":\"SET stamp = :n",
         op->partition, op->key);
@@ -83,13 +83,13 @@ static const char *build_increment(struct suite_op *op, struct tc_buf *b) {
         "\"ExpressionAttributeNames\":{\"#c\":\"count\"},\"ReturnValues\":\"UPDATED_NEW\","
         "\"ExpressionAttributeValues\":{\":one\":{\"N\":\"1\"}",
         op->partition, op->key, op->suite->swarm.indexed ? " SET l = :l, g = :g" : "");
-    suite_index_put_letters(op->suite, b);
+    suite_index_put_letters(op, b);
     suite_client_json(b, "}}");
     return "UpdateItem";
 }
 
 const char *suite_client_build(struct suite_op *op, struct tc_buf *b) {
-    uint64_t roll = suite_below(op->suite, 10);
+    uint64_t roll = tc_prng_below(op->prng, 10);
     if (roll == 0)
         return build_query(op, b);
     if (roll < 4)

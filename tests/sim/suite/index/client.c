@@ -28,11 +28,12 @@ static uint64_t new_stamp(struct suite *s, uint64_t local, uint64_t global) {
     return ++s->clients->stamps << 2 * LETTER_BITS | global << LETTER_BITS | local;
 }
 
-uint64_t suite_stamp_new(struct suite *s) {
+uint64_t suite_stamp_new(const struct suite_op *op) {
+    struct suite *s = op->suite;
     if (!s->swarm.indexed)
         return ++s->clients->stamps;
-    uint64_t local = suite_below(s, LETTER_MASK + 1);
-    return new_stamp(s, local, suite_below(s, LETTER_MASK + 1));
+    uint64_t local = tc_prng_below(op->prng, LETTER_MASK + 1);
+    return new_stamp(s, local, tc_prng_below(op->prng, LETTER_MASK + 1));
 }
 
 /* ---- writing */
@@ -57,11 +58,11 @@ void suite_index_put_update(struct suite *s, struct tc_buf *b, uint64_t stamp) {
                       global ? "" : "g");
 }
 
-void suite_index_put_letters(struct suite *s, struct tc_buf *b) {
-    if (s->swarm.indexed)
+void suite_index_put_letters(const struct suite_op *op, struct tc_buf *b) {
+    if (op->suite->swarm.indexed)
         tc_buf_printf(b, ",\":l\":{\"N\":\"%lu\"},\":g\":{\"S\":\"g%lu\"}",
-                      (unsigned long)(1 + suite_below(s, LETTER_MASK)),
-                      (unsigned long)(1 + suite_below(s, LETTER_MASK)));
+                      (unsigned long)(1 + tc_prng_below(op->prng, LETTER_MASK)),
+                      (unsigned long)(1 + tc_prng_below(op->prng, LETTER_MASK)));
 }
 
 void suite_index_put_values(struct suite *s, struct tc_buf *b, uint64_t stamp) {
@@ -150,7 +151,9 @@ static void put_other(struct suite *s, void *arg) {
 }
 
 static uint64_t filler_stamp(struct suite *s) {
-    return new_stamp(s, suite_below(s, LETTER_MASK + 1), 1 + suite_below(s, LETTER_MASK));
+    struct tc_prng *prng = &s->clients->index->filler_prng;
+    uint64_t local = tc_prng_below(prng, LETTER_MASK + 1);
+    return new_stamp(s, local, 1 + tc_prng_below(prng, LETTER_MASK));
 }
 
 bool suite_index_fill(struct suite *s, suite_fn done) {
@@ -164,10 +167,10 @@ bool suite_index_fill(struct suite *s, suite_fn done) {
     filler->stamp = filler->other = filler_stamp(s);
     filler->known = true;
     x->fillers_in_flight++;
-    if (suite_below(s, 2)) {
+    if (tc_prng_below(&x->filler_prng, 2)) {
         filler->other = filler_stamp(s);
         f->left++;
-        suite_after(s, suite_below(s, 20 * SUITE_MS), put_other, f);
+        suite_after(s, tc_prng_below(&x->filler_prng, 20 * SUITE_MS), put_other, f);
     }
     put_one(f, filler->stamp);
     return true;
@@ -176,11 +179,11 @@ bool suite_index_fill(struct suite *s, suite_fn done) {
 /* Overwrite one of the live fillers with new index keys, or delete it. */
 static const char *build_filler(struct suite_op *op, struct tc_buf *b) {
     struct suite *s = op->suite;
-    uint32_t filler = (uint32_t)suite_below(s, SUITE_FILLERS_LIVE);
+    uint32_t filler = (uint32_t)tc_prng_below(op->prng, SUITE_FILLERS_LIVE);
     char name[16];
     op->what = OP_FILLER;
-    if (suite_below(s, 4) > 0) {
-        put_filler(s, b, filler, suite_stamp_new(s));
+    if (tc_prng_below(op->prng, 4) > 0) {
+        put_filler(s, b, filler, suite_stamp_new(op));
         return "PutItem";
     }
     suite_index_filler_name(filler, name, sizeof name);
@@ -195,15 +198,15 @@ static const char *build_local(struct suite_op *op, struct tc_buf *b) {
     struct suite *s = op->suite;
     op->what = OP_LOCAL;
     op->lin.kind = LIN_READ;
-    op->letter = suite_below(s, LETTER_MASK + 1);
+    op->letter = tc_prng_below(op->prng, LETTER_MASK + 1);
     op->shows = ITEM_LOCAL | suite_index_projects(s, /* global= */ false);
-    if (!(op->shows & ITEM_STAMP) || suite_below(s, 2))
+    if (!(op->shows & ITEM_STAMP) || tc_prng_below(op->prng, 2))
         op->shows = ITEM_EVERYTHING;
     tc_buf_printf(b,
                   "{" TABLE ",\"IndexName\":\"by-l\",\"ConsistentRead\":true,"
                   "\"KeyConditionExpression\":\"pk = :p%s\",\"ScanIndexForward\":%s,%s"
                   "\"ExpressionAttributeValues\":{\":p\":{\"S\":\"p%u\"}",
-                  op->letter ? " AND l = :l" : "", suite_below(s, 2) ? "true" : "false",
+                  op->letter ? " AND l = :l" : "", tc_prng_below(op->prng, 2) ? "true" : "false",
                   op->shows == ITEM_EVERYTHING ? "\"Select\":\"ALL_ATTRIBUTES\"," : "",
                   op->partition);
     if (op->letter)
@@ -214,7 +217,7 @@ static const char *build_local(struct suite_op *op, struct tc_buf *b) {
 
 static const char *build_global(struct suite_op *op, struct tc_buf *b) {
     op->what = OP_GLOBAL;
-    op->letter = 1 + suite_below(op->suite, LETTER_MASK);
+    op->letter = 1 + tc_prng_below(op->prng, LETTER_MASK);
     op->shows = ITEM_GLOBAL | suite_index_projects(op->suite, /* global= */ true);
     tc_buf_printf(b,
                   "{" TABLE ",\"IndexName\":\"by-g\",\"KeyConditionExpression\":\"g = :g\","
@@ -224,7 +227,7 @@ static const char *build_global(struct suite_op *op, struct tc_buf *b) {
 }
 
 const char *suite_index_build(struct suite_op *op, struct tc_buf *b) {
-    uint64_t roll = op->suite->swarm.indexed ? suite_below(op->suite, 12) : 12;
+    uint64_t roll = op->suite->swarm.indexed ? tc_prng_below(op->prng, 12) : 12;
     if (roll == 0)
         return build_global(op, b);
     if (roll < 3)

@@ -30,6 +30,7 @@ struct suite_filler {
 };
 
 struct suite_index {
+    struct tc_prng filler_prng; /* the stream of the writers of new fillers */
     struct suite_filler fillers[SUITE_FILLERS_MAX];
     uint32_t filler_count;
     uint32_t fillers_in_flight;
@@ -40,14 +41,14 @@ struct suite_index {
 /* ---- client.c */
 
 /* Return a new stamp. It encodes random letters if the table has indexes. */
-uint64_t suite_stamp_new(struct suite *s);
+uint64_t suite_stamp_new(const struct suite_op *op);
 /* Append the attributes l, g and more that belong to a stamp. */
 void suite_index_put_attributes(struct suite *s, struct tc_buf *b, uint64_t stamp);
 /* Append the same attributes to an UpdateExpression, and to its attribute values. */
 void suite_index_put_update(struct suite *s, struct tc_buf *b, uint64_t stamp);
 void suite_index_put_values(struct suite *s, struct tc_buf *b, uint64_t stamp);
 /* Append random values for :l and :g, for an item without a stamp. */
-void suite_index_put_letters(struct suite *s, struct tc_buf *b);
+void suite_index_put_letters(const struct suite_op *op, struct tc_buf *b);
 /* Sometimes build an operation on an index or a filler, and return its name. Else return NULL. */
 const char *suite_index_build(struct suite_op *op, struct tc_buf *b);
 void suite_index_check_response(struct suite_op *op, enum suite_outcome outcome,

@@ -20,6 +20,7 @@ enum state {
 };
 
 static struct {
+    struct tc_prng prng;
     enum state state;
     uint64_t keep_until_ns; /* once ACTIVE */
     uint32_t writers;
@@ -72,7 +73,9 @@ static void on_filler_written(struct suite *s, void *arg) {
     (void)arg;
     /* Write rapidly while the new schema takes effect, so that writes that were evaluated
      * without the index are still in flight. */
-    uint64_t pause_ms = x.state == FILLING ? 1 + suite_below(s, 10) : 100 + suite_below(s, 400);
+    uint64_t pause_ms = x.state == FILLING
+                            ? 1 + tc_prng_below(&s->clients->index->filler_prng, 10)
+                            : 100 + tc_prng_below(&s->clients->index->filler_prng, 400);
     suite_after(s, pause_ms * SUITE_MS, write_filler, NULL);
 }
 
@@ -86,7 +89,8 @@ static void write_filler(struct suite *s, void *arg) {
 
 static void start_writers(struct suite *s) {
     for (; x.writers < WRITERS; x.writers++)
-        suite_after(s, suite_below(s, 20 * SUITE_MS), write_filler, NULL);
+        suite_after(s, tc_prng_below(&s->clients->index->filler_prng, 20 * SUITE_MS), write_filler,
+                    NULL);
 }
 
 /* ---- before it is dropped */
@@ -140,16 +144,16 @@ static void step_while_active(struct suite *s) {
 }
 
 static void take_next_step(struct suite *s) {
-    bool changes_mind = !s->faults_ended && suite_below(s, 80) == 0;
-    if (x.state == ABSENT && (s->faults_ended || suite_below(s, 3) == 0))
+    bool changes_mind = !s->faults_ended && tc_prng_below(&x.prng, 80) == 0;
+    if (x.state == ABSENT && (s->faults_ended || tc_prng_below(&x.prng, 3) == 0))
         create_index(s);
     else if (x.state == ACTIVE)
         step_while_active(s);
     else if ((x.state == CREATING || x.state == FILLING) && changes_mind)
         drop_index(s);
     else
-        describe_after(s,
-                       x.state == CREATING || x.state == FILLING ? 40 + suite_below(s, 60) : 400);
+        describe_after(
+            s, x.state == CREATING || x.state == FILLING ? 40 + tc_prng_below(&x.prng, 60) : 400);
 }
 
 static void enter_state(struct suite *s, enum state now) {
@@ -161,7 +165,7 @@ static void enter_state(struct suite *s, enum state now) {
     s->clients->index->made += now == ACTIVE;
     s->clients->index->gone += now == ABSENT;
     if (now == ACTIVE)
-        x.keep_until_ns = s->now_ns + suite_below(s, KEEP_MS_MAX) * SUITE_MS;
+        x.keep_until_ns = s->now_ns + tc_prng_below(&x.prng, KEEP_MS_MAX) * SUITE_MS;
     x.state = now;
 }
 
@@ -185,6 +189,8 @@ static void describe_table(struct suite *s, void *arg) {
 }
 
 void suite_index_begin(struct suite *s) {
+    x.prng = sim_stream(s->seed, "index operator", 0);
+    s->clients->index->filler_prng = sim_stream(s->seed, "index fillers", 0);
     if (s->swarm.indexed && s->swarm.index_cycles)
         describe_table(s, NULL);
 }

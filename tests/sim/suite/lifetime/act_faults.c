@@ -15,6 +15,11 @@ enum {
 static uint64_t down_until_ns[SUITE_PROCS_MAX];
 static uintptr_t generation; /* life_heal cancels the faults of earlier generations */
 
+/* Faults run concurrently with actions, so they must not draw from the actions' stream. */
+static uint32_t draw_below(uint64_t bound) {
+    return (uint32_t)tc_prng_below(&life.suite->fault_prng, bound);
+}
+
 static bool is_daemon(const struct suite_proc *p) {
     return strcmp(p->kind, "tool") != 0;
 }
@@ -34,7 +39,7 @@ void life_faults_init(void) {
 void life_stop(struct suite_proc *p) {
     life.disturbed = true;
     down_until_ns[p->id] = UINT64_MAX;
-    suite_proc_kill(p, /* power= */ life_one_in(2));
+    suite_proc_kill(p, /* power= */ draw_below(2) == 0);
 }
 
 void life_start(struct suite_proc *p) {
@@ -44,9 +49,9 @@ void life_start(struct suite_proc *p) {
 
 void life_stop_some(void) {
     struct suite *s = life.suite;
-    uint32_t percent = life_one_in(5) ? 100 : 10 + life_below(50);
+    uint32_t percent = draw_below(5) == 0 ? 100 : 10 + draw_below(50);
     for (uint32_t i = 0; i < s->proc_count; i++)
-        if (is_daemon(&s->procs[i]) && life_below(100) < percent)
+        if (is_daemon(&s->procs[i]) && draw_below(100) < percent)
             life_stop(&s->procs[i]);
 }
 
@@ -66,21 +71,21 @@ static void restart_daemons(struct suite *s, void *arg) {
     life_stop_some();
     for (uint32_t i = 0; i < s->proc_count; i++)
         if (down_until_ns[i] == UINT64_MAX)
-            down_until_ns[i] = s->now_ns + life_below(DOWN_MAX_MS) * SUITE_MS;
+            down_until_ns[i] = s->now_ns + draw_below(DOWN_MAX_MS) * SUITE_MS;
 }
 
 static void begin_outage(struct suite *s, void *arg) {
     if ((uintptr_t)arg != generation)
         return;
     s->fault_count++;
-    uint32_t ms = life_below(OUTAGE_MAX_MS);
+    uint32_t ms = draw_below(OUTAGE_MAX_MS);
     s->archive_down_until_ns = s->now_ns + ms * SUITE_MS;
     suite_trace(s, "the object store is down for %u ms", ms);
 }
 
 static void schedule_fault(suite_fn fault) {
     life.disturbed = true;
-    uint32_t delay_ms = life_below(life_one_in(2) ? DELAY_MAX_MS : DELAY_MAX_MS / 20);
+    uint32_t delay_ms = draw_below(draw_below(2) == 0 ? DELAY_MAX_MS : DELAY_MAX_MS / 20);
     suite_after(life.suite, delay_ms * SUITE_MS, fault, (void *)generation);
 }
 

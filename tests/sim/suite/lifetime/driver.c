@@ -93,7 +93,7 @@ static void delete_everything(void) {
 void suite_lifetime_run(struct suite *s) {
     static struct suite_clients counters;
     s->clients = &counters;
-    life = (struct life){.suite = s, .prng = tc_prng(s->seed ^ UINT64_C(0x6c69666574696d65))};
+    life = (struct life){.suite = s, .prng = sim_stream(s->seed, "lifetime", 0)};
     life.wrong_types = !life_one_in(4);
     s->swarm.storage_count = 3;
     s->swarm.canary = false;

@@ -29,8 +29,8 @@ static bool window_full(const struct suite *s, uint32_t from, uint32_t to) {
 }
 
 uint64_t suite_net_delay_ns(struct suite *s) {
-    uint64_t ns = tc_prng_between(&s->prng, s->net.delay_min_ns, s->net.delay_max_ns);
-    return tc_prng_chance(&s->prng, s->net.stall_ppm, 1000000) ? ns + s->net.stall_ns : ns;
+    uint64_t ns = tc_prng_between(&s->network_prng, s->net.delay_min_ns, s->net.delay_max_ns);
+    return tc_prng_chance(&s->network_prng, s->net.stall_ppm, 1000000) ? ns + s->net.stall_ns : ns;
 }
 
 void suite_net_heal(struct suite *s) {

@@ -282,7 +282,7 @@ void suite_wake(struct suite_proc *proc, const void *on, bool all) {
 static struct suite_fiber *pick_ready_fiber(struct suite *s) {
     struct suite_fiber **at = (struct suite_fiber **)(void *)s->ready.data;
     size_t count = s->ready.len / sizeof(struct suite_fiber *);
-    size_t start = count > 1 ? suite_below(s, count) : 0;
+    size_t start = count > 1 ? tc_prng_below(&s->scheduler_prng, count) : 0;
     for (size_t i = 0; i < count; i++) {
         size_t k = (start + i) % count;
         struct suite_fiber *f = at[k];

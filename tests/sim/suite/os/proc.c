@@ -47,6 +47,18 @@ static struct suite_image image_of(const struct suite *s, const char *kind) {
     return (struct suite_image){0};
 }
 
+/* The stream depends on the owner's name, not its process ID, so adding a process shifts none. */
+static struct tc_prng stream_of(const struct suite *s, const char *owner, const char *component) {
+    char name[64];
+    snprintf(name, sizeof name, "%s %s", owner, component);
+    return sim_stream(s->seed, name, 0);
+}
+
+struct sim_fs *suite_disk_new(const struct suite *s, const char *owner) {
+    struct tc_prng prng = stream_of(s, owner, "disk");
+    return sim_fs_new(tc_prng_u64(&prng));
+}
+
 struct suite_proc *suite_proc_add(struct suite *s, const char *kind, const char *name, char zone) {
     return suite_proc_add_program(s, image_of(s, kind), name, zone);
 }
@@ -61,10 +73,11 @@ struct suite_proc *suite_proc_add_program(struct suite *s, struct suite_image im
     p->image = image;
     snprintf(p->name, sizeof p->name, "%s", name);
     p->zone[0] = zone;
-    p->fs = sim_fs_new(s->seed * 31 + p->id);
-    p->prng = tc_prng(s->seed * 77 + p->id);
-    p->origin_ns = tc_prng_between(&s->prng, 1, 1000) * SUITE_S;
-    p->drift_ppm = (int32_t)suite_below(s, 8001) - 4000;
+    p->fs = suite_disk_new(s, name);
+    p->prng = stream_of(s, name, "getrandom");
+    struct tc_prng clock = stream_of(s, name, "clock");
+    p->origin_ns = tc_prng_between(&clock, 1, 1000) * SUITE_S;
+    p->drift_ppm = (int32_t)tc_prng_below(&clock, 8001) - 4000;
     if (s->scenario == SCENARIO_LIFETIME) /* over months, NTP corrects the rate of both clocks */
         p->drift_ppm = 0;
     tc_list_init(&p->fibers);

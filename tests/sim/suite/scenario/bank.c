@@ -43,6 +43,8 @@ struct token {
 
 static struct bank {
     bool open;
+    struct tc_prng prngs[TELLERS]; /* one stream per client */
+    struct tc_prng throttle_prng;
     uint64_t begun[COUNTS];               /* upper bound of each counter */
     struct statement acknowledged, known; /* lower bounds; known also includes observed counts */
     struct statement kept[KEPT];
@@ -52,6 +54,7 @@ static struct bank {
 
 struct teller {
     struct suite *suite;
+    struct tc_prng *prng;
     uint32_t from, to;
     bool committed;  /* counted once, even if it is sent again */
     bool too_late;   /* the token's other request had succeeded before this one was sent */
@@ -77,9 +80,9 @@ static void put_key(struct tc_buf *b, uint32_t account) {
 static void finish_request(struct teller *t) {
     struct suite *s = t->suite;
     tc_buf_deinit(&t->body);
-    free(t);
     s->clients->in_flight--;
-    suite_after(s, 1 + suite_below(s, s->swarm.think_ns), send_next_request, NULL);
+    suite_after(s, 1 + tc_prng_below(t->prng, s->swarm.think_ns), send_next_request, t->prng);
+    free(t);
 }
 
 /* ---- statements */
@@ -272,7 +275,7 @@ static void on_transfer_response(void *user, enum suite_outcome outcome, struct 
         bank.begun[t->to]--;
     }
     if (outcome == OUTCOME_UNKNOWN ? !t->committed || !s->clients->stopping
-                                   : outcome == OUTCOME_OK && suite_below(s, 8) == 0)
+                                   : outcome == OUTCOME_OK && tc_prng_below(t->prng, 8) == 0)
         send_transfer(t);
     else
         finish_request(t);
@@ -282,8 +285,8 @@ static void on_transfer_response(void *user, enum suite_outcome outcome, struct 
 static void send_transfer(struct teller *t) {
     struct suite *s = t->suite;
     uint64_t timeout_ns = SUITE_CALL_TIMEOUT_NS;
-    if (!s->faults_ended && suite_below(s, 3) == 0)
-        timeout_ns = tc_prng_between(&s->prng, TIMEOUT_MIN_MS, TIMEOUT_MAX_MS) * SUITE_MS;
+    if (!s->faults_ended && tc_prng_below(t->prng, 3) == 0)
+        timeout_ns = tc_prng_between(t->prng, TIMEOUT_MIN_MS, TIMEOUT_MAX_MS) * SUITE_MS;
     suite_call_with_timeout(s, timeout_ns, "TransactWriteItems", tc_buf_slice(&t->body),
                             on_transfer_response, t);
 }
@@ -321,7 +324,7 @@ static void put_transfer(struct tc_buf *b, uint64_t number, const struct transfe
  * has either the same actions in another order or unrelated ones. False: no token was chosen. */
 static bool reuse_token(struct teller *t, struct transfer *x) {
     struct suite *s = t->suite;
-    uint64_t back = suite_below(s, 2) ? 0 : suite_below(s, RECENT);
+    uint64_t back = tc_prng_below(t->prng, 2) ? 0 : tc_prng_below(t->prng, RECENT);
     if (back >= token_count())
         return false;
     t->number = token_count() - 1 - back;
@@ -330,7 +333,7 @@ static bool reuse_token(struct teller *t, struct transfer *x) {
         return false;
     token->reused = true;
     t->too_late = token->committed;
-    if (suite_below(s, 2)) {
+    if (tc_prng_below(t->prng, 2)) {
         *x = token->first;
         x->reversed = true;
     } else {
@@ -341,10 +344,10 @@ static bool reuse_token(struct teller *t, struct transfer *x) {
 
 static void start_transfer(struct teller *t) {
     struct suite *s = t->suite;
-    struct transfer x = {.from = t->from, .amount = (int)suite_below(s, AMOUNT_MAX) + 1};
-    x.to = (x.from + 1 + (uint32_t)suite_below(s, ACCOUNTS - 1)) % ACCOUNTS;
-    x.checks = (x.from + 3) % ACCOUNTS != x.to && suite_below(s, 3) == 0;
-    if (suite_below(s, 6) != 0 || !reuse_token(t, &x)) {
+    struct transfer x = {.from = t->from, .amount = (int)tc_prng_below(t->prng, AMOUNT_MAX) + 1};
+    x.to = (x.from + 1 + (uint32_t)tc_prng_below(t->prng, ACCOUNTS - 1)) % ACCOUNTS;
+    x.checks = (x.from + 3) % ACCOUNTS != x.to && tc_prng_below(t->prng, 3) == 0;
+    if (tc_prng_below(t->prng, 6) != 0 || !reuse_token(t, &x)) {
         const struct token token = {.first = x, .sent_ns = s->now_ns};
         t->number = token_count();
         tc_buf_append(&bank.tokens, &token, sizeof token);
@@ -358,17 +361,17 @@ static void start_transfer(struct teller *t) {
 }
 
 static void send_next_request(struct suite *s, void *arg) {
-    (void)arg;
     if (s->clients->stopping)
         return;
     struct teller *t = calloc(1, sizeof *t);
     TC_ASSERT(t != NULL);
     t->suite = s;
+    t->prng = arg;
     t->known = bank.known;
-    t->from = t->account = (uint32_t)suite_below(s, ACCOUNTS);
+    t->from = t->account = (uint32_t)tc_prng_below(t->prng, ACCOUNTS);
     s->clients->in_flight++;
     /* Half of the seeds mostly read, half mostly write. */
-    uint64_t roll = s->seed / 2 % 2 && suite_below(s, 2) ? 5 : suite_below(s, 10);
+    uint64_t roll = s->seed / 2 % 2 && tc_prng_below(t->prng, 2) ? 5 : tc_prng_below(t->prng, 10);
     if (roll < 5) {
         start_transfer(t);
     } else if (roll < 7) {
@@ -397,20 +400,23 @@ bool __wrap_store__overload_admits(struct replica *r);
 bool __wrap_store__overload_admits(struct replica *r) {
     struct suite *s = suite_current;
     if (bank.open && !s->faults_ended && s->seed % 3 == 0 &&
-        strcmp(r->desc->table_name, "bank") == 0 && suite_below(s, 4) == 0)
+        strcmp(r->desc->table_name, "bank") == 0 && tc_prng_chance(&bank.throttle_prng, 1, 4))
         return false;
     return __real_store__overload_admits(r);
 }
 
 static void on_table_active(struct suite *s) {
     bank.open = true;
-    for (int i = 0; i < TELLERS; i++)
-        suite_after(s, suite_below(s, s->swarm.think_ns), send_next_request, NULL);
+    for (uint32_t i = 0; i < TELLERS; i++) {
+        struct tc_prng *prng = &bank.prngs[i];
+        *prng = sim_stream(s->seed, "teller", i);
+        suite_after(s, tc_prng_below(prng, s->swarm.think_ns), send_next_request, prng);
+    }
 }
 
 void suite_bank_begin(struct suite *s) {
     tc_buf_deinit(&bank.tokens);
-    bank = (struct bank){0};
+    bank = (struct bank){.throttle_prng = sim_stream(s->seed, "throttle", 0)};
     suite_table_create(s, "bank", on_table_active);
 }
 

@@ -32,6 +32,7 @@ struct item {
 };
 
 static struct ledger {
+    struct tc_prng prngs[WRITERS]; /* one stream per writer */
     struct item items[LEDGER_ITEMS];
     uint64_t stamps, groups, changes;
     void (*on_active)(struct suite *s);
@@ -51,6 +52,7 @@ struct attempt {
 /* One write, until its outcome is known. */
 struct write {
     struct suite *suite;
+    struct tc_prng *prng;
     struct part parts[PARTS_MAX];
     uint32_t part_count;
     struct attempt attempts[ATTEMPTS_MAX]; /* that may have taken effect */
@@ -137,9 +139,9 @@ static void finish_write(struct write *w) {
     struct suite *s = w->suite;
     for (uint32_t i = 0; i < w->part_count; i++)
         ledger.items[w->parts[i].item].busy = false;
-    free(w);
     s->clients->in_flight--;
-    suite_after(s, 1 + suite_below(s, s->swarm.think_ns), start_next_write, NULL);
+    suite_after(s, 1 + tc_prng_below(w->prng, s->swarm.think_ns), start_next_write, w->prng);
+    free(w);
 }
 
 static void record_write(struct write *w, const struct attempt *a) {
@@ -226,7 +228,7 @@ static void on_write_response(void *user, enum suite_outcome outcome, struct tc_
         suite_fail(s, "%d attempts to write item %u, all without a response", ATTEMPTS_MAX,
                    w->parts[0].item);
     else /* back off, because an outage may be long */
-        suite_after(s, 1 + w->attempt_count * suite_below(s, RETRY_NS), send_attempt, w);
+        suite_after(s, 1 + w->attempt_count * tc_prng_below(w->prng, RETRY_NS), send_attempt, w);
 }
 
 static void send_attempt(struct suite *s, void *arg) {
@@ -242,13 +244,13 @@ static void send_attempt(struct suite *s, void *arg) {
 /* ---- choosing a write */
 
 static bool take_item(struct write *w) {
-    uint32_t item = (uint32_t)suite_below(w->suite, LEDGER_ITEMS);
+    uint32_t item = (uint32_t)tc_prng_below(w->prng, LEDGER_ITEMS);
     struct item *i = &ledger.items[item];
     if (i->busy)
         return false;
     i->busy = true;
     struct part p = {.item = item, .money = last_of(item)->money};
-    if (last_of(item)->stamp && suite_below(w->suite, 2))
+    if (last_of(item)->stamp && tc_prng_below(w->prng, 2))
         p.kind = PART_UPDATE;
     w->parts[w->part_count++] = p;
     return true;
@@ -258,29 +260,29 @@ static bool take_item(struct write *w) {
 static void draw_delete(const struct write *w, struct part *p) {
     const struct suite *s = w->suite;
     if (last_of(p->item)->stamp && p->money == 0 &&
-        s->now_ns >= ledger.items[p->item].stays_until_ns && suite_below(w->suite, 3) == 0)
+        s->now_ns >= ledger.items[p->item].stays_until_ns && tc_prng_below(w->prng, 3) == 0)
         p->kind = PART_DELETE;
 }
 
 /* Move money from each part to the next: a small amount or the whole balance. */
 static void move_money(struct write *w) {
-    struct suite *s = w->suite;
     for (uint32_t i = 0; i + 1 < w->part_count; i++) {
-        int64_t amount = suite_below(s, 2) ? w->parts[i].money : (int64_t)suite_below(s, 9) + 1;
+        int64_t amount =
+            tc_prng_below(w->prng, 2) ? w->parts[i].money : (int64_t)tc_prng_below(w->prng, 9) + 1;
         w->parts[i].money -= amount;
         w->parts[i + 1].money += amount;
     }
 }
 
 static void start_next_write(struct suite *s, void *arg) {
-    (void)arg;
     if (s->clients->stopping)
         return;
     struct write *w = calloc(1, sizeof *w);
     TC_ASSERT(w != NULL);
     w->suite = s;
+    w->prng = arg;
     s->clients->in_flight++;
-    uint64_t wanted = suite_below(s, 3) ? 1 : 2 + suite_below(s, PARTS_MAX - 1);
+    uint64_t wanted = tc_prng_below(w->prng, 3) ? 1 : 2 + tc_prng_below(w->prng, PARTS_MAX - 1);
     for (uint64_t i = 0; i < wanted; i++)
         (void)take_item(w);
     if (w->part_count == 0) {
@@ -308,8 +310,11 @@ void suite_ledger_begin(struct suite *s, void (*on_active)(struct suite *s)) {
 }
 
 void suite_ledger_write(struct suite *s) {
-    for (int i = 0; i < WRITERS; i++)
-        suite_after(s, suite_below(s, s->swarm.think_ns), start_next_write, NULL);
+    for (uint32_t i = 0; i < WRITERS; i++) {
+        struct tc_prng *prng = &ledger.prngs[i];
+        *prng = sim_stream(s->seed, "ledger writer", i);
+        suite_after(s, tc_prng_below(prng, s->swarm.think_ns), start_next_write, prng);
+    }
 }
 
 /* ---- checking a restored state */

@@ -116,6 +116,7 @@ static size_t count_led(struct suite *s) {
 /* ---- clients, which retry each request until it succeeds */
 
 struct user {
+    struct tc_prng prng;
     uint32_t table, key;
     uint64_t began_ns;
     uint64_t count;
@@ -155,7 +156,7 @@ static void send_request(struct suite *s, void *arg) {
         if (stopping)
             return;
         u->began_ns = s->now_ns;
-        u->key = (uint32_t)suite_below(s, USED_KEYS);
+        u->key = (uint32_t)tc_prng_below(&u->prng, USED_KEYS);
     }
     bool writes = u->count % 2 == 0;
     tc_buf_printf(&b, "{\"TableName\":\"overload%u\",\"%s\":{\"pk\":{\"S\":\"k%u\"}}%s}", u->table,
@@ -166,7 +167,8 @@ static void send_request(struct suite *s, void *arg) {
 
 static void use_tables(struct suite *s) {
     for (uint32_t i = 0; i < USED_TABLES; i++) {
-        users[i] = (struct user){.table = i * TABLES / USED_TABLES};
+        users[i] = (struct user){.prng = sim_stream(s->seed, "overload client", i),
+                                 .table = i * TABLES / USED_TABLES};
         suite_after(s, SUITE_MS, send_request, &users[i]);
     }
 }

@@ -292,7 +292,7 @@ static void on_table_active(struct suite *s) {
 }
 
 void suite_restore_begin(struct suite *s) {
-    restore = (struct restore){.prng = tc_prng(s->seed * 11 + 5)};
+    restore = (struct restore){.prng = sim_stream(s->seed, "restore", 0)};
     suite_ledger_begin(s, on_table_active);
 }
 
