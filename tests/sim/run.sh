@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Deterministic simulation: seeds of the bare replication core and of whole storage nodes, on the
-# release build. `./dev sim` and the sim step of `./dev test` call this; tests/sim/README.md tells more.
+# Runs the deterministic simulators of the release build. `./dev sim` and the sim step of
+# `./dev test` call this script. tests/sim/README.md describes the simulators.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 bin=${TERCET_BIN:-build/release/bin}
@@ -9,15 +9,20 @@ usage() {
   cat >&2 <<'TEXT'
 usage: ./dev sim [--seeds N] [--seed FIRST] [--core | --store | --suite] [--trace] [--probes] [--mutant NAME] [--scenario NAME]
 
-  --seeds N        N seeds of whole nodes, 4 N of the replication core, N / 4 of whole clusters (default 200)
-  --seed S         seeds from S on; without --seeds only that one
-  --core, --store, --suite   one of the three simulators only
-  --trace          print every line of the run
-  --scenario NAME  whole clusters under one kind of fault, counted: one-way, rolling, hanging-disk, crowd;
-                   stores: under all kinds, with two stores in each storage process; bank: with transactions;
-                   restore: tables are restored to moments of the run;
-                   lifetime: 400 days of tables, backups, restores and disasters;
-                   admission: gacs and up to 1,000 routers, each seed a row of a table
+  --seeds N        run N seeds of storage nodes, 4 N of the replication core and N / 4 of whole
+                   clusters (default 200); with --suite or --scenario, N seeds of whole clusters
+  --seed S         start at seed S; without --seeds, run only that seed
+  --core, --store, --suite   run only this simulator
+  --trace          print the trace of each run
+  --probes         list the rare branches that were reached
+  --scenario NAME  run whole clusters in this scenario:
+                     one-way, rolling, hanging-disk, overload   one kind of fault
+                     stores       random faults, with two stores in each storage process
+                     bank         random faults, with transactions
+                     restore      random faults, with point-in-time restores
+                     lifetime     400 days of tables, backups, restores and disasters
+                     admission    gacs and up to 1,000 routers; each seed is one load pattern
+                     gac-outage   idle routers get traffic while all gacs are down
   --mutant NAME    enable a mutant, such as ack-before-sync, and succeed only if a seed catches it
 TEXT
   exit 2
@@ -26,13 +31,13 @@ TEXT
 seeds='' seed='' which=both mutant='' flags=()
 while (($#)); do
   case $1 in
-    --seeds) seeds=${2:?--seeds wants a number} && shift ;;
-    --seed) seed=${2:?--seed wants a number} && shift ;;
-    --mutant) mutant=${2:?--mutant wants a name} && shift ;;
+    --seeds) seeds=${2:?--seeds needs a number} && shift ;;
+    --seed) seed=${2:?--seed needs a number} && shift ;;
+    --mutant) mutant=${2:?--mutant needs a name} && shift ;;
     --core) which=core ;;
     --store) which=store ;;
     --suite) which=suite ;;
-    --scenario) flags+=("$1" "${2:?--scenario wants a name}") && shift && { [[ $which != both ]] || which=suite; } ;;
+    --scenario) flags+=("$1" "${2:?--scenario needs a name}") && shift && { [[ $which != both ]] || which=suite; } ;;
     --trace | --probes) flags+=("$1") ;;
     *) usage ;;
   esac
@@ -55,7 +60,7 @@ if [[ -n $mutant ]]; then
   exit 0
 fi
 
-# One process per half of the seeds; output of the second half follows the first's.
+# Run each half of the seeds in its own process, and print their output in order.
 run_halves() { # count, program, flags
   local count=$1 program=$2
   shift 2
@@ -74,18 +79,18 @@ run_halves() { # count, program, flags
   return $failed
 }
 
-# A seed of the core is short, one of a whole cluster long.
+# Core seeds are cheap and cluster seeds are expensive.
 core=$((4 * seeds)) store=$seeds suite=$(((seeds + 3) / 4))
 [[ -z $seed || $seeds != 1 ]] || core=1
 [[ $which != suite ]] || suite=$seeds
 failed=0
-run() { # name, what it is, count, program
+run() { # name, description, count, program
   [[ $which == both || $which == "$1" ]] || return 0
   echo "$2, $3 seeds from $first:"
   run_halves "$3" "$bin/$4" ${flags[@]+"${flags[@]}"} || failed=1
 }
 run core "replication core" $core tercet-sim
-run store "whole nodes" $store tercet-sim-store
+run store "storage nodes" $store tercet-sim-store
 run suite "whole clusters" $suite tercet-sim-suite
 if [[ $which == both ]]; then
   echo "admission by many routers, 1 seed from $first:"
