@@ -1,5 +1,6 @@
 /* Choosing the next step of a group's membership repair. */
 #include "core/heal/heal.h"
+#include "base/mutant.h"
 
 static struct heal_action make_action(enum heal_action_type type, uint32_t replica_id,
                                       const char *why) {
@@ -87,7 +88,7 @@ static struct heal_action confirm_unreachable(const struct heal_peer *dead,
 
 static struct heal_action replace_dead_voter(const struct heal_input *in,
                                              const struct heal_peer *dead) {
-    bool vacant = dead->opinion == HEAL_ABSENT;
+    bool vacant = dead->opinion == HEAL_ABSENT && !TC_MUTANT("missing-replica-not-replaced");
     const struct heal_peer *other = find_live_voter(in, dead->replica_id);
     if (other && !vacant && dead->opinion != HEAL_LOST)
         return confirm_unreachable(dead, other);

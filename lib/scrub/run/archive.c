@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/mutant.h"
 #include "engine/archive/trim.h"
 
 #include <inttypes.h>
@@ -63,7 +64,8 @@ tc_err scrub__wait_for_archive(struct scrub_run *p, struct archive_manifest *m) 
         tc_err err = scrub__load_manifest(p, p->group_id, m);
         bool covers = err == TC_OK && last_archived_index(m) >= p->index;
         bool lags = err == TC_ENOTFOUND || (err == TC_OK && !covers);
-        bool waits = lags && p->index != 0 && waited_ms < p->env->archive_wait_ms;
+        bool has_marker = p->index != 0 || TC_MUTANT("scrub-waits-for-ended-group");
+        bool waits = lags && has_marker && waited_ms < p->env->archive_wait_ms;
         if (waits && waited_ms == 0)
             report_lag(p, m, err);
         if (!waits || !p->env->pause(p->env->user, SCRUB_POLL_MS)) {

@@ -1,5 +1,7 @@
 #include "scrub/run/run_private.h"
 
+#include "base/mutant.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -99,7 +101,7 @@ Tercet__Pb__ScrubGroup *scrub_check_group_refreshing(const struct scrub_env *env
                                                      enum scrub_depth depth) {
     bool stale = false;
     Tercet__Pb__ScrubGroup *g = check_group(env, nodes, group_id, depth, &stale);
-    if (!stale)
+    if (!stale || TC_MUTANT("scrub-keeps-stale-group-list"))
         return g;
     tercet__pb__scrub_group__free_unpacked(g, NULL);
     scrub__nodes_refresh(env, nodes);

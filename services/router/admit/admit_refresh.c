@@ -1,6 +1,7 @@
 /* Requests throughput shares from the gac node that owns each table, or computes them locally if no
  * gac is configured. */
 #include "base/assert.h"
+#include "base/mutant.h"
 #include "proto/common.pb-c.h"
 #include "proto/gac.pb-c.h"
 #include "router/admit/admit_private.h"
@@ -218,7 +219,7 @@ static void forget_idle_tables(struct admit *a, uint64_t now_ns) {
 /* Even an idle router polls a gac for the number of routers, because its share depends on that
  * number if all gac nodes fail. Returns the time of the next poll. */
 static uint64_t count_routers(struct admit *a, struct ask **asks, uint64_t now_ns) {
-    if (!a->has_gac)
+    if (!a->has_gac || TC_MUTANT("idle-router-not-counted"))
         return UINT64_MAX;
     if (now_ns >= a->count_ns) {
         size_t node = pick_gac_node(a, 0);

@@ -1,12 +1,13 @@
-# The whole suite in one process: each daemon's objects, once per simulated process, relocated into
-# one object in which only main is visible and whose zeroed statics can be found and zeroed again.
-# The linker sends their calls for threads, time and randomness to this folder (--wrap), and rpc, HTTP
-# server, admin endpoint and file system are this folder's. Fibers and ThreadSanitizer do not mix.
+# Links a whole cluster into one program. Each simulated process gets its own copy of its daemon's
+# objects, in which only main is global and the .bss section is named, so that a restart can zero it.
+# The linker redirects calls for threads, time and randomness to this directory (--wrap), which also
+# replaces RPC, the HTTP server, the admin endpoint and the file system.
+# ThreadSanitizer does not work with fibers.
 if(TERCET_FUZZ OR TERCET_SANITIZE MATCHES thread)
     return()
 endif()
 
-find_package(CURL REQUIRED) # what the canary links
+find_package(CURL REQUIRED) # for the canary
 set(suite_kinds storage 6 memds 2 gac 3 router 2 archiver 2 scrubber 2 autoadmin 2 canary 1 backup 2)
 set(suite_objects)
 set(suite_externs "")
@@ -96,7 +97,7 @@ list(APPEND suite_links ${links})
 list(REMOVE_DUPLICATES suite_links)
 
 file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/sim/suite/images.h CONTENT
-"/* Generated: the daemons' programs, one a simulated process. */
+"/* Generated: the daemons' programs, one copy per simulated process. */
 #ifndef TC_SIM_SUITE_IMAGES_H
 #define TC_SIM_SUITE_IMAGES_H
 @suite_externs@
@@ -117,9 +118,9 @@ set(suite_wraps pthread_create pthread_join pthread_self pthread_setname_np pthr
     store__overload_admits store_end_round quota_share_init transfer_place_dir)
 list(TRANSFORM suite_wraps PREPEND "LINKER:--wrap=")
 
-# The same with deliberate faults (base/mutant.h, mutants.txt) in core, engine and router; never installed.
+# Libraries with mutants (base/mutant.h, mutants.txt), for tercet-sim-suite_mutant.
 file(GLOB suite_mutant_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/route/*.c
-    ${PROJECT_SOURCE_DIR}/lib/core/txn/coordinator.c
+    ${PROJECT_SOURCE_DIR}/lib/core/txn/coordinator.c ${PROJECT_SOURCE_DIR}/services/router/admit/*.c
     ${PROJECT_SOURCE_DIR}/services/router/exec/*.c ${PROJECT_SOURCE_DIR}/services/router/exec/*/*.c)
 add_library(suite_router_mutants STATIC ${suite_mutant_sources})
 target_compile_options(suite_router_mutants PRIVATE ${TC_WARNINGS})
@@ -142,44 +143,33 @@ get_target_property(suite_jobs_links backup_jobs LINK_LIBRARIES)
 target_link_libraries(suite_archive_mutants PUBLIC ${suite_jobs_links})
 
 set(suite_faults_mutant suite_router_mutants suite_archive_mutants engine_mutants core_paxos_mutants)
-foreach(flavour "" "_mutant")
-    set(target tercet-sim-suite${flavour})
+foreach(flavor "" "_mutant")
+    set(target tercet-sim-suite${flavor})
     add_executable(${target} ${suite_sources} ${suite_objects})
     target_compile_options(${target} PRIVATE ${TC_WARNINGS})
     target_compile_definitions(${target} PRIVATE _GNU_SOURCE)
     target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}
         ${PROJECT_SOURCE_DIR}/services ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR})
     target_link_options(${target} PRIVATE ${suite_wraps})
-    target_link_libraries(${target} PRIVATE ${suite_faults${flavour}} ${suite_links} sim_kit sim_load env_sim
+    target_link_libraries(${target} PRIVATE ${suite_faults${flavor}} ${suite_links} sim_kit sim_load env_sim
         sigv4 proto base)
     set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 endforeach()
 set_source_files_properties(${suite_objects} PROPERTIES EXTERNAL_OBJECT ON GENERATED ON)
 target_compile_definitions(tercet-sim-suite_mutant PRIVATE TC_MUTANTS)
 
-add_test(NAME sim_suite COMMAND tercet-sim-suite --seeds 2 --twice)
-add_test(NAME sim_suite_one_way COMMAND tercet-sim-suite --scenario one-way --seeds 1)
-add_test(NAME sim_suite_rolling COMMAND tercet-sim-suite --scenario rolling --seeds 1)
-add_test(NAME sim_suite_hanging_disk COMMAND tercet-sim-suite --scenario hanging-disk --seeds 1)
-add_test(NAME sim_suite_bank COMMAND tercet-sim-suite --scenario bank --seeds 2)
-# Recovery was switched on after the scrubber had read what is wanted, and it trimmed what was wanted since.
-add_test(NAME sim_suite_restore COMMAND tercet-sim-suite --scenario restore --seeds 1)
-# Routers that met a table while no gac answered each took all of its limit, twice.
-add_test(NAME sim_suite_kept_admission COMMAND tercet-sim-suite --scenario admission --seed 19)
-# A seed that once failed: replicas that were alone asked the same nodes in step, and none its leader.
-add_test(NAME sim_suite_kept COMMAND tercet-sim-suite --seed 40308)
-# A row of the outbox reached an index before its backfill, and the next write did not know of it.
-add_test(NAME sim_suite_kept_index COMMAND tercet-sim-suite --seed 201)
-# The same, in the moment between a schema and the term that fills by it.
-add_test(NAME sim_suite_kept_schema COMMAND tercet-sim-suite --seed 87)
-# A replica whose node was away while its group was made was never made, and a split waited for it.
-add_test(NAME sim_suite_kept_unmade COMMAND tercet-sim-suite --seed 50132)
-# A pass of the scrubber waited a minute for each group that was merged since it began.
-add_test(NAME sim_suite_kept_scrub COMMAND tercet-sim-suite --seed 60097)
-# A merge whose right side was sealed waited for a replica of the left one that was being moved.
-add_test(NAME sim_suite_kept_merge COMMAND tercet-sim-suite --scenario bank --seed 331)
-set_tests_properties(sim_suite_bank sim_suite_kept_merge sim_suite_kept_unmade sim_suite_kept_scrub sim_suite sim_suite_kept sim_suite_kept_index sim_suite_kept_schema sim_suite_one_way sim_suite_rolling sim_suite_hanging_disk PROPERTIES LABELS sim TIMEOUT 300)
-add_test(NAME sim_suite_lifetime COMMAND tercet-sim-suite --scenario lifetime --seeds 1)
-# A follower that had just learned of a wake-up told a cut-off peer that it heard no leader.
-add_test(NAME sim_suite_kept_woken COMMAND tercet-sim-suite --scenario one-way --seed 3)
-set_tests_properties(sim_suite_kept_woken sim_suite_lifetime sim_suite_restore sim_suite_kept_admission PROPERTIES LABELS sim TIMEOUT 300)
+# A smoke test of each scenario. Do not pin seeds here: a seed gives a different run after almost
+# every commit. tests/sim/README.md explains how to write a regression test instead.
+function(suite_test name)
+    add_test(NAME ${name} COMMAND tercet-sim-suite ${ARGN})
+    set_tests_properties(${name} PROPERTIES LABELS sim TIMEOUT 300)
+endfunction()
+
+suite_test(sim_suite --seeds 2 --twice)
+suite_test(sim_suite_one_way --scenario one-way --seeds 1)
+suite_test(sim_suite_rolling --scenario rolling --seeds 1)
+suite_test(sim_suite_hanging_disk --scenario hanging-disk --seeds 1)
+suite_test(sim_suite_bank --scenario bank --seeds 2)
+suite_test(sim_suite_restore --scenario restore --seeds 1)
+suite_test(sim_suite_gac_outage --scenario gac-outage --seeds 1)
+suite_test(sim_suite_lifetime --scenario lifetime --seeds 1)

@@ -56,7 +56,7 @@ static bool is_expected_clock_warning(const struct suite *s, const char *text) {
     bool off = false;
     for (uint32_t i = 0; i < s->proc_count; i++)
         off |= s->procs[i].wall_skew_ns > hour_ns || s->procs[i].wall_skew_ns < -hour_ns;
-    return off && strstr(text, "look at the NTP service") != NULL;
+    return off && strstr(text, "NTP service") != NULL;
 }
 
 /* The daemons' log lines go to the trace. After the recovery period, an error fails the run. */
@@ -148,7 +148,7 @@ struct suite_result suite_run(uint64_t seed, enum suite_scenario scenario, bool 
     static struct suite s;
     s.scenario = scenario;
     init_world(&s, seed, trace);
-    if (scenario == SCENARIO_ADMISSION)
+    if (scenario == SCENARIO_ADMISSION || scenario == SCENARIO_GAC_OUTAGE)
         suite_admission_run(&s);
     else if (scenario == SCENARIO_LIFETIME)
         suite_lifetime_run(&s);

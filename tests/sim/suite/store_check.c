@@ -18,6 +18,6 @@ void __wrap_store_end_round(struct store *s) {
         return;
     const char *violated = store_check(s, &group_id);
     if (violated)
-        suite_fail(suite_now, "group %llu: store invariant violated: %s",
+        suite_fail(suite_current, "group %llu: store invariant violated: %s",
                    (unsigned long long)group_id, violated);
 }

@@ -205,11 +205,12 @@ enum suite_scenario {
     SCENARIO_ROLLING,
     SCENARIO_OVERLOAD,
     SCENARIO_HANGING,
-    SCENARIO_STORES,    /* random faults, with several stores in each storage process */
-    SCENARIO_BANK,      /* random faults and transactions; see scenario/bank.h */
-    SCENARIO_RESTORE,   /* random faults and restores; see scenario/restore.h */
-    SCENARIO_ADMISSION, /* only gacs and routers; see scenario/admission.h */
-    SCENARIO_LIFETIME,  /* 400 days with every feature; see lifetime/lifetime.h */
+    SCENARIO_STORES,     /* random faults, with several stores in each storage process */
+    SCENARIO_BANK,       /* random faults and transactions; see scenario/bank.h */
+    SCENARIO_RESTORE,    /* random faults and restores; see scenario/restore.h */
+    SCENARIO_ADMISSION,  /* only gacs and routers; see scenario/admission.h */
+    SCENARIO_GAC_OUTAGE, /* the same, with one fixed load pattern */
+    SCENARIO_LIFETIME,   /* 400 days with every feature; see lifetime/lifetime.h */
 };
 
 /* The parameters of a run. Each seed draws its own sizes, timers and enabled faults. */

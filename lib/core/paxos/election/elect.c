@@ -1,4 +1,5 @@
 /* Failure detection, pre-votes, and the transition to follower. */
+#include "base/mutant.h"
 #include "core/paxos/archive_end.h"
 #include "core/paxos/paxos_private.h"
 
@@ -283,7 +284,8 @@ static void wake_on_prevote(struct paxos *p, const struct paxos_msg *m) {
 /* A wake-up notice can arrive before the leader's first heartbeat. In between, a peer that cannot
  * reach the leader must not be told that the leader has failed. */
 static bool expects_leader(const struct paxos *p) {
-    return p->role == PAXOS_FOLLOWER && p->leader != 0 && p->now_ns < p->woken_until_ns;
+    return p->role == PAXOS_FOLLOWER && p->leader != 0 && p->now_ns < p->woken_until_ns &&
+           !TC_MUTANT("woken-follower-denies-leader");
 }
 
 tc_err paxos__recv_prevote(struct paxos *p, const struct paxos_msg *m) {

@@ -185,7 +185,7 @@ bool store__backfill_awaits_barrier(const struct store_outbox *o) {
     bool open = false;
     for (size_t i = 0; i < b->task_count; i++)
         open = open || (b->tasks[i].id != STORE_BACKFILL_EXPIRY && !b->tasks[i].done);
-    if (TC_MUTANT("backfill-before-apply"))
+    if (TC_MUTANT("backfill-before-apply") || TC_MUTANT("outbox-sends-before-barrier"))
         return false;
     open = open && (b->barrier_index == 0 || o->r->data.applied.index < b->barrier_index);
     if (open)

@@ -132,7 +132,7 @@ static uint64_t serve_group(struct store_outbox *o, uint64_t now_ns) {
     struct store *s = o->r->store;
     uint64_t next_ns = store__index_waits_tick(s, &o->waits, now_ns);
     tc_list_push_back(&s->index.outboxes, &o->link);
-    if (!knows_schema(o))
+    if (!knows_schema(o) && !TC_MUTANT("outbox-ignores-new-schema"))
         return store__min_ns(next_ns, now_ns + STORE_OUTBOX_AGAIN_MS * STORE_MS_NS);
     if (o->r->data.aux.outbox_count > 0)
         next_ns = store__min_ns(next_ns, outbox_serve(o, now_ns));

@@ -1,4 +1,5 @@
 /* Finds replicas that no longer belong to their group, and deletes them. */
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
@@ -68,8 +69,10 @@ static void look_up_members(struct replica *r, uint64_t now_ns) {
         return;
     r->lifecycle.lookup_ns = now_ns + (uint64_t)LOOKUP_EVERY_MS * STORE_MS_NS;
     s->lifecycle.lookup_ns = now_ns + (uint64_t)LOOKUPS_EVERY_MS * STORE_MS_NS;
+    /* Each replica has its own position in the node list. The mutant acts as if they shared one. */
+    uint64_t stride = TC_MUTANT("orphans-query-in-step") ? s->replica_count : 1;
     const Tercet__Pb__DirectoryNode *n =
-        d->nodes[(r->group_id + r->lifecycle.lookups++) % d->n_nodes];
+        d->nodes[(r->group_id + stride * r->lifecycle.lookups++) % d->n_nodes];
     req.group_id = r->group_id;
     if (strcmp(n->addr, s->addr) != 0)
         TC_IGNORE(

@@ -324,7 +324,8 @@ static tc_err begin_merge(struct replica *r, const Tercet__Pb__MergeRequest *req
      * group's, writes to the right group's items would leave stale index rows. */
     TC_TRY(store__schema_raise(r, proto_slice(right->desc->partition->schema)));
     /* The right group is unavailable until the merge is done, so cancel any replica move. */
-    store__heal_abandon(r);
+    if (!TC_MUTANT("merge-waits-for-move"))
+        store__heal_abandon(r);
     return propose_merge(r, req, right);
 }
 

@@ -111,9 +111,22 @@ static int routers_main(int argc, char **argv) {
     return 0;
 }
 
+/* The demand moves to a different tenth of the routers every 20 s. The gacs are down from second
+ * 10, so three such groups first use the table during the outage. */
+static const struct sim_load_row gac_outage = {.name = "idle routers, no gac, 10 L",
+                                               .routers = 100,
+                                               .limit = 1000,
+                                               .wanted = 10,
+                                               .shape = SIM_LOAD_JUMPS,
+                                               .over_minute = 2.25,
+                                               .seconds = 80,
+                                               .away_from_s = 10,
+                                               .away_to_s = 75};
+
 void suite_admission_run(struct suite *s) {
-    run.row = sim_load_row((s->seed - 1) % sim_load_row_count());
-    run.gacs_hang = (s->seed - 1) / sim_load_row_count() % 2;
+    bool is_outage = s->scenario == SCENARIO_GAC_OUTAGE;
+    run.row = is_outage ? &gac_outage : sim_load_row((s->seed - 1) % sim_load_row_count());
+    run.gacs_hang = (s->seed - 1) / (is_outage ? 1 : sim_load_row_count()) % 2;
     run.routers = calloc(run.row->routers, sizeof *run.routers);
     TC_ASSERT(run.routers != NULL);
     tercet__pb__table_descriptor__init(&run.table);

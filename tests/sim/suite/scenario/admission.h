@@ -7,6 +7,9 @@
  * Seed 1 runs the first row, seed 2 the second, and so on cyclically. If a row has a gac outage,
  * the gacs are killed in odd cycles and paused in even ones. Streams never lose messages, so a
  * row's lost messages arrive after their deadline instead.
+ *
+ * The gac-outage scenario runs one row of its own with every seed. It checks the bound on admitted
+ * requests when routers that have been idle first use a table while no gac responds.
  */
 #ifndef TC_SIM_SUITE_ADMISSION_H
 #define TC_SIM_SUITE_ADMISSION_H

@@ -157,14 +157,14 @@ static void read_point(struct suite_task *e, struct catalog *c) {
         return;
     }
     const struct scrub_env env = {.ask = call_node,
-                                 .pause = pause_ms,
-                                 .wall_ms = wall_ms,
-                                 .user = &r,
-                                 .fs = &r.fs.fs,
-                                 .dir = "past",
-                                 .store = r.store,
-                                 .tails = archive_tails_new(r.store),
-                                 .archive_wait_ms = ARCHIVE_WAIT_MS};
+                                  .pause = pause_ms,
+                                  .wall_ms = wall_ms,
+                                  .user = &r,
+                                  .fs = &r.fs.fs,
+                                  .dir = "past",
+                                  .store = r.store,
+                                  .tails = archive_tails_new(r.store),
+                                  .archive_wait_ms = ARCHIVE_WAIT_MS};
     scrub_nodes_query(&env, addrs, e->storage_count, &nodes);
     e->err = restore_history_open(&env, &nodes, e->at_ms, &history, &r.why);
     if (e->err == TC_OK)

@@ -39,6 +39,7 @@ static const struct {
     [SCENARIO_BANK] = {"bank", UINT64_MAX, NULL},
     [SCENARIO_RESTORE] = {"restore", UINT64_MAX, NULL},
     [SCENARIO_ADMISSION] = {"admission", UINT64_MAX, NULL},
+    [SCENARIO_GAC_OUTAGE] = {"gac-outage", UINT64_MAX, NULL},
     [SCENARIO_LIFETIME] = {"lifetime", UINT64_MAX, NULL},
 };
 

@@ -52,6 +52,7 @@ static int print_usage(FILE *to, int code) {
             "                   restore: random faults, with point-in-time restores\n"
             "                   admission: gacs and up to 1,000 routers; each seed is one load "
             "pattern\n"
+            "                   gac-outage: idle routers get traffic while all gacs are down\n"
             "                   lifetime: 400 days of tables, backups, restores and disasters\n"
             "  --lasts S   inject faults for S seconds of simulated time\n"
             "  --probes    list the rare branches reached; fail if a required one was not\n"
@@ -179,7 +180,7 @@ int main(int argc, char **argv) {
                 "tercet-sim-suite: this build has no mutants; use tercet-sim-suite_mutant\n");
         return 2;
     }
-    if (o.scenario == SCENARIO_ADMISSION)
+    if (o.scenario == SCENARIO_ADMISSION || o.scenario == SCENARIO_GAC_OUTAGE)
         sim_load_print_head();
     double began = now_s();
     for (uint64_t i = 0; i < o.seeds && !(o.mutant && t.failures);
