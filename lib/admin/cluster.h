@@ -1,5 +1,5 @@
 /* A connection to the storage nodes and scrubbers of a cluster, with each node's latest report.
- * Calls block. Threads: one. */
+ * Calls block, and only one thread may use a connection. */
 #ifndef TC_ADMIN_CLUSTER_H
 #define TC_ADMIN_CLUSTER_H
 
@@ -23,7 +23,8 @@ struct cluster {
     char scrubbers[CLUSTER_SCRUBBERS_MAX][CLUSTER_ADDR_BYTES_MAX];
     size_t scrubber_count;
     const char *scrubber; /* set by cluster_choose_scrubber; "" if none is known */
-    /* Where the addresses came from. Neither is set if they were given as options. */
+    /* Where the addresses came from. Neither field is set if the addresses were given as
+     * options. */
     const char *config;
     char local_directory[DIRECTORY_PATH_BYTES_MAX];
     /* Set by cluster_request_reports; NULL if the node is unreachable. */
@@ -38,7 +39,7 @@ struct cluster {
 void cluster_add_storage(struct cluster *c, const char *list);
 void cluster_add_scrubbers(struct cluster *c, const char *list);
 
-/* Update c->storage from any node that responds, because each one knows all the others. The
+/* Update c->storage from any node that responds, because every node knows all the others. The
  * indexes of c->reports are stale until the next cluster_request_reports. */
 void cluster_discover(struct cluster *c);
 /* If there are several scrubbers, set c->scrubber to the first one that responds. */
@@ -47,8 +48,8 @@ void cluster_close(struct cluster *c);
 /* Request a report from every storage node, replacing the earlier ones. Returns the number of
  * nodes that responded. */
 size_t cluster_request_reports(struct cluster *c);
-/* Like cluster_request_reports, but the reports include the most accessed keys of this table or
- * global index, if it has Contributor Insights enabled. */
+/* Like cluster_request_reports, but the reports include the most accessed keys of the table or
+ * global index `table_id`, provided that it has Contributor Insights enabled. */
 size_t cluster_request_key_reports(struct cluster *c, uint64_t table_id);
 
 #endif

@@ -42,15 +42,15 @@ enum group_kind group_kind_of(const Tercet__Pb__ReplicaInfo *r);
 const char *group_kind_name(enum group_kind kind);
 /* Format a storage key for display, truncated if it is long. Numbers appear as raw bytes. */
 void groups_key_text(struct tc_slice key, char text[GROUPS_KEY_TEXT_BYTES]);
-/* Return the milliseconds since the leader last heard from a member: 0 for the leader itself,
- * and UINT64_MAX if it never has or there is no leader. */
+/* Return the milliseconds since the leader last heard from a member: 0 for the leader itself, and
+ * UINT64_MAX if the leader has never heard from the member or there is no leader. */
 uint64_t group_last_contact_ms(const struct group *g, uint32_t replica_id);
 /* Return the member on that node, or NULL. */
 const Tercet__Pb__Member *group_member_on(const struct group *g, const char *node);
 const Tercet__Pb__Member *group_replica(const struct group *g, uint32_t replica_id);
-/* Return the state that `tercet nodes` shows. report is NULL for an unreachable node. marked
- * means that `tercet drain` marked the node, and full that the node directory lists it as full.
- * A node with a failing disk drains without being marked. */
+/* Return the state that `tercet nodes` shows. `report` is NULL for an unreachable node. `marked` is
+ * true if `tercet drain` marked the node. `full` is true if the node directory lists the node as
+ * full. A node with a failing disk drains without being marked. */
 const char *group_node_state(const Tercet__Pb__NodeInfoReply *report, bool marked, bool full);
 /* Return the index in cluster.storage of the responding node with that name, or SIZE_MAX. */
 size_t groups_node(const struct cluster *c, const char *node);

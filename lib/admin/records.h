@@ -1,5 +1,5 @@
 /* A snapshot of the system tables for administrative commands: table names, drain marks, move
- * requests and the node directory. Calls block. Threads: one. */
+ * requests and the node directory. Calls block, and only one thread may use a snapshot. */
 #ifndef TC_ADMIN_RECORDS_H
 #define TC_ADMIN_RECORDS_H
 
@@ -34,8 +34,8 @@ struct records {
 };
 
 /* Read all records. If no report shows a leader of the system group, search for one for up to
- * CATALOG_DEADLINE_MS. The caller always calls records_close; after an error, lookups are safe
- * but may find nothing. Errors: TC_EUNAVAILABLE */
+ * CATALOG_DEADLINE_MS. The caller must call records_close even after an error. After an error,
+ * lookups are safe but may find nothing. Errors: TC_EUNAVAILABLE */
 TC_MUST_USE tc_err records_open(struct records *r, struct cluster *c, const struct groups *g);
 void records_close(struct records *r);
 
@@ -47,12 +47,12 @@ bool records_draining(const struct records *r, const char *node);
 const Tercet__Pb__DirectoryNode *records_at_addr(const struct records *r, const char *addr);
 const Tercet__Pb__DirectoryNode *records_named(const struct records *r, const char *node);
 
-/* Set or clear a node's drain mark. Both are idempotent. */
+/* Set or clear a node's drain mark. The call is idempotent. */
 TC_MUST_USE tc_err records_set_draining(struct records *r, const char *node, bool draining);
 /* Allow formats up to this level to be written. */
 TC_MUST_USE tc_err records_set_level(struct records *r, uint32_t level);
-/* Request a replica move, replacing any earlier request for the group. If to is NULL, cancel the
- * request; TC_ENOTFOUND then means that there is none. */
+/* Request a replica move, replacing any earlier request for the group. If `to` is NULL, cancel the
+ * group's request instead, or return TC_ENOTFOUND if it has none. */
 TC_MUST_USE tc_err records_request_move(struct records *r, uint64_t group_id, const char *from,
                                         const char *to);
 

@@ -21,7 +21,7 @@ struct client_call {
     uint64_t patience_ms; /* 0: CLIENT_PATIENCE_MS */
     void (*done)(struct client_call *c);
     void *user;
-    long status; /* HTTP status, or 0 if no response came; response then holds the reason */
+    long status; /* HTTP status, or 0 if the server did not respond (`response` then says why) */
     struct tc_buf response;
     /* private */
     struct client_connection connection;
@@ -36,17 +36,18 @@ void client_free(struct client *c);
 /* Free the call's resources. A request in flight is abandoned. */
 void client_call_deinit(struct client *c, struct client_call *call);
 
-/* Send the request after delay_ms. client_poll calls done, which may send the call again. */
+/* Send the request after delay_ms. When the call finishes, client_poll invokes its `done` callback,
+ * which may send the call again. */
 void client_send(struct client *c, struct client_call *call, uint64_t delay_ms);
 /* Make progress on all calls, waiting up to wait_ms if none has finished. */
 void client_poll(struct client *c, int wait_ms);
-/* Send the request and wait for its response. Overwrites done and user. */
+/* Send the request and wait for its response. Overwrites call->done and call->user. */
 void client_send_and_wait(struct client *c, struct client_call *call);
 
 const char *client_endpoint(const struct client *c);
 
-/* Return the error of a finished call. If the response is not a DynamoDB error, the text is its
- * body or the connection error. */
+/* Return the error of a finished call. If the response is not a DynamoDB error, the `text` field
+ * holds the response body or the connection error. */
 struct client_fault client_fault(const struct client_call *call);
 
 #endif

@@ -1,7 +1,7 @@
-/* One signed request to a DynamoDB API at a time, on a libcurl handle, without retries.
+/* Sends signed requests to a DynamoDB API on a libcurl handle, one at a time and without retries.
  *
  * The caller performs the request with curl_easy_perform or in a multi handle; client.h adds
- * concurrency and retries. Threads: one per connection. */
+ * concurrency and retries. Only one thread may use a connection. */
 #ifndef TC_APICLIENT_CONNECTION_H
 #define TC_APICLIENT_CONNECTION_H
 
@@ -23,7 +23,7 @@ struct client_target {
 /* Read the environment variables of the AWS tools. The defaults suit `tercet local up`. */
 void client_target_init(struct client_target *t);
 
-/* The caller sets the fields above "curl" and then calls client_connection_open. */
+/* The caller sets the fields above `curl` and then calls client_connection_open. */
 struct client_connection {
     struct client_target target;
     struct tc_buf *response;   /* receives the body of each response */
@@ -33,12 +33,12 @@ struct client_connection {
     void *headers; /* private */
 };
 
-/* c must not move while it is open. Errors: TC_ENOMEM */
+/* Open the connection. The struct must not move in memory while it is open. Errors: TC_ENOMEM */
 TC_MUST_USE tc_err client_connection_open(struct client_connection *c);
 /* Does nothing if c is not open. */
 void client_connection_close(struct client_connection *c);
-/* Sign a request as of the Unix time now_s, set it on the handle, and clear the response. body must
- * stay valid until the request ends.
+/* Sign a request as of the Unix time now_s, set it on the handle, and clear the response buffer.
+ * `body` must stay valid until the request ends.
  *   Errors   those of sigv4_sign; the request is then set without a signature */
 TC_MUST_USE tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *signer,
                                              const char *operation, struct tc_slice body,

@@ -52,7 +52,8 @@ TC_MUST_USE tc_err catalog_read_from(struct catalog *s, const char *kind, struct
 /* Read one record. If it does not exist, *ret_record is zeroed. Errors: as catalog_read. */
 TC_MUST_USE tc_err catalog_get(struct catalog *s, const char *kind, struct tc_slice name,
                                struct tc_arena *arena, struct system_record *ret_record);
-/* Write r if the stored version equals `expected`; 0 means that the record must not exist.
+/* Write the record `r` if its stored version equals `expected`. An expected version of 0 means that
+ * the record must not exist.
  *    Errors   TC_ESTALE (the stored version differs), TC_EUNAVAILABLE, TC_EUNKNOWN */
 TC_MUST_USE tc_err catalog_write(struct catalog *s, const struct system_record *r,
                                  uint64_t expected);

@@ -1,5 +1,5 @@
-/* catalog_order: submits and reads requests to split or merge groups. Autoadmin executes them
- * (lib/core/reshape). Calls block, like all catalog calls. */
+/* Submits and reads requests to split or merge groups. Autoadmin executes them (lib/core/reshape).
+ * Calls block, like all catalog calls. */
 #ifndef TC_CATALOG_RESHAPE_H
 #define TC_CATALOG_RESHAPE_H
 

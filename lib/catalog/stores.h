@@ -9,7 +9,7 @@
  * node directory does not exist yet. A memds can be a seed too, which allows discovery after every
  * storage node has changed its address.
  *
- * Calls block, and the struct is used by one thread. Memory: only this struct.
+ * Calls block, and the struct is used by one thread. No memory is needed beyond the struct itself.
  */
 #ifndef TC_CATALOG_STORES_H
 #define TC_CATALOG_STORES_H
@@ -44,9 +44,9 @@ struct catalog_stores {
 /* Initialize the node list to the seeds. Sends no requests. */
 void catalog_stores_init(struct catalog_stores *s, struct rpc *rpc, const char *const *seeds,
                          size_t seed_count);
-/* Refresh the node list, and return true if addrs changed. Known nodes keep their order. If no node
- * responds, the list is unchanged. Takes at most STORES_TOTAL_DEADLINE_MS, plus the time needed to
- * identify unknown seeds. */
+/* Refresh the node list, and return true if s->addrs changed. Known nodes keep their order. If no
+ * node responds, the list is unchanged. Takes at most STORES_TOTAL_DEADLINE_MS, plus the time
+ * needed to identify unknown seeds. */
 bool catalog_stores_find(struct catalog_stores *s);
 
 #endif

@@ -27,7 +27,7 @@ struct daemon_admin_config {
     pthread_mutex_t *metrics_lock; /* held while metrics are exported; may be NULL */
     struct daemon_log *log;
     /* Return true if the daemon is ready for traffic. If not, append a one-line reason. A ready
-     * daemon may append a warning. If this is NULL, the daemon is always ready. */
+     * daemon may append a warning. If the callback is NULL, the daemon is always ready. */
     bool (*ready)(void *user, struct tc_buf *ret_why);
     /* Append one JSON object. If this is NULL, /status returns "{}". */
     void (*status)(void *user, struct tc_buf *ret_json);

@@ -74,9 +74,9 @@ struct daemon_spec {
     bool (*ready)(void *user, struct tc_buf *ret_why); /* must be thread-safe */
     void (*status)(void *user, struct tc_buf *ret_json);
     /* On SIGHUP the options are parsed again. Those named in `live` (NULL-terminated, such as
-     * "credentials") take their new values, so only the main thread may read them. The log lists
-     * them and the changed options that need a restart. Then `reload`, if not NULL, applies the new
-     * values and rereads changed files. */
+     * "credentials") take their new values, so only the main thread may read them. The daemon logs
+     * which changes took effect and which need a restart. Then `reload`, if not NULL, applies the
+     * new values and rereads changed files. */
     const char *const *live;
     void (*reload)(void *user);
     bool serves_requests; /* on the request path; other daemons run at lower priority
@@ -118,7 +118,8 @@ void daemon_wait(struct daemon *d);
 void daemon_request_stop(struct daemon *d);
 /* Make daemon_wait call on_wake. Thread-safe. */
 void daemon_wake(struct daemon *d);
-/* Return whether the daemon is ready, and append the reason and the metrics. Call from on_wake. */
+/* Return whether the daemon is ready. Append the reason to ret_why and the metrics to ret_metrics.
+ * Call this from the on_wake callback. */
 bool daemon_report(struct daemon *d, struct tc_buf *ret_why, struct tc_buf *ret_metrics);
 /* Parse the options again without applying them; ret_changes->waiting lists those that differ. Call
  * from on_wake. */

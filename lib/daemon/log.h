@@ -59,8 +59,8 @@ void daemon_log_write(struct daemon_log *log, enum daemon_log_level level, const
 void daemon_log_text(struct daemon_log *log, enum daemon_log_level level, const char *what,
                      const char *text);
 
-/* Callback for rpc_config.log; user is a struct daemon_log. Logs a warning, or information if err
- * is TC_OK. */
+/* Callback for rpc_config.log; `user` is a struct daemon_log. Logs at level info if `err` is TC_OK,
+ * and at level warn otherwise. */
 void daemon_log_rpc(void *user, tc_err err, const char *text);
 
 #define DAEMON_ERROR(log, ...) daemon_log_write((log), DAEMON_LOG_ERROR, __VA_ARGS__)

@@ -18,9 +18,10 @@
  *
  * Threads: recording is a relaxed atomic add and is safe on any thread.
  *
- * Memory: a series whose pointer was returned lives until daemon_metrics_free. A series that was
- * only recorded by label values may be evicted for a new one after DAEMON_SERIES_IDLE_EXPORTS
- * exports without a change, because tables are created and deleted over time.
+ * Memory: once a caller has obtained a pointer to a series, that series lives until
+ * daemon_metrics_free. Any other series may be evicted to make room for a new one after it has been
+ * unchanged for DAEMON_SERIES_IDLE_EXPORTS exports. This is needed because tables are created and
+ * deleted over time.
  */
 #ifndef TC_DAEMON_METRICS_H
 #define TC_DAEMON_METRICS_H
@@ -91,7 +92,8 @@ struct daemon_metrics;
 
 struct daemon_metrics *daemon_metrics_new(void);
 void daemon_metrics_free(struct daemon_metrics *m);
-/* Create the rows' metrics and store their pointers in values (the table's struct). */
+/* Create the rows' metrics and store their pointers in `values`, the struct that the table
+ * describes. */
 void daemon_metrics_add(struct daemon_metrics *m, struct daemon_metric_table table, void *values);
 /* Return the series with these label values. `second` is ignored if the row has one label. */
 struct daemon_metric *daemon_metric_with(struct daemon_metric *family, const char *first,

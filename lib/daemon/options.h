@@ -1,11 +1,11 @@
 /* Daemon options, declared in one X-macro table per group.
  *
- * Each row is X(type, name, default, min, max, unit, help). `name` is the C field. The flag is
- * --name with '-' for '_', the environment variable is TERCET_NAME, and the key in the
- * configuration file is the flag's name ("rpc-listen = 127.0.0.1:7000"; a value may be quoted, and
- * '#' starts a comment). Flags override the environment, which overrides the file, which overrides
- * the defaults. `help` also appears in the configuration reference, so it must make sense on its
- * own.
+ * Each row is X(type, name, default, min, max, unit, help). `name` is the C field. For the field
+ * rpc_listen, the flag is --rpc-listen, the environment variable is TERCET_RPC_LISTEN, and the line
+ * in the configuration file is "rpc-listen = 127.0.0.1:7000". In the file, a value may be quoted,
+ * and '#' starts a comment. Flags override the environment, which overrides the file, which
+ * overrides the defaults. `help` also appears in the configuration reference, so it must make sense
+ * on its own.
  *
  * All daemons of a machine can share one file. Each daemon ignores the options of the others, and
  * lines below "[storage]" apply only to tercet-storage.
@@ -17,9 +17,9 @@
  *   DURATION  uint64_t milliseconds    "1s"        inclusive range in ms; units ms, s, m, h
  *   ADDRS     struct daemon_addrs      "h:p,h:p"   number of addresses
  *
- * ADDRS with the unit "[dns+]host:port,..." also accept the entries of daemon/discovery.h. The flag
- * of a DURATION keeps the field's _ms suffix, and a plain number means milliseconds: --interval-ms
- * 1000.
+ * An ADDRS option with the unit "[dns+]host:port,..." also accepts the "dns+" entries described in
+ * daemon/discovery.h. The flag of a DURATION keeps the field's _ms suffix, and a plain number means
+ * milliseconds: --interval-ms 1000.
  *
  * To rename a released option, add X(ALIAS, old_name, "new_name", 0, 0, "", "") to the same table.
  * The old name then keeps working as a flag, an environment variable and a key, and --help and
@@ -117,11 +117,11 @@ struct daemon_options {
     struct tc_buf warnings; /* one line per option in a section where it has no effect */
 };
 
-/* Add a table. values points to the struct that the table describes. */
+/* Add a table. `values` points to the struct that the table describes. */
 void daemon_options_add(struct daemon_options *o, struct daemon_option_table table, void *values);
-/* Apply the defaults, then the --config file, then env (like environ; may be NULL), then argv[1..].
- * Both `--flag value` and `--flag=value` are accepted. Flags in `verbs` (NULL-terminated, such as
- * "--help") are skipped.
+/* Apply the defaults, then the --config file, then `env`, then argv[1..]. `env` has the format of
+ * environ and may be NULL. Both `--flag value` and `--flag=value` are accepted. Flags in `verbs`
+ * (NULL-terminated, such as "--help") are skipped.
  * Errors: TC_EINVAL; o->problem names the option, the bad value and the accepted values. */
 TC_MUST_USE tc_err daemon_options_parse(struct daemon_options *o, int argc, char **argv, char **env,
                                         const char *const *verbs);

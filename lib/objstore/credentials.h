@@ -6,10 +6,10 @@
  *   3. AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN
  *   4. the file AWS_SHARED_CREDENTIALS_FILE, profile AWS_PROFILE
  * A file has the format of ~/.aws/credentials: a [profile] line, then aws_access_key_id,
- * aws_secret_access_key, aws_session_token. While in use it is reloaded once a second, so that
- * an external tool can renew a role's credentials. This module never fetches credentials.
+ * aws_secret_access_key, aws_session_token. The file in use is reloaded once a second, so that an
+ * external tool can renew a role's credentials. This module never fetches credentials.
  *
- * Memory: holds secrets, which objstore_credentials_wipe overwrites. Not thread-safe.
+ * The struct holds secrets, which objstore_credentials_wipe overwrites. It is not thread-safe.
  */
 #ifndef TC_OBJSTORE_CREDENTIALS_H
 #define TC_OBJSTORE_CREDENTIALS_H
@@ -60,7 +60,7 @@ const struct archive_key *objstore_credentials_current(struct objstore_credentia
 bool objstore_credentials_reload(struct objstore_credentials *c);
 void objstore_credentials_wipe(struct objstore_credentials *c);
 
-/* Parse a profile's key from a file's text. Return false if it is missing, incomplete or too
+/* Parse a profile's key from a file's text. Return false if the key is missing, incomplete or too
  * long. */
 bool objstore_credentials_parse(struct tc_slice text, const char *profile, struct archive_key *ret);
 

@@ -82,8 +82,8 @@ TC_MUST_USE static inline tc_err objstore_head(struct objstore *o, const char *k
 }
 
 /* Visit up to OBJSTORE_LIST_COUNT_MAX keys that begin with `prefix`, in byte order, starting after
- * the key `after` (NULL: from the first). If ret_more is set, continue after the last visited
- * key. */
+ * the key `after` (NULL: from the first). If the call sets *ret_more, call it again with the last
+ * visited key as `after`. */
 TC_MUST_USE static inline tc_err objstore_list(struct objstore *o, const char *prefix,
                                                const char *after, objstore_visit *visit, void *user,
                                                bool *ret_more) {
@@ -95,10 +95,10 @@ TC_MUST_USE static inline tc_err objstore_remove(struct objstore *o, const char 
     return o->ops->remove(o, key);
 }
 
-/* Make an object durable that another process has stored. In a directory, an object is visible
- * before its writer has synced its name, and that writer may have been killed in between. Call this
- * before promising anything that depends on the object. A no-op for S3, and if the object is gone.
- */
+/* Ensure that an object stored by another process is durable. In a directory, an object is visible
+ * before the writer has synced the directory entry, and the writer may have been killed in between.
+ * Call this before promising anything that depends on the object. Does nothing for S3 or if the
+ * object no longer exists. */
 TC_MUST_USE static inline tc_err objstore_sync(struct objstore *o, const char *key) {
     return o->ops->sync ? o->ops->sync(o, key) : TC_OK;
 }
@@ -132,8 +132,8 @@ bool objstore_key_ok(const char *key);
 TC_MUST_USE tc_err objstore_probe_if_absent(struct objstore *o);
 
 /* For implementations: decide the result of a put to an existing key. The content is compared,
- * because this same put may have created the object in an attempt whose response was lost, or that
- * was sent twice.
+ * because this same put may already have created the object. That happens if a response was lost or
+ * the request was sent twice.
  *   Errors   TC_EEXISTS  the existing content differs or is damaged; those of objstore_get */
 TC_MUST_USE tc_err objstore__compare_existing(struct objstore *o, const char *key,
                                               struct tc_slice bytes);
@@ -149,7 +149,7 @@ TC_MUST_USE tc_err objstore__compare_existing(struct objstore *o, const char *ke
  *   Errors   TC_EINVAL (the path is too long), TC_ENOMEM */
 TC_MUST_USE tc_err objstore_dir_open(struct tc_fs *fs, const char *dir, uint64_t seed,
                                      struct objstore **ret_store);
-/* The same with seed 0. */
+/* Like objstore_dir_open, with a seed of 0. */
 TC_MUST_USE static inline tc_err objstore_dir_new(struct tc_fs *fs, const char *dir,
                                                   struct objstore **ret_store) {
     return objstore_dir_open(fs, dir, 0, ret_store);

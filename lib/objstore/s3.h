@@ -118,8 +118,9 @@ bool s3__target_host(bool tls, const char *host, size_t len, char ret_scheme_hos
 size_t s3__host_length(const char *host, size_t len);
 void s3__target_of(const struct objstore_s3 *s, const struct s3_request *req,
                    struct s3_target *ret);
-/* Return true if the endpoint may redirect to to_host: to itself on any port, to a subdomain, or
- * from one Amazon S3 endpoint to another. Both hosts are given without a port. */
+/* Return true if the endpoint may redirect to `to_host`. A redirect may go to the same host on any
+ * port, to a subdomain, or from one Amazon S3 endpoint to another. Both hosts are given without a
+ * port. */
 bool s3__may_redirect(const char *endpoint_host, const char *to_host);
 /* Update the target from a redirect. Return false if the location is invalid or not allowed. */
 bool s3__target_follow(const struct objstore_s3 *s, const struct s3_response *a,

@@ -1,7 +1,7 @@
 /* s3_xml: parses S3's XML responses, which are an error or one page of a listing.
  *
- * Pure; uses expat. A document is rejected if it is truncated, has another root element, has a
- * DOCTYPE or has an overlong text. No part of a rejected page is returned.
+ * The functions use expat and do no I/O. A document is rejected if it is truncated, has another
+ * root element, has a DOCTYPE or has an overlong text. No part of a rejected page is returned.
  * Memory: a zeroed struct is valid, and s3_page_deinit frees it.
  */
 #ifndef TC_OBJSTORE_S3_XML_H

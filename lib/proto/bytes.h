@@ -14,7 +14,8 @@ static inline struct tc_slice proto_slice(ProtobufCBinaryData b) {
     return tc_slice(b.data, b.len);
 }
 
-/* The result points into s, so the message that holds it must not be freed with its fields. */
+/* The result points into `s`. If it is stored in a message, do not free that message with a
+ * function that also frees the fields. */
 static inline ProtobufCBinaryData proto_bytes(struct tc_slice s) {
     return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
 }

@@ -1,5 +1,6 @@
 /* The data directory of a stopped storage node, and the archive from which groups are restored into
- * it. Calls block, and return false after reporting an error. Threads: one. */
+ * it. Calls block. On failure they report the error and return false. Only one thread may use the
+ * struct. */
 #ifndef TC_RECOVERY_OFFLINE_NODE_H
 #define TC_RECOVERY_OFFLINE_NODE_H
 
@@ -32,7 +33,7 @@ bool offline_node_open_store(struct offline_node *n);
 void offline_node_close_store(struct offline_node *n);
 void offline_node_close(struct offline_node *n);
 
-/* Return 64 random bits. user is ignored. */
+/* Return 64 random bits. `user` is ignored. */
 uint64_t offline_node_random(void *user);
 
 #endif

@@ -21,7 +21,7 @@ struct recover_options {
     size_t lost_count;
     bool without_archive;
     const struct recovery_reporter *reporter;
-    bool checked; /* an earlier plan has verified the names in lost */
+    bool checked; /* an earlier plan has verified the names in `lost` */
 };
 
 struct recover_group {
@@ -44,9 +44,9 @@ struct recover_plan {
 bool recover_plan_make(struct cluster *c, const struct groups *g, const struct recover_options *o,
                        struct recover_plan *ret_plan);
 void recover_plan_free(struct recover_plan *p);
-/* List the groups in the catalog of which no storage node reports a replica, and return their
- * number. If the system group is missing, only it is listed, because it holds the catalog. The
- * caller frees *ret_group_ids. */
+/* List the groups that are in the catalog but have no replica on any reporting storage node, and
+ * return their number. If the system group is missing, it is the only group listed, because it
+ * holds the catalog. The caller frees *ret_group_ids. */
 size_t recover_find_missing(struct cluster *c, const struct groups *g, uint64_t **ret_group_ids);
 bool recover_plan_possible(const struct recover_plan *p);
 /* Return true if a majority of p's members respond and are not fenced. */
@@ -54,8 +54,8 @@ bool recover_has_quorum(const struct cluster *c, uint64_t group_id, const Tercet
 /* Return the report of the node that has this store, or NULL. */
 const Tercet__Pb__NodeInfoReply *recover_report_of(const struct cluster *c, struct tc_slice store);
 
-/* Keep only those groups in g that a split or merge made from the recovered ones (uint64_t ids),
- * and that were not recovered themselves. */
+/* Reduce `g` to the groups that a split or merge created from a recovered group and that have not
+ * been recovered themselves. `recovered` holds the IDs of the recovered groups, as uint64_t. */
 void recover_keep_children(const struct cluster *c, const struct tc_buf *recovered,
                            struct groups *g);
 
@@ -66,8 +66,8 @@ uint64_t recover_skip_ids(struct cluster *c, const struct groups *g,
 
 /* ---- recover_call.c */
 
-/* Request the state of the group's replica on that node. Unless apply is NULL, also make it
- * continue without the lost members. The caller frees the reply.
+/* Request the state of the group's replica on that node. Unless `apply` is NULL, also make the
+ * replica continue without the lost members. The caller frees the reply.
  *   Errors   those of the RPC */
 TC_MUST_USE tc_err recover_call(struct cluster *c, const struct recover_group *g, size_t node,
                                 const struct recover_options *apply,

@@ -9,7 +9,8 @@ struct recovery_reporter {
     /* Receive a message for the operator, without a final newline. An error explains why a call
      * failed; any other message is a note on progress or on lost data. */
     void (*message)(void *user, bool is_error, const char *text);
-    /* Receive the number of groups restored so far. total 0 ends an attempt. May be NULL. */
+    /* Receive the number of groups restored so far. A `total` of 0 marks the end of an attempt. May
+     * be NULL. */
     void (*progress)(void *user, uint64_t done, uint64_t total);
     void *user;
 };

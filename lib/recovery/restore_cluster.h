@@ -1,11 +1,13 @@
 /* Restore a whole cluster from its archive, to one point in time, into the empty directory of one
- * storage node (docs/runbooks/lost-everything.md). The other nodes heal from it once it runs.
+ * storage node (docs/runbooks/lost-everything.md). The other nodes heal from that node once it is
+ * running.
  *
  * Only that directory is written until all groups have been restored. Then the archive is rewound
- * to the restore point, and last the directory is released for the storage node. The next run
- * resumes an interrupted one.
+ * to the restore point, and finally the directory is released to the storage node. If a restore is
+ * interrupted, the next run resumes it.
  *
- * Calls block, and return false after reporting an error. Threads: one.
+ * Calls block. On failure they report the error and return false. Only one thread may use the
+ * struct.
  */
 #ifndef TC_RECOVERY_RESTORE_CLUSTER_H
 #define TC_RECOVERY_RESTORE_CLUSTER_H
@@ -14,18 +16,18 @@
 #include "recovery/restore_groups.h"
 #include "recovery/restore_state.h"
 
-/* The caller zeroes the struct and sets the fields up to user. */
+/* The caller zeroes the struct and sets the fields up to `user`. */
 struct cluster_restore {
     struct offline_node node;
     uint64_t until_ms;       /* the requested restore point; 0: the latest one */
     bool allows_partial;     /* continue although some groups cannot be restored */
     bool is_archive_private; /* no other cluster can be writing to the archive */
-    /* Append a segment of restore_timeline.h to its group's archive, or explain the error in why.
-     */
+    /* Append the first segment of a group's new timeline (restore_timeline.h) to the group's
+     * archive. On failure, describe the error in `why`. */
     tc_err (*archive_segment)(void *user, struct tc_slice object, struct tc_buf *why);
     void *user;
 
-    /* Results. state also has the restore point and the totals. */
+    /* Results. `state` also holds the restore point and the totals. */
     struct restore_state state;
     size_t lost_groups;
     struct tc_buf incomplete; /* the names of the tables of those groups, separated by commas */

@@ -1,8 +1,8 @@
 /* Restore groups from an archive, one at a time, into a store that is not serving. The system
  * group is read first, because it lists the others.
  *
- * Threads: one; calls block. Memory: one reference replica at a time, and the records of all
- * tables. */
+ * Calls block and must come from one thread. The records of all tables are kept in memory, along
+ * with one reference replica at a time. */
 #ifndef TC_RECOVERY_RESTORE_GROUPS_H
 #define TC_RECOVERY_RESTORE_GROUPS_H
 
@@ -34,8 +34,8 @@ struct restore_groups {
     const char *dir; /* for scratch files; must exist */
     struct store *store;
     uint64_t at_ms; /* UINT64_MAX: each group to the end of its archive */
-    /* A group without an archive is restored empty if its table was created just before the
-     * archive ends. Otherwise, and if this is false, it is lost. */
+    /* If this is set, a group without an archive is restored empty, provided that its table was
+     * created just before the archive ends. In all other cases such a group is lost. */
     bool may_be_new;
     uint64_t complete_ms; /* the archive is known to be complete up to then; 0: not known */
     /* Selects the groups to restore. NULL selects all. */

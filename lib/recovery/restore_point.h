@@ -1,5 +1,5 @@
 /* Choose the point in time to which a cluster is restored, and check that no running cluster writes
- * to its archive. Calls block, and return false after reporting an error. */
+ * to its archive. Calls block. On failure they report the error and return false. */
 #ifndef TC_RECOVERY_RESTORE_POINT_H
 #define TC_RECOVERY_RESTORE_POINT_H
 

@@ -1,7 +1,8 @@
-/* The progress of a restore, which lets an interrupted one resume. It is stored in the target
- * directory, and a storage node refuses to open the directory while it exists.
+/* The progress of a restore, saved so that an interrupted restore can resume. The progress file is
+ * in the target directory. A storage node refuses to open the directory while that file exists.
  *
- * Threads: one. Memory: a few words per group. Functions return false if file I/O fails. */
+ * Only one thread may use the state, which takes a few words of memory per group. Functions return
+ * false if file I/O fails. */
 #ifndef TC_RECOVERY_RESTORE_STATE_H
 #define TC_RECOVERY_RESTORE_STATE_H
 
@@ -43,8 +44,8 @@ bool restore_state_end(struct restore_state *s);
 bool restore_state_finish(struct restore_state *s, const char *directory);
 void restore_state_close(struct restore_state *s);
 
-/* Durably save the first entries of a group's new timeline, or append them to ret_object.
- * Loading returns false if none were saved. */
+/* The first function durably saves the first entries of a group's new timeline. The second appends
+ * the saved entries to ret_object, and returns false if none were saved. */
 bool restore_state_save_timeline(const struct restore_state *s, uint64_t group_id,
                                  struct tc_slice object);
 bool restore_state_load_timeline(const struct restore_state *s, uint64_t group_id,

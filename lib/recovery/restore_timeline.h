@@ -15,7 +15,8 @@
 #include "proto/common.pb-c.h"
 
 enum {
-    /* The author of the entries. No replica has this id: the restored one gets a higher id. */
+    /* The author of the entries. No replica has this ID, because the restored replica gets a higher
+     * one. */
     RESTORE_TIMELINE_REPLICA_ID = 1,
 };
 
@@ -29,15 +30,16 @@ struct restore_timeline {
     size_t mutation_count;
 };
 
-/* Create the entries, apply them to from, and append their segment to ret_object.
+/* Create the entries, apply them to the reference replica `from`, and append their segment to
+ * ret_object.
  *   Errors   TC_ELIMIT  the group has no generation left; those of reference_apply */
 TC_MUST_USE tc_err restore_timeline_create(const struct restore_timeline *l, struct reference *from,
                                            struct tc_buf *ret_object);
 /* Apply a segment that an earlier run created.
- *   Errors   TC_ECORRUPT  it is not a segment, or it does not follow from's last entry */
+ *   Errors   TC_ECORRUPT  `object` is not a segment, or does not follow the last entry of `from` */
 TC_MUST_USE tc_err restore_timeline_apply(struct tc_slice object, struct reference *from);
 
-/* Tables without indexes that autoadmin is to place again, empty and under new ids. */
+/* Tables that autoadmin must place again as empty tables with new IDs. They have no indexes. */
 struct restore_reset {
     struct tc_slice table_ids; /* uint64_t */
     uint64_t version;          /* their records get at least this version, to replace cached ones */

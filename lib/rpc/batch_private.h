@@ -43,7 +43,7 @@ void rpc__batch_append(struct tc_buf *message, const struct rpc_frame *head,
                        const struct rpc__payload *p);
 /* Count the frames. Also returns TC_ECORRUPT if there are more than RPC__BATCH_FRAMES_MAX. */
 TC_MUST_USE tc_err rpc__batch_count(struct tc_slice message, size_t *ret_count);
-/* Decode the frames; count comes from rpc__batch_count. The payloads are views into message. */
+/* Decode the frames; `count` comes from rpc__batch_count. The payloads are views into `message`. */
 TC_MUST_USE tc_err rpc__batch_decode(struct tc_slice message, struct rpc_frame *frames,
                                      size_t count);
 

@@ -38,8 +38,8 @@ struct rpc_frames {
 struct rpc_frames *rpc_frames_ref(struct rpc_frames *f);
 /* NULL is a no-op. */
 void rpc_frames_unref(struct rpc_frames *f);
-/* Fail every request in a batch that a server received with err (such as TC_EBUSY if the mailbox is
- * full), and drop the reference. */
+/* Respond with `err` to every request in the batch, and drop the reference. The batch must have
+ * been received by a server. A typical error is TC_EBUSY, when the mailbox is full. */
 void rpc_frames_reject(struct rpc_frames *f, tc_err err);
 
 #endif

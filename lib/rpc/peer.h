@@ -11,8 +11,9 @@
  * If there is no connection after connect_ms, the queued requests fail and the peer enters BACKOFF.
  * A handshake that is still running continues, and the next attempt uses it.
  *
- * Window: at most frames_max requests may be outstanding, and at most bytes_max payload bytes
- * outstanding or queued (a single frame always fits). Further sends fail immediately with TC_EBUSY.
+ * Window: at most frames_max requests may be outstanding. At most bytes_max payload bytes may be
+ * outstanding or queued, although a single frame always fits. Further sends fail immediately with
+ * TC_EBUSY.
  *
  * Heartbeats queue behind the message that is being written. A payload that takes longer than
  * silence_ms to transmit therefore ends the stream, so send bulk data in pieces.

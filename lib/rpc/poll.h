@@ -15,11 +15,12 @@
 
 #include "rpc/rpc.h"
 
-/* Make the calling thread the polling thread. It may replace an earlier one that no longer polls.
- */
+/* Make the calling thread the polling thread. It may replace an earlier polling thread that has
+ * stopped polling. */
 void rpc_poll_begin(struct rpc *rpc);
-/* Run callbacks until rpc_poll_wake is called (earlier, by a callback or by another thread), or
- * until the monotonic time until_ns (UINT64_MAX for none). The timeout may be up to 1 ms late. */
+/* Run callbacks until rpc_poll_wake is called or the monotonic time until_ns is reached (UINT64_MAX
+ * for no timeout). The wake may come from a callback or another thread, and also counts if it came
+ * before this call. The timeout may be up to 1 ms late. */
 void rpc_poll(struct rpc *rpc, uint64_t until_ns);
 /* Run the callbacks that are ready, without waiting. */
 void rpc_poll_ready(struct rpc *rpc);

@@ -17,7 +17,7 @@
 #define RPC__ERR_KEY       "tercet-err"
 #define RPC__CLUSTER_KEY   "tercet-cluster-bin" /* key in a unary call's initial metadata */
 
-/* The target of a completion queue event; fn runs on a queue thread. Always pass a tag to gRPC
+/* The target of a completion queue event; `fn` runs on a queue thread. Always pass a tag to gRPC
  * through rpc__tag_give. gRPC already synchronizes the handover, but ThreadSanitizer cannot see
  * inside gRPC and needs this release/acquire pair. */
 struct rpc__tag {
@@ -37,7 +37,7 @@ static inline struct rpc__tag *rpc__tag_take(void *from_queue) {
     return tag;
 }
 
-/* A timer that is embedded in an object. fn runs on the timer thread and returns the time of its
+/* A timer that is embedded in an object. `fn` runs on the timer thread and returns the time of its
  * next run. If it returns 0, the timer is unlinked and `forget` drops the timer's reference to the
  * object. An object ends its timer by making it due. */
 struct rpc__timer {
@@ -120,7 +120,7 @@ struct rpc {
 uint64_t rpc__now_ns(void);
 __attribute__((format(printf, 3, 4))) void rpc__log(struct rpc *rpc, tc_err err, const char *fmt,
                                                     ...);
-/* Return a grpc_slice that points to text, which must outlive the slice. */
+/* Return a grpc_slice that points to `text`, which must outlive the slice. */
 grpc_slice rpc__slice_static(const char *text);
 /* Copy a grpc_slice as a string, truncating it to fit. */
 void rpc__slice_text(grpc_slice s, char *to, size_t to_bytes);
@@ -170,10 +170,11 @@ int rpc__server_bind(struct rpc__tls_served *served, grpc_server *server, const 
 
 /* frames.c: decode one received message. Takes ownership of the buffer. */
 TC_MUST_USE tc_err rpc__frames_new(grpc_byte_buffer *message, struct rpc_frames **ret_frames);
-/* Remove, in place, the frames for which keep returns false. */
+/* Remove, in place, the frames for which `keep` returns false. */
 void rpc__frames_filter(struct rpc_frames *f,
                         bool (*keep)(void *user, const struct rpc_frame *frame), void *user);
-/* Return a new batch with the frames for which keep returns true. Takes over the reference to f. */
+/* Return a new batch with the frames for which `keep` returns true. Takes over the reference to
+ * f. */
 struct rpc_frames *rpc__frames_view_take(struct rpc_frames *f,
                                          bool (*keep)(void *user, const struct rpc_frame *frame),
                                          void *user);
@@ -242,7 +243,7 @@ struct rpc__stream {
     struct rpc__tag sent, received;
     grpc_metadata_array initial;
     bool receives_initial; /* set on a client until its first receive */
-    /* Called for each message; the callee owns frames. Returns false to end the stream. */
+    /* Called for each message; the callee owns `frames`. Returns false to end the stream. */
     bool (*on_message)(struct rpc__stream *s, struct rpc_frames *frames);
     /* Called with the lock held when window bytes are released, because their frames were sent or
      * dropped with the stream. May be NULL. */
@@ -251,7 +252,7 @@ struct rpc__stream {
 };
 
 void rpc__stream_init(struct rpc__stream *s, struct rpc *rpc, pthread_mutex_t *lock);
-/* Start a gRPC batch that the caller has already counted in ops. The lock must not be held. */
+/* Start a gRPC batch that the caller has already counted in s->ops. The lock must not be held. */
 void rpc__stream_start(struct rpc__stream *s, const grpc_op *ops, size_t count,
                        struct rpc__tag *tag);
 /* Start the next receive. The lock must not be held, and no receive may be in flight. */

@@ -5,9 +5,9 @@
  * Callbacks of one connection never run concurrently. The next message is read only after on_frames
  * returns, so a slow receiver applies backpressure to its sender.
  *
- * Limits: more than conns_max streams or calls_max unary calls are rejected. While
- * RPC_CONN_OUTBOX_BYTES_MAX are queued for a client that does not read, responses are replaced by
- * TC_EUNKNOWN without a payload, and at twice that size the connection is closed. A connection that
+ * Limits: more than conns_max streams or calls_max unary calls are rejected. If a client stops
+ * reading and RPC_CONN_OUTBOX_BYTES_MAX bytes are queued for it, further responses are replaced by
+ * TC_EUNKNOWN without a payload. At twice that size the connection is closed. A connection that
  * receives nothing for idle_ms is also closed; peers send a heartbeat every second.
  */
 #ifndef TC_RPC_SERVER_H
@@ -26,7 +26,7 @@ struct rpc_conn;
 struct rpc_call;
 
 /* Handler of a unary method. It must call rpc_call_reply exactly once, from any thread, even if the
- * client has disconnected. payload is valid until then. */
+ * client has disconnected. `payload` is valid until that reply. */
 typedef void (*rpc_method_fn)(void *user, struct rpc_call *call, struct tc_slice payload);
 
 struct rpc_method {
@@ -38,7 +38,7 @@ struct rpc_method {
 struct rpc_server_config {
     const char *listen;                                 /* HOST:PORT; port 0 picks a free port */
     void (*on_open)(void *user, struct rpc_conn *conn); /* may be NULL */
-    /* The callee owns one reference to frames. If this is NULL, streams are rejected. */
+    /* The callee owns one reference to `frames`. If the callback is NULL, streams are rejected. */
     void (*on_frames)(void *user, struct rpc_conn *conn, struct rpc_frames *frames);
     void (*on_close)(void *user, struct rpc_conn *conn); /* may be NULL */
     void *user;
@@ -69,8 +69,8 @@ const struct rpc_identity *rpc_conn_identity(const struct rpc_conn *conn);
 /* A per-connection pointer for the server's use. It is initially NULL; set it in on_open. */
 void rpc_conn_set_user(struct rpc_conn *conn, void *user);
 void *rpc_conn_user(const struct rpc_conn *conn);
-/* Respond to request id. If the connection is closed, the response is dropped; the client has
- * already seen TC_ECLOSED. */
+/* Respond to the request with this `id`. If the connection is closed, the response is dropped; the
+ * client has already seen TC_ECLOSED. */
 void rpc_conn_reply(struct rpc_conn *conn, uint64_t id, uint32_t kind, tc_err err,
                     struct tc_slice payload);
 /* Send a one-way frame to the client. Errors: TC_ECLOSED, TC_ELIMIT, TC_EBUSY (the outbox is full;
@@ -79,9 +79,10 @@ TC_MUST_USE tc_err rpc_conn_send(struct rpc_conn *conn, uint32_t kind, struct tc
 /* Close the connection. on_close is called later. */
 void rpc_conn_close(struct rpc_conn *conn);
 
-/* Respond to a unary call and free it. The client receives err and payload unchanged. */
+/* Respond to a unary call and free it. The client receives `err` and `payload` unchanged. */
 void rpc_call_reply(struct rpc_call *call, tc_err err, struct tc_slice payload);
-/* Return the time that was left until the caller's deadline on arrival, or 0 if it has none. */
+/* Return how much time remained until the client's deadline when the call arrived, or 0 if the call
+ * has no deadline. */
 uint32_t rpc_call_deadline_ms(const struct rpc_call *call);
 
 #endif

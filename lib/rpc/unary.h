@@ -23,8 +23,9 @@ enum {
     RPC_UNARY_CALLS_MAX = 1024, /* outstanding calls; further ones get TC_EBUSY */
 };
 
-/* Start a call; done runs exactly once if and only if this returns TC_OK. deadline_ms > 0.
- * The reply's payload is valid during the callback only (frames is NULL).
+/* Start a call; `done` runs exactly once if this returns TC_OK, and never otherwise. deadline_ms
+ * must be greater than 0. The reply's payload is valid during the callback only (its `frames` field
+ * is NULL).
  * Errors: TC_EINVAL (target, deadline), TC_ELIMIT, TC_EBUSY */
 TC_MUST_USE tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method,
                              struct tc_slice payload, uint32_t deadline_ms, rpc_reply_fn done,

@@ -4,8 +4,9 @@
  * Threads: use one struct sigv4 per thread. It owns OpenSSL objects that are fetched once, and a
  * bounded cache of keyed HMAC contexts by (key id, date, region, service, secret). The cache brings
  * one verification down to about 2 us.
- * Memory: heap, freed by sigv4_free. Requests, headers and credentials are borrowed for the call.
- * The time (Unix seconds) is an argument, so that tests and simulators control it.
+ * Memory: the struct is allocated on the heap and freed by sigv4_free. Requests, headers and
+ * credentials are borrowed for the call. The time (Unix seconds) is an argument, so that tests and
+ * simulators control it.
  *
  * Source: "AWS Signature Version 4 for API requests", AWS General Reference.
  */
@@ -64,8 +65,8 @@ enum sigv4_verdict {
     SIGV4_UNSIGNED,    /* an unsigned or streaming payload that is not allowed */
 };
 
-/* Return the secret number `index` that is valid for key_id, or false if there is none. The slice
- * needs to stay valid only during the verification. */
+/* Get one of the valid secrets of key_id; `index` selects which. Return false if there is no such
+ * secret. The slice needs to stay valid only during the verification. */
 typedef bool (*sigv4_secret_fn)(void *user, struct tc_slice key_id, size_t index,
                                 struct tc_slice *ret_secret);
 
@@ -116,7 +117,7 @@ enum sigv4_verdict sigv4_verify(struct sigv4 *s, const struct sigv4_verify_param
                                 struct sigv4_identity *ret_identity);
 
 /* Append a message for the client that explains why the last verification failed. Pass the same
- * params, while their request is still valid. */
+ * `params` as to sigv4_verify. params->request must still be valid. */
 void sigv4_explain(struct sigv4 *s, const struct sigv4_verify_params *params,
                    enum sigv4_verdict verdict, struct tc_buf *out);
 

@@ -4,8 +4,8 @@
  * convenient point. Another process can resume the export, given the manifest lines of the files
  * written so far.
  *
- * Threads: not thread-safe. Memory: one data file, briefly two copies of it. A CSV export also
- * buffers the file's items.
+ * An export is not thread-safe. It keeps one data file in memory, and briefly a second copy of that
+ * file. A CSV export also buffers the file's items.
  */
 #ifndef TC_TRANSFER_EXPORT_H
 #define TC_TRANSFER_EXPORT_H
@@ -51,7 +51,7 @@ void transfer_export_add(struct transfer_export *e, const struct transfer_record
 bool transfer_export_is_full(const struct transfer_export *e);
 /* Write the buffered items as one data file. Does nothing if no items are buffered. */
 TC_MUST_USE tc_err transfer_export_flush(struct transfer_export *e);
-/* Flush, then write the manifests. Fills in the item count, billed size and format in summary. */
+/* Flush, then write the manifests. Fills in the item count, billed size and format in `summary`. */
 TC_MUST_USE tc_err transfer_export_finish(struct transfer_export *e,
                                           struct transfer_summary *summary);
 

@@ -1,8 +1,8 @@
 /* transfer find: determines which files in a place belong to an import.
  *
  * If the prefix contains a complete export, its manifest lists the files. This also works after the
- * export's directory tree has been copied elsewhere, and when the prefix names only the export's
- * data directory and the manifest next to that directory is readable.
+ * export's directory tree has been copied elsewhere. The prefix may also name just the export's
+ * data directory, provided that the manifest next to that directory is readable.
  *
  * Otherwise every file under the prefix is imported, except export metadata (manifests and
  * checksums), names that start with a dot, and the files that `tercet import` itself creates

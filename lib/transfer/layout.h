@@ -32,7 +32,7 @@ enum {
 void transfer_export_id(uint64_t created_ms, uint32_t random, char ret_id[TRANSFER_ID_BYTES]);
 /* Derive a data file's name, without suffix, from 128 random bits. */
 void transfer_data_name(const uint8_t random[16], char ret_name[TRANSFER_DATA_NAME_BYTES]);
-/* Compute the base64-encoded MD5 of bytes, the form used in manifests. */
+/* Compute the base64-encoded MD5 of `bytes`, the form used in manifests. */
 void transfer_md5(struct tc_slice bytes, char ret_text[TRANSFER_MD5_BYTES]);
 /* Compute the ETag that S3 assigns to a multipart upload with a single part. */
 void transfer_etag(struct tc_slice bytes, char ret_text[TRANSFER_ETAG_BYTES]);
@@ -48,7 +48,7 @@ struct transfer_data_file {
     struct tc_slice key; /* object key within the bucket */
 };
 void transfer_data_file_write(struct tc_buf *out, const struct transfer_data_file *f);
-/* Parse one line. The strings in *ret point into line or arena. Errors: TC_EINVAL */
+/* Parse one line. The strings in *ret point into `line` or `arena`. Errors: TC_EINVAL */
 TC_MUST_USE tc_err transfer_data_file_read(struct tc_slice line, struct tc_arena *arena,
                                            struct transfer_data_file *ret);
 

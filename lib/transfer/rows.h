@@ -1,13 +1,14 @@
 /* transfer rows: reads the items of one file in any supported format, compression and encoding, and
  * validates them against the table's key schema.
  *
- * Threads: not thread-safe. Memory: one row, one chunk of the file, and the decompressor's state.
+ * A reader is not thread-safe. It keeps one row, one chunk of the file and the decompressor's state
+ * in memory.
  *
  *    struct transfer_rows *rows = transfer_rows_new(file, &config);
  *    while ((err = transfer_rows_next(rows, &row)) != TC_EEND)
  *        if (err == TC_OK) ... put row.record.item, or delete row.record.keys ...
- *        else if (transfer_rows_can_continue(err)) ... a bad row: row.line, transfer_rows_why(rows)
- * ... else ... the rest of the file cannot be read ...
+ *        else if (transfer_rows_can_continue(err)) ... report row.line and transfer_rows_why ...
+ *        else ... the rest of the file cannot be read ...
  */
 #ifndef TC_TRANSFER_ROWS_H
 #define TC_TRANSFER_ROWS_H
@@ -36,7 +37,7 @@ struct transfer_row {
 
 struct transfer_rows;
 
-/* `from` and everything that config points to are borrowed. */
+/* `from` and everything that `config` points to are borrowed. */
 struct transfer_rows *transfer_rows_new(struct transfer_source *from,
                                         const struct transfer_rows_config *config);
 void transfer_rows_free(struct transfer_rows *r); /* NULL is a no-op */

@@ -4,8 +4,9 @@
  * is full, it moves the entries to scratch files, partitioned by key hash, and later reduces each
  * file in the same way.
  *
- * Threads: one. Memory: 64 bytes times keys_max, whatever the number of puts.
- * Disk: about 32 bytes for each put. Scratch files are unlinked as soon as they are open.
+ * Only one thread may use a tally. It needs 64 * keys_max bytes of memory, regardless of the number
+ * of puts, and about 32 bytes of disk space for each put. Scratch files are unlinked as soon as
+ * they are open.
  */
 #ifndef TC_TRANSFER_TALLY_H
 #define TC_TRANSFER_TALLY_H
@@ -27,8 +28,8 @@ static inline bool transfer_checksum_eq(const struct transfer_checksum *a,
 
 struct transfer_tally;
 
-/* fs and dir are borrowed; no other tally may use dir at the same time. keys_max is a power of two,
- * at least 2, or 0 for 262,144 keys (16 MB). */
+/* `fs` and `dir` are borrowed; no other tally may use `dir` at the same time. keys_max must be a
+ * power of two and at least 2. Pass 0 for the default of 262,144 keys (16 MB). */
 struct transfer_tally *transfer_tally_new(struct tc_fs *fs, const char *dir, size_t keys_max);
 void transfer_tally_free(struct transfer_tally *t); /* NULL is a no-op */
 
@@ -36,8 +37,8 @@ void transfer_tally_free(struct transfer_tally *t); /* NULL is a no-op */
  * an error, the tally can only be freed. */
 TC_MUST_USE tc_err transfer_tally_put(struct transfer_tally *t, struct tc_slice key,
                                       struct tc_slice item);
-/* Compute the checksum. Call once, after the last put. If go_on is not NULL, it is polled, and the
- * call stops with TC_ECLOSED when it returns false. */
+/* Compute the checksum. Call once, after the last put. The optional callback `go_on` is polled
+ * meanwhile. If the callback returns false, the call stops with TC_ECLOSED. */
 TC_MUST_USE tc_err transfer_tally_finish(struct transfer_tally *t, bool (*go_on)(void *user),
                                          void *user, struct transfer_checksum *ret);
 

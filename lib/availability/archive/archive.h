@@ -3,11 +3,11 @@
  *   availability/reports/<day>/<hour>-<reporter>-<sequence>   the highest sequence number wins
  *   availability/days/<day>                                   the totals, kept forever
  *
- * Days count from 1970. Both objects are an AvailabilityDay (proto/availability.proto). The totals
- * are written an hour after the deadline for the day's reports, which are then deleted. Several
- * scrubbers may do all of this concurrently.
+ * Days count from 1970. Both objects are an AvailabilityDay (proto/availability.proto). A day's
+ * totals are written an hour after its reporting deadline, and its reports are then deleted.
+ * Several scrubbers may do all of this concurrently.
  *
- * Errors of every function include those of the object store.
+ * Every function can also return the errors of the object store.
  */
 #ifndef TC_AVAILABILITY_ARCHIVE_H
 #define TC_AVAILABILITY_ARCHIVE_H
@@ -16,7 +16,8 @@
 #include "objstore/objstore.h"
 
 /* Store a report, and delete the ones that it replaces.
- *   Errors   TC_EINVAL  it is invalid; TC_ESTALE  its day's deadline has passed at now_hour */
+ *   Errors   TC_EINVAL  the report is invalid
+ *            TC_ESTALE  the deadline for the report's day has passed at now_hour */
 TC_MUST_USE tc_err availability_archive_store(struct objstore *store,
                                               const Tercet__Pb__AvailabilityReport *report,
                                               uint64_t now_hour);

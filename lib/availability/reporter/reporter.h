@@ -1,8 +1,8 @@
 /* availability reporter: counts the requests of a router or a canary by table, and sends the counts
  * to a scrubber, which stores them in the archive.
  *
- * Counts are kept in memory until a scrubber has acknowledged them, or their day's deadline has
- * passed. A process that is killed loses the counts that it has not sent yet.
+ * Counts are kept in memory until a scrubber has acknowledged them or the reporting deadline for
+ * their day has passed. A process that is killed loses the counts that it has not sent yet.
  * Threads: the reporter sends from its own thread. Any thread may count requests.
  */
 #ifndef TC_AVAILABILITY_REPORTER_H
@@ -26,8 +26,8 @@ struct availability_reporter_config {
     struct daemon_log *log;
     const struct daemon_addrs *scrubbers;
     uint64_t interval_ms;
-    /* A gauge by table, or NULL. For each table that had a failure in the last 10 to 20 seconds, it
-     * holds the share of failed requests in the current window. */
+    /* A gauge labeled by table; may be NULL. For each table that had a failure in the last 10 to 20
+     * seconds, the gauge holds the share of failed requests in the current window. */
     struct daemon_metric *failing_ppm;
 };
 

@@ -21,7 +21,7 @@ enum {
     AVAILABILITY_FAILED_PPM_MAX = 100, /* the objective of 99.99 % */
     /* Reports are accepted for this many hours after their day has ended. */
     AVAILABILITY_LATE_HOURS = 12,
-    /* Further tables are counted together, under the name "(other)". */
+    /* Tables beyond this number of rows are counted together, under the name "(other)". */
     AVAILABILITY_ROWS_MAX = 20000,
 };
 
@@ -41,7 +41,7 @@ struct availability_count availability_tally_add(struct availability_tally *t, c
                                                  struct tc_slice table, uint32_t window,
                                                  struct availability_count count);
 /* Add a report's counts.
- *   Errors   TC_ECORRUPT  they are invalid or for another day; the tally is unchanged */
+ *   Errors   TC_ECORRUPT  the counts are invalid or for another day; the tally is unchanged */
 TC_MUST_USE tc_err availability_tally_merge(struct availability_tally *t, struct tc_slice packed);
 /* Append an AvailabilityDay, sorted by table. If as_totals is set, the windows without failures are
  * summed instead of listed. */
@@ -54,7 +54,7 @@ Tercet__Pb__AvailabilityDay *availability_unpack(struct tc_slice packed, uint32_
 /* Return the share of failed requests in parts per million, rounded up so that a single failure
  * never gives zero. */
 uint32_t availability_failed_ppm(struct availability_count count);
-/* The first hour, since 1970, in which the reports of that day are rejected. */
+/* Return the first hour (counted from 1970) in which reports for `day` are rejected. */
 static inline uint64_t availability_deadline_hour(uint32_t day) {
     return ((uint64_t)day + 1) * 24 + AVAILABILITY_LATE_HOURS;
 }

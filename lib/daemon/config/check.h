@@ -6,9 +6,9 @@
 
 #include "daemon/options.h"
 
-/* Append one line per error to ret_problem. Append to ret_warning what may work later or on another
- * machine: unresolved names of other machines, and addresses that this machine does not have.
- * --data is checked only if keeps_files is set.
+/* Append one line per error to ret_problem. Problems that may disappear later or on another machine
+ * go to ret_warning instead. These are remote host names that do not resolve, and addresses that
+ * this machine does not have. --data is checked only if keeps_files is set.
  * Errors: TC_EINVAL if the daemon would fail to start. */
 TC_MUST_USE tc_err daemon_check_machine(const struct daemon_options *o, bool keeps_files,
                                         struct tc_buf *ret_problem, struct tc_buf *ret_warning);

@@ -29,7 +29,7 @@ struct daemon_config_line {
 size_t daemon_config_bom_bytes(const char *text);
 /* The length of the first line of text, including its line ending. */
 size_t daemon_config_line_bytes(const char *text);
-/* Parse the first line of text and overwrite parts of that line. The result points into it. */
+/* Parse the first line of `text`, modifying that line in place. The result points into `text`. */
 struct daemon_config_line daemon_config_line_parse(char *text);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include "daemon/options.h"
 
-/* An option and the struct that contains its field. row is NULL if the option was not found. */
+/* An option and the struct that contains its field. `row` is NULL if the option was not found. */
 struct daemon__found {
     const struct daemon_option *row;
     void *values;
@@ -17,12 +17,12 @@ struct daemon__found daemon__option_find(const struct daemon_options *o, const c
 /* Return the option that an alias row stands for, or the row itself if it is not an alias. */
 const struct daemon_option *daemon__option_resolve(const struct daemon_option_table *table,
                                                    const struct daemon_option *row);
-/* Validate and store a value. On failure the field is unchanged, and why describes the accepted
+/* Validate and store a value. On failure the field is unchanged, and `why` describes the accepted
  * values ("must be ..."). */
 TC_MUST_USE tc_err daemon__option_set(struct daemon_options *o, struct daemon__found f,
                                       const char *text, char *why, size_t why_bytes);
-/* Like daemon__option_set, but report a failure in o->problem. where names the source, such as
- * "command line" or "FILE:LINE". */
+/* Like daemon__option_set, but report a failure in o->problem. `where` says where the value came
+ * from, such as "command line" or "FILE:LINE". */
 TC_MUST_USE tc_err daemon__option_take(struct daemon_options *o, struct daemon__found f,
                                        const char *text, const char *where);
 /* Apply the options in a configuration file. */

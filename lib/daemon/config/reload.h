@@ -12,9 +12,9 @@ struct daemon_reload {
     struct tc_buf problem; /* one-line error message after a failure */
 };
 
-/* Parse the options again, as daemon_options_parse did. The fields named in live (NULL-terminated;
- * may be NULL) take their new values, so only this thread may read them. All other fields keep
- * their values.
+/* Parse the options again, as daemon_options_parse did. `live` is a NULL-terminated list of field
+ * names, or NULL. Those fields take their new values, so only the calling thread may read them. All
+ * other fields keep their values.
  * Errors: TC_EINVAL; nothing has changed. */
 TC_MUST_USE tc_err daemon_options_reload(struct daemon_options *o, int argc, char **argv,
                                          char **env, const char *const *verbs,

@@ -12,7 +12,7 @@
 /* Return the version and commit of this build, such as "0.1.0 (a81e6d3)". */
 const char *daemon_version(void);
 
-/* Append the metrics. node and zone identify this daemon and may be NULL. */
+/* Append the metrics. `node` and `zone` identify this daemon and may be NULL. */
 void daemon_process_metrics_text(const char *node, const char *zone, struct tc_buf *ret_text);
 /* Append the rows for --list-metrics, without a heading. */
 void daemon_process_metrics_list(struct tc_buf *ret_text);

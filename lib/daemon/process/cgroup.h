@@ -1,8 +1,9 @@
 /* cgroup: the memory and processors that this process may use.
  *
  * A limit can be set on the process's own control group or on any ancestor, such as a systemd slice
- * or a Kubernetes pod, and the lowest one applies. Versions 1 and 2 are read, mounted at
- * /sys/fs/cgroup. root is prepended to every path; it is "" except in tests.
+ * or a Kubernetes pod, and the lowest one applies. Both cgroup v1 and v2 are supported, and must be
+ * mounted at /sys/fs/cgroup. The `root` argument is prepended to every path; it is "" except in
+ * tests.
  */
 #ifndef TC_DAEMON_PROCESS_CGROUP_H
 #define TC_DAEMON_PROCESS_CGROUP_H

@@ -1,11 +1,11 @@
 /* Adaptive use of the SCHED_BATCH scheduling policy (see sched(7)).
  *
- * `tercet local` starts its daemons with SCHED_BATCH. A thread that a message wakes then does not
- * preempt the running thread, and finds several messages by the time it runs. This halves the CPU
- * cost of a read. Next to CPU-bound programs, however, each message waits several milliseconds for
- * a scheduler tick. If the daemon's threads wait much longer than they run, the daemon therefore
- * switches to SCHED_OTHER and tries SCHED_BATCH again later. A daemon that was started with another
- * policy keeps it.
+ * `tercet local` starts its daemons with SCHED_BATCH. Under this policy, a thread that is woken by
+ * a message does not preempt the running thread, so several messages have accumulated by the time
+ * it runs. This halves the CPU cost of a read. If CPU-bound programs share the machine, however,
+ * each message waits several milliseconds for a scheduler tick. If the daemon's threads wait much
+ * longer than they run, the daemon therefore switches to SCHED_OTHER and tries SCHED_BATCH again
+ * later. A daemon that was started with another policy keeps it.
  */
 #ifndef TC_DAEMON_PROCESS_SCHEDULING_H
 #define TC_DAEMON_PROCESS_SCHEDULING_H
@@ -29,17 +29,17 @@ int daemon_sched_decide(struct daemon_sched *t, uint64_t run_ns, uint64_t wait_n
 
 /* Read this process's times from /proc, call daemon_sched_decide and set the policy of all threads.
  * Returns a timeout for poll(2): the milliseconds until the next check, or -1 if none is needed.
- * Zero t before the first call. */
+ * Zero `t` before the first call. */
 int daemon_sched_update(struct daemon_sched *t);
 
-/* Mark the calling thread as one that clients wait for. It gets a short time slice whenever the
- * daemon does not use SCHED_BATCH. Otherwise, next to CPU-bound programs, it would wake only at the
- * next tick, up to 4 ms after its disk write has completed. */
+/* Mark the calling thread as one that clients wait for. The thread gets a short time slice whenever
+ * the daemon does not use SCHED_BATCH. Without that, on a machine with CPU-bound programs, the
+ * thread would wake only at the next tick, up to 4 ms after its disk write has completed. */
 void daemon_sched_mark_urgent(void);
 
 /* Mark this daemon as one that no client waits for. If it was started with SCHED_BATCH, it keeps
- * that policy and lowers its priority, unless it already has a nice value. Call this before
- * starting any thread. */
+ * that policy. It then also lowers its priority, unless it already has a nice value. Call this
+ * before starting any thread. */
 void daemon_sched_mark_background(struct daemon_sched *t);
 
 /* Switch the calling thread to SCHED_IDLE if `last` is true, and otherwise back to the policy of

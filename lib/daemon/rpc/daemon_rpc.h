@@ -7,7 +7,8 @@
  *   TC_TRY(daemon_rpc_start(&r, &daemon));              then use r.rpc
  *   daemon_rpc_stop(&r);                                before daemon_teardown
  *
- * Threads: start and stop it on the main thread. The admin thread may export metrics concurrently.
+ * Threads: call daemon_rpc_start and daemon_rpc_stop on the main thread. The admin thread may
+ * export metrics concurrently.
  */
 #ifndef TC_DAEMON_RPC_H
 #define TC_DAEMON_RPC_H
@@ -68,7 +69,7 @@ TC_MUST_USE tc_err daemon_rpc_start(struct daemon_rpc *r, struct daemon *d);
 /* Stop every instance. The metrics are zero from then on. A no-op on a zeroed struct. */
 void daemon_rpc_stop(struct daemon_rpc *r);
 /* Return a poller with which a worker runs the RPC callbacks on its own thread (rpc/poll.h). Use it
- * for the one worker that those callbacks post to, and stop that worker before rpc. */
+ * for the one worker that those callbacks post to, and stop that worker before stopping `rpc`. */
 struct daemon_poller daemon_rpc_poller(struct rpc *rpc);
 
 #endif

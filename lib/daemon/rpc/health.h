@@ -29,8 +29,9 @@ struct daemon_health {
 void daemon_health_init(struct daemon_health *h, struct daemon *d);
 /* Return the entry for the method table of the daemon's server. */
 struct rpc_method daemon_health_method(struct daemon_health *h);
-/* For a daemon that has no other server: serve the method at --rpc-listen until rpc stops, unless
- * the port is 0. A failure is only logged, because the daemon can do its job without this. */
+/* For a daemon that has no other server: serve the health method at --rpc-listen until `rpc` stops.
+ * Does nothing if the port is 0. A failure is only logged, because the daemon can do its job
+ * without this. */
 void daemon_health_listen(struct daemon_health *h, struct rpc *rpc);
 /* Reject waiting and future calls. Call it before the RPC layer stops. */
 void daemon_health_close(struct daemon_health *h);

@@ -1,10 +1,11 @@
-/* daemon_peers: a stream to each instance that an address list names.
+/* daemon_peers: keeps a stream open to each instance in an address list.
  *
  * "dns+" entries (daemon/discovery.h) are resolved by a thread, immediately and then at intervals.
  * A new address gets a stream, and the stream to an address that is gone is closed. A name that
  * does not resolve keeps its last addresses, so a failing name server disconnects nothing.
  *
- * Threads: any. A list without "dns+" entries never changes, and has neither thread nor lock.
+ * Any thread may call these functions. A list without "dns+" entries never changes, so it needs no
+ * resolver thread and no lock.
  * Limits: the first DAEMON_ADDRS_MAX instances are used.
  */
 #ifndef TC_DAEMON_RPC_PEERS_H
@@ -19,13 +20,13 @@ struct daemon_peers;
 struct daemon_peers_config {
     struct rpc *rpc;
     const struct daemon_addrs *entries; /* its strings must outlive the peers */
-    struct rpc_peer_config peer;        /* for every stream; target is ignored */
+    struct rpc_peer_config peer;        /* for every stream; `target` is ignored */
     struct daemon_log *log;             /* may be NULL */
     uint32_t interval_ms;               /* interval between DNS lookups; 0 means 1000 */
 };
 
-/* The current streams, in the order of the entries. A "dns+" entry adds none until it has been
- * resolved. */
+/* The current streams, in the order of the entries. A "dns+" entry adds no streams until it has
+ * been resolved. */
 struct daemon_peer_list {
     size_t count;
     struct rpc_peer *at[DAEMON_ADDRS_MAX];
@@ -35,10 +36,10 @@ struct daemon_peer_list {
 /* Errors: those of rpc_peer_open for a plain entry, and of daemon_worker_start. */
 TC_MUST_USE tc_err daemon_peers_open(const struct daemon_peers_config *config,
                                      struct daemon_peers **ret_peers);
-/* Close every stream and free. Blocks. NULL is a no-op. */
+/* Close every stream and free `p`. Blocks. NULL is a no-op. */
 void daemon_peers_close(struct daemon_peers *p);
-/* The list and its streams stay valid until daemon_peers_release. Do not block or acquire again in
- * between. */
+/* Return the current list. The list and its streams stay valid until daemon_peers_release. Until
+ * then, do not block or call this function again. */
 const struct daemon_peer_list *daemon_peers_acquire(struct daemon_peers *p);
 void daemon_peers_release(struct daemon_peers *p);
 size_t daemon_peers_count(struct daemon_peers *p);

@@ -23,8 +23,8 @@ struct stop_token *stop_token_new(void);
 void stop_token_unref(struct stop_token *b);
 void stop_token_notify(struct stop_token *b);
 void stop_token_stop(struct stop_token *b);
-/* Sleep for ms milliseconds. Returns false, possibly earlier, once stop_token_stop has been called.
- */
+/* Sleep for ms milliseconds. If stop_token_stop has been called, the sleep ends early and returns
+ * false. */
 bool stop_token_sleep(struct stop_token *b, uint64_t ms);
 
 /* Make a unary call and append its response to ret_reply. Returns TC_ECLOSED after stop_token_stop;

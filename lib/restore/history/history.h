@@ -1,20 +1,21 @@
 /* Reads the content of tables at a restore point, from the archive alone.
  *
- * The system tables of that time list the groups that a table had, and lineage.h reads those
- * groups. A backup needs no system tables, because its record, and later its restore plan, list the
- * groups.
+ * The system tables, as they were at the restore point, list a table's groups, and lineage.h reads
+ * those groups. A backup does not need the system tables, because its groups are listed in its
+ * record and later in its restore plan.
  *
  * A transaction is included completely or not at all. A write that was prepared at the restore
- * point is included exactly if the transaction's primary partition had committed it by then. The
- * entries of one transaction have increasing hybrid timestamps (engine/store/txn), so no restore
- * point divides a decision. If the archive lacks the history of the primary partition, the table's
- * own later log decides.
+ * point is included if and only if the transaction's primary partition had committed it by then.
+ * The entries of one transaction have increasing hybrid timestamps (engine/store/txn), so a restore
+ * point never includes only part of a decision. If the archive lacks the history of the primary
+ * partition, the outcome is taken from the table's own log after the restore point.
  *
- * The cluster is asked only to log scrub markers, if the archive does not extend beyond the restore
- * point yet. Nothing is read from live tables.
+ * If the archive does not extend beyond the restore point yet, the cluster is asked to log scrub
+ * markers. That is the only request made of the cluster. Nothing is read from live tables.
  *
- * Threads: one; calls block. Memory: that of a lineage, the records of all tables, and the items
- * that were locked at the restore point. Only one walk at a time may use env->dir.
+ * Calls block and must come from one thread. A history keeps in memory one lineage, the records of
+ * all tables, and the items that were locked at the restore point. Only one walk at a time may use
+ * env->dir.
  */
 #ifndef TC_RESTORE_HISTORY_HISTORY_H
 #define TC_RESTORE_HISTORY_HISTORY_H
@@ -25,8 +26,8 @@
 
 struct restore_history;
 
-/* Open the state at the end of millisecond at_ms. env must have a store and tails. env and nodes
- * must outlive the result. ret_why must be empty, and receives a description of a failure.
+/* Open the state at the end of millisecond at_ms. env->store and env->tails must be set. `env` and
+ * `nodes` must outlive the result. ret_why must be empty, and receives a description of a failure.
  *
  * Errors  TC_EUNAVAILABLE  a node or the archive is unreachable
  *         TC_ETIMEOUT      the archive lags
@@ -36,8 +37,9 @@ TC_MUST_USE tc_err restore_history_open(const struct scrub_env *env,
                                         const struct scrub_nodes *nodes, uint64_t at_ms,
                                         struct restore_history **ret_history,
                                         struct tc_buf *ret_why);
-/* Open the table of a backup; b is copied. With a restore plan, exactly the plan's objects are
- * read, and restore_history_items fails unless the items have the recorded count and checksum.
+/* Open the table of a backup; `b` is copied. If the backup has a restore plan, only the plan's
+ * objects are read, and restore_history_items fails unless the items have the recorded count and
+ * checksum.
  *   Errors   TC_ECORRUPT  the plan is missing or damaged; those of the object store */
 TC_MUST_USE tc_err restore_history_open_backup(const struct scrub_env *env,
                                                const struct scrub_nodes *nodes,
@@ -60,9 +62,9 @@ TC_MUST_USE tc_err restore_history_wait(const struct scrub_env *env,
 const Tercet__Pb__TableDescriptor *restore_history_table(const struct restore_history *p,
                                                          uint64_t table_id);
 
-/* Make restore_history_items also report every key that a transaction, decided or not, had locked
- * for writing at the restore point. A key is reported before the items of its group are visited. An
- * error from the callback stops the walk. */
+/* Make restore_history_items also report every key that was locked for writing at the restore
+ * point, whether or not the transaction had been decided. A key is reported before the items of its
+ * group are visited. An error from the callback stops the walk. */
 typedef tc_err restore_history_visit_lock(void *user, struct tc_slice key);
 void restore_history_watch_locks(struct restore_history *p, restore_history_visit_lock *locked,
                                  void *user);
@@ -71,19 +73,20 @@ void restore_history_watch_locks(struct restore_history *p, restore_history_visi
  * returns it.
  */
 typedef tc_err restore_history_visit(void *user, struct tc_slice key, struct tc_slice item);
-/* Make restore_history_items also report the alternative version of each item for which another
- * walk of the same restore point may give a different result. An empty version means no item.
+/* Make restore_history_items also report the items for which another walk of the same restore point
+ * may give a different result. The callback receives the alternative version of the item. An empty
+ * version means that the item does not exist.
  *
- * Such an item was locked by a transaction that another table decided. Once that table's history is
- * deleted, the time of the decision is unknown, and a write that was decided just after the restore
- * point is included.
+ * Such an item was locked by a transaction whose primary partition is in another table. Once that
+ * table's history is deleted, the time of the decision is unknown. A write that was decided just
+ * after the restore point is then included.
  */
 void restore_history_watch_alternatives(struct restore_history *p,
                                         restore_history_visit *alternative, void *user);
 /* Visit every item of the table once. Items are in key order within groups that are read together,
  * except that items that were locked at the restore point come last.
  *
- * Errors  TC_ENOTFOUND  the table did not exist; those of restore_history_open and of visit
+ * Errors  TC_ENOTFOUND  the table did not exist; those of restore_history_open and of `visit`
  */
 TC_MUST_USE tc_err restore_history_items(struct restore_history *p, uint64_t table_id,
                                          restore_history_visit *visit, void *user,
@@ -98,8 +101,8 @@ struct restore_history_totals {
 struct restore_history_totals restore_history_totals(const struct restore_history *p);
 
 /* Create a restore plan by reading the backup's table through the groups' manifests and listing
- * every object that was needed. If b already has a plan, the new one must yield the same items.
- * visit may be NULL. Free *ret_plan with restore_plan_free.
+ * every object that was needed. If `b` already has a plan, the new plan must yield the same items.
+ * `visit` may be NULL. Free *ret_plan with restore_plan_free.
  *
  * Errors  as restore_history_items
  */

@@ -39,7 +39,8 @@ TC_MUST_USE tc_err restore_history__open_lineage(struct restore_history *p,
                                                  struct tc_buf *ret_why);
 
 /* An item that was locked at the restore point. The item's own group does not know the outcome of
- * the transaction. Only the primary partition, which holds the transaction's first item, does. */
+ * the transaction. The outcome is known only to the primary partition, which holds the
+ * transaction's first item. */
 struct restore_history_lock {
     struct tc_buf lock;      /* the encoded lock row */
     struct txn_lock decoded; /* the decoded lock row */
@@ -51,8 +52,8 @@ struct restore_history_lock {
 /* Add the write locks among a family's rows to `locks`, and report them to p->locked. */
 TC_MUST_USE tc_err restore_history__collect_locks(const struct restore_history *p,
                                                   struct tc_map *locks, struct reference *rows);
-/* Decide those locks of table_id whose primary partition is in the current family of m, which
- * belongs to home_table_id. Fails if a transaction's outcome cannot be read. */
+/* Decide the locks of table_id whose primary partition is in the current family of `m`. The lineage
+ * `m` belongs to the table home_table_id. Fails if a transaction's outcome cannot be read. */
 TC_MUST_USE tc_err restore_history__locks_decide(struct tc_map *locks, uint64_t table_id,
                                                  uint64_t home_table_id, const struct lineage *m,
                                                  struct reference *rows);
@@ -74,7 +75,8 @@ TC_MUST_USE tc_err restore_history__orphans_decide(const struct restore_history 
 /* ---- backups */
 /* Decide all locks as the plan says. */
 void restore_history__plan_decide(const Tercet__Pb__RestorePlan *plan, struct tc_map *locks);
-/* After a complete walk: fill in the draft, and compare the totals with the backup's. */
+/* Fill in p->draft, and compare the totals with those of the backup. Call this after a complete
+ * walk. */
 TC_MUST_USE tc_err restore_history__backup_finish(struct restore_history *p,
                                                   const struct lineage *m,
                                                   const struct tc_map *locks,

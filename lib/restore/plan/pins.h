@@ -1,10 +1,11 @@
-/* The objects that stored restore plans list, by group. These are the roots of garbage collection.
+/* The objects that are listed in stored restore plans, indexed by group. These pinned objects are
+ * the roots of garbage collection.
  *
  * Plans are immutable, so each is read once. A plan pins its objects for as long as it is stored,
  * even after its backup was deleted, because `tercet restore` may bring the backup's record back.
  *
- * Threads: one; calls block on the object store. Memory: 24 bytes for each group of each plan, and
- * as much again for the index by group. A zeroed struct is valid and empty.
+ * Calls block on the object store and must come from one thread. Each group of each plan takes 24
+ * bytes of memory, plus 24 bytes in the index. A zeroed struct is valid and empty.
  */
 #ifndef TC_RESTORE_PLAN_PINS_H
 #define TC_RESTORE_PLAN_PINS_H

@@ -8,7 +8,7 @@
  * Two workers may store different plans for one backup. The backup's record refers to the valid
  * one.
  *
- * Threads: one for each object store; calls block.
+ * Calls block, and only one thread may use each object store.
  */
 #ifndef TC_RESTORE_PLAN_H
 #define TC_RESTORE_PLAN_H

@@ -9,7 +9,7 @@
  * the logs of at least two zones, so one zone may be unreachable. This does not cover a group whose
  * only member is on an unreachable node at that time.
  *
- * Threads: one per object store; calls block. Memory: the caller's.
+ * Calls block, and only one thread may use each object store. The caller owns all memory.
  */
 #ifndef TC_RESTORE_RESTORE_POINTS_RESTORE_POINTS_H
 #define TC_RESTORE_RESTORE_POINTS_RESTORE_POINTS_H
@@ -49,7 +49,7 @@ TC_MUST_USE tc_err restore_points_put(struct objstore *store, uint64_t ms,
  * Errors  TC_ENOTFOUND; those of objstore_list
  */
 TC_MUST_USE tc_err restore_points_newest(struct objstore *store, uint64_t *ret_ms);
-/* Make ms the latest restore point by deleting all later ones, because the log now ends there.
+/* Make `ms` the latest restore point by deleting all later ones, because the log now ends there.
  * Errors  those of objstore */
 TC_MUST_USE tc_err restore_points_rewind(struct objstore *store, uint64_t ms);
 

@@ -39,7 +39,7 @@ struct rpc_peer {
     uint32_t refs;
     enum rpc_peer_state state;
     struct rpc__session *session;      /* NULL in BACKOFF and CLOSED */
-    uint32_t session_number, failures; /* failures counts consecutive failures */
+    uint32_t session_number, failures; /* `failures` counts consecutive ones */
     /* A channel that is still connecting, kept for the next attempt; its handle may be NULL. */
     struct rpc__peer_channel unfinished;
     struct rpc__window window;
@@ -61,9 +61,9 @@ void rpc__peer_lost(struct rpc_peer *p, struct rpc__session *s, const char *why)
 /* Enter UP after the server's Hello was accepted. */
 void rpc__peer_up(struct rpc_peer *p, struct rpc__session *s);
 
-/* These functions complete requests: with the responses in frames, with the failure of their
- * session, or with TC_ETIMEOUT. rpc__peer_expire returns the time of the next check. The lock must
- * not be held. */
+/* These functions complete requests. rpc__peer_replies delivers the responses in `frames`.
+ * rpc__peer_fail_session fails the requests of a session. rpc__peer_expire fails overdue requests
+ * with TC_ETIMEOUT and returns the time of the next check. The lock must not be held. */
 void rpc__peer_replies(struct rpc_peer *p, struct rpc_frames *frames);
 void rpc__peer_fail_session(struct rpc_peer *p, uint32_t session, uint64_t sent_seq);
 uint64_t rpc__peer_expire(struct rpc_peer *p, uint64_t now_ns);

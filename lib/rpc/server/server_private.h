@@ -35,8 +35,8 @@ void rpc__conn_cut(struct tc_list *link);
 /* Accept a unary call that the server has already counted in call_count. */
 void rpc__call_accept(struct rpc_server *server, grpc_call *call, const struct rpc_method *method,
                       gpr_timespec deadline);
-/* Respond to a call without running a handler: with only a status, or with status OK and err. The
- * call must be counted in call_count. */
+/* Respond to a call without running a handler. The response is either a gRPC status alone, or
+ * status OK together with `err`. The call must be counted in call_count. */
 void rpc__call_refuse(struct rpc_server *server, grpc_call *call, grpc_status_code status,
                       tc_err err, const char *why);
 

@@ -5,7 +5,7 @@
  * others are wrong. Without such a majority no copy is blamed: the result is undecided, and an
  * operator must investigate.
  *
- * Pure. Limits: COMPARE_COPIES_MAX copies.
+ * The functions are pure, and compare at most COMPARE_COPIES_MAX copies.
  */
 #ifndef TC_SCRUB_COMPARE_H
 #define TC_SCRUB_COMPARE_H
@@ -48,7 +48,7 @@ struct compare_key_result {
     bool absent[COMPARE_COPIES_MAX]; /* this copy does not have the key */
 };
 
-/* Call visit, in key order, for every key whose item is not the same in all copies. */
+/* Call `visit`, in key order, for every key whose item is not the same in all copies. */
 void compare_bucket(const struct compare_key_list *copies, size_t count,
                     void (*visit)(void *user, const struct compare_key_result *key), void *user);
 

@@ -9,9 +9,10 @@
  * manifest, each entry against the log's hash chain, each snapshot against its content checksums,
  * and the start of each log against the end of its parents' logs.
  *
- * Threads: one; calls block. Memory: the B-tree's cache and the list of objects to read. Limits:
- * LINEAGE_GROUPS_MAX groups, including ancestors. The B-tree is a scratch file in env->dir that is
- * named after the first group, so only one restore point of a table can be open at a time.
+ * Calls block and must come from one thread. A lineage keeps the B-tree's cache and the list of
+ * objects to read in memory. It has at most LINEAGE_GROUPS_MAX groups, including ancestors. The
+ * B-tree is a scratch file in env->dir that is named after the first group, so only one restore
+ * point of a table can be open at a time.
  */
 #ifndef TC_SCRUB_LINEAGE_H
 #define TC_SCRUB_LINEAGE_H
@@ -34,8 +35,9 @@ struct lineage_config {
     const uint64_t *group_ids;
     size_t group_count;
     uint64_t at_ms;
-    /* Set this if trimming has always retained the restore point, as it does for a backup. Log that
-     * was trimmed after the point's extent (engine/archive/trim.h) then held none of its writes. */
+    /* Set this if trimming has always retained the restore point, as it does for a backup. Any log
+     * entries that were trimmed after the restore point's extent (engine/archive/trim.h) are then
+     * known to contain no write that the restore point needs. */
     bool retained;
 };
 
@@ -43,9 +45,10 @@ struct lineage_config {
  * are the groups themselves, their descendants or their ancestors. No items are read yet.
  *
  * The call waits until the archive has every write up to the restore point. Timestamps increase
- * within a log, so an archived entry that is later than the restore point, or that ends the log,
- * proves this. If a log has no such entry, the leaders of the table's groups are asked to log scrub
- * markers until the log's time has passed the restore point. No other clock is used.
+ * within a log, so a log is known to be complete once the archive has an entry that is later than
+ * the restore point or that ends the log. If a log has no such entry, the leaders of the table's
+ * groups are asked to log scrub markers until the log's time has passed the restore point. No other
+ * clock is used.
  *
  * ret_why must be empty, and receives a description of a failure.
  *
@@ -62,7 +65,7 @@ TC_MUST_USE tc_err lineage_open(const struct lineage_config *config, struct line
 TC_MUST_USE tc_err lineage_open_plan(const struct scrub_env *env,
                                      const Tercet__Pb__RestorePlan *plan,
                                      struct lineage **ret_lineage);
-/* Add every group and object that was read to the plan. Call this after lineage_next has returned
+/* Record in `plan` every group and object that was read. Call this after lineage_next has returned
  * TC_EEND. The plan owns what is added, as if it had been unpacked. */
 void lineage_describe(const struct lineage *m, Tercet__Pb__RestorePlan *plan);
 /* NULL is a no-op. */
@@ -81,10 +84,11 @@ TC_MUST_USE tc_err lineage_next(struct lineage *m, struct reference **ret_rows,
 bool lineage_covers(const struct lineage *m, struct tc_slice key);
 
 /* Visit the table's writes after the restore point, up to until_ms, following later splits and
- * merges. Writes to one key are visited in order. An error from visit stops the walk and is
+ * merges. Writes to one key are visited in order. An error from `visit` stops the walk and is
  * returned.
  *
- * No write up to *ret_complete_ms was missed. It is below until_ms if the log has been trimmed.
+ * Every write up to *ret_complete_ms has been visited. That time is earlier than until_ms if the
+ * log has been trimmed.
  *
  * Errors  as lineage_open
  */

@@ -44,7 +44,8 @@ struct lineage *lineage__new(const struct scrub_env *env, uint64_t first_group_i
 tc_err lineage__explain(const struct lineage *m, tc_err err, struct tc_buf *ret_why);
 
 /* ---- lineage_groups.c */
-/* Return the group, loading it from the archive on first use. An error may set m->behind. */
+/* Return the group, loading it from the archive on first use. An error may set
+ * m->lagging_group_id. */
 TC_MUST_USE tc_err lineage__group(struct lineage *m, uint64_t group_id,
                                   struct lineage__group **ret);
 /* Reload the group's manifest, leaving out the snapshots that are known to be damaged. */
@@ -58,9 +59,9 @@ static inline bool lineage__needs_parents(const struct lineage__group *g) {
 }
 
 /* ---- lineage_catch_up.c */
-/* Have scrub markers logged and archived because group m->behind is incomplete. Set `again` if this
- * was tried before: the group may then have been deleted, or the log's time may still be before the
- * restore point. After TC_OK the caller should check the logs again. */
+/* Have scrub markers logged and archived, to complete the archived log of m->lagging_group_id. Set
+ * `again` if this was tried before: the group may then have been deleted, or the log's time may
+ * still be before the restore point. After TC_OK the caller should check the logs again. */
 TC_MUST_USE tc_err lineage__catch_up(struct lineage *m, const struct lineage_config *config,
                                      bool again, struct tc_buf *ret_why);
 bool lineage__is_gone(const struct lineage *m, uint64_t group_id);

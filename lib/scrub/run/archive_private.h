@@ -6,7 +6,7 @@
 #include "scrub/run/run_private.h"
 
 /* Create an empty reference replica if the scrub marker has been logged and archived. Otherwise
- * record in the "reference" check why there is none. */
+ * record in the "reference" check why no reference replica was created. */
 void scrub__begin_reference(struct scrub_run *p, const struct archive_manifest *m);
 /* Record the content checksums of the completed reference replica. Abandon the reference if it has
  * not reached the scrub marker. */
@@ -50,10 +50,10 @@ size_t scrub__find_segment_at(const struct archive_manifest *m, uint64_t at_ms);
 bool scrub__segment_is_covered(const struct archive_manifest *m,
                                const struct archive_segment_ref *ref, uint64_t at_ms);
 /* Return the position of the first segment that may hold the split or merge entry that ended the
- * log. Manifests do not record that entry. It is in the last segment, or is followed only by
- * segments that hold nothing but leader changes. */
+ * log. Manifests do not record that entry. The entry is either in the last segment or followed only
+ * by segments that hold nothing but leader changes. */
 size_t scrub__find_ending_segment(const struct archive_manifest *m);
-/* Apply the log that m lists to p's reference replica, up to index `last`.
+/* Apply the log listed in the manifest `m` to the run's reference replica, up to index `last`.
  * Errors  TC_ENOTFOUND  the archived log does not reach that index
  *         TC_ECORRUPT   p->reference may have been freed */
 tc_err scrub__replay_log(struct scrub_run *p, const struct archive_manifest *m, uint64_t last);
@@ -70,8 +70,8 @@ tc_err scrub__read_snapshot(struct scrub_run *p, uint64_t group_id,
                             const struct archive_snapshot_ref *ref, bool feed);
 
 /* Start a new run at a later scrub marker, with a reference that is copied from a replica and
- * verified to equal all replicas. The replicas of `from` must agree at its marker. m is the group's
- * manifest, and is reloaded. Free the new run with scrub__run_end.
+ * verified to equal all replicas. The replicas of `from` must agree at its marker. `m` is the
+ * group's manifest, and is reloaded. Free the new run with scrub__run_end.
  *
  * Errors  TC_ESTALE  the copy differs; TC_ECLOSED; those of the replicas and the archive
  */

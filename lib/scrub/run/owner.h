@@ -9,9 +9,9 @@
 #include "scrub/run/run.h"
 
 /* Return TC_OK if the archive records the nodes' cluster identity, or has the log of their system
- * group. Nodes of a release without identities report neither, and are trusted. This normally takes
- * one object store request. Only env->store and env->tails are used. On failure, an explanation for
- * the operator is appended to `why`.
+ * group. Nodes that run a release without cluster identities report neither of these, and are
+ * trusted. This normally takes one object store request. Only env->store and env->tails are used.
+ * On failure, an explanation for the operator is appended to `why`.
  *
  * Errors  TC_EAUTH         the archive is another cluster's, or the store denies access
  *         TC_EUNAVAILABLE  not known yet: no node responds, or nothing has been archived

@@ -134,7 +134,7 @@ struct scrub_global_index {
     uint32_t id;
     char name[256];
 };
-/* List up to max global indexes from the reported schemas, and return their number. */
+/* List up to `max` global indexes from the reported schemas, and return their number. */
 size_t scrub_list_indexes(const struct scrub_nodes *n, struct scrub_global_index *ret, size_t max);
 /* Like scrub_nodes_idle_index, for all groups of the table and the index. Return a number that
  * changes with every write, or 0 if a write may be in progress. */
@@ -177,8 +177,8 @@ struct scrub_ended_rules {
                       struct scrub_retention *ret_retention);
     void *user;
     uint64_t keep_ms; /* minimum retention after the group's newest write */
-    /* Allow deleting the unpinned objects of a group that also has objects pinned by a restore
-     * plan. This is unsafe before format level 3, where backups are restored from the group's
+    /* If a restore plan pins some of a group's objects, allow the group's other objects to be
+     * deleted. This is unsafe before format level 3, where backups are restored from the group's
      * manifest. */
     bool prunes;
 };
@@ -192,10 +192,12 @@ struct scrub_ended_counts {
 /* Garbage-collect the archive of ended groups: those of deleted tables, and partitions that were
  * split or merged.
  *
- * The first call that finds a group neither in the catalog nor on any node stores the current time
- * (unused.h). A later call deletes the group's objects once that time has been outside every
- * retention window for env->delete_after_ms, the group's newest write is keep_ms old, and no
- * retained group is rebuilt from it. Objects that a restore plan lists are never deleted.
+ * When a call first finds that a group is neither in the catalog nor on any node, it stores the
+ * current time (unused.h). A later call deletes the group's objects once all of these are true:
+ *   - The stored time has been outside every retention window for env->delete_after_ms.
+ *   - The group's newest write is at least rules->keep_ms old.
+ *   - No retained group is rebuilt from this group.
+ * Objects that a restore plan lists are never deleted.
  *
  * Errors  those of archive_manifest_load and objstore; deletion stops at the first error
  */

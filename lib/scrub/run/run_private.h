@@ -67,7 +67,8 @@ bool scrub__is_clean(const struct scrub_run *p, const char *name);
 /* Return the number of findings that the check has so far. */
 size_t scrub__count_findings(const struct scrub_run *p, const char *check);
 
-/* Report what the run is waiting for, with a timeout of max_ms, and the end of that wait. */
+/* Report what the run is waiting for; max_ms is the timeout. scrub__report_wait_end reports that
+ * the wait is over. */
 void scrub__report_wait(const struct scrub_run *p, uint32_t max_ms, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void scrub__report_wait_end(const struct scrub_run *p);
@@ -113,7 +114,8 @@ void scrub__find_differing_keys(struct scrub_run *p, const struct compare_result
 /* Have every replica verify its live pages, and set the "pages" check. */
 void scrub__check_pages(struct scrub_run *p);
 
-/* Get and set the recently verified part of the group's archive. Setting zeros forgets it. */
+/* Get and set the recently verified part of the group's archive. Setting a zeroed struct marks the
+ * whole archive as unverified. */
 struct scrub_verified_prefix scrub__get_verified(const struct scrub_run *p);
 void scrub__set_verified(const struct scrub_run *p, const struct scrub_verified_prefix *known);
 

@@ -1,7 +1,7 @@
-/* Markers that record since when the catalog has not referred to something in the archive.
+/* Markers that record when the catalog stopped referring to some data in the archive.
  *
- * A restore point before that time may still need it, so garbage collection waits. The time is
- * stored in the archive because the wait can outlast a scrubber process.
+ * A restore point before that time may still need the data, so garbage collection waits. The time
+ * is stored in the archive because the wait can outlast a scrubber process.
  *
  *   unused/<name>    u64 time in ms since 1970, u64 state; both little-endian
  *
@@ -31,11 +31,11 @@ TC_MUST_USE tc_err unused_since(struct objstore *store, const char *name, uint64
 TC_MUST_USE tc_err unused_store(struct objstore *store, const char *name, uint64_t state,
                                 uint64_t since_ms);
 TC_MUST_USE tc_err unused_clear(struct objstore *store, const char *name);
-/* Remove the markers whose name begins with prefix and for which is_unused returns false. */
+/* Remove the markers whose name begins with `prefix` and for which is_unused returns false. */
 TC_MUST_USE tc_err unused_retain(struct objstore *store, const char *prefix,
                                  bool (*is_unused)(void *user, const char *name), void *user);
 
-/* Append all keys that begin with prefix, each followed by a zero byte. */
+/* Append all keys that begin with `prefix`, each followed by a zero byte. */
 TC_MUST_USE tc_err unused_list_keys(struct objstore *store, const char *prefix,
                                     struct tc_buf *ret_keys);
 

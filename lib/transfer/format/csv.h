@@ -8,7 +8,7 @@
  * and skips lines above the header and rows whose cells are all empty. It reports what it detected
  * through the `note` callback.
  *
- * Threads: not thread-safe. Memory: one row and the first lines of the file, released by
+ * A reader is not thread-safe. It keeps one row and the first lines of the file in memory until
  * transfer_csv_free.
  */
 #ifndef TC_TRANSFER_FORMAT_CSV_H
@@ -52,7 +52,7 @@ struct transfer_csv_config {
 
 struct transfer_csv;
 
-/* text and everything that config points to must outlive the reader. */
+/* `text` and everything that `config` points to must outlive the reader. */
 struct transfer_csv *transfer_csv_new(struct transfer_text *text,
                                       const struct transfer_csv_config *config);
 void transfer_csv_free(struct transfer_csv *c); /* NULL is a no-op */

@@ -7,7 +7,7 @@
  * The second form is a change record of an incremental export. A change without NewImage is a
  * deletion. The reader also accepts a bare item as returned by Scan, such as {"id":{"S":"a"}}.
  *
- * Threads: not thread-safe. Memory: buffers are reused between calls and released by
+ * A reader is not thread-safe. Its buffers are reused between calls and released by
  * transfer_json_deinit.
  */
 #ifndef TC_TRANSFER_FORMAT_DYNAMODB_JSON_H

@@ -5,7 +5,8 @@
  * read as a document instead. A document holds multi-line objects, an array of objects, or the
  * output of `aws dynamodb scan`: {"Items":[...],"Count":...}.
  *
- * Threads: not thread-safe. Memory: one object. To initialize, zero the struct and set `text`.
+ * A reader is not thread-safe, and keeps one object in memory. To initialize, zero the struct and
+ * set `text`.
  */
 #ifndef TC_TRANSFER_FORMAT_OBJECTS_H
 #define TC_TRANSFER_FORMAT_OBJECTS_H

@@ -2,9 +2,10 @@
  *
  * Byte-order marks, line endings (LF, CRLF or CR) and the DOS end-of-file marker are removed.
  * UTF-16 is converted, with or without a byte-order mark. A line that is not valid UTF-8 is read as
- * Windows-1252 if possible, and counted. A line that mixes the two encodings is rejected.
+ * Windows-1252 if possible, and is counted in windows_lines. A line that mixes the two encodings is
+ * rejected.
  *
- * Threads: not thread-safe. Memory: one line and one chunk of the source, released by
+ * A reader is not thread-safe. It keeps one line and one chunk of the source in memory until
  * transfer_text_deinit.
  */
 #ifndef TC_TRANSFER_FORMAT_TEXT_H
@@ -42,7 +43,8 @@ struct transfer_text {
     struct tc_buf raw; /* UTF-16 input that has not been converted yet */
     struct tc_buf bytes;
     struct tc_buf converted;
-    size_t at, lf, cr; /* offsets in bytes: the next line, and how far LF and CR were searched */
+    /* offsets into `bytes`: the next line, and how far the searches for LF and CR got */
+    size_t at, lf, cr;
     bool begun;
     bool ended;
     tc_err failed;

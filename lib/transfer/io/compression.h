@@ -1,7 +1,8 @@
 /* transfer compression: streaming gzip and Zstandard compression and decompression.
  *
- * Threads: not thread-safe. Memory: one compression window and one input chunk, regardless of the
- * stream's length. That is tens of kilobytes, or up to 128 MB if a Zstandard frame requires it.
+ * A stream is not thread-safe. It keeps one compression window and one input chunk in memory,
+ * regardless of the stream's length. That is tens of kilobytes, or up to 128 MB if a Zstandard
+ * frame requires it.
  */
 #ifndef TC_TRANSFER_IO_COMPRESSION_H
 #define TC_TRANSFER_IO_COMPRESSION_H
@@ -31,7 +32,7 @@ void transfer_unpack_free(struct transfer_source *s); /* NULL is a no-op */
 /* A compressor. Level 0 selects the codec's default compression level. */
 struct transfer_pack;
 struct transfer_pack *transfer_pack_new(enum transfer_codec codec, int level);
-/* Compress more bytes, and append any output that is ready to out. */
+/* Compress more bytes, and append any finished output to `out`. */
 void transfer_pack_add(struct transfer_pack *p, struct tc_slice bytes, struct tc_buf *out);
 /* Finish the stream. The next call to transfer_pack_add starts a new one. */
 void transfer_pack_end(struct transfer_pack *p, struct tc_buf *out);

@@ -5,7 +5,8 @@
  * place and use '/' as the separator. No name can escape from the place: absolute names, names
  * containing "..", and symbolic links below the root are rejected.
  *
- * Threads: one at a time; calls block. Memory: the bytes requested, or the names of a listing.
+ * Calls block, and only one thread at a time may use a place. A call needs memory only for the
+ * bytes requested or for the names in a listing.
  * Errors: besides those listed, every call can fail with TC_EINVAL (invalid name), TC_EIO,
  * TC_EFULL, TC_EAUTH, TC_EUNAVAILABLE or TC_ETIMEOUT. transfer_place_why describes the error.
  */
@@ -34,8 +35,8 @@ struct transfer_place {
     const struct transfer_place_ops *ops;
     struct transfer_retry retry; /* set by the owner; directories ignore it */
     bool transient;              /* the last call failed, and the same call may succeed later */
-    /* Set by the owner, or empty. Names that begin with it fail with TC_EAUTH and are not listed.
-     */
+    /* A reserved name prefix, set by the owner; may be empty. Names that begin with this prefix
+     * fail with TC_EAUTH and are not listed. */
     char reserved[TRANSFER_NAME_BYTES_MAX + 1];
     bool denied; /* the last call failed because its name was reserved */
 };
@@ -63,13 +64,13 @@ TC_MUST_USE tc_err transfer_place_dir(const char *path, bool create,
 struct transfer_place *transfer_place_store(struct objstore *store);
 /* Open a directory path, or a URL of the form s3://BUCKET[/FOLDER][?...] (see objstore_url_open).
  * If the URL has no endpoint=, the endpoint is AWS_ENDPOINT_URL_S3 or else Amazon's endpoint for
- * the region. AWS_ENDPOINT_URL is not used because it points to Tercet itself. Errors   those of
- * transfer_place_dir and objstore_url_open */
+ * the region. AWS_ENDPOINT_URL is not used because it points to Tercet itself.
+ *    Errors   those of transfer_place_dir and objstore_url_open */
 TC_MUST_USE tc_err transfer_place_open(const char *where, bool create,
                                        const struct objstore_url_env *env,
                                        struct transfer_place **ret_place);
 
-/* Visit every file whose name starts with prefix, in byte order. Directories are not visited. */
+/* Visit every file whose name starts with `prefix`, in byte order. Directories are not visited. */
 TC_MUST_USE tc_err transfer_place_list(struct transfer_place *p, const char *prefix,
                                        transfer_place_visit *visit, void *user);
 /* Return the size of a file. Errors: TC_ENOTFOUND */
@@ -103,7 +104,7 @@ bool transfer_name_ok(const char *name);
  * than it was at the first read. */
 struct transfer_source *transfer_file_new(struct transfer_place *place, const char *name,
                                           size_t piece_bytes);
-/* Make the source fail with TC_ECORRUPT at the end of the file unless the file's MD5 equals md5
+/* Make the source fail with TC_ECORRUPT at the end of the file unless the file's MD5 equals `md5`
  * (base64, as in a manifest). An empty string disables the check. Call before the first read. */
 void transfer_file_expect_md5(struct transfer_source *s, const char *md5);
 /* Return the number of bytes that the source has returned so far. */

@@ -1,6 +1,6 @@
 /* transfer source: a byte stream read from a file, a bucket, a pipe or another source.
  *
- * Threads: a source is used by one thread at a time. Memory: depends on the implementation.
+ * Threads: a source is used by one thread at a time. Its memory use depends on the implementation.
  */
 #ifndef TC_TRANSFER_IO_SOURCE_H
 #define TC_TRANSFER_IO_SOURCE_H
@@ -9,7 +9,7 @@
 #include "base/slice.h"
 
 struct transfer_source {
-    /* Read between 1 and cap bytes (cap > 0). At the end of the stream, this and every later call
+    /* Read between 1 and `cap` bytes (cap > 0). At the end of the stream, this and every later call
      * reads 0 bytes. After an error, every later call fails too. */
     tc_err (*read)(struct transfer_source *s, uint8_t *to, size_t cap, size_t *ret_len);
     const char *(*why)(struct transfer_source *s); /* last error's message; may be NULL */
