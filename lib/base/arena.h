@@ -1,10 +1,10 @@
 /* tc_arena: an allocator whose memory is freed all at once, for one request, message or state
  * machine.
  *
- * An arena has one owner, one thread and one reset point, which the owner's header names.
- * Allocations are 16-byte aligned and stay valid until reset or deinit. An allocation that would
- * exceed max_bytes returns NULL, which callers turn into TC_ENOMEM or TC_ELIMIT. A zeroed struct is
- * a valid arena with no limit.
+ * An arena has one owner and is used by one thread. It is reset at a single point, which the
+ * owner's header documents. Allocations are 16-byte aligned and stay valid until reset or deinit.
+ * An allocation that would exceed max_bytes returns NULL, which callers turn into TC_ENOMEM or
+ * TC_ELIMIT. A zeroed struct is a valid arena with no limit.
  */
 #ifndef TC_BASE_ARENA_H
 #define TC_BASE_ARENA_H
@@ -28,8 +28,7 @@ void tc_arena_reset(struct tc_arena *a);
 void *tc_arena_alloc(struct tc_arena *a, size_t len);
 /* Allocate a zeroed array. Also returns NULL if count * size overflows. */
 void *tc_arena_calloc(struct tc_arena *a, size_t count, size_t size);
-/* Copy s into the arena. If s is not empty, NULL data in the result means that allocation
- * failed. */
+/* Copy `s` into the arena. If allocation fails for a non-empty `s`, the result's `data` is NULL. */
 struct tc_slice tc_arena_dup(struct tc_arena *a, struct tc_slice s);
 
 #endif

@@ -3,7 +3,7 @@
  *
  *   TC_ASSERT   always enabled, including in production
  *   TC_DASSERT  for expensive checks; enabled only in builds with TC_VERIFY (the dev preset)
- *   TC_IMPLIES  logical implication: if a is true, b must be true
+ *   TC_IMPLIES  logical implication: if `a` is true, `b` must be true
  */
 #ifndef TC_BASE_ASSERT_H
 #define TC_BASE_ASSERT_H

@@ -1,8 +1,8 @@
 /* tc_blob: an immutable, reference-counted byte string. It lets the log, the network layer and
  * the apply path share an entry without copying it.
  *
- * Threads: ref and unref are atomic. The bytes may be written only before the blob is first
- * shared.
+ * Any thread may call tc_blob_ref and tc_blob_unref, which are atomic. The bytes may be written
+ * only before the blob is first shared.
  */
 #ifndef TC_BASE_BLOB_H
 #define TC_BASE_BLOB_H

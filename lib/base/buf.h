@@ -18,7 +18,7 @@ struct tc_buf {
 void tc_buf_deinit(struct tc_buf *b);
 /* Make room for `extra` more bytes and return a pointer to that space. Does not change len. */
 uint8_t *tc_buf_reserve(struct tc_buf *b, size_t extra);
-/* Increase len by count and return a pointer to the new, uninitialized bytes. */
+/* Increase `len` by `count` and return a pointer to the new, uninitialized bytes. */
 uint8_t *tc_buf_extend(struct tc_buf *b, size_t count);
 void tc_buf_append(struct tc_buf *b, const void *data, size_t len);
 void tc_buf_append_slice(struct tc_buf *b, struct tc_slice s);

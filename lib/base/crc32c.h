@@ -4,7 +4,7 @@
 
 #include "base/slice.h"
 
-/* Extend the checksum `crc` over data. Pass 0 to start, or the result of the previous call. */
+/* Extend the checksum `crc` over `data`. Pass 0 to start, or the result of the previous call. */
 uint32_t tc_crc32c(uint32_t crc, const void *data, size_t len);
 /* The software implementation. It is always compiled so that tests can compare the hardware
  * implementation with it. */

@@ -29,7 +29,7 @@ static inline void tc_list_push_front(struct tc_list *l, struct tc_list *node) {
     tc_list_push_back(l->next, node);
 }
 
-/* Unlink node and make it a list of one, so that a second removal is harmless. */
+/* Unlink `node` and make it a list of one, so that a second removal is harmless. */
 static inline void tc_list_remove(struct tc_list *node) {
     node->prev->next = node->next;
     node->next->prev = node->prev;

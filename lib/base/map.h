@@ -2,8 +2,8 @@
  * caller owns the values. Use tc_map_u64_key for integer keys.
  *
  * Iteration order is deterministic for a given insertion history, because the hash seed is
- * constant. Even so, decisions in pure code must not depend on it.
- * Memory: heap. A zeroed struct is a valid empty map.
+ * constant. Even so, decisions in pure code must not depend on that order.
+ * The map allocates on the heap. A zeroed struct is a valid empty map.
  */
 #ifndef TC_BASE_MAP_H
 #define TC_BASE_MAP_H
@@ -20,7 +20,7 @@ struct tc_map {
 };
 
 void tc_map_deinit(struct tc_map *m);
-/* Return the value for key, or NULL if there is none. */
+/* Return the value for `key`, or NULL if there is none. */
 void *tc_map_get(const struct tc_map *m, struct tc_slice key);
 /* Insert or replace a value, which must not be NULL. Returns the previous value, or NULL. */
 void *tc_map_put(struct tc_map *m, struct tc_slice key, void *value);

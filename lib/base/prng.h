@@ -17,7 +17,7 @@ uint64_t tc_prng_u64(struct tc_prng *p);
 uint64_t tc_prng_below(struct tc_prng *p, uint64_t bound);
 /* Uniform in [lo, hi]. */
 uint64_t tc_prng_between(struct tc_prng *p, uint64_t lo, uint64_t hi);
-/* True with probability parts / of. */
+/* True with probability `parts` / `of`. */
 bool tc_prng_chance(struct tc_prng *p, uint64_t parts, uint64_t of);
 
 #endif

@@ -46,7 +46,7 @@ static inline bool tc_slice_has_prefix(struct tc_slice s, struct tc_slice prefix
     return s.len >= prefix.len && (prefix.len == 0 || memcmp(s.data, prefix.data, prefix.len) == 0);
 }
 
-/* Return the bytes from offset to the end. offset must not exceed s.len. */
+/* Return the bytes from `offset` to the end. `offset` must not exceed s.len. */
 static inline struct tc_slice tc_slice_from(struct tc_slice s, size_t offset) {
     return tc_slice(s.data ? s.data + offset : NULL, s.len - offset);
 }

@@ -3,7 +3,8 @@
  * Monotonic time is a uint64_t count of nanoseconds from an arbitrary origin. It never goes
  * backward, and it keeps running during suspend (CLOCK_BOOTTIME). Wall time may jump. It has its
  * own type so that the compiler rejects mixing the two.
- * Threads: both functions may be called from any thread, except that env/sim is single-threaded.
+ * Both functions may be called from any thread, but the simulated clock (env/sim) is
+ * single-threaded.
  */
 #ifndef TC_ENV_CLOCK_H
 #define TC_ENV_CLOCK_H

@@ -7,7 +7,7 @@
  *   - Data is durable after tc_file_sync or, for a TC_FS_DSYNC file, when the write returns.
  *   - Each 512-byte sector of unsynced data may be kept or lost, independently of the others.
  *   - A create, rename or unlink is durable after tc_fs_sync_dir on its directory.
- *   - rename replaces the target atomically. rename_new never replaces a target.
+ *   - tc_fs_rename replaces the target atomically. tc_fs_rename_new never replaces a target.
  *   - After a failed write or sync, the state of unsynced data is unknown, even if a later sync
  *     succeeds. The caller must stop using the file.
  *
@@ -144,8 +144,8 @@ TC_MUST_USE static inline tc_err tc_fs_space(struct tc_fs *fs, const char *dir,
 }
 
 /* Read exactly len bytes.
- *   Errors   TC_EEND  the file ends before offset + len; data is unspecified
- *            TC_EIO   data is unspecified
+ *   Errors   TC_EEND  the file ends before offset + len; `data` is unspecified
+ *            TC_EIO   `data` is unspecified
  */
 TC_MUST_USE static inline tc_err tc_file_read_at(struct tc_file *f, uint64_t offset, void *data,
                                                  size_t len) {
@@ -160,7 +160,8 @@ TC_MUST_USE static inline tc_err tc_file_write_at(struct tc_file *f, uint64_t of
     return f->ops->write_at(f, offset, data, len);
 }
 
-/* Make the file's data and size durable. Its directory entry also needs tc_fs_sync_dir.
+/* Make the file's data and size durable. To make its directory entry durable, also call
+ * tc_fs_sync_dir.
  *   Errors   TC_EIO  unsynced data may be lost; never retry (see the top of this file)
  */
 TC_MUST_USE static inline tc_err tc_file_sync(struct tc_file *f) {

@@ -5,11 +5,11 @@
  * gossip what they know, and the highest `since` wins. Stored records, and peers that do not count
  * boots, use 0, which never overrides a nonzero value.
  *
- * A store's own claim (addrbook_heard) outranks a third party's (addrbook_reported). A store that
- * was recently heard at its address is not moved, because a process started from a copy of its data
- * directory could make the same claim. The newer address is accepted once the old one has been
- * inactive for hold_ns. If both stay active, the store has been duplicated (ADDRBOOK_TWINS) and the
- * operator must be alerted.
+ * A store's own claim (addrbook_heard) outranks a third party's (addrbook_reported). If a store was
+ * recently heard from at its known address, a claim of a new address is ignored, because it could
+ * come from a process started on a copy of the store's data directory. The newer address is
+ * accepted once the old one has been inactive for hold_ns. If both addresses stay active, the store
+ * has been duplicated (ADDRBOOK_TWINS) and the operator must be alerted.
  *
  * Pure and single-threaded: time is an argument, from one monotonic clock. At most
  * ADDRBOOK_ENTRIES_MAX entries are kept on the heap; the least recently active store is evicted.
@@ -50,7 +50,8 @@ enum addrbook_verdict {
     ADDRBOOK_NEWS,  /* the store is new or its address changed */
     ADDRBOOK_STALE, /* ignored: the claim is from an earlier boot */
     ADDRBOOK_DOUBT, /* ignored: the store is still live at its known address */
-    /* Like DOUBT, but lasting: a copy of the store is running. Returned periodically. */
+    /* Like DOUBT, but the conflict persists, so a copy of the store is running. This verdict is
+     * returned periodically. */
     ADDRBOOK_TWINS,
 };
 
@@ -65,8 +66,8 @@ bool addrbook_place_set(struct addrbook_place *p, struct tc_slice store, const c
  * store's message. */
 enum addrbook_verdict addrbook_heard(struct addrbook *b, const struct addrbook_place *p,
                                      uint64_t now_ns);
-/* Record an address reported by a third party. spoke_ns is when any node last heard from the store;
- * 0 if unknown. */
+/* Record an address reported by a third party. spoke_ns is when any node last heard from the store,
+ * or 0 if that is unknown. */
 enum addrbook_verdict addrbook_reported(struct addrbook *b, const struct addrbook_place *p,
                                         uint64_t spoke_ns, uint64_t now_ns);
 /* Set whether the store is a cluster member. */

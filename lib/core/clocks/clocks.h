@@ -1,11 +1,11 @@
 /* clocks: estimates the cluster's wall time, tolerating a node whose clock is wrong.
  *
  * A node stores each peer's wall clock as an offset from its own monotonic clock. The cluster time
- * is the median of all wall clocks, including the local one; with an even number it is the earlier
- * of the middle two. A single wrong clock therefore changes no node's time, in either direction.
- * With only two clocks, or just after startup, the estimate errs toward the past, so nothing
- * expires early. A jump of the local wall clock has no effect, because the offsets do not depend on
- * it.
+ * is the median of all wall clocks, including the local one; with an even number of clocks, the
+ * median is the earlier of the middle two. A single wrong clock therefore changes no node's time,
+ * in either direction. With only two clocks, or just after startup, the estimate errs toward the
+ * past, so nothing expires early. A jump of the local wall clock has no effect, because the offsets
+ * do not depend on it.
  *
  * A peer reads its clock at some point between request and response, so each offset is a range, and
  * its lower end is used. The most precise measurement is kept for CLOCKS_RENEW_NS unless a new one
@@ -51,8 +51,8 @@ void clocks_deinit(struct clocks *c);
 void clocks_hear(struct clocks *c, uint32_t peer, uint64_t sent_ns, uint64_t now_ns,
                  uint64_t wall_ns);
 /* Call after clocks_hear with a hash of the address that the peer responded from (0 if unknown).
- * Any other peer last seen at that address is forgotten: it was replaced, for example by a new
- * disk, and the machine's clock must not count twice. */
+ * Any other peer last seen at that address is forgotten, so that one machine's clock does not count
+ * twice. Such a peer has been replaced, for example because the machine got a new disk. */
 void clocks_locate(struct clocks *c, uint32_t peer, uint64_t address);
 /* Return true if any peer has responded since startup. Until then, a node that has peers does not
  * know the cluster time. */

@@ -8,11 +8,12 @@
  * nanoseconds, except that errors use the wall clock because they are compared across restarts.
  *
  * Disk usage has three levels (enum disk_fill). A level is entered at its limit and left two
- * percentage points below it, to avoid flapping. No level applies while ample_bytes are free,
- * because five percent of a large disk is plenty.
+ * percentage points below it, to avoid flapping. No level applies while at least `ample_bytes` are
+ * free, because five percent of a large disk is plenty.
  *
- * Latency is evaluated per time window. The disk becomes slow when writes that each took at least
- * slow_write_ns fill half of a window. It recovers when they fill less than a tenth of one.
+ * Latency is evaluated per time window. A write is slow if it takes at least `slow_write_ns`. The
+ * disk counts as slow once slow writes take up half of a window, and recovers once they take up
+ * less than a tenth of a window.
  */
 #ifndef TC_CORE_DISK_H
 #define TC_CORE_DISK_H
@@ -69,9 +70,9 @@ void disk_init(struct disk *d, const struct disk_options *options);
 /* Report the disk usage. Ignored if total_bytes is 0 (unknown). */
 void disk_space(struct disk *d, uint64_t total_bytes, uint64_t free_bytes);
 
-/* Only one log write may be in flight. starved_ns is how long, since the write began, its threads
- * waited for a CPU or did other work. It is subtracted so that a busy machine is not mistaken for a
- * slow disk. */
+/* Report the start and the end of a log write. Only one write may be in flight. `starved_ns` is the
+ * time that the writing threads have spent waiting for a CPU or doing other work since the write
+ * began. That time is subtracted so that a busy machine is not mistaken for a slow disk. */
 void disk_write_began(struct disk *d, uint64_t now_ns);
 void disk_write_ended(struct disk *d, uint64_t now_ns, uint64_t starved_ns);
 /* Evaluate the window if it has ended. Call about once a second. */
@@ -88,7 +89,7 @@ void disk_error(struct disk *d, uint64_t wall_ns);
 size_t disk_errors(const struct disk *d, uint64_t wall_ns);
 /* Return the number of bytes written. */
 size_t disk_record_encode(const struct disk *d, uint8_t to[DISK_RECORD_BYTES_MAX]);
-/* Merge a stored record's errors into d.
+/* Merge a stored record's errors into `d`.
  *   Errors  TC_ECORRUPT  the record is invalid; nothing was added */
 TC_MUST_USE tc_err disk_record_decode(struct disk *d, struct tc_slice record);
 

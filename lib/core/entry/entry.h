@@ -38,7 +38,7 @@
 enum {
     ENTRY_VERSION = 1,
     ENTRY_VERSION_ANSWER = 2, /* a WRITE with extra response data */
-    /* Enough for a transaction and its derived rows; 100 up to format level 1. */
+    /* Enough for a transaction and its derived rows. Up to format level 1, the limit is 100. */
     ENTRY_MUTATIONS_MAX = 1024,
     ENTRY_REQUEST_ID_BYTES = 16,
 };
@@ -88,7 +88,8 @@ struct entry_lookback {
     uint64_t hlc_ns; /* of the previously visited write; 0 at the start */
     uint64_t age_ns;
 };
-/* Visit the next older write. Return false if it, and so every earlier write, is too old. */
+/* Visit the next older write. Return false if that write is too old, in which case all earlier
+ * writes are too. */
 bool entry_lookback_takes(struct entry_lookback *l, uint64_t hlc_ns);
 
 void entry_scrub_encode(uint64_t hlc_ns, struct tc_buf *out);

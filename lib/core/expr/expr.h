@@ -7,9 +7,9 @@
  * a key range instead, and stays in the router.
  *
  * Pure, with no shared state. Programs and items are borrowed for the call. Compiling allocates
- * only in the out buffer and in ctx->scratch (about 100 bytes per token; 1 MiB is enough for any
- * expression). On failure, out is unchanged and the complete message for the client's
- * ValidationException is appended to diag.
+ * only in the `out` buffer and in ctx->scratch (about 100 bytes per token; 1 MiB is enough for any
+ * expression). On failure, `out` is unchanged and the complete message for the client's
+ * ValidationException is appended to `diag`.
  *
  * Program format: u8 version (EXPR_VERSION), u8 enum expr_kind, then the node or trie described in
  * expr_private.h.
@@ -85,7 +85,7 @@ struct expr_ctx {
 
 /* ---- compile (router) ------------------------------------------------------------------------ */
 
-/* Compile text and append the program to out. kind must not be EXPR_KEY_CONDITION. */
+/* Compile `text` and append the program to `out`. `kind` must not be EXPR_KEY_CONDITION. */
 TC_MUST_USE tc_err expr_compile(enum expr_kind kind, struct tc_slice text, struct expr_ctx *ctx,
                                 struct tc_buf *out, struct tc_buf *diag);
 
@@ -153,8 +153,8 @@ TC_MUST_USE tc_err expr_compile_key_condition(struct tc_slice text,
 /* Return true if the program refers to the top-level attribute `name`. In an update, only the
  * targets of actions count. */
 bool expr_touches(struct tc_slice program, struct tc_slice name);
-/* Call visit for each top-level attribute that the program refers to; a name may be visited more
- * than once. Stops and returns true as soon as visit returns true. */
+/* Call `visit` for each top-level attribute that the program refers to; a name may be visited more
+ * than once. Stops and returns true as soon as `visit` returns true. */
 typedef bool (*expr_visit_name)(void *user, struct tc_slice name);
 bool expr_visit_names(struct tc_slice program, expr_visit_name visit, void *user);
 /* Like expr_visit_names, but visit only the attributes that a condition, filter or projection uses
@@ -179,7 +179,7 @@ TC_MUST_USE tc_err expr_check(struct tc_slice program, enum expr_kind kind);
  * empty program evaluates to true. */
 bool expr_match(struct tc_slice program, struct tc_slice item);
 
-/* Apply an update and append the new item to out. Right-hand sides are evaluated on the old item,
+/* Apply an update and append the new item to `out`. Right-hand sides are evaluated on the old item,
  * or on the key if there is none. If there is no old item and the program has only REMOVE and
  * DELETE actions, no item is created and nothing is appended.
  *    old_item  TC_SLICE_EMPTY if there is none; the new item then starts from key_item
@@ -192,12 +192,12 @@ TC_MUST_USE tc_err expr_update(struct tc_slice program, struct tc_slice old_item
                                struct tc_slice key_item, struct tc_arena *scratch,
                                struct tc_buf *out, struct tc_buf *diag);
 
-/* Append the parts of item that a projection selects, or an item without attributes if it selects
+/* Append the parts of `item` that a projection selects, or an item without attributes if it selects
  * nothing. Selected list elements are compacted in index order. An empty program copies the item.
  */
 void expr_project(struct tc_slice program, struct tc_slice item, struct tc_buf *out);
 
-/* Append the parts of item that an update's actions target. Applied to the old or the new item,
+/* Append the parts of `item` that an update's actions target. Applied to the old or the new item,
  * this gives the Attributes of an UPDATED_OLD or UPDATED_NEW response. */
 void expr_update_project(struct tc_slice program, struct tc_slice item, struct tc_buf *out);
 

@@ -4,10 +4,10 @@
  *
  * Pure. Names are literal top-level attribute names of 1 to ITEM_NAME_BYTES_MAX bytes: a dot is
  * part of the name, and no word is reserved. Values are encoded. Names and values are borrowed for
- * the call, and scratch is used as in expr_compile. Only the size of the program is limited, not
+ * the call, and `scratch` is used as in expr_compile. Only the size of the program is limited, not
  * the number of conditions or values.
  *
- * Errors of all functions (out is left unchanged):
+ * Errors of all functions (`out` is left unchanged):
  *    TC_EINVAL  the parameters are invalid; diag has the message for the client
  *    TC_ENOMEM  the arena is full; diag is unchanged
  */
@@ -27,12 +27,12 @@ enum expr_compare {
     EXPR_COMPARE_IN,          /* any number of values */
     EXPR_COMPARE_NOT_NULL,    /* no value: the attribute exists */
     EXPR_COMPARE_NULL,        /* no value: the attribute does not exist */
-    EXPR_COMPARE_BEGINS_WITH, /* one value, like all operators not noted otherwise */
+    EXPR_COMPARE_BEGINS_WITH, /* one value, as for every operator without a comment */
     EXPR_COMPARE_CONTAINS,
     EXPR_COMPARE_NOT_CONTAINS, /* false if the attribute does not exist */
 };
 
-/* The caller must have checked that `count` is the number of values that op takes. */
+/* The caller must have checked that `count` is the number of values that `op` takes. */
 struct expr_legacy_condition {
     struct tc_slice name;
     enum expr_compare op;
@@ -70,12 +70,12 @@ struct expr_legacy_update {
     struct tc_slice value; /* TC_SLICE_EMPTY: none */
 };
 
-/* Append a program of kind EXPR_UPDATE; count is at least 1. */
+/* Append a program of kind EXPR_UPDATE. `count` must be at least 1. */
 TC_MUST_USE tc_err expr_legacy_compile_updates(const struct expr_legacy_update *at, size_t count,
                                                struct tc_arena *scratch, struct tc_buf *out,
                                                struct tc_buf *diag);
 
-/* Append a program of kind EXPR_PROJECTION; count is at least 1.
+/* Append a program of kind EXPR_PROJECTION. `count` must be at least 1.
  *   Errors  TC_EINVAL  "... Duplicate value in attribute name: a" */
 TC_MUST_USE tc_err expr_legacy_compile_names(const struct tc_slice *names, size_t count,
                                              struct tc_arena *scratch, struct tc_buf *out,

@@ -269,7 +269,7 @@ bool expr__is_set(enum item_type type);
 /* Return v's nesting depth as item.h defines it: 1 for a scalar, a set or an empty container.
  * Descends at most `max` levels. */
 uint32_t expr__nesting(struct item_value v, uint32_t max);
-/* Read a path and look it up in item. If `live` is false, only skip over the path. */
+/* Read a path and look it up in `item`. If `live` is false, only skip over the path. */
 bool expr__read_path(struct tc_reader *r, struct tc_slice item, bool live,
                      struct item_value *ret_value);
 

@@ -1,8 +1,8 @@
 /* failover: chooses which of several equivalent servers gets the next request.
  *
  * A server is skipped while it is disconnected, and for FAILOVER_RETRY_MS after a request to it has
- * failed. It then gets one trial request, and more only if that succeeds. If all connected servers
- * have failed, they are tried in rotation.
+ * failed. After that delay the server gets one trial request, and further requests only if the
+ * trial succeeds. If all connected servers have failed, they are tried in rotation.
  *
  * Pure; no allocation. A zeroed struct failover has no recorded failures.
  */
@@ -34,8 +34,8 @@ struct failover_servers {
     bool share_keys;
 };
 
-/* Return the position in servers->ids of the server that gets a request for the key. The caller
- * must send it. There must be at least one server, and now_ns must not be 0. */
+/* Return the position in servers->ids of the server to use for `key`. The caller must then send the
+ * request to that server. There must be at least one server, and now_ns must not be 0. */
 size_t failover_choose(struct failover *f, const struct failover_servers *servers, uint64_t key,
                        uint64_t now_ns);
 void failover_failed(struct failover *f, uint64_t id, uint64_t now_ns);

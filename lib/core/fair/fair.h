@@ -1,17 +1,17 @@
 /* fair: decides which requests to serve when a node is overloaded.
  *
- * While queueing delay is low, all requests are served. When it stays high, each table keeps its
- * reserved ("promised") rate, which is its provisioned throughput. The remaining capacity is
+ * While queueing delay is low, all requests are served. When the delay stays high, each table keeps
+ * its reserved ("promised") rate, which is its provisioned throughput. The remaining capacity is
  * divided by max-min fairness: tables with low demand get all they need, and the others get equal
  * shares. A table with a hundred times the demand of the others therefore does not delay them.
  *
  * A node's capacity is not known in advance and depends on other load on the machine, so it is
- * found by feedback. The admitted fraction of excess demand (demand beyond the reserved rates)
- * decreases while the queue is long and increases once it is short. If the reserved rates alone are
- * too much, they all shrink by the same factor.
+ * found by feedback. Demand beyond the reserved rates is called excess demand. The node admits a
+ * fraction of it, lowering the fraction while the queue is long and raising it once the queue is
+ * short. If the reserved rates alone are too much, they all shrink by the same factor.
  *
- * A follower reports that fraction to its leaders. A leader admits no more excess demand than the
- * most overloaded of its followers' nodes.
+ * A follower reports its node's admitted fraction to its leaders. A leader admits no more excess
+ * demand than the node of its most overloaded follower does.
  *
  * Amounts are in milli-units, as in core/bucket; rates are per second. Pure; no allocation.
  */
@@ -54,7 +54,8 @@ struct fair_owner {
 /* A partition that this node serves. */
 struct fair_part {
     uint32_t owner; /* index of its table */
-    uint32_t share; /* fair.share of its most overloaded follower; FAIR_ALL if none is */
+    /* fair.share of its most overloaded follower; FAIR_ALL if no follower is overloaded */
+    uint32_t share;
     uint64_t asked; /* demand, including throttled requests */
     uint64_t promised;
     uint64_t allowed; /* output: the rate to admit */

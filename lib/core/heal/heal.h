@@ -9,9 +9,9 @@
  * Placement (heal_place): two replicas never share a zone while another zone has a usable store.
  * The zone of the departing replica is preferred, then the least loaded store. A store is usable if
  * it is UP, holds no member of the group and is not marked `avoid`. It must also not share a
- * process with a remaining member, because one crash would then lose the quorum. If a voter's store
- * reports that it has no such replica, that store is usable too, but the new replica gets a new ID
- * because the old one may have made promises.
+ * process with a remaining member, because one crash would then lose the quorum. As an exception, a
+ * voter's own store is usable if it reports that it does not have the voter's replica. The new
+ * replica then gets a new ID, because the old replica may have made promises.
  *
  * A new replica ID exceeds every ID that the leader has seen in the group by a random amount.
  * Otherwise two leaders that do not know each other's learners could assign the same ID twice.
@@ -95,7 +95,8 @@ struct heal_input {
 enum heal_action_type {
     HEAL_NOTHING,
     HEAL_CONFIRM, /* ask the member `via` whether it can reach replica_id */
-    HEAL_LEARN,   /* create a learner on store to replace replica_id (0: to add a member) */
+    /* create a learner on `store` to replace `replica_id`, or to add a member if that is 0 */
+    HEAL_LEARN,
     HEAL_JOINT,   /* the learner has caught up: propose the joint configuration */
     HEAL_UNLEARN, /* remove and delete the learner */
     HEAL_SHIP,    /* send a snapshot to replica_id */
@@ -116,29 +117,30 @@ struct heal_action heal_next(const struct heal_input *in);
 uint32_t heal_live_logs(const struct heal_input *in);
 
 /* Choose the store for a replica that replaces remove_replica_id (0: an additional member), or
- * return HEAL_NOWHERE. Set vacant if that member's store has no replica of the group. */
+ * return HEAL_NOWHERE. Set `vacant` if that member's store has no replica of the group. */
 uint32_t heal_place(const struct quorum_config *config, uint32_t remove_replica_id, bool vacant,
                     const struct heal_store *stores, uint32_t store_count);
-/* Return a number that is equal for the stores of one process, and never 0. Those stores are named
- * NAME, NAME.2 and so on, and their addresses differ only in the port. */
+/* Return a nonzero number that identifies a store's process, so all stores of one process get the
+ * same number. Those stores are named NAME, NAME.2 and so on, and their addresses differ only in
+ * the port. */
 uint64_t heal_process(struct tc_slice node, struct tc_slice addr);
-/* Return true if a new replica on that store would share a process with another member, or share a
- * zone although a free zone is usable. */
+/* Return true if a new replica on `store` would share a process with another member. Also return
+ * true if it would share a zone although an unused zone has a usable store. */
 bool heal_crowds(const struct quorum_config *config, uint32_t remove_replica_id,
                  const struct heal_store *stores, uint32_t store_count, uint32_t store);
 
-/* Choose a replica ID above highest and above all members. random is any random number.
+/* Choose a replica ID above `highest` and above all members. `random` is any random number.
  *   Errors  TC_ELIMIT  the group has run out of replica IDs */
 TC_MUST_USE tc_err heal_replica_id(const struct quorum_config *config, uint32_t highest,
                                    uint64_t random, uint32_t *ret_replica_id);
-/* Build the joint configuration that replaces remove_replica_id with newcomer, or adds newcomer if
- * remove_replica_id is 0.
- *   Errors  TC_EINVAL  remove_replica_id is not a member, newcomer already is, or now is joint
+/* Build the joint configuration that replaces remove_replica_id with `newcomer`, or adds `newcomer`
+ * if remove_replica_id is 0.
+ *   Errors  TC_EINVAL  remove_replica_id is not a member, `newcomer` is one, or `now` is joint
  *           TC_ELIMIT  too many members */
 TC_MUST_USE tc_err heal_joint(const struct quorum_config *now, uint32_t remove_replica_id,
                               const struct quorum_member *newcomer, struct quorum_config *ret_next);
 /* Build the configuration that promotes the log replica replica_id to a storage replica.
- *   Errors  TC_EINVAL  it is not a log replica of this configuration, or now is joint */
+ *   Errors  TC_EINVAL  replica_id is not a log replica in `now`, or `now` is joint */
 TC_MUST_USE tc_err heal_promoted(const struct quorum_config *now, uint32_t replica_id,
                                  struct quorum_config *ret_next);
 

@@ -3,7 +3,7 @@
  * About every n-th request stores its key in a ring. The gap is randomized so that periodic access
  * patterns do not bias the sample. Throttled requests count too, because a throttled key is still
  * hot. The split point is chosen on the older half of the ring and validated on the newer half.
- * Load that moves through the key space, such as time-ordered keys, is not split because one child
+ * Load that moves through the key space, such as time-ordered keys, is not split, because one child
  * would be idle.
  *
  * Pure; no allocation. The struct takes about 34 KB, so use it only for busy partitions.
@@ -41,13 +41,14 @@ void heat_pace(struct heat *h, uint64_t requests);
 void heat_note(struct heat *h, struct tc_slice key);
 
 enum heat_kind {
-    HEAT_SPLITS, /* key is the right child's first key; permille is the busier child's share */
-    HEAT_FEW,    /* too few samples or distinct keys */
-    HEAT_FRONT,  /* the load is moving through the key space and is currently at key */
-    HEAT_ITEM,   /* key is the hottest key and has permille of the load */
+    /* `key` is the right child's first key; `permille` is the busier child's share of the load */
+    HEAT_SPLITS,
+    HEAT_FEW,   /* too few samples or distinct keys */
+    HEAT_FRONT, /* the load is moving through the key space and is currently at `key` */
+    HEAT_ITEM,  /* `key` is the hottest key; `permille` is its share of the load */
 };
 
-/* key points into the ring. */
+/* `key` points into the ring. */
 struct heat_point {
     enum heat_kind kind;
     struct tc_slice key;

@@ -5,8 +5,8 @@
  * request counts. Keys are truncated to HEAT_KEY_BYTES_MAX, and keys with the same truncated prefix
  * are reported as one.
  *
- * Cost: 1 to 2 ns per request and about 20 ns per sample. There are a few samples per second, or a
- * few hundred in the first second of a burst.
+ * Recording costs 1 to 2 ns per request and about 20 ns per sample. There are a few samples per
+ * second, or a few hundred in the first second of a burst.
  * Pure; no allocation; time is an argument. The struct takes about 36 KB.
  */
 #ifndef TC_CORE_HEAT_WATCH_H
@@ -33,9 +33,9 @@ struct heat_watch {
     uint32_t now_s;
     uint32_t every;    /* average number of requests per sample */
     uint64_t requests; /* total so far */
-    uint64_t due;      /* value of requests at which to take the next sample */
-    uint64_t sampled;  /* value of requests at the last sample */
-    uint64_t paced;    /* value of requests at the start of this second */
+    uint64_t due;      /* value of `requests` at which to take the next sample */
+    uint64_t sampled;  /* value of `requests` at the last sample */
+    uint64_t paced;    /* value of `requests` at the start of this second */
     uint64_t minute;   /* approximate number of requests in the previous minute */
     uint32_t count;    /* samples in the ring */
     uint32_t next;     /* position of the next sample, which replaces the oldest */
@@ -69,8 +69,8 @@ struct heat_watch_top {
     size_t count;
 };
 
-/* Report the most requested keys. part returns the length of the prefix to group a key by, or 0 to
- * omit the key. */
+/* Report the most requested keys. Keys are grouped by prefix: the callback `part` returns the
+ * length of a key's prefix, or 0 to omit that key. */
 void heat_watch_top(const struct heat_watch *w, uint32_t now_s, size_t (*part)(struct tc_slice key),
                     struct heat_watch_top *ret_top);
 

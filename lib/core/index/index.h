@@ -82,7 +82,8 @@ TC_MUST_USE tc_err index_schema_encode(const struct index_schema *s, struct tc_b
 /* Decode and validate a schema.
  *    Errors   TC_ECORRUPT  the bytes are invalid; *ret_schema is then undefined */
 TC_MUST_USE tc_err index_schema_decode(struct tc_slice bytes, struct index_schema *ret_schema);
-/* Return the version of an encoded schema, or 0 if bytes is empty or does not start like a schema.
+/* Return the version of an encoded schema, or 0 if `bytes` is empty or does not start like a
+ * schema.
  */
 uint64_t index_schema_version(struct tc_slice bytes);
 bool index_schema_has_local(const struct index_schema *s);
@@ -106,7 +107,7 @@ bool index_base_key(const struct index_schema *s, struct tc_slice item, struct t
 
 /* ---- row versions in a global index, stored in an attribute with an empty name */
 
-/* Append row with a version added. An empty row produces a tombstone. */
+/* Append `row` with a version added. An empty row produces a tombstone. */
 void index_version_put(struct tc_slice row, uint64_t hlc_ns, struct tc_buf *out);
 /* Get the row's version. Returns false if it has none. */
 bool index_version_take(struct tc_slice row, uint64_t *ret_hlc_ns);
@@ -132,7 +133,8 @@ struct index_fault {
     const struct index_def *def; /* points into the schema that was checked */
     const struct index_attr *attr;
     enum item_type type; /* the attribute's actual type */
-    size_t bytes;        /* length faults: total size of the attributes through attr */
+    /* length faults: total size of the attributes up to and including `attr` */
+    size_t bytes;
 };
 
 /* Return true if the item may be written to the table. Otherwise ret_fault gives the reason.

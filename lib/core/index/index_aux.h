@@ -41,10 +41,11 @@ enum index_kind index_key_kind(struct tc_slice key);
 static inline bool index_key_is_auxiliary(struct tc_slice key) {
     return key.len > 8 && key.data[8] >= 0x10;
 }
-/* Return the key that decides which child group gets this row in a split: the key of the item it
- * belongs to. An empty result (backfill rows) means that every child gets the row. */
+/* Return the key that decides which child group gets this row in a split. That is the key of the
+ * item to which the row belongs. An empty result (backfill rows) means that every child gets the
+ * row. */
 struct tc_slice index_key_owner(struct tc_slice key);
-/* Return an upper bound on the keys of all rows for which index_key_owner differs from the key. */
+/* Return a key that sorts after every row whose own key differs from its index_key_owner. */
 struct tc_slice index_key_after_unhashed(void);
 
 void index_collection_key(struct tc_slice base_key, struct tc_buf *out);
@@ -74,7 +75,7 @@ void index_expiry_value(struct tc_buf *out);
 
 /* The value of an outbox row:
  *    u8 layout = 2 | u64 hlc_ns | u8 count | u8 id* (ascending) | u8 count | (u8 id, lenbytes key)*
- * Older versions wrote layout 1, which has no list of IDs. It means that any index may have
+ * Older versions wrote layout 1, which has no list of IDs. Such a row means that any index may have
  * changed. */
 struct index_outbox_ref {
     uint8_t id;
@@ -106,8 +107,9 @@ struct index_backfill {
 };
 void index_backfill_encode(const struct index_backfill *b, struct tc_buf *out);
 TC_MUST_USE tc_err index_backfill_decode(struct tc_slice value, struct index_backfill *ret);
-/* Append the backfill progress of a merged group, given that of its left and right parents (empty:
- * none). Appends nothing if the backfill must restart. */
+/* Append the backfill progress of a merged group, given the progress of its parents in `left` and
+ * `right`. An empty slice means that the parent has none. Appends nothing if the backfill must
+ * restart. */
 void index_backfill_merge(struct tc_slice left, struct tc_slice right, struct tc_buf *out);
 
 #endif

@@ -4,7 +4,7 @@
  * The result depends only on the schema, the old and new item, and the old auxiliary rows. The
  * mutations go into the same WRITE entry, after the item's own mutation.
  *
- * Memory: mutations point into the scratch arena.
+ * The returned mutations point into the scratch arena.
  */
 #ifndef TC_CORE_INDEX_DERIVE_H
 #define TC_CORE_INDEX_DERIVE_H
@@ -29,8 +29,8 @@ struct index_write {
     struct tc_slice new_item; /* empty: deleted */
     bool updated;             /* from an update expression: unchanged attributes are not checked */
     /* Accept an item whose attributes are not valid keys of an index. The item gets no row in that
-     * index, and all other derived rows are maintained as usual. For items that were accepted
-     * before the index existed: prepared writes and restored items. */
+     * index, and all other derived rows are maintained as usual. This is meant for items that were
+     * accepted before the index existed, namely prepared writes and restored items. */
     bool allow_violations;
     uint64_t hlc_ns;
     uint64_t collection_bytes;     /* size before the write; only if index_schema_has_local */

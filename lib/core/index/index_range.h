@@ -40,7 +40,7 @@ void index_append_hash(const struct index_def *def, const struct item_value *val
 void index_append_range(struct item_value v, struct tc_buf *out);
 /* Append the common prefix of all values that start with v, which is an S or B and may be empty. */
 void index_append_range_prefix(struct item_value v, struct tc_buf *out);
-/* Append the range [start, end) for a condition. An empty end means the end of the index, and
+/* Append the range [start, end) for a condition. An empty `end` means the end of the index, and
  * occurs only for global indexes. */
 void index_range(const struct index_def *def, const struct index_condition *c, struct tc_buf *start,
                  struct tc_buf *end);

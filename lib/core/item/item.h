@@ -82,7 +82,7 @@ uint64_t item_value_size_bytes(struct item_value v);
 const char *item_type_name(enum item_type type);
 
 /* Builds an item from attributes added in any order. item_builder_finish sorts them, rejects
- * duplicate names with TC_EEXISTS, and appends the encoded item to out. The builder borrows names
+ * duplicate names with TC_EEXISTS, and appends the encoded item to `out`. The builder borrows names
  * and values. */
 struct item_builder {
     struct item_attr *attrs;
@@ -93,7 +93,8 @@ struct item_attr {
     struct tc_slice name;
     struct tc_slice value; /* encoded value */
 };
-/* Sort by name, in place. The worst case is O(n log n), because clients control the names. */
+/* Sort by name, in place. Clients control the names, so the sort takes O(n log n) even in the worst
+ * case. */
 void item_sort_attrs(struct item_attr *attrs, size_t count);
 void item_builder_deinit(struct item_builder *b);
 void item_builder_add(struct item_builder *b, struct tc_slice name, struct tc_slice encoded_value);
@@ -103,7 +104,7 @@ TC_MUST_USE tc_err item_builder_finish(struct item_builder *b, struct tc_buf *ou
 TC_MUST_USE tc_err item_builder_finish_map(struct item_builder *b, struct tc_buf *out);
 
 /* Append a list, set or map. `elements` holds its `count` encoded elements in canonical order, and
- * must not point into out. */
+ * must not point into `out`. */
 void item_put_container(struct tc_buf *out, enum item_type type, uint64_t count,
                         struct tc_slice elements);
 /* Append one set element with this content. `of` is ITEM_SS, ITEM_NS or ITEM_BS. */

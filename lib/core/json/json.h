@@ -56,8 +56,8 @@ struct json_reader {
     size_t error_offset;
 };
 
-/* depth_max limits the nesting of containers and is at most JSON_DEPTH_MAX. bytes must outlive the
- * strings that the reader returns. */
+/* depth_max limits the nesting of containers and is at most JSON_DEPTH_MAX. `bytes` must outlive
+ * the strings that the reader returns. */
 struct json_reader json_reader(struct tc_slice bytes, struct tc_arena *arena, unsigned depth_max);
 
 /* Return the type of the next value without consuming it. */

@@ -40,22 +40,23 @@ struct json_diag {
 
 /* A zeroed struct is ready for use. */
 struct json_item {
-    /* Encoded size above which a value is rejected; 0: ITEM_ENCODED_BYTES_MAX. A caller that raises
-     * it must check the size itself before it passes the value on: item_check rejects it. */
+    /* Values whose encoding is larger than this are rejected; 0 selects ITEM_ENCODED_BYTES_MAX. A
+     * caller that raises the limit must check a value's size before passing the value on, because
+     * item_check rejects oversized values. */
     size_t bytes_max;
     struct tc_buf spans;  /* stack of the entries of open maps and sets */
     struct tc_buf copy;   /* a container's body while it is being sorted */
-    struct tc_buf sorted; /* views into copy */
+    struct tc_buf sorted; /* views into `copy` */
     struct tc_buf *out;
     struct json_diag *diag;
-    size_t base; /* offset in out at which the current value starts */
+    size_t base; /* offset in `out` at which the current value starts */
     bool too_large;
 };
 
 void json_item_deinit(struct json_item *j);
 
-/* Read an attribute map and append it to out as an item.
- *    Errors  TC_EINVAL, TC_ELIMIT, TC_ETYPE, TC_ENOMEM; diag is filled in and out is unchanged */
+/* Read an attribute map and append it to `out` as an item.
+ *    Errors  TC_EINVAL, TC_ELIMIT, TC_ETYPE, TC_ENOMEM; `diag` is set, `out` is unchanged */
 TC_MUST_USE tc_err json_item_read(struct json_item *j, struct json_reader *r, struct tc_buf *out,
                                   struct json_diag *diag);
 /* Read one attribute value, such as {"S":"x"}, and append its encoding. */
@@ -74,8 +75,8 @@ void json_diag_type(struct json_diag *diag, const char *wanted, const struct jso
  * as "java.lang.String". */
 void json_diag_map(struct json_diag *diag, const char *element, const struct json_reader *r);
 /* Like json_diag_type, when a structure is expected. `name` is the shape's name, or NULL for the
- * request body. Set `member` if it is a member of another structure rather than an element of a
- * list or map. */
+ * request body. Set `member` if the structure is a member of another structure rather than an
+ * element of a list or map. */
 void json_diag_struct(struct json_diag *diag, const char *name, bool member,
                       const struct json_reader *r);
 

@@ -5,7 +5,7 @@
 
 #include "core/json/json_item.h"
 
-/* An entry of an open map or set. It uses offsets into out, because out can be reallocated. */
+/* An entry of an open map or set. It uses offsets into `out`, because `out` can be reallocated. */
 struct json_span {
     size_t key_at; /* an attribute's name, or a set element's content */
     size_t key_len;
@@ -13,7 +13,7 @@ struct json_span {
     size_t end;
 };
 
-/* A container whose entries are being appended to out. */
+/* A container whose entries are being appended to `out`. */
 struct json_open {
     size_t head_at;  /* offset of the header; entries start JSON_HEAD_BYTES later */
     size_t spans_at; /* offset of its first span on the stack */
@@ -33,10 +33,11 @@ enum {
 };
 
 struct json_open json__open(struct json_item *j, bool is_item);
-/* Register the entry just appended at [span.at, out->len). It is dropped if the value is too large.
+/* Register the entry just appended at [span.at, out->len). The entry is dropped if the value is too
+ * large.
  */
 void json__entry(struct json_item *j, struct json_open *open, struct json_span span);
-/* If the value has exceeded a size limit, record the error, truncate out to `at` and return true.
+/* If the value has exceeded a size limit, record the error, truncate `out` to `at` and return true.
  * Reading continues in bounded memory, so that the reader ends up after the value. */
 bool json__drop_excess(struct json_item *j, size_t at);
 /* Write the header, followed by the sorted entries. Returns TC_EEXISTS if two keys are equal; the
@@ -53,7 +54,7 @@ TC_MUST_USE tc_err json__reject(struct json_item *j, struct json_reader *r, cons
 /* Append the type byte (unless type is 0), the length and the content. Returns the content's
  * offset. */
 size_t json__put(struct json_item *j, enum item_type type, struct tc_slice content);
-/* Read a scalar of type S, N or B and append it. ret_span receives its position in out. */
+/* Read a scalar of type S, N or B and append it. ret_span receives its position in `out`. */
 TC_MUST_USE tc_err json__scalar(struct json_item *j, struct json_reader *r, enum item_type scalar,
                                 bool typed, struct json_span *ret_span);
 TC_MUST_USE tc_err json__set(struct json_item *j, struct json_reader *r, enum item_type type);

@@ -36,17 +36,17 @@ void key_append_hash(struct tc_buf *out, struct item_value v);
 /* Append the sort key, or a prefix of one for begins_with. */
 void key_append_range(struct tc_buf *out, struct item_value v);
 
-/* Append the smallest key that is greater than every key starting with prefix. If prefix is empty
- * or all 0xff, there is no such key and nothing is appended; an empty end of a range means
+/* Append the smallest key that is greater than every key starting with `prefix`. If `prefix` is
+ * empty or all 0xff, there is no such key and nothing is appended; an empty end of a range means
  * unbounded. */
 void key_append_prefix_end(struct tc_buf *out, struct tc_slice prefix);
 
 /* Append the range [start, end) of one segment of a parallel scan. The hash space is divided into
- * `count` equal segments. The first start and the last end are empty (unbounded). Requires index <
- * count <= KEY_SEGMENTS_MAX. */
+ * `count` equal segments. The first segment's `start` and the last segment's `end` are empty
+ * (unbounded). Requires index < count <= KEY_SEGMENTS_MAX. */
 void key_append_segment(uint32_t index, uint32_t count, struct tc_buf *start, struct tc_buf *end);
 
-/* Return TC_ECORRUPT unless key is a well-formed storage key. ret_range_at, which may be NULL,
+/* Return TC_ECORRUPT unless `key` is a well-formed storage key. ret_range_at, which may be NULL,
  * receives the offset of the sort key. */
 TC_MUST_USE tc_err key_check(struct tc_slice key, size_t *ret_range_at);
 
@@ -57,7 +57,7 @@ TC_MUST_USE tc_err key_check(struct tc_slice key, size_t *ret_range_at);
  *               every value has a type byte */
 void key_append_text(struct tc_buf *out, struct tc_slice key, enum item_type sort_type);
 
-/* Return true if key is in [start, end). An empty end is unbounded. */
+/* Return true if `key` is in [start, end). An empty `end` is unbounded. */
 static inline bool key_in_range(struct tc_slice key, struct tc_slice start, struct tc_slice end) {
     return tc_slice_cmp(key, start) >= 0 && (end.len == 0 || tc_slice_cmp(key, end) < 0);
 }

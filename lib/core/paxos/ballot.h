@@ -7,8 +7,9 @@
 enum {
     PAXOS_ROUND_BITS = 40,
     PAXOS_RID_BITS = 24,
-    /* A forced recovery (PAXOS_EV_FORCE) starts a new generation. The generation is stored above
-     * this many low bits of a configuration version and of a ballot's round. */
+    /* A forced recovery (PAXOS_EV_FORCE) starts a new generation. A configuration version and a
+     * ballot's round both store the generation in their high bits. These constants give the number
+     * of bits below the generation. */
     PAXOS_GENERATION_VERSION_BITS = 32,
     PAXOS_GENERATION_ROUND_BITS = 28,
     PAXOS_GENERATIONS_MAX = 1 << 12,

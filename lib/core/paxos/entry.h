@@ -47,7 +47,8 @@ enum paxos_entry_flags {
 
 struct paxos_entry {
     uint64_t index;
-    uint64_t ballot;   /* of the leader that first proposed it; adoption keeps it */
+    /* ballot of the leader that first proposed the entry; unchanged if a later leader adopts it */
+    uint64_t ballot;
     uint64_t chain;    /* hash of the log up to and including this entry (paxos_chain) */
     uint32_t body_crc; /* CRC32C of the body */
     uint32_t body_len;
@@ -56,10 +57,10 @@ struct paxos_entry {
     struct tc_blob *body; /* NULL if empty, FAULTY, or evicted from memory */
 };
 
-/* Append the body of a CONF entry to out: a u16 length, that many bytes of quorum_encode output,
+/* Append the body of a CONF entry to `out`: a u16 length, that many bytes of quorum_encode output,
  * and then the driver's opaque data. */
 void paxos_conf_encode(const struct quorum_config *c, struct tc_slice driver, struct tc_buf *out);
-/* Decode the body of a CONF entry. ret_driver may be NULL; the result points into body.
+/* Decode the body of a CONF entry. ret_driver may be NULL; the result points into `body`.
  *   Errors  TC_ECORRUPT  the body is invalid; the outputs are unchanged */
 TC_MUST_USE tc_err paxos_conf_decode(struct tc_slice body, struct quorum_config *ret_config,
                                      struct tc_slice *ret_driver);

@@ -22,7 +22,7 @@ enum paxos_msg_type {
 
 enum paxos_msg_flags {
     PAXOS_F_REFUSED = 1,  /* PROMISE, ACCEPTED: rejected; seen_ballot is the promised ballot */
-    PAXOS_F_MISMATCH = 2, /* ACCEPTED: the preceding entry does not match; mark is a hint */
+    PAXOS_F_MISMATCH = 2, /* ACCEPTED: the preceding entry does not match; `mark` is a hint */
     PAXOS_F_HEARS = 4,    /* PREVOTE_REPLY: the sender hears from a leader */
     PAXOS_F_QUARANTINE =
         /* PREVOTE_REPLY, PROMISE, ACCEPTED: the sender has just started and makes no promises
@@ -30,49 +30,50 @@ enum paxos_msg_flags {
         8,
     PAXOS_F_RESIGNED = 16, /* PREPARE: the leader of seen_ballot has resigned */
     PAXOS_F_BTREE = 32,    /* ACCEPTED: the sender has a B-tree */
-    PAXOS_F_ABSENT = 64,   /* FETCHED: the sender's log never contained mark */
+    PAXOS_F_ABSENT = 64,   /* FETCHED: the sender's log never contained `mark` */
     /* In ACCEPT: nothing is in flight, and node heartbeats replace this group's heartbeats from
-     * here on. In ACCEPTED: the follower agrees, and its node's acknowledgments count as its own
-     * (core/support). */
+     * here on. In ACCEPTED: the follower agrees, and its node's acknowledgments count as the
+     * follower's own (core/support). */
     PAXOS_F_QUIET = 128,
 };
 
 /* One struct serves all message types. Fields that are not listed for a type are 0.
  *
  * PREVOTE, PREVOTE_REPLY
- *   seen_ballot is the sender's promised ballot, mark its last entry, config its configuration.
- *   echo_ns is the requester's clock, which the reply echoes. The reply also has flags.
+ *   `seen_ballot` is the sender's promised ballot, `mark` is its last entry, and `config` is its
+ *   configuration. `echo_ns` is the requester's clock, which the reply echoes. The reply also sets
+ *   `flags`.
  * PREPARE
- *   ballot, commit, config; mark is the sender's last entry. With flag RESIGNED, seen_ballot is the
- *   ballot whose leader resigned.
+ *   Sets `ballot`, `commit` and `config`. `mark` is the sender's last entry. With flag RESIGNED,
+ *   seen_ballot is the ballot whose leader resigned.
  * PROMISE
- *   ballot, commit, config; seen_ballot is the promised ballot; last is the sender's last entry
- *   (chain is unused). If the sender's log is better than the candidate's, entries holds the
- *   entries after mark.
+ *   Sets `ballot`, `commit` and `config`. `seen_ballot` is the promised ballot. `last` is the
+ *   sender's last entry (`last.chain` is unused). If the sender's log is better than the
+ *   candidate's, `entries` holds the entries after `mark`.
  * ACCEPT
- *   ballot, commit, archived; entries are those after mark; echo_ns is the leader's send time;
- *   last.index is the leader's wake-up count. With flag QUIET, last.ballot is the boot number of
- *   the sender's node and last.chain that of the receiver's node.
+ *   Sets `ballot`, `commit` and `archived`. `entries` holds the entries after `mark`. `echo_ns` is
+ *   the leader's send time. last.index is the leader's wake-up count. With flag QUIET, last.ballot
+ *   is the boot number of the sender's node and last.chain that of the receiver's node.
  * ACCEPTED
- *   ballot, commit; seen_ballot is the promised ballot; mark is the last matching entry; last is
- *   the sender's last entry; echo_ns is echoed. With flag MISMATCH, mark is a hint and last.index
- *   is the rejected mark.index. With flag QUIET, last.index is echoed, last.ballot is the node's
- *   boot number and last.chain its epoch.
+ *   Sets `ballot` and `commit`, and echoes `echo_ns`. `seen_ballot` is the promised ballot, `mark`
+ *   is the last matching entry, and `last` is the sender's last entry. With flag MISMATCH, `mark`
+ *   is a hint and last.index is the rejected mark.index. With flag QUIET, last.index is echoed,
+ *   last.ballot is the node's boot number and last.chain its epoch.
  * FETCH
- *   mark is the requested entry.
+ *   `mark` is the requested entry.
  * FETCHED
- *   mark is the requested entry. Holds either that entry, or flag ABSENT with the promised ballot
- *   in seen_ballot.
+ *   `mark` is the requested entry. The message either carries that entry, or has flag ABSENT and
+ *   the promised ballot in `seen_ballot`.
  * RESIGN
- *   ballot is the resigned ballot.
+ *   `ballot` is the resigned ballot.
  * REMOVED
- *   config is the committed configuration.
+ *   `config` is the committed configuration.
  * NUDGE
- *   config; mark is the sender's last entry.
+ *   Sets `config`. `mark` is the sender's last entry.
  */
 struct paxos_msg {
     enum paxos_msg_type type;
-    uint32_t from; /* from and to are replica IDs */
+    uint32_t from; /* `from` and `to` are replica IDs */
     uint32_t to;
     uint32_t flags;
     uint64_t ballot;

@@ -12,19 +12,21 @@
  * Durability: everything that a step needs written (appends, repairs and the promised ballot) forms
  * one write unit, numbered out->seq. The numbers increase, possibly with gaps. The driver writes
  * units in order, so that a unit never becomes durable before an older one, and reports the newest
- * durable unit with PAXOS_EV_DURABLE. A message may be sent once unit after_seq (0: none) and all
- * earlier units are durable. This is the only ordering rule, so the driver may batch and pipeline
- * syncs freely. Messages may be lost, duplicated, reordered or delayed.
+ * durable unit with PAXOS_EV_DURABLE. A message may be sent once the unit numbered `after_seq` and
+ * all earlier units are durable, or immediately if `after_seq` is 0. This is the only ordering
+ * rule, so the driver may batch and pipeline syncs freely. Messages may be lost, duplicated,
+ * reordered or delayed.
  *
  * An append at index i replaces all entries from i onward. A repair rewrites one entry in place and
  * does not truncate the log.
  *
  * Memory: the caller owns the event; the replica takes references to entry bodies (tc_blob_ref).
  * The output, including its entries and bodies, is valid until the next step of any replica that
- * shares the same paxos_room. To keep them longer, the driver copies the message and takes
+ * shares the same paxos_room. To keep a message longer, the driver copies the message and takes
  * references to the bodies. The replica keeps the metadata of (base, last] in memory, but only the
- * most recent bodies. If an entry in a message has body NULL and body_len > 0, the driver must read
- * it from its log before the next step, which may replace the entry.
+ * most recent bodies. If an entry in a message has a NULL `body` but `body_len` > 0, the driver
+ * must read the body from the on-disk log. It must do so before the next step, which may replace
+ * the entry.
  *
  * Invariants: base <= commit <= last; the promised ballot never decreases; committed entries are
  * never replaced; log indexes are consecutive, and each chain hash extends the previous one; an
@@ -53,15 +55,15 @@ struct paxos_out {
     size_t append_count;
     const struct paxos_entry *repairs;
     size_t repair_count;
-    bool hardstate; /* true if promised must be written */
+    bool hardstate; /* true if `promised` must be written */
     uint64_t promised;
 
     const struct paxos_send *sends;
     size_t send_count;
     /* Replica IDs of members and learners that need a snapshot to catch up. Each is reported again
-     * about once per lease period. The driver sends one snapshot at a time. It includes the B-tree
-     * if the peer is a STORAGE member, reports having a B-tree (paxos_peers), or is meant to get
-     * one; otherwise the snapshot is log_only. */
+     * about once per lease period. The driver sends one snapshot at a time. A snapshot includes the
+     * B-tree if the peer is a STORAGE member, reports having a B-tree (paxos_peers), or is meant to
+     * get one. Otherwise the snapshot is `log_only`. */
     const uint32_t *snapshots;
     size_t snapshot_count;
 
@@ -73,8 +75,8 @@ struct paxos_out {
     bool stuck;           /* a FAULTY entry blocks the group, and no peer has supplied it yet */
     /* If not 0, the driver must supply the committed entries (commit, restore_index] from the
      * archive with PAXOS_EV_RESTORED. This happens when a candidate finds a better log that starts
-     * after the end of its own, and no remaining replica can fill the gap. Reported again in every
-     * campaign. */
+     * after the end of its own, and no remaining replica can fill the gap. The request is repeated
+     * in every campaign. */
     uint64_t restore_index;
     uint64_t deadline_ns; /* when to send PAXOS_EV_TICK; UINT64_MAX: never */
 };
@@ -143,8 +145,8 @@ struct paxos_params {
 TC_MUST_USE tc_err paxos_new(const struct paxos_params *params, struct paxos **ret_paxos);
 void paxos_free(struct paxos *p);
 
-/* Process one event. out is always filled, even on error. An error leaves the log and the promised
- * ballot unchanged. Errors by event:
+/* Process one event. `out` is always filled, even on error. An error leaves the log and the
+ * promised ballot unchanged. Errors by event:
  *
  * PROPOSE
  *   TC_ENOTLEADER    not the leader, not serving yet, or transferring leadership

@@ -33,8 +33,8 @@
 #include <inttypes.h>
 
 #define PAXOS_ROUND_LEAP_MAX (1ull << 32)
-/* Ballot of paxos.restore when it marks the end of the archive. All entries up to there are known
- * to be committed. */
+/* paxos.restore has this ballot when its position is the end of the archive. All entries up to
+ * there are known to be committed. */
 #define PAXOS_RESTORE_ARCHIVED UINT64_MAX
 
 #define TRACE(p, ...) TC_TRACE((p)->trace, __VA_ARGS__)
@@ -67,7 +67,7 @@ enum after {
 void paxos__send(struct paxos *p, const struct paxos_msg *msg, enum after after);
 /* Append e to the log and to this step's write unit. */
 TC_MUST_USE tc_err paxos__write(struct paxos *p, const struct paxos_entry *e);
-/* Truncate the log from index onward, and lower the durability tracking to match. */
+/* Truncate the log from `index` onward, and lower the durability tracking to match. */
 void paxos__cut(struct paxos *p, uint64_t index);
 /* Repair a FAULTY entry with e's body. Return false if too many repairs are pending; the entry then
  * stays FAULTY and is fetched again. */
@@ -76,7 +76,7 @@ void paxos__promise(struct paxos *p, uint64_t ballot);
 void paxos__request_snapshot(struct paxos *p, uint32_t replica_id);
 /* Copy entries [from, from + count) for a message. The room keeps their bodies alive. */
 const struct paxos_entry *paxos__copy_entries(struct paxos *p, uint64_t from, size_t count);
-/* Return how many entries, starting at index from, fit into one message. */
+/* Return how many entries, starting at index `from`, fit into one message. */
 size_t paxos__batch_count(const struct paxos *p, uint64_t from, size_t count_max,
                           uint64_t bytes_max);
 
@@ -85,7 +85,8 @@ const struct quorum_config *paxos__config(const struct paxos *p);
 struct paxos_mark paxos__last(const struct paxos *p);
 uint64_t paxos__jitter(struct paxos *p, uint64_t max_ns);
 void paxos__durable(struct paxos *p, uint64_t seq);
-/* Cap index just below the first FAULTY entry: the result may be acknowledged. */
+/* Return `index`, or the index just before the first FAULTY entry if that is lower. The log may be
+ * acknowledged up to the result. */
 uint64_t paxos__readable_prefix(const struct paxos *p, uint64_t index);
 void paxos__see_round(struct paxos *p, uint64_t ballot);
 
@@ -102,9 +103,9 @@ static inline struct pending *paxos__pending(const struct paxos *p, size_t i) {
 tc_err paxos__installed(struct paxos *p, const struct paxos_event *ev);
 tc_err paxos__trim(struct paxos *p, uint64_t index);
 /* Return true if the log contains the entry at the B-tree's checkpoint. After a snapshot, that part
- * of the log may still be in flight. Its entries were chosen, and a quorum always has them. A
- * replica must not lead without them: it would write different entries at those indexes, never
- * apply them, and keep the chosen ones out of the archive. */
+ * of the log may still be in flight. The missing entries were chosen, so a quorum always has them.
+ * A replica must not lead without them. If it did, it would write different entries at those
+ * indexes and never apply what it wrote, and the chosen entries would never be archived. */
 bool paxos__log_reaches_tree(const struct paxos *p);
 /* Return true if a FORCE continued from a log that lacks entries already applied to this B-tree. */
 bool paxos__tree_diverged(const struct paxos *p);
@@ -129,7 +130,7 @@ tc_err paxos__configure(struct paxos *p, const struct paxos_event *ev);
 /* Append a CONF entry. The caller has validated the configuration. */
 TC_MUST_USE tc_err paxos__append_conf(struct paxos *p, const struct quorum_config *c,
                                       struct tc_slice driver);
-/* Called when the leader's commit index advances from before. If that commits a final
+/* Called when the leader's commit index advances past `before`. If that commits a final
  * configuration, notify the removed members. */
 void paxos__committed(struct paxos *p, uint64_t before);
 /* On the leader, follow a committed joint configuration with the final one. Resign once a committed
@@ -181,8 +182,8 @@ void paxos__candidate_advance(struct paxos *p);
 void paxos__abandon_campaign(struct paxos *p, const char *why);
 
 /* adopt.c */
-/* Return true if a log ending at a is better than one ending at b: its last ballot is higher, or
- * the ballots are equal and it is longer. */
+/* Return true if a log ending at `a` is better than one ending at `b`: its last ballot is higher,
+ * or the ballots are equal and it is longer. */
 bool paxos__log_better(const struct paxos_mark *a, const struct paxos_mark *b);
 /* Return the peer that promised with the best log, or NULL if none is better than the local log. */
 struct peer *paxos__best_promiser(struct paxos *p);
@@ -195,7 +196,7 @@ tc_err paxos__adopt(struct paxos *p, const struct paxos_msg *m);
 /* Return true if an unreadable entry blocks the campaign: no copy has been found, and it cannot be
  * dropped yet. */
 bool paxos__unreadable_blocks(struct paxos *p);
-/* Request the entry want from all peers. It is unreadable in the log of replica_id. */
+/* Request the entry `want` from all peers. That entry is unreadable in the log of replica_id. */
 void paxos__fetch_unreadable(struct paxos *p, struct paxos_mark want, uint32_t replica_id);
 void paxos__fetch_own_unreadable(struct paxos *p);
 
@@ -244,8 +245,8 @@ bool paxos__reclaim_leadership(struct paxos *p);
 /* Assign each peer its node's support slot, and release the slots that are no longer needed. */
 void paxos__sync_slots(struct paxos *p, struct peer *peers, size_t count);
 void paxos__drop_slots(struct paxos *p);
-/* On the leader, return the latest send time that f or its node echoed, and the time of the latest
- * response from either. */
+/* These two functions are for the leader. paxos__echo returns the latest send time that `f` or its
+ * node echoed. paxos__heard returns when either of them last responded. */
 uint64_t paxos__echo(const struct paxos *p, const struct peer *f);
 uint64_t paxos__heard(const struct paxos *p, const struct peer *f);
 void paxos__wake_peer(struct paxos *p, struct peer *f);
@@ -257,7 +258,8 @@ void paxos__recv_quiet(struct paxos *p, struct peer *f, const struct paxos_msg *
 void paxos__advance_quiet(struct paxos *p);
 void paxos__check_peers_support(struct paxos *p);
 bool paxos__leader_is_quiet(const struct paxos *p);
-/* On a follower, return when the granted lease expires. Until then it rejects other candidates. */
+/* On a follower, return when the granted lease expires. Until then the follower rejects other
+ * candidates. */
 uint64_t paxos__granted_until(const struct paxos *p);
 bool paxos__supported(const struct paxos *p);
 bool paxos__follower_is_quiet(const struct paxos *p);

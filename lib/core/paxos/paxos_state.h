@@ -16,16 +16,16 @@ enum {
     PAXOS_PENDING_MIN = 4,
     PAXOS_PENDING_MAX = 256, /* write units awaiting sync; further ones are merged */
     PAXOS_FETCHES_MAX = 8,   /* FAULTY entries requested concurrently */
-    /* The peers are the current voters, plus the learners on a leader. Other roles use any spare
-     * slots for voters of a newer configuration that a peer reported. */
+    /* The peers are the current voters, plus the learners on a leader. A replica that does not lead
+     * uses the spare slots for the voters of a newer configuration, if a peer has reported one. */
     PAXOS_PEERS_MAX = QUORUM_VOTERS_MAX + PAXOS_LEARNERS_MAX,
     PAXOS_PEERS_FEW = 4, /* initial capacity: enough for a group of three and its learners */
 };
 
 /* How the leader replicates to one follower or learner. */
 enum peer_mode {
-    PEER_PROBE,     /* match is unknown: send one message at a time */
-    PEER_REPLICATE, /* match is known: pipeline messages up to the window size */
+    PEER_PROBE,     /* `match` is unknown: send one message at a time */
+    PEER_REPLICATE, /* `match` is known: pipeline messages up to the window size */
     PEER_SNAPSHOT,  /* the peer is behind the log base and needs a snapshot */
 };
 
@@ -41,10 +41,10 @@ struct peer {
     uint64_t next;        /* match < next; entries in (match, next) are in flight */
     uint64_t echo_ns;     /* latest leader send time it echoed in this ballot; 0 if none */
     uint64_t heard_ns;    /* time of its latest response in this ballot */
-    uint64_t beat_match;  /* match at the last heartbeat, to detect lost messages */
+    uint64_t beat_match;  /* `match` at the last heartbeat, to detect lost messages */
     uint64_t snapshot_ns; /* when a snapshot was last requested */
-    uint64_t rewound_ns;  /* when a mismatch last lowered next */
-    uint64_t matched_ns;  /* when match last advanced */
+    uint64_t rewound_ns;  /* when a mismatch last lowered `next` */
+    uint64_t matched_ns;  /* when `match` last advanced */
     uint32_t slot;        /* its node's slot in core/support; 0 if none */
     bool asked_quiet;     /* it was asked to become quiet, and may have done so */
     bool quiet; /* it is quiet: its node's acks count while fort_boot and fort_epoch match */
@@ -61,8 +61,8 @@ struct peer {
     bool absent;             /* it confirmed that it never had the entry in paxos.want */
 };
 
-/* A write unit that is not durable yet. last is the log's last index when the unit was issued; a
- * later truncation lowers it. */
+/* A write unit that is not durable yet. `last` is the log's last index at the time the unit was
+ * issued. A later truncation lowers `last`. */
 struct pending {
     uint64_t seq;
     uint64_t last;
@@ -102,13 +102,13 @@ struct paxos {
     uint64_t commit;
     uint64_t applied;
     uint64_t checkpoint;
-    /* Chain hash at checkpoint, needed while it is above commit; 0 if unknown. */
+    /* Chain hash at `checkpoint`; 0 if unknown. Needed while `checkpoint` is above `commit`. */
     uint64_t checkpoint_chain;
     uint64_t archived;
     uint64_t durable; /* entries up to this index are durable */
     uint64_t seq;     /* latest write unit issued */
     uint64_t durable_seq;
-    uint64_t hard_seq;     /* the write unit that contains promised */
+    uint64_t hard_seq;     /* the write unit that contains `promised` */
     struct tc_buf pending; /* ring of struct pending; grows when the disk is slow */
     size_t pending_head;
     size_t pending_count;
@@ -131,13 +131,14 @@ struct paxos {
 
     /* Follower state. */
     uint64_t heard_ns;  /* time of the last ACCEPT from a current leader; 0 if none */
-    uint64_t missed_ns; /* when the suspected leader (missed) was last heard from; 0 if none */
+    uint64_t missed_ns; /* when the suspected leader (`missed`) was last heard from; 0 if none */
     uint32_t missed;
     uint64_t suspect_at_ns;
     uint64_t grant_until_ns;
     uint64_t grant_ballot;
     uint64_t quarantine_until_ns;
-    uint64_t verified; /* the log matches that of leader verified_ballot up to here */
+    /* up to this index, the log matches the log of the leader of `verified_ballot` */
+    uint64_t verified;
     uint64_t verified_ballot;
     uint64_t fetch_at_ns;
     bool fortified; /* quiet: node heartbeats extend the lease granted to the leader */
@@ -146,7 +147,7 @@ struct paxos {
     uint64_t fort_boot;
     uint64_t fort_epoch;
     uint64_t seen_number; /* latest wake-up count received from the leader */
-    /* The leader's node announced a wake-up, and the leader's own heartbeat is due by then. */
+    /* The leader's node announced a wake-up, and the leader's own heartbeat is due by this time. */
     uint64_t woken_until_ns;
 
     /* Candidate state. */
@@ -161,7 +162,8 @@ struct paxos {
     uint64_t give_up_at_ns;
     uint32_t joined_replica_id; /* the replica whose log is being adopted */
     struct paxos_mark joined;   /* the local log matches that log up to here */
-    bool joined_doubt;          /* only earlier pages have arrived since, so joined may be stale */
+    /* only earlier pages have arrived since, so `joined` may be stale */
+    bool joined_doubt;
     uint64_t pulled_last;     /* 1 + the index after which a page was requested; 0: request again */
     struct tc_buf force;      /* struct force and the driver data, during a forced campaign */
     uint64_t resigned_ballot; /* the resigned ballot that this campaign cites; 0 if none */

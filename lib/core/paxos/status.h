@@ -17,10 +17,13 @@ const char *paxos_role_name(enum paxos_role role);
 
 struct paxos_status {
     enum paxos_role role;
-    bool serving; /* leader with LEAD applied: may evaluate writes; reads also need PAXOS_EV_READ */
-    uint32_t leader;    /* replica ID of the presumed leader; 0 if unknown */
-    uint64_t ballot;    /* that leader's ballot, or this replica's if it is a candidate */
-    uint32_t successor; /* the replica this one resigned to, until a new leader is known; else 0 */
+    /* The replica leads and has applied its LEAD entry, so it may evaluate writes. Reads must also
+     * pass PAXOS_EV_READ. */
+    bool serving;
+    uint32_t leader; /* replica ID of the presumed leader; 0 if unknown */
+    uint64_t ballot; /* that leader's ballot, or this replica's if it is a candidate */
+    /* After this replica resigns, its chosen successor until a new leader is known; otherwise 0. */
+    uint32_t successor;
     uint64_t promised;
     struct paxos_mark base;
     struct paxos_mark last;
@@ -35,19 +38,19 @@ struct paxos_status {
     uint64_t faulty_count;
     bool log_only;       /* the replica has no B-tree */
     bool tail_missing;   /* the log has not yet caught up with an installed snapshot */
-    bool tree_astray;    /* the B-tree has entries that a FORCE discarded and must be replaced */
+    bool tree_astray;    /* the B-tree must be replaced: it has entries that a FORCE discarded */
     bool config_settled; /* the current configuration is committed and not joint */
     bool quiet;          /* node heartbeats replace the group's own; it has no deadline */
     uint64_t seal_index; /* index of the sealing entry, committed or not; 0 if none */
 };
 struct paxos_status paxos_status(const struct paxos *p);
-/* Return true if the group has a leader at now_ns as far as this replica knows: it leads with a
- * valid lease, hears from the leader, or learned in a pre-vote that a peer does. A group without a
- * leader serves no requests. */
+/* Return true if the group has a leader at now_ns as far as this replica knows. That holds if this
+ * replica leads with a valid lease, hears from the leader, or learned in a pre-vote that a peer
+ * hears from the leader. A group without a leader serves no requests. */
 bool paxos_knows_leader(const struct paxos *p, uint64_t now_ns);
 /* Return true if the group is quiet and a tick at now_ns would change nothing. */
 bool paxos_rests(const struct paxos *p, uint64_t now_ns);
-/* Return the entry at index, or NULL outside (base, last]. Valid until the next step. */
+/* Return the entry at `index`, or NULL outside (base, last]. Valid until the next step. */
 const struct paxos_entry *paxos_entry_at(const struct paxos *p, uint64_t index);
 /* The leader's view of another member or a learner. */
 struct paxos_peer_status {
@@ -61,10 +64,11 @@ struct paxos_peer_status {
     uint64_t heard_ns;
     bool below_base; /* it needs a snapshot */
 };
-/* Copy up to cap peers to ret and return their number, which is 0 unless this replica leads. */
+/* Copy up to `cap` peers to `ret` and return how many were copied. The result is 0 unless this
+ * replica leads. */
 size_t paxos_peers(const struct paxos *p, struct paxos_peer_status *ret, size_t cap);
-/* For a quiet follower, return when the latest heartbeat arrived that confirmed its commit index as
- * current. Return 0 if the replica is not a quiet follower. */
+/* Return the arrival time of the latest heartbeat that confirmed that this quiet follower's commit
+ * index is current. Return 0 if the replica is not a quiet follower. */
 uint64_t paxos_fresh_ns(const struct paxos *p);
 /* Like paxos_fresh_ns, but return when that heartbeat was sent, so that network delay does not make
  * the replica look fresher than it is. */
@@ -72,7 +76,7 @@ uint64_t paxos_complete_ns(const struct paxos *p);
 /* Return the current configuration: the latest in the log, committed or not. Valid until the next
  * step. */
 const struct quorum_config *paxos_config(const struct paxos *p);
-/* Return the configuration in effect at index (>= base), for a snapshot taken at that index. */
+/* Return the configuration in effect at `index` (>= base), for a snapshot taken at that index. */
 const struct quorum_config *paxos_config_at(const struct paxos *p, uint64_t index);
 /* Return the position of the latest configuration written by a FORCE. Its index is 0 if the log
  * contains none. */
@@ -82,9 +86,9 @@ struct paxos_mark paxos_forced(const struct paxos *p);
  * installed. */
 bool paxos_may_install(const struct paxos *p, const struct paxos_mark *at);
 /* Return the highest index that PAXOS_EV_TRIM accepts: min(checkpoint, archived, commit), or
- * min(archived, commit) without a B-tree. It stays below a current joint configuration and below an
- * unreadable CONF entry. A leader also keeps the entries that a responsive follower or learner
- * needs, unless the log exceeds half of PAXOS_LOG_COUNT_MAX. */
+ * min(archived, commit) without a B-tree. The result stays below a current joint configuration and
+ * below an unreadable CONF entry. A leader also keeps the entries that a responsive follower or
+ * learner needs, unless the log exceeds half of PAXOS_LOG_COUNT_MAX. */
 uint64_t paxos_trim_max(const struct paxos *p);
 
 /* Return a description of the first violated invariant, or NULL if all hold. The core simulator

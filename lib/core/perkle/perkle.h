@@ -7,11 +7,12 @@
  * != 0, no value). Tombstones have versions and are hashed like other records, and are purged once
  * the wall clock reaches dead_until_ms.
  *
- * Merging is a semilattice, so replicas converge in any order of exchange. Records are compared by
- * version, then tombstone over live, then dead_until_ms, then value bytes; the greater one wins.
+ * Merging is a semilattice, so replicas converge in any order of exchange. Of two records with the
+ * same key, the higher version wins. If the versions are equal, a tombstone wins over a live
+ * record, then the later `dead_until_ms` wins, and finally the greater value bytes.
  *
  * Invariants: a node without a record has at least two children, unless it is the root; children
- * are sorted by their first byte; a node's count and live are the sums over its subtree.
+ * are sorted by their first byte; a node's `count` and `live` are the sums over its subtree.
  *
  * The name and use follow Elhemali et al., "Amazon DynamoDB" (USENIX ATC 2022), section 6.6.
  */
@@ -47,7 +48,7 @@ enum perkle_kind {
     PERKLE_DEAD,
 };
 
-/* A summary of all records whose keys start with prefix. */
+/* A summary of all records whose keys start with `prefix`. */
 struct perkle_part {
     struct tc_slice prefix;
     struct tc_hash128 hash; /* zero when there are no records */
@@ -83,25 +84,25 @@ uint64_t perkle_purge(struct perkle *t, uint64_t now_ms, uint64_t count_max);
 
 /* The lookups return false if there is no match. Results are valid until the tree changes. */
 bool perkle_get(const struct perkle *t, struct tc_slice key, struct perkle_record *ret_record);
-/* Find the greatest record <= key (< key if strict). */
+/* Find the greatest record <= `key` (< `key` if `strict`). */
 bool perkle_floor(const struct perkle *t, struct tc_slice key, bool strict, enum perkle_kind kind,
                   struct perkle_record *ret_record);
-/* Find the least record >= key (> key if strict). To iterate, repeat with strict set. */
+/* Find the least record >= `key` (> `key` if `strict`). To iterate, repeat with `strict` set. */
 bool perkle_ceiling(const struct perkle *t, struct tc_slice key, bool strict, enum perkle_kind kind,
                     struct perkle_record *ret_record);
 
 /* Return the hash and count of all records under a prefix. */
 void perkle_part(const struct perkle *t, struct tc_slice prefix, struct perkle_part *ret_part);
-/* Split the records under prefix into the record at their longest common prefix, if any, and at
- * most PERKLE_CHILDREN_MAX disjoint parts. Write the parts to children in key order and return
- * their number. */
+/* Split the records under `prefix` into at most PERKLE_CHILDREN_MAX disjoint parts. Write the parts
+ * to `children` in key order and return their number. If a record's key is the longest common
+ * prefix of all these records, that record is returned separately in `ret_record`. */
 size_t perkle_children(const struct perkle *t, struct tc_slice prefix,
                        struct perkle_part children[PERKLE_CHILDREN_MAX], bool *ret_has_record,
                        struct perkle_record *ret_record);
 
 /* Check all invariants, including the hashes. For tests and simulation. */
 bool perkle_check(struct perkle *t);
-/* Return true if b would replace a in a merge. */
+/* Return true if `b` would replace `a` in a merge. */
 bool perkle_newer(const struct perkle_record *b, const struct perkle_record *a);
 
 #endif

@@ -59,11 +59,11 @@ static inline bool perkle__has_record(const struct perkle_node *n, enum perkle_k
 }
 
 struct perkle_record perkle__record(const struct perkle_node *n);
-/* Return the index of the first child whose byte is >= byte. */
+/* Return the index of the first child whose byte is >= `byte`. */
 size_t perkle__child_at(const struct perkle_node *n, uint32_t byte);
 /* Return the length of the common prefix of a and b. The first `from` bytes are known to match. */
 size_t perkle__shared(struct tc_slice a, struct tc_slice b, size_t from);
-/* Recompute count, live and hash from the node up to the root. */
+/* Recompute `count`, `live` and `hash` from the node up to the root. */
 void perkle__refresh(struct perkle *t, uint32_t index);
 
 #endif

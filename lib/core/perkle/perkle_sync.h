@@ -29,7 +29,8 @@ struct perkle_answer {
     struct perkle_record records[PERKLE_ANSWER_RECORDS_MAX];
 };
 
-/* Build the response for prefix. It points into the tree and is valid until the tree changes. */
+/* Build the response for `prefix`. The response points into the tree and is valid until the tree
+ * changes. */
 void perkle_answer(const struct perkle *t, struct tc_slice prefix, struct perkle_answer *ret);
 
 struct perkle_sync {

@@ -10,13 +10,14 @@
  *   4. Move leaderships, and then replicas, off a draining node.
  *   5. Separate two replicas that share a zone although a third zone is available.
  *   6. If there is nothing else to do, balance leaderships by load. If that does not help, move
- *      replicas within their zones, one at a time. Leadership never moves to a node that has just
- *      started, nor from or to a node with a broken link to another: one-way packet loss is no
- *      reason for an election.
+ *      replicas within their zones, one at a time. Balancing never gives leadership to a node that
+ *      has just started. It also skips any node with a broken link to another node, because one-way
+ *      packet loss is no reason for an election.
  *
  * Rules, each covered by a test:
- * - A group changes one member at a time. It starts no change while another change or a snapshot
- *   transfer is in progress, another member is unreachable, or it lacks a reachable majority.
+ * - A group changes one member at a time. No change starts while another change or a snapshot
+ *   transfer is in progress, while another member is unreachable, or while the group lacks a
+ *   reachable majority.
  * - A new replica gets its own zone as long as three zones are available.
  * - At most pace.changes_max groups change concurrently, and at most pace.changes_per_node_max per
  *   receiving node. Changes that leaders start themselves count too.
@@ -39,7 +40,7 @@ enum {
     PLAN_EVEN_SHARE = 16,       /* an imbalance of 1/16 of a node's load is tolerated */
     PLAN_GROUP_LOAD = 20,       /* the weight of an idle group, in permille */
     PLAN_TERM_MS = 120000,      /* a group under load keeps its leader at least this long */
-    /* If a leader has not heard a member this long, both are left out of balancing. */
+    /* If a leader has not heard from a member for this long, both are left out of balancing. */
     PLAN_APART_MS = 1000,
     PLAN_YOUNG_MS = 5000, /* a younger process is still catching up and gets no leaderships */
 };

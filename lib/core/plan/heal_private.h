@@ -18,14 +18,15 @@ static inline bool plan__is_reachable(const struct plan_member *m) {
     return m->silent_ms < PLAN_SUSPECT_MS && !m->lost;
 }
 
-/* Choose the best node for a replica of g that replaces `leaving`. If paced, skip nodes that have
+/* Choose the best node for a replica of g that replaces `leaving`. If `paced`, skip nodes that have
  * reached their limit of concurrent changes. */
 bool plan__pick_node(const struct plan_round *h, const struct plan_group *g,
                      const struct plan_member *leaving, bool paced, uint32_t *ret_node);
 /* Return true if the node can take the replica of g that replaces `leaving`. */
 bool plan__fits(const struct plan_snapshot *s, const struct plan_group *g,
                 const struct plan_member *leaving, uint32_t node);
-/* Return true if that replica would share a process with another member, or needlessly a zone. */
+/* Return true if a replica on `node` that replaces `leaving` would share a process with another
+ * member, or would share a zone when that is avoidable. */
 bool plan__shares_failure_domain(const struct plan_snapshot *s, const struct plan_group *g,
                                  const struct plan_member *leaving, uint32_t node);
 /* Return the number of zones with a reachable node that is not draining. */
@@ -33,7 +34,8 @@ uint32_t plan__live_zones(const struct plan_snapshot *s);
 /* Drop the move requests that are done or impossible. */
 void plan__drop_finished_moves(struct plan_round *h);
 /* Return the member of g that a move request applies to, and its target in *ret_to. Return NULL if
- * there is none, or if the target cannot take it yet; the group is then reported as blocked. */
+ * there is no such member. If the target cannot take the replica yet, report the group as blocked
+ * and return NULL. */
 const struct plan_member *plan__requested_move(const struct plan_round *h,
                                                const struct plan_group *g, uint32_t *ret_to);
 /* Report why a group is blocked, unless another group has already been reported in this round. */

@@ -4,14 +4,14 @@
  * schema, and each group's leader reports the one in effect. They are reconciled as follows:
  *
  * - A new global index is placed, and its groups are created. Once they have leaders, `backfilling`
- *   is set and the index joins the schema. It becomes ACTIVE when every group of the table has that
- *   schema and reports its backfill complete.
+ *   is set and the index joins the schema. The index becomes ACTIVE when every group of the table
+ *   has that schema and reports its backfill complete.
  * - An index whose throughput was raised is split until it has enough partitions, and then becomes
  *   ACTIVE.
  * - A deleted index is first removed from every group's schema, so that nothing writes to it. Then
  *   its replicas are deleted, and finally its records.
- * - Any other change, such as TTL, gives the schema a new version. It is sent to every group,
- *   including groups that were unreachable and the children of splits.
+ * - Any other change, such as TTL, gives the schema a new version. The new schema is sent to every
+ *   group, including groups that were unreachable and the children of splits.
  *
  * The table is UPDATING until all its indexes are ACTIVE. At most one action per round changes a
  * table's record. Pure, like the rest of core/plan.
@@ -26,8 +26,9 @@
 void plan_indexes(const struct plan_snapshot *s, uint32_t table, uint64_t *next_id,
                   struct plan_out *out);
 /* Return true if the group belongs to a table or index that is being created or deleted, so that
- * healing must leave it alone. An initial data load can take hours, so a group of such a table is
- * treated normally once it has had a leader long enough for all its members to exist. */
+ * healing must leave it alone. The exception is an initial data load, which can take hours. A group
+ * that is being loaded is healed normally once it has had a leader long enough for all its members
+ * to exist. */
 bool plan_is_unsettled(const struct plan_snapshot *s, const struct plan_group *g);
 
 /* Return true if the table is being created or deleted, or one of its indexes is being deleted. */

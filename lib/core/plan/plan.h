@@ -9,8 +9,9 @@
  * - The cluster is bootstrapped only if every configured node responded and every store is empty.
  * - Replicas of one group are placed in different zones. Without enough zones, nothing is placed.
  * - A placement record is durable before any of its replicas is created.
- * - A missing record alone never causes a replica to be deleted. Its table must be recorded as
- *   DELETING or dropped, newer groups must cover its keys, or its node must be draining.
+ * - A missing record alone never causes a replica to be deleted. In addition, the replica's table
+ *   must be recorded as DELETING or dropped, or newer groups must cover its keys, or its node must
+ *   be draining.
  * - A replica is not created from a record if a live replica reports a newer membership.
  *
  * See core/plan/heal.h for membership changes and core/plan/index.h for indexes and schemas.
@@ -76,9 +77,11 @@ struct plan_replica {
     bool unsplit;     /* it is hot, but a split would not help (one hot item, or moving load) */
     uint64_t here_ms; /* how long it has been on this node, as far as the process knows */
     bool unarchived;  /* leader only: it has writes that are not archived yet */
-    struct tc_slice split_key; /* set if it is hot: a split before this key halves its load */
+    /* set if the partition is hot: a split before this key halves its load */
+    struct tc_slice split_key;
     struct tc_slice
-        room_key; /* like split_key, if it is not hot but could not take twice its load */
+        /* like `split_key`; set if the partition is not hot but could not take twice its load */
+        room_key;
 };
 
 enum plan_status {
@@ -115,7 +118,8 @@ struct plan_table {
     struct tc_slice name;
     uint64_t table_id; /* 0 if not placed yet */
     enum plan_status status;
-    enum plan_source source; /* CREATING until FILLED; its groups accept writes meanwhile */
+    /* The table stays CREATING until this is FILLED, but its groups already accept writes. */
+    enum plan_source source;
     bool on_demand;
     uint64_t rcu;
     uint64_t wcu;
@@ -140,7 +144,7 @@ struct plan_partition {
     /* The store of replica_ids[i]; empty if unknown. */
     struct tc_slice stores[PLAN_REPLICAS_PER_GROUP];
     uint32_t replica_ids[PLAN_REPLICAS_PER_GROUP]; /* 0 marks an unused entry */
-    /* Its range of partition key hashes. It can be split before any hash in (first, last]. */
+    /* The range of partition key hashes. A split is possible before any hash in (first, last]. */
     uint64_t first_hash;
     uint64_t last_hash;
 };
@@ -199,8 +203,9 @@ struct plan_snapshot {
      * A member whose node has a different store than the recorded one has an empty name. */
     struct plan_partition system;
     bool tables_read; /* the system group responded, so the catalog data below is valid */
-    /* A backup is waiting for the archive. It may need the end of the log of any table that is
-     * being deleted, either for its own table or for the outcome of a transaction. */
+    /* A backup is waiting for the archive. The backup may need the end of the log of any table that
+     * is being deleted: that table may be the one backed up, or may hold the outcome of a
+     * transaction. */
     bool backup_pending;
     const struct plan_table *tables;
     uint32_t table_count;
@@ -243,7 +248,7 @@ enum plan_action_type {
     PLAN_DROP_INDEX,     /* remove an index's records: no group uses it and no replica is left */
     PLAN_SET_SCHEMA,     /* ask leader_node to apply the table's schema to group_id */
     PLAN_RAISE_SCHEMA,   /* the recorded schema has changed: give it a new version */
-    PLAN_SPLIT,          /* request a split of group_id before hash or key */
+    PLAN_SPLIT,          /* request a split of group_id before `hash` or `key` */
     PLAN_GIVE_UP,        /* delete a CREATING table whose initial load cannot finish */
     PLAN_MERGE,          /* request a merge of the cold neighbors group_id and right_group_id */
     PLAN_UNPLACE, /* a CREATING table is on lost stores: drop its groups but keep its record */

@@ -35,7 +35,7 @@ struct plan_action *plan__place(const struct plan_snapshot *s, struct plan_out *
                                 enum plan_action_type type);
 /* Return true if a replica reports a newer membership than the placement record. */
 bool plan__record_is_stale(const struct plan_snapshot *s, const struct plan_partition *p);
-/* Create the replicas that the placement record lists and their nodes lack. */
+/* Create each replica that is in the placement record but missing from its node. */
 void plan__create_replicas(const struct plan_snapshot *s, const struct plan_partition *p,
                            struct plan_out *out);
 /* Create the index's missing replicas. Return true if all its groups have a leader. */
@@ -58,7 +58,8 @@ void plan__grow(const struct plan_snapshot *s, const struct plan_growth *g, stru
 void plan__grow_busy(const struct plan_snapshot *s, uint32_t table, struct plan_out *out);
 
 /* plan_lost.c */
-/* Return true if the node is unreachable and the operator has drained it. It is not waited for. */
+/* Return true if the node is unreachable and the operator has drained it. The planner does not wait
+ * for such a node. */
 bool plan__abandoned(const struct plan_node *n);
 /* Return true if one of these groups has no leader and has lost a majority of its stores. */
 bool plan__any_lost(const struct plan_snapshot *s, const uint64_t *group_ids, uint32_t count);

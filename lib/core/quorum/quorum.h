@@ -69,9 +69,9 @@ struct quorum_value {
     uint32_t replica_id;
     uint64_t value;
 };
-/* Return the largest v such that the members with a value >= v are a quorum; 0 if there is none.
- * For match indexes this is the commit index; for echoed send times it is the start of the
- * lease. */
+/* Return the largest v for which the members whose value is at least v form a quorum, or 0 if there
+ * is no such v. For match indexes this is the commit index; for echoed send times it is the start
+ * of the lease. */
 uint64_t quorum_reached(const struct quorum_config *c, const struct quorum_value *values,
                         size_t count);
 /* Return true if replica_ids contains a majority of every set in use. */

@@ -6,15 +6,16 @@
  * others share the rest evenly. A client that retries throttled requests therefore cannot starve
  * others.
  *
- * Unused throughput accrues as credit in one account per table, up to limit.saved_ms of the limit.
- * Usage beyond the limit is charged to the same account, so allocation errors do not accumulate.
- * Routers keep a copy of the balance, so the state here may be lost at any time and is rebuilt from
- * the next reports.
+ * Unused throughput accrues as credit in one account per table, up to `limit.saved_ms`
+ * milliseconds' worth of the full rate. Usage beyond the limit is charged to the same account, so
+ * allocation errors do not accumulate. Routers keep a copy of the balance, so the state here may be
+ * lost at any time and is rebuilt from the next reports.
  *
- * Pure: time is an argument. Memory: one entry per router that reported within QUOTA_FORGET_NS.
- * Bound: over a minute, the routers together admit at most 1.02 times the limit, plus the saved
- * credit. If every gac is down, they admit at most (1.25 + QUOTA_ALONE_TIMES) times the limit
- * (quota/share.h).
+ * Pure: time is an argument. One entry is kept for each router that reported within
+ * QUOTA_FORGET_NS.
+ *
+ * Over a minute, the routers together admit at most 1.02 times the limit, plus the saved credit. If
+ * every gac is down, they admit at most (1.25 + QUOTA_ALONE_TIMES) times the limit (quota/share.h).
  *
  * Source: "Amazon DynamoDB", USENIX ATC 2022, section 4.2.
  */
@@ -47,9 +48,10 @@ struct quota_report {
     uint64_t used_mu, refused_mu;
     uint64_t recent_mu;      /* usage since the last report that a gac responded to */
     uint64_t since_first_ns; /* age of the oldest request since that report */
-    uint64_t hold_mu;        /* from its last grant if that is still valid; otherwise 0 */
-    bool knows_credit;       /* credit_mu is set, from an earlier grant of any gac */
-    int64_t credit_mu;       /* that grant's balance plus the credit accrued since */
+    /* `hold_mu` of the router's last grant if that is still valid; otherwise 0 */
+    uint64_t hold_mu;
+    bool knows_credit; /* credit_mu is set, from an earlier grant of any gac */
+    int64_t credit_mu; /* that grant's balance plus the credit accrued since */
 };
 
 struct quota_grant {
@@ -73,7 +75,7 @@ void quota_deinit(struct quota *q);
 /* Return how many routers have current demand for this table. */
 uint32_t quota_asking(const struct quota *q, uint64_t now_ns);
 /* Process a report and return the router's grant. The rate is 0 if QUOTA_ROUTERS_MAX other routers
- * are already tracked. routers is the number of routers in the cluster. */
+ * are already tracked. `routers` is the number of routers in the cluster. */
 struct quota_grant quota_take_report(struct quota *q, const struct quota_limit *limit,
                                      const struct quota_report *report, uint32_t routers,
                                      uint64_t now_ns);
@@ -81,7 +83,7 @@ struct quota_grant quota_take_report(struct quota *q, const struct quota_limit *
 /* Return the usage in the router's last report, or 0 if the router is unknown. */
 uint64_t quota_last_used(const struct quota *q, struct tc_slice router);
 
-/* Return which of count gac nodes is responsible for a table. This is rendezvous hashing: the
+/* Return which of the `count` gac nodes is responsible for a table. This is rendezvous hashing: the
  * highest hash of (node, table) wins, so adding or removing a node moves only that node's tables.
  * Rank 0 is the owner, rank 1 its first fallback, and so on.
  */

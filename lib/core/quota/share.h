@@ -2,12 +2,13 @@
  * rates.
  *
  * Admission never blocks: a request is admitted while there are tokens, and its exact cost is
- * charged afterward. The caller reports to a gac at quota_share_due and passes the grant back.
+ * charged afterward. quota_share_due says when the caller must send a report to a gac. The caller
+ * passes the resulting grant to quota_share_answered.
  *
- * If no gac responds, the router falls back to QUOTA_ALONE_TIMES an even share of the limit, or to
- * the whole limit if the number of routers is unknown. If it had a valid grant when responses
- * stopped, it keeps that grant's hold rate if that is higher. Otherwise the fallback applies
- * immediately.
+ * If no gac responds, the router uses a fallback rate. That rate is an even share of the limit
+ * multiplied by QUOTA_ALONE_TIMES, or the whole limit if the number of routers is unknown. A router
+ * that had a valid grant when responses stopped uses the higher of the fallback rate and the
+ * grant's `hold_mu`. Without a valid grant, the fallback rate applies immediately.
  *
  * Pure: time is an argument; nothing is allocated.
  */
@@ -29,12 +30,12 @@ struct quota_share {
     struct quota_limit limit;
     struct bucket bucket;
     struct quota_counters total;    /* since this router first served the table */
-    struct quota_counters asked;    /* total at the time of the latest report */
-    struct quota_counters answered; /* total at the time of the latest successful report */
+    struct quota_counters asked;    /* `total` at the time of the latest report */
+    struct quota_counters answered; /* `total` at the time of the latest successful report */
     uint64_t first_ns;              /* arrival of the oldest unreported request; 0 if none */
     uint64_t asked_first_ns;        /* first_ns of the report in flight */
     uint64_t asked_ns, next_ns;
-    uint64_t heard_ns;     /* when the credit in grant was current */
+    uint64_t heard_ns;     /* when the credit in `grant` was current */
     uint64_t lease_ns;     /* when the grant expires */
     uint64_t silent_ns;    /* when reports began to fail; 0 if the last one succeeded */
     uint32_t silent_count; /* consecutive failed reports */
@@ -57,10 +58,11 @@ uint64_t quota_share_due(const struct quota_share *s, uint64_t now_ns);
 /* Build a report; the caller fills in the router's name. The caller must then call
  * quota_share_answered or quota_share_unanswered. */
 struct quota_report quota_share_ask(struct quota_share *s, uint64_t now_ns);
-/* routers is the number of routers in the cluster. */
+/* Record the grant that a gac returned. `routers` is the number of routers in the cluster. */
 void quota_share_answered(struct quota_share *s, const struct quota_grant *grant, uint32_t routers,
                           uint64_t now_ns);
-/* routers is the last router count that the caller received for any table; 0 if unknown. */
+/* Record that the report got no response. `routers` is the last router count that the caller
+ * received for any table; 0 if unknown. */
 void quota_share_unanswered(struct quota_share *s, uint32_t routers, uint64_t now_ns);
 
 #endif

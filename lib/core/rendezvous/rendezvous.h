@@ -15,14 +15,14 @@ enum {
     RENDEZVOUS_SERVERS_MAX = 64,
 };
 
-/* One (server, key) pair. The caller puts one of the two in bytes and the other in seed. */
+/* One (server, key) pair. The caller puts one of the two in `bytes` and the other in `seed`. */
 struct rendezvous_pair {
     struct tc_slice bytes;
     uint64_t seed;
 };
 
 /* Return the position of the pair with the given rank: 0 is the highest score, 1 the next, and so
- * on. Of two equal scores the earlier one ranks first. rank must be less than count. */
+ * on. Of two equal scores the earlier one ranks first. `rank` must be less than `count`. */
 static inline size_t rendezvous_pick(const struct rendezvous_pair *pairs, size_t count,
                                      size_t rank) {
     TC_ASSERT(rank < count && count <= RENDEZVOUS_SERVERS_MAX);

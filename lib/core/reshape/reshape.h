@@ -14,12 +14,13 @@
  * - The children's IDs are stored in the record before any store is asked to use them.
  * - The table lists the children only after each has a leader, is durable on a majority and has a
  *   placement record. The table's groups therefore always cover each key exactly once.
- * - The right group of a merge is sealed only when both groups are on the same nodes, because it
- *   serves no requests from then on. If they diverge again, the left group is moved.
+ * - The right group of a merge is sealed only when both groups are on the same nodes, because a
+ *   sealed group serves no requests. If the groups later end up on different nodes, the left group
+ *   is moved.
  * - A parent's replicas are deleted only after the table lists the children and every member of
  *   every child has its own copy. Until then a member may need to copy from the parent.
- * - A parent's replica is deleted only if it knows that its log is archived. The last replica is
- *   exempt because it has no peer to learn that from.
+ * - A parent's replica is deleted only if that replica knows that its log is archived. The last
+ *   replica is exempt, because it has no peer that could tell it.
  * - A parent's record is removed only after every configured node has reported no replica of it.
  * - An operation ends as REFUSED when its log entry can never be chosen, or when its table is
  *   deleted, which also deletes all replicas.
@@ -81,8 +82,9 @@ struct reshape_view {
     bool moving;          /* merge: a move of a parent's replica is in progress */
     bool aligned;         /* merge: both parents' members are on the same nodes */
     bool leader_covered;  /* merge: the left leader's node also holds the right group */
-    bool quorum_covered;  /* merge: so do the nodes of a majority of the left group */
-    bool nodes_answer;    /* every configured node responded in this round */
+    /* merge: a majority of the left group's nodes also hold the right group */
+    bool quorum_covered;
+    bool nodes_answer; /* every configured node responded in this round */
     struct reshape_group parents[RESHAPE_PARENTS_MAX];
     uint32_t parent_count;
     struct reshape_group children[RESHAPE_CHILDREN_MAX];
@@ -94,7 +96,7 @@ enum reshape_action_type {
     RESHAPE_RESERVE, /* allocate the children's IDs and store them in the record */
     RESHAPE_ENTER,   /* write the record with the new step */
     RESHAPE_ASK,     /* ask parent 0's leader to create the children, then inspect again */
-    RESHAPE_SEAL,    /* merge: ask parent 1's leader to seal it, then inspect again */
+    RESHAPE_SEAL,    /* merge: ask parent 1's leader to seal its group, then inspect again */
     /* Merge: move a replica of parent[index] to a node of the other parent, then inspect again. */
     RESHAPE_MOVE,
     /* Merge: transfer parent 0's leadership to a node that holds parent 1, then inspect again. */

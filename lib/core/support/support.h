@@ -1,10 +1,11 @@
 /* support: node-level leases, which replace the per-group leases of quiet groups.
  *
- * Each store has one tracker. Every beat_ns it sends a heartbeat to each store that shares a group
- * with it. The receiver acknowledges it and "supports" the sender for one lease period. While it
- * does, its quiet ("fortified") followers reject other candidates, and their leaders count the
- * node's acknowledgments as the followers' own. One pair of messages thus renews the leases of all
- * quiet groups that two nodes share.
+ * Each store has one tracker. Every `beat_ns`, the tracker sends a heartbeat to each store that
+ * shares a group with this one. The receiver acknowledges the heartbeat and "supports" the sender
+ * for one lease period. During that period, the receiver's quiet ("fortified") followers reject
+ * other candidates. A leader on the sending node counts the receiver's acknowledgment as if it came
+ * from the leader's follower there. One pair of messages thus renews the leases of all quiet groups
+ * that two nodes share.
  *
  * Terms:
  *   peer   another store, identified by its UUID
@@ -16,8 +17,8 @@
  *
  * Wake-ups: a quiet group sends no messages, and its followers take each heartbeat from the
  * leader's node to mean that nothing has changed. When something does change, the leader lists the
- * group in every heartbeat to that node until one is acknowledged. A heartbeat older than one
- * already received is ignored and not acknowledged.
+ * group in every heartbeat to that node until one of those heartbeats is acknowledged. A heartbeat
+ * older than one already received is ignored and not acknowledged.
  *
  * Pure and single-threaded: time is an argument and nothing blocks. Heap use grows with the number
  * of slots and unacknowledged wake-ups, both bounded by the groups on the node. All times use the
@@ -95,8 +96,9 @@ bool support_take_changed(struct support *s);
 bool support_next_beat(struct support *s, uint64_t now_ns, struct support_beat *ret_beat);
 /* Process a heartbeat. On TC_OK the driver passes b's wake-ups to their groups (PAXOS_EV_WOKEN)
  * before it sends the acknowledgment.
- * An unknown sender gets a slot. This replica may have missed the membership change that made the
- * sender its leader, and the leader contacts it only after its node responds.
+ * An unknown sender gets a slot. The reason is that a local replica may have missed the membership
+ * change that made the sender its leader, and that leader contacts the replica only after this node
+ * has responded.
  *   Errors  TC_EINVAL  wrong recipient, stale heartbeat, or too many peers; drop the message */
 TC_MUST_USE tc_err support_recv_beat(struct support *s, uint64_t now_ns,
                                      const struct support_beat *b, struct support_ack *ret_ack);
@@ -119,14 +121,14 @@ bool support_has_peers(const struct support *s);
  * started. */
 bool support_all_answered(const struct support *s);
 uint64_t support_own_boot(const struct support *s);
-/* Continue under a higher boot number, which is durable. Peers treat that as a restart. */
+/* Switch to a higher boot number, which must be durable. Peers treat that as a restart. */
 void support_raise_boot(struct support *s, uint64_t boot);
 uint64_t support_lease_ns(const struct support *s);
 
-/* The following functions describe the lease that this store grants to the peer in slot. */
+/* The following functions describe the lease that this store grants to the peer in `slot`. */
 uint64_t support_boot(const struct support *s, uint32_t slot); /* 0 before its first heartbeat */
 uint64_t support_epoch(const struct support *s, uint32_t slot);
-/* Return when the peer's lease expires; 0 if boot is not its latest known boot. */
+/* Return when the peer's lease expires; 0 if `boot` is not the peer's latest known boot. */
 uint64_t support_until_ns(const struct support *s, uint32_t slot, uint64_t boot);
 /* Return true if a heartbeat from this boot arrived within the last suspect_ns. */
 bool support_hears(const struct support *s, uint32_t slot, uint64_t boot, uint64_t now_ns);
@@ -134,14 +136,14 @@ bool support_hears(const struct support *s, uint32_t slot, uint64_t boot, uint64
 uint64_t support_beat_ns(const struct support *s, uint32_t slot);
 /* Return when the latest non-partial heartbeat from this boot arrived; 0 if none did. */
 uint64_t support_fresh_ns(const struct support *s, uint32_t slot, uint64_t boot);
-/* Return when that heartbeat was sent, on the local clock; 0 if there is none. The estimate is late
- * by at most the shortest network delay seen from this boot. */
+/* Like support_fresh_ns, but return when the heartbeat was sent, on the local clock; 0 if there is
+ * none. The estimate is late by at most the shortest network delay seen from this boot. */
 uint64_t support_fresh_sent_ns(const struct support *s, uint32_t slot, uint64_t boot);
-/* Raise the epoch before a follower that became quiet at (slot, epoch) promises to another
- * candidate. */
+/* Raise this store's epoch for the peer. Call this before a quiet follower promises to another
+ * candidate, passing the `slot` and `epoch` under which the follower became quiet. */
 void support_raise(struct support *s, uint32_t slot, uint64_t epoch);
 
-/* The following functions describe the acknowledgments received from the peer in slot. */
+/* The following functions describe the acknowledgments received from the peer in `slot`. */
 uint64_t support_acker_boot(const struct support *s, uint32_t slot); /* 0 before its first ack */
 uint64_t support_acker_epoch(const struct support *s, uint32_t slot);
 /* Return the latest send time that the peer acknowledged in its current boot and epoch. */
@@ -149,7 +151,7 @@ uint64_t support_echo_ns(const struct support *s, uint32_t slot);
 /* Return when the peer's latest acknowledgment arrived. */
 uint64_t support_acked_ns(const struct support *s, uint32_t slot);
 bool support_acks(const struct support *s, uint32_t slot, uint64_t now_ns);
-/* Include a wake-up in the heartbeats to slot until one of them is acknowledged. */
+/* Include a wake-up in the heartbeats to `slot` until one of them is acknowledged. */
 void support_wake(struct support *s, uint32_t slot, struct support_wake wake);
 
 #endif

@@ -7,10 +7,10 @@
  *   resolve   Commit or release the locks.
  * After a conflict, a partition change or an expired fencing token, a new attempt starts.
  *
- * A client may time out, resend its request to another router and be told that it was canceled.
- * Two rules keep that response true. The coordinator reports a cancellation only after the primary
- * has fenced the client token. It also never accepts a fencing token that may be newer than such a
- * fence.
+ * A client may time out, resend its request to another router and be told that the transaction was
+ * canceled. Two rules keep that response true. The coordinator reports a cancellation only after
+ * the primary has fenced the client token. The coordinator also never accepts a fencing token that
+ * may be newer than such a fence.
  *
  * Each step takes one event and returns one effect. The driver performs the effect and reports the
  * result as the next event, until the effect is TXN_EFFECT_RESPOND. The driver owns the items, keys
@@ -48,7 +48,7 @@ struct txn_grant {
 
 /* The outcome in a response of the primary. */
 enum txn_reply {
-    TXN_REPLY_NOT_COMMITTED,  /* to a decision: the fencing token is no longer valid */
+    TXN_REPLY_NOT_COMMITTED,  /* the decision's fencing token is no longer valid */
     TXN_REPLY_COMMITTED,      /* this attempt committed */
     TXN_REPLY_REJECTED,       /* one of the primary's own actions failed; the token is fenced */
     TXN_REPLY_REPLAYED,       /* another attempt of the same request committed */
@@ -62,7 +62,7 @@ enum txn_claim_state {
     TXN_CLAIM_MISMATCH, /* it is bound to a different request, so this one must not commit */
 };
 
-/* The comments list the fields of txn_event that each type uses in addition to now_ns. */
+/* The comments list the fields of txn_event that each type uses in addition to `now_ns`. */
 enum txn_event_type {
     TXN_EVENT_START,             /* grant: a cached one, if any */
     TXN_EVENT_THROTTLED,         /* replaces START when the router has throttled the request */
@@ -77,7 +77,7 @@ enum txn_event_type {
 
 /* The errors of the current attempt so far. TC_OK also stands for "not sent yet". */
 struct txn_errors {
-    const tc_err *parts; /* of the call to each partition */
+    const tc_err *parts; /* the result of the call to each partition */
     size_t part_count;
     const tc_err *actions; /* why each action cancels the transaction */
     size_t action_count;
@@ -115,7 +115,8 @@ enum txn_result {
     TXN_RESULT_CANCELED,       /* the actions' errors are the cancellation reasons */
     TXN_RESULT_TOKEN_MISMATCH, /* the client token belongs to a different request */
     TXN_RESULT_IN_PROGRESS,    /* another router may be handling the same request */
-    TXN_RESULT_ERROR,          /* see err; with an unknown outcome it may have committed */
+    /* see `err`; if the outcome is unknown, the transaction may have committed */
+    TXN_RESULT_ERROR,
 };
 
 struct txn_effect {
@@ -140,7 +141,7 @@ enum txn_phase {
     TXN_PHASE_DECIDE,
     TXN_PHASE_LEARN_OUTCOME,    /* a fence, because the decision's outcome is unknown */
     TXN_PHASE_FAILED_FENCE,     /* a fence, because an action failed during prepare */
-    TXN_PHASE_FAILED_PREPARE,   /* then the errors of the primary's own actions */
+    TXN_PHASE_FAILED_PREPARE,   /* after that fence, the errors of the primary's own actions */
     TXN_PHASE_RELEASE,          /* release of a failed attempt's locks */
     TXN_PHASE_RELEASE_REPLAYED, /* the same, when the client token had already committed */
     TXN_PHASE_CANCEL_FENCE,     /* a fence, before a cancellation is reported */

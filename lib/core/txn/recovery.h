@@ -1,10 +1,11 @@
 /* Transaction recovery: how a group's leader cleans up after coordinators that have failed.
  *
  * The machine has two jobs (docs/internals/protocols/transactions.md):
- * - Old locks. When a lock is a few seconds old, the leader has the transaction's primary partition
- *   fence the transaction and report its outcome, and then commits or aborts the lock.
- * - Expired outcomes. The primary partition deletes an outcome row once its retention has passed
- *   and every partition that it names has confirmed that its lock is resolved.
+ * - Old locks. When a lock is a few seconds old, the leader asks the transaction's primary
+ *   partition to fence the transaction and report its outcome. The leader then commits or aborts
+ *   the lock.
+ * - Expired outcomes. The primary partition deletes an outcome row once the row's retention has
+ *   passed and every partition named in the row has confirmed that its lock is resolved.
  *
  * Pure: time and the results of all I/O arrive as events, and each step returns one action for the
  * driver. The driver owns the small per-lock and per-outcome structs and passes them in events.
@@ -22,14 +23,16 @@ enum {
     TXN_RECOVERY_TICK_MS = 500,
     TXN_RECOVERY_LOCK_AGE_MS = 3000, /* age at which a lock is first queried */
     TXN_RECOVERY_RETRY_MS = 1500,    /* delay after a failed query or resolution */
-    TXN_RECOVERY_MISSING_MAX = 100,  /* consecutive queries that find no primary table: abort */
+    /* abort a lock after this many consecutive queries fail to find the primary's table */
+    TXN_RECOVERY_MISSING_MAX = 100,
     TXN_RECOVERY_MINUTE_MS = 60000,
     TXN_RECOVERY_OUTCOME_MINUTES = 10, /* minimum retention of an outcome */
     TXN_RECOVERY_CLAIM_MINUTES = 11,   /* longer, because a claim is written before the commit */
     TXN_RECOVERY_SCAN_ROWS = 1000,     /* outcome rows scanned per tick */
     TXN_RECOVERY_DELETE_ROWS = 1000,   /* rows and key bytes deleted by one log entry */
     TXN_RECOVERY_DELETE_BYTES = 256 << 10,
-    TXN_RECOVERY_GONE_SCANS = 30, /* scans that miss a part's table before it counts as deleted */
+    /* a part's table counts as deleted after this many scans fail to find it */
+    TXN_RECOVERY_GONE_SCANS = 30,
 };
 
 /* Recovery state of one lock. */
@@ -52,8 +55,9 @@ struct txn_recovery {
     uint64_t tick_ns;   /* time of the next tick that does any work */
     uint64_t minute_ns; /* when `minutes` is next shifted */
     uint64_t scan_ns;   /* when the next scan of the outcome rows starts */
-    /* The hybrid time at each minute of the term, newest first; 0: the term is not that old. Ages
-     * are measured this way so that a wrong wall clock cannot shorten the retention. */
+    /* The hybrid time at each minute of the term, newest first. An element is 0 if the term is not
+     * that old yet. Ages are measured this way so that a wrong wall clock cannot shorten the
+     * retention. */
     uint64_t minutes[TXN_RECOVERY_CLAIM_MINUTES + 1];
     struct tc_buf cursor;    /* key of the last row scanned; empty: start at the first row */
     struct tc_buf deletable; /* keys of the rows to delete, each as u32 length and bytes */

@@ -1,10 +1,10 @@
 /* txn: the rows that a storage group keeps for transactions, and its fencing tokens.
  *
- * One group decides a transaction: the primary partition, which holds its first item and is called
- * `home` in field names. Items in other groups are locked first, by a lock row that contains the
- * new item. The decision is one entry in the primary's log, containing the primary's own writes and
- * an outcome row. The locks are resolved afterwards. The protocol is described in
- * docs/internals/protocols/transactions.md.
+ * One group decides a transaction: the primary partition, which holds the transaction's first item.
+ * Field names call this partition `home`. Items in other groups are locked first, by a lock row
+ * that contains the new item. The decision is one entry in the primary's log, containing the
+ * primary's own writes and an outcome row. The locks are resolved afterwards. The protocol is
+ * described in docs/internals/protocols/transactions.md.
  *
  * Pure. The decoders validate all input, and their results point into it.
  */
@@ -23,7 +23,7 @@ enum {
     TXN_BYTES_MAX = 4 << 20, /* total size of the items that one transaction reads or writes */
 };
 
-/* The maximum lifetime of a fencing token. A token lasts at least half as long. */
+/* The maximum lifetime of a fencing token. The minimum lifetime is half of this. */
 #define TXN_FENCING_TOKEN_NS UINT64_C(60000000000)
 
 /* Identifies one lock on an item outside the primary. A delayed prepare message may lock the item
@@ -62,8 +62,8 @@ TC_MUST_USE tc_err txn_outcome_decode(struct tc_slice value, struct txn_outcome 
 bool txn_outcome_covers_lock(const struct txn_outcome *o, uint64_t table_id, struct tc_slice key,
                              uint64_t lock);
 
-/* A claim binds a token to the hash of one request. It is stored in the token table as an outcome
- * that has no parts and a txid of zero. */
+/* A claim binds a client token to the hash of one request. The claim is stored in the token table
+ * as an outcome that has no parts and a txid of zero. */
 void txn_claim_init(struct txn_outcome *ret_claim, const uint8_t hash[TXN_HASH_BYTES],
                     uint64_t hlc_ns);
 bool txn_outcome_is_claim(const struct txn_outcome *o);
@@ -71,10 +71,10 @@ bool txn_outcome_is_claim(const struct txn_outcome *o);
 /* ---- fencing tokens
  *
  * A coordinator must get a fencing token from the primary's leader before it locks any item, and
- * must present that token with its decision. Fencing a client token invalidates all earlier fencing
- * tokens for it. A delayed message therefore cannot commit a transaction that was already reported
- * as canceled. This state exists only in the leader's memory, so a new leader accepts no token of
- * an earlier one.
+ * must present that token with its decision. Fencing a client token makes all earlier fencing
+ * tokens invalid for that client token. A delayed message therefore cannot commit a transaction
+ * that was already reported as canceled. This state exists only in the leader's memory, so a new
+ * leader accepts no token of an earlier one.
  */
 struct txn_fencing_token {
     uint64_t group_id;
@@ -102,7 +102,8 @@ struct txn_fencing_token txn_fencing_issue(const struct txn_fencing *p);
 bool txn_fencing_is_valid(const struct txn_fencing *p, const struct txn_fencing_token *pass,
                           const uint8_t token[TXN_ID_BYTES]);
 void txn_fencing_fence(struct txn_fencing *p, const uint8_t token[TXN_ID_BYTES]);
-/* Return how long the client token is known not to have been fenced; 0 if it was, or if unknown. */
+/* Return the length of time during which the client token is known not to have been fenced. Return
+ * 0 if the token has been fenced, or if that is unknown. */
 uint64_t txn_fencing_unfenced_ns(const struct txn_fencing *p, const uint8_t token[TXN_ID_BYTES],
                                  uint64_t now_ns);
 /* Expire old fencing tokens, and forget the fences that applied only to them. */

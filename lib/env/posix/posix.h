@@ -3,8 +3,8 @@
  * Paths are passed to the kernel unchanged, so they may be absolute or relative to the working
  * directory. TC_FS_DIRECT uses O_DIRECT where the file system supports it, and falls back to the
  * page cache elsewhere (tmpfs, some overlays). This affects speed but not durability.
- * Threads: see env/fs.h.
- * Memory: one small heap object per open file.
+ * See env/fs.h for the threading rules.
+ * Each open file uses one small heap object.
  */
 #ifndef TC_ENV_POSIX_H
 #define TC_ENV_POSIX_H

@@ -90,7 +90,7 @@ void sim__names_sync_dir(struct sim_fs *s, const char *dir);
  * ones. */
 void sim__names_crash(struct sim_fs *s, bool keep_all);
 void sim__names_clear(struct sim_fs *s);
-/* True when path is directly inside dir. */
+/* True when `path` is directly inside `dir`. */
 bool sim__names_in_dir(const char *path, const char *dir);
 
 /* Open a file on n, taking a new reference to n. */

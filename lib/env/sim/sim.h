@@ -5,9 +5,9 @@
  * so the same seed gives the same run. Anything that env/fs.h does not guarantee is lost often, to
  * expose code that relies on it.
  *
- * Not modeled: losing a shrinking truncate in a crash. It is durable immediately.
- * Threads: single-threaded.
- * Memory: heap, one 4 KiB page for each page written. Prewritten zeros use none.
+ * A truncate that shrinks a file is durable immediately; losing one in a crash is not modeled.
+ * The simulator is single-threaded.
+ * Each 4 KiB page that is written is allocated on the heap. Prewritten zeros use no memory.
  */
 #ifndef TC_ENV_SIM_H
 #define TC_ENV_SIM_H
@@ -65,8 +65,9 @@ struct tc_fs *sim_fs_fs(struct sim_fs *s);
 void sim_fs_crash(struct sim_fs *s);
 /* Simulate a process crash: all written data survives. Open files fail as after sim_fs_crash. */
 void sim_fs_restart(struct sim_fs *s);
-/* Schedule a crash after skip_count more mutating calls. The call after those is performed
- * partially and returns TC_EIO, as do all later calls until sim_fs_crash or sim_fs_restart. */
+/* Schedule a crash. The next `skip_count` mutating calls run normally. The one after them is
+ * performed partially and returns TC_EIO. All later calls also return TC_EIO until sim_fs_crash or
+ * sim_fs_restart. */
 void sim_fs_crash_after(struct sim_fs *s, uint64_t skip_count);
 bool sim_fs_is_down(const struct sim_fs *s);
 

@@ -37,9 +37,9 @@ void paxos__log_init(struct paxos_log *l, uint64_t group_id, struct paxos_mark b
                      const struct quorum_config *config);
 void paxos__log_deinit(struct paxos_log *l);
 uint64_t paxos__log_last(const struct paxos_log *l);
-/* Return the position of the entry at index, which must be in [base, last]. */
+/* Return the position of the entry at `index`, which must be in [base, last]. */
 struct paxos_mark paxos__log_mark(const struct paxos_log *l, uint64_t index);
-/* Return the entry at index, or NULL outside (base, last]. */
+/* Return the entry at `index`, or NULL outside (base, last]. */
 struct paxos_entry *paxos__log_at(const struct paxos_log *l, uint64_t index);
 /* Return true if the log contains position m. Chain hashes are compared, so all earlier entries
  * match too. */
@@ -47,18 +47,18 @@ bool paxos__log_holds(const struct paxos_log *l, const struct paxos_mark *m);
 /* Append e at last + 1 and take a reference to its body.
  *   Errors  TC_ECORRUPT  e does not extend the chain, or is a CONF with an invalid body */
 TC_MUST_USE tc_err paxos__log_append(struct paxos_log *l, const struct paxos_entry *e);
-/* Drop all entries from index onward. */
+/* Drop all entries from `index` onward. */
 void paxos__log_cut(struct paxos_log *l, uint64_t index);
-/* Drop all entries up to index, which becomes the base. */
+/* Drop all entries up to `index`, which becomes the base. */
 void paxos__log_trim(struct paxos_log *l, uint64_t index);
-/* Drop all entries and restart the log at base. */
+/* Drop all entries and restart the log at `base`. */
 void paxos__log_reset(struct paxos_log *l, struct paxos_mark base,
                       const struct quorum_config *config);
 /* Restore the body of a FAULTY entry. The flag stays set until paxos__log_clear_faulty. A CONF
  * entry that was never readable takes effect only at this point. */
 void paxos__log_repair(struct paxos_log *l, uint64_t index, struct tc_blob *body);
-/* Flag the entry at index as FAULTY. Return false if there is no such entry, it is already FAULTY,
- * or its body is empty or in memory. */
+/* Flag the entry at `index` as FAULTY. Return false if there is no such entry, it is already
+ * FAULTY, or its body is empty or in memory. */
 bool paxos__log_mark_faulty(struct paxos_log *l, uint64_t index);
 void paxos__log_clear_faulty(struct paxos_log *l, uint64_t index);
 /* Release the oldest bodies, up to limit_index, until at most max_bytes remain. */
@@ -69,7 +69,8 @@ bool paxos__log_check(const struct paxos_log *l);
 /* ---- log_config.c */
 
 const struct quorum_config *paxos__log_config(const struct paxos_log *l, uint64_t index);
-/* Return the index of the configuration in effect at index. It may be at or below the base. */
+/* Return the index of the configuration in effect at `index`. The result may be at or below the
+ * base. */
 uint64_t paxos__log_config_index(const struct paxos_log *l, uint64_t index);
 size_t paxos__log_config_count(const struct paxos_log *l);
 /* Return the index of the latest configuration that began a new generation; 0 if there is none
@@ -79,7 +80,7 @@ uint64_t paxos__log_config_forced(const struct paxos_log *l);
 void paxos__log_base_config(struct paxos_log *l, const struct quorum_config *config);
 /* Return true if replica_id is a member of any configuration in this log. */
 bool paxos__log_has_member(const struct paxos_log *l, uint32_t replica_id);
-/* Return the index of the first unreadable CONF entry up to limit; 0 if there is none. */
+/* Return the index of the first unreadable CONF entry up to `limit`; 0 if there is none. */
 uint64_t paxos__log_faulty_conf(const struct paxos_log *l, uint64_t limit);
 /* Verify that the configurations are in log order and that each belongs to a CONF entry. */
 bool paxos__log_config_check(const struct paxos_log *l);
