@@ -8,7 +8,7 @@
 #define CTL_OPTIONS(X)                                                                             \
     X(STRING, config, "", 0, 4096, "file", "Configuration file of this machine.")                  \
     X(STRING, cluster, "local", 1, 64, "name", "Name of the cluster.")                             \
-    X(ADDRS, storage, "", 0, 64, "host:port,...", "Addresses of storage nodes or memds.")          \
+    X(ADDRS, storage, "", 0, 64, "host:port,...", "Addresses of storage nodes or memds nodes.")    \
     X(ADDRS, scrubber, "", 0, 16, "[dns+]host:port,...", "Addresses of the scrubbers.")            \
     X(ADDRS, http_listen, "127.0.0.1:8000", 1, 1, "host:port",                                     \
       "Address at which clients connect.")                                                         \

@@ -1,11 +1,11 @@
-/* archive_backups: backups and recovery windows in `tercet archive`, with their last test restore.
+/* Shows backups and recovery windows, with their last test restore, in `tercet archive`.
  */
 #ifndef TC_CLI_ARCHIVE_ARCHIVE_BACKUPS_H
 #define TC_CLI_ARCHIVE_ARCHIVE_BACKUPS_H
 
 #include "admin/records.h"
 
-/* A backup, or the recovery window of a table. Texts are borrowed from the records' arena. */
+/* A backup, or the recovery window of a table. The strings are borrowed from the records' arena. */
 struct restorable {
     uint64_t table_id;
     const char *table;
@@ -23,14 +23,14 @@ struct restorables {
 
 /* Errors: those of catalog_read. The list lives as long as the records. */
 TC_MUST_USE tc_err restorables_read(struct records *records, struct restorables *ret_list);
-/* Print a table of all of them; nothing if there is none. */
+/* Print the list as a table. Prints nothing if the list is empty. */
 void restorables_print(const struct restorables *list);
 /* Add the members "backups" and "recovery_window" of one table to the open JSON object. */
 void restorables_print_json(const struct restorables *list, uint64_t table_id);
 /* Delete a backup of any type by its ARN or id. Returns the exit status. */
 int restorables_delete_backup(struct records *records, const char *arn);
 
-/* The time in UTC, rounded up to a whole second; "-" for 0. */
+/* Format a time in UTC, rounded up to a whole second. Returns "-" if `ms` is 0. */
 const char *archive_time_text(uint64_t ms, char text[32]);
 
 #endif

@@ -5,14 +5,15 @@
 #include "admin/cluster.h"
 #include "proto/scrubber.pb-c.h"
 
-/* Scrub one group, or all if group_id is 0, and append the encoded response. Errors: those of
- * the RPC */
+/* Scrub one group, or all groups if `group_id` is 0, and append the encoded response.
+ * Errors: those of the RPC. */
 TC_MUST_USE tc_err scrub_wait(const struct cluster *c, uint64_t group_id,
                               struct tc_buf *ret_response);
 /* Print what to do about damage and about checks that did not run. */
 void scrub_advise(const Tercet__Pb__ScrubRunReply *r);
 
-/* Limits progress output: a line is printed when a new wait begins or the last line is old. */
+/* Limits progress output: a line is printed only when a new wait begins or enough time has passed
+ * since the last line. */
 struct scrub_reporter {
     uint64_t reported_ms; /* time of the last line, by the caller's clock; 0: none yet */
     uint64_t group_id;    /* the group in the last line */

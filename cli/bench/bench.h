@@ -75,8 +75,8 @@ struct bench_run {
     void *user;
 };
 
-/* Send one request and wait for the response. Returns TC_EUNAVAILABLE, with the reason in
- * ret_response, if there is none. */
+/* Send one request and wait for the response. If no response arrives, returns TC_EUNAVAILABLE and
+ * puts the reason in `ret_response`. */
 TC_MUST_USE tc_err bench_call(const struct bench_target *t, const char *operation,
                               struct tc_slice body, long *ret_status, struct tc_buf *ret_response);
 /* Run the load. The first failed request is printed on standard error. */

@@ -3,7 +3,7 @@
  *
  * An option's value follows it as "--name value" or "--name=value". Options and positional
  * arguments may be mixed. If an option is repeated the last value counts, unless it is a list.
- * Values point into argv. Threads: one. */
+ * Values point into argv. These functions are not thread-safe. */
 #ifndef TC_CLI_COMMON_COMMAND_H
 #define TC_CLI_COMMON_COMMAND_H
 
@@ -31,22 +31,25 @@ enum command_form {
     COMMAND_BOTH_FORMS,
 };
 
-/* Exactly one of flag, text, number and list is set, and receives the value. */
+/* Exactly one of the pointers `flag`, `text`, `number` and `list` is set. The parser stores the
+ * option's value there. */
 struct command_option {
-    const char *name;     /* "--days"; NULL ends a table */
-    const char *alias;    /* another accepted name, or NULL */
-    const char *value;    /* placeholder in the help, such as "N"; NULL for a flag */
-    const char *fallback; /* default value, parsed like a given one; NULL leaves the target alone */
+    const char *name;  /* "--days"; NULL ends a table */
+    const char *alias; /* another accepted name, or NULL */
+    const char *value; /* placeholder in the help, such as "N"; NULL for a flag */
+    /* The default, parsed as if the user had typed it. If NULL, the variable is left unchanged. */
+    const char *fallback;
     const char *help;
     bool *flag;
     const char **text;
     uint64_t *number;
     struct command_list *list;
-    uint64_t min, max; /* range of a number; for a list, max is the most values */
+    uint64_t min, max; /* range of a number; for a list, `max` limits its length */
     enum command_form form;
 };
 
-/* Whether a command takes the options of connect.h, and whether it is connected before it runs. */
+/* Whether a command accepts the options of connect.h, and whether the connection to the cluster is
+ * opened before the command runs. */
 enum command_access {
     COMMAND_NO_CLUSTER,
     COMMAND_READS_CLUSTER,
@@ -63,7 +66,8 @@ struct command_call {
     size_t arg_count;
     struct cluster *cluster; /* set if the command reads or changes a cluster */
     bool json;
-    const char *option_of_form[COMMAND_BOTH_FORMS]; /* an option given that only this form has */
+    /* For each form, an option on the command line that only that form accepts. */
+    const char *option_of_form[COMMAND_BOTH_FORMS];
 };
 
 struct command {
@@ -72,7 +76,7 @@ struct command {
     const char *summary;     /* one line for `tercet --help` */
     const char *usage;       /* one line per form, without "tercet " */
     const char *description; /* paragraphs and "  TERM\tdefinition" lines; the help wraps them */
-    const char *exit_status; /* definitions of 0 and 1, in the format of description */
+    const char *exit_status; /* definitions of 0 and 1, formatted like `description` */
     const struct command_option *options;        /* may be NULL */
     const struct command_option *shared_options; /* a table that several commands use, or NULL */
     size_t args_min, args_max;
@@ -82,8 +86,8 @@ struct command {
     int (*run)(const struct command_call *call); /* returns the exit status */
 };
 
-/* Parse the arguments that follow the command's name; argv is reordered. connection is the table of
- * connection options, or NULL. Returns false after printing a usage error. */
+/* Parse the arguments that follow the command's name. This reorders `argv`. `connection` is the
+ * table of connection options, or NULL. Returns false after printing a usage error. */
 bool command_parse(const struct command *command, const struct command_option *connection, int argc,
                    char **argv, struct command_call *ret_call);
 bool command_wants_help(int argc, char **argv);
@@ -95,7 +99,7 @@ int command_usage_error(const struct command_call *call, const char *format, ...
     __attribute__((format(printf, 2, 3)));
 /* Return false after printing a usage error if an option of the other form was given. */
 bool command_check_form(const struct command_call *call, enum command_form form);
-/* Parse a positive decimal number, such as a group id. Returns 0 if text is not one. */
+/* Parse a positive decimal number, such as a group id. Returns 0 if `text` is not one. */
 uint64_t command_parse_id(const char *text);
 /* Print the "usage:" lines. */
 void command_print_usage(FILE *out, const struct command *command);

@@ -1,4 +1,5 @@
-/* config_text: a tercet.conf as a list of lines, and a merge that keeps an operator's edits.
+/* Parses a tercet.conf into a list of lines, and merges changes into it without losing an
+ * operator's edits.
  *
  * No function does I/O. Lines that the daemons would reject are kept and otherwise ignored.
  */
@@ -13,7 +14,7 @@
 
 struct config_entry {
     struct tc_slice text; /* as written, with its line ending */
-    const char *section;  /* "" above the first one */
+    const char *section;  /* "" before the first section header */
     struct daemon_config_line line;
 };
 
@@ -23,21 +24,24 @@ struct config_text {
     char *storage;
 };
 
-/* Copies text. */
+/* Parse a configuration file. The result keeps its own copy of `text`. */
 void config_text_parse(const char *text, struct config_text *ret_config);
 void config_text_deinit(struct config_text *c);
-/* The last value of the option in exactly that section, or NULL. */
+/* Return the last value of the option in exactly that section, or NULL. */
 const char *config_text_value(const struct config_text *c, const char *section, const char *name);
-/* Iterate over the daemons that run on the machine, which are the sections that set `node`.
- * Start with *position = 0. NULL: there are no more. */
+/* Iterate over the daemons that run on the machine. Each is a section that sets `node`. Start with
+ * *position = 0. Returns NULL after the last daemon. */
 const char *config_text_next_daemon(const struct config_text *c, size_t *position);
 
-/* Apply the changes from base to next onto current, option by option, and append the result.
+/* Perform a three-way merge: apply the changes between `base` and `next` to `current`, option by
+ * option, and append the result to `ret_merged`.
  *
- * If both current and next have changed an option, current wins and a line about it is appended to
- * ret_conflicts. base NULL means that it is unknown: then missing sections, address lists and
- * the credentials of a URL are taken from next, and every other difference is a conflict. A list
- * that is replaced is reported too. */
+ * If both `current` and `next` have changed an option, `current` wins, and a line that describes
+ * the conflict is appended to `ret_conflicts`.
+ *
+ * Pass NULL for `base` if it is unknown. The merge then takes missing sections, address lists and
+ * the credentials in a URL from `next`, and treats every other difference as a conflict. It also
+ * reports each address list that it replaces. */
 void config_text_merge(const char *base, const char *next, const char *current,
                        struct tc_buf *ret_merged, struct tc_buf *ret_conflicts);
 

@@ -24,14 +24,15 @@ struct cluster_options {
 extern const struct command_option connect_option_table[];
 extern struct cluster_options connect_options;
 
-/* Find the nodes and start RPC. If this returns true, the caller calls cluster_close. A node that
- * later rejects the cluster's name or the certificate ends the process with exit status 2. */
+/* Find the nodes and start RPC. If this returns true, the caller calls cluster_close. If a node
+ * later rejects the cluster's name or the certificate, this process exits with status 2. */
 bool connect_cluster(struct cluster *c, struct cluster_options options, enum command_access access);
-/* Connect according to connect_options, call run and disconnect. Returns the exit status. */
+/* Connect according to connect_options, call `run` and disconnect. Returns the exit status. */
 int connect_and_run(const struct command_call *call, enum command_access access,
                     int (*run)(const struct command_call *call));
-/* Find the local cluster that commands use by default: the user's own or, if this machine has no
- * configuration file, that of the service tercet-local. Returns false if there is none. */
+/* Find the local cluster that commands use by default. This is the user's own cluster or, if this
+ * machine has no configuration file, the cluster of the tercet-local service. Returns false if no
+ * cluster is found. */
 bool connect_find_local(struct layout *ret_layout);
 
 #endif

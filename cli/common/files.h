@@ -18,18 +18,22 @@ struct files_owner {
     mode_t mode;
 };
 
-/* Replace the content of ret_text with the file's. A zero byte follows it, beyond its length.
- *   Errors   TC_ENOTFOUND  not reported; TC_EIO; TC_ELIMIT  it is longer than FILES_BYTES_MAX */
+/* Read a file into `ret_text`, replacing the buffer's content. A zero byte is stored after the data
+ * and is not counted in the length.
+ * Errors: TC_ENOTFOUND (not printed), TC_EIO, or TC_ELIMIT if the file exceeds FILES_BYTES_MAX. */
 TC_MUST_USE tc_err files_read(const char *directory, const char *name, struct tc_buf *ret_text);
-/* Atomic and durable. owner NULL: only the calling user can read the file. Errors: TC_EIO */
+/* Replace a file atomically and durably. If `owner` is NULL, only the calling user can read the
+ * file. Errors: TC_EIO. */
 TC_MUST_USE tc_err files_replace(const char *directory, const char *name, struct tc_slice content,
                                  const struct files_owner *owner);
-/* Copy a file to another directory, for the calling user only. Errors: those of the two above */
+/* Copy a file to another directory. Only the calling user can read the copy.
+ * Errors: those of files_read and files_replace. */
 TC_MUST_USE tc_err files_copy(const char *from, const char *to, const char *name);
 bool files_exists(const char *directory, const char *name);
-/* Errors: TC_EINVAL  text, which was read from that file, has zero bytes, as UTF-16 does */
+/* Check `text`, which was read from the named file. Returns TC_EINVAL if it contains zero bytes, as
+ * a UTF-16 file does. */
 TC_MUST_USE tc_err files_check_text(const char *directory, const char *name, struct tc_buf *text);
-/* Print a warning about that file for each line of conflicts. */
+/* Print a warning about the named file for each line in `conflicts`. */
 void files_report_conflicts(const char *directory, const char *name,
                             const struct tc_buf *conflicts);
 /* Append a zero byte beyond the buffer's length, and return the buffer as a string. */

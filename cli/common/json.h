@@ -1,8 +1,9 @@
 /* The JSON writer for --json output. It adds commas, quotes and escapes.
  *
- * key names a member of the enclosing object; it is NULL for the outermost value and for array
- * elements. The document goes to standard output when its outermost container is closed. Each
- * object in an outer list begins a line, so that the output also suits grep. Threads: one. */
+ * The `key` parameter is the name of a member of the enclosing object. Pass NULL for the outermost
+ * value and for array elements. The document goes to standard output when its outermost container
+ * is closed. Each object in an outer list begins a line, so that the output also suits grep.
+ * The writer is not thread-safe. */
 #ifndef TC_CLI_COMMON_JSON_H
 #define TC_CLI_COMMON_JSON_H
 

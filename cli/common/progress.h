@@ -1,5 +1,6 @@
-/* Progress of a long command: a bar on a terminal, and otherwise an occasional line. It goes to
- * standard error, so that results can be piped. Threads: one. */
+/* Shows the progress of a long command, as a bar on a terminal and as occasional lines elsewhere.
+ * The output goes to standard error, so that results can be piped. These functions are not
+ * thread-safe. */
 #ifndef TC_CLI_COMMON_PROGRESS_H
 #define TC_CLI_COMMON_PROGRESS_H
 
@@ -9,7 +10,7 @@
 struct progress {
     const char *verb; /* "importing" */
     const char *unit; /* "rows" */
-    uint64_t total;   /* the value of done at 100 %; 0 if unknown */
+    uint64_t total;   /* the value of `done` at 100 %; 0 if unknown */
     /* private */
     bool terminal;
     uint64_t began_ms, printed_ms;
@@ -18,10 +19,11 @@ struct progress {
     double rate;
 };
 
-/* count and done are what an earlier run has already completed. */
+/* Start reporting. `count` and `done` are as in progress_update, and describe the work that an
+ * earlier run has already completed. */
 void progress_begin(struct progress *p, uint64_t count, uint64_t done);
-/* Report count units processed, and done out of the total. Output is rate-limited, so this may
- * be called often. */
+/* Report progress. `count` is the number of units processed so far. `done` is the amount of work
+ * completed, on the same scale as `total`. Output is rate-limited, so this may be called often. */
 void progress_update(struct progress *p, uint64_t count, uint64_t done);
 /* Erase the bar. Call this before printing anything else. */
 void progress_clear(const struct progress *p);

@@ -10,11 +10,13 @@ struct sample {
     double value;
 };
 
-/* The next sample of that metric in *text, which is advanced beyond it. False: there is none. */
+/* Find the next sample of the metric `name` in `*text`, and advance `*text` past that sample.
+ * Returns false if no sample is left. */
 bool samples_next(const char **text, const char *name, struct sample *ret_sample);
-/* The first sample's value, or 0. */
+/* Return the value of the metric's first sample, or 0 if it has no samples. */
 double samples_value(const char *text, const char *name);
-/* The sum of the samples whose labels contain both texts, such as `outcome="ok"`. "" is in all. */
+/* Sum the metric's samples whose labels contain both `first` and `second`, for example
+ * `outcome="ok"`. An empty string matches every sample. */
 double samples_sum(const char *text, const char *name, const char *first, const char *second);
 
 #endif

@@ -11,8 +11,9 @@ struct view {
     bool all_responded; /* every storage node sent its report */
 };
 
-/* Request the node reports and read the system tables. The caller always calls view_close. After an
- * error the groups are valid and the records may be incomplete. Errors: those of records_open */
+/* Request the node reports and read the system tables. Call view_close even after an error. After
+ * an error, `groups` is still valid, but `records` may be incomplete.
+ * Errors: those of records_open. */
 TC_MUST_USE tc_err view_open(struct view *v, struct cluster *c);
 /* Like view_open, but explain a failure on standard error and return false. */
 bool view_open_or_report(struct view *v, struct cluster *c);

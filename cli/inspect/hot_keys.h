@@ -4,7 +4,7 @@
 
 #include "admin/records.h"
 
-/* name is TABLE or TABLE/INDEX. Returns the exit status; errors go to standard error. */
+/* `name` is TABLE or TABLE/INDEX. Returns the exit status; errors go to standard error. */
 int hot_keys_print(struct cluster *c, const struct records *records, const char *name, bool json);
 
 #endif

@@ -47,17 +47,18 @@ struct layout {
     size_t count;
 };
 
-/* The arguments of one daemon. text owns the strings. */
+/* The arguments of one daemon. `text` owns the strings. */
 struct layout_args {
     struct tc_buf text;
     size_t offsets[LAYOUT_ARGS_MAX];
     size_t count;
 };
 
-/* Where a local cluster is unless --data names it: $TERCET_LOCAL_DIR, or ~/.local/share/tercet. */
+/* Get the directory that is used without --data: $TERCET_LOCAL_DIR, or ~/.local/share/tercet. */
 void layout_default_directory(char ret_path[LAYOUT_PATH_BYTES_MAX]);
-/* Compute daemons. port, data, archive and bin must be set. Returns TC_EINVAL if the ports are
- * out of range, or if there are too many nodes per zone or stores per node. */
+/* Fill in `daemons`. The caller must have set `port`, `data`, `archive` and `bin`. Returns
+ * TC_EINVAL if the ports are out of range, or if there are too many nodes per zone or stores per
+ * node. */
 TC_MUST_USE tc_err layout_init(struct layout *l);
 /* Write DIR/cluster.conf, atomically. */
 TC_MUST_USE tc_err layout_save(const struct layout *l);

@@ -12,15 +12,16 @@ enum {
 
 /* Resolve a path like realpath. Returns false if it does not exist or is too long. */
 bool local_resolve(const char *path, char ret[LAYOUT_PATH_BYTES_MAX]);
-/* Load the existing cluster in data (NULL: the default directory), and lock it until this
- * process exits. Returns false after printing an error. */
+/* Load the existing cluster in `data` (NULL: the default directory), and lock it until this process
+ * exits. Returns false after printing an error. */
 bool local_open_locked(struct layout *l, const char *data);
-/* Like local_open_locked, but create the cluster if there is none. port and archive are the options
- * of `tercet local up`, or NULL; they also change a stopped cluster. */
+/* Like local_open_locked, but create the cluster if there is none. `port` and `archive` are the
+ * options given to `tercet local up`, or NULL. They also apply to an existing cluster if it is
+ * stopped. */
 bool local_open_or_create(struct layout *l, const char *data, const char *port,
                           const char *archive);
 
-/* Start every daemon that is not running, and wait until the cluster is ready. If fresh is set,
+/* Start every daemon that is not running, and wait until the cluster is ready. If `fresh` is set,
  * delete its data first. Returns the exit status. */
 int local_up(const struct layout *l, bool fresh);
 /* Create the directories and write cluster.conf. */
@@ -36,13 +37,13 @@ int local_stop_stage(const struct layout_daemon *d);
 /* Stop the cluster and delete its files. Other files in the directory are kept. */
 bool local_delete_cluster(const struct layout *l);
 
-/* Enter foreground mode. Call this before starting any daemon: it blocks SIGTERM and SIGINT
- * until they are checked for. */
+/* Enter foreground mode. Call this before starting any daemon. It blocks SIGTERM and SIGINT, so
+ * that they stay pending until the command checks for them. */
 void local_foreground_begin(void);
 /* Return true if SIGTERM or SIGINT is pending. */
 bool local_foreground_is_stopping(void);
-/* Restart daemons that exit until SIGTERM or SIGINT arrives, and then stop all of them. Returns
- * the exit status. */
+/* Supervise the daemons, restarting any that exit. When SIGTERM or SIGINT arrives, stop them all.
+ * Returns the exit status. */
 int local_foreground_run(const struct layout *l);
 /* Return the id of the process that runs this cluster in the foreground, or 0. */
 long local_foreground_pid(const struct layout *l);

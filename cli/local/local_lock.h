@@ -12,8 +12,8 @@
 bool local_lock_cluster(const struct layout *l);
 /* Return the number of the cluster's daemons that are running. */
 size_t local_count_running(const struct layout *l);
-/* If wanted differs from the running layout now, print an error and return true. Additional
- * storage nodes do not count as a difference. */
+/* `now` is the layout of the running cluster. If `wanted` differs from it, print an error and
+ * return true. Additional storage nodes do not count as a difference. */
 bool local_reject_changes(const struct layout *now, const struct layout *wanted);
 /* Return " --data DIR" for use in a printed command, or "" if DIR is the default. */
 const char *local_data_option(const struct layout *l);

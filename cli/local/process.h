@@ -1,8 +1,8 @@
 /* Start, find and stop the daemons of a local cluster.
  *
- * DIR/run/NODE.pid identifies a daemon. It counts as running only if that process's command line
- * names this cluster's data directory, so that a reused pid is never mistaken for it or
- * signaled. */
+ * DIR/run/NODE.pid holds a daemon's pid. The daemon counts as running only if the command line of
+ * that process names this cluster's data directory. An unrelated process that reuses the pid is
+ * therefore never mistaken for the daemon or signaled. */
 #ifndef TC_CLI_LOCAL_PROCESS_H
 #define TC_CLI_LOCAL_PROCESS_H
 
@@ -14,12 +14,12 @@
 pid_t process_find(const struct layout *l, const struct layout_daemon *d);
 /* Return true if the daemon was killed or is exiting, but still exists. */
 bool process_is_ending(const struct layout *l, const struct layout_daemon *d);
-/* Run fn in a child process with a new session, detached from this terminal, and return its
- * result. The daemons that fn starts share the session and run under SCHED_BATCH.
+/* Run `fn` in a child process with a new session, detached from this terminal, and return its
+ * result. The daemons that `fn` starts share the session and run under SCHED_BATCH.
  *
- * Linux may divide CPU time among sessions (sched(7), "The autogroup feature"), so this one is
- * given the weight of `sessions` ordinary ones. If that is not permitted, fn is not run and the
- * result is PROCESS_DENIED. */
+ * Linux may divide CPU time among sessions (sched(7), "The autogroup feature"), so the new session
+ * is given the weight of `sessions` ordinary sessions. If that is not permitted, `fn` is not run
+ * and the result is PROCESS_DENIED. */
 enum {
     PROCESS_DENIED = 77,
 };
@@ -35,9 +35,9 @@ TC_MUST_USE tc_err process_signal(const struct layout *l, const struct layout_da
 TC_MUST_USE tc_err process_wait_gone(const struct layout *l, const struct layout_daemon *d,
                                      uint64_t timeout_ms);
 
-/* Return true if a GET of path on 127.0.0.1:port returns 200 within a second. */
+/* Return true if a GET of `path` on 127.0.0.1:port returns 200 within a second. */
 bool process_http_ok(uint16_t port, const char *path);
-/* Like process_http_ok, but also store the NUL-terminated response in body. */
+/* Like process_http_ok, but also store the NUL-terminated response in `body`. */
 bool process_http_get(uint16_t port, const char *path, struct tc_buf *body);
 /* Find the directory of the daemon's program. Returns TC_ENOTFOUND if the daemon is not running
  * or its program was deleted. */

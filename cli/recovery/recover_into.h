@@ -1,5 +1,6 @@
-/* `tercet recover --into`: restore groups that have no replica left from the archive, into the data
- * directory of a stopped storage node. No daemon is contacted. */
+/* `tercet recover --into`: restore groups that have lost all their replicas. The groups are read
+ * from the archive and written to the data directory of a stopped storage node. No daemon is
+ * contacted. */
 #ifndef TC_CLI_RECOVERY_RECOVER_INTO_H
 #define TC_CLI_RECOVERY_RECOVER_INTO_H
 

@@ -1,7 +1,7 @@
 /* Choose the storage node into which a cluster is restored.
  *
- * A restore must never overwrite a disk that holds data, or run while the cluster does. Threads:
- * one. */
+ * A restore must never overwrite a disk that holds data, and must never run while the cluster is
+ * running. This module is not thread-safe. */
 #ifndef TC_CLI_RECOVERY_RESTORE_PLACE_H
 #define TC_CLI_RECOVERY_RESTORE_PLACE_H
 

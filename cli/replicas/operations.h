@@ -5,7 +5,7 @@
 #include "catalog/catalog.h"
 #include "proto/system.pb-c.h"
 
-/* Store the request. If wait is set, print each step until the new groups are serving and are in
+/* Store the request. If `wait` is set, print each step until the new groups are serving and are in
  * the catalog. Returns the exit status; errors go to standard error. */
 int operations_submit(struct catalog *c, const Tercet__Pb__ReshapeOrder *request, bool wait);
 

@@ -18,7 +18,8 @@ enum {
     CERTIFICATES_NODE_DAYS = 365,
 };
 
-/* Whose certificate it is. The files are named after it; rpc/role.h describes the roles. */
+/* The holder of a certificate, which also determines the file names. rpc/role.h describes the
+ * roles. */
 enum certificates_holder {
     CERTIFICATES_NODE, /* unrestricted */
     CERTIFICATES_ROUTER,
@@ -27,11 +28,13 @@ enum certificates_holder {
 };
 
 TC_MUST_USE tc_err certificates_create_authority(const char *directory, const char *cluster);
-/* Write a new key and certificate into TO, for the address or name `host`, and for localhost. */
+/* Write a new key and certificate into the directory `to`. The certificate is valid for localhost
+ * and for `host`, which is an address or a name. */
 TC_MUST_USE tc_err certificates_issue(const char *directory, const char *to, const char *host,
                                       enum certificates_holder holder);
 bool certificates_exist(const char *machine, enum certificates_holder holder);
-/* Whether the certificate in MACHINE was signed by the authority that signs now. */
+/* Return true if the certificate in the directory `machine` was signed by the current signing
+ * authority. */
 bool certificates_is_current(const char *directory, const char *machine,
                              enum certificates_holder holder);
 

@@ -1,4 +1,4 @@
-/* init_config: the tercet.conf that a plan gives a machine, before any edits. */
+/* Generates a machine's tercet.conf from the plan, without the operator's edits. */
 #ifndef TC_CLI_SETUP_INIT_CONFIG_H
 #define TC_CLI_SETUP_INIT_CONFIG_H
 
@@ -8,7 +8,7 @@ enum {
     INIT_PORT_HTTP = 8000,
 };
 
-/* Append the file of the machine with this index. */
+/* Append the tercet.conf of the machine at index `at`. */
 void init_config_text(const struct plan *p, size_t at, struct tc_buf *ret_text);
 /* Append HOST:PORT, with brackets around an IPv6 address. */
 void init_config_address(const char *host, unsigned long port, struct tc_buf *ret_text);

@@ -4,7 +4,7 @@
  *                  credentials     the clients' access keys; written once
  *                  node.crt, node.key, ca.crt, s3-credentials
  *                  daemons         every daemon of the cluster, for `tercet status`
- *   DIRECTORY/.generated/HOST      the tercet.conf of the last run without edits
+ *   DIRECTORY/.generated/HOST      the tercet.conf as last generated, without edits
  */
 #ifndef TC_CLI_SETUP_INIT_FILES_H
 #define TC_CLI_SETUP_INIT_FILES_H
@@ -20,8 +20,9 @@ struct init_machine {
     struct config_text after;
 };
 
-/* previous: the plan of the last run. ret_machines: one zeroed element per machine of p; the caller
- * deinitialises their texts, also after a failure. Failures are reported on standard error. */
+/* Write the files for the plan `p`. `previous` is the plan of the last run. `ret_machines` must
+ * have one zeroed element per machine in `p`. The caller deinitializes `before` and `after` in each
+ * element, even after a failure. Failures are reported on standard error. */
 TC_MUST_USE tc_err init_files_write(const struct plan *previous, const struct plan *p,
                                     struct init_machine *ret_machines);
 

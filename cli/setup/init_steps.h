@@ -5,7 +5,7 @@
 
 #include "init_files.h"
 
-/* Warnings go to standard error. machines: one element per machine of the plan. */
+/* Warnings go to standard error. `machines` has one element per machine of the plan. */
 void init_steps_print(const struct plan *p, const struct init_machine *machines);
 
 #endif

@@ -4,10 +4,11 @@
 
 #include <stdbool.h>
 
-/* Compare the directory of the last installation with that of the next. Print the reason and return
- * false if they have no certificate authority in common, or name different storage nodes. */
+/* Compare the directory that is already installed with the one about to be installed. If the two
+ * share no certificate authority, or name different storage nodes, print the reason and return
+ * false. */
 bool install_is_for_this_machine(const char *installed, const char *incoming);
-/* Print what the operator must do after tercet.conf has changed from one text to the other. */
+/* Print what the operator must do after tercet.conf has changed from `before` to `after`. */
 void install_print_changes(const char *before, const char *after);
 
 #endif

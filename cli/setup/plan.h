@@ -1,5 +1,5 @@
-/* plan: the machines and settings of a cluster, which `tercet init` keeps in
- * DIRECTORY/cluster.conf, and the roles that follow from them. Failures are reported on standard
+/* A plan holds the machines and settings of a cluster, and determines each machine's roles. The
+ * plan is stored in DIRECTORY/cluster.conf by `tercet init`. Failures are reported on standard
  * error.
  *
  * Roles depend on the order of the machines. Adding or removing a machine never takes a role from
@@ -31,8 +31,8 @@ struct plan {
     const char *directory;
     char cluster[PLAN_NAME_BYTES];
     char archive[PLAN_URL_BYTES];
-    /* Empty in the plan of a cluster that an older release set up. Its configuration then gets
-     * nothing that those releases reject, so that an upgrade can still be rolled back. */
+    /* Empty if an older release set up the cluster. The generated configuration then contains
+     * nothing that older releases reject, so that an upgrade can still be rolled back. */
     char buckets[PLAN_URL_BYTES];
     char allowed_buckets[PLAN_URL_BYTES];
     bool has_s3_credentials;
@@ -43,20 +43,23 @@ struct plan {
     size_t count;
     struct plan_machine machines[PLAN_MACHINES_MAX];
     /* The highest number of a removed machine in each zone. Numbers are not used again, because
-     * `tercet drain` marks a node by its name, and the mark would apply to the successor. */
+     * `tercet drain` marks a node by its name, and the mark would apply to a new node with the same
+     * name. */
     size_t retired_count;
     struct plan_machine retired[PLAN_MACHINES_MAX];
 };
 
-/* A directory without cluster.conf gives the defaults and no machines. */
+/* Load the plan. If the directory has no cluster.conf, the result has the default settings and no
+ * machines. */
 bool plan_load(const char *directory, struct plan *ret_plan);
-/* The same, but it is an error if there are no machines. */
+/* Like plan_load, but fail if the plan has no machines. */
 bool plan_load_existing(const char *directory, struct plan *ret_plan);
 bool plan_save(const struct plan *p);
 
-/* Whether text is 1 to max letters, digits and ".:-_". */
+/* Return true if `text` has 1 to `max` characters, each a letter, a digit or one of ".:-_". */
 bool plan_is_name(const char *text, size_t max);
-/* text: ZONE=HOST. Adding a machine that is there already succeeds and changes nothing. */
+/* Add the machine that `text` describes as ZONE=HOST. Adding a machine that is already in the plan
+ * succeeds and changes nothing. */
 bool plan_add(struct plan *p, const char *text);
 bool plan_remove(struct plan *p, const char *host);
 /* The machine's index, or SIZE_MAX. */
@@ -65,14 +68,14 @@ size_t plan_zone_count(const struct plan *p);
 void plan_machine_directory(const struct plan *p, size_t at, char ret_path[PLAN_PATH_BYTES]);
 
 bool plan_has_roles(const struct plan *p);
-/* Each machine has so many of the certificates in enum certificates_holder. */
+/* Return how many of the certificates listed in enum certificates_holder each machine has. */
 unsigned plan_certificate_count(const struct plan *p);
 
 bool plan_is_s3(const char *url);
 /* Whether the machine with this index runs the daemon, such as "archiver". */
 bool plan_runs(const struct plan *p, size_t at, const char *daemon);
 
-/* Print the command that copies the machine's directory to it. */
+/* Print the command that copies the machine's directory to that machine. */
 void plan_print_install(const struct plan *p, size_t at);
 /* Print text as one word of a shell command. */
 void plan_print_word(const char *text);

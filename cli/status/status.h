@@ -27,7 +27,7 @@ struct status_daemon {
     Tercet__Pb__HealthReply *report; /* NULL: it did not respond */
 };
 
-/* What to do about a finding. alert is the rule of docs/alerts that covers it, or "". */
+/* What to do about a finding. `alert` names the matching rule in docs/alerts, or is "". */
 struct status_advice {
     const char *alert;
     const char *action;
@@ -43,11 +43,11 @@ struct status_finding {
 struct status {
     const char *cluster;
     bool is_local;    /* started by `tercet local up` */
-    bool is_complete; /* daemons has every role, and not only the storage nodes */
+    bool is_complete; /* `daemons` covers every role, not only the storage nodes */
     double now_s;     /* Unix time */
     struct status_daemon daemons[STATUS_DAEMONS_MAX];
     size_t daemon_count;
-    /* Problems in the order of likely causes first, and then warnings. */
+    /* Problems come first, with likely root causes at the front. Warnings follow. */
     struct status_finding *findings;
     size_t finding_count;
 };
@@ -72,7 +72,7 @@ size_t status_problem_count(const struct status *s);
 struct status_count {
     size_t expected, responding, ready;
 };
-/* zone NULL: in all zones. */
+/* Count the daemons that have `role` in `zone`, or in all zones if `zone` is NULL. */
 struct status_count status_count(const struct status *s, const char *role, const char *zone);
 
 /* One metric over all daemons that report it. Everything is zero if none does. */
@@ -82,7 +82,7 @@ struct status_range {
     const char *max_node;
 };
 struct status_range status_range(const struct status *s, const char *metric);
-/* Unix time at which the daemon's first certificate expires; 0: it has none. */
+/* Return the Unix time at which the daemon's first certificate expires, or 0 if it has none. */
 double status_certificate_end_s(const struct status_daemon *d);
 
 #endif

@@ -41,8 +41,8 @@ struct export_run {
     struct tc_buf item;
 };
 
-/* Scan the rest of the table, or until *stop is set. The state file is updated after each data
- * file. Returns false after printing an error. */
+/* Scan the rest of the table, stopping early if `*stop` is set. The state file is updated after
+ * each data file. Returns false after printing an error. */
 bool export_scan(struct export_run *run, const volatile int *stop);
 
 /* Save the state file, which lists the written files and the position of each segment. It is

@@ -12,7 +12,7 @@
 
 struct import_file {
     struct transfer_place *place; /* NULL: standard input */
-    char *name;                   /* relative to place */
+    char *name;                   /* relative to `place` */
     char *label;                  /* the name used in messages */
     uint64_t bytes;
     uint64_t items;               /* from the manifest, or TRANSFER_ITEMS_UNKNOWN */
@@ -38,8 +38,8 @@ void import_files_deinit(struct import_files *f);
 
 /* ---- import_state.c: progress and invalid rows */
 
-/* A position in the input. Rows count from 1 in each file. The mark is the position up to which
- * every row has been written or found invalid. */
+/* A position in the input. Rows count from 1 in each file. The import's "mark" is the position up
+ * to which every row has been written or found invalid. */
 struct import_at {
     size_t file;
     uint64_t row;
@@ -65,7 +65,8 @@ struct import_state {
     struct tc_buf texts;   /* their NUL-terminated reasons */
 };
 
-/* bad_path names the bad-row file and is borrowed. The state file is in the same directory.
+/* `bad_path` is the path of the bad-row file, and is borrowed. The state file is in the same
+ * directory as the bad-row file.
  * Errors are printed. */
 TC_MUST_USE tc_err import_state_open(struct import_state *s, const char *bad_path,
                                      const struct table_info *table, const struct import_files *f);
@@ -77,8 +78,8 @@ void import_state_begin(struct import_state *s);
 void import_state_bad(struct import_state *s, struct import_at at, uint64_t line, const char *why);
 /* Return the number of bad rows that have not been written yet. */
 size_t import_state_pending(const struct import_state *s);
-/* Advance the mark; rows is the total up to it. Writes the bad rows up to the mark, and then the
- * state file. Errors and the first few bad rows are printed. */
+/* Advance the mark. `rows` is the total number of rows up to the new mark. Writes the bad rows up
+ * to the mark, and then the state file. Errors and the first few bad rows are printed. */
 TC_MUST_USE tc_err import_state_save(struct import_state *s, struct import_at mark, uint64_t rows,
                                      const struct import_files *f);
 /* Remove the state file of a finished import. */
@@ -88,7 +89,7 @@ void import_state_deinit(struct import_state *s);
 /* ---- import_load.c: write rows to the table */
 
 struct import_load;
-/* state must outlive the loader. */
+/* `state` must outlive the loader. */
 struct import_load *import_load_new(struct client *client, const struct table_info *table,
                                     uint32_t connections, struct import_state *state);
 void import_load_free(struct import_load *l);
@@ -97,7 +98,7 @@ void import_load_free(struct import_load *l);
  * import_load_why has the reason. */
 bool import_load_add(struct import_load *l, const struct transfer_record *r, struct import_at at,
                      uint64_t line);
-/* Return the position up to which all rows are finished, given that every row before next has
+/* Return the position up to which all rows are finished, given that every row before `next` has
  * been added or is bad. */
 struct import_at import_load_mark(const struct import_load *l, struct import_at next);
 /* Send the queued rows and wait for all responses. */

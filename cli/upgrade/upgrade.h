@@ -33,10 +33,10 @@ struct upgrade_target {
     size_t figures_count; /* number of daemons that report metrics */
     uint64_t poll_ms;     /* polling interval while waiting for health */
     const char *(*name)(void *user, size_t part);
-    /* Restart a part with the new programs, or with the old ones if back is set. */
+    /* Restart a part with the new programs, or with the old ones if `back` is set. */
     bool (*replace)(void *user, size_t part, bool back, char ret_why[UPGRADE_REASON_BYTES]);
-    /* Check the cluster's health. latest is the part that was upgraded last, or SIZE_MAX.
-     * figures has figures_count elements to add to, or is NULL. */
+    /* Check the cluster's health. `latest` is the part that was upgraded last, or SIZE_MAX. Unless
+     * `figures` is NULL, the callback adds the daemons' metrics to its `figures_count` elements. */
     enum upgrade_state (*check)(void *user, size_t latest, struct upgrade_figures *figures,
                                 char ret_why[UPGRADE_REASON_BYTES]);
 };
@@ -63,7 +63,7 @@ struct upgrade_machines_options {
 };
 int upgrade_machines(const struct upgrade_machines_options *o);
 
-/* Return true if name is in the comma-separated list, or if list is NULL. */
+/* Return true if `name` is in the comma-separated `list`, or if `list` is NULL. */
 bool upgrade_is_selected(const char *list, const char *name);
 /* Return false if the metrics show that a group led by this daemon lacks a replica. */
 bool upgrade_is_fully_replicated(const char *metrics);

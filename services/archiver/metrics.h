@@ -45,7 +45,7 @@
     X(COUNTER, failed_total, "", "", "offers not archived because the object store failed")        \
     X(GAUGE, late_groups, "", "", "groups whose latest upload could not be archived")              \
     X(GAUGE, late_seconds, "seconds", "",                                                          \
-      "longest time for which archiving has been failing for any group")                           \
+      "how long archiving has been failing, for the group that has been failing longest")          \
     X(GAUGE, queued_bytes, "bytes", "", "size of the offers in the queue")                         \
     X(HISTOGRAM, offer_seconds, "seconds", "", "time to respond to one offer")
 

@@ -9,14 +9,14 @@
       "location of the archive, which stores log segments and manifests: dir:PATH or "             \
       "s3://BUCKET/PREFIX?endpoint=URL")                                                           \
     X(BOOL, lock_archive, "true", 0, 0, "",                                                        \
-      "refuse to start if another archiver uses the same dir: archive")                            \
+      "refuse to start if another archiver uses the same archive directory (dir:PATH)")            \
     X(BOOL, compress, "true", 0, 0, "", "compress segments with zstd")                             \
     X(DURATION, bundle_wait_ms, "3s", 10, 60000, "ms",                                             \
       "how long short runs of log entries are collected before they are stored together in one "   \
       "bundle")                                                                                    \
     X(U64, bundle_hold_bytes, "128M", 1048576, 17179869184, "bytes",                               \
-      "memory for log entries that are stored only in bundles; above this limit, groups get "      \
-      "segments of their own")                                                                     \
+      "memory for log entries that are archived only in bundles; above this limit, the entries "   \
+      "of the largest groups are rewritten as segments")                                           \
     X(BOOL, reset_lost_archive, "false", 0, 0, "",                                                 \
       "start a new archive for each group whose archive is permanently lost; set this for one "    \
       "run only")                                                                                  \

@@ -27,7 +27,8 @@ enum {
     OFFERS_BLOCKED_S_MAX = 10,
 };
 
-/* The late groups: those whose uploads could not be archived. A success removes the group. */
+/* The late groups, which are those whose uploads could not be archived. A group is removed from
+ * this set when archiving succeeds again. */
 struct offers_late {
     struct tc_map groups;                /* group_id -> struct late, see shell_offers_late.c */
     char why[INTAKE_WHY_BYTES_MAX];      /* reason for the latest failure */
@@ -77,8 +78,8 @@ void offers_stop(struct offers *o);
 /* The rpc_server_config.on_frames callback. `user` is the struct offers. */
 void offers_frames(void *user, struct rpc_conn *conn, struct rpc_frames *frames);
 void offers_status(struct offers *o, struct tc_buf *ret_json);
-/* Return true if archiving works. Otherwise append how many groups are late, for how long, the
- * object store's error, and what to do about it. */
+/* Return true if archiving works. Otherwise append a message that says how many groups are late and
+ * for how long, quotes the object store's error, and says what to do. */
 bool offers_ready(struct offers *o, struct tc_buf *ret_why);
 
 #endif

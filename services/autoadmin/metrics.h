@@ -32,11 +32,11 @@
     X(GAUGE, table_bytes, "bytes", "table", "total size of the table's items")                     \
     X(GAUGE, table_groups, "", "table", "partitions of the table, not counting its indexes")       \
     X(GAUGE, read_units_limit, "", "table,index",                                                  \
-      "provisioned or maximum on-demand read capacity units per second; absent if there is no "    \
-      "limit")                                                                                     \
+      "limit on read capacity units per second, which is the provisioned throughput or the "       \
+      "on-demand maximum; absent if there is no limit")                                            \
     X(GAUGE, write_units_limit, "", "table,index",                                                 \
-      "provisioned or maximum on-demand write capacity units per second; absent if there is no "   \
-      "limit")                                                                                     \
+      "limit on write capacity units per second, which is the provisioned throughput or the "      \
+      "on-demand maximum; absent if there is no limit")                                            \
     X(GAUGE, index_built_percent, "percent", "table,index",                                        \
       "percentage of the table's items that a new index has backfilled; present only during the "  \
       "backfill")                                                                                  \
@@ -46,7 +46,7 @@
       "log entries of the group that are not yet archived; present only for groups that lag")      \
     X(GAUGE, group_log_bytes, "bytes", "table,gid",                                                \
       "size of the log since the leader's last checkpoint, which a restart must replay; present "  \
-      "only for the groups with the most")
+      "only for the groups with the largest values")
 
 DAEMON_METRICS(autoadmin_metrics, "autoadmin", AUTOADMIN_METRICS)
 

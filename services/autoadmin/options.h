@@ -23,8 +23,8 @@
     X(U64, heals_per_node, "2", 1, 64, "groups",                                                   \
       "maximum number of replicas that one storage node receives concurrently")                    \
     X(DURATION, replace_after_ms, "10s", 0, 3600000, "ms",                                         \
-      "time after which an unreachable replica is replaced, if its leader has not done so; "       \
-      "values below 10s count as 10s")                                                             \
+      "time after which an unreachable replica is replaced, unless the group's leader has "        \
+      "already replaced it; values below 10s count as 10s")                                        \
     X(ALIAS, heal_dead_ms, "replace_after_ms", 0, 0, "", "")                                       \
     X(U64, node_min_free_bytes, "1G", 0, 1125899906842624, "bytes",                                \
       "a storage node with less free disk space than this gets no new replicas")                   \

@@ -10,8 +10,8 @@ struct shell_fan_response {
     struct tc_buf payload; /* the caller frees it */
 };
 
-/* Call c->addrs[i] for each i where `to` is NULL or to[i] is true, and fill ret_responses[i]. The
- * other entries are unchanged. */
+/* Call each node `c->addrs[i]` for which `to[i]` is true, and store its response in
+ * `ret_responses[i]`. The other entries are unchanged. If `to` is NULL, every node is called. */
 void shell_fan(const struct catalog *c, const bool *to, const char *method, struct tc_slice payload,
                uint32_t deadline_ms, struct shell_fan_response *ret_responses);
 

@@ -3,7 +3,8 @@
  * An idle round costs two small reads of the system group. The nodes are polled when the records
  * show pending work, and otherwise at intervals.
  *
- * Threads: all fields belong to the worker, except those that `lock` guards, which /status reads.
+ * Threads: all fields belong to the worker, except those that `lock` guards. /status reads the
+ * guarded fields.
  */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_ROUND_H
 #define TC_SERVICES_AUTOADMIN_SHELL_ROUND_H
@@ -55,7 +56,7 @@ struct autoadmin {
     bool holder;
 };
 
-/* The worker's run function; user is the struct autoadmin. */
+/* The worker's run function; `user` is the struct autoadmin. */
 uint64_t shell_round_run(void *user, void **entries, size_t count, uint64_t now_ns);
 /* The daemon's status callback, which runs on the admin thread. */
 void shell_round_status(void *user, struct tc_buf *ret_json);

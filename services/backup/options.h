@@ -6,16 +6,18 @@
 
 #define BACKUP_OPTIONS(X)                                                                          \
     X(ADDRS, storage, "", 0, 64, "host:port,...",                                                  \
-      "one or more storage nodes or memds; the other storage nodes are discovered")                \
+      "addresses of one or more storage nodes or memds nodes, from which the other storage "       \
+      "nodes are discovered")                                                                      \
     X(STRING, archive, "", 0, 1024, "URL",                                                         \
       "location of the archive, as given to the archiver: dir:PATH or "                            \
       "s3://BUCKET/PREFIX?endpoint=URL")                                                           \
     X(STRING, buckets, "", 0, 1024, "URL",                                                         \
-      "location of export and import buckets, the same for every tercet-backup: dir:PATH with "    \
-      "one directory per bucket, or s3:?endpoint=URL; empty: the directory buckets in --data")     \
+      "location of the buckets for exports and imports, either dir:PATH (one directory per "       \
+      "bucket) or s3:?endpoint=URL; must be the same for every tercet-backup; if empty, the "      \
+      "subdirectory `buckets` of --data is used")                                                  \
     X(STRING, allowed_buckets, "*", 0, 4096, "name,...",                                           \
-      "buckets that exports and imports may use; *: all; empty: none. The archive's location is "  \
-      "always excluded")                                                                           \
+      "buckets that exports and imports may use; * allows all buckets and an empty value allows "  \
+      "none; the archive's location is never allowed")                                             \
     X(U64, workers, "4", 1, 64, "count",                                                           \
       "number of restores, exports, imports and other long jobs that this daemon runs "            \
       "concurrently")                                                                              \

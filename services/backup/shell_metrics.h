@@ -5,7 +5,7 @@
 #include "backup/jobs/jobs.h"
 #include "backup/metrics.h"
 
-/* The runner's observer; metrics is a struct backup_metrics. */
+/* The runner's observer; `metrics` is a struct backup_metrics. */
 void backup_metrics_count(void *metrics, const struct jobs_event *event);
 /* Compute the gauges from the runner at each scrape. The runner must outlive the admin endpoint. */
 void backup_metrics_watch(struct backup_metrics *m, struct job_runner *runner);

@@ -6,7 +6,8 @@
 
 #define CANARY_METRICS(X)                                                                          \
     X(COUNTER, requests_total, "", "router,outcome",                                               \
-      "probe requests sent; outcome is ok, timeout, unreachable or the name of the API exception") \
+      "probe requests sent; the outcome label is ok, timeout, unreachable or the name of the "     \
+      "API exception")                                                                             \
     X(COUNTER, inconsistent_total, "", "router",                                                   \
       "reads that contradicted an acknowledged write, which means lost or stale data; "            \
       "investigate any increase immediately")                                                      \

@@ -1,7 +1,7 @@
 /* Probes one router continuously, as a client would, on its own thread.
  *
  * A probe writes the next value of a counter with a PutItem that is conditional on the counter
- * being lower, and then reads it with a consistent GetItem. The read must satisfy:
+ * being lower, and then reads the counter with a consistent GetItem. The read must satisfy:
  *
  *   acked <= value read <= tried
  *
@@ -10,8 +10,8 @@
  * stale read.
  *
  * Requests are never retried, because a single failure is visible to a client. The only exception
- * is one that the SDKs also hide: a request rejected for clock skew is signed again with the
- * router's time.
+ * is a request rejected for clock skew, which is signed again with the router's time. The SDKs hide
+ * that failure too.
  */
 #ifndef TC_SERVICES_CANARY_SHELL_PROBE_H
 #define TC_SERVICES_CANARY_SHELL_PROBE_H
@@ -55,10 +55,10 @@ struct probe {
     struct client_connection connection;
     int64_t ahead_s; /* how far the router's clock is ahead; learned from a rejected signature */
     char table[64], key[PROBE_TEXT_BYTES_MAX];
-    bool known; /* acked and tried are valid; set by the first read */
+    bool known; /* `acked` and `tried` are valid; set by the first read */
     uint64_t acked, tried;
     /* Until this time, a write by an earlier canary process may still commit from the log of a
-     * group that had no leader; counted from this process's first write. */
+     * group that had no leader. The period starts at this process's first write. */
     uint64_t settled_ns;
     uint64_t table_grace_ns; /* until this time, a new table may still be unavailable */
     struct tc_buf body, answer;

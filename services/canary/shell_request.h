@@ -18,10 +18,10 @@ struct request_result {
 
 TC_MUST_USE tc_err request_open(struct probe *p);
 void request_close(struct probe *p);
-/* Send p->body, and store the response body in p->answer. operation must be a string literal. */
+/* Send p->body, and store the response body in p->answer. `operation` must be a string literal. */
 struct request_result request_send(struct probe *p, const char *operation);
-/* Read Item.n.N from the GetItem response in p->answer, or 0 if it has no item. Returns
- * TC_EINVAL if the response is malformed. */
+/* Read the counter (Item.n.N) from the GetItem response in `p->answer`. The value is 0 if the
+ * response has no item. Returns TC_EINVAL if the response is malformed. */
 TC_MUST_USE tc_err request_counter(struct probe *p, uint64_t *ret_value);
 
 #endif

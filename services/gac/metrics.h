@@ -5,7 +5,8 @@
 #include "daemon/metrics.h"
 
 #define GAC_METRICS(X)                                                                             \
-    X(COUNTER, topups_total, "", "", "usage reports from routers that were served")                \
+    X(COUNTER, topups_total, "", "",                                                               \
+      "usage reports that this node received from routers and processed")                          \
     X(COUNTER, shares_total, "", "", "per-table throughput shares granted to routers")             \
     X(COUNTER, refused_total, "", "",                                                              \
       "usage reports rejected because they were malformed or exceeded --tables-max")               \

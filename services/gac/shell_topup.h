@@ -30,7 +30,7 @@ struct topup {
 
 void topup_init(struct topup *t, size_t tables_max, struct gac_metrics *metrics);
 void topup_deinit(struct topup *t);
-/* Callbacks of rpc_server_config; user is the struct topup. */
+/* Callbacks of rpc_server_config; `user` is the struct topup. */
 void topup_open(void *user, struct rpc_conn *conn);
 void topup_frames(void *user, struct rpc_conn *conn, struct rpc_frames *frames);
 void topup_close(void *user, struct rpc_conn *conn);

@@ -12,7 +12,7 @@
 struct shell;
 
 struct shell_config {
-    struct rpc *rpc; /* borrowed; stop the shell before stopping it */
+    struct rpc *rpc; /* borrowed; stop the shell before stopping `rpc` */
     const char *listen;
     struct rpc_method health; /* also served, unless its name is NULL */
     const struct daemon_addrs *peers;

@@ -19,15 +19,15 @@ enum {
     SHELL_PURGE_INTERVAL_MS = 5000,
 };
 
-/* Commands to the worker. Rounds run only between ON and OFF, while everything that their responses
- * use exists. */
+/* Commands to the worker. Rounds run only between SHELL_ROUNDS_ON and SHELL_ROUNDS_OFF, because the
+ * state that their responses need exists only during that time. */
 enum shell_command {
     SHELL_NO_COMMAND,
     SHELL_ROUNDS_ON,
     SHELL_ROUNDS_OFF,
 };
 
-/* A mailbox entry. Exactly one of frames (from a client), ask and order is set. */
+/* A mailbox entry. Exactly one of `frames` (from a client), `ask` and `order` is set. */
 struct shell_event {
     struct rpc_frames *frames;
     struct shell_sync_request *ask;
@@ -45,8 +45,8 @@ struct shell_sync_request {
     uint8_t prefix[];
 };
 
-/* A position in the peer list, and the round with the peer that had this position when the round
- * began. */
+/* One slot in the peer list, and its synchronization round. The round is with the peer that
+ * occupied the slot when the round began. */
 struct shell_peer {
     struct shell *shell;
     char target[RPC_NAME_BYTES_MAX];
@@ -79,7 +79,7 @@ struct shell {
     struct daemon_metric *taken;
     struct daemon_metric *stale;
     struct daemon_metric *refused;
-    pthread_mutex_t lock; /* guards addresses, view, rounds_off and pull_count */
+    pthread_mutex_t lock; /* guards `addresses`, `view`, `rounds_off` and `pull_count` */
     struct addrbook addresses;
     pthread_cond_t quiet;
     struct shell_view view;
@@ -87,8 +87,9 @@ struct shell {
     size_t pull_count; /* calls of shell__addresses_pull in flight */
 };
 
-/* shell_clock.c: the storage nodes' Unix time in ms, or this node's if none has reported it. It
- * determines when tombstones expire and is passed on to routers. */
+/* shell_clock.c: return the storage nodes' Unix time in ms, or this node's own time if no storage
+ * node has reported one. This time determines when tombstones expire, and is passed on to
+ * routers. */
 uint64_t shell__wall_ms(const struct shell *s);
 void shell__wall_learn(struct shell *s, uint64_t wall_ms);
 

@@ -19,7 +19,7 @@
     X(U64, response_memory_bytes, "512M", 16777216, 1099511627776, "bytes",                        \
       "memory for responses that are being produced or that clients have not read yet")            \
     X(DURATION, client_write_timeout_ms, "30s", 100, 3600000, "ms",                                \
-      "a connection is closed when its client reads nothing of a response for this long")          \
+      "a connection is closed when its client reads no part of a pending response for this long")  \
     X(ADDRS, memds, "127.0.0.1:7103", 1, 16, "[dns+]host:port,...",                                \
       "addresses of the metadata (memds) nodes; dns+NAME means every address of NAME")             \
     X(ADDRS, gac, "", 0, 16, "[dns+]host:port,...",                                                \
@@ -28,8 +28,8 @@
     X(STRING, region, "us-east-1", 1, 64, "name",                                                  \
       "region name shown by GET /; signatures for any region are accepted")                        \
     X(U64, table_units_max, "40000", 1, 1000000000, "units",                                       \
-      "maximum read or write capacity units of one table, whether provisioned, maximum on-demand " \
-      "or warm throughput")                                                                        \
+      "maximum read or write capacity units of one table; the limit applies to its provisioned "   \
+      "throughput, its on-demand maximum and its warm throughput")                                 \
     X(U64, account_units_max, "80000", 1, 1000000000, "units",                                     \
       "maximum read or write capacity units of all provisioned tables together")                   \
     X(U64, on_demand_units_max, "0", 0, 1000000, "units",                                          \
@@ -40,8 +40,8 @@
       "shortest period that an incremental export may cover")                                      \
     X(ALIAS, increment_min_ms, "incremental_export_min_ms", 0, 0, "", "")                          \
     X(STRING, auth, "local", 5, 6, "mode",                                                         \
-      "authentication mode: local accepts any access key ID in a well-signed request; strict "     \
-      "accepts only the keys in --credentials")                                                    \
+      "authentication mode: `local` accepts any access key ID in a correctly signed request; "     \
+      "`strict` accepts only the keys in --credentials")                                           \
     X(STRING, credentials, "tercet:tercet-local-secret", 3, 65536, "ID:SECRET,...",                \
       "access keys that clients may use; prefer the configuration file or the environment to the " \
       "command line")                                                                              \

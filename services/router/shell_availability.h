@@ -7,7 +7,8 @@
 #include "metrics.h"
 #include "router/api/api.h"
 
-/* A batch or a transaction counts once for each of its tables. Any thread; reporter may be NULL. */
+/* A batch or a transaction counts once for each of its tables. This function is thread-safe.
+ * `reporter` may be NULL. */
 void availability_observe(const struct router_metrics *metrics,
                           struct availability_reporter *reporter, const struct api_request *req,
                           enum api_error error, uint64_t now_s);

@@ -1,9 +1,10 @@
 /* serving: determines whether this router can serve requests, for /readyz.
  *
  * The router is ready if any storage leader has responded within SERVING_WINDOW_MS. Client and
- * canary requests normally prove that. Without them, the router sends one small read per second to
- * the system group or, if that fails, to partitions of other tables in rotation. One unavailable
- * table therefore removes no router from its load balancer, while a total outage removes them all.
+ * canary requests normally prove that. When there are no such requests, the router sends one small
+ * read per second to the system group. If that read fails, it tries partitions of other tables in
+ * rotation. One unavailable table therefore removes no router from its load balancer, while a total
+ * outage removes them all.
  */
 #ifndef TC_SERVICES_ROUTER_SERVING_H
 #define TC_SERVICES_ROUTER_SERVING_H

@@ -35,8 +35,8 @@
       "otherwise 0.")                                                                              \
     X(GAUGE, moment_seconds, "seconds", "",                                                        \
       "Age of the latest restore point: the period of writes that would be lost if every disk "    \
-      "failed now. Until a restore point is known, the time since the scrubber started. -1 "       \
-      "if no archive is configured.")                                                              \
+      "failed now. Until a restore point is known, the value is the time since the scrubber "      \
+      "started. It is -1 if no archive is configured.")                                            \
     X(COUNTER, jobs_total, "", "kind",                                                             \
       "Attempts that this scrubber started for backup, restore, export and import jobs. A job "    \
       "that has to wait is counted again for each attempt.")                                       \

@@ -15,11 +15,12 @@
       "when the scrubber runs backups, restores, exports and imports: auto (until a "              \
       "tercet-backup has registered), always or never")                                            \
     X(STRING, buckets, "", 0, 1024, "URL",                                                         \
-      "location of export and import buckets while the scrubber runs jobs: dir:PATH with one "     \
-      "directory per bucket, or s3:?endpoint=URL; empty: the directory buckets in --data")         \
+      "location of the buckets for exports and imports while the scrubber runs jobs, either "      \
+      "dir:PATH (one directory per bucket) or s3:?endpoint=URL; if empty, the subdirectory "       \
+      "`buckets` of --data is used")                                                               \
     X(STRING, allowed_buckets, "*", 0, 4096, "name,...",                                           \
-      "buckets that exports and imports may use; *: all; empty: none. The archive's location is "  \
-      "always excluded")                                                                           \
+      "buckets that exports and imports may use; * allows all buckets and an empty value allows "  \
+      "none; the archive's location is never allowed")                                             \
     X(DURATION, quick_interval_ms, "1m", 100, 86400000, "ms",                                      \
       "interval between quick scrubs, which compare the content checksums of each group's "        \
       "replicas")                                                                                  \
@@ -41,7 +42,7 @@
       "timeout for checking all pages of one replica")                                             \
     X(ALIAS, pages_deadline_ms, "page_scrub_timeout_ms", 0, 0, "", "")                             \
     X(DURATION, archive_pause_ms, "5ms", 0, 60000, "ms",                                           \
-      "pause between two archive objects, which limits the load that a scrub causes")              \
+      "pause between accesses to two archive objects, to limit the load that a scrub causes")      \
     X(ALIAS, pace_ms, "archive_pause_ms", 0, 0, "", "")                                            \
     X(U64, snapshot_bytes, "64M", 0, 1099511627776, "bytes",                                       \
       "a group gets a new snapshot once its archived log since the last snapshot exceeds both "    \
@@ -59,8 +60,8 @@
     X(DURATION, trim_delay_ms, "1h", 0, 2592000000, "ms",                                          \
       "delay between removing an object from the manifest and deleting it from the archive")       \
     X(DURATION, deleted_retention_ms, "840h", 0, 31536000000, "ms",                                \
-      "minimum time after its last write that the archive keeps a deleted table, or a partition "  \
-      "that was split or merged")                                                                  \
+      "minimum time for which the archive keeps a deleted table, or a partition that was split "   \
+      "or merged, counted from its last write")                                                    \
     X(ALIAS, trim_ended_ms, "deleted_retention_ms", 0, 0, "", "")
 
 DAEMON_OPTIONS(scrubber_options, "Scrubber", SCRUBBER_OPTIONS)

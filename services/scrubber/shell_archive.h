@@ -1,5 +1,6 @@
-/* Decides what scrub runs may change in the archive, and reports what they changed. It also
- * keeps them off another cluster's archive, and drops their cached state after a cluster restore.
+/* Decides what scrub runs may change in the archive, and reports what they changed. This module
+ * also prevents scrub runs from using another cluster's archive, and drops their cached state after
+ * a cluster restore.
  *
  * Threads: the scrub thread only, except for owner_ready.
  */
@@ -12,13 +13,14 @@
 void archive_prepare(struct work *w, const struct work_request *what);
 /* Update the metrics and log what a deep scrub of one group changed in the archive. */
 void archive_report_changes(struct work *w, const Tercet__Pb__ScrubGroup *g);
-/* Delete the restore plans of deleted backups and, once per idle_interval_ms, the archive of ended
- * groups. Call this after a run over all groups in which every node responded. It does nothing
- * unless the last deep scrub found the system tables equal to their archive. */
+/* Delete the restore plans of deleted backups. Once per `idle_interval_ms`, also delete the
+ * archives of groups that were deleted, split or merged. Call this after a run over all groups in
+ * which every node responded. The function does nothing unless the last deep scrub found the system
+ * tables equal to their archive. */
 void archive_sweep(struct work *w, const struct scrub_nodes *nodes);
 
 /* Set w->owns_archive at the start of a scrub run. If the archive belongs to another cluster, log
- * and report that and return false; the run must then not use the archive. */
+ * and report the problem, and return false. The run must then not use the archive. */
 bool owner_check(struct work *w, const struct scrub_nodes *nodes);
 /* Forget the verified objects if the cluster has been restored, because a restore may replace them
  * with others at the same log positions. Call this before using a group's archive. */

@@ -27,7 +27,7 @@ TC_MUST_USE tc_err availability_start(struct availability *a, const struct run_c
                                       const struct recorder *recorder);
 /* Stop the worker. Call this after the RPC server has stopped. A zeroed struct is allowed. */
 void availability_stop(struct availability *a);
-/* The two methods of tally.h; user is the struct availability. Without an archive, they fail with
+/* The two methods of tally.h; `user` is the struct availability. Without an archive, they fail with
  * TC_ENOTFOUND. */
 void availability_method_report(void *user, struct rpc_call *call, struct tc_slice payload);
 void availability_method_read(void *user, struct rpc_call *call, struct tc_slice payload);

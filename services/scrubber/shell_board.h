@@ -16,9 +16,9 @@ struct board *board_new(struct scrubber_metrics *metrics);
 void board_free(struct board *b);
 /* Take ownership of a result. It stays on the board until the group's next result. */
 void board_post_take(struct board *b, Tercet__Pb__ScrubGroup *g, enum scrub_depth depth);
-/* Keep the group's last result of at least this depth, and return true, if it is still valid. It is
- * valid if it was clean, is younger than age_max_ms, and was taken at `index`, the group's current
- * idle index (scrub_nodes_idle_index). */
+/* If the group's last result of at least this depth is still valid, keep it and return true. A
+ * result is valid if it was clean, is younger than age_max_ms, and was taken at `index`, the
+ * group's current idle index (scrub_nodes_idle_index). */
 bool board_keep(struct board *b, uint64_t group_id, enum scrub_depth depth, uint64_t index,
                 uint64_t now_ms, uint64_t age_max_ms);
 /* Keep the last results of a group that this scrub run skips. */
@@ -28,10 +28,11 @@ void board_problem(struct board *b, struct tc_slice text);
 /* Start a run over all groups, and return a sequence number to pass to board_run_end. A sequence
  * number is used because the wall clock may jump. */
 uint64_t board_run_begin(struct board *b);
-/* End a run, and drop the groups that were neither scrubbed nor kept since `mark`. Pass 0 to drop
- * nothing if a node did not respond, because the unseen groups may still exist. */
+/* End a run, and drop the groups that were neither scrubbed nor kept since the board_run_begin call
+ * that returned `mark`. If a node did not respond, pass 0 so that nothing is dropped, because the
+ * unseen groups may still exist. */
 void board_run_end(struct board *b, enum scrub_depth depth, uint64_t mark);
-/* Set the restore, backup, export or import job in progress. A kind of "" means none. */
+/* Set the restore, backup, export or import job in progress. A `kind` of "" means none. */
 void board_job(struct board *b, const char *kind, const char *table, uint64_t now_ms);
 /* Append a packed ScrubRunReply with the last results of group_id (0: all groups). */
 void board_pack(struct board *b, uint64_t group_id, struct tc_buf *ret_reply);

@@ -1,8 +1,8 @@
-/* Records the latest restore point. Every --restore-point-interval-ms, it asks each storage node up
- * to what time its logs are archived, and stores the time up to which the archive has every write
- * (lib/restore/restore_points/restore_points.h).
+/* Records the latest restore point. Every --restore-point-interval-ms, the recorder asks each
+ * storage node for the time up to which that node's logs are archived. It then stores the time up
+ * to which the archive has every write (lib/restore/restore_points/restore_points.h).
  *
- * Threads: one of its own. Memory: this struct.
+ * The recorder runs on its own thread, and needs no memory beyond its struct.
  */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_RECORDER_H
 #define TC_SERVICES_SCRUBBER_SHELL_RECORDER_H
@@ -16,8 +16,8 @@ struct recorder;
 TC_MUST_USE tc_err recorder_start(const struct run_config *config, struct recorder **ret_recorder);
 /* Return true if the last check found that the archive belongs to this cluster. Thread-safe. */
 bool recorder_owns_archive(const struct recorder *m);
-/* recorder_halt signals the thread to stop. recorder_stop also joins it and frees m. NULL is a
- * no-op for both. */
+/* recorder_halt signals the thread to stop. recorder_stop also joins the thread and frees `m`. NULL
+ * is a no-op for both. */
 void recorder_halt(struct recorder *m);
 void recorder_stop(struct recorder *m);
 

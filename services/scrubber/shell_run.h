@@ -34,7 +34,7 @@ TC_MUST_USE tc_err run_start(const struct run_config *config, struct run **ret_r
 void run_halt(struct run *r);
 /* Stop and join the thread, reject the queued requests, and free r. NULL is a no-op. */
 void run_stop(struct run *r);
-/* The RPC methods /tercet.Scrubber/Run, /Last and /Progress. user is the struct run. */
+/* The RPC methods /tercet.Scrubber/Run, /Last and /Progress. `user` is the struct run. */
 void run_method_run(void *user, struct rpc_call *call, struct tc_slice payload);
 void run_method_last(void *user, struct rpc_call *call, struct tc_slice payload);
 void run_method_progress(void *user, struct rpc_call *call, struct tc_slice payload);

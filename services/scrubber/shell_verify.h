@@ -5,8 +5,8 @@
  * record, or to the table's "window" record, so it survives a restart and every scrubber reports
  * the same result.
  *
- * Threads: one of its own, which reads at most --verify-bytes-per-s. verify_now runs in its
- * caller's thread.
+ * The verifier runs on its own thread, which reads at most --verify-bytes-per-s. verify_now runs in
+ * its caller's thread.
  */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_VERIFY_H
 #define TC_SERVICES_SCRUBBER_SHELL_VERIFY_H
@@ -17,12 +17,13 @@ struct verifier;
 
 /* Errors: TC_EINVAL (archive URL), TC_EIO (directory), TC_EUNAVAILABLE (no thread) */
 TC_MUST_USE tc_err verifier_start(const struct run_config *config, struct verifier **ret_verifier);
-/* verifier_halt signals the thread to stop. verifier_stop also joins it and frees v. NULL is a
- * no-op for both. */
+/* verifier_halt signals the thread to stop. verifier_stop also joins the thread and frees `v`. NULL
+ * is a no-op for both. */
 void verifier_halt(struct verifier *v);
 void verifier_stop(struct verifier *v);
 
-/* Test everything now, unpaced, and append the results as a packed ScrubRunReply. */
+/* Test every backup and recovery window now, without a rate limit, and append the results as a
+ * packed ScrubRunReply. */
 void verify_now(struct work *w, struct tc_buf *ret_reply);
 
 #endif

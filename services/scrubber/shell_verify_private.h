@@ -23,7 +23,8 @@ struct round {
     struct tc_arena arena;
     struct subject *subjects; /* sorted by due_ms */
     size_t count;
-    /* Response of a requested round, which tests everything; NULL if periodic. */
+    /* The response for a round that a client requested; such a round tests everything. NULL for a
+     * periodic round. */
     struct tc_buf *reply;
 };
 

@@ -1,7 +1,8 @@
 /* Exports the metrics of several stores in one process as those of one node.
  *
- * Counters and histograms are shared. Each store has its own gauges. The exported value is their
- * sum or, where a sum would be meaningless, the value that is furthest from zero.
+ * Counters and histograms are shared. Each store has its own gauges. The exported value of a gauge
+ * is the sum over all stores or, where a sum would be meaningless, the value that is furthest from
+ * zero.
  */
 #ifndef TC_SERVICES_STORAGE_GAUGES_H
 #define TC_SERVICES_STORAGE_GAUGES_H

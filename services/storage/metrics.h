@@ -90,8 +90,8 @@
     X(GAUGE, busy_permille, "permille", "",                                                        \
       "share of the last minute that the store was busy, in thousandths")                          \
     X(GAUGE, extra_refused_permille, "permille", "",                                               \
-      "share of the demand above the tables' provisioned throughput that this node lacks the "     \
-      "capacity to serve, in thousandths")                                                         \
+      "share of extra demand that this node lacks the capacity to serve, in thousandths; extra "   \
+      "demand is traffic above the tables' provisioned throughput")                                \
     X(GAUGE, promises_refused_permille, "permille", "",                                            \
       "share of the provisioned throughput that this node lacks the capacity to serve, in "        \
       "thousandths; above 0, the node is overcommitted")                                           \
@@ -111,11 +111,11 @@
     X(GAUGE, disk_errors_day, "", "", "disk writes and syncs that failed in the last 24 hours")    \
     X(GAUGE, disk_draining, "", "", "1 while this store asks autoadmin to drain it")               \
     X(GAUGE, clock_offset_seconds, "seconds", "",                                                  \
-      "lower bound of how far this node's clock is ahead of the other nodes' clocks; negative if " \
-      "it is behind")                                                                              \
+      "minimum amount by which this node's clock is ahead of the other nodes' clocks; negative "   \
+      "if it is behind")                                                                           \
     X(GAUGE, clock_wrong, "", "",                                                                  \
-      "1 while this node's clock disagrees with the other nodes, whose time is used instead; 0 "   \
-      "if they agree or there are no others")                                                      \
+      "1 while this node's clock disagrees with the other nodes' clocks, in which case the node "  \
+      "uses their time; 0 if the clocks agree or there are no other nodes")                        \
     X(GAUGE, memory_budget_bytes, "bytes", "",                                                     \
       "memory limit for B-tree pages, set by --cache-bytes")                                       \
     X(GAUGE, memory_page_bytes, "bytes", "", "memory used by the B-tree pages of all replicas")    \

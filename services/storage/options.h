@@ -13,15 +13,16 @@
     X(ADDRS, memds, "", 0, 16, "[dns+]host:port,...",                                              \
       "addresses of the metadata (memds) nodes, which receive partition updates")                  \
     X(ADDRS, archiver, "", 0, 16, "[dns+]host:port,...",                                           \
-      "addresses of the archivers; the first that responds is used, except that the archivers "    \
-      "behind a dns+ name share the groups; if empty, the log is trimmed without being archived")  \
+      "addresses of the archivers; the first archiver that responds is used, but groups are "      \
+      "spread over all archivers behind one dns+ name; if empty, the log is trimmed without "      \
+      "being archived")                                                                            \
     X(U64, wal_segment_bytes, "64M", 16777216, 1073741824, "bytes",                                \
       "size of one segment file of the write-ahead log")                                           \
     X(U64, wal_max_bytes, "4G", 134217728, 1099511627776, "bytes",                                 \
       "maximum size of the write-ahead log; writes are rejected shortly before it is reached")     \
     X(U64, wal_cache_bytes, "64M", 0, 17179869184, "bytes",                                        \
-      "memory for the newest log entries of all replicas together; entries that are not yet on "   \
-      "disk, and 200 bytes per entry in the log, are not counted")                                 \
+      "memory for the newest log entries of all replicas together; the limit excludes entries "    \
+      "that are not yet on disk and an overhead of 200 bytes for each entry in the log")           \
     X(U64, cache_bytes, "256M", 1048576, 1099511627776, "bytes",                                   \
       "memory for the clean and dirty B-tree pages of all replicas together; values below 64M "    \
       "count as 64M")                                                                              \
@@ -32,8 +33,9 @@
     X(DURATION, segment_age_ms, "5s", 100, 600000, "ms",                                           \
       "age at which committed log entries are sent to the archiver")                               \
     X(DURATION, bundle_age_ms, "2s", 100, 600000, "ms",                                            \
-      "replaces --segment-age-ms, if lower, from format level 2 on, where the archiver bundles "   \
-      "short runs of log entries")                                                                 \
+      "age at which committed log entries are sent to the archiver at format level 2 or higher, "  \
+      "where the archiver bundles small uploads; if --segment-age-ms is lower, that value is "     \
+      "used instead")                                                                              \
     X(U64, segment_bytes, "4M", 65536, 16777216, "bytes",                                          \
       "size at which committed log entries are sent to the archiver, even before "                 \
       "--segment-age-ms has passed")                                                               \
@@ -58,11 +60,11 @@
       "means no waiting")                                                                          \
     X(U64, collection_bytes_max, "10G", 1024, 1099511627776, "bytes",                              \
       "maximum size of an item collection (all items of one partition key and their local index "  \
-      "rows); writes that grow a larger one are rejected; the value on the partition's leader "    \
-      "applies")                                                                                   \
+      "rows); a write that grows a collection above this size is rejected; the setting on the "    \
+      "partition's leader applies")                                                                \
     X(DURATION, push_interval_ms, "3s", 100, 600000, "ms",                                         \
-      "interval at which the tables and a rotating share of the partitions are sent to memds "     \
-      "again, in case an update was lost")                                                         \
+      "interval at which this node resends the table records and a rotating subset of the "        \
+      "partition records to memds, in case an update was lost")                                    \
     X(U64, disk_no_replicas_permille, "850", 30, 1000, "permille",                                 \
       "disk usage, in thousandths, at which this node accepts no new replicas")                    \
     X(U64, disk_no_leaders_permille, "900", 30, 1000, "permille",                                  \

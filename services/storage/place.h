@@ -26,8 +26,8 @@ struct place {
 /* Return the number of stores: --store-threads, or more if more store directories exist, because
  * their replicas are still members of their groups. */
 uint32_t place_count(const struct storage_options *o, const char *data);
-/* Compute the place of a store; number starts at 0. Returns TC_EINVAL if a name is too long or the
- * port exceeds 65535. */
+/* Compute the place of a store; `number` starts at 0. Returns TC_EINVAL if a name is too long or
+ * the port exceeds 65535. */
 TC_MUST_USE tc_err place_of(const struct storage_options *o, const struct daemon *d,
                             uint32_t number, struct place *ret);
 

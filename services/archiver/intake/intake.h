@@ -1,25 +1,27 @@
 /* The archiver's intake: validates and archives log entries, and verifies replicas against the
- * archive. A request from a storage replica is called an offer. It uploads entries, submits the
- * chain hashes of a range for verification, or only queries where the archive ends.
+ * archive. A request from a storage replica is called an offer. An offer either uploads entries,
+ * submits the chain hashes of a range for verification, or only queries where the archive ends.
  *
  * A group's leader uploads entries. The intake checks their indexes, checksums and chain hashes,
  * and that they continue the archived log. It stores them as a segment object, adds the segment to
  * the manifest, and only then responds. A replica may therefore trim every acknowledged entry.
  *
  * Small uploads from many groups are instead buffered briefly and stored together as one bundle
- * (engine/archive/tails.h). Their responses wait for intake_flush. A group's bundled entries, its
- * tail, are also kept in memory. intake_maintain compacts large tails into segments and deletes
- * bundles that are no longer needed.
+ * (engine/archive/tails.h). The responses to these uploads wait for intake_flush. A group's bundled
+ * entries are called its tail, and are also kept in memory. intake_maintain compacts large tails
+ * into segments and deletes bundles that are no longer needed.
  *
  * The other replicas are asked for their chain hashes, one range at a time. Equal hashes mean equal
- * logs. If the hashes differ, the intake reads the archived object: if it is intact the replica is
- * wrong, and otherwise the archive is damaged.
+ * logs. If the hashes differ, the intake reads the archived object. If the object is intact, the
+ * replica is wrong. Otherwise the archive is damaged.
  *
- * Threads: one. Calls block on the object store. Memory: heap; one manifest per known group.
+ * The intake is single-threaded, and its calls block on the object store. It keeps one manifest per
+ * known group on the heap.
  * Limits: INTAKE_GROUPS_MAX groups, and INTAKE_REPLICAS_MAX tracked replicas per group.
  * Invariant: a manifest is cached only while it equals the newest stored version. After a failed
- * write it is dropped and reloaded. All cached state is dropped when a restore has started a new
- * timeline (timeline.h), and a group is reloaded before an offer that contradicts it is rejected.
+ * write, the manifest is dropped and reloaded. All cached state is dropped when a restore has
+ * started a new timeline (timeline.h). If an offer contradicts a group's cached state, the intake
+ * reloads the group before it rejects the offer.
  */
 #ifndef TC_ARCHIVER_INTAKE_H
 #define TC_ARCHIVER_INTAKE_H
@@ -61,8 +63,8 @@ struct intake_offer {
      * entry is not in the replica's log; otherwise 0. */
     uint64_t forced_index;
     uint64_t forced_chain;
-    /* Set if an earlier reply named this as the archive's last entry, but the leader's log has no
-     * such entry; otherwise 0. */
+    /* Set if an earlier reply reported this index and chain hash as the archive's last entry, but
+     * the leader's log has no such entry; otherwise 0. */
     uint64_t rejected_index;
     uint64_t rejected_chain;
     uint64_t known_archived; /* highest index that the replica knows is archived, or 0 */
@@ -80,10 +82,12 @@ struct intake_reply {
     uint64_t verify_first; /* the range for which the replica must send hashes; 0: none */
     uint64_t verify_last;
     char problem[INTAKE_PROBLEM_BYTES_MAX]; /* "": none */
-    /* Why the group's log is not being archived: the offered entries were discarded, or its leader
-     * cannot continue the archived log. Empty if this offer shows neither. */
+    /* The reason why the group's log is not being archived. Either the offered entries were
+     * discarded, or the group's leader cannot continue the archived log. Empty if this offer shows
+     * neither problem. */
     char rejection[INTAKE_WHY_BYTES_MAX];
-    /* The archive may be another cluster's, so its end is no evidence of a rollback. */
+    /* The archive may be another cluster's, so its last index does not prove that the replica was
+     * rolled back. */
     bool unproven;
 };
 
@@ -116,8 +120,8 @@ struct intake_counters {
 
 /* The store is borrowed and must outlive the intake. */
 struct intake *intake_new(struct objstore *store, bool compress);
-/* Let a group start a new archive even though storage nodes know of one that the store lacks. This
- * is for an operator who knows that the old archive is lost. */
+/* Let a group start a new archive even though storage nodes know of an earlier archive that is
+ * missing from the object store. This is for an operator who knows that the old archive is lost. */
 void intake_reset_lost_archive(struct intake *in);
 /* Admit only offers from the cluster that owns the archive (identity.h), and do not modify the
  * archive before such an offer has arrived. Required when offers come from a running cluster. */

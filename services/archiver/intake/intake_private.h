@@ -28,8 +28,9 @@ struct intake_group {
     struct archive_manifest dropped;
     struct intake_replica replicas[INTAKE_REPLICAS_MAX];
     uint64_t offer_count;
-    uint64_t known;       /* highest index that a replica reported as archived */
-    uint64_t generation;  /* of the last ballot in the manifest when it was last loaded */
+    uint64_t known; /* highest index that a replica reported as archived */
+    /* The generation of the manifest's last ballot, as of the most recent load. */
+    uint64_t generation;
     bool archive_is_lost; /* an operator has declared the old archive lost */
     /* Entries pending for the next bundle; last is 0 if there are none. */
     struct archive_segment pending;
@@ -41,8 +42,8 @@ struct intake_group {
 struct intake_owner {
     uint64_t cluster_id; /* an identity that the archive records; 0: none has been seen */
     bool proven;         /* by an identity or a chain hash */
-    bool disproven;      /* the system group's leader has another log than the archive */
-    bool looked_up;      /* `standing` is a recent result for looked_up_id */
+    bool disproven;      /* the log of the system group's leader differs from the archive */
+    bool looked_up;      /* `standing` is a recent result for `looked_up_id` */
     uint64_t looked_up_id;
     enum archive_ownership standing;
 };
@@ -111,8 +112,8 @@ void intake__record_problem(struct intake_group *g, const struct intake_offer *o
  *            those of intake__load_group */
 TC_MUST_USE tc_err intake__admit(struct intake *in, const struct intake_offer *o,
                                  struct intake_reply *reply);
-/* Return true if the offer is a query, the archive has no identity, the replica's cluster has one,
- * and the replica has never seen its log archived. */
+/* Return true if all of these hold: the offer is a query; the archive has no identity; the
+ * replica's cluster has an identity; and the replica has never seen its log archived. */
 bool intake__may_be_foreign(const struct intake *in, const struct intake_offer *o);
 
 /* ---- intake_refresh.c */
@@ -130,8 +131,8 @@ TC_MUST_USE tc_err intake__refresh(struct intake *in, struct intake_group *g,
 /* ---- intake_reject.c */
 /* Return the chain hash of the offered entry at `index`, or 0 if the offer has no such entry. */
 uint64_t intake__offered_at(const struct intake_offer *o, uint64_t index);
-/* Set reply->rejection if the rest of the reply shows that the log is not being archived. Set
- * `differs` if comparing the offer with the archive found a difference. */
+/* Set reply->rejection if the rest of the reply shows that the log is not being archived. Pass true
+ * for `differs` if comparing the offer with the archive found a difference. */
 void intake__note_rejection(const struct intake_group *g, const struct intake_offer *o,
                             bool differs, struct intake_reply *reply);
 
@@ -143,7 +144,7 @@ TC_MUST_USE tc_err intake__check_listing(struct intake *in, struct intake_group 
                                          const struct intake_offer *o);
 
 /* ---- intake_compare.c */
-/* Read and verify one archived segment. ret_segment borrows from object and scratch.
+/* Read and verify one archived segment. ret_segment borrows from `object` and `scratch`.
  *   Errors   TC_ECORRUPT, those of objstore_get */
 TC_MUST_USE tc_err intake__read_segment(struct intake *in, const struct intake_group *g,
                                         const struct archive_segment_ref *ref,

@@ -1,6 +1,6 @@
-/* Creates the replicas of groups that are in the catalog, several at a time. A table with many
- * partitions needs as many files on each of three disks, and the nodes can create them
- * concurrently. Blocking and single-threaded. */
+/* Creates the replicas of groups that are in the catalog, several at a time. Each partition of a
+ * table needs a file on three disks, and the nodes can create these files concurrently. Blocking
+ * and single-threaded. */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_CREATE_H
 #define TC_SERVICES_AUTOADMIN_SHELL_CREATE_H
 

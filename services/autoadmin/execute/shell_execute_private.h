@@ -10,8 +10,8 @@
 /* Make one unary call to a storage node and return its error. */
 TC_MUST_USE tc_err shell_control(struct catalog *system, uint32_t node, const char *method,
                                  const ProtobufCMessage *message);
-/* Write a system record if its current version is `expected`. A NULL message writes a record
- * without data. */
+/* Write a system record if its current version is `expected`. If `message` is NULL, the record is
+ * written without data. */
 TC_MUST_USE tc_err shell_write_record(struct catalog *system, const char *kind,
                                       struct tc_slice name, uint64_t version, uint64_t expected,
                                       const ProtobufCMessage *message);

@@ -22,9 +22,9 @@ struct shell_limits {
     uint64_t merge_after_ms;
 };
 
-/* All data of one round, which is freed together. These arrays are parallel to those of the
- * snapshot: descriptors to tables, leaders to groups, order_records to orders, and dropped_records
- * to dropped_ids. */
+/* All data of one round, which is freed together. Four arrays are parallel to arrays in the
+ * snapshot: `descriptors` to `tables`, `leaders` to `groups`, `order_records` to `orders`, and
+ * `dropped_records` to `dropped_ids`. */
 struct shell_view {
     struct tc_arena arena;
     struct plan_snapshot snapshot;
@@ -53,21 +53,21 @@ void shell_view_init(struct shell_view *v, struct catalog *system,
 void shell_view_deinit(struct shell_view *v);
 /* Nodes are polled before the records are read, so their reports may lack the last writes of a
  * table that has just become DELETING. Mark the replicas of such a table as unarchived.
- * `known` holds the ids (uint64_t) of the tables that were DELETING in the previous view, and is
- * updated. */
+ * `known` holds the ids (uint64_t) of the tables that were DELETING in the previous view, and this
+ * function updates it. */
 void shell_view_note_deleting(struct shell_view *v, struct tc_buf *known);
-/* Find the owner of the groups with this table id. *ret_table is an index into descriptors, and
+/* Find the owner of the groups with this table id. *ret_table is a position in `descriptors`, and
  * *ret_index is the global index, or NULL for the table itself. Returns false if the catalog has no
  * owner. */
 bool shell_view_owner(const struct shell_view *v, uint64_t table_id, size_t *ret_table,
                       const Tercet__Pb__IndexDescriptor **ret_index);
 /* Return the directory entry of the unreachable node i, matched by store id if that is known and
- * otherwise by address. Returns NULL if there is none, or if a reachable node with a new disk now
- * has that name. */
+ * otherwise by address. Returns NULL if no entry matches, or if the entry's name now belongs to a
+ * reachable node with a new disk. */
 const Tercet__Pb__DirectoryNode *shell_view_recorded(const struct shell_view *v,
                                                      const struct catalog *system, size_t i);
-/* Return the index of the node with this name, or PLAN_NODE_NONE if there is none or it has never
- * responded. */
+/* Return the index of the node with this name, or PLAN_NODE_NONE if no such node exists or the node
+ * has never responded. */
 uint32_t shell_view_node(const struct shell_view *v, const char *name);
 /* Allocate zeroed memory that lives as long as the view. */
 void *shell_view_alloc(struct shell_view *v, size_t count, size_t size);

@@ -1,6 +1,6 @@
 /* Detects whether the cluster has changed since the last full view that needed no action. The check
  * costs one digest per node and four small reads, regardless of the number of groups, whereas a
- * full view grows with them. Blocking and single-threaded. */
+ * full view costs more as groups are added. Blocking and single-threaded. */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_SEEN_H
 #define TC_SERVICES_AUTOADMIN_SHELL_SEEN_H
 
@@ -22,7 +22,8 @@ struct shell_seen {
 void shell_seen_remember(struct shell_seen *seen, const struct shell_view *v,
                          const struct catalog *c, const struct shell_limits *limits,
                          uint64_t now_ns);
-/* Return a hash of the names and versions of the table records, which changes when one is written.
+/* Return a hash of the names and versions of the table records. The hash changes whenever a table
+ * record is written.
  */
 uint64_t shell_seen_hash_tables(const struct shell_view *v);
 /* Returns false if anything has changed or is unreachable, or if the remembered view is too old. */

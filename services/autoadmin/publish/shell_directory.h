@@ -1,11 +1,12 @@
-/* Publishes the node directory, the list of storage nodes, to every storage node. With it, a
+/* Publishes the node directory (the list of storage nodes) to every storage node. With this list, a
  * group's leader can replace a lost member immediately and without the control plane.
  *
- * The newest directory is a system record with the directory's version: the wall time in ms, or the
- * previous version plus one if the clock went back. A directory is published only after its record
- * was written, conditional on the previous version. Only one of two competing autoadmins can
- * therefore publish, and one that was paused publishes nothing stale. An empty directory is never
- * published. An unreachable node stays in the directory as DOWN, unless it had been drained.
+ * The newest directory is stored in a system record that has the same version as the directory. The
+ * version is the wall time in ms, or the previous version plus one if the clock went back. A
+ * directory is published only after its record has been written, and that write is conditional on
+ * the previous version. Only one of two competing autoadmins can therefore publish, and an
+ * autoadmin that was paused publishes nothing stale. An empty directory is never published. An
+ * unreachable node stays in the directory as DOWN, unless it had been drained.
  */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_DIRECTORY_H
 #define TC_SERVICES_AUTOADMIN_SHELL_DIRECTORY_H

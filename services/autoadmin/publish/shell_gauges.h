@@ -1,7 +1,8 @@
 /* Per-table and per-group metrics, exported by the autoadmin that holds the lease.
  *
- * The number of series is bounded: by DAEMON_SERIES_MAX for tables, and to the SHELL_GAUGE_GROUPS
- * largest values for groups. Single-threaded.
+ * The number of series is bounded. Per-table metrics have at most DAEMON_SERIES_MAX series, and
+ * per-group metrics export only the SHELL_GAUGE_GROUPS largest values. This module is
+ * single-threaded.
  */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_GAUGES_H
 #define TC_SERVICES_AUTOADMIN_SHELL_GAUGES_H

@@ -22,7 +22,7 @@ struct shell_orders {
     struct shell_order *at;
     size_t count;
     size_t open_count;
-    bool urgent; /* one of them can make progress within milliseconds */
+    bool urgent; /* some operation can make progress within milliseconds */
 };
 
 /* Read the operations from the catalog. The list is empty if the read fails. */

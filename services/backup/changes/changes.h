@@ -1,13 +1,14 @@
 /* Lists the items of a table that differ between two points in time, from the archive alone.
  *
- * The log between the two points shows which items were written, and when. Their values are read
- * from the table's state at each point (lib/restore/history). A full export and the incremental
- * exports that follow it therefore agree on every transaction, despite splits and merges. An item
- * that ends up with its original value is not listed, nor is one that was created and deleted
- * again.
+ * The log between the two points shows which items were written, and when. The items' values are
+ * read from the table's state at each point (lib/restore/history). A full export and the
+ * incremental exports that follow it therefore agree on every transaction, despite splits and
+ * merges. An item that ends up with its original value is not listed, nor is one that was created
+ * and deleted again.
  *
- * Threads: one; calls block. Memory: that of reading a restore point, one log segment, and 64 MiB
- * for a scratch B-tree that holds the written keys and their old items.
+ * This module is single-threaded, and its calls block. It needs the memory for reading a restore
+ * point, plus one log segment, plus 64 MiB for a scratch B-tree. The B-tree holds the written keys
+ * and their old items.
  */
 #ifndef TC_SERVICES_BACKUP_CHANGES_H
 #define TC_SERVICES_BACKUP_CHANGES_H
@@ -41,7 +42,7 @@ struct changes_config {
  * Errors  TC_ENOTFOUND  the table did not exist at one of the two times
  *         TC_ELIMIT     the table had too many partitions
  *         TC_EFULL      there is no space for the scratch file
- *         those of restore_history_open and of visit
+ *         those of restore_history_open and of `visit`
  */
 TC_MUST_USE tc_err changes_between(const struct changes_config *config, struct tc_buf *ret_why);
 

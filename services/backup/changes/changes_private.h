@@ -26,7 +26,8 @@ TC_MUST_USE tc_err changes__mark(struct changes *c, struct tc_slice key,
                                  const struct changes_mark *mark);
 uint64_t changes__hash(struct tc_slice key, struct tc_slice item);
 
-/* Mark every item that was written in the period, in d's groups and their successors.
+/* Mark every item that was written in the period, in the groups of table `d` and in their
+ * successors.
  *
  * Errors  TC_ECORRUPT  the log has a gap; TC_ELIMIT
  */

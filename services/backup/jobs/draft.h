@@ -18,15 +18,17 @@ struct draft {
 };
 
 void draft_init(struct draft *d, struct transfer_place *place, const char *prefix, const char *id);
-/* Save the list of the files that `out` has written. Errors: those of the place. */
+/* Save the list of the files that `out` has written. Errors: those of `d->place`. */
 TC_MUST_USE tc_err draft_save(const struct draft *d, uint64_t number,
                               const struct transfer_export *out);
-/* Make a new `out` continue from the committed draft.
- *   Errors   TC_ENOTFOUND  none is committed, or its file is gone or damaged; those of the place */
+/* Set up a newly created `out` to continue from the committed draft.
+ * Errors: TC_ENOTFOUND if no draft is committed or its file is missing or damaged; otherwise
+ * those of `d->place`. */
 TC_MUST_USE tc_err draft_resume(const struct draft *d, const Tercet__Pb__ExportRecord *e,
                                 struct transfer_export *out);
-/* After the export is recorded as complete: remove all drafts, and the data files of earlier
- * attempts that `out` does not list. Errors are ignored, because no manifest names these files. */
+/* Remove all drafts, and any data files from earlier attempts that `out` does not list. Call this
+ * after the export is recorded as complete. Errors are ignored, because no manifest names these
+ * files. */
 void draft_clean(const struct draft *d, const struct transfer_export *out);
 
 #endif

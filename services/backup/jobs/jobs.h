@@ -7,8 +7,8 @@
  * workers. An interrupted job starts again from the beginning. See
  * docs/internals/protocols/jobs.md.
  *
- * Threads: one scans for jobs, one renews leases, JOBS_QUICK_WORKERS run quick steps and
- * options.workers run long ones. The functions below may be called from any thread.
+ * One thread scans for jobs and another renews leases. JOBS_QUICK_WORKERS threads run quick steps,
+ * and `options.workers` threads run long steps. The functions below may be called from any thread.
  */
 #ifndef TC_SERVICES_BACKUP_JOBS_H
 #define TC_SERVICES_BACKUP_JOBS_H
@@ -25,7 +25,7 @@ enum {
 struct jobs_options {
     const struct daemon_addrs *storage;
     const char *archive;         /* URL; empty: none is configured */
-    const char *buckets;         /* URL; empty: the directory "buckets" in jobs_config.dir */
+    const char *buckets;         /* URL; if empty, jobs_config.dir/buckets is used */
     const char *allowed_buckets; /* names separated by commas, or "*" */
     uint64_t workers;            /* for long jobs, 1 to JOBS_WORKERS_MAX */
     uint64_t apply_wait_ms;
@@ -49,7 +49,7 @@ struct jobs_event {
     const char *kind;    /* "backup", "restore", "export" or "import"; static */
     bool takeover;       /* the attempt took over an expired lease */
     bool restore_failed; /* the attempt ended a restore with a permanent failure */
-    /* The oldest attempt that is running after this event. kind is "" if there is none. */
+    /* The oldest attempt that is running after this event. `kind` is "" if there is none. */
     struct {
         const char *kind;
         const char *table;
@@ -63,7 +63,7 @@ struct jobs_config {
     struct daemon_log *log;
     const struct jobs_options *options;
     enum jobs_role role;
-    const char *dir;  /* exists; each worker gets a scratch directory below it */
+    const char *dir;  /* must exist; each worker gets a scratch directory below it */
     const char *node; /* name of this daemon */
     /* Called with the runner's lock held, so it must not call the runner. */
     void (*observe)(void *user, const struct jobs_event *event);
@@ -85,7 +85,8 @@ bool jobs_check_buckets(const char *buckets, const char *allowed, struct tc_buf 
 /* Errors: TC_EINVAL (archive URL), TC_EIO (scratch directory), TC_EUNAVAILABLE (no thread) */
 TC_MUST_USE tc_err jobs_start(const struct jobs_config *config, struct job_runner **ret_runner);
 /* jobs_halt signals the threads to stop, jobs_stop waits for them, and jobs_free frees a stopped
- * runner. The functions below work until jobs_free. NULL is a no-op for all three. */
+ * runner. All three do nothing if `r` is NULL. The remaining functions may be called until
+ * jobs_free. */
 void jobs_halt(struct job_runner *r);
 void jobs_stop(struct job_runner *r);
 void jobs_free(struct job_runner *r);

@@ -99,17 +99,19 @@ TC_MUST_USE tc_err jobs__open_source(struct jobs *j, const Tercet__Pb__TableSour
 void jobs__restore(struct jobs *j, struct job_record *r, Tercet__Pb__TableDescriptor *d);
 void jobs__backup(struct jobs *j, struct job_record *r, Tercet__Pb__BackupRecord *b);
 void jobs__export(struct jobs *j, struct job_record *r, Tercet__Pb__ExportRecord *e);
-/* `table` and d are the record of the table that the import fills. */
+/* `d` describes the table that the import fills, and `table` identifies that table's system
+ * record. */
 void jobs__import(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRecord *i,
                   struct job_record *table, Tercet__Pb__TableDescriptor *d);
 /* Finish an import that has stopped reading (ended_ms is set): release its table, then record the
- * final state. Call this until the record has a final state. d is NULL if the table is gone. */
+ * final state. Call this until the record has a final state. `d` is NULL if the table no longer
+ * exists. */
 void jobs__import_end(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRecord *i,
                       struct job_record *table, Tercet__Pb__TableDescriptor *d);
 
 /* ---- buckets.c */
-/* Open the bucket of an export or import. Requests to it are retried for five minutes after
- * transient failures. On failure, ret_code and ret_why receive the API's failure code and message.
+/* Open the bucket of an export or import. Requests that fail transiently are retried for up to five
+ * minutes. On failure, ret_code and ret_why receive the API's failure code and message.
  */
 TC_MUST_USE tc_err jobs__open_bucket(struct jobs *j, const char *bucket, bool create,
                                      struct transfer_place **ret_place, const char **ret_code,

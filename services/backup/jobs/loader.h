@@ -4,7 +4,7 @@
  * split nor merged. Its content therefore depends only on the loader. A job that is restarted
  * writes the same items again.
  *
- * Threads: the job's thread only. Memory: at most 64 MB of batches.
+ * Only the job's thread may use a loader. A loader holds at most 64 MB of batches.
  */
 #ifndef TC_SERVICES_BACKUP_JOBS_LOADER_H
 #define TC_SERVICES_BACKUP_JOBS_LOADER_H
@@ -15,7 +15,7 @@
 struct jobs;
 struct loader;
 
-/* d is borrowed until loader_free.
+/* `d` is borrowed until loader_free.
  *   Errors   TC_EUNAVAILABLE  some of the table's partitions have no leader yet */
 TC_MUST_USE tc_err loader_open(struct jobs *j, const Tercet__Pb__TableDescriptor *d,
                                struct loader **ret);

@@ -36,7 +36,7 @@ struct job_runner {
 
 /* Monotonic time. */
 uint64_t jobs__mono_ms(void);
-/* Create the state of one thread. If number > 0, the thread is a worker and gets an archive
+/* Create the state of one thread. If `number` > 0, the thread is a worker and gets an archive
  * connection and a scratch directory. Errors: those of jobs_start. */
 TC_MUST_USE tc_err jobs__new(struct job_runner *r, enum job_need serves, size_t number,
                              struct jobs **ret);
@@ -45,7 +45,7 @@ void jobs__disconnect(struct jobs *j);
 void jobs__free(struct jobs *j); /* NULL is a no-op */
 /* Make j->catalog usable, and refresh the list of storage nodes every few seconds. */
 TC_MUST_USE tc_err jobs__connect(struct jobs *j);
-/* Run one attempt of j->job, and set *ret_next to the step that its record needs afterwards. */
+/* Run one attempt of `j->job`, and set `*ret_next` to the step that the job's record needs next. */
 enum job_outcome jobs__attempt(struct jobs *j, struct job_step *ret_next);
 
 /* ---- runner.c */
@@ -67,9 +67,9 @@ extern const struct job_kind_info jobs__kinds[JOB_KINDS];
 
 /* Decode a record. Return NULL if it is damaged. */
 ProtobufCMessage *jobs__unpack(enum job_kind kind, struct tc_slice data);
-/* Return the step that the record needs. A NULL message needs none. */
+/* Return the step that the record needs. If `message` is NULL, no step is needed. */
 struct job_step jobs__step(enum job_kind kind, const ProtobufCMessage *message, uint64_t now_ms);
-/* Run the step that the record needs. The record afterwards shows whether it succeeded. */
+/* Run the step that the record needs. Afterwards, the record shows whether the step succeeded. */
 void jobs__run(struct jobs *j, enum job_kind kind, struct job_record *r, ProtobufCMessage *message);
 
 /* ---- scan.c */

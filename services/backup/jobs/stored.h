@@ -1,7 +1,8 @@
 /* Reads the item count and checksum of one partition from its leader, one page at a time.
  *
  * The leader computes them (/tercet.Storage/FillChecksum). A storage node of release 3817545 lacks
- * that method, so its items are read with strongly consistent range requests and checksummed here.
+ * that method, so with such a leader the items are read with strongly consistent range requests and
+ * checksummed here.
  */
 #ifndef TC_SERVICES_BACKUP_JOBS_STORED_H
 #define TC_SERVICES_BACKUP_JOBS_STORED_H
@@ -24,7 +25,7 @@ struct stored {
     struct rpc_peer *peer; /* open while the leader is a node without FillChecksum */
 };
 
-/* Read the next page from the leader at addr. After an error nothing has been added, and the call
+/* Read the next page from the leader at `addr`. After an error nothing has been added, and the call
  * may be retried, even with another leader.
  *
  * Errors  TC_ETHROTTLED, TC_EBUSY  retry shortly; after other errors, find the leader again

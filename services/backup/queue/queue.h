@@ -1,9 +1,10 @@
 /* The queue of jobs that one process knows to be unfinished. It decides which job runs next.
  *
  * Quick jobs and long jobs have separate workers, so neither kind waits for the other. Within each
- * kind, background jobs come last and leave one worker free, unless there is only one. A background
- * job is one that no client waits for, or one that has been failing for JOB_QUEUE_FAILING_MS. A
- * failed job is retried after a quarter of the time for which it has been failing.
+ * kind, background jobs run last. They always leave one worker free, unless that kind has only one
+ * worker. A background job is one that no client waits for, or one that has been failing for
+ * JOB_QUEUE_FAILING_MS. A failed job is retried after a quarter of the time for which it has been
+ * failing.
  *
  * Pure except for heap memory: the caller passes the time and provides the locking.
  */
@@ -62,15 +63,16 @@ struct job_queue {
 };
 
 void job_queue_deinit(struct job_queue *q);
-/* Add a job unless it is already known. name has 1 to JOB_NAME_BYTES_MAX bytes. */
+/* Add a job unless it is already known. `name` has 1 to JOB_NAME_BYTES_MAX bytes. */
 void job_queue_add(struct job_queue *q, uint8_t kind, struct tc_slice name,
                    const struct job_step *step, uint64_t now_ms);
 /* Return the job that a free worker should run now, or NULL. */
 struct job *job_queue_next(const struct job_queue *q, enum job_need need, uint64_t now_ms);
 /* Mark the job as running. It stays valid until job_queue_finish. */
 void job_queue_start(struct job *job, uint64_t now_ms);
-/* End an attempt. next is what the record needs now; JOB_NEED_NONE frees the job. Returns true if
- * the attempt counts as a failure, because the record still needs the same step. */
+/* End an attempt. `next` is the step that the record needs now. If that is JOB_NEED_NONE, the job
+ * is freed. Returns true if the attempt counts as a failure, because the record still needs the
+ * same step. */
 bool job_queue_finish(struct job_queue *q, struct job *job, enum job_outcome outcome,
                       const struct job_step *next, uint64_t now_ms);
 /* Forget every job that is not running. */

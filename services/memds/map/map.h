@@ -3,7 +3,7 @@
  *
  * All records are in one Perkle tree (proto/memds.proto): "t/" name -> TableRecord, and "p/"
  * table_id(8, BE) start -> Partition. Tables are ordered by TableRecord.version and partitions by
- * (epoch, leader_round, moves). A removal sorts after every round of its epoch.
+ * (epoch, leader_round, moves). Within one epoch, a removal sorts after every leader round.
  *
  * The map does no I/O and reads no clock. Times are arguments: now_ns is monotonic, now_ms is Unix
  * time, and struct map_time holds both. It is single-threaded, and its heap memory is bounded by
@@ -11,14 +11,15 @@
  *
  * The map is warm when it can be assumed complete, so that a missing record means "not found". It
  * becomes warm after a complete round with a warm peer, or once MAP_WARM_NS have passed and a
- * storage node has pushed a record. Until then, and for any gap in a table that has partitions, a
- * miss returns TC_EUNAVAILABLE.
+ * storage node has pushed a record. Until then, a miss returns TC_EUNAVAILABLE. So does a lookup
+ * that falls into a gap between a table's known partitions, even in a warm map.
  *
- * Tombstones are kept for MAP_TOMBSTONE_MS. A node that has had no update from storage for nearly
- * that long, directly or through peers, may have missed a removal whose tombstone has expired, and
- * would resurrect the record. It therefore discards its map (map_reset_if_isolated). A sync counts
- * only as recent as the peer's own last update from storage, so two nodes that are cut off together
- * cannot keep each other's maps alive.
+ * Tombstones are kept for MAP_TOMBSTONE_MS. Suppose that a node has had no update from storage for
+ * nearly that long, either directly or through peers. It may have missed a removal whose tombstone
+ * has expired, and would then resurrect the record. Such a node therefore discards its map
+ * (map_reset_if_isolated). A sync with a peer counts as an update made at the time of that peer's
+ * own last update from storage, so two nodes that are cut off together cannot keep each other's
+ * maps alive.
  */
 #ifndef TC_SERVICES_MEMDS_MAP_H
 #define TC_SERVICES_MEMDS_MAP_H
@@ -110,7 +111,7 @@ TC_MUST_USE tc_err map_append_sync(struct map *m, struct tc_slice prefix, struct
 TC_MUST_USE tc_err map_merge_sync(struct perkle_sync *round, struct tc_slice prefix,
                                   const Tercet__Pb__SyncReply *reply, uint64_t now_ms,
                                   struct map_peer_state *ret_state);
-/* Record that a round that started at `began` has completed without loss. The peer was warm
+/* Record that the round that started at time `began` has completed without loss. The peer was warm
  * throughout, and its last update from storage was at most told_ms_ago old. */
 void map_peer_synced(struct map *m, struct map_time began, uint64_t told_ms_ago);
 

@@ -1,13 +1,13 @@
 /* admit: enforces table throughput limits in this router.
  *
  * The router holds a read share and a write share of each provisioned table's throughput. An
- * on-demand table has a share only where it, or the account, has a maximum. For a table with
- * traffic, the router requests a new rate from its gac node every second, and immediately when the
- * share runs out (core/quota). core/quota/share.h describes what happens while no gac is reachable.
- * Without --gac, the router computes the shares itself. Tables without a limit are always admitted
- * here, and are throttled only by their partitions in storage.
+ * on-demand table has a share only if the table or the account has a maximum throughput. For a
+ * table with traffic, the router requests a new rate from its gac node every second, and
+ * immediately when the share runs out (core/quota). core/quota/share.h describes what happens while
+ * no gac is reachable. Without --gac, the router computes the shares itself. Tables without a limit
+ * are always admitted here, and are throttled only by their partitions in storage.
  *
- * Threads: all functions except new and free are thread-safe, fast and non-blocking.
+ * Threads: all functions except admit_new and admit_free are thread-safe, fast and non-blocking.
  */
 #ifndef TC_ROUTER_ADMIT_H
 #define TC_ROUTER_ADMIT_H

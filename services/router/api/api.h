@@ -6,7 +6,7 @@
  * calls api_fail.
  *
  * Threads: api_handle runs on the HTTP loop threads and keeps separate state for each. A request
- * must be completed exactly once, from any thread, during execute or later.
+ * must be completed exactly once, from any thread, during `execute` or later.
  * Memory: req, its input and req->arena are valid until completion. Only the thread that is
  * executing a request may allocate from its arena.
  */
@@ -78,8 +78,9 @@ struct api_credentials {
 struct api_config {
     const struct api_credential *credentials; /* borrowed for the life of the api */
     size_t credential_count;
-    /* Accept a key id that is not listed, if it signed with the first credential's secret or with
-     * the key id itself as secret. For local development. */
+    /* Accept a key id that is not listed, provided that the request is signed with the first
+     * credential's secret or uses the key id itself as the secret. This is for local
+     * development. */
     bool accept_unknown_keys;
     const char *region; /* shown in the response to GET / */
     unsigned loop_count;
@@ -107,8 +108,8 @@ bool api_reserve_output(struct api_request *req);
 #define API_NO_MEMORY_TEXT "Too many large responses at once; retry the request"
 
 /* Respond with status 200 and the body in req->out, and free req. If response memory is exhausted,
- * the result of a read, or an exception, is replaced by ServiceUnavailable. The result of a write
- * is never replaced. */
+ * ServiceUnavailable is sent in place of a read result or an exception. The result of a write is
+ * never replaced. */
 void api_complete(struct api_request *req);
 /* Respond with an exception, discarding the contents of req->out. */
 void api_fail(struct api_request *req, enum api_error error, const char *fmt, ...)

@@ -21,7 +21,7 @@ enum api_kind {
     API_KIND_STRUCT,      /* pointer to the shape's struct */
     API_KIND_STRUCT_LIST, /* struct api_list of the shape's structs */
     /* Like STRUCT_LIST; each struct begins with its key as a tc_slice. If the key is a table name,
-     * a second tc_slice holds it as sent, which may be an ARN. */
+     * a second tc_slice holds the key as the client sent it, which may be an ARN. */
     API_KIND_STRUCT_MAP,
     API_KIND_STRUCT_LIST_MAP, /* like STRUCT_MAP; each list goes into the shape's only field */
     API_KIND_STRING_LIST,     /* struct api_slices */
@@ -54,7 +54,7 @@ struct api_field {
     size_t offset;
     const struct api_shape *shape;
     const char *enum_names; /* "A, B, C" */
-    int64_t min, max;       /* length, count or value; 0 max: unbounded */
+    int64_t min, max;       /* length, count or value; a `max` of 0 means no upper limit */
 };
 
 struct api_shape {
@@ -111,9 +111,9 @@ struct api_op_info {
     enum api_op op;
     bool streams; /* DynamoDBStreams_20120810 */
     const struct api_shape *shape;
-    /* Validation rules that involve several members. Either may be NULL, and returns false after
-     * reporting an error. `mix` checks for members that exclude each other, and runs before invalid
-     * attribute values are reported. `check` runs after that. */
+    /* Validation rules that involve several members. Either callback may be NULL. A callback
+     * returns false after reporting an error. `mix` checks for members that exclude each other, and
+     * runs before invalid attribute values are reported. `check` runs after that. */
     bool (*mix)(struct api_decoder *d, const void *input);
     bool (*check)(struct api_decoder *d, const void *input);
 };

@@ -1,7 +1,8 @@
 /* Decoded API requests: one struct per operation, with the member names of the service model.
  *
- * An absent member is a slice whose data is NULL, a NULL pointer, a struct with `set` false, an
- * enum value of 0, or API_UNSET. Items and values are validated and in the item encoding.
+ * Depending on its type, an absent member is represented by a slice whose data is NULL, a NULL
+ * pointer, a struct with `set` false, an enum value of 0, or API_UNSET. Items and values are
+ * validated and in the item encoding.
  *
  * Memory: all pointers refer to the request's arena or its HTTP body, which remain valid until the
  * request is completed.
@@ -18,7 +19,7 @@ enum {
     API_BATCH_GET_KEYS_MAX = 100,
     API_LIST_TABLES_MAX = 100,
     API_LIST_INSIGHTS_MAX = 100,
-    API_TABLE_BYTES_MIN = 1, /* of a name that refers to an existing table */
+    API_TABLE_BYTES_MIN = 1, /* shortest name that may refer to an existing table */
     API_TAGS_MAX = 50,
     API_TAG_KEY_CHARS_MAX = 128,
     API_TAG_VALUE_CHARS_MAX = 256,

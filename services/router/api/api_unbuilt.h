@@ -1,7 +1,7 @@
 /* Operations that Tercet recognizes but does not implement. Their parameters are validated
- * according to the service model. The response is then truthful: a not-found error, an empty list,
- * or an error saying that the operation is unsupported. A change is never acknowledged without
- * being made. */
+ * according to the service model. The response reflects that the feature is absent. It is a
+ * not-found error, an empty list, or an error saying that the operation is unsupported. A change is
+ * never acknowledged without being made. */
 #ifndef TC_ROUTER_API_UNBUILT_H
 #define TC_ROUTER_API_UNBUILT_H
 
@@ -30,8 +30,9 @@ struct api_unbuilt {
     /* The error if the table does not exist; API_OK if no table is looked up. */
     enum api_error no_table;
     enum api_error error; /* if API_OK, `text` is the response body */
-    /* The message or body, or NULL for "not supported". '@' is replaced by the resource as sent.
-     * '$' is replaced by the table name if a table is looked up, and by the resource otherwise. */
+    /* The error message or response body, or NULL for the "not supported" message. '@' is replaced
+     * by the resource as sent. '$' is replaced by the table name if a table is looked up, and by
+     * the resource otherwise. */
     const char *text;
     const struct api_shape *shape;
 };

@@ -41,8 +41,8 @@ void api_write_get_item(struct tc_buf *out, struct tc_slice item, struct api_con
 void api_write_write_item(struct tc_buf *out, struct tc_slice attributes,
                           struct api_consumed consumed, struct api_collection collection);
 
-/* Query and Scan: call begin, item for each item, then end. API_SELECT_COUNT omits the Items
- * array. */
+/* Query and Scan: call api_write_page_begin, then api_write_page_item for each item, then
+ * api_write_page_end. API_SELECT_COUNT omits the Items array. */
 void api_write_page_begin(struct tc_buf *out, unsigned select);
 void api_write_page_item(struct tc_buf *out, struct tc_slice item);
 struct api_page_end {
@@ -66,8 +66,11 @@ void api_write_batch_get_unprocessed_begin(struct tc_buf *out);
 /* Write the table's request parameters, with only the keys for which done[i] is false. */
 void api_write_batch_get_unprocessed(struct tc_buf *out, const struct api_batch_get_table *table,
                                      const bool *done);
-/* For BatchWriteItem, call begin, then unprocessed for each table that has unprocessed writes,
- * api_write_batch_end, the optional collection metrics, and api_write_end. */
+/* For BatchWriteItem, call these in order:
+ * 1. api_write_batch_write_begin
+ * 2. api_write_batch_write_unprocessed for each table that has unprocessed writes
+ * 3. api_write_batch_end
+ * 4. Optionally the collection metrics functions below, and then api_write_end */
 void api_write_batch_write_begin(struct tc_buf *out);
 void api_write_batch_write_unprocessed(struct tc_buf *out,
                                        const struct api_batch_write_table *table, const bool *done);
@@ -81,8 +84,11 @@ void api_write_end(struct tc_buf *out);
 /* Write ConsumedCapacity as a list with one entry per table, if the client requested it. */
 void api_write_consumed_list(struct tc_buf *out, const struct api_consumed *consumed, size_t count);
 
-/* For a transaction, call begin, then the responses (TransactGetItems only; an empty item means not
- * found), api_write_consumed_list, the optional collection metrics, and api_write_end. */
+/* For a transaction, call these in order:
+ * 1. api_write_transact_begin
+ * 2. For TransactGetItems only, the three response functions; an empty item means not found
+ * 3. api_write_consumed_list
+ * 4. Optionally the collection metrics functions, and then api_write_end */
 void api_write_transact_begin(struct tc_buf *out);
 void api_write_transact_responses_begin(struct tc_buf *out);
 void api_write_transact_response(struct tc_buf *out, struct tc_slice item);
@@ -157,7 +163,8 @@ void api_write_list_tables_name(struct tc_buf *out, struct tc_slice name);
 /* last.data is NULL on the final page. */
 void api_write_list_tables_end(struct tc_buf *out, struct tc_slice last);
 
-/* ListTagsOfResource: begin, each tag, end. */
+/* ListTagsOfResource: call api_write_tags_begin, then api_write_tag for each tag, then
+ * api_write_tags_end. */
 void api_write_tags_begin(struct tc_buf *out);
 void api_write_tag(struct tc_buf *out, struct tc_slice key, struct tc_slice value);
 void api_write_tags_end(struct tc_buf *out);

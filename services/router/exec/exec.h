@@ -29,7 +29,8 @@ struct exec_limits {
     uint64_t increment_min_ms; /* shortest period of an incremental export */
 };
 
-/* One key, sampled from `requests` throttled requests. See exec_insights_sample.c. */
+/* One key sampled from a set of throttled requests. `requests` is the size of that set. See
+ * exec_insights_sample.c. */
 struct exec_throttle_sample {
     bool taken;
     uint32_t requests;
@@ -39,7 +40,7 @@ struct exec_throttle_sample {
     uint8_t key[EXEC_SAMPLE_KEY_BYTES_MAX];
 };
 
-/* main sets the configuration fields. The rest starts zeroed. */
+/* main() sets the configuration fields. The rest starts zeroed. */
 struct exec {
     struct route *route;
     struct admit *admit;

@@ -72,8 +72,8 @@ TC_MUST_USE tc_err exec__key_of_item(const Tercet__Pb__TableDescriptor *d, struc
 /* Append the storage key of a Key parameter, which must have exactly the key attributes. */
 TC_MUST_USE tc_err exec__key_of_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice key,
                                     struct tc_buf *ret_key, struct tc_buf *diag);
-/* Return true if the item has all key attributes with the right types. BatchWriteItem reports both
- * errors with one message. */
+/* Return true if the item has all key attributes with the right types. BatchWriteItem uses the same
+ * message for a missing key attribute and for a wrong type. */
 bool exec__item_has_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice item);
 /* Append an item that contains only the key attributes of `item`. */
 void exec__project_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice item,
@@ -128,8 +128,9 @@ uint32_t exec__reserved_units(const Tercet__Pb__TableDescriptor *d,
 /* Charge what a request consumed. */
 void exec__charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,
                   const Tercet__Pb__IndexDescriptor *index, bool write, uint64_t mu);
-/* Which limit throttled a request: that of one partition, or that of the whole table or global
- * index. The latter is its provisioned throughput, its on-demand maximum or the account's limit. */
+/* The limit that throttled a request. It belongs either to one partition or to the whole table or
+ * global index. The limit of a whole table or index is its provisioned throughput, its on-demand
+ * maximum or the account's limit. */
 struct exec_throttle {
     const Tercet__Pb__IndexDescriptor *index;
     bool write;
@@ -147,9 +148,9 @@ void exec__throttled(struct exec_op *op, const struct exec_throttle *t);
 
 /* exec_insights_sample.c: return true if Contributor Insights is enabled. */
 bool exec__has_insights(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__IndexDescriptor *x);
-/* Return the value of the `insight` field for a storage request to table d, or to its index x if x
- * is not NULL. If a sample of throttled keys is waiting, *ret_refused is set to a copy in the op's
- * arena, for the request's `refused` field. */
+/* Return the value of the `insight` field for a storage request to table `d`, or to its index `x`
+ * if `x` is not NULL. If a sample of throttled keys is waiting, *ret_refused is set to a copy in
+ * the op's arena, for the request's `refused` field. */
 uint32_t exec__insights_for_request(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                                     const Tercet__Pb__IndexDescriptor *x,
                                     Tercet__Pb__RefusedKey **ret_refused);

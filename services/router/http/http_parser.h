@@ -1,9 +1,9 @@
 /* Parses HTTP/1.1 request heads and decodes chunked bodies (RFC 9110, RFC 9112).
  *
  * The parser is deliberately strict, because request smuggling exploits differences between
- * parsers. It requires CRLF line endings, one Host, and at most one Content-Length of plain digits.
- * It rejects folded lines, a space before a colon, and Content-Length together with
- * Transfer-Encoding. Chunk extensions and trailers are skipped.
+ * parsers. It requires CRLF line endings and one Host header. It allows at most one Content-Length
+ * header, whose value must be plain digits. It rejects folded lines, a space before a colon, and
+ * Content-Length together with Transfer-Encoding. Chunk extensions and trailers are skipped.
  *
  * Pure: results are slices of the input or an HTTP error status. Only the caller's buffer grows.
  */

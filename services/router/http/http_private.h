@@ -54,7 +54,7 @@ struct http_conn {
     int fd;
     SSL *ssl;         /* NULL: plain */
     struct tc_buf in; /* an incomplete head, or bytes buffered while the pipeline is full */
-    bool held;        /* in holds unparsed requests rather than one incomplete head */
+    bool held;        /* `in` holds unparsed requests rather than one incomplete head */
     bool readable;    /* the socket may have more */
     bool hung_up;     /* the peer has stopped sending; read on until end of file */
     bool peer_closed; /* end of file was read */
@@ -62,8 +62,8 @@ struct http_conn {
     struct http_request *current; /* the request whose body is being read; also in queue */
     struct http_chunked chunked;
     size_t body_left_bytes;
-    /* Current->bytes for a small body. A large one goes to current->decoded, which grows only as
-     * data arrives. */
+    /* Points to `current->bytes` for a small body. For a large body it points to
+     * `current->decoded`, which grows only as data arrives. */
     struct tc_buf *body;
     struct tc_list queue; /* requests in order */
     unsigned queue_count;
@@ -136,7 +136,8 @@ void http__request_shrink(struct http_request *r);
 /* http_memory.c: the limits on response memory. */
 /* Make r's reservation exactly len bytes. */
 void http__reserve_exactly(struct http_request *r, size_t len);
-/* Whether the connection may start another request now. True if it has none in progress. */
+/* Return true if the connection may start another request now. A connection with no request in
+ * progress always may. */
 bool http__conn_has_room(const struct http_conn *c);
 /* Called when the socket is full and responses remain unsent. */
 void http__conn_stall(struct http_conn *c);

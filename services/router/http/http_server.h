@@ -6,15 +6,16 @@
  * Memory: a request, its head and its body are valid from the handler's call until http_respond. If
  * the client disconnects in between, the request stays valid and the response is discarded.
  *
- * Limits: a head over 16 KiB gets status 431, a body over body_bytes_max 413, and a slow head or
- * body 408. If the large bodies of all connections exceed large_bytes_max, the status is 503.
- * Reading pauses at 16 pipelined requests. Connections beyond the maximum are closed.
+ * Limits: a head over 16 KiB gets status 431, a body over `body_bytes_max` gets 413, and a head or
+ * body that arrives too slowly gets 408. If the large bodies of all connections exceed
+ * large_bytes_max, the status is 503. Reading pauses at 16 pipelined requests. Connections beyond
+ * the maximum are closed.
  *
  * Response memory: a response counts from when it is produced until it is written to the socket. A
  * connection starts no new request while its unsent and expected responses total
  * HTTP_CONN_RESPONSE_BYTES_MAX. All connections share response_bytes_max (http_response_reserve).
- * When that is nearly used up, each connection is served one request at a time, and those that have
- * not read a response for stall_ms_max are closed.
+ * When that memory is nearly used up, each connection is served one request at a time, and a
+ * connection is closed if its client has not read a response for `stall_ms_max`.
  */
 #ifndef TC_ROUTER_HTTP_SERVER_H
 #define TC_ROUTER_HTTP_SERVER_H
@@ -42,8 +43,8 @@ struct http_request {
     /* For the handler to read. */
     const struct http_head *head;
     struct tc_slice body;
-    /* If not 0, the server has rejected the request with this status, and head and body are empty.
-     * The handler must write an error body and respond immediately. */
+    /* If not 0, the server has rejected the request with this status, and `head` and `body` are
+     * empty. The handler must write an error body and respond immediately. */
     unsigned fault_status;
     unsigned loop_index;
     struct tc_arena arena; /* for the handler; reset after the response is sent */
@@ -69,7 +70,8 @@ struct http_request {
     bool dispatched;
     bool done;
     bool close_after;
-    size_t charged_bytes;          /* size of decoded and plain, counted against large_bytes_max */
+    /* size of `decoded` and `plain`, counted against large_bytes_max */
+    size_t charged_bytes;
     _Atomic size_t reserved_bytes; /* counted against response_bytes_max */
 };
 
@@ -142,8 +144,8 @@ void http_server_drain(struct http_server *s);
  * no-op. */
 void http_server_free(struct http_server *s);
 
-/* Count len bytes that the handler keeps for r against large_bytes_max, until r completes. Returns
- * false if the server's total exceeds the limit. */
+/* Charge `len` bytes against `large_bytes_max` until `r` completes. Use this for memory that the
+ * handler keeps for the request. Returns false if the server's total exceeds the limit. */
 bool http_request_charge(struct http_request *r, size_t len);
 
 /* Reserve len more bytes for r's response against response_bytes_max. Returns false, reserving
@@ -151,8 +153,8 @@ bool http_request_charge(struct http_request *r, size_t len);
  * reservations by the response's actual size, regardless of the limit. */
 bool http_response_reserve(struct http_request *r, size_t len);
 
-/* Return true if the client has closed its side, so it may have abandoned r before the server read
- * it. Call this only before the handler returns. */
+/* Return true if the client has closed its side of the connection. The client may then have
+ * abandoned the request before the server read it. Call this only before the handler returns. */
 bool http_request_hung_up(const struct http_request *r);
 
 /* Send the response. r must not be used afterwards. */

@@ -4,11 +4,13 @@
  * an unfinished export or restore adds everything since the point that it reads.
  *
  * A backup is retained by its restore plan (restore/plan/pins.h), not by this module. While a plan
- * is being created, nothing of its table is removed. Every other table then retains the backup's
- * point too, because it may have decided a transaction that was in flight. Between two attempts to
- * plan a damaged backup, whatever is left of its point is retained.
+ * is being created, nothing is removed from the archive of the backup's table. During that time
+ * every other table also retains the backup's restore point, because any table may have decided a
+ * transaction that was in flight. For a damaged backup, whatever is left of its restore point is
+ * retained between attempts to create the plan.
  *
- * Pure, except for heap buffers. A zeroed struct is valid. Limits: those of the records.
+ * This module is pure, except that it allocates heap buffers. A zeroed struct is valid. The only
+ * limits are those of the records themselves.
  */
 #ifndef TC_SERVICES_SCRUBBER_RETENTION_H
 #define TC_SERVICES_SCRUBBER_RETENTION_H
@@ -48,7 +50,8 @@ void retention_check_plans(struct retention *w, bool (*is_readable)(void *user, 
 bool retention_uses_plan(const struct retention *w, const char *key);
 bool retention_has_table(const struct retention *w, uint64_t table_id);
 /* Return what a table must retain. The table need not exist any more, and a table_id of 0 matches
- * any table. last_ms is the window that every table retains; it is added to the table's own window.
+ * any table. `last_ms` is the length of recent history that every table retains, and is added to
+ * the table's own window.
  */
 struct retention_policy retention_of_table(struct retention *w, uint64_t table_id, uint64_t now_ms,
                                            uint64_t last_ms);

@@ -28,8 +28,9 @@ struct api_backup {
 void api_write_backup_details(struct tc_buf *out, const struct api_backup *b);
 /* DescribeBackup, DeleteBackup */
 void api_write_backup(struct tc_buf *out, const struct api_backup *b);
-/* ListBackups: call begin, each for every backup, then end. `last` is the ARN of the last backup if
- * more follow, and NULL otherwise. */
+/* ListBackups: call api_write_backups_begin, then api_write_backups_each for every backup, then
+ * api_write_backups_end. `last` is the ARN of the last backup if more follow, and NULL
+ * otherwise. */
 void api_write_backups_begin(struct tc_buf *out);
 void api_write_backups_each(struct tc_buf *out, const struct api_backup *b);
 void api_write_backups_end(struct tc_buf *out, const struct api_arn *last);

@@ -29,11 +29,12 @@ bool api__check_updates(struct api_decoder *d, const struct api_list *updates);
 bool api__check_operator(struct api_decoder *d, unsigned conditional_operator,
                          const struct api_list *conditions);
 
-/* ---- api_check_table.c: reject requests for encryption at rest. sse may be NULL. */
+/* ---- api_check_table.c: reject requests for encryption at rest. `sse` may be NULL. */
 bool api__check_encryption(struct api_decoder *d, const struct api_sse_specification *sse,
                            bool creating);
 
-/* ---- api_check_keys.c: list elements are structs of size `bytes` that begin with a name. */
+/* ---- api_check_keys.c: in the next two functions, each list element is a struct of size `bytes`
+ * that begins with a name. */
 
 bool api__is_named(const struct api_list *list, size_t bytes, struct tc_slice name);
 /* Append the names in the form "[a, b]". */
@@ -41,8 +42,8 @@ void api__list_names(const struct api_list *list, size_t bytes, struct tc_buf *o
 /* Check that every key of a table or index appears in AttributeDefinitions. */
 bool api__check_defined(struct api_decoder *d, const struct api_list *keys,
                         const struct api_list *definitions);
-/* Check that the HASH keys precede the RANGE keys, that there are at most each_max of each, and
- * that all are defined. */
+/* Check that the HASH keys precede the RANGE keys, that there are at most `each_max` keys of each
+ * type, and that all keys are defined. */
 bool api__check_index_keys(struct api_decoder *d, const struct api_index *x,
                            const struct api_list *definitions, size_t each_max);
 

@@ -39,8 +39,9 @@ struct api_decoder {
     bool is_reported;                   /* ignore further violations */
     struct json_diag diag;              /* the latest error of the JSON layer */
     struct json_diag item_fault;        /* the first ValidationException of an attribute value */
-    struct json_diag placeholder_fault; /* the first one in ExpressionAttributeValues */
-    bool plain_sets; /* report an empty set there without naming its placeholder */
+    struct json_diag placeholder_fault; /* the first such error in ExpressionAttributeValues */
+    /* Report an empty set in ExpressionAttributeValues without naming its placeholder. */
+    bool plain_sets;
     bool in_placeholders;
     const char *missing; /* the absent parameter that has API_MISSING_PLAINLY, if any */
     const char *refused; /* first parameter that is not supported yet */
@@ -50,12 +51,12 @@ struct api_decoder {
     struct tc_arena *arena;
     enum api_error error;
     struct tc_buf text; /* the error message */
-    bool is_final_text; /* text needs no prefix from api_fail_request */
+    bool is_final_text; /* `text` needs no prefix from api_fail_request */
 };
 
 void api_decoder_deinit(struct api_decoder *d);
-/* Decode body for op. Returns the struct of the operation in the arena, or NULL with d->error and
- * d->text set. */
+/* Decode `body` as a request for the operation `op`. Returns the operation's struct, allocated in
+ * `arena`. On failure, returns NULL and sets `d->error` and `d->text`. */
 void *api_decode(struct api_decoder *d, const struct api_op_info *op, struct tc_slice body,
                  struct tc_arena *arena);
 

@@ -41,8 +41,9 @@ struct api_import_description {
 void api_write_import(struct tc_buf *out, const struct api_import_description *i);
 void api_write_imports_each(struct tc_buf *out, const struct api_import_description *i);
 
-/* ListExports and ListImports: call begin with the name of the list, *_each for every job, then
- * end. `next` is empty on the final page. */
+/* ListExports and ListImports: call api_write_jobs_begin with the name of the list, then the
+ * matching *_each function for every job, then api_write_jobs_end. `next` is empty on the final
+ * page. */
 void api_write_jobs_begin(struct tc_buf *out, const char *member);
 void api_write_jobs_end(struct tc_buf *out, struct tc_slice next);
 

@@ -1,7 +1,7 @@
 /* Point-in-time recovery, backups and restores. The router only reads and writes their records, and
  * the backup daemon (services/backup) does the work.
  *
- * Functions without an op argument are pure, like those in exec_settings.h.
+ * Functions without an `op` argument are pure, like those in exec_settings.h.
  */
 #ifndef TC_ROUTER_EXEC_RECOVERY_H
 #define TC_ROUTER_EXEC_RECOVERY_H
@@ -12,7 +12,7 @@
 #include "router/api/backups/api_types_recovery.h"
 
 enum {
-    EXEC_ARCHIVE_LAG_MS = 5000, /* the most by which the archive lags behind writes */
+    EXEC_ARCHIVE_LAG_MS = 5000, /* maximum lag of the archive behind writes */
     EXEC_CLOCK_SKEW_MS = 100,   /* how far ahead the timestamp of an acknowledged write may be */
     EXEC_SYSTEM_BACKUP_DAYS = 35,
 };
@@ -33,9 +33,9 @@ void exec__set_recovery(const struct exec_settings *c,
                         const struct api_recovery_specification *requested,
                         Tercet__Pb__TableDescriptor *d);
 
-/* exec_recovery.c: read a table's record and pass it to `then`, which frees it. If the table does
- * not exist, or is being created or deleted, respond with an error that quotes `named`, the name or
- * ARN that the client sent. */
+/* exec_recovery.c: read a table's record and pass it to the callback `then`, which must free the
+ * record. If the table does not exist, or is being created or deleted, respond with an error that
+ * quotes `named`, which is the name or ARN that the client sent. */
 void exec__source_read(struct exec_op *op, struct tc_slice name, struct tc_slice named,
                        void (*then)(struct exec_op *op, Tercet__Pb__TableDescriptor *d));
 /* For exec_change.apply: return API_OK unless the table is being created or deleted. */
@@ -45,9 +45,10 @@ enum api_error exec__require_table(struct exec_op *op, const Tercet__Pb__TableDe
 /* Return API_OK if point-in-time recovery is enabled, which restores and exports require. */
 enum api_error exec__require_recovery(struct exec_op *op, const Tercet__Pb__TableDescriptor *d);
 
-/* exec_restore_table.c: fill in d, the record of a restored table, after exec__begin_table. `from`
- * is the source table's current record or the one in the backup; its indexes and keys are moved to
- * d. Streams, TTL, recovery, tags, table class and deletion protection are not restored. */
+/* exec_restore_table.c: fill in `d`, the record of a restored table. Call exec__begin_table first.
+ * `from` is the source table's current record, or the record stored in the backup. The indexes and
+ * keys are moved from `from` to `d`. Streams, TTL, recovery, tags, table class and deletion
+ * protection are not restored. */
 enum api_error exec__restore_table(const struct exec_settings *c, const struct api_restore *in,
                                    Tercet__Pb__TableDescriptor *from,
                                    Tercet__Pb__TableDescriptor *d);
@@ -62,7 +63,7 @@ void exec__set_source(const struct exec_settings *c, Tercet__Pb__SourceKind kind
                       uint64_t at_ms, Tercet__Pb__TableDescriptor *d);
 
 /* exec_backup_create.c: record a backup of the table's current state and call `then`, or respond
- * with an error. d must remain valid until `then` has returned. */
+ * with an error. `d` must remain valid until `then` has returned. */
 struct exec_backup {
     struct tc_slice name;
     bool system; /* a system backup, made when a table is deleted */

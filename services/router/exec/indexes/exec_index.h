@@ -39,7 +39,7 @@ bool exec__index_names_fit(const struct exec_index *x, struct tc_slice key);
 bool exec__index_start_key(const struct exec_index *x, struct tc_slice key, struct tc_buf *out);
 /* Append an item that contains only the key attributes of the table and the index. */
 void exec__index_project_key(const struct exec_index *x, struct tc_slice item, struct tc_buf *out);
-/* Check the types and lengths of an item's index keys, and set diag on failure. Storage checks
+/* Check the types and lengths of an item's index keys, and set `diag` on failure. Storage checks
  * every write too, but a batch must check all of its items before it writes any. */
 bool exec__check_indexes(const Tercet__Pb__TableDescriptor *d, struct tc_slice item,
                          struct tc_slice base_key, struct tc_buf *diag);
@@ -57,8 +57,9 @@ struct api_consumed exec__index_consumed(struct exec_op *op, const struct exec_i
  * its table. */
 const Tercet__Pb__IndexDescriptor *exec__throttled_index(struct exec *e,
                                                          const Tercet__Pb__TableDescriptor *d);
-/* Charge the index costs of a write: to the index if it is global, to the table if it is local.
- * Adds the cost of d->indexes[i] to index_mu[i] unless index_mu is NULL. Returns the total. */
+/* Charge the index costs of a write. A global index pays its own cost, and the table pays for a
+ * local index. Adds the cost of d->indexes[i] to index_mu[i] unless index_mu is NULL. Returns the
+ * total. */
 uint64_t exec__indexes_charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,
                               Tercet__Pb__IndexUnits *const *units, size_t count,
                               uint64_t index_mu[INDEX_DEFS_MAX]);

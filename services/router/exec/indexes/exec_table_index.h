@@ -11,7 +11,7 @@
 /* Return "S", "N" or "B", the type that AttributeDefinitions gives to a key attribute. */
 const char *exec__attribute_type(const struct api_list *definitions, struct tc_slice name);
 /* Add an index in the CREATING state. The caller has checked that its name is unused and its keys
- * are defined. On error, d must not be stored. */
+ * are defined. On error, `d` must not be stored. */
 enum api_error exec__index_add(const struct exec_settings *c, const struct api_index *requested,
                                bool global, const struct api_list *definitions,
                                Tercet__Pb__TableDescriptor *d);
@@ -33,9 +33,9 @@ bool exec__deletes_new_index(const struct api_update_table *in,
 enum api_error exec__index_set_units(const struct exec_settings *c,
                                      const struct api_throughput *requested,
                                      Tercet__Pb__IndexDescriptor *x);
-/* Set the index's on-demand maximums and warm throughput; either may be NULL. `on_demand` is the
- * table's billing mode. If `creating` is set, -1 is invalid, because there is no maximum to
- * remove. */
+/* Set the index's on-demand maximums and warm throughput. `maxima` and `warm` may each be NULL.
+ * `on_demand` is true if the table uses on-demand billing. If `creating` is set, -1 is invalid,
+ * because there is no maximum to remove. */
 enum api_error exec__index_set_limits(const struct exec_settings *c,
                                       const struct api_on_demand *maxima,
                                       const struct api_warm *warm, bool on_demand, bool creating,

@@ -1,5 +1,6 @@
 /* Reads, writes and deletes records in the system table (engine/system/system.h). Writes and
- * deletes are conditional on the record's version. In `done`, the call's user is the op. */
+ * deletes are conditional on the record's version. When the callback `done` runs, the call's `user`
+ * field points to the op. */
 #ifndef TC_ROUTER_EXEC_RECORD_H
 #define TC_ROUTER_EXEC_RECORD_H
 
@@ -18,8 +19,9 @@ void exec__record_read(struct exec_op *op, const char *kind, struct tc_slice nam
  * Returns the call's error, or TC_ECORRUPT if the item is not a valid record. */
 TC_MUST_USE tc_err exec__record_decode(tc_err err, const ProtobufCMessage *message,
                                        struct system_record *ret_record, bool *ret_found);
-/* After delay_ns, store `message` as `version`, provided that the stored version is `expected` (0
- * if the record must not exist). Otherwise `done` receives TC_ECONDITION. */
+/* After `delay_ns`, store `message` with the version `version`, provided that the stored version is
+ * `expected`. Pass 0 for `expected` if the record must not exist. If the condition fails, the
+ * callback `done` receives TC_ECONDITION. */
 void exec__record_write(struct exec_op *op, const char *kind, struct tc_slice name,
                         uint64_t version, uint64_t expected, const ProtobufCMessage *message,
                         exec_call_done done, uint64_t delay_ns);
@@ -36,7 +38,7 @@ struct exec_walk {
     uint32_t limit;        /* records per storage call; 0: as many as fit */
     void *user;
     tc_err (*visit)(struct exec_walk *w, const struct system_record *r);
-    bool enough; /* set by visit to stop the walk */
+    bool enough; /* set by `visit` to stop the walk */
     void (*end)(struct exec_walk *w);
 };
 void exec__records_walk(struct exec_walk *w);
@@ -65,9 +67,9 @@ struct exec_search {
 };
 void exec__record_search(struct exec_op *op, const struct exec_search *search);
 
-/* Read the record of a backup, export or import by its ARN. `then` receives the parsed ARN and the
- * record, or NULL if there is none. The record is valid only during the call. Overwrites
- * op->substep. */
+/* Read the record of a backup, export or import by its ARN. The callback `then` receives the parsed
+ * ARN and the record. The record is NULL if it does not exist, and is otherwise valid only during
+ * the callback. Overwrites op->substep. */
 typedef void (*exec_found)(struct exec_op *op, const struct api_arn *arn,
                            const struct system_record *found);
 void exec__record_by_arn(struct exec_op *op, const char *kind, struct tc_slice text,

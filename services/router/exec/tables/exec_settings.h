@@ -1,7 +1,7 @@
 /* Applies the settings in a request to a table record.
  *
  * These functions are pure: the time is an argument. On error they put DynamoDB's message in
- * c->diag and may leave d partly changed, so the caller must not store it.
+ * c->diag and may leave `d` partly changed, so the caller must not store it.
  */
 #ifndef TC_ROUTER_EXEC_SETTINGS_H
 #define TC_ROUTER_EXEC_SETTINGS_H

@@ -15,10 +15,11 @@ enum exec_missing {
     EXEC_MISSING_SOURCE, /* TableNotFoundException, for backups, restores and exports */
 };
 
-/* Read a table's record. In `done`, the call's user is the op. */
+/* Read a table's record. When the callback `done` runs, the call's `user` field points to the
+ * op. */
 void exec__table_read(struct exec_op *op, struct tc_slice name, exec_call_done done);
-/* Unpack the descriptor from the reply to a read; the caller frees it. On failure, responds with
- * the error and returns NULL. */
+/* Unpack the descriptor from the reply to a read. The caller frees the descriptor. On failure,
+ * responds with the error and returns NULL. */
 Tercet__Pb__TableDescriptor *exec__table_decode(struct exec_op *op, enum exec_missing how,
                                                 struct tc_slice name, tc_err err,
                                                 const ProtobufCMessage *reply);
@@ -36,8 +37,8 @@ void exec__count_read(struct exec_op *op, uint64_t table_id, exec_call_done done
 TC_MUST_USE tc_err exec__count_decode(tc_err err, const ProtobufCMessage *reply,
                                       Tercet__Pb__TableCount **ret_count);
 void exec__count_free(Tercet__Pb__TableCount *count); /* NULL is a no-op */
-/* Store d if the stored version is `expected` (0 if there must be none). Otherwise `done` receives
- * TC_ECONDITION. */
+/* Store `d` if the stored version is `expected`. Pass 0 if the record must not exist. If the
+ * condition fails, the callback `done` receives TC_ECONDITION. */
 void exec__table_write(struct exec_op *op, const Tercet__Pb__TableDescriptor *d, uint64_t expected,
                        exec_call_done done);
 
@@ -47,12 +48,12 @@ struct exec_change {
     struct tc_slice table_name;
     enum exec_missing missing;
     struct tc_slice arn; /* the ARN that the client sent; data is NULL if it sent a name */
-    /* Modify d, whose fields are malloc'd. If the result is not API_OK, nothing is written and the
-     * client receives the message in op->diag (see exec__reject). */
+    /* Modify `d`, whose fields are malloc'd. If the result is not API_OK, nothing is written and
+     * the client receives the message in op->diag (see exec__reject). */
     enum api_error (*apply)(struct exec_op *op, Tercet__Pb__TableDescriptor *d);
     /* Return true if the change must be checked against the account quotas. May be NULL. */
     bool (*counts)(const struct exec_op *op);
-    /* Runs before d is written, and must call exec__change_write or respond. May be NULL. */
+    /* Runs before `d` is written, and must call exec__change_write or respond. May be NULL. */
     void (*before)(struct exec_op *op, const Tercet__Pb__TableDescriptor *d);
     bool counted; /* read the counts for exec__change_count before responding */
     /* Append the response body, given the stored record. If NULL, the body is empty. */
@@ -71,12 +72,12 @@ void exec__begin_table(const struct exec_settings *c, struct tc_slice name,
 enum api_error exec__new_table(const struct exec_settings *c, const struct api_create_table *in,
                                Tercet__Pb__TableDescriptor *d);
 
-/* exec_quota.c: call `then` if d and all other tables together are within the account quotas.
- * Otherwise respond with an error. d must not change until then. */
+/* exec_quota.c: call `then` if table `d` and all other tables together are within the account
+ * quotas. Otherwise respond with an error. `d` must not change until the check has finished. */
 void exec__check_quota(struct exec_op *op, const Tercet__Pb__TableDescriptor *d, bool creating,
                        void (*then)(struct exec_op *op));
 
-/* Replace diag with the formatted message and return `error`. */
+/* Replace `diag` with the formatted message and return `error`. */
 enum api_error exec__reject(struct tc_buf *diag, enum api_error error, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /* Return the context that the functions of exec_settings.h need. */

@@ -14,7 +14,7 @@ struct transact_action {
     struct tc_slice table_name;
     struct route_table *table; /* holds a reference */
     struct tc_buf key;
-    const struct api_write_item *write; /* exactly one of write and get is set */
+    const struct api_write_item *write; /* exactly one of `write` and `get` is set */
     const struct api_get_item *get;
     Tercet__Pb__ItemOp op; /* GET with `write` set is a ConditionCheck */
     struct exec_programs programs;
@@ -56,14 +56,14 @@ struct transact {
     struct exec_op *op;
     struct transact_action *actions;
     struct transact_action **sorted;    /* by table and key */
-    Tercet__Pb__ItemRequest **requests; /* parallel to sorted */
+    Tercet__Pb__ItemRequest **requests; /* parallel to `sorted` */
     size_t count;
     size_t tables_found; /* number of actions whose table has been looked up */
     struct transact_part *parts;
     size_t part_count;
     size_t primary;                       /* the part that contains the first action */
     size_t pending;                       /* calls in flight; atomic */
-    void (*all_done)(struct transact *t); /* runs when pending reaches 0 */
+    void (*all_done)(struct transact *t); /* runs when `pending` reaches 0 */
     struct route_call primary_call;       /* a call to the primary that carries no actions */
     struct txn_retry read_retry;
     /* Write transactions only. */
@@ -80,15 +80,16 @@ struct transact {
 };
 
 /* exec_transact.c */
-/* Group the actions into parts. An action whose partition is not cached gets a part of its own, as
- * does every action if one_per_call is set. */
+/* Group the actions into parts. An action whose partition is not cached gets a part of its own. If
+ * `one_per_call` is set, every action gets its own part. */
 void exec__transact_group_actions(struct transact *t, bool one_per_call);
 /* Initialize the call of one part. The caller adds the fields that are specific to the step. */
 Tercet__Pb__TxnRequest *exec__transact_init_call(struct transact_part *p, Tercet__Pb__TxnStep step,
                                                  uint64_t deadline_ns);
 typedef void exec_transact_done(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
                                 const Tercet__Pb__Partition *partition);
-/* Send a request without actions to the primary partition. In `done`, the call's user is t. */
+/* Send a request without actions to the primary partition. When the callback `done` runs, the
+ * call's `user` field points to `t`. */
 void exec__transact_call_primary(struct transact *t, Tercet__Pb__TxnStep step, uint64_t deadline_ns,
                                  uint64_t delay_ns, exec_transact_done *done);
 /* Count one pending call as finished. The last one runs t->all_done, which may free t. */
@@ -100,8 +101,8 @@ uint64_t exec__transact_jitter(const struct transact *t, uint64_t now_ns);
 void exec__transact_read(struct transact *t);
 
 /* exec_transact_write.c */
-/* Run a validated write transaction. If the router has throttled it, only check that no earlier
- * attempt of the request has committed, and then cancel it. */
+/* Run a validated write transaction. If `throttled` is set, only check that no earlier attempt of
+ * the request has committed, and then cancel the transaction. */
 void exec__transact_write(struct transact *t, bool throttled);
 /* Pass an event to the coordinator and perform its effect. Sets now_ns. May free t. */
 void exec__transact_step(struct transact *t, struct txn_event event);
@@ -117,8 +118,8 @@ void exec__transact_claim(struct transact *t, bool write, uint64_t deadline_ns);
 /* Return the latest timestamp of the attempt's log entries. The entries that follow must be later,
  * so that a restore to any point in time contains all of the transaction or none of it. */
 uint64_t exec__transact_latest_hlc_ns(const struct transact *t);
-/* Commit or release the locks of every part that may hold some, then call `done`. If done is NULL,
- * t may be freed as soon as this function returns. */
+/* Commit or release the locks of every part that may hold some, then call `done`. If `done` is
+ * NULL, `t` may be freed as soon as this function returns. */
 void exec__transact_resolve(struct transact *t, bool commit, void (*done)(struct transact *t));
 
 /* exec_transact_response.c: each of these completes the request. */

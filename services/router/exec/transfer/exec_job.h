@@ -17,12 +17,12 @@ struct exec_job_type {
     enum api_error not_found;
     const char *not_found_text; /* followed by the ARN */
     /* Write the job's description, or its list entry if `summary` is set. Returns false, and writes
-     * nothing, if the record is corrupt or does not pass exec__job_matches with `table`. */
+     * nothing, if the record is corrupt, or if exec__job_matches returns false for `table`. */
     bool (*write)(struct exec_op *op, const struct system_record *record,
                   const struct tc_slice *table, bool summary);
 };
 
-/* Return true if `table` is NULL or is the name of the job's table d. */
+/* Return true if `table` is NULL or names the job's table, which `d` describes. */
 bool exec__job_matches(const Tercet__Pb__TableDescriptor *d, const struct tc_slice *table);
 /* DescribeExport and DescribeImport. */
 void exec__describe_job(struct exec_op *op, const struct exec_job_type *type);
