@@ -9,8 +9,8 @@
 
 #define ADDRBOOK_METHOD "/tercet.Cluster/Addresses"
 
-/* Append the entire book as a packed message. To store it on disk, pass UINT64_MAX as now_ns, which
- * omits the transient fields. */
+/* Append the entire book as a packed message. For a copy that is stored on disk, pass UINT64_MAX
+ * as `now_ns` to omit the transient fields. */
 void addrbook_pack(const struct addrbook *b, uint64_t now_ns, struct tc_buf *out);
 /* Append a packed AddressBook that contains only this address. */
 void addrbook_pack_one(const struct addrbook_place *p, struct tc_buf *out);

@@ -1,8 +1,8 @@
 /* archive bundle: one object with short log ranges, called pieces, from many groups.
  *
- * Bundles are write-once objects bundles/<number> with consecutive numbers. Put-if-absent decides
- * which archiver stores the next one, so the writer of a bundle has read all earlier ones
- * (tails.h).
+ * Bundles are write-once objects bundles/<number> with consecutive numbers. An archiver stores
+ * the next bundle with a put-if-absent request, so only one archiver succeeds. That archiver has
+ * read all earlier bundles (tails.h).
  *
  *   offset  0  u64  magic "TERCBND1"
  *           8  u32  version 1
@@ -18,10 +18,10 @@
  *                         bytes of its entries; its entries as in a segment
  *   footer as in a segment, magic "DNBC"
  *
- * Pure. Decoding verifies the entire bundle: pieces ascend by group_id, each group has at most one,
- * and the checksums and chain hashes of all entries are checked as in a segment.
- * Memory: views into the caller's bytes, or into scratch if the pieces were compressed.
- * Limit: ARCHIVE_BUNDLE_BYTES_MAX of encoded pieces.
+ * The functions do no I/O. Decoding verifies the entire bundle: pieces ascend by group_id, each
+ * group has at most one, and the checksums and chain hashes of all entries are checked as in a
+ * segment. Decoded slices point into the caller's bytes, or into `scratch` if the pieces were
+ * compressed. The encoded pieces may take at most ARCHIVE_BUNDLE_BYTES_MAX bytes.
  */
 #ifndef TC_ENGINE_ARCHIVE_BUNDLE_H
 #define TC_ENGINE_ARCHIVE_BUNDLE_H
@@ -43,18 +43,20 @@ struct archive_bundle {
     struct tc_slice pieces; /* encoded; archive_piece_next walks them */
 };
 
-/* Append one piece to a bundle that is being built. The table and key range of s are not encoded,
- * because the group's manifest has them. */
+/* Append one piece to a bundle that is being built. The table and key range of `s` are not
+ * encoded, because the group's manifest has them. */
 void archive_piece_encode(const struct archive_segment *s, struct tc_buf *pieces);
-/* Decode the next piece and advance. Return false at the end. Its table and key range are empty. */
+/* Decode the next piece and advance `pieces` past it. Return false at the end. The decoded piece
+ * has an empty table name and key range. */
 bool archive_piece_next(struct tc_slice *pieces, struct archive_segment *ret_piece);
 
 /* Validate the pieces and append the encoded bundle. After an error `out` is unchanged.
- *   Errors   TC_ECORRUPT  the pieces are invalid, out of order, or not piece_count many; TC_ELIMIT
+ *   Errors   TC_ECORRUPT  invalid or unordered pieces, or a wrong `piece_count`; TC_ELIMIT
  */
 TC_MUST_USE tc_err archive_bundle_encode(const struct archive_bundle *b, bool compress,
                                          struct tc_buf *out);
-/* Verify and decode a bundle. scratch is overwritten, and holds the pieces if they were compressed.
+/* Verify and decode a bundle. `scratch` is overwritten, and holds the pieces if they were
+ * compressed.
  *   Errors   TC_ECORRUPT, TC_ELIMIT */
 TC_MUST_USE tc_err archive_bundle_decode(struct tc_slice object, struct tc_buf *scratch,
                                          struct archive_bundle *ret_bundle);

@@ -6,11 +6,12 @@
  *   identity/owner          the first identity: 16 hex digits and a newline
  *   identity/<16 hex>       a later identity of the same cluster, with the same kind of content
  *
- * A cluster gets a later identity if it loses the first, for example by a restore to a time before
- * it had one. The archiver records it after the system group's log has proved that the cluster is
- * the same (services/archiver/intake/intake_admit.c). The content is compared, never parsed.
+ * A cluster gets a later identity if it loses the first, for example when it is restored to a
+ * time before it had an identity. The archiver records the later identity once the system
+ * group's log has proved that the cluster is the same (services/archiver/intake/intake_admit.c).
+ * The content of the objects is compared, never parsed.
  *
- * Threads: as for the object store. Calls block.
+ * The calls block, and follow the threading rules of the object store.
  */
 #ifndef TC_ENGINE_ARCHIVE_IDENTITY_H
 #define TC_ENGINE_ARCHIVE_IDENTITY_H
@@ -30,14 +31,16 @@ enum archive_ownership {
     "restore"
 
 /* Find out whether the archive belongs to the cluster. An unknown cluster_id (0) is never
- * ARCHIVE_OURS. Takes one request for the first owner, and otherwise two.
+ * ARCHIVE_OURS. The check takes one object store request if the cluster is the first owner, and
+ * two otherwise.
  *   Errors   those of objstore_get, except TC_ENOTFOUND and TC_ECORRUPT */
 TC_MUST_USE tc_err archive_identity_find(struct objstore *o, uint64_t cluster_id,
                                          enum archive_ownership *ret_standing);
 /* Record the first identity.
  *   Errors   TC_EEXISTS  another cluster was first; those of objstore_put */
 TC_MUST_USE tc_err archive_identity_claim(struct objstore *o, uint64_t cluster_id);
-/* Record an identity, first or later. The caller has proved that the archive is that cluster's.
+/* Record a first or later identity. The caller must have proved that the archive belongs to the
+ * cluster with this identity.
  *   Errors   those of objstore_put */
 TC_MUST_USE tc_err archive_identity_adopt(struct objstore *o, uint64_t cluster_id);
 

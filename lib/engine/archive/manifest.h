@@ -4,8 +4,9 @@
  * is current. A writer that loses the race for a version gets TC_EEXISTS, reloads and retries.
  *
  * A manifest has four lists: segments, snapshots, cuts (log ranges that were trimmed) and wastes
- * (garbage: objects pending deletion). From format version 4 on it is "sealed": most list entries
- * are stored in separate immutable objects called runs, so that an append writes few bytes.
+ * (garbage: objects pending deletion). From format version 4 on, a manifest is "sealed": most
+ * list entries are stored in separate immutable objects called runs, so that an append writes
+ * few bytes.
  *
  *   offset  0  u64  magic "TERCMAN1"
  *           8  u32  format version: 1, 2 for a merged group, 3 after a trim,
@@ -27,8 +28,9 @@
  *                                 u32 CRC32C of its index object
  *              footer as in a segment, magic "NAMC"
  *
- * In version 4 each of the four lists is the entries of its sealed runs, followed by those in the
- * manifest itself. A run is the object groups/<group_id>/manifest-runs/<version>-<hash>:
+ * In version 4 each of the four lists consists of the entries in its sealed runs, followed by
+ * the entries in the manifest itself. A run is the object
+ * groups/<group_id>/manifest-runs/<version>-<hash>:
  *
  *   offset  0  u64  magic "TERCRUN1"
  *           8  u32  format version 1
@@ -39,10 +41,11 @@
  *
  * Loading and storing hide the runs: callers see flat arrays and may change them freely.
  *
- * Invariant (archive_manifest_violation): segments and cuts are ordered, and together cover the log
- * from the base on without gaps or overlaps. Each continues the chain hash of the one before, so
- * all belong to one timeline. Snapshots are ordered by index and lie within the log.
- * Memory: heap. A zeroed struct is valid, and deinit frees it.
+ * Invariant (archive_manifest_violation): segments and cuts are ordered, and together cover the
+ * log from the base on without gaps or overlaps. Each segment or cut continues the chain hash of
+ * the previous one, so all belong to one timeline. Snapshots are ordered by index and lie within
+ * the log. The lists are heap-allocated, and archive_manifest_deinit frees them. A zeroed struct
+ * is valid.
  * Limits: ARCHIVE_SEGMENTS_MAX, ARCHIVE_SNAPSHOTS_MAX, ARCHIVE_CUTS_MAX, ARCHIVE_GARBAGE_MAX. A
  * manifest that is not sealed must stay within the lower limits of older releases.
  */
@@ -131,15 +134,15 @@ struct archive_manifest {
     struct archive_snapshot_ref *snapshots;
     size_t snapshot_count;
     size_t snapshot_cap;
-    struct archive_cut *cuts; /* cuts and wastes have no separate capacity */
+    struct archive_cut *cuts; /* `cuts` and `wastes` have no capacity field */
     size_t cut_count;
     struct archive_garbage *wastes;
     size_t waste_count;
     /* The entries of the last segment, if they are stored in bundles (tails.h) rather than in a
      * segment object. Such a manifest is read-only and cannot be encoded. */
     struct tc_buf tail;
-    /* Store as format version 4. Set this only at ARCHIVE_SEALED_LEVEL. Later manifests inherit
-     * it. */
+    /* If true, the manifest is stored in format version 4. Set this only once the cluster has
+     * reached ARCHIVE_SEALED_LEVEL. Later versions of the manifest inherit the flag. */
     bool sealed;
     struct archive_runs runs[ARCHIVE_LISTS];
 };
@@ -160,17 +163,17 @@ TC_MUST_USE tc_err archive_manifest_add_segment(struct archive_manifest *m,
  *   Errors   TC_ESTALE  it is not after the last snapshot, or does not match the log; TC_ELIMIT */
 TC_MUST_USE tc_err archive_manifest_add_snapshot(struct archive_manifest *m,
                                                  const struct archive_snapshot_ref *s);
-/* Return the first invariant (see above) that m violates, or NULL. Linear in the size of m. */
+/* Return the first invariant (see above) that `m` violates, or NULL. Linear in the size of `m`. */
 const char *archive_manifest_violation(const struct archive_manifest *m);
-/* The same check for a manifest that was read from the object store. If diag is not NULL, the
- * violation and its log index are appended to it.
+/* Like archive_manifest_violation, for a manifest that was read from the object store. If `diag`
+ * is not NULL, the violation and its log index are appended to `diag`.
  *   Errors   TC_ECORRUPT */
 TC_MUST_USE tc_err archive_manifest_check(const struct archive_manifest *m, struct tc_buf *diag);
 
-/* Encode m as one self-contained object (version 1, 2 or 3), whether or not it is sealed. */
+/* Encode `m` as one self-contained object (version 1, 2 or 3), whether or not it is sealed. */
 void archive_manifest_encode(const struct archive_manifest *m, struct tc_buf *out);
-/* Decode a manifest and check its invariants. ret_manifest is set only on TC_OK, and the caller
- * must deinit it.
+/* Decode a manifest and check its invariants. `ret_manifest` is set only on TC_OK, and the
+ * caller must then release it with archive_manifest_deinit.
  *   Errors   TC_ECORRUPT, TC_ELIMIT
  *            TC_EUNSUPPORTED  it refers to sealed runs; use archive_manifest_load */
 TC_MUST_USE tc_err archive_manifest_decode(struct tc_slice object,
@@ -181,19 +184,21 @@ TC_MUST_USE tc_err archive_manifest_decode(struct tc_slice object,
  *            TC_ECORRUPT  it is damaged, or belongs to another group; those of objstore */
 TC_MUST_USE tc_err archive_manifest_load(struct objstore *o, uint64_t group_id,
                                          struct archive_manifest *ret_manifest);
-/* Replace m, which may be zeroed or changed, by the newest manifest. Sealed runs that m still holds
- * are not read again, so this is the cheap way to retry after TC_EEXISTS.
- *   Errors   those of archive_manifest_load; m is unchanged */
+/* Load the newest manifest into `m`, which may be zeroed or hold a modified manifest. Sealed
+ * runs that `m` still holds are not read again, so this is the cheap way to retry after
+ * TC_EEXISTS.
+ *   Errors   those of archive_manifest_load; `m` is unchanged */
 TC_MUST_USE tc_err archive_manifest_reload(struct objstore *o, uint64_t group_id,
                                            struct archive_manifest *m);
-/* Store m as the next version and increment m->version. Then delete versions beyond
- * ARCHIVE_MANIFESTS_KEPT, and the runs that no remaining version refers to.
+/* Store `m` as the next version and increment m->version. Then delete all but the newest
+ * ARCHIVE_MANIFESTS_KEPT versions, and delete the runs that no remaining version refers to.
  *   Errors   TC_EEXISTS  another writer stored that version; reload and retry
  *            TC_ELIMIT  the lists are too long for a manifest that is not sealed
  *            those of objstore */
 TC_MUST_USE tc_err archive_manifest_store(struct objstore *o, struct archive_manifest *m);
-/* Like archive_manifest_store, if the lists were only appended to since m was loaded or stored. For
- * a sealed manifest the work and the bytes written are bounded, however long the lists are. */
+/* Like archive_manifest_store, but may be used only if appends are the sole changes to the lists
+ * since `m` was loaded or stored. For a sealed manifest the work and the bytes written are
+ * bounded, however long the lists are. */
 TC_MUST_USE tc_err archive_manifest_store_appended(struct objstore *o, struct archive_manifest *m);
 
 void archive_manifest_key(uint64_t group_id, uint64_t version,

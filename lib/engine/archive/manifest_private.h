@@ -6,7 +6,7 @@
 #include "base/reader.h"
 #include "engine/archive/manifest.h"
 
-/* In the order in which they are encoded. */
+/* The four lists, in the order in which they are encoded. */
 enum manifest_list_id {
     MANIFEST_CUTS,
     MANIFEST_GARBAGE,
@@ -33,7 +33,7 @@ struct manifest_list_kind {
     size_t encoded_bytes;
     size_t count_max;
     size_t unsealed_max; /* the limit of older releases */
-    size_t inline_max;   /* this many entries after the last run are sealed into a new run */
+    size_t inline_max;   /* a new run is sealed once this many entries follow the last run */
 };
 
 const struct manifest_list_kind *manifest__kind(enum manifest_list_id list);
@@ -45,21 +45,21 @@ const void *manifest__entry(const struct archive_manifest *m, enum manifest_list
 void *manifest__extend(struct archive_manifest *m, enum manifest_list_id list, size_t count);
 void manifest__encode_entries(const struct archive_manifest *m, enum manifest_list_id list,
                               size_t from, size_t count, struct tc_buf *out);
-/* Append count entries to the list. Their order is not checked.
+/* Append `count` entries to the list. Their order is not checked.
  *   Errors   TC_ECORRUPT, TC_ELIMIT */
 TC_MUST_USE tc_err manifest__decode_entries(struct tc_reader *r, enum manifest_list_id list,
                                             size_t count, struct archive_manifest *m);
-/* Return the hash of the encoded entries. Overwrites scratch. */
+/* Return the hash of the encoded entries. Overwrites `scratch`. */
 uint64_t manifest__hash(const struct archive_manifest *m, enum manifest_list_id list, size_t from,
                         size_t count, struct tc_buf *scratch);
 
 /* ---- manifest_codec.c */
 
-/* Encode a version 4 root: references to `runs`, and the entries of m that follow them. */
+/* Encode a version 4 root: references to `runs`, and the entries of `m` that follow them. */
 void manifest__encode_root(const struct archive_manifest *m,
                            const struct archive_runs runs[ARCHIVE_LISTS], struct tc_buf *out);
-/* Decode a root of any version. The lists of the result have only the entries that follow the runs,
- * and are not checked.
+/* Decode a root object of any format version. The decoded lists contain only the entries that
+ * follow the runs, and their invariants are not checked.
  *   Errors   TC_ECORRUPT, TC_ELIMIT; ret_root is unchanged */
 TC_MUST_USE tc_err manifest__decode_root(struct tc_slice object, struct archive_manifest *ret_root);
 
@@ -71,11 +71,11 @@ struct manifest_match {
     size_t at;
 };
 
-/* Return the runs of m whose entries are still unchanged in the list, ordered by position. The
+/* Return the runs of `m` whose entries are still unchanged in the list, ordered by position. The
  * caller frees the result. */
 struct manifest_match *manifest__match(const struct archive_manifest *m, enum manifest_list_id list,
                                        size_t *ret_count);
-/* Store count entries as a run of m's version.
+/* Store `count` entries as a run of `m`'s version.
  *   Errors   TC_ECORRUPT  a damaged object has its key; those of objstore_put */
 TC_MUST_USE tc_err manifest__put_run(struct objstore *o, const struct archive_manifest *m,
                                      enum manifest_list_id list, size_t from, uint32_t count,
@@ -84,8 +84,9 @@ TC_MUST_USE tc_err manifest__put_run(struct objstore *o, const struct archive_ma
  *   Errors   TC_ECORRUPT  damaged, or not that run of m's group; TC_ELIMIT */
 TC_MUST_USE tc_err manifest__decode_run(struct tc_slice object, enum manifest_list_id list,
                                         const struct archive_run *run, struct archive_manifest *m);
-/* Complete a decoded root by reading its runs, and check the result. Runs that `known` holds are
- * copied instead of read. After an error m may only be passed to deinit.
+/* Complete a decoded root by reading its runs, and check the result. Runs that the manifest
+ * `known` already holds are copied from it instead of being read. After an error, `m` may only
+ * be passed to archive_manifest_deinit.
  *   Errors   TC_ENOTFOUND  a run is missing; TC_ECORRUPT, TC_ELIMIT, those of objstore_get */
 TC_MUST_USE tc_err manifest__read_runs(struct objstore *o, const struct archive_manifest *known,
                                        struct archive_manifest *m);
@@ -94,18 +95,19 @@ void manifest__run_key(uint64_t group_id, const struct archive_run *run,
 
 /* ---- manifest_seal.c */
 
-/* Return true if m has few enough runs to be stored without merging them. */
+/* Return true if `m` has few enough runs to be stored without merging them. */
 bool manifest__may_append(const struct archive_manifest *m);
-/* Store the runs that m's version needs and that do not exist yet. Set `appended` if the lists were
- * only appended to. The caller zeroes ret_runs and frees them, even after an error.
+/* Store the runs that `m`'s version needs and that do not exist yet. Set `appended` if the lists
+ * were only appended to. The caller must zero `ret_runs` before the call and free the runs
+ * afterward, even after an error.
  *   Errors   those of manifest__put_run */
 TC_MUST_USE tc_err manifest__seal(struct objstore *o, const struct archive_manifest *m,
                                   bool appended, struct archive_runs ret_runs[ARCHIVE_LISTS]);
 
 /* ---- manifest_sweep.c */
 
-/* Call this after storing m. Delete the runs that m, the retained older versions and future
- * versions cannot refer to.
+/* Delete the runs that are no longer needed: those that neither `m`, nor a retained older
+ * version, nor a future version can refer to. Call this after storing `m`.
  *   Errors   those of objstore; the next call deletes the rest */
 TC_MUST_USE tc_err manifest__sweep(struct objstore *o, const struct archive_manifest *m);
 

@@ -32,22 +32,23 @@ void archive__append_words(struct tc_buf *out, const uint64_t *words, size_t cou
 /* Compress into `out`, which is overwritten, and return the codec. If compression does not save
  * space, return ARCHIVE__PLAIN; the caller then ignores `out`. */
 uint32_t archive__pack(struct tc_slice plain, struct tc_buf *out);
-/* Decompress into scratch, or return a view of `stored` if it is not compressed. The caller must
- * have bounded plain_bytes.
+/* Decompress into `scratch`, or return a view of `stored` if it is not compressed. The caller
+ * must have checked `plain_bytes` against a limit.
  *   Errors   TC_ECORRUPT */
 TC_MUST_USE tc_err archive__unpack(uint32_t codec, struct tc_slice stored, uint64_t plain_bytes,
                                    struct tc_buf *scratch, struct tc_slice *ret_plain);
 /* Append the payload of a bundle, snapshot part or plan: u32 codec, u32 zero, u64 uncompressed
  * size, u64 stored size, and the stored bytes. */
 void archive__append_packed(struct tc_buf *out, struct tc_slice plain, bool compress);
-/* Read such a payload, which must extend to the end of r.
+/* Read a payload written by archive__append_packed. The payload must extend to the end of `r`.
  *   Errors   TC_ECORRUPT; TC_ELIMIT  it is larger than bytes_max */
 TC_MUST_USE tc_err archive__read_packed(struct tc_reader *r, uint64_t bytes_max,
                                         struct tc_buf *scratch, struct tc_slice *ret_plain);
 
 void archive__append_lenbytes(struct tc_buf *out, struct tc_slice s);
 void archive__set_u32(struct tc_buf *out, size_t at, uint32_t v);
-/* Append the footer for the bytes from offset `from` on: u32 CRC32C, u32 magic, u64 length. */
+/* Append the footer, which covers the bytes that start at offset `from`. Its layout is u32
+ * CRC32C, u32 magic, u64 length. */
 void archive__append_footer(struct tc_buf *out, size_t from, uint32_t magic);
 TC_MUST_USE tc_err archive__check_footer(struct tc_slice object, uint32_t magic,
                                          struct tc_slice *ret_content);

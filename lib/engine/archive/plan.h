@@ -6,7 +6,7 @@
  *          36       a packed RestorePlan (proto/restore_plan.proto)
  *              footer as in a segment, magic "NLPC"
  *
- * Pure. Limits: ARCHIVE_PLAN_BYTES_MAX as encoded.
+ * The functions do no I/O. An encoded plan may take at most ARCHIVE_PLAN_BYTES_MAX bytes.
  */
 #ifndef TC_ENGINE_ARCHIVE_PLAN_H
 #define TC_ENGINE_ARCHIVE_PLAN_H
@@ -20,7 +20,7 @@ enum {
 
 /* Append the object. Errors: TC_ELIMIT */
 TC_MUST_USE tc_err archive_plan_encode(struct tc_slice packed, bool compress, struct tc_buf *out);
-/* ret_packed is a view of the object or of scratch. Errors: TC_ECORRUPT */
+/* Decode a plan object. `ret_packed` points into `object` or into `scratch`. Errors: TC_ECORRUPT */
 TC_MUST_USE tc_err archive_plan_decode(struct tc_slice object, struct tc_buf *scratch,
                                        struct tc_slice *ret_packed);
 

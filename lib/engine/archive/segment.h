@@ -21,11 +21,12 @@
  *            u32 body length | u32 CRC32C of the 36 bytes before | body
  *   footer   u32  CRC32C of everything before | u32 magic "GESC" | u64 length of everything before
  *
- * Pure. Decoding verifies the entire segment: the framing, every checksum, that indexes are
- * consecutive, and that the chain hashes lead from chain_before to chain_after. An entry's chain
- * hash covers the entry and all entries before it (core/paxos).
- * Memory: views into the caller's bytes, or into scratch if the entries were compressed.
- * Limits: ARCHIVE_SEGMENT_BYTES_MAX encoded, ARCHIVE_NAME_BYTES_MAX, ARCHIVE_KEY_BYTES_MAX.
+ * The functions do no I/O. Decoding verifies the entire segment: the framing, every checksum,
+ * that indexes are consecutive, and that the chain hashes lead from chain_before to chain_after.
+ * An entry's chain hash covers the entry and all entries before it (core/paxos). Decoded slices
+ * point into the caller's bytes, or into `scratch` if the entries were compressed.
+ * ARCHIVE_SEGMENT_BYTES_MAX limits the encoded size, ARCHIVE_NAME_BYTES_MAX the table name, and
+ * ARCHIVE_KEY_BYTES_MAX the keys.
  */
 #ifndef TC_ENGINE_ARCHIVE_SEGMENT_H
 #define TC_ENGINE_ARCHIVE_SEGMENT_H
@@ -43,8 +44,9 @@ enum {
     ARCHIVE_OBJECT_KEY_BYTES = 160, /* room for any object key of the archive */
 };
 
-/* Abort, naming the invariant, if a *_violation function returns one. Use it only on state that
- * this process has built or has already validated. */
+/* Abort if `check`, a call to a *_violation function, returns a violated invariant. The abort
+ * message names the invariant. Use this macro only on state that this process has built or
+ * validated. */
 #define ARCHIVE_ASSERT_VALID(check)                                                                \
     do {                                                                                           \
         const char *violation_ = (check);                                                          \
@@ -83,9 +85,9 @@ void archive_entry_encode(const struct archive_entry *e, struct tc_buf *entries)
  * damaged. */
 bool archive_entry_next(struct tc_slice *entries, struct archive_entry *ret_entry);
 
-/* Check the encoded entries against the range and both chain hashes of s. Uploads are validated
- * with this before anything is stored. If diag is not NULL, a line about the first invalid entry is
- * appended to it.
+/* Check the encoded entries against the range and both chain hashes of `s`. Uploads are
+ * validated with this before anything is stored. If `diag` is not NULL, a line about the first
+ * invalid entry is appended to `diag`.
  *   Errors   TC_ECORRUPT */
 TC_MUST_USE tc_err archive_entries_check(const struct archive_segment *s, struct tc_buf *diag);
 
@@ -93,14 +95,14 @@ TC_MUST_USE tc_err archive_entries_check(const struct archive_segment *s, struct
  *   Errors   TC_ECORRUPT  the entries do not match s; TC_ELIMIT */
 TC_MUST_USE tc_err archive_segment_encode(const struct archive_segment *s, bool compress,
                                           struct tc_buf *out);
-/* Verify and decode a segment. scratch is overwritten, and holds the entries if they were
+/* Verify and decode a segment. `scratch` is overwritten, and holds the entries if they were
  * compressed.
  *   Errors   TC_ECORRUPT, TC_ELIMIT */
 TC_MUST_USE tc_err archive_segment_decode(struct tc_slice object, struct tc_buf *scratch,
                                           struct archive_segment *ret_segment);
 
-/* Format the key groups/<group_id>/log/<first>-<last>-<chain_after>. The hash gives segments with
- * different entries different keys. */
+/* Format the key groups/<group_id>/log/<first>-<last>-<chain_after>. Because the key includes
+ * the chain hash, segments with different entries have different keys. */
 void archive_segment_key(uint64_t group_id, uint64_t first, uint64_t last, uint64_t chain_after,
                          char ret_key[ARCHIVE_OBJECT_KEY_BYTES]);
 

@@ -16,9 +16,10 @@
  *           footer as in a segment, magic "XNSC"
  *
  * The content checksums are those of the replica's B-tree (engine/btree) at that index, so a
- * restored copy can be compared with what every replica held.
- * Pure. Decoders verify everything, and return views into the caller's bytes or into scratch.
- * Limits: ARCHIVE_PART_BYTES_MAX of encoded items per part, ARCHIVE_PARTS_MAX parts.
+ * restored copy can be compared with what every replica held. The functions do no I/O. Decoders
+ * verify everything, and return views into the caller's bytes or into `scratch`. A part holds at
+ * most ARCHIVE_PART_BYTES_MAX bytes of encoded items, and a snapshot has at most
+ * ARCHIVE_PARTS_MAX parts.
  */
 #ifndef TC_ENGINE_ARCHIVE_SNAPSHOT_H
 #define TC_ENGINE_ARCHIVE_SNAPSHOT_H
@@ -62,11 +63,12 @@ struct archive_snapshot {
 };
 
 void archive_item_encode(struct tc_slice key, struct tc_slice item, struct tc_buf *items);
-/* Decode the next of the validated items and advance. Return false at the end. */
+/* Decode the next item and advance `items`, which must already be validated. Return false at the
+ * end. */
 bool archive_item_next(struct tc_slice *items, struct tc_slice *ret_key, struct tc_slice *ret_item);
 
 /* Append a part object.
- *   Errors   TC_EINVAL  items are not item_count keys in ascending order; TC_ELIMIT */
+ *   Errors   TC_EINVAL  the keys are out of order or do not match `item_count`; TC_ELIMIT */
 TC_MUST_USE tc_err archive_part_encode(const struct archive_part *p, bool compress,
                                        struct tc_buf *out);
 /*   Errors   TC_ECORRUPT, TC_ELIMIT */

@@ -1,16 +1,17 @@
 /* archive tails: the log entries of each group that are stored in bundles and not yet in segments.
  *
- * Bundles (bundle.h) are applied in the order of their numbers, once each. For every group one
- * contiguous range of entries is kept, its tail. A piece that continues the tail is appended. Any
- * other piece replaces the tail, because the writer of that bundle knew all earlier bundles. All
- * processes that have applied the same bundles therefore hold the same tails. A group's archived
- * log is its manifest plus the part of its tail that continues the manifest by index and chain hash
- * (archive_log_load).
+ * Bundles (bundle.h) are applied in the order of their numbers, once each. For every group, this
+ * module keeps one contiguous range of entries, called the group's tail. A piece that continues
+ * the tail is appended. Any other piece replaces the tail, because the writer of that bundle
+ * knew all earlier bundles. All processes that have applied the same bundles therefore hold the
+ * same tails. A group's archived log is its manifest plus the part of its tail that continues
+ * the manifest by index and chain hash (archive_log_load).
  *
- * A damaged or missing bundle is skipped and recorded. Its entries are then missing from the tails,
- * which the chain hashes reveal.
+ * A damaged or missing bundle is skipped and recorded. Its entries are then missing from the
+ * tails, and the chain hashes reveal the gap.
  *
- * Threads: one; calls block on the object store. Memory: heap, the entries of all tails.
+ * Use a struct archive_tails from one thread only. Calls block while they access the object
+ * store. The entries of all tails are kept on the heap.
  */
 #ifndef TC_ENGINE_ARCHIVE_TAILS_H
 #define TC_ENGINE_ARCHIVE_TAILS_H
@@ -40,7 +41,7 @@ struct archive_tails {
     void *user;
 };
 
-/* The store is borrowed and must outlive the result. */
+/* Create an empty set of tails. `store` is borrowed and must outlive the result. */
 struct archive_tails *archive_tails_new(struct objstore *store);
 /* NULL is a no-op. */
 void archive_tails_free(struct archive_tails *t);
@@ -48,14 +49,14 @@ void archive_tails_free(struct archive_tails *t);
 /* Forget all bundles, so that they are read again. */
 void archive_tails_clear(struct archive_tails *t);
 
-/* Read and apply the bundles that were stored since the last call. If there are none, this takes
- * two requests.
+/* Read and apply the bundles that were stored since the last call. If there are none, the call
+ * makes two object store requests.
  *   Errors   those of objstore; the next call continues after the last applied bundle */
 TC_MUST_USE tc_err archive_tails_refresh(struct archive_tails *t);
 /* Apply the next bundle, which the caller has stored or read. */
 void archive_tails_apply(struct archive_tails *t, const struct archive_bundle *b);
 
-/* Return the first invariant that t violates, or NULL. Linear in the number of tails. */
+/* Return the first invariant that `t` violates, or NULL. Linear in the number of tails. */
 const char *archive_tails_violation(const struct archive_tails *t);
 
 /* Return the group's tail, or NULL if it has none. */
@@ -67,22 +68,23 @@ bool archive_tail_chain_at(const struct archive_tail *tail, uint64_t index, uint
 /* Return true if the tail extends a log that ends at index `last` with this chain hash. */
 bool archive_tail_continues(const struct archive_tail *tail, uint64_t last, uint64_t chain);
 
-/* Append the tail's entries after the manifest's end to the manifest, as a segment without an
- * object. They are copied to m->tail. Return false if nothing was appended. */
+/* Extend the manifest with the entries of the tail that lie beyond the manifest's end. The
+ * entries are copied to m->tail and listed as a segment that has no object. Return false if
+ * nothing was appended. */
 bool archive_tail_join(const struct archive_tail *tail, struct archive_manifest *m);
 /* If `ref` is the segment that archive_tail_join appended, return true and a view of its
  * entries. */
 bool archive_tail_segment(const struct archive_manifest *m, const struct archive_segment_ref *ref,
                           struct archive_segment *ret_segment);
-/* Store the segment that archive_tail_join appended, if any, as an object, so that the manifest can
- * be stored.
+/* If archive_tail_join appended a segment to `m`, write that segment to the object store. The
+ * manifest itself can then be stored.
  *   Errors   TC_ECORRUPT  a different object has its key; those of objstore */
 TC_MUST_USE tc_err archive_tail_store_segment(struct objstore *o, struct archive_manifest *m,
                                               bool compress);
 
-/* Load a group's manifest and append its tail; if t is NULL, load only the manifest. Bundles are
- * read before the manifest, so that entries which are concurrently compacted into a segment are not
- * missed. Tails from before a restore of the cluster are dropped.
+/* Load a group's manifest and append its tail; if `t` is NULL, load only the manifest. Bundles
+ * are read before the manifest, so that entries which are concurrently compacted into a segment
+ * are not missed. Tails from before a restore of the cluster are dropped.
  *   Errors   those of archive_manifest_load and archive_tails_refresh */
 TC_MUST_USE tc_err archive_log_load(struct objstore *o, struct archive_tails *t, uint64_t group_id,
                                     struct archive_manifest *ret_manifest);

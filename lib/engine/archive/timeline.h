@@ -1,11 +1,12 @@
 /* archive timeline: tells processes that cache the archive that `tercet restore` has rewound it.
  *
  * The archive only grows, except when a restore discards everything after its restore point or
- * starts from an older copy. Every restore ends by replacing the object "timeline/current" with new
- * random content. A process that finds other content there than before must drop what it has
- * cached: manifests, bundle tails, and which objects it has verified. The content is never parsed.
+ * starts from an older copy. Every restore ends by replacing the object "timeline/current" with
+ * new random content. When a process finds that this content has changed, the process must drop
+ * what it has cached: manifests, bundle tails, and its record of verified objects. The content
+ * is never parsed.
  *
- * Threads: as for the object store. Calls block.
+ * The calls block, and follow the threading rules of the object store.
  */
 #ifndef TC_ENGINE_ARCHIVE_TIMELINE_H
 #define TC_ENGINE_ARCHIVE_TIMELINE_H
@@ -18,7 +19,8 @@ struct archive_timeline {
     uint64_t hash; /* of the object's content; 0: there was none */
 };
 
-/* Read the object (one request). ret_changed is false at the first check.
+/* Read "timeline/current" with one request, and set `ret_changed` if its content has changed
+ * since the previous check. The first check always reports no change.
  *   Errors   those of objstore_get, except TC_ENOTFOUND and TC_ECORRUPT */
 TC_MUST_USE tc_err archive_timeline_check(struct objstore *o, struct archive_timeline *t,
                                           bool *ret_changed);

@@ -1,13 +1,13 @@
 /* trim: finds the parts of a group's archive that restore points need, and removes the rest.
  *
- * A restore point needs the newest snapshot that holds no later write, and the log from that
- * snapshot to the point. Without such a snapshot it needs the log from its beginning. Restores and
- * trimming both use archive_extent_at to compute this. Anything that no restore point needs is
- * removed from the manifest: its log range is recorded as a cut, and its objects are listed as
- * garbage (struct archive_garbage) until they may be deleted. All times are write times from the
- * log.
+ * A restore point needs two things: the newest snapshot that contains no write after the point,
+ * and the log from that snapshot to the point. If there is no such snapshot, the restore point
+ * needs the log from the beginning. Restores and trimming both use archive_extent_at to compute
+ * this. Anything that no restore point needs is removed from the manifest: its log range is
+ * recorded as a cut, and its objects are listed as garbage (struct archive_garbage) until they
+ * may be deleted. All times are write times from the log.
  *
- * Pure. The newest segment is never trimmed.
+ * The functions do no I/O. The newest segment is never trimmed.
  */
 #ifndef TC_ENGINE_ARCHIVE_TRIM_H
 #define TC_ENGINE_ARCHIVE_TRIM_H
@@ -17,14 +17,15 @@
 /* The part of a group's archive that one restore point reads. */
 struct archive_extent {
     uint64_t snapshot; /* log index of the snapshot that it starts from; 0: the log's beginning */
-    uint64_t last;     /* it reads the log after the snapshot up to this index */
+    uint64_t last;     /* last index that is read from the log after the snapshot */
 };
 
-/* The extent of the restore point at the end of at_ms. Snapshots above index_max are not used. The
- * result describes the segments that the manifest still has: a cut may have held more writes. */
+/* Return the extent needed to restore to the end of the millisecond `at_ms`. Snapshots above
+ * `index_max` are not used. The result is based only on the segments that the manifest still
+ * lists, so it does not account for writes in a range that was trimmed (a cut). */
 struct archive_extent archive_extent_at(const struct archive_manifest *m, uint64_t at_ms,
                                         uint64_t index_max);
-/* Return true if one of the extents reads the segment or snapshot that w describes. */
+/* Return true if one of the extents reads the segment or snapshot that `w` describes. */
 bool archive_extents_read(const struct archive_extent *extents, size_t count,
                           const struct archive_garbage *w);
 
@@ -42,16 +43,16 @@ struct archive_restore_points {
  * now_ms is recorded as the time at which the objects became garbage. */
 bool archive_trim(struct archive_manifest *m, const struct archive_restore_points *moments,
                   uint64_t sound_index, uint64_t now_ms);
-/* Record objects that the manifest does not list as garbage.
+/* Add `w` to the manifest's garbage list. Use this for objects that the manifest does not list.
  *   Errors   TC_ELIMIT */
 TC_MUST_USE tc_err archive_trim_add_garbage(struct archive_manifest *m,
                                             const struct archive_garbage *w);
 /* Return true if the manifest does not list this garbage as a live segment or snapshot. */
 bool archive_trim_may_delete(const struct archive_manifest *m, const struct archive_garbage *w);
-/* Return true if w is recorded as garbage. A snapshot's number of parts is not compared. */
+/* Return true if `w` is recorded as garbage. A snapshot's number of parts is not compared. */
 bool archive_trim_is_garbage(const struct archive_manifest *m, const struct archive_garbage *w);
-/* Return true if a restore point has no snapshot, and so needs the log from its beginning and the
- * archives of the group's parents. */
+/* Return true if any restore point has no snapshot to start from. Such a point needs the group's
+ * log from the beginning, and also the archives of the group's parents. */
 bool archive_trim_needs_parents(const struct archive_manifest *m,
                                 const struct archive_restore_points *moments);
 /* Return the time from which every point can be restored, or 0 if that is the beginning of the log.

@@ -5,8 +5,9 @@
  * superblock. After a crash the file holds either the previous checkpoint or the new one, never a
  * mixture. See format.h and docs/internals/formats/btree.md for the file format.
  *
- * Threads: a tree has one owner thread, which calls all functions except the following. These may
- * run on another thread, one at a time per object, while the owner reads and writes:
+ * Threads: a tree has one owner thread, which calls all functions except those listed below. The
+ * listed functions may run on another thread, one at a time per object, while the owner reads
+ * and writes:
  *   - btree_checkpoint_write, between btree_checkpoint_begin and btree_checkpoint_end
  *   - btree_snapshot_seek, _next, _stamp, _sums and _damage
  *   - btree_verify_step
@@ -17,10 +18,10 @@
  * few hundred bytes and no file descriptor, and rereads its superblock and page map on the next
  * use.
  *
- * Corruption: each page stores its checksum, page number, group and generation. Its parent stores
- * the checksum too, which detects lost and misdirected writes. Every page is verified when it is
- * read from disk. A bad page is never served: the call returns TC_ECORRUPT, and btree_last_damage
- * describes the page. Keys on other pages remain readable.
+ * Corruption: each page stores its checksum, page number, group and generation. The parent page
+ * stores the checksum too, in order to detect lost and misdirected writes. Every page is
+ * verified when it is read from disk. A bad page is never served: the call returns TC_ECORRUPT,
+ * and btree_last_damage describes the page. Keys on other pages remain readable.
  *
  * Invariants: a page is not reused while it belongs to the last durable checkpoint, a checkpoint in
  * progress or a pinned snapshot. The content sums, item count and item bytes always describe the
@@ -60,8 +61,8 @@ struct btree_opts {
     bool create;  /* create an empty, durable tree if the file does not exist */
 };
 
-/* Metadata stored with a checkpoint: the log position that it reflects, and opaque data from the
- * caller, such as the group's configuration. */
+/* Metadata stored with a checkpoint. It consists of the log position that the checkpoint
+ * reflects and of opaque data from the caller, such as the group's configuration. */
 struct btree_stamp {
     uint64_t index;
     uint64_t ballot;
@@ -70,8 +71,8 @@ struct btree_stamp {
 };
 
 /* Content sums: an order-independent checksum of all items. Each key hashes to a bucket b, and
- * sum[2b] and sum[2b + 1] are the sums, mod 2^64, of the two hash halves of the items in that
- * bucket. Trees with the same items have the same sums. */
+ * each item has a hash with two 64-bit halves. sum[2b] adds up one half and sum[2b + 1] the
+ * other, mod 2^64, over the items in bucket b. Trees with the same items have the same sums. */
 struct btree_sums {
     uint64_t sum[2 * BTREE_BUCKET_COUNT];
 };
@@ -93,8 +94,9 @@ struct btree_stats {
     uint32_t depth;      /* levels; 0: empty */
 };
 
-/* Describes a page that failed verification; for a large value, the first page of its run. The
- * affected keys are [start, end), where an empty end means no upper bound. */
+/* Describes a page that failed verification. For a large value, `page` is the first of the
+ * consecutive pages that hold the value. The affected keys are [start, end), where an empty
+ * `end` means no upper bound. */
 struct btree_damage {
     uint64_t page;
     const char *what; /* static text */
@@ -105,10 +107,11 @@ struct btree_damage {
 /* Open a tree by reading its newest valid superblock. No tree pages are read. A tree in a shared
  * pool stays unloaded until its first use; otherwise the page map is read immediately.
  *
- * A damaged superblock copy is repaired from the other copy. A damaged page map only prevents the
- * reuse of free pages. Both are reported by btree_last_damage. If both copies of the newest
- * superblock are damaged, the previous checkpoint is opened instead. A caller that trims its log
- * must therefore check that the log still reaches back to btree_durable_stamp.
+ * A damaged superblock copy is repaired from the other copy. A damaged page map only prevents
+ * the reuse of free pages. Both kinds of damage are reported by btree_last_damage. If both
+ * copies of the newest superblock are damaged, the previous checkpoint is opened instead. A
+ * caller that trims its log must therefore check that the log still reaches back to
+ * btree_durable_stamp.
  *   opts     copied
  *   Errors   TC_ENOTFOUND  the file does not exist and opts->create is false
  *            TC_ECORRUPT   there is no valid superblock for this group
@@ -121,10 +124,10 @@ TC_MUST_USE tc_err btree_open(struct tc_fs *fs, const char *path, const struct b
 void btree_close(struct btree *t);
 /* Replace the `user` pointer that was given in btree_opts. */
 void btree_set_user(struct btree *t, void *user);
-/* Unload the tree if it has not been read or written since the previous call. This drops its clean
- * pages and, if all changes are checkpointed, closes its file and frees all but a few hundred
- * bytes. The tree is reloaded on demand. Call this periodically if there are many trees and few are
- * busy. No cursor may be in use. */
+/* Unload the tree if it has not been read or written since the previous call. Unloading drops
+ * the tree's clean pages. If all changes are checkpointed, it also closes the file and frees all
+ * but a few hundred bytes. The tree is reloaded on demand. Call this periodically if there are
+ * many trees and few are busy. No cursor may be in use. */
 void btree_unload_if_idle(struct btree *t);
 /* Reload an unloaded tree. Only btree_sums requires this; other functions reload automatically.
  *   Errors   TC_ECORRUPT      the file is missing or was changed while the tree was unloaded
@@ -145,7 +148,7 @@ const struct btree_damage *btree_last_damage(const struct btree *t);
 
 /* Look up a key. Returns TC_ENOTFOUND if it is absent. */
 TC_MUST_USE tc_err btree_get(struct btree *t, struct tc_slice key, struct tc_slice *ret_value);
-/* Insert or replace an item. key and value must not point into the tree.
+/* Insert or replace an item. `key` and `value` must not point into the tree.
  *   Errors   TC_EINVAL  the key is empty
  *            TC_ELIMIT  the key or value is too long
  *            TC_EBUSY   dirty_bytes_max was reached; write a checkpoint first
@@ -162,8 +165,9 @@ enum btree_seek {
     BTREE_LT,
 };
 
-/* A position in the current version of the tree. A cursor remains usable after writes: next and
- * prev continue from its current key, even if that key was deleted. Only `key` is public. */
+/* A position in the current version of the tree. A cursor remains usable after writes:
+ * btree_cursor_next and btree_cursor_prev continue from the current key, even if that key was
+ * deleted. Only `key` is public. */
 struct btree_cursor {
     struct btree *tree;
     struct tc_buf key; /* the current key; valid until the cursor moves */
@@ -180,7 +184,8 @@ void btree_cursor_deinit(struct btree_cursor *c);
 TC_MUST_USE tc_err btree_cursor_seek(struct btree_cursor *c, enum btree_seek how,
                                      struct tc_slice key);
 TC_MUST_USE tc_err btree_cursor_last(struct btree_cursor *c);
-/* Move the cursor by one item. At either end it returns TC_EEND and loses its position. */
+/* Move the cursor by one item. At either end of the tree, the call returns TC_EEND and the
+ * cursor loses its position. */
 TC_MUST_USE tc_err btree_cursor_next(struct btree_cursor *c);
 TC_MUST_USE tc_err btree_cursor_prev(struct btree_cursor *c);
 /* Return the current item's value, or TC_ENOTFOUND if the item has been deleted. */
@@ -199,12 +204,12 @@ TC_MUST_USE tc_err btree_checkpoint_begin(struct btree *t, const struct btree_st
                                           struct btree_checkpoint **ret_ckpt);
 /* Write and sync the checkpoint. Always pass the result to btree_checkpoint_end. */
 TC_MUST_USE tc_err btree_checkpoint_write(struct btree_checkpoint *c);
-/* Finish a checkpoint and free c. On success, the written version becomes the durable one, and
+/* Finish a checkpoint and free `c`. On success, the written version becomes the durable one, and
  * pages that only older versions used are released.
  *
  * On failure, the previous checkpoint remains the durable one. After TC_EFULL the caller may try
- * again. After any other error the tree rejects further checkpoints, because a failed write or sync
- * must never be retried. Returns err, or TC_EIO if truncating the file failed.
+ * again. After any other error the tree rejects further checkpoints, because a failed write or
+ * sync must never be retried. Returns `err`, or TC_EIO if truncating the file failed.
  */
 tc_err btree_checkpoint_end(struct btree *t, struct btree_checkpoint *c, tc_err err);
 /* Run a complete checkpoint (begin, write and end) on the calling thread. */
@@ -233,9 +238,9 @@ void btree_snapshot_unpin(struct btree *t, struct btree_snapshot *s);
 struct btree_stamp btree_snapshot_stamp(const struct btree_snapshot *s);
 const struct btree_sums *btree_snapshot_sums(const struct btree_snapshot *s);
 uint64_t btree_snapshot_item_count(const struct btree_snapshot *s);
-/* Position the snapshot before the first key >= key; a new snapshot starts before its first item.
- * btree_snapshot_next then returns the items in order, and TC_EEND after the last one. The slices
- * are valid until the next call on the snapshot. */
+/* Position the snapshot before the first key >= `key`; a new snapshot starts before its first
+ * item. btree_snapshot_next then returns the items in order, and TC_EEND after the last one. The
+ * slices are valid until the next call on the snapshot. */
 TC_MUST_USE tc_err btree_snapshot_seek(struct btree_snapshot *s, struct tc_slice key);
 TC_MUST_USE tc_err btree_snapshot_next(struct btree_snapshot *s, struct tc_slice *ret_key,
                                        struct tc_slice *ret_value);
@@ -248,24 +253,24 @@ struct btree_verify_result {
     bool sums_equal; /* the pages match the stored content sums; valid if bad_count is 0 */
 };
 TC_MUST_USE tc_err btree_verify_begin(struct btree *t, struct btree_verify **ret_verify);
-/* Verify up to pages_max more pages; a large value is always read in full. visit is called for each
- * bad page, and its argument is valid only during that call. Returns TC_OK if pages remain, TC_EEND
- * when done, or TC_EIO if a read failed, in which case the step may be retried. */
+/* Verify up to pages_max more pages; a large value is always read in full. `visit` is called for
+ * each bad page, and its argument is valid only during that call. Returns TC_OK if pages remain,
+ * TC_EEND when done, or TC_EIO if a read failed, in which case the step may be retried. */
 TC_MUST_USE tc_err btree_verify_step(struct btree_verify *v, uint32_t pages_max,
                                      void (*visit)(void *user, const struct btree_damage *bad),
                                      void *user);
 struct btree_verify_result btree_verify_result(const struct btree_verify *v);
 void btree_verify_end(struct btree *t, struct btree_verify *v);
 
-/* Bulk load: build a tree from strictly ascending keys in a temporary file next to path.
- * btree_load_add returns TC_EINVAL for a key that is out of order. btree_load_finish syncs the file
- * and atomically renames it to path; close any tree that is open at path first. Both finish and
- * abort free the load. */
+/* Bulk load: build a tree from strictly ascending keys in a temporary file next to `path`.
+ * btree_load_add returns TC_EINVAL for a key that is out of order. btree_load_finish syncs the
+ * file and atomically renames it to `path`; close any tree that is open at `path` first. Both
+ * btree_load_finish and btree_load_abort free the load. */
 TC_MUST_USE tc_err btree_load_begin(struct tc_fs *fs, const char *path,
                                     const struct btree_opts *opts, struct btree_load **ret_load);
 TC_MUST_USE tc_err btree_load_add(struct btree_load *l, struct tc_slice key, struct tc_slice value);
-/* Return the content sums of the items added so far, to compare with the sender's before
- * finishing. */
+/* Return the content sums of the items added so far. The caller can compare them with the
+ * sender's sums before finishing the load. */
 void btree_load_sums(const struct btree_load *l, struct btree_sums *ret_sums);
 TC_MUST_USE tc_err btree_load_finish(struct btree_load *l, const struct btree_stamp *stamp);
 void btree_load_abort(struct btree_load *l);

@@ -1,9 +1,10 @@
 /* Private types and functions of the B-tree: the tree, its page table, page frames and versions.
  *
- * A version is the state of the tree that a checkpoint froze, identified by its generation (gen).
- * Pages created in the current generation are modified in place. An older page first gets a new
- * page number; its bytes are copied in memory only if a checkpoint is writing it. A page belongs to
- * the versions with birth <= gen < death, and can be reused once none of them exists.
+ * A version is the state of the tree that a checkpoint froze, identified by its generation
+ * (gen). Pages created in the current generation are modified in place. Before an older page is
+ * modified, it gets a new page number. Its bytes are copied in memory only if a checkpoint is
+ * writing the page. A page belongs to the versions with birth <= gen < death, and can be reused
+ * once none of those versions exists.
  */
 #ifndef TC_ENGINE_BTREE_BTREE_PRIVATE_H
 #define TC_ENGINE_BTREE_BTREE_PRIVATE_H
@@ -35,9 +36,9 @@ struct btree_frame {
     uint8_t *data;  /* follows this struct, 16-byte aligned */
 };
 
-/* A page table entry: the page's frame, if it is cached, and its checksum, if this process wrote
- * it. The owner thread accesses `frame`. While the page is frozen, the checkpoint writer owns `crc`
- * and `known`. */
+/* A page table entry. `frame` is set if the page is cached, and `crc` holds the page's checksum
+ * if this process wrote the page. The owner thread accesses `frame`. While the page is frozen,
+ * the checkpoint writer owns `crc` and `known`. */
 struct btree_entry {
     struct btree_frame *frame;
     uint32_t crc;
@@ -82,7 +83,7 @@ struct btree_level {
     uint32_t at;
 };
 
-/* From the root (level[0]) to a leaf. */
+/* The pages on the path from the root (level[0]) to a leaf. */
 struct btree_path {
     uint32_t depth;
     struct btree_level level[BTREE_DEPTH_MAX];
@@ -250,7 +251,8 @@ void btree__space_deinit(struct btree_space *s);
 void btree__space_unload(struct btree_space *s);
 void btree__space_reload(struct btree_space *s, uint32_t page_count);
 void btree__space_cover(struct btree_space *s, uint32_t page_count);
-/* Allocate count consecutive pages. Returns the first, or 0 at BTREE_PAGE_COUNT_MAX. */
+/* Allocate `count` consecutive pages. Returns the first page number, or 0 if the file has
+ * reached BTREE_PAGE_COUNT_MAX. */
 uint32_t btree__space_allocate(struct btree_space *s, uint32_t count);
 /* Remove pages from the current version. They are freed once no older version uses them. */
 void btree__space_drop(struct btree *t, uint32_t page, uint32_t count, uint64_t birth);
@@ -267,7 +269,7 @@ tc_err btree__descend(struct btree *t, struct tc_slice key, struct btree_path *p
 /* Move to the first cell of the next leaf or the last cell of the previous one, or return
  * TC_EEND. */
 tc_err btree__path_step(struct btree *t, struct btree_path *p, bool forward);
-/* Load child i of the inner page at depth d. */
+/* Load child `i` of the inner page at depth `d`. */
 tc_err btree__path_child(struct btree *t, struct btree_path *p, uint32_t d, uint32_t i,
                          struct btree_frame **ret_frame);
 tc_err btree__leaf_value(struct btree *t, struct btree_path *p, struct tc_slice *ret_value);
@@ -277,13 +279,13 @@ static inline struct btree_level *btree__leaf(struct btree_path *p) {
 
 /* cow.c */
 void btree__make_path_writable(struct btree *t, struct btree_path *p);
-/* Make the page at depth d writable. Its ancestors must already be writable. */
+/* Make the page at depth `d` writable. Its ancestors must already be writable. */
 void btree__make_writable(struct btree *t, struct btree_path *p, uint32_t d);
 struct btree_frame *btree__make_child_writable(struct btree *t, struct btree_frame *parent,
                                                uint32_t i, struct btree_frame *f);
 struct btree_frame *btree__page_new(struct btree *t, enum btree_page_type type, uint8_t level);
 void btree__page_free(struct btree *t, struct btree_frame *f);
-/* Insert a cell at depth d before cell i, splitting upward as needed. */
+/* Insert a cell at depth `d` before cell `i`, splitting upward as needed. */
 void btree__insert(struct btree *t, struct btree_path *p, uint32_t d, uint32_t i,
                    const struct btree_cell *c);
 /* Rebalance after a delete: merge or remove underfull pages, and collapse the root. */
@@ -301,7 +303,8 @@ tc_err btree__super_write(struct tc_file *file, const struct btree_super *s);
 struct btree_version *btree__version_new(struct btree *t);
 struct btree_version *btree__version_shrink(struct btree *t, struct btree_version *v);
 struct btree_version *btree__version_ref(struct btree_version *v);
-/* Drop one reference; the last one makes its pages reusable. */
+/* Drop one reference to the version. Dropping the last reference makes the version's pages
+ * reusable. */
 void btree__version_unref(struct btree *t, struct btree_version *v);
 tc_err btree__create(struct tc_fs *fs, const char *path, uint64_t group_id);
 tc_err btree__sync_parent(struct tc_fs *fs, const char *path);
@@ -315,7 +318,7 @@ void btree__record_damage(struct btree *t, uint32_t page, const char *what);
 TC_MUST_USE tc_err btree__begin_operation(struct btree *t);
 /* Read the checkpoint metadata that an unloaded tree keeps. The file must be open. */
 TC_MUST_USE tc_err btree__read_metadata(struct btree *t);
-/* Save the stamp and superblock checksum of v, the new durable version. */
+/* Save the stamp and superblock checksum of `v`, the new durable version. */
 void btree__keep_stamp(struct btree *t, const struct btree_version *v);
 
 /* map.c */

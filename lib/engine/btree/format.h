@@ -27,9 +27,9 @@
  *    4 u16 at         offset of the cell
  *    6 u16 key_len
  *
- * A leaf cell is a u32 value_len, the key and the value. If bit 31 of value_len is set, the value
- * is stored in a run and the cell has a reference instead: u32 page, u32 crc, u64 gen, u64 lo, u64
- * hi. lo and hi are the item's content hashes.
+ * A leaf cell is a u32 value_len, the key and the value. If bit 31 of value_len is set, the
+ * value is stored in a run and the cell has a reference instead: u32 page, u32 crc, u64 gen, u64
+ * lo, u64 hi. The last two fields are the item's content hashes.
  *
  * An inner cell is a u32 child page, a u32 child crc and the key. Child i covers the keys in [key
  * i, key i+1). The key of cell 0 is not searched; it represents the page's lower bound.

@@ -48,7 +48,8 @@ static inline uint32_t btree_page_child_crc(const struct btree_page *p, uint32_t
     return btree_page_u32((const uint8_t *)p + btree_page_slots(p)[i].at + 4);
 }
 
-/* Leaf: length of the value, and whether it is in a run. */
+/* For cell `i` of a leaf, return the length of the value, or whether the value is stored in a
+ * run. */
 static inline uint32_t btree_page_value_len(const struct btree_page *p, uint32_t i) {
     return btree_page_u32((const uint8_t *)p + btree_page_slots(p)[i].at) & ~BTREE_VALUE_IN_RUN;
 }
@@ -58,13 +59,14 @@ static inline bool btree_page_value_in_run(const struct btree_page *p, uint32_t 
     return (v & BTREE_VALUE_IN_RUN) != 0;
 }
 
-/* Leaf: the bytes after the key: the value itself or the run reference. */
+/* For cell `i` of a leaf, return the bytes after the key, which are either the value or a run
+ * reference. */
 static inline const uint8_t *btree_page_rest(const struct btree_page *p, uint32_t i) {
     const struct btree_slot *s = &btree_page_slots(p)[i];
     return (const uint8_t *)p + s->at + 4 + s->key_len;
 }
 
-/* Bytes that slots and cells use. */
+/* Return the number of bytes that the slots and cells occupy. */
 static inline uint32_t btree_page_used(const struct btree_page *p) {
     return BTREE_SLOT_BYTES * p->count + BTREE_PAGE_BYTES - p->heap - p->hole;
 }
@@ -75,38 +77,40 @@ static inline uint32_t btree_cell_bytes(const struct btree_cell *c) {
 
 struct btree_cell btree_cell_inner(uint32_t child, uint32_t crc, struct tc_slice key);
 struct btree_cell btree_cell_leaf(uint32_t value_len, struct tc_slice key, struct tc_slice rest);
-/* Return cell i. Its slices point into p. */
+/* Return cell `i`. Its slices point into `p`. */
 struct btree_cell btree_page_cell(const struct btree_page *p, uint32_t i);
 uint32_t btree_page_cell_bytes(const struct btree_page *p, uint32_t i);
 struct btree_run_ref btree_page_ref(const struct btree_page *p, uint32_t i);
 
 void btree_page_init(struct btree_page *p, enum btree_page_type type, uint8_t level);
-/* Return the index of the first cell whose key is >= key, and set *ret_exact if it is equal. Cell 0
- * of an inner page sorts before every key, so it is never returned from a nonempty page. */
+/* Return the index of the first cell whose key is >= `key`, and set *ret_exact if the two keys
+ * are equal. Cell 0 of an inner page sorts before every key, so it is never returned from a
+ * nonempty page. */
 uint32_t btree_page_find(const struct btree_page *p, struct tc_slice key, bool *ret_exact);
-/* Return the index of the child of an inner page that covers key. */
+/* In an inner page, return the index of the child that covers `key`. */
 uint32_t btree_page_find_child(const struct btree_page *p, struct tc_slice key);
-/* Insert c before cell i. Returns false, leaving p unchanged, if it does not fit. c must not point
- * into p. */
+/* Insert `c` before cell `i`. Returns false, leaving `p` unchanged, if the cell does not fit.
+ * `c` must not point into `p`. */
 bool btree_page_add(struct btree_page *p, uint32_t i, const struct btree_cell *c);
 void btree_page_remove(struct btree_page *p, uint32_t i);
-/* Overwrite leaf cell i with c if both have the same length; otherwise return false. */
+/* Overwrite leaf cell `i` with `c` if both have the same length; otherwise return false. */
 bool btree_page_overwrite(struct btree_page *p, uint32_t i, const struct btree_cell *c);
 void btree_page_set_child(struct btree_page *p, uint32_t i, uint32_t child, uint32_t crc);
 void btree_page_set_ref_crc(struct btree_page *p, uint32_t i, uint32_t crc);
-/* Append cells [from, to) of src to dst. They must fit and sort after the existing cells. */
+/* Append cells [from, to) of `src` to `dst`. They must fit and sort after the existing cells. */
 void btree_page_append(struct btree_page *dst, const struct btree_page *src, uint32_t from,
                        uint32_t to);
 /* Keep only cells [0, count). */
 void btree_page_truncate(struct btree_page *p, uint32_t count);
-/* Recompute skip and heads after appends. */
+/* Recompute the page's `skip` and the `head` of each slot (format.h) after cells were appended. */
 void btree_page_rehead(struct btree_page *p);
-/* Choose the split point for inserting c before cell i of a full page. Returns the number of cells,
- * counting c, that go in the left page, such that both pages fit and are as even as possible. */
+/* Choose the split point for inserting `c` before cell `i` of a full page. Returns how many
+ * cells go in the left page, with `c` counted as one of the cells. The number is chosen so that
+ * both halves fit and are as equal in size as possible. */
 uint32_t btree_page_cut(const struct btree_page *p, uint32_t i, const struct btree_cell *c);
 /* Validate the structure of an untrusted page: magic, type, cell bounds and sizes, key order and
- * slot heads. Returns NULL if it is valid, or a static description of the problem. The caller must
- * check crc, group_id and the page number. */
+ * slot heads. Returns NULL if it is valid, or a static description of the problem. The caller
+ * must check `crc`, `group_id` and the page number. */
 const char *btree_page_check(const struct btree_page *p);
 
 #endif

@@ -1,14 +1,15 @@
 /* btree_pool: a page cache and a set of open files shared by many trees.
  *
- * One memory budget covers all trees in the pool. Dirty pages count against it in full. Clean pages
- * get the remainder, but at least a quarter, and the least recently used one of any tree is evicted
- * first. At the limit on open files, the least recently used file is closed. Files with a
- * checkpoint, snapshot or verification in progress stay open, even beyond the limit.
+ * One memory budget covers all trees in the pool. Dirty pages count against it in full. Clean
+ * pages get the remainder, but at least a quarter of the budget. The least recently used clean
+ * page of any tree is evicted first. At the limit on open files, the least recently used file is
+ * closed. Files with a checkpoint, snapshot or verification in progress stay open, even beyond
+ * the limit.
  *
  * To limit dirty pages, the owner checkpoints the tree that btree_pool_next_checkpoint returns.
  *
- * Threads: a pool and all its trees have one owner thread; see btree.h for the exceptions.
- * Cost: constant time per access.
+ * Threads: a pool and all its trees have one owner thread; see btree.h for the exceptions. Each
+ * access takes constant time.
  */
 #ifndef TC_ENGINE_BTREE_POOL_H
 #define TC_ENGINE_BTREE_POOL_H
@@ -36,8 +37,8 @@ struct btree_pool *btree_pool_new(const struct btree_pool_opts *opts);
 void btree_pool_free(struct btree_pool *p);
 struct btree_pool_stats btree_pool_stats(const struct btree_pool *p);
 /* Choose the next tree to checkpoint and return its btree_opts.user, or NULL if there is none.
- * Among the trees that have been dirty longest and have no checkpoint in progress, this picks the
- * one with the most dirty bytes and moves it to the back of the queue. */
+ * Among the trees that have been dirty longest and have no checkpoint in progress, this picks
+ * the one with the most dirty bytes and moves that tree to the back of the queue. */
 void *btree_pool_next_checkpoint(struct btree_pool *p, uint64_t *ret_dirty_bytes);
 
 #endif

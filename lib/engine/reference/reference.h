@@ -1,13 +1,14 @@
 /* reference: a replica rebuilt only from the archive, against which live replicas are checked.
  *
- * A reference starts empty or from an archived snapshot, and applies archived log entries in order.
- * Before applying an entry, it checks that the index is the next one, that the body matches its
- * checksum, and that the chain hash follows from the previous entry. It shares no data with the
- * live replicas, and no code except the B-tree, the entry codec and the chain hash.
+ * A reference starts empty or from an archived snapshot, and applies archived log entries in
+ * order. Before applying an entry, the reference checks that the index is the next one, that the
+ * body matches its checksum, and that the chain hash follows from the previous entry. A
+ * reference shares no data with the live replicas, and no code except the B-tree, the entry
+ * codec and the chain hash.
  *
- * Threads: single-threaded.
- * Memory: the B-tree's cache and dirty pages, limited by the options. The tree is stored in a
- * scratch file, which is removed when the reference is freed.
+ * Use a reference from one thread only. Its memory consists of the B-tree's cache and dirty
+ * pages, which the options limit. The tree is stored in a scratch file, which is removed when
+ * the reference is freed.
  * Invariant: the tree contains exactly the result of the log up to the index of reference_mark.
  */
 #ifndef TC_ENGINE_REFERENCE_H
@@ -25,8 +26,8 @@ struct reference_opts {
     size_t dirty_bytes_max; /* above this, pages are written to the scratch file; 0: 64 MiB */
 };
 
-/* Create an empty reference at log index 0. path names a scratch file in an existing directory; any
- * file with that name is replaced.
+/* Create an empty reference at log index 0. `path` names a scratch file in an existing
+ * directory; any file with that name is replaced.
  *   Errors   TC_EINVAL, TC_EFULL, TC_EIO (scratch file)
  */
 TC_MUST_USE tc_err reference_new(struct tc_fs *fs, const char *path,
@@ -36,15 +37,15 @@ TC_MUST_USE tc_err reference_new(struct tc_fs *fs, const char *path,
  */
 TC_MUST_USE tc_err reference_copy(struct reference *from, const char *path,
                                   struct reference **ret_ref);
-/* Create a reference for another group, starting at index 0, that stores its rows in the same tree
- * as `other`. This works because the groups of a table have disjoint keys. The exception is
- * backfill progress rows, which are meaningless in a shared tree.
+/* Create a reference for another group. The new reference starts at index 0 and stores its rows
+ * in the same tree as `other`. This works because the groups of a table have disjoint keys. The
+ * exception is backfill progress rows, which are meaningless in a shared tree.
  *
  * Content sums and item counts cover all groups in the tree. A snapshot's sums, however, are
  * checked against only the items of that snapshot.
  */
 struct reference *reference_new_shared(struct reference *other, uint64_t group_id);
-/* Free r. The scratch file is removed when its last reference is freed. NULL is a no-op. */
+/* Free `r`. The scratch file is removed when its last reference is freed. NULL is a no-op. */
 void reference_free(struct reference *r);
 
 /* Load a snapshot, before any entry is applied. Add every item in ascending key order, then call
@@ -65,27 +66,29 @@ TC_MUST_USE tc_err reference_snapshot_end(struct reference *r, const struct paxo
  */
 TC_MUST_USE tc_err reference_apply(struct reference *r, const struct paxos_entry *e,
                                    struct tc_slice body);
-/* Turn r into its child group_id, immediately after a SPLIT entry was applied. Rows outside the
- * child's key range are deleted, and the next entry must be the first of the child's log.
+/* Turn `r` into its child group `group_id`, immediately after a SPLIT entry was applied. Rows
+ * outside the child's key range are deleted, and the next entry must be the first of the child's
+ * log.
  *   Errors   TC_EINVAL  the last entry is not a SPLIT, or did not create this group
  */
 TC_MUST_USE tc_err reference_child(struct reference *r, uint64_t group_id);
-/* Turn left into the merged group group_id by copying in the rows of right. The last entry of left
- * must be a MERGE, and the last entry of right must be the SEAL that the MERGE refers to. The next
- * entry must be the first of the merged group's log. The caller may then free right.
+/* Turn `left` into the merged group `group_id` by copying the rows of `right` into it. The last
+ * entry of `left` must be a MERGE, and the last entry of `right` must be the SEAL that the MERGE
+ * refers to. The next entry to be applied must be the first of the merged group's log. After the
+ * call, the caller may free `right`.
  *   Errors   TC_EINVAL  the logs do not end with a matching MERGE and SEAL
  *            TC_EFULL, TC_EIO, TC_ECORRUPT (scratch files)
  */
 TC_MUST_USE tc_err reference_merge(struct reference *left, struct reference *right,
                                    uint64_t group_id);
-/* Like reference_child, but return a new reference that shares r's tree. r is unchanged, so it can
- * be used for the other child too.
+/* Like reference_child, but return a new reference that shares `r`'s tree. `r` is unchanged, so
+ * it can be used for the other child too.
  *   Errors   as reference_child
  */
 TC_MUST_USE tc_err reference_branch(struct reference *r, uint64_t group_id,
                                     struct reference **ret_ref);
-/* After a SPLIT, delete the rows of the child group_id, which the caller does not need in this
- * tree. start and end give the key range of r's own group.
+/* After a SPLIT, delete the rows of the child group `group_id` because the caller does not need
+ * them in this tree. [`start`, `end`) is the key range of the group that `r` represents.
  *   Errors   as reference_child; TC_EIO, TC_ECORRUPT (scratch file)
  */
 TC_MUST_USE tc_err reference_drop_child(struct reference *r, uint64_t group_id,
@@ -124,7 +127,8 @@ TC_MUST_USE tc_err reference_bucket(struct reference *r, uint32_t bucket,
 TC_MUST_USE tc_err reference_get(struct reference *r, struct tc_slice key,
                                  struct tc_slice *ret_value);
 /* Visit the rows in [from, to) in key order; an empty `to` means no upper bound. Keys and values
- * are valid only during the callback. If it returns an error, iteration stops with that error. */
+ * are valid only during the callback. If the callback returns an error, iteration stops with
+ * that error. */
 typedef tc_err reference_visit(void *user, struct tc_slice key, struct tc_slice value);
 TC_MUST_USE tc_err reference_rows(struct reference *r, struct tc_slice from, struct tc_slice to,
                                   reference_visit *visit, void *user);

@@ -27,7 +27,7 @@ struct reference {
     struct tc_buf last_key; /* last key loaded from the snapshot */
     uint64_t seal_index;    /* index of the entry that ended this log; 0: none */
     uint16_t seal_type;
-    uint64_t seal_group_ids[2]; /* SPLIT: both children; SEAL, MERGE: the merged group, 0 */
+    uint64_t seal_group_ids[2]; /* SPLIT: both children; SEAL, MERGE: the merged group and 0 */
     struct tc_buf split_key;
     uint64_t right_group_id; /* MERGE: the right group and the position of its SEAL */
     struct paxos_mark right_at;
@@ -36,8 +36,8 @@ struct reference {
 
 /* Like btree_put, but writes a checkpoint and retries if there are too many dirty pages. */
 TC_MUST_USE tc_err reference__put(struct reference *r, struct tc_slice key, struct tc_slice value);
-/* Copy all rows of right into left. Backfill progress rows are copied only if `backfills` is set,
- * because the progress of one group does not apply to the merged group. */
+/* Copy all rows of `right` into `left`. Backfill progress rows are copied only if `backfills` is
+ * set, because the progress of one group does not apply to the merged group. */
 TC_MUST_USE tc_err reference__copy_rows(struct reference *left, struct reference *right,
                                         bool backfills);
 

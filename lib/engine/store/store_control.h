@@ -1,7 +1,8 @@
 /* The store's control interface: requests from the control plane and from other nodes.
  *
- * Included by store.h, whose rules apply: one owner thread, borrowed inputs, and STORE_REPLY
- * effects for delayed responses. All requests are validated and may be retried.
+ * store.h includes this file, and the same rules apply: one owner thread makes all calls, inputs
+ * are borrowed, and delayed responses are STORE_REPLY effects. All requests are validated and
+ * may be retried.
  */
 #ifndef TC_ENGINE_STORE_CONTROL_H
 #define TC_ENGINE_STORE_CONTROL_H
@@ -42,8 +43,9 @@ TC_MUST_USE tc_err store_reinstall(struct store *s, uint64_t group_id);
 TC_MUST_USE tc_err store_set_directory(struct store *s, const Tercet__Pb__Directory *directory);
 /* ---- members of a group */
 
-/* Move a replica, heal a log replica, or transfer the leadership. Each must be sent to the
- * leader, and appends a packed ChangeReplicaReply, also with TC_ENOTLEADER.
+/* Move a replica, heal a log replica, or transfer the leadership. Each request must be sent to
+ * the leader. Each function appends a packed ChangeReplicaReply to `out`, even when it returns
+ * TC_ENOTLEADER.
  *   Errors   TC_ENOTLEADER, TC_ENOTFOUND (group or member), TC_EINVAL
  *            TC_EBUSY   move: another change is in progress, or a member is unreachable
  *            TC_ELIMIT  move: too many members, or the replica ids are exhausted */
@@ -62,9 +64,10 @@ void store_replica_alive(struct store *s, uint64_t token,
  *   Errors   TC_ENOTFOUND */
 TC_MUST_USE tc_err store_get_partition(struct store *s, uint64_t group_id, struct tc_buf *out);
 /* Recover a group that has permanently lost its quorum (docs/internals/protocols/recover.md).
- * Reports what the local replica holds and, if `req` lists lost members, continues without them.
- * With accept_rollback, it removes all fences instead (rollback/rollback.h). Idempotent. Appends
- * the packed RecoverReply with TC_OK.
+ * Reports what the local replica holds and, if `req` lists lost members, continues without those
+ * members. If req->accept_rollback is set, the call removes all fences instead
+ * (rollback/rollback.h). The call is idempotent. On TC_OK, it appends the packed RecoverReply to
+ * `out`.
  *   Errors   TC_ENOTFOUND, and those listed in proto/storage.proto */
 TC_MUST_USE tc_err store_recover(struct store *s, const Tercet__Pb__RecoverRequest *req,
                                  struct tc_buf *out);
@@ -113,8 +116,9 @@ TC_MUST_USE tc_err store_scrub_bucket(struct store *s, uint64_t group_id, uint32
 TC_MUST_USE tc_err store_scrub_rows(struct store *s, uint64_t group_id, struct tc_slice after,
                                     struct tc_buf *out);
 
-/* Append the packed ScrubIndexReply for one page. A table's group returns the checksums of the
- * rows that a global index should have; an index's group returns those of the rows that it has.
+/* Append the packed ScrubIndexReply for one page. A group of a table returns the checksums of
+ * the rows that a global index should have. A group of an index returns the checksums of the
+ * rows that the index actually has.
  *   Errors   TC_ENOTFOUND; TC_EINVAL (no such index, or no schema)
  *            TC_EBUSY  not the leader, or the log is sealed */
 TC_MUST_USE tc_err store_scrub_index(struct store *s, const Tercet__Pb__ScrubIndexRequest *req,
@@ -122,8 +126,8 @@ TC_MUST_USE tc_err store_scrub_index(struct store *s, const Tercet__Pb__ScrubInd
 
 /* ---- splits and merges */
 
-/* Split a group that this node leads. Idempotent. Appends the packed SplitReply with TC_OK and
- * TC_ENOTLEADER.
+/* Split a group that this node leads. The call is idempotent. It appends the packed SplitReply
+ * to `out` when it returns TC_OK or TC_ENOTLEADER.
  *   Errors   TC_ENOTFOUND   the group is not on this store
  *            TC_ENOTLEADER  reply.moved has a leader hint
  *            TC_EINVAL      the key is outside the group's range, or the group ids are invalid
@@ -133,8 +137,8 @@ TC_MUST_USE tc_err store_split(struct store *s, const Tercet__Pb__SplitRequest *
                                struct tc_buf *out);
 
 /* Merge two adjacent groups (docs/internals/protocols/merge.md): call store_seal for the right
- * one, then store_merge for the left one. Both are idempotent, and append their packed reply
- * with TC_OK and TC_ENOTLEADER.
+ * one, then store_merge for the left one. Both are idempotent, and append their packed reply to
+ * `out` when they return TC_OK or TC_ENOTLEADER.
  *   Errors   TC_ENOTFOUND    the group is not on this store
  *            TC_ENOTLEADER   reply.moved has a leader hint
  *            TC_EINVAL       the groups are not adjacent, or the group ids are invalid
@@ -150,9 +154,9 @@ TC_MUST_USE tc_err store_merge(struct store *s, const Tercet__Pb__MergeRequest *
 
 /* ---- a table's schema */
 
-/* Activate a schema, which defines the indexes and TTL (docs/internals/protocols/index.md), in a
- * group that this node leads. Idempotent. Appends the packed SetSchemaReply with TC_OK and
- * TC_ENOTLEADER.
+/* Activate a schema in a group that this node leads. The schema defines the indexes and TTL
+ * (docs/internals/protocols/index.md). The call is idempotent. It appends the packed
+ * SetSchemaReply to `out` when it returns TC_OK or TC_ENOTLEADER.
  *   Errors   TC_ENOTFOUND   the group is not on this store
  *            TC_ENOTLEADER  reply.moved has a leader hint
  *            TC_EINVAL      the schema is invalid
@@ -164,8 +168,8 @@ TC_MUST_USE tc_err store_set_schema(struct store *s, const Tercet__Pb__SetSchema
 /* ---- draining */
 
 /* Transfer all leaderships to reachable replicas. Returns true when this node leads no group,
- * and each successor has either been heard or has had one lease to take over. Call it again
- * after later ticks until it returns true or the caller times out. */
+ * and each successor has either been heard from or has had one lease period to take over. Repeat
+ * the call after later ticks until it returns true or the caller times out. */
 bool store_drain(struct store *s);
 
 #endif

@@ -68,19 +68,21 @@ struct store_heal_counts {
     size_t log_replicas; /* on this node */
 };
 void store_heal_counts(const struct store *s, struct store_heal_counts *ret);
-/* Outbox rows of the groups led here that have not been delivered to global indexes. */
+/* Undelivered outbox rows (changes pending for global indexes) in the groups that this node
+ * leads. */
 struct store_outbox_counts {
     uint64_t rows;
     uint64_t age_ms; /* of the oldest known row */
 };
 void store_outbox_counts(const struct store *s, struct store_outbox_counts *ret);
-/* Items of groups led here that are locked by transactions. */
+/* Items that are locked by transactions, in the groups that this node leads. */
 struct store_txn_counts {
     uint64_t locks;
     uint64_t age_ns; /* of the oldest lock */
 };
 void store_txn_counts(const struct store *s, struct store_txn_counts *ret);
-/* Return how long the oldest unarchived committed entry of any group led here has been waiting. */
+/* Return the age of the oldest committed entry that is still waiting to be archived, across all
+ * groups that this node leads. */
 uint64_t store_archive_lag_ns(const struct store *s);
 /* Return the wall time in ms up to which every write in this node's logs is archived, or 0 if it
  * is unknown. This covers followers and unacknowledged writes too. Every acknowledged write is
@@ -88,8 +90,8 @@ uint64_t store_archive_lag_ns(const struct store *s);
 uint64_t store_archived_until_ms(struct store *s);
 /* Count the replicas that lead, and all replicas. */
 void store_replica_counts(const struct store *s, size_t *ret_led, size_t *ret_all);
-/* Count the replicas of quiet groups, which rely on node heartbeats and send nothing themselves,
- * and the active replicas, which are visited in every tick. */
+/* Count two kinds of replicas. Replicas of quiet groups rely on node heartbeats and send nothing
+ * themselves. Active replicas are visited in every tick. */
 void store_quiet_counts(const struct store *s, size_t *ret_quiet, size_t *ret_active);
 
 /* ---- overload control (core/fair) */
@@ -135,8 +137,8 @@ struct store_change {
     struct tc_buf examples; /* the first few of them: "104 music, 105 songs" */
 };
 
-/* Leadership statistics. Every replica contributes, so they are available when a group has no
- * leader. */
+/* Leadership statistics. Every replica contributes, so the statistics are available even when a
+ * group has no leader. */
 struct store_watch {
     size_t leaderless;         /* replicas without a leader for three leases, or since the start */
     uint64_t leaderless_ms;    /* the longest such duration */

@@ -2,8 +2,8 @@
  * (docs/internals/protocols/recover.md).
  *
  * The group starts where the archive ends, in a new generation, with this store as its only
- * member. The caller then closes the store. The storage node that opens it next leads the group
- * and heals it. Call from the owner thread only.
+ * member. The caller then closes the store. The next storage node to open the store leads the
+ * group and heals it. Call from the owner thread only.
  */
 #ifndef TC_ENGINE_STORE_IMPORT_H
 #define TC_ENGINE_STORE_IMPORT_H

@@ -1,6 +1,6 @@
-/* The two central structs of the store. Each holds a few common fields and then one state struct
- * per submodule, in layer order. A submodule may use its own state and that of lower layers only
- * (README.md). */
+/* The two central structs of the store. Each holds a few common fields, followed by one state
+ * struct per submodule in layer order. A submodule may use its own state and that of lower
+ * layers only (README.md). */
 #ifndef TC_ENGINE_STORE_PRIVATE_H
 #define TC_ENGINE_STORE_PRIVATE_H
 
@@ -65,7 +65,7 @@ enum replica_state {
 enum replica_fence {
     FENCE_NONE = 0,
     FENCE_ROLLED_BACK = 1, /* this store is an old copy: the leader replaces the replica */
-    FENCE_DIVERGED = 2,    /* a member voted as an old copy: kept until an operator decides */
+    FENCE_DIVERGED = 2,    /* a member voted from an old copy; kept until an operator decides */
 };
 
 struct replica {

@@ -95,8 +95,8 @@ TC_MUST_USE tc_err system_decode(struct tc_slice item, struct system_record *ret
  *                         page forever; `after` is unchanged
  */
 TC_MUST_USE tc_err system_page_next(struct tc_buf *after, struct tc_slice last_key);
-/* Append a compiled condition that requires the record to have this version or, if version is 0,
- * not to exist. */
+/* Append a compiled condition that requires the record to have the given version. If `version`
+ * is 0, the condition requires that the record does not exist. */
 void system_condition(struct tc_buf *out, uint64_t version);
 
 #endif

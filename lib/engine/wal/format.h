@@ -100,7 +100,7 @@ uint64_t wal__batch_bytes(uint64_t count, uint64_t records_bytes);
 
 void wal__header_encode(const struct wal_header *h, uint8_t to[WAL_HEADER_BYTES]);
 bool wal__header_decode(const uint8_t from[WAL_HEADER_BYTES], struct wal_header *ret_header);
-/* Decode the record at the start of bytes, verifying the header and body checksums. */
+/* Decode the record at the start of `bytes`, verifying the header and body checksums. */
 bool wal__record_decode(struct tc_slice bytes, struct wal_header *ret_header,
                         struct tc_slice *ret_body);
 

@@ -1,9 +1,10 @@
-/* The WAL's in-memory index, which tracks each group's live records and their locations. No I/O.
+/* The WAL's in-memory index, which tracks each group's live records and their locations. It does
+ * no I/O.
  *
  * Appends and recovery both apply records through wal__index_add (see wal.h for the rules), so a
  * restart rebuilds the same index.
  * Invariant: a group's items are sorted by log index, and have no gaps after wal__index_settle.
- * Memory: heap. Threads: the owner thread only.
+ * The index is heap-allocated, and only the owner thread may use it.
  */
 #ifndef TC_ENGINE_WAL_INDEX_H
 #define TC_ENGINE_WAL_INDEX_H
@@ -63,7 +64,7 @@ struct wal_new {
 void wal__index_deinit(struct wal_index *x);
 struct wal_group_index *wal__index_group(const struct wal_index *x, uint64_t group_id);
 struct wal_item *wal__index_find(struct wal_group_index *g, uint64_t idx);
-/* Apply a record to the index. Takes a reference to body if the index keeps it.
+/* Apply a record to the index. Takes a reference to `body` if the index keeps the body.
  *   Errors   TC_ENOTFOUND  an in-place record matches no entry (except during recovery)
  */
 TC_MUST_USE tc_err wal__index_add(struct wal_index *x, const struct wal_new *n,
@@ -83,7 +84,7 @@ static inline bool wal__is_state(uint16_t type) {
     return type >= WAL_HARDSTATE && type < WAL_HARDSTATE + WAL_STATE_TYPES;
 }
 
-/* Return the bytes that a cached body counts against the cache limit. */
+/* Return how many bytes a cached body of length `len` counts toward the cache limit. */
 static inline uint64_t wal__body_cost(uint32_t len) {
     return (uint64_t)len + 64;
 }

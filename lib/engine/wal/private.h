@@ -143,7 +143,8 @@ void wal__slot_free(struct wal *w, uint32_t slot);
 /* Return a slot for a new segment: a free one, else one without a file, else WAL_NOWHERE. */
 uint32_t wal__slot_next(struct wal *w);
 /* If the disk is nearly full, allocate the first batch's segment now, because the log fails if a
- * batch cannot create its segment. Running out of space here only sets grow_failed. */
+ * batch cannot create its segment. Running out of space in this call is not an error; it only
+ * sets `grow_failed`. */
 TC_MUST_USE tc_err wal__slot_reserve(struct wal *w);
 uint32_t wal__slots_unused(const struct wal *w);
 struct wal_slot *wal__current(struct wal *w);
@@ -168,7 +169,7 @@ void wal__ahead_deinit(struct wal *w);
 
 /* append.c */
 void wal__queue_clear(struct wal_queue *q);
-/* Keep one batch of records (at least one record) in q, and move the others to `rest`. */
+/* Keep one batch of records (at least one record) in `q`, and move the others to `rest`. */
 void wal__queue_split(struct wal_queue *q, uint64_t batch_max_bytes, struct wal_queue *rest);
 void wal__queue_deinit(struct wal_queue *q);
 

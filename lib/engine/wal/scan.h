@@ -1,8 +1,8 @@
 /* The segment scanner. It reads one segment and distinguishes valid records, a torn final batch
  * and corruption. It never writes.
  *
- * Recovery uses it, and a fuzz target runs it on arbitrary bytes. Memory: one segment-sized
- * buffer.
+ * Recovery uses the scanner, and a fuzz target runs it on arbitrary bytes. The scanner allocates
+ * one buffer of the size of a segment.
  */
 #ifndef TC_ENGINE_WAL_SCAN_H
 #define TC_ENGINE_WAL_SCAN_H
@@ -31,8 +31,9 @@ struct wal_scan {
     struct tc_file *file;
     uint64_t size_bytes;
     uint32_t seq;
-    uint64_t proven_lsn; /* known from the mark or a later segment to be acknowledged */
-    uint64_t lsn_end;    /* exclusive upper bound on the lsns in this segment */
+    /* acknowledged up to here, according to the mark file or a later segment */
+    uint64_t proven_lsn;
+    uint64_t lsn_end; /* exclusive upper bound on the lsns in this segment */
     /* Updated as the scan proceeds. */
     uint64_t next_lsn;
     uint64_t offset;

@@ -33,8 +33,8 @@
  *
  * Threads: one owner thread calls all functions, and there are no locks. wal_batch_write and
  * wal_prepare_run may run on other threads, between the owner's take and done calls.
- * Memory: heap. The queue and the cache hold references to the bodies. The index uses about 64
- * bytes per live entry.
+ * Memory: the log allocates from the heap. The queue and the cache hold references to the
+ * bodies. The index uses about 64 bytes per live entry.
  *
  * Invariants:
  *   - Once wal_batch_done reports a record as durable, every later wal_open either finds it intact
@@ -84,8 +84,8 @@ struct wal_options {
     uint8_t store_uuid[16]; /* segments of another store are rejected */
     uint64_t segment_bytes; /* multiple of 4096; default 64 MiB */
     uint64_t max_bytes;     /* all segments; default 4 GiB; at least 4 segments */
-    /* Limit on one batch and on queued non-urgent records. It must fit in a segment; default 8
-     * MiB. */
+    /* The size limit for one batch, and also for the queued records that are not urgent. This
+     * many bytes must fit in a segment. The default is 8 MiB. */
     uint64_t queue_max_bytes;
     uint64_t cache_max_bytes; /* bodies kept for wal_read; default 64 MiB */
 };
@@ -133,9 +133,9 @@ struct wal_group {
 
 struct wal_options wal_options_default(void);
 
-/* Open the log in dir, and scan and verify all of it. dir must exist; if it is empty, a new log is
- * created. A torn write after the last acknowledged record is discarded. Damaged acknowledged
- * records are kept and reported (see wal_report).
+/* Open the log in `dir`, and scan and verify all of it. `dir` must exist; if it is empty, a new
+ * log is created. A torn write after the last acknowledged record is discarded. Damaged
+ * acknowledged records are kept and reported (see wal_report).
  *   Errors   TC_EINVAL    the options are invalid
  *            TC_ECORRUPT  dir contains another store's log
  *            TC_EIO, TC_EFULL
@@ -171,9 +171,9 @@ TC_MUST_USE tc_err wal_read(struct wal *w, uint64_t group_id, uint64_t idx,
 
 /* ---- appending */
 
-/* Queue a record in memory and add it to the index. Takes a reference to body; NULL means an empty
- * body. A state may have up to WAL_STATE_BYTES_MAX bytes, and an entry up to WAL_BODY_BYTES_MAX.
- * The top of this file describes how the record affects existing entries.
+/* Queue a record in memory and add it to the index. Takes a reference to `body`; NULL means an
+ * empty body. A state may have up to WAL_STATE_BYTES_MAX bytes, and an entry up to
+ * WAL_BODY_BYTES_MAX. The top of this file describes how the record affects existing entries.
  *   urgent   The record may use the space reserved for states, configuration and trimming, and is
  *            queued even if the next batch is full. The caller must limit such appends.
  *   Errors   TC_EINVAL     invalid type, flags or length
@@ -191,9 +191,9 @@ bool wal_fits_urgent(struct wal *w, uint64_t body_bytes);
  *   Errors   as wal_append; TC_ENOTFOUND if the group does not exist
  */
 TC_MUST_USE tc_err wal_forget(struct wal *w, uint64_t group_id, uint64_t *ret_lsn);
-/* Drop the entries up to and including idx. The caller guarantees that they are checkpointed and
- * archived. Trimming is not logged, so entries may reappear after a crash, and the caller must trim
- * again after recovery. */
+/* Drop the entries up to and including `idx`. The caller guarantees that they are checkpointed
+ * and archived. Trimming is not logged, so entries may reappear after a crash, and the caller
+ * must trim again after recovery. */
 void wal_trim(struct wal *w, uint64_t group_id, uint64_t idx);
 
 /* Take up to queue_max_bytes of queued records as the next batch. Returns NULL if the queue is
@@ -204,7 +204,7 @@ struct wal_batch *wal_batch_take(struct wal *w);
  *   Errors   TC_EIO, TC_EFULL, TC_ECORRUPT (a body was corrupted in memory)
  */
 TC_MUST_USE tc_err wal_batch_write(struct wal_batch *b);
-/* Complete a batch, passing the result of wal_batch_write. b must not be used afterward.
+/* Complete a batch, passing the result of wal_batch_write. `b` must not be used afterward.
  *   ret_lsn  all records up to and including this lsn are durable
  *   Errors   TC_EIO  the write failed, so the log has failed permanently; exit the process
  */
@@ -224,20 +224,20 @@ uint64_t wal_last_lsn(const struct wal *w); /* last appended */
  * one when it needs it. */
 struct wal_prepare *wal_prepare_take(struct wal *w);
 void wal_prepare_run(struct wal_prepare *p);
-/* Complete a preallocation and free p.
+/* Complete a preallocation and free `p`.
  *   Errors   TC_EFULL  the disk is full; the log keeps using its existing segments, so retry later
  *            TC_EIO    the disk failed; exit the process, as after a failed batch
  */
 TC_MUST_USE tc_err wal_prepare_done(struct wal *w, struct wal_prepare *p);
 
-/* Append copies of the live records in the oldest segment, so that it can be reused. Each call
- * copies about copy_max_bytes. Call it while wal_space().pressure is set, after requesting a
- * checkpoint and archiving for the groups from wal_oldest_groups.
+/* Append copies of the live records in the oldest segment, so that the segment can be reused.
+ * Each call copies about copy_max_bytes. Call this while wal_space().pressure is set, but first
+ * request a checkpoint and archiving for the groups that wal_oldest_groups returns.
  *   Errors   as wal_append; TC_ECORRUPT if unreadable entries had to be left in place
  */
 TC_MUST_USE tc_err wal_copy_forward(struct wal *w, uint64_t copy_max_bytes);
-/* List up to max groups that have live records in the oldest segment, in ascending order. Returns
- * their number. */
+/* List up to `max` groups that have live records in the oldest segment, in ascending order.
+ * Returns the number of groups listed. */
 size_t wal_oldest_groups(const struct wal *w, uint64_t *group_ids, size_t max);
 
 struct wal_space {

@@ -1,9 +1,9 @@
 /* Decides what this node offers to the archiver for each group.
  *
- * A leader offers its committed entries beyond the archive's end once they are old or large
- * enough. The other replicas offer the chain hashes of ranges that the archiver wants to verify.
- * Every replica first queries where the archive ends, because only the archive's manifest knows
- * that.
+ * A leader offers its committed entries beyond the archive's end once those entries reach an age
+ * or size threshold. The other replicas offer the chain hashes of ranges that the archiver wants
+ * to verify. Every replica first queries where the archive ends, because only the archive's
+ * manifest knows that.
  */
 #ifndef TC_ENGINE_STORE_ARCHIVE_ARCHIVE_H
 #define TC_ENGINE_STORE_ARCHIVE_ARCHIVE_H

@@ -1,10 +1,11 @@
 /* Recovery of a group that has permanently lost its quorum
- * (docs/internals/protocols/recover.md): reports what this replica holds, and continues without
- * the lost members if an operator requests it.
+ * (docs/internals/protocols/recover.md). This module reports what the local replica holds. At an
+ * operator's request, it lets the group continue without the lost members.
  *
- * Archived entries count as surviving data, so the replica queries where the archive ends. It
- * uses the same offers that fetch entries (restore.h). Only what Paxos logs is durable: a
- * request that a restart interrupts must be sent again.
+ * Archived entries count as surviving data, so the replica queries where the archive ends. The
+ * query uses the same kind of offer as a fetch of archived entries (restore.h). Only the state
+ * that Paxos logs is durable, so a recovery request must be sent again if a restart interrupts
+ * it.
  */
 #ifndef TC_ENGINE_STORE_ARCHIVE_LOST_QUORUM_H
 #define TC_ENGINE_STORE_ARCHIVE_LOST_QUORUM_H
@@ -26,7 +27,7 @@ struct store_lost_quorum {
     uint64_t chain;
     uint64_t wall_ms; /* time of the last archived write; 0: unknown */
     /* After a divergence, if the archive is longer than this log, the replica also fetches the
-     * archived entry at the log's last index to compare it. */
+     * archived entry at the log's last index and compares it with its own entry. */
     struct paxos_mark compared; /* the log's end while that fetch is open; otherwise index 0 */
     bool differs;               /* the archived entry differs from the log's */
     char problem[128];

@@ -1,10 +1,10 @@
 /* Fetches archived entries for a replica whose log has a gap that no other member can fill.
  *
- * If the only remaining storage replica is behind the point to which the log replicas have
+ * If the only remaining storage replica needs entries that the log replicas have already
  * trimmed, Paxos requests the missing entries (out->restore_index,
  * docs/internals/protocols/paxos.md). The replica reads them from the archive one page at a time
- * (SegmentOffer.read_first). Paxos counts them as committed only if they end in exactly the
- * entry at which the other log begins.
+ * (SegmentOffer.read_first). Paxos treats the fetched entries as committed only if the last one
+ * is exactly the entry at which the other member's log begins.
  *
  * Fetched data is not trusted. This file checks count, order, lengths and checksums; Paxos
  * checks chain hashes and ballots. A bad page is dropped, reported as the replica's archive
@@ -25,10 +25,11 @@ enum {
 
 /* Start fetching the entries up to `index`. */
 void store__restore_begin(struct replica *r, uint64_t index);
-/* If entries are still needed, or a recovery needs the archive's end (lost_quorum.h), turn
- * `offer` into that request and return true. */
+/* If the replica still needs archived entries, or a recovery needs to know where the archive
+ * ends (lost_quorum.h), fill in `offer` with the matching request and return true. */
 bool store__restore_offer(struct replica *r, uint64_t now_ns, Tercet__Pb__SegmentOffer *offer);
-/* Process the response to such a request; NULL if there was none. */
+/* Process the response to a request from store__restore_offer. `reply` is NULL if no response
+ * arrived. */
 void store__restore_response(struct replica *r, const Tercet__Pb__SegmentReply *reply);
 /* Check that a page has consecutive entries that start at `first`, do not go beyond `last`, and
  * match their lengths and checksums.

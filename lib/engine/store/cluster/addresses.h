@@ -1,18 +1,20 @@
 /* Tracks the network address of this store and of all others (core/addrbook).
  *
  * Members, directories and partitions each carry a store's address. The copies in memory always
- * hold the latest known address. When a store learns that another has moved, it updates all
- * copies and pushes the partitions that it leads to memds again, with a higher move count.
+ * hold the latest known address. When this store learns that another store has moved, it updates
+ * all copies. It then pushes each partition that it leads to memds again, with a higher move
+ * count.
  *
- * New addresses spread through heartbeats and through a query (engine/addrbook/exchange.h) that
- * is sent to the seeds and to each known store in rotation: frequently after a start, then once
- * per second. Stores that have all moved therefore find each other if they share one seed.
+ * New addresses spread through heartbeats and through a query (engine/addrbook/exchange.h). The
+ * query goes to the seeds and to each known store in rotation, frequently after a start and then
+ * once per second. Even if all stores have moved, they find each other as long as they share one
+ * seed.
  *
  * The address book is saved in the file `addresses` (docs/internals/formats/addresses.md).
  *
- * If a store starts at a new address, or is told that it is running elsewhere, it probes the
- * other address. If the same store responds there, one process is using a copy of the data
- * directory, and the process that started later exits.
+ * A store may start at a new address, or a peer may report a different address for it. In both
+ * cases the store probes the other address. If the same store responds there, one process is
+ * using a copy of the data directory, and the process that started later exits.
  */
 #ifndef TC_ENGINE_STORE_CLUSTER_ADDRESSES_H
 #define TC_ENGINE_STORE_CLUSTER_ADDRESSES_H
@@ -43,8 +45,8 @@ void store__addresses_close(struct store *s);
 
 /* Return the address of a store, or NULL if it is unknown. */
 const char *store__addresses_find(const struct store *s, struct tc_slice uuid);
-/* Learn an address from a member or directory record. If `newer` is set, it replaces an address
- * learned from earlier records. */
+/* Learn an address from a member or directory record. If `newer` is set, `addr` replaces any
+ * address learned from earlier records. */
 void store__addresses_learn(struct store *s, struct tc_slice uuid, const char *addr, bool newer);
 /* Learn the sender's address from a heartbeat. Returns false if the heartbeat must be dropped
  * because it comes from a duplicate or an earlier incarnation of that store. */

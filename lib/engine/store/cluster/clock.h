@@ -16,16 +16,18 @@ void store__clock_record_ack(struct store *s, const uint8_t *peer, uint64_t sent
                              const Tercet__Pb__NodeBeatAck *ack);
 /* Return the clock id for a store that does not share its clock with other stores. */
 uint32_t store__clock_id_of(const uint8_t *uuid);
-/* Return true if the time is known: most clocks heard since the start agree, every peer has
- * answered, the first answer of another process is two seconds old, or the store has no peers.
- * Until then nothing expires and no entry gets a time (group/hybrid_time.h). */
+/* Return true if the cluster time is known. It is known once any of these holds: most of the
+ * clocks heard from since the start agree; every peer has responded; two seconds have passed
+ * since the first response from another process; or the store has no peers. Until then, nothing
+ * expires and no entry gets a timestamp (group/hybrid_time.h). */
 bool store__clock_known(const struct store *s);
-/* Return true if the two seconds for which a store waits for other clocks have passed. */
+/* Return true if two seconds have passed since `since_ns`. That is how long a store waits to
+ * hear from other clocks. */
 bool store__clock_waited_since(const struct store *s, uint64_t since_ns);
 /* Return the cluster time for other daemons to use, in ms since 1970. Returns 0 if no majority
- * of clocks agrees: either no peer has reported its time, as after a start on an empty disk, or
- * only one has and it disagrees. The store itself uses the earlier clock then, but that is not
- * safe for every recipient. */
+ * of clocks agrees. That happens if no peer has reported its time, as after a start on an empty
+ * disk, or if only one peer has reported and its clock disagrees with the local one. The store
+ * itself then uses the earlier clock, but that choice is not safe for every recipient. */
 uint64_t store__clock_agreed_ms(const struct store *s);
 /* Log when the local clock is found to be wrong, and when it is correct again. */
 void store__clock_tick(struct store *s, uint64_t now_ns);

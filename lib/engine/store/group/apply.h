@@ -13,14 +13,14 @@ enum {
  * continues. Stops early if a checkpoint must be written first (r->data.stalled) or the B-tree
  * is damaged. */
 void store__apply(struct replica *r);
-/* Add the keys of a WRITE entry that the leader has just proposed at `index` to the overlay. */
+/* Add to the overlay the keys of the WRITE entry that the leader has just proposed at `index`. */
 void store__apply_add_pending(struct replica *r, uint64_t index, struct tc_blob *body);
-/* Load the request ids and hybrid times of committed entries that came in a snapshot, by reading
- * them from the log. The replica never applied those entries, but must know both before it
- * leads. */
+/* Read from the log the request ids and hybrid times of the committed entries that a snapshot
+ * covered. The replica never applied those entries, but it needs their ids and times before it
+ * can lead. */
 void store__apply_load_request_ids(struct replica *r);
-/* Advance a replica that has no B-tree over its committed entries. Does nothing for other
- * replicas. */
+/* On a replica that has no B-tree, advance the applied position past the committed entries. Does
+ * nothing on other replicas. */
 void store__learner_follow(struct replica *r);
 
 #endif

@@ -38,9 +38,9 @@ TC_MUST_USE tc_err store__group_propose(struct replica *r, enum paxos_entry_type
                                         struct tc_blob *body, uint64_t *ret_index);
 /* Transfer the leadership if a log entry was unreadable. Call it between steps. */
 void store__group_hand_over(struct replica *r, uint64_t now_ns);
-/* Transfer the leadership to a reachable member that can take it. If there is none, step down if
- * `leaves` is set, and otherwise keep leading. Returns false if the replica does not lead or
- * cannot start a transfer now. */
+/* Transfer the leadership to a reachable member that is able to lead. If there is no such
+ * member, the replica steps down if `leaves` is set, and otherwise keeps leading. Returns false
+ * if the replica does not lead or cannot start a transfer now. */
 bool store__group_resign(struct replica *r, bool leaves);
 
 /* Pass the queued proposals of every group to Paxos. */

@@ -1,14 +1,15 @@
 /* The timestamps of a group's log entries.
  *
- * WRITE, SCRUB, SPLIT, SEAL and MERGE entries carry a hybrid time: the cluster's time (clock.h), or
- * one nanosecond more than the previous entry's if that is later. It rises strictly along a log and
- * from a parent to its children, whatever the clocks do.
+ * WRITE, SCRUB, SPLIT, SEAL and MERGE entries carry a hybrid time: the cluster's time (clock.h),
+ * or the previous entry's time plus one nanosecond, whichever is later. Hybrid time rises
+ * strictly along a log and from a parent to its children, whatever the clocks do.
  *
- * A replica keeps two values (struct replica_time). applied_ns is the highest time of the entries
- * that its B-tree holds, and the next applied entry is checked against it. It is stored in the
- * B-tree's stamp (from format level 3 on) and sent with snapshots. hlc_ns is a lower bound for the
- * replica's own next entry: it also covers proposals, times heard from other groups, and the bound
- * in the descriptor, which stands in where a stamp has no time.
+ * A replica keeps two values (struct replica_time). `applied_ns` is the highest time of the
+ * entries in the replica's B-tree, and the next applied entry is checked against it. This value
+ * is stored in the B-tree's stamp (from format level 3 on) and sent with snapshots. `hlc_ns` is
+ * a lower bound for the time of the replica's own next entry. It also takes into account
+ * proposals, times received from other groups, and the bound saved in the descriptor. The saved
+ * bound is the fallback when a stamp has no time.
  */
 #ifndef TC_ENGINE_STORE_GROUP_HYBRID_TIME_H
 #define TC_ENGINE_STORE_GROUP_HYBRID_TIME_H
@@ -26,19 +27,21 @@ uint64_t store__hybrid_time_now(const struct replica *r);
  * error, because logs written by earlier releases contain such entries. */
 void store__hybrid_time_applied(struct replica *r, const struct paxos_entry *e,
                                 struct tc_slice body);
-/* The B-tree was opened, installed or built, and its newest entry has this time (0: unknown). */
+/* Call this after the B-tree was opened, installed or built. `applied_time_ns` is the time of
+ * the tree's newest entry, or 0 if that is unknown. */
 void store__hybrid_time_reset(struct replica *r, uint64_t applied_time_ns);
-/* At start, if the stamp has no time: take it from the newest applied entry still in the log. */
+/* At startup, if the stamp has no time, use the time of the newest applied entry that is still
+ * in the log. */
 void store__hybrid_time_recover(struct replica *r, const struct paxos_entry *entries, size_t count);
 /* Return the value to write into a stamp: time_ns, or 0 below format level 3. */
 uint64_t store__hybrid_time_for_stamp(const struct store *s, uint64_t time_ns);
-/* A snapshot is about to be received. If its stamp will have no time, make the sender's lower bound
- * durable in the descriptor.
+/* Call this before receiving a snapshot. If the snapshot's stamp will have no time, the sender's
+ * lower bound for new entries is saved durably in the descriptor.
  *   Errors   TC_EIO, TC_EFULL */
 TC_MUST_USE tc_err store__hybrid_time_inherit(struct replica *r,
                                               const Tercet__Pb__SnapshotChunk *first);
 /* If a wrong clock has pushed the log's time into the future, save that time in the descriptor.
- * New entries then stay later than it after a restart, even if the old entries have been
+ * After a restart, new entries then still get later times, even if the old entries have been
  * trimmed. */
 void store__hybrid_time_persist(struct replica *r, uint64_t now_ns);
 /* Ensure that new entries get a time later than hlc_ns. */

@@ -6,8 +6,8 @@
 
 /* Queue the log records of one step (a unit). If the log rejects them, the store fails. */
 void store__log_unit(struct replica *r, const struct paxos_out *out);
-/* Remove the units that have become durable, and return the sequence number of the last one, or
- * 0. */
+/* Remove the units that have become durable. Return the sequence number of the last such unit,
+ * or 0. */
 uint64_t store__log_durable_seq(struct replica *r);
 
 /* The start of a group's log, as stored in a WAL_BASE record: u8 version = 1 | index, ballot,
@@ -28,19 +28,22 @@ void store__log_trimmed(struct replica *r);
 void store__log_restart(struct replica *r, const struct paxos_mark *mark,
                         const struct quorum_config *config);
 
-/* Release the records of a lost replica. Nothing repairs or trims them, so they would pin their
- * segments until the log is full for every group of the store. Its states are replaced by invalid
- * ones, which keep the replica lost after a restart. If the log has no room, call again later. */
+/* Release the log records of a lost replica. Those records are never repaired or trimmed, so
+ * they would pin their segments until the shared log is full for every group on the store. The
+ * replica's state records are replaced by invalid ones, so that it is still lost after a
+ * restart. If the log has no room, call this function again later. */
 void store__log_release_lost(struct replica *r);
-/* Drop the entries of a replica that was released. Call at a start: trimming is not logged. */
+/* Drop the entries of a replica whose records were released by store__log_release_lost. Call
+ * this at startup, because trimming is not logged. */
 void store__log_trim_released(struct replica *r);
 
-/* Turn a step's messages into effects that wait for their units. */
+/* Turn the messages of one Paxos step into effects. Each effect is held until the log records
+ * that it depends on are durable. */
 void store__log_sends(struct replica *r, const struct paxos_out *out);
 
 /* Read the body of a committed entry and return one reference to it. After a failure, the next
  * ticks repair the entry from a peer (store__log_repair_unreadable). A leader also transfers its
- * leadership, because it can neither archive nor replicate the entry.
+ * leadership, because that leader can neither archive nor replicate the entry.
  *   Errors   TC_ENOTFOUND, TC_ECORRUPT, TC_EIO */
 TC_MUST_USE tc_err store__log_body(struct replica *r, const struct paxos_entry *e,
                                    struct tc_blob **ret_body);

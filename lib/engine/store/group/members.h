@@ -1,10 +1,10 @@
 /* The members of a group, and the effect of CONF entries on them.
  *
- * A configuration (core/quorum) has replica ids, stores, zones and roles, but no addresses.
- * Those are in the CONF entry's driver bytes: a packed Partition with the members of both the
- * old and the new set. The replica remembers each member by its replica id, because messages
- * from a new member can arrive before the change is committed. A replica id belongs to one store
- * forever.
+ * A configuration (core/quorum) has replica ids, stores, zones and roles, but no addresses. The
+ * addresses are in the CONF entry's driver bytes (data that Paxos does not interpret). Those
+ * bytes hold a packed Partition that lists both the old and the new members. The replica
+ * remembers each member by its replica id, because messages from a new member can arrive before
+ * the change is committed. A replica id belongs to one store forever.
  *
  * A committed configuration is written to the descriptor before a checkpoint can include it.
  * Each configuration raises the partition's epoch, so a router with an older epoch is corrected
@@ -28,9 +28,11 @@ const Tercet__Pb__Member *store__members_find(const struct replica *r, uint32_t 
 bool store__members_valid(const Tercet__Pb__Member *m);
 /* Return true if the partition belongs to the group and all its members are valid. */
 bool store__members_all_valid(const Tercet__Pb__Partition *p, uint64_t group_id);
-/* Remember a member. If it comes from the log (`logged`), it replaces the existing record. */
+/* Remember a member. Set `logged` if `m` comes from the log; `m` then replaces the existing
+ * record. */
 void store__members_learn(struct replica *r, const Tercet__Pb__Member *m, bool logged);
-/* Remember the members of the CONF entries among those that a step appended or repaired. */
+/* Remember the members listed by any CONF entry in `entries`, which a Paxos step has appended or
+ * repaired. */
 void store__members_logged(struct replica *r, const struct paxos_entry *entries, size_t count);
 /* Append the driver bytes for a CONF entry: the configuration's members and the schema. */
 void store__members_encode(const struct replica *r, const struct quorum_config *c,

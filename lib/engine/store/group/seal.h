@@ -26,19 +26,22 @@ uint16_t store__seal_type(const struct replica *r);
  * checkpoints. */
 bool store__seal_done(const struct replica *r);
 /* Return true if the group's members must not change. That holds for a sealed group. It also
- * holds for a child until its log has reached the archive, and while a retry may still need
- * request ids from the parent's log, which a new member would not have. */
+ * holds for a child group in two cases: until the child's log has reached the archive, and while
+ * a retry may still need request ids from the parent's log. A new member would not have those
+ * ids. */
 bool store__seal_keeps_members(const struct replica *r);
 /* Check that the group is not sealed.
  *   Errors   TC_EMOVED  its children serve the requests
  *            TC_EBUSY   it is being sealed, and its successor is not known here yet */
 TC_MUST_USE tc_err store__seal_admit(const struct replica *r);
-/* Return the replica to redirect a request to. For a sealed group, that is the child that holds
- * `key`, or NULL if the child is not on this store. If `before` is set, it is the child with the
- * keys just before `key` (empty: the last child). For other groups it is `r`, which may be NULL. */
+/* Return the replica that a request should be redirected to. If the group is not sealed, the
+ * result is `r`, which may be NULL. If the group is sealed, the result is the child that holds
+ * `key`, or NULL if that child is not on this store. Setting `before` selects the child that
+ * holds the keys just before `key` instead; an empty `key` then selects the last child. */
 struct replica *store__seal_target(struct replica *r, struct tc_slice key, bool before);
-/* Return the other child of the split that created `r`, or NULL if it or the parent is not on
- * this store. Both children are pushed to memds together, so that the partition map has no hole. */
+/* Return the other child of the split that created `r`, or NULL if that child or the parent is
+ * not on this store. Both children are pushed to memds together, so that the partition map has
+ * no hole. */
 struct replica *store__split_sibling(const struct replica *r);
 
 #endif

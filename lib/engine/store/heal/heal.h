@@ -33,8 +33,8 @@ bool store__heal_is_idle(const struct replica *r);
 /* Discard the state at the end of a term, or before the replica is freed. */
 void store__heal_reset(struct replica *r);
 void store__heal_free(struct replica *r);
-/* Process the responses to CreateReplica and ReplicaAlive calls. For the former, `r` may be
- * NULL. */
+/* Process the responses to CreateReplica and ReplicaAlive calls, respectively. `r` may be NULL
+ * for store__heal_created. */
 void store__heal_created(struct store *s, struct replica *r, const struct store_call *c,
                          tc_err err);
 void store__heal_confirmed(struct replica *r, const struct store_call *c, tc_err err,
@@ -44,7 +44,8 @@ void store__heal_below_base(struct replica *r, uint32_t replica_id);
 /* Delay the next snapshot, because the receiver rejected this one. */
 void store__heal_snapshot_rejected(struct replica *r);
 
-/* Start adding a replica on `node` that replaces remove_replica_id (0: replaces none).
+/* Start adding a replica on `node`. The new replica replaces the member `remove_replica_id`, or
+ * no member if that is 0.
  *   Errors   TC_EBUSY   another change is in progress
  *            TC_ELIMIT  the replica ids are exhausted */
 TC_MUST_USE tc_err store__heal_begin(struct replica *r, const Tercet__Pb__DirectoryNode *node,

@@ -4,13 +4,14 @@
  * (delivery.h). For TTL (task id 0), it writes expiry rows into its own group instead. Progress
  * is stored in rows of kind 0x13, so a new leader or a child of a split can resume the scan.
  *
- * The scan starts only after a barrier entry, proposed in this term under the new schema, is
- * applied. Every write that was evaluated without the index is then visible to the scan. Every
- * later write has its own outbox row, with a later version than the scanned rows, whose version
- * is the hybrid time of the last write applied when the item was read.
+ * Before scanning, the leader proposes a barrier entry in its current term and under the new
+ * schema, and waits until that entry is applied. Every write that was evaluated without the
+ * index is then visible to the scan. The version of a scanned row is the hybrid time of the last
+ * write that had been applied when the item was read. Every later write has its own outbox row,
+ * with a later version.
  *
- * To leave room for requests, it runs one batch at a time and then pauses for as long as the
- * batch took.
+ * To leave room for requests, the backfill runs one batch at a time and then pauses for as long
+ * as the batch took.
  */
 #ifndef TC_ENGINE_STORE_INDEX_BACKFILL_H
 #define TC_ENGINE_STORE_INDEX_BACKFILL_H
@@ -58,11 +59,12 @@ void store__backfill_end(struct store_outbox *o);
 /* Return true if any task is unfinished. */
 bool store__backfill_busy(const struct store_outbox *o);
 /* Return true if an index is being backfilled and the barrier entry is not applied yet. No index
- * row may be sent until then, because a pending write of its item may not know about the row. */
+ * row may be sent until then, because a pending write to the same item may have been evaluated
+ * without taking that row into account. */
 bool store__backfill_awaits_barrier(const struct store_outbox *o);
 /* Return a number that encodes which tasks exist and which are done, for the digest. */
 uint64_t store__backfill_done_bits(const struct store_outbox *o);
-/* Run the next batch if it is due. Returns the time of the next call. */
+/* Run the next batch if it is due. Returns the time at which to call this function again. */
 uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns);
 void store__backfill_delivered(struct replica *r, const struct delivery *d);
 

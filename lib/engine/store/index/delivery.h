@@ -1,10 +1,10 @@
 /* Sends global index rows from a group of the base table to the groups of the indexes.
  *
  * A delivery is one batch of rows for one or more indexes. Each row belongs to an owner: an
- * outbox row, or a backfill scan. The batch is sent as STORE_INDEX effects, each with rows of
- * one index in key order, and each effect gets one result per row. The sender then learns which
- * owners were delivered completely. A delivery refers to its group by id and term, and is
- * discarded if that term has ended.
+ * outbox row, or a backfill scan. The batch is sent as STORE_INDEX effects. Each effect carries
+ * rows of one index in key order, and gets one result per row. The sender then learns which
+ * owners have had all their rows delivered. A delivery refers to its group by id and term, and
+ * is discarded if that term has ended.
  *
  * A store has at most STORE_DELIVERIES_MAX deliveries and STORE_DELIVERY_BYTES_OUT bytes in
  * flight.

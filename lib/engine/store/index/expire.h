@@ -1,10 +1,11 @@
 /* TTL: the leader deletes expired items (docs/internals/protocols/index.md).
  *
- * Expiry rows (kind 0x14) are sorted by time. The leader is idle until the first one is due. It
- * learns of earlier rows as they are applied, and rescans at the start of a term. An item is
- * deleted by an ordinary WRITE if its TTL attribute, including pending writes, still matches the
- * row. Otherwise only the row is deleted. Times more than five years in the past do not expire,
- * and their rows remain. The work runs in batches with pauses in between.
+ * Expiry rows (kind 0x14) are sorted by time. The leader is idle until the first one is due. The
+ * leader learns of rows with earlier times as they are applied, and rescans at the start of a
+ * term. When a row is due, the leader reads the item, including pending writes. If the item's
+ * TTL attribute still matches the row, an ordinary WRITE deletes the item. Otherwise only the
+ * row is deleted. Times more than five years in the past do not expire, and their rows remain.
+ * The work runs in batches with pauses in between.
  *
  * When TTL is disabled, the leader deletes the expiry rows, one batch per entry. It always scans
  * from the first row, so no progress needs to be stored.

@@ -5,11 +5,12 @@
  * healthy index has the rows within a millisecond or two. The leader therefore responds when the
  * rows are committed in the index or after options.index_wait_ms, whichever comes first.
  *
- * A group is "behind" after a batch was rejected or a wait timed out. It then responds
- * immediately until one batch delivers everything that is pending. A slow index therefore delays
- * its table's writes once, not once per write.
+ * A group is marked `behind` after a batch was rejected or a wait timed out. The leader then
+ * responds immediately until one batch delivers everything that is pending. A slow index
+ * therefore delays its table's writes once, not once per write.
  *
- * Owned by store_outbox; single-threaded. Holds at most STORE_INDEX_WAITS_MAX responses.
+ * This state belongs to a store_outbox and is used from one thread. It holds at most
+ * STORE_INDEX_WAITS_MAX responses.
  * Invariant: each held response is sent exactly once, at the latest when the term ends.
  */
 #ifndef TC_ENGINE_STORE_INDEX_INDEX_WAIT_H

@@ -1,11 +1,11 @@
 /* The outbox: changes that a table's group has yet to deliver to its global indexes.
  *
  * Outbox rows are stored in the B-tree (core/index/index_aux.h) and counted by replica/aux.h.
- * The leader takes them in key order, reads the applied state of each item, and sends its index
- * rows (delivery.h). Once those are committed, it deletes each outbox row unless a later write
- * has changed it, which shows in the row's time. Each group has one batch in flight, and groups
- * are served round-robin. After a rejection, a group backs off exponentially, with jitter.
- * Groups without pending work are not visited.
+ * The leader takes the outbox rows in key order, reads the applied state of each item, and sends
+ * the item's index rows (delivery.h). Once the index rows are committed, the leader deletes each
+ * outbox row, unless the row's time shows that a later write has changed it. Each group has one
+ * batch in flight, and groups are served round-robin. After a rejection, a group backs off
+ * exponentially, with jitter. Groups without pending work are not visited.
  *
  * Invariant: an outbox row is deleted only after all index rows derived from the item's state at
  * the row's time, or from a later state, are committed in the index.
@@ -55,7 +55,7 @@ void store__outbox_wake(struct store *s);
 /* Return the hybrid time of the oldest known outbox row, or 0. */
 uint64_t store__outbox_oldest_ns(const struct store_outbox *o);
 
-/* Add the item's row of one index, if it has one, to the delivery's current owner. */
+/* If `item` has a row in the index `def`, add that row to the delivery's current owner. */
 void store__outbox_add_row(struct delivery *d, const struct index_schema *schema,
                            const struct index_def *def, struct tc_slice item,
                            struct tc_slice base_key, uint64_t version, struct tc_buf *ret_key);
@@ -66,8 +66,9 @@ void store__outbox_delivered(struct replica *r, const struct delivery *d);
  *   Errors   those of store__group_propose; TC_EFULL (no room in the log) */
 TC_MUST_USE tc_err store__outbox_propose(struct replica *r, const struct entry_mutation *mutations,
                                          size_t count, uint64_t *ret_index);
-/* Return the backoff after that many rejections: STORE_OUTBOX_WAIT_MIN_MS, doubled for each one,
- * plus random jitter of up to the same amount. */
+/* Return the backoff time for the given number of rejections. The base is
+ * STORE_OUTBOX_WAIT_MIN_MS, doubled for each rejection. Random jitter of up to the same amount
+ * is added. */
 uint64_t store__outbox_backoff_ns(const struct store *s, uint32_t rejections);
 
 #endif

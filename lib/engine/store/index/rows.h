@@ -1,26 +1,27 @@
 /* Writes the rows that the leader of a global index's group receives from the base table.
  *
- * Each row has a version: the hybrid time of the base table's group at the state that the row
- * reflects. A row that is not newer than the stored one is ignored, so rows may arrive late,
- * twice and in any order. A deleted row leaves a tombstone with its version
+ * Each row has a version: the hybrid time at which the base table's group was in the state that
+ * the row reflects. A row that is not newer than the stored one is ignored, so rows may arrive
+ * late, twice and in any order. A deleted row leaves a tombstone with its version
  * (index_version_is_tombstone), and an expiry row that lets expire.h drop the tombstone later.
- * This is safe because no message lives that long, and the base table's group sends no older
- * state once it has applied a newer one.
+ * Dropping the tombstone is safe for two reasons: no message stays in flight for as long as a
+ * tombstone is kept, and the base table's group never sends an older state after applying a
+ * newer one.
  */
 #ifndef TC_ENGINE_STORE_INDEX_ROWS_H
 #define TC_ENGINE_STORE_INDEX_ROWS_H
 
 #include "engine/store/store_private.h"
 
-/* Validate a request. Its rows must be within the count limit and in key order. Each needs a
- * version and a key that is not auxiliary. An item, if present, needs at least one attribute and
- * no unnamed one.
+/* Validate a request. Its rows must be within the count limit and in key order. Each row needs a
+ * version, and its key must not be an auxiliary key. If a row has an item, the item needs at
+ * least one attribute, and every attribute needs a name.
  *   Errors   TC_EINVAL */
 TC_MUST_USE tc_err store__rows_check(const Tercet__Pb__IndexRequest *req);
 
 /* Encode the value of a tombstone's expiry row: u8 layout = 2 | u64be version. */
 void store__tombstone_encode(uint64_t version, struct tc_buf *out);
-/* Decode such a value.
+/* Decode a value written by store__tombstone_encode.
  *   Errors   TC_ECORRUPT */
 TC_MUST_USE tc_err store__tombstone_decode(struct tc_slice value, uint64_t *ret_version);
 

@@ -7,8 +7,8 @@
 /* Open every replica that has a descriptor, and drop the log records of all other groups.
  *   Errors   TC_EIO, TC_ECORRUPT (a damaged descriptor); `diag` gets a description */
 TC_MUST_USE tc_err store__replica_recover_all(struct store *s, struct tc_buf *diag);
-/* Durably create the child of a split or merge, in state REPLICA_BUILDING. Consumes the
- * descriptor. Set may_begin if this process proposed the entry and has not used the child's
+/* Durably create the child of a split or merge, in state REPLICA_BUILDING. Takes ownership of
+ * `desc_take`. Set `may_begin` if this process proposed the entry and has not used the child's
  * first ballot.
  *   Errors   TC_EFULL, TC_EIO */
 TC_MUST_USE tc_err store__replica_make_child(struct store *s,
@@ -27,7 +27,7 @@ void store__orphan_lookup_done(struct replica *r, struct tc_slice partition);
 /* Delete the replica if it has been removed from its group; `r` may be freed on return. Normally
  * the leader notifies a removed replica, but that leader may be gone. A replica that has heard
  * no leader for a long time therefore queries the nodes in the directory. A learner is deleted
- * only when a leader confirms that its log does not list it. */
+ * only when a leader confirms that the leader's log does not list the learner. */
 void store__orphan_sweep(struct replica *r, uint64_t now_ns);
 
 #endif

@@ -19,14 +19,15 @@ TC_MUST_USE tc_err store__heartbeat_open(struct store *s);
 void store__heartbeat_close(struct store *s);
 /* Detect peers that have become unreachable or reachable. Call it before ticking the replicas. */
 void store__heartbeat_check_peers(struct store *s, uint64_t now_ns);
-/* Send the heartbeats that are due. Call it after ticking the replicas, so that a group that has
- * just woken is listed, and so that a QUIET message precedes the heartbeat that would contradict
- * it. */
+/* Send the heartbeats that are due. Call this after ticking the replicas. That order ensures
+ * that the heartbeat lists any group that has just woken, and that a QUIET message is sent
+ * before a heartbeat that would contradict the message. */
 void store__heartbeat_send(struct store *s, uint64_t now_ns);
-/* Return the time at which one of the two functions above next has work. */
+/* Return the time at which store__heartbeat_check_peers or store__heartbeat_send next has work. */
 uint64_t store__heartbeat_deadline_ns(const struct store *s);
 
-/* Validate and convert a heartbeat, without its list of woken groups, or an acknowledgment.
+/* Validate and convert a heartbeat or an acknowledgment. A heartbeat's list of woken groups is
+ * not included in the result.
  *   Errors   TC_ECORRUPT  a checksum or bound is violated */
 TC_MUST_USE tc_err store__heartbeat_decode(const Tercet__Pb__NodeBeat *m,
                                            struct support_beat *ret_beat);

@@ -1,9 +1,10 @@
 /* Keeps the dirty B-tree pages of all replicas within the node's memory budget.
  *
  * Up to a quarter of the budget may be dirty. Above that, the replicas with the most dirty pages
- * write checkpoints, so half of the budget is rarely reached. At three quarters the disk cannot
- * keep up with the clients, and replicas with many dirty pages stop applying entries until a
- * checkpoint completes (group/apply.c). Writes then slow down to the speed of the disk.
+ * write checkpoints, so dirty pages rarely reach half of the budget. If they reach three
+ * quarters, the disk is not keeping up with the clients. In that case, replicas with many dirty
+ * pages stop applying entries until a checkpoint completes (group/apply.c). Writes then slow
+ * down to the speed of the disk.
  */
 #ifndef TC_ENGINE_STORE_NODE_MEMORY_H
 #define TC_ENGINE_STORE_NODE_MEMORY_H

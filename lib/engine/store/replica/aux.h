@@ -16,8 +16,9 @@ bool store__aux_is_global(const struct replica *r);
 static inline bool store__aux_concerns(const struct replica *r, struct tc_slice key) {
     return __builtin_expect((key.len > 8 && key.data[8] >= 0x10) || r->data.schema != NULL, 0);
 }
-/* Recount the rows of local indexes by scanning the B-tree. Needed once for a stamp of an older
- * release, which lacks these counts. After a read error, the counts are too low. */
+/* Recount the rows of local indexes by scanning the B-tree. This is needed once if an older
+ * release wrote the stamp, because such a stamp lacks these counts. After a read error, the
+ * counts are too low. */
 TC_MUST_USE tc_err store__aux_recount(struct replica *r);
 /* Apply a mutation to a B-tree and update the counts. Returns the errors of btree_put and
  * btree_delete, except that deleting a missing key succeeds. */

@@ -1,11 +1,11 @@
 /* Maps the request ids of recently applied writes to their log indexes, to deduplicate retries.
  *
  * A router retries a request id for at most 10 s. A replica remembers each applied id for
- * STORE_DEDUP_KEEP_NS and keeps its log entry at least as long, so a retry gets its response
- * from that entry instead of being executed again (docs/internals/contracts.md). After a
- * restart, the table is rebuilt from the log.
+ * STORE_DEDUP_KEEP_NS and keeps the write's log entry at least as long. A retry therefore gets
+ * its response from that entry instead of being executed again (docs/internals/contracts.md).
+ * After a restart, the table is rebuilt from the log.
  *
- * Single-threaded. Uses 56 to 112 bytes of heap per id, and none when empty. At
+ * The table is single-threaded. It uses 56 to 112 bytes of heap per id, and none when empty. At
  * STORE_DEDUP_COUNT_MAX ids the leader rejects new writes; writes already in the pipeline are
  * still added. Ids are added and removed in order, so they are kept in a ring.
  *
@@ -36,16 +36,16 @@ void store_dedup_deinit(struct store_dedup *d);
  * one is ignored, because a repaired replica replays its log. */
 void store_dedup_add(struct store_dedup *d, const uint8_t id[ENTRY_REQUEST_ID_BYTES],
                      uint64_t index, uint64_t now_ns);
-/* Append the ids up to index `limit`, with their ages, to another table. Ids from the source's
- * own log are tagged with group_id. */
+/* Append to the table `to` the ids in `from` whose index is at most `limit`, keeping their ages.
+ * Ids that come from the source replica's own log are tagged with `group_id`. */
 void store_dedup_copy(const struct store_dedup *from, uint64_t limit, uint64_t group_id,
                       struct store_dedup *to);
 /* Merge `b` into `a` in index order, leaving `b` empty. */
 void store_dedup_unite_take(struct store_dedup *a, struct store_dedup *b);
 /* Move the ids of `older`, whose indexes must all be lower, to the front of `d`. */
 void store_dedup_prepend_take(struct store_dedup *d, struct store_dedup *older);
-/* Return the index of the entry with this request id, or 0. ret_group_id is the group whose log
- * has the entry, or 0 for the replica's own group. */
+/* Return the index of the entry with this request id, or 0. `ret_group_id` is set to the group
+ * whose log has the entry, or to 0 for the replica's own group. */
 uint64_t store_dedup_find(const struct store_dedup *d, const uint8_t id[ENTRY_REQUEST_ID_BYTES],
                           uint64_t *ret_group_id);
 /* Return true if the leader must reject writes. Evicting an id early could apply a retry twice. */

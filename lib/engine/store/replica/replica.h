@@ -1,9 +1,9 @@
 /* A replica's files on disk, and the handling of a damaged B-tree.
  *
- * Each replica has two files in the store's directory, named by the group id in hex:
- * replica-<group_id>.desc, the descriptor (u8 state: 1 live, 2 deleted; then a packed
- * CreateReplicaRequest), and replica-<group_id>.tree. The descriptor of a deleted replica is
- * kept, because a replica id must never be reused without its Paxos promises.
+ * Each replica has two files in the store's directory, named after the group id in hex.
+ * replica-<group_id>.tree is the B-tree. replica-<group_id>.desc is the descriptor: a u8 state
+ * (1 live, 2 deleted) followed by a packed CreateReplicaRequest. The descriptor of a deleted
+ * replica is kept, because a replica id must never be reused without its Paxos promises.
  */
 #ifndef TC_ENGINE_STORE_REPLICA_REPLICA_H
 #define TC_ENGINE_STORE_REPLICA_REPLICA_H

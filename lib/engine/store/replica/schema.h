@@ -2,8 +2,8 @@
  *
  * The encoded schema is stored in the descriptor's Partition. Every CONF entry carries it in its
  * driver bytes: a membership change repeats the schema, and a schema change (SetSchema) is a
- * CONF entry with unchanged members. The higher version always wins, and an entry without a
- * schema leaves it unchanged.
+ * CONF entry with unchanged members. The higher version always wins, and an entry that carries
+ * no schema leaves the current schema unchanged.
  */
 #ifndef TC_ENGINE_STORE_REPLICA_SCHEMA_H
 #define TC_ENGINE_STORE_REPLICA_SCHEMA_H

@@ -1,7 +1,8 @@
 /* Iterates over the rows of a key range, skipping rows of other kinds.
  *
  * A table's items and auxiliary rows share one B-tree. A scan of items skips the auxiliary rows,
- * and a scan of a local index skips everything else. It skips by seeking, never row by row.
+ * and a scan of a local index skips everything else. The iterator skips by seeking, never row by
+ * row.
  */
 #ifndef TC_ENGINE_STORE_REPLICA_SPAN_H
 #define TC_ENGINE_STORE_REPLICA_SPAN_H

@@ -1,9 +1,10 @@
 /* The responses of one group that wait until a log index is applied.
  *
  * A write waits for its own entry. A response that depends on pending writes, such as a failed
- * condition, waits for the latest write that it saw, because that write may never be committed.
+ * condition, waits for the latest write that the request saw, because that write may never be
+ * committed.
  *
- * Single-threaded. Waits are heap-allocated and hold references to entry bodies.
+ * The queue is single-threaded. Waits are heap-allocated and hold references to entry bodies.
  * Invariant: the queue is ordered by index.
  */
 #ifndef TC_ENGINE_STORE_REPLICA_WAIT_H

@@ -1,15 +1,15 @@
 /* A hash of everything that the control plane's planner reads about this node's replicas. The
- * planner polls every few seconds, and a node with thousands of idle replicas can respond
- * "unchanged". */
+ * planner polls every few seconds, and a node with thousands of idle replicas can then respond
+ * with just "unchanged". */
 #ifndef TC_ENGINE_STORE_REPORT_DIGEST_H
 #define TC_ENGINE_STORE_REPORT_DIGEST_H
 
 #include "engine/store/store_private.h"
 
-/* Return the digest, which is never 0. It covers the store's UUID and boot number, and each
- * replica's epoch, role, leader, state, membership change and unreachable time (in whole
- * seconds), as of the replica's last tick. It leaves out values that grow constantly, such as
- * indexes and sizes. Takes O(active replicas). */
+/* Return the digest, which is never 0. It covers the store's UUID and boot number. For each
+ * replica, it covers the epoch, role, leader, state, membership change and unreachable time (in
+ * whole seconds), as of the replica's last tick. The digest leaves out values that grow
+ * constantly, such as indexes and sizes. The call takes O(active replicas) time. */
 uint64_t store__digest(struct store *s);
 /* Recompute the replica's contribution to the digest. */
 void store__digest_note(struct replica *r, uint64_t now_ns);

@@ -6,11 +6,11 @@
 #include <stdbool.h>
 
 struct replica_report {
-    uint64_t digest;      /* this replica's term of store_report.digest_sum */
+    uint64_t digest;      /* this replica's contribution to store_report.digest_sum */
     struct tc_buf info;   /* cached packed ReplicaInfo of an idle replica */
     uint64_t info_digest; /* digest and consumed capacity when it was cached */
     uint64_t info_use_mu;
-    uint64_t leaderless_ns; /* since when no leader is known; 0: one is known */
+    uint64_t leaderless_ns; /* when the replica became leaderless; 0: a leader is known */
     bool had_leader;        /* a leader was known at some time in this process */
     bool reported_leaderless;
     bool reported_leads;

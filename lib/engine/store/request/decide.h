@@ -27,8 +27,8 @@ void store__decision_deinit(struct store_decision *d);
 TC_MUST_USE tc_err store__decide_check(const Tercet__Pb__ItemRequest *req, struct tc_buf *message);
 
 /* Evaluate a PUT, UPDATE or DELETE that passed store__decide_check. `old` is the current item,
- * or empty. An UPDATE of a missing item that only removes attributes becomes a delete. The
- * caller may reset `scratch` after the call.
+ * or empty. If the item is missing and an UPDATE only removes attributes, the UPDATE becomes a
+ * delete. The caller may reset `scratch` after the call.
  *   Errors   TC_ECONDITION         the condition is false
  *            TC_EINVAL, TC_ELIMIT  d->message describes the problem
  *            TC_ENOMEM             `scratch` is too small */

@@ -1,10 +1,11 @@
 /* Measures the load on a replica and finds the key at which a split would balance it.
  *
  * Load is the requested read or write capacity, whichever is higher, in permille of one
- * partition's limit. It includes throttled requests. A leader counts items, pages, transactions
- * and global index rows, and every replica counts its eventually consistent reads. From half the
- * limit on, request keys are sampled (core/heat). If the load persists, the result is reported:
- * to the planner, which splits the group at that key, or to operators if no split would help.
+ * partition's limit. The load includes throttled requests. A leader counts items, pages,
+ * transactions and global index rows, and every replica counts its eventually consistent reads.
+ * Once the load reaches half the limit, request keys are sampled (core/heat). If the load
+ * persists, the best split key is reported to the planner, which splits the group there. If no
+ * split would help, the load is reported to operators instead.
  */
 #ifndef TC_ENGINE_STORE_REQUEST_LOAD_H
 #define TC_ENGINE_STORE_REQUEST_LOAD_H
@@ -34,8 +35,9 @@ uint32_t store__load_steady(const struct replica *r);
 bool store__load_is_hot(const struct replica *r);
 /* Return true if the load is above STORE_LOAD_HOT, but not yet for long enough to judge a split. */
 bool store__load_is_rising(const struct replica *r);
-/* Return the best split point. Its kind is HEAT_FEW if there are too few samples, or unless the
- * replica is hot or has been above STORE_LOAD_HALF for STORE_LOAD_HALF_MS. */
+/* Return the best split point. A point is available only if the replica is hot, or its load has
+ * been above STORE_LOAD_HALF for STORE_LOAD_HALF_MS. Otherwise, or if there are too few samples,
+ * the result has the kind HEAT_FEW. */
 struct heat_point store__load_point(const struct replica *r);
 /* Return the most requested key. Its kind is HEAT_FEW if that is unknown. */
 struct heat_point store__load_top(const struct replica *r);

@@ -2,9 +2,9 @@
  * (core/fair).
  *
  * The shell reports how long requests were queued. While the delay is short, only a counter is
- * updated. When it is long, every partition with traffic gets a rate limit, which is recomputed
- * every FAIR_STEP_MS. Costs are in milli-units of reads, and a write unit costs three, as in the
- * partition limits.
+ * updated. When the delay is long, every partition with traffic gets a rate limit, which is
+ * recomputed every FAIR_STEP_MS. Costs are measured in thousandths of a read unit. A write unit
+ * counts as three read units, as in the partition limits.
  */
 #ifndef TC_ENGINE_STORE_REQUEST_OVERLOAD_H
 #define TC_ENGINE_STORE_REQUEST_OVERLOAD_H
@@ -22,8 +22,8 @@ static inline void store__overload_set_provisioned(struct replica *r, uint32_t u
 /* Return true if the partition may serve a request. Cheap unless a node is overloaded. */
 bool store__overload_admits(struct replica *r);
 void store__overload_charge(struct replica *r, uint64_t mu, bool write);
-/* Return the permille of writes above provisioned throughput that this node accepts. It is sent
- * to the leaders that the node follows. */
+/* Return the share, in permille, that this node accepts of the writes that exceed provisioned
+ * throughput. The node sends this value to the leaders that it follows. */
 uint32_t store__overload_share(const struct store *s);
 void store__overload_tick(struct store *s, uint64_t now_ns);
 void store__overload_free(struct replica *r);

@@ -20,8 +20,9 @@ void store__defer_write_response(struct replica *r, uint64_t token,
 /* Send this rejection when `index` is applied. */
 void store__defer_rejection(struct replica *r, uint64_t token, uint64_t index, tc_err err,
                             const Tercet__Pb__ItemReply *reply);
-/* Send this response when `index` is applied, or immediately if it already is. Set `proposed` if
- * the request proposed that entry, which may then be committed even if the term ends. */
+/* Send this response when the entry at `index` is applied, or immediately if it has been applied
+ * already. Set `proposed` if the request itself proposed that entry, because the entry may then
+ * be committed even if the term ends. */
 void store__respond_when_applied(struct replica *r, uint64_t token, uint64_t index, bool proposed,
                                  const ProtobufCMessage *msg);
 /* Send a ScrubMarkReply when `index` is applied. */

@@ -11,7 +11,7 @@ struct replica_use {
     uint64_t write_mu;
     uint64_t throttled_reads; /* by the partition's bucket or by node overload */
     uint64_t throttled_writes;
-    uint64_t throttled_by_node;  /* the part of both that is due to node overload */
+    uint64_t throttled_by_node;  /* of both counts, those caused by node overload */
     uint64_t throttled_by_table; /* as reported by routers for Contributor Insights */
 };
 

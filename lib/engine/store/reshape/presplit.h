@@ -5,10 +5,11 @@
  * serving. It then replays the changes made since, and mirrors every further change. When the
  * SPLIT is applied, each half gets a final checkpoint and becomes the B-tree of a child.
  *
- * The leader starts, tells the other members to do the same, and proposes the SPLIT when enough
- * are ready. A replica without halves copies its checkpoint after the SPLIT (split_rows.h), so
- * its children join later. The files have the children's names but a stamp with index 0. A
- * finished child never has that stamp, so a restart can discard unfinished halves.
+ * The leader starts building its halves, tells the other members to build theirs, and proposes
+ * the SPLIT when enough members are ready. A replica without halves copies its checkpoint after
+ * the SPLIT (split_rows.h), so its children join later. The files of the halves are named after
+ * the children, but their stamp has index 0. A finished child never has that stamp, so a restart
+ * can discard unfinished halves.
  */
 #ifndef TC_ENGINE_STORE_RESHAPE_PRESPLIT_H
 #define TC_ENGINE_STORE_RESHAPE_PRESPLIT_H
@@ -16,7 +17,8 @@
 #include "engine/store/runtime/call.h"
 #include "engine/store/store_private.h"
 
-/* Start or continue building the halves. They are dropped unless this is called periodically.
+/* Start or continue building the halves. The caller must repeat the call periodically, or the
+ * halves are dropped.
  *   Errors   TC_EBUSY  not ready yet */
 TC_MUST_USE tc_err store__presplit_prepare(struct replica *r, struct tc_slice key,
                                            const uint64_t group_ids[2]);
@@ -26,8 +28,8 @@ TC_MUST_USE tc_err store__presplit_prepare_all(struct replica *r, struct tc_slic
 void store__presplit_call_done(struct replica *r, const struct store_call *c, tc_err err);
 /* Mirror a mutation that was applied to the parent. r->reshape.presplit must not be NULL. */
 void store__presplit_applied(struct replica *r, const struct entry_mutation *m);
-/* When the SPLIT is applied, give the child its half as soon as that is complete. Returns false
- * if there is no half for the child. */
+/* When the SPLIT is applied, give the child its half as soon as the half is complete. Returns
+ * false if there is no half for the child. */
 bool store__presplit_give(struct replica *r, struct replica *child);
 void store__presplit_tick(struct replica *r, uint64_t now_ns);
 /* Return true if both halves are up to date and have few dirty pages, so that a SPLIT pauses the

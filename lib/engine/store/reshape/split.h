@@ -7,9 +7,10 @@
  *
  * Each replica that applies a SPLIT or MERGE creates the children on its own store. The worker
  * builds their B-trees from the parents' last checkpoints, and until then a child votes like a
- * log replica. The entry counts as applied once those B-trees are durable; a SEAL counts once
- * the checkpoint just before it is. A sealed replica writes no later checkpoint, so every
- * restart applies the entry again and finishes any work that a crash interrupted.
+ * log replica. A SPLIT or MERGE counts as applied once those B-trees are durable. A SEAL counts
+ * as applied once the checkpoint just before the SEAL is durable. A sealed replica writes no
+ * later checkpoint, so every restart applies the entry again and finishes any work that a crash
+ * interrupted.
  */
 #ifndef TC_ENGINE_STORE_RESHAPE_SPLIT_H
 #define TC_ENGINE_STORE_RESHAPE_SPLIT_H
@@ -23,11 +24,11 @@
 
 struct store_seal *store__seal_new(enum paxos_entry_type type, const struct paxos_entry *e);
 void store__seal_free(struct replica *r);
-/* Return true if the replica must not be deleted yet, because children are still built from it
- * or retries may need its log. */
+/* Return true if the replica must not be deleted yet, because children are still being built
+ * from it or retries may need its log. */
 bool store__seal_needed(const struct replica *r);
-/* Return true if the log up to the sealing entry, on which the children's timelines build, is
- * not known to be archived. */
+/* Return true if the log is not known to be archived up to the sealing entry. The children's
+ * timelines build on that part of the log. */
 bool store__seal_unarchived(const struct replica *r);
 /* Resume a stalled parent when a build is due for a retry. */
 void store__seal_tick(struct replica *r, uint64_t now_ns);
@@ -47,8 +48,9 @@ TC_MUST_USE tc_err store__seal_group_id_free(struct store *s, uint64_t group_id)
 /* Check that the replica leads and holds a lease.
  *   Errors   TC_ENOTLEADER; TC_EBUSY (it leads but has no lease yet) */
 TC_MUST_USE tc_err store__seal_may_begin(struct replica *r);
-/* Propose an entry that seals the log, which entitles this process to lead the children first.
- * To keep the pause short, a large backlog of dirty pages is checkpointed before.
+/* Propose an entry that seals the log. The process that proposes the entry is entitled to be the
+ * first leader of the children. If many pages are dirty, they are checkpointed first, so that
+ * the group pauses only briefly.
  *   Errors   TC_EBUSY (that checkpoint or a membership change is in progress), those of Paxos */
 TC_MUST_USE tc_err store__seal_propose(struct replica *r, enum paxos_entry_type type,
                                        struct tc_slice body);
@@ -79,9 +81,9 @@ Tercet__Pb__CreateReplicaRequest *store__split_child_desc(struct replica *parent
                                                           const struct paxos_entry *e,
                                                           uint64_t group_id,
                                                           const struct paxos_mark *base);
-/* Check whether the child was already created on this store, which must never happen twice. A
- * live or deleted descriptor is the proof. *ret_child is NULL if the child has been deleted
- * since.
+/* Check whether the child was already created on this store, because it must never be created
+ * twice. A descriptor for the child, live or deleted, proves that it was. *ret_child is NULL if
+ * the child has been deleted since.
  *   Errors   TC_ENOTFOUND (never created), TC_EIO, TC_ECORRUPT */
 TC_MUST_USE tc_err store__split_child_known(struct store *s, uint64_t group_id,
                                             struct replica **ret_child);
@@ -93,8 +95,8 @@ void store__split_recovered(struct store *s);
 
 /* ---- split_build.c: a child's B-tree */
 
-/* Start building the child's B-tree unless that is in progress. Each parent's durable checkpoint
- * must be just before its sealing entry. `right` is NULL for a split. */
+/* Start building the child's B-tree unless a build is already in progress. Each parent's durable
+ * checkpoint must be just before its sealing entry. `right` is NULL for a split. */
 void store__split_build(struct replica *child, struct replica *left, struct replica *right);
 /* Let a child whose B-tree is complete lead and serve. */
 void store__split_child_ready(struct replica *c);

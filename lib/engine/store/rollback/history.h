@@ -1,10 +1,10 @@
-/* How far one store has written its log, in a form that tells two copies of its
- * data directory apart (docs/internals/protocols/rollback.md).
+/* A history records how far one store has written its log, in a form that can distinguish two
+ * copies of the store's data directory (docs/internals/protocols/rollback.md).
  *
- * A history is a list of runs. A run is one process of the store that appended log entries: a
- * random id, and the range of log sequence numbers (lsn) that the process made durable. Two
- * histories of one store are either prefixes of each other, or the store was started from an old
- * copy and has written since.
+ * A history is a list of runs. A run stands for one process of the store that appended log
+ * entries. It consists of a random id and the range of log sequence numbers (lsn) that the
+ * process made durable. Given two histories of one store, normally one is a prefix of the other.
+ * If not, the store was started from an old copy and has written since.
  *
  * These functions do no I/O. The encoding is described in docs/internals/formats/store.md.
  */
@@ -28,10 +28,11 @@ struct history_run {
 struct history {
     uint8_t store[HISTORY_UUID_BYTES];
     uint64_t boot; /* the highest boot number that the store is known to have used */
-    /* Raised by the store when it has handled a rollback; its runs then start again. */
+    /* The store increments `era` after it has handled a rollback, and then starts a new list of
+     * runs. */
     uint32_t era;
     uint32_t diverged; /* 1 + the newest era in which two copies both wrote; 0: none */
-    uint32_t resolved; /* the value of diverged that an operator has dealt with */
+    uint32_t resolved; /* the value of `diverged` that an operator has dealt with */
     uint32_t run_count;
     struct history_run runs[HISTORY_RUNS_MAX]; /* oldest first */
 };
@@ -46,15 +47,16 @@ enum history_order {
 
 /* Compare two histories of one store. A later era is ahead of every earlier one. */
 enum history_order store__history_compare(const struct history *a, const struct history *b);
-/* Add what other says about the same store to known. Returns true if known changed. */
+/* Merge `other` into `known`. Both must describe the same store. Returns true if `known`
+ * changed. */
 bool store__history_merge(struct history *known, const struct history *other);
-/* Append an empty run that starts at lsn. */
+/* Append an empty run that starts at `lsn`. */
 void store__history_begin_run(struct history *h, uint64_t id, uint64_t lsn);
-/* The end of the newest run; 0 if there is none. */
+/* Return the last lsn of the newest run, or 0 if there are no runs. */
 uint64_t store__history_end_lsn(const struct history *h);
 
 void store__history_encode(const struct history *h, struct tc_buf *out);
-/* Read one history. Returns false if the bytes are not a valid one; any input is allowed. */
+/* Decode one history from untrusted bytes. Returns false if they are not a valid history. */
 bool store__history_decode(struct tc_reader *r, struct history *ret_history);
 
 #endif

@@ -1,13 +1,14 @@
-/* What this store knows of the histories of other stores, and their exchange in
- * heartbeats (docs/internals/protocols/rollback.md).
+/* Keeps the known histories of other stores (history.h), and exchanges histories in heartbeats
+ * (docs/internals/protocols/rollback.md).
  *
- * Every heartbeat and acknowledgement carries the histories of its sender, of its receiver and of
- * one other store in turn. A store that has just started, or has not heard a peer for three leases,
- * requests all histories from that peer, and drops the peer's replication messages until they have
- * arrived. It therefore learns of a rollback before it can vote with that peer.
+ * Every heartbeat and acknowledgment carries three histories: the sender's, the receiver's, and
+ * that of one other store, chosen in rotation. A store requests all histories from a peer after
+ * starting, or after not hearing from that peer for three lease periods. Until the histories
+ * arrive, the store drops the peer's replication messages. The store therefore learns of a
+ * rollback before it can vote with that peer.
  *
- * The file `peers` keeps the histories across restarts. The worker thread writes it, at most once
- * per second.
+ * The file `peers` keeps the histories across restarts. The worker thread writes the file at
+ * most once per second.
  */
 #ifndef TC_ENGINE_STORE_ROLLBACK_PEER_HISTORY_H
 #define TC_ENGINE_STORE_ROLLBACK_PEER_HISTORY_H
@@ -22,9 +23,9 @@ void store__peer_history_tick(struct store *s, uint64_t now_ns);
 
 /* Build the `histories` field of a message to the store `to`. Valid until the next call. */
 ProtobufCBinaryData store__peer_history_pack(struct store *s, const uint8_t *to);
-/* Process the `histories` field of a message from the store `from`. It is empty if the sender's
- * release has no histories; an invalid field is ignored. May fence replicas and change the boot
- * number. */
+/* Process the `histories` field of a message from the store `from`. The field is empty if the
+ * sender runs a release without histories. An invalid field is ignored. This call may fence
+ * replicas and change the boot number. */
 void store__peer_history_receive(struct store *s, const uint8_t *from, struct tc_slice field);
 /* Return true if replication messages from the store `from` may be processed. */
 bool store__peer_history_admits(const struct store *s, struct tc_slice from);

@@ -1,5 +1,5 @@
-/* This store's own history, and the fence around replicas that must not vote
- * because a data directory was replaced by an old copy (docs/internals/protocols/rollback.md).
+/* Maintains this store's own history, and fences replicas that must not vote because a data
+ * directory was replaced by an old copy (docs/internals/protocols/rollback.md).
  *
  * A fenced replica sends and receives no replication messages and serves no requests. A replica
  * that was rolled back counts as absent, so the leader of its group replaces it under a new replica
@@ -22,29 +22,33 @@ void store__rollback_tick(struct store *s, uint64_t now_ns);
 
 /* This store's history up to the durable end of its log. */
 const struct history *store__rollback_history(struct store *s);
-/* A peer reports this history of this store: fence all replicas if it shows a rollback. */
+/* Check `reported`, which is a peer's record of this store's history. If it shows that this
+ * store was rolled back, fence all replicas. */
 void store__rollback_check(struct store *s, const struct history *reported);
-/* Two copies of another store have both written: fence the groups that it is a member of. */
+/* Fence the groups that have a member on `store`. Call this when two copies of that other store
+ * have both written. */
 void store__rollback_diverged(struct store *s, const uint8_t *store);
 /* Remove all fences, at an operator's request.
  *   Errors   TC_EIO  the change could not be saved; the store has failed */
 TC_MUST_USE tc_err store__rollback_accept(struct store *s);
-/* Return true if the archive may hold the other side of a divergence in r's group: the store has
- * learned of one, and the archive has taken no new entry of this log since. */
+/* Return true if the archive may hold the other side of a divergence in `r`'s group. That is the
+ * case if the store has learned of a divergence, and the archive has accepted no new entry from
+ * this log since then. */
 bool store__rollback_doubts_archive(const struct replica *r);
 /* Return true if any replica is still fenced because this store was rolled back. */
 bool store__rollback_pending(const struct store *s);
 
-/* Another member's store has answered whether it holds the group of the rolled-back replica r.
- * When no other member does, the group was deleted or has moved, and r is deleted too. */
+/* Process a response that says whether another member's store still holds the group of the
+ * rolled-back replica `r`. If no other member holds the group, the group was deleted or has
+ * moved, and `r` is deleted too. */
 void store__rollback_member_responded(struct replica *r, uint32_t replica_id,
                                       struct tc_slice reply);
-/* The archiver has reported where the archive of r's group ends. */
+/* Process the archiver's report of where the archive of `r`'s group ends. */
 void store__rollback_archive_end(struct replica *r, const Tercet__Pb__SegmentReply *reply);
-/* Call before each step of r: holds its campaigns back while another group of this store waits for
- * entries that only the archive and an absent member have. */
+/* Call this before each Paxos step of `r`. It keeps `r` from campaigning while another group on
+ * this store is waiting for entries that exist only in the archive and on an absent member. */
 void store__rollback_before_step(struct replica *r);
-/* Count r in w if it is fenced, or if its group lacks entries that the archive has. */
+/* Count `r` in `w` if it is fenced, or if its group lacks entries that the archive has. */
 void store__rollback_watch(struct replica *r, struct store_watch *w);
 
 #endif

@@ -8,9 +8,9 @@
 struct replica_rollback {
     uint32_t absent_members; /* one bit per member whose store does not hold the group */
     bool lacks_archived;     /* the replica leads, but its log lacks the archive's last entry */
-    /* The archive has accepted an entry beyond unproven_index, which is the end of the log when the
-     * replica started or was unfenced (0: not set yet). The archive then holds this side of any
-     * divergence. */
+    /* `archive_follows` is true once the archive has accepted an entry beyond `unproven_index`.
+     * The archive then holds this replica's side of any divergence. `unproven_index` is where
+     * the log ended when the replica started or was unfenced, or 0 if it is not set yet. */
     bool archive_follows;
     uint64_t unproven_index;
 };

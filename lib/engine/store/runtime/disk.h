@@ -2,22 +2,23 @@
  *
  * A failed write or sync is recorded in two marker files (file.h). One is `suspect-<store UUID>`
  * in options.suspect_dir, which should be on another disk. The other is `suspect` in the data
- * directory, in case suspect_dir is not set or is lost first. Writing either may fail. The next
- * start reads both, and an error that appears in both counts once.
+ * directory, in case `suspect_dir` is not set or its disk is lost first. Writing either file may
+ * fail. At the next start the store reads both files, and an error that appears in both counts
+ * once.
  */
 #ifndef TC_ENGINE_STORE_RUNTIME_DISK_H
 #define TC_ENGINE_STORE_RUNTIME_DISK_H
 
 #include "engine/store/store_private.h"
 
-/* Load the marker files. A damaged marker counts as one error now, because it was written for a
- * reason. */
+/* Load the marker files. A damaged marker counts as one error at the current time, because a
+ * marker is only written after an error. */
 void store__disk_open(struct store *s);
 /* Time a log write. Only one is in flight at a time. */
 void store__disk_write_began(struct store *s);
 void store__disk_write_ended(struct store *s);
-/* Record a failed write or sync for the next start. Further failures before the process exits
- * count as the same one. */
+/* Record a failed write or sync, so that the store knows about it after a restart. Further
+ * failures before the process exits count as part of the same failure. */
 void store__disk_failed(struct store *s, const char *what);
 /* Return true if a log write has been in flight for longer than a leader may wait. */
 bool store__disk_hangs(const struct store *s, uint64_t now_ns);

@@ -20,7 +20,7 @@ enum {
  *   Errors   TC_EIO, TC_EFULL: the file holds the old or the new content */
 TC_MUST_USE tc_err store__file_save(struct tc_fs *fs, const char *dir, const char *name,
                                     struct tc_slice content);
-/* Append the content to ret_content.
+/* Read the file and append its content to `ret_content`.
  *   Errors   TC_ENOTFOUND  no such file
  *            TC_ECORRUPT   not what was written; TC_EIO */
 TC_MUST_USE tc_err store__file_load(struct tc_fs *fs, const char *dir, const char *name,

@@ -21,7 +21,8 @@ struct store_hooks {
     /* A step found that a follower needs a snapshot, or that this replica needs archived entries.
      */
     void (*log_gap_found)(struct replica *r, const struct paxos_out *out);
-    /* A term of this replica begins or ends. The replica still holds the previous term's ballot. */
+    /* A term of this replica begins or ends. When the hook runs, the replica still holds the
+     * previous term's ballot. */
     void (*term_changing)(struct replica *r);
     /* Paxos rejected the proposals that had been given the indexes from `first` on. */
     void (*proposals_rejected)(struct replica *r, uint64_t first);

@@ -1,10 +1,11 @@
 /* Batches the replication messages of all groups to one peer store.
  *
- * A message that can be sent now is appended to the latest effect for that peer that the shell
- * has not taken yet. A message that waits for the log is batched with the others that wait for
- * the same log write, and more can be appended once that write is durable. Each round therefore
- * sends one message per peer, with acknowledgments piggybacked on entries. Peers whose
- * heartbeats do not advertise support get each message separately.
+ * A message that can be sent now is appended to the peer's latest effect, provided that the
+ * shell has not taken that effect yet. A message that waits for the log is batched with the
+ * others that wait for the same log write, and more messages can be appended once that write is
+ * durable. Each round therefore sends one message per peer, with acknowledgments piggybacked on
+ * entries. Peers whose heartbeats do not advertise support for batching get each message
+ * separately.
  */
 #ifndef TC_ENGINE_STORE_RUNTIME_LINK_H
 #define TC_ENGINE_STORE_RUNTIME_LINK_H
@@ -30,11 +31,11 @@ struct store_link {
 void store__link_heard(struct store *s, const Tercet__Pb__NodeBeat *beat);
 /* Return the link, or NULL if the peer is not known to support packed messages. */
 struct store_link *store__link_find(const struct store *s, const uint8_t *uuid);
-/* Send msg, which has no configuration, once the log is durable up to after_lsn. */
+/* Send `msg` once the log is durable up to `after_lsn`. `msg` must not carry a configuration. */
 void store__link_send(struct store *s, struct store_link *l, const char *addr, uint64_t after_lsn,
                       uint64_t group_id, const struct paxos_msg *msg);
-/* Notify the link that its effect has become ready, or that the shell has taken it and nothing
- * more may be appended. */
+/* store__link_ready notifies the link that its effect is ready to be sent. store__link_leaves
+ * notifies the link that the shell has taken the effect, so nothing more may be appended. */
 void store__link_ready(struct store_effect *e);
 void store__link_leaves(struct store_effect *e);
 /* Call after all effects have been freed. */

@@ -1,10 +1,10 @@
 /* A compact fixed layout that packs many replication messages into one PaxosMessage.
  *
  * The messages caused by writes (entries and acknowledgments) need neither a configuration nor
- * the sender's address, and a node sends them for many groups at once. Each is one element of
- * PaxosMessage.packed: a struct store_pack_head, one struct store_pack_entry per entry, and the
- * bodies, all little-endian. The header's checksum also covers both store UUIDs, which the
- * PaxosMessage carries once. Each body is covered by its entry's checksum.
+ * the sender's address, and a node sends them for many groups at once. Each message is one
+ * element of PaxosMessage.packed: a struct store_pack_head, one struct store_pack_entry per
+ * entry, and the bodies, all little-endian. The header's checksum also covers both store UUIDs,
+ * which the PaxosMessage carries once. Each body is covered by its entry's checksum.
  *
  * The decoding functions handle untrusted bytes: they return errors and never assert.
  */
@@ -13,8 +13,8 @@
 
 #include "engine/store/runtime/wire.h"
 
-/* A wire format: never change it. Add a new layout with its own bit in NodeBeat.understands
- * instead. */
+/* This struct is a wire format, so never change it. Instead, add a new layout with its own bit
+ * in NodeBeat.understands. */
 struct store_pack_head {
     uint32_t crc; /* CRC32C of both UUIDs, the rest of this header and the entry headers */
     uint16_t type;

@@ -1,10 +1,10 @@
 /* Converts between the PaxosMessage protobuf and struct paxos_msg.
  *
  * A message names its group and both stores, so a replica that reappears on another disk is
- * rejected. Its CRC32C covers the fixed fields as little-endian numbers in field order, the
- * numbers of each entry (including the body's CRC), the encoded configuration, and the sender's
- * packed Member if present. Bodies are checked against their CRC too, because the chain hash
- * depends on it.
+ * rejected. The message's CRC32C covers the fixed fields as little-endian numbers in field
+ * order, the numbers of each entry (including the body's CRC), the encoded configuration, and
+ * the sender's packed Member if present. Bodies are checked against their CRC too, because the
+ * chain hash depends on it.
  *
  * The decoding functions handle untrusted bytes: they return errors and never assert.
  */
@@ -43,8 +43,8 @@ struct store_wire_out {
     struct tc_buf config;
 };
 
-/* Fill out from msg; bodies are borrowed from msg, whose entries must carry them (or be empty or
- * FAULTY). ends and msg must outlive out. */
+/* Fill in `out` from `msg`. Each entry of `msg` must carry its body, or be empty or FAULTY. The
+ * bodies are borrowed, and `ends` and `msg` must outlive `out`. */
 void store__wire_out_init(struct store_wire_out *out, const struct store_wire_ends *ends,
                           const struct paxos_msg *msg);
 void store__wire_out_deinit(struct store_wire_out *out);

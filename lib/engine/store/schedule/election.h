@@ -4,10 +4,10 @@
  * they all lose their leader at the same time. If they all campaigned at once, responses and
  * heartbeats would time out and no election would finish. A follower therefore needs a slot to
  * search. The number of slots adapts like a TCP congestion window: it grows by one for each
- * search that succeeds in time, and is halved when one does not.
+ * search that succeeds in time, and is halved when a search does not.
  *
- * Groups with waiting requests go first. Idle groups give an unreachable node one lease to come
- * back, because it may only have been slow.
+ * Groups with waiting requests go first. Idle groups wait one lease period for an unreachable
+ * node to come back, because the node may only have been slow.
  *
  * Delaying a follower's tick is always safe (core/paxos).
  */

@@ -3,9 +3,9 @@
  * A replica that has had an event is active, and is visited in every tick until it has been idle
  * for a while. A replica with a Paxos deadline waits in a heap. In addition, a sweep visits
  * every replica about once per second (once per ten seconds with ten thousand replicas), a few
- * per tick. It handles work that has no deadline: expiring request ids, age-based checkpoints,
- * trimming, and deleting removed replicas. When a node becomes reachable or unreachable, all
- * replicas are rechecked within a few ticks.
+ * per tick. The sweep handles work that has no deadline: expiring request ids, age-based
+ * checkpoints, trimming, and deleting removed replicas. When a node becomes reachable or
+ * unreachable, all replicas are rechecked within a few ticks.
  *
  * A follower whose deadline has passed may start an election, so it first waits for a slot
  * (election.h).
@@ -27,7 +27,7 @@ enum {
     SCHEDULE_SWEEP_DEGRADED_PER_S = 20000,
     SCHEDULE_RECHECK_COUNT_MIN = 256, /* minimum replicas rechecked per tick */
     SCHEDULE_MEASURE_MS = 200,
-    /* Share of time spent waiting for a CPU that counts as starving. */
+    /* The process counts as starved if it spends this percentage of its time waiting for a CPU. */
     SCHEDULE_STARVED_PERCENT = 30,
 };
 

@@ -1,5 +1,5 @@
-/* Strongly consistent reads that meet items locked by a transaction. Such a read waits until the
- * outcome of the transaction is known and applied, and then runs again. */
+/* Handles strongly consistent reads of items that a transaction has locked. Such a read waits
+ * until the outcome of the transaction is known and applied, and then runs again. */
 #ifndef TC_ENGINE_STORE_SERVE_LOCKED_READ_H
 #define TC_ENGINE_STORE_SERVE_LOCKED_READ_H
 

@@ -2,8 +2,8 @@
  *
  * The sender pins its durable checkpoint and sends it in chunks of sorted items, with a small
  * window of unacknowledged chunks. The receiver builds a new B-tree next to its old one and
- * swaps it in atomically. The log then follows through ordinary ACCEPTs. It starts before the
- * checkpoint, so that the receiver also gets unarchived entries and the request ids that may
+ * swaps it in atomically. The log then follows through ordinary ACCEPTs. The log starts before
+ * the checkpoint, so that the receiver also gets unarchived entries and the request ids that may
  * still be retried.
  *
  * A replica with a damaged B-tree requests a snapshot from its leader and keeps its log and
@@ -30,8 +30,9 @@ void store__snapshot_send(struct replica *r, uint32_t to);
 void store__snapshot_send_from(struct replica *r, uint32_t to, uint64_t index);
 /* Process the acknowledgment of a chunk. Returns true if the receiver rejected the snapshot. */
 TC_MUST_USE bool store__snapshot_acked(struct replica *r, const Tercet__Pb__SnapshotChunk *ack);
-/* Return where a receiver's log should begin: early enough for the archive and for retries, no
- * later than `index`, and no earlier than the start of this log. */
+/* Return the position at which a snapshot receiver's log should begin. The position is early
+ * enough to include the entries needed for archiving and for retries. It is no later than
+ * `index`, and no earlier than the start of the local log. */
 struct paxos_mark store__snapshot_base(const struct replica *r, uint64_t index);
 bool store__snapshot_sends_to(const struct replica *r, uint32_t to);
 /* Return the number of snapshots that the replica is sending to the given store. */
@@ -48,8 +49,8 @@ void store__snapshot_sends_tick(struct replica *r, uint64_t now_ns);
 /* Return the log index of the incoming snapshot, or UINT64_MAX if there is none. */
 uint64_t store__snapshot_incoming_floor(const struct replica *r);
 /* Restart the log where the B-tree ends, because the log that should follow an installed
- * snapshot (status.tail_missing) is permanently lost. Allowed only without an archive, which
- * would be left with a gap. */
+ * snapshot (status.tail_missing) is permanently lost. This is allowed only if there is no
+ * archive, because it would leave a gap in the archive. */
 void store__snapshot_cut_off(struct replica *r);
 /* Process a received data chunk. */
 void store__snapshot_receive(struct replica *r, const Tercet__Pb__SnapshotChunk *chunk);

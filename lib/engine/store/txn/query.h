@@ -1,5 +1,5 @@
-/* Requests about a transaction that a leader has sent to other groups (STORE_TXN effects) and that
- * have no response yet. */
+/* Tracks the transaction queries that a leader has sent to other groups as STORE_TXN effects and
+ * that are still waiting for a response. */
 #ifndef TC_ENGINE_STORE_TXN_QUERY_H
 #define TC_ENGINE_STORE_TXN_QUERY_H
 
@@ -50,7 +50,8 @@ void store__txn_query_remove(struct store *s, struct txn_query *a);
 void store__txn_query_free(struct txn_query *a);
 void store__txn_queries_deinit(struct store *s);
 
-/* Send a FENCE or STATUS step about the lock on a->key to the transaction's primary partition. */
+/* Ask the transaction's primary partition about the lock on a->key, by sending it a FENCE or
+ * STATUS step. */
 void store__txn_query_primary(struct replica *r, struct txn_query *a, const struct txn_lock *lock,
                               Tercet__Pb__TxnStep step);
 /* Resolve the lock that the query is about; see store__txn_finish. */

@@ -23,7 +23,8 @@ struct txn_op {
 void *store__txn_scratch(const struct txn_op *op, size_t count, size_t size);
 /* Add the leader's current fencing token to the response. */
 void store__txn_fill_fencing_token(struct txn_op *op);
-/* Respond once `index` and every pending entry that the step has read are applied. */
+/* Respond once the entry at `index` is applied, along with every pending entry that the step has
+ * read. */
 void store__txn_respond(struct txn_op *op, Tercet__Pb__TxnOutcome outcome, uint64_t index);
 void store__txn_respond_error(struct txn_op *op, tc_err err);
 /* Start the entry and allocate the per-action results. */
@@ -31,16 +32,19 @@ TC_MUST_USE tc_err store__txn_begin_actions(struct txn_op *op);
 
 /* ---- actions.c */
 void store__txn_prepare(struct txn_op *op);
-/* The commit point: one entry with the primary partition's items and the outcome. */
+/* Decide the transaction. This is the commit point: a single entry holds both the primary
+ * partition's items and the outcome. */
 void store__txn_decide(struct txn_op *op);
 
 /* ---- claim.c */
 void store__txn_claim(struct txn_op *op);
 
 /* ---- outcome.c */
-/* Read the newest outcome row of the request's token and home key. TC_ENOTFOUND: there is none. */
+/* Read the newest outcome row for the request's token and `home_key`. Returns TC_ENOTFOUND if
+ * there is no such row. */
 TC_MUST_USE tc_err store__txn_find_outcome(struct txn_op *op, struct txn_outcome *ret);
-/* If the token has a committed outcome, or that cannot be determined, respond and return true. */
+/* Respond to the request and return true if its token already has a committed outcome, or if it
+ * is impossible to tell whether it has one. */
 bool store__txn_respond_if_decided(struct txn_op *op);
 TC_MUST_USE tc_err store__txn_add_outcome(struct txn_op *op);
 void store__txn_fence(struct txn_op *op);

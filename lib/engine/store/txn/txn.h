@@ -1,8 +1,8 @@
 /* A group's role in transactions (docs/internals/protocols/transactions.md).
  *
- * Locks and outcomes are B-tree rows (core/txn) that ordinary entries write. In memory, the
- * leader tracks which keys are locked, which fencing tokens are valid, and which items have
- * changed recently. It rebuilds that state from the rows in each term.
+ * Locks and outcomes are stored as B-tree rows (core/txn), and are written by ordinary log
+ * entries. In memory, the leader tracks which keys are locked, which fencing tokens are valid,
+ * and which items have changed recently. It rebuilds that state from the rows in each term.
  *
  * An unreadable row is never treated as missing: the request fails with TC_EUNAVAILABLE, and the
  * caller retries.
@@ -73,8 +73,9 @@ struct txn_entry {
     const struct store_derivation *derivation; /* of the last item; NULL: no derived rows */
     struct entry_mutation *m;
     size_t count;
-    /* Set before adding items to store those that violate an index's key schema, instead of failing
-     * with TC_EINVAL. They are left out of that index only (index_write.allow_violations). */
+    /* If set, an item that violates an index's key schema is stored instead of failing with
+     * TC_EINVAL. The item is left out of that index only (index_write.allow_violations). Set
+     * this flag before adding items. */
     bool allow_violations;
 };
 
@@ -83,8 +84,8 @@ struct txn_entry {
 TC_MUST_USE tc_err store__txn_entry(struct replica *r, struct txn_entry *ret_entry);
 TC_MUST_USE tc_err store__txn_entry_row(struct txn_entry *e, enum entry_op op, struct tc_buf *key,
                                         struct tc_buf *value);
-/* Put or delete (empty) an item, with all its derived rows. Set `forced` when committing a prepared
- * write: it skips the item collection and outbox limits. */
+/* Put an item, or delete it if `item` is empty, together with all its derived rows. Set `forced`
+ * when committing a prepared write, to skip the item collection and outbox limits. */
 TC_MUST_USE tc_err store__txn_entry_item(struct txn_entry *e, struct tc_slice key,
                                          struct tc_slice item, bool updated, bool forced,
                                          struct tc_buf *message);
@@ -93,17 +94,17 @@ TC_MUST_USE tc_err store__txn_entry_propose(struct txn_entry *e, uint64_t *ret_i
 
 /* ---- reserve.c */
 
-/* Lower the size limit of the item collection in `d` by the growth of its prepared items. Call
- * it after store__derive_read and before reading the item. `e` holds locks that are not proposed
- * yet, and may be NULL.
+/* Reserve room for prepared writes: lower the item collection size limit in `d` by the amount
+ * that the collection's prepared items will add. Call this after store__derive_read and before
+ * reading the item. `e` holds locks that are not proposed yet, and may be NULL.
  *   Errors   those of store__read_latest */
 TC_MUST_USE tc_err store__txn_reserve(struct replica *r, const struct txn_entry *e,
                                       struct store_derivation *d);
 
 /* ---- finish.c */
 
-/* Commit or abort one lock. ret_index is the entry that must be applied before the result is
- * certain, or 0 if there is none. */
+/* Commit or abort one lock. `ret_index` is set to the index of the entry that must be applied
+ * before the result is certain, or to 0 if there is no such entry. */
 TC_MUST_USE tc_err store__txn_finish(struct replica *r, const uint8_t txid[TXN_ID_BYTES],
                                      const struct txn_part *part, bool commit, uint64_t *ret_index);
 
@@ -123,7 +124,8 @@ void store__txn_fill(const struct replica *r, struct txn_report *report,
 /* ---- recover.c: the driver of the recovery state machine (core/txn/recovery.h) */
 
 struct txn_query;
-/* Query old locks and delete expired outcomes, if the replica leads. */
+/* If the replica leads, query the outcome of transactions with old locks, and delete expired
+ * outcomes. */
 void store__txn_tick(struct replica *r, uint64_t now_ns);
 /* Process a response to a recovery query, and free the query after its last response. `r` is NULL
  * if the term that sent the query has ended. */
