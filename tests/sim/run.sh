@@ -10,12 +10,13 @@ usage() {
 usage: ./dev sim [--seeds N] [--seed FIRST] [--core | --store | --suite] [--trace] [--probes] [--mutant NAME] [--scenario NAME]
 
   --seeds N        run N seeds of storage nodes, 4 N of the replication core and N / 4 of whole
-                   clusters (default 200); with --suite or --scenario, N seeds of whole clusters
+                   clusters (default 200); if only clusters are run, N seeds of them
   --seed S         start at seed S; without --seeds, run only that seed
   --core, --store, --suite   run only this simulator
   --trace          print the trace of each run
   --probes         list the rare branches that were reached
-  --scenario NAME  run whole clusters in this scenario:
+  --scenario NAME  with --core or --store, run a scenario from that simulator's scenario.c;
+                   otherwise run whole clusters in one of these:
                      one-way, rolling, hanging-disk, overload   one kind of fault
                      stores       random faults, with two stores in each storage process
                      bank         random faults, with transactions
