@@ -60,8 +60,8 @@
       "means no waiting")                                                                          \
     X(U64, collection_bytes_max, "10G", 1024, 1099511627776, "bytes",                              \
       "maximum size of an item collection (all items of one partition key and their local index "  \
-      "rows); a write that grows a collection above this size is rejected; the setting on the "    \
-      "partition's leader applies")                                                                \
+      "rows); once a collection exceeds this size, writes that grow it are rejected; the "         \
+      "setting on the partition's leader applies")                                                 \
     X(DURATION, push_interval_ms, "3s", 100, 600000, "ms",                                         \
       "interval at which this node resends the table records and a rotating subset of the "        \
       "partition records to memds, in case an update was lost")                                    \
