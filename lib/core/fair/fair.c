@@ -1,6 +1,7 @@
 #include "core/fair/fair.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "base/mutant.h"
 
 /* Decrease quickly and increase slowly: a long queue delays all tables, while throttling affects
@@ -57,10 +58,6 @@ void fair_adjust(struct fair *f, uint64_t waited_ms) {
 
 /* ---- dividing capacity */
 
-static uint64_t least(uint64_t a, uint64_t b) {
-    return a < b ? a : b;
-}
-
 static uint64_t reserved_rate(const struct fair *f, const struct fair_part *p) {
     return TC_MUTANT("overload-no-reserve") ? 0 : p->promised * f->kept / FAIR_ALL;
 }
@@ -76,7 +73,7 @@ static uint64_t water_level(const struct fair_owner *owners, size_t count, uint6
     while (low < high) {
         uint64_t level = low + (high - low + 1) / 2, sum = 0;
         for (size_t i = 0; i < count; i++)
-            sum += least(owners[i].over, level);
+            sum += min_u64(owners[i].over, level);
         if (sum > budget)
             high = level - 1;
         else
@@ -94,7 +91,7 @@ static uint64_t excess_allowance(const struct fair *f, const struct fair_part *p
     else if (owner_over > level)
         extra = over * level / owner_over;
     return TC_MUTANT("leader-ignores-follower-load") ? extra
-                                                     : least(extra, over * p->share / FAIR_ALL);
+                                                     : min_u64(extra, over * p->share / FAIR_ALL);
 }
 
 void fair_divide(const struct fair *f, struct fair_owner *owners, size_t owner_count,
@@ -114,7 +111,7 @@ void fair_divide(const struct fair *f, struct fair_owner *owners, size_t owner_c
         uint64_t over = excess_demand(f, p), owner_over = owners[p->owner].over;
         uint64_t extra = excess_allowance(f, p, over, owner_over, level);
         if (extra == over) /* its demand is fully met, so add headroom */
-            extra += (level - least(owner_over, level)) / ROOM + p->asked / ROOM;
+            extra += (level - min_u64(owner_over, level)) / ROOM + p->asked / ROOM;
         p->allowed = reserved_rate(f, p) + extra;
     }
 }
@@ -133,7 +130,7 @@ uint64_t fair_meter_follow(struct fair_meter *m, uint64_t asked_mu, uint64_t pas
 }
 
 void fair_meter_allow(struct fair_meter *m, uint64_t allowed_mu, uint64_t now_ns) {
-    uint64_t rate = least(allowed_mu, BUCKET_RATE_MU_MAX);
+    uint64_t rate = min_u64(allowed_mu, BUCKET_RATE_MU_MAX);
     const struct bucket_config config = {.rate_mu_per_s = rate,
                                          .burst_mu = UNIT_MU + rate * BURST_MS / 1000,
                                          .debt_mu_max = UNIT_MU + rate * DEBT_MS / 1000};

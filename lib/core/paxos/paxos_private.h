@@ -25,6 +25,7 @@
 #define TC_CORE_PAXOS_PRIVATE_H
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "core/paxos/paxos.h"
@@ -42,14 +43,6 @@
 #define B_ARGS(b)     paxos_ballot_round(b), paxos_ballot_replica_id(b)
 #define AT_FMT        "%" PRIu64 "@%" PRIu64 ".%" PRIu32
 #define AT_ARGS(m)    (m).index, paxos_ballot_round((m).ballot), paxos_ballot_replica_id((m).ballot)
-
-static inline uint64_t min_u64(uint64_t a, uint64_t b) {
-    return a < b ? a : b;
-}
-
-static inline uint64_t max_u64(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
 
 /* out.c */
 /* Release the references to the entry bodies in the previous step's output. */

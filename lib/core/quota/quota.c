@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "base/mutant.h"
 #include "core/rendezvous/rendezvous.h"
 
@@ -55,14 +56,6 @@ uint32_t quota_asking(const struct quota *q, uint64_t now_ns) {
     return count;
 }
 
-static uint64_t least(uint64_t a, uint64_t b) {
-    return a < b ? a : b;
-}
-
-static uint64_t most(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
-
 static int64_t clamp_i64(int64_t value, int64_t low, int64_t high) {
     return value < low ? low : value > high ? high : value;
 }
@@ -77,7 +70,7 @@ static uint64_t budget_of(const struct quota *q) {
 
 /* Return the budget in permille of the limit, at least 1. The limit must not be 0. */
 static uint64_t budget_permille(const struct quota *q) {
-    return most(budget_of(q) * PERMILLE / q->limit.rate_mu, 1);
+    return max_u64(budget_of(q) * PERMILLE / q->limit.rate_mu, 1);
 }
 
 /* Accrue credit, and reconcile it with the router's copy. That copy omits what other routers have
@@ -93,7 +86,7 @@ static void update_credit(struct quota *q, const struct quota_report *report, ui
         q->credit_mu = saved;
         q->at_ns = now_ns;
     } else { /* ten minutes fill any account */
-        q->credit_mu += limit * (int64_t)least(passed_us, 600 * US_PER_S) / (int64_t)US_PER_S;
+        q->credit_mu += limit * (int64_t)min_u64(passed_us, 600 * US_PER_S) / (int64_t)US_PER_S;
         q->at_ns += passed_us * 1000;
     }
     if (report->knows_credit && !TC_MUTANT("quota-account-not-transferred"))
@@ -157,12 +150,13 @@ static uint64_t usage_since_last_report(struct router *r, const struct quota_rep
  * so it is not counted. */
 static void update_demand(struct router *r, const struct quota_report *report, uint64_t asked_mu,
                           uint64_t now_ns) {
-    uint64_t k = least(asked_mu, RATE_MU_MAX), demand_mu = 0;
+    uint64_t k = min_u64(asked_mu, RATE_MU_MAX), demand_mu = 0;
     if (k > QUOTA_UNIT_MU)
-        demand_mu = (k - QUOTA_UNIT_MU) * US_PER_S / most(report->since_first_ns / 1000, BURST_US);
+        demand_mu =
+            (k - QUOTA_UNIT_MU) * US_PER_S / max_u64(report->since_first_ns / 1000, BURST_US);
     if (r->seen_ns != 0 && now_ns > r->seen_ns)
-        demand_mu = most(demand_mu, k * US_PER_S / most((now_ns - r->seen_ns) / 1000, 1));
-    r->demand_mu = least(demand_mu, RATE_MU_MAX);
+        demand_mu = max_u64(demand_mu, k * US_PER_S / max_u64((now_ns - r->seen_ns) / 1000, 1));
+    r->demand_mu = min_u64(demand_mu, RATE_MU_MAX);
 }
 
 /* ---- dividing the budget */
@@ -175,7 +169,7 @@ static void update_takeover_cap(const struct quota *q, struct router *r,
     if (r->seen_ns >= q->born_ns || now_ns > q->born_ns + DEMAND_NS)
         return;
     if (report->hold_mu > 0) {
-        r->cap_mu = least(report->hold_mu, RATE_MU_MAX) * budget_permille(q) / PERMILLE;
+        r->cap_mu = min_u64(report->hold_mu, RATE_MU_MAX) * budget_permille(q) / PERMILLE;
         r->cap_ns = q->born_ns + DEMAND_NS;
     } else {
         r->cap_mu = budget_of(q) * 2 / (routers ? routers : 1);
@@ -191,7 +185,7 @@ static uint64_t water_level(const struct quota *q, uint64_t budget_mu, uint64_t 
         for (size_t i = 0; i < count_of(q); i++) {
             const struct router *r = &routers_of(q)[i];
             if (now_ns < r->until_ns)
-                sum += least(r->demand_mu, level);
+                sum += min_u64(r->demand_mu, level);
         }
         if (sum > budget_mu)
             high = level - 1;
@@ -207,18 +201,18 @@ static uint64_t rate_when_scarce(const struct quota *q, struct router *me, uint6
                                  uint64_t now_ns) {
     uint64_t wanted_mu = me->demand_mu + me->demand_mu / 4, budget_mu = budget_of(q);
     uint64_t level_mu = water_level(q, budget_mu, now_ns);
-    g->next_ms = (uint32_t)most(NEXT_MS_MIN, least(count * 1000 / ASKS_PER_S, NEXT_MS_MAX));
+    g->next_ms = (uint32_t)max_u64(NEXT_MS_MIN, min_u64(count * 1000 / ASKS_PER_S, NEXT_MS_MAX));
     /* A router reports as soon as it runs out of tokens, so a long gap means that its demand is
      * gone. */
-    uint64_t silent_ns = 2 * interval_ns + NS_PER_S * QUOTA_UNIT_MU / most(me->demand_mu, 1);
-    uint64_t counts_ns = most(g->next_ms * MS_NS * 3 / 2, silent_ns);
+    uint64_t silent_ns = 2 * interval_ns + NS_PER_S * QUOTA_UNIT_MU / max_u64(me->demand_mu, 1);
+    uint64_t counts_ns = max_u64(g->next_ms * MS_NS * 3 / 2, silent_ns);
     if (TC_MUTANT("quota-demand-expires-early")) /* expires before the router may report again */
         counts_ns = NEXT_MS_MIN * MS_NS;
     if (wanted_mu > level_mu)
-        me->until_ns = now_ns + least(counts_ns, DEMAND_NS);
+        me->until_ns = now_ns + min_u64(counts_ns, DEMAND_NS);
     if (TC_MUTANT("quota-shares-by-demand"))
         return budget_mu * (me->demand_mu * PERMILLE / total_mu) / PERMILLE;
-    return least(wanted_mu, level_mu);
+    return min_u64(wanted_mu, level_mu);
 }
 
 static struct quota_grant compute_grant(struct quota *q, struct router *me, uint64_t interval_ns,
@@ -235,11 +229,11 @@ static struct quota_grant compute_grant(struct quota *q, struct router *me, uint
     if (total_mu > budget_mu)
         g.rate_mu = rate_when_scarce(q, me, total_mu, count, interval_ns, &g, now_ns);
     else
-        g.rate_mu = me->demand_mu + me->demand_mu / 4 + (budget_mu - total_mu) / most(count, 1);
+        g.rate_mu = me->demand_mu + me->demand_mu / 4 + (budget_mu - total_mu) / max_u64(count, 1);
     if (now_ns < me->cap_ns && !TC_MUTANT("quota-takeover-overshares"))
-        g.rate_mu = least(g.rate_mu, me->cap_mu);
+        g.rate_mu = min_u64(g.rate_mu, me->cap_mu);
     q->budget_mu = budget_mu;
-    g.hold_mu = least(q->limit.rate_mu, g.rate_mu * PERMILLE / budget_permille(q));
+    g.hold_mu = min_u64(q->limit.rate_mu, g.rate_mu * PERMILLE / budget_permille(q));
     return g;
 }
 

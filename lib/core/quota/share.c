@@ -1,5 +1,6 @@
 #include "core/quota/share.h"
 
+#include "base/minmax.h"
 #include "base/mutant.h"
 
 enum {
@@ -13,29 +14,25 @@ enum {
     DEBT_MU = 500000, /* lower bound of that maximum: the cost of the largest item */
 };
 
-static uint64_t most(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
-
 /* Return the burst that any router may start with: 0.1 s of an even share of the limit. */
 static uint64_t initial_burst(const struct quota_share *s) {
-    return most(FLOOR_UNITS * QUOTA_UNIT_MU, s->limit.rate_mu / 10 / most(s->routers, 1));
+    return max_u64(FLOOR_UNITS * QUOTA_UNIT_MU, s->limit.rate_mu / 10 / max_u64(s->routers, 1));
 }
 
 static void set_rate(struct quota_share *s, uint64_t rate_mu, uint64_t burst_mu, uint64_t now_ns) {
     struct bucket_config config = {.rate_mu_per_s =
                                        rate_mu < BUCKET_RATE_MU_MAX ? rate_mu : BUCKET_RATE_MU_MAX,
                                    .burst_mu = burst_mu,
-                                   .debt_mu_max = most(s->limit.rate_mu * DEBT_S, DEBT_MU)};
+                                   .debt_mu_max = max_u64(s->limit.rate_mu * DEBT_S, DEBT_MU)};
     bucket_configure(&s->bucket, &config, now_ns);
 }
 
 /* Start with one second of the whole limit. The first report accounts for what was used. */
 void quota_share_init(struct quota_share *s, const struct quota_limit *limit, uint64_t now_ns) {
     *s = (struct quota_share){.limit = *limit};
-    struct bucket_config config = {.burst_mu = most(initial_burst(s), limit->rate_mu)};
+    struct bucket_config config = {.burst_mu = max_u64(initial_burst(s), limit->rate_mu)};
     bucket_init(&s->bucket, &config, now_ns);
-    set_rate(s, limit->rate_mu, most(initial_burst(s), limit->rate_mu), now_ns);
+    set_rate(s, limit->rate_mu, max_u64(initial_burst(s), limit->rate_mu), now_ns);
 }
 
 void quota_share_set_limit(struct quota_share *s, const struct quota_limit *limit,
@@ -45,7 +42,7 @@ void quota_share_set_limit(struct quota_share *s, const struct quota_limit *limi
     if (same)
         return;
     /* The new limit applies immediately; the next grant divides it among the routers. */
-    set_rate(s, limit->rate_mu, most(initial_burst(s), limit->rate_mu / 2), now_ns);
+    set_rate(s, limit->rate_mu, max_u64(initial_burst(s), limit->rate_mu / 2), now_ns);
     s->lease_ns = 0;
 }
 
@@ -63,9 +60,9 @@ static void update_fallback(struct quota_share *s, uint64_t now_ns) {
     uint64_t rate_mu =
         s->routers ? s->limit.rate_mu * QUOTA_ALONE_TIMES / s->routers : s->limit.rate_mu;
     if (held)
-        rate_mu = most(rate_mu, s->grant.hold_mu);
+        rate_mu = max_u64(rate_mu, s->grant.hold_mu);
     s->alone = true;
-    set_rate(s, rate_mu, most(initial_burst(s), rate_mu / 1000 * KEEP_MS), now_ns);
+    set_rate(s, rate_mu, max_u64(initial_burst(s), rate_mu / 1000 * KEEP_MS), now_ns);
 }
 
 static void note_request(struct quota_share *s, uint64_t now_ns) {
@@ -105,7 +102,7 @@ uint64_t quota_share_due(const struct quota_share *s, uint64_t now_ns) {
     if (s->bucket.tokens_mu > 0 || s->total.refused_mu == s->asked.refused_mu ||
         TC_MUTANT("quota-no-urgent-report"))
         return every_ns;
-    uint64_t dry_ns = most(s->next_ns, s->asked_ns + (uint64_t)DRY_ASK_MS * MS_NS);
+    uint64_t dry_ns = max_u64(s->next_ns, s->asked_ns + (uint64_t)DRY_ASK_MS * MS_NS);
     return dry_ns < every_ns ? dry_ns : every_ns;
 }
 
@@ -147,7 +144,7 @@ static uint64_t advance_for_grant(const struct quota_share *s, const struct quot
     bool in_debt = grant->credit_mu < -(int64_t)(s->limit.rate_mu * ASK_MS / 1000) &&
                    !TC_MUTANT("quota-advance-while-in-debt");
     uint64_t covered_mu = in_debt && s->leased ? s->grant.rate_mu : 0;
-    return (most(grant->rate_mu, covered_mu) - covered_mu) / 1000 * GRANT_MS;
+    return (max_u64(grant->rate_mu, covered_mu) - covered_mu) / 1000 * GRANT_MS;
 }
 
 void quota_share_answered(struct quota_share *s, const struct quota_grant *grant, uint32_t routers,
@@ -162,7 +159,7 @@ void quota_share_answered(struct quota_share *s, const struct quota_grant *grant
     s->next_ns = now_ns + (uint64_t)grant->next_ms * MS_NS;
     s->grant = *grant;
     s->routers = routers;
-    set_rate(s, grant->rate_mu, most(initial_burst(s), grant->rate_mu / 1000 * KEEP_MS), now_ns);
+    set_rate(s, grant->rate_mu, max_u64(initial_burst(s), grant->rate_mu / 1000 * KEEP_MS), now_ns);
     bucket_add(&s->bucket, advance_mu);
 }
 

@@ -1,6 +1,8 @@
 /* Sending and receiving node heartbeats and acknowledgments, and detecting unreachable peers. */
 #include "core/support/support_private.h"
 
+#include "base/minmax.h"
+
 static struct listed *pending_wakes(const struct slot *t, size_t *ret_count) {
     *ret_count = t->wakes.len / sizeof(struct listed);
     return (struct listed *)(void *)t->wakes.data;
@@ -26,10 +28,6 @@ void support_tick(struct support *s, uint64_t now_ns) {
     struct slot *slots = support__slots(s, &count);
     for (size_t i = 0; i < count; i++)
         detect_unreachable(s, &slots[i], now_ns);
-}
-
-static uint64_t min_u64(uint64_t a, uint64_t b) {
-    return a < b ? a : b;
 }
 
 uint64_t support_deadline_ns(const struct support *s) {

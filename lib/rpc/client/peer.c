@@ -1,5 +1,6 @@
 #include "rpc/client/peer_private.h"
 
+#include "base/minmax.h"
 #include "proto/common.pb-c.h"
 
 #include <stdio.h>
@@ -93,10 +94,6 @@ static void send_heartbeat_unlock(struct rpc_peer *p, uint64_t now_ns) {
     rpc__stream_flush_unlock(&s->stream);
 }
 
-static uint64_t min_ns(uint64_t a, uint64_t b) {
-    return a < b ? a : b;
-}
-
 /* Send a heartbeat if one is due, and enforce the receive and connect timeouts. Returns the time of
  * the next check. */
 static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
@@ -119,7 +116,7 @@ static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
     }
     if (p->state != RPC_PEER_UP) {
         pthread_mutex_unlock(&p->lock);
-        return now_ns < connect_ns ? min_ns(connect_ns, silent_ns) : silent_ns;
+        return now_ns < connect_ns ? min_u64(connect_ns, silent_ns) : silent_ns;
     }
     bool beat = now_ns >= p->heartbeat_ns;
     uint64_t next_ns =
@@ -128,7 +125,7 @@ static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
         send_heartbeat_unlock(p, now_ns);
     else
         pthread_mutex_unlock(&p->lock);
-    return min_ns(next_ns, silent_ns);
+    return min_u64(next_ns, silent_ns);
 }
 
 /* Reconnect if the backoff has ended. Returns when it ends, or UINT64_MAX if the peer is no longer
@@ -151,8 +148,8 @@ static uint64_t on_timer(struct rpc__timer *t, uint64_t now_ns) {
     if (rpc_peer_state(p) == RPC_PEER_CLOSED)
         return 0;
     uint64_t next_ns = rpc__peer_expire(p, now_ns);
-    next_ns = min_ns(next_ns, retry_connect(p, now_ns));
-    return min_ns(next_ns, watch_session(p, now_ns));
+    next_ns = min_u64(next_ns, retry_connect(p, now_ns));
+    return min_u64(next_ns, watch_session(p, now_ns));
 }
 
 static void forget_timer(struct rpc__timer *t) {

@@ -1,13 +1,11 @@
 /* Converts catalog records into the planner's structures. */
 #include "proto/bytes.h"
+
+#include "base/minmax.h"
 #include "schema/schema.h"
 #include "shell_observe_private.h"
 
 #include <stdlib.h>
-
-static uint64_t max_u64(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
 
 static struct plan_index index_of(const Tercet__Pb__IndexDescriptor *x) {
     return (struct plan_index){.id = x->id,

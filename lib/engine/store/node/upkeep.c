@@ -1,6 +1,7 @@
 #include "engine/store/node/upkeep.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "base/mutant.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
@@ -30,19 +31,15 @@ enum {
 
 /* ---- trimming */
 
-static uint64_t min_index(uint64_t a, uint64_t b) {
-    return a < b ? a : b;
-}
-
 /* Return the highest index that can be trimmed: it is checkpointed and archived, no follower or
  * snapshot needs it, and its request can no longer be retried. */
 static uint64_t trim_target(const struct replica *r) {
     uint64_t at = paxos_trim_max(r->paxos);
     if (!r->status.log_only)
-        at = min_index(at, r->data.checkpoint.durable);
+        at = min_u64(at, r->data.checkpoint.durable);
     uint64_t oldest = store_dedup_oldest_index(&r->data.dedup);
-    at = min_index(at, oldest > 0 ? oldest - 1 : 0);
-    return min_index(at, store__snapshot_log_floor(r));
+    at = min_u64(at, oldest > 0 ? oldest - 1 : 0);
+    return min_u64(at, store__snapshot_log_floor(r));
 }
 
 static void trim_log(struct replica *r, bool pressure) {
@@ -56,7 +53,7 @@ static void trim_log(struct replica *r, bool pressure) {
 
 /* Without an archive the applied log counts as archived. */
 static void assume_archived(struct replica *r) {
-    uint64_t known = min_index(r->group.reported, r->status.commit);
+    uint64_t known = min_u64(r->group.reported, r->status.commit);
     bool archive = r->store->options.archive_required && !TC_MUTANT("trim-on-local-checkpoint");
     if (archive || known <= r->status.archived)
         return;

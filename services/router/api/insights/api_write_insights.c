@@ -1,5 +1,6 @@
 /* Responses to the Contributor Insights operations. */
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "router/api/api_write_private.h"
 
 #include <inttypes.h>
@@ -34,10 +35,6 @@ void api_write_insights(struct tc_buf *out, const struct api_insights_descriptio
     end_summary(out, d, status);
 }
 
-static size_t min_size(size_t a, size_t b) {
-    return a < b ? a : b;
-}
-
 /* Write DynamoDBContributorInsights-KIND-TABLE[-INDEX]-MS. The table and index names are truncated
  * to fit the length limit of a rule name. */
 static void write_rule(struct tc_buf *out, const struct api_insights_description *d,
@@ -45,9 +42,9 @@ static void write_rule(struct tc_buf *out, const struct api_insights_description
     struct tc_buf name = {0};
     tc_buf_printf(&name, "DynamoDBContributorInsights-%s-", kind);
     size_t room = API_INSIGHTS_RULE_BYTES_MAX - TIME_BYTES - name.len;
-    size_t index_least = d->index_name.len ? min_size(d->index_name.len, INDEX_BYTES_LEAST) + 1 : 0;
-    size_t table = min_size(d->table_name.len, room - index_least);
-    size_t index = min_size(d->index_name.len, index_least ? room - table - 1 : 0);
+    size_t index_least = d->index_name.len ? min_u64(d->index_name.len, INDEX_BYTES_LEAST) + 1 : 0;
+    size_t table = min_u64(d->table_name.len, room - index_least);
+    size_t index = min_u64(d->index_name.len, index_least ? room - table - 1 : 0);
     tc_buf_append(&name, d->table_name.data, table);
     if (index) {
         tc_buf_append_u8(&name, '-');

@@ -1,14 +1,11 @@
 /* Warm throughput, on-demand maximums, table class and TTL. */
 #include "router/exec/tables/exec_table.h"
 
+#include "base/minmax.h"
 #include "core/plan/plan.h"
 
 #define HOUR_MS UINT64_C(3600000)
 #define TTL_MS  (HOUR_MS / 2) /* minimum time between changes; DynamoDB documents up to an hour */
-
-static uint64_t max_u64(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
 
 /* ---- warm throughput: the highest throughput ever provisioned or requested */
 
