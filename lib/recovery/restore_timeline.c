@@ -109,13 +109,7 @@ tc_err restore_timeline_apply(struct tc_slice object, struct reference *from) {
     struct archive_entry e;
     tc_err err = archive_segment_decode(object, &scratch, &s);
     while (err == TC_OK && archive_entry_next(&s.entries, &e)) {
-        const struct paxos_entry entry = {.index = e.index,
-                                          .ballot = e.ballot,
-                                          .chain = e.chain,
-                                          .body_crc = e.body_crc,
-                                          .body_len = (uint32_t)e.body.len,
-                                          .type = e.type,
-                                          .flags = e.flags};
+        const struct paxos_entry entry = archive_entry_header(&e);
         err = reference_apply(from, &entry, e.body);
     }
     tc_buf_deinit(&scratch);

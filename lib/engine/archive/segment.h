@@ -79,6 +79,17 @@ struct archive_entry {
     struct tc_slice body;
 };
 
+/* Return the fields of an archived entry in the form that Paxos uses. */
+static inline struct paxos_entry archive_entry_header(const struct archive_entry *e) {
+    return (struct paxos_entry){.index = e->index,
+                                .ballot = e->ballot,
+                                .chain = e->chain,
+                                .body_crc = e->body_crc,
+                                .body_len = (uint32_t)e->body.len,
+                                .type = e->type,
+                                .flags = e->flags};
+}
+
 /* Append one entry to the encoded entries of a segment being built. */
 void archive_entry_encode(const struct archive_entry *e, struct tc_buf *entries);
 /* Decode the next entry and advance. Return false at the end, or if the entry's header is

@@ -91,13 +91,7 @@ static void apply_segment(struct scrub_run *p, const char *key, const struct arc
         p->out->archive_entries++;
         if (p->reference == NULL || e.index <= reference_mark(p->reference).index || e.index > last)
             continue;
-        const struct paxos_entry entry = {.index = e.index,
-                                          .ballot = e.ballot,
-                                          .chain = e.chain,
-                                          .body_crc = e.body_crc,
-                                          .body_len = (uint32_t)e.body.len,
-                                          .type = e.type,
-                                          .flags = e.flags};
+        const struct paxos_entry entry = archive_entry_header(&e);
         tc_err err = reference_apply(p->reference, &entry, e.body);
         if (err == TC_ECORRUPT)
             scrub__add_finding(p, "archive", key, "%s", reference_problem(p->reference));
