@@ -366,7 +366,7 @@ static const struct command_option recover_options[] = {
              "must be stopped. May be repeated."},
     {"--archive", .value = "URL", .text = &options.into.archive, .form = COMMAND_SECOND_FORM,
      .help = "With --into: the archive to restore from."},
-    {"--folder", .alias = "--directory", .value = "DIR", .text = &options.into.directory,
+    {"--directory", .alias = "--folder", .value = "DIR", .text = &options.into.directory,
      .form = COMMAND_SECOND_FORM, .help = "With --into: the node's data directory."},
     {"--zone", .value = "ZONE", .text = &options.into.zone, .form = COMMAND_SECOND_FORM,
      .help = "With --into: the node's zone."},
@@ -382,7 +382,7 @@ const struct command recover_command = {
              "recover --accept-rollback NODE [options]\n"
              "recover --skip-ids [options]\n"
              "recover --into NODE [--group GROUP]... [--data DIR]\n"
-             "recover --into NODE --archive URL --folder DIR --zone ZONE --address HOST:PORT",
+             "recover --into NODE --archive URL --directory DIR --zone ZONE --address HOST:PORT",
     .description = "Recover groups that have permanently lost two of their three disks. Without "
                    "--apply, the command changes nothing: it prints a plan that shows what is left "
                    "of each group, and up to when its data is complete. If the disks may come "

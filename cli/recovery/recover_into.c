@@ -106,7 +106,7 @@ static int find_local(struct restore *r) {
         layout_default_directory(r->layout.data);
     if (layout_load(&r->layout) != TC_OK)
         return usage_error(
-            "no local cluster was found; give --archive, --folder, --zone and --address");
+            "no local cluster was found; give --archive, --directory, --zone and --address");
     const struct layout_daemon *d = layout_find(&r->layout, r->to.node);
     if (d == NULL || strcmp(d->kind, "storage") != 0)
         return usage_error("--into: the cluster has no storage node of that name");

@@ -125,7 +125,7 @@ static const struct command_option restore_options[] = {
     {"--until", .value = "TIME", .text = &options.until,
      .help = "Restore point in UTC, such as 2026-12-24T14:03:07. Default: the latest time up to "
              "which the archive is known to be complete."},
-    {"--partly", .alias = "--allow-partial", .flag = &options.partly,
+    {"--allow-partial", .alias = "--partly", .flag = &options.partly,
      .help = "Continue even if some groups cannot be restored. The output lists them."},
     {"--data", .value = "DIR", .text = &options.place.data,
      .help = "Restore the local cluster in this directory, creating it if necessary. Default: "
@@ -141,15 +141,17 @@ static const struct command_option restore_options[] = {
 const struct command restore_command = {
     .name = "restore",
     .summary = "Restore the whole cluster from its archive after losing every disk.",
-    .usage = "restore [--archive URL] [--until TIME] [--partly] [--data DIR | --config FILE]",
+    .usage =
+        "restore [--archive URL] [--until TIME] [--allow-partial] [--data DIR | --config FILE]",
     .description =
         "Restore all tables from the archive, as of one point in time, into the empty data "
         "directory of one storage node. Then start that node; the other nodes copy their replicas "
         "from it. If the command is interrupted, run it again to resume.\n\n"
         "The restored cluster continues to use the same archive, and everything archived after the "
         "restore point is discarded. See docs/runbooks/lost-everything.md.",
-    .exit_status = "  0\tEverything was restored, except for the groups that --partly skipped.\n"
-                   "  1\tThe restore did not finish.",
+    .exit_status =
+        "  0\tEverything was restored, except for the groups that --allow-partial skipped.\n"
+        "  1\tThe restore did not finish.",
     .options = restore_options,
     .run = run_restore,
 };

@@ -350,7 +350,7 @@ static const struct command_option import_option_table[] = {
      .help = "Column names for CSV files that have no header line."},
     {"--separator", .value = "C", .text = &options.separator,
      .help = "CSV field separator: one character, or \"tab\". Default: detected from the header."},
-    {"--bad", .value = "FILE", .alias = "--bad-rows", .text = &options.bad,
+    {"--bad-rows", .value = "FILE", .alias = "--bad", .text = &options.bad,
      .help = "File that lists each invalid row with its file, line and cause. Default: "
              "TABLE.bad-rows.csv."},
     {"--fresh", .flag = &options.fresh,

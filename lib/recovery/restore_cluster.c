@@ -111,10 +111,11 @@ static void record_lost_group(struct cluster_restore *j, const struct restore_re
     recovery_note(j->node.reporter, "group %" PRIu64 " of %s is not restored: %s", t->group_id,
                   t->table, t->why);
     if (strcmp(t->table, SYSTEM_TOKEN_TABLE) == 0)
-        recovery_note(j->node.reporter,
-                      "It holds client request tokens that are still valid. With --partly, a "
-                      "transaction that a client retries may run twice.\nTo avoid that, run the "
-                      "restore again when the restore point is ten minutes old.");
+        recovery_note(
+            j->node.reporter,
+            "It holds client request tokens that are still valid. With --allow-partial, a "
+            "transaction that a client retries may run twice.\nTo avoid that, run the "
+            "restore again when the restore point is ten minutes old.");
     j->lost_groups++;
 }
 
@@ -318,7 +319,7 @@ bool cluster_restore_run(struct cluster_restore *j) {
                                "run the command again to resume");
     if (j->lost_groups > 0 && !j->allows_partial)
         return fail_restore(j, "the groups listed above cannot be restored. Run the command again "
-                               "to retry, or add --partly to continue without them");
+                               "to retry, or add --allow-partial to continue without them");
     if (!rewind_archive(j))
         return fail_restore(j, "the archive could not be written; run the command again to resume");
     offline_node_close_store(&j->node);
