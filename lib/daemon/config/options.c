@@ -75,7 +75,8 @@ static tc_err apply_defaults(struct daemon_options *o) {
     return TC_OK;
 }
 
-static tc_err apply_env(struct daemon_options *o, char **env) {
+/* Apply the variables that use an alias, or those that use a current name. */
+static tc_err apply_env_names(struct daemon_options *o, char **env, bool aliases) {
     static const char prefix[] = "TERCET_";
     for (; env && *env; env++) {
         const char *eq = strchr(*env, '=');
@@ -90,10 +91,18 @@ static tc_err apply_env(struct daemon_options *o, char **env) {
             name[i] = c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
         }
         struct daemon__found f = daemon__option_find(o, name, len);
-        if (f.row) /* other TERCET_ variables belong to other daemons */
+        if (f.row == NULL) /* other TERCET_ variables belong to other daemons */
+            continue;
+        if (aliases != daemon__same_name(f.row->name, name, len))
             TC_TRY(daemon__option_take(o, f, eq + 1, "environment"));
     }
     return TC_OK;
+}
+
+/* The order of the environment is arbitrary, so an option's current name overrides its alias. */
+static tc_err apply_env(struct daemon_options *o, char **env) {
+    TC_TRY(apply_env_names(o, env, /* aliases= */ true));
+    return apply_env_names(o, env, /* aliases= */ false);
 }
 
 static bool is_verb(const char *const *verbs, const char *arg) {

@@ -152,6 +152,9 @@ void test_options_alias_sets_its_target(void **state) {
     expect_interval(ARGS("--config", path), new_env, 4000);
     expect_interval(ARGS("--pause-ms", "5s"), new_env, 5000);
     expect_interval(ARGS("--interval-ms=6s"), old_env, 6000);
+    /* Within the environment, the current name wins in either order. */
+    expect_interval(ARGS("--config", path), (char *[]){old_name, new_name, NULL}, 4000);
+    expect_interval(ARGS("--config", path), (char *[]){new_name, old_name, NULL}, 4000);
     unlink(path);
     expect_rejected(ARGS("--pause-ms", "2h"), "10 to 3600000 ms");
 
