@@ -25,29 +25,45 @@ void transfer_text_deinit(struct transfer_text *t) {
     tc_buf_deinit(&t->raw);
     tc_buf_deinit(&t->bytes);
     tc_buf_deinit(&t->converted);
+    if (t->converter != NULL)
+        (void)iconv_close(t->converter);
+    t->converter = NULL;
 }
 
 /* ---- characters */
 
+/* Open the converter unless it is open already. A file needs at most one. */
+static tc_err open_converter(struct transfer_text *t, const char *encoding) {
+    if (t->converter != NULL)
+        return TC_OK;
+    iconv_t converter = iconv_open("UTF-8", encoding);
+    if ((intptr_t)converter == -1) {
+        (void)snprintf(t->why, sizeof t->why,
+                       "this system cannot convert %s; install the C library's gconv modules, or "
+                       "save the file as UTF-8",
+                       encoding);
+        t->failed = TC_ETYPE;
+        return TC_ETYPE;
+    }
+    t->converter = converter;
+    return TC_OK;
+}
+
 /* Append the UTF-8 form of *in to out, and advance *in past what was converted. Returns 0, or the
  * errno of iconv: EILSEQ at an invalid sequence, EINVAL at an incomplete one. */
-static int append_as_utf8(const char *encoding, struct tc_slice *in, struct tc_buf *out) {
-    iconv_t converter = iconv_open("UTF-8", encoding);
-    if ((intptr_t)converter == -1)
-        return EILSEQ;
+static int append_as_utf8(iconv_t converter, struct tc_slice *in, struct tc_buf *out) {
     /* No byte of these encodings takes more than three bytes in UTF-8. */
     size_t in_left = in->len, out_left = 3 * in->len + 1, capacity = out_left;
     char *from = (char *)(uintptr_t)in->data, *to = (char *)tc_buf_reserve(out, capacity);
     int error = iconv(converter, &from, &in_left, &to, &out_left) == (size_t)-1 ? errno : 0;
-    (void)iconv_close(converter);
     out->len += capacity - out_left;
     *in = tc_slice_from(*in, in->len - in_left);
     return error;
 }
 
-/* Convert a line from Windows-1252. Returns false if it also has multibyte UTF-8 characters, or
- * bytes that Windows-1252 does not define. *ret_at is the first byte that is not UTF-8. */
-static bool from_windows(struct tc_slice line, struct tc_buf *out, size_t *ret_at) {
+/* Return true if the line has multibyte UTF-8 characters, which rules out Windows-1252. *ret_at is
+ * the first byte that is not UTF-8. */
+static bool has_multibyte_utf8(struct tc_slice line, size_t *ret_at) {
     bool mixed = false;
     *ret_at = line.len;
     for (size_t i = 0; i < line.len;) {
@@ -57,16 +73,14 @@ static bool from_windows(struct tc_slice line, struct tc_buf *out, size_t *ret_a
         mixed |= len > 1;
         i += len > 0 ? len : 1;
     }
-    tc_buf_clear(out);
-    return !mixed && append_as_utf8("CP1252", &line, out) == 0;
+    return mixed;
 }
 
 /* Convert the complete characters in t->raw, and keep an incomplete one for the next piece. */
 static void from_utf16(struct transfer_text *t) {
-    const char *encoding = t->encoding == TRANSFER_UTF16LE ? "UTF-16LE" : "UTF-16BE";
     struct tc_slice rest = tc_buf_slice(&t->raw);
     while (rest.len > 0) {
-        int error = append_as_utf8(encoding, &rest, &t->bytes);
+        int error = append_as_utf8(t->converter, &rest, &t->bytes);
         if (error == 0 || (error == EINVAL && !t->ended))
             break;
         tc_buf_append_u8(&t->bytes, BROKEN);
@@ -191,6 +205,7 @@ static tc_err detect_file_type(struct transfer_text *t) {
     if (t->encoding == TRANSFER_UTF8)
         return is_binary(s) ? reject_file(t, "the file is not text; expected CSV or DynamoDB JSON")
                             : TC_OK;
+    TC_TRY(open_converter(t, t->encoding == TRANSFER_UTF16LE ? "UTF-16LE" : "UTF-16BE"));
     tc_buf_append_slice(&t->raw, tc_slice_from(s, mark));
     t->at = t->bytes.len = 0;
     from_utf16(t);
@@ -255,12 +270,17 @@ static tc_err as_utf8(struct transfer_text *t, struct transfer_line *line) {
     size_t at;
     if (tc_utf8_valid(line->text))
         return TC_OK;
-    if (from_windows(line->text, &t->converted, &at) && t->encoding == TRANSFER_UTF8) {
-        t->windows_lines++;
-        if (t->windows_first == 0)
-            t->windows_first = line->number;
-        line->text = tc_buf_slice(&t->converted);
-        return TC_OK;
+    if (!has_multibyte_utf8(line->text, &at) && t->encoding == TRANSFER_UTF8) {
+        struct tc_slice rest = line->text;
+        TC_TRY(open_converter(t, "CP1252"));
+        tc_buf_clear(&t->converted);
+        if (append_as_utf8(t->converter, &rest, &t->converted) == 0) {
+            t->windows_lines++;
+            if (t->windows_first == 0)
+                t->windows_first = line->number;
+            line->text = tc_buf_slice(&t->converted);
+            return TC_OK;
+        }
     }
     (void)snprintf(t->why, sizeof t->why,
                    "byte %zu of the line is not %s; correct it or save the file as UTF-8", at + 1,

@@ -40,6 +40,7 @@ struct transfer_text {
     uint64_t windows_first; /* number of the first such line; 0: none */
     char why[TRANSFER_WHY_BYTES];
     /* private */
+    void *converter;   /* the iconv_t for a file that is not UTF-8, or NULL */
     struct tc_buf raw; /* UTF-16 input that has not been converted yet */
     struct tc_buf bytes;
     struct tc_buf converted;
@@ -59,7 +60,8 @@ void transfer_text_deinit(struct transfer_text *t);
  *    Errors   TC_EEND    there are no more lines
  *             TC_EINVAL  the line's encoding is invalid
  *             TC_ELIMIT  the line is too long
- *             TC_ETYPE   the file is not text, or the source failed with TC_EINVAL or TC_ELIMIT
+ *             TC_ETYPE   the file is not text, the system has no converter for its encoding, or
+ *                        the source failed with TC_EINVAL or TC_ELIMIT
  *             and the other errors of the source
  * After TC_EINVAL or TC_ELIMIT, ret_line->number is set and the next call continues with the
  * following line. All other errors are fatal: later calls return them too. t->why describes the
