@@ -175,7 +175,7 @@ static void print_daemon(const struct layout_daemon *d, pid_t pid) {
     char state[PROCESS_REASON_BYTES] = "not running";
     if (pid != 0)
         (void)process_ready(d->admin_port, state);
-    printf("%-12s %-10s %-4c %8d %6u %6u %6u  %s\n", d->kind, d->node, d->zone, (int)pid,
+    printf("%-12s %-12s %-4c %8d %6u %6u %6u  %s\n", d->kind, d->node, d->zone, (int)pid,
            d->http_port, d->rpc_port, d->admin_port, state);
 }
 
@@ -184,7 +184,7 @@ static int list_daemons(const struct layout *l, bool json) {
     if (json)
         emit_array(NULL);
     else
-        printf("%-12s %-10s %-4s %8s %6s %6s %6s  %s\n", "DAEMON", "NODE", "ZONE", "PID", "HTTP",
+        printf("%-12s %-12s %-4s %8s %6s %6s %6s  %s\n", "DAEMON", "NODE", "ZONE", "PID", "HTTP",
                "RPC", "ADMIN", "STATE");
     for (size_t i = 0; i < l->count; i++) {
         pid_t pid = process_find(l, &l->daemons[i]);

@@ -126,13 +126,13 @@ static void print_daemons(const struct status *s) {
 
 static void print_summary(const struct status *s, const struct summary *m) {
     if (begin_line("quorum", m->led_groups, "unknown, because no storage node responds"))
-        printf(
-            "%.0f groups have a leader, %.0f of them lack a replica; %.0f replicas have no leader",
-            m->led_groups, m->short_groups, m->leaderless_replicas);
+        printf("%.0f groups have a leader, of which %.0f are under-replicated; "
+               "leaderless replicas: %.0f",
+               m->led_groups, m->short_groups, m->leaderless_replicas);
     print_daemons(s);
     print_age("restore point", m->restore_point_age_s, "old", "unknown");
     print_age("full scrub", m->scrub_age_s, "ago", "none since the scrubbers started");
-    print_age("test restore", m->verification_age_s, "ago", "none is known");
+    print_age("test restore", m->verification_age_s, "ago", "none recorded");
     if (begin_line("disks", m->fullest_disk_percent, "unknown"))
         printf("%.0f %% full at most (%s)", m->fullest_disk_percent, m->fullest_node);
     if (begin_line("clocks", m->largest_clock_offset_s, "unknown"))

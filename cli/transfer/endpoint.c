@@ -3,7 +3,7 @@
 static struct { const char *endpoint, *ca; } options;
 
 const struct command_option endpoint_option_table[] = {
-    {"--endpoint", .value = "URL", .text = &options.endpoint,
+    {"--endpoint", .alias = "--endpoint-url", .value = "URL", .text = &options.endpoint,
      .help = "Endpoint of the DynamoDB API. Default: $AWS_ENDPOINT_URL, or http://127.0.0.1:8000."},
     {"--ca", .value = "FILE", .text = &options.ca,
      .help = "Certificate authority of an HTTPS endpoint. Default: the system's authorities."},

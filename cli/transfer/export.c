@@ -306,7 +306,7 @@ const struct command export_command = {
         "Scan a table and write its items to AWSDynamoDB/ID/ under the destination, in the layout "
         "of DynamoDB's exports. If the command is interrupted, run it again to resume.\n"
         "\n" ENDPOINT_CREDENTIALS_HELP
-        " A bucket also needs TERCET_S3_KEY_ID and TERCET_S3_SECRET.",
+        " Set TERCET_S3_KEY_ID and TERCET_S3_SECRET if a bucket needs different credentials.",
     .exit_status = "  0\tThe export is complete.\n"
                    "  1\tThe export failed.",
     .options = export_option_table,

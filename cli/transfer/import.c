@@ -364,15 +364,16 @@ const struct command import_command = {
     .name = "import",
     .summary = "Import DynamoDB JSON or CSV files into a table.",
     .usage = "import FILE... --table NAME [options]",
-    .description = "Write the items in the given files to a table. If the command is interrupted, "
-                   "run it again to resume.\n"
-                   "\n"
-                   "FILE is a file, a directory, s3://BUCKET/PREFIX[?endpoint=URL&...], or - for "
-                   "standard input. Files contain CSV, or DynamoDB JSON with one {\"Item\":{...}} "
-                   "per line, and may be compressed with gzip or zstd. To import an export, give "
-                   "its directory, its data directory or its manifest-summary.json.\n"
-                   "\n" ENDPOINT_CREDENTIALS_HELP
-                   " A bucket also needs TERCET_S3_KEY_ID and TERCET_S3_SECRET.",
+    .description =
+        "Write the items in the given files to a table. If the command is interrupted, "
+        "run it again to resume.\n"
+        "\n"
+        "FILE is a file, a directory, s3://BUCKET/PREFIX[?endpoint=URL&...], or - for "
+        "standard input. Files contain CSV, or DynamoDB JSON with one {\"Item\":{...}} "
+        "per line, and may be compressed with gzip or zstd. To import an export, give "
+        "its directory, its data directory or its manifest-summary.json.\n"
+        "\n" ENDPOINT_CREDENTIALS_HELP
+        " Set TERCET_S3_KEY_ID and TERCET_S3_SECRET if a bucket needs different credentials.",
     .exit_status = "  0\tEvery row was imported.\n"
                    "  1\tSome rows were invalid, or the import failed.",
     .options = import_option_table,

@@ -293,7 +293,8 @@ tc_err transfer_find(struct transfer_place *place, const char *prefix, struct tr
         err = fail_find(ret, err, "%s", transfer_place_why(place, err));
     else if (l.summaries > 1)
         err = fail_find(ret, TC_EINVAL,
-                        "found %zu exports; specify the directory of one of them, such as %.*s",
+                        "found %zu exports; add the subdirectory of the one to import to the path, "
+                        "such as %.*s",
                         l.summaries, (int)(l.summary.len - 1 - strlen(TRANSFER_SUMMARY)),
                         (const char *)l.summary.data);
     else if (l.summaries == 1)
