@@ -81,6 +81,15 @@ class Cluster:
     def nodes(self, daemon):
         return [d["node"] for d in self.ps() if d["daemon"] == f"tercet-{daemon}"]
 
+    def wait_until_listening(self, node):
+        """Wait for the admin port of a daemon that was just started."""
+        def responds():
+            try:
+                return self.status(node)
+            except OSError:
+                return None
+        wait_for(f"{node} to listen", 60, responds)
+
     def status(self, node):
         """The daemon's own /status."""
         port = next(d["admin_port"] for d in self.ps() if d["node"] == node)

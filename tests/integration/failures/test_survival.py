@@ -63,6 +63,7 @@ def test_one_disk_lost(own_cluster):
     own_cluster.kill("storage-b")
     shutil.rmtree(own_cluster.data / "storage-b")
     own_cluster.one("start", "storage-b")
+    own_cluster.wait_until_listening("storage-b")
     wait_for("the empty node to get replicas", 60, lambda: own_cluster.status("storage-b")["replicas"])
     settle(own_cluster)
     assert demo.check(own_cluster.endpoints[0]) == want

@@ -65,13 +65,6 @@ def put(db, key, size=1):
     db.put_item(TableName="things", Item={"pk": {"S": str(key)}, "v": {"B": bytes(size)}})
 
 
-def serves_metrics(cluster, node):
-    try:
-        return cluster.metrics(node)
-    except OSError:
-        return None
-
-
 def test_faults_of_a_machine(cluster, tmp_path):
     pid = cluster.pid("gac-a")
     resource.prlimit(pid, resource.RLIMIT_NOFILE, (len(os.listdir(f"/proc/{pid}/fd")) + 200,) * 2)
@@ -103,7 +96,7 @@ def test_faults_of_a_machine(cluster, tmp_path):
         wait_for("the node exits", 60, lambda: not next(d for d in cluster.ps() if d["node"] == "storage-c")["running"])
         control.heal_disk()
         control = take_control(cluster, "storage-c")
-        wait_for("the node serves metrics", 60, lambda: serves_metrics(cluster, "storage-c"))
+        cluster.wait_until_listening("storage-c")
         if poll(3, lambda: cluster.metrics("storage-c").get("tercet_storage_disk_errors_day")):
             break
     cluster.expect_alerts("TercetDiskFailed")

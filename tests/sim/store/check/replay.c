@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "core/entry/entry.h"
 #include "core/paxos/paxos.h"
 
@@ -204,10 +205,6 @@ static void replay_log(struct checker *j, struct log_end *end) {
             replay_write(j, i, tc_buf_slice(&e->body));
     }
     end->hlc_ns = j->hlc_ns;
-}
-
-static uint64_t max_u64(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
 }
 
 /* Compute a child's base index and time from its parent's SPLIT. Returns false if that entry does

@@ -2,6 +2,7 @@
  *
  * Exits with 0 if every seed passes. For a failing seed it prints the command that replays it.
  */
+#include "base/minmax.h"
 #include "base/mutant.h"
 #include "sim/quota/load.h"
 #include "sim/suite/scenario/scenario.h"
@@ -88,10 +89,6 @@ static bool run_child(const struct options *o, uint64_t seed, bool trace,
     int status = 0;
     (void)waitpid(child, &status, 0);
     return got == sizeof *ret;
-}
-
-static uint64_t max_u64(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
 }
 
 static void add_result(struct totals *t, const struct suite_result *r) {
