@@ -35,6 +35,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/reader.h"
+#include "core/paxos/entry.h"
 
 enum {
     ARCHIVE_SEGMENT_BYTES_MAX = 128 * 1024 * 1024,
