@@ -39,7 +39,7 @@ static uint64_t random_bits(void *user) {
 }
 
 static void count_notice(void *user, const char *text) {
-    assert_non_null(strstr(text, "copy of its folder"));
+    assert_non_null(strstr(text, "copy of its data directory"));
     ((struct rig *)user)->notices++;
 }
 
