@@ -171,8 +171,10 @@ static tc_err check_machine(struct daemon *d) {
     tc_err err =
         daemon_check_machine(&d->options, d->spec.keeps_files, &d->options.problem, &warning);
     if (warning.len)
-        fprintf(stderr, "tercet-%s: warning (may work later or on another machine): %.*s\n",
-                d->spec.name, TC_SLICE_ARGS(tc_buf_slice(&warning)));
+        fprintf(
+            stderr,
+            "tercet-%s: warning (the configuration may work later or on another machine): %.*s\n",
+            d->spec.name, TC_SLICE_ARGS(tc_buf_slice(&warning)));
     tc_buf_deinit(&warning);
     return err;
 }

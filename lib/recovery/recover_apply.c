@@ -127,7 +127,7 @@ static bool recover_children(struct recovery *r) {
     report_failures(r);
     if (!responds)
         recovery_error(r->options.reporter,
-                       "no storage node responds any more; run the command again");
+                       "all storage nodes have stopped responding; run the command again");
     return responds && r->plan.count == 0;
 }
 

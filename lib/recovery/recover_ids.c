@@ -46,8 +46,8 @@ uint64_t recover_skip_ids(struct cluster *c, const struct groups *g,
         admin_sleep_ms(RAISE_PAUSE_MS);
     } while (admin_now_ms() < until_ms);
     recovery_error(reporter,
-                   "the id counter was not raised (%s). Run `tercet recover --skip-ids` when the "
-                   "system group has a leader, before any table is created",
+                   "could not advance the counter that assigns new ids (%s). Once the system "
+                   "group has a leader, run `tercet recover --skip-ids` before creating any table",
                    tc_err_text(err));
     return 0;
 }

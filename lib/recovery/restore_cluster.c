@@ -315,8 +315,8 @@ bool cluster_restore_run(struct cluster_restore *j) {
         !resume_or_begin(j))
         return false;
     if (!restore_with_retries(j))
-        return fail_restore(j, "the restore failed, and only this node's directory was changed; "
-                               "run the command again to resume");
+        return fail_restore(j, "the restore failed; it changed nothing except this node's data "
+                               "directory. Run the command again to resume");
     if (j->lost_groups > 0 && !j->allows_partial)
         return fail_restore(j, "the groups listed above cannot be restored. Run the command again "
                                "to retry, or add --allow-partial to continue without them");

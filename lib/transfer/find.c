@@ -150,8 +150,8 @@ static tc_err check_total(struct transfer_found *f, const struct transfer_summar
     if (!s->has_items || s->items == total)
         return TC_OK;
     return fail_find(f, TC_ECORRUPT,
-                     "%s records %" PRIu64 " items, but the files in %s add up to %" PRIu64
-                     "; copy the export again",
+                     "%s reports %" PRIu64 " items, but the files listed in %s add up to %" PRIu64
+                     " items; copy the export again",
                      TRANSFER_SUMMARY, s->items, TRANSFER_FILES, total);
 }
 

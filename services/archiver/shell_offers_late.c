@@ -82,7 +82,7 @@ static void log_late(struct offers *o, const struct offers_late_sum *sum, uint64
     memcpy(l->reported, l->why, sizeof l->reported);
     l->reported_ns = now_ns;
     DAEMON_ERROR(o->log,
-                 "not archived: groups=%zu seconds=%" PRIu64
+                 "some groups' logs are not archived: groups=%zu seconds=%" PRIu64
                  " why=\"%s\" help=docs/runbooks/archive-down.md",
                  sum->groups, sum->ns / NS_PER_S, l->why);
 }

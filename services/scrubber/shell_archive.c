@@ -125,9 +125,12 @@ static void get_ended_retention(void *user, uint64_t group_id, uint64_t table_id
 static void report_ended_groups(struct work *w, const struct scrub_ended_counts *c, tc_err err) {
     daemon_metric_set(w->config.metrics->archive_ended_groups, (int64_t)(c->ended - c->deleted));
     if (c->deleted > 0)
-        DAEMON_INFO(w->config.log, "archive of ended groups deleted: groups=%" PRIu64, c->deleted);
+        DAEMON_INFO(w->config.log,
+                    "removed the archives of deleted, split or merged groups: groups=%" PRIu64,
+                    c->deleted);
     if (err != TC_OK && err != TC_ECLOSED)
-        DAEMON_WARN(w->config.log, "failed to delete the archive of ended groups: why=\"%s\"",
+        DAEMON_WARN(w->config.log,
+                    "failed to remove the archives of deleted, split or merged groups: why=\"%s\"",
                     objstore_error_text(w->store, err));
 }
 

@@ -25,7 +25,7 @@ static void close_days(struct availability *a, uint64_t now_hour, uint64_t repor
     tc_err err = availability_archive_close_days(a->store, hour);
     if (err != TC_OK)
         DAEMON_WARN(a->log,
-                    "failed to write the daily totals of availability; trying again in an hour: "
+                    "failed to write the daily availability totals; trying again in an hour: "
                     "why=\"%s\"",
                     objstore_error_text(a->store, err));
 }

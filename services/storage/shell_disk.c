@@ -18,7 +18,9 @@ static void post_back(struct shell *s, struct shell_post *post) {
     if (daemon_worker_post_reserved(s->worker, post) == TC_OK)
         return;
     /* This cannot happen: the reserve covers all work that can be in flight on these threads. */
-    DAEMON_ERROR(s->daemon->log, "the mailbox has no room for a completion, aborting: posts_max=%d",
+    DAEMON_ERROR(s->daemon->log,
+                 "the store thread's mailbox has no room for the result of background work, "
+                 "aborting: posts_max=%d",
                  SHELL_RESERVE);
     abort();
 }

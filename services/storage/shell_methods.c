@@ -145,7 +145,8 @@ METHOD(set_schema, SetSchemaRequest) {
 
 METHOD(seal, SealRequest) {
     tc_err err = store_seal(s->store, req, &a->out);
-    DAEMON_INFO(s->daemon->log, "seal requested: gid=%llu left=%llu merged=%llu err=%s",
+    DAEMON_INFO(s->daemon->log,
+                "seal requested to prepare a merge: gid=%llu left=%llu merged=%llu err=%s",
                 (unsigned long long)req->group_id, (unsigned long long)req->left_group_id,
                 (unsigned long long)req->merged_group_id, tc_err_name(err));
     return err;

@@ -50,9 +50,9 @@ void shell_watch(struct shell *s, uint64_t now_ns) {
     store_watch(s->store, w);
     if (w->behind_archive > 0 && !was_behind)
         DAEMON_ERROR(s->daemon->log,
-                     "the archive has log entries that groups lack, so a storage node may run on "
-                     "an old copy of its data directory: replicas=%zu hint=\"start the storage "
-                     "nodes that are down; see docs/runbooks/rolled-back.md\"",
+                     "some groups lack log entries that are in the archive, so a storage node may "
+                     "be running on an old copy of its data directory: replicas=%zu hint=\"start "
+                     "the storage nodes that are down; see docs/runbooks/rolled-back.md\"",
                      w->behind_archive);
     daemon_metric_set(s->metrics->replicas_rolled_back, (int64_t)w->rolled_back);
     daemon_metric_set(s->metrics->replicas_diverged, (int64_t)w->diverged);

@@ -178,7 +178,7 @@ tc_err disk_record_decode(struct disk *d, struct tc_slice record) {
 
 const char *disk_drain(const struct disk *d, uint64_t now_ns, uint64_t wall_ns) {
     if (disk_errors(d, wall_ns) >= DISK_ERRORS_DRAIN)
-        return "the disk failed writes more than once within a day";
+        return "disk writes failed more than once within a day";
     if (d->slow && now_ns >= d->slow_since_ns + d->options.slow_drain_ns)
         return "the disk has been slow for too long";
     return NULL;

@@ -106,7 +106,7 @@ static const struct {
     {"process_start_time_seconds", "gauge", "seconds", "Unix time at which the process started",
      start_s},
     {"process_recent_crashes", "gauge", "",
-     "earlier processes of this systemd service that started and crashed within 30 minutes",
+     "crashes of this systemd service, counting only processes started in the last 30 minutes",
      recent_crashes},
     {"process_cpu_seconds_total", "counter", "seconds", "CPU time that the process has used",
      cpu_s},

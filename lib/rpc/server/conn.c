@@ -156,8 +156,8 @@ static bool keep_frame(void *user, const struct rpc_frame *f) {
         return true;
     if (!c->reported_role)
         rpc__log(c->stream.rpc, TC_EAUTH,
-                 "request refused: node=%s kind=%u why=\"the client's certificate has a role that "
-                 "does not allow it\"",
+                 "request refused: node=%s kind=%u why=\"the role in the client's certificate "
+                 "does not allow this request\"",
                  c->hello.node, f->kind);
     c->reported_role = true;
     if (!f->reply && f->id != 0)

@@ -81,12 +81,12 @@ static bool is_of_cluster(const struct rpc *rpc, const grpc_metadata_array *meta
 
 static void reject_other_cluster(struct rpc_server *s, grpc_call *call, const char *method) {
     RPC__COUNT(s->rpc, hello_refused, 1);
-    rpc__log(s->rpc, TC_EAUTH, "call of another cluster refused: method=%s", method);
+    rpc__log(s->rpc, TC_EAUTH, "call from another cluster refused: method=%s", method);
     reject_call(s, call, GRPC_STATUS_OK, TC_EAUTH, "");
 }
 
 static void reject_role(struct rpc_server *s, grpc_call *call, const char *method) {
-    const char *why = "the client's certificate has a role that does not allow it";
+    const char *why = "the role in the client's certificate does not allow this call";
     bool stream = strcmp(method, RPC__STREAM_METHOD) == 0;
     RPC__COUNT(s->rpc, hello_refused, 1);
     rpc__log(s->rpc, TC_EAUTH, "call refused: method=%s why=\"%s\"", method, why);

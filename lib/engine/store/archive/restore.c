@@ -52,7 +52,7 @@ bool store__restore_offer(struct replica *r, uint64_t now_ns, Tercet__Pb__Segmen
     if (r->archive.restore_index == 0 || end_fetch_if_done(r) || now_ns < r->archive.restore_ns)
         return false;
     if (!store__log_has_room(r->store)) {
-        postpone_fetch(r, "the log has no room for them");
+        postpone_fetch(r, "the local log has no room for these entries");
         return false;
     }
     offer->read_first = r->archive.restore_from;

@@ -280,9 +280,8 @@ static void process_duplicate_probe(struct store *s, const Tercet__Pb__NodeInfoR
         (info->uptime_ms >= asked_ms && info->uptime_ms <= age_ms))
         return;
     if (info->uptime_ms > age_ms)
-        store__fail(s,
-                    "another process is already running this store, so this one uses a copy of its "
-                    "data directory: delete the copy");
+        store__fail(s, "another process is already running this store, so this process must have "
+                       "been started on a copy of the store's data directory: delete the copy");
     else
         report_duplicate_store(s, s->addr, s->cluster.addresses->probed);
 }

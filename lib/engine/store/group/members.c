@@ -213,7 +213,7 @@ static tc_err desc_replace(struct replica *r, Tercet__Pb__CreateReplicaRequest *
     tc_err err = store__replica_desc_save(r->store, desc_take);
     Tercet__Pb__CreateReplicaRequest *old = err == TC_OK ? r->desc : desc_take;
     if (err == TC_EIO)
-        store__fail_write(r->store, "a descriptor could not be written");
+        store__fail_write(r->store, "a replica's descriptor file could not be written");
     if (err == TC_OK)
         r->desc = desc_take;
     tercet__pb__create_replica_request__free_unpacked(old, NULL);

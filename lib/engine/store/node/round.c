@@ -118,7 +118,7 @@ tc_err store_batch_done(struct store *s, struct store_batch *b, tc_err err) {
         if (err == TC_EFULL)
             store__fail(s, "the disk has no space for the log");
         else
-            store__fail_write(s, "a write of the log failed");
+            store__fail_write(s, "a write to the log failed");
         return TC_EIO;
     }
     if (TC_MUTANT("ack-before-sync") && lsn < s->runtime.durable_lsn)

@@ -42,7 +42,7 @@ static tc_err make_children(struct replica *r, const struct paxos_entry *e,
     for (int side = 0; side < 2; side++) {
         tc_err err = make_child(r, e, split, side);
         if (err == TC_EIO)
-            store__fail_write(r->store, "a child of a split could not be created");
+            store__fail_write(r->store, "a child group could not be created during a split");
         TC_TRY(err);
     }
     r->group.seal = store__seal_new(PAXOS_SPLIT, e);

@@ -47,9 +47,10 @@ void store__split_child_ready(struct replica *c) {
 static void handle_build_error(struct replica *c, struct replica *parent, tc_err err) {
     TC_PROBE("store: a child's B-tree could not be made");
     if (err == TC_EIO) {
-        store__fail_write(c->store, "a child's B-tree could not be written");
+        store__fail_write(c->store,
+                          "the B-tree of a group created by a split or merge could not be written");
     } else if (err == TC_ECORRUPT) {
-        store__replica_damaged(parent, "its checkpoint cannot be read for its child");
+        store__replica_damaged(parent, "its checkpoint cannot be read for a split or merge");
         c->state = REPLICA_OK;
         store__replica_damaged(c, "its parent's B-tree is damaged");
     } /* otherwise the disk is full, and the build is retried */

@@ -71,7 +71,7 @@ static void restart_log(struct replica *r, const struct paxos_mark *base,
     tc_err err = store__group_step(r, &ev);
     r->group.log.restarting = false;
     if (err != TC_OK)
-        store__fail(r->store, "Paxos rejected the new base of a log");
+        store__fail(r->store, "Paxos rejected the new starting point of a log replica's log");
 }
 
 void store__learner_receive_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {

@@ -393,7 +393,8 @@ static void save_members(struct replica *r, const struct snapshot_incoming *inco
     if (err == TC_OK && incoming->partition)
         err = store__members_installed(r, incoming->partition, incoming->config_version);
     if (err != TC_OK)
-        store__fail(r->store, "the descriptor could not be saved after installing a snapshot");
+        store__fail(r->store,
+                    "a replica's descriptor file could not be saved after installing a snapshot");
 }
 
 static void finish_install(struct replica *r) {

@@ -110,7 +110,7 @@ static void a_healthy_disk_is_left_alone(void **state) {
 /* A store that asks to be drained is treated as if the operator had drained it. */
 static void a_store_that_asks_for_it_is_drained(void **state) {
     (void)state;
-    reports[B1].disk_drain = text("the disk failed writes more than once within a day");
+    reports[B1].disk_drain = text("disk writes failed more than once within a day");
     const struct plan_action *a = only(PLAN_CHANGE_REPLICA);
     assert_int_equal(a->replica_id, 2);
     assert_int_equal(a->node_index, B2);
