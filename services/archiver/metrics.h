@@ -1,6 +1,6 @@
 /* Metrics of tercet-archiver (see daemon/metrics.h for the columns). An offer is a request from a
- * storage replica: it uploads log entries, submits hashes to verify, or queries the archive's
- * end. */
+ * storage replica: it uploads log entries, submits hashes to verify, or asks where the group's
+ * archived log ends. */
 #ifndef TC_SERVICES_ARCHIVER_METRICS_H
 #define TC_SERVICES_ARCHIVER_METRICS_H
 

@@ -32,7 +32,8 @@ void offers__respond_no_entries(struct rpc_conn *conn, uint64_t id,
 
 void offers__respond_ok(struct offers *o, struct rpc_conn *conn, uint64_t id, uint64_t group_id,
                         const struct intake_reply *r);
-/* `last` is the index of the last uploaded entry, or 0 if the offer had no entries. */
+/* Respond to an offer that failed. `last` is the index of the last log entry in the offer, or 0 if
+ * the offer had no entries. */
 void offers__respond_failed(struct offers *o, struct rpc_conn *conn, uint64_t id, uint64_t group_id,
                             uint64_t last, tc_err err);
 
@@ -51,8 +52,8 @@ uint64_t offers__maintain(struct offers *o, uint64_t now_ns);
 
 /* Mark the group as late because a valid offer failed. `last` is as in offers__respond_failed. */
 void offers__mark_late(struct offers *o, uint64_t group_id, uint64_t last, tc_err err);
-/* Mark the group as late because the reply has a rejection. It stays late until the end of its
- * archive changes. */
+/* Mark the group as late because the intake rejected its log, as reply `r` reports. The group stays
+ * late until the last entry of its archived log changes. */
 void offers__mark_rejected(struct offers *o, uint64_t group_id, const struct intake_reply *r);
 /* Record a successful offer. The group is no longer late if the reply shows that it caught up. */
 void offers__note_success(struct offers *o, uint64_t group_id, const struct intake_reply *r);

@@ -1,17 +1,17 @@
 /* Probes one router continuously, as a client would, on its own thread.
  *
- * A probe writes the next value of a counter with a PutItem that is conditional on the counter
- * being lower, and then reads the counter with a consistent GetItem. The read must satisfy:
+ * A probe writes the next value of a counter with a PutItem whose condition is that the stored
+ * value is lower, and then reads the counter with a consistent GetItem. The read must satisfy:
  *
  *   acked <= value read <= tried
  *
  * `acked` is the last value whose write was acknowledged, and `tried` is the last that was sent.
- * They differ after a request with an unknown outcome. Any other value means a lost write or a
- * stale read.
+ * They differ after a request with an unknown outcome. A value outside this range means a lost
+ * write or a stale read.
  *
  * Requests are never retried, because a single failure is visible to a client. The only exception
- * is a request rejected for clock skew, which is signed again with the router's time. The SDKs hide
- * that failure too.
+ * is a request rejected for clock skew, which is signed again with the router's time. The AWS SDKs
+ * also retry in that case, so applications do not see the failure.
  */
 #ifndef TC_SERVICES_CANARY_SHELL_PROBE_H
 #define TC_SERVICES_CANARY_SHELL_PROBE_H

@@ -19,8 +19,8 @@ enum {
     SHELL_PURGE_INTERVAL_MS = 5000,
 };
 
-/* Commands to the worker. Rounds run only between SHELL_ROUNDS_ON and SHELL_ROUNDS_OFF, because the
- * state that their responses need exists only during that time. */
+/* Commands to the worker. Sync rounds run only between SHELL_ROUNDS_ON and SHELL_ROUNDS_OFF,
+ * because the state needed to handle the peers' responses exists only during that time. */
 enum shell_command {
     SHELL_NO_COMMAND,
     SHELL_ROUNDS_ON,

@@ -13,8 +13,9 @@ struct credentials {
     struct credentials *older;   /* kept because requests in flight may still use it */
 };
 
-/* Load the keys and make them *newest, keeping the previous set in `older`. On failure, returns
- * TC_EINVAL, appends a one-line reason and leaves *newest unchanged. */
+/* Load the keys into a new set and point *newest to it. The new set's `older` field keeps the
+ * previous set. On failure, returns TC_EINVAL, appends a one-line reason and leaves *newest
+ * unchanged. */
 TC_MUST_USE tc_err credentials_load(struct credentials **newest, const struct router_options *o,
                                     struct tc_buf *ret_why);
 /* Return true if a key uses the publicly known secret that --credentials and `tercet local up`

@@ -3,8 +3,8 @@
  * The router is ready if any storage leader has responded within SERVING_WINDOW_MS. Client and
  * canary requests normally prove that. When there are no such requests, the router sends one small
  * read per second to the system group. If that read fails, it tries partitions of other tables in
- * rotation. One unavailable table therefore removes no router from its load balancer, while a total
- * outage removes them all.
+ * rotation. A single unavailable table therefore does not take any router out of the load balancer,
+ * whereas a total outage takes out all of them.
  */
 #ifndef TC_SERVICES_ROUTER_SERVING_H
 #define TC_SERVICES_ROUTER_SERVING_H

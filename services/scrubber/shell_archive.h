@@ -15,15 +15,16 @@ void archive_prepare(struct work *w, const struct work_request *what);
 void archive_report_changes(struct work *w, const Tercet__Pb__ScrubGroup *g);
 /* Delete the restore plans of deleted backups. Once per `idle_interval_ms`, also delete the
  * archives of groups that were deleted, split or merged. Call this after a run over all groups in
- * which every node responded. The function does nothing unless the last deep scrub found the system
- * tables equal to their archive. */
+ * which every node responded. The function acts only if the last deep scrub found that the system
+ * tables match their archived copy. */
 void archive_sweep(struct work *w, const struct scrub_nodes *nodes);
 
 /* Set w->owns_archive at the start of a scrub run. If the archive belongs to another cluster, log
  * and report the problem, and return false. The run must then not use the archive. */
 bool owner_check(struct work *w, const struct scrub_nodes *nodes);
-/* Forget the verified objects if the cluster has been restored, because a restore may replace them
- * with others at the same log positions. Call this before using a group's archive. */
+/* If the cluster has been restored, forget which archive objects have been verified, because a
+ * restore may replace them with different objects at the same log positions. Call this before using
+ * a group's archive. */
 void owner_follow_restore(struct work *w);
 /* Return false if the last check found another cluster's archive. Thread-safe. */
 bool owner_ready(const struct scrubber_metrics *metrics, struct tc_buf *ret_why);

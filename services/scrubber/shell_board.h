@@ -17,8 +17,9 @@ void board_free(struct board *b);
 /* Take ownership of a result. It stays on the board until the group's next result. */
 void board_post_take(struct board *b, Tercet__Pb__ScrubGroup *g, enum scrub_depth depth);
 /* If the group's last result of at least this depth is still valid, keep it and return true. A
- * result is valid if it was clean, is younger than age_max_ms, and was taken at `index`, the
- * group's current idle index (scrub_nodes_idle_index). */
+ * result is valid if it was clean, is younger than age_max_ms, and was taken at log index `index`.
+ * The caller passes the index at which the group's log now ends, as returned by
+ * scrub_nodes_idle_index. */
 bool board_keep(struct board *b, uint64_t group_id, enum scrub_depth depth, uint64_t index,
                 uint64_t now_ms, uint64_t age_max_ms);
 /* Keep the last results of a group that this scrub run skips. */

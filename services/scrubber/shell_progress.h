@@ -23,7 +23,8 @@ struct progress {
 
 void progress_init(struct progress *p);
 void progress_deinit(struct progress *p);
-/* Report the start of a run over `total` groups, and its end. */
+/* progress_begin reports the start of a run over `total` groups, and progress_end reports its
+ * end. */
 void progress_begin(struct progress *p, bool demanded, uint64_t total);
 void progress_end(struct progress *p);
 /* Add `count` to the total. */

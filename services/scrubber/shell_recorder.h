@@ -1,6 +1,7 @@
 /* Records the latest restore point. Every --restore-point-interval-ms, the recorder asks each
- * storage node for the time up to which that node's logs are archived. It then stores the time up
- * to which the archive has every write (lib/restore/restore_points/restore_points.h).
+ * storage node for the time up to which that node's logs are archived. From the responses, it
+ * computes and stores the time up to which the archive contains every write in the cluster
+ * (lib/restore/restore_points/restore_points.h).
  *
  * The recorder runs on its own thread, and needs no memory beyond its struct.
  */

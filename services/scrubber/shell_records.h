@@ -1,7 +1,8 @@
 /* Reads from the system tables which archive formats may be written and which restore points must
  * be retained.
  *
- * Threads: the scrub thread only. Calls block while they read from the leader of group 1.
+ * Threads: the scrub thread only. Calls block while they read from the leader of the system group
+ * (group 1).
  */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_RECORDS_H
 #define TC_SERVICES_SCRUBBER_SHELL_RECORDS_H

@@ -15,7 +15,9 @@
 
 struct verifier;
 
-/* Errors: TC_EINVAL (archive URL), TC_EIO (directory), TC_EUNAVAILABLE (no thread) */
+/* Start the verifier's thread.
+ * Errors: TC_EINVAL (invalid archive URL), TC_EIO (cannot create the verifier's directory),
+ * TC_EUNAVAILABLE (cannot create the thread). */
 TC_MUST_USE tc_err verifier_start(const struct run_config *config, struct verifier **ret_verifier);
 /* verifier_halt signals the thread to stop. verifier_stop also joins the thread and frees `v`. NULL
  * is a no-op for both. */

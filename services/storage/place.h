@@ -23,8 +23,8 @@ struct place {
     char addr[STORE_ADDR_BYTES_MAX]; /* address advertised to other nodes */
 };
 
-/* Return the number of stores: --store-threads, or more if more store directories exist, because
- * their replicas are still members of their groups. */
+/* Return the number of stores to run. This is --store-threads, unless more store directories exist.
+ * The extra stores then run too, because their replicas are still members of their groups. */
 uint32_t place_count(const struct storage_options *o, const char *data);
 /* Compute the place of a store; `number` starts at 0. Returns TC_EINVAL if a name is too long or
  * the port exceeds 65535. */

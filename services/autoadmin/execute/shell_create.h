@@ -1,6 +1,6 @@
-/* Creates the replicas of groups that are in the catalog, several at a time. Each partition of a
- * table needs a file on three disks, and the nodes can create these files concurrently. Blocking
- * and single-threaded. */
+/* Creates replicas, several at a time, for the groups that are recorded in the catalog. Each
+ * partition of a table needs a file on three disks, and the nodes can create these files
+ * concurrently. Blocking and single-threaded. */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_CREATE_H
 #define TC_SERVICES_AUTOADMIN_SHELL_CREATE_H
 
@@ -11,7 +11,8 @@ enum {
 };
 
 /* Execute actions[0..count), which must all be PLAN_CREATE_REPLICA. ret_errs[i] is the result of
- * actions[i]. TC_ESTALE means that the record no longer exists and a new plan is needed. */
+ * actions[i]. TC_ESTALE means that the group's catalog record no longer exists, so a new plan is
+ * needed. */
 void shell_create_replicas(struct catalog *system, const struct shell_view *v,
                            const struct plan_action *actions, size_t count, tc_err *ret_errs);
 /* Pack a CreateReplica request. */

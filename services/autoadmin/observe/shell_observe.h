@@ -51,19 +51,19 @@ struct shell_view {
 void shell_view_init(struct shell_view *v, struct catalog *system,
                      const struct shell_limits *limits, bool whole);
 void shell_view_deinit(struct shell_view *v);
-/* Nodes are polled before the records are read, so their reports may lack the last writes of a
- * table that has just become DELETING. Mark the replicas of such a table as unarchived.
- * `known` holds the ids (uint64_t) of the tables that were DELETING in the previous view, and this
- * function updates it. */
+/* Mark the replicas of each table that has just become DELETING as not fully archived. The nodes
+ * are polled before the table records are read, so the nodes' reports may lack the last writes to
+ * such a table. `known` holds the ids (uint64_t) of the tables that were DELETING in the previous
+ * view, and this function updates it. */
 void shell_view_note_deleting(struct shell_view *v, struct tc_buf *known);
-/* Find the owner of the groups with this table id. *ret_table is a position in `descriptors`, and
- * *ret_index is the global index, or NULL for the table itself. Returns false if the catalog has no
- * owner. */
+/* Find the table or global index whose groups have this table id. *ret_table is set to the table's
+ * position in `descriptors`. *ret_index is set to the global index, or to NULL if the id is that of
+ * the table itself. Returns false if the catalog has no such table or index. */
 bool shell_view_owner(const struct shell_view *v, uint64_t table_id, size_t *ret_table,
                       const Tercet__Pb__IndexDescriptor **ret_index);
-/* Return the directory entry of the unreachable node i, matched by store id if that is known and
- * otherwise by address. Returns NULL if no entry matches, or if the entry's name now belongs to a
- * reachable node with a new disk. */
+/* Return the entry in the node directory for node `i`, which is unreachable. The entry is matched
+ * by store id if the id is known, and otherwise by address. Returns NULL if no entry matches, or if
+ * the entry's name now belongs to a reachable node with a new disk. */
 const Tercet__Pb__DirectoryNode *shell_view_recorded(const struct shell_view *v,
                                                      const struct catalog *system, size_t i);
 /* Return the index of the node with this name, or PLAN_NODE_NONE if no such node exists or the node

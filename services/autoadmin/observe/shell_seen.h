@@ -1,6 +1,7 @@
 /* Detects whether the cluster has changed since the last full view that needed no action. The check
- * costs one digest per node and four small reads, regardless of the number of groups, whereas a
- * full view costs more as groups are added. Blocking and single-threaded. */
+ * fetches a digest of each node's state and makes four small reads, regardless of the number of
+ * groups. Building a full view, in contrast, costs more as groups are added. Blocking and
+ * single-threaded. */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_SEEN_H
 #define TC_SERVICES_AUTOADMIN_SHELL_SEEN_H
 
@@ -18,7 +19,8 @@ struct shell_seen {
     uint64_t steering; /* hash of node marks, move requests, dropped tables and the directory */
 };
 
-/* Remember a view. It is valid only if every node responded. */
+/* Remember a view for later comparison. Unless every node responded in this view,
+ * shell_seen_unchanged will return false. */
 void shell_seen_remember(struct shell_seen *seen, const struct shell_view *v,
                          const struct catalog *c, const struct shell_limits *limits,
                          uint64_t now_ns);

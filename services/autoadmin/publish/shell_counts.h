@@ -1,5 +1,5 @@
-/* Stores each table's item count and size, as reported by its leaders, in the catalog for
- * DescribeTable (kind "count" of lib/engine/system).
+/* Stores each table's item count and size in the catalog, where DescribeTable reads them (records
+ * of kind "count"; see lib/engine/system). The leaders of the table's groups report the values.
  *
  * Changed records are written together, at most once per interval. A table's record is written
  * immediately when its groups have a new schema version. An unchanged table costs one comparison in

@@ -27,7 +27,8 @@ struct shell_directory {
     uint32_t refused_count; /* nodes for which the last push failed */
 };
 
-/* Record and push the directory of a full view, if an update is due.
+/* If an update is due, build the node directory from a full view, write its system record, and push
+ * it to the storage nodes.
  * Errors: TC_ESTALE if another autoadmin wrote the record first, or the error of the write. The
  * next round retries. */
 TC_MUST_USE tc_err shell_directory_publish(struct shell_directory *d, struct catalog *c,

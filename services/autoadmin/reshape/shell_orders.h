@@ -28,8 +28,8 @@ struct shell_orders {
 /* Read the operations from the catalog. The list is empty if the read fails. */
 void shell_orders_read(struct shell_orders *o, struct catalog *c);
 void shell_orders_free(struct shell_orders *o);
-/* Record in the view's snapshot which groups have an operation that is in progress or was refused.
- * The memory is allocated from the view. */
+/* Record in the view's snapshot which groups have a split or merge in progress, and which have one
+ * that their leader refused. The memory is allocated from the view. */
 void shell_orders_note(const struct shell_orders *o, struct shell_view *v);
 /* Advance every operation as far as possible. The view must be full, and its tables must have been
  * read. *ret_done counts the actions that succeeded, and *ret_failed those that will be retried. */

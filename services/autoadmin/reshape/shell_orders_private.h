@@ -10,8 +10,9 @@ TC_MUST_USE tc_err shell_order_write(struct shell_order *o, struct catalog *c);
 /* Fill in whether the two groups of a merge have their replicas on the same nodes. */
 void shell_order_observe_alignment(const struct shell_order *o, const struct shell_view *v,
                                    struct reshape_view *seen);
-/* Request a move of one replica from the parent group selected by `index` to a node that hosts the
- * other parent. The group's members stay in different zones.
+/* Request that one replica of a group be moved to a node that hosts the group it is to be merged
+ * with. `index` selects which of the merge's two parent groups has a replica moved. That group's
+ * members stay in different zones.
  * Errors: TC_EUNAVAILABLE (the group has no leader), TC_ELIMIT (no move keeps the zones distinct).
  */
 TC_MUST_USE tc_err shell_order_move(const struct shell_order *o, struct catalog *c,

@@ -1,4 +1,4 @@
-/* Lists the items of a table that differ between two points in time, from the archive alone.
+/* Lists the items of a table that differ between two points in time, using only the archive.
  *
  * The log between the two points shows which items were written, and when. The items' values are
  * read from the table's state at each point (lib/restore/history). A full export and the

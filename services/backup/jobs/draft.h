@@ -1,10 +1,11 @@
-/* Drafts are the commit point of an export.
+/* A draft is a saved list of an export's data files. Committing a draft is the commit point of the
+ * export.
  *
  * A bucket has no fencing, so a worker that lost its lease may still write any file that it was
- * about to write. That is harmless if every name has only one possible content. Data files are
- * named by their content. For the manifests, a worker saves its list of data files as a draft and
- * commits the draft's name to the export's record. All workers then write the manifests from that
- * draft.
+ * about to write. That is harmless if all workers write the same content under any given file name.
+ * This holds for data files, because their names are derived from their content. To make it hold
+ * for the manifests, a worker saves its list of data files as a draft and commits the draft by
+ * storing its name in the export's record. All workers then write the manifests from that draft.
  */
 #ifndef TC_SERVICES_BACKUP_JOBS_DRAFT_H
 #define TC_SERVICES_BACKUP_JOBS_DRAFT_H

@@ -82,7 +82,9 @@ struct job_runner;
 /* Return false and append the reason if --buckets or --allowed-buckets is not valid. */
 bool jobs_check_buckets(const char *buckets, const char *allowed, struct tc_buf *ret_problem);
 
-/* Errors: TC_EINVAL (archive URL), TC_EIO (scratch directory), TC_EUNAVAILABLE (no thread) */
+/* Start the job threads.
+ * Errors: TC_EINVAL (invalid archive URL), TC_EIO (cannot set up the scratch directory),
+ * TC_EUNAVAILABLE (cannot create a thread). */
 TC_MUST_USE tc_err jobs_start(const struct jobs_config *config, struct job_runner **ret_runner);
 /* jobs_halt signals the threads to stop, jobs_stop waits for them, and jobs_free frees a stopped
  * runner. All three do nothing if `r` is NULL. The remaining functions may be called until

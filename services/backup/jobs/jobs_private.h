@@ -103,9 +103,9 @@ void jobs__export(struct jobs *j, struct job_record *r, Tercet__Pb__ExportRecord
  * record. */
 void jobs__import(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRecord *i,
                   struct job_record *table, Tercet__Pb__TableDescriptor *d);
-/* Finish an import that has stopped reading (ended_ms is set): release its table, then record the
- * final state. Call this until the record has a final state. `d` is NULL if the table no longer
- * exists. */
+/* Finish an import that has stopped reading (ended_ms is set): hand its table over to autoadmin,
+ * which makes the table ACTIVE or deletes it, and then record the import's final state. Call this
+ * until the record has a final state. `d` is NULL if the table no longer exists. */
 void jobs__import_end(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRecord *i,
                       struct job_record *table, Tercet__Pb__TableDescriptor *d);
 
@@ -116,8 +116,8 @@ void jobs__import_end(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRe
 TC_MUST_USE tc_err jobs__open_bucket(struct jobs *j, const char *bucket, bool create,
                                      struct transfer_place **ret_place, const char **ret_code,
                                      struct tc_buf *ret_why);
-/* Return the API's failure code for a bucket error with message `why`, or `other` if none applies.
- */
+/* Return the API's failure code for a bucket error with message `why`, or `other` if no specific
+ * code applies. */
 const char *jobs__bucket_code(tc_err err, const char *why, const char *other);
 
 #endif

@@ -50,7 +50,8 @@ enum job_outcome jobs__attempt(struct jobs *j, struct job_step *ret_next);
 
 /* ---- runner.c */
 
-/* Wake a worker for each kind of job that is due. The caller holds the lock. */
+/* Wake one worker for quick jobs and one for long jobs, in each case only if such a job is due. The
+ * caller holds the lock. */
 void jobs__wake(struct job_runner *r);
 /* Report that the worker's attempt has passed its lease check and begins its work. */
 void jobs__report_start(struct jobs *j, bool takeover);

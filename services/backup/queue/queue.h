@@ -1,12 +1,13 @@
 /* The queue of jobs that one process knows to be unfinished. It decides which job runs next.
  *
- * Quick jobs and long jobs have separate workers, so neither kind waits for the other. Within each
- * kind, background jobs run last. They always leave one worker free, unless that kind has only one
- * worker. A background job is one that no client waits for, or one that has been failing for
- * JOB_QUEUE_FAILING_MS. A failed job is retried after a quarter of the time for which it has been
- * failing.
+ * Quick jobs and long jobs have separate workers, so neither kind waits for the other. A job is a
+ * background job if no client waits for it, or if it has been failing for JOB_QUEUE_FAILING_MS.
+ * Within each kind, background jobs have the lowest priority and never occupy all workers, unless
+ * that kind has only one worker. The delay before a failed job is retried is a quarter of the time
+ * for which the job has been failing.
  *
- * Pure except for heap memory: the caller passes the time and provides the locking.
+ * This module is pure, except that it allocates heap memory. The caller passes in the current time
+ * and provides the locking.
  */
 #ifndef TC_SERVICES_BACKUP_QUEUE_H
 #define TC_SERVICES_BACKUP_QUEUE_H
@@ -70,9 +71,9 @@ void job_queue_add(struct job_queue *q, uint8_t kind, struct tc_slice name,
 struct job *job_queue_next(const struct job_queue *q, enum job_need need, uint64_t now_ms);
 /* Mark the job as running. It stays valid until job_queue_finish. */
 void job_queue_start(struct job *job, uint64_t now_ms);
-/* End an attempt. `next` is the step that the record needs now. If that is JOB_NEED_NONE, the job
- * is freed. Returns true if the attempt counts as a failure, because the record still needs the
- * same step. */
+/* End an attempt. `next` is the step that the job's record now calls for. If that is JOB_NEED_NONE,
+ * the job is freed. Returns true if the attempt counts as a failure, because the same step still
+ * has to be run. */
 bool job_queue_finish(struct job_queue *q, struct job *job, enum job_outcome outcome,
                       const struct job_step *next, uint64_t now_ms);
 /* Forget every job that is not running. */

@@ -2,15 +2,16 @@
  * serves lookups.
  *
  * All records are in one Perkle tree (proto/memds.proto): "t/" name -> TableRecord, and "p/"
- * table_id(8, BE) start -> Partition. Tables are ordered by TableRecord.version and partitions by
- * (epoch, leader_round, moves). Within one epoch, a removal sorts after every leader round.
+ * table_id(8, BE) start -> Partition. To decide which of two versions of a record is newer, table
+ * records are compared by TableRecord.version and partition records by (epoch, leader_round,
+ * moves). Within one epoch, a removal is newer than a record with any leader round.
  *
  * The map does no I/O and reads no clock. Times are arguments: now_ns is monotonic, now_ms is Unix
  * time, and struct map_time holds both. It is single-threaded, and its heap memory is bounded by
  * record_count_max.
  *
  * The map is warm when it can be assumed complete, so that a missing record means "not found". It
- * becomes warm after a complete round with a warm peer, or once MAP_WARM_NS have passed and a
+ * becomes warm after a complete sync round with a warm peer, or once MAP_WARM_NS have passed and a
  * storage node has pushed a record. Until then, a miss returns TC_EUNAVAILABLE. So does a lookup
  * that falls into a gap between a table's known partitions, even in a warm map.
  *
@@ -78,11 +79,12 @@ bool map_warm(const struct map *m, uint64_t now_ns);
 
 /* Record that a storage node has just sent an update. */
 void map_reported(struct map *m, struct map_time now);
-/* Return the time since the last update from storage, by whichever clock gives the larger value. */
+/* Return the time since the last update from storage. It is measured on both the monotonic clock
+ * and the wall clock, and the larger value is returned. */
 uint64_t map_reported_ms_ago(const struct map *m, struct map_time now);
 /* If there has been no update from storage for MAP_ISOLATION_MS, discard all records and become
- * cold. Call this before serving or syncing. Returns true if records were discarded; rounds in
- * progress must then not count as complete. */
+ * cold. Call this before serving or syncing. Returns true if records were discarded; the caller
+ * must then not treat any sync round in progress as complete. */
 bool map_reset_if_isolated(struct map *m, struct map_time now);
 
 /* Merge the records that a storage node pushed. Each is handled independently, and invalid ones are
@@ -111,8 +113,9 @@ TC_MUST_USE tc_err map_append_sync(struct map *m, struct tc_slice prefix, struct
 TC_MUST_USE tc_err map_merge_sync(struct perkle_sync *round, struct tc_slice prefix,
                                   const Tercet__Pb__SyncReply *reply, uint64_t now_ms,
                                   struct map_peer_state *ret_state);
-/* Record that the round that started at time `began` has completed without loss. The peer was warm
- * throughout, and its last update from storage was at most told_ms_ago old. */
+/* Record a complete sync round that started at time `began`. Call this only if the peer was warm
+ * throughout and nothing was skipped or rejected. `told_ms_ago` is the maximum age of the peer's
+ * last update from storage. */
 void map_peer_synced(struct map *m, struct map_time began, uint64_t told_ms_ago);
 
 #endif

@@ -108,8 +108,8 @@ bool api_reserve_output(struct api_request *req);
 #define API_NO_MEMORY_TEXT "Too many large responses at once; retry the request"
 
 /* Respond with status 200 and the body in req->out, and free req. If response memory is exhausted,
- * ServiceUnavailable is sent in place of a read result or an exception. The result of a write is
- * never replaced. */
+ * a read result or an exception is replaced by ServiceUnavailable. The result of a write is never
+ * replaced. */
 void api_complete(struct api_request *req);
 /* Respond with an exception, discarding the contents of req->out. */
 void api_fail(struct api_request *req, enum api_error error, const char *fmt, ...)

@@ -1,5 +1,5 @@
 /* Parses and formats ARNs. A table's ARN is arn:aws:dynamodb:REGION:ACCOUNT:table/NAME. Backups,
- * exports and imports append /backup/ID, /export/ID or /import/ID. Pure. */
+ * exports and imports append /backup/ID, /export/ID or /import/ID. These functions are pure. */
 #ifndef TC_ROUTER_API_ARN_H
 #define TC_ROUTER_API_ARN_H
 

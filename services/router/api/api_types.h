@@ -46,7 +46,8 @@ struct api_slices {
     size_t count;
 };
 
-/* An array of structs, whose type is given by the shape in the field's row. */
+/* An array of structs. The element type is given by the shape in the list's api_field row
+ * (api_op.h). */
 struct api_list {
     bool set;
     void *items;

@@ -9,8 +9,8 @@
 
 struct api_request;
 
-/* The input of all these operations. Only the resource's name or ARN and the expected revision are
- * kept; other members are decoded into `slot` and discarded. */
+/* The decoded input of any unimplemented operation. Only the resource's name or ARN and the
+ * expected revision are kept; other members are decoded into `slot` and discarded. */
 struct api_unbuilt_input {
     struct tc_slice resource;
     struct tc_slice revision; /* ExpectedRevisionId */

@@ -1,7 +1,8 @@
 /* Writes JSON response bodies directly into the response buffer.
  *
- * Pure. Commas are inserted automatically. Between a begin and an end function, each call appends
- * one member or element. Items and keys must be valid item encodings. Capacity is in milli-units.
+ * These functions are pure, and insert commas automatically. Between a begin and an end function,
+ * each call appends one member or element. Items and keys must be valid item encodings. Capacity is
+ * in milli-units (thousandths of a capacity unit).
  */
 #ifndef TC_ROUTER_API_WRITE_H
 #define TC_ROUTER_API_WRITE_H
@@ -9,8 +10,7 @@
 #include "base/buf.h"
 #include "router/api/api_types.h"
 
-/* The capacity that a request consumed on one table. Nothing is written if `detail` is 0 or
- * API_CAPACITY_NONE. */
+/* The capacity that a request consumed on one index. */
 struct api_index_consumed {
     struct tc_slice name;
     bool global;
@@ -21,6 +21,8 @@ enum api_split {
     API_SPLIT_READ, /* transactions also report read and write units separately */
     API_SPLIT_WRITE,
 };
+/* The capacity that a request consumed on one table. It is omitted from the response if `detail`
+ * is 0 or API_CAPACITY_NONE. */
 struct api_consumed {
     unsigned detail; /* enum api_return_capacity */
     enum api_split split;
@@ -86,7 +88,8 @@ void api_write_consumed_list(struct tc_buf *out, const struct api_consumed *cons
 
 /* For a transaction, call these in order:
  * 1. api_write_transact_begin
- * 2. For TransactGetItems only, the three response functions; an empty item means not found
+ * 2. For TransactGetItems only, the three functions declared after api_write_transact_begin; pass
+ *    an empty item for a key that was not found
  * 3. api_write_consumed_list
  * 4. Optionally the collection metrics functions, and then api_write_end */
 void api_write_transact_begin(struct tc_buf *out);

@@ -22,8 +22,8 @@ void api__consumed(struct tc_buf *out, struct api_consumed consumed);
 void api__collection(struct tc_buf *out, struct api_collection collection);
 
 void api__member_definitions(struct tc_buf *out, const struct api_table_description *t);
-/* These write KeySchema, OnDemandThroughput (if set), and ProvisionedThroughput without its
- * history. */
+/* The next three functions write, respectively, KeySchema, OnDemandThroughput (if set), and
+ * ProvisionedThroughput without the history of its changes. */
 void api__member_keys(struct tc_buf *out, const struct api_table_description *t);
 void api__member_maxima(struct tc_buf *out, const struct api_table_description *t);
 void api__member_units(struct tc_buf *out, bool on_demand, uint64_t read_units,

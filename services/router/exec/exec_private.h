@@ -72,8 +72,9 @@ TC_MUST_USE tc_err exec__key_of_item(const Tercet__Pb__TableDescriptor *d, struc
 /* Append the storage key of a Key parameter, which must have exactly the key attributes. */
 TC_MUST_USE tc_err exec__key_of_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice key,
                                     struct tc_buf *ret_key, struct tc_buf *diag);
-/* Return true if the item has all key attributes with the right types. BatchWriteItem uses the same
- * message for a missing key attribute and for a wrong type. */
+/* Return true if the item has all key attributes with the right types. The result does not
+ * distinguish a missing key attribute from a wrong type, because BatchWriteItem uses the same
+ * message for both. */
 bool exec__item_has_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice item);
 /* Append an item that contains only the key attributes of `item`. */
 void exec__project_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice item,
@@ -154,8 +155,8 @@ bool exec__has_insights(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__
 uint32_t exec__insights_for_request(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                                     const Tercet__Pb__IndexDescriptor *x,
                                     Tercet__Pb__RefusedKey **ret_refused);
-/* Record a request that the router throttled. `key` is the item's storage key, or the prefix that
- * its partition key determines. */
+/* Record a request that the router throttled. `key` is the item's storage key, or the storage key
+ * prefix that is derived from the partition key. */
 void exec__insights_sample_throttled(struct exec *e, const Tercet__Pb__TableDescriptor *d,
                                      const Tercet__Pb__IndexDescriptor *x, struct tc_slice key);
 

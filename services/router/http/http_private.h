@@ -130,14 +130,15 @@ void http__reject(struct http_conn *c, unsigned status);
 struct http_request *http__request_new(struct http_conn *c);
 void http__request_recycle(struct http_request *r);
 void http__request_free(struct http_request *r);
-/* Free everything but the response of a completed request that has to wait for the client. */
+/* Free a completed request's memory, except for its response. Used when the response has to wait
+ * for the client to read. */
 void http__request_shrink(struct http_request *r);
 
 /* http_memory.c: the limits on response memory. */
 /* Make r's reservation exactly len bytes. */
 void http__reserve_exactly(struct http_request *r, size_t len);
-/* Return true if the connection may start another request now. A connection with no request in
- * progress always may. */
+/* Return true if the connection may start another request now. This is always true for a connection
+ * with no request in progress. */
 bool http__conn_has_room(const struct http_conn *c);
 /* Called when the socket is full and responses remain unsent. */
 void http__conn_stall(struct http_conn *c);

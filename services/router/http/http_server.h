@@ -7,15 +7,16 @@
  * the client disconnects in between, the request stays valid and the response is discarded.
  *
  * Limits: a head over 16 KiB gets status 431, a body over `body_bytes_max` gets 413, and a head or
- * body that arrives too slowly gets 408. If the large bodies of all connections exceed
- * large_bytes_max, the status is 503. Reading pauses at 16 pipelined requests. Connections beyond
- * the maximum are closed.
+ * body that arrives too slowly gets 408. A request gets 503 if the large bodies on all connections
+ * would together exceed large_bytes_max. The server stops reading from a connection while it has 16
+ * pipelined requests. Connections beyond the maximum are closed.
  *
- * Response memory: a response counts from when it is produced until it is written to the socket. A
- * connection starts no new request while its unsent and expected responses total
- * HTTP_CONN_RESPONSE_BYTES_MAX. All connections share response_bytes_max (http_response_reserve).
- * When that memory is nearly used up, each connection is served one request at a time, and a
- * connection is closed if its client has not read a response for `stall_ms_max`.
+ * Response memory: a response counts against the limits from the time it is produced until it is
+ * written to the socket. A connection starts no new request while its unsent responses, plus the
+ * expected responses to its requests in progress, total at least HTTP_CONN_RESPONSE_BYTES_MAX. All
+ * connections share response_bytes_max (http_response_reserve). When that memory is nearly used up,
+ * each connection is served one request at a time, and a connection is closed if its client has not
+ * read a response for `stall_ms_max`.
  */
 #ifndef TC_ROUTER_HTTP_SERVER_H
 #define TC_ROUTER_HTTP_SERVER_H
@@ -77,8 +78,8 @@ struct http_request {
 
 typedef void (*http_handler)(void *user, struct http_request *r);
 
-/* Return the number of loops for this many CPUs, assuming that each loop keeps one more thread
- * busy. */
+/* Return the number of loop threads to run on this many CPUs. Each loop is given two CPUs, because
+ * it is assumed to keep one other thread busy. */
 unsigned http_loops_for(unsigned cpu_count);
 
 struct http_options {
@@ -149,8 +150,9 @@ void http_server_free(struct http_server *s);
 bool http_request_charge(struct http_request *r, size_t len);
 
 /* Reserve len more bytes for r's response against response_bytes_max. Returns false, reserving
- * nothing, if the limit is reached. Thread-safe, even for one request. http_respond replaces the
- * reservations by the response's actual size, regardless of the limit. */
+ * nothing, if the limit is reached. Several threads may call this concurrently, even for the same
+ * request. http_respond replaces the reservations with the response's actual size, even if that
+ * exceeds the limit. */
 bool http_response_reserve(struct http_request *r, size_t len);
 
 /* Return true if the client has closed its side of the connection. The client may then have

@@ -1,16 +1,17 @@
 /* Computes from the system tables which restore points of a table the archive must retain.
  *
- * Every table retains its most recent restore points. Point-in-time recovery adds its window, and
- * an unfinished export or restore adds everything since the point that it reads.
+ * Every table retains its most recent restore points. A table with point-in-time recovery also
+ * retains its recovery window. While an export or restore is unfinished, its source table also
+ * retains everything since the restore point that the job reads.
  *
  * A backup is retained by its restore plan (restore/plan/pins.h), not by this module. While a plan
  * is being created, nothing is removed from the archive of the backup's table. During that time
- * every other table also retains the backup's restore point, because any table may have decided a
- * transaction that was in flight. For a damaged backup, whatever is left of its restore point is
- * retained between attempts to create the plan.
+ * every other table also retains the backup's restore point, because any table may hold the
+ * decision of a transaction that was in flight at that point. For a damaged backup, whatever is
+ * left of its restore point is retained between attempts to create the plan.
  *
- * This module is pure, except that it allocates heap buffers. A zeroed struct is valid. The only
- * limits are those of the records themselves.
+ * This module is pure, except that it allocates heap buffers. A zeroed struct is valid. The module
+ * imposes no limits beyond those of the records themselves.
  */
 #ifndef TC_SERVICES_SCRUBBER_RETENTION_H
 #define TC_SERVICES_SCRUBBER_RETENTION_H
@@ -44,7 +45,8 @@ void retention_deinit(struct retention *w);
  */
 TC_MUST_USE tc_err retention_add_record(struct retention *w, const char *kind,
                                         struct tc_slice data);
-/* Freeze the table of each backup whose plan cannot be read. Call this after the last record. */
+/* For each backup whose restore plan cannot be read, mark its table as frozen, so that nothing is
+ * removed from the table's archive. Call this after adding the last record. */
 void retention_check_plans(struct retention *w, bool (*is_readable)(void *user, const char *key),
                            void *user);
 bool retention_uses_plan(const struct retention *w, const char *key);

@@ -8,8 +8,8 @@
 /* The prefix of DynamoDB's messages about invalid values. */
 #define INVALID_VALUES "One or more parameter values were invalid: "
 
-/* Reject values far above any account limit, which DynamoDB reports before other errors.
- * `throughput` is NULL if absent. `index` is NULL for a table's throughput. */
+/* Reject throughput values that are far above any account limit. DynamoDB reports this error before
+ * other errors. `throughput` is NULL if absent. `index` is NULL for a table's throughput. */
 bool api_check_units(struct api_decoder *d, const struct api_throughput *throughput,
                      const struct tc_slice *index);
 bool api_check_billing(struct api_decoder *d, unsigned mode,

@@ -24,7 +24,8 @@ struct exec_window {
 };
 struct exec_window exec__restore_window(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms);
 /* Return the delay after which every new write has a timestamp later than at_ms. A backup or export
- * of the current state responds only then, so that it excludes the client's next write. */
+ * of the current state delays its response by this long, so that it does not include the client's
+ * next write. */
 uint64_t exec__delay_past_ns(const struct exec *exec, uint64_t at_ms);
 /* Convert a decimal number of seconds to milliseconds, clamped to the range from 0 to INT64_MAX. */
 uint64_t exec__time_ms(struct tc_slice seconds);
@@ -75,7 +76,8 @@ void exec__backup_create(struct exec_op *op, const Tercet__Pb__TableDescriptor *
  * respond with BackupNotFoundException and return NULL. */
 Tercet__Pb__BackupRecord *exec__backup_found(struct exec_op *op, const struct api_arn *arn,
                                              const struct system_record *found);
-/* Continue DeleteBackup or RestoreTableFromBackup, after checking that the backup is not in use. */
+/* Continue DeleteBackup or RestoreTableFromBackup, respectively. The caller has checked that the
+ * backup is not in use. */
 void exec__delete_found(struct exec_op *op, const struct api_arn *arn,
                         const struct system_record *found);
 void exec__restore_found(struct exec_op *op, const struct api_arn *arn,

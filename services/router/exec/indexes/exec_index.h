@@ -43,7 +43,7 @@ void exec__index_project_key(const struct exec_index *x, struct tc_slice item, s
  * every write too, but a batch must check all of its items before it writes any. */
 bool exec__check_indexes(const Tercet__Pb__TableDescriptor *d, struct tc_slice item,
                          struct tc_slice base_key, struct tc_buf *diag);
-/* Address a range call to the index instead of the table. */
+/* Direct a range request to the index instead of the table. */
 void exec__index_address_call(const struct exec_index *x, struct route_call *call);
 
 /* ---- exec_index_cost.c */

@@ -34,8 +34,8 @@ enum api_error exec__index_set_units(const struct exec_settings *c,
                                      const struct api_throughput *requested,
                                      Tercet__Pb__IndexDescriptor *x);
 /* Set the index's on-demand maximums and warm throughput. `maxima` and `warm` may each be NULL.
- * `on_demand` is true if the table uses on-demand billing. If `creating` is set, -1 is invalid,
- * because there is no maximum to remove. */
+ * `on_demand` is true if the table uses on-demand billing. A maximum of -1 removes the existing
+ * maximum, so it is invalid if `creating` is set. */
 enum api_error exec__index_set_limits(const struct exec_settings *c,
                                       const struct api_on_demand *maxima,
                                       const struct api_warm *warm, bool on_demand, bool creating,

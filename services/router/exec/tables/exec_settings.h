@@ -65,7 +65,7 @@ enum api_error exec__set_ttl(const struct exec_settings *c,
  * provisioned throughput. */
 void exec__raise_warm(Tercet__Pb__TableDescriptor *d, uint64_t reads, uint64_t writes);
 /* Append the current time to a list of change times. Returns API_LIMIT_EXCEEDED, with the message
- * `what`, if the window already contains `max` changes. */
+ * `what`, if the list already has `max` changes within the last `window_ms`. */
 enum api_error exec__note_change(const struct exec_settings *c, uint64_t **at, size_t *count,
                                  uint64_t window_ms, size_t max, const char *what);
 
@@ -74,8 +74,9 @@ enum api_error exec__add_tags(const struct exec_settings *c, const struct api_li
                               Tercet__Pb__TableDescriptor *d);
 void exec__drop_tags(const struct api_slices *keys, Tercet__Pb__TableDescriptor *d);
 
-/* Count a throughput decrease, or reject it. Four are allowed at any time in a UTC day, and one per
- * hour after that. A table and each of its indexes are counted separately. */
+/* Count a throughput decrease, or reject it if it exceeds the limit. The first four decreases of a
+ * UTC day are allowed at any time, and further ones at most once per hour. A table and each of its
+ * indexes are counted separately. */
 enum api_error exec__count_decrease(const struct exec_settings *c, uint64_t *last_ms,
                                     uint32_t *decreases);
 /* Return the number of decreases in the current UTC day. */

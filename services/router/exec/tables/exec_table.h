@@ -8,7 +8,8 @@
 
 #include "proto/system.pb-c.h"
 
-/* Which error reports a missing table. The message quotes the name or ARN that the client sent. */
+/* Selects the error that is returned when the table does not exist. The message quotes the name or
+ * ARN that the client sent. */
 enum exec_missing {
     EXEC_MISSING_TABLE,  /* ResourceNotFoundException, "Table" */
     EXEC_MISSING_ARN,    /* ResourceNotFoundException, "ResourceArn" */

@@ -42,7 +42,7 @@ struct transact_part {
     Tercet__Pb__TxnPass token; /* reads: the group and term of the leader that responded */
 };
 
-/* The claim of the client token in the token table. */
+/* The state of this request's attempt to claim its client token in the token table. */
 struct transact_claim {
     enum txn_claim_state state;
     tc_err err;        /* of the latest call to the token table */
@@ -104,7 +104,8 @@ void exec__transact_read(struct transact *t);
 /* Run a validated write transaction. If `throttled` is set, only check that no earlier attempt of
  * the request has committed, and then cancel the transaction. */
 void exec__transact_write(struct transact *t, bool throttled);
-/* Pass an event to the coordinator and perform its effect. Sets now_ns. May free t. */
+/* Pass an event to the coordinator and perform the effect that the coordinator returns. This
+ * function fills in event.now_ns. May free t. */
 void exec__transact_step(struct transact *t, struct txn_event event);
 
 /* exec_transact_token.c */
@@ -118,8 +119,9 @@ void exec__transact_claim(struct transact *t, bool write, uint64_t deadline_ns);
 /* Return the latest timestamp of the attempt's log entries. The entries that follow must be later,
  * so that a restore to any point in time contains all of the transaction or none of it. */
 uint64_t exec__transact_latest_hlc_ns(const struct transact *t);
-/* Commit or release the locks of every part that may hold some, then call `done`. If `done` is
- * NULL, `t` may be freed as soon as this function returns. */
+/* For every part that may hold locks, commit its writes if `commit` is set, and otherwise only
+ * release the locks. Then call `done`. If `done` is NULL, `t` may be freed as soon as this function
+ * returns. */
 void exec__transact_resolve(struct transact *t, bool commit, void (*done)(struct transact *t));
 
 /* exec_transact_response.c: each of these completes the request. */
@@ -127,7 +129,8 @@ void exec__transact_resolve(struct transact *t, bool commit, void (*done)(struct
 void exec__transact_in_progress(struct exec_op *op);
 /* TransactionCanceledException, with a reason for each action. */
 void exec__transact_cancel(struct transact *t);
-/* Report a failed storage call. The message describes the limits of the table of action `a`. */
+/* Respond with the error of a failed storage call. If the message mentions a table's limits, they
+ * are those of the table that action `a` accesses. */
 void exec__transact_fail(struct transact *t, struct transact_action *a, tc_err err);
 void exec__transact_respond_write(struct transact *t);
 void exec__transact_respond_read(struct transact *t);

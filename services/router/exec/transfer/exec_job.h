@@ -10,7 +10,7 @@
 /* Return DynamoDB's name for a job state. */
 struct tc_slice exec__job_status(Tercet__Pb__JobState state);
 
-/* What differs between exports and imports when their records are read. */
+/* Describes one job type (export or import) to the shared code that reads job records. */
 struct exec_job_type {
     const char *kind;        /* of the records in the system table */
     const char *list_member; /* the name of the list in a List response */
