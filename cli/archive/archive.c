@@ -194,14 +194,15 @@ const struct command archive_command = {
     .usage = "archive [options]\n"
              "archive --delete-backup ID [options]",
     .description = "Show what the archive holds for each table. Sizes come from each group's last "
-                   "full scrub, and are shown as ? before the first one. Groups that were split, "
-                   "merged or dropped are not counted.\n"
+                   "full scrub, and are shown as ? until the first full scrub has run. Groups that "
+                   "were split, merged or dropped are not counted.\n"
                    "\n"
                    "  OBJECTS\tNumber of log segments and snapshots.\n"
                    "  LOG\tCompressed size of the log segments, in bytes.\n"
                    "  SNAPSHOTS\tCompressed size of the snapshots, in bytes.\n"
                    "  BEHIND\tNumber of log entries that are committed but not archived yet.\n"
-                   "  SINCE\tEarliest restore point. A dash means the creation of the table.\n"
+                   "  SINCE\tEarliest restore point. A dash means that the archive reaches back to "
+                   "the table's creation.\n"
                    "\n"
                    "A second table lists every backup and point-in-time recovery window, with the "
                    "time of its last successful test restore.",

@@ -150,8 +150,8 @@ static size_t report_missing(struct cluster *c) {
     uint64_t *first = NULL, *second = NULL;
     size_t reported = 0;
     if (c->storage_count == 0) {
-        fprintf(stderr, "tercet: did not check for groups without any replica, because no storage "
-                        "node is known; add --storage\n");
+        fprintf(stderr, "tercet: skipped the check for groups that have lost all replicas, because "
+                        "no storage node is known; add --storage\n");
         return 0;
     }
     size_t first_count = find_missing(c, &first);

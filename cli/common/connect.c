@@ -26,7 +26,7 @@ const struct command_option connect_option_table[] = {
      .help = "Connect to these scrubbers (HOST:PORT,...)."},
     {"--cluster", .value = "NAME", .text = &connect_options.name,
      .help = "Name of the cluster. The command fails if a node belongs to another cluster. "
-             "Default: the name in the configuration file, or local."},
+             "Default: the name in the configuration file, or \"local\"."},
     {"--tls-cert", .value = "FILE", .text = &connect_options.tls.cert_path,
      .help = "Client certificate, if the daemons use TLS."},
     {"--tls-key", .value = "FILE", .text = &connect_options.tls.key_path,
@@ -149,9 +149,10 @@ static bool find_nodes(struct cluster *c, struct cluster_options *o, bool *ret_m
 
 static void exit_as_rejected(struct cluster *c, const char *addr) {
     fprintf(stderr,
-            "tercet: %s rejected the request, so nothing was done. Either it does not belong to "
-            "the cluster '%s', or the role of --tls-cert does not allow this command. The node's "
-            "log gives the reason, and its `started` line has the cluster's name\n",
+            "tercet: %s rejected the request, so nothing was done. Either that node does not "
+            "belong to the cluster '%s', or the role in the --tls-cert certificate does not allow "
+            "this command. The node's log gives the reason, and the `started` line in that log "
+            "shows the node's cluster name\n",
             addr, c->name);
     cluster_close(c);
     exit(2);

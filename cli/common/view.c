@@ -48,7 +48,7 @@ void report_group_down(const struct cluster *c, const struct groups *g, uint64_t
         fprintf(stderr,
                 "tercet: all storage nodes respond, but none has group %" PRIu64
                 ". `tercet partitions` lists the groups; in a new cluster, autoadmin creates the "
-                "first one\n",
+                "first group\n",
                 group_id);
     else if (group->leader == NULL)
         fprintf(stderr,

@@ -101,22 +101,23 @@ const struct command hot_command = {
     .description =
         "List the partitions whose load is at least 10 % of their throughput limit.\n"
         "\n"
-        "  LOAD\tRequested throughput, in percent of a partition's limit of 1,000 write units or "
-        "3,000 read units per second. Throttled requests are included.\n"
+        "  LOAD\tRequested throughput, as a percentage of a partition's limit (1,000 write or "
+        "3,000 read capacity units per second). Throttled requests are included.\n"
         "  THROTTLED\tNumber of requests throttled since the replica was opened.\n"
         "  TOP KEY\tThe most accessed key (partition key/sort key) and its share of the requests.\n"
         "  ACTION\tWhether the partition is being split or stays as it is.\n"
         "\n"
-        "A partition that stays at 80 % or more for ten seconds is split at the key that halves "
-        "its load. It is not split if a single item is hot, or if the load moves through the key "
-        "range, as it does with timestamps as sort keys. Spread such writes over several partition "
-        "keys.\n"
+        "A partition whose LOAD stays at 80 % or more for ten seconds is split at the key that "
+        "halves its load. It is not split if a single item is hot, or if the load moves through "
+        "the key "
+        "range, as it does with timestamps as sort keys. To avoid this, spread the writes over "
+        "several partition keys.\n"
         "\n"
         "With TABLE or TABLE/INDEX, list the most accessed and most throttled keys of that table "
         "or global index. This requires Contributor Insights to be enabled for it.",
     .exit_status = "  0\tSuccess.\n"
-                   "  1\tA storage node is unreachable, the table does not exist, or its "
-                   "Contributor Insights are disabled.",
+                   "  1\tA storage node is unreachable, the table does not exist, or Contributor "
+                   "Insights is disabled for the table.",
     .args_max = 1,
     .access = COMMAND_READS_CLUSTER,
     .run = run_hot,

@@ -198,7 +198,7 @@ static void print_limits(const struct cluster *c, const struct subject *s) {
 
 static int report_insights_disabled(const struct subject *s, const char *index) {
     fprintf(stderr,
-            "tercet: Contributor Insights of %s are off. To sample its keys from now on:\n"
+            "tercet: Contributor Insights is disabled for %s. To sample its keys from now on:\n"
             "  aws dynamodb update-contributor-insights --table-name %.*s%s%s "
             "--contributor-insights-action ENABLE\n",
             s->name, (int)strcspn(s->name, "/"), s->name, *index ? " --index-name " : "", index);

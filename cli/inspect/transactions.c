@@ -79,10 +79,11 @@ const struct command transactions_command = {
     .name = "transactions",
     .summary = "List the items that transactions have locked.",
     .usage = "transactions [options]",
-    .description = "List the items that are locked by transactions, oldest first. A locked item "
-                   "rejects other writes. A lock normally lasts a few milliseconds, or about 4 "
-                   "seconds if the router that took it has died. An older lock is waiting for an "
-                   "unavailable group: see docs/runbooks/stuck-transaction.md.",
+    .description =
+        "List the items that are locked by transactions, oldest first. A locked item "
+        "rejects other writes. A lock normally lasts a few milliseconds, or about 4 "
+        "seconds if the router that took it has died. If a lock is older than that, its "
+        "transaction is waiting for an unavailable group: see docs/runbooks/stuck-transaction.md.",
     .exit_status = "  0\tSuccess.\n"
                    "  1\tA storage node is unreachable.",
     .access = COMMAND_READS_CLUSTER,

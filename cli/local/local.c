@@ -308,11 +308,13 @@ static const struct command_option local_option_table[] = {
              "DIR/archive."},
     {"--nodes-per-zone", .value = "N", .text = &options.nodes_per_zone,
      .help = "Number of storage nodes in each zone, at most 5, named storage-a, storage-a2 and so "
-             "on. With 2 or more, groups heal automatically. A running cluster can grow; daemons "
-             "that need the new addresses are restarted. Default: 1."},
+             "on. With 2 or more, lost replicas are replaced automatically. If you raise N on a "
+             "running cluster, the daemons that need the new nodes' addresses are restarted. "
+             "Default: 1."},
     {"--store-threads", .value = "N", .text = &options.store_threads,
-     .help = "Number of stores in each storage node, at most 6, for machines with more than a "
-             "dozen cores. Stop the cluster before changing it. Default: 1."},
+     .help = "Number of stores in each storage node, at most 6. A store is a thread with its own "
+             "log and replicas. Raise N on machines with more than a dozen cores, and stop the "
+             "cluster before changing it. Default: 1."},
     {"--foreground", .flag = &options.foreground,
      .help = "Stay in the foreground, restart daemons that exit, and stop all of them on SIGTERM "
              "or SIGINT. Use this in containers and service managers."},

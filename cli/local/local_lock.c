@@ -45,7 +45,8 @@ bool local_reject_changes(const struct layout *now, const struct layout *wanted)
         return false;
     fprintf(stderr,
             "tercet local: this cluster is already running with different settings, so nothing was "
-            "changed: %zu of %zu daemons, http://%s:%u and port %u, archive %s, data in %s\n"
+            "changed. It runs %zu of %zu daemons, with routers at http://%s:%u and port %u, "
+            "archive %s, data in %s\n"
             "To change the settings, stop it first: %s/tercet local down%s\n",
             local_count_running(now), now->count, layout_router_host(now), now->port, now->port + 1,
             now->archive, now->data, now->bin, local_data_option(now));

@@ -181,7 +181,8 @@ static void print_children(const struct recovery *r) {
 static bool check_gone(struct job *j) {
     struct groups now = {0};
     if (cluster_request_reports(j->recovery.cluster) == 0) {
-        fprintf(stderr, "tercet recover: no storage node responds any more; run it again\n");
+        fprintf(stderr,
+                "tercet recover: no storage node responds any more; run this command again\n");
         return false;
     }
     groups_of(j->recovery.cluster, &now);
@@ -242,9 +243,8 @@ static int skip_ids_after_rollback(struct job *j, size_t fenced) {
     uint64_t next_id =
         skips ? recover_skip_ids(j->recovery.cluster, &j->recovery.groups, &reporter) : 0;
     if (!responds)
-        recovery_error(
-            &reporter,
-            "no storage node responds any more; run `tercet recover --skip-ids` when they do");
+        recovery_error(&reporter, "no storage node responds any more; run `tercet recover "
+                                  "--skip-ids` when the nodes are back");
     if (j->json) {
         emit_object(NULL);
         emit_uint("accepted", fenced);
@@ -269,7 +269,8 @@ static int accept_rollback(struct job *j, const char *name) {
     }
     tc_err err = recover_accept_rollback(j->recovery.cluster, node, &fenced);
     if (err != TC_OK) {
-        recovery_error(&reporter, "%s did not remove its fences: %s", name, tc_err_text(err));
+        recovery_error(&reporter, "failed to unfence the replicas on %s: %s", name,
+                       tc_err_text(err));
         return 1;
     }
     if (!j->json)
@@ -346,24 +347,25 @@ static const struct command_option recover_options[] = {
     {"--lost", .value = "NODE|DISK", .list = &options.lost, .max = RECOVER_LOST_MAX,
      .help = "Declare a disk lost, by the name of its node or by its id. May be repeated."},
     {"--apply", .value = "PLAN", .text = &options.apply,
-     .help = "Apply the plan with this id. Writes that only the lost disks had are lost, and those "
-             "disks must never be used again."},
+     .help = "Apply the plan with this id. Writes that were stored only on the lost disks cannot "
+             "be recovered, and those disks must never be used again."},
     {"--without-archive", .flag = &options.without_archive,
      .help = "Do not wait for an unreachable archiver, and do not use the archive's log entries."},
     {"--accept-rollback", .value = "NODE", .text = &options.accept_rollback,
-     .help =
-         "Let the fenced replicas of NODE vote again with the data that they have. Acknowledged "
-         "writes that they lack may be lost: read docs/runbooks/rolled-back.md first."},
+     .help = "Let the replicas on NODE that were fenced because their data was rolled back vote "
+             "again with that data. Acknowledged writes that these replicas lack may be lost: read "
+             "docs/runbooks/rolled-back.md first."},
     {"--skip-ids", .flag = &options.skip_ids,
      .help =
-         "Skip the table and group ids that lost writes may have used. --apply does this "
+         "Skip ahead when assigning table and group ids, so that an id is not reused if the write "
+         "that allocated it was lost. --apply does this "
          "automatically, and so does --accept-rollback when it gives the system group a quorum."},
     {"--into", .value = "NODE", .text = &options.into.node, .form = COMMAND_SECOND_FORM,
      .help = "Restore groups from the archive into this stopped storage node."},
     {"--group", .value = "GROUP", .list = &options.groups, .max = COMMAND_LIST_MAX,
      .form = COMMAND_SECOND_FORM,
-     .help = "With --into: restore only this group, and keep the node's existing data. Only NODE "
-             "must be stopped. May be repeated."},
+     .help = "With --into: restore only this group, and keep the node's existing data. NODE must "
+             "be stopped, but the other nodes may keep running. May be repeated."},
     {"--archive", .value = "URL", .text = &options.into.archive, .form = COMMAND_SECOND_FORM,
      .help = "With --into: the archive to restore from."},
     {"--directory", .alias = "--folder", .value = "DIR", .text = &options.into.directory,
@@ -383,15 +385,16 @@ const struct command recover_command = {
              "recover --skip-ids [options]\n"
              "recover --into NODE [--group GROUP]... [--data DIR]\n"
              "recover --into NODE --archive URL --directory DIR --zone ZONE --address HOST:PORT",
-    .description = "Recover groups that have permanently lost two of their three disks. Without "
-                   "--apply, the command changes nothing: it prints a plan that shows what is left "
-                   "of each group, and up to when its data is complete. If the disks may come "
-                   "back, start their nodes instead. See docs/runbooks/lost-quorum.md.\n\n"
-                   "With --into, restore groups from the archive into the empty data directory of "
-                   "one storage node, each group up to the end of its own archive. Stop all "
-                   "storage nodes first, or they may bootstrap a new cluster. Add --group if only "
-                   "some groups have no replica left. If all disks are lost, prefer `tercet "
-                   "restore`, which restores all groups to the same point in time.",
+    .description =
+        "Recover groups that have permanently lost two of their three disks. Without "
+        "--apply, the command changes nothing: it prints a plan that shows what is left "
+        "of each group, and the time up to which its data is complete. If the disks may come "
+        "back, start their nodes instead. See docs/runbooks/lost-quorum.md.\n\n"
+        "With --into, restore groups from the archive into the empty data directory of "
+        "one storage node. Each group is restored up to its own last archived write. Stop all "
+        "storage nodes first, or they may bootstrap a new cluster. Add --group if only "
+        "some groups have no replica left. If all disks are lost, prefer `tercet "
+        "restore`, which restores all groups to the same point in time.",
     .exit_status = "  0\tEvery group has a quorum, or the requested recovery succeeded.\n"
                    "  1\tSome groups have no quorum, or the recovery failed.",
     .options = recover_options,

@@ -134,8 +134,9 @@ static int open_store(struct restore *r) {
     if (err == TC_EEXISTS)
         err = tc_fs_list(&r->node.fs.fs, r->directory, count_name, &names);
     if (names > 0 && r->to.group_id_count == 0)
-        return usage_error("the node's directory is not empty. To recover from the data in it, use "
-                           "`tercet recover --lost`; to add single groups to it, use --group");
+        return usage_error(
+            "the node's directory is not empty. To recover from the data in it, use "
+            "`tercet recover --lost`; to restore individual groups into it, use --group");
     if (err != TC_OK)
         recovery_error(r->node.reporter, "%s cannot be written: %s", r->directory,
                        tc_err_text(err));

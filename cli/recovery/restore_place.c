@@ -45,7 +45,7 @@ static bool is_empty_or_resumable(const char *directory, const char *node) {
         fprintf(stderr, "tercet restore: %s cannot be read: %s\n", directory, tc_err_text(err));
     else
         fprintf(stderr,
-                "tercet restore: %s holds data of %s, so nothing was done.\n"
+                "tercet restore: %s already holds data of %s, so nothing was done.\n"
                 "If this disk survived, start its node and run `tercet recover`; the disk may have "
                 "newer data than the archive.\n"
                 "To discard its data, move it away first:  mv '%s' '%s.lost'\n",

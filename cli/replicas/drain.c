@@ -77,7 +77,7 @@ static bool check_node_exists(const struct view *v, const char *node) {
 static int set_drain_mark(struct view *v, const char *node, bool draining) {
     tc_err err = records_set_draining(&v->records, node, draining);
     if (err != TC_OK) {
-        fprintf(stderr, "tercet drain: could not update the drain mark of %s: %s; try again\n",
+        fprintf(stderr, "tercet drain: could not update the drain request for %s: %s; try again\n",
                 node, tc_err_text(err));
         return 1;
     }
@@ -90,7 +90,8 @@ static int set_drain_mark(struct view *v, const char *node, bool draining) {
                node, h.replicas, h.leads, node);
     if (draining && !has_target_in_zone(v, node))
         fprintf(stderr, "tercet drain: no other storage node in this zone responds, so no replica "
-                        "can move while all three zones are up; add a node to the zone\n");
+                        "can move. While all three zones are up, replicas move only within their "
+                        "zone; add a node to the zone\n");
     return 0;
 }
 
@@ -148,18 +149,20 @@ const struct command drain_command = {
     .usage = "drain NODE [--watch] [options]\n"
              "drain NODE --cancel [options]\n"
              "drain [options]",
-    .description = "Mark a storage node as draining. Autoadmin first transfers the node's "
-                   "leaderships, and then moves its replicas one at a time to other nodes in the "
-                   "same zone. Clients are not affected. The mark is stored in the system tables, "
-                   "so the drain continues after this command exits or autoadmin restarts.\n"
-                   "\n"
-                   "Once the node holds no replicas it can be stopped permanently, and the cluster "
-                   "then forgets it.\n"
-                   "\n"
-                   "Without NODE, list the draining nodes and what they still hold.",
-    .exit_status = "  0\tSuccess.\n"
-                   "  1\tThe mark could not be read or written, or the node became unreachable "
-                   "during --watch.",
+    .description =
+        "Mark a storage node as draining. Autoadmin first transfers the node's "
+        "leaderships, and then moves its replicas one at a time to other nodes in the "
+        "same zone. Clients are not affected. The drain request is stored in the system tables, "
+        "so the drain continues after this command exits or autoadmin restarts.\n"
+        "\n"
+        "Once the node holds no replicas it can be stopped permanently, and the cluster "
+        "then forgets it.\n"
+        "\n"
+        "Without NODE, list the draining nodes and what they still hold.",
+    .exit_status =
+        "  0\tSuccess.\n"
+        "  1\tThe drain request could not be read or written, or the node became unreachable "
+        "during --watch.",
     .options = drain_option_table,
     .args_max = 1,
     .access = COMMAND_CHANGES_CLUSTER,

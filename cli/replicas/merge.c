@@ -82,16 +82,17 @@ const struct command merge_command = {
     .name = "merge",
     .summary = "Merge two adjacent groups into one.",
     .usage = "merge LEFT RIGHT [--no-wait] [options]",
-    .description = "Merge two groups of a table. The key range of RIGHT must begin where that of "
-                   "LEFT ends; if it does not, the error names the group that does.\n"
-                   "\n"
-                   "The request is stored in the system tables, and autoadmin carries it out. "
-                   "First the replicas of RIGHT move to the nodes of LEFT, while both groups keep "
-                   "serving. Then requests to RIGHT wait until the merged group is serving, which "
-                   "takes longer for larger groups. This command prints each step until then, and "
-                   "`tercet operations` shows the remaining steps.\n"
-                   "\n"
-                   "Example: tercet merge 130 131",
+    .description =
+        "Merge two groups of a table. The key range of RIGHT must begin where the key range of "
+        "LEFT ends. Otherwise, the error message names the group that follows LEFT.\n"
+        "\n"
+        "The request is stored in the system tables, and autoadmin carries it out. "
+        "First the replicas of RIGHT move to the nodes of LEFT, while both groups keep "
+        "serving. Then requests to RIGHT wait until the merged group is serving; larger groups "
+        "cause a longer wait. This command prints each step until the merged group is serving, and "
+        "`tercet operations` shows the remaining steps.\n"
+        "\n"
+        "Example: tercet merge 130 131",
     .exit_status = "  0\tThe groups were merged, or with --no-wait the request was stored.\n"
                    "  1\tThe merge was rejected, or did not finish within 60 seconds.",
     .options = merge_option_table,

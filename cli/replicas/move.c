@@ -184,7 +184,8 @@ static int transfer_leadership(struct view *v, uint64_t group_id, const char *no
     }
     if (to && to->role == TERCET__PB__MEMBER_ROLE__MEMBER_LOG) {
         fprintf(stderr,
-                "tercet transfer: %s has a log replica of group %" PRIu64 ", which never leads\n",
+                "tercet transfer: %s has a log replica of group %" PRIu64
+                ", and a log replica never leads\n",
                 node, group_id);
         return 2;
     }

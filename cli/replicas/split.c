@@ -94,9 +94,9 @@ static int run_split(const struct command_call *call) {
 
 static const struct command_option split_option_table[] = {
     {"--key", .value = "HEX", .text = &options.key,
-     .help = "Split before this storage key. A storage key begins with an 8-byte hash, which may "
-             "be given alone. Default: the middle of the group's hash range, which halves a table "
-             "that has many partition keys."},
+     .help = "Split before this storage key. A storage key begins with the 8-byte hash of the "
+             "partition key; you may give just that hash. Default: the middle of the group's hash "
+             "range, which splits the group evenly if it has many partition keys."},
     {"--no-wait", .flag = &options.no_wait, .help = "Exit as soon as the request is stored."},
     {0},
 };

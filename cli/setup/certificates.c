@@ -53,7 +53,7 @@ static tc_err load_authority(const char *directory, const char *key_name, struct
     BIO_free(certs);
     if (ret->cert)
         return TC_OK;
-    fprintf(stderr, "tercet: %s/%s is unreadable or belongs to no certificate in ca.crt\n",
+    fprintf(stderr, "tercet: %s/%s is unreadable, or is not the key of any certificate in ca.crt\n",
             directory, key_name);
     return TC_ECORRUPT;
 }

@@ -67,7 +67,7 @@ static void warn_of_unwritable(const char *option, const char *url) {
         is_unwritable |= strncmp(path, protected[i], strlen(protected[i])) == 0;
     if (is_unwritable)
         fprintf(stderr,
-                "tercet init: warning: the services cannot write to %s. Give %s an absolute "
+                "tercet init: warning: the services cannot write to %s. Set %s to an absolute "
                 "path,\nsuch as one below /srv or /var/lib/tercet.\n\n",
                 path, option);
 }
@@ -75,15 +75,14 @@ static void warn_of_unwritable(const char *option, const char *url) {
 static void warn_of_changes(const struct arguments *a, const struct plan *existing) {
     if (a->cluster && strcmp(a->cluster, existing->cluster) != 0)
         fprintf(stderr,
-                "tercet init: warning: daemons of the cluster '%s' reject those of '%s', so it "
-                "cannot be renamed\nwhile it serves. Stop all daemons before you start one with "
-                "the new name.\n\n",
+                "tercet init: warning: daemons of the cluster '%s' reject those of '%s', so the "
+                "cluster\ncannot be renamed while it is running. Stop all daemons before you start "
+                "any with the new name.\n\n",
                 existing->cluster, a->cluster);
     if (a->archive && strcmp(a->archive, existing->archive) != 0)
-        fprintf(stderr,
-                "tercet init: warning: the archive is not moved. Unless the new URL leads to "
-                "the same objects, stop the\narchivers and copy them first, or the cluster loses "
-                "its backups.\n\n");
+        fprintf(stderr, "tercet init: warning: the archive is not moved. If the archive's objects "
+                        "are not at the new URL yet,\nfirst stop the archivers and copy the "
+                        "objects there. Otherwise the cluster loses its backups.\n\n");
 }
 
 static void set_buckets(const struct arguments *a, bool is_new_cluster, struct plan *p) {
@@ -220,8 +219,9 @@ static const struct command_option init_option_table[] = {
      .help = "Comma-separated buckets that exports and imports may use, or * for all. Default: "
              "none on S3, and all in a directory."},
     {"--separate-roles", .flag = &options.separate_roles,
-     .help = "Give routers and canaries restricted certificates and keys, as a new cluster does. "
-             "Release 3817545 cannot start with them."},
+     .help = "Give routers and canaries certificates and keys with restricted permissions. New "
+             "clusters have these by default. Daemons of release 3817545 cannot start with these "
+             "certificates and keys."},
     {0},
 };
 
@@ -236,8 +236,8 @@ const struct command init_command = {
                    "A cluster needs three zones, for the three replicas of each item. HOST is the "
                    "address or name at which clients and the other machines reach the machine.\n"
                    "\n"
-                   "Run the command again to add or remove machines. It keeps your edits and its "
-                   "earlier options.\n"
+                   "Run the command again to add or remove machines. It keeps your edits to the "
+                   "files, and the options that you gave in earlier runs.\n"
                    "\n"
                    "Example: tercet init cluster a=10.0.0.1 b=10.0.0.2 c=10.0.0.3",
     .exit_status = "  0\tSuccess.\n"

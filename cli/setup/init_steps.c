@@ -25,7 +25,7 @@ static void print_warnings(const struct plan *p) {
         fprintf(stderr,
                 "tercet init: warning: only %s archives, scrubs and runs backups. After\n`tercet "
                 "upgrade finalize`, run this command with --buckets s3:?endpoint=URL to add a "
-                "second\nmachine for each.\n\n",
+                "second\nmachine for each of these tasks.\n\n",
                 first);
     else if (!plan_is_s3(p->buckets))
         fprintf(stderr,

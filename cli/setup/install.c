@@ -75,7 +75,8 @@ static tc_err write_as_new_file(struct install *in, const char *name) {
     char beside[300];
     snprintf(beside, sizeof beside, "%s.new", name);
     fprintf(stderr,
-            "tercet: warning: %s/%s was edited here, so it is kept; merge %s into it by hand\n",
+            "tercet: warning: %s/%s was edited on this machine, so it is kept; merge %s into it by "
+            "hand\n",
             in->to, name, beside);
     TC_TRY(write_file(in, beside, &in->next));
     return write_file(in, name, &in->current);

@@ -20,9 +20,10 @@ static bool share_authority(const char *first, const char *second) {
 static bool check_authority(const char *installed, const char *incoming) {
     if (share_authority(installed, incoming))
         return true;
-    fprintf(stderr, "tercet install: these files have another certificate authority than this "
-                    "machine, so they probably\nbelong to another cluster. Was `tercet init` given "
-                    "this cluster's directory?\n");
+    fprintf(stderr,
+            "tercet install: these files have a different certificate authority from this "
+            "machine's, so they\nprobably belong to another cluster. Was `tercet init` given "
+            "this cluster's directory?\n");
     return false;
 }
 
@@ -35,7 +36,8 @@ static bool check_node(const char *installed, const char *incoming) {
     bool is_same = ours == NULL || theirs == NULL || strcmp(ours, theirs) == 0;
     if (!is_same)
         fprintf(stderr,
-                "tercet install: these files are for the machine of %s, but this one runs %s.\n",
+                "tercet install: these files are for the machine that runs %s, but this machine "
+                "runs %s.\n",
                 theirs, ours);
     config_text_deinit(&before);
     config_text_deinit(&after);

@@ -99,11 +99,12 @@ bool plan_remove(struct plan *p, const char *host) {
         return false;
     }
     if (at == 0 && !plan_is_s3(p->archive)) {
-        fprintf(stderr,
-                "tercet init: the archive is on %s, so it cannot be removed; give its address and "
-                "its archive directory to the machine that replaces it. If you have drained its "
-                "storage node, undo that with `tercet drain NODE --cancel`\n",
-                host);
+        fprintf(
+            stderr,
+            "tercet init: the archive is on %s, so that machine cannot be removed. To replace it, "
+            "give the new machine the same address and the archive directory. If you have drained "
+            "the old machine's storage node, undo that with `tercet drain NODE --cancel`\n",
+            host);
         return false;
     }
     retire_machine(p, &p->machines[at]);

@@ -201,15 +201,15 @@ static tc_err read_day(const struct cluster *c, uint32_t day,
     if (err == TC_OK && (*ret_day = availability_unpack(tc_buf_slice(&reply), day)) == NULL)
         err = TC_ECORRUPT;
     if (err == TC_ECORRUPT || (err == TC_OK && (*ret_day)->damaged_reports > 0)) {
-        fprintf(stderr, "tercet availability: records of %.10s are damaged and are left out\n",
-                date);
+        fprintf(stderr, "tercet availability: damaged records for %.10s are left out\n", date);
         err = TC_ECORRUPT;
     } else if (err != TC_OK) {
         struct tc_slice why = reply.len > 0            ? tc_buf_slice(&reply)
                               : err == TC_ENOTFOUND    ? TC_SLICE_LIT("it has no --archive")
                               : err == TC_EUNSUPPORTED ? TC_SLICE_LIT("it needs to be upgraded")
                                                        : tc_slice_str(tc_err_text(err));
-        fprintf(stderr, "tercet availability: the scrubber at %s cannot read %.10s: %.*s\n",
+        fprintf(stderr,
+                "tercet availability: the scrubber at %s cannot read the records for %.10s: %.*s\n",
                 c->scrubber, date, TC_SLICE_ARGS(why));
     }
     tc_buf_deinit(&packed);
@@ -255,10 +255,10 @@ const struct command availability_command = {
     .name = "availability",
     .summary = "Show the share of successful requests by table and day.",
     .usage = "availability [TABLE] [--days N] [options]",
-    .description =
-        "Show the share of requests that succeeded, as counted by routers and canaries and "
-        "averaged over the five-minute windows that had requests. The objective is 99.99 %. With "
-        "TABLE, show each day, and each window that missed the objective. Times are in UTC.",
+    .description = "Show the share of requests that succeeded, as counted by routers and canaries. "
+                   "The share is averaged over the five-minute windows that had requests. The "
+                   "objective is 99.99 %. With TABLE, show that table's availability for each day, "
+                   "and list the windows that missed the objective. Times are in UTC.",
     .exit_status = "  0\tSuccess.\n"
                    "  1\tThe records could not be read, or some are damaged.",
     .options = availability_option_table,

@@ -87,9 +87,10 @@ const struct command health_command = {
         "not. This command suits container health checks; `tercet status` checks the whole "
         "cluster.\n"
         "\n"
-        "Without a port, check the daemon at port 7001. If there is none, check every daemon of "
-        "the local cluster, or of /etc/tercet/tercet.conf. A router is ready while storage leaders "
-        "respond to it, and a storage node while its groups have leaders.",
+        "Without a port, check the daemon at port 7001. If nothing listens there, check every "
+        "daemon of the local cluster, or every daemon in /etc/tercet/tercet.conf. A router is "
+        "ready while storage leaders respond to it. A storage node is ready while its groups have "
+        "leaders.",
     .exit_status = "  0\tReady.\n"
                    "  1\tNot ready.",
     .args_max = 1,

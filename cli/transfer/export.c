@@ -144,8 +144,8 @@ static tc_err resume_or_begin(struct export_run *run, const struct options *o,
     tc_buf_deinit(&files);
     if (err == TC_EINVAL)
         fprintf(stderr,
-                "tercet export: %s in %s is not the state of an export of this table; start over "
-                "with --fresh\n",
+                "tercet export: %s in %s is not a valid state file for an export of this table; "
+                "start over with --fresh\n",
                 run->state_name, o->to);
     else if (err != TC_OK)
         fprintf(stderr, "tercet export: %s: %s\n", o->to, transfer_place_why(run->place, err));
@@ -275,7 +275,8 @@ static int open_and_export(const struct options *o) {
 static int run_export(const struct command_call *call) {
     options.table = call->args[0];
     if (!table_info_is_name(options.table))
-        return command_usage_error(call, "a table name has 3 to 255 letters, digits, _ - and .");
+        return command_usage_error(
+            call, "a table name has 3 to 255 letters, digits, underscores, hyphens or periods");
     if (options.to == NULL || options.to[0] == '\0')
         return command_usage_error(call,
                                    "give a destination with --to DIR or --to s3://BUCKET/PREFIX");

@@ -261,7 +261,8 @@ static bool set_format(struct run *r, const struct options *o) {
     if (o->separator) {
         const char *c = strcmp(o->separator, "tab") == 0 ? "\t" : o->separator;
         if (strlen(c) != 1 || !strchr(",;:|\t ", c[0])) {
-            fprintf(stderr, "tercet import: a separator is one of , ; : | tab or a space\n");
+            fprintf(stderr,
+                    "tercet import: a separator is one of ',', ';', ':', '|', 'tab' or a space\n");
             return false;
         }
         r->config.csv.separator = c[0];
@@ -283,7 +284,8 @@ static tc_err find_table(struct client *client, const struct options *o, struct 
         fprintf(stderr, "tercet import: there is no table %s; create it with --create KEY:TYPE\n",
                 o->table);
     if (err == TC_OK && o->create && !table_info_has_keys(table, o->create)) {
-        fprintf(stderr, "tercet import: the table %s already exists with other keys\n", o->table);
+        fprintf(stderr, "tercet import: the table %s already exists with a different key schema\n",
+                o->table);
         return TC_EINVAL;
     }
     return err;
@@ -331,7 +333,8 @@ static int run_import(const struct command_call *call) {
     if (options.table == NULL)
         return command_usage_error(call, "give the table with --table NAME");
     if (!table_info_is_name(options.table))
-        return command_usage_error(call, "--table: a name has 3 to 255 letters, digits, _ - and .");
+        return command_usage_error(
+            call, "--table: a name has 3 to 255 letters, digits, underscores, hyphens or periods");
     client_target_init(&options.target);
     endpoint_apply_options(&options.target);
     int status = add_files(&options, call->args, call->arg_count) ? open_and_import(&options) : 1;
@@ -370,8 +373,8 @@ const struct command import_command = {
         "\n"
         "FILE is a file, a directory, s3://BUCKET/PREFIX[?endpoint=URL&...], or - for "
         "standard input. Files contain CSV, or DynamoDB JSON with one {\"Item\":{...}} "
-        "per line, and may be compressed with gzip or zstd. To import an export, give "
-        "its directory, its data directory or its manifest-summary.json.\n"
+        "per line, and may be compressed with gzip or zstd. To import an export, give the export's "
+        "directory, its data/ subdirectory or its manifest-summary.json.\n"
         "\n" ENDPOINT_CREDENTIALS_HELP
         " Set TERCET_S3_KEY_ID and TERCET_S3_SECRET if a bucket needs different credentials.",
     .exit_status = "  0\tEvery row was imported.\n"

@@ -143,7 +143,8 @@ static bool add_path(struct import_files *f, const char *argument) {
         return add_directory(f, path, argument);
     }
     if (!S_ISREG(st.st_mode))
-        return report_error(argument, "neither a file nor a directory; - reads standard input");
+        return report_error(argument,
+                            "neither a file nor a directory; use '-' to read standard input");
     if (strcmp(name, TRANSFER_SUMMARY) == 0) {
         *name = 0;
         return add_directory(f, path, argument);

@@ -225,7 +225,7 @@ tc_err table_info_create(struct client *c, const char *name, const char *keys,
                          struct table_info *ret) {
     struct keys k;
     if (!parse_keys(keys, &k)) {
-        fprintf(stderr, "tercet: %s: keys are NAME:TYPE[,NAME:TYPE], with S, N or B as type\n",
+        fprintf(stderr, "tercet: %s: keys are NAME:TYPE[,NAME:TYPE], where TYPE is S, N or B\n",
                 keys);
         return TC_EINVAL;
     }

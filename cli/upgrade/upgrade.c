@@ -68,7 +68,7 @@ static void print_next_step(const struct view *v) {
     uint32_t active = v->records.format_level, all = lowest_readable_level(v, &by);
     printf("\nFormats up to level %u may be written. ", active);
     if (all == 0)
-        printf("%s is unreachable, so it is unknown whether the level can be raised.\n", by);
+        printf("%s is unreachable, so it is unknown whether the format level can be raised.\n", by);
     else if (all > active)
         printf("Every node can read level %u. `tercet upgrade finalize` enables it; until then a "
                "rollback is possible.\n",
@@ -116,7 +116,8 @@ static int finalize_upgrade(struct view *v) {
     }
     tc_err err = records_set_level(&v->records, all);
     if (err != TC_OK) {
-        fprintf(stderr, "tercet upgrade: the level could not be written: %s; try again\n",
+        fprintf(stderr,
+                "tercet upgrade: the new format level could not be written: %s; try again\n",
                 tc_err_text(err));
         return 1;
     }
@@ -203,8 +204,9 @@ static const struct command_option upgrade_option_table[] = {
              "of this program."},
     {"--back", .value = "PATH", .alias = "--rollback-to", .text = &options.back,
      .form = COMMAND_SECOND_FORM,
-     .help = "With run: the old Debian package, or for a local cluster the directory of the old "
-             "programs. Default for a local cluster: where each daemon was started from."},
+     .help =
+         "With run: the old Debian package, or for a local cluster the directory of the old "
+         "programs. Default for a local cluster: the directory that each daemon was started from."},
     {"--machines", .value = "DIR", .text = &options.machines.directory, .form = COMMAND_SECOND_FORM,
      .help = "With run: the directory that `tercet init` wrote. Each machine is reached as root "
              "over ssh."},

@@ -123,11 +123,12 @@ static bool find_old_program(struct target *t, size_t part, const char *back) {
     if (back)
         snprintf(t->old_bin[part], sizeof t->old_bin[part], "%s", back);
     else if (process_bin(t->layout, d, t->old_bin[part]) != TC_OK) {
-        fprintf(stderr,
-                "tercet upgrade: %s is not running or its program was deleted, so a rollback would "
-                "be impossible. Start it with `tercet local up`, or give the directory of the old "
-                "programs with --back DIR\n",
-                d->node);
+        fprintf(
+            stderr,
+            "tercet upgrade: %s is not running or its program was deleted, so a rollback would be "
+            "impossible. Start the daemon with `tercet local up`, or give the directory of the old "
+            "programs with --back DIR\n",
+            d->node);
         return false;
     }
     return true;

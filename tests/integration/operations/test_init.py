@@ -138,7 +138,7 @@ def test_install_rejects_the_files_of_another_cluster_or_machine(work):
     install(work, "10.0.0.3")
     before = installed()
     assert "another cluster" in install(work, "10.0.0.3", directory="mistyped", code=1)
-    assert "of storage-b, but this one runs storage-c" in install(work, "10.0.0.2", code=1)
+    assert "runs storage-b, but this machine runs storage-c" in install(work, "10.0.0.2", code=1)
     assert installed() == before
     for step in ("add-ca", "switch-ca", "remove-old-ca"):
         tercet("certificates", step, "cluster")
@@ -169,7 +169,7 @@ def test_the_first_install_keeps_foreign_certificates_and_adds_credentials(work)
     for name in ("ca.crt", "node.crt", "node.key"):
         (etc / name).write_text("corporate")
     init("--s3-credentials", "keys")
-    assert "node.key was edited here" in install(work, "10.0.0.1")
+    assert "node.key was edited on this machine" in install(work, "10.0.0.1")
     assert {(etc / name).read_text() for name in ("ca.crt", "node.crt", "node.key")} == {"corporate"}
     assert f"archive = {ARCHIVE}&credentials=" in (etc / "tercet.conf").read_text()
 
