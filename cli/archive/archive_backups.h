@@ -1,11 +1,13 @@
-/* Shows backups and recovery windows, with their last test restore, in `tercet archive`.
+/* The part of `tercet archive` that lists backups and recovery windows, and shows when each was
+ * last verified by a test restore.
  */
 #ifndef TC_CLI_ARCHIVE_ARCHIVE_BACKUPS_H
 #define TC_CLI_ARCHIVE_ARCHIVE_BACKUPS_H
 
 #include "admin/records.h"
 
-/* A backup, or the recovery window of a table. The strings are borrowed from the records' arena. */
+/* A backup, or the recovery window of a table. The strings are borrowed from the arena of the
+ * `struct records` that they were read from. */
 struct restorable {
     uint64_t table_id;
     const char *table;

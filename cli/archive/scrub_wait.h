@@ -1,4 +1,4 @@
-/* Run a scrub, and print its progress and final advice on standard error. */
+/* Run a scrub, and print its progress and advice about its results on standard error. */
 #ifndef TC_CLI_ARCHIVE_SCRUB_WAIT_H
 #define TC_CLI_ARCHIVE_SCRUB_WAIT_H
 
@@ -12,8 +12,8 @@ TC_MUST_USE tc_err scrub_wait(const struct cluster *c, uint64_t group_id,
 /* Print what to do about damage and about checks that did not run. */
 void scrub_advise(const Tercet__Pb__ScrubRunReply *r);
 
-/* Limits progress output: a line is printed only when a new wait begins or enough time has passed
- * since the last line. */
+/* Limits progress output: a line is printed only when the scrub starts waiting for something new,
+ * or when enough time has passed since the last line. */
 struct scrub_reporter {
     uint64_t reported_ms; /* time of the last line, by the caller's clock; 0: none yet */
     uint64_t group_id;    /* the group in the last line */

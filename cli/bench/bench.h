@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-/* ---- bench_keys.c: the request mix of YCSB's core workloads A to F. Pure. */
+/* ---- bench_keys.c: the request mix of YCSB's core workloads A to F; it does no I/O */
 
 enum bench_op {
     BENCH_READ,   /* GetItem, strongly consistent */
@@ -79,7 +79,8 @@ struct bench_run {
  * puts the reason in `ret_response`. */
 TC_MUST_USE tc_err bench_call(const struct bench_target *t, const char *operation,
                               struct tc_slice body, long *ret_status, struct tc_buf *ret_response);
-/* Run the load. The first failed request is printed on standard error. */
+/* Send the requests of the workload that `run` describes. The first failed request is printed on
+ * standard error. */
 TC_MUST_USE tc_err bench_load(const struct bench_run *run);
 void bench_figures_add(struct bench_figures *sum, const struct bench_figures *f);
 /* Return the number of successful requests of this kind. */

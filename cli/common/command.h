@@ -97,7 +97,8 @@ void command_print_help(FILE *out, const struct command *command,
 /* Print the message and the command's usage on standard error. Returns COMMAND_EXIT_USAGE. */
 int command_usage_error(const struct command_call *call, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-/* Return false after printing a usage error if an option of the other form was given. */
+/* Check that no option given belongs to the command's other form. If one does, print a usage error
+ * and return false. */
 bool command_check_form(const struct command_call *call, enum command_form form);
 /* Parse a positive decimal number, such as a group id. Returns 0 if `text` is not one. */
 uint64_t command_parse_id(const char *text);

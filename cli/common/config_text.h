@@ -9,7 +9,8 @@
 #include "base/buf.h"
 #include "daemon/config/config_line.h"
 
-/* The start of the comment that names a machine's services. A merge replaces that line. */
+/* The prefix of the comment line in tercet.conf that lists the machine's systemd services.
+ * config_text_merge replaces that line. */
 #define CONFIG_SERVICES_COMMENT "#   systemctl enable --now"
 
 struct config_entry {
@@ -27,7 +28,8 @@ struct config_text {
 /* Parse a configuration file. The result keeps its own copy of `text`. */
 void config_text_parse(const char *text, struct config_text *ret_config);
 void config_text_deinit(struct config_text *c);
-/* Return the last value of the option in exactly that section, or NULL. */
+/* Return the value of option `name` in `section`, or NULL if it is not set there. Other sections
+ * are not searched. If the option is repeated, the last value counts. */
 const char *config_text_value(const struct config_text *c, const char *section, const char *name);
 /* Iterate over the daemons that run on the machine. Each is a section that sets `node`. Start with
  * *position = 0. Returns NULL after the last daemon. */
@@ -39,9 +41,9 @@ const char *config_text_next_daemon(const struct config_text *c, size_t *positio
  * If both `current` and `next` have changed an option, `current` wins, and a line that describes
  * the conflict is appended to `ret_conflicts`.
  *
- * Pass NULL for `base` if it is unknown. The merge then takes missing sections, address lists and
- * the credentials in a URL from `next`, and treats every other difference as a conflict. It also
- * reports each address list that it replaces. */
+ * Pass NULL for `base` if it is unknown. The merge then takes three things from `next`: sections
+ * that `current` lacks, address lists, and the credentials in a URL. It treats every other
+ * difference as a conflict, and also reports each address list that it replaces. */
 void config_text_merge(const char *base, const char *next, const char *current,
                        struct tc_buf *ret_merged, struct tc_buf *ret_conflicts);
 

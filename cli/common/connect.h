@@ -24,8 +24,8 @@ struct cluster_options {
 extern const struct command_option connect_option_table[];
 extern struct cluster_options connect_options;
 
-/* Find the nodes and start RPC. If this returns true, the caller calls cluster_close. If a node
- * later rejects the cluster's name or the certificate, this process exits with status 2. */
+/* Find the nodes and start RPC. If this returns true, the caller must call cluster_close. If a node
+ * later rejects the cluster name or the client certificate, this process exits with status 2. */
 bool connect_cluster(struct cluster *c, struct cluster_options options, enum command_access access);
 /* Connect according to connect_options, call `run` and disconnect. Returns the exit status. */
 int connect_and_run(const struct command_call *call, enum command_access access,

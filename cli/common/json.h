@@ -2,8 +2,8 @@
  *
  * The `key` parameter is the name of a member of the enclosing object. Pass NULL for the outermost
  * value and for array elements. The document goes to standard output when its outermost container
- * is closed. Each object in an outer list begins a line, so that the output also suits grep.
- * The writer is not thread-safe. */
+ * is closed. Objects in an array at the first or second nesting level each start a new line, so
+ * that the output also works with grep. The writer is not thread-safe. */
 #ifndef TC_CLI_COMMON_JSON_H
 #define TC_CLI_COMMON_JSON_H
 

@@ -22,8 +22,9 @@ struct progress {
 /* Start reporting. `count` and `done` are as in progress_update, and describe the work that an
  * earlier run has already completed. */
 void progress_begin(struct progress *p, uint64_t count, uint64_t done);
-/* Report progress. `count` is the number of units processed so far. `done` is the amount of work
- * completed, on the same scale as `total`. Output is rate-limited, so this may be called often. */
+/* Report progress. `count` is how many of `p->unit` (rows, for example) have been processed so far.
+ * `done` is the amount of work completed, on the same scale as `p->total`. Output is rate-limited,
+ * so this may be called often. */
 void progress_update(struct progress *p, uint64_t count, uint64_t done);
 /* Erase the bar. Call this before printing anything else. */
 void progress_clear(const struct progress *p);

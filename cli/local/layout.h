@@ -4,8 +4,9 @@
  * and stores per node. Nothing else is stored, so after a reboot `tercet local up` starts the
  * same daemons as before.
  *
- * Each daemon has a slot. Additional storage nodes (storage-a2, storage-b2, ...) come after the
- * other daemons, so that a growing cluster keeps its ports. backup-a always has slot 27.
+ * Each daemon has a slot number, which determines its ports. Additional storage nodes (storage-a2,
+ * storage-b2, ...) come after the other daemons, so that a growing cluster keeps its ports.
+ * backup-a always has slot 27.
  *
  *   HTTP   port, port + 1            routers a and b
  *   RPC    port + 100 + slot         every daemon

@@ -26,13 +26,13 @@ bool local_open_or_create(struct layout *l, const char *data, const char *port,
 int local_up(const struct layout *l, bool fresh);
 /* Create the directories and write cluster.conf. */
 bool local_prepare(const struct layout *l);
-/* Start those of the given daemons that are not running. Returns the exit status. */
+/* Start the given daemons, skipping any that are already running. Returns the exit status. */
 int local_start(const struct layout *l, const struct layout_daemon *daemons, size_t count);
 
 /* Stop all daemons. Returns the exit status, which is 0 if none is left running. */
 int local_stop_all(const struct layout *l);
-/* Daemons of a lower stage are stopped first. Those of stage 0 do not take part in serving
- * requests. */
+/* Return the daemon's stage in the shutdown order. Lower stages are stopped first. Stage 0 holds
+ * the daemons that are not needed to serve requests. */
 int local_stop_stage(const struct layout_daemon *d);
 /* Stop the cluster and delete its files. Other files in the directory are kept. */
 bool local_delete_cluster(const struct layout *l);

@@ -39,8 +39,8 @@ TC_MUST_USE tc_err process_wait_gone(const struct layout *l, const struct layout
 bool process_http_ok(uint16_t port, const char *path);
 /* Like process_http_ok, but also store the NUL-terminated response in `body`. */
 bool process_http_get(uint16_t port, const char *path, struct tc_buf *body);
-/* Find the directory of the daemon's program. Returns TC_ENOTFOUND if the daemon is not running
- * or its program was deleted. */
+/* Find the directory that holds the running daemon's executable. Returns TC_ENOTFOUND if the daemon
+ * is not running or its executable was deleted. */
 TC_MUST_USE tc_err process_bin(const struct layout *l, const struct layout_daemon *d,
                                char ret_bin[LAYOUT_PATH_BYTES_MAX]);
 /* Query /readyz on an admin port, and return true if the daemon is ready. ret_reason receives

@@ -27,8 +27,8 @@ struct restore_place {
     char next[LAYOUT_PATH_BYTES_MAX * 2 + 256]; /* instructions for starting the cluster */
 };
 
-/* Return false after printing an error. If the process runs as root, it switches to the owner of
- * the data directory. */
+/* Find the storage node to restore into. On failure, print an error and return false. If the
+ * process runs as root, it switches to the user that owns the data directory. */
 bool restore_place_find(const struct restore_place_options *o, struct restore_place *ret);
 
 #endif

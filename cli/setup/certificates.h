@@ -2,8 +2,8 @@
  * files.
  *
  *   DIRECTORY/ca.crt        every authority that is trusted: one, or two during a rotation
- *             ca.key        the key that signs
- *             ca-next.key   the key of an authority that is trusted and does not sign yet
+ *             ca.key        the key of the authority that signs new certificates
+ *             ca-next.key   the key of an authority that is already trusted but does not sign yet
  *
  * Only the calling user can read the files. Failures are reported on standard error.
  */
@@ -45,7 +45,7 @@ enum certificates_rotation {
 };
 
 enum certificates_rotation certificates_rotation(const char *directory);
-/* The three steps of a rotation, in their order. */
+/* The three steps that rotate the certificate authority. Call them in this order. */
 TC_MUST_USE tc_err certificates_add_authority(const char *directory, const char *cluster);
 TC_MUST_USE tc_err certificates_switch_authority(const char *directory);
 TC_MUST_USE tc_err certificates_drop_old_authorities(const char *directory);

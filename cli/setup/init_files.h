@@ -1,6 +1,6 @@
 /* init_files: write the directory of each machine, and keep what the operator has edited there.
  *
- *   DIRECTORY/HOST/tercet.conf     merged with the edits (config_text.h)
+ *   DIRECTORY/HOST/tercet.conf     merged with the operator's edits (config_text.h)
  *                  credentials     the clients' access keys; written once
  *                  node.crt, node.key, ca.crt, s3-credentials
  *                  daemons         every daemon of the cluster, for `tercet status`

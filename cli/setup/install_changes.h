@@ -4,9 +4,9 @@
 
 #include <stdbool.h>
 
-/* Compare the directory that is already installed with the one about to be installed. If the two
- * share no certificate authority, or name different storage nodes, print the reason and return
- * false. */
+/* Compare the configuration directory that is already installed with the one about to be installed.
+ * If they have no certificate authority in common, or if they name different storage nodes, print
+ * the reason and return false. */
 bool install_is_for_this_machine(const char *installed, const char *incoming);
 /* Print what the operator must do after tercet.conf has changed from `before` to `after`. */
 void install_print_changes(const char *before, const char *after);

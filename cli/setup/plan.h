@@ -2,8 +2,8 @@
  * plan is stored in DIRECTORY/cluster.conf by `tercet init`. Failures are reported on standard
  * error.
  *
- * Roles depend on the order of the machines. Adding or removing a machine never takes a role from
- * another one.
+ * Roles depend on the order of the machines. Adding or removing a machine never takes a role away
+ * from another machine.
  */
 #ifndef TC_CLI_SETUP_PLAN_H
 #define TC_CLI_SETUP_PLAN_H
@@ -68,11 +68,12 @@ size_t plan_zone_count(const struct plan *p);
 void plan_machine_directory(const struct plan *p, size_t at, char ret_path[PLAN_PATH_BYTES]);
 
 bool plan_has_roles(const struct plan *p);
-/* Return how many of the certificates listed in enum certificates_holder each machine has. */
+/* Return the number of certificates per machine. A result of N means that each machine has a
+ * certificate for the first N values of enum certificates_holder. */
 unsigned plan_certificate_count(const struct plan *p);
 
 bool plan_is_s3(const char *url);
-/* Whether the machine with this index runs the daemon, such as "archiver". */
+/* Return true if the machine at index `at` runs `daemon`, which is a name such as "archiver". */
 bool plan_runs(const struct plan *p, size_t at, const char *daemon);
 
 /* Print the command that copies the machine's directory to that machine. */

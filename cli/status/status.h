@@ -75,14 +75,15 @@ struct status_count {
 /* Count the daemons that have `role` in `zone`, or in all zones if `zone` is NULL. */
 struct status_count status_count(const struct status *s, const char *role, const char *zone);
 
-/* One metric over all daemons that report it. Everything is zero if none does. */
+/* One metric, aggregated over all daemons that report it. All fields are zero if no daemon does. */
 struct status_range {
     size_t count;
     double min, max, sum;
     const char *max_node;
 };
 struct status_range status_range(const struct status *s, const char *metric);
-/* Return the Unix time at which the daemon's first certificate expires, or 0 if it has none. */
+/* Return the earliest expiry time among the daemon's certificates, as Unix time, or 0 if the daemon
+ * has no certificate. */
 double status_certificate_end_s(const struct status_daemon *d);
 
 #endif

@@ -65,9 +65,9 @@ struct import_state {
     struct tc_buf texts;   /* their NUL-terminated reasons */
 };
 
-/* `bad_path` is the path of the bad-row file, and is borrowed. The state file is in the same
- * directory as the bad-row file.
- * Errors are printed. */
+/* Initialize the state of an import. `bad_path` is borrowed, and names the file that receives the
+ * rows that cannot be imported. The state file is in the same directory as that file. Errors are
+ * printed. */
 TC_MUST_USE tc_err import_state_open(struct import_state *s, const char *bad_path,
                                      const struct table_info *table, const struct import_files *f);
 /* Load the state of an interrupted import. Errors: TC_ENOTFOUND if there is none, TC_EINVAL if
@@ -93,13 +93,13 @@ struct import_load;
 struct import_load *import_load_new(struct client *client, const struct table_info *table,
                                     uint32_t connections, struct import_state *state);
 void import_load_free(struct import_load *l);
-/* Queue a put, or a delete for a change record without an item. Blocks until a batch is free.
- * Rows with the same key are applied in order. Returns false if the import has failed;
- * import_load_why has the reason. */
+/* Queue the record as a put. A change record that has no item is queued as a delete instead. Blocks
+ * while all batches are in flight. Rows with the same key are applied in order. Returns false if
+ * the import has failed; import_load_why has the reason. */
 bool import_load_add(struct import_load *l, const struct transfer_record *r, struct import_at at,
                      uint64_t line);
-/* Return the position up to which all rows are finished, given that every row before `next` has
- * been added or is bad. */
+/* Return the import's mark (see struct import_at). Every row before `next` must already have been
+ * passed to import_load_add or found invalid. */
 struct import_at import_load_mark(const struct import_load *l, struct import_at next);
 /* Send the queued rows and wait for all responses. */
 bool import_load_drain(struct import_load *l);

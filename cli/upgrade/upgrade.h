@@ -26,7 +26,8 @@ enum upgrade_state {
     UPGRADE_LOST,    /* the daemon that was upgraded last has exited */
 };
 
-/* What is upgraded: the daemons of a local cluster, or machines. */
+/* The cluster to upgrade, divided into "parts". A part is either one daemon of a local cluster or
+ * one machine. */
 struct upgrade_target {
     void *user;
     size_t count;         /* number of parts, which are upgraded in order */
