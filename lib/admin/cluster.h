@@ -35,7 +35,8 @@ struct cluster {
     void (*on_rejected)(struct cluster *c, const char *addr);
 };
 
-/* Add the addresses in a comma-separated list. Addresses beyond the limits are ignored. */
+/* Add storage node addresses from a comma-separated list. Once the cluster has CLUSTER_NODES_MAX
+ * addresses, the rest are ignored. */
 void cluster_add_storage(struct cluster *c, const char *list);
 void cluster_add_scrubbers(struct cluster *c, const char *list);
 

@@ -50,7 +50,7 @@ const Tercet__Pb__Member *group_member_on(const struct group *g, const char *nod
 const Tercet__Pb__Member *group_replica(const struct group *g, uint32_t replica_id);
 /* Return the state that `tercet nodes` shows. `report` is NULL for an unreachable node. `marked` is
  * true if `tercet drain` marked the node. `full` is true if the node directory lists the node as
- * full. A node with a failing disk drains without being marked. */
+ * full. A node with a failing disk drains itself, even if `marked` is false. */
 const char *group_node_state(const Tercet__Pb__NodeInfoReply *report, bool marked, bool full);
 /* Return the index in cluster.storage of the responding node with that name, or SIZE_MAX. */
 size_t groups_node(const struct cluster *c, const char *node);

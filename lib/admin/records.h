@@ -33,9 +33,9 @@ struct records {
     uint32_t format_level;            /* the highest level that may be written */
 };
 
-/* Read all records. If no report shows a leader of the system group, search for one for up to
- * CATALOG_DEADLINE_MS. The caller must call records_close even after an error. After an error,
- * lookups are safe but may find nothing. Errors: TC_EUNAVAILABLE */
+/* Read all records. If no node report shows a leader of the system group, search for the leader for
+ * up to CATALOG_DEADLINE_MS. The caller must call records_close even after an error. After an
+ * error, lookups are safe but may find nothing. Errors: TC_EUNAVAILABLE */
 TC_MUST_USE tc_err records_open(struct records *r, struct cluster *c, const struct groups *g);
 void records_close(struct records *r);
 
@@ -49,7 +49,7 @@ const Tercet__Pb__DirectoryNode *records_named(const struct records *r, const ch
 
 /* Set or clear a node's drain mark. The call is idempotent. */
 TC_MUST_USE tc_err records_set_draining(struct records *r, const char *node, bool draining);
-/* Allow formats up to this level to be written. */
+/* Set the cluster's format level, which allows daemons to write data formats up to that level. */
 TC_MUST_USE tc_err records_set_level(struct records *r, uint32_t level);
 /* Request a replica move, replacing any earlier request for the group. If `to` is NULL, cancel the
  * group's request instead, or return TC_ENOTFOUND if it has none. */

@@ -14,7 +14,8 @@ enum {
     CLIENT_PATIENCE_MS = 120000, /* how long a request is retried */
 };
 
-/* One request and its response. Zero the struct and set the first five fields. */
+/* One request and its response. Zero the struct and set the fields from `operation` through
+ * `user`. */
 struct client_call {
     const char *operation; /* "Scan" */
     struct tc_buf body;

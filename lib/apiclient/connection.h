@@ -37,9 +37,9 @@ struct client_connection {
 TC_MUST_USE tc_err client_connection_open(struct client_connection *c);
 /* Does nothing if c is not open. */
 void client_connection_close(struct client_connection *c);
-/* Sign a request as of the Unix time now_s, set it on the handle, and clear the response buffer.
- * `body` must stay valid until the request ends.
- *   Errors   those of sigv4_sign; the request is then set without a signature */
+/* Sign a request as of the Unix time now_s, set it up on the libcurl handle, and clear the response
+ * buffer. `body` must stay valid until the request ends.
+ *   Errors   those of sigv4_sign; the request is then set up without a signature */
 TC_MUST_USE tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *signer,
                                              const char *operation, struct tc_slice body,
                                              uint64_t now_s);

@@ -1,10 +1,10 @@
 /* tc_arena: an allocator whose memory is freed all at once, for one request, message or state
  * machine.
  *
- * An arena has one owner and is used by one thread. It is reset at a single point, which the
- * owner's header documents. Allocations are 16-byte aligned and stay valid until reset or deinit.
- * An allocation that would exceed max_bytes returns NULL, which callers turn into TC_ENOMEM or
- * TC_ELIMIT. A zeroed struct is a valid arena with no limit.
+ * An arena has one owner and is used by one thread. The owner resets it in only one place in the
+ * code, and documents that place in its own header. Allocations are 16-byte aligned and stay valid
+ * until reset or deinit. An allocation that would exceed max_bytes returns NULL, which callers turn
+ * into TC_ENOMEM or TC_ELIMIT. A zeroed struct is a valid arena with no limit.
  */
 #ifndef TC_BASE_ARENA_H
 #define TC_BASE_ARENA_H

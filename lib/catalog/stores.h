@@ -6,8 +6,8 @@
  * automatically.
  *
  * A seed that is not in the address book is included if it responds as a storage node, or if the
- * node directory does not exist yet. A memds can be a seed too, which allows discovery after every
- * storage node has changed its address.
+ * node directory does not exist yet. A metadata server (memds) can be a seed too, which allows
+ * discovery after every storage node has changed its address.
  *
  * Calls block, and the struct is used by one thread. No memory is needed beyond the struct itself.
  */

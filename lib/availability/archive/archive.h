@@ -3,9 +3,9 @@
  *   availability/reports/<day>/<hour>-<reporter>-<sequence>   the highest sequence number wins
  *   availability/days/<day>                                   the totals, kept forever
  *
- * Days count from 1970. Both objects are an AvailabilityDay (proto/availability.proto). A day's
- * totals are written an hour after its reporting deadline, and its reports are then deleted.
- * Several scrubbers may do all of this concurrently.
+ * Days count from 1970. Both kinds of object hold an AvailabilityDay message
+ * (proto/availability.proto). A day's totals are written an hour after its reporting deadline, and
+ * its reports are then deleted. Several scrubbers may do all of this concurrently.
  *
  * Every function can also return the errors of the object store.
  */
@@ -21,7 +21,8 @@
 TC_MUST_USE tc_err availability_archive_store(struct objstore *store,
                                               const Tercet__Pb__AvailabilityReport *report,
                                               uint64_t now_hour);
-/* Append the totals of a day to `out`. The day may be in progress or have no rows. */
+/* Append the totals of a day to `out`. This also works for a day that is not over yet, or for which
+ * nothing was reported. */
 TC_MUST_USE tc_err availability_archive_read(struct objstore *store, uint32_t day,
                                              struct tc_buf *out);
 /* Write the totals of every day that is due at now_hour. */

@@ -13,7 +13,8 @@
 #include "daemon/options.h"
 #include "rpc/rpc.h"
 
-/* The daemon's options that struct availability_reporter_config refers to. */
+/* The daemon options that supply `scrubbers` and `interval_ms` in struct
+ * availability_reporter_config. */
 #define AVAILABILITY_OPTIONS(X)                                                                    \
     X(ADDRS, scrubber, "", 0, 16, "[dns+]host:port,...",                                           \
       "scrubbers that store availability statistics; if empty, none are recorded")                 \
@@ -37,10 +38,11 @@ struct availability_reporter;
  *   Errors   TC_EUNAVAILABLE  the thread could not be created */
 TC_MUST_USE tc_err availability_reporter_start(const struct availability_reporter_config *config,
                                                struct availability_reporter **ret_reporter);
-/* Count one request at the Unix time now_s. NULL is a no-op. */
+/* Count one request at the Unix time now_s. Does nothing if `r` is NULL. */
 void availability_reporter_count(struct availability_reporter *r, struct tc_slice table,
                                  uint64_t now_s, bool failed);
-/* Try for one second to send the remaining counts, then free the reporter. NULL is a no-op. */
+/* Try for one second to send the remaining counts, then free the reporter. Does nothing if `r` is
+ * NULL. */
 void availability_reporter_stop(struct availability_reporter *r);
 
 #endif

@@ -36,7 +36,8 @@ struct availability_tally {
 };
 
 void availability_tally_deinit(struct availability_tally *t);
-/* Add to a window of the day, and return that window's new count. Names are cut to 255 bytes. */
+/* Add `count` to one five-minute window of this source and table, and return the window's new
+ * count. Names are truncated to 255 bytes. */
 struct availability_count availability_tally_add(struct availability_tally *t, const char *source,
                                                  struct tc_slice table, uint32_t window,
                                                  struct availability_count count);

@@ -2,8 +2,9 @@
  *
  * A store's UUID is permanent, but its address may change when it restarts. A store announces its
  * address together with `since`, the boot number at which it started using that address. Stores
- * gossip what they know, and the highest `since` wins. Stored records, and peers that do not count
- * boots, use 0, which never overrides a nonzero value.
+ * gossip what they know, and the highest `since` wins. `since` is 0 for an address that comes from
+ * a stored record, or from a peer that does not count boots. Such an address never overrides one
+ * with a nonzero `since`.
  *
  * A store's own claim (addrbook_heard) outranks a third party's (addrbook_reported). If a store was
  * recently heard from at its known address, a claim of a new address is ignored, because it could
@@ -11,8 +12,9 @@
  * accepted once the old one has been inactive for hold_ns. If both addresses stay active, the store
  * has been duplicated (ADDRBOOK_TWINS) and the operator must be alerted.
  *
- * Pure and single-threaded: time is an argument, from one monotonic clock. At most
- * ADDRBOOK_ENTRIES_MAX entries are kept on the heap; the least recently active store is evicted.
+ * The module does no I/O and is single-threaded. The caller passes in all times, which must come
+ * from one monotonic clock. At most ADDRBOOK_ENTRIES_MAX entries are kept on the heap. When the
+ * book is full, the least recently active store is evicted.
  */
 #ifndef TC_CORE_ADDRBOOK_H
 #define TC_CORE_ADDRBOOK_H

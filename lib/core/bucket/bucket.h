@@ -1,11 +1,12 @@
-/* bucket: a token bucket that admits capacity units for one table share, partition or node.
+/* bucket: a token bucket that limits the capacity units used by a partition, a node, or one
+ * router's share of a table's throughput.
  *
  * Amounts are in milli-units (mu). One capacity unit is 1000 mu, so an eventually consistent read
- * of 4 KiB costs 500 mu. A request's exact cost is known only after it has been served, so it is
- * admitted while the balance is positive and debited afterward. The balance may fall to
- * -debt_mu_max, and later requests are throttled until the debt is repaid.
+ * of 4 KiB costs 500 mu. A request's exact cost is known only after it has been served, so a
+ * request is admitted if the balance is positive, and its cost is debited afterward. The balance
+ * may fall to -debt_mu_max, and later requests are throttled until the debt is repaid.
  *
- * Pure: time is an argument, nothing is allocated and nothing blocks.
+ * The module does no I/O, allocates nothing and never blocks. The caller passes in the time.
  * Invariant: -debt_mu_max <= tokens_mu <= burst_mu and frac < 1e9.
  */
 #ifndef TC_CORE_BUCKET_H

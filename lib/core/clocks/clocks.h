@@ -9,11 +9,11 @@
  *
  * A peer reads its clock at some point between request and response, so each offset is a range, and
  * its lower end is used. The most precise measurement is kept for CLOCKS_RENEW_NS unless a new one
- * contradicts it. An unreachable peer's offset is used for CLOCKS_KEEP_NS.
+ * contradicts it. An unreachable peer's offset stays in use for CLOCKS_KEEP_NS.
  *
- * Pure and single-threaded: times are arguments and nothing blocks. now_ns is the local monotonic
- * clock; wall_ns is Unix time. Heap use grows with the number of peers. A zeroed struct is ready
- * for use.
+ * The module does no I/O, never blocks and is single-threaded. The caller passes in all times.
+ * now_ns is the local monotonic clock; wall_ns is Unix time. Heap use grows with the number of
+ * peers. A zeroed struct is ready for use.
  */
 #ifndef TC_CORE_CLOCKS_H
 #define TC_CORE_CLOCKS_H
@@ -52,7 +52,8 @@ void clocks_hear(struct clocks *c, uint32_t peer, uint64_t sent_ns, uint64_t now
                  uint64_t wall_ns);
 /* Call after clocks_hear with a hash of the address that the peer responded from (0 if unknown).
  * Any other peer last seen at that address is forgotten, so that one machine's clock does not count
- * twice. Such a peer has been replaced, for example because the machine got a new disk. */
+ * twice. Two peers have the same address when one has replaced the other, for example because the
+ * machine got a new disk. */
 void clocks_locate(struct clocks *c, uint32_t peer, uint64_t address);
 /* Return true if any peer has responded since startup. Until then, a node that has peers does not
  * know the cluster time. */

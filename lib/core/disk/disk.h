@@ -4,12 +4,14 @@
  * treated like a failing one: the store transfers its leaderships and eventually drains its
  * replicas.
  *
- * Pure: time is an argument, nothing is allocated and nothing blocks. Times are monotonic
- * nanoseconds, except that errors use the wall clock because they are compared across restarts.
+ * The module does no I/O, allocates nothing and never blocks. The caller passes in all times. They
+ * are monotonic nanoseconds, except for the times of disk errors, which use the wall clock because
+ * they are compared across restarts.
  *
- * Disk usage has three levels (enum disk_fill). A level is entered at its limit and left two
- * percentage points below it, to avoid flapping. No level applies while at least `ample_bytes` are
- * free, because five percent of a large disk is plenty.
+ * Disk usage has three levels (enum disk_fill). A level begins when usage reaches its threshold. To
+ * avoid flapping, it ends only when usage falls two percentage points below that threshold. No
+ * level applies while at least `ample_bytes` are free, because even the last five percent of a
+ * large disk is plenty of space.
  *
  * Latency is evaluated per time window. A write is slow if it takes at least `slow_write_ns`. The
  * disk counts as slow once slow writes take up half of a window, and recovers once they take up

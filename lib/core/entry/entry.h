@@ -1,8 +1,9 @@
 /* Encoding of log entry bodies, shared by everything that reads the log.
  *
- * Pure; decoded structs point into the body. The leader has already evaluated conditions and update
- * expressions, so applying a WRITE depends only on the current state and these bytes. Replicas, the
- * archive's reference copies and restores therefore all produce the same items.
+ * The module does no I/O. Decoded structs point into the body. The leader has already evaluated
+ * conditions and update expressions, so applying a WRITE depends only on the current state and
+ * these bytes. Replicas, the archive's reference copies and restores therefore all produce the same
+ * items.
  *
  * WRITE
  *   u8 version: 1, or 2 if the entry has extra response data
@@ -81,9 +82,9 @@ TC_MUST_USE tc_err entry_write_decode(struct tc_slice body, struct entry_write *
 struct entry_iter entry_iter(const struct entry_write *w);
 bool entry_next(struct entry_iter *it, struct entry_mutation *ret_mutation);
 
-/* Limits a backward scan of the log to the writes that a client may still retry: 10 s, plus 10 s
- * for clock skew between successive leaders. The gap between two adjacent writes counts as at most
- * 5 s, because a larger one may be a clock jump. */
+/* Limits a backward scan of the log to the writes that a client may still retry. The scan goes back
+ * 20 s: 10 s for retries, plus 10 s for clock skew between successive leaders. The gap between two
+ * adjacent writes counts as at most 5 s, because a larger gap may be a clock jump. */
 struct entry_lookback {
     uint64_t hlc_ns; /* of the previously visited write; 0 at the start */
     uint64_t age_ns;

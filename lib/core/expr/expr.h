@@ -6,10 +6,10 @@
  * in one message field, and evaluating it needs no placeholder lookups. A key condition compiles to
  * a key range instead, and stays in the router.
  *
- * Pure, with no shared state. Programs and items are borrowed for the call. Compiling allocates
- * only in the `out` buffer and in ctx->scratch (about 100 bytes per token; 1 MiB is enough for any
- * expression). On failure, `out` is unchanged and the complete message for the client's
- * ValidationException is appended to `diag`.
+ * The module does no I/O and has no shared state. Programs and items are borrowed for the call.
+ * Compiling allocates memory only in the `out` buffer and in ctx->scratch (about 100 bytes per
+ * token; 1 MiB is enough for any expression). On failure, `out` is unchanged and the complete
+ * message for the client's ValidationException is appended to `diag`.
  *
  * Program format: u8 version (EXPR_VERSION), u8 enum expr_kind, then the node or trie described in
  * expr_private.h.
@@ -150,8 +150,8 @@ TC_MUST_USE tc_err expr_compile_key_condition(struct tc_slice text,
                                               struct expr_key_range *ret_range,
                                               struct tc_buf *diag);
 
-/* Return true if the program refers to the top-level attribute `name`. In an update, only the
- * targets of actions count. */
+/* Return true if the program refers to the top-level attribute `name`. In an update expression,
+ * only the attributes that its actions modify are considered. */
 bool expr_touches(struct tc_slice program, struct tc_slice name);
 /* Call `visit` for each top-level attribute that the program refers to; a name may be visited more
  * than once. Stops and returns true as soon as `visit` returns true. */

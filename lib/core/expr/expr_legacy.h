@@ -2,10 +2,10 @@
  * AttributeUpdates, AttributesToGet) to the same programs and key ranges as expressions. Storage
  * nodes cannot tell the two apart.
  *
- * Pure. Names are literal top-level attribute names of 1 to ITEM_NAME_BYTES_MAX bytes: a dot is
- * part of the name, and no word is reserved. Values are encoded. Names and values are borrowed for
- * the call, and `scratch` is used as in expr_compile. Only the size of the program is limited, not
- * the number of conditions or values.
+ * The module does no I/O. Names are literal top-level attribute names of 1 to ITEM_NAME_BYTES_MAX
+ * bytes: a dot is part of the name, and no word is reserved. Values are encoded. Names and values
+ * are borrowed for the call, and `scratch` is used as in expr_compile. Only the size of the program
+ * is limited, not the number of conditions or values.
  *
  * Errors of all functions (`out` is left unchanged):
  *    TC_EINVAL  the parameters are invalid; diag has the message for the client

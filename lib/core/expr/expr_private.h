@@ -204,8 +204,8 @@ TC_MUST_USE tc_err expr__parse_path(struct expr_parser *p, struct expr_node **re
 TC_MUST_USE tc_err expr__parse_path_rest(struct expr_parser *p, struct expr_node *path);
 /* Return the function that `name` denotes in this kind of expression, or OP_UNKNOWN. */
 enum expr_op expr__function_op(enum expr_kind kind, struct tc_slice name);
-/* Record a misuse if the operand is list_append. That function must be an entire right-hand side,
- * not an operand of a function or a sum. */
+/* If the operand is a call of list_append, record that error in p->misused_function. list_append is
+ * allowed only as an entire right-hand side, not as an operand of a function or a sum. */
 void expr__note_nested(struct expr_parser *p, const struct expr_node *operand);
 /* Parse a parenthesized list of operands into children of a function call or IN. */
 TC_MUST_USE tc_err expr__parse_arguments(struct expr_parser *p, struct expr_node *call);

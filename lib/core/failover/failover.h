@@ -4,7 +4,7 @@
  * failed. After that delay the server gets one trial request, and further requests only if the
  * trial succeeds. If all connected servers have failed, they are tried in rotation.
  *
- * Pure; no allocation. A zeroed struct failover has no recorded failures.
+ * The module does no I/O and allocates nothing. A zeroed struct failover has no recorded failures.
  */
 #ifndef TC_CORE_FAILOVER_H
 #define TC_CORE_FAILOVER_H

@@ -7,13 +7,15 @@
  *
  * A node's capacity is not known in advance and depends on other load on the machine, so it is
  * found by feedback. Demand beyond the reserved rates is called excess demand. The node admits a
- * fraction of it, lowering the fraction while the queue is long and raising it once the queue is
- * short. If the reserved rates alone are too much, they all shrink by the same factor.
+ * fraction of the excess demand, lowering the fraction while the queue is long and raising it once
+ * the queue is short. If the reserved rates alone overload the node, they all shrink by the same
+ * factor.
  *
- * A follower reports its node's admitted fraction to its leaders. A leader admits no more excess
- * demand than the node of its most overloaded follower does.
+ * A follower reports its node's admitted fraction to its leaders. The fraction that a leader admits
+ * is capped at the lowest fraction that its followers report.
  *
- * Amounts are in milli-units, as in core/bucket; rates are per second. Pure; no allocation.
+ * Amounts are in milli-units, as in core/bucket; rates are per second. The module does no I/O and
+ * allocates nothing.
  */
 #ifndef TC_CORE_FAIR_H
 #define TC_CORE_FAIR_H
@@ -40,8 +42,8 @@ struct fair {
 
 /* Start with no throttling. */
 void fair_init(struct fair *f);
-/* Adjust the fractions. Call every FAIR_STEP_MS with the shortest queueing delay seen in that
- * step. */
+/* Adjust the fractions `share` and `kept`. Call every FAIR_STEP_MS with the shortest queueing delay
+ * seen in that step. */
 void fair_adjust(struct fair *f, uint64_t waited_ms);
 /* Return true if the node is throttling. */
 bool fair_is_short(const struct fair *f);

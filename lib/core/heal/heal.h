@@ -4,17 +4,18 @@
  * joins through a joint configuration, and becomes a storage replica once it has received a
  * snapshot. The same steps move a replica on request. A group makes one change at a time.
  *
- * Pure functions: times are passed as durations, and the caller owns all memory.
+ * The module does no I/O. Times are passed as durations, and the caller owns all memory.
  *
  * Placement (heal_place): two replicas never share a zone while another zone has a usable store.
  * The zone of the departing replica is preferred, then the least loaded store. A store is usable if
  * it is UP, holds no member of the group and is not marked `avoid`. It must also not share a
- * process with a remaining member, because one crash would then lose the quorum. As an exception, a
- * voter's own store is usable if it reports that it does not have the voter's replica. The new
- * replica then gets a new ID, because the old replica may have made promises.
+ * process with a remaining member, because one crash would then lose the quorum. As an exception,
+ * the store of the voter being replaced is usable if that store reports that it does not have the
+ * replica. The new replica then gets a new ID, because the old replica may have made promises.
  *
- * A new replica ID exceeds every ID that the leader has seen in the group by a random amount.
- * Otherwise two leaders that do not know each other's learners could assign the same ID twice.
+ * A new replica ID is the highest ID that the leader has seen in the group, plus a random positive
+ * amount. Otherwise two leaders that do not know each other's learners could assign the same ID
+ * twice.
  */
 #ifndef TC_CORE_HEAL_H
 #define TC_CORE_HEAL_H
@@ -116,16 +117,18 @@ struct heal_action heal_next(const struct heal_input *in);
  * from within dead_ns. */
 uint32_t heal_live_logs(const struct heal_input *in);
 
-/* Choose the store for a replica that replaces remove_replica_id (0: an additional member), or
- * return HEAL_NOWHERE. Set `vacant` if that member's store has no replica of the group. */
+/* Choose the store for a new replica, or return HEAL_NOWHERE if no store is usable. The new replica
+ * replaces the member remove_replica_id, or is an additional member if that ID is 0. Pass true for
+ * `vacant` if the store of the replaced member has no replica of the group. */
 uint32_t heal_place(const struct quorum_config *config, uint32_t remove_replica_id, bool vacant,
                     const struct heal_store *stores, uint32_t store_count);
 /* Return a nonzero number that identifies a store's process, so all stores of one process get the
- * same number. Those stores are named NAME, NAME.2 and so on, and their addresses differ only in
- * the port. */
+ * same number. The stores of one process are named NAME, NAME.2 and so on, and their addresses
+ * differ only in the port. */
 uint64_t heal_process(struct tc_slice node, struct tc_slice addr);
 /* Return true if a new replica on `store` would share a process with another member. Also return
- * true if it would share a zone although an unused zone has a usable store. */
+ * true if the replica would share a zone with another member, even though a usable store exists in
+ * a zone that no remaining member is in. */
 bool heal_crowds(const struct quorum_config *config, uint32_t remove_replica_id,
                  const struct heal_store *stores, uint32_t store_count, uint32_t store);
 

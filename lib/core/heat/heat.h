@@ -1,12 +1,13 @@
 /* heat: samples the keys that a partition serves and finds a split point that halves its load.
  *
- * About every n-th request stores its key in a ring. The gap is randomized so that periodic access
- * patterns do not bias the sample. Throttled requests count too, because a throttled key is still
- * hot. The split point is chosen on the older half of the ring and validated on the newer half.
- * Load that moves through the key space, such as time-ordered keys, is not split, because one child
- * would be idle.
+ * The key of roughly every n-th request is stored in a ring buffer; heat_pace sets n. The gap
+ * between samples is randomized so that periodic access patterns do not bias the sample. Throttled
+ * requests count too, because a throttled key is still hot. The split point is chosen on the older
+ * half of the ring and validated on the newer half. A partition is not split if its load moves
+ * through the key space, as it does with time-ordered keys, because one child would be idle.
  *
- * Pure; no allocation. The struct takes about 34 KB, so use it only for busy partitions.
+ * The module does no I/O and allocates nothing. The struct takes about 34 KB, so use it only for
+ * busy partitions.
  */
 #ifndef TC_CORE_HEAT_H
 #define TC_CORE_HEAT_H

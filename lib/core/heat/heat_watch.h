@@ -1,13 +1,14 @@
 /* heat_watch: finds the most frequently requested keys, even at low request rates.
  *
  * A ring of samples spans about the last minute, or up to HEAT_WATCH_AGE_S if there are few
- * requests. Each sample is weighted by the requests since the previous one, so sums of weights are
- * request counts. Keys are truncated to HEAT_KEY_BYTES_MAX, and keys with the same truncated prefix
- * are reported as one.
+ * requests. Each sample is weighted by the number of requests since the previous sample, so sums of
+ * weights are request counts. Keys are truncated to HEAT_KEY_BYTES_MAX, and keys with the same
+ * truncated prefix are reported as one.
  *
  * Recording costs 1 to 2 ns per request and about 20 ns per sample. There are a few samples per
  * second, or a few hundred in the first second of a burst.
- * Pure; no allocation; time is an argument. The struct takes about 36 KB.
+ * The module does no I/O and allocates nothing, and the caller passes in the time. The struct takes
+ * about 36 KB.
  */
 #ifndef TC_CORE_HEAT_WATCH_H
 #define TC_CORE_HEAT_WATCH_H

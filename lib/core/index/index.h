@@ -94,7 +94,8 @@ const struct index_def *index_schema_find(const struct index_schema *s, uint8_t 
 /* ---- rows */
 
 /* Append the storage key of the item's row in an index. Returns false and appends nothing if the
- * item has no row, because a key attribute is missing, has the wrong type, or is empty or too long.
+ * item has no row in the index. That happens when a key attribute is missing, empty, too long or of
+ * the wrong type.
  *    base_key   the item's storage key in the table */
 bool index_row_key(const struct index_def *def, struct tc_slice item, struct tc_slice base_key,
                    struct tc_buf *out);
@@ -139,7 +140,7 @@ struct index_fault {
 
 /* Return true if the item may be written to the table. Otherwise ret_fault gives the reason.
  *    kept   the item before an update. Unchanged attributes are not checked, because they may have
- *           been written before the index existed. If empty, all attributes are checked. */
+ *           been written before the index existed. If `kept` is empty, all are checked. */
 bool index_item_check(const struct index_schema *s, struct tc_slice item, struct tc_slice kept,
                       struct tc_slice base_key, struct index_fault *ret_fault);
 /* Append DynamoDB's error message. Set `updated` if an update expression produced the item. */

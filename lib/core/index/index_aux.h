@@ -9,7 +9,7 @@
  *    0x16 outcome     8 zero bytes | 0x16 | 16 bytes | base key      see core/txn
  *
  * Values are never empty, because an empty value in a WRITE entry means a delete. Keys and values
- * are read from disk, so the decoders validate everything. Pure.
+ * are read from disk, so the decoders validate everything. The module does no I/O.
  */
 #ifndef TC_CORE_INDEX_AUX_H
 #define TC_CORE_INDEX_AUX_H
@@ -45,7 +45,8 @@ static inline bool index_key_is_auxiliary(struct tc_slice key) {
  * item to which the row belongs. An empty result (backfill rows) means that every child gets the
  * row. */
 struct tc_slice index_key_owner(struct tc_slice key);
-/* Return a key that sorts after every row whose own key differs from its index_key_owner. */
+/* Return a key that sorts after all rows stored under hash zero, whose keys start with 8 zero
+ * bytes. Only for those rows does index_key_owner differ from the row's own key. */
 struct tc_slice index_key_after_unhashed(void);
 
 void index_collection_key(struct tc_slice base_key, struct tc_buf *out);
@@ -56,7 +57,8 @@ void index_lock_key(struct tc_slice base_key, struct tc_buf *out);
 void index_outcome_key(const uint8_t token[INDEX_TOKEN_BYTES], struct tc_slice base_key,
                        struct tc_buf *out);
 void index_expiry_key(uint64_t seconds, struct tc_slice base_key, struct tc_buf *out);
-/* Append the range [start, end) of all keys of a kind that is stored under hash zero. */
+/* Append the range [start, end) that holds all keys of `kind`. The kind must be one whose keys
+ * start with 8 zero bytes: INDEX_KIND_OUTBOX through INDEX_KIND_OUTCOME. */
 void index_kind_range(enum index_kind kind, struct tc_buf *start, struct tc_buf *end);
 
 /* All decoders return TC_ECORRUPT for invalid input. Their results point into the input. */
@@ -108,8 +110,8 @@ struct index_backfill {
 void index_backfill_encode(const struct index_backfill *b, struct tc_buf *out);
 TC_MUST_USE tc_err index_backfill_decode(struct tc_slice value, struct index_backfill *ret);
 /* Append the backfill progress of a merged group, given the progress of its parents in `left` and
- * `right`. An empty slice means that the parent has none. Appends nothing if the backfill must
- * restart. */
+ * `right`. An empty slice means that the parent has no recorded progress. Appends nothing if the
+ * backfill must restart. */
 void index_backfill_merge(struct tc_slice left, struct tc_slice right, struct tc_buf *out);
 
 #endif

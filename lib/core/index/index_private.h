@@ -12,7 +12,8 @@ enum {
 };
 
 void index__append_escaped(struct tc_buf *out, struct item_value v);
-/* Omit the terminator, which gives the common prefix of all values that start with v. */
+/* Like index__append_escaped, but omit the terminator. The result is the common prefix of all
+ * values that start with v. */
 void index__append_escaped_open(struct tc_buf *out, struct item_value v);
 /* Append hash | kind | escaped partition key, taken from base_key. Returns false if base_key is
  * invalid. */

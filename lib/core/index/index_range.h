@@ -2,9 +2,10 @@
  *
  * A row's key consists of the prefix from index_append_hash, one index_append_range part for each
  * range attribute, and finally the item's own key. The last part keeps rows with equal index keys
- * distinct. Byte order equals value order. All values must have passed index_value_ok.
+ * distinct. Comparing keys as bytes gives the same order as comparing their values. All values must
+ * have passed index_value_ok.
  *
- * Pure; only appends to the caller's buffers.
+ * The functions have no side effects other than appending to the caller's buffers.
  */
 #ifndef TC_CORE_INDEX_RANGE_H
 #define TC_CORE_INDEX_RANGE_H
@@ -33,7 +34,8 @@ struct index_condition {
 
 /* Return true if v has the attribute's type (S, N or B) and is not empty. */
 bool index_value_ok(const struct index_attr *attr, struct item_value v);
-/* Append the common prefix of all rows with these def->hash_count hash values. */
+/* Append the key prefix shared by all rows whose hash attributes equal `values`, an array of
+ * def->hash_count elements. */
 void index_append_hash(const struct index_def *def, const struct item_value *values,
                        struct tc_buf *out);
 /* Append the next range value. */

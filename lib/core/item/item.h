@@ -1,8 +1,8 @@
 /* Items and attribute values in Tercet's binary encoding (docs/internals/formats/item.md).
  *
- * Pure; views point into the encoded bytes. The encoding is canonical, so equal items have equal
- * bytes. Bytes from disk or network must pass item_check before any other function reads them. The
- * iterators and accessors cannot fail on checked bytes.
+ * The module does no I/O. Views point into the encoded bytes. The encoding is canonical, so equal
+ * items have equal bytes. Bytes from disk or network must pass item_check before any other function
+ * reads them. The iterators and accessors cannot fail on checked bytes.
  *
  * The value of a top-level attribute is at nesting level 1, its elements are at level 2, and so on
  * up to ITEM_DEPTH_MAX.
@@ -36,9 +36,9 @@ enum item_type {
     ITEM_BS = 10,
 };
 
-/* A view of one value. `body` holds the content without its length for S, N and B; the count and
- * the elements for M, L and sets; one byte for BOOL; and nothing for NULL. Set elements have no
- * type byte, so their `encoded` starts at the length. */
+/* A view of one value. For S, N and B, `body` is the content without its length prefix. For M, L
+ * and sets, it is the count followed by the elements. For BOOL it is one byte, and for NULL it is
+ * empty. Set elements have no type byte, so their `encoded` starts at the length prefix. */
 struct item_value {
     enum item_type type;
     struct tc_slice body;

@@ -1,9 +1,9 @@
 /* Strict JSON (RFC 8259): a one-pass pull reader, and helpers for writing.
  *
- * Pure. The reader builds no tree, and allocates from the arena only for strings with escapes. It
- * rejects invalid UTF-8 (including surrogates and overlong forms), unpaired \u surrogates, raw
- * control characters, trailing bytes, comments and excessive nesting. \u0000 is an ordinary
- * character. The reader does not detect duplicate keys; callers see every key.
+ * The module does no I/O. The reader builds no tree, and allocates from the arena only for strings
+ * with escapes. It rejects invalid UTF-8 (including surrogates and overlong forms), unpaired \u
+ * surrogates, raw control characters, trailing bytes, comments and excessive nesting. \u0000 is an
+ * ordinary character. The reader does not detect duplicate keys; callers see every key.
  *
  * Errors of every reading function:
  *    TC_ETYPE   the value has another JSON type; it is not consumed, and json_peek gives its type

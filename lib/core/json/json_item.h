@@ -1,8 +1,8 @@
 /* Converts between DynamoDB JSON, such as {"a":{"S":"x"},"n":{"N":"1"}}, and the item encoding
  * (core/item).
  *
- * Pure; one pass, no tree. struct json_item keeps its scratch memory between calls, so that the hot
- * path does not allocate. Use one per thread.
+ * The conversion does no I/O, makes one pass and builds no tree. struct json_item keeps its scratch
+ * memory between calls, so that the hot path does not allocate. Use one per thread.
  *
  * Errors have the same precedence as in DynamoDB: a SerializationException anywhere in the value
  * overrides an earlier ValidationException. After a ValidationException, the entire value has been
@@ -35,7 +35,8 @@ struct json_diag {
     char text[JSON_DIAG_TEXT_BYTES_MAX];
 };
 
-/* The Java package that DynamoDB's error messages give for API shapes. */
+/* The Java package name that precedes the names of API types (shapes) in DynamoDB's error
+ * messages. */
 #define JSON_DIAG_MODEL "com.amazonaws.dynamodb.v20120810."
 
 /* A zeroed struct is ready for use. */

@@ -26,7 +26,8 @@ struct json_open {
     "Nesting Levels have exceeded supported limits: Attributes in the item have nested levels "    \
     "beyond supported limit"
 
-/* Space reserved for the byte length and the count. The unused part is removed once they are known.
+/* Bytes reserved for a container's header, which holds its length in bytes and its element count.
+ * The unused bytes are removed once both values are known.
  */
 enum {
     JSON_HEAD_BYTES = 10

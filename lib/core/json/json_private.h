@@ -5,8 +5,9 @@
 #include "core/json/json.h"
 
 /* Return true if any of eight bytes may be a quote, a backslash or a control character. Each term
- * sets the high bit of the matching bytes (Mycroft's zero-byte test). A borrow or a non-ASCII byte
- * may cause a false positive, which only costs a slow step. There are no false negatives. */
+ * of the expression sets the high bit of the matching bytes (Mycroft's zero-byte test). A borrow in
+ * the subtraction, or a non-ASCII byte, may cause a false positive, which only sends the caller to
+ * its slow path. There are no false negatives. */
 static inline bool json__special8(const uint8_t *at) {
     uint64_t w;
     memcpy(&w, at, sizeof w);

@@ -7,7 +7,7 @@
  * or the canonical encoding of an N. Items with the same partition key are therefore adjacent, in
  * sort key order. Values must have passed key_hash_check or key_range_check.
  *
- * Pure; only appends to the caller's buffers.
+ * The functions do no I/O; they append their output to the caller's buffers.
  */
 #ifndef TC_CORE_KEY_H
 #define TC_CORE_KEY_H

@@ -1,8 +1,9 @@
 /* DynamoDB numbers: zero, or up to 38 significant decimal digits with a magnitude from 1E-130 to
  * 9.99..E+125.
  *
- * Pure; no allocation. The encoding is canonical (equal numbers have equal bytes), and tc_slice_cmp
- * orders encoded numbers by value. Layout (docs/internals/formats/item.md):
+ * The module does no I/O and allocates nothing. The encoding is canonical (equal numbers have equal
+ * bytes), and tc_slice_cmp orders encoded numbers by value. Layout
+ * (docs/internals/formats/item.md):
  *
  *    u8  class     0x00 negative, 0x80 zero (nothing follows), 0xff positive
  *    u8  exponent  decimal exponent of the leading digit + 130; complemented when negative

@@ -1,10 +1,11 @@
 /* paxos: uses the archive to detect that a quorum has lost committed entries.
  *
  * Only committed entries are archived, and every quorum has a member that holds all of them. If the
- * logs of a whole quorum end below the archive's end, a member was started from an old copy of its
- * data. A leader elected by that quorum would overwrite acknowledged writes, so the replica does
- * not campaign until a member with a longer log responds (docs/internals/protocols/rollback.md).
- * FORCE is not affected: it reads the missing entries from the archive.
+ * logs of a whole quorum end below the archive's end, then some member must have been started from
+ * an old copy of its data. A leader elected by that quorum would overwrite acknowledged writes, so
+ * the replica does not campaign until a member with a longer log responds
+ * (docs/internals/protocols/rollback.md). A forced recovery (PAXOS_EV_FORCE) is not affected,
+ * because it reads the missing entries from the archive.
  */
 #ifndef TC_CORE_PAXOS_ARCHIVE_END_H
 #define TC_CORE_PAXOS_ARCHIVE_END_H
@@ -13,16 +14,17 @@
 
 /* Set the last archived index of this group; 0 if unknown. Replaces the previous value. */
 void paxos_set_archive_end(struct paxos *p, uint64_t index);
-/* Return true if the last campaign was withheld because the quorum is behind the archive, and no
- * leader has been heard from since. */
+/* Return true if this replica skipped its last campaign because the quorum is behind the archive,
+ * and has not heard from a leader since. */
 bool paxos_behind_archive(const struct paxos *p);
 /* Return true if paxos_behind_archive holds and a voter is unreachable. That voter may have the
  * missing entries. */
 bool paxos_awaits_voter(const struct paxos *p);
 /* Return true if this log ends below the archive's end. */
 bool paxos_lags_archive(const struct paxos *p);
-/* While `hold` is true, a replica whose log does not lag the archive starts no campaign of its own.
- * The replica still makes promises, and still takes over from a leader that resigns. */
+/* While `hold` is true, this replica starts no campaign of its own, unless its log ends below the
+ * archive's end. The replica still makes promises, and still takes over from a leader that
+ * resigns. */
 void paxos_hold_campaigns(struct paxos *p, bool hold);
 
 #endif

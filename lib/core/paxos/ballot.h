@@ -27,8 +27,8 @@ static inline uint32_t paxos_ballot_replica_id(uint64_t ballot) {
     return (uint32_t)(ballot & ((1u << PAXOS_RID_BITS) - 1));
 }
 
-/* Return the ballot that all replicas of a new child group have promised from the start: round 1 of
- * the replica that led the parent (for a merge, the left parent). */
+/* Return the ballot that all replicas of a new child group have promised from the start: the ballot
+ * with round 1 whose owner is the replica that led the parent (for a merge, the left parent). */
 static inline uint64_t paxos_child_ballot(uint64_t split_ballot) {
     return paxos_ballot(1, paxos_ballot_replica_id(split_ballot));
 }

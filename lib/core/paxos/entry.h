@@ -78,8 +78,9 @@ uint64_t paxos_chain(uint64_t group_id, uint64_t chain_before, const struct paxo
 /* Return the log base of a group created by a split. It has the index of the parent's SPLIT entry,
  * ballot 0, and a chain hash derived from the parent's log that differs for each child. */
 struct paxos_mark paxos_child_base(const struct paxos_mark *split, uint64_t child_group_id);
-/* Return the log base of a group created by a merge. It has the higher index of the two entries
- * that sealed the parents. Log indexes serve as item versions, so they must not go backward. */
+/* Return the log base of a group created by a merge. Each parent's log was sealed by one entry, and
+ * the base takes the higher of those two indexes. Log indexes serve as item versions, so they must
+ * not go backward. */
 struct paxos_mark paxos_merged_base(const struct paxos_mark *merge, const struct paxos_mark *seal,
                                     uint64_t merged_group_id);
 

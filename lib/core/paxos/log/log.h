@@ -1,8 +1,9 @@
-/* paxos_log: a group's in-memory log. It holds the metadata of (base, last], the most recent
- * bodies, and the configurations from its CONF entries.
+/* paxos_log: a group's in-memory log. It holds the metadata of the entries in (base, last], the
+ * bodies of the most recent entries, and the configurations from the CONF entries.
  *
  * Private to core/paxos. Memory is allocated through tc_buf; bodies are reference counted.
- * Invariant: indexes are consecutive from base.index + 1, and each chain hash extends the previous.
+ * Invariant: indexes are consecutive from base.index + 1, and each chain hash extends the previous
+ * one.
  */
 #ifndef TC_CORE_PAXOS_LOG_H
 #define TC_CORE_PAXOS_LOG_H
@@ -41,8 +42,8 @@ uint64_t paxos__log_last(const struct paxos_log *l);
 struct paxos_mark paxos__log_mark(const struct paxos_log *l, uint64_t index);
 /* Return the entry at `index`, or NULL outside (base, last]. */
 struct paxos_entry *paxos__log_at(const struct paxos_log *l, uint64_t index);
-/* Return true if the log contains position m. Chain hashes are compared, so all earlier entries
- * match too. */
+/* Return true if the log contains position m. The check compares chain hashes, so a match implies
+ * that all earlier entries match too. */
 bool paxos__log_holds(const struct paxos_log *l, const struct paxos_mark *m);
 /* Append e at last + 1 and take a reference to its body.
  *   Errors  TC_ECORRUPT  e does not extend the chain, or is a CONF with an invalid body */
@@ -54,14 +55,15 @@ void paxos__log_trim(struct paxos_log *l, uint64_t index);
 /* Drop all entries and restart the log at `base`. */
 void paxos__log_reset(struct paxos_log *l, struct paxos_mark base,
                       const struct quorum_config *config);
-/* Restore the body of a FAULTY entry. The flag stays set until paxos__log_clear_faulty. A CONF
- * entry that was never readable takes effect only at this point. */
+/* Restore the body of a FAULTY entry. The flag stays set until paxos__log_clear_faulty. If it is a
+ * CONF entry whose body was never readable, its configuration takes effect now. */
 void paxos__log_repair(struct paxos_log *l, uint64_t index, struct tc_blob *body);
-/* Flag the entry at `index` as FAULTY. Return false if there is no such entry, it is already
- * FAULTY, or its body is empty or in memory. */
+/* Flag the entry at `index` as FAULTY. Return false if the entry does not exist, is already FAULTY,
+ * has an empty body, or still has its body in memory. */
 bool paxos__log_mark_faulty(struct paxos_log *l, uint64_t index);
 void paxos__log_clear_faulty(struct paxos_log *l, uint64_t index);
-/* Release the oldest bodies, up to limit_index, until at most max_bytes remain. */
+/* Release entry bodies, oldest first, until at most max_bytes of them remain in memory. The bodies
+ * of entries after limit_index are always kept. */
 void paxos__log_evict(struct paxos_log *l, uint64_t limit_index, uint64_t max_bytes);
 /* Verify the index, ballot and chain hash of every entry, and the log's counters. O(n). */
 bool paxos__log_check(const struct paxos_log *l);
@@ -69,12 +71,12 @@ bool paxos__log_check(const struct paxos_log *l);
 /* ---- log_config.c */
 
 const struct quorum_config *paxos__log_config(const struct paxos_log *l, uint64_t index);
-/* Return the index of the configuration in effect at `index`. The result may be at or below the
+/* Return the log index of the configuration in effect at `index`. The result may be at or below the
  * base. */
 uint64_t paxos__log_config_index(const struct paxos_log *l, uint64_t index);
 size_t paxos__log_config_count(const struct paxos_log *l);
-/* Return the index of the latest configuration that began a new generation; 0 if there is none
- * above the base. */
+/* Return the log index of the latest configuration that began a new generation, as a forced
+ * recovery does; 0 if there is none above the base. */
 uint64_t paxos__log_config_forced(const struct paxos_log *l);
 /* Replace the configuration in effect at the base. */
 void paxos__log_base_config(struct paxos_log *l, const struct quorum_config *config);
