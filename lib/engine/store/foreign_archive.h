@@ -1,8 +1,8 @@
 /* Handles the archiver's report that its archive belongs to another cluster.
  *
- * The archiver responds to nodes that do not know their cluster id yet, so a replica may have
- * learned the archive end of another cluster's group. That position must not be taken as
- * evidence of a rollback.
+ * The archiver responds even to nodes that do not know their cluster id yet. A replica may
+ * therefore have been told where the archive ends for a group of another cluster. That position
+ * must not be taken as evidence that the replica was rolled back.
  */
 #ifndef TC_ENGINE_STORE_FOREIGN_ARCHIVE_H
 #define TC_ENGINE_STORE_FOREIGN_ARCHIVE_H

@@ -26,8 +26,9 @@ struct store;
  *            TC_EIO      the disk has failed, and the process must exit */
 TC_MUST_USE tc_err store_create_replica(struct store *s,
                                         const Tercet__Pb__CreateReplicaRequest *req);
-/* Like store_delete_replica, but first check the replica id and store UUID in the request. A
- * retired group is kept (TC_EBUSY) until its log is archived.
+/* Like store_delete_replica, but first check the replica id and store UUID in the request. If
+ * req->retired is set (the group was split or merged), the call fails with TC_EBUSY until the
+ * group's log is archived.
  *   Errors   TC_ESTALE (the id or UUID does not match), and those of store_delete_replica */
 TC_MUST_USE tc_err store_delete_request(struct store *s,
                                         const Tercet__Pb__DeleteReplicaRequest *req);
@@ -75,12 +76,12 @@ TC_MUST_USE tc_err store_recover(struct store *s, const Tercet__Pb__RecoverReque
 void store_call_done(struct store *s, uint64_t token, tc_err err, struct tc_slice payload);
 /* ---- information about this node */
 
-/* Append the packed AddressBook of all known stores. If the caller is a store, learn its
- * address. */
+/* Append the packed AddressBook of all known stores. If the query comes from another store, also
+ * record that store's address. */
 void store_addresses(struct store *s, const Tercet__Pb__AddressBook *asked, struct tc_buf *out);
 
-/* Append the packed NodeInfoReply. The replicas are omitted if their digest equals the caller's
- * known digest (0: none). */
+/* Append the packed NodeInfoReply. The replicas are omitted if their digest equals the one in the
+ * request, where 0 means that the caller has no digest yet. */
 void store_node_info_request(struct store *s, const Tercet__Pb__NodeInfoRequest *req,
                              struct tc_buf *out);
 void store_node_info(struct store *s, uint64_t known_digest, struct tc_buf *out);
@@ -102,9 +103,10 @@ void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *
  *   Errors   TC_ENOTFOUND; TC_EMOVED  the log is sealed; those of a strongly consistent read */
 TC_MUST_USE tc_err store_fill_checksum(struct store *s, const Tercet__Pb__FillChecksumRequest *req,
                                        struct tc_buf *out);
-/* Append the packed ScrubVectorReply.
- *   Errors   TC_ENOTFOUND  no such group, or the index is not (or no longer) known
- *            TC_EBUSY      not applied up to index yet */
+/* Append the packed ScrubVectorReply: the replica's checksums at the scrub marker with the log
+ * index `index`.
+ *   Errors   TC_ENOTFOUND  no such group, or no checksums are stored for that log index
+ *            TC_EBUSY      the log is not applied up to `index` yet */
 TC_MUST_USE tc_err store_scrub_vector(struct store *s, uint64_t group_id, uint64_t index,
                                       struct tc_buf *out);
 /* Verify every live page in a worker job. The response is an effect (a packed ScrubPagesReply). */
@@ -136,9 +138,9 @@ TC_MUST_USE tc_err store_scrub_index(struct store *s, const Tercet__Pb__ScrubInd
 TC_MUST_USE tc_err store_split(struct store *s, const Tercet__Pb__SplitRequest *req,
                                struct tc_buf *out);
 
-/* Merge two adjacent groups (docs/internals/protocols/merge.md): call store_seal for the right
- * one, then store_merge for the left one. Both are idempotent, and append their packed reply to
- * `out` when they return TC_OK or TC_ENOTLEADER.
+/* Merge two adjacent groups (docs/internals/protocols/merge.md): call store_seal for the right-hand
+ * group, then store_merge for the left-hand group. Both are idempotent, and append their packed
+ * reply to `out` when they return TC_OK or TC_ENOTLEADER.
  *   Errors   TC_ENOTFOUND    the group is not on this store
  *            TC_ENOTLEADER   reply.moved has a leader hint
  *            TC_EINVAL       the groups are not adjacent, or the group ids are invalid
@@ -160,7 +162,7 @@ TC_MUST_USE tc_err store_merge(struct store *s, const Tercet__Pb__MergeRequest *
  *   Errors   TC_ENOTFOUND   the group is not on this store
  *            TC_ENOTLEADER  reply.moved has a leader hint
  *            TC_EINVAL      the schema is invalid
- *            TC_EBUSY       retry later: it is proposed but not active, or members are changing
+ *            TC_EBUSY       retry later: the change is still pending, or members are changing
  *            TC_EMOVED      the log is sealed: send the request to the children */
 TC_MUST_USE tc_err store_set_schema(struct store *s, const Tercet__Pb__SetSchemaRequest *req,
                                     struct tc_buf *out);

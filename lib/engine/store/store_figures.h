@@ -122,7 +122,8 @@ struct store_clock {
     int64_t off_ns; /* lower bound of the offset; positive: ahead of the others */
 };
 struct store_clock store_clock(const struct store *s);
-/* Return the value for store_options.clock_id of the other stores in this process. */
+/* Return this store's clock id. Other stores in the same process share the clock, so pass the id to
+ * them in store_options.clock_id. */
 uint32_t store_clock_id(const struct store *s);
 
 /* ---- leaders */
@@ -150,8 +151,8 @@ struct store_watch {
     struct store_change taken; /* groups that this node started to lead */
     struct store_change ended; /* groups that this node stopped leading */
 };
-/* Scan all replicas, set the gauges in `w` and add to its changes. Zero `w` before the first
- * call. */
+/* Scan all replicas, set the gauges in `w`, and add new leadership events to its store_change
+ * fields. Zero `w` before the first call. */
 void store_watch(struct store *s, struct store_watch *w);
 void store_change_clear(struct store_change *c);
 

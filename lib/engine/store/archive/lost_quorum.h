@@ -3,9 +3,9 @@
  * operator's request, it lets the group continue without the lost members.
  *
  * Archived entries count as surviving data, so the replica queries where the archive ends. The
- * query uses the same kind of offer as a fetch of archived entries (restore.h). Only the state
- * that Paxos logs is durable, so a recovery request must be sent again if a restart interrupts
- * it.
+ * query is a SegmentOffer message to the archiver, like the one that fetches archived entries
+ * (restore.h). Apart from what Paxos writes to the log, a recovery keeps its state in memory only.
+ * If a restart interrupts a recovery, the request must therefore be sent again.
  */
 #ifndef TC_ENGINE_STORE_ARCHIVE_LOST_QUORUM_H
 #define TC_ENGINE_STORE_ARCHIVE_LOST_QUORUM_H
@@ -33,7 +33,8 @@ struct store_lost_quorum {
     char problem[128];
 };
 
-/* If a query is pending, turn `offer` into that query and return true. */
+/* If a query for the end of the archive is waiting to be sent, fill in `offer` with it and return
+ * true. */
 bool store__lost_quorum_fill_offer(struct replica *r, Tercet__Pb__SegmentOffer *offer);
 /* Process the archiver's response (NULL if there was none). Returns false if no recovery query
  * was in flight. */

@@ -1,11 +1,12 @@
-/* Builds offers for the archiver. The pack functions append a packed SegmentOffer to `out` and
- * return true, or return false if there is nothing to offer. */
+/* Builds offers: the messages in which a replica sends log entries or a query to the archiver. The
+ * pack functions append a packed SegmentOffer to `out` and return true, or return false if there is
+ * nothing to offer. */
 #ifndef TC_ENGINE_STORE_ARCHIVE_OFFER_H
 #define TC_ENGINE_STORE_ARCHIVE_OFFER_H
 
 #include "engine/store/store_private.h"
 
-/* Offer a leader's committed entries beyond the archive's end, as many as fit. */
+/* Offer the leader's committed entries that are not archived yet, as many as fit in one message. */
 bool store__offer_pack_entries(struct replica *r, struct tc_buf *out);
 /* Offer the chain hashes of the range that the archiver wants to verify, and clear that request. */
 bool store__offer_pack_verify(struct replica *r, struct tc_buf *out);
@@ -16,7 +17,7 @@ bool store__offer_pack_query(struct replica *r, struct tc_buf *out);
 
 /* Return true if the format level lets the archiver bundle the entries of many groups. */
 bool store__offer_has_bundles(const struct replica *r);
-/* Return true if a scrub, split or merge waits for committed entries to be archived. */
+/* Return true if a scrub, split or merge is waiting for committed entries to be archived. */
 bool store__offer_is_awaited(const struct replica *r);
 
 #endif

@@ -3,14 +3,14 @@
  * If the only remaining storage replica needs entries that the log replicas have already
  * trimmed, Paxos requests the missing entries (out->restore_index,
  * docs/internals/protocols/paxos.md). The replica reads them from the archive one page at a time
- * (SegmentOffer.read_first). Paxos treats the fetched entries as committed only if the last one
- * is exactly the entry at which the other member's log begins.
+ * (SegmentOffer.read_first). Paxos treats the fetched entries as committed only if they close the
+ * gap: the last one must be exactly the entry at which the log replica's trimmed log begins.
  *
  * Fetched data is not trusted. This file checks count, order, lengths and checksums; Paxos
- * checks chain hashes and ballots. A bad page is dropped, reported as the replica's archive
- * problem, and requested again after RESTORE_PAUSE_MS. After RESTORE_REFUSED_MAX rejections by
- * Paxos, fetching restarts at the commit index, because the log may have changed. If the archive
- * cannot help, the group waits and reports why.
+ * checks chain hashes and ballots. A bad page is dropped, recorded as the replica's current archive
+ * error, and requested again after RESTORE_PAUSE_MS. After RESTORE_REFUSED_MAX rejections by Paxos,
+ * fetching restarts at the commit index, because the log may have changed. If the archive cannot
+ * supply the entries, the group waits and reports why.
  */
 #ifndef TC_ENGINE_STORE_ARCHIVE_RESTORE_H
 #define TC_ENGINE_STORE_ARCHIVE_RESTORE_H

@@ -1,9 +1,9 @@
 /* Tracks the network address of this store and of all others (core/addrbook).
  *
- * Members, directories and partitions each carry a store's address. The copies in memory always
- * hold the latest known address. When this store learns that another store has moved, it updates
- * all copies. It then pushes each partition that it leads to memds again, with a higher move
- * count.
+ * Store addresses are copied into member records, the node directory and partition records. The
+ * copies in memory always hold the latest known address. When this store learns that another store
+ * has moved, it updates all copies. It then pushes each partition that it leads to memds again,
+ * with a higher count of address changes (Partition.moves) to mark the record as newer.
  *
  * New addresses spread through heartbeats and through a query (engine/addrbook/exchange.h). The
  * query goes to the seeds and to each known store in rotation, frequently after a start and then
@@ -12,8 +12,8 @@
  *
  * The address book is saved in the file `addresses` (docs/internals/formats/addresses.md).
  *
- * A store may start at a new address, or a peer may report a different address for it. In both
- * cases the store probes the other address. If the same store responds there, one process is
+ * A store that starts at a new address probes its old address. It also probes any other address
+ * that a peer reports for it. If a store with the same UUID responds, one of the two processes is
  * using a copy of the data directory, and the process that started later exits.
  */
 #ifndef TC_ENGINE_STORE_CLUSTER_ADDRESSES_H
@@ -51,10 +51,11 @@ void store__addresses_learn(struct store *s, struct tc_slice uuid, const char *a
 /* Learn the sender's address from a heartbeat. Returns false if the heartbeat must be dropped
  * because it comes from a duplicate or an earlier incarnation of that store. */
 bool store__addresses_accept_heartbeat(struct store *s, const Tercet__Pb__NodeBeat *beat);
-/* Replace a heap-allocated address string with the store's latest known address. */
+/* Replace a heap-allocated address string with the latest known address of the store `uuid`. */
 void store__addresses_correct(const struct store *s, ProtobufCBinaryData uuid, char **addr);
 void store__addresses_correct_partition(const struct store *s, Tercet__Pb__Partition *p);
-/* Mark the stores of the node directory as cluster members. Call it when the directory changes. */
+/* In the address book, mark the stores that the node directory lists as cluster members. Call it
+ * when the directory changes. */
 void store__addresses_list(struct store *s);
 static inline bool store__addresses_own(const struct store *s, const struct addrbook_place *p) {
     return memcmp(p->store, s->uuid, sizeof s->uuid) == 0;

@@ -26,12 +26,13 @@ bool store__clock_known(const struct store *s);
 bool store__clock_waited_since(const struct store *s, uint64_t since_ns);
 /* Return the cluster time for other daemons to use, in ms since 1970. Returns 0 if no majority
  * of clocks agrees. That happens if no peer has reported its time, as after a start on an empty
- * disk, or if only one peer has reported and its clock disagrees with the local one. The store
- * itself then uses the earlier clock, but that choice is not safe for every recipient. */
+ * disk, or if only one peer has reported and its clock disagrees with the local one. When two
+ * clocks disagree, the store itself uses the earlier one, but that choice is not safe for every
+ * other daemon. */
 uint64_t store__clock_agreed_ms(const struct store *s);
 /* Log when the local clock is found to be wrong, and when it is correct again. */
 void store__clock_tick(struct store *s, uint64_t now_ns);
-/* Queue a push to memds, stamped with the cluster time. */
+/* Queue a metadata update for memds, and set its timestamp to the cluster time. */
 void store__push(struct store *s, const Tercet__Pb__PushRequest *msg);
 
 #endif

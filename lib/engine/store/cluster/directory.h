@@ -28,10 +28,11 @@ TC_MUST_USE tc_err store__directory_decode(struct tc_slice bytes, Tercet__Pb__Di
 /* Return the stores as placement candidates, with their `avoid` flags set for now_ns. */
 const struct heal_store *store__directory_stores(struct store *s, uint64_t now_ns,
                                                  size_t *ret_count);
-/* Return the node that has this store, or NULL. */
+/* Return the directory's entry for the store `store_uuid`, or NULL. */
 const Tercet__Pb__DirectoryNode *store__directory_find(const struct store *s,
                                                        struct tc_slice store_uuid);
-/* Return true if the directory lists that store in the same process as this one. */
+/* Return true if, according to the directory, the store `store_uuid` runs in the same process as
+ * `s`. */
 bool store__directory_is_local(const struct store *s, struct tc_slice store_uuid);
 /* Place no new replica on the store before until_ns. */
 void store__directory_avoid(struct store *s, struct tc_slice store_uuid, uint64_t until_ns);

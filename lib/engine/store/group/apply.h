@@ -13,11 +13,12 @@ enum {
  * continues. Stops early if a checkpoint must be written first (r->data.stalled) or the B-tree
  * is damaged. */
 void store__apply(struct replica *r);
-/* Add to the overlay the keys of the WRITE entry that the leader has just proposed at `index`. */
+/* Record the keys of a WRITE entry as pending (replica/overlay.h). The leader has just proposed
+ * that entry at `index`. */
 void store__apply_add_pending(struct replica *r, uint64_t index, struct tc_blob *body);
-/* Read from the log the request ids and hybrid times of the committed entries that a snapshot
- * covered. The replica never applied those entries, but it needs their ids and times before it
- * can lead. */
+/* Load request ids and hybrid times from the committed log entries whose changes arrived in a
+ * snapshot. The replica never applied those entries itself, but it needs their ids and times before
+ * it can lead. */
 void store__apply_load_request_ids(struct replica *r);
 /* On a replica that has no B-tree, advance the applied position past the committed entries. Does
  * nothing on other replicas. */

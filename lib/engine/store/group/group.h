@@ -1,7 +1,7 @@
 /* Drives the Paxos state machine of one replica.
  *
- * The output of each step is performed immediately: log records are queued, messages become
- * effects that wait for those records, committed entries are applied, and the results are
+ * The output of each step is processed immediately: log records are queued, messages are queued to
+ * be sent once those records are durable, committed entries are applied, and the results are
  * reported back to Paxos.
  */
 #ifndef TC_ENGINE_STORE_GROUP_GROUP_H
@@ -11,10 +11,10 @@
 
 /* Return the Paxos timeouts and limits that all groups of this store use. */
 struct paxos_options store__group_timers(const struct store *s);
-/* Pass one event to Paxos and perform the output. Sets ev->now_ns.
- *   Errors   those of paxos_step; the output is performed even then */
+/* Pass one event to Paxos and process its output. Sets ev->now_ns.
+ *   Errors   those of paxos_step; the output is processed even after an error */
 tc_err store__group_step(struct replica *r, struct paxos_event *ev);
-/* Continue applying committed entries that an earlier call left over. */
+/* Apply the committed entries that an earlier call left unapplied. */
 void store__group_continue(struct replica *r);
 /* Report to Paxos the records that are durable up to the store's durable_lsn. */
 void store__group_durable(struct replica *r);
@@ -31,16 +31,18 @@ bool store__group_leads(const struct replica *r);
 TC_MUST_USE tc_err store__group_may_read(struct replica *r);
 /* Queue an entry for proposal and assign its log index. Takes a reference on `body`.
  *   Errors   TC_ENOTLEADER
- *            TC_EBUSY   the pipeline is full, or its state is unknown
+ *            TC_EBUSY   the pipeline is full, the overlay of pending writes is invalid, or the
+ *                       cluster time is not known yet
  *            TC_EMOVED  the log is sealed
  *            TC_ELIMIT  the entry is too large */
 TC_MUST_USE tc_err store__group_propose(struct replica *r, enum paxos_entry_type type,
                                         struct tc_blob *body, uint64_t *ret_index);
-/* Transfer the leadership if a log entry was unreadable. Call it between steps. */
+/* Transfer the leadership if the leader failed to read one of its log entries. Call this between
+ * Paxos steps. */
 void store__group_hand_over(struct replica *r, uint64_t now_ns);
-/* Transfer the leadership to a reachable member that is able to lead. If there is no such
- * member, the replica steps down if `leaves` is set, and otherwise keeps leading. Returns false
- * if the replica does not lead or cannot start a transfer now. */
+/* Transfer the leadership to a reachable member that is able to lead. If there is no such member,
+ * `leaves` decides whether the replica steps down (true) or keeps leading (false). Returns false if
+ * the replica does not lead or cannot start a transfer now. */
 bool store__group_resign(struct replica *r, bool leaves);
 
 /* Pass the queued proposals of every group to Paxos. */
@@ -51,7 +53,8 @@ void store__check_clocks(struct store *s);
 
 /* ---- announce.c */
 
-/* Return the latest partition record with the leader hint filled in. Valid until the next input. */
+/* Return the latest partition record with the leader hint filled in. The record is valid until the
+ * store processes its next input. */
 Tercet__Pb__Partition *store__group_partition(struct replica *r);
 /* Return true if this replica is responsible for pushing the partition to memds. */
 bool store__group_announces(const struct replica *r);

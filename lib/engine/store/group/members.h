@@ -4,7 +4,7 @@
  * addresses are in the CONF entry's driver bytes (data that Paxos does not interpret). Those
  * bytes hold a packed Partition that lists both the old and the new members. The replica
  * remembers each member by its replica id, because messages from a new member can arrive before
- * the change is committed. A replica id belongs to one store forever.
+ * the change is committed. A replica id is never reassigned to another store.
  *
  * A committed configuration is written to the descriptor before a checkpoint can include it.
  * Each configuration raises the partition's epoch, so a router with an older epoch is corrected
@@ -22,7 +22,8 @@ enum {
 /* Load the members listed in the descriptor. */
 void store__members_init(struct replica *r);
 void store__members_deinit(struct replica *r);
-/* Return the member, or NULL if it is unknown. Valid until the next input. */
+/* Return the member, or NULL if it is unknown. The result is valid until the store processes its
+ * next input. */
 const Tercet__Pb__Member *store__members_find(const struct replica *r, uint32_t replica_id);
 /* Return true if the member has a valid replica id and store UUID, and names of bounded length. */
 bool store__members_valid(const Tercet__Pb__Member *m);
@@ -31,8 +32,8 @@ bool store__members_all_valid(const Tercet__Pb__Partition *p, uint64_t group_id)
 /* Remember a member. Set `logged` if `m` comes from the log; `m` then replaces the existing
  * record. */
 void store__members_learn(struct replica *r, const Tercet__Pb__Member *m, bool logged);
-/* Remember the members listed by any CONF entry in `entries`, which a Paxos step has appended or
- * repaired. */
+/* Call this with the entries that a Paxos step has appended or repaired. It remembers the members
+ * that any CONF entry among them lists. */
 void store__members_logged(struct replica *r, const struct paxos_entry *entries, size_t count);
 /* Append the driver bytes for a CONF entry: the configuration's members and the schema. */
 void store__members_encode(const struct replica *r, const struct quorum_config *c,

@@ -20,7 +20,8 @@ struct store_seal {
     uint64_t retry_ns; /* when a failed build is retried */
 };
 
-/* Return the type of the entry that seals the log, whether or not it is applied, or 0. */
+/* Return the type of the entry that seals the log, even if that entry is not applied yet. Returns 0
+ * if there is no such entry. */
 uint16_t store__seal_type(const struct replica *r);
 /* Return true if the sealing entry is fully applied. The replica then writes no more
  * checkpoints. */
@@ -36,8 +37,8 @@ bool store__seal_keeps_members(const struct replica *r);
 TC_MUST_USE tc_err store__seal_admit(const struct replica *r);
 /* Return the replica that a request should be redirected to. If the group is not sealed, the
  * result is `r`, which may be NULL. If the group is sealed, the result is the child that holds
- * `key`, or NULL if that child is not on this store. Setting `before` selects the child that
- * holds the keys just before `key` instead; an empty `key` then selects the last child. */
+ * `key`, or NULL if that child is not on this store. If `before` is set, the result is instead the
+ * child that holds the keys immediately below `key`, or the last child if `key` is empty. */
 struct replica *store__seal_target(struct replica *r, struct tc_slice key, bool before);
 /* Return the other child of the split that created `r`, or NULL if that child or the parent is
  * not on this store. Both children are pushed to memds together, so that the partition map has

@@ -39,7 +39,7 @@ void store__heal_created(struct store *s, struct replica *r, const struct store_
                          tc_err err);
 void store__heal_confirmed(struct replica *r, const struct store_call *c, tc_err err,
                            enum heal_opinion opinion);
-/* Send a snapshot or a new log base to a member that is behind the start of the leader's log. */
+/* Send a snapshot or a new log base to a member whose log ends before the leader's log begins. */
 void store__heal_below_base(struct replica *r, uint32_t replica_id);
 /* Delay the next snapshot, because the receiver rejected this one. */
 void store__heal_snapshot_rejected(struct replica *r);
@@ -52,7 +52,8 @@ TC_MUST_USE tc_err store__heal_begin(struct replica *r, const Tercet__Pb__Direct
                                      uint32_t remove_replica_id, bool requested);
 /* Abandon the change in progress, unless it has already altered the configuration. */
 void store__heal_abandon(struct replica *r);
-/* Report the progress of the membership change. Leaves `ret` unchanged if there is none. */
+/* Report the progress of the membership change in `ret`. Does nothing if there is no such
+ * change. */
 void store__heal_progress(const struct replica *r, Tercet__Pb__ChangeReplicaReply *ret);
 /* Fill in the leader's view of the other members, and return their number. */
 size_t store__heal_peers(const struct replica *r, uint64_t now_ns,

@@ -5,10 +5,10 @@
  * is stored in rows of kind 0x13, so a new leader or a child of a split can resume the scan.
  *
  * Before scanning, the leader proposes a barrier entry in its current term and under the new
- * schema, and waits until that entry is applied. Every write that was evaluated without the
- * index is then visible to the scan. The version of a scanned row is the hybrid time of the last
- * write that had been applied when the item was read. Every later write has its own outbox row,
- * with a later version.
+ * schema, and waits until that entry is applied. The scan then sees every write that was evaluated
+ * before the index was added. The version of a scanned row is the hybrid time of the last write
+ * that had been applied when the item was read. Every later write has its own outbox row, with a
+ * later version.
  *
  * To leave room for requests, the backfill runs one batch at a time and then pauses for as long
  * as the batch took.
@@ -58,11 +58,12 @@ void store__backfill_begin(struct store_outbox *o);
 void store__backfill_end(struct store_outbox *o);
 /* Return true if any task is unfinished. */
 bool store__backfill_busy(const struct store_outbox *o);
-/* Return true if an index is being backfilled and the barrier entry is not applied yet. No index
- * row may be sent until then, because a pending write to the same item may have been evaluated
- * without taking that row into account. */
+/* Return true if an index is being backfilled and the barrier entry is not applied yet. Until it is
+ * applied, the outbox must not send an item's index row. A pending write to the same item may have
+ * been evaluated before the index was added, and would not take the sent row into account. */
 bool store__backfill_awaits_barrier(const struct store_outbox *o);
-/* Return a number that encodes which tasks exist and which are done, for the digest. */
+/* Return a number that encodes which tasks exist and which are done, for the node's status digest
+ * (report/digest.h). */
 uint64_t store__backfill_done_bits(const struct store_outbox *o);
 /* Run the next batch if it is due. Returns the time at which to call this function again. */
 uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns);

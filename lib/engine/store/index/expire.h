@@ -1,20 +1,20 @@
 /* TTL: the leader deletes expired items (docs/internals/protocols/index.md).
  *
- * Expiry rows (kind 0x14) are sorted by time. The leader is idle until the first one is due. The
- * leader learns of rows with earlier times as they are applied, and rescans at the start of a
- * term. When a row is due, the leader reads the item, including pending writes. If the item's
- * TTL attribute still matches the row, an ordinary WRITE deletes the item. Otherwise only the
- * row is deleted. Times more than five years in the past do not expire, and their rows remain.
- * The work runs in batches with pauses in between.
+ * Expiry rows (kind 0x14) are sorted by time. The leader is idle until the first one is due. When a
+ * new row with an earlier time is applied, the leader wakes up earlier. It also rescans the rows at
+ * the start of a term. When a row is due, the leader reads the item, including pending writes. If
+ * the item's TTL attribute still matches the row, an ordinary WRITE deletes the item. Otherwise
+ * only the row is deleted. An item whose TTL is more than five years in the past does not expire,
+ * and its expiry row remains. The work runs in batches with pauses in between.
  *
  * When TTL is disabled, the leader deletes the expiry rows, one batch per entry. It always scans
  * from the first row, so no progress needs to be stored.
  *
  * In a group of a global index, expiry rows list the tombstones (rows.h) in order of the group's
- * hybrid time. Dropping them does not depend on a wall clock: the leader notes its hybrid time,
- * waits options.tombstone_ms on the monotonic clock, and drops the tombstones from before the
- * noted second. The tombstones of an idle group's last second therefore remain until the next
- * write.
+ * hybrid time. Dropping tombstones does not depend on a wall clock. The leader records its current
+ * hybrid time in whole seconds, waits options.tombstone_ms on the monotonic clock, and then drops
+ * the tombstones that are older than the recorded time. If a group becomes idle, the tombstones
+ * from its last second of activity therefore remain until the next write.
  */
 #ifndef TC_ENGINE_STORE_INDEX_EXPIRE_H
 #define TC_ENGINE_STORE_INDEX_EXPIRE_H

@@ -33,7 +33,7 @@ void store__index_waits_init(struct store_index_waits *waits);
 /* Try to hold the response to a write (STORE_WAIT_WRITE) that was just applied. Returns true if
  * it took ownership of `wait`. Otherwise the caller must respond now. */
 bool store__index_waits_add(struct replica *r, struct store_wait *wait);
-/* Send the responses whose index rows the finished delivery has committed. */
+/* After a delivery has finished, respond to the writes whose index rows it has committed. */
 void store__index_waits_delivered(struct store *s, struct store_index_waits *waits,
                                   const struct delivery *d);
 /* Send the responses that have timed out. Returns the next deadline, or UINT64_MAX. */

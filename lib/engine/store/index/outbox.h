@@ -7,8 +7,8 @@
  * batch in flight, and groups are served round-robin. After a rejection, a group backs off
  * exponentially, with jitter. Groups without pending work are not visited.
  *
- * Invariant: an outbox row is deleted only after all index rows derived from the item's state at
- * the row's time, or from a later state, are committed in the index.
+ * Invariant: an outbox row is deleted only after all index rows of its item are committed in the
+ * index. Those index rows must reflect the item as of the outbox row's time or later.
  */
 #ifndef TC_ENGINE_STORE_INDEX_OUTBOX_H
 #define TC_ENGINE_STORE_INDEX_OUTBOX_H
@@ -55,7 +55,8 @@ void store__outbox_wake(struct store *s);
 /* Return the hybrid time of the oldest known outbox row, or 0. */
 uint64_t store__outbox_oldest_ns(const struct store_outbox *o);
 
-/* If `item` has a row in the index `def`, add that row to the delivery's current owner. */
+/* If `item` has a row in the index `def`, add that row to the delivery. The row belongs to the
+ * owner that was added last (store__delivery_own). */
 void store__outbox_add_row(struct delivery *d, const struct index_schema *schema,
                            const struct index_def *def, struct tc_slice item,
                            struct tc_slice base_key, uint64_t version, struct tc_buf *ret_key);

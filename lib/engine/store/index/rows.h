@@ -1,12 +1,12 @@
 /* Writes the rows that the leader of a global index's group receives from the base table.
  *
- * Each row has a version: the hybrid time at which the base table's group was in the state that
- * the row reflects. A row that is not newer than the stored one is ignored, so rows may arrive
+ * Each row is derived from the state of the base table's group at some hybrid time, and that time
+ * is the row's version. A row that is not newer than the stored one is ignored, so rows may arrive
  * late, twice and in any order. A deleted row leaves a tombstone with its version
  * (index_version_is_tombstone), and an expiry row that lets expire.h drop the tombstone later.
  * Dropping the tombstone is safe for two reasons: no message stays in flight for as long as a
- * tombstone is kept, and the base table's group never sends an older state after applying a
- * newer one.
+ * tombstone is kept, and the base table's group never sends an older state after applying a newer
+ * one.
  */
 #ifndef TC_ENGINE_STORE_INDEX_ROWS_H
 #define TC_ENGINE_STORE_INDEX_ROWS_H

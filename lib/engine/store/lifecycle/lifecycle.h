@@ -8,8 +8,8 @@
  *   Errors   TC_EIO, TC_ECORRUPT (a damaged descriptor); `diag` gets a description */
 TC_MUST_USE tc_err store__replica_recover_all(struct store *s, struct tc_buf *diag);
 /* Durably create the child of a split or merge, in state REPLICA_BUILDING. Takes ownership of
- * `desc_take`. Set `may_begin` if this process proposed the entry and has not used the child's
- * first ballot.
+ * `desc_take`. Set `may_begin` if this replica may become the child's first leader: this process
+ * proposed the SPLIT or MERGE entry and has not used the child's first ballot yet.
  *   Errors   TC_EFULL, TC_EIO */
 TC_MUST_USE tc_err store__replica_make_child(struct store *s,
                                              Tercet__Pb__CreateReplicaRequest *desc_take,
@@ -25,9 +25,10 @@ TC_MUST_USE tc_err store__replica_start(struct replica *r, struct btree_stamp st
 /* Process another node's response (a packed Partition) to a lookup of the group's members. */
 void store__orphan_lookup_done(struct replica *r, struct tc_slice partition);
 /* Delete the replica if it has been removed from its group; `r` may be freed on return. Normally
- * the leader notifies a removed replica, but that leader may be gone. A replica that has heard
- * no leader for a long time therefore queries the nodes in the directory. A learner is deleted
- * only when a leader confirms that the leader's log does not list the learner. */
+ * the leader notifies a removed replica, but that leader may be gone. A replica that has not heard
+ * from a leader for a long time therefore queries the nodes in the directory. A learner is deleted
+ * only after a leader has checked its own log and confirmed that the learner is not listed
+ * there. */
 void store__orphan_sweep(struct replica *r, uint64_t now_ns);
 
 #endif

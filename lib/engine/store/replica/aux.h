@@ -9,7 +9,7 @@
 
 #include "engine/store/store_private.h"
 
-/* Count one added row. Set `global` for a group of a global index. */
+/* Update the counts for one added row. Set `global` if the group belongs to a global index. */
 void store__aux_add(struct store_aux *a, bool global, struct tc_slice key, struct tc_slice value);
 bool store__aux_is_global(const struct replica *r);
 /* Return true if a mutation of the key may change the counts. Cheap enough for every mutation. */

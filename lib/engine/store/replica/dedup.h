@@ -6,8 +6,8 @@
  * After a restart, the table is rebuilt from the log.
  *
  * The table is single-threaded. It uses 56 to 112 bytes of heap per id, and none when empty. At
- * STORE_DEDUP_COUNT_MAX ids the leader rejects new writes; writes already in the pipeline are
- * still added. Ids are added and removed in order, so they are kept in a ring.
+ * STORE_DEDUP_COUNT_MAX ids the leader rejects new writes; the ids of writes that are already in
+ * the pipeline are still added. Ids are added and removed in order, so they are kept in a ring.
  *
  * Invariant: ids expire in index order. A merged group can inherit equal indexes from its two
  * parents, so an id may be kept slightly longer than necessary.
@@ -36,8 +36,9 @@ void store_dedup_deinit(struct store_dedup *d);
  * one is ignored, because a repaired replica replays its log. */
 void store_dedup_add(struct store_dedup *d, const uint8_t id[ENTRY_REQUEST_ID_BYTES],
                      uint64_t index, uint64_t now_ns);
-/* Append to the table `to` the ids in `from` whose index is at most `limit`, keeping their ages.
- * Ids that come from the source replica's own log are tagged with `group_id`. */
+/* Copy every id with a log index of at most `limit` from the table `from` to the end of the table
+ * `to`. The ids keep their ages. Those that the source replica did not itself inherit from another
+ * group are tagged with `group_id`. */
 void store_dedup_copy(const struct store_dedup *from, uint64_t limit, uint64_t group_id,
                       struct store_dedup *to);
 /* Merge `b` into `a` in index order, leaving `b` empty. */
@@ -48,7 +49,8 @@ void store_dedup_prepend_take(struct store_dedup *d, struct store_dedup *older);
  * whose log has the entry, or to 0 for the replica's own group. */
 uint64_t store_dedup_find(const struct store_dedup *d, const uint8_t id[ENTRY_REQUEST_ID_BYTES],
                           uint64_t *ret_group_id);
-/* Return true if the leader must reject writes. Evicting an id early could apply a retry twice. */
+/* Return true if the table is full. The leader must then reject writes, because evicting an id
+ * early could let a retried write be applied twice. */
 bool store_dedup_full(const struct store_dedup *d);
 /* Forget ids added before now - STORE_DEDUP_KEEP_NS. */
 void store_dedup_expire(struct store_dedup *d, uint64_t now_ns);

@@ -3,7 +3,8 @@
  * Each replica has two files in the store's directory, named after the group id in hex.
  * replica-<group_id>.tree is the B-tree. replica-<group_id>.desc is the descriptor: a u8 state
  * (1 live, 2 deleted) followed by a packed CreateReplicaRequest. The descriptor of a deleted
- * replica is kept, because a replica id must never be reused without its Paxos promises.
+ * replica is kept, because the replica's Paxos promises are gone and its replica id must therefore
+ * never be used again.
  */
 #ifndef TC_ENGINE_STORE_REPLICA_REPLICA_H
 #define TC_ENGINE_STORE_REPLICA_REPLICA_H
@@ -43,13 +44,14 @@ const char *store__replica_state_text(const struct replica *r);
 /* Log one line about the replica through store_env.notice. `bad` may be NULL. */
 void store__replica_notice(const struct replica *r, const char *why,
                            const struct btree_damage *bad);
-/* Encode the blob of a B-tree's stamp (docs/internals/formats/store.md): where an installed
- * snapshot's log begins, the configuration, the counts of auxiliary rows, and the hybrid time. A
- * time other than 0 needs format level 3 (store__hybrid_time_for_stamp). */
+/* Encode the data that the store keeps in a B-tree's stamp (the blob; see
+ * docs/internals/formats/store.md). It holds the position at which the log begins after a snapshot
+ * was installed, the configuration, the counts of auxiliary rows, and the hybrid time. A time other
+ * than 0 needs format level 3 (store__hybrid_time_for_stamp). */
 void store__replica_blob(struct tc_buf *out, const struct paxos_mark *base,
                          const struct quorum_config *config, const struct store_aux *aux,
                          uint64_t time_ns);
-/* Return the hybrid time in a blob, or 0 if it has none. */
+/* Return the hybrid time in a stamp's blob, or 0 if it has none. */
 uint64_t store__replica_blob_time(struct tc_slice blob);
 TC_MUST_USE tc_err store__replica_blob_decode(struct tc_slice blob, struct paxos_mark *ret_base,
                                               struct quorum_config *ret_config,

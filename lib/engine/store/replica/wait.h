@@ -1,8 +1,8 @@
 /* The responses of one group that wait until a log index is applied.
  *
  * A write waits for its own entry. A response that depends on pending writes, such as a failed
- * condition, waits for the latest write that the request saw, because that write may never be
- * committed.
+ * condition, waits for the latest pending write that the request saw. Responding earlier would be
+ * unsafe, because that write might never be committed.
  *
  * The queue is single-threaded. Waits are heap-allocated and hold references to entry bodies.
  * Invariant: the queue is ordered by index.

@@ -9,7 +9,8 @@
 void store__admit_init(struct replica *r);
 
 /* Check that the request was routed to the right replica. `r` is NULL if the group is not on
- * this store. `key` is empty for a range request, which is clamped to the group's range instead.
+ * this store. For a range request, `key` is empty and is not checked; the requested range is
+ * clamped to the group's range instead.
  *   Errors   TC_EMOVED      wrong group or key range, an old epoch, or the group was split
  *            TC_EBUSY       a split is proposed but not yet decided
  *            TC_ENOTLEADER  the router knows a newer epoch than this replica */

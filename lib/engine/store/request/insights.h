@@ -6,8 +6,8 @@
  *
  * Sampling costs a few nanoseconds per request, and nothing when disabled. A replica uses a 36
  * KB ring for served requests and another for throttled ones. A store has at most
- * STORE_INSIGHT_RINGS_MAX rings (18 MB). Beyond that, further replicas report nothing until
- * other rings have been idle for HEAT_WATCH_AGE_S.
+ * STORE_INSIGHT_RINGS_MAX rings (18 MB). At that limit, a replica without a ring reports nothing
+ * until a ring is freed, which happens after the ring has been idle for HEAT_WATCH_AGE_S.
  */
 #ifndef TC_ENGINE_STORE_REQUEST_INSIGHTS_H
 #define TC_ENGINE_STORE_REQUEST_INSIGHTS_H

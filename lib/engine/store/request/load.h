@@ -1,9 +1,9 @@
 /* Measures the load on a replica and finds the key at which a split would balance it.
  *
  * Load is the requested read or write capacity, whichever is higher, in permille of one
- * partition's limit. The load includes throttled requests. A leader counts items, pages,
- * transactions and global index rows, and every replica counts its eventually consistent reads.
- * Once the load reaches half the limit, request keys are sampled (core/heat). If the load
+ * partition's limit. The load includes throttled requests. A leader counts item requests, Query and
+ * Scan pages, transactions and global index rows. Every replica counts its eventually consistent
+ * reads. Once the load reaches half the limit, request keys are sampled (core/heat). If the load
  * persists, the best split key is reported to the planner, which splits the group there. If no
  * split would help, the load is reported to operators instead.
  */
@@ -24,8 +24,8 @@ enum {
 /* Record a client request that was admitted (TC_OK) or throttled (TC_ETHROTTLED). Other errors
  * are ignored, because the request will be retried. */
 void store__load_note(struct replica *r, struct tc_slice key, tc_err admitted);
-/* Record a global index row. It may come from a restore, so it does not count as client
- * activity. */
+/* Record the write of a global index row. The row may come from a restore, so it does not count as
+ * client activity. */
 void store__load_note_row(struct replica *r, struct tc_slice key, tc_err admitted);
 /* Return the current load in permille, or 0 if the replica is idle. */
 uint32_t store__load_now(const struct replica *r);
@@ -33,13 +33,14 @@ uint32_t store__load_now(const struct replica *r);
 uint32_t store__load_steady(const struct replica *r);
 /* Return true if the load has been above STORE_LOAD_HOT for STORE_LOAD_HOT_MS. */
 bool store__load_is_hot(const struct replica *r);
-/* Return true if the load is above STORE_LOAD_HOT, but not yet for long enough to judge a split. */
+/* Return true if the load is above STORE_LOAD_HOT, but not yet for long enough to decide whether to
+ * split. */
 bool store__load_is_rising(const struct replica *r);
 /* Return the best split point. A point is available only if the replica is hot, or its load has
  * been above STORE_LOAD_HALF for STORE_LOAD_HALF_MS. Otherwise, or if there are too few samples,
  * the result has the kind HEAT_FEW. */
 struct heat_point store__load_point(const struct replica *r);
-/* Return the most requested key. Its kind is HEAT_FEW if that is unknown. */
+/* Return the most requested key. If that key is unknown, the result has the kind HEAT_FEW. */
 struct heat_point store__load_top(const struct replica *r);
 /* Free the samples of a replica that no longer gets requests. */
 void store__load_expire(struct replica *r);

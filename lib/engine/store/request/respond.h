@@ -4,7 +4,8 @@
 
 #include "engine/store/store_private.h"
 
-/* Respond to a write from its log entry. A retry gets the same response as the original. */
+/* Build the response to a write from the write's log entry, and send it. A retry gets the same
+ * response as the original. */
 void store__respond_write(struct store *s, uint64_t token, uint64_t index, struct tc_slice body,
                           uint32_t want);
 /* Reject a request and attach the latest partition, so that the router can redirect it. `r` may
@@ -21,8 +22,8 @@ void store__defer_write_response(struct replica *r, uint64_t token,
 void store__defer_rejection(struct replica *r, uint64_t token, uint64_t index, tc_err err,
                             const Tercet__Pb__ItemReply *reply);
 /* Send this response when the entry at `index` is applied, or immediately if it has been applied
- * already. Set `proposed` if the request itself proposed that entry, because the entry may then
- * be committed even if the term ends. */
+ * already. Set `proposed` if the request itself proposed that entry. If the term then ends first,
+ * the request's outcome is unknown, because the entry may still be committed. */
 void store__respond_when_applied(struct replica *r, uint64_t token, uint64_t index, bool proposed,
                                  const ProtobufCMessage *msg);
 /* Send a ScrubMarkReply when `index` is applied. */

@@ -6,10 +6,11 @@
  * SPLIT is applied, each half gets a final checkpoint and becomes the B-tree of a child.
  *
  * The leader starts building its halves, tells the other members to build theirs, and proposes
- * the SPLIT when enough members are ready. A replica without halves copies its checkpoint after
- * the SPLIT (split_rows.h), so its children join later. The files of the halves are named after
- * the children, but their stamp has index 0. A finished child never has that stamp, so a restart
- * can discard unfinished halves.
+ * the SPLIT when enough members are ready. A replica without halves copies its checkpoint after the
+ * SPLIT (split_rows.h), so its children are ready later than those on other stores. The files of
+ * the halves are named after the children, but their stamp has index 0. The stamp of a finished
+ * child never has index 0, so the store can recognize and discard unfinished halves after a
+ * restart.
  */
 #ifndef TC_ENGINE_STORE_RESHAPE_PRESPLIT_H
 #define TC_ENGINE_STORE_RESHAPE_PRESPLIT_H
@@ -28,8 +29,8 @@ TC_MUST_USE tc_err store__presplit_prepare_all(struct replica *r, struct tc_slic
 void store__presplit_call_done(struct replica *r, const struct store_call *c, tc_err err);
 /* Mirror a mutation that was applied to the parent. r->reshape.presplit must not be NULL. */
 void store__presplit_applied(struct replica *r, const struct entry_mutation *m);
-/* When the SPLIT is applied, give the child its half as soon as the half is complete. Returns
- * false if there is no half for the child. */
+/* Call this when the SPLIT is applied. The child takes over its half as its B-tree as soon as the
+ * half is complete. Returns false if there is no half for the child. */
 bool store__presplit_give(struct replica *r, struct replica *child);
 void store__presplit_tick(struct replica *r, uint64_t now_ns);
 /* Return true if both halves are up to date and have few dirty pages, so that a SPLIT pauses the

@@ -2,15 +2,15 @@
  * merge.md).
  *
  * A SPLIT, SEAL or MERGE entry seals a group's log: no further data follows it. SPLIT creates
- * two children. A merge first seals the right group with SEAL, and then MERGE in the left group
- * creates the merged child.
+ * two children. A merge takes two entries: a SEAL in the right-hand group, and then a MERGE in the
+ * left-hand group, which creates the merged child.
  *
  * Each replica that applies a SPLIT or MERGE creates the children on its own store. The worker
- * builds their B-trees from the parents' last checkpoints, and until then a child votes like a
- * log replica. A SPLIT or MERGE counts as applied once those B-trees are durable. A SEAL counts
- * as applied once the checkpoint just before the SEAL is durable. A sealed replica writes no
- * later checkpoint, so every restart applies the entry again and finishes any work that a crash
- * interrupted.
+ * thread builds their B-trees from the parents' last checkpoints. Until its B-tree is built, a
+ * child votes like a log replica. A SPLIT or MERGE counts as applied once those B-trees are
+ * durable. A SEAL counts as applied once the checkpoint just before the SEAL is durable. A sealed
+ * replica writes no later checkpoint, so every restart applies the entry again and finishes any
+ * work that a crash interrupted.
  */
 #ifndef TC_ENGINE_STORE_RESHAPE_SPLIT_H
 #define TC_ENGINE_STORE_RESHAPE_SPLIT_H
@@ -27,12 +27,14 @@ void store__seal_free(struct replica *r);
 /* Return true if the replica must not be deleted yet, because children are still being built
  * from it or retries may need its log. */
 bool store__seal_needed(const struct replica *r);
-/* Return true if the log is not known to be archived up to the sealing entry. The children's
- * timelines build on that part of the log. */
+/* Return true if the log is not known to be archived up to the sealing entry. In the archive, the
+ * children's timelines continue from that part of the log. */
 bool store__seal_unarchived(const struct replica *r);
-/* Resume a stalled parent when a build is due for a retry. */
+/* If the parent has stalled while applying its SPLIT or MERGE entry, resume it when it is time to
+ * retry building the children's B-trees. */
 void store__seal_tick(struct replica *r, uint64_t now_ns);
-/* Resume a stalled parent because its children or their inputs are ready. `r` may be NULL. */
+/* Resume a stalled parent because its children's B-trees, or the inputs for building them, are
+ * ready. `r` may be NULL. */
 void store__seal_wake(struct replica *r);
 /* Return true if both groups belong to one table and `left` ends where `right` begins. */
 bool store__seal_neighbours(const struct replica *left, const struct replica *right);
@@ -54,7 +56,8 @@ TC_MUST_USE tc_err store__seal_may_begin(struct replica *r);
  *   Errors   TC_EBUSY (that checkpoint or a membership change is in progress), those of Paxos */
 TC_MUST_USE tc_err store__seal_propose(struct replica *r, enum paxos_entry_type type,
                                        struct tc_slice body);
-/* Return true if this process proposed the entry, so that the children's first ballot is unused. */
+/* Return true if this process proposed the entry. In that case the children's first ballot is known
+ * to be unused. */
 bool store__seal_is_live(const struct replica *r, const struct paxos_entry *e);
 
 /* ---- split.c, merge.c: the entries */
@@ -65,7 +68,8 @@ TC_MUST_USE tc_err store__merge_apply_seal(struct replica *r, const struct paxos
                                            struct tc_slice body);
 TC_MUST_USE tc_err store__merge_apply(struct replica *r, const struct paxos_entry *e,
                                       struct tc_slice body);
-/* Make the merged replica request a snapshot if it has waited too long for the right group. */
+/* Make the merged replica request a snapshot if it has waited too long for the right-hand group of
+ * the merge. */
 void store__merge_tick(struct replica *left, uint64_t now_ns);
 
 /* ---- split_child.c: what a child inherits */
@@ -76,7 +80,8 @@ void store__merge_tick(struct replica *left, uint64_t now_ns);
 TC_MUST_USE tc_err store__split_child_base(struct replica *r, struct store_base *ret_base,
                                            uint64_t *ret_promised);
 /* Create a child's descriptor from the sealing entry: the parent's range and members, with the
- * child's group id and the next epoch. The caller adjusts the rest and owns the result. */
+ * child's group id and the next epoch. The caller adjusts the remaining fields and owns the
+ * result. */
 Tercet__Pb__CreateReplicaRequest *store__split_child_desc(struct replica *parent,
                                                           const struct paxos_entry *e,
                                                           uint64_t group_id,
@@ -98,13 +103,13 @@ void store__split_recovered(struct store *s);
 /* Start building the child's B-tree unless a build is already in progress. Each parent's durable
  * checkpoint must be just before its sealing entry. `right` is NULL for a split. */
 void store__split_build(struct replica *child, struct replica *left, struct replica *right);
-/* Let a child whose B-tree is complete lead and serve. */
+/* Allow a child to lead and to serve requests, now that its B-tree is complete. */
 void store__split_child_ready(struct replica *c);
 
 /* ---- status for NodeInfo and control responses */
 
 /* Fill in the state of the group's split, seal or merge. Returns false if there is none. The
- * partitions in the reply point into replicas. */
+ * partition records in the reply are borrowed from the replicas. */
 bool store__split_fill(struct replica *r, Tercet__Pb__SplitReply *reply,
                        Tercet__Pb__Partition *children[2]);
 bool store__merge_fill_seal(const struct replica *r, Tercet__Pb__SealReply *reply);

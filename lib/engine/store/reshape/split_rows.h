@@ -1,5 +1,5 @@
-/* Copies the rows of a child's B-tree from its parents' durable checkpoints. The worker copies
- * one slice per job, so that other jobs are not held up. */
+/* Fills a child's B-tree with rows from its parents' durable checkpoints. The worker thread copies
+ * a limited number of rows per job, so that other jobs are not held up. */
 #ifndef TC_ENGINE_STORE_RESHAPE_SPLIT_ROWS_H
 #define TC_ENGINE_STORE_RESHAPE_SPLIT_ROWS_H
 
@@ -51,13 +51,14 @@ struct split_rows_to {
     const struct quorum_config *config;
 };
 
-/* Create a copy, which pins the parents' checkpoints until it is freed. `right` is NULL for a
- * split. Returns NULL if too many checkpoints are pinned. */
+/* Create a copy operation, which pins the parents' checkpoints until it is freed. `right` is NULL
+ * for a split. Returns NULL if too many checkpoints are pinned. */
 struct split_rows *store__split_rows_new(struct store *s, const struct split_rows_to *to,
                                          struct replica *left, struct replica *right);
 void store__split_rows_free(struct split_rows *b);
 
-/* Mutants: locks or outcomes are not copied along with their items. */
+/* For mutation testing: return true if an enabled mutant drops this lock or outcome row instead of
+ * copying it with its item. */
 static inline bool store__split_loses(struct tc_slice key) {
     return (TC_MUTANT("reshape-drops-locks") && index_key_kind(key) == INDEX_KIND_LOCK) ||
            (TC_MUTANT("reshape-drops-outcomes") && index_key_kind(key) == INDEX_KIND_OUTCOME);

@@ -1,10 +1,10 @@
 /* A history records how far one store has written its log, in a form that can distinguish two
  * copies of the store's data directory (docs/internals/protocols/rollback.md).
  *
- * A history is a list of runs. A run stands for one process of the store that appended log
- * entries. It consists of a random id and the range of log sequence numbers (lsn) that the
- * process made durable. Given two histories of one store, normally one is a prefix of the other.
- * If not, the store was started from an old copy and has written since.
+ * A history is a list of runs. Each process that opens the store and appends log entries adds one
+ * run. A run consists of a random id and the range of log sequence numbers (lsn) that the process
+ * made durable. Given two histories of one store, normally one is a prefix of the other. If not,
+ * the store was started from an old copy and has written since.
  *
  * These functions do no I/O. The encoding is described in docs/internals/formats/store.md.
  */
@@ -37,7 +37,7 @@ struct history {
     struct history_run runs[HISTORY_RUNS_MAX]; /* oldest first */
 };
 
-/* The bits of HISTORY_AHEAD and HISTORY_BEHIND combine to HISTORY_DIVERGED. */
+/* The result of comparing two histories. HISTORY_DIVERGED equals HISTORY_AHEAD | HISTORY_BEHIND. */
 enum history_order {
     HISTORY_EQUAL = 0,
     HISTORY_AHEAD = 1,    /* the first history has writes that the second lacks */
@@ -45,7 +45,8 @@ enum history_order {
     HISTORY_DIVERGED = 3, /* both */
 };
 
-/* Compare two histories of one store. A later era is ahead of every earlier one. */
+/* Compare two histories of one store. If their `era` fields differ, the history with the higher era
+ * is ahead. */
 enum history_order store__history_compare(const struct history *a, const struct history *b);
 /* Merge `other` into `known`. Both must describe the same store. Returns true if `known`
  * changed. */

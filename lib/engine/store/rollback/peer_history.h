@@ -15,7 +15,8 @@
 
 #include "engine/store/store_private.h"
 
-/* Load the file. A damaged file counts as empty, because the peers have its content.
+/* Load the file `peers`. A damaged file counts as empty, because the peers will send the histories
+ * again.
  *   Errors   TC_EIO */
 TC_MUST_USE tc_err store__peer_history_open(struct store *s);
 void store__peer_history_close(struct store *s);
@@ -29,7 +30,7 @@ ProtobufCBinaryData store__peer_history_pack(struct store *s, const uint8_t *to)
 void store__peer_history_receive(struct store *s, const uint8_t *from, struct tc_slice field);
 /* Return true if replication messages from the store `from` may be processed. */
 bool store__peer_history_admits(const struct store *s, struct tc_slice from);
-/* Mark every known divergence as resolved, so that it fences no further store. */
+/* Mark every known divergence as resolved, so that no more stores are fenced because of it. */
 void store__peer_history_resolve(struct store *s);
 /* Return true if the history of any other store records a divergence, resolved or not. */
 bool store__peer_history_saw_divergence(const struct store *s);

@@ -14,7 +14,7 @@
 #include "engine/store/runtime/call.h"
 #include "engine/store/store_private.h"
 
-/* Load the file and restore the fences; call when the log and the replicas are open.
+/* Load the file `history` and restore the fences. Call this after opening the log and the replicas.
  *   Errors   TC_EIO */
 TC_MUST_USE tc_err store__rollback_open(struct store *s);
 void store__rollback_close(struct store *s);
@@ -25,22 +25,22 @@ const struct history *store__rollback_history(struct store *s);
 /* Check `reported`, which is a peer's record of this store's history. If it shows that this
  * store was rolled back, fence all replicas. */
 void store__rollback_check(struct store *s, const struct history *reported);
-/* Fence the groups that have a member on `store`. Call this when two copies of that other store
- * have both written. */
+/* Fence the groups that have a member on `store`. Call this when that store has diverged: two
+ * copies of its data directory have each written to their logs. */
 void store__rollback_diverged(struct store *s, const uint8_t *store);
 /* Remove all fences, at an operator's request.
  *   Errors   TC_EIO  the change could not be saved; the store has failed */
 TC_MUST_USE tc_err store__rollback_accept(struct store *s);
-/* Return true if the archive may hold the other side of a divergence in `r`'s group. That is the
- * case if the store has learned of a divergence, and the archive has accepted no new entry from
- * this log since then. */
+/* Return true if `r`'s group may have diverged and the archive may hold the other side's writes.
+ * That is the case if the store has learned of a divergence, and the archive has accepted no new
+ * entry from this log since then. */
 bool store__rollback_doubts_archive(const struct replica *r);
 /* Return true if any replica is still fenced because this store was rolled back. */
 bool store__rollback_pending(const struct store *s);
 
-/* Process a response that says whether another member's store still holds the group of the
- * rolled-back replica `r`. If no other member holds the group, the group was deleted or has
- * moved, and `r` is deleted too. */
+/* The rolled-back replica `r` has asked the other members' stores whether they still hold its
+ * group. Process one of their responses. If none of them holds the group, the group was deleted or
+ * has moved, and `r` is deleted too. */
 void store__rollback_member_responded(struct replica *r, uint32_t replica_id,
                                       struct tc_slice reply);
 /* Process the archiver's report of where the archive of `r`'s group ends. */
@@ -48,7 +48,8 @@ void store__rollback_archive_end(struct replica *r, const Tercet__Pb__SegmentRep
 /* Call this before each Paxos step of `r`. It keeps `r` from campaigning while another group on
  * this store is waiting for entries that exist only in the archive and on an absent member. */
 void store__rollback_before_step(struct replica *r);
-/* Count `r` in `w` if it is fenced, or if its group lacks entries that the archive has. */
+/* Add `r` to the statistics in `w` if it is fenced, or if its group lacks entries that the archive
+ * has. */
 void store__rollback_watch(struct replica *r, struct store_watch *w);
 
 #endif

@@ -3,9 +3,9 @@
  * A message that can be sent now is appended to the peer's latest effect, provided that the
  * shell has not taken that effect yet. A message that waits for the log is batched with the
  * others that wait for the same log write, and more messages can be appended once that write is
- * durable. Each round therefore sends one message per peer, with acknowledgments piggybacked on
- * entries. Peers whose heartbeats do not advertise support for batching get each message
- * separately.
+ * durable. Each round therefore sends one network message per peer, with acknowledgments
+ * piggybacked on entries. Peers whose heartbeats do not advertise support for batching get each
+ * message separately.
  */
 #ifndef TC_ENGINE_STORE_RUNTIME_LINK_H
 #define TC_ENGINE_STORE_RUNTIME_LINK_H

@@ -3,8 +3,9 @@
  * The messages caused by writes (entries and acknowledgments) need neither a configuration nor
  * the sender's address, and a node sends them for many groups at once. Each message is one
  * element of PaxosMessage.packed: a struct store_pack_head, one struct store_pack_entry per
- * entry, and the bodies, all little-endian. The header's checksum also covers both store UUIDs,
- * which the PaxosMessage carries once. Each body is covered by its entry's checksum.
+ * entry, and the bodies, all little-endian. The header's checksum also covers the sender's and the
+ * receiver's store UUIDs, which appear only once, in the enclosing PaxosMessage. Each body is
+ * covered by its entry's checksum.
  *
  * The decoding functions handle untrusted bytes: they return errors and never assert.
  */
@@ -52,7 +53,8 @@ struct store_packed {
 
 /* Append the fields that start a PaxosMessage with packed messages. */
 void store__pack_begin(struct tc_buf *out, const uint8_t *from_store, const uint8_t *to_store);
-/* Return the checksum of both UUIDs, which seeds each header's checksum. */
+/* Return the checksum of the two store UUIDs. It is the initial value for each header's
+ * checksum. */
 uint32_t store__pack_ends(const uint8_t *from_store, const uint8_t *to_store);
 /* Append one message. It must have no configuration, and each entry must carry its body or be
  * empty or FAULTY. */

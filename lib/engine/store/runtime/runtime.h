@@ -34,7 +34,7 @@ void store__effects_deinit(struct store *s);
 /* ---- job.c */
 /* Queue a job whose struct starts with store_job. */
 void store__job_add(struct store *s, struct replica *r, struct store_job *j);
-/* Queue a step of low-priority work. One such job is passed to the worker per upkeep interval. */
+/* Queue a low-priority job. The worker thread receives one such job per maintenance interval. */
 void store__job_add_slow(struct store *s, struct replica *r, struct store_job *j);
 void store__jobs_tick(struct store *s);
 void store__jobs_cancel(struct store *s);

@@ -1,10 +1,10 @@
 /* Converts between the PaxosMessage protobuf and struct paxos_msg.
  *
- * A message names its group and both stores, so a replica that reappears on another disk is
- * rejected. The message's CRC32C covers the fixed fields as little-endian numbers in field
- * order, the numbers of each entry (including the body's CRC), the encoded configuration, and
- * the sender's packed Member if present. Bodies are checked against their CRC too, because the
- * chain hash depends on it.
+ * A message names its group and both stores, so messages are rejected if a replica id reappears on
+ * a different store. The message's CRC32C covers the fixed fields as little-endian numbers in field
+ * order, the numbers of each entry (including the body's CRC), the encoded configuration, and the
+ * sender's packed Member if present. Bodies are checked against their CRC too, because the chain
+ * hash depends on it.
  *
  * The decoding functions handle untrusted bytes: they return errors and never assert.
  */

@@ -33,13 +33,13 @@ void store__election_pause(struct replica *r, uint64_t now_ns);
 void store__election_prioritize(struct replica *r);
 /* Remove the replica from the queue, or release its slot. */
 void store__election_leave(struct replica *r);
-/* Return true if the replica is waiting to search for a leader and its last search has not
+/* Return true if the replica is waiting for its turn to search for a leader, unless its last search
  * failed. */
 static inline bool store__election_is_pending(const struct replica *r) {
     return (r->schedule.election == ELECTION_PAUSED || r->schedule.election == ELECTION_WAITING) &&
            !r->schedule.election_lost;
 }
-/* End the finished searches and assign the free slots. */
+/* Release the slots of finished leader searches, and give the free slots to waiting replicas. */
 void store__election_tick(struct store *s, uint64_t now_ns);
 
 #endif

@@ -47,7 +47,7 @@ uint64_t store__schedule_deadline_ns(const struct store *s);
 
 /* Update the heap after r->schedule.deadline_ns has changed. UINT64_MAX means no deadline. */
 void store__schedule_set(struct replica *r);
-/* Remove a replica that is in the heap. */
+/* Remove a replica from the deadline heap. The replica must be in the heap. */
 void store__schedule_heap_remove(struct store_schedule *d, struct replica *r);
 /* Measure how long the store waited for a CPU, for store__schedule_has_spare_time. Call it in every
  * tick. */

@@ -4,7 +4,7 @@
 
 #include "engine/store/store_private.h"
 
-/* Complete every wait that the applied index has reached. */
+/* Complete every request that is waiting for an index that has now been applied. */
 void store__complete_applied(struct replica *r);
 /* Reject the requests that wait for index `first` or higher, because those entries were never
  * logged. */

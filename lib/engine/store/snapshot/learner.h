@@ -1,10 +1,10 @@
 /* Replicas that hold a log but no B-tree.
  *
  * The leader creates a learner with a given log base and replicates to it like any follower. A
- * learner does not vote. Once a configuration lists the learner, it becomes a log replica. A log
+ * learner does not vote. The learner becomes a log replica once a configuration lists it. A log
  * replica votes and tracks committed membership changes, but applies no items. Installing a
- * snapshot turns it into a storage replica in place. Until then its descriptor has learner =
- * true, and it may have no B-tree file.
+ * snapshot turns it into a storage replica in place. Until then its descriptor has learner = true,
+ * and it may have no B-tree file.
  */
 #ifndef TC_ENGINE_STORE_SNAPSHOT_LEARNER_H
 #define TC_ENGINE_STORE_SNAPSHOT_LEARNER_H

@@ -2,13 +2,14 @@
  *
  * The sender pins its durable checkpoint and sends it in chunks of sorted items, with a small
  * window of unacknowledged chunks. The receiver builds a new B-tree next to its old one and
- * swaps it in atomically. The log then follows through ordinary ACCEPTs. The log starts before
- * the checkpoint, so that the receiver also gets unarchived entries and the request ids that may
- * still be retried.
+ * swaps it in atomically. The log then follows through ordinary ACCEPTs. The receiver's log starts
+ * before the checkpoint, so that it also contains the entries that are not archived yet and the ids
+ * of requests that may still be retried.
  *
  * A replica with a damaged B-tree requests a snapshot from its leader and keeps its log and
- * promises. A log replica also keeps its log, and becomes a storage replica. A store receives a
- * limited number of snapshots concurrently; a rejected sender retries later.
+ * promises. A log replica that receives a snapshot also keeps its log, and becomes a storage
+ * replica. A store receives a limited number of snapshots concurrently; a rejected sender retries
+ * later.
  *
  * Disk I/O runs as jobs on the shell's worker, one at a time per snapshot.
  */
@@ -48,9 +49,9 @@ void store__snapshot_tick(struct replica *r, uint64_t now_ns);
 void store__snapshot_sends_tick(struct replica *r, uint64_t now_ns);
 /* Return the log index of the incoming snapshot, or UINT64_MAX if there is none. */
 uint64_t store__snapshot_incoming_floor(const struct replica *r);
-/* Restart the log where the B-tree ends, because the log that should follow an installed
- * snapshot (status.tail_missing) is permanently lost. This is allowed only if there is no
- * archive, because it would leave a gap in the archive. */
+/* Restart the log at the B-tree's last applied entry. Use this if the log entries that should have
+ * arrived after an installed snapshot are permanently lost (status.tail_missing). Restarting would
+ * leave a gap in the archive, so it is allowed only if the cluster has no archive. */
 void store__snapshot_cut_off(struct replica *r);
 /* Process a received data chunk. */
 void store__snapshot_receive(struct replica *r, const Tercet__Pb__SnapshotChunk *chunk);

@@ -46,7 +46,7 @@ struct txn_query *store__txn_query_new(struct replica *r, enum txn_query_kind ki
 struct txn_query *store__txn_query_find(const struct store *s, uint64_t id);
 /* Unregister a query without freeing it. */
 void store__txn_query_remove(struct store *s, struct txn_query *a);
-/* Free an unregistered query. NULL is a no-op. */
+/* Free a query that is not, or no longer, registered. NULL is a no-op. */
 void store__txn_query_free(struct txn_query *a);
 void store__txn_queries_deinit(struct store *s);
 

@@ -23,11 +23,10 @@ struct txn_op {
 void *store__txn_scratch(const struct txn_op *op, size_t count, size_t size);
 /* Add the leader's current fencing token to the response. */
 void store__txn_fill_fencing_token(struct txn_op *op);
-/* Respond once the entry at `index` is applied, along with every pending entry that the step has
- * read. */
+/* Respond once the entry at `index` and all pending entries that the step has read are applied. */
 void store__txn_respond(struct txn_op *op, Tercet__Pb__TxnOutcome outcome, uint64_t index);
 void store__txn_respond_error(struct txn_op *op, tc_err err);
-/* Start the entry and allocate the per-action results. */
+/* Start building the step's log entry, and allocate a result for each action. */
 TC_MUST_USE tc_err store__txn_begin_actions(struct txn_op *op);
 
 /* ---- actions.c */
@@ -43,8 +42,8 @@ void store__txn_claim(struct txn_op *op);
 /* Read the newest outcome row for the request's token and `home_key`. Returns TC_ENOTFOUND if
  * there is no such row. */
 TC_MUST_USE tc_err store__txn_find_outcome(struct txn_op *op, struct txn_outcome *ret);
-/* Respond to the request and return true if its token already has a committed outcome, or if it
- * is impossible to tell whether it has one. */
+/* Look up the committed outcome for the request's token. If there is one, respond with it. If the
+ * lookup fails, respond with TC_EUNAVAILABLE. Returns true if a response was sent. */
 bool store__txn_respond_if_decided(struct txn_op *op);
 TC_MUST_USE tc_err store__txn_add_outcome(struct txn_op *op);
 void store__txn_fence(struct txn_op *op);

@@ -94,9 +94,10 @@ TC_MUST_USE tc_err store__txn_entry_propose(struct txn_entry *e, uint64_t *ret_i
 
 /* ---- reserve.c */
 
-/* Reserve room for prepared writes: lower the item collection size limit in `d` by the amount
- * that the collection's prepared items will add. Call this after store__derive_read and before
- * reading the item. `e` holds locks that are not proposed yet, and may be NULL.
+/* Reserve room in the item collection for writes that transactions have prepared. The collection's
+ * size limit in `d` is lowered by the number of bytes that those writes will add. Call this after
+ * store__derive_read and before reading the item. `e` is the entry being built, whose locks are not
+ * proposed yet. It may be NULL.
  *   Errors   those of store__read_latest */
 TC_MUST_USE tc_err store__txn_reserve(struct replica *r, const struct txn_entry *e,
                                       struct store_derivation *d);
