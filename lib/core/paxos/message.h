@@ -48,24 +48,26 @@ enum paxos_msg_flags {
  *   seen_ballot is the ballot whose leader resigned.
  * PROMISE
  *   Sets `ballot`, `commit` and `config`. `seen_ballot` is the promised ballot. `last` is the
- *   sender's last entry (`last.chain` is unused). If the sender's log is better than the
+ *   sender's last entry (`last.chain` is unused). If the sender's log is more up to date than the
  *   candidate's, `entries` holds the entries after `mark`.
  * ACCEPT
  *   Sets `ballot`, `commit` and `archived`. `entries` holds the entries after `mark`. `echo_ns` is
- *   the leader's send time. last.index is the leader's wake-up count. With flag QUIET, last.ballot
- *   is the boot number of the sender's node and last.chain that of the receiver's node.
+ *   the leader's send time. `last` is not a log position here; it carries values for quiet groups
+ *   (core/support). last.index is the leader's wake-up count. With flag QUIET, last.ballot is the
+ *   boot number of the sender's node, and last.chain is the boot number of the receiver's node.
  * ACCEPTED
  *   Sets `ballot` and `commit`, and echoes `echo_ns`. `seen_ballot` is the promised ballot, `mark`
  *   is the last matching entry, and `last` is the sender's last entry. With flag MISMATCH, `mark`
- *   is a hint and last.index is the rejected mark.index. With flag QUIET, last.index is echoed,
- *   last.ballot is the node's boot number and last.chain its epoch.
+ *   suggests where the leader should retry, and last.index is the mark.index of the rejected
+ *   ACCEPT. With flag QUIET, last.index echoes the wake-up count, last.ballot is the boot number of
+ *   the sender's node, and last.chain is that node's epoch.
  * FETCH
  *   `mark` is the requested entry.
  * FETCHED
  *   `mark` is the requested entry. The message either carries that entry, or has flag ABSENT and
  *   the promised ballot in `seen_ballot`.
  * RESIGN
- *   `ballot` is the resigned ballot.
+ *   `ballot` is the ballot of the leader that has resigned.
  * REMOVED
  *   `config` is the committed configuration.
  * NUDGE

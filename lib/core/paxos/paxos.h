@@ -23,10 +23,10 @@
  * Memory: the caller owns the event; the replica takes references to entry bodies (tc_blob_ref).
  * The output, including its entries and bodies, is valid until the next step of any replica that
  * shares the same paxos_room. To keep a message longer, the driver copies the message and takes
- * references to the bodies. The replica keeps the metadata of (base, last] in memory, but only the
- * most recent bodies. If an entry in a message has a NULL `body` but `body_len` > 0, the driver
- * must read the body from the on-disk log. It must do so before the next step, which may replace
- * the entry.
+ * references to the bodies. The replica keeps the metadata of all entries in (base, last] in
+ * memory, but the bodies of only the most recent ones. If an entry in a message has a NULL `body`
+ * but `body_len` > 0, the driver must read the body from the on-disk log. It must do so before the
+ * next step, which may replace the entry.
  *
  * Invariants: base <= commit <= last; the promised ballot never decreases; committed entries are
  * never replaced; log indexes are consecutive, and each chain hash extends the previous one; an
@@ -74,9 +74,9 @@ struct paxos_out {
     bool base_changed;    /* the driver may free entries up to paxos_status.base */
     bool stuck;           /* a FAULTY entry blocks the group, and no peer has supplied it yet */
     /* If not 0, the driver must supply the committed entries (commit, restore_index] from the
-     * archive with PAXOS_EV_RESTORED. This happens when a candidate finds a better log that starts
-     * after the end of its own, and no remaining replica can fill the gap. The request is repeated
-     * in every campaign. */
+     * archive with PAXOS_EV_RESTORED. This happens when a candidate finds a more up-to-date log
+     * that starts after the end of its own, and no remaining replica can fill the gap. The request
+     * is repeated in every campaign. */
     uint64_t restore_index;
     uint64_t deadline_ns; /* when to send PAXOS_EV_TICK; UINT64_MAX: never */
 };
@@ -85,8 +85,8 @@ struct paxos_out {
 
 struct support;
 
-/* Zero selects the default, which is shown first in each comment. The timers must satisfy 2 *
- * beat_ns <= suspect_ns <= lease_ns / 2. */
+/* Zero selects the default, which is shown first in each comment. The timers must satisfy
+ * 2 * beat_ns <= suspect_ns <= lease_ns / 2. */
 struct paxos_options {
     uint64_t lease_ns;         /* 1 s */
     uint64_t beat_ns;          /* 150 ms: heartbeat interval */
@@ -138,8 +138,8 @@ struct paxos_params {
 };
 
 /* Create a replica from its recovered state. It starts as a follower. Its commit index is the
- * checkpoint index if the log contains that entry (by checkpoint_chain), and base.index otherwise.
- * Send a PAXOS_EV_TICK to get the first deadline.
+ * checkpoint index if the log has an entry at that index whose chain hash is checkpoint_chain.
+ * Otherwise the commit index is base.index. Send a PAXOS_EV_TICK to get the first deadline.
  *   Errors  TC_EINVAL    invalid options, IDs or configuration
  *           TC_ECORRUPT  the log has a gap or a broken hash chain */
 TC_MUST_USE tc_err paxos_new(const struct paxos_params *params, struct paxos **ret_paxos);
@@ -159,8 +159,8 @@ void paxos_free(struct paxos *p);
  *   TC_EBUSY         the target (or every eligible follower) is unreachable or has just started, or
  *                    a transfer to another target is in progress; retry later
  * BEGIN
- *   TC_EINVAL        the replica is not newborn, does not own the promised ballot, has no B-tree,
- *                    or has a non-empty log
+ *   TC_EINVAL        paxos_recovery.newborn was not set, the promised ballot belongs to another
+ *                    replica, or this replica has no B-tree or has a non-empty log
  * LEARN, UNLEARN
  *   TC_ENOTLEADER    not the leader, or transferring leadership
  *   TC_EBUSY         LEARN: there are already PAXOS_LEARNERS_MAX learners
@@ -175,19 +175,19 @@ void paxos_free(struct paxos *p);
  *   TC_EINVAL        not an allowed change from the current configuration
  * RECEIVE (the message is dropped)
  *   TC_ECORRUPT      the message is inconsistent or contradicts a committed entry
- *   TC_EINVAL        wrong recipient, unknown type, or an implausibly high round
+ *   TC_EINVAL        wrong recipient, unknown type, or an implausibly high ballot round
  * RESTORED
- *   TC_ECORRUPT      the entries do not extend this log or do not lead to the better log; start
- *                    again at commit + 1
+ *   TC_ECORRUPT      the entries do not extend this log or do not connect to the more up-to-date
+ *                    log that the candidate is adopting; supply entries again from commit + 1
  * FORCE
- *   TC_EEXISTS       the surviving members are a quorum
+ *   TC_EEXISTS       the surviving members still form a quorum, so FORCE is not needed
  *   TC_EBUSY         a leader may still be active, the replica has just started, or entries must
  *                    first be restored from the archive (out->restore_index)
  *   TC_ECORRUPT      an entry is unreadable and no other survivor could have it, or the archive
  *                    belongs to another timeline
  *   TC_ENOTFOUND     the B-tree contains entries that are in neither the log nor the archive,
  *                    because the rest of a snapshot was lost with the other members
- *   TC_ELIMIT        all generations are used up
+ *   TC_ELIMIT        the generation number, which each FORCE raises, is at its maximum
  *   TC_EINVAL        this replica cannot lead or is listed as lost
  * INSTALLED, TRIM
  *   TC_EINVAL        the index is out of range

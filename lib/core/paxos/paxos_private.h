@@ -11,7 +11,7 @@
  *   check.c                 invariants
  *   election/elect.c        failure detection and pre-votes
  *   election/candidate.c    campaigns and promises
- *   election/adopt.c        adopting the best promised log
+ *   election/adopt.c        adopting the most up-to-date log among the promises
  *   election/unreadable.c   unreadable entries found during a campaign
  *   election/resign.c       leadership transfer
  *   log/base.c              snapshots and trimming
@@ -34,8 +34,8 @@
 #include <inttypes.h>
 
 #define PAXOS_ROUND_LEAP_MAX (1ull << 32)
-/* paxos.restore has this ballot when its position is the end of the archive. All entries up to
- * there are known to be committed. */
+/* A special value of paxos.restore.ballot. It means that paxos.restore is the last entry in the
+ * archive, so all entries up to it are known to be committed. */
 #define PAXOS_RESTORE_ARCHIVED UINT64_MAX
 
 #define TRACE(p, ...) TC_TRACE((p)->trace, __VA_ARGS__)
@@ -50,24 +50,24 @@ void paxos__release_bodies(struct paxos_room *room);
 void paxos__out_begin(struct paxos *p, struct paxos_out *out);
 /* Number the write unit, set each message's after_seq, and fill the remaining output fields. */
 void paxos__out_end(struct paxos *p);
-/* When a message may be sent: immediately; once all write units so far are durable; or once the
- * promise and the log up to the message's mark are durable. */
+/* When a message may be sent. */
 enum after {
-    AFTER_NOTHING,
-    AFTER_ALL,
-    AFTER_INDEX,
+    AFTER_NOTHING, /* immediately */
+    AFTER_ALL,     /* once all write units issued so far are durable */
+    AFTER_INDEX,   /* once the promised ballot and the log up to the message's `mark` are durable */
 };
 void paxos__send(struct paxos *p, const struct paxos_msg *msg, enum after after);
 /* Append e to the log and to this step's write unit. */
 TC_MUST_USE tc_err paxos__write(struct paxos *p, const struct paxos_entry *e);
-/* Truncate the log from `index` onward, and lower the durability tracking to match. */
+/* Truncate the log from `index` onward, and lower the durable index and the last index of each
+ * pending write unit accordingly. */
 void paxos__cut(struct paxos *p, uint64_t index);
 /* Repair a FAULTY entry with e's body. Return false if too many repairs are pending; the entry then
  * stays FAULTY and is fetched again. */
 bool paxos__repair_write(struct paxos *p, const struct paxos_entry *e);
 void paxos__promise(struct paxos *p, uint64_t ballot);
 void paxos__request_snapshot(struct paxos *p, uint32_t replica_id);
-/* Copy entries [from, from + count) for a message. The room keeps their bodies alive. */
+/* Copy entries [from, from + count) for a message. p->room holds references to their bodies. */
 const struct paxos_entry *paxos__copy_entries(struct paxos *p, uint64_t from, size_t count);
 /* Return how many entries, starting at index `from`, fit into one message. */
 size_t paxos__batch_count(const struct paxos *p, uint64_t from, size_t count_max,
@@ -95,12 +95,14 @@ static inline struct pending *paxos__pending(const struct paxos *p, size_t i) {
 /* base.c */
 tc_err paxos__installed(struct paxos *p, const struct paxos_event *ev);
 tc_err paxos__trim(struct paxos *p, uint64_t index);
-/* Return true if the log contains the entry at the B-tree's checkpoint. After a snapshot, that part
- * of the log may still be in flight. The missing entries were chosen, so a quorum always has them.
- * A replica must not lead without them. If it did, it would write different entries at those
- * indexes and never apply what it wrote, and the chosen entries would never be archived. */
+/* Return true if the log contains the entry at the B-tree's checkpoint. After a snapshot is
+ * installed, the entries up to the checkpoint may not have arrived yet. They were chosen, so a
+ * quorum always has them. A replica must not become leader without them. If it did, it would write
+ * different entries at those indexes and never apply what it wrote, and the chosen entries would
+ * never be archived. */
 bool paxos__log_reaches_tree(const struct paxos *p);
-/* Return true if a FORCE continued from a log that lacks entries already applied to this B-tree. */
+/* Return true if this B-tree has applied entries that a forced recovery (FORCE) later discarded
+ * from the group's log. */
 bool paxos__tree_diverged(const struct paxos *p);
 
 /* member.c */
@@ -123,11 +125,11 @@ tc_err paxos__configure(struct paxos *p, const struct paxos_event *ev);
 /* Append a CONF entry. The caller has validated the configuration. */
 TC_MUST_USE tc_err paxos__append_conf(struct paxos *p, const struct quorum_config *c,
                                       struct tc_slice driver);
-/* Called when the leader's commit index advances past `before`. If that commits a final
- * configuration, notify the removed members. */
+/* Called when the leader's commit index advances past `before`. If that commits the final
+ * (non-joint) configuration of a membership change, notify the removed members. */
 void paxos__committed(struct paxos *p, uint64_t before);
-/* On the leader, follow a committed joint configuration with the final one. Resign once a committed
- * configuration excludes this replica.
+/* On the leader, append the final configuration once the joint configuration is committed. Resign
+ * once a committed configuration excludes this replica.
  */
 void paxos__advance_config(struct paxos *p);
 
@@ -137,8 +139,8 @@ tc_err paxos__force(struct paxos *p, const struct paxos_event *ev);
 bool paxos__is_forced_quorum(const struct paxos *p, const uint32_t *replica_ids, size_t count);
 /* After winning a forced election, append a configuration without the lost members. */
 void paxos__force_config(struct paxos *p);
-/* Return true if the group has moved to a later generation without this replica. The replica must
- * not campaign; a peer will tell it that it was removed. */
+/* Return true if a FORCE has moved the group to a later generation without this replica. The
+ * replica must not campaign; a peer will tell it that it was removed. */
 bool paxos__is_abandoned(const struct paxos *p);
 
 /* elect.c */
@@ -166,22 +168,25 @@ tc_err paxos__recv_removed(struct paxos *p, const struct paxos_msg *m);
 
 /* candidate.c */
 void paxos__campaign(struct paxos *p, uint64_t resigned_ballot);
-/* Request a promise and the entries that follow `after`. */
+/* Send a PREPARE, which requests a promise and the log entries after position `after`. */
 void paxos__send_prepare(struct paxos *p, const struct peer *to, struct paxos_mark after);
 tc_err paxos__recv_promise(struct paxos *p, const struct paxos_msg *m);
-/* Advance the campaign with the promises received so far: adopt entries, fetch one, or lead. */
+/* Advance the campaign with the promises received so far: adopt a peer's entries, fetch an
+ * unreadable entry, or become leader. */
 void paxos__candidate_advance(struct paxos *p);
 /* Abandon the campaign and back off, so that other replicas can try first. */
 void paxos__abandon_campaign(struct paxos *p, const char *why);
 
 /* adopt.c */
-/* Return true if a log ending at `a` is better than one ending at `b`: its last ballot is higher,
- * or the ballots are equal and it is longer. */
+/* Return true if a log ending at `a` is more up to date than one ending at `b`: its last ballot is
+ * higher, or the ballots are equal and it is longer. */
 bool paxos__log_better(const struct paxos_mark *a, const struct paxos_mark *b);
-/* Return the peer that promised with the best log, or NULL if none is better than the local log. */
+/* Among the peers that sent a promise, return the one with the most up-to-date log. Return NULL if
+ * the local log is at least as up to date. */
 struct peer *paxos__best_promiser(struct paxos *p);
 bool paxos__knows_newer_config(const struct paxos *p, const struct peer *f);
-/* Request the next page of the best log, unless it has already been requested. */
+/* Request the next page (batch of entries) of the log of peer `best`, unless that page has already
+ * been requested. */
 void paxos__request_page(struct paxos *p, struct peer *best);
 tc_err paxos__adopt(struct paxos *p, const struct paxos_msg *m);
 
@@ -196,11 +201,12 @@ void paxos__fetch_own_unreadable(struct paxos *p);
 /* acceptor.c */
 tc_err paxos__recv_prepare(struct paxos *p, const struct paxos_msg *m);
 tc_err paxos__recv_accept(struct paxos *p, const struct paxos_msg *m);
-/* Return true if m's entries extend m->mark: indexes are consecutive, ballots do not decrease or
- * exceed ballot_max, and the chain hashes match. */
+/* Return true if m's entries extend m->mark: indexes are consecutive, ballots are nondecreasing and
+ * at most ballot_max, and the chain hashes match. */
 bool paxos__entries_valid(const struct paxos *p, const struct paxos_msg *m, uint64_t ballot_max);
-/* Store entries whose predecessor is in the log. Identical entries are kept, FAULTY ones are
- * repaired, and the log is truncated at the first conflict. */
+/* Store consecutive entries. The entry before the first one must already be in the log. Matching
+ * local entries are kept, or repaired if they are FAULTY. The log is truncated at the first entry
+ * that conflicts. */
 tc_err paxos__store_entries(struct paxos *p, const struct paxos_entry *e, size_t count);
 
 /* leader.c */
@@ -212,15 +218,16 @@ TC_MUST_USE tc_err paxos__append_own(struct paxos *p, const struct paxos_proposa
 void paxos__leader_advance(struct paxos *p); /* advance the commit index and send entries */
 bool paxos__lease_valid(const struct paxos *p);
 bool paxos__serving(const struct paxos *p);
-/* Return the latest time by which a quorum had responded. */
+/* Return the latest time T such that a quorum of members has responded at or after T. */
 uint64_t paxos__quorum_heard(const struct paxos *p);
 
 /* replicate.c */
 /* Mark every peer in PEER_REPLICATE mode as having new entries to send. */
 void paxos__pump_pipelines(struct paxos *p);
-/* Send entries to each marked peer, as far as its mode and window allow. */
+/* Send entries to each peer whose `pump` flag is set, as far as the peer's mode and its limit on
+ * entries in flight allow. */
 void paxos__replicate(struct paxos *p);
-/* Send a heartbeat to every peer that node heartbeats do not cover. */
+/* Send a heartbeat to every peer, except where node-level heartbeats (core/support) replace it. */
 void paxos__send_heartbeats(struct paxos *p);
 /* Send an ACCEPT without entries. The response echoes its send time. */
 void paxos__send_heartbeat(struct paxos *p, const struct peer *f);
@@ -231,15 +238,17 @@ tc_err paxos__recv_accepted(struct paxos *p, const struct paxos_msg *m);
 /* resign.c */
 tc_err paxos__resign(struct paxos *p, uint32_t target, bool leaves);
 void paxos__advance_resign(struct paxos *p);
-/* If the successor has not taken over in time, campaign again and return true. */
+/* After a leadership transfer, if the successor has not taken over in time, campaign again and
+ * return true. */
 bool paxos__reclaim_leadership(struct paxos *p);
 
 /* quiet.c */
 /* Assign each peer its node's support slot, and release the slots that are no longer needed. */
 void paxos__sync_slots(struct paxos *p, struct peer *peers, size_t count);
 void paxos__drop_slots(struct paxos *p);
-/* These two functions are for the leader. paxos__echo returns the latest send time that `f` or its
- * node echoed. paxos__heard returns when either of them last responded. */
+/* These two functions are for the leader. paxos__echo returns the send time of the latest message
+ * that peer `f` or its node has acknowledged. paxos__heard returns the time of the latest response
+ * from `f` or its node. */
 uint64_t paxos__echo(const struct paxos *p, const struct peer *f);
 uint64_t paxos__heard(const struct paxos *p, const struct peer *f);
 void paxos__wake_peer(struct paxos *p, struct peer *f);
@@ -251,8 +260,8 @@ void paxos__recv_quiet(struct paxos *p, struct peer *f, const struct paxos_msg *
 void paxos__advance_quiet(struct paxos *p);
 void paxos__check_peers_support(struct paxos *p);
 bool paxos__leader_is_quiet(const struct paxos *p);
-/* On a follower, return when the granted lease expires. Until then the follower rejects other
- * candidates. */
+/* On a follower, return the expiry time of the lease that it granted to the leader. Until then the
+ * follower rejects other candidates. */
 uint64_t paxos__granted_until(const struct paxos *p);
 bool paxos__supported(const struct paxos *p);
 bool paxos__follower_is_quiet(const struct paxos *p);

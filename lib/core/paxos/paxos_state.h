@@ -169,7 +169,7 @@ struct paxos {
     uint64_t resigned_ballot; /* the resigned ballot that this campaign cites; 0 if none */
     struct paxos_mark want; /* an unreadable entry being fetched from all peers; index 0 if none */
     uint32_t want_replica_id;  /* the replica in whose log it is unreadable; may be this one */
-    struct paxos_mark restore; /* start of a better log; the gap must come from the archive */
+    struct paxos_mark restore; /* start of a newer log; the archive must fill the gap before it */
 
     /* Leader state. */
     uint64_t lead_index;

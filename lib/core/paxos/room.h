@@ -1,7 +1,8 @@
 /* paxos_room: the buffers that hold the output of a step.
  *
- * Replicas on the same thread may share a room. The memory then stays in cache, and idle replicas
- * need none of their own. A step's output is valid until the next step of any of those replicas.
+ * Replicas on the same thread may share a room. The buffers then stay in the CPU cache, and idle
+ * replicas need no buffers of their own. A step's output is valid until the next step of any of
+ * those replicas.
  */
 #ifndef TC_CORE_PAXOS_ROOM_H
 #define TC_CORE_PAXOS_ROOM_H

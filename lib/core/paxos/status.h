@@ -67,8 +67,9 @@ struct paxos_peer_status {
 /* Copy up to `cap` peers to `ret` and return how many were copied. The result is 0 unless this
  * replica leads. */
 size_t paxos_peers(const struct paxos *p, struct paxos_peer_status *ret, size_t cap);
-/* Return the arrival time of the latest heartbeat that confirmed that this quiet follower's commit
- * index is current. Return 0 if the replica is not a quiet follower. */
+/* On a quiet follower, heartbeats from the leader's node confirm that the commit index is current.
+ * Return the arrival time of the latest such heartbeat. Return 0 if the replica is not a quiet
+ * follower. */
 uint64_t paxos_fresh_ns(const struct paxos *p);
 /* Like paxos_fresh_ns, but return when that heartbeat was sent, so that network delay does not make
  * the replica look fresher than it is. */
@@ -81,13 +82,14 @@ const struct quorum_config *paxos_config_at(const struct paxos *p, uint64_t inde
 /* Return the position of the latest configuration written by a FORCE. Its index is 0 if the log
  * contains none. */
 struct paxos_mark paxos_forced(const struct paxos *p);
-/* Return true if a snapshot taken at this position belongs to this log's timeline. A snapshot from
- * a member that a FORCE has since abandoned may contain discarded entries and must not be
- * installed. */
+/* Return true if a snapshot taken at this position belongs to this log's timeline. If a FORCE
+ * removed the member that took the snapshot, the snapshot may contain discarded entries and must
+ * not be installed. */
 bool paxos_may_install(const struct paxos *p, const struct paxos_mark *at);
 /* Return the highest index that PAXOS_EV_TRIM accepts: min(checkpoint, archived, commit), or
- * min(archived, commit) without a B-tree. The result stays below a current joint configuration and
- * below an unreadable CONF entry. A leader also keeps the entries that a responsive follower or
+ * min(archived, commit) without a B-tree. The result never exceeds the durable index. It is below
+ * the sealing entry, below any unreadable CONF entry, and below the current configuration's entry
+ * if that configuration is joint. A leader also keeps the entries that a responsive follower or
  * learner needs, unless the log exceeds half of PAXOS_LOG_COUNT_MAX. */
 uint64_t paxos_trim_max(const struct paxos *p);
 

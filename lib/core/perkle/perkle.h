@@ -2,14 +2,15 @@
  * tree with compressed paths) and a Merkle tree. The hash of every prefix is kept up to date, and
  * two trees with the same records have the same hashes regardless of insertion order.
  *
- * Pure and single-threaded. Keys and values are copied to the heap; memory is bounded by
- * record_count_max and the size limits below. A record is either live or a tombstone (dead_until_ms
- * != 0, no value). Tombstones have versions and are hashed like other records, and are purged once
- * the wall clock reaches dead_until_ms.
+ * The functions do no I/O and are not thread-safe. Keys and values are copied to the heap; memory
+ * is bounded by record_count_max and the size limits below. A record is either live or a tombstone
+ * (dead_until_ms != 0, no value). Tombstones have versions and are hashed like other records, and
+ * are purged once the wall clock reaches dead_until_ms.
  *
- * Merging is a semilattice, so replicas converge in any order of exchange. Of two records with the
- * same key, the higher version wins. If the versions are equal, a tombstone wins over a live
- * record, then the later `dead_until_ms` wins, and finally the greater value bytes.
+ * Merging is commutative, associative and idempotent, so replicas converge regardless of the order
+ * in which they exchange records. Of two records with the same key, the higher version wins. Ties
+ * are broken in this order: a tombstone wins over a live record, the later `dead_until_ms` wins,
+ * and the value that compares greater bytewise wins.
  *
  * Invariants: a node without a record has at least two children, unless it is the root; children
  * are sorted by their first byte; a node's `count` and `live` are the sums over its subtree.
@@ -65,7 +66,7 @@ struct perkle {
 
 void perkle_init(struct perkle *t, uint64_t record_count_max);
 void perkle_deinit(struct perkle *t);
-/* Return the number of records, with and without tombstones. */
+/* Return the number of records. perkle_count includes tombstones; perkle_live_count does not. */
 uint64_t perkle_count(const struct perkle *t);
 uint64_t perkle_live_count(const struct perkle *t);
 

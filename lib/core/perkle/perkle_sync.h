@@ -2,9 +2,9 @@
  * and merges the records that it finds. A round only pulls, so both sides must run rounds for the
  * trees to converge.
  *
- * Pure. perkle_sync_next returns prefixes to request from the peer, several of which may be in
- * flight. perkle_sync_take merges the responses in any order. At most PERKLE_SYNC_PENDING_MAX
- * prefixes are queued; further differences are left for the next round.
+ * The functions do no I/O. perkle_sync_next returns prefixes to request from the peer, several of
+ * which may be in flight. perkle_sync_take merges the responses in any order. At most
+ * PERKLE_SYNC_PENDING_MAX prefixes are queued; further differences are left for the next round.
  */
 #ifndef TC_CORE_PERKLE_SYNC_H
 #define TC_CORE_PERKLE_SYNC_H
@@ -18,8 +18,9 @@ enum {
     PERKLE_ANSWER_BYTES_MAX = 256 * 1024, /* of all records; a single record may exceed it */
 };
 
-/* The response for one prefix: all its records if there are few, otherwise the record at the fork
- * and a summary of each child. */
+/* The response for one prefix: all records under the prefix if there are few. Otherwise it holds
+ * the result of perkle_children: a summary of each child subtree, and the record (if any) whose key
+ * is the children's common prefix. */
 struct perkle_answer {
     struct tc_slice prefix;
     struct tc_hash128 hash;

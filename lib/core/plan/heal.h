@@ -3,8 +3,8 @@
  * A group's leader replaces an unreachable member with a log replica automatically, within seconds
  * and without the control plane (docs/internals/protocols/paxos.md). This module plans the rest, in
  * order of urgency:
- *   1. Replace a member that lost its disk or has been unreachable for both PLAN_DEAD_MS and
- *      pace.dead_ms, if the leader has not done so.
+ *   1. Replace a member that lost its disk or has been unreachable for the longer of PLAN_DEAD_MS
+ *      and pace.dead_ms, if the leader has not done so.
  *   2. Promote a log replica to a storage replica, if the leader has not done so.
  *   3. Move a replica on request.
  *   4. Move leaderships, and then replicas, off a draining node.
@@ -18,14 +18,16 @@
  * - A group changes one member at a time. No change starts while another change or a snapshot
  *   transfer is in progress, while another member is unreachable, or while the group lacks a
  *   reachable majority.
- * - A new replica gets its own zone as long as three zones are available.
+ * - A new replica is placed in a zone that no other member uses, as long as three zones are
+ *   available.
  * - At most pace.changes_max groups change concurrently, and at most pace.changes_per_node_max per
  *   receiving node. Changes that leaders start themselves count too.
  * - Nothing is changed while half of the nodes are unreachable (autoadmin itself may be cut off),
  *   or while two nodes report the same name or disk.
- * - Placement records follow the leaders' reports and never go back to an older epoch.
+ * - Placement records follow the leaders' reports and never go back to an older membership epoch.
  *
- * Pure and stateless: all inputs are in the snapshot, so any autoadmin can resume another's work.
+ * The module does no I/O and keeps no state. All inputs are in the snapshot, so any autoadmin can
+ * resume another's work.
  */
 #ifndef TC_CORE_PLAN_HEAL_H
 #define TC_CORE_PLAN_HEAL_H

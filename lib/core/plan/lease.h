@@ -2,12 +2,12 @@
  *
  * The holder increments the record's version every PLAN_LEASE_RENEW_NS. Another autoadmin takes
  * over after it has seen the same version for PLAN_LEASE_NS on its own monotonic clock, so clocks
- * of different machines are never compared. Both writes are conditional on the version that was
- * read, so at most one succeeds. If a paused holder resumes, its write fails. The old holder is
- * thus fenced by the failed write and not by a clock. Every action that it plans is also
- * conditional on versions.
+ * of different machines are never compared. The renewal and the takeover are both writes that are
+ * conditional on the version that was read, so at most one succeeds. If a paused holder resumes,
+ * its write fails. The old holder is thus fenced by the failed write and not by a clock. Every
+ * action that the old holder plans is also conditional on record versions.
  *
- * Pure.
+ * The module does no I/O and reads no clock.
  */
 #ifndef TC_CORE_PLAN_LEASE_H
 #define TC_CORE_PLAN_LEASE_H
@@ -31,7 +31,9 @@ enum plan_lease_action {
     PLAN_LEASE_ACT,   /* this process holds the lease and no renewal is due */
 };
 
-/* Pass `version` and `mine` as just read from the record, or 0 and false if there is no record. */
+/* Decide what to do after reading the lease record. `version` is the record's version, and `mine`
+ * is true if the record names this process as the holder. Pass 0 and false if there is no
+ * record. */
 enum plan_lease_action plan_lease_step(struct plan_lease *l, uint64_t version, bool mine,
                                        uint64_t now_ns);
 

@@ -1,7 +1,7 @@
 /* plan: decides what autoadmin does next, as a pure function of the observed cluster state.
  *
  * plan_step reads one snapshot (the system tables and the storage nodes' reports) and returns a
- * list of actions. The shell executes them and takes a new snapshot. Every action is idempotent,
+ * list of actions. The caller executes them and takes a new snapshot. Every action is idempotent,
  * and writes to system tables are conditional on the versions in the snapshot, so a stale or
  * repeated plan is harmless.
  *
@@ -9,14 +9,15 @@
  * - The cluster is bootstrapped only if every configured node responded and every store is empty.
  * - Replicas of one group are placed in different zones. Without enough zones, nothing is placed.
  * - A placement record is durable before any of its replicas is created.
- * - A missing record alone never causes a replica to be deleted. In addition, the replica's table
- *   must be recorded as DELETING or dropped, or newer groups must cover its keys, or its node must
- *   be draining.
+ * - A replica is never deleted just because its placement record is missing. One of these must also
+ *   hold: its table is recorded as DELETING or dropped, newer groups cover its keys, or its node is
+ *   draining.
  * - A replica is not created from a record if a live replica reports a newer membership.
  *
  * See core/plan/heal.h for membership changes and core/plan/index.h for indexes and schemas.
  *
- * Pure: no clock and no I/O. The caller owns all memory; slices point into the snapshot.
+ * The module does no I/O and reads no clock. The caller owns all memory; slices point into the
+ * snapshot.
  */
 #ifndef TC_CORE_PLAN_H
 #define TC_CORE_PLAN_H

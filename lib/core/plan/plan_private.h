@@ -21,7 +21,8 @@ bool plan__all_reachable(const struct plan_snapshot *s);
 uint32_t plan__holders(const struct plan_snapshot *s, uint64_t group_id);
 bool plan__has_leader(const struct plan_snapshot *s, uint64_t group_id);
 /* Combine the load reports of all replicas of the group, since each serves eventually consistent
- * reads. The leader's split keys take precedence. Return false if the group has no leader. */
+ * reads. If several replicas suggest a key to split at, the leader's suggestion takes precedence.
+ * Return false if the group has no leader. */
 bool plan__demand(const struct plan_snapshot *s, uint64_t group_id, struct plan_replica *ret);
 /* Return the leader's replica, or NULL if no reachable node reports one. */
 const struct plan_replica *plan__leader(const struct plan_snapshot *s, uint64_t group_id);
@@ -53,20 +54,25 @@ struct plan_growth {
 };
 void plan__grow(const struct plan_snapshot *s, const struct plan_growth *g, struct plan_out *out);
 /* Split hot and large groups. An on-demand table and each of its global indexes start with one
- * partition and gain one whenever a partition exceeds its rate, up to PLAN_ON_DEMAND_PARTITIONS.
- * Adjacent groups that stay cold for a long time are merged again, one pair at a time. */
+ * partition and gain one whenever a partition exceeds its throughput limit, up to
+ * PLAN_ON_DEMAND_PARTITIONS. Adjacent groups that stay cold for a long time are merged again, one
+ * pair at a time. */
 void plan__grow_busy(const struct plan_snapshot *s, uint32_t table, struct plan_out *out);
 
 /* plan_lost.c */
 /* Return true if the node is unreachable and the operator has drained it. The planner does not wait
  * for such a node. */
 bool plan__abandoned(const struct plan_node *n);
-/* Return true if one of these groups has no leader and has lost a majority of its stores. */
+/* Return true if one of these groups has no leader and has lost a majority of the stores that held
+ * its replicas. */
 bool plan__any_lost(const struct plan_snapshot *s, const uint64_t *group_ids, uint32_t count);
-/* If this CREATING table cannot be completed on its stores, plan the next step and return true. */
+/* Handle a CREATING table that has no items yet and has lost one of its groups (see
+ * plan__any_lost): plan to undo its placement, or to fail its restore or import. Return true for
+ * such a table, and false for any other. */
 bool plan__creation_lost(const struct plan_snapshot *s, uint32_t table, struct plan_out *out);
 
-/* plan_orphan.c: delete the leaderless replicas of groups that have ended. */
+/* plan_orphan.c: delete leftover replicas of groups that have neither a leader nor a placement
+ * record, as far as the safety rules in plan.h allow. */
 void plan__orphans(const struct plan_snapshot *s, struct plan_out *out);
 
 /* plan_drop.c */
@@ -75,8 +81,8 @@ bool plan__delete_reported_replicas(const struct plan_snapshot *s, uint64_t tabl
                                     struct plan_out *out);
 /* Return true if, according to the catalog, an unreachable node may hold a replica of the table. */
 bool plan__hidden_replicas(const struct plan_snapshot *s, uint64_t table_id);
-/* Return true if no replica of the table remains, reported or hidden (always true for ID 0).
- * Otherwise plan the deletion of the reported ones.
+/* Plan the deletion of the table's reported replicas. Return true if no node reports a replica and
+ * no unreachable node may hold one. Always return true for table ID 0.
  */
 bool plan__delete_replicas(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out);
 void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_out *out);

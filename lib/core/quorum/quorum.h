@@ -1,8 +1,8 @@
 /* quorum: the membership of a replication group, and quorum arithmetic.
  *
  * A configuration lists the members. While a member is being replaced, the configuration is joint:
- * it has a second set, and every decision needs a majority of both sets.
- * Pure; the structs are fixed-size values and need no allocation.
+ * it has an old and a new set of members, and every decision needs a majority of each set. The
+ * functions do no I/O. The structs are fixed-size values and need no allocation.
  *
  * Invariant (quorum_valid): version > 0; replica IDs are nonzero and unique within a set; each set
  * in use has 1 to QUORUM_MEMBERS_MAX members, at least one of them STORAGE.
@@ -70,8 +70,8 @@ struct quorum_value {
     uint64_t value;
 };
 /* Return the largest v for which the members whose value is at least v form a quorum, or 0 if there
- * is no such v. For match indexes this is the commit index; for echoed send times it is the start
- * of the lease. */
+ * is no such v. If the values are match indexes, the result is the commit index. If they are the
+ * send times of acknowledged heartbeats, the result is the start of the lease. */
 uint64_t quorum_reached(const struct quorum_config *c, const struct quorum_value *values,
                         size_t count);
 /* Return true if replica_ids contains a majority of every set in use. */

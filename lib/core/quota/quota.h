@@ -11,8 +11,8 @@
  * allocation errors do not accumulate. Routers keep a copy of the balance, so the state here may be
  * lost at any time and is rebuilt from the next reports.
  *
- * Pure: time is an argument. One entry is kept for each router that reported within
- * QUOTA_FORGET_NS.
+ * The module does no I/O, and the caller supplies the time. One entry is kept for each router that
+ * reported within QUOTA_FORGET_NS.
  *
  * Over a minute, the routers together admit at most 1.02 times the limit, plus the saved credit. If
  * every gac is down, they admit at most (1.25 + QUOTA_ALONE_TIMES) times the limit (quota/share.h).
@@ -80,7 +80,8 @@ struct quota_grant quota_take_report(struct quota *q, const struct quota_limit *
                                      const struct quota_report *report, uint32_t routers,
                                      uint64_t now_ns);
 
-/* Return the usage in the router's last report, or 0 if the router is unknown. */
+/* Return the cumulative usage (used_mu) in the router's last report, or 0 if the router is
+ * unknown. */
 uint64_t quota_last_used(const struct quota *q, struct tc_slice router);
 
 /* Return which of the `count` gac nodes is responsible for a table. This is rendezvous hashing: the

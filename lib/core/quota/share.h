@@ -5,12 +5,12 @@
  * charged afterward. quota_share_due says when the caller must send a report to a gac. The caller
  * passes the resulting grant to quota_share_answered.
  *
- * If no gac responds, the router uses a fallback rate. That rate is an even share of the limit
- * multiplied by QUOTA_ALONE_TIMES, or the whole limit if the number of routers is unknown. A router
- * that had a valid grant when responses stopped uses the higher of the fallback rate and the
+ * If no gac responds, the router uses a fallback rate. That rate is QUOTA_ALONE_TIMES times
+ * the router's even share of the limit, or the whole limit if the number of routers is unknown. A
+ * router that had a valid grant when responses stopped uses the higher of the fallback rate and the
  * grant's `hold_mu`. Without a valid grant, the fallback rate applies immediately.
  *
- * Pure: time is an argument; nothing is allocated.
+ * The module does no I/O and allocates no memory. The caller supplies the time.
  */
 #ifndef TC_CORE_QUOTA_SHARE_H
 #define TC_CORE_QUOTA_SHARE_H

@@ -4,7 +4,7 @@
  * removing a server therefore moves only that server's keys. Processes of different versions must
  * agree on the result, so neither the hash nor the tie-breaking may change.
  *
- * Pure; no allocation. */
+ * The functions do no I/O and allocate no memory. */
 #ifndef TC_CORE_RENDEZVOUS_H
 #define TC_CORE_RENDEZVOUS_H
 

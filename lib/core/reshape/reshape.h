@@ -18,14 +18,16 @@
  *   sealed group serves no requests. If the groups later end up on different nodes, the left group
  *   is moved.
  * - A parent's replicas are deleted only after the table lists the children and every member of
- *   every child has its own copy. Until then a member may need to copy from the parent.
- * - A parent's replica is deleted only if that replica knows that its log is archived. The last
- *   replica is exempt, because it has no peer that could tell it.
- * - A parent's record is removed only after every configured node has reported no replica of it.
+ *   every child has its own copy of the child's data. Until then a member may need to copy from the
+ *   parent.
+ * - A parent's replica is deleted only if that replica knows that the parent's log is archived. The
+ *   last replica is exempt, because it has no peer left from which to learn that.
+ * - A parent's record is removed only after every configured node has reported that it holds no
+ *   replica of that parent.
  * - An operation ends as REFUSED when its log entry can never be chosen, or when its table is
  *   deleted, which also deletes all replicas.
  *
- * Pure: no clock, no I/O, no allocation.
+ * The module does no I/O, reads no clock and allocates no memory.
  */
 #ifndef TC_CORE_RESHAPE_H
 #define TC_CORE_RESHAPE_H
@@ -119,8 +121,8 @@ struct reshape_action {
 };
 
 struct reshape_action reshape_next(const struct reshape_view *v);
-/* Update the view after an action has succeeded. Actions marked "inspect again" need a new view
- * instead. */
+/* Update the view after an action has succeeded. If the action's comment above says "inspect
+ * again", the caller must build a new view instead. */
 void reshape_did(struct reshape_view *v, const struct reshape_action *a);
 
 /* Return the time between two wall clock readings, possibly from different machines. If the clock

@@ -4,25 +4,27 @@
  * shares a group with this one. The receiver acknowledges the heartbeat and "supports" the sender
  * for one lease period. During that period, the receiver's quiet ("fortified") followers reject
  * other candidates. A leader on the sending node counts the receiver's acknowledgment as if it came
- * from the leader's follower there. One pair of messages thus renews the leases of all quiet groups
- * that two nodes share.
+ * from its follower on the receiving node. One pair of messages thus renews the leases of all quiet
+ * groups that two nodes share.
  *
  * Terms:
  *   peer   another store, identified by its UUID
  *   slot   a peer's local number, which never changes
  *   boot   a number that increases each time a store's process starts. No state here is durable, so
- *          agreements made with another boot are invalid.
- *   epoch  a per-peer counter that this store raises before a quiet follower promises to another
- *          candidate. That invalidates the quiet state of all groups that the peer leads.
+ *          agreements made under a different boot number are invalid.
+ *   epoch  a per-peer counter that this store raises before a quiet follower sends a promise to
+ *          another candidate. Raising it invalidates the quiet state of all groups that the peer
+ *          leads.
  *
  * Wake-ups: a quiet group sends no messages, and its followers take each heartbeat from the
- * leader's node to mean that nothing has changed. When something does change, the leader lists the
- * group in every heartbeat to that node until one of those heartbeats is acknowledged. A heartbeat
- * older than one already received is ignored and not acknowledged.
+ * leader's node to mean that nothing has changed. When something does change, the leader's node
+ * lists the group in every heartbeat to a follower's node until one of those heartbeats is
+ * acknowledged. A heartbeat older than one already received is ignored and not acknowledged.
  *
- * Pure and single-threaded: time is an argument and nothing blocks. Heap use grows with the number
- * of slots and unacknowledged wake-ups, both bounded by the groups on the node. All times use the
- * local monotonic clock, except a heartbeat's sent_ns and its echo, which use the sender's.
+ * The module does no I/O, never blocks and is not thread-safe. The caller supplies the time. Heap
+ * use grows with the number of slots and unacknowledged wake-ups, both bounded by the groups on the
+ * node. All times use the local monotonic clock, except a heartbeat's sent_ns and its echo, which
+ * use the sender's.
  *
  * Invariant: the lease granted to a peer is never shortened until that peer restarts.
  */
@@ -102,15 +104,16 @@ bool support_next_beat(struct support *s, uint64_t now_ns, struct support_beat *
  *   Errors  TC_EINVAL  wrong recipient, stale heartbeat, or too many peers; drop the message */
 TC_MUST_USE tc_err support_recv_beat(struct support *s, uint64_t now_ns,
                                      const struct support_beat *b, struct support_ack *ret_ack);
-/* Process an acknowledgment. Stale ones and those for another boot are ignored. */
+/* Process an acknowledgment. It is ignored if it is stale or was meant for another boot of this
+ * store. */
 void support_recv_ack(struct support *s, uint64_t now_ns, const struct support_ack *a);
 /* Call after a clock jump: acknowledgments of earlier heartbeats no longer count. */
 void support_void(struct support *s, uint64_t now_ns);
 
 /* ---- groups ---------------------------------------------------------------------------------- */
 
-/* Take a reference to a store's slot (numbered from 1). Heartbeats are sent to the store while the
- * slot has references. */
+/* Take a reference to a store's slot and return the slot number, which is at least 1. Heartbeats
+ * are sent to the store while the slot has references. */
 uint32_t support_hold(struct support *s, const uint8_t *store);
 void support_drop(struct support *s, uint32_t slot);
 /* Return the store's slot, or 0 if it has none. */
@@ -130,23 +133,27 @@ uint64_t support_boot(const struct support *s, uint32_t slot); /* 0 before its f
 uint64_t support_epoch(const struct support *s, uint32_t slot);
 /* Return when the peer's lease expires; 0 if `boot` is not the peer's latest known boot. */
 uint64_t support_until_ns(const struct support *s, uint32_t slot, uint64_t boot);
-/* Return true if a heartbeat from this boot arrived within the last suspect_ns. */
+/* Return true if a heartbeat from the peer, with boot number `boot`, arrived within the last
+ * suspect_ns. */
 bool support_hears(const struct support *s, uint32_t slot, uint64_t boot, uint64_t now_ns);
 /* Return the sent_ns of the latest heartbeat, on the peer's clock. */
 uint64_t support_beat_ns(const struct support *s, uint32_t slot);
-/* Return when the latest non-partial heartbeat from this boot arrived; 0 if none did. */
+/* Return the arrival time of the peer's latest heartbeat that had boot number `boot` and listed all
+ * wake-ups (`partial` was false). Return 0 if there was none. */
 uint64_t support_fresh_ns(const struct support *s, uint32_t slot, uint64_t boot);
 /* Like support_fresh_ns, but return when the heartbeat was sent, on the local clock; 0 if there is
- * none. The estimate is late by at most the shortest network delay seen from this boot. */
+ * none. The result is an estimate. It is later than the true time by at most the shortest network
+ * delay of any heartbeat with this boot number. */
 uint64_t support_fresh_sent_ns(const struct support *s, uint32_t slot, uint64_t boot);
-/* Raise this store's epoch for the peer. Call this before a quiet follower promises to another
- * candidate, passing the `slot` and `epoch` under which the follower became quiet. */
+/* Raise this store's epoch for the peer. Call this before a quiet follower sends a promise to
+ * another candidate, passing the `slot` and `epoch` under which the follower became quiet. */
 void support_raise(struct support *s, uint32_t slot, uint64_t epoch);
 
 /* The following functions describe the acknowledgments received from the peer in `slot`. */
 uint64_t support_acker_boot(const struct support *s, uint32_t slot); /* 0 before its first ack */
 uint64_t support_acker_epoch(const struct support *s, uint32_t slot);
-/* Return the latest send time that the peer acknowledged in its current boot and epoch. */
+/* Return the send time of the latest heartbeat that the peer acknowledged in its current boot and
+ * epoch. */
 uint64_t support_echo_ns(const struct support *s, uint32_t slot);
 /* Return when the peer's latest acknowledgment arrived. */
 uint64_t support_acked_ns(const struct support *s, uint32_t slot);

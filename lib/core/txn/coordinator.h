@@ -2,21 +2,23 @@
  *
  * An attempt has four phases (docs/internals/protocols/transactions.md):
  *   begin     Get a fencing token from the primary partition, which decides the transaction.
- *   prepare   Lock the items of all other partitions, and claim the client token, concurrently.
+ *   prepare   Lock the items of all other partitions, and concurrently claim the client token (the
+ *             request's idempotency token).
  *   decide    The primary writes its own items and the outcome in one log entry.
  *   resolve   Commit or release the locks.
  * After a conflict, a partition change or an expired fencing token, a new attempt starts.
  *
  * A client may time out, resend its request to another router and be told that the transaction was
- * canceled. Two rules keep that response true. The coordinator reports a cancellation only after
- * the primary has fenced the client token. The coordinator also never accepts a fencing token that
- * may be newer than such a fence.
+ * canceled. Two rules ensure that the first router cannot commit it afterward. First, a coordinator
+ * reports a cancellation only after the primary has fenced the client token (txn.h). Second, a
+ * coordinator never accepts a fencing token that may be newer than such a fence.
  *
  * Each step takes one event and returns one effect. The driver performs the effect and reports the
  * result as the next event, until the effect is TXN_EFFECT_RESPOND. The driver owns the items, keys
  * and locks; the coordinator sees only error codes and outcomes.
  *
- * Pure: time and randomness arrive in events, and nothing is allocated. Not thread-safe.
+ * The coordinator does no I/O, allocates no memory and is not thread-safe. Time and randomness
+ * arrive in events.
  */
 #ifndef TC_CORE_TXN_COORDINATOR_H
 #define TC_CORE_TXN_COORDINATOR_H
@@ -40,13 +42,13 @@ struct txn_retry {
  * from `random`. Returns 0 once conflicts have lasted TXN_CONFLICT_WAIT_MS. */
 uint64_t txn_retry_backoff_ns(struct txn_retry *retry, uint64_t now_ns, uint64_t random);
 
-/* A fencing token as the primary issues it. */
+/* A fencing token, in the form in which the primary partition returns it. */
 struct txn_grant {
     struct txn_fencing_token token;
     bool requires_claim; /* the client token must be claimed before the decision */
 };
 
-/* The outcome in a response of the primary. */
+/* The transaction's outcome, as reported in a response from the primary partition. */
 enum txn_reply {
     TXN_REPLY_NOT_COMMITTED,  /* the decision's fencing token is no longer valid */
     TXN_REPLY_COMMITTED,      /* this attempt committed */

@@ -1,18 +1,19 @@
 /* Transaction recovery: how a group's leader cleans up after coordinators that have failed.
  *
- * The machine has two jobs (docs/internals/protocols/transactions.md):
+ * This state machine has two jobs (docs/internals/protocols/transactions.md):
  * - Old locks. When a lock is a few seconds old, the leader asks the transaction's primary
  *   partition to fence the transaction and report its outcome. The leader then commits or aborts
  *   the lock.
  * - Expired outcomes. The primary partition deletes an outcome row once the row's retention has
  *   passed and every partition named in the row has confirmed that its lock is resolved.
  *
- * Pure: time and the results of all I/O arrive as events, and each step returns one action for the
- * driver. The driver owns the small per-lock and per-outcome structs and passes them in events.
+ * The state machine does no I/O. Time and the results of all I/O arrive as events, and each step
+ * returns one action for the driver. The driver owns the small per-lock and per-outcome structs and
+ * passes them in events.
  *
- * Invariants: a lock is committed only if the outcome names this very lock. An outcome is queued
- * for deletion only if all its parts have succeeded, or their table has been missing for a long
- * time.
+ * Invariants: a lock is committed only if the outcome lists that exact lock. An outcome is queued
+ * for deletion only if, for every lock that it lists, the FINISH request has succeeded or the
+ * lock's table has been missing for a long time.
  */
 #ifndef TC_CORE_TXN_RECOVERY_H
 #define TC_CORE_TXN_RECOVERY_H
@@ -110,10 +111,11 @@ enum txn_recovery_action {
 void txn_recovery_deinit(struct txn_recovery *m);
 /* Return the state of a lock that the leader first sees at now_ns. */
 struct txn_recovery_lock txn_recovery_new_lock(uint64_t now_ns);
-/* Process one event. The driver may drop QUERY_LOCK and FINISH_PARTS: they are repeated later. */
+/* Process one event. The driver may skip the actions QUERY_LOCK and FINISH_PARTS, because a later
+ * step returns them again. */
 enum txn_recovery_action txn_recovery_step(struct txn_recovery *m,
                                            const struct txn_recovery_event *ev);
-/* Return true if the retention of an outcome or claim has passed. */
+/* Return true if the retention period of an outcome row or client token claim has passed. */
 bool txn_recovery_expired(const struct txn_recovery *m, const struct txn_outcome *outcome);
 /* Return a description of the first violated invariant, or NULL if all hold. */
 const char *txn_recovery_check(const struct txn_recovery *m);

@@ -6,7 +6,7 @@
  * primary's own writes and an outcome row. The locks are resolved afterwards. The protocol is
  * described in docs/internals/protocols/transactions.md.
  *
- * Pure. The decoders validate all input, and their results point into it.
+ * The functions do no I/O. The decoders validate all input, and their results point into the input.
  */
 #ifndef TC_CORE_TXN_H
 #define TC_CORE_TXN_H
@@ -34,8 +34,9 @@ struct txn_part {
     uint64_t lock;
 };
 
-/* u8 layout = 1 | txid | token | u64 lock | u64 home table | lenbytes home key | u8 writes
- * | lenbytes item */
+/* A lock row. It is encoded as:
+ *   u8 layout = 1 | txid | token | u64 lock | u64 home table | lenbytes home key | u8 writes
+ *   | lenbytes item */
 struct txn_lock {
     uint8_t txid[TXN_ID_BYTES];
     uint8_t token[TXN_ID_BYTES];
@@ -48,7 +49,8 @@ struct txn_lock {
 void txn_lock_encode(const struct txn_lock *l, struct tc_buf *out);
 TC_MUST_USE tc_err txn_lock_decode(struct tc_slice value, struct txn_lock *ret_lock);
 
-/* u8 layout = 1 | txid | hash | u64 hlc_ns | u8 count | (u64 table, lenbytes key, u64 lock)* */
+/* An outcome row. It is encoded as:
+ *   u8 layout = 1 | txid | hash | u64 hlc_ns | u8 count | (u64 table, lenbytes key, u64 lock)* */
 struct txn_outcome {
     uint8_t txid[TXN_ID_BYTES];
     uint8_t hash[TXN_HASH_BYTES]; /* of the request */
@@ -71,10 +73,11 @@ bool txn_outcome_is_claim(const struct txn_outcome *o);
 /* ---- fencing tokens
  *
  * A coordinator must get a fencing token from the primary's leader before it locks any item, and
- * must present that token with its decision. Fencing a client token makes all earlier fencing
- * tokens invalid for that client token. A delayed message therefore cannot commit a transaction
- * that was already reported as canceled. This state exists only in the leader's memory, so a new
- * leader accepts no token of an earlier one.
+ * must present that token with its decision. The leader can "fence" a client token (the request's
+ * idempotency token). Transactions with that client token can then no longer use any fencing token
+ * that was issued earlier. A delayed message therefore cannot commit a transaction that was already
+ * reported as canceled. This state exists only in the leader's memory, so a new leader rejects all
+ * fencing tokens that earlier leaders issued.
  */
 struct txn_fencing_token {
     uint64_t group_id;
@@ -98,12 +101,13 @@ void txn_fencing_begin_term(struct txn_fencing *p, uint64_t group_id, uint64_t t
                             uint64_t now_ns);
 void txn_fencing_deinit(struct txn_fencing *p);
 struct txn_fencing_token txn_fencing_issue(const struct txn_fencing *p);
-/* Return true if an attempt with this fencing token may decide for the client token. */
+/* Return true if the fencing token `pass` is still valid for deciding a transaction whose client
+ * token is `token`. */
 bool txn_fencing_is_valid(const struct txn_fencing *p, const struct txn_fencing_token *pass,
                           const uint8_t token[TXN_ID_BYTES]);
 void txn_fencing_fence(struct txn_fencing *p, const uint8_t token[TXN_ID_BYTES]);
-/* Return the length of time during which the client token is known not to have been fenced. Return
- * 0 if the token has been fenced, or if that is unknown. */
+/* Return a duration D such that the client token was certainly not fenced in the last D
+ * nanoseconds. Return 0 if the token has been fenced, or if this leader cannot tell. */
 uint64_t txn_fencing_unfenced_ns(const struct txn_fencing *p, const uint8_t token[TXN_ID_BYTES],
                                  uint64_t now_ns);
 /* Expire old fencing tokens, and forget the fences that applied only to them. */
