@@ -108,7 +108,8 @@ struct daemon {
 };
 
 /* Parse the options and set up the log, signals and metrics. Returns false if the process should
- * exit with *ret_code: 0 after a verb such as --help, or 2 after reporting a bad option. */
+ * exit with *ret_code: 0 after handling a flag such as --help, or 2 after reporting a bad
+ * option. */
 bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, char **argv,
                   int *ret_code);
 /* Start the admin endpoint and send READY=1 to systemd. Failures are logged. */

@@ -2,7 +2,8 @@
  *
  * "dns+NAME:PORT" stands for all the addresses that NAME resolves to. Docker Compose and headless
  * Kubernetes services publish their instances in this way. A plain "NAME:PORT" stands for any one
- * of those addresses. An option accepts such entries if its unit begins with DAEMON_DISCOVERY_UNIT.
+ * of those addresses. An option accepts "dns+" entries if the `unit` column of its table row
+ * (options.h) begins with DAEMON_DISCOVERY_UNIT.
  */
 #ifndef TC_DAEMON_DISCOVERY_H
 #define TC_DAEMON_DISCOVERY_H

@@ -17,7 +17,7 @@ TC_MUST_USE tc_err daemon_listen_numeric(const char *address, char ret_host[64],
                                          struct tc_buf *ret_why);
 /* Return true if the address is a loopback address. */
 bool daemon_listen_is_local(const char *address);
-/* Check that this machine has the address. The port may be in use. */
+/* Check that the address belongs to this machine. A port that is in use is not an error. */
 TC_MUST_USE tc_err daemon_listen_check(const char *address, struct tc_buf *ret_why);
 
 #endif

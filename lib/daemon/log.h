@@ -3,9 +3,9 @@
  *   DAEMON_INFO(log, "replica created: gid=%" PRIu64 " node=%s", group_id, node);
  *   ts=2026-01-02T03:04:05.678Z mono=12.345678 level=info msg="replica created" gid=7 node=a
  *
- * The text before ": " in the format is the message. It must be constant, with no conversions. It
- * is followed by key=value pairs; write values that contain spaces as key=\"%s\". Words outside any
- * pair are logged as text="...". Never log item data, keys or secrets.
+ * The text before ": " in the format is the message. It must be constant, with no % specifiers. The
+ * message is followed by key=value pairs; write values that contain spaces as key=\"%s\". Words
+ * outside any pair are logged as text="...". Never log item data, keys or secrets.
  *
  * A call site that logs more than DAEMON_LOG_BURST times in DAEMON_LOG_WINDOW_MS is suppressed for
  * the rest of the window, and its next line reports suppressed=N. Debug lines are never suppressed.

@@ -19,9 +19,9 @@
  * Threads: recording is a relaxed atomic add and is safe on any thread.
  *
  * Memory: once a caller has obtained a pointer to a series, that series lives until
- * daemon_metrics_free. Any other series may be evicted to make room for a new one after it has been
- * unchanged for DAEMON_SERIES_IDLE_EXPORTS exports. This is needed because tables are created and
- * deleted over time.
+ * daemon_metrics_free. Any other series may be evicted to make room for a new one once its value
+ * has stayed the same for DAEMON_SERIES_IDLE_EXPORTS exports. Eviction is needed because tables are
+ * created and deleted over time.
  */
 #ifndef TC_DAEMON_METRICS_H
 #define TC_DAEMON_METRICS_H

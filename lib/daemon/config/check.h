@@ -1,6 +1,6 @@
 /* The checks of --check-config that depend on this machine: the addresses, directories and files
- * that the options name. An option's name (..._listen) or unit ("directory", "file", "PEM file")
- * determines how it is checked. */
+ * that the options name. How an option is checked depends on its name (..._listen) or on the `unit`
+ * column of its table row ("directory", "file", "PEM file"). */
 #ifndef TC_DAEMON_CHECK_H
 #define TC_DAEMON_CHECK_H
 

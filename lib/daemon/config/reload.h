@@ -13,8 +13,8 @@ struct daemon_reload {
 };
 
 /* Parse the options again, as daemon_options_parse did. `live` is a NULL-terminated list of field
- * names, or NULL. Those fields take their new values, so only the calling thread may read them. All
- * other fields keep their values.
+ * names, or NULL. The listed fields are overwritten with their new values, so no other thread may
+ * read them. All other fields keep their values.
  * Errors: TC_EINVAL; nothing has changed. */
 TC_MUST_USE tc_err daemon_options_reload(struct daemon_options *o, int argc, char **argv,
                                          char **env, const char *const *verbs,

@@ -24,7 +24,7 @@ struct daemon_sched {
 };
 
 /* Decide whether to use SCHED_BATCH (t->uses_batch), given the threads' total run and wait times.
- * Returns the milliseconds until the next check. Pure. */
+ * Returns the milliseconds until the next check. This function does no I/O. */
 int daemon_sched_decide(struct daemon_sched *t, uint64_t run_ns, uint64_t wait_ns);
 
 /* Read this process's times from /proc, call daemon_sched_decide and set the policy of all threads.
@@ -38,8 +38,8 @@ int daemon_sched_update(struct daemon_sched *t);
 void daemon_sched_mark_urgent(void);
 
 /* Mark this daemon as one that no client waits for. If it was started with SCHED_BATCH, it keeps
- * that policy. It then also lowers its priority, unless it already has a nice value. Call this
- * before starting any thread. */
+ * that policy however long its threads wait, and also lowers its priority if its nice value is
+ * still 0. Call this before starting any thread. */
 void daemon_sched_mark_background(struct daemon_sched *t);
 
 /* Switch the calling thread to SCHED_IDLE if `last` is true, and otherwise back to the policy of

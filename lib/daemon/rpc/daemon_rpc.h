@@ -66,10 +66,12 @@ struct daemon_rpc {
 
 /* Errors: those of rpc_start, which logs the reason. */
 TC_MUST_USE tc_err daemon_rpc_start(struct daemon_rpc *r, struct daemon *d);
-/* Stop every instance. The metrics are zero from then on. A no-op on a zeroed struct. */
+/* Stop every RPC instance in r->all. The metrics are zero from then on. A no-op on a zeroed
+ * struct. */
 void daemon_rpc_stop(struct daemon_rpc *r);
-/* Return a poller with which a worker runs the RPC callbacks on its own thread (rpc/poll.h). Use it
- * for the one worker that those callbacks post to, and stop that worker before stopping `rpc`. */
+/* Return a poller that makes the RPC callbacks run on a worker's thread (rpc/poll.h). Use it for
+ * the single worker whose mailbox those callbacks post to, and stop that worker before stopping
+ * `rpc`. */
 struct daemon_poller daemon_rpc_poller(struct rpc *rpc);
 
 #endif

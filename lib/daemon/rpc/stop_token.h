@@ -1,4 +1,4 @@
-/* Blocking waits and RPC calls for a background thread, which shutdown can interrupt.
+/* Blocking waits and RPC calls that a background thread makes and that a shutdown can interrupt.
  *
  * Threads: only one thread waits, and any thread may call stop_token_notify. After stop_token_stop
  * every wait returns immediately. A call in flight is then abandoned, and its response is dropped
@@ -32,8 +32,8 @@ bool stop_token_sleep(struct stop_token *b, uint64_t ms);
 tc_err stop_token_call(struct stop_token *b, struct rpc *rpc, const char *addr, const char *method,
                        struct tc_slice request, uint32_t deadline_ms, struct tc_buf *ret_reply);
 
-/* stop_token_call in two steps, for callers that have other work to do meanwhile. Every call that
- * was begun must be ended. */
+/* Like stop_token_call, but in two steps, for callers that have other work to do meanwhile. Every
+ * successful stop_token_call_begin must be followed by stop_token_call_end. */
 struct call;
 TC_MUST_USE tc_err stop_token_call_begin(struct stop_token *b, struct rpc *rpc, const char *addr,
                                          const char *method, struct tc_slice request,

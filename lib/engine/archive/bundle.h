@@ -1,8 +1,8 @@
 /* archive bundle: one object with short log ranges, called pieces, from many groups.
  *
  * Bundles are write-once objects bundles/<number> with consecutive numbers. An archiver stores
- * the next bundle with a put-if-absent request, so only one archiver succeeds. That archiver has
- * read all earlier bundles (tails.h).
+ * the next bundle with a put-if-absent request, so only one archiver succeeds. An archiver reads
+ * all earlier bundles before it stores the next one (tails.h).
  *
  *   offset  0  u64  magic "TERCBND1"
  *           8  u32  version 1

@@ -24,15 +24,15 @@ enum archive_ownership {
     ARCHIVE_FOREIGN, /* it records only other identities */
 };
 
-/* What every daemon reports when it rejects an archive. */
+/* The message that every daemon reports when the archive belongs to another cluster. */
 #define ARCHIVE_FOREIGN_TEXT                                                                       \
     "the archive belongs to another cluster, so nothing is written to it: give this cluster its "  \
     "own bucket, prefix or directory in --archive, or bring the other cluster back with tercet "   \
     "restore"
 
-/* Find out whether the archive belongs to the cluster. An unknown cluster_id (0) is never
- * ARCHIVE_OURS. The check takes one object store request if the cluster is the first owner, and
- * two otherwise.
+/* Find out whether the archive belongs to the cluster. If cluster_id is 0 (unknown), the result is
+ * never ARCHIVE_OURS. The check takes one object store request if cluster_id is the archive's first
+ * identity, and two otherwise.
  *   Errors   those of objstore_get, except TC_ENOTFOUND and TC_ECORRUPT */
 TC_MUST_USE tc_err archive_identity_find(struct objstore *o, uint64_t cluster_id,
                                          enum archive_ownership *ret_standing);

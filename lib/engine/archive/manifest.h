@@ -9,8 +9,8 @@
  * few bytes.
  *
  *   offset  0  u64  magic "TERCMAN1"
- *           8  u32  format version: 1, 2 for a merged group, 3 after a trim,
- *                   4 from format level 3 on
+ *           8  u32  format version: 1 by default, 2 for a merged group, 3 after a trim, 4 once the
+ *                   cluster's format level is at least 3
  *          12  u32  zero
  *          16  u64  manifest version | u64 group_id | u64 table id | u64 parent group_id (0: none)
  *          48  u64  base index | u64 base chain: where the group's log begins
@@ -36,7 +36,7 @@
  *           8  u32  format version 1
  *          12  u32  list: 0 cuts, 1 wastes, 2 segments, 3 snapshots
  *          16  u64  group_id
- *          24       entries as above; the hash is XXH3 of these bytes, with the list as its seed
+ *          24       entries as above; the hash is XXH3 of these bytes, seeded with the list number
  *              footer as in a segment, magic "NURC"
  *
  * Loading and storing hide the runs: callers see flat arrays and may change them freely.
@@ -184,9 +184,9 @@ TC_MUST_USE tc_err archive_manifest_decode(struct tc_slice object,
  *            TC_ECORRUPT  it is damaged, or belongs to another group; those of objstore */
 TC_MUST_USE tc_err archive_manifest_load(struct objstore *o, uint64_t group_id,
                                          struct archive_manifest *ret_manifest);
-/* Load the newest manifest into `m`, which may be zeroed or hold a modified manifest. Sealed
- * runs that `m` still holds are not read again, so this is the cheap way to retry after
- * TC_EEXISTS.
+/* Load the newest manifest into `m`, which may be zeroed or hold a modified manifest. Sealed runs
+ * whose entries are still unchanged in `m` are not read again, so this is the cheap way to retry
+ * after TC_EEXISTS.
  *   Errors   those of archive_manifest_load; `m` is unchanged */
 TC_MUST_USE tc_err archive_manifest_reload(struct objstore *o, uint64_t group_id,
                                            struct archive_manifest *m);
@@ -196,9 +196,9 @@ TC_MUST_USE tc_err archive_manifest_reload(struct objstore *o, uint64_t group_id
  *            TC_ELIMIT  the lists are too long for a manifest that is not sealed
  *            those of objstore */
 TC_MUST_USE tc_err archive_manifest_store(struct objstore *o, struct archive_manifest *m);
-/* Like archive_manifest_store, but may be used only if appends are the sole changes to the lists
- * since `m` was loaded or stored. For a sealed manifest the work and the bytes written are
- * bounded, however long the lists are. */
+/* Like archive_manifest_store, but the caller must have only appended to the lists since `m` was
+ * last loaded or stored. For a sealed manifest the work and the bytes written are bounded, however
+ * long the lists are. */
 TC_MUST_USE tc_err archive_manifest_store_appended(struct objstore *o, struct archive_manifest *m);
 
 void archive_manifest_key(uint64_t group_id, uint64_t version,

@@ -1,5 +1,5 @@
-/* Internals of the manifest: its four lists, their sealed runs, and the root object that refers to
- * the runs. */
+/* Internals of the manifest: its four lists, their sealed runs (immutable objects that each store a
+ * consecutive part of one list), and the root object that refers to the runs. */
 #ifndef TC_ENGINE_ARCHIVE_MANIFEST_PRIVATE_H
 #define TC_ENGINE_ARCHIVE_MANIFEST_PRIVATE_H
 
@@ -65,23 +65,23 @@ TC_MUST_USE tc_err manifest__decode_root(struct tc_slice object, struct archive_
 
 /* ---- manifest_runs.c */
 
-/* A run, and where its entries are in a list. */
+/* A sealed run, and the position of its first entry in the list. */
 struct manifest_match {
     struct archive_run run;
     size_t at;
 };
 
-/* Return the runs of `m` whose entries are still unchanged in the list, ordered by position. The
- * caller frees the result. */
+/* Return those sealed runs of `list` whose entries still appear unchanged in manifest `m`, ordered
+ * by their position in the list. The caller frees the result. */
 struct manifest_match *manifest__match(const struct archive_manifest *m, enum manifest_list_id list,
                                        size_t *ret_count);
-/* Store `count` entries as a run of `m`'s version.
- *   Errors   TC_ECORRUPT  a damaged object has its key; those of objstore_put */
+/* Store `count` entries of the list, starting at `from`, as a sealed run labeled with m->version.
+ *   Errors   TC_ECORRUPT  an object with other content has the run's key; those of objstore_put */
 TC_MUST_USE tc_err manifest__put_run(struct objstore *o, const struct archive_manifest *m,
                                      enum manifest_list_id list, size_t from, uint32_t count,
                                      struct archive_run *ret_run);
 /* Append the entries of a run's object to the list.
- *   Errors   TC_ECORRUPT  damaged, or not that run of m's group; TC_ELIMIT */
+ *   Errors   TC_ECORRUPT  the object is damaged, or belongs to another run or group; TC_ELIMIT */
 TC_MUST_USE tc_err manifest__decode_run(struct tc_slice object, enum manifest_list_id list,
                                         const struct archive_run *run, struct archive_manifest *m);
 /* Complete a decoded root by reading its runs, and check the result. Runs that the manifest
@@ -97,17 +97,17 @@ void manifest__run_key(uint64_t group_id, const struct archive_run *run,
 
 /* Return true if `m` has few enough runs to be stored without merging them. */
 bool manifest__may_append(const struct archive_manifest *m);
-/* Store the runs that `m`'s version needs and that do not exist yet. Set `appended` if the lists
- * were only appended to. The caller must zero `ret_runs` before the call and free the runs
- * afterward, even after an error.
+/* Store the sealed runs that this version of the manifest needs and that do not exist yet. Set
+ * `appended` if the lists were only appended to. The caller must zero `ret_runs` before the call
+ * and free the runs afterward, even after an error.
  *   Errors   those of manifest__put_run */
 TC_MUST_USE tc_err manifest__seal(struct objstore *o, const struct archive_manifest *m,
                                   bool appended, struct archive_runs ret_runs[ARCHIVE_LISTS]);
 
 /* ---- manifest_sweep.c */
 
-/* Delete the runs that are no longer needed: those that neither `m`, nor a retained older
- * version, nor a future version can refer to. Call this after storing `m`.
+/* Delete the sealed runs that are no longer needed. A run is kept if `m` or a retained older
+ * version of the manifest refers to it, or if a future version could. Call this after storing `m`.
  *   Errors   those of objstore; the next call deletes the rest */
 TC_MUST_USE tc_err manifest__sweep(struct objstore *o, const struct archive_manifest *m);
 

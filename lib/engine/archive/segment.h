@@ -2,7 +2,7 @@
  *
  *   header   offset  0  u64  magic "TERCSEG1"
  *                    8  u32  version 1
- *                   12  u32  header bytes, this field to the header's CRC included
+ *                   12  u32  size of the whole header, from offset 0 through its CRC
  *                   16  u64  group id
  *                   24  u64  table id
  *                   32  u64  first index

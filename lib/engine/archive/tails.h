@@ -1,11 +1,12 @@
 /* archive tails: the log entries of each group that are stored in bundles and not yet in segments.
  *
  * Bundles (bundle.h) are applied in the order of their numbers, once each. For every group, this
- * module keeps one contiguous range of entries, called the group's tail. A piece that continues
- * the tail is appended. Any other piece replaces the tail, because the writer of that bundle
- * knew all earlier bundles. All processes that have applied the same bundles therefore hold the
- * same tails. A group's archived log is its manifest plus the part of its tail that continues
- * the manifest by index and chain hash (archive_log_load).
+ * module keeps one contiguous range of entries, called the group's tail. If a bundle's piece (its
+ * log range for the group) continues the tail, the piece is appended. Otherwise the piece replaces
+ * the tail. That is safe because the bundle's writer had read all earlier bundles. All processes
+ * that have applied the same bundles therefore hold the same tails. A group's archived log is its
+ * manifest plus the part of its tail that continues the manifest by index and chain hash
+ * (archive_log_load).
  *
  * A damaged or missing bundle is skipped and recorded. Its entries are then missing from the
  * tails, and the chain hashes reveal the gap.
@@ -78,7 +79,7 @@ bool archive_tail_segment(const struct archive_manifest *m, const struct archive
                           struct archive_segment *ret_segment);
 /* If archive_tail_join appended a segment to `m`, write that segment to the object store. The
  * manifest itself can then be stored.
- *   Errors   TC_ECORRUPT  a different object has its key; those of objstore */
+ *   Errors   TC_ECORRUPT  the segment's key already holds different content; those of objstore */
 TC_MUST_USE tc_err archive_tail_store_segment(struct objstore *o, struct archive_manifest *m,
                                               bool compress);
 

@@ -1,4 +1,5 @@
-/* archive timeline: tells processes that cache the archive that `tercet restore` has rewound it.
+/* archive timeline: lets a process with cached archive state detect that `tercet restore` has
+ * rewound the archive.
  *
  * The archive only grows, except when a restore discards everything after its restore point or
  * starts from an older copy. Every restore ends by replacing the object "timeline/current" with
@@ -13,7 +14,7 @@
 
 #include "objstore/objstore.h"
 
-/* What a process saw at its last check. A zeroed struct has seen nothing. */
+/* What a process read from "timeline/current" at its last check. Zero it before the first check. */
 struct archive_timeline {
     bool seen;
     uint64_t hash; /* of the object's content; 0: there was none */

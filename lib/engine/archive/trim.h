@@ -25,7 +25,7 @@ struct archive_extent {
  * lists, so it does not account for writes in a range that was trimmed (a cut). */
 struct archive_extent archive_extent_at(const struct archive_manifest *m, uint64_t at_ms,
                                         uint64_t index_max);
-/* Return true if one of the extents reads the segment or snapshot that `w` describes. */
+/* Return true if one of the extents needs the segment or snapshot that `w` describes. */
 bool archive_extents_read(const struct archive_extent *extents, size_t count,
                           const struct archive_garbage *w);
 
@@ -38,9 +38,10 @@ struct archive_restore_points {
     size_t pin_count;
 };
 
-/* Remove what no restore point needs, and return true if the manifest changed. Snapshots above
- * sound_index have not been verified yet, so they are kept but no restore point relies on them.
- * now_ms is recorded as the time at which the objects became garbage. */
+/* Remove what no restore point needs, and return true if the manifest changed. Snapshots with a log
+ * index above sound_index have not been verified yet. They are kept, but are not used as the
+ * starting snapshot of any restore point. now_ms is recorded as the time at which the objects
+ * became garbage. */
 bool archive_trim(struct archive_manifest *m, const struct archive_restore_points *moments,
                   uint64_t sound_index, uint64_t now_ms);
 /* Add `w` to the manifest's garbage list. Use this for objects that the manifest does not list.
@@ -55,8 +56,8 @@ bool archive_trim_is_garbage(const struct archive_manifest *m, const struct arch
  * log from the beginning, and also the archives of the group's parents. */
 bool archive_trim_needs_parents(const struct archive_manifest *m,
                                 const struct archive_restore_points *moments);
-/* Return the time from which every point can be restored, or 0 if that is the beginning of the log.
- * For a group with parents, only its own log is considered. */
+/* Return the earliest time T such that the group can be restored to any point at or after T. Return
+ * 0 if that holds from the beginning of the log. The logs of parent groups are not considered. */
 uint64_t archive_trim_restorable_ms(const struct archive_manifest *m);
 
 #endif

@@ -246,7 +246,8 @@ TC_MUST_USE tc_err btree_snapshot_next(struct btree_snapshot *s, struct tc_slice
                                        struct tc_slice *ret_value);
 const struct btree_damage *btree_snapshot_damage(const struct btree_snapshot *s);
 
-/* Read every live page of the last durable checkpoint from disk and check it. */
+/* The result of a verification, which reads every live page of the last durable checkpoint from
+ * disk and checks it. */
 struct btree_verify_result {
     uint64_t page_count;
     uint64_t bad_count;

@@ -3,8 +3,9 @@
  * A version is the state of the tree that a checkpoint froze, identified by its generation
  * (gen). Pages created in the current generation are modified in place. Before an older page is
  * modified, it gets a new page number. Its bytes are copied in memory only if a checkpoint is
- * writing the page. A page belongs to the versions with birth <= gen < death, and can be reused
- * once none of those versions exists.
+ * writing the page. A page's `birth` is the generation that created it, and its `death` is the
+ * generation that removed it from the tree. The page belongs to the versions with
+ * birth <= gen < death, and can be reused once none of those versions exists.
  */
 #ifndef TC_ENGINE_BTREE_BTREE_PRIVATE_H
 #define TC_ENGINE_BTREE_BTREE_PRIVATE_H
@@ -22,8 +23,9 @@ enum {
     BTREE_VERSION_MAX = BTREE_SNAPSHOT_MAX + 4,
 };
 
-/* The in-memory copy of one tree page or run. During a checkpoint, dirty frames of older
- * generations are frozen: the checkpoint owns them, and they must not be modified or freed. */
+/* The in-memory copy of one tree page, or of one run (consecutive pages that hold a large value).
+ * During a checkpoint, dirty frames of older generations are frozen: the checkpoint owns them, and
+ * they must not be modified or freed. */
 struct btree_frame {
     struct tc_list link;      /* in the tree's clean or dirty list, or the checkpoint's */
     struct tc_list pool_link; /* in the pool's eviction list while clean */
@@ -258,7 +260,8 @@ uint32_t btree__space_allocate(struct btree_space *s, uint32_t count);
 void btree__space_drop(struct btree *t, uint32_t page, uint32_t count, uint64_t birth);
 /* Free the garbage pages that no remaining version uses. */
 void btree__space_sweep(struct btree *t);
-/* Return true if `count` single pages and a run of `run` pages fit within page_max. */
+/* Return true if `count` single pages and `run` consecutive pages can be allocated without the file
+ * exceeding page_max pages. */
 bool btree__space_has_room(const struct btree_space *s, uint32_t count, uint32_t run,
                            uint32_t page_max);
 void btree__space_set(uint64_t *map, uint32_t page, bool value);
@@ -316,7 +319,8 @@ void btree__record_damage(struct btree *t, uint32_t page, const char *what);
 /* Start an operation: mark the tree as used, evict excess pages and reload the tree if
  * necessary. */
 TC_MUST_USE tc_err btree__begin_operation(struct btree *t);
-/* Read the checkpoint metadata that an unloaded tree keeps. The file must be open. */
+/* Read from the superblock the metadata that stays in memory while the tree is unloaded. The file
+ * must be open. */
 TC_MUST_USE tc_err btree__read_metadata(struct btree *t);
 /* Save the stamp and superblock checksum of `v`, the new durable version. */
 void btree__keep_stamp(struct btree *t, const struct btree_version *v);
@@ -352,9 +356,10 @@ static inline const struct btree_page *btree__snapshot_page(const struct btree_s
                                                             uint32_t d) {
     return btree_page_of(s->level[d].data);
 }
-/* Load the root (depth 0) or the child that the last level points at. */
+/* Descend one level: load the root if s->depth is 0, and otherwise the child at the current
+ * position of the deepest loaded page. */
 tc_err btree__snapshot_push(struct btree_snapshot *s);
-/* The value of the cell that the leaf points at. */
+/* Return the value of the cell at the snapshot's current position in the leaf. */
 tc_err btree__snapshot_value(struct btree_snapshot *s, struct tc_slice *ret_value);
 tc_err btree__snapshot_run(struct btree_snapshot *s, const struct btree_run_ref *ref, uint32_t len,
                            const char **ret_what);

@@ -16,7 +16,8 @@
  *   30 u16 count      number of cells
  *   32 u16 heap       offset of the lowest cell; cells grow downward from the end of the page
  *   34 u16 hole       unused bytes within the heap
- *   36 u16 skip       length of the prefix that all searched keys in the page share
+ *   36 u16 skip       length of the common prefix of the page's keys, not counting cell 0 of an
+ *                     inner page
  *   38 u16 zero
  *   40 u32 run_bytes  for a run, the payload length
  *   44 u32 zero
@@ -29,7 +30,8 @@
  *
  * A leaf cell is a u32 value_len, the key and the value. If bit 31 of value_len is set, the
  * value is stored in a run and the cell has a reference instead: u32 page, u32 crc, u64 gen, u64
- * lo, u64 hi. The last two fields are the item's content hashes.
+ * lo, u64 hi. The last two fields are the two halves of the item's hash for the content sums
+ * (btree.h).
  *
  * An inner cell is a u32 child page, a u32 child crc and the key. Child i covers the keys in [key
  * i, key i+1). The key of cell 0 is not searched; it represents the page's lower bound.

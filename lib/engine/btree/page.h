@@ -48,8 +48,8 @@ static inline uint32_t btree_page_child_crc(const struct btree_page *p, uint32_t
     return btree_page_u32((const uint8_t *)p + btree_page_slots(p)[i].at + 4);
 }
 
-/* For cell `i` of a leaf, return the length of the value, or whether the value is stored in a
- * run. */
+/* For cell `i` of a leaf, return the length of the value, or whether the value is stored outside
+ * the leaf in a run of pages (format.h). */
 static inline uint32_t btree_page_value_len(const struct btree_page *p, uint32_t i) {
     return btree_page_u32((const uint8_t *)p + btree_page_slots(p)[i].at) & ~BTREE_VALUE_IN_RUN;
 }
@@ -84,8 +84,8 @@ struct btree_run_ref btree_page_ref(const struct btree_page *p, uint32_t i);
 
 void btree_page_init(struct btree_page *p, enum btree_page_type type, uint8_t level);
 /* Return the index of the first cell whose key is >= `key`, and set *ret_exact if the two keys
- * are equal. Cell 0 of an inner page sorts before every key, so it is never returned from a
- * nonempty page. */
+ * are equal. In an inner page, cell 0 sorts before every key, so the result is at least 1 unless
+ * the page is empty. */
 uint32_t btree_page_find(const struct btree_page *p, struct tc_slice key, bool *ret_exact);
 /* In an inner page, return the index of the child that covers `key`. */
 uint32_t btree_page_find_child(const struct btree_page *p, struct tc_slice key);

@@ -37,8 +37,9 @@ struct btree_pool *btree_pool_new(const struct btree_pool_opts *opts);
 void btree_pool_free(struct btree_pool *p);
 struct btree_pool_stats btree_pool_stats(const struct btree_pool *p);
 /* Choose the next tree to checkpoint and return its btree_opts.user, or NULL if there is none.
- * Among the trees that have been dirty longest and have no checkpoint in progress, this picks
- * the one with the most dirty bytes and moves that tree to the back of the queue. */
+ * Dirty trees are queued in the order in which they became dirty. Among the first few in the queue,
+ * this picks the tree with the most dirty bytes that has no checkpoint in progress, and moves it to
+ * the back of the queue. */
 void *btree_pool_next_checkpoint(struct btree_pool *p, uint64_t *ret_dirty_bytes);
 
 #endif

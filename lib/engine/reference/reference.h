@@ -41,11 +41,12 @@ TC_MUST_USE tc_err reference_copy(struct reference *from, const char *path,
  * in the same tree as `other`. This works because the groups of a table have disjoint keys. The
  * exception is backfill progress rows, which are meaningless in a shared tree.
  *
- * Content sums and item counts cover all groups in the tree. A snapshot's sums, however, are
- * checked against only the items of that snapshot.
+ * Content sums and item counts cover all groups in the tree. When a snapshot is loaded, however,
+ * its sums are checked against only that snapshot's items.
  */
 struct reference *reference_new_shared(struct reference *other, uint64_t group_id);
-/* Free `r`. The scratch file is removed when its last reference is freed. NULL is a no-op. */
+/* Free `r`. The scratch file is removed once all references that share it have been freed. NULL is
+ * a no-op. */
 void reference_free(struct reference *r);
 
 /* Load a snapshot, before any entry is applied. Add every item in ascending key order, then call
@@ -105,7 +106,8 @@ const char *reference_problem(const struct reference *r);
 
 /* Timestamps taken from the log's hybrid clock, which increases along the log. write_ms is the time
  * of the latest write, and mark_ms that of the latest scrub marker. A value is 0 if there was no
- * such entry since the reference started. A snapshot supplies the time of its latest write. */
+ * such entry since the reference started. For a reference that starts from a snapshot,
+ * reference_snapshot_time sets write_ms to the time of the snapshot's latest write. */
 struct reference_times {
     uint64_t write_ms;
     uint64_t mark_ms;
@@ -118,7 +120,7 @@ void reference_snapshot_time(struct reference *r, uint64_t write_ms);
 struct paxos_mark reference_mark(const struct reference *r);
 void reference_sums(const struct reference *r, struct btree_sums *ret_sums);
 uint64_t reference_item_count(const struct reference *r);
-/* Visit the items of one bucket in key order. */
+/* Visit the items of one content sum bucket (struct btree_sums) in key order. */
 TC_MUST_USE tc_err reference_bucket(struct reference *r, uint32_t bucket,
                                     void (*visit)(void *user, struct tc_slice key,
                                                   const struct btree_item_hash *hash),

@@ -9,7 +9,7 @@ enum {
     PROBLEM_BYTES = 160,
 };
 
-/* A B-tree in a scratch file, shared by `uses` references. */
+/* A B-tree in a scratch file. `uses` counts the references that share it. */
 struct reference_file {
     struct tc_fs *fs;
     struct btree *tree;
