@@ -131,7 +131,7 @@ TC_MUST_USE static inline tc_err tc_fs_list(struct tc_fs *fs, const char *dir, t
     return fs->ops->list(fs, dir, visit, user);
 }
 
-/* Make the names in a directory durable.
+/* Sync a directory, so that earlier creates, renames and unlinks in it become durable.
  *   Errors   TC_ENOTFOUND, TC_EIO
  */
 TC_MUST_USE static inline tc_err tc_fs_sync_dir(struct tc_fs *fs, const char *dir) {
@@ -153,7 +153,7 @@ TC_MUST_USE static inline tc_err tc_file_read_at(struct tc_file *f, uint64_t off
 }
 
 /* Write all of len bytes, growing the file if needed (a gap reads as zeros).
- *   Errors   TC_EFULL, TC_EIO: an unknown part was written
+ *   Errors   TC_EFULL, TC_EIO: any part of the data may have been written
  */
 TC_MUST_USE static inline tc_err tc_file_write_at(struct tc_file *f, uint64_t offset,
                                                   const void *data, size_t len) {

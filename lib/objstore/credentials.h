@@ -7,7 +7,8 @@
  *   4. the file AWS_SHARED_CREDENTIALS_FILE, profile AWS_PROFILE
  * A file has the format of ~/.aws/credentials: a [profile] line, then aws_access_key_id,
  * aws_secret_access_key, aws_session_token. The file in use is reloaded once a second, so that an
- * external tool can renew a role's credentials. This module never fetches credentials.
+ * external tool can renew a role's credentials. This module never fetches credentials over the
+ * network.
  *
  * The struct holds secrets, which objstore_credentials_wipe overwrites. It is not thread-safe.
  */

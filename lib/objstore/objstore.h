@@ -1,15 +1,16 @@
 /* objstore: named immutable blobs, in a local directory or in an S3 bucket.
  *
- * Tercet never overwrites an object. Every key is written once, and put-if-absent decides between
- * two writers. The interface therefore has no update operation and needs no locks.
+ * Tercet never overwrites an object. Every key is written once, and if two writers race for a key,
+ * put-if-absent lets only one succeed. The interface therefore has no update operation and needs no
+ * locks.
  *
  * Threads: a store may be used by one thread at a time. Calls block (for S3, up to the deadline).
  * Memory: results are appended to the caller's buffers.
  * Limits: a key has 1 to OBJSTORE_KEY_BYTES_MAX bytes of [A-Za-z0-9._/-], and no component that is
  * empty, "." or "..". An object has at most OBJSTORE_OBJECT_BYTES_MAX bytes.
  *
- * Every call can also fail with TC_EINVAL (invalid key), and for a directory with TC_EIO or
- * TC_EFULL. S3 calls can fail with TC_EAUTH (credentials, permissions or clock), and with
+ * Every call can also fail with TC_EINVAL (invalid key), and calls on a directory store with TC_EIO
+ * or TC_EFULL. S3 calls can fail with TC_EAUTH (credentials, permissions or clock), and with
  * TC_ETIMEOUT or TC_EUNAVAILABLE (retries are exhausted, or an operator must act).
  * objstore_error_text describes the failure and what to do.
  */
@@ -65,8 +66,8 @@ TC_MUST_USE static inline tc_err objstore_get(struct objstore *o, const char *ke
     return o->ops->get(o, key, out);
 }
 
-/* Append exactly `len` bytes from `offset` on. They are not verified, because the formats have
- * their own checksums.
+/* Append exactly `len` bytes from `offset` on. The bytes are not verified, because the formats
+ * stored in objects have their own checksums.
  *   Errors   TC_ENOTFOUND; TC_EEND  the object is too short; `out` is unchanged */
 TC_MUST_USE static inline tc_err objstore_get_range(struct objstore *o, const char *key,
                                                     uint64_t offset, size_t len,
@@ -126,8 +127,9 @@ static inline void objstore_free(struct objstore *o) {
 /* Return true if the key is within the limits above. */
 bool objstore_key_ok(const char *key);
 
-/* Test whether the store supports put-if-absent. A server that ignores the condition is safe for
- * only one writer. This leaves the one-byte object "probe/if-absent".
+/* Test whether the store supports put-if-absent. A server that ignores the put-if-absent condition
+ * is safe only with a single writer. The test leaves the one-byte object "probe/if-absent" in the
+ * store.
  *   Errors   TC_EUNSUPPORTED  the condition is ignored; those of objstore_put */
 TC_MUST_USE tc_err objstore_probe_if_absent(struct objstore *o);
 

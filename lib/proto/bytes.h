@@ -14,8 +14,8 @@ static inline struct tc_slice proto_slice(ProtobufCBinaryData b) {
     return tc_slice(b.data, b.len);
 }
 
-/* The result points into `s`. If it is stored in a message, do not free that message with a
- * function that also frees the fields. */
+/* Convert a slice to a bytes field that points into `s`. If the result is stored in a message, do
+ * not free that message with a function that also frees the fields. */
 static inline ProtobufCBinaryData proto_bytes(struct tc_slice s) {
     return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
 }

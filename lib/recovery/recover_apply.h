@@ -1,5 +1,6 @@
-/* Carry out a recovery plan: make each group continue from its best surviving replica, without the
- * lost ones (docs/internals/protocols/recover.md). Calls block and must come from one thread. */
+/* Carry out a recovery plan: make each group continue from the surviving replica that the plan
+ * chose, without the lost replicas (docs/internals/protocols/recover.md). Calls block and must come
+ * from one thread. */
 #ifndef TC_RECOVERY_RECOVER_APPLY_H
 #define TC_RECOVERY_RECOVER_APPLY_H
 
@@ -20,8 +21,8 @@ struct recovery {
  * Failures go to r->options.reporter.
  *
  * Returns false if some child groups remain unrecovered, or if no node responds any more.
- * *ret_complete is set if all groups of the original plan were recovered and the id counter is
- * safe. */
+ * *ret_complete is set if all groups of the original plan were recovered and, if the plan included
+ * the system group, recover_skip_ids succeeded. */
 bool recover_apply(struct recovery *r, bool *ret_complete);
 
 #endif

@@ -1,9 +1,9 @@
 /* Find the groups that have lost their quorum, and the replica from which each can be recovered
  * (docs/internals/protocols/recover.md). Making a plan changes nothing.
  *
- * The plan uses only the storage nodes' reports, because the system tables may be among the lost
- * groups. A member counts as lost only if the operator says so and no node responds with its
- * disk. */
+ * The plan uses only the storage nodes' reports, because the group that holds the system tables may
+ * itself be lost. A member counts as lost only if the operator declares it lost and no responding
+ * node has the member's disk. */
 #ifndef TC_RECOVERY_RECOVER_PLAN_H
 #define TC_RECOVERY_RECOVER_PLAN_H
 
@@ -39,8 +39,8 @@ struct recover_plan {
     uint64_t id; /* a hash of the facts on which the plan is based */
 };
 
-/* Return false after reporting that a name in o->lost is unknown or is not lost. The caller
- * always calls recover_plan_free. */
+/* Make a recovery plan. If a name in o->lost is unknown, or refers to a node or disk that is not
+ * lost, report the error and return false. Call recover_plan_free in either case. */
 bool recover_plan_make(struct cluster *c, const struct groups *g, const struct recover_options *o,
                        struct recover_plan *ret_plan);
 void recover_plan_free(struct recover_plan *p);
@@ -54,13 +54,15 @@ bool recover_has_quorum(const struct cluster *c, uint64_t group_id, const Tercet
 /* Return the report of the node that has this store, or NULL. */
 const Tercet__Pb__NodeInfoReply *recover_report_of(const struct cluster *c, struct tc_slice store);
 
-/* Reduce `g` to the groups that a split or merge created from a recovered group and that have not
- * been recovered themselves. `recovered` holds the IDs of the recovered groups, as uint64_t. */
+/* Keep in `g` only the child groups that have not been recovered yet. A child group is one that a
+ * split or merge created from a recovered group. `recovered` holds the IDs of the recovered groups,
+ * as uint64_t. */
 void recover_keep_children(const struct cluster *c, const struct tc_buf *recovered,
                            struct groups *g);
 
-/* Raise the id counter above all ids that lost writes of the system group may have allocated. It
- * is safe to repeat. Returns the next id, or 0 after reporting an error. */
+/* The system group may have lost writes that allocated ids. Raise the id counter above all such
+ * ids, so that none is used twice. The call is safe to repeat. Returns the next id, or 0 after
+ * reporting an error. */
 uint64_t recover_skip_ids(struct cluster *c, const struct groups *g,
                           const struct recovery_reporter *reporter);
 
@@ -75,7 +77,8 @@ TC_MUST_USE tc_err recover_call(struct cluster *c, const struct recover_group *g
 /* Return true if another storage node can reach this supposedly lost member. */
 bool recover_is_reached(struct cluster *c, uint64_t group_id, const Tercet__Pb__Member *m);
 
-/* Return true if the replica does not vote because of a rollback; r may be NULL. */
+/* Return true if the replica is fenced: it may not vote, because its data was rolled back to an
+ * earlier state. `r` may be NULL. */
 bool recover_is_fenced(const Tercet__Pb__ReplicaInfo *r);
 /* Let the fenced replicas of a responding node vote again, and count them in *ret_fenced. The
  * caller then calls recover_skip_ids if the system group has a quorum. Errors: those of the RPC */

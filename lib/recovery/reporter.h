@@ -1,4 +1,5 @@
-/* How disaster recovery reports to its caller. The library prints nothing itself. */
+/* Callbacks through which disaster recovery reports errors and progress to its caller. The library
+ * prints nothing itself. */
 #ifndef TC_RECOVERY_REPORTER_H
 #define TC_RECOVERY_REPORTER_H
 

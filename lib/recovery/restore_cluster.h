@@ -1,10 +1,10 @@
 /* Restore a whole cluster from its archive, to one point in time, into the empty directory of one
- * storage node (docs/runbooks/lost-everything.md). The other nodes heal from that node once it is
- * running.
+ * storage node (docs/runbooks/lost-everything.md). Once that node is running, the other nodes
+ * rebuild their replicas from it.
  *
- * Only that directory is written until all groups have been restored. Then the archive is rewound
- * to the restore point, and finally the directory is released to the storage node. If a restore is
- * interrupted, the next run resumes it.
+ * Until all groups have been restored, the restore writes only to that directory. Then the archive
+ * is rewound to the restore point, and finally the directory is released to the storage node. If a
+ * restore is interrupted, the next run resumes it.
  *
  * Calls block. On failure they report the error and return false. Only one thread may use the
  * struct.

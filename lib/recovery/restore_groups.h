@@ -21,7 +21,7 @@ struct restore_result {
     const char *why; /* why the group was not restored; NULL on success */
     uint64_t items;  /* 0 for a global index, because its table counts the items */
     uint64_t bytes;
-    bool is_new; /* it is empty, because it was too young to have an archive */
+    bool is_new; /* restored empty, because the group was too new to have an archive */
     /* Nonzero if the group was sealed at this time by a split or merge whose new groups are not in
      * the system records. */
     uint64_t sealed_ms;
@@ -57,7 +57,8 @@ struct restore_groups {
 /* Read the system tables, and restore the system group if it is selected. Returns false after
  * reporting the failure through on_result; no other group can be restored then. */
 bool restore_groups_system(struct restore_groups *r);
-/* Restore the system group later, if is_wanted rejected it during restore_groups_system. */
+/* Restore the system group. Use this if restore_groups_system skipped it because is_wanted returned
+ * false. */
 bool restore_groups_restore_system(struct restore_groups *r);
 size_t restore_groups_table_count(const struct restore_groups *r);
 const Tercet__Pb__TableDescriptor *restore_groups_table(const struct restore_groups *r, size_t i);

@@ -11,11 +11,13 @@ struct restore_point {
     bool is_known; /* the archive is known to be complete up to at_ms, for all groups */
 };
 
-/* until_ms is the requested time, or 0 for the latest recorded restore point. */
+/* Choose the restore point. until_ms is the requested time, or 0 for the latest recorded restore
+ * point. */
 bool restore_point_choose(const struct offline_node *n, uint64_t until_ms,
                           struct restore_point *ret);
 /* Return false if a running cluster writes to the archive, or if the archive is empty or
- * unreadable. Takes some seconds unless all writes are old. */
+ * unreadable. If the archive has recent writes, the call watches it for up to 15 s to see whether
+ * it still changes. */
 bool restore_point_check_archive_idle(const struct offline_node *n);
 /* Return the time of a group's newest archived write, or 0 if there is none. */
 uint64_t restore_point_newest_write(const struct archive_manifest *m);

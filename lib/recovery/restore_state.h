@@ -44,8 +44,9 @@ bool restore_state_end(struct restore_state *s);
 bool restore_state_finish(struct restore_state *s, const char *directory);
 void restore_state_close(struct restore_state *s);
 
-/* The first function durably saves the first entries of a group's new timeline. The second appends
- * the saved entries to ret_object, and returns false if none were saved. */
+/* restore_state_save_timeline durably saves the first entries of a group's new timeline.
+ * restore_state_load_timeline appends the saved entries to ret_object, and returns false if none
+ * were saved. */
 bool restore_state_save_timeline(const struct restore_state *s, uint64_t group_id,
                                  struct tc_slice object);
 bool restore_state_load_timeline(const struct restore_state *s, uint64_t group_id,

@@ -1,4 +1,4 @@
-/* Parse and format restore points, in UTC. Pure. */
+/* Parse and format restore points, in UTC. The functions do no I/O and keep no state. */
 #ifndef TC_RECOVERY_RESTORE_TIME_H
 #define TC_RECOVERY_RESTORE_TIME_H
 

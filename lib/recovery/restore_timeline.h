@@ -1,10 +1,10 @@
 /* The first entries of a group's new timeline after a point-in-time restore.
  *
- * Everything archived after the restore point is discarded. To achieve that, the group continues
- * with an entry of a new generation (docs/internals/protocols/recover.md), which is archived
- * like a leader's entry. The manifest then ends there, and the archive matches the restored
- * data. The system group also gets writes that remove all traces of the discarded period from
- * its records.
+ * Everything archived after the restore point is discarded. To achieve that, the group's log
+ * continues from the restore point with an entry whose ballot has a new generation number
+ * (docs/internals/protocols/recover.md). This entry is archived as if a leader had uploaded it. The
+ * manifest then ends with the new entries, and the archive matches the restored data. The system
+ * group also gets writes that remove all traces of the discarded period from its records.
  *
  * The entries are encoded as one segment object (engine/archive/segment.h). */
 #ifndef TC_RECOVERY_RESTORE_TIMELINE_H
@@ -32,14 +32,14 @@ struct restore_timeline {
 
 /* Create the entries, apply them to the reference replica `from`, and append their segment to
  * ret_object.
- *   Errors   TC_ELIMIT  the group has no generation left; those of reference_apply */
+ *   Errors   TC_ELIMIT  the group's generation numbers are exhausted; those of reference_apply */
 TC_MUST_USE tc_err restore_timeline_create(const struct restore_timeline *l, struct reference *from,
                                            struct tc_buf *ret_object);
 /* Apply a segment that an earlier run created.
  *   Errors   TC_ECORRUPT  `object` is not a segment, or does not follow the last entry of `from` */
 TC_MUST_USE tc_err restore_timeline_apply(struct tc_slice object, struct reference *from);
 
-/* Tables that autoadmin must place again as empty tables with new IDs. They have no indexes. */
+/* Tables that autoadmin must create again, empty and with new IDs. These tables have no indexes. */
 struct restore_reset {
     struct tc_slice table_ids; /* uint64_t */
     uint64_t version;          /* their records get at least this version, to replace cached ones */

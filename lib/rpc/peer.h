@@ -6,7 +6,7 @@
  *
  * In CONNECTING and UP, requests and one-way frames are queued and sent in order. In BACKOFF they
  * are rejected immediately, so that the caller can try another node. Every peer has its own
- * connection; open a second peer to the same target for bulk data.
+ * connection, so use a second peer to the same target for bulk data.
  *
  * If there is no connection after connect_ms, the queued requests fail and the peer enters BACKOFF.
  * A handshake that is still running continues, and the next attempt uses it.

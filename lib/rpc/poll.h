@@ -3,9 +3,11 @@
  * RPC callbacks then run on that thread, inside rpc_poll, so it can handle their results without
  * another thread being woken. Between rpc_poll_begin and rpc_poll_end the queue threads are parked,
  * and RPC makes progress only while the thread polls. Streams are closed after silence_ms without
- * traffic, so a thread that is busy for long must call rpc_poll_ready from time to time.
+ * traffic, so during long stretches of other work the polling thread must call rpc_poll_ready from
+ * time to time.
  *
- * Frames that callbacks send are held (rpc_hold) until the thread's next rpc_release or rpc_poll.
+ * Frames sent from callbacks are held back (see rpc_hold) until the thread's next rpc_release or
+ * rpc_poll.
  *
  * Outside callbacks, the polling thread may call blocking RPC functions; the queue threads run
  * during such calls. Only rpc_stop requires that polling has ended.
@@ -19,8 +21,8 @@
  * stopped polling. */
 void rpc_poll_begin(struct rpc *rpc);
 /* Run callbacks until rpc_poll_wake is called or the monotonic time until_ns is reached (UINT64_MAX
- * for no timeout). The wake may come from a callback or another thread, and also counts if it came
- * before this call. The timeout may be up to 1 ms late. */
+ * for no timeout). rpc_poll_wake may be called from a callback or from another thread. It also
+ * takes effect if it was called before rpc_poll. The timeout may be up to 1 ms late. */
 void rpc_poll(struct rpc *rpc, uint64_t until_ns);
 /* Run the callbacks that are ready, without waiting. */
 void rpc_poll_ready(struct rpc *rpc);

@@ -39,7 +39,7 @@ static inline struct rpc__tag *rpc__tag_take(void *from_queue) {
 
 /* A timer that is embedded in an object. `fn` runs on the timer thread and returns the time of its
  * next run. If it returns 0, the timer is unlinked and `forget` drops the timer's reference to the
- * object. An object ends its timer by making it due. */
+ * object. To end its timer, an object makes the timer due immediately and lets `fn` return 0. */
 struct rpc__timer {
     struct tc_list link;
     uint64_t due_ns;
@@ -58,7 +58,7 @@ struct rpc__timers {
 
 struct rpc__unary_target;
 
-/* File metadata that detects a change without reading the file. */
+/* File metadata, used to detect that a file has changed without reading it. */
 struct rpc__stamp {
     int64_t s, ns; /* modification time */
     uint64_t inode, bytes;
@@ -76,7 +76,8 @@ struct rpc__tls {
     uint32_t version;                         /* atomic; incremented when `texts` change */
 };
 
-/* poll.c: whether the queue threads poll, or are parked while one of the caller's threads polls. */
+/* poll.c: tracks which threads poll for events. Either the queue threads poll, or they are parked
+ * while one of the caller's threads polls. */
 struct rpc__polling {
     pthread_mutex_t lock; /* guards parked_count and writes to caller_polls */
     pthread_cond_t changed;
@@ -138,18 +139,19 @@ void rpc__polling_start(struct rpc *rpc);
 void rpc__polling_stop(struct rpc *rpc);   /* before the queue is shut down */
 void rpc__polling_deinit(struct rpc *rpc); /* after all threads have exited */
 /* Call these around any wait for RPC events. If the caller is the polling thread, the queue threads
- * run in between. */
+ * take over polling between the two calls. */
 bool rpc__poll_pause(struct rpc *rpc);
 void rpc__poll_resume(struct rpc *rpc, bool paused);
 
-/* tls.c: loads and validates the TLS files and creates client and server credentials, which are
- * insecure without TLS. */
+/* tls.c: loads and validates the TLS files and creates client and server credentials. If TLS is not
+ * configured, it creates gRPC's insecure credentials. */
 TC_MUST_USE tc_err rpc__tls_load(struct rpc *rpc, const struct rpc_tls *tls);
 void rpc__tls_deinit(struct rpc__tls *t);
 /* Return a number that increases whenever new files take effect. Does no file I/O. */
 uint32_t rpc__tls_version(const struct rpc *rpc);
 grpc_channel_credentials *rpc__client_creds(struct rpc *rpc);
-/* The version of the TLS files that a server's handshakes use. Must live as long as the server. */
+/* The version of the TLS files that a server's handshakes use. This struct must live as long as the
+ * server. */
 struct rpc__tls_served {
     struct rpc *rpc;
     uint32_t version;
@@ -212,7 +214,7 @@ struct rpc__outbox {
 uint64_t rpc__outbox_push(struct rpc__outbox *o, const struct rpc_frame *head,
                           const struct rpc__payload *p, uint64_t release_bytes);
 struct rpc__chunk *rpc__outbox_pop(struct rpc__outbox *o);
-/* Drop all chunks and return the window bytes that this releases. */
+/* Drop all chunks, and return the number of bytes that this frees in the peer's window. */
 uint64_t rpc__outbox_clear(struct rpc__outbox *o);
 void rpc__chunk_free(struct rpc__chunk *c);
 /* Move the chunk's bytes into a send buffer. */
@@ -261,7 +263,8 @@ void rpc__stream_receive(struct rpc__stream *s);
  * return. On a queue thread the send is deferred until the ready events have been handled
  * (rpc__deferred_flush), so that the responses to many messages are sent as one. */
 void rpc__stream_flush_unlock(struct rpc__stream *s);
-/* Deferred sends of the calling thread (rpc_hold). rpc__deferred returns true if there are any. */
+/* These functions manage the sends that the calling thread holds back (see rpc_hold). rpc__deferred
+ * returns true if there are any. */
 bool rpc__deferred(void);
 void rpc__deferred_idle(bool idle); /* set if a queue thread had to sleep for its event */
 void rpc__deferred_flush(void);

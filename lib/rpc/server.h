@@ -5,7 +5,7 @@
  * Callbacks of one connection never run concurrently. The next message is read only after on_frames
  * returns, so a slow receiver applies backpressure to its sender.
  *
- * Limits: more than conns_max streams or calls_max unary calls are rejected. If a client stops
+ * Limits: streams beyond conns_max and unary calls beyond calls_max are rejected. If a client stops
  * reading and RPC_CONN_OUTBOX_BYTES_MAX bytes are queued for it, further responses are replaced by
  * TC_EUNKNOWN without a payload. At twice that size the connection is closed. A connection that
  * receives nothing for idle_ms is also closed; peers send a heartbeat every second.

@@ -9,8 +9,8 @@
  *   TC_EAUTH                  the server belongs to another cluster; the call had no effect
  *
  * Calls to one target share a connection, and up to RPC_UNARY_TARGETS_MAX connections are cached.
- * Calls wait during the first 3 s of a handshake. After that they fail immediately until the
- * handshake has finished.
+ * While a connection's handshake is in progress, calls wait for it. Once the handshake has run for
+ * 3 s, calls fail immediately until it has finished.
  */
 #ifndef TC_RPC_UNARY_H
 #define TC_RPC_UNARY_H

@@ -1,5 +1,5 @@
-/* recovery: queries on the restore and recovery state in a table record. Pure, except that
- * unpacking allocates. */
+/* recovery: queries on the restore and recovery state in a table record. The functions have no side
+ * effects, except that unpacking a record allocates memory. */
 #ifndef TC_SCHEMA_RECOVERY_H
 #define TC_SCHEMA_RECOVERY_H
 

@@ -4,7 +4,7 @@
  * deleted. A global index added to an existing table is listed once its backfill starts. The schema
  * of a global index's groups holds only the table's key and the fact that they store an index.
  *
- * Pure. Names in a schema point into the record.
+ * The functions do no I/O and keep no state. The names in a schema point into the table record.
  */
 #ifndef TC_SCHEMA_H
 #define TC_SCHEMA_H
@@ -12,7 +12,7 @@
 #include "core/index/index.h"
 #include "proto/table.pb-c.h"
 
-/* Build the schema for the table's groups. Schema version 0 in the record means 1.
+/* Build the schema for the table's groups. A schema version of 0 in the record is treated as 1.
  *    Errors   TC_EINVAL  the record exceeds a limit or has an invalid key definition */
 TC_MUST_USE tc_err schema_of_table(const Tercet__Pb__TableDescriptor *d,
                                    struct index_schema *ret_schema);

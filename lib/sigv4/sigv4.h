@@ -107,7 +107,7 @@ struct sigv4_signature {
     char authorization[1024];
 };
 
-/* Aborts only when OpenSSL lacks SHA-256 or HMAC. */
+/* Create an instance. It never returns an error, but aborts if OpenSSL lacks SHA-256 or HMAC. */
 struct sigv4 *sigv4_new(void);
 /* NULL is a no-op. */
 void sigv4_free(struct sigv4 *s);

@@ -25,7 +25,8 @@ struct sigv4_auth {
     bool in_query;
 };
 
-/* The detailed reason for the last failure, for verdicts that can have several. */
+/* The detailed reason for the last failed verification. It is needed because one verdict can have
+ * several causes. */
 enum sigv4__fault {
     SIGV4__NO_FAULT,
     SIGV4__BOTH_FORMS, /* signed in the header and in the query */
@@ -68,12 +69,14 @@ struct sigv4__scope {
     struct tc_slice key_id, secret, date, region, service;
 };
 
-/* sigv4_parse.c: pure. Fails with TC_EINVAL unless the input has exactly the documented form. */
+/* sigv4_parse.c; these functions keep no state. Parse an Authorization header. Fails with TC_EINVAL
+ * unless the input has exactly the documented form. */
 TC_MUST_USE tc_err sigv4__parse_header(struct tc_slice authorization, struct sigv4_auth *ret_auth);
-/* TC_ENOTFOUND when the query carries no signature. Values are decoded into scratch. */
+/* Parse a signature from the query string, decoding its values into `scratch`. Returns TC_ENOTFOUND
+ * if the query carries no signature. */
 TC_MUST_USE tc_err sigv4__parse_query(struct tc_slice query, struct tc_buf *scratch,
                                       struct sigv4_auth *ret_auth);
-/* yyyymmddThhmmssZ to Unix seconds and back. */
+/* Convert yyyymmddThhmmssZ to Unix seconds and back. */
 TC_MUST_USE tc_err sigv4__time_parse(struct tc_slice text, uint64_t *ret_s);
 void sigv4__time_format(uint64_t unix_s, char ret_text[SIGV4__TIMESTAMP_CHARS + 1]);
 bool sigv4__has_header(const struct sigv4_request *r, struct tc_slice name);
@@ -82,7 +85,8 @@ bool sigv4__one_header(const struct sigv4_request *r, struct tc_slice name,
                        struct tc_slice *ret_value);
 bool sigv4__name_eq(struct tc_slice a, struct tc_slice b); /* ASCII case is ignored */
 
-/* sigv4_canonical.c: pure. Appends the canonical request; signed_headers is the list as sent.
+/* sigv4_canonical.c; these functions keep no state. Append the canonical request. signed_headers is
+ * the list of header names exactly as it was sent.
  *   Errors  TC_EINVAL  a signed header is absent, the list is unsorted, or the query malformed
  *           TC_ELIMIT  too many headers or parameters */
 TC_MUST_USE tc_err sigv4__canonical(const struct sigv4_request *r, struct tc_slice signed_headers,

@@ -57,7 +57,8 @@ TC_MUST_USE tc_err transfer_export_finish(struct transfer_export *e,
 
 /* Return the number of items written to files, plus the buffered ones if `gathered` is set. */
 uint64_t transfer_export_items(const struct transfer_export *e, bool gathered);
-/* Return the size of the same items, computed by DynamoDB's item size rules. */
+/* Return the total size of the items that transfer_export_items counts, computed by DynamoDB's item
+ * size rules. */
 uint64_t transfer_export_billed_bytes(const struct transfer_export *e, bool gathered);
 /* Return the manifest lines to pass to transfer_export_resume. */
 struct tc_slice transfer_export_files(const struct transfer_export *e);

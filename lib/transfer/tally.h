@@ -1,7 +1,7 @@
 /* transfer tally: the item count and checksum that a table must have after a sequence of puts.
  *
  * The last put of a key wins. The tally keeps 32 bytes of hashes for each key. When its hash table
- * is full, it moves the entries to scratch files, partitioned by key hash, and later reduces each
+ * is full, it moves the entries to scratch files, partitioned by key hash, and later tallies each
  * file in the same way.
  *
  * Only one thread may use a tally. It needs 64 * keys_max bytes of memory, regardless of the number

@@ -75,7 +75,8 @@ void wal__index_place(struct wal_index *x, const struct wal_record *rec, uint64_
 void wal__index_forget(struct wal_index *x, uint64_t group_id);
 void wal__index_trim(struct wal_index *x, uint64_t group_id, uint64_t idx);
 void wal__index_uncache(struct wal_index *x, struct wal_item *item);
-/* Finish recovery by dropping entries below a gap, which had been trimmed before the crash. */
+/* Finish recovery. If a group's log has a gap, drop the entries before the gap, because they had
+ * already been trimmed before the crash. */
 void wal__index_settle(struct wal_index *x);
 /* Return all group ids in ascending order. The caller frees the array. */
 uint64_t *wal__index_group_ids(const struct wal_index *x, size_t *ret_count);

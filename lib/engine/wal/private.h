@@ -52,8 +52,8 @@ struct wal_cached {
     uint64_t lsn;
 };
 
-/* A ring of the cached entry bodies, oldest first. Elements whose body was already dropped are
- * skipped. */
+/* A ring of the cached entry bodies, oldest first. Eviction skips an element if its body has
+ * already left the cache. */
 struct wal_cache {
     struct wal_cached *ring;
     size_t head;
@@ -140,11 +140,13 @@ TC_MUST_USE tc_err wal__segment_create(struct tc_fs *fs, const char *dir, const 
 /* Remove a slot's file, because it is incomplete or does not have the configured size. */
 void wal__slot_discard(struct wal *w, uint32_t slot);
 void wal__slot_free(struct wal *w, uint32_t slot);
-/* Return a slot for a new segment: a free one, else one without a file, else WAL_NOWHERE. */
+/* Return a slot for a new segment. Prefer a free slot, and otherwise take a slot that has no file
+ * yet. Returns WAL_NOWHERE if there is neither. */
 uint32_t wal__slot_next(struct wal *w);
-/* If the disk is nearly full, allocate the first batch's segment now, because the log fails if a
- * batch cannot create its segment. Running out of space in this call is not an error; it only
- * sets `grow_failed`. */
+/* Called during recovery. If the disk is nearly full and no slot is free, create a segment file
+ * now. Otherwise the first batch would have to create the file, and a failure at that point is
+ * fatal to the log. Running out of space in this call is not an error; it only sets
+ * `grow_failed`. */
 TC_MUST_USE tc_err wal__slot_reserve(struct wal *w);
 uint32_t wal__slots_unused(const struct wal *w);
 struct wal_slot *wal__current(struct wal *w);
@@ -169,7 +171,8 @@ void wal__ahead_deinit(struct wal *w);
 
 /* append.c */
 void wal__queue_clear(struct wal_queue *q);
-/* Keep one batch of records (at least one record) in `q`, and move the others to `rest`. */
+/* Keep in `q` as many records as fit in batch_max_bytes, but at least one. Move the remaining
+ * records to `rest`. */
 void wal__queue_split(struct wal_queue *q, uint64_t batch_max_bytes, struct wal_queue *rest);
 void wal__queue_deinit(struct wal_queue *q);
 

@@ -31,7 +31,7 @@ struct wal_scan {
     struct tc_file *file;
     uint64_t size_bytes;
     uint32_t seq;
-    /* acknowledged up to here, according to the mark file or a later segment */
+    /* The mark file or a later segment proves that records up to this lsn were acknowledged. */
     uint64_t proven_lsn;
     uint64_t lsn_end; /* exclusive upper bound on the lsns in this segment */
     /* Updated as the scan proceeds. */
@@ -52,7 +52,8 @@ void wal__scan_deinit(struct wal_scan *s);
  *   Errors  TC_EIO  blocks at the log's end cannot be read */
 TC_MUST_USE tc_err wal__scan_segment(struct wal_scan *s, uint64_t end_lsn, wal_scan_visit *visit,
                                      void *user);
-/* Read the sequence number and first lsn from the first batch, if the segment header is damaged. */
+/* Read a segment's sequence number and first lsn from its first batch. Use this when the segment
+ * header is damaged. */
 bool wal__scan_peek(struct wal_scan *s, uint32_t *ret_seq, uint64_t *ret_first_lsn);
 
 #endif

@@ -32,7 +32,8 @@
  *   - wal_forget removes the group.
  *
  * Threads: one owner thread calls all functions, and there are no locks. wal_batch_write and
- * wal_prepare_run may run on other threads, between the owner's take and done calls.
+ * wal_prepare_run may run on other threads, between the owner's calls to the matching _take and
+ * _done functions.
  * Memory: the log allocates from the heap. The queue and the cache hold references to the
  * bodies. The index uses about 64 bytes per live entry.
  *
@@ -157,8 +158,8 @@ void wal_each_group(struct wal *w, void (*visit)(void *user, const struct wal_gr
 bool wal_group(const struct wal *w, uint64_t group_id, struct wal_group *ret_group);
 /* Return an entry's metadata, or false if it does not exist. Queued entries are included. */
 bool wal_entry(const struct wal *w, uint64_t group_id, uint64_t idx, struct wal_entry *ret_entry);
-/* Return the newest state of this type, or false if it is missing or damaged. The slice is valid
- * until the state is replaced or the group is removed. */
+/* Get the group's newest state record of this type. Returns false if it is missing or damaged. The
+ * slice is valid until the state is replaced or the group is removed. */
 bool wal_state(const struct wal *w, uint64_t group_id, enum wal_type type,
                struct tc_slice *ret_body);
 /* Return a new reference to an entry's body, from the cache or by a blocking, verified read.
@@ -172,8 +173,9 @@ TC_MUST_USE tc_err wal_read(struct wal *w, uint64_t group_id, uint64_t idx,
 /* ---- appending */
 
 /* Queue a record in memory and add it to the index. Takes a reference to `body`; NULL means an
- * empty body. A state may have up to WAL_STATE_BYTES_MAX bytes, and an entry up to
- * WAL_BODY_BYTES_MAX. The top of this file describes how the record affects existing entries.
+ * empty body. The body of a state record may have up to WAL_STATE_BYTES_MAX bytes, and that of an
+ * entry up to WAL_BODY_BYTES_MAX. The top of this file describes how the record affects existing
+ * entries.
  *   urgent   The record may use the space reserved for states, configuration and trimming, and is
  *            queued even if the next batch is full. The caller must limit such appends.
  *   Errors   TC_EINVAL     invalid type, flags or length
@@ -184,7 +186,7 @@ TC_MUST_USE tc_err wal_read(struct wal *w, uint64_t group_id, uint64_t idx,
  */
 TC_MUST_USE tc_err wal_append(struct wal *w, const struct wal_record *rec, struct tc_blob *body,
                               bool urgent, uint64_t *ret_lsn);
-/* True if an urgent record with a body of this size would find room now. */
+/* Return true if the log currently has room for an urgent record with a body of this size. */
 bool wal_fits_urgent(struct wal *w, uint64_t body_bytes);
 /* Remove a group. Its entries and states leave the index immediately, and the removal is permanent
  * once *ret_lsn is durable.
@@ -230,9 +232,9 @@ void wal_prepare_run(struct wal_prepare *p);
  */
 TC_MUST_USE tc_err wal_prepare_done(struct wal *w, struct wal_prepare *p);
 
-/* Append copies of the live records in the oldest segment, so that the segment can be reused.
- * Each call copies about copy_max_bytes. Call this while wal_space().pressure is set, but first
- * request a checkpoint and archiving for the groups that wal_oldest_groups returns.
+/* Copy the live records of the oldest segment to the end of the log, so that the segment can be
+ * reused. Each call copies about copy_max_bytes. Call this while wal_space().pressure is set, but
+ * first request a checkpoint and archiving for the groups that wal_oldest_groups returns.
  *   Errors   as wal_append; TC_ECORRUPT if unreadable entries had to be left in place
  */
 TC_MUST_USE tc_err wal_copy_forward(struct wal *w, uint64_t copy_max_bytes);

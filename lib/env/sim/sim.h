@@ -1,9 +1,9 @@
 /* sim: an in-memory file system and clock with deterministic fault injection.
  *
  * The file system tracks which 512-byte sectors and which directory entries have been synced. A
- * crash keeps, drops or tears a random part of everything else. All randomness comes from the seed,
- * so the same seed gives the same run. Anything that env/fs.h does not guarantee is lost often, to
- * expose code that relies on it.
+ * crash randomly keeps, drops or tears whatever has not been synced. All randomness comes from the
+ * seed, so the same seed gives the same run. Data whose durability env/fs.h does not guarantee is
+ * often lost, which exposes code that relies on such data.
  *
  * A truncate that shrinks a file is durable immediately; losing one in a crash is not modeled.
  * The simulator is single-threaded.
@@ -59,9 +59,9 @@ struct sim_fs *sim_fs_new(uint64_t seed);
 void sim_fs_free(struct sim_fs *s);
 struct tc_fs *sim_fs_fs(struct sim_fs *s);
 
-/* Simulate a power failure: a random part of the unsynced sectors and names survives. Open files
- * return TC_EIO from every call except close. Injected faults and any scheduled crash are cleared,
- * but existing damage remains. */
+/* Simulate a power failure: a random subset of the unsynced sectors and directory entries survives.
+ * On files that were open, every call except close returns TC_EIO. Injected faults and any
+ * scheduled crash are cleared, but data that is already corrupted stays corrupted. */
 void sim_fs_crash(struct sim_fs *s);
 /* Simulate a process crash: all written data survives. Open files fail as after sim_fs_crash. */
 void sim_fs_restart(struct sim_fs *s);

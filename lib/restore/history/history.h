@@ -11,7 +11,8 @@
  * partition, the outcome is taken from the table's own log after the restore point.
  *
  * If the archive does not extend beyond the restore point yet, the cluster is asked to log scrub
- * markers. That is the only request made of the cluster. Nothing is read from live tables.
+ * markers, which prove that the logs are complete up to that point. That is the only request made
+ * of the cluster. Nothing is read from live tables.
  *
  * Calls block and must come from one thread. A history keeps in memory one lineage, the records of
  * all tables, and the items that were locked at the restore point. Only one walk at a time may use
@@ -26,8 +27,9 @@
 
 struct restore_history;
 
-/* Open the state at the end of millisecond at_ms. env->store and env->tails must be set. `env` and
- * `nodes` must outlive the result. ret_why must be empty, and receives a description of a failure.
+/* Open the tables as they were at the end of millisecond at_ms. env->store and env->tails must be
+ * set. `env` and `nodes` must outlive the result. ret_why must be empty, and receives a description
+ * of a failure.
  *
  * Errors  TC_EUNAVAILABLE  a node or the archive is unreachable
  *         TC_ETIMEOUT      the archive lags
@@ -73,18 +75,18 @@ void restore_history_watch_locks(struct restore_history *p, restore_history_visi
  * returns it.
  */
 typedef tc_err restore_history_visit(void *user, struct tc_slice key, struct tc_slice item);
-/* Make restore_history_items also report the items for which another walk of the same restore point
- * may give a different result. The callback receives the alternative version of the item. An empty
- * version means that the item does not exist.
+/* Make restore_history_items also report each item that a different walk may see in another
+ * version, even at the same restore point. The callback receives the alternative version of the
+ * item. An empty version means that the item does not exist.
  *
  * Such an item was locked by a transaction whose primary partition is in another table. Once that
- * table's history is deleted, the time of the decision is unknown. A write that was decided just
- * after the restore point is then included.
+ * other table's history is deleted from the archive, the time at which the transaction committed is
+ * unknown. A walk then includes the write even if it committed just after the restore point.
  */
 void restore_history_watch_alternatives(struct restore_history *p,
                                         restore_history_visit *alternative, void *user);
-/* Visit every item of the table once. Items are in key order within groups that are read together,
- * except that items that were locked at the restore point come last.
+/* Visit every item of the table once. Within each family of groups (lineage.h), items are visited
+ * in key order. Items that were locked at the restore point are an exception and come last.
  *
  * Errors  TC_ENOTFOUND  the table did not exist; those of restore_history_open and of `visit`
  */
@@ -92,8 +94,9 @@ TC_MUST_USE tc_err restore_history_items(struct restore_history *p, uint64_t tab
                                          restore_history_visit *visit, void *user,
                                          struct tc_buf *ret_why);
 
-/* The items that the last restore_history_items visited. The checksum does not depend on their
- * order: it is the sum of XXH3-64 of each item, seeded with XXH3-64 of its storage key. */
+/* The count and checksum of the items that the last restore_history_items call visited. The
+ * checksum does not depend on the order of the items: it is the sum of XXH3-64 of each item, seeded
+ * with XXH3-64 of its storage key. */
 struct restore_history_totals {
     uint64_t items;
     uint64_t checksum;
@@ -113,8 +116,8 @@ TC_MUST_USE tc_err restore_history_plan_backup(const struct scrub_env *env,
                                                Tercet__Pb__RestorePlan **ret_plan,
                                                struct tc_buf *ret_why);
 
-/* Return true if the error means that data which the restore point needs is missing or damaged in
- * the archive, so that a retry will not help. */
+/* Return true if the error means that data needed for the restore point is missing or damaged in
+ * the archive. A retry does not help in that case. */
 static inline bool restore_history_is_damage(tc_err err) {
     return err == TC_ENOTFOUND || err == TC_ECORRUPT;
 }

@@ -52,19 +52,21 @@ struct restore_history_lock {
 /* Add the write locks among a family's rows to `locks`, and report them to p->locked. */
 TC_MUST_USE tc_err restore_history__collect_locks(const struct restore_history *p,
                                                   struct tc_map *locks, struct reference *rows);
-/* Decide the locks of table_id whose primary partition is in the current family of `m`. The lineage
- * `m` belongs to the table home_table_id. Fails if a transaction's outcome cannot be read. */
+/* `locks` holds locks on items of table_id, and `m` is the lineage of the table home_table_id. For
+ * each lock whose primary partition is in the current family of `m`, determine from `rows` whether
+ * its transaction committed. Fails if a transaction's outcome cannot be read. */
 TC_MUST_USE tc_err restore_history__locks_decide(struct tc_map *locks, uint64_t table_id,
                                                  uint64_t home_table_id, const struct lineage *m,
                                                  struct reference *rows);
-/* Decide all remaining locks by reading their primary partitions. A lock whose primary partition is
- * missing or damaged in the archive is marked as orphaned. */
+/* Determine the transaction outcome for all remaining locks by reading their primary partitions. A
+ * lock whose primary partition is missing or damaged in the archive is marked as orphaned. */
 TC_MUST_USE tc_err restore_history__locks_decide_all(struct restore_history *p,
                                                      struct tc_map *locks, uint64_t table_id,
                                                      struct tc_buf *ret_why);
 void restore_history__locks_free(struct tc_map *locks);
 
-/* Decide the orphaned locks from the table's own log after the restore point.
+/* Determine the transaction outcome for the orphaned locks from the table's own log after the
+ * restore point.
  *
  * Errors  TC_ENOTFOUND  that log does not show the outcome; those of lineage_follow
  */
@@ -73,10 +75,10 @@ TC_MUST_USE tc_err restore_history__orphans_decide(const struct restore_history 
                                                    struct lineage *m, struct tc_buf *ret_why);
 
 /* ---- backups */
-/* Decide all locks as the plan says. */
+/* Take the transaction outcome for every lock from the plan. */
 void restore_history__plan_decide(const Tercet__Pb__RestorePlan *plan, struct tc_map *locks);
-/* Fill in p->draft, and compare the totals with those of the backup. Call this after a complete
- * walk. */
+/* Fill in p->draft, and compare the item count and checksum with those in the backup's record. Call
+ * this after a complete walk. */
 TC_MUST_USE tc_err restore_history__backup_finish(struct restore_history *p,
                                                   const struct lineage *m,
                                                   const struct tc_map *locks,

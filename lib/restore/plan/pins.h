@@ -34,7 +34,8 @@ struct pins_rules {
     uint64_t now_ms;
     uint64_t keep_ms; /* delay after a plan is first found unneeded (lib/scrub/run/unused.h) */
 };
-/* Delete the plans that have not been needed for keep_ms. The next refresh drops their pins. */
+/* Delete the plans that have been unneeded for at least rules->keep_ms. The next refresh drops
+ * their pins. */
 TC_MUST_USE tc_err pins_collect(const struct pins *p, struct objstore *store,
                                 const struct pins_rules *rules);
 

@@ -1,7 +1,8 @@
 /* Stores and loads the restore plans of backups as objects in the archive.
  *
  * A plan lists everything that the restore of one backup reads (proto/restore_plan.proto). The
- * restore reads nothing else, and garbage collection deletes nothing that a stored plan lists.
+ * restore reads nothing else, and garbage collection keeps every object that a stored plan lists. A
+ * plan's object key is:
  *
  *   backups/<backup id>-<CRC32C of the packed plan>
  *

@@ -1,13 +1,14 @@
 /* The latest restore point: the time up to which the archive has every write of every group.
  *
- * The archived logs alone do not show this time. A log that ends early may belong to a quiet group,
+ * The archived logs alone do not show this time. A log that ends early may belong to an idle group,
  * or may be missing its last seconds. The scrubber (shell_recorder.h) therefore stores the time
  * every few seconds as the object "moments/<ms, 20 digits>". `tercet restore` restores a cluster to
  * the newest of these.
  *
  * Each storage node reports up to what time its own logs are archived. An acknowledged write is in
- * the logs of at least two zones, so one zone may be unreachable. This does not cover a group whose
- * only member is on an unreachable node at that time.
+ * the logs of at least two zones, so the restore point can be computed even while one zone is
+ * unreachable. However, a group with a single member is not covered while that member's node is
+ * unreachable.
  *
  * Calls block, and only one thread may use each object store. The caller owns all memory.
  */
@@ -30,7 +31,8 @@ struct restore_points_node {
     uint64_t archived_ms;                 /* 0: the node is unreachable or does not know */
 };
 
-/* Return the latest restore point that the nodes' reports prove, or 0 if there is none. */
+/* Return the latest time up to which the nodes' reports prove the archive complete, or 0 if they
+ * prove no such time. */
 uint64_t restore_points_compute(const struct restore_points_node *nodes, size_t count);
 
 /* The two newest stored restore points, oldest first. If the struct is zeroed, restore_points_put
@@ -49,7 +51,8 @@ TC_MUST_USE tc_err restore_points_put(struct objstore *store, uint64_t ms,
  * Errors  TC_ENOTFOUND; those of objstore_list
  */
 TC_MUST_USE tc_err restore_points_newest(struct objstore *store, uint64_t *ret_ms);
-/* Make `ms` the latest restore point by deleting all later ones, because the log now ends there.
+/* Make `ms` the latest restore point by deleting all later ones. Call this when a restore rewinds
+ * the archive to `ms`.
  * Errors  those of objstore */
 TC_MUST_USE tc_err restore_points_rewind(struct objstore *store, uint64_t ms);
 

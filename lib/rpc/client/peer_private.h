@@ -58,7 +58,7 @@ void rpc__session_start(struct rpc_peer *p);
 bool rpc__session_connecting(const struct rpc__session *s);
 /* Handle the end of a session's stream: fail its requests and schedule the next session. */
 void rpc__peer_lost(struct rpc_peer *p, struct rpc__session *s, const char *why);
-/* Enter UP after the server's Hello was accepted. */
+/* Move the peer to the UP state after the server's Hello was accepted. */
 void rpc__peer_up(struct rpc_peer *p, struct rpc__session *s);
 
 /* These functions complete requests. rpc__peer_replies delivers the responses in `frames`.

@@ -35,15 +35,16 @@ struct rpc__window {
 
 void rpc__window_init(struct rpc__window *w, uint32_t slot_max, uint64_t bytes_max);
 void rpc__window_deinit(struct rpc__window *w);
-/* Returns TC_EBUSY if there is no free slot or no room for the bytes. An empty window has room for
- * any size. */
+/* Check whether a frame fits in the window. Returns TC_EBUSY if its bytes do not fit, or if it is a
+ * request and no slot is free. An empty window has room for any size. */
 TC_MUST_USE tc_err rpc__window_room(const struct rpc__window *w, uint64_t bytes, bool request);
 /* Allocate a slot and its id. The caller has checked that there is room. */
 struct rpc__slot *rpc__window_add(struct rpc__window *w, uint64_t bytes, uint64_t deadline_ns);
 struct rpc__slot *rpc__window_find(struct rpc__window *w, uint64_t id);
 void rpc__window_remove(struct rpc__window *w, struct rpc__slot *slot);
-/* Return the next expired slot at or after *at, or NULL. After NULL, next_deadline_ns is exact if
- * the scan began at 0 and nothing was added since. */
+/* Return the next expired slot at or after *at, or NULL. Once this returns NULL, next_deadline_ns
+ * is the exact earliest deadline, provided that the scan began at slot 0 and no request was added
+ * during the scan. */
 struct rpc__slot *rpc__window_expired(struct rpc__window *w, uint64_t now_ns, uint32_t *at);
 /* Return the session's next slot at or after *at, or NULL. */
 struct rpc__slot *rpc__window_of_session(struct rpc__window *w, uint32_t session, uint32_t *at);

@@ -9,8 +9,8 @@
  * manifest, each entry against the log's hash chain, each snapshot against its content checksums,
  * and the start of each log against the end of its parents' logs.
  *
- * Calls block and must come from one thread. A lineage keeps the B-tree's cache and the list of
- * objects to read in memory. It has at most LINEAGE_GROUPS_MAX groups, including ancestors. The
+ * Calls block and must come from one thread. In memory, a lineage keeps the B-tree's cache and the
+ * list of objects to read. It has at most LINEAGE_GROUPS_MAX groups, including ancestors. The
  * B-tree is a scratch file in env->dir that is named after the first group, so only one restore
  * point of a table can be open at a time.
  */
@@ -47,8 +47,8 @@ struct lineage_config {
  * The call waits until the archive has every write up to the restore point. Timestamps increase
  * within a log, so a log is known to be complete once the archive has an entry that is later than
  * the restore point or that ends the log. If a log has no such entry, the leaders of the table's
- * groups are asked to log scrub markers until the log's time has passed the restore point. No other
- * clock is used.
+ * groups are asked to log scrub markers until the log has a timestamp later than the restore point.
+ * Only the timestamps in the logs decide this, not the local clock.
  *
  * ret_why must be empty, and receives a description of a failure.
  *
@@ -66,11 +66,13 @@ TC_MUST_USE tc_err lineage_open_plan(const struct scrub_env *env,
                                      const Tercet__Pb__RestorePlan *plan,
                                      struct lineage **ret_lineage);
 /* Record in `plan` every group and object that was read. Call this after lineage_next has returned
- * TC_EEND. The plan owns what is added, as if it had been unpacked. */
+ * TC_EEND. The added data belongs to `plan` and is freed with it, like the fields of an unpacked
+ * message. */
 void lineage_describe(const struct lineage *m, Tercet__Pb__RestorePlan *plan);
 /* NULL is a no-op. */
 void lineage_free(struct lineage *m);
-/* Skip the groups for whose key range is_asked returns false. Call this before lineage_next. */
+/* Skip each group for which is_asked, given the group's key range, returns false. Call this before
+ * lineage_next. */
 void lineage_filter(struct lineage *m,
                     bool (*is_asked)(void *user, struct tc_slice start, struct tc_slice end),
                     void *user);

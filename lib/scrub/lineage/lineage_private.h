@@ -50,8 +50,8 @@ TC_MUST_USE tc_err lineage__group(struct lineage *m, uint64_t group_id,
                                   struct lineage__group **ret);
 /* Reload the group's manifest, leaving out the snapshots that are known to be damaged. */
 TC_MUST_USE tc_err lineage__reload(struct lineage *m, struct lineage__group *g);
-/* Set `holds` on the groups that held this group's data at the restore point: the group itself, its
- * descendants or its ancestors. */
+/* Find the groups that held this group's data at the restore point, and set their `holds` flag.
+ * They are the group itself, its descendants or its ancestors. */
 TC_MUST_USE tc_err lineage__resolve_group(struct lineage *m, uint64_t group_id);
 /* Return true if the group has no snapshot to start from, and so starts where its parents end. */
 static inline bool lineage__needs_parents(const struct lineage__group *g) {

@@ -20,19 +20,22 @@ void scrub__abandon_reference(struct scrub_run *p, const char *why);
  * Errors  TC_ECORRUPT  the object is missing or damaged; a finding was added */
 tc_err scrub__read_object(struct scrub_run *p, const char *key, uint32_t crc,
                           struct tc_buf *object);
-/* Load the description of a group's whole archived log; see archive_log_load. */
+/* Load a group's manifest, extended by the log entries that are in bundles (archive_log_load). */
 TC_MUST_USE tc_err scrub__load_manifest(const struct scrub_run *p, uint64_t group_id,
                                         struct archive_manifest *ret_manifest);
-/* Read and decode one segment of m. The result points into p's buffers or into m.
- * Errors  TC_ECORRUPT  a finding was added */
+/* Read and decode one segment listed in the manifest `m`. The result points into the buffers of `p`
+ * or into `m`.
+ * Errors  TC_ECORRUPT  damage was found and added as a finding */
 tc_err scrub__load_segment(struct scrub_run *p, const struct archive_manifest *m,
                            const struct archive_segment_ref *ref,
                            struct archive_segment *ret_segment);
-/* Read one segment of m and apply its entries up to index `last` to the reference replica.
- * Errors  TC_ECORRUPT  a finding was added; other errors mean that the read failed */
+/* Read one segment listed in the manifest `m`, and apply its entries up to index `last` to the
+ * reference replica.
+ * Errors  TC_ECORRUPT  damage was found and added as a finding
+ *         any other    the read failed */
 tc_err scrub__apply_segment(struct scrub_run *p, const struct archive_manifest *m,
                             const struct archive_segment_ref *ref, uint64_t last);
-/* The time of a log entry, and whether the entry ends its group. */
+/* The time of a log entry, and whether the entry ends its group's log. */
 struct scrub__entry_info {
     bool is_end; /* the entry is a split, seal or merge */
     uint64_t next[2];
@@ -41,12 +44,13 @@ struct scrub__entry_info {
 };
 struct scrub__entry_info scrub__read_entry(const struct archive_entry *e);
 
-/* Return the position of the last segment whose first write is not after at_ms. The search uses
- * first writes because a segment that a restore has truncated has no time for its last write. */
+/* Return the position of the last segment whose first write is at or before at_ms. The search uses
+ * the time of the first write, because the time of the last write is unknown for a segment that a
+ * restore has truncated. */
 size_t scrub__find_segment_at(const struct archive_manifest *m, uint64_t at_ms);
-/* Return true if the snapshot that a restore to at_ms starts from covers the whole segment. Such a
- * segment has no later write and does not end the log, so damage to it does not affect the restore.
- */
+/* A restore to at_ms starts from a snapshot. Return true if that snapshot covers the whole segment.
+ * Such a segment has no write after at_ms and does not end the log, so damage to it does not affect
+ * the restore. */
 bool scrub__segment_is_covered(const struct archive_manifest *m,
                                const struct archive_segment_ref *ref, uint64_t at_ms);
 /* Return the position of the first segment that may hold the split or merge entry that ended the
@@ -55,7 +59,7 @@ bool scrub__segment_is_covered(const struct archive_manifest *m,
 size_t scrub__find_ending_segment(const struct archive_manifest *m);
 /* Apply the log listed in the manifest `m` to the run's reference replica, up to index `last`.
  * Errors  TC_ENOTFOUND  the archived log does not reach that index
- *         TC_ECORRUPT   p->reference may have been freed */
+ *         TC_ECORRUPT   the log is damaged or cannot be applied; p->reference may be freed */
 tc_err scrub__replay_log(struct scrub_run *p, const struct archive_manifest *m, uint64_t last);
 /* Initialize the reference replica of a group that was created by a split or merge. Its initial
  * content is rebuilt from the archives of its ancestors. */
@@ -65,13 +69,14 @@ void scrub__rebuild_from_ancestors(struct scrub_run *p, const struct archive_man
 tc_err scrub__check_snapshots(struct scrub_run *p, const struct archive_manifest *m);
 /* Read one snapshot of a group. If `feed` is set, load it into the reference replica, which must be
  * empty and is unusable after an error.
- * Errors  TC_ECORRUPT  a finding was added */
+ * Errors  TC_ECORRUPT  damage was found and added as a finding */
 tc_err scrub__read_snapshot(struct scrub_run *p, uint64_t group_id,
                             const struct archive_snapshot_ref *ref, bool feed);
 
-/* Start a new run at a later scrub marker, with a reference that is copied from a replica and
- * verified to equal all replicas. The replicas of `from` must agree at its marker. `m` is the
- * group's manifest, and is reloaded. Free the new run with scrub__run_end.
+/* Start a new run at a later scrub marker. Its reference replica is copied from a storage replica,
+ * and is then verified to equal all storage replicas. The replicas must have agreed at the scrub
+ * marker of the run `from`. `m` is the group's manifest, and is reloaded. Free the new run with
+ * scrub__run_end.
  *
  * Errors  TC_ESTALE  the copy differs; TC_ECLOSED; those of the replicas and the archive
  */
@@ -81,7 +86,8 @@ TC_MUST_USE tc_err scrub__copy_replica(const struct scrub_run *from, struct arch
 /* Record a damaged segment or snapshot of the run's own group. Call this once per finding. */
 void scrub__damage_add(struct scrub_run *p, const struct archive_garbage *object);
 bool scrub__damage_has_snapshot(const struct scrub_run *p, uint64_t index);
-/* Return true if all damage that the run has found is in objects that m does not list. */
+/* Return true if all damage that the run has found is in objects that the manifest `m` no longer
+ * lists. */
 bool scrub__damage_is_gone(const struct scrub_run *p, const struct archive_manifest *m);
 
 /* Store the manifest's statistics in the result, replacing earlier values. */

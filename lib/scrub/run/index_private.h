@@ -37,7 +37,8 @@ struct scrub_index_run {
 Tercet__Pb__ScrubIndexReply *scrub__request_index_page(struct scrub_index_run *x,
                                                        const struct scrub_side *s, size_t group,
                                                        struct tc_slice after, uint32_t bucket);
-/* Mark the check as damaged, and add findings for the differing rows in the first few buckets. */
+/* Mark the check as damaged, and add findings for the differing rows in the first few hash buckets
+ * whose checksums differ. */
 void scrub__find_differing_rows(struct scrub_index_run *x, struct scrub_run *p);
 
 #endif

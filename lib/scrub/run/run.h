@@ -10,7 +10,8 @@
  * One more check runs for each global index of a table:
  *   index      the index holds exactly the rows that the table's items imply
  *
- * A check is either clean, damaged (its findings name the copy), or not run (with a reason).
+ * The result of a check is clean, damaged (its findings name the damaged copy), or not run (with a
+ * reason).
  *
  * Threads: calls block, so they need a thread of their own. All calls to storage nodes, sleeps and
  * archive accesses go through struct scrub_env, so tests can use in-memory replicas.
@@ -147,7 +148,8 @@ Tercet__Pb__ScrubGroup *scrub_check_index(const struct scrub_env *env,
 
 struct reference;
 /* Like scrub_rebuild_group, but include only the writes up to the end of millisecond at_ms. If a
- * split or merge had ended the log by then, the result is sealed. */
+ * split or merge had ended the log by then, the rebuilt replica is marked as sealed
+ * (reference_is_sealed). */
 struct reference *scrub_rebuild_group_at(const struct scrub_env *env, uint64_t group_id,
                                          uint64_t at_ms, struct tc_buf *ret_problem);
 /* Rebuild a group from the archive alone, including its ancestors, up to the end of its log. Free
@@ -155,8 +157,8 @@ struct reference *scrub_rebuild_group_at(const struct scrub_env *env, uint64_t g
 struct reference *scrub_rebuild_group(const struct scrub_env *env, uint64_t group_id,
                                       struct tc_buf *ret_problem);
 
-/* Create a cache of the archive objects that were verified. With it, an object is read when it is
- * new and then once every again_ms. Memory: one small record per group. */
+/* Create a cache that records which archive objects were verified. With this cache, an object is
+ * verified when it is new and then once every again_ms. Memory: one small record per group. */
 struct scrub_verified *scrub_verified_new(uint64_t again_ms);
 /* Forget which objects of a group were verified. A group_id of 0 means all groups. */
 void scrub_verified_forget(struct scrub_verified *s, uint64_t group_id);
@@ -189,14 +191,14 @@ struct scrub_ended_counts {
     uint64_t deleted;
 };
 
-/* Garbage-collect the archive of ended groups: those of deleted tables, and partitions that were
- * split or merged.
+/* Garbage-collect the archives of groups that have ended. A group ends when its table is deleted,
+ * or when it is split or merged.
  *
  * When a call first finds that a group is neither in the catalog nor on any node, it stores the
  * current time (unused.h). A later call deletes the group's objects once all of these are true:
  *   - The stored time has been outside every retention window for env->delete_after_ms.
  *   - The group's newest write is at least rules->keep_ms old.
- *   - No retained group is rebuilt from this group.
+ *   - No group that is still retained needs this group's archive in order to be rebuilt.
  * Objects that a restore plan lists are never deleted.
  *
  * Errors  those of archive_manifest_load and objstore; deletion stops at the first error

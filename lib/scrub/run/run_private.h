@@ -21,7 +21,7 @@ struct scrub_run_replica {
     struct compare_copy copy;
 };
 
-/* The prefix of a group's archive that was verified recently. */
+/* The initial part of a group's archive, by log index, that was verified recently. */
 struct scrub_verified_prefix {
     uint64_t log;      /* segments up to this index */
     uint64_t snapshot; /* snapshots up to this index */
@@ -119,11 +119,13 @@ void scrub__check_pages(struct scrub_run *p);
 struct scrub_verified_prefix scrub__get_verified(const struct scrub_run *p);
 void scrub__set_verified(const struct scrub_run *p, const struct scrub_verified_prefix *known);
 
-/* If a snapshot is due and the reference equals the replicas, store the reference as a snapshot. If
- * archive damage prevented building a reference, store a copy of the replicas instead. */
+/* If a snapshot is due and the reference replica equals the storage replicas, store it as a
+ * snapshot. If damage to the archive prevented building the reference replica, store a copy of a
+ * storage replica instead. */
 void scrub__write_snapshot(struct scrub_run *p);
 
-/* If all copies are equal, remove from the archive what no retained restore point needs. */
+/* If all copies are equal, remove the archived data that is not needed for any retained restore
+ * point. */
 void scrub__trim_archive(struct scrub_run *p);
 
 /* Verify the archive, set the "archive" check, and build the reference at p->index if possible. */

@@ -6,8 +6,8 @@
  *   unused/<name>    u64 time in ms since 1970, u64 state; both little-endian
  *
  * `state` is a value that changes when the data is used again, such as the last chain hash of a
- * log. A marker that is missing, damaged or has another state is rewritten, which only delays
- * deletion.
+ * log. A marker is rewritten if it is missing or damaged, or if its `state` differs from the
+ * current one. Rewriting a marker only delays deletion.
  */
 #ifndef TC_SCRUB_RUN_UNUSED_H
 #define TC_SCRUB_RUN_UNUSED_H
@@ -31,7 +31,8 @@ TC_MUST_USE tc_err unused_since(struct objstore *store, const char *name, uint64
 TC_MUST_USE tc_err unused_store(struct objstore *store, const char *name, uint64_t state,
                                 uint64_t since_ms);
 TC_MUST_USE tc_err unused_clear(struct objstore *store, const char *name);
-/* Remove the markers whose name begins with `prefix` and for which is_unused returns false. */
+/* Among the markers whose name begins with `prefix`, keep those for which is_unused returns true
+ * and remove the others. */
 TC_MUST_USE tc_err unused_retain(struct objstore *store, const char *prefix,
                                  bool (*is_unused)(void *user, const char *name), void *user);
 

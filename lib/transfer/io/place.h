@@ -22,8 +22,8 @@ enum {
     TRANSFER_FILE_BYTES_MAX = OBJSTORE_OBJECT_BYTES_MAX, /* applies to writes only */
 };
 
-/* How a bucket retries a request after a transient failure (objstore_is_transient). The delay
- * doubles from 100 ms up to 10 s, and each request starts from the shortest delay. */
+/* The policy for retrying a request to a bucket after a transient failure (objstore_is_transient).
+ * The delay doubles from 100 ms up to 10 s, and each request starts from the shortest delay. */
 struct transfer_retry {
     uint32_t budget_ms; /* total of one request's delays; 0: no retries */
     /* Sleep before the next attempt. Return false to fail the request now. */

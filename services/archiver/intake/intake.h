@@ -11,9 +11,9 @@
  * entries are called its tail, and are also kept in memory. intake_maintain compacts large tails
  * into segments and deletes bundles that are no longer needed.
  *
- * The other replicas are asked for their chain hashes, one range at a time. Equal hashes mean equal
- * logs. If the hashes differ, the intake reads the archived object. If the object is intact, the
- * replica is wrong. Otherwise the archive is damaged.
+ * The intake asks the group's other replicas for their chain hashes, one range at a time. Equal
+ * hashes mean equal logs. If the hashes differ, the intake reads the archived object. If the object
+ * is intact, the replica is wrong. Otherwise the archive is damaged.
  *
  * The intake is single-threaded, and its calls block on the object store. It keeps one manifest per
  * known group on the heap.
@@ -124,7 +124,8 @@ struct intake *intake_new(struct objstore *store, bool compress);
  * missing from the object store. This is for an operator who knows that the old archive is lost. */
 void intake_reset_lost_archive(struct intake *in);
 /* Admit only offers from the cluster that owns the archive (identity.h), and do not modify the
- * archive before such an offer has arrived. Required when offers come from a running cluster. */
+ * archive before such an offer has arrived. Call this whenever the offers come from a running
+ * cluster. */
 void intake_require_owner(struct intake *in);
 /* Limit the total size of the tails in memory to about `bytes`. Above that, the largest tails are
  * compacted into segments. */
@@ -132,12 +133,15 @@ void intake_hold_bytes(struct intake *in, uint64_t bytes);
 void intake_free(struct intake *in);
 
 /* Process one offer. After an error ret_reply is unchanged, and intake_error_text returns the
- * details. Errors   TC_EINVAL  the offer is malformed TC_ELIMIT  there are too many groups
- *            TC_ESTALE  another archiver won a race; retry
- *            TC_EAUTH  the archive belongs to another cluster
- *            TC_ECORRUPT  the newest manifest is damaged, so nothing is added to it
- *            TC_EUNAVAILABLE  the store lists less than storage nodes know is archived. Nothing is
- *              written, and the next offer checks again
+ * details.
+ *
+ *   Errors   TC_EINVAL        the offer is malformed
+ *            TC_ELIMIT        there are too many groups
+ *            TC_ESTALE        another archiver won a race; retry
+ *            TC_EAUTH         the archive belongs to another cluster
+ *            TC_ECORRUPT      the newest manifest is damaged, so nothing is added to it
+ *            TC_EUNAVAILABLE  the object store's listing lacks entries that storage nodes know were
+ *                             archived. Nothing is written, and the next offer checks again
  *            those of objstore: nothing was acknowledged; retry */
 TC_MUST_USE tc_err intake_handle_offer(struct intake *in, const struct intake_offer *offer,
                                        struct intake_reply *ret_reply);
@@ -157,7 +161,8 @@ TC_MUST_USE tc_err intake_finish_reply(struct intake *in, uint64_t group_id, uin
                                        uint64_t last, struct intake_reply *ret_reply);
 /* Run one step of background maintenance: compact one group's tail into a segment, or delete a few
  * old bundles. Return false if there is nothing to do or the step failed. Call this about once a
- * second, because each call also makes the next offer check for a restore. */
+ * second. Each call also causes the intake to check, at the next offer, whether the cluster was
+ * restored. */
 bool intake_maintain(struct intake *in, uint64_t now_ms);
 
 /* Append one page of a group's archived entries, from `first` up to at most `last`, in the format

@@ -112,18 +112,20 @@ void intake__record_problem(struct intake_group *g, const struct intake_offer *o
  *            those of intake__load_group */
 TC_MUST_USE tc_err intake__admit(struct intake *in, const struct intake_offer *o,
                                  struct intake_reply *reply);
-/* Return true if all of these hold: the offer is a query; the archive has no identity; the
- * replica's cluster has an identity; and the replica has never seen its log archived. */
+/* Return true if the archive may belong to another cluster. That is the case if all of these hold:
+ * the offer is a query; the archive has no identity and its ownership is not proven; the replica's
+ * cluster has an identity; and the replica has never seen its log archived. */
 bool intake__may_be_foreign(const struct intake *in, const struct intake_offer *o);
 
 /* ---- intake_refresh.c */
 /* Drop everything cached if a restore has started a new timeline. Groups stay allocated.
  *   Errors   those of archive_timeline_check */
 TC_MUST_USE tc_err intake__check_timeline(struct intake *in);
-/* Call this after loading a manifest. A higher ballot generation means that another process may
- * have rewound the group's log, so earlier reports from replicas are discarded. */
+/* Call this after loading a manifest. If the manifest's last ballot has a higher generation than
+ * before, another process may have rewound the group's log. Earlier reports from replicas are then
+ * discarded. */
 void intake__note_generation(struct intake_group *g);
-/* Reload the group if the offer contradicts its cached end.
+/* Reload the group if the offer contradicts the cached end of the group's archived log.
  *   Errors   those of intake__check_timeline and intake__reload */
 TC_MUST_USE tc_err intake__refresh(struct intake *in, struct intake_group *g,
                                    const struct intake_offer *o);
@@ -164,9 +166,10 @@ TC_MUST_USE tc_err intake__recheck_segment(struct intake *in, struct intake_grou
  * counted and recorded as the group's problem, and is not an error. */
 TC_MUST_USE tc_err intake__compare(struct intake *in, struct intake_group *g,
                                    const struct intake_offer *o);
-/* Call this when the segment's object already exists. An earlier upload may have failed before it
- * updated the manifest, and the object may have been damaged since. On TC_OK the object has the
- * same entries, and `ref` has its size and checksum. */
+/* Compare the segment `s` with the object that already exists under its key. An earlier upload may
+ * have stored that object and then failed before it updated the manifest, and the object may have
+ * been damaged since. On TC_OK the object has the same entries as `s`, and `ref` has the object's
+ * size and checksum. */
 TC_MUST_USE tc_err intake__compare_existing(struct intake *in, struct intake_group *g,
                                             const struct archive_segment *s,
                                             struct archive_segment_ref *ref);
@@ -179,8 +182,8 @@ bool intake__joins_parent(struct intake_group *g, const struct intake_offer *o);
 TC_MUST_USE tc_err intake__put_segment(struct intake *in, struct intake_group *g,
                                        const struct archive_segment *s,
                                        struct archive_segment_ref *ret_ref);
-/* Archive entries that continue the log as a new segment. Invalid entries are counted and recorded
- * as the group's problem, and are not an error.
+/* Store the offered entries, which continue the archived log, as a new segment. Invalid entries are
+ * counted and recorded as the group's problem, and are not an error.
  *   Errors   TC_ESTALE  another archiver won the race; the manifest will be reloaded */
 TC_MUST_USE tc_err intake__archive_segment(struct intake *in, struct intake_group *g,
                                            const struct intake_offer *o);
@@ -200,7 +203,7 @@ TC_MUST_USE tc_err intake__read_bundles(struct intake *in);
 /* Return true if the offered entries should go into a bundle rather than a segment. */
 bool intake__should_bundle(struct intake *in, const struct intake_group *g,
                            const struct intake_offer *o);
-/* Buffer validated entries that continue the log, for the next bundle. */
+/* Buffer the offered entries for the next bundle. They must be valid and continue the log. */
 void intake__add_pending(struct intake *in, struct intake_group *g, const struct intake_offer *o);
 void intake__drop_pending(struct intake *in, struct intake_group *g);
 
