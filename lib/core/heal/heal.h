@@ -129,8 +129,8 @@ uint64_t heal_process(struct tc_slice node, struct tc_slice addr);
 /* Return true if a new replica on `store` would share a process with another member. Also return
  * true if the replica would share a zone with another member, even though a usable store exists in
  * a zone that no remaining member is in. */
-bool heal_crowds(const struct quorum_config *config, uint32_t remove_replica_id,
-                 const struct heal_store *stores, uint32_t store_count, uint32_t store);
+bool heal_violates_spread(const struct quorum_config *config, uint32_t remove_replica_id,
+                          const struct heal_store *stores, uint32_t store_count, uint32_t store);
 
 /* Choose a replica ID above `highest` and above all members. `random` is any random number.
  *   Errors  TC_ELIMIT  the group has run out of replica IDs */

@@ -89,8 +89,8 @@ uint32_t heal_place(const struct quorum_config *config, uint32_t remove_replica_
     return best;
 }
 
-bool heal_crowds(const struct quorum_config *config, uint32_t remove_replica_id,
-                 const struct heal_store *stores, uint32_t store_count, uint32_t store) {
+bool heal_violates_spread(const struct quorum_config *config, uint32_t remove_replica_id,
+                          const struct heal_store *stores, uint32_t store_count, uint32_t store) {
     uint32_t best = heal_place(config, remove_replica_id, /* vacant= */ false, stores, store_count);
     struct processes staying = staying_processes(config, remove_replica_id, stores, store_count);
     if (store < store_count && has_process(&staying, stores[store].process))

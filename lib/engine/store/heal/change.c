@@ -57,8 +57,8 @@ static bool violates_placement(struct replica *r, const Tercet__Pb__ChangeReplic
     struct tc_slice uuid = proto_slice(req->add->store_uuid);
     while (at < count && !tc_slice_eq(tc_slice(stores[at].uuid, STORE_UUID_BYTES), uuid))
         at++;
-    return heal_crowds(paxos_config(r->paxos), req->remove_replica_id, stores, (uint32_t)count,
-                       (uint32_t)at);
+    return heal_violates_spread(paxos_config(r->paxos), req->remove_replica_id, stores,
+                                (uint32_t)count, (uint32_t)at);
 }
 
 /* Return true if another voter is unreachable. Replacing it takes priority over a move. */

@@ -199,8 +199,8 @@ static void free_zone_before_a_used_one(void **state) {
     stores[5].zone = S("d");
     stores[3].load = stores[4].load = 0;
     assert_int_equal(heal_place(&config, 3, /* vacant= */ false, stores, 6), 5);
-    assert_true(heal_crowds(&config, 3, stores, 6, 3));
-    assert_false(heal_crowds(&config, 3, stores, 6, 5));
+    assert_true(heal_violates_spread(&config, 3, stores, 6, 3));
+    assert_false(heal_violates_spread(&config, 3, stores, 6, 5));
 }
 
 static void used_zone_only_while_none_is_free(void **state) {
@@ -208,7 +208,7 @@ static void used_zone_only_while_none_is_free(void **state) {
     stores[5].state = HEAL_DOWN;
     stores[4].load = 3;
     assert_int_equal(heal_place(&config, 3, /* vacant= */ false, stores, 6), 4);
-    assert_false(heal_crowds(&config, 3, stores, 6, 4));
+    assert_false(heal_violates_spread(&config, 3, stores, 6, 4));
 }
 
 static void two_members_never_share_a_process(void **state) {
@@ -221,7 +221,7 @@ static void two_members_never_share_a_process(void **state) {
     assert_int_equal(heal_place(&config, 3, false, stores, 6), 5);
     stores[2].state = stores[5].state = HEAL_DOWN;
     assert_int_equal(heal_place(&config, 3, false, stores, 6), HEAL_NOWHERE);
-    assert_true(heal_crowds(&config, 3, stores, 6, 4));
+    assert_true(heal_violates_spread(&config, 3, stores, 6, 4));
     stores[4].process = heal_process(S("n-b.2"), S("other:70"));
     assert_int_equal(heal_place(&config, 3, false, stores, 6), 4);
     stores[4].process = heal_process(S("n-b2"), S("b:71"));

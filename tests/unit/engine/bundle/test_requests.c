@@ -31,7 +31,7 @@ struct slow {
     uint64_t after;    /* chain hash of its last entry */
 };
 
-struct crowd {
+struct population {
     struct count_store store;
     struct intake *in;
     struct slow *groups;
@@ -45,7 +45,7 @@ struct crowd {
     struct tc_prng prng;
 };
 
-static uint64_t make_entries(struct crowd *c, uint64_t id, struct tc_buf *out) {
+static uint64_t make_entries(struct population *c, uint64_t id, struct tc_buf *out) {
     const struct slow *g = &c->groups[id - 1];
     uint64_t chain = g->chain;
     uint8_t body[BODY_BYTES];
@@ -67,7 +67,7 @@ static uint64_t make_entries(struct crowd *c, uint64_t id, struct tc_buf *out) {
     return chain;
 }
 
-static void apply_reply(struct crowd *c, struct slow *g, const struct intake_reply *r) {
+static void apply_reply(struct population *c, struct slow *g, const struct intake_reply *r) {
     assert_true(r->archived == g->archived + g->offered && r->archived_chain == g->after);
     c->lag_ms = c->now_ms - g->since_ms > c->lag_ms ? c->now_ms - g->since_ms : c->lag_ms;
     g->archived += g->offered;
@@ -77,7 +77,7 @@ static void apply_reply(struct crowd *c, struct slow *g, const struct intake_rep
     g->out = false;
 }
 
-static void send_offer(struct crowd *c, uint64_t id) {
+static void send_offer(struct population *c, uint64_t id) {
     struct slow *g = &c->groups[id - 1];
     struct tc_buf entries = {0};
     struct intake_reply reply;
@@ -105,7 +105,7 @@ static void send_offer(struct crowd *c, uint64_t id) {
     tc_buf_deinit(&entries);
 }
 
-static void flush_bundle(struct crowd *c) {
+static void flush_bundle(struct population *c) {
     c->flush_ms = 0;
     OK(intake_flush(c->in, c->now_ms));
     for (uint64_t id = 1; id <= c->count; id++) {
@@ -118,7 +118,7 @@ static void flush_bundle(struct crowd *c) {
     }
 }
 
-static void run_minutes(struct crowd *c, uint64_t minutes) {
+static void run_minutes(struct population *c, uint64_t minutes) {
     for (uint64_t end_ms = c->now_ms + minutes * MINUTE_MS; c->now_ms < end_ms;) {
         for (uint64_t id = 1; id <= c->count; id++) {
             struct slow *g = &c->groups[id - 1];
@@ -142,12 +142,12 @@ static uint64_t number_from_env(const char *name, uint64_t otherwise) {
 
 /* Return the billed requests (PUT and LIST) per minute. */
 static uint64_t measure_requests(uint32_t level, uint64_t age_ms, uint64_t *ret_lag_ms) {
-    struct crowd c = {.count = number_from_env("TERCET_BUNDLE_GROUPS", 200),
-                      .every_ms = number_from_env("TERCET_BUNDLE_EVERY_S", 5) * 1000,
-                      .age_ms = age_ms,
-                      .level = level,
-                      .now_ms = UINT64_C(1700000000000),
-                      .prng = tc_prng(1)};
+    struct population c = {.count = number_from_env("TERCET_BUNDLE_GROUPS", 200),
+                           .every_ms = number_from_env("TERCET_BUNDLE_EVERY_S", 5) * 1000,
+                           .age_ms = age_ms,
+                           .level = level,
+                           .now_ms = UINT64_C(1700000000000),
+                           .prng = tc_prng(1)};
     uint64_t minutes = number_from_env("TERCET_BUNDLE_MINUTES", 4);
     count_store_init(&c.store);
     c.in = intake_new(&c.store.store, true);
