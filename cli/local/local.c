@@ -72,8 +72,10 @@ static bool set_number(uint16_t *number, const char *text, uint16_t max, const c
     }
     if (count < *number && !fresh) {
         fprintf(stderr,
-                "tercet local: this cluster has %u %s and cannot shrink. Empty a node with `tercet "
-                "drain NODE` and stop it, or start from scratch with --fresh\n",
+                "tercet local: this cluster has %u %s and cannot shrink, because data could be "
+                "lost. Keep that number, or "
+                "delete the data with --fresh. To retire a node, run `tercet drain NODE` and then "
+                "stop the node\n",
                 *number, what);
         return false;
     }

@@ -89,8 +89,9 @@ static int set_drain_mark(struct view *v, const char *node, bool draining) {
                "before `tercet drain %s --watch` has finished\n",
                node, h.replicas, h.leads, node);
     if (draining && !has_target_in_zone(v, node))
-        fprintf(stderr, "tercet drain: no other storage node in this zone responds, so no replica "
-                        "can move. While all three zones are up, replicas move only within their "
+        fprintf(stderr, "tercet drain: no replica can move, because every other storage node in "
+                        "this zone is unreachable or being drained. While all three zones are up, "
+                        "replicas move only within their "
                         "zone; add a node to the zone\n");
     return 0;
 }

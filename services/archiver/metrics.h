@@ -29,13 +29,14 @@
     X(COUNTER, holes_refused_total, "", "",                                                        \
       "uploads that did not start directly after the last archived entry")                         \
     X(COUNTER, listings_refused_total, "", "",                                                     \
-      "object store listings rejected because storage nodes know of a longer archive")             \
+      "object store listings rejected because they lack entries that a storage node knows to be "  \
+      "archived")                                                                                  \
     X(COUNTER, lines_given_up_total, "", "",                                                       \
       "times that a restore or forced recovery discarded the end of a group's archived log")       \
     X(COUNTER, restores_seen_total, "", "",                                                        \
       "restores after which the archiver reloaded the archive")                                    \
     X(COUNTER, rejected_total, "", "",                                                             \
-      "offers rejected because the group's log does not continue its archive")                     \
+      "offers rejected because the group's log is not a continuation of its archived log")         \
     X(COUNTER, foreign_offers_total, "", "",                                                       \
       "offers rejected because the archive belongs to another cluster")                            \
     X(COUNTER, races_lost_total, "", "",                                                           \

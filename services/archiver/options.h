@@ -12,7 +12,7 @@
       "refuse to start if another archiver uses the same archive directory (dir:PATH)")            \
     X(BOOL, compress, "true", 0, 0, "", "compress segments with zstd")                             \
     X(DURATION, bundle_wait_ms, "3s", 10, 60000, "ms",                                             \
-      "how long short runs of log entries are collected before they are stored together in one "   \
+      "how long the archiver collects small batches of log entries before it stores them in one "  \
       "bundle")                                                                                    \
     X(U64, bundle_hold_bytes, "128M", 1048576, 17179869184, "bytes",                               \
       "memory for log entries that are archived only in bundles; above this limit, the entries "   \

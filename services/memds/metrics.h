@@ -29,7 +29,8 @@
       "1 once the routing map is considered complete, so that a missing record is reported as "    \
       "not found")                                                                                 \
     X(GAUGE, root_hash, "", "",                                                                    \
-      "48 bits of the routing map's hash; memds nodes whose values stay different cannot reach "   \
+      "48 bits of the routing map's hash; a lasting difference between memds nodes means that "    \
+      "they cannot reach "                                                                         \
       "each other")
 
 DAEMON_METRICS(memds_metrics, "memds", MEMDS_METRICS)

@@ -43,7 +43,8 @@
       "authentication mode: `local` accepts any access key ID in a correctly signed request; "     \
       "`strict` accepts only the keys in --credentials")                                           \
     X(STRING, credentials, "tercet:tercet-local-secret", 3, 65536, "ID:SECRET,...",                \
-      "access keys that clients may use; prefer the configuration file or the environment to the " \
+      "access keys that clients may use; set them in the configuration file or the environment "   \
+      "rather than on the "                                                                        \
       "command line")                                                                              \
     X(STRING, credentials_file, "", 0, 4096, "file",                                               \
       "file of access keys, one ID:SECRET per line; replaces --credentials")                       \

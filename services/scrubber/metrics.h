@@ -55,7 +55,7 @@
       "Bytes that periodic test restores read from the archive.")                                  \
     X(GAUGE, backup_damaged, "", "table,backup", "1 for each backup that cannot be restored.")     \
     X(GAUGE, window_damaged, "", "table",                                                          \
-      "1 for each table that has a point in its recovery window that cannot be restored.")         \
+      "1 for each table that cannot be restored to some point in its recovery window.")            \
     X(GAUGE, test_restore_overdue_seconds, "seconds", "",                                          \
       "Longest time for which a backup or recovery window has been overdue for a test "            \
       "restore.")                                                                                  \

@@ -53,7 +53,7 @@
       "replicas on this node that have had no leader for three lease periods; either their "       \
       "groups are unavailable or this node is cut off from all others")                            \
     X(GAUGE, leaderless_seconds, "seconds", "",                                                    \
-      "longest time that a replica on this node has currently been without a leader")              \
+      "time without a leader, for the replica on this node that has been leaderless the longest")  \
     X(GAUGE, replicas_rolled_back, "", "",                                                         \
       "replicas fenced because this node runs on an old copy of its data directory")               \
     X(GAUGE, replicas_diverged, "", "",                                                            \
@@ -111,7 +111,7 @@
     X(GAUGE, disk_errors_day, "", "", "disk writes and syncs that failed in the last 24 hours")    \
     X(GAUGE, disk_draining, "", "", "1 while this store asks autoadmin to drain it")               \
     X(GAUGE, clock_offset_seconds, "seconds", "",                                                  \
-      "minimum amount by which this node's clock is ahead of the other nodes' clocks; negative "   \
+      "lower bound on how far this node's clock is ahead of the other nodes' clocks; negative "    \
       "if it is behind")                                                                           \
     X(GAUGE, clock_wrong, "", "",                                                                  \
       "1 while this node's clock disagrees with the other nodes' clocks, in which case the node "  \

@@ -83,7 +83,7 @@
       "if the disk stays slow for this long, the store asks autoadmin to drain it")                \
     X(STRING, disk_failure_dir, "", 0, 400, "directory",                                           \
       "directory on another disk in which failures of the data disk are also recorded, so that "   \
-      "the next start knows of them")                                                              \
+      "the node still knows about the failures after a restart")                                   \
     X(ALIAS, suspect_dir, "disk_failure_dir", 0, 0, "", "")                                        \
     X(DURATION, drain_ms, "5s", 0, 600000, "ms",                                                   \
       "time allowed at shutdown for transferring leaderships to other nodes")

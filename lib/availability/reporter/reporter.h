@@ -17,7 +17,7 @@
  * availability_reporter_config. */
 #define AVAILABILITY_OPTIONS(X)                                                                    \
     X(ADDRS, scrubber, "", 0, 16, "[dns+]host:port,...",                                           \
-      "scrubbers that store availability statistics; if empty, none are recorded")                 \
+      "scrubbers that store availability statistics; if empty, no statistics are recorded")        \
     X(DURATION, availability_interval_ms, "1m", 100, 300000, "ms",                                 \
       "interval between availability reports to a scrubber")
 

@@ -1,4 +1,4 @@
-/* bucket: a token bucket that limits the capacity units used by a partition, a node, or one
+/* bucket: a token bucket that limits the capacity units used by a partition, or one
  * router's share of a table's throughput.
  *
  * Amounts are in milli-units (mu). One capacity unit is 1000 mu, so an eventually consistent read

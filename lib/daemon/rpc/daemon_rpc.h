@@ -26,8 +26,8 @@
     X(COUNTER, frames_sent_total, "", "",                                                          \
       "frames sent; the ratio of frames to messages shows how well sends are batched")             \
     X(COUNTER, frames_received_total, "", "", "frames received")                                   \
-    X(COUNTER, sent_bytes_total, "bytes", "", "stream bytes sent, before TLS")                     \
-    X(COUNTER, received_bytes_total, "bytes", "", "stream bytes received, before TLS")             \
+    X(COUNTER, sent_bytes_total, "bytes", "", "stream bytes sent, excluding TLS overhead")         \
+    X(COUNTER, received_bytes_total, "bytes", "", "stream bytes received, excluding TLS overhead") \
     X(COUNTER, timeouts_total, "", "", "requests to other nodes that timed out")                   \
     X(COUNTER, refused_busy_total, "", "",                                                         \
       "frames rejected because a peer's send window was full")                                     \
