@@ -1,7 +1,7 @@
 /* Batches the replication messages of all groups to one peer store.
  *
- * A message that can be sent now is appended to the peer's latest effect, provided that the
- * shell has not taken that effect yet. A message that waits for the log is batched with the
+ * A message that can be sent now is appended to the last batch queued for that peer, unless the
+ * shell has already dequeued that batch. A message that waits for the log is batched with the
  * others that wait for the same log write, and more messages can be appended once that write is
  * durable. Each round therefore sends one network message per peer, with acknowledgments
  * piggybacked on entries. Peers whose heartbeats do not advertise support for batching get each
