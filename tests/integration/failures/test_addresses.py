@@ -219,7 +219,7 @@ def test_a_copied_data_directory_is_rejected(hand):
         subprocess.run(["cp", "-r", hand.folder / "storage-a", hand.folder / "copy"], check=True)
     hand.start("storage", "storage-x", "--data", hand.folder / "copy", "--memds", hand.rpc["memds-a"])
     assert hand.running.pop("storage-x").wait(10) != 0
-    assert "copy of its data directory" in hand.log("storage-x")
+    assert "a copy of the store's data directory" in hand.log("storage-x")
     assert hand.running["storage-a"].poll() is None
 
 

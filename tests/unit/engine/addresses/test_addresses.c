@@ -39,7 +39,7 @@ static uint64_t random_bits(void *user) {
 }
 
 static void count_notice(void *user, const char *text) {
-    assert_non_null(strstr(text, "copy of its data directory"));
+    assert_non_null(strstr(text, "a copy of the"));
     ((struct rig *)user)->notices++;
 }
 
