@@ -2,7 +2,7 @@
 # Exhaustively check the Spin models and their mutants. Every mutant must be refuted.
 # Usage: models/check.sh [--large] [MODEL...]
 #   MODEL    election_lease, log_replica, split or transaction; default: all
-#   --large  use larger bounds than ./dev test, as ./dev models does; takes minutes and gigabytes
+#   --large  use larger bounds than ./dev test models, as ./dev models does; takes minutes and gigabytes
 # Requires spin and gcc. Prints one row per search, and exits 1 if any result is unexpected.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)

@@ -2,7 +2,7 @@
 # A step named X is the function step_X.
 
 standard_steps=(format lint release unit api)
-long_steps=(mutants asan cluster chaos upgrade sim tsan fuzz tidy)
+long_steps=(mutants asan cluster chaos upgrade sim models tsan fuzz tidy)
 
 list_steps() {
   cat <<'TEXT'
@@ -10,7 +10,7 @@ Standard steps (./dev test)
   format       clang-format
   lint         lengths, layers, banned functions, Python, documentation, alert rules
   release      the optimized build with warnings as errors, the purity of lib/core, the generated references
-  unit         unit tests, fuzz corpora, short simulations and Spin models
+  unit         unit tests, fuzz corpora and short simulations
   api          the DynamoDB API, a restore, and the data of earlier releases, on real clusters
 
 Long steps (./dev test --rest; ./dev test --full runs both groups)
@@ -20,6 +20,7 @@ Long steps (./dev test --rest; ./dev test --full runs both groups)
   chaos        real daemons under injected faults; needs root
   upgrade      a rolling upgrade from the last release and back, under load; needs root
   sim          several hundred simulator seeds
+  models       the Spin models, and the tests of the history checkers
   tsan         the threaded tests under ThreadSanitizer
   fuzz         each fuzz target for a few seconds under libFuzzer
   tidy         clang-tidy with the static analyzer
@@ -66,7 +67,7 @@ step_release() {
 
 step_unit() {
   build release
-  run_ctest release 'unit|fuzz|sim|daemon|model'
+  run_ctest release 'unit|fuzz|sim|daemon'
 }
 
 step_api() {
@@ -120,6 +121,15 @@ step_sim() {
   fi
 }
 
+step_models() {
+  if [[ ${background[models]:-} ]]; then
+    finish_background models
+  else
+    build release
+    run_ctest release model
+  fi
+}
+
 step_tsan() {
   finish_background builds
   build tsan daemon_tests
@@ -150,9 +160,10 @@ step_portability() { packages tests/portability/packages.txt && tests/portabilit
 # at the lowest priority.
 start_background_work() {
   export jobs
-  export -f simulate build
+  export -f simulate build run_ctest
   trap stop_background_work EXIT
   start_background sim simulate
+  start_background models 'run_ctest release model'
   start_background builds 'build tsan daemon_tests; build fuzz fuzz_targets'
   start_background tidy 'tools/lint/tidy.py build/release'
 }

@@ -1,1 +1,1 @@
-tc_test(model_trace LINK model_machine sim_core LABELS model TIMEOUT 300)
+tc_test(model_trace LINK model_machine sim_core LABELS model TIMEOUT 3600)
