@@ -2,6 +2,7 @@
 import contextlib
 import os
 import pathlib
+import random
 import re
 import resource
 import shutil
@@ -257,11 +258,13 @@ def test_a_transaction_whose_primary_partition_has_no_leader(six_nodes):
 
     def write_until_it_fails(key):
         while True:
+            # Group commit keeps the writers in step, so all of them could be between two transactions at the same time.
+            time.sleep(random.uniform(0, 0.6))
             done.append(db.transact_write_items(TransactItems=[{"Put": {"TableName": t, "Item": {"pk": {"S": key}}}} for t in (home, other)]))
     victims = [cluster.pid(node) for node in (*lost, "router-b")]
     with ThreadPoolExecutor(32) as pool:
         for control in controls:
-            control.slow(50, 1)  # transactions then spend most of their time holding a lock here
+            control.slow(150, 1)  # transactions then spend most of their time holding a lock here
         for n in range(32):
             pool.submit(write_until_it_fails, str(n))
         try:
