@@ -86,8 +86,10 @@ static void from_utf16(struct transfer_text *t) {
         tc_buf_append_u8(&t->bytes, BROKEN);
         rest = tc_slice_from(rest, rest.len < 2 ? rest.len : 2);
     }
-    if (rest.len > 0)
+    if (rest.len > 0) {
+        TC_ASSERT(rest.data != NULL && rest.len <= t->raw.len);
         memmove(t->raw.data, rest.data, rest.len);
+    }
     t->raw.len = rest.len;
 }
 
