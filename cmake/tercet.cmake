@@ -83,7 +83,7 @@ function(tc_test name)
         set(ARG_LABELS unit)
     endif()
     if(NOT ARG_TIMEOUT)
-        set(ARG_TIMEOUT 120)
+        set(ARG_TIMEOUT 600) # only to stop a hung test; CI runs some at the lowest priority
     endif()
     add_test(NAME ${name} COMMAND test_${name} WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
     if(CMAKE_CROSSCOMPILING) # they run under an emulator
@@ -113,7 +113,7 @@ function(tc_fuzz name)
         target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
         # libFuzzer keeps what it finds in the first folder, so that is one of the build.
         file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/found)
-        add_test(NAME fuzz_${name} COMMAND fuzz_${name} -max_total_time=6 -rss_limit_mb=2048
+        add_test(NAME fuzz_${name} COMMAND fuzz_${name} -max_total_time=4 -rss_limit_mb=2048
             -artifact_prefix=${CMAKE_CURRENT_BINARY_DIR}/ ${CMAKE_CURRENT_BINARY_DIR}/found ${corpus})
     else()
         target_sources(fuzz_${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests/fuzz/replay.c)

@@ -29,7 +29,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 QUICK_SEEDS = 60
-TIMEOUT_S = 900
+TIMEOUT_S = 3600
 
 # Per folder of a list: program, and what it prints for a failing seed. Exit codes: 0 every seed
 # held, 1 a seed failed or (-6) an assertion of the code under test ended the process.

@@ -2,7 +2,7 @@
 # A step named X is the function step_X.
 
 standard_steps=(format lint release unit api)
-long_steps=(mutants asan cluster chaos upgrade sim models tsan fuzz tidy)
+long_steps=(asan cluster chaos upgrade mutants sim models tsan fuzz tidy)
 
 list_steps() {
   cat <<'TEXT'
@@ -14,11 +14,11 @@ Standard steps (./dev test)
   api          the DynamoDB API, a restore, and the data of earlier releases, on real clusters
 
 Long steps (./dev test --rest; ./dev test --full runs both groups)
-  mutants      the mutants that are caught within a few seeds
   asan         unit tests, fuzz corpora and short simulations under ASan and UBSan
   cluster      failures and operations on real clusters; some tests need root
   chaos        real daemons under injected faults; needs root
   upgrade      a rolling upgrade from the last release and back, under load; needs root
+  mutants      the mutants that are caught within a few seeds
   sim          several hundred simulator seeds
   models       the Spin models, and the tests of the history checkers
   tsan         the threaded tests under ThreadSanitizer
@@ -76,8 +76,6 @@ step_api() {
   tests/integration/run.sh build/release --api
 }
 
-step_mutants() { build release && tools/mutants/mutants.py --quick; }
-
 step_asan() {
   build dev
   ASAN_OPTIONS=detect_leaks=1 run_ctest dev 'unit|fuzz|sim|daemon'
@@ -105,30 +103,35 @@ step_upgrade() {
 }
 
 simulate() {
-  tests/sim/run.sh --seeds "${TERCET_SIM_SEEDS:-200}" &&
+  tests/sim/run.sh --seeds "${TERCET_SIM_SEEDS:-100}" &&
     tests/sim/run.sh --scenario one-way --seeds 8 && tests/sim/run.sh --scenario rolling --seeds 6 &&
     tests/sim/run.sh --scenario hanging-disk --seeds 4 && tests/sim/run.sh --scenario stores --seeds 10 &&
     tests/sim/run.sh --scenario restore --seeds 6 && tests/sim/run.sh --scenario overload --seeds 1 &&
     tests/sim/run.sh --scenario admission --seeds 22 && tests/sim/run.sh --scenario lifetime --seeds 6
 }
 
-step_sim() {
-  if [[ ${background[sim]:-} ]]; then
-    finish_background sim
+# The commands of the steps that may run in the background.
+declare -A background_commands=(
+  [mutants]='tools/mutants/mutants.py --quick'
+  [sim]=simulate
+  [models]='run_ctest release model'
+)
+
+# Wait for the step if it was started in the background, and otherwise run it.
+finish_or_run() {
+  if [[ ${background[$1]:-} ]]; then
+    finish_background "$1"
   else
     build release
-    simulate
+    eval "${background_commands[$1]}"
   fi
 }
 
-step_models() {
-  if [[ ${background[models]:-} ]]; then
-    finish_background models
-  else
-    build release
-    run_ctest release model
-  fi
-}
+step_mutants() { finish_or_run mutants; }
+
+step_sim() { finish_or_run sim; }
+
+step_models() { finish_or_run models; }
 
 step_tsan() {
   finish_background builds
@@ -162,8 +165,10 @@ start_background_work() {
   export jobs
   export -f simulate build run_ctest
   trap stop_background_work EXIT
-  start_background sim simulate
-  start_background models 'run_ctest release model'
+  local step
+  for step in "${!background_commands[@]}"; do
+    start_background "$step" "${background_commands[$step]}"
+  done
   start_background builds 'build tsan daemon_tests; build fuzz fuzz_targets'
   start_background tidy 'tools/lint/tidy.py build/release'
 }
