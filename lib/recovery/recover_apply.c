@@ -23,7 +23,7 @@ enum outcome {
  */
 static bool was_deleted(struct recovery *r, const struct recover_group *g) {
     Tercet__Pb__RecoverReply *reply = NULL;
-    tc_err err = recover_call(r->cluster, g, g->node, /* order= */ NULL, &reply);
+    tc_err err = recover_call(r->cluster, g, g->node, /* apply= */ NULL, &reply);
     if (reply)
         tercet__pb__recover_reply__free_unpacked(reply, NULL);
     return err == TC_ENOTFOUND;

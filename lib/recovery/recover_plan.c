@@ -93,7 +93,7 @@ static bool is_newer(const Tercet__Pb__RecoverReply *a, const Tercet__Pb__Recove
 
 static void consider_replica(struct cluster *c, struct recover_group *g, size_t node) {
     Tercet__Pb__RecoverReply *reply = NULL;
-    tc_err err = recover_call(c, g, node, /* order= */ NULL, &reply);
+    tc_err err = recover_call(c, g, node, /* apply= */ NULL, &reply);
     if (err == TC_EUNSUPPORTED)
         snprintf(g->why_not, sizeof g->why_not, "%s runs a version that does not support recovery",
                  c->reports[node]->node);
@@ -159,7 +159,7 @@ static bool waits_for_archive(const struct recover_group *g) {
 
 static void refresh_reply(struct cluster *c, struct recover_group *g) {
     Tercet__Pb__RecoverReply *reply = NULL;
-    if (recover_call(c, g, g->node, /* order= */ NULL, &reply) != TC_OK)
+    if (recover_call(c, g, g->node, /* apply= */ NULL, &reply) != TC_OK)
         return;
     tercet__pb__recover_reply__free_unpacked(g->reply, NULL);
     g->reply = reply;

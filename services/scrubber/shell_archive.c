@@ -164,7 +164,7 @@ static bool plan_is_needed(void *user, const char *key, uint64_t table_id) {
     struct work *w = user;
     return retention_uses_plan(&w->records.retention, key) ||
            retention_of_table(&w->records.retention, table_id, w->env.wall_ms(w),
-                              /* base_window_ms= */ 0)
+                              /* last_ms= */ 0)
                .frozen;
 }
 

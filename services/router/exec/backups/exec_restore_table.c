@@ -63,7 +63,7 @@ static enum api_error set_throughput(const struct exec_settings *c, const struct
     if (error == API_OK && in->on_demand)
         error = exec__set_maxima(c, in->on_demand, d);
     if (error == API_OK)
-        error = exec__start_warm(c, /* asked= */ NULL, d);
+        error = exec__start_warm(c, /* requested= */ NULL, d);
     if (exec__is_on_demand(d) || d->partitions_wanted < had)
         d->partitions_wanted = had;
     return error;
