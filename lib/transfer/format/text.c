@@ -1,5 +1,6 @@
 #include "transfer/format/text.h"
 
+#include "base/assert.h"
 #include "base/utf8.h"
 
 #include <errno.h>
