@@ -278,13 +278,7 @@ def test_a_router_that_dies_leaves_no_half(request):
     """Transactions write one number to three items of three tables while their router is killed; the items are free again soon."""
     for cluster in start(request):
         tables, sent = [make_table(cluster.client(), f"third{n}") for n in range(3)], set()
-        for attempt in range(5):
-            killed, locked = kill_a_router(cluster, tables, sent)
-            if locked:
-                break  # it died in the middle of some
-            cluster.one("start", "router-b")
-        else:
-            raise AssertionError("no transaction was cut short")
+        killed = kill_a_router(cluster, tables, sent)
         conflicts, last = touch_all(cluster.client(retries={"max_attempts": 0}), tables, sorted(sent), killed)
         for name in sorted(sent):
             read = cluster.client().transact_get_items(TransactItems=[{"Get": {"TableName": t, "Key": {"pk": {"S": name}}}} for t in tables])["Responses"]
@@ -317,7 +311,7 @@ def test_a_request_that_was_given_up_before_it_was_read_is_not_begun(cluster):
 
 
 def kill_a_router(cluster, tables, sent):
-    """32 clients work over the second router until it is gone; when that was, and the locks that it left."""
+    """Kill the second router while it holds locks for some of 32 clients. Return the time at which it last ran."""
     doomed = cluster.client(1, retries={"max_attempts": 0}, max_pool_connections=32)
 
     def write(thread):
@@ -333,13 +327,22 @@ def kill_a_router(cluster, tables, sent):
     threads = [threading.Thread(target=write, args=(t,)) for t in range(32)]
     for t in threads:
         t.start()
-    wait_for("transactions are under way", 60, lambda: len(sent) > 64 and left_locked(cluster, tables))
-    cluster.kill("router-b")
-    killed = time.monotonic()
-    locked = left_locked(cluster, tables)  # at once, because the storage nodes soon resolve them
-    for t in threads:
-        t.join()
-    return killed, locked
+    pid = cluster.pid("router-b")
+
+    def pause_with_locks():
+        os.kill(pid, signal.SIGSTOP)
+        paused = time.monotonic()
+        # The first listing may include locks whose release the router has already requested.
+        if left_locked(cluster, tables) and left_locked(cluster, tables):
+            return paused
+        os.kill(pid, signal.SIGCONT)
+    try:
+        wait_for("transactions are under way", 60, lambda: len(sent) > 64)
+        return wait_for("the router is paused in the middle of a transaction", 60, pause_with_locks, interval=0.01)
+    finally:
+        cluster.kill("router-b")
+        for t in threads:
+            t.join()
 
 
 def left_locked(cluster, tables):
