@@ -6,9 +6,11 @@
  */
 #include "sim/suite/suite.h"
 
+#include <sched.h>
 #include <sys/types.h>
 
 pid_t __wrap_gettid(void);
+int __wrap_sched_setscheduler(pid_t pid, int policy, const struct sched_param *param);
 uint64_t __wrap_posix_cpu_wait_ns(int tid);
 
 void suite_cpu_charge(uint64_t ns) {
@@ -38,4 +40,13 @@ pid_t __wrap_gettid(void) {
 
 uint64_t __wrap_posix_cpu_wait_ns(int tid) {
     return suite_fiber_starved_ns(suite_proc_self(), tid);
+}
+
+/* A simulated daemon must not change the scheduling policy of the real process. Under SCHED_IDLE,
+ * the whole simulation would starve on a busy machine. */
+int __wrap_sched_setscheduler(pid_t pid, int policy, const struct sched_param *param) {
+    (void)pid;
+    (void)policy;
+    (void)param;
+    return 0;
 }

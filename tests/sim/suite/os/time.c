@@ -4,7 +4,6 @@
 #include "base/assert.h"
 #include "env/posix/posix.h"
 
-#include <sched.h>
 #include <stdlib.h>
 #include <sys/random.h>
 #include <time.h>
@@ -15,7 +14,6 @@ time_t __wrap_time(time_t *ret);
 ssize_t __wrap_getrandom(void *bytes, size_t len, unsigned flags);
 int __wrap_nanosleep(const struct timespec *t, struct timespec *left);
 int __wrap_sched_yield(void);
-int __wrap_sched_setscheduler(pid_t pid, int policy, const struct sched_param *param);
 void __wrap__exit(int code) __attribute__((noreturn));
 unsigned __wrap_alarm(unsigned seconds);
 
@@ -115,13 +113,4 @@ uint64_t posix_wall_ms(void) {
 
 void posix_clock_init(struct posix_clock *p) {
     p->clock = (struct tc_clock){.mono_ns = mono_ns, .wall = read_wall_clock};
-}
-
-/* A simulated daemon must not change the scheduling policy of the real process. Under SCHED_IDLE,
- * the whole simulation would starve on a busy machine. */
-int __wrap_sched_setscheduler(pid_t pid, int policy, const struct sched_param *param) {
-    (void)pid;
-    (void)policy;
-    (void)param;
-    return 0;
 }
