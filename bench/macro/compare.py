@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""CPU per operation of two builds of Tercet, side by side: both clusters stand on this machine at the same time and take the same load in turns,
-so that what else the machine does meets both alike. Prints the median of each and the ratio of each pair of rounds (median, least..most).
+"""CPU per operation of two builds of Tercet, side by side: both clusters stand on this machine at the same time and take the same load in turns
+of about 100 ms, so that what else the machine does meets both alike. Prints the median of each and of their ratio over the rounds (least..most).
 
 Usage: bench/macro/compare.py OLD_BUILD NEW_BUILD [--rounds 7] [--seconds 4] [--connections 64]
        OLD_BUILD needs bin/ only, NEW_BUILD bench/ too; writes NEW_BUILD/bench/compare.json
@@ -18,6 +18,7 @@ import tempfile
 import time
 
 import boto3
+from interleave import run_interleaved
 
 PORT = int(os.environ.get("TERCET_BENCH_PORT", 18000))
 KEYS, UNITS, PORTS_APART = 20_000, 40_000, 300
@@ -51,9 +52,14 @@ class Side:
         tasks = [t for d in nodes for t in pathlib.Path(f"/proc/{d['pid']}/task").iterdir()]
         return sum(int((t / "schedstat").read_text().split()[0]) for t in tasks) / 1e9
 
-    def load(self, table, *args):
+    def load_command(self, table, *args):
         hosts = f"127.0.0.1:{self.port},127.0.0.1:{self.port + 1}"
-        done = subprocess.run([self.load_program, "--host", hosts, "--table", table, "--keys", str(KEYS), *args], capture_output=True, text=True)
+        return [self.load_program, "--host", hosts, "--table", table, "--keys", str(KEYS), *args]
+
+    def load(self, table, *args):
+        return self.parse_result(subprocess.run(self.load_command(table, *args), capture_output=True, text=True))
+
+    def parse_result(self, done):
         if not done.stdout:
             sys.exit(f"{self.name}: {done.stderr}")
         return json.loads(done.stdout)
@@ -73,12 +79,23 @@ def spread(values, digits):
     return f"{statistics.median(values):.{digits}f} ({min(values):.{digits}f}..{max(values):.{digits}f})"
 
 
+def measure_round(sides, table, args, seconds, connections):
+    before = [s.cpu_seconds() for s in sides]
+    runs = run_interleaved([s.load_command(table, *args, "--seconds", str(seconds * len(sides)), "--connections", str(connections)) for s in sides])
+    rows = []
+    for side, cpu_before, done in zip(sides, before, runs):
+        result = side.parse_result(done)
+        rows.append({"requests": result["requests"], "errors": result["errors"],
+                     "cpu_us_per_op": 1e6 * (side.cpu_seconds() - cpu_before) / max(1, result["requests"])})
+    return rows
+
+
 def compare(sides, rounds, seconds, connections):
     out = {}
     print(f"CPU, us per operation over all daemons; {connections} connections, {rounds} rounds of {seconds} s in turns: median (least..most)")
     print(f"{'':<24} {'old':>24} {'new':>24} {'new / old, by pair':>24}")
     for name, table, args in OPS:
-        rows = [[s.measure(table, args, seconds, connections) for s in (sides if r % 2 == 0 else sides[::-1])][:: 1 if r % 2 == 0 else -1]
+        rows = [measure_round(sides if r % 2 == 0 else sides[::-1], table, args, seconds, connections)[:: 1 if r % 2 == 0 else -1]
                 for r in range(rounds)]
         old, new = ([pair[i]["cpu_us_per_op"] for pair in rows] for i in (0, 1))
         ratios = [b / a for a, b in zip(old, new)]
