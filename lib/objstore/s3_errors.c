@@ -53,6 +53,7 @@ static const struct code {
     {"Throttling", CAUSE_TRANSIENT, ""},
     {"ThrottlingException", CAUSE_TRANSIENT, ""},
     {"TokenRefreshRequired", CAUSE_AUTH, "provide new credentials"},
+    {"XAdminUserNotFound", CAUSE_AUTH, "the server does not know the access key; check its ID"},
     {"XAmzContentChecksumMismatch", CAUSE_TRANSIENT, "the upload was corrupted in transit"},
     {"XAmzContentSHA256Mismatch", CAUSE_TRANSIENT, "the upload was corrupted in transit"},
     {"XMinioStorageFull", CAUSE_CONFIG, "free disk space on the server"},

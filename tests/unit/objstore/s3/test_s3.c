@@ -196,6 +196,8 @@ static void test_permanent_errors(void **state) {
         "PUT returned 400 ExpiredToken (told): the session has expired; provide new credentials");
     put_once("403 Forbidden", "", ERROR("RequestTimeTooSkewed"), TC_EAUTH,
              "correct this machine's clock");
+    put_once("404 Not Found", "", ERROR("XAdminUserNotFound"), TC_EAUTH,
+             "the server does not know the access key; check its ID");
     put_once("403 Forbidden", "", "", TC_EAUTH,
              "PUT returned 403: check the access key's permissions");
     put_once("404 Not Found", "", ERROR("NoSuchBucket"), TC_EUNAVAILABLE, "create the bucket");
