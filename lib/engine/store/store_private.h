@@ -9,7 +9,7 @@
 #include "core/clocks/clocks.h"
 #include "core/paxos/paxos.h"
 #include "core/paxos/room.h"
-#include "engine/btree/btree.h"
+#include "engine/lsm/lsm.h"
 #include "engine/store/archive/state.h"
 #include "engine/store/cluster/state.h"
 #include "engine/store/group/state.h"
@@ -75,7 +75,7 @@ struct replica {
     Tercet__Pb__CreateReplicaRequest *desc; /* the descriptor, with the latest partition; owned */
     struct paxos *paxos;                    /* NULL in state REPLICA_LOST */
     struct paxos_status status;             /* as of the last Paxos step */
-    struct btree *tree;                     /* never NULL in state REPLICA_OK */
+    struct lsm *tree;                       /* never NULL in state REPLICA_OK */
     enum replica_state state;
     enum replica_fence fence;
     size_t jobs_out; /* worker jobs that hold pointers into this replica */

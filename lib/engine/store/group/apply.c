@@ -22,8 +22,8 @@ static tc_err change_tree(struct replica *r, const struct entry_mutation *m) {
     if (store__aux_concerns(r, m->key))
         return store__aux_apply(r, m);
     if (m->op == ENTRY_PUT)
-        return btree_put(r->tree, m->key, m->item);
-    tc_err err = btree_delete(r->tree, m->key);
+        return lsm_put(r->tree, m->key, m->item);
+    tc_err err = lsm_delete(r->tree, m->key);
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
@@ -108,7 +108,7 @@ static void handle_apply_error(struct replica *r, tc_err err) {
 /* Return true if the replica must not dirty more pages until a checkpoint has freed memory. */
 static bool waits_for_memory(const struct replica *r) {
     struct btree_pool_stats p = btree_pool_stats(r->store->trees);
-    if (p.dirty_bytes < p.memory_bytes / 4 * 3 || btree_stats(r->tree).dirty_bytes < SMALL_BYTES)
+    if (p.dirty_bytes < p.memory_bytes / 4 * 3 || lsm_stats(r->tree).dirty_bytes < SMALL_BYTES)
         return false;
     TC_PROBE("store: the log is applied as fast as checkpoints are written");
     return true;

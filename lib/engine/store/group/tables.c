@@ -50,7 +50,7 @@ void store__tables_changing(struct replica *r, const struct entry_mutation *m) {
     struct tc_slice old;
     if (m->op == ENTRY_PUT)
         push_record(r->store, m->item, /* deleted= */ false);
-    else if (btree_get(r->tree, m->key, &old) == TC_OK)
+    else if (lsm_get(r->tree, m->key, &old) == TC_OK)
         push_record(r->store, old, /* deleted= */ true);
 }
 
@@ -59,24 +59,24 @@ void store__tables_push(struct replica *r, size_t count) {
         return;
     struct tc_buf *at = &r->store->group.tables_at;
     struct tc_buf start = {0}, end = {0};
-    struct btree_cursor c;
+    struct lsm_cursor c;
     system_kind_range(SYSTEM_KIND_TABLE, &start, &end);
-    btree_cursor_init(&c, r->tree);
-    tc_err err = at->len ? btree_cursor_seek(&c, BTREE_GT, tc_buf_slice(at))
-                         : btree_cursor_seek(&c, BTREE_GE, tc_buf_slice(&start));
+    lsm_cursor_init(&c, r->tree);
+    tc_err err = at->len ? lsm_cursor_seek(&c, BTREE_GT, tc_buf_slice(at))
+                         : lsm_cursor_seek(&c, BTREE_GE, tc_buf_slice(&start));
     tc_buf_clear(at);
     while (err == TC_OK &&
            key_in_range(tc_buf_slice(&c.key), tc_buf_slice(&start), tc_buf_slice(&end))) {
         struct tc_slice item;
-        if (btree_cursor_value(&c, &item) == TC_OK)
+        if (lsm_cursor_value(&c, &item) == TC_OK)
             push_record(r->store, item, /* deleted= */ false);
         if (--count == 0) {
             tc_buf_append_slice(at, tc_buf_slice(&c.key));
             break;
         }
-        err = btree_cursor_next(&c);
+        err = lsm_cursor_next(&c);
     }
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     tc_buf_deinit(&start);
     tc_buf_deinit(&end);
 }

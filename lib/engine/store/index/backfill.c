@@ -120,7 +120,7 @@ static void load_progress(const struct replica *r, struct backfill_task *t) {
     struct tc_slice value;
     struct index_backfill b;
     index_backfill_key(t->id, &key);
-    bool known = btree_get(r->tree, tc_buf_slice(&key), &value) == TC_OK &&
+    bool known = lsm_get(r->tree, tc_buf_slice(&key), &value) == TC_OK &&
                  index_backfill_decode(value, &b) == TC_OK && b.tag == t->tag;
     if (known) {
         t->done = b.done;
@@ -275,15 +275,15 @@ typedef bool visit_fn(struct store_outbox *o, const struct backfill_task *t, str
 static tc_err scan_items(struct store_outbox *o, const struct backfill_task *t, visit_fn *visit,
                          void *user) {
     struct store_backfill *b = &o->backfill;
-    struct btree_cursor c;
+    struct lsm_cursor c;
     struct store_span span = {.after = tc_buf_slice(&t->after)};
     struct tc_slice item;
     bool room = true;
     b->next_items = t->items;
-    btree_cursor_init(&c, o->r->tree);
+    lsm_cursor_init(&c, o->r->tree);
     tc_err err = store__span_first(&span, &c);
     for (int looks = 0; err == TC_OK && room && looks < STORE_BACKFILL_SCAN_MAX; looks++) {
-        err = btree_cursor_value(&c, &item);
+        err = lsm_cursor_value(&c, &item);
         if (err != TC_OK)
             break;
         room = visit(o, t, tc_buf_slice(&c.key), item, user);
@@ -292,7 +292,7 @@ static tc_err scan_items(struct store_outbox *o, const struct backfill_task *t, 
         tc_buf_append_slice(&b->next, tc_buf_slice(&c.key));
         err = store__span_next(&span, &c);
     }
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     store__span_deinit(&span);
     b->next_end = err == TC_EEND;
     return err == TC_EEND ? TC_OK : err;

@@ -89,7 +89,7 @@ struct batch {
 };
 
 /* Process the row under the cursor. Returns TC_EEND at the end of the batch. */
-static tc_err expire_row(struct batch *b, const struct btree_cursor *c) {
+static tc_err expire_row(struct batch *b, const struct lsm_cursor *c) {
     struct tc_slice row_key = tc_buf_slice(&c->key), key;
     uint64_t seconds = 0;
     if (index_key_kind(row_key) != INDEX_KIND_EXPIRY)
@@ -109,18 +109,18 @@ static tc_err expire_row(struct batch *b, const struct btree_cursor *c) {
 }
 
 static tc_err expire_batch(struct batch *b) {
-    struct btree_cursor c;
+    struct lsm_cursor c;
     struct tc_buf from = {0};
     uint64_t from_s = b->now_s > STORE_EXPIRE_PAST_S ? b->now_s - STORE_EXPIRE_PAST_S : 0;
     index_expiry_key(from_s, TC_SLICE_EMPTY, &from);
-    btree_cursor_init(&c, b->r->tree);
-    tc_err err = btree_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
+    lsm_cursor_init(&c, b->r->tree);
+    tc_err err = lsm_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
     while (err == TC_OK) {
         err = expire_row(b, &c);
         if (err == TC_OK)
-            err = btree_cursor_next(&c);
+            err = lsm_cursor_next(&c);
     }
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     tc_buf_deinit(&from);
     return err == TC_EEND ? TC_OK : err;
 }
@@ -136,11 +136,11 @@ struct sweep {
 
 /* Collect one batch of expiry rows, starting at the first. */
 static tc_err collect_expiry_rows(struct replica *r, struct sweep *w) {
-    struct btree_cursor c;
+    struct lsm_cursor c;
     struct tc_buf from = {0};
     index_expiry_key(0, TC_SLICE_EMPTY, &from);
-    btree_cursor_init(&c, r->tree);
-    tc_err err = btree_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
+    lsm_cursor_init(&c, r->tree);
+    tc_err err = lsm_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
     while (err == TC_OK && index_key_kind(tc_buf_slice(&c.key)) == INDEX_KIND_EXPIRY) {
         w->more = true;
         if (w->count == STORE_EXPIRE_BATCH)
@@ -149,9 +149,9 @@ static tc_err collect_expiry_rows(struct replica *r, struct sweep *w) {
             tc_buf_append_slice(&w->keys, tc_buf_slice(&c.key));
             w->ends[w->count++] = w->keys.len;
         }
-        err = btree_cursor_next(&c);
+        err = lsm_cursor_next(&c);
     }
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     tc_buf_deinit(&from);
     return err == TC_EEND ? TC_OK : err;
 }

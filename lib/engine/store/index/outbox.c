@@ -239,31 +239,31 @@ static tc_err add_pending(struct store_outbox *o, struct delivery *d, struct tc_
     return TC_OK;
 }
 
-static tc_err add_at(struct store_outbox *o, struct delivery *d, struct btree_cursor *c,
+static tc_err add_at(struct store_outbox *o, struct delivery *d, struct lsm_cursor *c,
                      struct tc_buf *copy) {
     struct tc_slice key = tc_buf_slice(&c->key), value;
     if (store_overlay_deletes(&o->r->data.overlay, key))
         return TC_OK; /* delivered; its deletion is pending */
-    TC_TRY(btree_cursor_value(c, &value));
+    TC_TRY(lsm_cursor_value(c, &value));
     return add_pending(o, d, key, value, copy);
 }
 
 /* Add outbox rows until the batch is full. */
 static tc_err collect_batch(struct store_outbox *o, struct delivery *d) {
-    struct btree_cursor c;
+    struct lsm_cursor c;
     struct tc_buf start = {0}, end = {0}, copy = {0};
     index_kind_range(INDEX_KIND_OUTBOX, &start, &end);
-    btree_cursor_init(&c, o->r->tree);
-    tc_err err = o->after.len ? btree_cursor_seek(&c, BTREE_GT, tc_buf_slice(&o->after))
-                              : btree_cursor_seek(&c, BTREE_GE, tc_buf_slice(&start));
+    lsm_cursor_init(&c, o->r->tree);
+    tc_err err = o->after.len ? lsm_cursor_seek(&c, BTREE_GT, tc_buf_slice(&o->after))
+                              : lsm_cursor_seek(&c, BTREE_GE, tc_buf_slice(&start));
     while (err == TC_OK && d->owner_count < STORE_OUTBOX_ITEMS_MAX && !store__delivery_full(d)) {
         if (tc_slice_cmp(tc_buf_slice(&c.key), tc_buf_slice(&end)) >= 0)
             break;
         err = add_at(o, d, &c, &copy);
         if (err == TC_OK)
-            err = btree_cursor_next(&c);
+            err = lsm_cursor_next(&c);
     }
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     tc_buf_deinit(&start);
     tc_buf_deinit(&end);
     tc_buf_deinit(&copy);
@@ -360,7 +360,7 @@ static bool is_unchanged(struct replica *r, struct tc_slice key, uint64_t hlc_ns
     if (TC_MUTANT("outbox-deletes-changed-row"))
         return true;
     bool same = !store_overlay_get(&r->data.overlay, key, &hit) &&
-                btree_get(r->tree, key, &value) == TC_OK &&
+                lsm_get(r->tree, key, &value) == TC_OK &&
                 index_outbox_decode(value, &pending) == TC_OK && pending.hlc_ns == hlc_ns;
     if (!same)
         TC_PROBE("index: a write changed an outbox row while its rows were on their way");

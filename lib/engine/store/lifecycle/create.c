@@ -86,7 +86,7 @@ static tc_err make_tree(struct replica *r) {
         return TC_OK;
     }
     struct btree_opts opts = store__replica_tree_opts(r, /* create= */ true);
-    return btree_open(r->store->env.fs, path, &opts, &r->tree);
+    return lsm_open(r->store->env.fs, path, &opts, &r->tree);
 }
 
 /* Return true if the request is a retry for a learner that already exists. */
@@ -122,7 +122,7 @@ static tc_err create_replica(struct store *s, const Tercet__Pb__CreateReplicaReq
     struct btree_stamp stamp = {0};
     tc_err err = make_tree(r);
     if (err == TC_OK && r->tree)
-        stamp = btree_durable_stamp(r->tree);
+        stamp = lsm_durable_stamp(r->tree);
     if (err == TC_OK)
         err = store__replica_start(r, stamp);
     if (err == TC_OK)

@@ -26,7 +26,7 @@ static uint64_t next_generation(const struct store_import *in) {
 
 /* ---- the B-tree */
 
-static tc_err load_rows(struct btree_load *load, const struct store_import *in, bool global,
+static tc_err load_rows(struct lsm_load *load, const struct store_import *in, bool global,
                         struct store_aux *aux) {
     struct tc_slice key, value;
     for (;;) {
@@ -34,7 +34,7 @@ static tc_err load_rows(struct btree_load *load, const struct store_import *in, 
         if (err != TC_OK)
             return err == TC_EEND ? TC_OK : err;
         store__aux_add(aux, global, key, value);
-        TC_TRY(btree_load_add(load, key, value));
+        TC_TRY(lsm_load_add(load, key, value));
     }
 }
 
@@ -42,14 +42,14 @@ static tc_err make_tree(struct replica *r, const struct store_import *in,
                         const struct quorum_config *config) {
     char path[TC_FS_PATH_MAX];
     struct btree_opts opts = store__replica_tree_opts(r, /* create= */ true);
-    struct btree_load *load = NULL;
+    struct lsm_load *load = NULL;
     struct store_aux aux = {0};
     struct tc_buf blob = {0};
     store__replica_tree_path(r->store, r->group_id, path, sizeof path);
-    TC_TRY(btree_load_begin(r->store->env.fs, path, &opts, &load));
+    TC_TRY(lsm_load_begin(r->store->env.fs, path, &opts, &load));
     tc_err err = load_rows(load, in, store__aux_is_global(r), &aux);
     if (err != TC_OK) {
-        btree_load_abort(load);
+        lsm_load_abort(load);
         return err;
     }
     store__replica_blob(&blob, &in->at, config, &aux, /* time_ns= */ 0);
@@ -57,7 +57,7 @@ static tc_err make_tree(struct replica *r, const struct store_import *in,
                                 .ballot = in->at.ballot,
                                 .chain = in->at.chain,
                                 .blob = tc_buf_slice(&blob)};
-    err = btree_load_finish(load, &stamp);
+    err = lsm_load_finish(load, &stamp);
     tc_buf_deinit(&blob);
     return err;
 }

@@ -40,17 +40,17 @@ static void visit_name(void *user, const char *name) {
  * B-tree. */
 static bool is_unfinished(const struct replica *r) {
     return r->tree && r->desc->parent_group_id != 0 &&
-           btree_durable_stamp(r->tree).index < r->desc->base_index;
+           lsm_durable_stamp(r->tree).index < r->desc->base_index;
 }
 
 static void open_tree(struct replica *r) {
     char path[TC_FS_PATH_MAX];
     store__replica_tree_path(r->store, r->group_id, path, sizeof path);
     struct btree_opts opts = store__replica_tree_opts(r, /* create= */ false);
-    tc_err err = btree_open(r->store->env.fs, path, &opts, &r->tree);
+    tc_err err = lsm_open(r->store->env.fs, path, &opts, &r->tree);
     if (err == TC_OK && is_unfinished(r)) {
         TC_PROBE("store: a start found half of a split that was not finished");
-        btree_close(r->tree);
+        lsm_close(r->tree);
         r->tree = NULL;
         err = tc_fs_unlink(r->store->env.fs, path) == TC_OK ? TC_ENOTFOUND : TC_EIO;
     }
@@ -76,7 +76,7 @@ static tc_err recover_one(struct store *s, uint64_t group_id) {
     open_tree(r);
     struct btree_stamp stamp = {0};
     if (r->tree)
-        stamp = btree_durable_stamp(r->tree);
+        stamp = lsm_durable_stamp(r->tree);
     store__replica_insert(s, r);
     if (r->tree)
         TC_TRY(store__learner_done(r)); /* in case of a crash right after installing a snapshot */

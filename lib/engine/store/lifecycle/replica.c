@@ -64,7 +64,7 @@ void store__replica_free(struct replica *r) {
     paxos_free(r->paxos);
     store__digest_drop(r);
     store__schedule_drop(r);
-    btree_close(r->tree);
+    lsm_close(r->tree);
     store_overlay_deinit(&r->data.overlay);
     store_dedup_deinit(&r->data.dedup);
     store_waits_deinit(&r->data.waits);

@@ -176,7 +176,7 @@ static void release_idle_memory(struct replica *r) {
         r->group.log.unit_cap = 0;
     }
     if (r->tree && r->jobs_out == 0 && r->state == REPLICA_OK)
-        btree_unload_if_idle(r->tree);
+        lsm_unload_if_idle(r->tree);
 }
 
 /* Most of a node's replicas are idle. Visit a few per call and free the memory that they have

@@ -58,38 +58,38 @@ static void remove_row(struct store_aux *a, struct tc_slice key, size_t value_by
 }
 
 tc_err store__aux_recount(struct replica *r) {
-    struct btree_cursor c;
+    struct lsm_cursor c;
     struct tc_slice value;
     r->data.aux.uncounted = false;
     if (r->data.schema == NULL || !index_schema_has_local(r->data.schema))
         return TC_OK;
-    btree_cursor_init(&c, r->tree);
-    tc_err err = btree_cursor_seek(&c, BTREE_GE, TC_SLICE_EMPTY);
-    for (; err == TC_OK; err = err == TC_OK ? btree_cursor_next(&c) : err) {
+    lsm_cursor_init(&c, r->tree);
+    tc_err err = lsm_cursor_seek(&c, BTREE_GE, TC_SLICE_EMPTY);
+    for (; err == TC_OK; err = err == TC_OK ? lsm_cursor_next(&c) : err) {
         if (index_key_kind(tc_buf_slice(&c.key)) != INDEX_KIND_LOCAL)
             continue;
-        err = btree_cursor_value(&c, &value);
+        err = lsm_cursor_value(&c, &value);
         if (err == TC_OK)
             count_local(&r->data.aux, tc_buf_slice(&c.key), value.len);
     }
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     return err == TC_EEND ? TC_OK : err;
 }
 
-tc_err store__aux_apply_to(struct btree *tree, struct store_aux *aux, bool global,
+tc_err store__aux_apply_to(struct lsm *tree, struct store_aux *aux, bool global,
                            const struct entry_mutation *m) {
     struct tc_slice before = TC_SLICE_EMPTY;
     tc_err err = TC_OK;
     if (global || index_key_is_auxiliary(m->key))
-        err = btree_get(tree, m->key, &before);
+        err = lsm_get(tree, m->key, &before);
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err;
     const bool counted = before.len > 0 && is_counted_row(global, m->key, before);
     const size_t before_bytes = before.len;
     if (m->op == ENTRY_PUT)
-        err = btree_put(tree, m->key, m->item);
+        err = lsm_put(tree, m->key, m->item);
     else
-        err = btree_delete(tree, m->key);
+        err = lsm_delete(tree, m->key);
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err;
     if (counted)

@@ -22,7 +22,7 @@ static inline bool store__aux_concerns(const struct replica *r, struct tc_slice 
 TC_MUST_USE tc_err store__aux_recount(struct replica *r);
 /* Apply a mutation to a B-tree and update the counts. Returns the errors of btree_put and
  * btree_delete, except that deleting a missing key succeeds. */
-TC_MUST_USE tc_err store__aux_apply_to(struct btree *tree, struct store_aux *aux, bool global,
+TC_MUST_USE tc_err store__aux_apply_to(struct lsm *tree, struct store_aux *aux, bool global,
                                        const struct entry_mutation *m);
 /* Like store__aux_apply_to, for the replica's own B-tree. */
 TC_MUST_USE tc_err store__aux_apply(struct replica *r, const struct entry_mutation *m);

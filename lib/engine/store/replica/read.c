@@ -4,7 +4,7 @@
 #include "engine/store/replica/replica.h"
 
 tc_err store__read_applied(struct replica *r, struct tc_slice key, struct tc_slice *ret_value) {
-    tc_err err = btree_get(r->tree, key, ret_value);
+    tc_err err = lsm_get(r->tree, key, ret_value);
     if (err == TC_ENOTFOUND) {
         *ret_value = TC_SLICE_EMPTY;
         return TC_OK;

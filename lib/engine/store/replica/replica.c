@@ -70,7 +70,7 @@ void store__replica_request_snapshot(struct replica *r, const char *why) {
 void store__replica_damaged(struct replica *r, const char *why) {
     if (r->state != REPLICA_OK)
         return;
-    const struct btree_damage *bad = r->tree ? btree_last_damage(r->tree) : NULL;
+    const struct btree_damage *bad = r->tree ? lsm_last_damage(r->tree) : NULL;
     mark_needs_snapshot(r, why, bad);
     r->store->counters.damage_found++;
     store__replica_notice(r, why, bad);

@@ -95,7 +95,7 @@ static bool past_others(struct store_span *s, struct tc_slice key) {
 }
 
 /* Advance the cursor until it is on a matching row. */
-static tc_err skip_to_match(struct store_span *s, struct btree_cursor *c) {
+static tc_err skip_to_match(struct store_span *s, struct lsm_cursor *c) {
     for (;;) {
         const struct tc_slice key = tc_buf_slice(&c->key);
         if (!key_in_range(key, s->start, s->end))
@@ -105,31 +105,31 @@ static tc_err skip_to_match(struct store_span *s, struct btree_cursor *c) {
             return TC_OK;
         if (s->jump.len == 0)
             return TC_EEND;
-        TC_TRY(btree_cursor_seek(c, s->reverse ? BTREE_LT : BTREE_GE, tc_buf_slice(&s->jump)));
+        TC_TRY(lsm_cursor_seek(c, s->reverse ? BTREE_LT : BTREE_GE, tc_buf_slice(&s->jump)));
     }
 }
 
-static tc_err seek_first(const struct store_span *s, struct btree_cursor *c) {
+static tc_err seek_first(const struct store_span *s, struct lsm_cursor *c) {
     if (!s->reverse) {
         bool later = s->after.len && tc_slice_cmp(s->after, s->start) >= 0;
         if (later)
-            return btree_cursor_seek(c, BTREE_GT, s->after);
-        return btree_cursor_seek(c, BTREE_GE, s->start);
+            return lsm_cursor_seek(c, BTREE_GT, s->after);
+        return lsm_cursor_seek(c, BTREE_GE, s->start);
     }
     bool earlier = s->after.len && (s->end.len == 0 || tc_slice_cmp(s->after, s->end) < 0);
     if (earlier)
-        return btree_cursor_seek(c, BTREE_LT, s->after);
+        return lsm_cursor_seek(c, BTREE_LT, s->after);
     if (s->end.len)
-        return btree_cursor_seek(c, BTREE_LT, s->end);
-    return btree_cursor_last(c);
+        return lsm_cursor_seek(c, BTREE_LT, s->end);
+    return lsm_cursor_last(c);
 }
 
-tc_err store__span_first(struct store_span *s, struct btree_cursor *c) {
+tc_err store__span_first(struct store_span *s, struct lsm_cursor *c) {
     TC_TRY(seek_first(s, c));
     return skip_to_match(s, c);
 }
 
-tc_err store__span_next(struct store_span *s, struct btree_cursor *c) {
-    TC_TRY(s->reverse ? btree_cursor_prev(c) : btree_cursor_next(c));
+tc_err store__span_next(struct store_span *s, struct lsm_cursor *c) {
+    TC_TRY(s->reverse ? lsm_cursor_prev(c) : lsm_cursor_next(c));
     return skip_to_match(s, c);
 }

@@ -21,7 +21,7 @@ struct store_span {
 void store__span_deinit(struct store_span *s);
 /* Move the cursor to the first or the next matching row.
  *   Errors   TC_EEND (no more rows), and those of the B-tree */
-TC_MUST_USE tc_err store__span_first(struct store_span *s, struct btree_cursor *c);
-TC_MUST_USE tc_err store__span_next(struct store_span *s, struct btree_cursor *c);
+TC_MUST_USE tc_err store__span_first(struct store_span *s, struct lsm_cursor *c);
+TC_MUST_USE tc_err store__span_next(struct store_span *s, struct lsm_cursor *c);
 
 #endif

@@ -132,7 +132,7 @@ static void fill_items(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     info->outbox_count = r->data.aux.outbox_count;
     fill_locals(r, info, parts);
     if (r->tree) {
-        struct btree_stats stats = btree_stats(r->tree);
+        struct btree_stats stats = lsm_stats(r->tree);
         info->item_count = stats.item_count - r->data.aux.count;
         info->item_bytes = stats.item_bytes - r->data.aux.bytes;
     }

@@ -56,7 +56,7 @@ static void append_log_json(const struct replica *r, struct tc_buf *out) {
 }
 
 static void append_tree_json(const struct replica *r, struct tc_buf *out) {
-    struct btree_stats stats = btree_stats(r->tree);
+    struct btree_stats stats = lsm_stats(r->tree);
     tc_buf_printf(out, ",\"items\":%" PRIu64 ",\"bytes\":%" PRIu64,
                   stats.item_count - r->data.aux.count, stats.item_bytes - r->data.aux.bytes);
     if (r->data.aux.count > 0)

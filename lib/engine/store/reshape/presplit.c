@@ -36,9 +36,9 @@ enum presplit_state {
 
 struct half {
     uint64_t group_id;
-    struct btree *tree; /* NULL before the copy ends and after the handover */
+    struct lsm *tree; /* NULL before the copy ends and after the handover */
     struct store_aux aux;
-    struct btree_checkpoint *saving;
+    struct lsm_checkpoint *saving;
     struct replica *child; /* the child that waits for this half */
     bool given;
 };
@@ -82,7 +82,7 @@ static void end_when_idle(struct store_presplit *a) {
         return;
     a->r->reshape.presplit = NULL;
     for (size_t i = 0; i < 2; i++) {
-        btree_close(a->halves[i].tree);
+        lsm_close(a->halves[i].tree);
         if (!a->halves[i].given)
             remove_file(a, &a->halves[i]);
     }
@@ -134,7 +134,7 @@ static tc_err replay_mutation(struct store_presplit *a, const struct entry_mutat
 static tc_err replay_key(struct store_presplit *a, struct tc_slice key) {
     struct tc_slice value = TC_SLICE_EMPTY;
     struct tc_buf copy = {0}; /* using another tree invalidates `value` */
-    tc_err err = btree_get(a->r->tree, key, &value);
+    tc_err err = lsm_get(a->r->tree, key, &value);
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err;
     tc_buf_append_slice(&copy, value);
@@ -194,7 +194,7 @@ static void copy_done(struct store *s, struct store_job *j) {
     }
     if (lives && b->err == TC_OK) {
         b->opts.create = false;
-        b->err = btree_open(b->fs, b->path, &b->opts, &h->tree);
+        b->err = lsm_open(b->fs, b->path, &b->opts, &h->tree);
         h->aux = b->aux;
     }
     tc_err err = b->err;
@@ -241,12 +241,12 @@ struct half_job {
 
 static void save_run(struct store_job *j) {
     struct half_job *h = TC_CONTAINER(j, struct half_job, job);
-    h->err = btree_checkpoint_write(h->ahead->halves[h->side].saving);
+    h->err = lsm_checkpoint_write(h->ahead->halves[h->side].saving);
 }
 
 static void hand_half_to_child(struct half *h) {
     struct replica *c = h->child;
-    btree_set_user(h->tree, c);
+    lsm_set_user(h->tree, c);
     c->tree = h->tree;
     c->data.aux = h->aux;
     c->reshape.building = false;
@@ -261,7 +261,7 @@ static void save_done(struct store *s, struct store_job *j) {
     struct store_presplit *a = job->ahead;
     struct half *h = &a->halves[job->side];
     bool lives = !a->ending && !j->cancelled, last = job->last;
-    tc_err err = btree_checkpoint_end(h->tree, h->saving, j->cancelled ? TC_EIO : job->err);
+    tc_err err = lsm_checkpoint_end(h->tree, h->saving, j->cancelled ? TC_EIO : job->err);
     h->saving = NULL;
     free(job);
     a->jobs--;
@@ -290,7 +290,7 @@ static void checkpoint_half(struct store_presplit *a, size_t side, const struct 
         stamp = (struct btree_stamp){
             .index = base.index, .chain = base.chain, .blob = tc_buf_slice(&blob)};
     }
-    tc_err err = btree_checkpoint_begin(h->tree, &stamp, &h->saving);
+    tc_err err = lsm_checkpoint_begin(h->tree, &stamp, &h->saving);
     tc_buf_deinit(&blob);
     if (err != TC_OK) {
         abandon_presplit(a, tc_err_text(err));
@@ -306,7 +306,7 @@ static void checkpoint_half(struct store_presplit *a, size_t side, const struct 
 }
 
 static bool has_few_dirty_pages(const struct half *h) {
-    return h->tree && btree_stats(h->tree).dirty_bytes <= 2 * DIRTY_BYTES_MAX;
+    return h->tree && lsm_stats(h->tree).dirty_bytes <= 2 * DIRTY_BYTES_MAX;
 }
 
 bool store__presplit_is_ready(const struct replica *r) {
@@ -322,7 +322,7 @@ static void checkpoint_halves(struct replica *r) {
         struct half *h = &r->reshape.presplit->halves[i];
         if (h->tree == NULL || h->saving)
             continue;
-        if (h->child || btree_stats(h->tree).dirty_bytes > DIRTY_BYTES_MAX)
+        if (h->child || lsm_stats(h->tree).dirty_bytes > DIRTY_BYTES_MAX)
             checkpoint_half(r->reshape.presplit, i, h->child);
     }
 }

@@ -58,7 +58,7 @@ static void handle_build_error(struct replica *c, struct replica *parent, tc_err
 
 static tc_err open_built_tree(struct replica *c, const struct split_rows *b) {
     struct btree_opts opts = store__replica_tree_opts(c, /* create= */ false);
-    TC_TRY(btree_open(b->fs, b->path, &opts, &c->tree));
+    TC_TRY(lsm_open(b->fs, b->path, &opts, &c->tree));
     c->data.aux = b->aux;
     if (c->data.aux.outbox_count > 0)
         TC_PROBE("index: a child of a split has rows that are pending");

@@ -25,14 +25,14 @@ static void finish_copy(struct split_rows *b) {
         store__replica_blob(&blob, &none, &b->config, &b->aux, /* time_ns= */ 0);
         stamp.blob = tc_buf_slice(&blob);
     }
-    b->err = btree_load_finish(b->load, &stamp);
+    b->err = lsm_load_finish(b->load, &stamp);
     b->load = NULL; /* freed either way */
     b->ended = true;
     tc_buf_deinit(&blob);
 }
 
 static tc_err advance_source(struct split_source *from) {
-    tc_err err = btree_snapshot_next(from->snap, &from->key, &from->value);
+    tc_err err = lsm_snapshot_next(from->snap, &from->key, &from->value);
     if (err == TC_EEND)
         from->key = TC_SLICE_EMPTY;
     return err == TC_EEND ? TC_OK : err;
@@ -40,7 +40,7 @@ static tc_err advance_source(struct split_source *from) {
 
 static tc_err add_row(struct split_rows *b, struct tc_slice key, struct tc_slice value) {
     store__aux_add(&b->aux, b->global, key, value);
-    return btree_load_add(b->load, key, value);
+    return lsm_load_add(b->load, key, value);
 }
 
 /* ---- rows with hash zero */
@@ -98,7 +98,7 @@ static tc_err seek_range_start(struct split_rows *b, struct split_source *from) 
     struct tc_slice start = tc_buf_slice(&b->start);
     if (tc_slice_cmp(start, index_key_after_unhashed()) < 0)
         start = index_key_after_unhashed();
-    TC_TRY(btree_snapshot_seek(from->snap, start));
+    TC_TRY(lsm_snapshot_seek(from->snap, start));
     return advance_source(from);
 }
 
@@ -137,10 +137,10 @@ static size_t load_row(struct split_rows *b) {
 /* ---- one job */
 
 static tc_err begin_copy(struct split_rows *b) {
-    TC_TRY(btree_load_begin(b->fs, b->path, &b->opts, &b->load));
+    TC_TRY(lsm_load_begin(b->fs, b->path, &b->opts, &b->load));
     b->in_hash_zero = true;
     for (size_t i = 0; i < b->source_count; i++) {
-        TC_TRY(btree_snapshot_seek(b->sources[i].snap, TC_SLICE_EMPTY));
+        TC_TRY(lsm_snapshot_seek(b->sources[i].snap, TC_SLICE_EMPTY));
         TC_TRY(advance_source(&b->sources[i]));
     }
     return TC_OK;
@@ -158,7 +158,7 @@ static void copy_run(struct store_job *j) {
 
 static bool add_source(struct split_rows *b, struct replica *parent) {
     struct split_source *to = &b->sources[b->source_count];
-    if (btree_snapshot_pin(parent->tree, &to->snap) != TC_OK)
+    if (lsm_snapshot_pin(parent->tree, &to->snap) != TC_OK)
         return false;
     to->parent = parent;
     parent->jobs_out++;
@@ -189,10 +189,10 @@ struct split_rows *store__split_rows_new(struct store *s, const struct split_row
 }
 
 void store__split_rows_free(struct split_rows *b) {
-    btree_load_abort(b->load);
+    lsm_load_abort(b->load);
     for (size_t i = 0; i < b->source_count; i++) {
         struct replica *parent = b->sources[i].parent;
-        btree_snapshot_unpin(parent->tree, b->sources[i].snap);
+        lsm_snapshot_unpin(parent->tree, b->sources[i].snap);
         TC_ASSERT(parent->jobs_out > 0);
         parent->jobs_out--;
     }

@@ -13,7 +13,7 @@ enum {
 
 struct split_source {
     struct replica *parent; /* its jobs_out counts this copy until it is freed */
-    struct btree_snapshot *snap;
+    struct lsm_snapshot *snap;
     struct tc_slice key; /* the next row; empty: none is left */
     struct tc_slice value;
 };
@@ -27,7 +27,7 @@ struct split_rows {
     struct store_aux aux;
     bool global; /* the group belongs to a global index */
     struct tc_buf united;
-    struct btree_load *load;
+    struct lsm_load *load;
     struct tc_fs *fs;
     char path[TC_FS_PATH_MAX];
     struct btree_opts opts;

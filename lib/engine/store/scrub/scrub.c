@@ -64,16 +64,16 @@ void store__scrub_free(struct replica *r) {
 }
 
 tc_err store__scrub_remember(struct replica *r, const struct paxos_entry *e) {
-    TC_TRY(btree_reload(r->tree));
+    TC_TRY(lsm_reload(r->tree));
     if (r->scrub.marks == NULL)
         r->scrub.marks = calloc(STORE_SCRUB_MARKS_MAX, sizeof *r->scrub.marks);
     TC_ASSERT(r->scrub.marks != NULL);
     struct scrub_mark *mark = &r->scrub.marks[r->scrub.mark_next++ % STORE_SCRUB_MARKS_MAX];
     mark->index = e->index;
     mark->chain = e->chain;
-    mark->item_count = btree_stats(r->tree).item_count;
+    mark->item_count = lsm_stats(r->tree).item_count;
     struct btree_sums sums;
-    btree_sums(r->tree, &sums);
+    lsm_sums(r->tree, &sums);
     keep_sums(mark, &sums);
     return TC_OK;
 }
@@ -115,8 +115,8 @@ tc_err store_scrub_vector(struct store *s, uint64_t group_id, uint64_t index, st
     struct btree_sums sums;
     kept_sums(mark, &sums);
     if (TC_MUTANT("scrub-at-different-indexes") &&
-        btree_reload(r->tree) == TC_OK) /* mutant: use the current state */
-        btree_sums(r->tree, &sums);
+        lsm_reload(r->tree) == TC_OK) /* mutant: use the current state */
+        lsm_sums(r->tree, &sums);
     reply.sums = (uint64_t *)(uintptr_t)sums.sum;
     reply.n_sums = (size_t)2 * BTREE_BUCKET_COUNT;
     reply.item_count = mark->item_count;
@@ -130,7 +130,7 @@ tc_err store_scrub_vector(struct store *s, uint64_t group_id, uint64_t index, st
 struct pages_job {
     struct store_job job;
     uint64_t token;
-    struct btree_verify *verify;
+    struct lsm_verify *verify;
     Tercet__Pb__ScrubPagesReply reply;
     tc_err err;
 };
@@ -161,7 +161,7 @@ static void note_bad(void *user, const struct btree_damage *bad) {
 
 static void pages_run(struct store_job *j) {
     struct pages_job *p = TC_CONTAINER(j, struct pages_job, job);
-    p->err = btree_verify_step(p->verify, VERIFY_PAGES_PER_STEP, note_bad, &p->reply);
+    p->err = lsm_verify_step(p->verify, VERIFY_PAGES_PER_STEP, note_bad, &p->reply);
 }
 
 static void free_bad(Tercet__Pb__ScrubPagesReply *reply) {
@@ -195,8 +195,8 @@ static void pages_done(struct store *s, struct store_job *j) {
         store__job_add_slow(s, j->r, j);
         return;
     }
-    struct btree_verify_result result = btree_verify_result(p->verify);
-    btree_verify_end(j->r->tree, p->verify);
+    struct btree_verify_result result = lsm_verify_result(p->verify);
+    lsm_verify_end(j->r->tree, p->verify);
     p->reply.pages = result.page_count;
     tc_err err = p->err == TC_EEND ? TC_OK : p->err == TC_OK ? TC_EBUSY : p->err;
     if (j->cancelled)
@@ -213,10 +213,10 @@ static void pages_done(struct store *s, struct store_job *j) {
 
 void store_scrub_pages(struct store *s, uint64_t token, uint64_t group_id) {
     struct replica *r = store__find(s, group_id);
-    struct btree_verify *verify = NULL;
+    struct lsm_verify *verify = NULL;
     tc_err err = r == NULL ? TC_ENOTFOUND : r->state != REPLICA_OK ? TC_EBUSY : TC_OK;
     if (err == TC_OK)
-        err = btree_verify_begin(r->tree, &verify);
+        err = lsm_verify_begin(r->tree, &verify);
     if (err != TC_OK) {
         store__reply(s, token, err, NULL);
         return;
@@ -278,8 +278,8 @@ tc_err store_scrub_bucket(struct store *s, uint64_t group_id, uint32_t bucket, s
     tc_err err = TC_OK;
     while (err == TC_OK) {
         tc_buf_clear(&next);
-        err = btree_bucket_scan(r->tree, bucket, tc_buf_slice(&start), BUCKET_ITEMS_PER_STEP,
-                                note_key, &keys, &next);
+        err = lsm_bucket_scan(r->tree, bucket, tc_buf_slice(&start), BUCKET_ITEMS_PER_STEP,
+                              note_key, &keys, &next);
         struct tc_buf swap = start;
         start = next;
         next = swap;
@@ -302,19 +302,19 @@ struct row_page {
 };
 
 static tc_err read_rows(struct replica *r, struct tc_slice after, struct row_page *page) {
-    struct btree_cursor c;
+    struct lsm_cursor c;
     struct tc_slice value;
     size_t bytes = 0;
-    btree_cursor_init(&c, r->tree);
-    tc_err err = btree_cursor_seek(&c, after.len > 0 ? BTREE_GT : BTREE_GE, after);
+    lsm_cursor_init(&c, r->tree);
+    tc_err err = lsm_cursor_seek(&c, after.len > 0 ? BTREE_GT : BTREE_GE, after);
     while (err == TC_OK && page->count < PAGE_ROWS_MAX && bytes < PAGE_BYTES &&
-           (err = btree_cursor_value(&c, &value)) == TC_OK) {
+           (err = lsm_cursor_value(&c, &value)) == TC_OK) {
         page->keys[page->count] = dup_bytes(tc_buf_slice(&c.key));
         page->values[page->count++] = dup_bytes(value);
         bytes += c.key.len + value.len;
-        err = btree_cursor_next(&c);
+        err = lsm_cursor_next(&c);
     }
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     return err == TC_EEND ? TC_OK : err;
 }
 

@@ -62,14 +62,14 @@ static void add_stored(struct sums *s, struct tc_slice key, struct tc_slice stor
 /* Scan one page. ret_next gets the last key if more rows may follow. */
 static tc_err scan_page(struct replica *r, const struct index_def *def, struct tc_slice after,
                         struct sums *s, struct tc_buf *ret_next) {
-    struct btree_cursor c;
+    struct lsm_cursor c;
     struct store_span span = {.after = after};
     struct tc_slice value;
     uint64_t bytes = 0;
-    btree_cursor_init(&c, r->tree);
+    lsm_cursor_init(&c, r->tree);
     tc_err err = store__span_first(&span, &c);
     for (int looks = 0; err == TC_OK; looks++) {
-        err = btree_cursor_value(&c, &value);
+        err = lsm_cursor_value(&c, &value);
         if (err != TC_OK)
             break;
         if (def)
@@ -83,7 +83,7 @@ static tc_err scan_page(struct replica *r, const struct index_def *def, struct t
         }
         err = store__span_next(&span, &c);
     }
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     store__span_deinit(&span);
     return err == TC_EEND ? TC_OK : err;
 }

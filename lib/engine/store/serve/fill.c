@@ -142,12 +142,12 @@ static tc_err sum_page(struct replica *r, struct tc_slice after,
     const Tercet__Pb__Partition *p = r->desc->partition;
     struct store_span span = {
         .start = proto_slice(p->start), .end = proto_slice(p->end), .after = after};
-    struct btree_cursor c;
+    struct lsm_cursor c;
     struct tc_slice item;
     uint64_t bytes = 0;
-    btree_cursor_init(&c, r->tree);
+    lsm_cursor_init(&c, r->tree);
     tc_err err = store__span_first(&span, &c);
-    while (err == TC_OK && (err = btree_cursor_value(&c, &item)) == TC_OK) {
+    while (err == TC_OK && (err = lsm_cursor_value(&c, &item)) == TC_OK) {
         const struct btree_item_hash h = btree_item_hash(tc_buf_slice(&c.key), item);
         reply->items++;
         reply->sum_lo += h.lo;
@@ -159,7 +159,7 @@ static tc_err sum_page(struct replica *r, struct tc_slice after,
         }
         err = store__span_next(&span, &c);
     }
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     store__span_deinit(&span);
     return err == TC_EEND ? TC_OK : err;
 }

@@ -87,7 +87,7 @@ static bool add_fetched(struct walk *w, struct tc_slice key, struct tc_slice row
     *ret_err = TC_ECORRUPT; /* a row and its item are written in one entry */
     if (!index_base_key(w->r->data.schema, row, &w->base))
         return false;
-    *ret_err = btree_get(w->r->tree, tc_buf_slice(&w->base), &item);
+    *ret_err = lsm_get(w->r->tree, tc_buf_slice(&w->base), &item);
     if (*ret_err == TC_ENOTFOUND)
         *ret_err = TC_ECORRUPT;
     if (*ret_err != TC_OK)
@@ -105,12 +105,12 @@ static bool add_row(struct walk *w, struct tc_slice key, struct tc_slice value, 
 }
 
 static tc_err walk_rows(struct walk *w, struct store_span *span) {
-    struct btree_cursor c;
-    btree_cursor_init(&c, w->r->tree);
+    struct lsm_cursor c;
+    lsm_cursor_init(&c, w->r->tree);
     tc_err err = store__span_first(span, &c);
     while (err == TC_OK) {
         struct tc_slice value;
-        err = btree_cursor_value(&c, &value);
+        err = lsm_cursor_value(&c, &value);
         if (err != TC_OK)
             break;
         bool full = !add_row(w, tc_buf_slice(&c.key), value, &err);
@@ -121,7 +121,7 @@ static tc_err walk_rows(struct walk *w, struct store_span *span) {
         if (full)
             break;
     }
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     return err == TC_EEND ? TC_OK : err;
 }
 
@@ -139,7 +139,7 @@ static void fill_last(const struct replica *r, const struct store_page *page,
                       Tercet__Pb__RangeReply *reply, struct tc_buf *stripped) {
     struct tc_slice last_item;
     reply->last_key = proto_bytes(tc_buf_slice(&page->last_key));
-    if (btree_get(r->tree, tc_buf_slice(&page->last_key), &last_item) != TC_OK)
+    if (lsm_get(r->tree, tc_buf_slice(&page->last_key), &last_item) != TC_OK)
         return;
     if (store__aux_is_global(r)) {
         index_version_strip(last_item, stripped);

@@ -20,14 +20,14 @@ enum {
 
 struct checkpoint_job {
     struct store_job job; /* must be first */
-    struct btree_checkpoint *checkpoint;
+    struct lsm_checkpoint *checkpoint;
     uint64_t index;
     tc_err err;
 };
 
 static void write_checkpoint(struct store_job *j) {
     struct checkpoint_job *c = TC_CONTAINER(j, struct checkpoint_job, job);
-    c->err = btree_checkpoint_write(c->checkpoint);
+    c->err = lsm_checkpoint_write(c->checkpoint);
 }
 
 void store__checkpoint_report(struct replica *r) {
@@ -43,7 +43,7 @@ void store__checkpoint_report(struct replica *r) {
 static void checkpoint_done(struct store *s, struct store_job *j) {
     struct checkpoint_job *c = TC_CONTAINER(j, struct checkpoint_job, job);
     struct replica *r = j->r;
-    tc_err err = btree_checkpoint_end(r->tree, c->checkpoint, j->cancelled ? TC_EIO : c->err);
+    tc_err err = lsm_checkpoint_end(r->tree, c->checkpoint, j->cancelled ? TC_EIO : c->err);
     r->data.checkpoint.running = false;
     if (err == TC_OK) {
         r->data.checkpoint.durable = c->index;
@@ -71,7 +71,7 @@ static tc_err begin_checkpoint(struct replica *r, struct checkpoint_job *c) {
                                 .chain = r->data.applied.chain,
                                 .blob = tc_buf_slice(&blob)};
     c->index = r->data.applied.index;
-    tc_err err = btree_checkpoint_begin(r->tree, &stamp, &c->checkpoint);
+    tc_err err = lsm_checkpoint_begin(r->tree, &stamp, &c->checkpoint);
     tc_buf_deinit(&blob);
     return err;
 }

@@ -32,7 +32,7 @@ struct snapshot_incoming {
     bool failed;
     uint32_t jobs_out; /* chunks queued for the worker, which runs them in order */
     tc_err worker_err; /* worker only: after a failure, later chunks are skipped */
-    struct btree_load *load;
+    struct lsm_load *load;
     struct store_aux aux; /* counts of the loaded rows */
     bool global;          /* the group belongs to a global index */
     struct paxos_mark at;
@@ -208,7 +208,7 @@ static tc_err begin_incoming(struct replica *r, const Tercet__Pb__SnapshotChunk 
 
 static void free_incoming(struct replica *r) {
     if (r->snapshot.incoming && r->snapshot.incoming->load)
-        btree_load_abort(r->snapshot.incoming->load);
+        lsm_load_abort(r->snapshot.incoming->load);
     if (r->snapshot.incoming && r->snapshot.incoming->partition)
         tercet__pb__partition__free_unpacked(r->snapshot.incoming->partition, NULL);
     free(r->snapshot.incoming);
@@ -251,15 +251,15 @@ static tc_err load_items(struct snapshot_incoming *incoming, struct tc_slice dat
         struct tc_slice value = tc_reader_lenbytes(&r);
         if (!tc_reader_ok(&r))
             return TC_ECORRUPT;
-        TC_TRY(btree_load_add(incoming->load, key, value));
+        TC_TRY(lsm_load_add(incoming->load, key, value));
         store__aux_add(&incoming->aux, incoming->global, key, value);
     }
     return TC_OK;
 }
 
-static tc_err verify_checksums(const struct btree_load *load, uint64_t wanted) {
+static tc_err verify_checksums(const struct lsm_load *load, uint64_t wanted) {
     struct btree_sums sums;
-    btree_load_sums(load, &sums);
+    lsm_load_sums(load, &sums);
     return tc_hash64(tc_slice(&sums, sizeof sums), 0) == wanted ? TC_OK : TC_ECORRUPT;
 }
 
@@ -267,7 +267,7 @@ static void add_run(struct store_job *j) {
     struct load_job *t = TC_CONTAINER(j, struct load_job, job);
     t->err = t->incoming->worker_err;
     if (t->err == TC_OK && t->incoming->load == NULL)
-        t->err = btree_load_begin(t->fs, t->path, &t->opts, &t->incoming->load);
+        t->err = lsm_load_begin(t->fs, t->path, &t->opts, &t->incoming->load);
     if (t->err == TC_OK)
         t->err = load_items(t->incoming, tc_buf_slice(&t->data));
     if (t->err == TC_OK && t->last)
@@ -332,7 +332,7 @@ static void begin_log(struct replica *r, const struct paxos_mark *base,
     r->group.log.restarting = base->index > r->status.base.index && !log_holds(r, base);
     if (r->group.log.restarting)
         store__log_restart(r, base, config);
-    struct btree_stamp tree = btree_durable_stamp(r->tree);
+    struct btree_stamp tree = lsm_durable_stamp(r->tree);
     struct paxos_event ev = {.type = PAXOS_EV_INSTALLED,
                              .installed = {.base = *base,
                                            .config = config,
@@ -430,7 +430,7 @@ static void swap_run(struct store_job *j) {
                                 .ballot = t->incoming->at.ballot,
                                 .chain = t->incoming->at.chain,
                                 .blob = tc_buf_slice(&blob)};
-    t->err = btree_load_finish(t->incoming->load, &stamp);
+    t->err = lsm_load_finish(t->incoming->load, &stamp);
     t->incoming->load = NULL; /* btree_load_finish always frees it */
     tc_buf_deinit(&blob);
 }
@@ -442,7 +442,7 @@ static void swap_done(struct store *s, struct store_job *j) {
     tc_err err = j->cancelled ? TC_ECLOSED : t->err;
     struct btree_opts opts = store__replica_tree_opts(r, /* create= */ false);
     if (!j->cancelled && err == TC_OK)
-        err = btree_open(s->env.fs, t->path, &opts, &r->tree);
+        err = lsm_open(s->env.fs, t->path, &opts, &r->tree);
     load_job_free(t);
     if (err == TC_OK)
         finish_install(r);
@@ -456,7 +456,7 @@ static void swap_trees(struct replica *r) {
     store__snapshot_sends_drop(r);
     if (r->snapshot.incoming->jobs_out > 0 || r->jobs_out > 0)
         return;
-    btree_close(r->tree);
+    lsm_close(r->tree);
     r->tree = NULL;
     struct load_job *t = load_job_new(r);
     t->job.run = swap_run;

@@ -17,7 +17,7 @@ struct snapshot_send {
     struct replica *r;
     uint32_t to;
     uint64_t id;
-    struct btree_snapshot *snap;
+    struct lsm_snapshot *snap;
     struct paxos_mark base;
     struct tc_buf config;
     uint64_t archived;
@@ -48,7 +48,7 @@ static struct snapshot_send *find_send(const struct replica *r, uint32_t to) {
 }
 
 static void sending_free(struct snapshot_send *send) {
-    btree_snapshot_unpin(send->r->tree, send->snap);
+    lsm_snapshot_unpin(send->r->tree, send->snap);
     tc_buf_deinit(&send->config);
     free(send);
 }
@@ -90,10 +90,10 @@ struct paxos_mark store__snapshot_base(const struct replica *r, uint64_t index) 
 }
 
 static void begin_snapshot_send(struct replica *r, uint32_t to) {
-    struct btree_snapshot *snap = NULL;
-    if (btree_snapshot_pin(r->tree, &snap) != TC_OK)
+    struct lsm_snapshot *snap = NULL;
+    if (lsm_snapshot_pin(r->tree, &snap) != TC_OK)
         return;
-    struct btree_stamp stamp = btree_snapshot_stamp(snap);
+    struct btree_stamp stamp = lsm_snapshot_stamp(snap);
     struct snapshot_send *send = calloc(1, sizeof *send);
     TC_ASSERT(send != NULL);
     send->r = r;
@@ -101,7 +101,7 @@ static void begin_snapshot_send(struct replica *r, uint32_t to) {
     send->id = r->store->env.random(r->store->env.user) | 1;
     send->snap = snap;
     send->base = store__snapshot_base(r, stamp.index);
-    send->item_total = btree_stats(r->tree).item_count;
+    send->item_total = lsm_stats(r->tree).item_count;
     const struct quorum_config *config = paxos_config_at(r->paxos, send->base.index);
     TC_ASSERT(config != NULL);
     quorum_encode(config, &send->config);
@@ -118,7 +118,7 @@ static void begin_snapshot_send(struct replica *r, uint32_t to) {
  * the same old snapshot would be retried forever. */
 static void drop_useless(struct replica *r, uint32_t to, uint64_t index) {
     struct snapshot_send *send = find_send(r, to);
-    if (send == NULL || btree_snapshot_stamp(send->snap).index >= index)
+    if (send == NULL || lsm_snapshot_stamp(send->snap).index >= index)
         return;
     TC_PROBE("store: a copy from an older checkpoint is of no use to its receiver");
     sending_drop(send);
@@ -235,7 +235,7 @@ static void fill_run(struct store_job *j) {
     struct fill_job *f = TC_CONTAINER(j, struct fill_job, job);
     while (f->err == TC_OK && f->data.len < CHUNK_FILL_BYTES) {
         struct tc_slice key, value;
-        f->err = btree_snapshot_next(f->send->snap, &key, &value);
+        f->err = lsm_snapshot_next(f->send->snap, &key, &value);
         if (f->err != TC_OK)
             break;
         append_lenbytes(&f->data, key);
@@ -248,7 +248,7 @@ static void fill_run(struct store_job *j) {
 }
 
 static void post_chunk(struct snapshot_send *send, const struct fill_job *f) {
-    struct btree_stamp stamp = btree_snapshot_stamp(send->snap);
+    struct btree_stamp stamp = lsm_snapshot_stamp(send->snap);
     Tercet__Pb__SnapshotChunk chunk = TERCET__PB__SNAPSHOT_CHUNK__INIT;
     chunk.snapshot_id = send->id;
     chunk.seq = send->next_seq++;
@@ -273,7 +273,7 @@ static void post_chunk(struct snapshot_send *send, const struct fill_job *f) {
     send->item_count += f->item_count;
     send->r->store->counters.copy_bytes_out += f->data.len;
     if (f->ended) {
-        const struct btree_sums *sums = btree_snapshot_sums(send->snap);
+        const struct btree_sums *sums = lsm_snapshot_sums(send->snap);
         chunk.sums_hash = tc_hash64(tc_slice(sums, sizeof *sums), 0);
     }
     store__snapshot_post(send->r, send->to, &chunk);

@@ -25,16 +25,16 @@ void store__txn_lock(struct replica *r, struct tc_slice key) {
 /* Load all lock rows. The B-tree suffices, because a leader serves only after applying all
  * earlier entries. */
 static bool load_locks(struct replica *r) {
-    struct btree_cursor c;
+    struct lsm_cursor c;
     struct tc_buf from = {0}, to = {0};
     index_kind_range(INDEX_KIND_LOCK, &from, &to);
-    btree_cursor_init(&c, r->tree);
-    tc_err err = btree_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
+    lsm_cursor_init(&c, r->tree);
+    tc_err err = lsm_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
     while (err == TC_OK && tc_slice_cmp(tc_buf_slice(&c.key), tc_buf_slice(&to)) < 0) {
         store__txn_lock(r, index_key_owner(tc_buf_slice(&c.key)));
-        err = btree_cursor_next(&c);
+        err = lsm_cursor_next(&c);
     }
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     tc_buf_deinit(&from);
     tc_buf_deinit(&to);
     if (TC_MUTANT("serve-with-unreadable-locks"))

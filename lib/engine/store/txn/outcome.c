@@ -21,23 +21,23 @@ tc_err store__txn_find_outcome(struct txn_op *op, struct txn_outcome *ret) {
 
 /* Find an applied outcome of the token, whichever item of this group was the first one. */
 static tc_err find_token(struct txn_op *op, struct txn_outcome *ret) {
-    struct btree_cursor c;
+    struct lsm_cursor c;
     struct tc_buf from = {0};
     struct tc_slice value;
     if (op->r->data.aux.count == 0)
         return TC_ENOTFOUND;
     index_outcome_key(op->req->token.data, TC_SLICE_EMPTY, &from);
-    btree_cursor_init(&c, op->r->tree);
-    tc_err err = btree_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
+    lsm_cursor_init(&c, op->r->tree);
+    tc_err err = lsm_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
     if (err == TC_EEND ||
         (err == TC_OK && !tc_slice_has_prefix(tc_buf_slice(&c.key), tc_buf_slice(&from))))
         err = TC_ENOTFOUND;
     if (err == TC_OK)
-        err = btree_cursor_value(&c, &value);
+        err = lsm_cursor_value(&c, &value);
     store__replica_note_read(op->r, err);
     if (err == TC_OK)
         err = txn_outcome_decode(tc_arena_dup(&op->r->store->scratch, value), ret);
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     tc_buf_deinit(&from);
     return err;
 }

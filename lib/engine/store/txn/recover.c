@@ -108,27 +108,27 @@ static void finish_parts(struct replica *r, struct tc_slice row_key, const struc
 static size_t scan_outcomes(struct replica *r) {
     static _Thread_local struct txn_outcome o;
     const struct tc_buf *cursor = &r->txn.leader->recovery.cursor;
-    struct btree_cursor c;
+    struct lsm_cursor c;
     struct tc_buf from = {0}, to = {0};
     struct tc_slice value;
     size_t count = 0;
     index_kind_range(INDEX_KIND_OUTCOME, &from, &to);
-    btree_cursor_init(&c, r->tree);
-    tc_err err = btree_cursor_seek(&c, cursor->len ? BTREE_GT : BTREE_GE,
-                                   tc_buf_slice(cursor->len ? cursor : &from));
+    lsm_cursor_init(&c, r->tree);
+    tc_err err = lsm_cursor_seek(&c, cursor->len ? BTREE_GT : BTREE_GE,
+                                 tc_buf_slice(cursor->len ? cursor : &from));
     for (; err == TC_OK && count < TXN_RECOVERY_SCAN_ROWS &&
            tc_slice_cmp(tc_buf_slice(&c.key), tc_buf_slice(&to)) < 0;
          count++) {
         bool readable =
-            btree_cursor_value(&c, &value) == TC_OK && txn_outcome_decode(value, &o) == TC_OK;
+            lsm_cursor_value(&c, &value) == TC_OK && txn_outcome_decode(value, &o) == TC_OK;
         struct txn_recovery_event ev = {.type = TXN_RECOVERY_EV_ROW,
                                         .key = tc_buf_slice(&c.key),
                                         .outcome = readable ? &o : NULL};
         if (step_recovery(r, ev) == TXN_RECOVERY_FINISH_PARTS)
             finish_parts(r, ev.key, &o);
-        err = btree_cursor_next(&c);
+        err = lsm_cursor_next(&c);
     }
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     tc_buf_deinit(&from);
     tc_buf_deinit(&to);
     return count;
@@ -161,15 +161,15 @@ static void delete_outcomes(struct replica *r) {
 
 /* Return true if the B-tree has lock or outcome rows, or cannot be read. */
 static bool has_rows(struct replica *r) {
-    struct btree_cursor c;
+    struct lsm_cursor c;
     struct tc_buf from = {0}, to = {0}, unused = {0};
     index_kind_range(INDEX_KIND_LOCK, &from, &unused);
     index_kind_range(INDEX_KIND_OUTCOME, &unused, &to);
-    btree_cursor_init(&c, r->tree);
-    tc_err err = btree_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
+    lsm_cursor_init(&c, r->tree);
+    tc_err err = lsm_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
     bool found =
         err == TC_OK ? tc_slice_cmp(tc_buf_slice(&c.key), tc_buf_slice(&to)) < 0 : err != TC_EEND;
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     tc_buf_deinit(&from);
     tc_buf_deinit(&to);
     tc_buf_deinit(&unused);

@@ -218,7 +218,7 @@ void world_derived_settle(struct world *w) {
 
 static void check_derived_rows(struct world *w, uint32_t group, const struct world_node *n,
                                struct replica *r) {
-    struct btree_cursor c;
+    struct lsm_cursor c;
     struct tc_slice value;
     struct index_rows rows = {.local_id = LOCAL_ID,
                               .hash = "pk",
@@ -230,16 +230,16 @@ static void check_derived_rows(struct world *w, uint32_t group, const struct wor
                               .end = proto_slice(r->desc->partition->end)};
     struct store_aux_local locals =
         r->data.aux.local_count ? r->data.aux.locals[0] : (struct store_aux_local){0};
-    btree_cursor_init(&c, r->tree);
-    tc_err err = btree_cursor_seek(&c, BTREE_GE, TC_SLICE_EMPTY);
+    lsm_cursor_init(&c, r->tree);
+    tc_err err = lsm_cursor_seek(&c, BTREE_GE, TC_SLICE_EMPTY);
     while (err == TC_OK) {
-        err = btree_cursor_value(&c, &value);
+        err = lsm_cursor_value(&c, &value);
         if (err != TC_OK)
             break;
         index_rows_add(&rows, tc_buf_slice(&c.key), value);
-        err = btree_cursor_next(&c);
+        err = lsm_cursor_next(&c);
     }
-    btree_cursor_deinit(&c);
+    lsm_cursor_deinit(&c);
     if (err == TC_ECORRUPT && n->rotten)
         TC_PROBE("sim: the final check finds rot");
     else if (err != TC_EEND)
