@@ -37,7 +37,8 @@
     X(TC_ECLOSED, -22, UNKNOWN, "the connection was lost")                                         \
     X(TC_EINTERNAL, -23, UNKNOWN, "internal error")                                                \
     X(TC_ENOTALIGNED, -24, RETRY, "the two groups are on different stores; move one first")        \
-    X(TC_ECONFLICT, -25, RETRY, "the item is locked by a transaction in progress")
+    X(TC_ECONFLICT, -25, RETRY, "the item is locked by a transaction in progress")                 \
+    X(TC_EPENDING, -26, RETRY, "the data must be read from disk first")
 
 enum tc_err_class {
     TC_CLASS_NONE,

@@ -70,6 +70,8 @@ struct tc_fs_ops {
 
 struct tc_file_ops {
     tc_err (*read_at)(struct tc_file *f, uint64_t offset, void *data, size_t len);
+    /* May be NULL. */
+    tc_err (*read_cached_at)(struct tc_file *f, uint64_t offset, void *data, size_t len);
     tc_err (*write_at)(struct tc_file *f, uint64_t offset, const void *data, size_t len);
     tc_err (*sync)(struct tc_file *f);
     tc_err (*size)(struct tc_file *f, uint64_t *ret_bytes);
@@ -150,6 +152,15 @@ TC_MUST_USE static inline tc_err tc_fs_space(struct tc_fs *fs, const char *dir,
 TC_MUST_USE static inline tc_err tc_file_read_at(struct tc_file *f, uint64_t offset, void *data,
                                                  size_t len) {
     return f->ops->read_at(f, offset, data, len);
+}
+
+/* Read exactly len bytes, but only if the operating system has them in memory. This never waits
+ * for the disk.
+ *   Errors   TC_EPENDING  use tc_file_read_at, which also reports any error; `data` is unspecified
+ */
+TC_MUST_USE static inline tc_err tc_file_read_cached_at(struct tc_file *f, uint64_t offset,
+                                                        void *data, size_t len) {
+    return f->ops->read_cached_at ? f->ops->read_cached_at(f, offset, data, len) : TC_EPENDING;
 }
 
 /* Write all of len bytes, growing the file if needed (a gap reads as zeros).

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 enum {
@@ -50,6 +51,16 @@ static tc_err read_at(struct tc_file *f, uint64_t offset, void *data, size_t len
         offset += (uint64_t)n;
         len -= (size_t)n;
     }
+    return TC_OK;
+}
+
+/* A file system without RWF_NOWAIT fails the call, so all its reads count as uncached. With
+ * O_DIRECT, the flag does not prevent the wait for the device. */
+static tc_err read_cached_at(struct tc_file *f, uint64_t offset, void *data, size_t len) {
+    struct posix_file *p = posix_file_of(f);
+    const struct iovec part = {.iov_base = data, .iov_len = len};
+    if (p->direct || preadv2(p->fd, &part, 1, (off_t)offset, RWF_NOWAIT) != (ssize_t)len)
+        return TC_EPENDING;
     return TC_OK;
 }
 
@@ -142,6 +153,7 @@ static void close_file(struct tc_file *f) {
 
 static const struct tc_file_ops FILE_OPS = {
     .read_at = read_at,
+    .read_cached_at = read_cached_at,
     .write_at = write_at,
     .sync = sync_file,
     .size = file_size,
