@@ -1,8 +1,14 @@
 #include "shell_fan.h"
 
+#include "base/assert.h"
 #include "rpc/unary.h"
 
 #include <pthread.h>
+#include <stdlib.h>
+
+enum {
+    CALLS_MAX = RPC_UNARY_CALLS_MAX / 2, /* in flight */
+};
 
 struct fan {
     pthread_mutex_t lock;
@@ -29,6 +35,8 @@ static void on_node_response(void *user, const struct rpc_reply *reply) {
 static void call_node(struct fan *fan, struct slot *slot, const struct catalog *c, size_t i,
                       const char *method, struct tc_slice payload, uint32_t deadline_ms) {
     pthread_mutex_lock(&fan->lock);
+    while (fan->pending == CALLS_MAX)
+        pthread_cond_wait(&fan->done_cond, &fan->lock);
     fan->pending++;
     pthread_mutex_unlock(&fan->lock);
     tc_err err =
@@ -44,7 +52,8 @@ static void call_node(struct fan *fan, struct slot *slot, const struct catalog *
 void shell_fan(const struct catalog *c, const bool *to, const char *method, struct tc_slice payload,
                uint32_t deadline_ms, struct shell_fan_response *ret_responses) {
     struct fan fan = {.lock = PTHREAD_MUTEX_INITIALIZER, .done_cond = PTHREAD_COND_INITIALIZER};
-    struct slot slots[CATALOG_ADDRS_MAX];
+    struct slot *slots = calloc(c->addr_count, sizeof *slots);
+    TC_ASSERT(slots != NULL);
     for (size_t i = 0; i < c->addr_count; i++) {
         slots[i] = (struct slot){&fan, &ret_responses[i]};
         if (to == NULL || to[i])
@@ -54,4 +63,5 @@ void shell_fan(const struct catalog *c, const bool *to, const char *method, stru
     while (fan.pending > 0)
         pthread_cond_wait(&fan.done_cond, &fan.lock);
     pthread_mutex_unlock(&fan.lock);
+    free(slots);
 }

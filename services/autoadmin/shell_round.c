@@ -118,7 +118,7 @@ static bool needs_nodes(const struct autoadmin *a, const struct shell_view *v) {
     return !v->snapshot.tables_read;
 }
 
-static void plan_and_act(struct autoadmin *a, const struct shell_view *v,
+static void plan_and_act(struct autoadmin *a, struct shell_view *v,
                          const struct shell_limits *limits, uint64_t now_ns) {
     if (a->catalog_available) {
         tc_err err = shell_directory_publish(&a->directory, &a->system, v, limits, now_ns);

@@ -43,13 +43,27 @@ static const struct plan_partition *next_widest(const struct plan_snapshot *s,
     return widest;
 }
 
+static uint32_t splits_at_once(const struct plan_growth *g) {
+    return PLAN_SPLITS_AT_ONCE + g->group_id_count / PLAN_SPLITS_SHARE;
+}
+
+/* Tell the operator that a group needs a split, but its table may have no more partitions. */
+static void report_limit(const struct plan_snapshot *s, uint64_t group_id, struct plan_out *out) {
+    if (out->blocked)
+        return;
+    out->blocked_group_id = group_id;
+    out->blocked = s->small ? "it needs a split, but a table has at most 64 partitions at this "
+                              "format level: run tercet upgrade finalize"
+                            : "it needs a split, but a table has at most 4096 partitions: merge "
+                              "idle partitions, or move items to another table";
+}
+
 void plan__grow(const struct plan_snapshot *s, const struct plan_growth *g, struct plan_out *out) {
-    uint32_t missing = g->wanted > g->group_id_count ? g->wanted - g->group_id_count : 0;
+    uint32_t wanted = plan_partitions_allowed(s, g->wanted);
+    uint32_t missing = wanted > g->group_id_count ? wanted - g->group_id_count : 0;
     const struct plan_partition *p = NULL;
     uint32_t at = 0;
-    if (g->group_id_count >= PLAN_PARTITIONS_PER_TABLE_MAX)
-        return;
-    for (uint32_t i = 0; i < missing && i < PLAN_SPLITS_AT_ONCE; i++) {
+    for (uint32_t i = 0; i < missing && i < splits_at_once(g); i++) {
         p = next_widest(s, g, p, &at);
         if (p == NULL)
             return;
@@ -96,8 +110,8 @@ static bool is_reshaped(const struct plan_snapshot *s, const struct plan_growth 
 static bool split_for_headroom(const struct plan_snapshot *s, const struct plan_growth *g,
                                struct plan_out *out) {
     struct plan_replica d;
-    for (uint32_t i = 0; i < g->group_id_count && g->group_id_count < PLAN_PARTITIONS_AHEAD_MAX;
-         i++) {
+    uint32_t most = plan_partitions_max(s) / 8 * 7; /* the rest is for hot and large groups */
+    for (uint32_t i = 0; i < g->group_id_count && g->group_id_count < most; i++) {
         if (!plan__demand(s, g->group_ids[i], &d) || d.room_key.len == 0 ||
             is_among(s->refused, s->refused_count, d.group_id))
             continue;
@@ -142,8 +156,11 @@ static void adapt_to_load(const struct plan_snapshot *s, struct plan_growth g, b
         bool led = plan__demand(s, g.group_ids[i], &d);
         over_rate = over_rate || d.over_rate;
         judged = judged || d.unsplit || d.split_key.len > 0;
-        if (led && (d.large || d.split_key.len > 0) && splits < PLAN_SPLITS_AT_ONCE &&
-            g.group_id_count + splits < PLAN_PARTITIONS_PER_TABLE_MAX) {
+        if (!led || (!d.large && d.split_key.len == 0))
+            continue;
+        if (g.group_id_count >= plan_partitions_max(s))
+            report_limit(s, d.group_id, out);
+        if (splits < splits_at_once(&g) && g.group_id_count + splits < plan_partitions_max(s)) {
             split_one(s, &g, d.group_id, d.split_key, out);
             splits++;
         }

@@ -1,6 +1,7 @@
 #include "core/plan/heal.h"
 
 #include "base/assert.h"
+#include "base/hash.h"
 #include "core/plan/heal_private.h"
 #include "core/plan/index.h"
 #include "core/plan/plan_private.h"
@@ -85,8 +86,7 @@ static const struct plan_member *find_zone_conflict(const struct plan_round *h,
     for (uint32_t i = 1; i < g->member_count; i++)
         for (uint32_t k = 0; k < i; k++) {
             uint32_t node;
-            if (tc_slice_eq(g->members[i].zone, g->members[k].zone) &&
-                plan__live_zones(h->s) >= PLAN_REPLICAS_PER_GROUP &&
+            if (tc_slice_eq(g->members[i].zone, g->members[k].zone) && h->three_zones &&
                 plan__pick_node(h, g, &g->members[i], /* paced= */ false, &node))
                 return &g->members[i];
         }
@@ -228,20 +228,35 @@ static void plan_need(struct plan_round *h, const struct plan_group *g, enum nee
         plan_replacement(h, g, &need);
 }
 
-static bool nodes_alike(const struct plan_node *a, const struct plan_node *b) {
-    return a->alive && b->alive &&
-           (tc_slice_eq(a->name, b->name) || (a->store.len && tc_slice_eq(a->store, b->store)));
+static struct tc_slice node_key(const struct plan_node *n, bool by_store) {
+    return by_store ? n->store : n->name;
+}
+
+/* Return true if two reachable nodes have the same name, or the same disk if by_store is set. */
+static bool has_duplicate(const struct plan_snapshot *s, bool by_store) {
+    uint16_t slots[2 * PLAN_NODES_MAX]; /* a hash set of 1 + node index */
+    uint32_t size = 2 * s->node_count;
+    memset(slots, 0, size * sizeof slots[0]);
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        struct tc_slice key = node_key(&s->nodes[i], by_store);
+        if (!s->nodes[i].alive || (by_store && key.len == 0))
+            continue;
+        uint64_t at = tc_hash64(key, 0) % size;
+        for (; slots[at] != 0; at = (at + 1) % size)
+            if (tc_slice_eq(node_key(&s->nodes[slots[at] - 1], by_store), key))
+                return true;
+        slots[at] = (uint16_t)(i + 1);
+    }
+    return false;
 }
 
 /* Return why the snapshot as a whole cannot be trusted, or NULL if it can. */
 static const char *check_nodes(const struct plan_snapshot *s) {
     uint32_t silent = 0;
-    for (uint32_t i = 0; i < s->node_count; i++) {
+    if (has_duplicate(s, /* by_store= */ false) || has_duplicate(s, /* by_store= */ true))
+        return "two storage nodes report the same name or disk: stop one of them";
+    for (uint32_t i = 0; i < s->node_count; i++)
         silent += !s->nodes[i].alive;
-        for (uint32_t k = 0; k < i; k++)
-            if (nodes_alike(&s->nodes[i], &s->nodes[k]))
-                return "two storage nodes report the same name or disk: stop one of them";
-    }
     if (silent * 2 >= s->node_count)
         return "at least half of the storage nodes are unreachable: start them or check the "
                "network";
@@ -288,7 +303,7 @@ static void plan_record(struct plan_round *h, const struct plan_group *g) {
 }
 
 void plan_heal(const struct plan_snapshot *s, struct plan_out *out) {
-    struct plan_round h = {.s = s, .out = out};
+    struct plan_round h = {.s = s, .out = out, .three_zones = plan__has_three_zones(s)};
     TC_ASSERT(s->node_count <= PLAN_NODES_MAX);
     for (uint32_t i = 0; i < s->table_count; i++)
         h.unsettled |= plan_has_unsettled(&s->tables[i]);

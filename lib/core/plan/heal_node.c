@@ -1,21 +1,18 @@
 #include "core/plan/heal_private.h"
+#include "core/plan/plan_private.h"
 
-/* Return true if the node accepts new replicas. */
-static bool accepts_replicas(const struct plan_node *n) {
-    return n->alive && !n->draining && !n->full;
-}
-
-uint32_t plan__live_zones(const struct plan_snapshot *s) {
-    uint32_t zones = 0;
-    for (uint32_t i = 0; i < s->node_count; i++) {
+bool plan__has_three_zones(const struct plan_snapshot *s) {
+    struct tc_slice zones[PLAN_REPLICAS_PER_GROUP];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < s->node_count && count < PLAN_REPLICAS_PER_GROUP; i++) {
         const struct plan_node *n = &s->nodes[i];
         bool fresh = n->alive && !n->draining;
-        for (uint32_t k = 0; fresh && k < i; k++)
-            fresh = !(s->nodes[k].alive && !s->nodes[k].draining &&
-                      tc_slice_eq(s->nodes[k].zone, n->zone));
-        zones += fresh;
+        for (uint32_t k = 0; fresh && k < count; k++)
+            fresh = !tc_slice_eq(zones[k], n->zone);
+        if (fresh)
+            zones[count++] = n->zone;
     }
-    return zones;
+    return count == PLAN_REPLICAS_PER_GROUP;
 }
 
 /* Return true if the node already has a member of the group. */
@@ -48,16 +45,16 @@ static bool shares_process(const struct plan_snapshot *s, const struct plan_grou
     return false;
 }
 
-bool plan__shares_failure_domain(const struct plan_snapshot *s, const struct plan_group *g,
+bool plan__shares_failure_domain(const struct plan_round *h, const struct plan_group *g,
                                  const struct plan_member *leaving, uint32_t node) {
-    return shares_process(s, g, leaving, node) ||
-           (shares_zone(s, g, leaving, node) && plan__live_zones(s) >= PLAN_REPLICAS_PER_GROUP);
+    return shares_process(h->s, g, leaving, node) ||
+           (h->three_zones && shares_zone(h->s, g, leaving, node));
 }
 
-bool plan__fits(const struct plan_snapshot *s, const struct plan_group *g,
+bool plan__fits(const struct plan_round *h, const struct plan_group *g,
                 const struct plan_member *leaving, uint32_t node) {
-    return accepts_replicas(&s->nodes[node]) && !has_member_on(g, leaving, node) &&
-           !plan__shares_failure_domain(s, g, leaving, node);
+    return plan__accepts_replicas(h->s, node) && !has_member_on(g, leaving, node) &&
+           !plan__shares_failure_domain(h, g, leaving, node);
 }
 
 /* Lower is better: prefer an unshared zone, then the departing member's zone, then fewer
@@ -75,7 +72,7 @@ bool plan__pick_node(const struct plan_round *h, const struct plan_group *g,
     for (uint32_t i = 0; i < h->s->node_count; i++) {
         if (paced && h->incoming[i] >= h->s->pace.changes_per_node_max)
             continue;
-        if (!plan__fits(h->s, g, leaving, i) || score_node(h, g, leaving, i) >= best)
+        if (!plan__fits(h, g, leaving, i) || score_node(h, g, leaving, i) >= best)
             continue;
         best = score_node(h, g, leaving, i);
         *ret_node = i;

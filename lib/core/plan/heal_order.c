@@ -4,7 +4,8 @@
 
 /* Return true if the move is complete or impossible: the group no longer exists, or the request
  * does not fit its current members. */
-static bool order_is_over(const struct plan_snapshot *s, const struct plan_order *o) {
+static bool order_is_over(const struct plan_round *h, const struct plan_order *o) {
+    const struct plan_snapshot *s = h->s;
     const struct plan_group *g = plan__find_group(s, o->group_id);
     if (o->from == PLAN_NODE_NONE || o->to == PLAN_NODE_NONE)
         return true;
@@ -13,13 +14,13 @@ static bool order_is_over(const struct plan_snapshot *s, const struct plan_order
     const struct plan_member *from = plan__member_on(g, o->from), *to = plan__member_on(g, o->to);
     if (from == NULL)
         return to == NULL || !to->log;
-    return to != NULL || plan__shares_failure_domain(s, g, from, o->to);
+    return to != NULL || plan__shares_failure_domain(h, g, from, o->to);
 }
 
 void plan__drop_finished_moves(struct plan_round *h) {
     for (uint32_t i = 0; i < h->s->order_count; i++) {
         struct plan_action *a =
-            order_is_over(h->s, &h->s->orders[i]) ? plan__add(h->out, PLAN_DROP_ORDER) : NULL;
+            order_is_over(h, &h->s->orders[i]) ? plan__add(h->out, PLAN_DROP_ORDER) : NULL;
         if (a == NULL)
             continue;
         a->order_index = i;
@@ -35,7 +36,7 @@ const struct plan_member *plan__requested_move(const struct plan_round *h,
             o->group_id == g->group_id ? plan__member_on(g, o->from) : NULL;
         if (from == NULL || o->to == PLAN_NODE_NONE || plan__member_on(g, o->to))
             continue;
-        if (!plan__fits(h->s, g, from, o->to)) {
+        if (!plan__fits(h, g, from, o->to)) {
             plan__block(
                 h, g, "the requested move is waiting: its target is unreachable, draining or full");
             continue;

@@ -12,6 +12,7 @@ struct plan_round {
     uint32_t replicas[PLAN_NODES_MAX]; /* replicas per node, including planned ones */
     uint32_t needs;                    /* groups that need a change */
     bool unsettled;                    /* a table is being created or deleted */
+    bool three_zones;                  /* plan__has_three_zones */
 };
 
 static inline bool plan__is_reachable(const struct plan_member *m) {
@@ -23,14 +24,14 @@ static inline bool plan__is_reachable(const struct plan_member *m) {
 bool plan__pick_node(const struct plan_round *h, const struct plan_group *g,
                      const struct plan_member *leaving, bool paced, uint32_t *ret_node);
 /* Return true if the node can take the replica of g that replaces `leaving`. */
-bool plan__fits(const struct plan_snapshot *s, const struct plan_group *g,
+bool plan__fits(const struct plan_round *h, const struct plan_group *g,
                 const struct plan_member *leaving, uint32_t node);
 /* Return true if a replica on `node` that replaces `leaving` would share a process with another
  * member, or would share a zone when that is avoidable. */
-bool plan__shares_failure_domain(const struct plan_snapshot *s, const struct plan_group *g,
+bool plan__shares_failure_domain(const struct plan_round *h, const struct plan_group *g,
                                  const struct plan_member *leaving, uint32_t node);
-/* Return the number of zones with a reachable node that is not draining. */
-uint32_t plan__live_zones(const struct plan_snapshot *s);
+/* Return true if at least three zones have a reachable node that is not draining. */
+bool plan__has_three_zones(const struct plan_snapshot *s);
 /* Drop the move requests that are done or impossible. */
 void plan__drop_finished_moves(struct plan_round *h);
 /* Return the member of g that a move request applies to, and its target in *ret_to. Return NULL if

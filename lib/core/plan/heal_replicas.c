@@ -58,8 +58,9 @@ struct move {
     uint64_t busier; /* the higher of the two nodes' utilizations after the move */
 };
 
-static void consider_move(const struct plan_snapshot *s, const struct plan_group *g,
+static void consider_move(const struct plan_round *h, const struct plan_group *g,
                           const struct plan_member *m, uint64_t part, struct move *best) {
+    const struct plan_snapshot *s = h->s;
     uint64_t from = s->nodes[m->node_index].busy;
     for (uint32_t to = 0; to < s->node_count; to++) {
         const struct plan_node *n = &s->nodes[to];
@@ -67,7 +68,7 @@ static void consider_move(const struct plan_snapshot *s, const struct plan_group
         uint64_t busier = there > here ? there : here;
         if (!tc_slice_eq(n->zone, m->zone) || n->leads_not || busier >= best->busier ||
             (busier + part / 2 > from && !TC_MUTANT("replica-move-no-hysteresis")) ||
-            !plan__fits(s, g, m, to))
+            !plan__fits(h, g, m, to))
             continue;
         *best = (struct move){g, m, to, busier};
     }
@@ -89,7 +90,7 @@ void plan__spread_replicas(struct plan_round *h) {
             continue;
         uint64_t part = s->nodes[from].busy * replica_weight(g, m) / total;
         if (part >= GAIN_PERMILLE)
-            consider_move(s, g, m, part, &best);
+            consider_move(h, g, m, part, &best);
     }
     struct plan_action *a = best.group ? plan__add(h->out, PLAN_CHANGE_REPLICA) : NULL;
     if (a == NULL)

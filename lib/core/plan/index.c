@@ -72,13 +72,13 @@ static struct plan_action *add_index_action(struct plan_out *out, enum plan_acti
 static void place_index(const struct plan_snapshot *s, uint32_t table, uint32_t index,
                         uint64_t *next_id, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
-    struct plan_action *a = plan__place(s, out, PLAN_PLACE_INDEX);
+    struct plan_action *a = plan__place(s, out, PLAN_PLACE_INDEX, 0);
     if (a == NULL)
         return;
     a->table_index = table;
     a->index_index = index;
     a->table_id = *next_id;
-    a->partition_count = plan_index_partition_count(&t->indexes[index]);
+    a->partition_count = plan_partitions_allowed(s, plan_index_partition_count(&t->indexes[index]));
     *next_id += a->partition_count + 1;
 }
 
@@ -90,7 +90,7 @@ static void create_index(const struct plan_snapshot *s, uint32_t table, uint32_t
         place_index(s, table, index, next_id, out);
     else if (plan__any_lost(s, x->group_ids, x->group_id_count))
         add_index_action(out, PLAN_UNPLACE_INDEX, table, index);
-    else if (!plan__create_index_replicas(s, x, out))
+    else if (!plan__create_index_replicas(s, table, x, out))
         return;
     else if (!x->backfilling)
         add_index_action(out, PLAN_BACKFILL, table, index);
@@ -106,9 +106,8 @@ static void resize_index(const struct plan_snapshot *s, uint32_t table, uint32_t
     struct plan_growth growth = {table, x->table_id, x->group_ids, x->group_id_count,
                                  x->group_id_count};
     if (x->global)
-        growth.wanted = plan_index_partition_count(x);
-    if (growth.wanted > growth.group_id_count &&
-        growth.group_id_count < PLAN_PARTITIONS_PER_TABLE_MAX)
+        growth.wanted = plan_partitions_allowed(s, plan_index_partition_count(x));
+    if (growth.wanted > growth.group_id_count)
         plan__grow(s, &growth, out);
     else
         add_index_action(out, PLAN_INDEX_ACTIVE, table, index);

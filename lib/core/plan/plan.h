@@ -14,7 +14,8 @@
  *   draining.
  * - A replica is not created from a record if a live replica reports a newer membership.
  *
- * See core/plan/heal.h for membership changes and core/plan/index.h for indexes and schemas.
+ * See core/plan/heal.h for membership changes, core/plan/index.h for indexes and schemas, and
+ * core/plan/place.h for the choice of nodes.
  *
  * The module does no I/O and reads no clock. The caller owns all memory; slices point into the
  * snapshot.
@@ -24,6 +25,7 @@
 
 #include "base/err.h"
 #include "base/slice.h"
+#include "core/cluster/cluster_limits.h"
 
 enum {
     PLAN_REPLICAS_PER_GROUP = 3,
@@ -31,15 +33,16 @@ enum {
     PLAN_PLACES_MAX = 8,     /* tables placed per round; each costs one write per partition */
     PLAN_PLACES_SHARE = 256, /* plus one per this many partitions, as rounds get longer */
     PLAN_MEMBERS_MAX = 8,    /* normally three, or four during a joint change */
-    PLAN_NODES_MAX = 64,
-    PLAN_PARTITIONS_PER_TABLE_MAX = 64,
-    PLAN_PARTITIONS_AHEAD_MAX = 56, /* limit for preemptive splits; the rest is for hot splits */
+    PLAN_NODES_MAX = CLUSTER_STORES_MAX,
+    PLAN_PARTITIONS_PER_TABLE_MAX = CLUSTER_TABLE_PARTITIONS_MAX,
+    PLAN_PLACE_BATCH = 128, /* placement records that one action writes for a table or index */
     PLAN_SYSTEM_GID = 1,
     PLAN_SYSTEM_TABLE_ID = 1,
     PLAN_FIRST_ID = 100,           /* lower IDs are reserved for the system */
     PLAN_WCU_PER_PARTITION = 1000, /* DynamoDB's limits for one partition */
     PLAN_RCU_PER_PARTITION = 3000,
     PLAN_SPLITS_AT_ONCE = 4,       /* concurrent splits per table */
+    PLAN_SPLITS_SHARE = 64,        /* plus one per this many partitions */
     PLAN_ON_DEMAND_PARTITIONS = 4, /* 4,000 WCU and 12,000 RCU, created as load requires */
 };
 
@@ -208,6 +211,8 @@ struct plan_snapshot {
      * is being deleted: that table may be the one backed up, or may hold the outcome of a
      * transaction. */
     bool backup_pending;
+    /* Daemons of older releases may still run, so the CLUSTER_SMALL limits apply. */
+    bool small;
     const struct plan_table *tables;
     uint32_t table_count;
     const struct plan_partition *partitions; /* sorted by group_id */
@@ -254,6 +259,7 @@ enum plan_action_type {
     PLAN_MERGE,          /* request a merge of the cold neighbors group_id and right_group_id */
     PLAN_UNPLACE, /* a CREATING table is on lost stores: drop its groups but keep its record */
     PLAN_UNPLACE_INDEX, /* the same for a CREATING index of an active table */
+    PLAN_PLACE_MORE,    /* record the next batch of partitions of the table or index table_id */
 };
 
 struct plan_action {
@@ -271,8 +277,8 @@ struct plan_action {
         /* PLACE: the group IDs are table_id + 1 to table_id + partition_count. Each global index's
          * ID and group IDs follow in the same way. */
         partition_count;
-    /* BOOTSTRAP, PLACE: the node of each replica. PLACE rotates them per partition to spread the
-     * leaders. */
+    /* BOOTSTRAP: the node of each replica. PLACE, PLACE_INDEX, PLACE_MORE: the nodes of the first
+     * partition; core/plan/place.h chooses those of the others. */
     uint32_t nodes[PLAN_REPLICAS_PER_GROUP];
     uint32_t leader_node; /* CHANGE_REPLICA, HEAL_REPLICA, TRANSFER, SET_SCHEMA */
     uint32_t order_index;
@@ -297,6 +303,10 @@ void plan_step(const struct plan_snapshot *s, struct plan_out *out);
 
 /* Return how many partitions this throughput needs, from 1 to PLAN_PARTITIONS_PER_TABLE_MAX. */
 uint32_t plan_partitions_for(uint64_t rcu, uint64_t wcu);
+/* Return how many partitions a table or global index may have in this cluster. */
+uint32_t plan_partitions_max(const struct plan_snapshot *s);
+/* Return `count`, or plan_partitions_max if that is less. */
+uint32_t plan_partitions_allowed(const struct plan_snapshot *s, uint32_t count);
 /* Return the initial number of partitions of a table. */
 uint32_t plan_partition_count(const struct plan_table *t);
 /* Return the initial number of partitions of a global index. */

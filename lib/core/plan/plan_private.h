@@ -13,8 +13,6 @@ const struct plan_partition *plan__record(const struct plan_snapshot *s, uint64_
 const struct plan_group *plan__find_group(const struct plan_snapshot *s, uint64_t group_id);
 /* Return the group's member on that node, or NULL. */
 const struct plan_member *plan__member_on(const struct plan_group *g, uint32_t node);
-/* Choose a live node with free space in each of three zones. Return false if that is impossible. */
-bool plan__pick_nodes(const struct plan_snapshot *s, uint32_t *ret_nodes);
 bool plan__find_node(const struct plan_snapshot *s, struct tc_slice name, uint32_t *ret_node);
 bool plan__all_reachable(const struct plan_snapshot *s);
 /* Return how many reachable nodes have a replica of the group. */
@@ -31,17 +29,24 @@ const struct plan_replica *plan__replica(const struct plan_snapshot *s, uint64_t
                                          uint32_t node);
 /* Return how many groups have replicas on reachable nodes but no leader. */
 uint32_t plan__leaderless(const struct plan_snapshot *s);
-/* Append an action that places partitions. Return NULL if that is not possible in this round. */
-struct plan_action *plan__place(const struct plan_snapshot *s, struct plan_out *out,
-                                enum plan_action_type type);
 /* Return true if a replica reports a newer membership than the placement record. */
 bool plan__record_is_stale(const struct plan_snapshot *s, const struct plan_partition *p);
 /* Create each replica that is in the placement record but missing from its node. */
 void plan__create_replicas(const struct plan_snapshot *s, const struct plan_partition *p,
                            struct plan_out *out);
 /* Create the index's missing replicas. Return true if all its groups have a leader. */
-bool plan__create_index_replicas(const struct plan_snapshot *s, const struct plan_index *index,
-                                 struct plan_out *out);
+bool plan__create_index_replicas(const struct plan_snapshot *s, uint32_t table,
+                                 const struct plan_index *index, struct plan_out *out);
+
+/* place.c */
+bool plan__accepts_replicas(const struct plan_snapshot *s, uint32_t node);
+/* Choose the nodes for the next group of table_id, which is 0 for a new table. If that is
+ * impossible, set out->halted and return false. */
+bool plan__pick_nodes(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out,
+                      uint32_t *ret_nodes);
+/* Append an action that places partitions. Return NULL if that is not possible in this round. */
+struct plan_action *plan__place(const struct plan_snapshot *s, struct plan_out *out,
+                                enum plan_action_type type, uint64_t table_id);
 
 /* grow.c */
 /* The groups of a table or global index, and how many it should have. */

@@ -41,7 +41,7 @@ void shell_create_pack(const Tercet__Pb__Partition *p, uint32_t replica_id, cons
 
 /* Return the partition from the catalog or, for the system group, from the nodes' reports. */
 static const Tercet__Pb__Partition *find_partition(const struct shell_view *v, uint64_t group_id) {
-    for (size_t i = 0; group_id == SYSTEM_GID && i < CATALOG_ADDRS_MAX; i++)
+    for (size_t i = 0; group_id == SYSTEM_GID && i < v->snapshot.node_count; i++)
         for (size_t k = 0; v->reports[i] && k < v->reports[i]->n_replicas; k++)
             if (v->reports[i]->replicas[k]->partition->group_id == group_id)
                 return v->reports[i]->replicas[k]->partition;

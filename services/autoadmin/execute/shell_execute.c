@@ -36,6 +36,7 @@ const char *shell_action_name(enum plan_action_type type) {
         [PLAN_RAISE_SCHEMA] = "raise_schema",
         [PLAN_UNPLACE] = "unplace",
         [PLAN_UNPLACE_INDEX] = "unplace_index",
+        [PLAN_PLACE_MORE] = "place_more",
     };
     return names[type];
 }
@@ -112,6 +113,8 @@ tc_err shell_execute(struct catalog *system, const struct shell_view *v,
     case PLAN_BOOTSTRAP:
         return shell_bootstrap(system, v, a);
     case PLAN_PLACE:
+    case PLAN_PLACE_INDEX:
+    case PLAN_PLACE_MORE:
         return shell_place(system, v, a);
     case PLAN_CREATE_REPLICA:
         return create_recorded(system, v, a);
@@ -133,8 +136,6 @@ tc_err shell_execute(struct catalog *system, const struct shell_view *v,
         return shell_record_members(system, v, a);
     case PLAN_DROP_ORDER:
         return shell_drop_order(system, v, a);
-    case PLAN_PLACE_INDEX:
-        return shell_place_index(system, v, a);
     case PLAN_BACKFILL:
         return shell_backfill(system, v, a);
     case PLAN_INDEX_ACTIVE:

@@ -36,10 +36,9 @@ TC_MUST_USE tc_err shell_table_write(struct catalog *system, struct shell_table 
 /* shell_place.c */
 TC_MUST_USE tc_err shell_bootstrap(struct catalog *system, const struct shell_view *v,
                                    const struct plan_action *a);
+/* Execute PLAN_PLACE, PLAN_PLACE_INDEX or PLAN_PLACE_MORE. */
 TC_MUST_USE tc_err shell_place(struct catalog *system, const struct shell_view *v,
                                const struct plan_action *a);
-TC_MUST_USE tc_err shell_place_index(struct catalog *system, const struct shell_view *v,
-                                     const struct plan_action *a);
 
 /* shell_index.c */
 TC_MUST_USE tc_err shell_set_active(struct catalog *system, const struct shell_view *v,

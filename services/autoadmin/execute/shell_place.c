@@ -1,6 +1,7 @@
 /* Places new groups: their ids, key ranges and members are written to the catalog before any
  * replica is created. */
 #include "base/assert.h"
+#include "core/plan/place.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
 #include "schema/schema.h"
@@ -20,11 +21,11 @@ static tc_err create_replica(struct catalog *system, uint32_t node, const Tercet
     return err;
 }
 
-/* Fill in a group's members from a->nodes, rotated by `turn`, with each node's current store id. */
+/* Fill in a group's members from `nodes`, rotated by `turn`, with each node's current store id. */
 static void fill_members(const struct catalog *system, const struct shell_view *v,
-                         const struct plan_action *a, uint32_t turn, Tercet__Pb__Member *members) {
+                         const uint32_t *nodes, uint64_t turn, Tercet__Pb__Member *members) {
     for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++) {
-        uint32_t node = a->nodes[(i + turn) % PLAN_REPLICAS_PER_GROUP];
+        uint32_t node = nodes[(i + turn) % PLAN_REPLICAS_PER_GROUP];
         const Tercet__Pb__NodeInfoReply *r = v->reports[node];
         TC_ASSERT(r != NULL); /* the plan uses only reachable nodes */
         tercet__pb__member__init(&members[i]);
@@ -50,7 +51,7 @@ tc_err shell_bootstrap(struct catalog *system, const struct shell_view *v,
                        const struct plan_action *a) {
     Tercet__Pb__Member members[PLAN_REPLICAS_PER_GROUP], *list[PLAN_REPLICAS_PER_GROUP];
     Tercet__Pb__Partition p;
-    fill_members(system, v, a, 0, members);
+    fill_members(system, v, a->nodes, 0, members);
     fill_partition(&p, members, list);
     p.group_id = SYSTEM_GID;
     p.table_id = SYSTEM_TABLE_ID;
@@ -75,25 +76,35 @@ static void put_u64be(uint8_t bytes[8], uint64_t v) {
         bytes[i] = (uint8_t)(v >> (56 - 8 * i));
 }
 
+/* One action's placement of groups. */
+struct placing {
+    struct catalog *system;
+    const struct shell_view *v;
+    struct plan_placer placer;
+    uint32_t nodes[PLAN_REPLICAS_PER_GROUP]; /* for the next group */
+    struct shell_table table;
+    struct tc_arena arena; /* the new lists of group ids */
+};
+
 /* The partitions of a table or index: their number, ids and schema. */
 struct run {
     uint64_t table_id; /* the group ids follow this id consecutively */
     uint32_t count;
-    const struct tc_buf *schema;
+    struct tc_buf schema;
 };
 
-/* Write the record of partition i, with its hash range and members, at epoch 1. */
-static tc_err place_partition(struct catalog *system, const struct shell_view *v,
-                              const struct plan_action *a, const struct run *run, uint32_t i) {
+/* Write the record of partition i, with its hash range and members, at epoch 1. The first member
+ * campaigns first, so the members are rotated to spread the leaders. */
+static tc_err place_partition(const struct placing *g, const struct run *run, uint32_t i) {
     Tercet__Pb__Member members[PLAN_REPLICAS_PER_GROUP], *list[PLAN_REPLICAS_PER_GROUP];
     Tercet__Pb__Partition p;
     uint8_t start[8], end[8];
     char name[24];
-    fill_members(system, v, a, i, members);
+    fill_members(g->system, g->v, g->nodes, run->table_id + i, members);
     fill_partition(&p, members, list);
     p.group_id = run->table_id + 1 + i;
     p.table_id = run->table_id;
-    p.schema = proto_bytes(tc_buf_slice(run->schema));
+    p.schema = proto_bytes(tc_buf_slice(&run->schema));
     if (i > 0) {
         put_u64be(start, plan_partition_start(i, run->count));
         p.start = (ProtobufCBinaryData){sizeof start, start};
@@ -102,19 +113,29 @@ static tc_err place_partition(struct catalog *system, const struct shell_view *v
         put_u64be(end, plan_partition_start(i + 1, run->count));
         p.end = (ProtobufCBinaryData){sizeof end, end};
     }
-    return shell_write_record(system, SYSTEM_KIND_PARTITION, shell_group_id_name(p.group_id, name),
-                              1, 0, &p.base);
+    return shell_write_record(g->system, SYSTEM_KIND_PARTITION,
+                              shell_group_id_name(p.group_id, name), 1, 0, &p.base);
 }
 
-/* group_ids must have room for run->count ids. */
-static tc_err place_run(struct catalog *system, const struct shell_view *v,
-                        const struct plan_action *a, const struct run *run, uint64_t *group_ids) {
-    TC_ASSERT(run->count <= PLAN_PARTITIONS_PER_TABLE_MAX);
-    for (uint32_t i = 0; i < run->count; i++) {
-        TC_TRY(place_partition(system, v, a, run, i));
-        group_ids[i] = run->table_id + 1 + i;
+/* Write the next PLAN_PLACE_BATCH missing records of the table's groups, or of the groups of its
+ * global index `x` if that is not NULL. The groups have their schema from the start. */
+static tc_err place_batch(struct placing *g, const Tercet__Pb__IndexDescriptor *x) {
+    const Tercet__Pb__TableDescriptor *d = &g->table.d;
+    struct run run = {.table_id = x ? x->table_id : d->table_id,
+                      .count = (uint32_t)(x ? x->n_group_ids : d->n_group_ids)};
+    tc_err err = x ? schema_append_index(d, &run.schema) : schema_append_table(d, &run.schema);
+    for (uint32_t i = 0, placed = 0; err == TC_OK && i < run.count && placed < PLAN_PLACE_BATCH;
+         i++) {
+        if (!plan_is_unplaced(&g->v->snapshot, run.table_id + 1 + i))
+            continue;
+        err = place_partition(g, &run, i);
+        placed++;
+        plan_placer_add(&g->placer, g->nodes);
+        bool picked = plan_placer_pick(&g->placer, g->nodes);
+        TC_ASSERT(picked); /* the same zones were usable for the first group */
     }
-    return TC_OK;
+    tc_buf_deinit(&run.schema);
+    return err;
 }
 
 /* The counter record's version is the next free id. After a round's first placement, it therefore
@@ -131,91 +152,82 @@ static tc_err reserve_ids(struct catalog *system, const struct shell_view *v,
                               counter_version(v, a), NULL);
 }
 
-struct placement {
-    struct shell_table copy;
-    uint64_t group_ids[1 + INDEX_DEFS_MAX]
-                      [PLAN_PARTITIONS_PER_TABLE_MAX]; /* the table's, then each index's */
-    uint64_t count;                                    /* number of ids used */
-};
+/* Return the ids of the `count` groups that follow table_id. */
+static uint64_t *list_group_ids(struct placing *g, uint64_t table_id, uint32_t count) {
+    uint64_t *ids = tc_arena_calloc(&g->arena, count, sizeof *ids);
+    TC_ASSERT(ids != NULL);
+    for (uint32_t i = 0; i < count; i++)
+        ids[i] = table_id + 1 + i;
+    return ids;
+}
+
+static void assign_index_ids(struct placing *g, Tercet__Pb__IndexDescriptor *x, uint64_t table_id,
+                             uint32_t count) {
+    x->table_id = table_id;
+    x->group_ids = list_group_ids(g, table_id, count);
+    x->n_group_ids = count;
+}
 
 /* Assign consecutive ids to the table and each global index, in the order in which the plan counted
- * them. */
-static void assign_ids(const struct shell_view *v, const struct plan_action *a,
-                       struct placement *p) {
-    const struct plan_table *t = &v->snapshot.tables[a->table_index];
-    Tercet__Pb__TableDescriptor *d = &p->copy.d;
+ * them. Return the number of ids used. */
+static uint64_t assign_ids(struct placing *g, const struct plan_action *a) {
+    const struct plan_snapshot *s = &g->v->snapshot;
+    const struct plan_table *t = &s->tables[a->table_index];
+    Tercet__Pb__TableDescriptor *d = &g->table.d;
+    uint64_t used = 1 + a->partition_count;
     d->table_id = a->table_id;
-    d->group_ids = p->group_ids[0];
+    d->group_ids = list_group_ids(g, a->table_id, a->partition_count);
     d->n_group_ids = a->partition_count;
     if (d->partitions_wanted > a->partition_count)
         d->partitions_wanted = a->partition_count; /* further partitions are created on demand */
-    p->count = 1 + a->partition_count;
     for (size_t i = 0; i < d->n_indexes; i++) {
-        Tercet__Pb__IndexDescriptor *x = d->indexes[i];
-        if (!x->global)
+        if (!d->indexes[i]->global)
             continue;
-        x->table_id = a->table_id + p->count;
-        x->group_ids = p->group_ids[1 + i];
-        x->n_group_ids = plan_index_partition_count(&t->indexes[i]);
-        p->count += 1 + x->n_group_ids;
+        uint32_t count = plan_partitions_allowed(s, plan_index_partition_count(&t->indexes[i]));
+        assign_index_ids(g, d->indexes[i], a->table_id + used, count);
+        used += 1 + count;
     }
     if (d->n_indexes && d->schema_version == 0)
         d->schema_version = 1;
+    return used;
 }
 
-static tc_err place_all(struct catalog *system, const struct shell_view *v,
-                        const struct plan_action *a, struct placement *p,
-                        const struct tc_buf *table_schema, const struct tc_buf *index_schema) {
-    Tercet__Pb__TableDescriptor *d = &p->copy.d;
-    struct run run = {d->table_id, (uint32_t)d->n_group_ids, table_schema};
-    TC_TRY(reserve_ids(system, v, a, p->count));
-    TC_TRY(place_run(system, v, a, &run, p->group_ids[0]));
-    for (size_t i = 0; i < d->n_indexes; i++) {
-        const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
-        struct run more = {x->table_id, (uint32_t)x->n_group_ids, index_schema};
-        if (x->global)
-            TC_TRY(place_run(system, v, a, &more, p->group_ids[1 + i]));
-    }
-    return shell_table_write(system, &p->copy);
+/* Write the id counter first, then the first batch of partitions, then the table that refers to
+ * them. A crash can then leave unreferenced records, but never reuse an id. */
+static tc_err place_table(struct placing *g, const struct plan_action *a) {
+    TC_TRY(reserve_ids(g->system, g->v, a, assign_ids(g, a)));
+    TC_TRY(place_batch(g, NULL));
+    for (size_t i = 0; i < g->table.d.n_indexes; i++)
+        if (g->table.indexes[i].global)
+            TC_TRY(place_batch(g, &g->table.indexes[i]));
+    return shell_table_write(g->system, &g->table);
 }
 
-/* Write the id counter first, then the partitions, then the table that refers to them. A crash can
- * then leave only unreferenced records, never a dangling reference. The groups have their schema
- * from the start. */
+static tc_err place_index(struct placing *g, const struct plan_action *a) {
+    Tercet__Pb__IndexDescriptor *x = &g->table.indexes[a->index_index];
+    assign_index_ids(g, x, a->table_id, a->partition_count);
+    TC_TRY(reserve_ids(g->system, g->v, a, 1 + (uint64_t)a->partition_count));
+    TC_TRY(place_batch(g, x));
+    return shell_table_write(g->system, &g->table);
+}
+
+/* Nothing is split or merged before it is ACTIVE, so a group's id still gives its range. */
+static tc_err place_more(struct placing *g, const struct plan_action *a) {
+    for (size_t i = 0; i < g->table.d.n_indexes; i++)
+        if (g->table.indexes[i].table_id == a->table_id)
+            return place_batch(g, &g->table.indexes[i]);
+    return place_batch(g, NULL);
+}
+
 tc_err shell_place(struct catalog *system, const struct shell_view *v,
                    const struct plan_action *a) {
-    struct placement p;
-    struct tc_buf table_schema = {0}, index_schema = {0};
-    TC_TRY(shell_table_copy(v, a->table_index, &p.copy));
-    assign_ids(v, a, &p);
-    tc_err err = schema_append_table(&p.copy.d, &table_schema);
-    if (err == TC_OK)
-        err = schema_append_index(&p.copy.d, &index_schema);
-    if (err == TC_OK)
-        err = place_all(system, v, a, &p, &table_schema, &index_schema);
-    tc_buf_deinit(&table_schema);
-    tc_buf_deinit(&index_schema);
-    return err;
-}
-
-tc_err shell_place_index(struct catalog *system, const struct shell_view *v,
-                         const struct plan_action *a) {
-    struct shell_table copy;
-    struct tc_buf schema = {0};
-    uint64_t group_ids[PLAN_PARTITIONS_PER_TABLE_MAX];
-    TC_TRY(shell_table_copy(v, a->table_index, &copy));
-    struct run run = {a->table_id, a->partition_count, &schema};
-    Tercet__Pb__IndexDescriptor *x = copy.d.indexes[a->index_index];
-    x->table_id = a->table_id;
-    x->group_ids = group_ids;
-    x->n_group_ids = a->partition_count;
-    tc_err err = schema_append_index(&copy.d, &schema);
-    if (err == TC_OK)
-        err = reserve_ids(system, v, a, 1 + (uint64_t)a->partition_count);
-    if (err == TC_OK)
-        err = place_run(system, v, a, &run, group_ids);
-    if (err == TC_OK)
-        err = shell_table_write(system, &copy);
-    tc_buf_deinit(&schema);
+    struct placing g = {.system = system, .v = v};
+    TC_TRY(shell_table_copy(v, a->table_index, &g.table));
+    plan_placer_init(&g.placer, &v->snapshot, a->table_id);
+    memcpy(g.nodes, a->nodes, sizeof g.nodes);
+    tc_err err = a->type == PLAN_PLACE         ? place_table(&g, a)
+                 : a->type == PLAN_PLACE_INDEX ? place_index(&g, a)
+                                               : place_more(&g, a);
+    tc_arena_deinit(&g.arena);
     return err;
 }

@@ -6,7 +6,7 @@
 #include "shell_observe_private.h"
 
 static void poll_nodes(struct shell_view *v, const struct catalog *c) {
-    struct shell_fan_response answers[CATALOG_ADDRS_MAX] = {0};
+    struct shell_fan_response *answers = shell_view_alloc(v, c->addr_count, sizeof *answers);
     shell_fan(c, /* to= */ NULL, "/tercet.Storage/NodeInfo", TC_SLICE_EMPTY,
               SHELL_REPORT_DEADLINE_MS, answers);
     for (size_t i = 0; i < c->addr_count; i++) {
@@ -19,7 +19,7 @@ static void poll_nodes(struct shell_view *v, const struct catalog *c) {
 
 void *shell_view_alloc(struct shell_view *v, size_t count, size_t size) {
     void *memory = tc_arena_calloc(&v->arena, count ? count : 1, size);
-    TC_ASSERT(memory != NULL); /* the arena's limit is far above what any valid cluster needs */
+    TC_ASSERT(memory != NULL); /* the arena has no limit */
     return memory;
 }
 
@@ -96,6 +96,9 @@ static bool read_control_records(struct shell_view *v, struct catalog *c) {
         !read_kind(v, c, SYSTEM_KIND_LEVEL, &levels))
         return false;
     v->format_level = levels.count ? (uint32_t)levels.at[0].version : 0;
+    /* A new cluster has neither record yet, and is about to get the newest level. */
+    v->snapshot.small =
+        v->format_level < CLUSTER_LARGE_LEVEL && levels.count + v->directory_records.count > 0;
     if (v->directory_records.count > 0) {
         const struct system_record *r = &v->directory_records.at[0];
         v->directory_version = r->version;
@@ -105,7 +108,7 @@ static bool read_control_records(struct shell_view *v, struct catalog *c) {
 }
 
 static bool is_system_group_reported(const struct shell_view *v) {
-    for (size_t i = 0; i < CATALOG_ADDRS_MAX; i++)
+    for (size_t i = 0; i < v->snapshot.node_count; i++)
         for (size_t k = 0; v->reports[i] && k < v->reports[i]->n_replicas; k++)
             if (v->reports[i]->replicas[k]->partition &&
                 v->reports[i]->replicas[k]->partition->group_id == SYSTEM_GID)
@@ -115,8 +118,8 @@ static bool is_system_group_reported(const struct shell_view *v) {
 
 void shell_view_init(struct shell_view *v, struct catalog *system,
                      const struct shell_limits *limits, bool whole) {
-    *v = (struct shell_view){0};
-    tc_arena_init(&v->arena, SHELL_ARENA_BYTES_MAX);
+    *v = (struct shell_view){.snapshot.node_count = (uint32_t)system->addr_count};
+    v->reports = shell_view_alloc(v, system->addr_count, sizeof(void *));
     if (whole)
         poll_nodes(v, system);
     /* If no node reports the system group, there is no catalog to read. */
@@ -133,7 +136,7 @@ void shell_view_init(struct shell_view *v, struct catalog *system,
 }
 
 void shell_view_deinit(struct shell_view *v) {
-    for (size_t i = 0; i < CATALOG_ADDRS_MAX; i++)
+    for (size_t i = 0; i < v->snapshot.node_count; i++)
         if (v->reports[i])
             tercet__pb__node_info_reply__free_unpacked(v->reports[i], NULL);
     for (size_t i = 0; v->descriptors && i < v->table_records.count; i++)

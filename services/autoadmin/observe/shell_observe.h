@@ -11,7 +11,6 @@
 
 enum {
     SHELL_REPORT_DEADLINE_MS = 800,
-    SHELL_ARENA_BYTES_MAX = 256 * 1024 * 1024,
 };
 
 struct shell_limits {
@@ -28,8 +27,8 @@ struct shell_limits {
 struct shell_view {
     struct tc_arena arena;
     struct plan_snapshot snapshot;
-    Tercet__Pb__NodeInfoReply *reports[CATALOG_ADDRS_MAX]; /* NULL if the node is unreachable */
-    struct plan_replica *replicas;                         /* snapshot.replicas */
+    Tercet__Pb__NodeInfoReply **reports; /* for each node; NULL if it is unreachable */
+    struct plan_replica *replicas;       /* snapshot.replicas */
     struct catalog_records table_records;
     struct catalog_records partition_records;
     struct catalog_records counters;

@@ -27,7 +27,7 @@ static bool marked_draining(const struct shell_view *v, const char *node) {
 }
 
 static bool is_reachable(const struct shell_view *v, const char *node) {
-    for (size_t i = 0; i < CATALOG_ADDRS_MAX; i++)
+    for (size_t i = 0; i < v->snapshot.node_count; i++)
         if (v->reports[i] && strcmp(v->reports[i]->node, node) == 0)
             return true;
     return false;
@@ -155,6 +155,7 @@ void shell_view_note_deleting(struct shell_view *v, struct tc_buf *known) {
 void shell_view_add_nodes(struct shell_view *v, const struct catalog *system,
                           const struct shell_limits *limits) {
     size_t count = system->addr_count;
+    v->snapshot.node_count = (uint32_t)count;
     struct plan_node *nodes = shell_view_alloc(v, count, sizeof *nodes);
     for (size_t i = 0; i < count; i++) {
         if (v->reports[i])
@@ -166,7 +167,6 @@ void shell_view_add_nodes(struct shell_view *v, const struct catalog *system,
     for (size_t i = 0; system->stores && i < count; i++)
         nodes[i].seed = system->stores[i].seed;
     v->snapshot.nodes = nodes;
-    v->snapshot.node_count = (uint32_t)count;
     v->snapshot.pace = limits->pace;
     add_replicas(v, count, limits);
 }

@@ -38,7 +38,7 @@ void shell_seen_remember(struct shell_seen *seen, const struct shell_view *v,
 static bool same_steering(uint64_t steering, struct catalog *c) {
     static const char *const kinds[] = {SYSTEM_KIND_NODE, SYSTEM_KIND_MOVE, SYSTEM_KIND_DROPPED,
                                         SYSTEM_KIND_DIRECTORY};
-    struct tc_arena arena = {.max_bytes = SHELL_ARENA_BYTES_MAX};
+    struct tc_arena arena = {0};
     uint64_t hash = 0;
     bool read = true;
     for (size_t i = 0; read && i < sizeof kinds / sizeof kinds[0]; i++) {

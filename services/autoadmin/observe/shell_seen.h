@@ -14,8 +14,8 @@ enum {
 struct shell_seen {
     bool valid;
     uint64_t at_ns;
-    uint64_t digests[CATALOG_ADDRS_MAX]; /* NodeInfoReply.digest */
-    bool full[CATALOG_ADDRS_MAX];
+    uint64_t digests[PLAN_NODES_MAX]; /* NodeInfoReply.digest */
+    bool full[PLAN_NODES_MAX];
     uint64_t steering; /* hash of node marks, move requests, dropped tables and the directory */
 };
 

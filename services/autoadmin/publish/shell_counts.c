@@ -66,7 +66,6 @@ static tc_err load_records(struct shell_counts *k, struct catalog *c) {
     struct catalog_records records = {0};
     if (k->loaded)
         return TC_OK;
-    tc_arena_init(&arena, SHELL_ARENA_BYTES_MAX);
     tc_err err = catalog_read(c, SYSTEM_KIND_COUNT, &arena, &records);
     for (size_t i = 0; err == TC_OK && i < records.count; i++) {
         const struct system_record *r = &records.at[i];

@@ -1,16 +1,17 @@
 #include "shell_directory.h"
 
 #include "../shell_fan.h"
+#include "base/minmax.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 
 #include <sys/random.h>
 
-/* A directory under construction. All its strings point into the view. */
+/* A directory under construction. All its pointers point into the view. */
 struct draft {
     Tercet__Pb__Directory directory;
-    Tercet__Pb__DirectoryNode nodes[CATALOG_ADDRS_MAX];
-    Tercet__Pb__DirectoryNode *list[CATALOG_ADDRS_MAX];
+    Tercet__Pb__DirectoryNode *nodes;
+    Tercet__Pb__DirectoryNode **list;
 };
 
 static Tercet__Pb__DirectoryState state_of(const struct plan_node *n) {
@@ -63,8 +64,10 @@ static void draft_node(struct draft *d, const struct catalog *c, const struct sh
     d->list[d->directory.n_nodes++] = n;
 }
 
-static void draft_fill(struct draft *d, const struct catalog *c, const struct shell_view *v,
+static void draft_fill(struct draft *d, const struct catalog *c, struct shell_view *v,
                        const struct shell_limits *limits) {
+    d->nodes = shell_view_alloc(v, c->addr_count, sizeof *d->nodes);
+    d->list = shell_view_alloc(v, c->addr_count, sizeof(void *));
     tercet__pb__directory__init(&d->directory);
     d->directory.nodes = d->list;
     d->directory.heals_per_node = limits->pace.changes_per_node_max;
@@ -117,8 +120,10 @@ static tc_err record_directory(struct shell_directory *d, struct catalog *c,
     uint64_t newest = newest_version(c, v);
     bool same = old && same_nodes(&draft->directory, old) && newest == v->directory_version;
     draft->directory.version = v->directory_version;
+    uint64_t counters_ms =
+        max_u64(SHELL_DIRECTORY_COUNTERS_MS, c->addr_count * SHELL_DIRECTORY_NODE_MS);
     if (same && (same_counters(&draft->directory, old) ||
-                 !has_elapsed(d->recorded_ns, now_ns, SHELL_DIRECTORY_COUNTERS_MS)))
+                 !has_elapsed(d->recorded_ns, now_ns, counters_ms)))
         return TC_OK;
     uint64_t version = posix_wall_ms();
     if (version <= newest)
@@ -135,14 +140,15 @@ static tc_err record_directory(struct shell_directory *d, struct catalog *c,
     return err;
 }
 
-static void push_directory(struct shell_directory *d, const struct catalog *c,
-                           const struct shell_view *v, const struct draft *draft, uint64_t now_ns) {
-    struct shell_fan_response answers[CATALOG_ADDRS_MAX] = {0};
-    bool to[CATALOG_ADDRS_MAX] = {false};
+/* Send the directory to the nodes that do not report its version. */
+static void push_directory(struct shell_directory *d, const struct catalog *c, struct shell_view *v,
+                           const struct draft *draft, uint64_t now_ns) {
+    struct shell_fan_response *answers = shell_view_alloc(v, c->addr_count, sizeof *answers);
+    bool *to = shell_view_alloc(v, c->addr_count, sizeof *to);
     struct tc_buf payload = {0};
     proto_append(&payload, &draft->directory.base);
     for (size_t i = 0; i < c->addr_count; i++)
-        to[i] = v->reports[i] != NULL;
+        to[i] = v->reports[i] && v->reports[i]->directory_version != draft->directory.version;
     shell_fan(c, to, "/tercet.Storage/SetDirectory", tc_buf_slice(&payload),
               SHELL_DIRECTORY_DEADLINE_MS, answers);
     d->refused_count = 0;
@@ -185,9 +191,8 @@ static tc_err cluster_id(const struct catalog *c, const struct shell_view *v, ui
     return TC_OK;
 }
 
-tc_err shell_directory_publish(struct shell_directory *d, struct catalog *c,
-                               const struct shell_view *v, const struct shell_limits *limits,
-                               uint64_t now_ns) {
+tc_err shell_directory_publish(struct shell_directory *d, struct catalog *c, struct shell_view *v,
+                               const struct shell_limits *limits, uint64_t now_ns) {
     struct draft draft = {0};
     uint32_t level = 0;
     TC_TRY(first_level(c, v, &level));

@@ -17,6 +17,7 @@ enum {
     SHELL_DIRECTORY_PUSH_MS = 3000, /* interval of repeated pushes, for nodes that missed one */
     /* Minimum time between versions that differ only in counters. */
     SHELL_DIRECTORY_COUNTERS_MS = 5000,
+    SHELL_DIRECTORY_NODE_MS = 60, /* that time is also at least this much per node */
     SHELL_DIRECTORY_DEADLINE_MS = 800,
 };
 
@@ -32,7 +33,7 @@ struct shell_directory {
  * Errors: TC_ESTALE if another autoadmin wrote the record first, or the error of the write. The
  * next round retries. */
 TC_MUST_USE tc_err shell_directory_publish(struct shell_directory *d, struct catalog *c,
-                                           const struct shell_view *v,
-                                           const struct shell_limits *limits, uint64_t now_ns);
+                                           struct shell_view *v, const struct shell_limits *limits,
+                                           uint64_t now_ns);
 
 #endif

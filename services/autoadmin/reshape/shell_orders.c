@@ -35,11 +35,10 @@ static bool unpack_order(struct shell_order *o, const struct system_record *r) {
 void shell_orders_read(struct shell_orders *o, struct catalog *c) {
     struct catalog_records records = {0};
     *o = (struct shell_orders){0};
-    tc_arena_init(&o->arena, SHELL_ARENA_BYTES_MAX);
     if (catalog_read(c, SYSTEM_KIND_RESHAPE, &o->arena, &records) != TC_OK)
         return;
     o->at = tc_arena_calloc(&o->arena, records.count + 1, sizeof *o->at);
-    TC_ASSERT(o->at != NULL); /* the arena's limit is far above what any valid cluster needs */
+    TC_ASSERT(o->at != NULL); /* the arena has no limit */
     for (size_t i = 0; i < records.count; i++) {
         struct shell_order *order = &o->at[o->count];
         if (!unpack_order(order, &records.at[i]))

@@ -37,7 +37,7 @@ static void count_members(const struct shell_view *v, const Tercet__Pb__ReplicaI
 /* If any replica has applied the seal, the seal is committed. */
 static bool is_sealed(const struct shell_view *v, uint64_t group_id) {
     bool sealed = false;
-    for (size_t i = 0; i < CATALOG_ADDRS_MAX; i++)
+    for (size_t i = 0; i < v->snapshot.node_count; i++)
         for (size_t k = 0; v->reports[i] && k < v->reports[i]->n_replicas; k++) {
             const Tercet__Pb__ReplicaInfo *r = v->reports[i]->replicas[k];
             if (r->partition == NULL || r->partition->group_id != group_id)

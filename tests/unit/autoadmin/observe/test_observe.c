@@ -60,6 +60,7 @@ static int setup(void **state) {
     static const char *const zones[NODES] = {"a", "a", "b", "b", "c", "c"};
     view = (struct shell_view){0};
     tc_arena_init(&view.arena, 1 << 20);
+    view.reports = shell_view_alloc(&view, NODES, sizeof(void *));
     for (uint32_t i = 0; i < NODES; i++) {
         tercet__pb__node_info_reply__init(&reports[i]);
         reports[i].node = text(names[i]);

@@ -1,0 +1,94 @@
+#include "core/plan/place.h"
+
+#include "core/plan/plan_private.h"
+
+void plan_placer_init(struct plan_placer *p, const struct plan_snapshot *s, uint64_t table_id) {
+    p->s = s;
+    memset(p->held, 0, s->node_count * sizeof p->held[0]);
+    for (uint32_t i = 0; table_id != 0 && i < s->replica_count; i++)
+        p->held[s->replicas[i].node_index] += s->replicas[i].table_id == table_id;
+}
+
+void plan_placer_add(struct plan_placer *p, const uint32_t nodes[PLAN_REPLICAS_PER_GROUP]) {
+    for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++)
+        p->held[nodes[i]]++;
+}
+
+static bool zone_used(const struct plan_snapshot *s, const uint32_t *chosen, uint32_t count,
+                      struct tc_slice zone) {
+    for (uint32_t i = 0; i < count; i++)
+        if (tc_slice_eq(s->nodes[chosen[i]].zone, zone))
+            return true;
+    return false;
+}
+
+/* Two concurrent planners must bootstrap the same groups, whichever other nodes they have
+ * discovered and in whatever order. Ties are therefore broken by seed status and store UUID, not by
+ * position in the list. */
+static bool goes_before(const struct plan_placer *p, uint32_t node, uint32_t other) {
+    const struct plan_node *a = &p->s->nodes[node], *b = &p->s->nodes[other];
+    if (p->held[node] != p->held[other])
+        return p->held[node] < p->held[other];
+    if (a->replica_count != b->replica_count)
+        return a->replica_count < b->replica_count;
+    if (a->seed != b->seed)
+        return a->seed;
+    return tc_slice_cmp(a->store, b->store) < 0;
+}
+
+/* Return the best node in a zone that has not been chosen yet, or PLAN_NODE_NONE. */
+static uint32_t pick_node(const struct plan_placer *p, const uint32_t *chosen, uint32_t count) {
+    uint32_t best = PLAN_NODE_NONE;
+    for (uint32_t i = 0; i < p->s->node_count; i++)
+        if (plan__accepts_replicas(p->s, i) &&
+            (best == PLAN_NODE_NONE || goes_before(p, i, best)) &&
+            !zone_used(p->s, chosen, count, p->s->nodes[i].zone))
+            best = i;
+    return best;
+}
+
+bool plan_placer_pick(const struct plan_placer *p, uint32_t ret_nodes[PLAN_REPLICAS_PER_GROUP]) {
+    for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++) {
+        ret_nodes[i] = pick_node(p, ret_nodes, i);
+        if (ret_nodes[i] == PLAN_NODE_NONE)
+            return false;
+    }
+    return true;
+}
+
+bool plan_is_unplaced(const struct plan_snapshot *s, uint64_t group_id) {
+    return plan__record(s, group_id) == NULL && plan__holders(s, group_id) == 0;
+}
+
+bool plan__accepts_replicas(const struct plan_snapshot *s, uint32_t node) {
+    const struct plan_node *n = &s->nodes[node];
+    return n->alive && !n->draining && !n->full && (!s->small || node < CLUSTER_SMALL_STORES_MAX);
+}
+
+bool plan__pick_nodes(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out,
+                      uint32_t *ret_nodes) {
+    struct plan_placer placer;
+    plan_placer_init(&placer, s, table_id);
+    if (plan_placer_pick(&placer, ret_nodes))
+        return true;
+    out->halted = "fewer than three zones have a reachable storage node with free space";
+    return false;
+}
+
+static bool is_placement(enum plan_action_type type) {
+    return type == PLAN_PLACE || type == PLAN_PLACE_INDEX || type == PLAN_PLACE_MORE;
+}
+
+struct plan_action *plan__place(const struct plan_snapshot *s, struct plan_out *out,
+                                enum plan_action_type type, uint64_t table_id) {
+    uint32_t places = 0, nodes[PLAN_REPLICAS_PER_GROUP] = {0};
+    for (uint32_t i = 0; i < out->count; i++)
+        places += is_placement(out->actions[i].type);
+    if (places >= PLAN_PLACES_MAX + s->partition_count / PLAN_PLACES_SHARE ||
+        !plan__pick_nodes(s, table_id, out, nodes))
+        return NULL;
+    struct plan_action *a = plan__add(out, type);
+    if (a)
+        memcpy(a->nodes, nodes, sizeof nodes);
+    return a;
+}

@@ -1,0 +1,29 @@
+/* plan_placer: chooses the nodes for the new groups of one table or global index.
+ *
+ * A group's replicas go to three zones. In each, the placer prefers the node with the fewest
+ * replicas of this table, so that the table's load is spread even if one node is nearly empty.
+ * Among those it prefers the node with the fewest replicas overall. Nodes that are unreachable,
+ * draining or full are never chosen.
+ *
+ * The module does no I/O. The snapshot must outlive the placer.
+ */
+#ifndef TC_CORE_PLAN_PLACE_H
+#define TC_CORE_PLAN_PLACE_H
+
+#include "core/plan/plan.h"
+
+struct plan_placer {
+    const struct plan_snapshot *s;
+    uint32_t held[PLAN_NODES_MAX]; /* the table's replicas on each node */
+};
+
+/* Start from the replicas that the table already has. Pass 0 for a new table. */
+void plan_placer_init(struct plan_placer *p, const struct plan_snapshot *s, uint64_t table_id);
+/* Choose the nodes of the next group. Return false if fewer than three zones have a usable node. */
+bool plan_placer_pick(const struct plan_placer *p, uint32_t ret_nodes[PLAN_REPLICAS_PER_GROUP]);
+/* Count a group that was placed on these nodes. */
+void plan_placer_add(struct plan_placer *p, const uint32_t nodes[PLAN_REPLICAS_PER_GROUP]);
+/* Return true if a group that its table lists has neither a placement record nor a replica. */
+bool plan_is_unplaced(const struct plan_snapshot *s, uint64_t group_id);
+
+#endif
