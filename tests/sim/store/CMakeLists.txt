@@ -4,9 +4,10 @@
 file(GLOB sim_store_sources CONFIGURE_DEPENDS check/*.c control/*.c faults/*.c node/*.c workload/*.c)
 file(GLOB engine_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/engine/store/*.c
     ${PROJECT_SOURCE_DIR}/lib/engine/store/*/*.c ${PROJECT_SOURCE_DIR}/lib/core/txn/recovery.c
+    ${PROJECT_SOURCE_DIR}/lib/engine/lsm/*.c
     ${PROJECT_SOURCE_DIR}/lib/engine/btree/*.c ${PROJECT_SOURCE_DIR}/lib/engine/wal/*.c)
 set(sim_store_links sim_kit engine_reference env_sim)
-set(store_links proto engine_system engine_addrbook engine_btree engine_wal core_heal core_heat core_fair core_paxos core_quorum core_expr
+set(store_links proto engine_system engine_addrbook engine_lsm engine_wal core_heal core_heat core_fair core_paxos core_quorum core_expr
     core_txn core_index core_item core_key core_bucket core_disk core_clocks core_entry base)
 
 add_library(engine_mutants STATIC ${engine_sources})

@@ -21,7 +21,7 @@ static bool is_barrier_applied(struct node *n) {
     struct tc_buf key = {0};
     struct tc_slice value;
     index_backfill_key(NEW_INDEX_ID, &key);
-    tc_err err = btree_get(store__find(n->store, GID)->tree, tc_buf_slice(&key), &value);
+    tc_err err = lsm_get(store__find(n->store, GID)->tree, tc_buf_slice(&key), &value);
     tc_buf_deinit(&key);
     return err == TC_OK;
 }

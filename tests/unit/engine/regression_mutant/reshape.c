@@ -61,14 +61,14 @@ static void lock_item(struct cluster *c) {
 }
 
 static size_t count_locks(const struct replica *r) {
-    struct btree_cursor cursor;
+    struct lsm_cursor cursor;
     size_t count = 0;
-    btree_cursor_init(&cursor, r->tree);
-    tc_err err = btree_cursor_seek(&cursor, BTREE_GE, TC_SLICE_EMPTY);
-    for (; err == TC_OK; err = btree_cursor_next(&cursor))
+    lsm_cursor_init(&cursor, r->tree);
+    tc_err err = lsm_cursor_seek(&cursor, BTREE_GE, TC_SLICE_EMPTY);
+    for (; err == TC_OK; err = lsm_cursor_next(&cursor))
         count += index_key_kind(tc_buf_slice(&cursor.key)) == INDEX_KIND_LOCK;
     assert_int_equal(err, TC_EEND);
-    btree_cursor_deinit(&cursor);
+    lsm_cursor_deinit(&cursor);
     return count;
 }
 

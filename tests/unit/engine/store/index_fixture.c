@@ -167,7 +167,7 @@ void index_delete(struct cluster *c, uint64_t group_id, const char *json) {
 void index_check_rows(struct cluster *c, uint64_t group_id, uint64_t items) {
     for (int n = 0; n < NODES; n++) {
         struct replica *r = store__find(c->nodes[n].store, group_id);
-        struct btree_cursor cursor;
+        struct lsm_cursor cursor;
         struct tc_slice value;
         assert_non_null(r);
         assert_non_null(r->tree);
@@ -180,13 +180,13 @@ void index_check_rows(struct cluster *c, uint64_t group_id, uint64_t items) {
                                   .ttl_strict = true,
                                   .start = proto_slice(r->desc->partition->start),
                                   .end = proto_slice(r->desc->partition->end)};
-        btree_cursor_init(&cursor, r->tree);
-        tc_err err = btree_cursor_seek(&cursor, BTREE_GE, TC_SLICE_EMPTY);
-        for (; err == TC_OK; err = btree_cursor_next(&cursor)) {
-            assert_int_equal(btree_cursor_value(&cursor, &value), TC_OK);
+        lsm_cursor_init(&cursor, r->tree);
+        tc_err err = lsm_cursor_seek(&cursor, BTREE_GE, TC_SLICE_EMPTY);
+        for (; err == TC_OK; err = lsm_cursor_next(&cursor)) {
+            assert_int_equal(lsm_cursor_value(&cursor, &value), TC_OK);
             index_rows_add(&rows, tc_buf_slice(&cursor.key), value);
         }
-        btree_cursor_deinit(&cursor);
+        lsm_cursor_deinit(&cursor);
         if (!index_rows_check(&rows))
             fail_msg("node %d group %d: %s", n, (int)group_id, rows.problem);
         assert_int_equal(rows.items, items);
@@ -194,7 +194,7 @@ void index_check_rows(struct cluster *c, uint64_t group_id, uint64_t items) {
         assert_true(r->data.aux.local_count <= 1); /* 0 if the index never had a row */
         assert_int_equal(r->data.aux.locals[0].count, rows.locals);
         assert_int_equal(r->data.aux.locals[0].bytes, rows.local_bytes);
-        assert_int_equal(btree_stats(r->tree).item_count - r->data.aux.count, items);
+        assert_int_equal(lsm_stats(r->tree).item_count - r->data.aux.count, items);
         index_rows_deinit(&rows);
     }
 }

@@ -93,17 +93,17 @@ static void a_new_leader_resumes_expiry(void **state) {
 
 static uint64_t count_rows(struct cluster *c) {
     const struct replica *r = store__find(c->nodes[index_leader(c, GID)].store, GID);
-    struct btree_cursor cursor;
+    struct lsm_cursor cursor;
     struct tc_buf from = {0}, to = {0};
     uint64_t count = 0;
     index_kind_range(INDEX_KIND_EXPIRY, &from, &to);
-    btree_cursor_init(&cursor, r->tree);
-    tc_err err = btree_cursor_seek(&cursor, BTREE_GE, tc_buf_slice(&from));
+    lsm_cursor_init(&cursor, r->tree);
+    tc_err err = lsm_cursor_seek(&cursor, BTREE_GE, tc_buf_slice(&from));
     while (err == TC_OK && tc_slice_cmp(tc_buf_slice(&cursor.key), tc_buf_slice(&to)) < 0) {
         count++;
-        err = btree_cursor_next(&cursor);
+        err = lsm_cursor_next(&cursor);
     }
-    btree_cursor_deinit(&cursor);
+    lsm_cursor_deinit(&cursor);
     tc_buf_deinit(&from);
     tc_buf_deinit(&to);
     return count;
@@ -118,12 +118,12 @@ static void missing_expiry_rows_are_backfilled_after_an_upgrade(void **state) {
     put_text_timed(c, "2", wall_s(c) + 90, "");
     struct replica *r = store__find(c->nodes[index_leader(c, GID)].store, GID);
     struct index_backfill mark = {.done = true, .tag = r->data.schema->ttl_tag, .items = 2};
-    struct btree_cursor cursor;
+    struct lsm_cursor cursor;
     struct tc_buf from = {0}, to = {0}, key = {0}, value = {0};
     uint64_t index = 0;
     index_kind_range(INDEX_KIND_EXPIRY, &from, &to);
-    btree_cursor_init(&cursor, r->tree);
-    assert_int_equal(btree_cursor_seek(&cursor, BTREE_GE, tc_buf_slice(&from)), TC_OK);
+    lsm_cursor_init(&cursor, r->tree);
+    assert_int_equal(lsm_cursor_seek(&cursor, BTREE_GE, tc_buf_slice(&from)), TC_OK);
     index_backfill_key(0, &key);
     index_backfill_encode(&mark, &value);
     struct entry_mutation m[] = {
@@ -132,7 +132,7 @@ static void missing_expiry_rows_are_backfilled_after_an_upgrade(void **state) {
     assert_int_equal(
         store__leader_write(r, m, 2, store__hybrid_time_next(r), /* if_room= */ false, &index),
         TC_OK);
-    btree_cursor_deinit(&cursor);
+    lsm_cursor_deinit(&cursor);
     cluster_run(c, 2000);
     assert_int_equal(count_rows(c), 1);
     for (int n = 0; n < NODES; n++)

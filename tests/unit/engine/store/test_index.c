@@ -287,7 +287,7 @@ static void splits_and_merges_keep_rows_with_their_items(void **state) {
     assert_int_equal(right->desc->partition->start.len, 8);
     assert_memory_equal(right->desc->partition->start.data, cut.data, 8);
     const struct replica *left = store__find(c->nodes[0].store, LEFT);
-    uint64_t left_items = btree_stats(left->tree).item_count - left->data.aux.count;
+    uint64_t left_items = lsm_stats(left->tree).item_count - left->data.aux.count;
     assert_true(left_items > 0 && left_items < 24 && left_items % 3 == 0);
     index_check_rows(c, LEFT, left_items);
     index_check_rows(c, RIGHT, 24 - left_items);

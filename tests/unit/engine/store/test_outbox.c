@@ -77,7 +77,7 @@ static char stored_letter(struct cluster *c) {
     const struct replica *r = store__find(c->nodes[index_leader(c, INDEX_GID)].store, INDEX_GID);
     struct tc_slice value;
     struct item_value pk;
-    if (btree_get(r->tree, TC_SLICE_LIT("hash-key\x01name"), &value) != TC_OK)
+    if (lsm_get(r->tree, TC_SLICE_LIT("hash-key\x01name"), &value) != TC_OK)
         return 0;
     if (index_version_is_tombstone(value))
         return '-';
@@ -288,7 +288,7 @@ static void existing_items_are_backfilled(void **state) {
     struct tc_slice value;
     struct index_backfill b;
     index_backfill_key(9, &key);
-    assert_int_equal(btree_get(r->tree, tc_buf_slice(&key), &value), TC_OK);
+    assert_int_equal(lsm_get(r->tree, tc_buf_slice(&key), &value), TC_OK);
     assert_int_equal(index_backfill_decode(value, &b), TC_OK);
     assert_true(b.done);
     assert_int_equal(b.items, 40);

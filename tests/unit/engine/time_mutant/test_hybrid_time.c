@@ -135,7 +135,7 @@ static void a_stamp_has_no_time_below_level_3(void **state) {
     for (uint32_t level = 2; level <= 3; level++) {
         struct cluster *c = start_cluster(NULL, level);
         cluster_run(c, 2000);
-        struct btree_stamp stamp = btree_durable_stamp(replica_on(c, 0)->tree);
+        struct btree_stamp stamp = lsm_durable_stamp(replica_on(c, 0)->tree);
         assert_int_equal(stamp.blob.data[0], level == 3 ? 4 : 1);
         cluster_deinit(c);
     }

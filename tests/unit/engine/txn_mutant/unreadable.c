@@ -18,7 +18,7 @@ static struct attempt commit_and_fail(void) {
     failing = leader_node();
     struct node *n = &cluster.nodes[failing];
     for (int twice = 0; twice < 2; twice++)
-        btree_unload_if_idle(store__find(n->store, GID)->tree);
+        lsm_unload_if_idle(store__find(n->store, GID)->tree);
     const struct sim_fault fault = {.kind = SIM_READ_ERROR};
     assert_int_equal(sim_fs_fault(n->fs, &fault), TC_OK);
     return a;
