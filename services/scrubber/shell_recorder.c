@@ -11,6 +11,7 @@
 #include "proto/storage.pb-c.h"
 #include "restore/restore_points/restore_points.h"
 #include "scrub/run/owner.h"
+#include "scrubber/shell_nodes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,8 +26,6 @@ enum {
     TAILS_KEPT = 100, /* free the log tails after this many rounds without reading a bundle */
 };
 
-_Static_assert((int)CATALOG_ADDRS_MAX <= (int)SCRUB_NODES_MAX, "scrub_nodes holds every store");
-
 struct recorder {
     struct run_config config;
     struct stop_token *stop_token;
@@ -37,8 +36,7 @@ struct recorder {
     uint64_t unchanged;          /* rounds since a bundle was last read */
     struct archive_timeline timeline;
     struct catalog_stores stores;
-    /* Parallel to stores.at; remembers each node's zone. */
-    struct restore_points_node nodes[CATALOG_ADDRS_MAX];
+    struct tc_map known; /* address -> struct restore_points_node; remembers each node's zone */
     struct tc_buf request;
     struct restore_points_stored kept;
     uint64_t began_ms;
@@ -50,41 +48,62 @@ struct recorder {
 
 /* ---- querying the nodes */
 
-/* Rediscover the nodes. Their order may change, so carry the known state over by address. */
+static void forget_nodes(struct tc_map *known) {
+    struct tc_slice addr;
+    void *node;
+    for (size_t at = 0; tc_map_next(known, &at, &addr, &node);)
+        free(node);
+    tc_map_deinit(known);
+}
+
+/* Rediscover the nodes, and forget those that have left. */
 static void find_nodes(struct recorder *m) {
-    static _Thread_local struct catalog_stores before;
-    static _Thread_local struct restore_points_node known[CATALOG_ADDRS_MAX];
+    struct tc_map remaining = {0};
     uint64_t now_ns = daemon_now_ns();
     if (m->found_ns != 0 && now_ns - m->found_ns < DISCOVERY_INTERVAL_MS * UINT64_C(1000000))
         return;
     m->found_ns = now_ns;
-    before = m->stores;
-    memcpy(known, m->nodes, sizeof known);
     if (!catalog_stores_find(&m->stores))
         return;
-    memset(m->nodes, 0, sizeof m->nodes);
-    for (size_t i = 0; i < m->stores.count; i++)
-        for (size_t k = 0; k < before.count; k++)
-            if (strcmp(m->stores.at[i].addr, before.at[k].addr) == 0)
-                m->nodes[i] = known[k];
+    for (size_t i = 0; i < m->stores.count; i++) {
+        void *node = tc_map_del(&m->known, tc_slice_str(m->stores.addrs[i]));
+        if (node)
+            tc_map_put(&remaining, tc_slice_str(m->stores.addrs[i]), node);
+    }
+    forget_nodes(&m->known);
+    m->known = remaining;
 }
 
-/* Request NodeInfo from node i. Return NULL if it does not respond. */
-static Tercet__Pb__NodeInfoReply *query_node(struct recorder *m, size_t i) {
-    struct tc_buf reply = {0};
-    struct restore_points_node *n = &m->nodes[i];
-    n->archived_ms = 0;
-    tc_err err = stop_token_call(m->stop_token, m->config.rpc, m->stores.addrs[i],
-                                 "/tercet.Storage/NodeInfo", tc_buf_slice(&m->request),
-                                 REQUEST_TIMEOUT_MS, &reply);
-    Tercet__Pb__NodeInfoReply *info =
-        err == TC_OK ? tercet__pb__node_info_reply__unpack(NULL, reply.len, reply.data) : NULL;
-    if (info) {
-        n->archived_ms = info->archived_ms;
-        (void)snprintf(n->zone, sizeof n->zone, "%s", info->zone);
+/* A node that does not respond keeps the zone that it reported last. */
+static struct restore_points_node describe_node(struct recorder *m, const struct scrub_node *node) {
+    struct restore_points_node *n = tc_map_get(&m->known, tc_slice_str(node->addr));
+    if (n == NULL) {
+        n = calloc(1, sizeof *n);
+        TC_ASSERT(n != NULL);
+        tc_map_put(&m->known, tc_slice_str(node->addr), n);
     }
-    tc_buf_deinit(&reply);
-    return info;
+    n->archived_ms = node->info ? node->info->archived_ms : 0;
+    if (node->info)
+        (void)snprintf(n->zone, sizeof n->zone, "%s", node->info->zone);
+    return *n;
+}
+
+/* Query the nodes, and return the restore point that their responses prove, or 0. */
+static uint64_t query_nodes(struct recorder *m, struct scrub_nodes *ret_nodes) {
+    size_t count = m->stores.count;
+    struct scrub_node *nodes = calloc(count + 1, sizeof *nodes);
+    struct restore_points_node *reports = calloc(count + 1, sizeof *reports);
+    TC_ASSERT(nodes != NULL && reports != NULL);
+    for (size_t i = 0; i < count; i++)
+        nodes[i].addr = m->stores.addrs[i];
+    nodes_ask_all(m->stop_token, m->config.rpc, tc_buf_slice(&m->request), REQUEST_TIMEOUT_MS,
+                  nodes, count);
+    for (size_t i = 0; i < count; i++)
+        reports[i] = describe_node(m, &nodes[i]);
+    uint64_t ms = restore_points_compute(reports, count);
+    free(reports);
+    *ret_nodes = (struct scrub_nodes){.count = count, .node = nodes};
+    return ms;
 }
 
 /* ---- recording the restore point */
@@ -136,10 +155,8 @@ static void *run_recorder_thread(void *user) {
     struct recorder *m = user;
     while (stop_token_sleep(m->stop_token, m->config.options->restore_point_interval_ms)) {
         find_nodes(m);
-        struct scrub_nodes nodes = {.count = m->stores.count};
-        for (size_t i = 0; i < m->stores.count; i++)
-            nodes.node[i].info = query_node(m, i);
-        uint64_t ms = restore_points_compute(m->nodes, m->stores.count);
+        struct scrub_nodes nodes;
+        uint64_t ms = query_nodes(m, &nodes);
         if (ms != 0)
             record_restore_point(m, &nodes, ms);
         scrub_nodes_deinit(&nodes);
@@ -159,6 +176,7 @@ static void recorder_free(struct recorder *m) {
     objstore_free(m->store);
     stop_token_unref(m->stop_token);
     tc_buf_deinit(&m->request);
+    forget_nodes(&m->known);
     free(m);
 }
 

@@ -3,7 +3,7 @@
  * computes and stores the time up to which the archive contains every write in the cluster
  * (lib/restore/restore_points/restore_points.h).
  *
- * The recorder runs on its own thread, and needs no memory beyond its struct.
+ * The recorder runs on its own thread.
  */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_RECORDER_H
 #define TC_SERVICES_SCRUBBER_SHELL_RECORDER_H

@@ -5,6 +5,7 @@
 #include "engine/archive/tails.h"
 #include "objstore/url.h"
 #include "scrubber/shell_archive.h"
+#include "scrubber/shell_nodes.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -24,6 +25,11 @@ static tc_err call_node(void *user, const char *addr, const char *method, struct
     struct work *w = user;
     return stop_token_call(w->stop_token, w->config.rpc, addr, method, request, deadline_ms,
                            ret_reply);
+}
+
+static void ask_nodes(void *user, struct scrub_node *nodes, size_t count, uint32_t deadline_ms) {
+    struct work *w = user;
+    nodes_ask_all(w->stop_token, w->config.rpc, TC_SLICE_EMPTY, deadline_ms, nodes, count);
 }
 
 /* Sleep for at least ms. A background run sleeps three times as long as it has worked since the
@@ -102,9 +108,10 @@ static Tercet__Pb__ScrubGroup *scrub_one_index(struct work *w,
 /* Compare every global index with its table. This reads all items, so quick runs skip it. */
 static void scrub_all_indexes(struct work *w, const struct scrub_nodes *nodes,
                               enum scrub_depth depth, bool demanded) {
-    struct scrub_global_index *indexes = calloc(SCRUB_INDEXES_MAX, sizeof *indexes);
-    TC_ASSERT(indexes != NULL);
-    size_t count = scrub_list_indexes(nodes, indexes, SCRUB_INDEXES_MAX);
+    struct tc_buf listed = {0};
+    scrub_list_indexes(nodes, &listed);
+    const struct scrub_global_index *indexes = (const void *)listed.data;
+    size_t count = listed.len / sizeof *indexes;
     progress_add_total(&w->progress, count);
     for (size_t i = 0; i < count && !is_stopping(w); i++) {
         uint64_t group_id = indexes[i].index_table_id;
@@ -121,7 +128,7 @@ static void scrub_all_indexes(struct work *w, const struct scrub_nodes *nodes,
         log_group(w, g);
         board_post_take(w->config.board, g, SCRUB_DEEP);
     }
-    free(indexes);
+    tc_buf_deinit(&listed);
 }
 
 /* All groups share one archive. If it lagged for this group, shorten the wait for the following
@@ -245,6 +252,7 @@ tc_err work_init(struct work *w, const struct run_config *config) {
     progress_init(&w->progress);
     catalog_stores_init(&w->stores, config->rpc, o->storage.items, o->storage.count);
     w->env = (struct scrub_env){.ask = call_node,
+                                .ask_nodes = ask_nodes,
                                 .pause = pause_ms,
                                 .wall_ms = wall_ms,
                                 .on_wait = on_wait,

@@ -35,7 +35,7 @@ tc_err lineage__explain(const struct lineage *m, tc_err err, struct tc_buf *ret_
 static tc_err place_all(struct lineage *m, const struct lineage_config *config) {
     m->lagging_group_id = 0;
     for (size_t i = 0; i < m->count; i++)
-        m->groups[i].resolved = m->groups[i].holds = false;
+        m->groups[i]->resolved = m->groups[i]->holds = false;
     for (size_t i = 0; i < config->group_count; i++)
         TC_TRY(lineage__resolve_group(m, config->group_ids[i]));
     return TC_OK;
@@ -47,6 +47,20 @@ struct lineage *lineage__new(const struct scrub_env *env, uint64_t first_group_i
     m->p = scrub__run_new(env, first_group_id);
     m->at_ms = at_ms;
     return m;
+}
+
+struct lineage__group *lineage__add_group(struct lineage *m, const struct lineage__group *g) {
+    struct lineage__group *copy = malloc(sizeof *copy);
+    m->groups = realloc(m->groups, (m->count + 1) * sizeof(struct lineage__group *));
+    TC_ASSERT(copy != NULL && m->groups != NULL);
+    *copy = *g;
+    m->groups[m->count++] = copy;
+    tc_map_put(&m->by_id, tc_map_u64_key(&g->m.group_id), copy);
+    return copy;
+}
+
+struct lineage__group *lineage__find_group(const struct lineage *m, uint64_t group_id) {
+    return tc_map_get(&m->by_id, tc_map_u64_key(&group_id));
 }
 
 tc_err lineage_open(const struct lineage_config *config, struct lineage **ret_lineage,
@@ -85,8 +99,8 @@ tc_err lineage_open(const struct lineage_config *config, struct lineage **ret_li
 
 static void end_family(struct lineage *m) {
     for (size_t i = 0; i < m->count; i++) {
-        reference_free(m->groups[i].reference);
-        m->groups[i].reference = NULL;
+        reference_free(m->groups[i]->reference);
+        m->groups[i]->reference = NULL;
     }
 }
 
@@ -94,8 +108,12 @@ void lineage_free(struct lineage *m) {
     if (m == NULL)
         return;
     end_family(m);
-    for (size_t i = 0; i < m->count; i++)
-        archive_manifest_deinit(&m->groups[i].m);
+    for (size_t i = 0; i < m->count; i++) {
+        archive_manifest_deinit(&m->groups[i]->m);
+        free(m->groups[i]);
+    }
+    free(m->groups);
+    tc_map_deinit(&m->by_id);
     reference_free(scrub__run_end(m->p));
     tc_buf_deinit(&m->deleted_groups);
     free(m);
@@ -105,7 +123,7 @@ void lineage_filter(struct lineage *m,
                     bool (*is_asked)(void *user, struct tc_slice start, struct tc_slice end),
                     void *user) {
     for (size_t i = 0; i < m->count; i++) {
-        struct lineage__group *g = &m->groups[i];
+        struct lineage__group *g = m->groups[i];
         g->holds = g->holds && is_asked(user, tc_buf_slice(&g->m.start), tc_buf_slice(&g->m.end));
     }
 }
@@ -125,11 +143,11 @@ static tc_err require_group(struct lineage *m, uint64_t group_id) {
  * This may load ancestors for the first time. */
 static tc_err require_ancestors(struct lineage *m) {
     for (size_t i = 0; i < m->count; i++)
-        m->groups[i].wanted = m->groups[i].holds && !m->groups[i].returned;
+        m->groups[i]->wanted = m->groups[i]->holds && !m->groups[i]->returned;
     for (bool more = true; more;) {
         size_t before = 0, after = 0;
         for (size_t i = 0; i < m->count; i++) {
-            const struct lineage__group *g = &m->groups[i];
+            const struct lineage__group *g = m->groups[i];
             before += g->wanted;
             if (!g->wanted || !lineage__needs_parents(g))
                 continue;
@@ -137,31 +155,30 @@ static tc_err require_ancestors(struct lineage *m) {
             TC_TRY(require_group(m, g->m.right_group_id));
         }
         for (size_t i = 0; i < m->count; i++)
-            after += m->groups[i].wanted;
+            after += m->groups[i]->wanted;
         more = after != before;
     }
     return TC_OK;
 }
 
 static struct lineage__group *in_family(struct lineage *m, uint64_t group_id) {
-    for (size_t i = 0; group_id != 0 && i < m->count; i++)
-        if (m->groups[i].in_family && m->groups[i].m.group_id == group_id)
-            return &m->groups[i];
-    return NULL;
+    struct lineage__group *g = lineage__find_group(m, group_id);
+    return g && g->in_family ? g : NULL;
 }
 
 static bool add_to_family(struct lineage *m, uint64_t group_id) {
-    for (size_t i = 0; group_id != 0 && i < m->count; i++)
-        if (!m->groups[i].in_family && m->groups[i].m.group_id == group_id)
-            return m->groups[i].in_family = true;
-    return false;
+    struct lineage__group *g = lineage__find_group(m, group_id);
+    if (g == NULL || g->in_family)
+        return false;
+    g->in_family = true;
+    return true;
 }
 
 /* Add the parents and children of the family's members. Return false if no group was added. */
 static bool grow_family(struct lineage *m) {
     bool added = false;
     for (size_t i = 0; i < m->count; i++) {
-        struct lineage__group *g = &m->groups[i];
+        struct lineage__group *g = m->groups[i];
         if (!g->wanted || !lineage__needs_parents(g))
             continue;
         if (!g->in_family && !in_family(m, g->m.parent_group_id) &&
@@ -179,7 +196,7 @@ static tc_err choose_family(struct lineage *m) {
     struct lineage__group *first = NULL;
     TC_TRY(require_ancestors(m));
     for (size_t i = 0; i < m->count; i++) {
-        struct lineage__group *g = &m->groups[i];
+        struct lineage__group *g = m->groups[i];
         g->in_family = false;
         if (first == NULL && g->holds && !g->returned)
             first = g;
@@ -196,8 +213,8 @@ static tc_err choose_family(struct lineage *m) {
 
 static struct reference *any_reference(const struct lineage *m) {
     for (size_t i = 0; i < m->count; i++)
-        if (m->groups[i].reference)
-            return m->groups[i].reference;
+        if (m->groups[i]->reference)
+            return m->groups[i]->reference;
     return NULL;
 }
 
@@ -283,7 +300,7 @@ static tc_err read_group(struct lineage *m, struct lineage__group *g) {
 static struct lineage__group *next_to_read(struct lineage *m) {
     struct lineage__group *next = NULL;
     for (size_t i = 0; i < m->count; i++) {
-        struct lineage__group *g = &m->groups[i];
+        struct lineage__group *g = m->groups[i];
         if (g->in_family && g->reference == NULL &&
             (next == NULL || g->m.base_index < next->m.base_index))
             next = g;
@@ -319,7 +336,7 @@ tc_err lineage_next(struct lineage *m, struct reference **ret_rows, struct tc_bu
     if (err != TC_OK)
         return lineage__explain(m, err, ret_why);
     for (size_t i = 0; i < m->count; i++) {
-        struct lineage__group *g = &m->groups[i];
+        struct lineage__group *g = m->groups[i];
         g->returned = g->returned || (g->in_family && g->holds);
         g->was_read = g->was_read || g->in_family;
     }
@@ -329,7 +346,7 @@ tc_err lineage_next(struct lineage *m, struct reference **ret_rows, struct tc_bu
 
 bool lineage_covers(const struct lineage *m, struct tc_slice key) {
     for (size_t i = 0; i < m->count; i++) {
-        const struct lineage__group *g = &m->groups[i];
+        const struct lineage__group *g = m->groups[i];
         if (g->in_family && g->holds &&
             key_in_range(key, tc_buf_slice(&g->m.start), tc_buf_slice(&g->m.end)))
             return true;

@@ -17,13 +17,14 @@
 #ifndef TC_SCRUB_LINEAGE_H
 #define TC_SCRUB_LINEAGE_H
 
+#include "core/cluster/cluster_limits.h"
 #include "core/entry/entry.h"
 #include "engine/reference/reference.h"
 #include "proto/restore_plan.pb-c.h"
 #include "scrub/run/run.h"
 
 enum {
-    LINEAGE_GROUPS_MAX = 8192,
+    LINEAGE_GROUPS_MAX = 16 * CLUSTER_TABLE_PARTITIONS_MAX,
 };
 
 struct lineage;

@@ -9,10 +9,7 @@ bool lineage__is_gone(const struct lineage *m, uint64_t group_id) {
 }
 
 static bool is_held(const struct scrub_nodes *nodes, uint64_t group_id) {
-    for (size_t i = 0; i < nodes->count; i++)
-        if (scrub__find_replica(nodes->node[i].info, group_id))
-            return true;
-    return false;
+    return scrub_nodes_group(nodes, group_id).count > 0;
 }
 
 static bool is_archived(const struct lineage *m, uint64_t group_id) {
@@ -42,8 +39,8 @@ static tc_err find_deleted_groups(struct lineage *m, const struct lineage_config
         err = scrub_nodes_unreachable(&nodes, ret_why) > 0 ? TC_EUNAVAILABLE
               : archived                                   ? TC_OK
                                                            : TC_ENOTFOUND;
-    for (size_t i = 0; scrub_nodes_unreachable(&nodes, NULL) == 0 && i < known.len;
-         i += sizeof group_id) {
+    bool all_responded = scrub_nodes_unreachable(&nodes, NULL) == 0;
+    for (size_t i = 0; all_responded && i < known.len; i += sizeof group_id) {
         memcpy(&group_id, known.data + i, sizeof group_id);
         if (!is_held(&nodes, group_id) && !lineage__is_gone(m, group_id))
             tc_buf_append(&m->deleted_groups, &group_id, sizeof group_id);

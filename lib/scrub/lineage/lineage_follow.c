@@ -24,6 +24,9 @@ static tc_err add_log(struct follower *f, uint64_t group_id) {
             return TC_OK;
     if (f->count == LINEAGE_GROUPS_MAX)
         return TC_ELIMIT;
+    f->logs = realloc(f->logs, (f->count + 1) * sizeof *f->logs);
+    TC_ASSERT(f->logs != NULL);
+    f->logs[f->count] = (struct archive_manifest){0};
     TC_TRY(scrub__load_manifest(f->m->p, group_id, &f->logs[f->count]));
     f->count++;
     return TC_OK;
@@ -103,13 +106,14 @@ static struct archive_manifest *next_log(const struct follower *f) {
 static tc_err follow_logs(struct follower *f) {
     struct archive_manifest *a = NULL;
     for (size_t i = 0; i < f->m->count; i++)
-        if (f->m->groups[i].holds)
-            TC_TRY(add_log(f, f->m->groups[i].m.group_id));
+        if (f->m->groups[i]->holds)
+            TC_TRY(add_log(f, f->m->groups[i]->m.group_id));
     while ((a = next_log(f)) != NULL) {
-        uint64_t group_id = a->group_id;
-        TC_TRY(read_log(f, a));
-        archive_manifest_deinit(a);
-        a->group_id = group_id;
+        struct archive_manifest log = *a; /* reading it adds its successors, which moves f->logs */
+        *a = (struct archive_manifest){.group_id = log.group_id};
+        tc_err err = read_log(f, &log);
+        archive_manifest_deinit(&log);
+        TC_TRY(err);
     }
     return TC_OK;
 }
@@ -118,13 +122,8 @@ tc_err lineage_follow(struct lineage *m, uint64_t until_ms, lineage_visit_write 
                       uint64_t *ret_complete_ms, struct tc_buf *ret_why) {
     if (m->nodes)
         TC_TRY(scrub__sync_archive(m->p->env, m->nodes, m->table_id, ret_why));
-    struct follower f = {.m = m,
-                         .until_ms = until_ms,
-                         .complete_ms = until_ms,
-                         .visit = visit,
-                         .user = user,
-                         .logs = calloc(LINEAGE_GROUPS_MAX, sizeof *f.logs)};
-    TC_ASSERT(f.logs != NULL);
+    struct follower f = {
+        .m = m, .until_ms = until_ms, .complete_ms = until_ms, .visit = visit, .user = user};
     tc_err err = follow_logs(&f);
     for (size_t i = 0; i < f.count; i++)
         archive_manifest_deinit(&f.logs[i]);

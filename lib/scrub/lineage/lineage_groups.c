@@ -117,30 +117,27 @@ tc_err lineage__reload(struct lineage *m, struct lineage__group *g) {
 }
 
 tc_err lineage__group(struct lineage *m, uint64_t group_id, struct lineage__group **ret) {
-    for (size_t i = 0; i < m->count; i++)
-        if (m->groups[i].m.group_id == group_id) {
-            *ret = &m->groups[i];
-            return TC_OK;
-        }
+    struct lineage__group *known = lineage__find_group(m, group_id);
+    if (known) {
+        *ret = known;
+        return TC_OK;
+    }
     if (m->planned)
         return TC_ECORRUPT;
     if (m->count == LINEAGE_GROUPS_MAX)
         return TC_ELIMIT;
-    struct lineage__group *g = &m->groups[m->count];
-    tc_err err = scrub__load_manifest(m->p, group_id, &g->m);
+    struct lineage__group g = {.snapshots_below = UINT64_MAX};
+    tc_err err = scrub__load_manifest(m->p, group_id, &g.m);
     if (err == TC_ENOTFOUND && !m->as_archived)
         m->lagging_group_id = group_id; /* the group is too new to be archived */
     if (err == TC_OK)
-        err = find_end(m, g);
+        err = find_end(m, &g);
     if (err != TC_OK) {
-        archive_manifest_deinit(&g->m);
-        *g = (struct lineage__group){.end = 0};
+        archive_manifest_deinit(&g.m);
         return err;
     }
-    m->count++;
-    g->snapshots_below = UINT64_MAX;
-    keep_needed(m, g);
-    *ret = g;
+    keep_needed(m, &g);
+    *ret = lineage__add_group(m, &g);
     return TC_OK;
 }
 

@@ -58,8 +58,8 @@ void lineage_describe(const struct lineage *m, Tercet__Pb__RestorePlan *plan) {
     TC_ASSERT(plan->groups == NULL);
     plan->groups = allocate_array(m->count, sizeof(Tercet__Pb__PlanGroup *));
     for (size_t i = 0; i < m->count; i++)
-        if (m->groups[i].was_read)
-            plan->groups[plan->n_groups++] = describe_group(&m->groups[i]);
+        if (m->groups[i]->was_read)
+            plan->groups[plan->n_groups++] = describe_group(m->groups[i]);
 }
 
 /* ---- plan to lineage */
@@ -126,8 +126,12 @@ tc_err lineage_open_plan(const struct scrub_env *env, const Tercet__Pb__RestoreP
     struct lineage *m = lineage__new(env, plan->groups[0]->group_id, plan->at_ms);
     tc_err err = TC_OK;
     m->planned = true;
-    for (; m->count < plan->n_groups && err == TC_OK; m->count++)
-        err = load_group(plan->groups[m->count], &m->groups[m->count]);
+    for (size_t i = 0; i < plan->n_groups && err == TC_OK; i++) {
+        struct lineage__group g = {.end = 0};
+        bool is_duplicate = lineage__find_group(m, plan->groups[i]->group_id) != NULL;
+        err = is_duplicate ? TC_ECORRUPT : load_group(plan->groups[i], &g);
+        (void)lineage__add_group(m, &g);
+    }
     if (err != TC_OK) {
         lineage_free(m);
         return err;

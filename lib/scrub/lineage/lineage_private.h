@@ -2,6 +2,7 @@
 #ifndef TC_SCRUB_LINEAGE_PRIVATE_H
 #define TC_SCRUB_LINEAGE_PRIVATE_H
 
+#include "base/map.h"
 #include "scrub/lineage/lineage.h"
 #include "scrub/run/archive_private.h"
 
@@ -35,11 +36,16 @@ struct lineage {
     uint64_t lagging_group_id;    /* a group whose archived log may be incomplete; 0: none */
     struct tc_buf deleted_groups; /* uint64_t[]: groups deleted from all nodes, so fully archived */
     size_t count;
-    struct lineage__group groups[LINEAGE_GROUPS_MAX];
+    struct lineage__group **groups;
+    struct tc_map by_id; /* group_id -> struct lineage__group */
 };
 
 /* ---- lineage.c */
 struct lineage *lineage__new(const struct scrub_env *env, uint64_t first_group_id, uint64_t at_ms);
+/* Add a copy of the group, which takes over its manifest, and return the copy. */
+struct lineage__group *lineage__add_group(struct lineage *m, const struct lineage__group *g);
+/* Return the group, or NULL if it has not been added. */
+struct lineage__group *lineage__find_group(const struct lineage *m, uint64_t group_id);
 /* Return err, and describe it in ret_why unless ret_why already contains text. */
 tc_err lineage__explain(const struct lineage *m, tc_err err, struct tc_buf *ret_why);
 

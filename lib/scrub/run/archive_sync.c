@@ -48,13 +48,11 @@ static uint64_t end_of(const Tercet__Pb__ReplicaInfo *r) {
     return r->seal && r->seal->state == TERCET__PB__SEAL_STATE__SEAL_DONE ? r->seal->index : 0;
 }
 
-static void add_replicas(struct table_sync *r, const Tercet__Pb__NodeInfoReply *info) {
-    for (size_t i = 0; info && i < info->n_replicas; i++) {
-        const Tercet__Pb__ReplicaInfo *replica = info->replicas[i];
-        if (replica->partition == NULL || replica->partition->table_id != r->table_id)
-            continue;
-        struct awaited *a = find_or_add_group(r, replica->partition->group_id);
-        uint64_t end = end_of(replica);
+static void add_groups(struct table_sync *r, const struct scrub_nodes *nodes) {
+    const struct scrub_replicas replicas = scrub_nodes_table(nodes, r->table_id);
+    for (size_t i = 0; i < replicas.count; i++) {
+        struct awaited *a = find_or_add_group(r, replicas.at[i].group_id);
+        uint64_t end = end_of(replicas.at[i].info);
         a->is_held = true;
         a->index = end > a->index ? end : a->index;
     }
@@ -87,8 +85,7 @@ static tc_err log_markers(struct table_sync *r, const struct scrub_nodes *known)
         for (size_t i = 0; i < r->count; i++)
             r->all[i].is_held = false;
         scrub__nodes_query_again(r->env, known, &nodes);
-        for (size_t i = 0; i < nodes.count; i++)
-            add_replicas(r, nodes.node[i].info);
+        add_groups(r, &nodes);
         bool all = try_log_markers(r, &nodes, &err);
         scrub_nodes_deinit(&nodes);
         if (all)

@@ -143,13 +143,6 @@ static tc_err read_groups(struct collection *r) {
 
 /* ---- choosing what to retain */
 
-static bool may_be_on_a_node(const struct collection *r, uint64_t group_id) {
-    for (size_t i = 0; i < r->nodes->count; i++)
-        if (r->nodes->node[i].info == NULL || scrub__find_replica(r->nodes->node[i].info, group_id))
-            return true;
-    return false;
-}
-
 static int by_group_id(const void *a, const void *b) {
     const struct archived_group *x = a, *y = b;
     return (x->group_id > y->group_id) - (x->group_id < y->group_id);
@@ -194,10 +187,11 @@ static tc_err decide_ended_group(struct collection *r, struct archived_group *e)
 }
 
 static tc_err choose_retained(struct collection *r) {
+    bool all_responded = scrub_nodes_unreachable(r->nodes, /* ret_text= */ NULL) == 0;
     for (size_t i = 0; i < r->count; i++) {
         struct archived_group *e = &r->at[i];
-        e->ended =
-            !r->rules->in_catalog(r->rules->user, e->group_id) && !may_be_on_a_node(r, e->group_id);
+        e->ended = !r->rules->in_catalog(r->rules->user, e->group_id) && all_responded &&
+                   scrub_nodes_group(r->nodes, e->group_id).count == 0;
         e->stays = !e->ended;
         if (e->ended)
             TC_TRY(decide_ended_group(r, e));

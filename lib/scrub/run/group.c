@@ -5,29 +5,40 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+enum {
+    FUTILE_REFRESHES_MAX = 16,
+};
+
 /* Return the group's partition descriptor with the highest epoch among those that nodes reported.
  */
 static const Tercet__Pb__Partition *newest_partition(const struct scrub_nodes *n,
                                                      uint64_t group_id) {
+    const struct scrub_replicas replicas = scrub_nodes_group(n, group_id);
     const Tercet__Pb__Partition *best = NULL;
-    for (size_t i = 0; i < n->count; i++) {
-        const Tercet__Pb__ReplicaInfo *r = scrub__find_replica(n->node[i].info, group_id);
-        if (r && (!best || r->partition->epoch > best->epoch))
-            best = r->partition;
-    }
+    for (size_t i = 0; i < replicas.count; i++)
+        if (!best || replicas.at[i].info->partition->epoch > best->epoch)
+            best = replicas.at[i].info->partition;
     return best;
 }
 
+static bool is_node_of(const struct scrub_node *node, const Tercet__Pb__Member *m) {
+    return node->info && strcmp(node->info->node, m->node) == 0;
+}
+
+/* A new member's node may not have reported the replica yet. */
 static void locate_replica(const struct scrub_nodes *n, uint64_t group_id,
                            const Tercet__Pb__Member *m, struct scrub_run_replica *r) {
+    const struct scrub_replicas replicas = scrub_nodes_group(n, group_id);
     (void)snprintf(r->name, sizeof r->name, "%s rid %u", m->node, m->replica_id);
-    for (size_t i = 0; i < n->count; i++) {
-        const Tercet__Pb__NodeInfoReply *info = n->node[i].info;
-        if (info == NULL || strcmp(info->node, m->node) != 0)
+    for (size_t i = 0; i < replicas.count; i++) {
+        if (!is_node_of(replicas.at[i].node, m))
             continue;
-        r->addr = n->node[i].addr;
-        r->info = scrub__find_replica(info, group_id);
+        r->addr = replicas.at[i].node->addr;
+        r->info = replicas.at[i].info;
     }
+    for (size_t i = 0; i < n->count && r->addr == NULL; i++)
+        if (is_node_of(&n->node[i], m))
+            r->addr = n->node[i].addr;
 }
 
 /* Add the storage members only, because log replicas hold no items. The leader comes first, because
@@ -96,15 +107,25 @@ Tercet__Pb__ScrubGroup *scrub_check_group(const struct scrub_env *env,
     return check_group(env, nodes, group_id, depth, &stale);
 }
 
+/* A refresh queries every node, and does not help a group that has no leader. In an outage there
+ * are many such groups, so refreshes become rarer with each of them. */
+static bool is_worth_refreshing(const struct scrub_nodes *nodes) {
+    uint64_t count = nodes->leaderless;
+    return count < FUTILE_REFRESHES_MAX || (count & (count - 1)) == 0;
+}
+
 Tercet__Pb__ScrubGroup *scrub_check_group_refreshing(const struct scrub_env *env,
                                                      struct scrub_nodes *nodes, uint64_t group_id,
                                                      enum scrub_depth depth) {
     bool stale = false;
     Tercet__Pb__ScrubGroup *g = check_group(env, nodes, group_id, depth, &stale);
-    if (!stale || TC_MUTANT("scrub-keeps-stale-group-list"))
-        return g;
-    tercet__pb__scrub_group__free_unpacked(g, NULL);
-    scrub__nodes_refresh(env, nodes);
-    return scrub__has_ended(nodes, group_id) ? NULL
-                                             : scrub_check_group(env, nodes, group_id, depth);
+    if (stale && is_worth_refreshing(nodes) && !TC_MUTANT("scrub-keeps-stale-group-list")) {
+        tercet__pb__scrub_group__free_unpacked(g, NULL);
+        scrub__nodes_refresh(env, nodes);
+        if (scrub__has_ended(nodes, group_id))
+            return NULL;
+        g = scrub_check_group(env, nodes, group_id, depth);
+    }
+    nodes->leaderless += g->index == 0;
+    return g;
 }

@@ -4,6 +4,7 @@
 #include "scrub/run/index_private.h"
 
 #include "base/assert.h"
+#include "base/map.h"
 #include "core/index/index.h"
 #include "proto/bytes.h"
 
@@ -26,25 +27,25 @@ enum {
 /* Find the leader with the highest ballot. */
 static bool find_leader(const struct scrub_nodes *n, uint64_t group_id,
                         struct scrub_side_group *ret) {
+    const struct scrub_replicas replicas = scrub_nodes_group(n, group_id);
     const Tercet__Pb__ReplicaInfo *best = NULL;
-    for (size_t i = 0; i < n->count; i++) {
-        const Tercet__Pb__ReplicaInfo *r = scrub__find_replica(n->node[i].info, group_id);
-        if (r == NULL || r->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER ||
+    for (size_t i = 0; i < replicas.count; i++) {
+        const Tercet__Pb__ReplicaInfo *r = replicas.at[i].info;
+        if (r->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER ||
             (best && r->partition->leader_round <= best->partition->leader_round))
             continue;
         best = r;
-        *ret = (struct scrub_side_group){.addr = n->node[i].addr, .partition = r->partition};
+        *ret =
+            (struct scrub_side_group){.addr = replicas.at[i].node->addr, .partition = r->partition};
     }
     return best != NULL;
 }
 
 /* The group as any of its replicas describes it. A node must have reported the group. */
 static const Tercet__Pb__Partition *partition_of(const struct scrub_nodes *n, uint64_t group_id) {
-    const Tercet__Pb__ReplicaInfo *r = NULL;
-    for (size_t i = 0; i < n->count && r == NULL; i++)
-        r = scrub__find_replica(n->node[i].info, group_id);
-    TC_ASSERT(r != NULL);
-    return r->partition;
+    const struct scrub_replicas replicas = scrub_nodes_group(n, group_id);
+    TC_ASSERT(replicas.count > 0);
+    return replicas.at[0].info->partition;
 }
 
 static int by_start(const void *a, const void *b) {
@@ -67,12 +68,10 @@ static bool covers_key_space(const struct scrub_side *s) {
 
 static const char *find_side_groups(const struct scrub_nodes *n, uint64_t table_id,
                                     struct scrub_side *s) {
-    for (uint64_t group_id = scrub_nodes_next_group_id(n, 0); group_id;
-         group_id = scrub_nodes_next_group_id(n, group_id)) {
-        if (partition_of(n, group_id)->table_id != table_id)
-            continue;
-        if (s->count == SCRUB_SIDE_GROUPS_MAX)
-            return "too many groups";
+    s->group = calloc(scrub_nodes_table(n, table_id).count + 1, sizeof *s->group);
+    TC_ASSERT(s->group != NULL);
+    for (uint64_t group_id = scrub_nodes_next_of_table(n, table_id, 0); group_id;
+         group_id = scrub_nodes_next_of_table(n, table_id, group_id)) {
         if (!find_leader(n, group_id, &s->group[s->count]))
             return "a group has no leader";
         s->count++;
@@ -205,46 +204,48 @@ static void compare_index(struct scrub_index_run *x, struct scrub_run *p) {
     scrub__find_differing_rows(x, p);
 }
 
-size_t scrub_list_indexes(const struct scrub_nodes *n, struct scrub_global_index *ret, size_t max) {
+/* Append the schema's global indexes, except those whose table ID is in `listed`. */
+static void list_new_indexes(const struct index_schema *s, uint64_t table_id, struct tc_map *listed,
+                             struct tc_buf *ret_indexes) {
+    for (size_t i = 0; i < s->def_count; i++) {
+        if (!s->defs[i].global ||
+            tc_map_put(listed, tc_map_u64_key(&s->defs[i].table_id), listed) != NULL)
+            continue;
+        struct scrub_global_index x = {
+            .table_id = table_id, .index_table_id = s->defs[i].table_id, .id = s->defs[i].id};
+        snprintf(x.name, sizeof x.name, "%.*s", TC_SLICE_ARGS(s->defs[i].name));
+        tc_buf_append(ret_indexes, &x, sizeof x);
+    }
+}
+
+void scrub_list_indexes(const struct scrub_nodes *n, struct tc_buf *ret_indexes) {
     struct index_schema *s = calloc(1, sizeof *s);
-    size_t count = 0;
+    struct tc_map listed = {0};
     TC_ASSERT(s != NULL);
     for (uint64_t group_id = scrub_nodes_next_group_id(n, 0); group_id;
          group_id = scrub_nodes_next_group_id(n, group_id)) {
         struct scrub_side_group g;
         if (!find_leader(n, group_id, &g)) /* its indexes still need a result */
             g.partition = partition_of(n, group_id);
-        if (index_schema_decode(proto_slice(g.partition->schema), s) != TC_OK ||
-            s->kind != INDEX_TABLE)
-            continue;
-        for (size_t i = 0; i < s->def_count; i++) {
-            bool known = !s->defs[i].global;
-            for (size_t k = 0; k < count; k++)
-                known = known || ret[k].index_table_id == s->defs[i].table_id;
-            if (known || count == max)
-                continue;
-            ret[count] = (struct scrub_global_index){.table_id = g.partition->table_id,
-                                                     .index_table_id = s->defs[i].table_id,
-                                                     .id = s->defs[i].id};
-            snprintf(ret[count++].name, sizeof ret[0].name, "%.*s", TC_SLICE_ARGS(s->defs[i].name));
-        }
+        if (index_schema_decode(proto_slice(g.partition->schema), s) == TC_OK &&
+            s->kind == INDEX_TABLE)
+            list_new_indexes(s, g.partition->table_id, &listed, ret_indexes);
     }
+    tc_map_deinit(&listed);
     free(s);
-    return count;
 }
 
 uint64_t scrub_index_idle(const struct scrub_nodes *n, const struct scrub_global_index *which) {
+    const uint64_t table_ids[] = {which->table_id, which->index_table_id};
     uint64_t sum = 0;
-    for (uint64_t group_id = scrub_nodes_next_group_id(n, 0); group_id;
-         group_id = scrub_nodes_next_group_id(n, group_id)) {
-        uint64_t table_id = partition_of(n, group_id)->table_id;
-        if (table_id != which->table_id && table_id != which->index_table_id)
-            continue;
-        uint64_t index = scrub_nodes_idle_index(n, group_id);
-        if (index == 0)
-            return 0;
-        sum += index + group_id; /* the sum also changes when the set of groups does */
-    }
+    for (size_t i = 0; i < 2; i++)
+        for (uint64_t group_id = scrub_nodes_next_of_table(n, table_ids[i], 0); group_id;
+             group_id = scrub_nodes_next_of_table(n, table_ids[i], group_id)) {
+            uint64_t index = scrub_nodes_idle_index(n, group_id);
+            if (index == 0)
+                return 0;
+            sum += index + group_id; /* the sum also changes when the set of groups does */
+        }
     return sum;
 }
 
@@ -272,6 +273,8 @@ Tercet__Pb__ScrubGroup *scrub_check_index(const struct scrub_env *env,
     p->out->ended_ms = env->wall_ms(env->user);
     Tercet__Pb__ScrubGroup *out = p->out;
     free(p);
+    free(x->table.group);
+    free(x->index.group);
     free(x);
     return out;
 }

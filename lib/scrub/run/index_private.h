@@ -6,10 +6,6 @@
 
 #define SCRUB_INDEX_CHECK "index"
 
-enum {
-    SCRUB_SIDE_GROUPS_MAX = 4096,
-};
-
 struct scrub_side_group {
     const char *addr; /* address of the group's leader */
     const Tercet__Pb__Partition *partition;
@@ -18,7 +14,7 @@ struct scrub_side_group {
 
 /* One side of the comparison: the groups of the table, or those of the index. */
 struct scrub_side {
-    struct scrub_side_group group[SCRUB_SIDE_GROUPS_MAX]; /* sorted by start key */
+    struct scrub_side_group *group; /* sorted by start key */
     size_t count;
     uint64_t sums[BTREE_BUCKET_COUNT];
     uint64_t rows;

@@ -5,21 +5,83 @@
 
 #include <stdlib.h>
 
-static uint64_t group_id_of(const Tercet__Pb__ReplicaInfo *r) {
-    return r->partition ? r->partition->group_id : 0;
+enum {
+    UNREACHABLE_NAMED_MAX = 16,
+};
+
+/* ---- the indexes */
+
+static int compare_u64(uint64_t a, uint64_t b) {
+    return (a > b) - (a < b);
 }
 
-static int by_group_id(const void *a, const void *b) {
-    const Tercet__Pb__ReplicaInfo *const *x = a, *const *y = b;
-    return (group_id_of(*x) > group_id_of(*y)) - (group_id_of(*x) < group_id_of(*y));
+static int by_group(const void *a, const void *b) {
+    const struct scrub_replica *x = a, *y = b;
+    int order = compare_u64(x->group_id, y->group_id);
+    return order != 0 ? order : (x->node > y->node) - (x->node < y->node);
 }
 
-/* Return the position of the first replica whose group ID is at least group_id. */
-static size_t lower_bound(const Tercet__Pb__NodeInfoReply *info, uint64_t group_id) {
-    size_t low = 0, high = info->n_replicas;
+static int by_table(const void *a, const void *b) {
+    const struct scrub_replica *x = a, *y = b;
+    int order = compare_u64(x->table_id, y->table_id);
+    return order != 0 ? order : by_group(a, b);
+}
+
+static void add_replicas(struct scrub_nodes *n, const struct scrub_node *node) {
+    for (size_t i = 0; node->info && i < node->info->n_replicas; i++) {
+        const Tercet__Pb__ReplicaInfo *r = node->info->replicas[i];
+        if (r->partition)
+            n->by_group[n->replica_count++] =
+                (struct scrub_replica){r->partition->table_id, r->partition->group_id, node, r};
+    }
+}
+
+static void build_indexes(struct scrub_nodes *n) {
+    size_t max = 1;
+    for (size_t i = 0; i < n->count; i++)
+        max += n->node[i].info ? n->node[i].info->n_replicas : 0;
+    n->by_group = calloc(max, sizeof *n->by_group);
+    n->by_table = calloc(max, sizeof *n->by_table);
+    TC_ASSERT(n->by_group != NULL && n->by_table != NULL);
+    for (size_t i = 0; i < n->count; i++)
+        add_replicas(n, &n->node[i]);
+    qsort(n->by_group, n->replica_count, sizeof *n->by_group, by_group);
+    memcpy(n->by_table, n->by_group, n->replica_count * sizeof *n->by_table);
+    qsort(n->by_table, n->replica_count, sizeof *n->by_table, by_table);
+}
+
+/* Return the replicas from the first one whose group ID is at least group_id. `all` is sorted by
+ * group ID. */
+static struct scrub_replicas from_group(struct scrub_replicas all, uint64_t group_id) {
+    size_t low = 0, high = all.count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (group_id_of(info->replicas[middle]) < group_id)
+        if (all.at[middle].group_id < group_id)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return (struct scrub_replicas){low > 0 ? all.at + low : all.at, all.count - low};
+}
+
+static struct scrub_replicas all_replicas(const struct scrub_nodes *n) {
+    return (struct scrub_replicas){n->by_group, n->replica_count};
+}
+
+struct scrub_replicas scrub_nodes_group(const struct scrub_nodes *n, uint64_t group_id) {
+    struct scrub_replicas rest = from_group(all_replicas(n), group_id);
+    size_t count = 0;
+    while (count < rest.count && rest.at[count].group_id == group_id)
+        count++;
+    return (struct scrub_replicas){rest.at, count};
+}
+
+/* Return the number of replicas whose table ID is below table_id, or also equal to it. */
+static size_t count_before_table(const struct scrub_nodes *n, uint64_t table_id, bool or_equal) {
+    size_t low = 0, high = n->replica_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (compare_u64(n->by_table[middle].table_id, table_id) < (int)or_equal)
             low = middle + 1;
         else
             high = middle;
@@ -27,36 +89,93 @@ static size_t lower_bound(const Tercet__Pb__NodeInfoReply *info, uint64_t group_
     return low;
 }
 
-const Tercet__Pb__ReplicaInfo *scrub__find_replica(const Tercet__Pb__NodeInfoReply *info,
-                                                   uint64_t group_id) {
-    size_t at = info ? lower_bound(info, group_id) : 0;
-    bool found = info && at < info->n_replicas && group_id_of(info->replicas[at]) == group_id;
-    return found ? info->replicas[at] : NULL;
+struct scrub_replicas scrub_nodes_table(const struct scrub_nodes *n, uint64_t table_id) {
+    size_t first = count_before_table(n, table_id, /* or_equal= */ false);
+    size_t end = count_before_table(n, table_id, /* or_equal= */ true);
+    return (struct scrub_replicas){first < end ? n->by_table + first : NULL, end - first};
+}
+
+/* ---- querying */
+
+static struct scrub_nodes allocate_nodes(size_t max) {
+    const struct scrub_nodes n = {.node = calloc(max + 1, sizeof *n.node)};
+    TC_ASSERT(n.node != NULL);
+    return n;
+}
+
+static void ask_one_by_one(const struct scrub_env *env, struct scrub_nodes *n) {
+    for (size_t i = 0; i < n->count; i++) {
+        struct tc_buf reply = {0};
+        if (env->ask(env->user, n->node[i].addr, SCRUB_NODE_INFO_METHOD, TC_SLICE_EMPTY,
+                     SCRUB_DEADLINE_MS, &reply) == TC_OK)
+            n->node[i].info = tercet__pb__node_info_reply__unpack(NULL, reply.len, reply.data);
+        tc_buf_deinit(&reply);
+    }
+}
+
+static void query_listed(const struct scrub_env *env, struct scrub_nodes *n) {
+    if (env->ask_nodes)
+        env->ask_nodes(env->user, n->node, n->count, SCRUB_DEADLINE_MS);
+    else
+        ask_one_by_one(env, n);
+    build_indexes(n);
 }
 
 void scrub_nodes_query(const struct scrub_env *env, const char *const *addrs, size_t count,
                        struct scrub_nodes *ret_nodes) {
-    *ret_nodes = (struct scrub_nodes){.count = count < SCRUB_NODES_MAX ? count : SCRUB_NODES_MAX};
-    for (size_t i = 0; i < ret_nodes->count; i++) {
-        struct tc_buf reply = {0};
-        ret_nodes->node[i].addr = addrs[i];
-        if (env->ask(env->user, addrs[i], "/tercet.Storage/NodeInfo", TC_SLICE_EMPTY,
-                     SCRUB_DEADLINE_MS, &reply) == TC_OK)
-            ret_nodes->node[i].info =
-                tercet__pb__node_info_reply__unpack(NULL, reply.len, reply.data);
-        tc_buf_deinit(&reply);
-        Tercet__Pb__NodeInfoReply *info = ret_nodes->node[i].info;
-        if (info && info->n_replicas > 0)
-            qsort((void *)info->replicas, info->n_replicas, sizeof(void *), by_group_id);
+    *ret_nodes = allocate_nodes(count);
+    for (size_t i = 0; i < count; i++)
+        ret_nodes->node[ret_nodes->count++].addr = addrs[i];
+    query_listed(env, ret_nodes);
+}
+
+void scrub_nodes_query_tables(const struct scrub_env *env, const struct scrub_nodes *known,
+                              uint64_t table_id, uint64_t other_table_id,
+                              struct scrub_nodes *ret_nodes) {
+    const struct scrub_replicas tables[] = {scrub_nodes_table(known, table_id),
+                                            scrub_nodes_table(known, other_table_id)};
+    struct scrub_nodes n = allocate_nodes(known->count);
+    for (size_t t = 0; t < 2; t++)
+        for (size_t i = 0; i < tables[t].count; i++)
+            n.node[tables[t].at[i].node - known->node].addr = tables[t].at[i].node->addr;
+    for (size_t i = 0; i < known->count; i++)
+        if (n.node[i].addr)
+            n.node[n.count++].addr = n.node[i].addr;
+    query_listed(env, &n);
+    *ret_nodes = n;
+}
+
+void scrub__nodes_query_again(const struct scrub_env *env, const struct scrub_nodes *known,
+                              struct scrub_nodes *ret_nodes) {
+    *ret_nodes = allocate_nodes(known->count);
+    for (size_t i = 0; i < known->count; i++)
+        ret_nodes->node[ret_nodes->count++].addr = known->node[i].addr;
+    query_listed(env, ret_nodes);
+}
+
+static void drop_responses(struct scrub_nodes *n) {
+    for (size_t i = 0; i < n->count; i++) {
+        if (n->node[i].info)
+            tercet__pb__node_info_reply__free_unpacked(n->node[i].info, NULL);
+        n->node[i].info = NULL;
     }
+    free(n->by_group);
+    free(n->by_table);
+    n->replica_count = 0;
+}
+
+void scrub__nodes_refresh(const struct scrub_env *env, struct scrub_nodes *n) {
+    drop_responses(n);
+    query_listed(env, n);
 }
 
 void scrub_nodes_deinit(struct scrub_nodes *n) {
-    for (size_t i = 0; i < n->count; i++)
-        if (n->node[i].info)
-            tercet__pb__node_info_reply__free_unpacked(n->node[i].info, NULL);
-    n->count = 0;
+    drop_responses(n);
+    free(n->node);
+    *n = (struct scrub_nodes){0};
 }
+
+/* ---- groups */
 
 /* A group that was split or merged holds no data any more, and its successors are scrubbed instead.
  * A sealed group cannot log a scrub marker. */
@@ -71,32 +190,21 @@ bool scrub__has_ended(const struct scrub_nodes *n, uint64_t group_id) {
            scrub_nodes_next_group_id(n, group_id - 1) != group_id;
 }
 
-void scrub__nodes_query_again(const struct scrub_env *env, const struct scrub_nodes *known,
-                              struct scrub_nodes *ret_nodes) {
-    const char *addrs[SCRUB_NODES_MAX] = {NULL};
-    for (size_t i = 0; i < known->count; i++)
-        addrs[i] = known->node[i].addr;
-    scrub_nodes_query(env, addrs, known->count, ret_nodes);
-}
-
-void scrub__nodes_refresh(const struct scrub_env *env, struct scrub_nodes *n) {
-    struct scrub_nodes now;
-    scrub__nodes_query_again(env, n, &now);
-    scrub_nodes_deinit(n);
-    *n = now;
+static uint64_t next_group_id(struct scrub_replicas all, uint64_t group_id) {
+    const struct scrub_replicas rest = from_group(all, group_id + 1);
+    for (size_t i = 0; i < rest.count; i++)
+        if (!has_ended(rest.at[i].info))
+            return rest.at[i].group_id;
+    return 0;
 }
 
 uint64_t scrub_nodes_next_group_id(const struct scrub_nodes *n, uint64_t group_id) {
-    uint64_t next = 0;
-    for (size_t i = 0; i < n->count; i++) {
-        const Tercet__Pb__NodeInfoReply *info = n->node[i].info;
-        size_t k = info ? lower_bound(info, group_id + 1) : 0;
-        while (info && k < info->n_replicas && has_ended(info->replicas[k]))
-            k++;
-        if (info && k < info->n_replicas && (next == 0 || group_id_of(info->replicas[k]) < next))
-            next = group_id_of(info->replicas[k]);
-    }
-    return next;
+    return next_group_id(all_replicas(n), group_id);
+}
+
+uint64_t scrub_nodes_next_of_table(const struct scrub_nodes *n, uint64_t table_id,
+                                   uint64_t group_id) {
+    return next_group_id(scrub_nodes_table(n, table_id), group_id);
 }
 
 static bool is_healthy_at(const Tercet__Pb__ReplicaInfo *r, uint64_t index) {
@@ -104,21 +212,18 @@ static bool is_healthy_at(const Tercet__Pb__ReplicaInfo *r, uint64_t index) {
 }
 
 uint64_t scrub_nodes_idle_index(const struct scrub_nodes *n, uint64_t group_id) {
+    const struct scrub_replicas replicas = scrub_nodes_group(n, group_id);
     const Tercet__Pb__Partition *newest = NULL;
     uint64_t index = 0;
-    size_t healthy = 0;
-    for (size_t i = 0; i < n->count; i++) {
-        const Tercet__Pb__ReplicaInfo *r = scrub__find_replica(n->node[i].info, group_id);
-        if (r == NULL)
-            continue;
+    for (size_t i = 0; i < replicas.count; i++) {
+        const Tercet__Pb__ReplicaInfo *r = replicas.at[i].info;
         if (newest == NULL || r->partition->epoch > newest->epoch)
             newest = r->partition;
         index = index ? index : r->last;
         if (!is_healthy_at(r, index))
             return 0;
-        healthy++;
     }
-    return newest && healthy == newest->n_members ? index : 0;
+    return newest && replicas.count == newest->n_members ? index : 0;
 }
 
 size_t scrub_nodes_unreachable(const struct scrub_nodes *n, struct tc_buf *ret_text) {
@@ -126,11 +231,13 @@ size_t scrub_nodes_unreachable(const struct scrub_nodes *n, struct tc_buf *ret_t
     for (size_t i = 0; i < n->count; i++) {
         if (n->node[i].info)
             continue;
-        if (ret_text)
+        if (ret_text && count < UNREACHABLE_NAMED_MAX)
             tc_buf_printf(ret_text, "%s%s", count ? ", " : "no response from storage ",
                           n->node[i].addr);
         count++;
     }
+    if (ret_text && count > UNREACHABLE_NAMED_MAX)
+        tc_buf_printf(ret_text, " and %zu more", count - UNREACHABLE_NAMED_MAX);
     return count;
 }
 

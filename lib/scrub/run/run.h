@@ -19,8 +19,8 @@
  * Memory: results are protobuf messages (proto/scrubber.proto), which the daemon stores, displays
  * and sends. Free them with tercet__pb__scrub_group__free_unpacked(g, NULL).
  *
- * Limits: SCRUB_NODES_MAX nodes, COMPARE_COPIES_MAX - 1 replicas, and SCRUB_FINDINGS_MAX findings
- * per group. Further findings are dropped.
+ * Limits: COMPARE_COPIES_MAX - 1 replicas and SCRUB_FINDINGS_MAX findings per group. Further
+ * findings are dropped.
  */
 #ifndef TC_SCRUB_RUN_RUN_H
 #define TC_SCRUB_RUN_RUN_H
@@ -28,12 +28,10 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "proto/scrubber.pb-c.h"
-#include "proto/storage.pb-c.h"
+#include "scrub/run/nodes.h"
 
 enum {
-    SCRUB_NODES_MAX = 64,
     SCRUB_FINDINGS_MAX = 200,
-    SCRUB_INDEXES_MAX = 4096, /* per scrub run */
 };
 
 struct archive_extent;
@@ -57,6 +55,9 @@ struct scrub_env {
     /* Make a blocking unary call to a storage node and append the response to ret_reply. */
     tc_err (*ask)(void *user, const char *addr, const char *method, struct tc_slice request,
                   uint32_t deadline_ms, struct tc_buf *ret_reply);
+    /* Request NodeInfo from the nodes concurrently, and set the `info` of those that respond. If
+     * this is NULL, they are asked one after the other. */
+    void (*ask_nodes)(void *user, struct scrub_node *nodes, size_t count, uint32_t deadline_ms);
     /* Sleep. Return false if the daemon is stopping and the run should end. */
     bool (*pause)(void *user, uint32_t ms);
     uint64_t (*wall_ms)(void *user);
@@ -90,29 +91,6 @@ struct scrub_env {
     uint64_t delete_after_ms; /* delay before unneeded objects are deleted */
 };
 
-/* The NodeInfo responses of the storage nodes at the start of a scrub run. */
-struct scrub_nodes {
-    size_t count;
-    struct {
-        const char *addr;                /* borrowed */
-        Tercet__Pb__NodeInfoReply *info; /* replicas sorted by group_id; NULL: no response */
-    } node[SCRUB_NODES_MAX];
-};
-
-/* Request NodeInfo from the first SCRUB_NODES_MAX addresses, which must outlive ret_nodes. */
-void scrub_nodes_query(const struct scrub_env *env, const char *const *addrs, size_t count,
-                       struct scrub_nodes *ret_nodes);
-void scrub_nodes_deinit(struct scrub_nodes *n);
-/* Return the lowest group ID above group_id that any node holds, or 0 if there is none. */
-uint64_t scrub_nodes_next_group_id(const struct scrub_nodes *n, uint64_t group_id);
-/* Return the last index of the group's log if every member is healthy and has stored and applied
- * exactly that index. Otherwise return 0. If the result equals the index of an earlier scrub
- * marker, nothing has been written since. */
-uint64_t scrub_nodes_idle_index(const struct scrub_nodes *n, uint64_t group_id);
-/* Return the number of nodes that did not respond. If ret_text is not NULL, append a message that
- * lists them. */
-size_t scrub_nodes_unreachable(const struct scrub_nodes *n, struct tc_buf *ret_text);
-
 enum scrub_depth {
     SCRUB_QUICK, /* only the vectors check: one or two messages per replica */
     SCRUB_DEEP,  /* all checks: reads all live pages and the group's archive */
@@ -135,8 +113,8 @@ struct scrub_global_index {
     uint32_t id;
     char name[256];
 };
-/* List up to `max` global indexes from the reported schemas, and return their number. */
-size_t scrub_list_indexes(const struct scrub_nodes *n, struct scrub_global_index *ret, size_t max);
+/* Append the global indexes in the reported schemas, as an array of struct scrub_global_index. */
+void scrub_list_indexes(const struct scrub_nodes *n, struct tc_buf *ret_indexes);
 /* Like scrub_nodes_idle_index, for all groups of the table and the index. Return a number that
  * changes with every write, or 0 if a write may be in progress. */
 uint64_t scrub_index_idle(const struct scrub_nodes *n, const struct scrub_global_index *which);

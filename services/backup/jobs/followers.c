@@ -10,13 +10,12 @@ enum {
 /* Return the lowest or highest applied index among the group's storage replicas that responded. */
 static uint64_t applied_index(const struct scrub_nodes *nodes, uint64_t group_id, bool lowest) {
     uint64_t found = lowest ? UINT64_MAX : 0;
-    for (size_t i = 0; i < nodes->count; i++)
-        for (size_t k = 0; nodes->node[i].info && k < nodes->node[i].info->n_replicas; k++) {
-            const Tercet__Pb__ReplicaInfo *r = nodes->node[i].info->replicas[k];
-            if (r->partition && r->partition->group_id == group_id && strcmp(r->state, "ok") == 0 &&
-                (r->applied < found) == lowest)
-                found = r->applied;
-        }
+    const struct scrub_replicas replicas = scrub_nodes_group(nodes, group_id);
+    for (size_t i = 0; i < replicas.count; i++) {
+        const Tercet__Pb__ReplicaInfo *r = replicas.at[i].info;
+        if (strcmp(r->state, "ok") == 0 && (r->applied < found) == lowest)
+            found = r->applied;
+    }
     return found;
 }
 
@@ -32,14 +31,10 @@ static bool caught_up(const Tercet__Pb__TableDescriptor *d, const struct scrub_n
 void jobs__await_followers(struct jobs *j, const Tercet__Pb__TableDescriptor *d) {
     struct scrub_nodes loaded, now;
     scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, &loaded);
-    const char *addrs[SCRUB_NODES_MAX];
-    size_t count = 0;
-    for (size_t i = 0; i < loaded.count; i++)
-        if (loaded.node[i].info) /* an unreachable node would delay every poll */
-            addrs[count++] = loaded.node[i].addr;
     bool done = caught_up(d, &loaded, &loaded);
     for (int polls = 0; !done && polls < POLLS_MAX && j->env.pause(j, POLL_MS); polls++) {
-        scrub_nodes_query(&j->env, addrs, count, &now);
+        /* Only the nodes that responded: an unreachable one would delay every poll. */
+        scrub_nodes_query_tables(&j->env, &loaded, d->table_id, d->table_id, &now);
         done = caught_up(d, &loaded, &now);
         scrub_nodes_deinit(&now);
     }

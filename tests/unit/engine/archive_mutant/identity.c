@@ -185,7 +185,8 @@ static void test_wrong_empty_bucket_is_not_claimed(void **state) {
 static tc_err check_owner(const struct archive *a, const struct leader *system, uint64_t archived,
                           uint32_t node_level) {
     Tercet__Pb__NodeInfoReply info = TERCET__PB__NODE_INFO_REPLY__INIT;
-    struct scrub_nodes nodes = {.count = 2, .node[1].info = &info};
+    struct scrub_node node[2] = {[1].info = &info};
+    const struct scrub_nodes nodes = {.count = 2, .node = node};
     const struct scrub_env env = {.store = a->store, .tails = archive_tails_new(a->store)};
     struct tc_buf why = {0};
     info.format_level = node_level;

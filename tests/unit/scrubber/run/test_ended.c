@@ -2,6 +2,7 @@
 #include "flaky.h"
 
 #include "engine/archive/trim.h"
+#include "proto/bytes.h"
 #include "scrub/run/unused.h"
 
 #include <inttypes.h>
@@ -22,7 +23,7 @@ struct rig {
     struct objstore *store;
     struct scrub_env env;
     struct scrub_ended_rules rules;
-    struct scrub_nodes nodes;
+    bool node_is_down;
     Tercet__Pb__NodeInfoReply info;
     Tercet__Pb__ReplicaInfo replica;
     Tercet__Pb__ReplicaInfo *replicas[1];
@@ -103,12 +104,21 @@ static void advance_time(struct rig *r, uint64_t ms) {
     archive_manifest_deinit(&m);
 }
 
+static tc_err ask(void *user, const char *addr, const char *method, struct tc_slice request,
+                  uint32_t deadline_ms, struct tc_buf *ret_reply) {
+    const struct rig *r = user;
+    (void)addr, (void)method, (void)request, (void)deadline_ms;
+    proto_append(ret_reply, &r->info.base);
+    return r->node_is_down ? TC_EUNAVAILABLE : TC_OK;
+}
+
 static void setup(struct rig *r) {
     static const struct group live = {.group_id = LIVE, .age_days = 0};
     *r = (struct rig){.disk = sim_fs_new(1), .now_ms = NOW_MS};
     assert_int_equal(tc_fs_mkdir(sim_fs_fs(r->disk), "s"), TC_OK);
     assert_int_equal(objstore_dir_new(sim_fs_fs(r->disk), "s", &r->store), TC_OK);
     r->env = (struct scrub_env){.store = r->store,
+                                .ask = ask,
                                 .wall_ms = wall_ms,
                                 .pause = pause_for,
                                 .user = r,
@@ -125,8 +135,6 @@ static void setup(struct rig *r) {
     r->partition.group_id = LIVE;
     r->info.replicas = r->replicas;
     r->info.n_replicas = 1;
-    r->nodes.count = 1;
-    r->nodes.node[0].info = &r->info;
     archive_group(r, &live);
     advance_time(r, 0);
 }
@@ -136,9 +144,18 @@ static void teardown(struct rig *r) {
     sim_fs_free(r->disk);
 }
 
+static tc_err collect(struct rig *r, struct scrub_ended_counts *ret_counts) {
+    static const char *const addrs[] = {"node"};
+    struct scrub_nodes nodes;
+    scrub_nodes_query(&r->env, addrs, 1, &nodes);
+    tc_err err = scrub_collect_ended(&r->env, &nodes, &r->rules, ret_counts);
+    scrub_nodes_deinit(&nodes);
+    return err;
+}
+
 static struct scrub_ended_counts run_only(struct rig *r) {
     struct scrub_ended_counts c;
-    assert_int_equal(scrub_collect_ended(&r->env, &r->nodes, &r->rules, &c), TC_OK);
+    assert_int_equal(collect(r, &c), TC_OK);
     return c;
 }
 
@@ -211,7 +228,7 @@ static void a_group_that_is_needed_is_retained(void **state) {
     r.partition.group_id = 2; /* a node holds it */
     expect_archives(&r, old, 1, "+");
     setup(&r);
-    r.nodes.node[0].info = NULL; /* an unreachable node may hold it */
+    r.node_is_down = true; /* an unreachable node may hold it */
     expect_archives(&r, old, 1, "+");
     setup(&r);
     r.backup_ms = NOW_MS - 40 * DAY_MS;
@@ -332,7 +349,7 @@ static void an_unreadable_manifest_prevents_all_deletion(void **state) {
     assert_int_equal(
         sim_fs_flip(r.disk, "s/groups/0000000000000003/manifest/00000000000000000002", 20, 1),
         TC_OK);
-    assert_int_equal(scrub_collect_ended(&r.env, &r.nodes, &r.rules, &c), TC_ECORRUPT);
+    assert_int_equal(collect(&r, &c), TC_ECORRUPT);
     assert_int_equal(count_objects(&r, 2), 4);
     teardown(&r);
 }
@@ -351,7 +368,7 @@ static void deletion_resumes_after_a_crash(void **state) {
         f.fails_from = at;
         (void)run_and_wait(&r);
         r.env.store = &f.store;
-        tc_err err = scrub_collect_ended(&r.env, &r.nodes, &r.rules, &c);
+        tc_err err = collect(&r, &c);
         assert_int_equal(err, at <= 5 ? TC_EUNAVAILABLE : TC_OK);
         r.env.store = r.store;
         (void)run_and_wait(&r);

@@ -181,13 +181,15 @@ static struct fixture *setup(void) {
 static Tercet__Pb__ScrubGroup *run_check(struct fixture *f) {
     static const char *const addrs[] = {"node"};
     struct scrub_nodes nodes;
-    struct scrub_global_index indexes[4];
+    struct tc_buf listed = {0};
     scrub_nodes_query(&f->env, addrs, 1, &nodes);
-    assert_int_equal(scrub_list_indexes(&nodes, indexes, 4),
-                     1); /* both groups list the same index */
+    scrub_list_indexes(&nodes, &listed);
+    const struct scrub_global_index *indexes = (const void *)listed.data;
+    assert_int_equal(listed.len, sizeof *indexes); /* both groups list the same index */
     assert_int_equal(indexes[0].id, 4);
     assert_string_equal(indexes[0].name, "by-g");
     Tercet__Pb__ScrubGroup *g = scrub_check_index(&f->env, &nodes, &indexes[0]);
+    tc_buf_deinit(&listed);
     scrub_nodes_deinit(&nodes);
     assert_int_equal(g->group_id, ROWS_TABLE);
     assert_int_equal(g->table_id, TABLE);

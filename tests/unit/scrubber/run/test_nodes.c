@@ -1,0 +1,125 @@
+/* Tests the view of the storage nodes with a cluster of a thousand stores. */
+#include "cluster.h"
+
+#include "proto/bytes.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    NODES = 1000,
+    GROUPS_PER_NODE = 3,
+    GROUPS = NODES * GROUPS_PER_NODE,
+    GROUPS_PER_TABLE = 10,
+    COPIES = 3,
+};
+
+struct fleet {
+    struct scrub_env env;
+    char names[NODES][8];
+    const char *addrs[NODES];
+    size_t reachable; /* nodes with a lower number respond */
+    uint64_t queries;
+};
+
+static uint64_t table_of(uint64_t group_id) {
+    return GROUPS - (group_id - 1) / GROUPS_PER_TABLE; /* not in the order of the groups */
+}
+
+/* Group g has replicas on node (g - 1) % NODES and the two nodes after it. */
+static void pack_node_info(size_t node, struct tc_buf *out) {
+    Tercet__Pb__Partition partitions[GROUPS_PER_NODE * COPIES];
+    Tercet__Pb__ReplicaInfo replicas[GROUPS_PER_NODE * COPIES], *list[GROUPS_PER_NODE * COPIES];
+    Tercet__Pb__NodeInfoReply info = TERCET__PB__NODE_INFO_REPLY__INIT;
+    for (size_t i = 0; i < GROUPS_PER_NODE * COPIES; i++) {
+        tercet__pb__partition__init(&partitions[i]);
+        tercet__pb__replica_info__init(&replicas[i]);
+        partitions[i].group_id = 1 + (node + NODES - i % COPIES) % NODES + i / COPIES * NODES;
+        partitions[i].table_id = table_of(partitions[i].group_id);
+        replicas[i].partition = &partitions[i];
+        list[info.n_replicas++] = &replicas[i];
+    }
+    info.replicas = list;
+    proto_append(out, &info.base);
+}
+
+static tc_err ask(void *user, const char *addr, const char *method, struct tc_slice request,
+                  uint32_t deadline_ms, struct tc_buf *ret_reply) {
+    struct fleet *f = user;
+    size_t node = strtoul(addr, NULL, 10);
+    (void)request, (void)deadline_ms;
+    assert_string_equal(method, SCRUB_NODE_INFO_METHOD);
+    f->queries++;
+    if (node >= f->reachable)
+        return TC_EUNAVAILABLE;
+    pack_node_info(node, ret_reply);
+    return TC_OK;
+}
+
+static uint64_t wall_ms(void *user) {
+    (void)user;
+    return 1;
+}
+
+static void query_fleet(struct fleet *f, size_t reachable, struct scrub_nodes *ret_nodes) {
+    *f = (struct fleet){.env = {.ask = ask, .wall_ms = wall_ms, .user = f}, .reachable = reachable};
+    for (size_t i = 0; i < NODES; i++) {
+        snprintf(f->names[i], sizeof f->names[i], "%zu", i);
+        f->addrs[i] = f->names[i];
+    }
+    scrub_nodes_query(&f->env, f->addrs, NODES, ret_nodes);
+}
+
+static void every_replica_is_found_by_group_and_table(void **state) {
+    (void)state;
+    struct fleet f;
+    struct scrub_nodes nodes, some;
+    query_fleet(&f, NODES, &nodes);
+    for (uint64_t id = 1; id <= GROUPS; id++) {
+        const struct scrub_replicas replicas = scrub_nodes_group(&nodes, id);
+        assert_int_equal(replicas.count, COPIES);
+        for (size_t i = 0; i < COPIES; i++)
+            assert_true(((size_t)(replicas.at[i].node - nodes.node) + GROUPS + 1 - id) % NODES <
+                        COPIES);
+        assert_int_equal(scrub_nodes_next_group_id(&nodes, id), id < GROUPS ? id + 1 : 0);
+        assert_int_equal(scrub_nodes_table(&nodes, table_of(id)).count, GROUPS_PER_TABLE * COPIES);
+        assert_int_equal(scrub_nodes_next_of_table(&nodes, table_of(id), id),
+                         id % GROUPS_PER_TABLE != 0 ? id + 1 : 0);
+    }
+    assert_int_equal(scrub_nodes_group(&nodes, GROUPS + 1).count, 0);
+    assert_int_equal(scrub_nodes_table(&nodes, 1).count, 0);
+    scrub_nodes_query_tables(&f.env, &nodes, table_of(1), table_of(501), &some);
+    assert_int_equal(some.count, 2 * (GROUPS_PER_TABLE + COPIES - 1));
+    assert_int_equal(scrub_nodes_table(&some, table_of(501)).count, GROUPS_PER_TABLE * COPIES);
+    scrub_nodes_deinit(&some);
+    scrub_nodes_deinit(&nodes);
+}
+
+/* The fleet's groups have no members, so none of them can log a scrub marker. */
+static void an_outage_does_not_cause_a_query_for_every_group(void **state) {
+    (void)state;
+    struct fleet f;
+    struct scrub_nodes nodes;
+    struct tc_buf text = {0};
+    query_fleet(&f, NODES / 10, &nodes);
+    assert_int_equal(scrub_nodes_unreachable(&nodes, &text), NODES - NODES / 10);
+    assert_true(text.len < 200);
+    for (uint64_t id = 1; id <= GROUPS; id++) {
+        Tercet__Pb__ScrubGroup *g = scrub_check_group_refreshing(&f.env, &nodes, id, SCRUB_QUICK);
+        assert_int_equal(scrub_group_state(g), TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN);
+        tercet__pb__scrub_group__free_unpacked(g, NULL);
+    }
+    assert_true(f.queries < 30 * NODES);
+    tc_buf_deinit(&text);
+    scrub_nodes_deinit(&nodes);
+}
+
+int nodes_tests(void);
+
+int nodes_tests(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_replica_is_found_by_group_and_table),
+        cmocka_unit_test(an_outage_does_not_cause_a_query_for_every_group),
+    };
+    return cmocka_run_group_tests_name("nodes", tests, NULL, NULL);
+}
