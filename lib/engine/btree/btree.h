@@ -18,6 +18,9 @@
  * few hundred bytes and no file descriptor, and rereads its superblock and page map on the next
  * use.
  *
+ * Waiting: calls block while they read from the disk, unless the pool has a waiter (reads.h). Every
+ * call that may read a page or reload the tree can then return TC_EPENDING.
+ *
  * Corruption: each page stores its checksum, page number, group and generation. The parent page
  * stores the checksum too, in order to detect lost and misdirected writes. Every page is
  * verified when it is read from disk. A bad page is never served: the call returns TC_ECORRUPT,
@@ -120,7 +123,7 @@ struct btree_damage {
 TC_MUST_USE tc_err btree_open(struct tc_fs *fs, const char *path, const struct btree_opts *opts,
                               struct btree **ret_tree);
 /* Close the tree, discarding changes since the last checkpoint. No checkpoint, snapshot,
- * verification or cursor may be in use. NULL is a no-op. */
+ * verification or cursor may be in use, but deferred reads may be. NULL is a no-op. */
 void btree_close(struct btree *t);
 /* Replace the `user` pointer that was given in btree_opts. */
 void btree_set_user(struct btree *t, void *user);
@@ -157,6 +160,10 @@ TC_MUST_USE tc_err btree_get(struct btree *t, struct tc_slice key, struct tc_sli
 TC_MUST_USE tc_err btree_put(struct btree *t, struct tc_slice key, struct tc_slice value);
 /* Delete an item, or return TC_ENOTFOUND. dirty_bytes_max and file_bytes_max do not apply. */
 TC_MUST_USE tc_err btree_delete(struct btree *t, struct tc_slice key);
+/* Read the pages that a put or, with `deletes`, a delete of the key needs. To make several writes
+ * without a read between them, hold the pool (btree_pool_hold), prepare them all, and then write.
+ */
+TC_MUST_USE tc_err btree_prepare(struct btree *t, struct tc_slice key, bool deletes);
 
 enum btree_seek {
     BTREE_GE, /* first key >= the given one */
@@ -175,6 +182,7 @@ struct btree_cursor {
     uint32_t page;
     uint32_t at;
     bool valid;
+    bool backward; /* the direction of the last seek, for reading ahead */
 };
 
 void btree_cursor_init(struct btree_cursor *c, struct btree *t);

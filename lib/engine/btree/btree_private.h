@@ -12,8 +12,10 @@
 
 #include "base/assert.h"
 #include "base/list.h"
+#include "base/map.h"
 #include "engine/btree/page.h"
 #include "engine/btree/pool.h"
+#include "engine/btree/reads.h"
 #include "env/fs.h"
 
 enum {
@@ -21,6 +23,7 @@ enum {
     BTREE_EVICT_COUNT_MAX = 64,  /* maximum evictions per call, to limit its latency */
     BTREE_WRITE_BYTES = 1048576, /* maximum size of one write of adjacent pages */
     BTREE_VERSION_MAX = BTREE_SNAPSHOT_MAX + 4,
+    BTREE_RELOAD_PAGE = 0, /* the target of a read that reloads the tree */
 };
 
 /* The in-memory copy of one tree page, or of one run (consecutive pages that hold a large value).
@@ -30,6 +33,7 @@ struct btree_frame {
     struct tc_list link;      /* in the tree's clean or dirty list, or the checkpoint's */
     struct tc_list pool_link; /* in the pool's eviction list while clean */
     struct btree *tree;
+    struct btree_read *pin; /* the read whose waiters keep the page from being evicted, or NULL */
     uint32_t page;
     uint32_t pages; /* number of pages on disk */
     bool dirty;     /* newer than the disk */
@@ -91,6 +95,21 @@ struct btree_path {
     struct btree_level level[BTREE_DEPTH_MAX];
 };
 
+/* A tree page or a run to read, and what its parent says about it. */
+struct btree_target {
+    uint32_t page;
+    uint32_t crc;
+    uint32_t level;     /* of a tree page */
+    uint32_t run_bytes; /* the length of a large value; 0 for a tree page */
+};
+
+/* What a reload reads from the file. */
+struct btree_image {
+    struct btree_super *copies; /* all BTREE_SUPER_COUNT superblocks */
+    uint8_t *map;               /* the page map of the newest one, with its header; may be NULL */
+    const char *map_damage;     /* NULL if the map is intact */
+};
+
 struct btree_pool {
     size_t memory_bytes;
     size_t clean_bytes;
@@ -103,6 +122,19 @@ struct btree_pool {
     struct tc_list files; /* trees whose file may be closed, least recently used first */
     size_t frozen_bytes;
     struct tc_list heavy; /* trees with dirty pages, in order of checkpoint priority */
+
+    /* Deferred reads; see reads.h. */
+    uint32_t readers;
+    struct btree_waiter *waiter; /* NULL: reads block */
+    struct tc_list ready;        /* waiters whose reads have ended */
+    struct tc_map shares;        /* id -> struct btree_share */
+    struct tc_list turns;        /* shares with queued reads */
+    uint32_t queued_count;
+    uint32_t running_count;
+    uint32_t hold_count;
+    size_t pinned_bytes;
+    uint64_t deferred_count;
+    uint64_t blocking_count;
 };
 
 struct btree {
@@ -113,7 +145,7 @@ struct btree {
     struct tc_list dirty_link; /* in the pool's `heavy` list */
     struct tc_file *file;      /* NULL while the file is closed */
     struct tc_list file_link;
-    uint32_t file_users; /* checkpoints and snapshots that need the file to stay open */
+    uint32_t file_users; /* checkpoints, snapshots and reads that need the file to stay open */
     char *path;          /* owned */
     uint64_t group_id;
     size_t dirty_bytes_max;
@@ -135,6 +167,8 @@ struct btree {
     size_t clean_bytes;
     size_t dirty_bytes; /* includes frozen and dead frames */
     uint64_t page_reads;
+    struct tc_map reads; /* page number -> struct btree_read */
+    bool closed;         /* only the file remains, for the reads that are still running */
 
     uint32_t map_page; /* page map run that the next checkpoint replaces; 0: none */
     uint32_t map_pages;
@@ -149,6 +183,7 @@ struct btree {
     uint32_t version_count;
     uint32_t snapshot_count;
     struct btree_checkpoint *ckpt;
+    _Atomic uint64_t slot_gens[2]; /* the last checkpoint begun for each superblock slot */
     tc_err failed;
 
     uint32_t last_leaf; /* position of the last insert, used to detect sequential inserts */
@@ -220,8 +255,28 @@ tc_err btree__load(struct btree *t, uint32_t page, uint32_t crc, uint32_t level,
                    struct btree_frame **ret_frame, const char **ret_what);
 tc_err btree__load_run(struct btree *t, const struct btree_run_ref *ref, uint32_t len,
                        struct btree_frame **ret_frame, const char **ret_what);
+/* Prefetch child `i` of an inner page, or the large value of cell `i` of a leaf. Does nothing if
+ * that is cached or the cell has no large value. The pool must have a waiter. */
+void btree__prefetch_cell(struct btree *t, const struct btree_page *p, uint32_t i);
+/* Allocate a clean frame to read into. Pass it to btree__frame_cache or btree__frame_free. */
+struct btree_frame *btree__frame_for(struct btree *t, const struct btree_target *target);
+void btree__frame_cache(struct btree *t, struct btree_frame *f);
+
+/* reads.c */
+/* Return true if the pool has a waiter and a read of the page is under way or has failed. */
+bool btree__is_deferred(const struct btree *t, uint32_t page);
+/* Make the pool's waiter wait for the target. Returns TC_EPENDING, or the error of its read. */
+tc_err btree__defer(struct btree *t, const struct btree_target *target, const char **ret_what);
+void btree__prefetch(struct btree *t, const struct btree_target *target);
+/* End the read of a page that was freed or obtained in another way, if there is such a read. */
+void btree__cancel_read(struct btree *t, uint32_t page);
+void btree__cancel_reads(struct btree *t);
+void btree__frame_unpin(struct btree_frame *f);
 
 /* pool.c */
+/* Return true if a read has to block, and count it. Otherwise it may use only the system's cache.
+ */
+bool btree__read_blocks(struct btree_pool *p);
 /* Evict clean pages that exceed the budget. Call it before an operation, never during one. */
 void btree__evict_pages(struct btree_pool *p);
 void btree__pool_drop_spare(struct btree_pool *p);
@@ -243,6 +298,12 @@ uint32_t btree__page_crc(const struct btree_page *p);
 /* Read pages from disk. Returns TC_ECORRUPT and sets *ret_what if the file is too short. */
 tc_err btree__read_pages(struct tc_file *file, uint32_t page, uint8_t *data, size_t len,
                          const char **ret_what);
+/* Like btree__read_pages, but unless `wait` is set, return TC_EPENDING instead of blocking. */
+tc_err btree__try_pages(struct tc_file *file, uint32_t page, uint8_t *data, size_t len, bool wait,
+                        const char **ret_what);
+/* Read a target as btree__try_pages does, and verify it. Uses no state of the tree. */
+tc_err btree__frame_read(struct tc_file *file, uint64_t group_id, const struct btree_target *target,
+                         uint8_t *data, bool wait, const char **ret_what);
 /* Record a damaged page, deriving its key range from the separator keys on the path to it. */
 void btree__damage_set(struct btree_damage *d, uint32_t page, const char *what,
                        const struct btree_page *const *pages, const uint32_t *ats, uint32_t depth);
@@ -297,10 +358,14 @@ void btree__rebalance(struct btree *t, struct btree_path *p);
 /* super.c */
 void btree__super_seal(struct btree_super *s);
 const char *btree__super_check(const struct btree_super *s, uint64_t group_id);
-/* Read the newest valid superblock. If a crash or corruption left its two copies different, rewrite
- * them and set *ret_repaired. */
-tc_err btree__super_read(struct tc_file *file, uint64_t group_id, struct btree_super *ret_super,
-                         bool *ret_repaired);
+/* Read all BTREE_SUPER_COUNT superblocks into zeroed memory. `wait` is as for btree__try_pages. */
+tc_err btree__super_read(struct tc_file *file, bool wait, struct btree_super *copies);
+/* Return the newest valid superblock, or NULL. */
+const struct btree_super *btree__super_newest(const struct btree_super *copies, uint64_t group_id);
+/* If a crash or corruption left the two copies of `s` different, rewrite them and set
+ * *ret_repaired. */
+tc_err btree__super_repair(struct tc_file *file, const struct btree_super *copies,
+                           const struct btree_super *s, bool *ret_repaired);
 /* Write both copies and sync. */
 tc_err btree__super_write(struct tc_file *file, const struct btree_super *s);
 struct btree_version *btree__version_new(struct btree *t);
@@ -314,8 +379,16 @@ tc_err btree__sync_parent(struct tc_fs *fs, const char *path);
 
 /* tree.c: record damage that has no key range, such as a bad superblock or page map. */
 void btree__record_damage(struct btree *t, uint32_t page, const char *what);
+/* Free a closed tree, unless a running read still uses its file. */
+void btree__free_if_unused(struct btree *t);
 
 /* unload.c */
+/* Read what a reload needs, using no state of the tree. Deinitialize the image even on failure. */
+tc_err btree__image_read(struct tc_file *file, uint64_t group_id, bool wait,
+                         struct btree_image *ret_image);
+/* Reload the tree from an image. The file must be open. */
+tc_err btree__image_load(struct btree *t, const struct btree_image *image);
+void btree__image_deinit(struct btree_image *image);
 /* Start an operation: mark the tree as used, evict excess pages and reload the tree if
  * necessary. */
 TC_MUST_USE tc_err btree__begin_operation(struct btree *t);
@@ -326,8 +399,11 @@ TC_MUST_USE tc_err btree__read_metadata(struct btree *t);
 void btree__keep_stamp(struct btree *t, const struct btree_version *v);
 
 /* map.c */
+/* Read and verify the page map of `s`. Damage is not an error; it is noted in the image. */
+tc_err btree__map_read(struct tc_file *file, const struct btree_super *s, bool wait,
+                       struct btree_image *image);
 /* Mark the durable version's pages as allocated. If the page map is damaged, mark all pages. */
-tc_err btree__map_load(struct btree *t);
+void btree__map_load(struct btree *t, const struct btree_image *image);
 static inline uint32_t btree__map_bytes(uint32_t page_count) {
     return (page_count / 64 + 1) * 8;
 }

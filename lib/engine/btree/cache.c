@@ -94,6 +94,7 @@ struct btree_frame *btree__frame_new(struct btree *t, uint32_t page, uint32_t pa
 void btree__frame_free(struct btree *t, struct btree_frame *f) {
     struct btree_pool *p = t->pool;
     TC_ASSERT(tc_list_empty(&f->pool_link));
+    btree__frame_unpin(f);
     if (f->pages == 1 && p->spare_count < SPARE_COUNT_MAX) {
         tc_list_push_front(&p->spare, &f->link);
         p->spare_count++;
@@ -134,38 +135,69 @@ void btree__frame_make_clean(struct btree *t, struct btree_frame *f) {
     enter_clean(t, f);
 }
 
-/* Read a page or run from disk into a clean frame, without adding the frame to the page table. */
-static tc_err read_frame(struct btree *t, uint32_t page, uint32_t pages, size_t len,
-                         struct btree_frame **ret_frame, const char **ret_what) {
-    if (page < BTREE_SUPER_COUNT || (uint64_t)page + pages > t->space.page_count) {
-        *ret_what = "page number is outside the file";
-        return TC_ECORRUPT;
-    }
-    TC_TRY(btree__file_open(t));
-    struct btree_frame *f = frame_init(t, page, pages, /* dirty= */ false);
-    tc_err err = btree__read_pages(t->file, page, f->data, len, ret_what);
-    if (err != TC_OK) {
-        btree__frame_free(t, f);
-        return err;
-    }
-    t->page_reads += pages;
-    *ret_frame = f;
-    return TC_OK;
+struct btree_frame *btree__frame_for(struct btree *t, const struct btree_target *target) {
+    return frame_init(t, target->page, btree__run_pages(target->run_bytes), /* dirty= */ false);
 }
 
-static void cache_frame(struct btree *t, struct btree_frame *f) {
+void btree__frame_cache(struct btree *t, struct btree_frame *f) {
     TC_ASSERT(!f->dirty && btree__entry(t->table.chunks, f->page)->frame == NULL);
     btree__entry(t->table.chunks, f->page)->frame = f;
     enter_clean(t, f);
+    t->page_reads += f->pages;
+}
+
+static bool is_in_file(const struct btree *t, const struct btree_target *target) {
+    return target->page >= BTREE_SUPER_COUNT &&
+           (uint64_t)target->page + btree__run_pages(target->run_bytes) <= t->space.page_count;
 }
 
 /* Prefer the checksum that this process last wrote, because the parent's copy may be out of
  * date. */
-static uint32_t expected_crc(const struct btree *t, uint32_t page, uint32_t crc) {
-    if (page >= t->space.page_count)
-        return crc;
-    const struct btree_entry *e = btree__entry(t->table.chunks, page);
-    return e->known ? e->crc : crc;
+static void correct_crc(const struct btree *t, struct btree_target *target) {
+    const struct btree_entry *e = btree__entry(t->table.chunks, target->page);
+    if (e->known)
+        target->crc = e->crc;
+}
+
+/* Bring a page or run into the cache, or defer that if it would block a waiter. */
+static tc_err read_frame(struct btree *t, struct btree_target target,
+                         struct btree_frame **ret_frame, const char **ret_what) {
+    if (!is_in_file(t, &target)) {
+        *ret_what = "page number is outside the file";
+        return TC_ECORRUPT;
+    }
+    correct_crc(t, &target);
+    if (btree__is_deferred(t, target.page))
+        return btree__defer(t, &target, ret_what);
+    TC_TRY(btree__file_open(t));
+    struct btree_frame *f = btree__frame_for(t, &target);
+    tc_err err = btree__frame_read(t->file, t->group_id, &target, f->data,
+                                   btree__read_blocks(t->pool), ret_what);
+    if (err != TC_OK) {
+        btree__frame_free(t, f);
+        return err == TC_EPENDING ? btree__defer(t, &target, ret_what) : err;
+    }
+    btree__cancel_read(t, target.page);
+    btree__frame_cache(t, f);
+    *ret_frame = f;
+    return TC_OK;
+}
+
+void btree__prefetch_cell(struct btree *t, const struct btree_page *p, uint32_t i) {
+    struct btree_target target = {0};
+    if (p->type == BTREE_INNER) {
+        target.page = btree_page_child(p, i);
+        target.crc = btree_page_child_crc(p, i);
+        target.level = p->level - 1u;
+    } else if (btree_page_value_in_run(p, i)) {
+        target.page = btree_page_ref(p, i).page;
+        target.crc = btree_page_ref(p, i).crc;
+        target.run_bytes = btree_page_value_len(p, i);
+    }
+    if (!is_in_file(t, &target) || btree__entry(t->table.chunks, target.page)->frame)
+        return;
+    correct_crc(t, &target);
+    btree__prefetch(t, &target);
 }
 
 static struct btree_frame *find_cached_frame(struct btree *t, uint32_t page) {
@@ -181,14 +213,8 @@ tc_err btree__load(struct btree *t, uint32_t page, uint32_t crc, uint32_t level,
                    struct btree_frame **ret_frame, const char **ret_what) {
     struct btree_frame *f = find_cached_frame(t, page);
     if (!f) {
-        TC_TRY(read_frame(t, page, 1, BTREE_PAGE_BYTES, &f, ret_what));
-        crc = expected_crc(t, page, crc);
-        *ret_what = btree__check_tree_page(f->data, page, t->group_id, level, crc);
-        if (*ret_what) {
-            btree__frame_free(t, f);
-            return TC_ECORRUPT;
-        }
-        cache_frame(t, f);
+        struct btree_target target = {.page = page, .crc = crc, .level = level};
+        TC_TRY(read_frame(t, target, &f, ret_what));
     } else if (btree__page(f)->magic != BTREE_PAGE_MAGIC || btree__page(f)->type == BTREE_RUN ||
                btree__page(f)->level != level) {
         *ret_what = "page is referenced by two parents";
@@ -202,17 +228,10 @@ tc_err btree__load_run(struct btree *t, const struct btree_run_ref *ref, uint32_
                        struct btree_frame **ret_frame, const char **ret_what) {
     struct btree_frame *f = find_cached_frame(t, ref->page);
     if (!f) {
-        size_t bytes = BTREE_HEADER_BYTES + (size_t)len;
-        TC_TRY(read_frame(t, ref->page, btree__run_pages(len), bytes, &f, ret_what));
-        struct btree_run_ref expected = *ref;
-        expected.crc = expected_crc(t, ref->page, ref->crc);
-        *ret_what = btree__check_run(f->data, &expected, t->group_id, len);
-        if (*ret_what) {
-            btree__frame_free(t, f);
-            return TC_ECORRUPT;
-        }
-        cache_frame(t, f);
-    } else if (btree__page(f)->type != BTREE_RUN || btree__page(f)->run_bytes != len) {
+        struct btree_target target = {.page = ref->page, .crc = ref->crc, .run_bytes = len};
+        TC_TRY(read_frame(t, target, &f, ret_what));
+    }
+    if (btree__page(f)->type != BTREE_RUN || btree__page(f)->run_bytes != len) {
         *ret_what = "page is referenced by two parents";
         return TC_ECORRUPT;
     }

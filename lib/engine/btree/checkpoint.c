@@ -95,6 +95,7 @@ tc_err btree_checkpoint_begin(struct btree *t, const struct btree_stamp *stamp,
     c->file = t->file;
     c->version = btree__version_new(t);
     fill_superblock(t, stamp, &c->version->super);
+    t->slot_gens[c->version->super.slot] = t->gen;
     move_list(&t->dirty, &c->frames);
     btree__table_cover(t, t->space.page_count);
     c->chunks = t->table.chunks;

@@ -1,5 +1,9 @@
 #include "engine/btree/btree_private.h"
 
+enum {
+    AHEAD_BYTES_MAX = 1 << 20, /* of large values that one miss prefetches */
+};
+
 tc_err btree_get(struct btree *t, struct tc_slice key, struct tc_slice *ret_value) {
     if (t->root == 0)
         return TC_ENOTFOUND;
@@ -40,8 +44,7 @@ static tc_err move_to_adjacent_leaf(struct btree_cursor *c, struct btree_path *p
 }
 
 /* key may point to c->key, so it must be read before set_position() overwrites that. */
-tc_err btree_cursor_seek(struct btree_cursor *c, enum btree_seek how, struct tc_slice key) {
-    c->valid = false;
+static tc_err seek(struct btree_cursor *c, enum btree_seek how, struct tc_slice key) {
     if (c->tree->root == 0)
         return TC_EEND;
     TC_TRY(btree__begin_operation(c->tree));
@@ -63,11 +66,16 @@ tc_err btree_cursor_seek(struct btree_cursor *c, enum btree_seek how, struct tc_
     return move_to_adjacent_leaf(c, &p, forward);
 }
 
+tc_err btree_cursor_seek(struct btree_cursor *c, enum btree_seek how, struct tc_slice key) {
+    tc_err err = seek(c, how, key);
+    if (err == TC_OK)
+        c->backward = how == BTREE_LE || how == BTREE_LT;
+    else if (err != TC_EPENDING)
+        c->valid = false;
+    return err;
+}
+
 tc_err btree_cursor_last(struct btree_cursor *c) {
-    struct btree *t = c->tree;
-    c->valid = false;
-    if (t->root == 0)
-        return TC_EEND;
     uint8_t top[BTREE_KEY_BYTES_MAX];
     memset(top, 0xff, sizeof top);
     return btree_cursor_seek(c, BTREE_LE, tc_slice(top, sizeof top));
@@ -100,12 +108,32 @@ tc_err btree_cursor_prev(struct btree_cursor *c) {
     return move_cursor(c, false);
 }
 
+/* Prefetch the large values that follow the cursor's in its leaf. */
+static void read_values_ahead(const struct btree_cursor *c) {
+    const struct btree_frame *f = same_leaf(c);
+    if (f == NULL)
+        return;
+    const struct btree_page *p = btree__page(f);
+    uint32_t left = c->backward ? c->at : p->count - 1u - c->at;
+    size_t bytes = 0;
+    for (uint32_t k = 1; k <= left && k <= c->tree->pool->waiter->ahead && bytes < AHEAD_BYTES_MAX;
+         k++) {
+        uint32_t i = c->backward ? c->at - k : c->at + k;
+        btree__prefetch_cell(c->tree, p, i);
+        bytes += btree_page_value_len(p, i);
+    }
+}
+
 tc_err btree_cursor_value(struct btree_cursor *c, struct tc_slice *ret_value) {
     if (!c->valid)
         return TC_ENOTFOUND;
     struct btree_frame *f = same_leaf(c);
-    if (!f || btree_page_value_in_run(btree__page(f), c->at))
-        return btree_get(c->tree, tc_buf_slice(&c->key), ret_value);
+    if (!f || btree_page_value_in_run(btree__page(f), c->at)) {
+        tc_err err = btree_get(c->tree, tc_buf_slice(&c->key), ret_value);
+        if (err == TC_EPENDING)
+            read_values_ahead(c);
+        return err;
+    }
     const struct btree_page *p = btree__page(f);
     *ret_value = tc_slice(btree_page_rest(p, c->at), btree_page_value_len(p, c->at));
     return TC_OK;

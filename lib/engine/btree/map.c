@@ -21,34 +21,31 @@ static void load_bitmap(struct btree_space *s, const uint8_t *bitmap) {
         s->busy_count += (uint32_t)__builtin_popcountll(s->busy[word]);
 }
 
-tc_err btree__map_load(struct btree *t) {
-    const struct btree_super *s = &t->durable->super;
+tc_err btree__map_read(struct tc_file *file, const struct btree_super *s, bool wait,
+                       struct btree_image *image) {
     uint32_t len = btree__map_bytes(s->page_count);
-    t->map_page = s->map_page;
-    t->map_pages = s->map_page == 0 ? 0 : btree__run_pages(len);
-    t->map_birth = s->gen;
-    if (s->map_page == 0) {
-        mark_all_pages_used(&t->space); /* a new file contains only superblocks */
+    struct btree_target target = {.page = s->map_page, .crc = s->map_crc, .run_bytes = len};
+    if (s->map_page == 0)
         return TC_OK;
-    }
-    uint8_t *data = malloc(BTREE_HEADER_BYTES + (size_t)len);
-    TC_ASSERT(data != NULL);
-    struct btree_run_ref ref = btree__map_ref(s);
-    const char *what = NULL;
-    tc_err err = btree__read_pages(t->file, ref.page, data, BTREE_HEADER_BYTES + len, &what);
-    if (err == TC_OK)
-        what = btree__check_run(data, &ref, t->group_id, len);
-    if (what) {
-        /* The items are intact, but the set of free pages is unknown, so treat all pages as
-         * used. */
+    image->map = malloc(BTREE_HEADER_BYTES + (size_t)len);
+    TC_ASSERT(image->map != NULL);
+    tc_err err =
+        btree__frame_read(file, s->group_id, &target, image->map, wait, &image->map_damage);
+    return image->map_damage ? TC_OK : err;
+}
+
+void btree__map_load(struct btree *t, const struct btree_image *image) {
+    const struct btree_super *s = &t->durable->super;
+    bool usable = image->map != NULL && image->map_damage == NULL;
+    t->map_page = usable ? s->map_page : 0;
+    t->map_pages = usable ? btree__run_pages(btree__map_bytes(s->page_count)) : 0;
+    t->map_birth = s->gen;
+    /* A new file has no map, and contains only superblocks. With a damaged map the items are
+     * intact, but the set of free pages is unknown. */
+    if (usable)
+        load_bitmap(&t->space, image->map + BTREE_HEADER_BYTES);
+    else
         mark_all_pages_used(&t->space);
-        t->map_page = 0;
-        t->map_pages = 0;
-        btree__record_damage(t, s->map_page, what);
-        err = TC_OK;
-    } else if (err == TC_OK) {
-        load_bitmap(&t->space, data + BTREE_HEADER_BYTES);
-    }
-    free(data);
-    return err;
+    if (image->map_damage)
+        btree__record_damage(t, s->map_page, image->map_damage);
 }

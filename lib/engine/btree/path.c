@@ -66,6 +66,15 @@ tc_err btree__descend(struct btree *t, struct tc_slice key, struct btree_path *p
     return TC_OK;
 }
 
+/* Prefetch the siblings that follow the child at which the path's last level points. */
+static void read_ahead(struct btree *t, struct btree_path *p, bool forward) {
+    const struct btree_level *last = btree__leaf(p);
+    const struct btree_page *parent = btree__page(last->frame);
+    uint32_t left = forward ? parent->count - 1u - last->at : last->at;
+    for (uint32_t k = 1; parent->level == 1 && k <= left && k <= t->pool->waiter->ahead; k++)
+        btree__prefetch_cell(t, parent, forward ? last->at + k : last->at - k);
+}
+
 tc_err btree__path_step(struct btree *t, struct btree_path *p, bool forward) {
     uint32_t levels = p->depth;
     for (p->depth--; p->depth > 0; p->depth--) {
@@ -78,7 +87,10 @@ tc_err btree__path_step(struct btree *t, struct btree_path *p, bool forward) {
     if (p->depth == 0)
         return TC_EEND;
     while (p->depth < levels) {
-        TC_TRY(push_child(t, p));
+        tc_err err = push_child(t, p);
+        if (err == TC_EPENDING)
+            read_ahead(t, p, forward);
+        TC_TRY(err);
         struct btree_level *last = btree__leaf(p);
         last->at = forward ? 0 : btree__page(last->frame)->count - 1u;
     }

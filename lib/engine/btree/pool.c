@@ -17,6 +17,9 @@ struct btree_pool *btree_pool_new(const struct btree_pool_opts *opts) {
     tc_list_init(&p->spare);
     tc_list_init(&p->files);
     tc_list_init(&p->heavy);
+    p->readers = opts->readers;
+    tc_list_init(&p->ready);
+    tc_list_init(&p->turns);
     return p;
 }
 
@@ -24,6 +27,8 @@ void btree_pool_free(struct btree_pool *p) {
     if (!p)
         return;
     TC_ASSERT(p->clean_bytes == 0 && p->dirty_bytes == 0 && p->open_files == 0);
+    TC_ASSERT(p->shares.count == 0 && p->pinned_bytes == 0 && tc_list_empty(&p->ready));
+    tc_map_deinit(&p->shares);
     btree__pool_drop_spare(p);
     free(p);
 }
@@ -33,7 +38,12 @@ struct btree_pool_stats btree_pool_stats(const struct btree_pool *p) {
                                      .clean_bytes = p->clean_bytes,
                                      .dirty_bytes = p->dirty_bytes,
                                      .frozen_bytes = p->frozen_bytes,
-                                     .open_files = p->open_files};
+                                     .open_files = p->open_files,
+                                     .queued_reads = p->queued_count,
+                                     .running_reads = p->running_count,
+                                     .pinned_bytes = p->pinned_bytes,
+                                     .deferred_reads = p->deferred_count,
+                                     .blocking_reads = p->blocking_count};
 }
 
 void btree__pool_drop_spare(struct btree_pool *p) {
@@ -49,12 +59,29 @@ static size_t clean_max(const struct btree_pool *p) {
     return p->memory_bytes > p->dirty_bytes + least ? p->memory_bytes - p->dirty_bytes : least;
 }
 
+bool btree__read_blocks(struct btree_pool *p) {
+    p->blocking_count += p->waiter == NULL;
+    return p->waiter == NULL;
+}
+
+void btree_pool_hold(struct btree_pool *p) {
+    btree__evict_pages(p);
+    p->hold_count++;
+}
+
+void btree_pool_release(struct btree_pool *p) {
+    TC_ASSERT(p->hold_count > 0);
+    p->hold_count--;
+}
+
 void btree__evict_pages(struct btree_pool *p) {
+    if (p->hold_count > 0)
+        return;
     for (int n = 0; n < BTREE_EVICT_COUNT_MAX && p->clean_bytes > clean_max(p); n++) {
         struct tc_list *pool_link = tc_list_pop_front(&p->clean);
         TC_ASSERT(pool_link != NULL);
         struct btree_frame *f = TC_CONTAINER(pool_link, struct btree_frame, pool_link);
-        if (f->recent) {
+        if (f->recent || f->pin) {
             f->recent = false;
             tc_list_push_back(&p->clean, pool_link);
         } else {

@@ -22,6 +22,7 @@ struct btree_pool;
 struct btree_pool_opts {
     size_t memory_bytes; /* page memory for all trees; 0: 64 MiB */
     uint32_t files_max;  /* maximum number of open files; 0: 1024 */
+    uint32_t readers;    /* deferred reads that may run at once (reads.h); 0: all reads block */
 };
 
 struct btree_pool_stats {
@@ -30,6 +31,11 @@ struct btree_pool_stats {
     uint64_t dirty_bytes;  /* memory that only checkpoints can release */
     uint64_t frozen_bytes; /* the part of dirty_bytes that running checkpoints will release */
     uint32_t open_files;
+    uint32_t queued_reads;
+    uint32_t running_reads;
+    uint64_t pinned_bytes;   /* pages that are kept for waiters, even beyond the budget */
+    uint64_t deferred_reads; /* reads ever queued */
+    uint64_t blocking_reads; /* page reads and reloads that the owner thread ever made itself */
 };
 
 struct btree_pool *btree_pool_new(const struct btree_pool_opts *opts);

@@ -65,6 +65,25 @@ tc_err btree__read_pages(struct tc_file *file, uint32_t page, uint8_t *data, siz
     return TC_ECORRUPT;
 }
 
+tc_err btree__try_pages(struct tc_file *file, uint32_t page, uint8_t *data, size_t len, bool wait,
+                        const char **ret_what) {
+    if (wait)
+        return btree__read_pages(file, page, data, len, ret_what);
+    return tc_file_read_cached_at(file, (uint64_t)page * BTREE_PAGE_BYTES, data, len);
+}
+
+tc_err btree__frame_read(struct tc_file *file, uint64_t group_id, const struct btree_target *target,
+                         uint8_t *data, bool wait, const char **ret_what) {
+    const struct btree_run_ref ref = {.page = target->page, .crc = target->crc};
+    const uint32_t run_bytes = target->run_bytes;
+    size_t len = run_bytes ? BTREE_HEADER_BYTES + (size_t)run_bytes : BTREE_PAGE_BYTES;
+    TC_TRY(btree__try_pages(file, target->page, data, len, wait, ret_what));
+    *ret_what = run_bytes
+                    ? btree__check_run(data, &ref, group_id, run_bytes)
+                    : btree__check_tree_page(data, ref.page, group_id, target->level, ref.crc);
+    return *ret_what ? TC_ECORRUPT : TC_OK;
+}
+
 void btree__damage_set(struct btree_damage *d, uint32_t page, const char *what,
                        const struct btree_page *const *pages, const uint32_t *ats, uint32_t depth) {
     d->page = page;

@@ -137,6 +137,7 @@ static bool used_by_any_version(const struct btree *t, const struct btree_garbag
 
 void btree__space_drop(struct btree *t, uint32_t page, uint32_t count, uint64_t birth) {
     struct btree_space *s = &t->space;
+    btree__cancel_read(t, page); /* the page may be reused before the read ends */
     for (uint32_t k = 0; k < count; k++) {
         TC_ASSERT(btree__space_test(s->live, page + k));
         btree__space_set(s->live, page + k, false);

@@ -97,6 +97,18 @@ static void append_all(struct btree_page *left, const struct btree_page *right,
     btree_page_rehead(left);
 }
 
+/* A merge is optional, so in a pool with readers it never waits. The sibling is prefetched for the
+ * next delete instead. */
+static bool load_sibling(struct btree *t, struct btree_path *p, uint32_t d, uint32_t i,
+                         struct btree_frame **ret_frame) {
+    struct btree_waiter *before = t->pool->waiter;
+    struct btree_waiter w = {.share = before ? before->share : 0, .prefetch = true};
+    (void)btree_pool_set_waiter(t->pool, &w);
+    tc_err err = btree__path_child(t, p, d, i, ret_frame);
+    (void)btree_pool_set_waiter(t->pool, before);
+    return err == TC_OK;
+}
+
 /* Merge the page at depth d with a sibling if the result is at most three quarters full. Returns
  * false if it is not merged, including when the sibling cannot be read. */
 static bool merge_with_sibling(struct btree *t, struct btree_path *p, uint32_t d) {
@@ -107,7 +119,7 @@ static bool merge_with_sibling(struct btree *t, struct btree_path *p, uint32_t d
     bool has_left = up->at > 0;
     uint32_t right_at = has_left ? up->at : up->at + 1;
     struct btree_frame *other = NULL;
-    if (btree__path_child(t, p, d - 1, has_left ? up->at - 1 : right_at, &other) != TC_OK)
+    if (!load_sibling(t, p, d - 1, has_left ? up->at - 1 : right_at, &other))
         return false;
     struct btree_frame *left = has_left ? other : p->level[d].frame;
     struct btree_frame *right = has_left ? p->level[d].frame : other;

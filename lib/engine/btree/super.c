@@ -28,16 +28,28 @@ const char *btree__super_check(const struct btree_super *s, uint64_t group_id) {
 }
 
 /* Copies beyond the end of the file are left zeroed, so they fail validation. */
-static tc_err read_copies(struct tc_file *file, struct btree_super *copies) {
+tc_err btree__super_read(struct tc_file *file, bool wait, struct btree_super *copies) {
     uint64_t size = 0;
     const uint64_t all = (uint64_t)BTREE_SUPER_COUNT * BTREE_PAGE_BYTES;
+    const char *what = NULL;
     TC_TRY(tc_file_size(file, &size));
-    return tc_file_read_at(file, 0, copies, (size_t)(size < all ? size : all));
+    return btree__try_pages(file, 0, (uint8_t *)copies, (size_t)(size < all ? size : all), wait,
+                            &what);
 }
 
-/* Rewrite both copies of the superblock if a crash or corruption made them differ. */
-static tc_err repair_copies(struct tc_file *file, const struct btree_super *copies,
-                            const struct btree_super *s, bool *ret_repaired) {
+const struct btree_super *btree__super_newest(const struct btree_super *copies, uint64_t group_id) {
+    const struct btree_super *newest = NULL;
+    for (uint32_t i = 0; i < BTREE_SUPER_COUNT; i++) {
+        const struct btree_super *s = &copies[i];
+        if (btree__super_check(s, group_id) == NULL && s->slot == i % 2 &&
+            (newest == NULL || s->gen > newest->gen))
+            newest = s;
+    }
+    return newest;
+}
+
+tc_err btree__super_repair(struct tc_file *file, const struct btree_super *copies,
+                           const struct btree_super *s, bool *ret_repaired) {
     bool whole = true;
     for (uint32_t i = s->slot; i < BTREE_SUPER_COUNT; i += 2)
         whole = whole && memcmp(&copies[i], s, sizeof *s) == 0;
@@ -46,28 +58,6 @@ static tc_err repair_copies(struct tc_file *file, const struct btree_super *copi
     TC_TRY(btree__super_write(file, s));
     *ret_repaired = true;
     return TC_OK;
-}
-
-tc_err btree__super_read(struct tc_file *file, uint64_t group_id, struct btree_super *ret_super,
-                         bool *ret_repaired) {
-    struct btree_super *copies = calloc(BTREE_SUPER_COUNT, sizeof *copies);
-    TC_ASSERT(copies != NULL);
-    const struct btree_super *newest = NULL;
-    tc_err err = read_copies(file, copies);
-    for (uint32_t i = 0; err == TC_OK && i < BTREE_SUPER_COUNT; i++) {
-        const struct btree_super *s = &copies[i];
-        if (btree__super_check(s, group_id) == NULL && s->slot == i % 2 &&
-            (newest == NULL || s->gen > newest->gen))
-            newest = s;
-    }
-    if (newest) {
-        *ret_super = *newest;
-        err = repair_copies(file, copies, newest, ret_repaired);
-    } else if (err == TC_OK || err == TC_EEND) {
-        err = TC_ECORRUPT;
-    }
-    free(copies);
-    return err;
 }
 
 tc_err btree__super_write(struct tc_file *file, const struct btree_super *s) {

@@ -76,6 +76,7 @@ void btree_close(struct btree *t) {
     if (!t)
         return;
     TC_ASSERT(t->ckpt == NULL && t->snapshot_count == 0 && t->version_count <= 1);
+    btree__cancel_reads(t);
     drop_frames(t, &t->clean);
     drop_frames(t, &t->dirty);
     TC_ASSERT(t->clean_bytes == 0 && t->dirty_bytes == 0);
@@ -87,6 +88,13 @@ void btree_close(struct btree *t) {
     tc_buf_deinit(&t->damage.start);
     tc_buf_deinit(&t->damage.end);
     tc_buf_deinit(&t->separator);
+    t->closed = true;
+    btree__free_if_unused(t);
+}
+
+void btree__free_if_unused(struct btree *t) {
+    if (t->file_users > 0)
+        return;
     btree__file_close(t);
     if (t->pool_owned)
         btree_pool_free(t->pool);

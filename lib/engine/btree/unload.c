@@ -25,10 +25,26 @@ static void drop_durable(struct btree *t) {
     t->version_count = 0;
 }
 
-static tc_err read_durable(struct btree *t) {
+static tc_err read_copies(struct tc_file *file, bool wait, struct btree_image *ret_image) {
+    *ret_image = (struct btree_image){.copies = calloc(BTREE_SUPER_COUNT, BTREE_PAGE_BYTES)};
+    TC_ASSERT(ret_image->copies != NULL);
+    return btree__super_read(file, wait, ret_image->copies);
+}
+
+void btree__image_deinit(struct btree_image *image) {
+    free(image->copies);
+    free(image->map);
+    *image = (struct btree_image){0};
+}
+
+static tc_err set_durable(struct btree *t, const struct btree_image *image) {
+    const struct btree_super *newest = btree__super_newest(image->copies, t->group_id);
     bool repaired = false;
+    if (newest == NULL)
+        return TC_ECORRUPT;
     t->durable = btree__version_new(t);
-    tc_err err = btree__super_read(t->file, t->group_id, &t->durable->super, &repaired);
+    t->durable->super = *newest;
+    tc_err err = btree__super_repair(t->file, image->copies, newest, &repaired);
     if (repaired)
         btree__record_damage(t, t->durable->super.slot,
                              "damaged superblock copy was repaired from the other");
@@ -38,7 +54,12 @@ static tc_err read_durable(struct btree *t) {
 }
 
 tc_err btree__read_metadata(struct btree *t) {
-    TC_TRY(read_durable(t));
+    struct btree_image image;
+    tc_err err = read_copies(t->file, /* wait= */ true, &image);
+    if (err == TC_OK)
+        err = set_durable(t, &image);
+    btree__image_deinit(&image);
+    TC_TRY(err);
     const struct btree_super *s = &t->durable->super;
     t->gen = s->gen + 1;
     t->root = s->root;
@@ -53,14 +74,23 @@ tc_err btree__read_metadata(struct btree *t) {
 
 /* ---- reloading */
 
-static tc_err load_tree_state(struct btree *t) {
+tc_err btree__image_read(struct tc_file *file, uint64_t group_id, bool wait,
+                         struct btree_image *ret_image) {
+    TC_TRY(read_copies(file, wait, ret_image));
+    const struct btree_super *newest = btree__super_newest(ret_image->copies, group_id);
+    return newest ? btree__map_read(file, newest, wait, ret_image) : TC_ECORRUPT;
+}
+
+tc_err btree__image_load(struct btree *t, const struct btree_image *image) {
+    TC_TRY(set_durable(t, image));
     const struct btree_super *s = &t->durable->super;
     if (s->crc != t->super_crc) {
         btree__record_damage(t, s->slot, "superblock does not match the last checkpoint");
+        drop_durable(t);
         return TC_ECORRUPT;
     }
     btree__space_reload(&t->space, s->page_count);
-    TC_TRY(btree__map_load(t));
+    btree__map_load(t, image);
     btree__table_cover(t, s->page_count);
     t->root_crc = s->root_crc;
     t->sums = malloc(sizeof *t->sums);
@@ -70,22 +100,33 @@ static tc_err load_tree_state(struct btree *t) {
     return TC_OK;
 }
 
+static tc_err defer_reload(struct btree *t) {
+    const char *what = NULL;
+    return btree__defer(t, &(struct btree_target){.page = BTREE_RELOAD_PAGE}, &what);
+}
+
+static tc_err read_and_load(struct btree *t) {
+    struct btree_image image;
+    if (btree__is_deferred(t, BTREE_RELOAD_PAGE))
+        return defer_reload(t);
+    TC_TRY(btree__file_open(t));
+    tc_err err = btree__image_read(t->file, t->group_id, btree__read_blocks(t->pool), &image);
+    if (err == TC_OK) {
+        btree__cancel_read(t, BTREE_RELOAD_PAGE);
+        err = btree__image_load(t, &image);
+    }
+    btree__image_deinit(&image);
+    return err == TC_EPENDING ? defer_reload(t) : err;
+}
+
 tc_err btree_reload(struct btree *t) {
     if (t->sums)
         return TC_OK;
-    tc_err err = btree__file_open(t);
-    if (err == TC_ENOTFOUND) {
-        btree__record_damage(t, 0, "the B-tree file is missing");
-        err = TC_ECORRUPT;
-    }
-    TC_TRY(err);
-    TC_TRY(read_durable(t));
-    err = load_tree_state(t);
-    if (err != TC_OK) {
-        btree__space_unload(&t->space);
-        drop_durable(t);
-    }
-    return err;
+    tc_err err = read_and_load(t);
+    if (err != TC_ENOTFOUND)
+        return err;
+    btree__record_damage(t, 0, "the B-tree file is missing");
+    return TC_ECORRUPT;
 }
 
 tc_err btree__begin_operation(struct btree *t) {
@@ -99,7 +140,8 @@ tc_err btree__begin_operation(struct btree *t) {
 /* A tree can be unloaded if all changes are checkpointed and its file is not in use. */
 static bool can_unload(const struct btree *t) {
     return t->sums && t->file_users == 0 && t->version_count == 1 && t->failed == TC_OK &&
-           tc_list_empty(&t->dirty) && t->change == t->saved_change;
+           tc_list_empty(&t->dirty) && t->change == t->saved_change && t->reads.count == 0 &&
+           tc_list_empty(&t->clean);
 }
 
 void btree_unload_if_idle(struct btree *t) {
@@ -107,8 +149,12 @@ void btree_unload_if_idle(struct btree *t) {
         t->touched = false;
         return;
     }
-    while (!tc_list_empty(&t->clean))
-        btree__frame_drop(t, TC_CONTAINER(t->clean.next, struct btree_frame, link));
+    for (struct tc_list *at = t->clean.next, *next; at != &t->clean; at = next) {
+        struct btree_frame *f = TC_CONTAINER(at, struct btree_frame, link);
+        next = at->next;
+        if (f->pin == NULL)
+            btree__frame_drop(t, f);
+    }
     if (!can_unload(t))
         return;
     TC_ASSERT(t->clean_bytes == 0 && t->dirty_bytes == 0 && t->snapshot_count == 0);

@@ -7,7 +7,8 @@ struct btree_verify {
     struct btree_verify_result result;
     struct btree_sums sums;
     uint64_t item_count;
-    bool super_bad[BTREE_SUPER_COUNT]; /* found at begin, reported by the first step */
+    const _Atomic uint64_t *slot_gen; /* the tree's, for the slot of the pinned superblock */
+    bool super_bad[BTREE_SUPER_COUNT];
     bool header_done;
     bool root_done;
     uint32_t pages_left; /* remaining budget of the current step */
@@ -15,17 +16,18 @@ struct btree_verify {
     void *user;
 };
 
-/* Check both copies of the durable superblock. This runs on the owner thread, so that no checkpoint
- * can start overwriting that slot concurrently. */
-static tc_err check_supers(struct btree *t, struct btree_verify *v) {
-    const struct btree_super *durable = &t->durable->super;
+/* Check both copies of the pinned superblock. They prove nothing if a later checkpoint has begun to
+ * replace them by the time they have been read. */
+static tc_err check_supers(struct btree_verify *v) {
+    const struct btree_super *pinned = &v->snap->version->super;
     struct btree_super *s = malloc(sizeof *s);
     TC_ASSERT(s != NULL);
     tc_err err = TC_OK;
-    for (uint32_t i = durable->slot; i < BTREE_SUPER_COUNT && err == TC_OK; i += 2) {
-        err = tc_file_read_at(t->file, (uint64_t)i * BTREE_PAGE_BYTES, s, sizeof *s);
-        v->super_bad[i] =
-            err == TC_EEND || btree__super_check(s, t->group_id) != NULL || s->gen != durable->gen;
+    for (uint32_t i = pinned->slot; i < BTREE_SUPER_COUNT && err == TC_OK; i += 2) {
+        err = tc_file_read_at(v->snap->file, (uint64_t)i * BTREE_PAGE_BYTES, s, sizeof *s);
+        v->super_bad[i] = *v->slot_gen <= pinned->gen &&
+                          (err != TC_OK || btree__super_check(s, v->snap->group_id) != NULL ||
+                           s->gen != pinned->gen);
         if (err == TC_EEND)
             err = TC_OK;
     }
@@ -34,16 +36,12 @@ static tc_err check_supers(struct btree *t, struct btree_verify *v) {
 }
 
 tc_err btree_verify_begin(struct btree *t, struct btree_verify **ret_verify) {
+    struct btree_snapshot *snap = NULL;
+    TC_TRY(btree_snapshot_pin(t, &snap));
     struct btree_verify *v = calloc(1, sizeof *v);
     TC_ASSERT(v != NULL);
-    tc_err err = btree_snapshot_pin(t, &v->snap);
-    if (err == TC_OK)
-        err = check_supers(t, v);
-    if (err != TC_OK) {
-        btree_snapshot_unpin(t, v->snap);
-        free(v);
-        return err;
-    }
+    v->snap = snap;
+    v->slot_gen = &t->slot_gens[snap->version->super.slot];
     *ret_verify = v;
     return TC_OK;
 }
@@ -85,6 +83,7 @@ static tc_err read_map(struct btree_verify *v) {
 }
 
 static tc_err verify_header(struct btree_verify *v) {
+    TC_TRY(check_supers(v));
     TC_TRY(read_map(v));
     for (uint32_t i = 0; i < BTREE_SUPER_COUNT; i++) {
         if (!v->super_bad[i])

@@ -153,3 +153,26 @@ tc_err btree_delete(struct btree *t, struct tc_slice key) {
     t->change++;
     return TC_OK;
 }
+
+static tc_err load_neighbor(struct btree *t, struct btree_path p, bool forward) {
+    tc_err err = btree__path_step(t, &p, forward);
+    return err == TC_EEND ? TC_OK : err;
+}
+
+/* Deletes that empty a leaf give its key range to a neighbor, which a later write may then need.
+ * They include the leaf's first and last key, even if puts split the leaf first. */
+tc_err btree_prepare(struct btree *t, struct tc_slice key, bool deletes) {
+    TC_TRY(btree__begin_operation(t));
+    if (t->root == 0)
+        return TC_OK;
+    struct btree_path p;
+    TC_TRY(btree__descend(t, key, &p));
+    const struct btree_page *leaf = btree__page(btree__leaf(&p)->frame);
+    bool exact = false;
+    uint32_t at = btree_page_find(leaf, key, &exact);
+    if (deletes && exact && at == 0)
+        TC_TRY(load_neighbor(t, p, /* forward= */ false));
+    if (deletes && exact && at + 1u == leaf->count)
+        TC_TRY(load_neighbor(t, p, /* forward= */ true));
+    return TC_OK;
+}

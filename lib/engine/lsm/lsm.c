@@ -50,6 +50,10 @@ tc_err lsm_delete(struct lsm *t, struct tc_slice key) {
     return btree_delete((struct btree *)t, key);
 }
 
+tc_err lsm_prepare(struct lsm *t, struct tc_slice key, bool deletes) {
+    return btree_prepare((struct btree *)t, key, deletes);
+}
+
 void lsm_cursor_init(struct lsm_cursor *c, struct lsm *t) {
     btree_cursor_init(&c->base, (struct btree *)t);
     c->key = c->base.key;

@@ -32,6 +32,7 @@ const struct btree_damage *lsm_last_damage(const struct lsm *t);
 TC_MUST_USE tc_err lsm_get(struct lsm *t, struct tc_slice key, struct tc_slice *ret_value);
 TC_MUST_USE tc_err lsm_put(struct lsm *t, struct tc_slice key, struct tc_slice value);
 TC_MUST_USE tc_err lsm_delete(struct lsm *t, struct tc_slice key);
+TC_MUST_USE tc_err lsm_prepare(struct lsm *t, struct tc_slice key, bool deletes);
 void lsm_cursor_init(struct lsm_cursor *c, struct lsm *t);
 void lsm_cursor_deinit(struct lsm_cursor *c);
 TC_MUST_USE tc_err lsm_cursor_seek(struct lsm_cursor *c, enum btree_seek how, struct tc_slice key);

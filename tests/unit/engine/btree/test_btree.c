@@ -374,6 +374,7 @@ static void load_sorted_replaces_a_tree(void **state) {
 int faults_main(void);
 int threads_main(void);
 int pool_main(void);
+int reads_main(void);
 
 int main(void) {
     const struct CMUnitTest tests[] = {
@@ -392,5 +393,6 @@ int main(void) {
     int failed = cmocka_run_group_tests_name("btree", tests, NULL, NULL);
     failed += faults_main();
     failed += pool_main();
+    failed += reads_main();
     return failed + threads_main();
 }
