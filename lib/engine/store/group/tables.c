@@ -1,13 +1,19 @@
 #include "engine/store/group/tables.h"
 
+#include "base/assert.h"
 #include "core/item/item.h"
 #include "core/key/key.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/group/group.h"
 #include "engine/system/system.h"
+#include "proto/bytes.h"
 #include "proto/table.pb-c.h"
 
 #include <stdio.h>
+
+enum {
+    PUSH_BYTES = 64 << 10, /* a push is sent once its table records reach this size */
+};
 
 static bool is_table_key(struct tc_slice key) {
     struct tc_buf start = {0}, end = {0};
@@ -18,7 +24,8 @@ static bool is_table_key(struct tc_slice key) {
     return inside;
 }
 
-static void push_record(struct store *s, struct tc_slice item, bool deleted) {
+/* Add the table record in `item` to a packed PushRequest. */
+static void append_record(struct tc_buf *out, struct tc_slice item, bool deleted) {
     struct system_record record;
     char name[SYSTEM_NAME_BYTES_MAX + 1];
     if (item_check(item) != TC_OK || system_decode(item, &record) != TC_OK)
@@ -40,25 +47,40 @@ static void push_record(struct store *s, struct tc_slice item, bool deleted) {
     Tercet__Pb__PushRequest push = TERCET__PB__PUSH_REQUEST__INIT;
     push.tables = tables;
     push.n_tables = 1;
-    store__push(s, &push);
+    proto_append(out, &push.base); /* concatenated protobuf messages parse as one */
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
+}
+
+/* Push the records in `packed`, if there are any, and clear it. */
+static void push_records(struct store *s, struct tc_buf *packed) {
+    if (packed->len == 0)
+        return;
+    Tercet__Pb__PushRequest *push =
+        tercet__pb__push_request__unpack(NULL, packed->len, packed->data);
+    TC_ASSERT(push != NULL);
+    store__push(s, push);
+    tercet__pb__push_request__free_unpacked(push, NULL);
+    tc_buf_clear(packed);
 }
 
 void store__tables_changing(struct replica *r, const struct entry_mutation *m) {
     if (!store__group_leads(r) || !is_table_key(m->key))
         return;
+    struct tc_buf packed = {0};
     struct tc_slice old;
     if (m->op == ENTRY_PUT)
-        push_record(r->store, m->item, /* deleted= */ false);
+        append_record(&packed, m->item, /* deleted= */ false);
     else if (lsm_get(r->tree, m->key, &old) == TC_OK)
-        push_record(r->store, old, /* deleted= */ true);
+        append_record(&packed, old, /* deleted= */ true);
+    push_records(r->store, &packed);
+    tc_buf_deinit(&packed);
 }
 
 void store__tables_push(struct replica *r, size_t count) {
     if (r == NULL || !store__group_leads(r))
         return;
     struct tc_buf *at = &r->store->group.tables_at;
-    struct tc_buf start = {0}, end = {0};
+    struct tc_buf start = {0}, end = {0}, packed = {0};
     struct lsm_cursor c;
     system_kind_range(SYSTEM_KIND_TABLE, &start, &end);
     lsm_cursor_init(&c, r->tree);
@@ -69,14 +91,18 @@ void store__tables_push(struct replica *r, size_t count) {
            key_in_range(tc_buf_slice(&c.key), tc_buf_slice(&start), tc_buf_slice(&end))) {
         struct tc_slice item;
         if (lsm_cursor_value(&c, &item) == TC_OK)
-            push_record(r->store, item, /* deleted= */ false);
+            append_record(&packed, item, /* deleted= */ false);
+        if (packed.len >= PUSH_BYTES)
+            push_records(r->store, &packed);
         if (--count == 0) {
             tc_buf_append_slice(at, tc_buf_slice(&c.key));
             break;
         }
         err = lsm_cursor_next(&c);
     }
+    push_records(r->store, &packed);
     lsm_cursor_deinit(&c);
+    tc_buf_deinit(&packed);
     tc_buf_deinit(&start);
     tc_buf_deinit(&end);
 }
