@@ -11,7 +11,8 @@
     X(DURATION, sync_interval_ms, "1s", 10, 60000, "ms",                                           \
       "interval between synchronizations of the routing map with each peer")                       \
     X(U64, records_max, "4M", 1, 1073741824, "",                                                   \
-      "maximum number of table and partition records in memory; each takes about 500 bytes")
+      "maximum number of table and partition records in memory; a partition takes about 130 "      \
+      "bytes")
 
 DAEMON_OPTIONS(memds_options, "Routing map", MEMDS_OPTIONS)
 

@@ -38,8 +38,8 @@ static struct shell_sync_request *new_request(struct shell_peer *peer, struct tc
 
 static tc_err send_sync_request(struct shell_peer *peer, struct tc_slice prefix) {
     struct shell_sync_request *ask = new_request(peer, prefix);
-    Tercet__Pb__SyncRequest request = TERCET__PB__SYNC_REQUEST__INIT;
-    request.prefix = (ProtobufCBinaryData){.len = ask->prefix_len, .data = ask->prefix};
+    const Tercet__Pb__SyncRequest request =
+        map_sync_request(&peer->shell->map, prefix, daemon_now_ns());
     struct daemon_peers *streams = peer->shell->streams;
     struct rpc_peer *to = daemon_peer_list_find(daemon_peers_acquire(streams), peer->target);
     tc_err err = TC_EUNAVAILABLE;

@@ -17,6 +17,7 @@ enum {
     SHELL_BATCHES_PER_POLL = 64,    /* batches handled between two polls of rpc */
     SHELL_SYNC_DEADLINE_MS = 2000,
     SHELL_PURGE_INTERVAL_MS = 5000,
+    SHELL_PURGE_BACKLOG_MS = 100, /* the interval while more tombstones have expired */
 };
 
 /* Commands to the worker. Sync rounds run only between SHELL_ROUNDS_ON and SHELL_ROUNDS_OFF,

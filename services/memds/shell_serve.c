@@ -61,8 +61,7 @@ static tc_err serve_sync(struct shell *s, struct tc_slice payload, struct map_ti
         tercet__pb__sync_request__unpack(NULL, payload.len, payload.data);
     if (request == NULL)
         return TC_EINVAL;
-    const struct tc_slice prefix = tc_slice(request->prefix.data, request->prefix.len);
-    const tc_err err = map_append_sync(&s->map, prefix, now, &s->out);
+    const tc_err err = map_append_sync(&s->map, request, now, &s->out);
     tercet__pb__sync_request__free_unpacked(request, NULL);
     return err;
 }

@@ -1,189 +1,186 @@
-/* The tree structure: allocating nodes, and inserting and erasing records. */
+/* The tree structure: inserting and erasing records. */
 #include "core/perkle/perkle.h"
 
 #include "core/perkle/perkle_private.h"
 
-size_t perkle__shared(struct tc_slice a, struct tc_slice b, size_t from) {
-    const size_t end = a.len < b.len ? a.len : b.len;
-    TC_ASSERT(end == 0 || (a.data != NULL && b.data != NULL));
-    size_t at = from;
-    while (at < end && a.data[at] == b.data[at])
-        at++;
-    return at;
+/* Where a node and its hash are stored: in its parent, or in struct perkle for the root. t->trail
+ * holds the links from the root down to the node that is being changed. */
+struct link {
+    struct tc_blob **node;
+    struct tc_hash128 *hash;
+};
+
+void perkle_init(struct perkle *t, uint64_t record_count_max, const struct perkle_codec *codec) {
+    TC_ASSERT(record_count_max > 0 && record_count_max <= UINT32_MAX);
+    *t = (struct perkle){.root = perkle__new_leaf(TC_SLICE_EMPTY),
+                         .record_count_max = record_count_max};
+    if (codec)
+        t->codec = *codec;
 }
 
-size_t perkle__child_at(const struct perkle_node *n, uint32_t byte) {
-    const struct perkle_child *children = perkle__children(n);
-    size_t low = 0;
-    size_t high = perkle__child_count(n);
-    while (low < high) {
-        const size_t middle = (low + high) / 2;
-        if (children[middle].byte < byte)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+static void release_value(struct perkle *t, const struct perkle_node *n) {
+    if (t->codec.release == NULL || perkle__own_sums(n).live == 0)
+        return;
+    const struct perkle_record stored = perkle__record(n);
+    t->codec.release(t->codec.user, &stored);
 }
 
-/* Allocate a node with this path, taking a reference to the blob. */
-static uint32_t new_node(struct perkle *t, struct tc_blob *path, size_t path_len) {
-    uint32_t index = t->free;
-    if (index != PERKLE_NONE)
-        t->free = perkle__node(t, index)->parent;
-    else {
-        index = (uint32_t)(t->nodes.len / sizeof(struct perkle_node));
-        TC_ASSERT(index < PERKLE_NONE);
-        (void)tc_buf_extend(&t->nodes, sizeof(struct perkle_node));
-    }
-    *perkle__node(t, index) = (struct perkle_node){
-        .path = path ? tc_blob_ref(path) : NULL,
-        .path_len = (uint32_t)path_len,
-        .parent = PERKLE_NONE,
-    };
-    return index;
-}
-
-static void free_node(struct perkle *t, uint32_t index) {
-    struct perkle_node *n = perkle__node(t, index);
-    tc_blob_unref(n->path);
-    tc_blob_unref(n->value);
-    tc_buf_deinit(&n->children);
-    *n = (struct perkle_node){.parent = t->free};
-    t->free = index;
-}
-
-void perkle_init(struct perkle *t, uint64_t record_count_max) {
-    /* Each record needs at most two nodes: its own and a fork above it. */
-    TC_ASSERT(record_count_max > 0 && record_count_max < PERKLE_NONE / 2 - 1);
-    *t = (struct perkle){.free = PERKLE_NONE, .record_count_max = record_count_max};
-    t->root = new_node(t, NULL, 0);
+static bool free_node(struct perkle *t, const struct perkle_node *n) {
+    release_value(t, n);
+    tc_blob_unref(n->blob);
+    return true;
 }
 
 void perkle_deinit(struct perkle *t) {
-    const size_t count = t->nodes.len / sizeof(struct perkle_node);
-    for (size_t i = 0; i < count; i++) {
-        struct perkle_node *n = perkle__node(t, (uint32_t)i);
-        tc_blob_unref(n->path);
-        tc_blob_unref(n->value);
-        tc_buf_deinit(&n->children);
-    }
-    tc_buf_deinit(&t->nodes);
+    if (t->root)
+        (void)perkle__walk(t, free_node);
+    tc_buf_deinit(&t->trail);
     tc_buf_deinit(&t->scratch);
     *t = (struct perkle){0};
 }
 
 uint64_t perkle_count(const struct perkle *t) {
-    return perkle__node(t, t->root)->count;
+    const struct perkle_node root = perkle__node(t->root);
+    return perkle__sums(&root).count;
 }
 
 uint64_t perkle_live_count(const struct perkle *t) {
-    return perkle__node(t, t->root)->live;
+    const struct perkle_node root = perkle__node(t->root);
+    return perkle__sums(&root).live;
 }
 
-struct perkle_record perkle__record(const struct perkle_node *n) {
-    TC_ASSERT(n->value != NULL);
-    return (struct perkle_record){
-        .key = perkle__path(n),
-        .value = tc_blob_slice(n->value),
-        .version = n->version,
-        .dead_until_ms = n->dead_until_ms,
-    };
+void perkle_append_value(const struct perkle *t, const struct perkle_record *stored,
+                         struct tc_buf *out) {
+    if (t->codec.unpack && stored->dead_until_ms == 0)
+        t->codec.unpack(t->codec.user, stored, out);
+    else
+        tc_buf_append_slice(out, stored->value);
 }
 
-bool perkle_newer(const struct perkle_record *b, const struct perkle_record *a) {
-    if (b->version.major != a->version.major)
-        return b->version.major > a->version.major;
-    if (b->version.minor != a->version.minor)
-        return b->version.minor > a->version.minor;
-    if (b->dead_until_ms != a->dead_until_ms)
-        return b->dead_until_ms > a->dead_until_ms;
-    return tc_slice_cmp(b->value, a->value) > 0;
+/* Return true if `b` replaces the record `stored` in a merge. */
+static bool is_newer(struct perkle *t, const struct perkle_record *b,
+                     const struct perkle_record *stored) {
+    if (b->version.major != stored->version.major)
+        return b->version.major > stored->version.major;
+    if (b->version.minor != stored->version.minor)
+        return b->version.minor > stored->version.minor;
+    if (b->dead_until_ms != stored->dead_until_ms)
+        return b->dead_until_ms > stored->dead_until_ms;
+    tc_buf_clear(&t->scratch);
+    perkle_append_value(t, stored, &t->scratch);
+    return tc_slice_cmp(b->value, tc_buf_slice(&t->scratch)) > 0;
 }
 
-/* Link child under parent, at the byte that follows the parent's path. */
-static void link_child(struct perkle *t, uint32_t parent, uint32_t child) {
-    struct perkle_node *p = perkle__node(t, parent);
-    struct perkle_node *c = perkle__node(t, child);
-    TC_ASSERT(c->path_len > p->path_len);
-    const uint32_t byte = c->path->data[p->path_len];
-    const size_t at = perkle__child_at(p, byte);
-    const size_t count = perkle__child_count(p);
-    c->parent = parent;
-    if (at < count && perkle__children(p)[at].byte == byte) {
-        perkle__children(p)[at].node = child;
+/* ---- the trail */
+
+static size_t trail_len(const struct perkle *t) {
+    return t->trail.len / sizeof(struct link);
+}
+
+static struct link link_at(const struct perkle *t, size_t at) {
+    TC_ASSERT(at < trail_len(t));
+    return ((const struct link *)(const void *)t->trail.data)[at];
+}
+
+static struct link last_link(const struct perkle *t) {
+    return link_at(t, trail_len(t) - 1);
+}
+
+static struct perkle_node last_node(const struct perkle *t) {
+    return perkle__node(*last_link(t).node);
+}
+
+static void push_link(struct perkle *t, struct link link) {
+    tc_buf_append(&t->trail, &link, sizeof link);
+}
+
+static void push_child(struct perkle *t, const struct perkle_node *parent, size_t at) {
+    TC_ASSERT(at < parent->child_count);
+    push_link(t, (struct link){&parent->children[at], &parent->hashes[at]});
+}
+
+static struct link pop_link(struct perkle *t) {
+    const struct link link = last_link(t);
+    t->trail.len -= sizeof link;
+    return link;
+}
+
+/* Set the trail to end at the deepest node whose path is a prefix of key, and return that node. */
+static struct perkle_node descend(struct perkle *t, struct tc_slice key) {
+    struct perkle_node n = perkle__node(t->root);
+    size_t at;
+    tc_buf_clear(&t->trail);
+    push_link(t, (struct link){&t->root, &t->root_hash});
+    while (n.path.len < key.len && perkle__find_child(&n, key.data[n.path.len], &at)) {
+        const struct perkle_node below = perkle__node(n.children[at]);
+        if (perkle__shared(below.path, key, n.path.len) < below.path.len)
+            break;
+        push_child(t, &n, at);
+        n = below;
+    }
+    return n;
+}
+
+/* Update the sums and hashes along the trail, after one record changed from `before` to `after`. */
+static void refresh_trail(struct perkle *t, struct perkle_sums before, struct perkle_sums after) {
+    while (trail_len(t) > 0) {
+        const struct link link = pop_link(t);
+        const struct perkle_node n = perkle__node(*link.node);
+        if (n.head) {
+            n.head->count = n.head->count + after.count - before.count;
+            n.head->live = n.head->live + after.live - before.live;
+        }
+        *link.hash = perkle__hash(t, &n);
+    }
+}
+
+/* ---- inserting */
+
+/* Put a node with this path between the last node of the trail and its child number `at`. */
+static void insert_fork(struct perkle *t, size_t at, struct tc_slice path) {
+    const struct perkle_node parent = last_node(t);
+    push_child(t, &parent, at);
+    const struct link link = last_link(t);
+    const struct perkle_node child = perkle__node(*link.node);
+    const struct perkle_sums sums = perkle__sums(&child);
+    *link.node = perkle__with_child(perkle__new_leaf(path), child.blob, *link.hash);
+    struct perkle_head *head = last_node(t).head;
+    TC_ASSERT(head != NULL);
+    head->count = sums.count;
+    head->live = sums.live;
+}
+
+/* Extend the trail to a node whose path is `key`. */
+static void insert_node(struct perkle *t, struct tc_slice key) {
+    struct perkle_node n = last_node(t);
+    size_t at;
+    if (n.path.len < key.len && perkle__find_child(&n, key.data[n.path.len], &at)) {
+        const struct tc_slice other = perkle__node(n.children[at]).path;
+        insert_fork(t, at, tc_slice(key.data, perkle__shared(other, key, n.path.len)));
+        n = last_node(t);
+    }
+    if (n.path.len == key.len)
         return;
-    }
-    (void)tc_buf_extend(&p->children, sizeof(struct perkle_child));
-    struct perkle_child *children = perkle__children(p);
-    memmove(children + at + 1, children + at, (count - at) * sizeof *children);
-    children[at] = (struct perkle_child){.node = child, .byte = byte};
+    (void)perkle__find_child(&n, key.data[n.path.len], &at);
+    *last_link(t).node = perkle__with_child(n.blob, perkle__new_leaf(key), (struct tc_hash128){0});
+    n = last_node(t);
+    push_child(t, &n, at);
 }
 
-static void unlink_child(struct perkle *t, uint32_t parent, uint32_t byte) {
-    struct perkle_node *p = perkle__node(t, parent);
-    const size_t at = perkle__child_at(p, byte);
-    const size_t count = perkle__child_count(p);
-    TC_ASSERT(at < count && perkle__children(p)[at].byte == byte);
-    struct perkle_child *children = perkle__children(p);
-    memmove(children + at, children + at + 1, (count - at - 1) * sizeof *children);
-    p->children.len -= sizeof *children;
-}
-
-/* Return the deepest node whose path is a prefix of key. */
-static uint32_t find_deepest_prefix(const struct perkle *t, struct tc_slice key) {
-    uint32_t index = t->root;
-    for (;;) {
-        const struct perkle_node *n = perkle__node(t, index);
-        if (key.len == n->path_len)
-            return index;
-        const uint32_t byte = key.data[n->path_len];
-        const size_t at = perkle__child_at(n, byte);
-        if (at == perkle__child_count(n) || perkle__children(n)[at].byte != byte)
-            return index;
-        const uint32_t below = perkle__children(n)[at].node;
-        const struct tc_slice path = perkle__path(perkle__node(t, below));
-        if (perkle__shared(path, key, n->path_len) < path.len)
-            return index;
-        index = below;
-    }
-}
-
-/* Create the node for a new key below `above`. Add a fork if it shares a prefix with a child. */
-static uint32_t insert_node(struct perkle *t, uint32_t above, struct tc_slice key) {
-    struct tc_blob *blob = tc_blob_dup(key);
-    const uint32_t leaf = new_node(t, blob, key.len);
-    tc_blob_unref(blob); /* the leaf holds a reference */
-    const struct perkle_node *a = perkle__node(t, above);
-    const uint32_t byte = key.data[a->path_len];
-    const size_t at = perkle__child_at(a, byte);
-    if (at == perkle__child_count(a) || perkle__children(a)[at].byte != byte) {
-        link_child(t, above, leaf);
-        return leaf;
-    }
-    const uint32_t other = perkle__children(a)[at].node;
-    const size_t shared = perkle__shared(perkle__path(perkle__node(t, other)), key, a->path_len);
-    TC_ASSERT(shared > a->path_len);
-    if (shared == key.len) {
-        link_child(t, above, leaf);
-        link_child(t, leaf, other);
-        return leaf;
-    }
-    const uint32_t fork = new_node(t, perkle__node(t, leaf)->path, shared);
-    link_child(t, above, fork);
-    link_child(t, fork, other);
-    link_child(t, fork, leaf);
-    return leaf;
-}
-
-static void set_record(struct perkle *t, uint32_t index, const struct perkle_record *r) {
-    struct perkle_node *n = perkle__node(t, index);
-    struct tc_blob *value = tc_blob_dup(r->value);
-    tc_blob_unref(n->value);
-    n->value = value;
-    n->version = r->version;
-    n->dead_until_ms = r->dead_until_ms;
-    perkle__refresh(t, index);
+static void set_record(struct perkle *t, const struct perkle_record *record) {
+    const bool is_live = record->dead_until_ms == 0;
+    tc_buf_clear(&t->scratch);
+    perkle__append_record_head(&t->scratch, record);
+    if (t->codec.pack && is_live)
+        t->codec.pack(t->codec.user, record, &t->scratch);
+    else
+        tc_buf_append_slice(&t->scratch, record->value);
+    insert_node(t, record->key);
+    const struct perkle_node n = last_node(t);
+    const struct perkle_sums before = perkle__own_sums(&n);
+    release_value(t, &n);
+    *last_link(t).node = perkle__with_record(n.blob, tc_buf_slice(&t->scratch), !is_live);
+    refresh_trail(t, before, (struct perkle_sums){.count = 1, .live = is_live});
 }
 
 static tc_err check_sizes(const struct perkle_record *r) {
@@ -197,58 +194,54 @@ static tc_err check_sizes(const struct perkle_record *r) {
 tc_err perkle_put(struct perkle *t, const struct perkle_record *record, uint64_t now_ms,
                   bool *ret_changed) {
     TC_TRY(check_sizes(record));
-    uint32_t index = find_deepest_prefix(t, record->key);
-    const struct perkle_node *n = perkle__node(t, index);
-    const bool exists = n->path_len == record->key.len && n->value != NULL;
+    const struct perkle_node n = descend(t, record->key);
+    const bool exists = n.path.len == record->key.len && n.record.len > 0;
     const bool expired = record->dead_until_ms != 0 && record->dead_until_ms <= now_ms;
     bool changed = !expired;
     if (exists) {
-        const struct perkle_record old = perkle__record(n);
-        changed = perkle_newer(record, &old);
+        const struct perkle_record old = perkle__record(&n);
+        changed = is_newer(t, record, &old);
     } else if (!expired && perkle_count(t) >= t->record_count_max)
         return TC_ENOMEM;
     if (changed && expired)
         perkle_erase(t, record->key);
-    else if (changed) {
-        if (n->path_len != record->key.len)
-            index = insert_node(t, index, record->key);
-        set_record(t, index, record);
-    }
+    else if (changed)
+        set_record(t, record);
     if (ret_changed)
         *ret_changed = changed;
     return TC_OK;
 }
 
-/* After a node loses its record or a child, remove it if it is no longer needed. Return the lowest
- * remaining node whose subtree changed. */
-static uint32_t prune_node(struct perkle *t, uint32_t index) {
-    for (;;) {
-        const struct perkle_node *n = perkle__node(t, index);
-        const size_t count = perkle__child_count(n);
-        if (index == t->root || n->value != NULL || count > 1)
-            return index;
-        const uint32_t parent = n->parent;
-        const uint32_t byte = n->path->data[perkle__node(t, parent)->path_len];
-        if (count == 1) {
-            link_child(t, parent, perkle__children(n)[0].node);
-            free_node(t, index);
-            return parent;
+/* ---- erasing */
+
+/* Remove nodes that have no record and fewer than two children from the end of the trail. */
+static void prune_trail(struct perkle *t) {
+    while (trail_len(t) > 1) {
+        const struct perkle_node n = last_node(t);
+        if (n.record.len > 0 || n.child_count > 1)
+            return;
+        const struct link link = pop_link(t);
+        if (n.child_count == 1) {
+            *link.node = n.children[0];
+            *link.hash = n.hashes[0];
+        } else {
+            const struct perkle_node parent = last_node(t);
+            *last_link(t).node =
+                perkle__without_child(parent.blob, (size_t)(link.node - parent.children));
         }
-        unlink_child(t, parent, byte);
-        free_node(t, index);
-        index = parent;
+        tc_blob_unref(n.blob);
     }
 }
 
 bool perkle_erase(struct perkle *t, struct tc_slice key) {
-    const uint32_t index = find_deepest_prefix(t, key);
-    struct perkle_node *n = perkle__node(t, index);
-    if (n->path_len != key.len || n->value == NULL)
+    const struct perkle_node n = descend(t, key);
+    if (n.path.len != key.len || n.record.len == 0)
         return false;
-    tc_blob_unref(n->value);
-    n->value = NULL;
-    n->dead_until_ms = 0;
-    perkle__refresh(t, prune_node(t, index));
+    const struct perkle_sums before = perkle__own_sums(&n);
+    release_value(t, &n);
+    *last_link(t).node = perkle__with_record(n.blob, TC_SLICE_EMPTY, /* is_dead= */ false);
+    prune_trail(t);
+    refresh_trail(t, before, (struct perkle_sums){0});
     return true;
 }
 

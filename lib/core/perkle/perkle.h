@@ -12,6 +12,9 @@
  * are broken in this order: a tombstone wins over a live record, the later `dead_until_ms` wins,
  * and the value that compares greater bytewise wins.
  *
+ * A codec can make values smaller in memory. Hashes, merges and synchronization always use the
+ * original values, so trees with different codecs are compatible.
+ *
  * Invariants: a node without a record has at least two children, unless it is the root; children
  * are sorted by their first byte; a node's `count` and `live` are the sums over its subtree.
  *
@@ -56,15 +59,28 @@ struct perkle_part {
     uint64_t count;
 };
 
+/* Converts the values of live records to and from the form in which they are stored. */
+struct perkle_codec {
+    /* Append the stored form of record->value. */
+    void (*pack)(void *user, const struct perkle_record *record, struct tc_buf *out);
+    /* Append exactly the value that was packed. */
+    void (*unpack)(void *user, const struct perkle_record *stored, struct tc_buf *out);
+    /* Called once for each call of `pack`, when the record leaves the tree. */
+    void (*release)(void *user, const struct perkle_record *stored);
+    void *user;
+};
+
 struct perkle {
-    struct tc_buf nodes; /* pool of struct perkle_node, by index */
+    struct tc_blob *root;
+    struct tc_hash128 root_hash;
+    struct perkle_codec codec;
+    struct tc_buf trail;
     struct tc_buf scratch;
-    uint32_t root;
-    uint32_t free; /* head of the list of unused nodes */
     uint64_t record_count_max;
 };
 
-void perkle_init(struct perkle *t, uint64_t record_count_max);
+/* If `codec` is NULL, values are stored as they are. */
+void perkle_init(struct perkle *t, uint64_t record_count_max, const struct perkle_codec *codec);
 void perkle_deinit(struct perkle *t);
 /* Return the number of records. perkle_count includes tombstones; perkle_live_count does not. */
 uint64_t perkle_count(const struct perkle *t);
@@ -83,7 +99,8 @@ bool perkle_erase(struct perkle *t, struct tc_slice key);
 /* Remove up to count_max expired tombstones and return how many were removed. */
 uint64_t perkle_purge(struct perkle *t, uint64_t now_ms, uint64_t count_max);
 
-/* The lookups return false if there is no match. Results are valid until the tree changes. */
+/* The lookups return false if there is no match. Results are valid until the tree changes, and
+ * their values are in the stored form. */
 bool perkle_get(const struct perkle *t, struct tc_slice key, struct perkle_record *ret_record);
 /* Find the greatest record <= `key` (< `key` if `strict`). */
 bool perkle_floor(const struct perkle *t, struct tc_slice key, bool strict, enum perkle_kind kind,
@@ -91,6 +108,9 @@ bool perkle_floor(const struct perkle *t, struct tc_slice key, bool strict, enum
 /* Find the least record >= `key` (> `key` if `strict`). To iterate, repeat with `strict` set. */
 bool perkle_ceiling(const struct perkle *t, struct tc_slice key, bool strict, enum perkle_kind kind,
                     struct perkle_record *ret_record);
+/* Append the original value of a record that a lookup or perkle_children returned. */
+void perkle_append_value(const struct perkle *t, const struct perkle_record *stored,
+                         struct tc_buf *out);
 
 /* Return the hash and count of all records under a prefix. */
 void perkle_part(const struct perkle *t, struct tc_slice prefix, struct perkle_part *ret_part);
@@ -103,7 +123,5 @@ size_t perkle_children(const struct perkle *t, struct tc_slice prefix,
 
 /* Check all invariants, including the hashes. For tests and simulation. */
 bool perkle_check(struct perkle *t);
-/* Return true if `b` would replace `a` in a merge. */
-bool perkle_newer(const struct perkle_record *b, const struct perkle_record *a);
 
 #endif

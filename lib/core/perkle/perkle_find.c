@@ -2,60 +2,61 @@
  * and tombstones do not slow it down. */
 #include "core/perkle/perkle_private.h"
 
-/* The best match so far: a record, or a subtree whose last match is the result. */
-struct candidate {
-    uint32_t node; /* PERKLE_NONE: none */
-    bool whole;    /* true: search the subtree; false: the node's own record */
-};
+static bool counts_any(struct perkle_sums sums, enum perkle_kind kind) {
+    if (kind == PERKLE_ANY)
+        return sums.count > 0;
+    return kind == PERKLE_LIVE ? sums.live > 0 : sums.count > sums.live;
+}
 
-static const struct candidate NOTHING = {.node = PERKLE_NONE};
+static bool has_record(const struct perkle_node *n, enum perkle_kind kind) {
+    return counts_any(perkle__own_sums(n), kind);
+}
 
-static uint32_t matching_child(const struct perkle *t, const struct perkle_node *n, size_t at,
-                               enum perkle_kind kind, bool forward) {
-    const struct perkle_child *children = perkle__children(n);
-    const size_t count = perkle__child_count(n);
-    if (forward) {
-        for (; at < count; at++) {
-            if (perkle__matching(perkle__node(t, children[at].node), kind) > 0)
-                return children[at].node;
+static bool has_match(struct tc_blob *subtree, enum perkle_kind kind) {
+    const struct perkle_node n = perkle__node(subtree);
+    return counts_any(perkle__sums(&n), kind);
+}
+
+/* Return the first child with a match, from number `at` on; NULL if there is none. */
+static struct tc_blob *first_child(const struct perkle_node *n, size_t at, enum perkle_kind kind) {
+    for (; at < n->child_count; at++)
+        if (has_match(n->children[at], kind))
+            return n->children[at];
+    return NULL;
+}
+
+/* Return the last child with a match before number `end`; NULL if there is none. */
+static struct tc_blob *last_child(const struct perkle_node *n, size_t end, enum perkle_kind kind) {
+    TC_ASSERT(end <= n->child_count);
+    for (; end > 0; end--)
+        if (has_match(n->children[end - 1], kind))
+            return n->children[end - 1];
+    return NULL;
+}
+
+/* Find the first match in a subtree, which must have one unless it is NULL. */
+static bool first_of(struct tc_blob *subtree, enum perkle_kind kind,
+                     struct perkle_record *ret_record) {
+    while (subtree) {
+        const struct perkle_node n = perkle__node(subtree);
+        if (has_record(&n, kind)) {
+            *ret_record = perkle__record(&n);
+            return true;
         }
-        return PERKLE_NONE;
+        subtree = first_child(&n, 0, kind);
+        TC_ASSERT(subtree != NULL);
     }
-    while (at > 0) {
-        at--;
-        if (perkle__matching(perkle__node(t, children[at].node), kind) > 0)
-            return children[at].node;
-    }
-    return PERKLE_NONE;
+    return false;
 }
 
-static uint32_t first_of(const struct perkle *t, uint32_t index, enum perkle_kind kind) {
-    for (;;) {
-        const struct perkle_node *n = perkle__node(t, index);
-        TC_ASSERT(perkle__matching(n, kind) > 0);
-        if (perkle__has_record(n, kind))
-            return index;
-        index = matching_child(t, n, 0, kind, /* forward= */ true);
-    }
-}
-
-static uint32_t last_of(const struct perkle *t, uint32_t index, enum perkle_kind kind) {
-    for (;;) {
-        const struct perkle_node *n = perkle__node(t, index);
-        TC_ASSERT(perkle__matching(n, kind) > 0);
-        const uint32_t below =
-            matching_child(t, n, perkle__child_count(n), kind, /* forward= */ false);
-        if (below == PERKLE_NONE)
-            return index;
-        index = below;
-    }
-}
-
-static bool return_record(const struct perkle *t, uint32_t index,
-                          struct perkle_record *ret_record) {
-    if (index == PERKLE_NONE)
+/* Find the last match among the node's own record and its children before number `end`. */
+static bool last_of(struct perkle_node n, size_t end, enum perkle_kind kind,
+                    struct perkle_record *ret_record) {
+    for (struct tc_blob *below; (below = last_child(&n, end, kind)) != NULL; end = n.child_count)
+        n = perkle__node(below);
+    if (!has_record(&n, kind))
         return false;
-    *ret_record = perkle__record(perkle__node(t, index));
+    *ret_record = perkle__record(&n);
     return true;
 }
 
@@ -85,128 +86,101 @@ bool perkle_get(const struct perkle *t, struct tc_slice key, struct perkle_recor
     return true;
 }
 
-static uint32_t resolve_floor(const struct perkle *t, struct candidate c, enum perkle_kind kind) {
-    return c.node != PERKLE_NONE && c.whole ? last_of(t, c.node, kind) : c.node;
-}
-
 bool perkle_floor(const struct perkle *t, struct tc_slice key, bool strict, enum perkle_kind kind,
                   struct perkle_record *ret_record) {
-    struct candidate best = NOTHING;
-    uint32_t index = t->root;
+    /* The deepest node on the way that has a match before the key, and the children to search. */
+    struct tc_blob *best = NULL;
+    size_t best_end = 0;
+    struct perkle_node n = perkle__node(t->root);
     size_t known = 0;
     for (;;) {
-        const struct perkle_node *n = perkle__node(t, index);
-        const enum position position = compare_path(perkle__path(n), key, known);
-        if (position == PATH_BEFORE && perkle__matching(n, kind) > 0)
-            best = (struct candidate){.node = index, .whole = true};
-        if (position == PATH_EQUAL && !strict && perkle__has_record(n, kind))
-            best = (struct candidate){.node = index};
-        if (position != PATH_PREFIX)
+        const enum position position = compare_path(n.path, key, known);
+        size_t end = position == PATH_BEFORE ? n.child_count : 0;
+        if (position == PATH_AFTER || (position == PATH_EQUAL && strict))
             break;
-        if (perkle__has_record(n, kind))
-            best = (struct candidate){.node = index};
-        const uint32_t byte = key.data[n->path_len];
-        const size_t at = perkle__child_at(n, byte);
-        const uint32_t smaller = matching_child(t, n, at, kind, /* forward= */ false);
-        if (smaller != PERKLE_NONE)
-            best = (struct candidate){.node = smaller, .whole = true};
-        if (at == perkle__child_count(n) || perkle__children(n)[at].byte != byte)
+        const bool deeper =
+            position == PATH_PREFIX && perkle__find_child(&n, key.data[n.path.len], &end);
+        if (has_record(&n, kind) || last_child(&n, end, kind)) {
+            best = n.blob;
+            best_end = end;
+        }
+        if (!deeper)
             break;
-        known = n->path_len;
-        index = perkle__children(n)[at].node;
+        known = n.path.len;
+        n = perkle__node(n.children[end]);
     }
-    return return_record(t, resolve_floor(t, best, kind), ret_record);
-}
-
-/* Return the first match in the subtree at index, skipping the node's own record if skip_own. */
-static uint32_t at_or_below(const struct perkle *t, uint32_t index, enum perkle_kind kind,
-                            bool skip_own) {
-    const struct perkle_node *n = perkle__node(t, index);
-    if (!skip_own)
-        return perkle__matching(n, kind) > 0 ? first_of(t, index, kind) : PERKLE_NONE;
-    const uint32_t below = matching_child(t, n, 0, kind, /* forward= */ true);
-    return below == PERKLE_NONE ? PERKLE_NONE : first_of(t, below, kind);
+    return best && last_of(perkle__node(best), best_end, kind, ret_record);
 }
 
 bool perkle_ceiling(const struct perkle *t, struct tc_slice key, bool strict, enum perkle_kind kind,
                     struct perkle_record *ret_record) {
-    uint32_t greater = PERKLE_NONE; /* the nearest subtree that is entirely after the key */
-    uint32_t index = t->root;
+    struct tc_blob *best = NULL; /* the nearest subtree with a match and no key that is too small */
+    struct perkle_node n = perkle__node(t->root);
     size_t known = 0;
     for (;;) {
-        const struct perkle_node *n = perkle__node(t, index);
-        const enum position position = compare_path(perkle__path(n), key, known);
-        if (position == PATH_AFTER || position == PATH_EQUAL) {
-            const uint32_t found =
-                at_or_below(t, index, kind, /* skip_own= */ strict && position == PATH_EQUAL);
-            if (found != PERKLE_NONE)
-                return return_record(t, found, ret_record);
+        const enum position position = compare_path(n.path, key, known);
+        size_t at = 0;
+        if (position == PATH_BEFORE)
+            break;
+        if (position == PATH_AFTER || (position == PATH_EQUAL && !strict)) {
+            best = has_match(n.blob, kind) ? n.blob : best;
+            break;
         }
-        if (position != PATH_PREFIX)
+        const bool deeper =
+            position == PATH_PREFIX && perkle__find_child(&n, key.data[n.path.len], &at);
+        struct tc_blob *next = first_child(&n, at + deeper, kind);
+        best = next ? next : best;
+        if (!deeper)
             break;
-        const uint32_t byte = key.data[n->path_len];
-        size_t at = perkle__child_at(n, byte);
-        const bool has = at < perkle__child_count(n) && perkle__children(n)[at].byte == byte;
-        const uint32_t next = matching_child(t, n, at + has, kind, /* forward= */ true);
-        if (next != PERKLE_NONE)
-            greater = next;
-        if (!has)
-            break;
-        known = n->path_len;
-        index = perkle__children(n)[at].node;
+        known = n.path.len;
+        n = perkle__node(n.children[at]);
     }
-    return return_record(t, greater == PERKLE_NONE ? PERKLE_NONE : first_of(t, greater, kind),
-                         ret_record);
+    return first_of(best, kind, ret_record);
 }
 
-/* Return the highest node whose path starts with prefix. */
-static uint32_t top_of(const struct perkle *t, struct tc_slice prefix) {
-    uint32_t index = t->root;
-    size_t known = 0;
-    for (;;) {
-        const struct perkle_node *n = perkle__node(t, index);
-        if (perkle__shared(perkle__path(n), prefix, known) == prefix.len)
-            return index;
-        if (perkle__shared(perkle__path(n), prefix, known) < n->path_len)
-            return PERKLE_NONE;
-        const uint32_t byte = prefix.data[n->path_len];
-        const size_t at = perkle__child_at(n, byte);
-        if (at == perkle__child_count(n) || perkle__children(n)[at].byte != byte)
-            return PERKLE_NONE;
-        known = n->path_len;
-        index = perkle__children(n)[at].node;
+/* Find the highest node whose path starts with prefix. */
+static bool find_top(const struct perkle *t, struct tc_slice prefix, struct perkle_node *ret_node,
+                     struct tc_hash128 *ret_hash) {
+    struct perkle_node n = perkle__node(t->root);
+    const struct tc_hash128 *hash = &t->root_hash;
+    size_t shared = 0;
+    size_t at;
+    while ((shared = perkle__shared(n.path, prefix, shared)) < prefix.len) {
+        if (shared < n.path.len || !perkle__find_child(&n, prefix.data[shared], &at))
+            return false;
+        hash = &n.hashes[at];
+        n = perkle__node(n.children[at]);
     }
+    *ret_node = n;
+    *ret_hash = *hash;
+    return true;
 }
 
 void perkle_part(const struct perkle *t, struct tc_slice prefix, struct perkle_part *ret_part) {
+    struct perkle_node top;
     *ret_part = (struct perkle_part){.prefix = prefix};
-    const uint32_t top = top_of(t, prefix);
-    if (top == PERKLE_NONE)
-        return;
-    ret_part->hash = perkle__node(t, top)->hash;
-    ret_part->count = perkle__node(t, top)->count;
+    if (find_top(t, prefix, &top, &ret_part->hash))
+        ret_part->count = perkle__sums(&top).count;
 }
 
 size_t perkle_children(const struct perkle *t, struct tc_slice prefix,
                        struct perkle_part children[PERKLE_CHILDREN_MAX], bool *ret_has_record,
                        struct perkle_record *ret_record) {
+    struct perkle_node top;
+    struct tc_hash128 hash;
     *ret_has_record = false;
-    const uint32_t top = top_of(t, prefix);
-    if (top == PERKLE_NONE)
+    if (!find_top(t, prefix, &top, &hash))
         return 0;
-    const struct perkle_node *n = perkle__node(t, top);
-    *ret_has_record = n->value != NULL;
-    if (n->value)
-        *ret_record = perkle__record(n);
-    const size_t count = perkle__child_count(n);
-    TC_ASSERT(count <= PERKLE_CHILDREN_MAX);
-    for (size_t i = 0; i < count; i++) {
-        const struct perkle_node *c = perkle__node(t, perkle__children(n)[i].node);
+    *ret_has_record = top.record.len > 0;
+    if (*ret_has_record)
+        *ret_record = perkle__record(&top);
+    for (size_t i = 0; i < top.child_count; i++) {
+        const struct perkle_node child = perkle__node(top.children[i]);
         children[i] = (struct perkle_part){
-            .prefix = perkle__path(c),
-            .hash = c->hash,
-            .count = c->count,
+            .prefix = child.path,
+            .hash = top.hashes[i],
+            .count = perkle__sums(&child).count,
         };
     }
-    return count;
+    return top.child_count;
 }

@@ -6,38 +6,54 @@ static bool same_hash(struct tc_hash128 a, struct tc_hash128 b) {
     return a.lo == b.lo && a.hi == b.hi;
 }
 
-/* Copy all records under the prefix into the response. Return false if they do not fit. */
-static bool answer_records(const struct perkle *t, struct perkle_answer *a) {
-    struct perkle_record r;
-    size_t bytes = 0;
-    bool more = perkle_ceiling(t, a->prefix, /* strict= */ false, PERKLE_ANY, &r);
-    for (; more && tc_slice_has_prefix(r.key, a->prefix);
-         more = perkle_ceiling(t, r.key, /* strict= */ true, PERKLE_ANY, &r)) {
-        bytes += r.key.len + r.value.len;
-        if (a->record_count == PERKLE_ANSWER_RECORDS_MAX ||
-            (a->record_count > 0 && bytes > PERKLE_ANSWER_BYTES_MAX))
-            return false;
-        a->records[a->record_count++] = r;
-    }
-    return true;
+static void *allocate(struct tc_arena *arena, size_t count, size_t size) {
+    void *memory = tc_arena_calloc(arena, count + 1, size);
+    TC_ASSERT(memory != NULL);
+    return memory;
 }
 
-void perkle_answer(const struct perkle *t, struct tc_slice prefix, struct perkle_answer *ret) {
+/* Add a stored record to the response, and return its size. */
+static size_t add_record(const struct perkle *t, struct perkle_record r, struct tc_buf *scratch,
+                         struct tc_arena *arena, struct perkle_answer *a) {
+    tc_buf_clear(scratch);
+    perkle_append_value(t, &r, scratch);
+    if (!tc_slice_eq(r.value, tc_buf_slice(scratch)))
+        r.value = tc_arena_dup(arena, tc_buf_slice(scratch));
+    TC_ASSERT(r.value.len == scratch->len);
+    a->records[a->record_count++] = r;
+    return r.key.len + r.value.len;
+}
+
+void perkle_answer(const struct perkle *t, struct tc_slice prefix, bool bulk,
+                   struct tc_arena *arena, struct perkle_answer *ret) {
+    const size_t bytes_max = bulk ? PERKLE_BULK_BYTES_MAX : PERKLE_ANSWER_BYTES_MAX;
+    struct tc_buf scratch = {0};
     struct perkle_part part;
+    struct perkle_record r = {.key = prefix};
     perkle_part(t, prefix, &part);
-    ret->prefix = prefix;
-    ret->hash = part.hash;
-    ret->child_count = 0;
-    ret->record_count = 0;
-    if (part.count <= PERKLE_ANSWER_RECORDS_MAX && answer_records(t, ret))
-        return;
-    bool has_record = false;
-    ret->child_count = perkle_children(t, prefix, ret->children, &has_record, &ret->records[0]);
-    ret->record_count = has_record;
+    bool fits = part.count <= (bulk ? PERKLE_BULK_RECORDS_MAX : PERKLE_ANSWER_RECORDS_MAX);
+    *ret = (struct perkle_answer){.prefix = prefix,
+                                  .hash = part.hash,
+                                  .records = allocate(arena, fits ? part.count : 1, sizeof r)};
+    for (size_t i = 0, bytes = 0; fits && i < part.count; i++) {
+        const bool found = perkle_ceiling(t, r.key, /* strict= */ i > 0, PERKLE_ANY, &r);
+        TC_ASSERT(found);
+        bytes += add_record(t, r, &scratch, arena, ret);
+        fits = i == 0 || bytes <= bytes_max;
+    }
+    if (!fits) {
+        bool has_record = false;
+        ret->record_count = 0;
+        ret->children = allocate(arena, PERKLE_CHILDREN_MAX, sizeof *ret->children);
+        ret->child_count = perkle_children(t, prefix, ret->children, &has_record, &r);
+        if (has_record)
+            (void)add_record(t, r, &scratch, arena, ret);
+    }
+    tc_buf_deinit(&scratch);
 }
 
 static void push_prefix(struct perkle_sync *s, struct tc_slice prefix) {
-    if (s->pending_count == PERKLE_SYNC_PENDING_MAX || prefix.len > PERKLE_KEY_BYTES_MAX) {
+    if (s->pending.len >= PERKLE_SYNC_PENDING_BYTES_MAX || prefix.len > PERKLE_KEY_BYTES_MAX) {
         s->incomplete = true;
         return;
     }

@@ -4,18 +4,22 @@
  *
  * The functions do no I/O. perkle_sync_next returns prefixes to request from the peer, several of
  * which may be in flight. perkle_sync_take merges the responses in any order. At most
- * PERKLE_SYNC_PENDING_MAX prefixes are queued; further differences are left for the next round.
+ * PERKLE_SYNC_PENDING_BYTES_MAX of prefixes are queued; further differences are left for the next
+ * round.
  */
 #ifndef TC_CORE_PERKLE_SYNC_H
 #define TC_CORE_PERKLE_SYNC_H
 
+#include "base/arena.h"
 #include "core/perkle/perkle.h"
 
 enum {
-    PERKLE_SYNC_PENDING_MAX = 4096,
+    PERKLE_SYNC_PENDING_BYTES_MAX = 8 << 20,
     PERKLE_SYNC_IN_FLIGHT_MAX = 32,
     PERKLE_ANSWER_RECORDS_MAX = 64,
     PERKLE_ANSWER_BYTES_MAX = 256 * 1024, /* of all records; a single record may exceed it */
+    PERKLE_BULK_RECORDS_MAX = 4096,       /* the same two limits for a bulk response */
+    PERKLE_BULK_BYTES_MAX = 1024 * 1024,
 };
 
 /* The response for one prefix: all records under the prefix if there are few. Otherwise it holds
@@ -26,13 +30,15 @@ struct perkle_answer {
     struct tc_hash128 hash;
     size_t child_count;
     size_t record_count;
-    struct perkle_part children[PERKLE_CHILDREN_MAX];
-    struct perkle_record records[PERKLE_ANSWER_RECORDS_MAX];
+    struct perkle_part *children;
+    struct perkle_record *records; /* with their original values */
 };
 
-/* Build the response for `prefix`. The response points into the tree and is valid until the tree
- * changes. */
-void perkle_answer(const struct perkle *t, struct tc_slice prefix, struct perkle_answer *ret);
+/* Build the response for `prefix`. A bulk response holds more records, which saves requests if the
+ * peer lacks most of them. The response points into the tree and into the arena, which must have no
+ * limit. */
+void perkle_answer(const struct perkle *t, struct tc_slice prefix, bool bulk,
+                   struct tc_arena *arena, struct perkle_answer *ret);
 
 struct perkle_sync {
     struct perkle *tree;

@@ -1,24 +1,27 @@
 #include "memds/map/map.h"
 
 #include "base/assert.h"
-#include "base/reader.h"
 #include "memds/map/map_private.h"
 
 #define MS_NS UINT64_C(1000000)
 
 void map_init(struct map *m, uint64_t record_count_max, struct map_time now) {
-    *m = (struct map){.started_ns = now.ns, .last_update = now};
-    perkle_init(&m->tree, record_count_max);
+    const struct perkle_codec codec = map__codec_new();
+    *m = (struct map){.grown_ns = now.ns, .last_update = now};
+    perkle_init(&m->tree, record_count_max, &codec);
 }
 
 void map_deinit(struct map *m) {
+    const struct perkle_codec codec = m->tree.codec;
     perkle_deinit(&m->tree);
+    map__codec_free(&codec);
+    tc_buf_deinit(&m->unpacked);
     tc_buf_deinit(&m->scratch);
     *m = (struct map){0};
 }
 
 bool map_warm(const struct map *m, uint64_t now_ns) {
-    return m->peer_synced || (m->pushed && now_ns - m->started_ns >= MAP_WARM_NS);
+    return m->peer_synced || (m->pushed && now_ns - m->grown_ns >= MAP_WARM_NS);
 }
 
 uint64_t map_reported_ms_ago(const struct map *m, struct map_time now) {
@@ -28,7 +31,12 @@ uint64_t map_reported_ms_ago(const struct map *m, struct map_time now) {
 }
 
 void map_reported(struct map *m, struct map_time now) {
+    const uint64_t count = perkle_count(&m->tree);
     m->last_update = now;
+    if (map_warm(m, now.ns) || count < m->grown_count + MAP_FILLING_RECORDS)
+        return;
+    m->grown_ns = now.ns;
+    m->grown_count = count;
 }
 
 void map_peer_synced(struct map *m, struct map_time began, uint64_t told_ms_ago) {
@@ -58,60 +66,22 @@ void map__table_key(struct tc_buf *key, const char *name) {
 
 void map__partition_key(struct tc_buf *key, uint64_t table_id, struct tc_slice start) {
     tc_buf_clear(key);
-    tc_buf_append_str(key, "p/");
+    tc_buf_append_str(key, MAP__PARTITION_PREFIX);
     tc_buf_append_u64be(key, table_id);
     tc_buf_append_slice(key, start);
 }
 
-/* One field of the protobuf wire format: its number, and its varint or bytes. */
-struct field {
-    uint32_t number;
-    uint64_t varint;
-    struct tc_slice bytes;
-};
-
-static bool next_field(struct tc_reader *r, struct field *ret_field) {
-    if (r->rest.len == 0)
-        return false;
-    const uint64_t tag = tc_reader_varint(r);
-    *ret_field = (struct field){.number = (uint32_t)(tag >> 3)};
-    switch (tag & 7) {
-    case 0:
-        ret_field->varint = tc_reader_varint(r);
-        break;
-    case 1:
-        ret_field->varint = tc_reader_u64(r);
-        break;
-    case 2:
-        ret_field->bytes = tc_reader_lenbytes(r);
-        break;
-    case 5:
-        ret_field->varint = tc_reader_u32(r);
-        break;
-    default:
-        return false;
-    }
-    return tc_reader_ok(r);
+void map__append_varint(struct tc_buf *out, unsigned number, uint64_t value) {
+    if (value == 0)
+        return;
+    tc_buf_append_varint(out, number << 3 | MAP__WIRE_VARINT);
+    tc_buf_append_varint(out, value);
 }
 
-uint64_t map__varint_field(struct tc_slice packed, uint32_t number) {
-    struct tc_reader r = tc_reader(packed);
-    struct field f;
-    uint64_t value = 0;
-    while (next_field(&r, &f)) {
-        if (f.number == number)
-            value = f.varint;
-    }
-    return value;
-}
-
-struct tc_slice map__bytes_field(struct tc_slice packed, uint32_t number) {
-    struct tc_reader r = tc_reader(packed);
-    struct field f;
-    struct tc_slice value = TC_SLICE_EMPTY;
-    while (next_field(&r, &f)) {
-        if (f.number == number)
-            value = f.bytes;
-    }
-    return value;
+void map__append_bytes(struct tc_buf *out, unsigned number, struct tc_slice bytes) {
+    if (bytes.len == 0)
+        return;
+    tc_buf_append_varint(out, number << 3 | MAP__WIRE_BYTES);
+    tc_buf_append_varint(out, bytes.len);
+    tc_buf_append_slice(out, bytes);
 }

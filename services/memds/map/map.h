@@ -6,14 +6,18 @@
  * records are compared by TableRecord.version and partition records by (epoch, leader_round,
  * moves). Within one epoch, a removal is newer than a record with any leader round.
  *
+ * A partition is stored in a compact form (map_compact.c) that refers to its members by their
+ * numbers in a table of nodes. Lookups and peers see the record as it was pushed.
+ *
  * The map does no I/O and reads no clock. Times are arguments: now_ns is monotonic, now_ms is Unix
  * time, and struct map_time holds both. It is single-threaded, and its heap memory is bounded by
  * record_count_max.
  *
  * The map is warm when it can be assumed complete, so that a missing record means "not found". It
- * becomes warm after a complete sync round with a warm peer, or once MAP_WARM_NS have passed and a
- * storage node has pushed a record. Until then, a miss returns TC_EUNAVAILABLE. So does a lookup
- * that falls into a gap between a table's known partitions, even in a warm map.
+ * becomes warm after a complete sync round with a warm peer, or once a storage node has pushed a
+ * record and MAP_WARM_NS have passed in which the map grew by less than MAP_FILLING_RECORDS. Until
+ * then, a miss returns TC_EUNAVAILABLE. So does a lookup that falls into a gap between a table's
+ * known partitions, even in a warm map.
  *
  * Tombstones are kept for MAP_TOMBSTONE_MS. Suppose that a node has had no update from storage for
  * nearly that long, either directly or through peers. It may have missed a removal whose tombstone
@@ -34,6 +38,7 @@ enum {
     MAP_ISOLATION_MS = 9 * 60 * 1000, /* one minute less, to allow for clock skew */
     MAP_PURGED_COUNT_MAX = 1000,      /* per purge */
     MAP_LOOKUPS_MAX = 4096,           /* per request */
+    MAP_FILLING_RECORDS = 1024,
 };
 
 #define MAP_WARM_NS UINT64_C(2000000000)
@@ -49,7 +54,9 @@ struct map_time {
 struct map {
     struct perkle tree;
     struct tc_buf scratch;
-    uint64_t started_ns;
+    struct tc_buf unpacked;      /* the partition that the last lookup found */
+    uint64_t grown_ns;           /* when the map last grew by MAP_FILLING_RECORDS, or was started */
+    uint64_t grown_count;        /* the number of records at that time */
     struct map_time last_update; /* last known update from storage; initially the start time */
     bool pushed;                 /* a storage node has pushed a record */
     bool peer_synced;            /* a round with a warm peer has completed */
@@ -93,7 +100,8 @@ bool map_reset_if_isolated(struct map *m, struct map_time now);
 TC_MUST_USE tc_err map_push(struct map *m, const Tercet__Pb__PushRequest *push, uint64_t now_ms,
                             struct map_counts *counts);
 
-/* Serve one lookup. The views in the result are valid until the map changes. found.err is one of:
+/* Serve one lookup. The views in the result are valid until the next call that takes the map.
+ * found.err is one of:
  *   TC_EINVAL         the lookup has neither a table name nor an id
  *   TC_ENOTFOUND      the table does not exist (the map is warm, or has a tombstone)
  *   TC_EUNAVAILABLE   this node does not know; try another node, or retry later */
@@ -103,10 +111,12 @@ struct map_found map_lookup(struct map *m, const Tercet__Pb__Lookup *lookup, uin
 TC_MUST_USE tc_err map_append_reply(struct map *m, const Tercet__Pb__LookupRequest *request,
                                     uint64_t now_ns, struct tc_buf *out);
 
-/* Append the packed SyncReply for the prefix that a peer requested. Errors: TC_ELIMIT (prefix too
- * long). */
-TC_MUST_USE tc_err map_append_sync(struct map *m, struct tc_slice prefix, struct map_time now,
-                                   struct tc_buf *out);
+/* Append the packed SyncReply for a peer's request. Errors: TC_ELIMIT (prefix too long). */
+TC_MUST_USE tc_err map_append_sync(struct map *m, const Tercet__Pb__SyncRequest *request,
+                                   struct map_time now, struct tc_buf *out);
+/* Return the request for a prefix of a sync round. It points into `prefix`. */
+Tercet__Pb__SyncRequest map_sync_request(const struct map *m, struct tc_slice prefix,
+                                         uint64_t now_ns);
 /* Merge a peer's response for a prefix that this round requested.
  * Errors: TC_ECORRUPT if a record contradicts its key or version, or an error of perkle_sync_take.
  * The round continues. */

@@ -7,7 +7,7 @@ static tc_err miss_error(const struct map *m, uint64_t now_ns) {
 }
 
 static tc_err find_table(struct map *m, const char *name, uint64_t now_ns,
-                         struct map_found *found) {
+                         struct map__match *found) {
     struct perkle_record r;
     map__table_key(&m->scratch, name);
     if (!perkle_get(&m->tree, tc_buf_slice(&m->scratch), &r))
@@ -38,7 +38,7 @@ static bool find_start(struct map *m, uint64_t table_id, struct tc_slice key, bo
 }
 
 static tc_err find_partition(struct map *m, uint64_t table_id, const Tercet__Pb__Lookup *lookup,
-                             uint64_t now_ns, struct map_found *found) {
+                             uint64_t now_ns, struct map__match *found) {
     const struct tc_slice key = tc_slice(lookup->key.data, lookup->key.len);
     struct perkle_record r;
     const bool has = find_start(m, table_id, key, lookup->before, &r);
@@ -46,7 +46,7 @@ static tc_err find_partition(struct map *m, uint64_t table_id, const Tercet__Pb_
     const struct tc_slice table = tc_buf_slice(&m->scratch);
     if (has && tc_slice_has_prefix(r.key, table) &&
         partition_contains(r.value, key, lookup->before)) {
-        found->partition = r.value;
+        found->partition = r;
         return TC_OK;
     }
     /* A table's partitions cover all its keys, so a gap means that this node's map is incomplete.
@@ -59,8 +59,8 @@ static tc_err find_partition(struct map *m, uint64_t table_id, const Tercet__Pb_
     return part.count > 0 ? TC_ENOTFOUND : miss_error(m, now_ns);
 }
 
-struct map_found map_lookup(struct map *m, const Tercet__Pb__Lookup *lookup, uint64_t now_ns) {
-    struct map_found found = {.err = TC_OK};
+struct map__match map__find(struct map *m, const Tercet__Pb__Lookup *lookup, uint64_t now_ns) {
+    struct map__match found = {.err = TC_OK};
     uint64_t table_id = lookup->table_id;
     const bool by_name = lookup->table != NULL && lookup->table[0] != 0;
     if (by_name) {
@@ -72,4 +72,16 @@ struct map_found map_lookup(struct map *m, const Tercet__Pb__Lookup *lookup, uin
     if (found.err == TC_OK && lookup->has_key)
         found.err = find_partition(m, table_id, lookup, now_ns, &found);
     return found;
+}
+
+struct map_found map__unpack(struct map *m, const struct map__match *match) {
+    tc_buf_clear(&m->unpacked);
+    if (match->partition.key.len > 0)
+        perkle_append_value(&m->tree, &match->partition, &m->unpacked);
+    return (struct map_found){match->err, match->table, tc_buf_slice(&m->unpacked)};
+}
+
+struct map_found map_lookup(struct map *m, const Tercet__Pb__Lookup *lookup, uint64_t now_ns) {
+    const struct map__match match = map__find(m, lookup, now_ns);
+    return map__unpack(m, &match);
 }

@@ -4,19 +4,57 @@
 
 #include "memds/map/map.h"
 
-/* Set key to the tree key of a table record or a partition record. */
-void map__table_key(struct tc_buf *key, const char *name);
-void map__partition_key(struct tc_buf *key, uint64_t table_id, struct tc_slice start);
-
-/* Return the last varint or bytes field with this number in a packed message, or zero or an empty
- * slice if it is absent. The message was validated when it entered the map. */
-uint64_t map__varint_field(struct tc_slice packed, uint32_t number);
-struct tc_slice map__bytes_field(struct tc_slice packed, uint32_t number);
+#define MAP__PARTITION_PREFIX "p/"
 
 enum {
+    MAP__PARTITION_START_AT = 2 + 8, /* in a key: after the prefix and the table id */
+};
+
+/* Protobuf wire types. */
+enum {
+    MAP__WIRE_VARINT = 0,
+    MAP__WIRE_FIXED64 = 1,
+    MAP__WIRE_BYTES = 2,
+    MAP__WIRE_FIXED32 = 5,
+};
+
+/* Field numbers of Partition and TableRecord. */
+enum {
     MAP__PARTITION_GID = 1,
+    MAP__PARTITION_TABLE_ID = 2,
+    MAP__PARTITION_START = 3,
     MAP__PARTITION_END = 4,
+    MAP__PARTITION_EPOCH = 5,
+    MAP__PARTITION_LEADER_ROUND = 6,
+    MAP__PARTITION_MEMBERS = 7,
+    MAP__PARTITION_SCHEMA = 9,
+    MAP__PARTITION_MOVES = 10,
     MAP__TABLE_ID = 2,
 };
+
+/* map.c: set key to the tree key of a table record or a partition record. */
+void map__table_key(struct tc_buf *key, const char *name);
+void map__partition_key(struct tc_buf *key, uint64_t table_id, struct tc_slice start);
+/* Append a protobuf field, unless its value is zero or empty. */
+void map__append_varint(struct tc_buf *out, unsigned number, uint64_t value);
+void map__append_bytes(struct tc_buf *out, unsigned number, struct tc_slice bytes);
+
+/* map_compact.c: the codec of the tree. Free it after the tree. */
+struct perkle_codec map__codec_new(void);
+void map__codec_free(const struct perkle_codec *codec);
+/* Return the last varint or bytes field with this number in a stored value, or zero or an empty
+ * slice if it is absent. Of a partition, only the group id and the end can be read in this way. */
+uint64_t map__varint_field(struct tc_slice stored, uint32_t number);
+struct tc_slice map__bytes_field(struct tc_slice stored, uint32_t number);
+
+/* map_lookup.c: like map_lookup, but the partition stays in its stored form. */
+struct map__match {
+    tc_err err;
+    struct tc_slice table;
+    struct perkle_record partition; /* its key is empty if there is none */
+};
+struct map__match map__find(struct map *m, const Tercet__Pb__Lookup *lookup, uint64_t now_ns);
+/* Unpack the partition of a match. The result is valid until the next call. */
+struct map_found map__unpack(struct map *m, const struct map__match *match);
 
 #endif

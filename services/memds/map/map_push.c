@@ -71,30 +71,50 @@ static bool is_removed(const Tercet__Pb__PushRequest *push, uint64_t group_id) {
     return false;
 }
 
-/* A removal names only group ids. Removals are rare, so all partitions are scanned for them. The
+/* Replace the record by a tombstone if its group was removed. m->scratch holds its key. The
  * tombstone sorts after every leader round of the epoch that this node knows. */
+static tc_err remove_if_named(struct map *m, const Tercet__Pb__PushRequest *push,
+                              const struct perkle_record *r, uint64_t now_ms,
+                              struct map_counts *counts) {
+    if (r->dead_until_ms != 0 || !is_removed(push, map__varint_field(r->value, MAP__PARTITION_GID)))
+        return TC_OK;
+    const struct perkle_record tombstone = {
+        .key = tc_buf_slice(&m->scratch),
+        .version = {r->version.major, UINT64_MAX},
+        .dead_until_ms = now_ms + MAP_TOMBSTONE_MS,
+    };
+    return put_record(m, &tombstone, now_ms, counts);
+}
+
+/* Earlier releases name only the group ids, so all partitions are scanned for them. */
+static tc_err scan_for_removed(struct map *m, const Tercet__Pb__PushRequest *push, uint64_t now_ms,
+                               struct map_counts *counts) {
+    const struct tc_slice prefix = TC_SLICE_LIT(MAP__PARTITION_PREFIX);
+    struct tc_buf *key = &m->scratch;
+    struct perkle_record r;
+    tc_buf_clear(key);
+    tc_buf_append_slice(key, prefix);
+    while (perkle_ceiling(&m->tree, tc_buf_slice(key), /* strict= */ true, PERKLE_LIVE, &r) &&
+           tc_slice_has_prefix(r.key, prefix)) {
+        tc_buf_clear(key);
+        tc_buf_append_slice(key, r.key);
+        TC_TRY(remove_if_named(m, push, &r, now_ms, counts));
+    }
+    return TC_OK;
+}
+
 static tc_err remove_groups(struct map *m, const Tercet__Pb__PushRequest *push, uint64_t now_ms,
                             struct map_counts *counts) {
-    struct tc_buf at = {0};
-    struct perkle_record r;
-    tc_err err = TC_OK;
-    tc_buf_append_str(&at, "p/");
-    while (perkle_ceiling(&m->tree, tc_buf_slice(&at), /* strict= */ true, PERKLE_LIVE, &r) &&
-           tc_slice_has_prefix(r.key, TC_SLICE_LIT("p/"))) {
-        tc_buf_clear(&at);
-        tc_buf_append_slice(&at, r.key);
-        if (!is_removed(push, map__varint_field(r.value, MAP__PARTITION_GID)))
-            continue;
-        const struct perkle_record tombstone = {
-            .key = tc_buf_slice(&at),
-            .version = {r.version.major, UINT64_MAX},
-            .dead_until_ms = now_ms + MAP_TOMBSTONE_MS,
-        };
-        const tc_err one = put_record(m, &tombstone, now_ms, counts);
-        err = err == TC_OK ? one : err;
+    if (push->n_removed != push->n_removed_group_ids)
+        return scan_for_removed(m, push, now_ms, counts);
+    for (size_t i = 0; i < push->n_removed; i++) {
+        const Tercet__Pb__Partition *p = push->removed[i];
+        struct perkle_record r;
+        map__partition_key(&m->scratch, p->table_id, proto_slice(p->start));
+        if (perkle_get(&m->tree, tc_buf_slice(&m->scratch), &r))
+            TC_TRY(remove_if_named(m, push, &r, now_ms, counts));
     }
-    tc_buf_deinit(&at);
-    return err;
+    return TC_OK;
 }
 
 tc_err map_push(struct map *m, const Tercet__Pb__PushRequest *push, uint64_t now_ms,

@@ -4,8 +4,6 @@
 #include "memds/map/map_private.h"
 
 enum {
-    WIRE_VARINT = 0,
-    WIRE_BYTES = 2,
     REPLY_RESULTS = 1, /* field numbers of LookupReply and LookupResult */
     RESULT_ERR = 1,
     RESULT_TABLE = 2,
@@ -21,47 +19,32 @@ struct written {
     size_t at; /* 1-based index of the result that contains it */
 };
 
-static void append_tag(struct tc_buf *out, unsigned field, unsigned wire) {
-    tc_buf_append_varint(out, field << 3 | wire);
-}
-
-static void append_bytes(struct tc_buf *out, unsigned field, struct tc_slice bytes) {
-    if (bytes.len == 0)
-        return;
-    append_tag(out, field, WIRE_BYTES);
-    tc_buf_append_varint(out, bytes.len);
-    tc_buf_append_slice(out, bytes);
-}
-
 static uint64_t zigzag(tc_err err) {
     const int64_t v = err;
     return v < 0 ? ((uint64_t)-v << 1) - 1 : (uint64_t)v << 1;
 }
 
 /* body is a scratch buffer. */
-static void append_result(struct tc_buf *out, const struct map_found *f, size_t same,
-                          struct tc_buf *body) {
+static void append_result(struct map *m, const struct map__match *match, size_t same,
+                          struct tc_buf *body, struct tc_buf *out) {
     tc_buf_clear(body);
     if (same) {
-        append_tag(body, RESULT_SAME, WIRE_VARINT);
-        tc_buf_append_varint(body, same);
+        map__append_varint(body, RESULT_SAME, same);
     } else {
-        if (f->err != TC_OK) {
-            append_tag(body, RESULT_ERR, WIRE_VARINT);
-            tc_buf_append_varint(body, zigzag(f->err));
-        }
-        append_bytes(body, RESULT_TABLE, f->table);
-        append_bytes(body, RESULT_PARTITION, f->partition);
+        const struct map_found f = map__unpack(m, match);
+        map__append_varint(body, RESULT_ERR, zigzag(f.err));
+        map__append_bytes(body, RESULT_TABLE, f.table);
+        map__append_bytes(body, RESULT_PARTITION, f.partition);
     }
-    append_bytes(out, REPLY_RESULTS, tc_buf_slice(body));
+    map__append_bytes(out, REPLY_RESULTS, tc_buf_slice(body));
 }
 
 /* Return the index of an earlier result with the same single record. If there is none, remember
  * `at` for it and return 0. */
-static size_t written_at(struct written *written, const struct map_found *f, size_t at) {
-    if (f->err != TC_OK || (f->table.len > 0) == (f->partition.len > 0))
+static size_t written_at(struct written *written, const struct map__match *f, size_t at) {
+    if (f->err != TC_OK || (f->table.len > 0) == (f->partition.key.len > 0))
         return 0;
-    const uint8_t *record = f->table.len > 0 ? f->table.data : f->partition.data;
+    const uint8_t *record = f->table.len > 0 ? f->table.data : f->partition.key.data;
     const uint64_t hash = (uint64_t)(uintptr_t)record * UINT64_C(0x9e3779b97f4a7c15);
     struct written *w = &written[hash >> (64 - WRITTEN_BITS)];
     if (w->record == record)
@@ -79,8 +62,8 @@ tc_err map_append_reply(struct map *m, const Tercet__Pb__LookupRequest *request,
     if (request->once)
         memset(written, 0, sizeof written);
     for (size_t i = 0; i < request->n_lookups; i++) {
-        const struct map_found f = map_lookup(m, request->lookups[i], now_ns);
-        append_result(out, &f, request->once ? written_at(written, &f, i + 1) : 0, &body);
+        const struct map__match f = map__find(m, request->lookups[i], now_ns);
+        append_result(m, &f, request->once ? written_at(written, &f, i + 1) : 0, &body, out);
     }
     tc_buf_deinit(&body);
     return TC_OK;

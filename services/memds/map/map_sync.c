@@ -3,61 +3,73 @@
 #include "memds/map/map_private.h"
 #include "proto/bytes.h"
 
-/* Storage for the rows of a SyncReply while it is packed or read. */
-struct rows {
-    struct perkle_answer answer;
-    Tercet__Pb__SyncChild children[PERKLE_CHILDREN_MAX];
-    Tercet__Pb__SyncChild *child_list[PERKLE_CHILDREN_MAX];
-    Tercet__Pb__SyncRecord records[PERKLE_ANSWER_RECORDS_MAX];
-    Tercet__Pb__SyncRecord *record_list[PERKLE_ANSWER_RECORDS_MAX];
-};
+static void *allocate(struct tc_arena *arena, size_t count, size_t size) {
+    void *memory = tc_arena_calloc(arena, count + 1, size);
+    TC_ASSERT(memory != NULL);
+    return memory;
+}
 
-static void fill_children(struct rows *rows) {
-    for (size_t i = 0; i < rows->answer.child_count; i++) {
-        const struct perkle_part *part = &rows->answer.children[i];
-        Tercet__Pb__SyncChild *c = &rows->children[i];
+/* ---- responding */
+
+static void fill_children(const struct perkle_answer *a, struct tc_arena *arena,
+                          Tercet__Pb__SyncReply *reply) {
+    Tercet__Pb__SyncChild *c = allocate(arena, a->child_count, sizeof *c);
+    reply->children = (Tercet__Pb__SyncChild **)allocate(arena, a->child_count, sizeof(void *));
+    for (size_t i = 0; i < a->child_count; i++, c++) {
+        const struct perkle_part *part = &a->children[i];
         tercet__pb__sync_child__init(c);
         c->prefix = proto_bytes(part->prefix);
         c->hash_lo = part->hash.lo;
         c->hash_hi = part->hash.hi;
-        rows->child_list[i] = c;
+        reply->children[reply->n_children++] = c;
     }
 }
 
-static void fill_records(struct rows *rows) {
-    for (size_t i = 0; i < rows->answer.record_count; i++) {
-        const struct perkle_record *r = &rows->answer.records[i];
-        Tercet__Pb__SyncRecord *to = &rows->records[i];
+static void fill_records(const struct perkle_answer *a, struct tc_arena *arena,
+                         Tercet__Pb__SyncReply *reply) {
+    Tercet__Pb__SyncRecord *to = allocate(arena, a->record_count, sizeof *to);
+    reply->records = (Tercet__Pb__SyncRecord **)allocate(arena, a->record_count, sizeof(void *));
+    for (size_t i = 0; i < a->record_count; i++, to++) {
+        const struct perkle_record *r = &a->records[i];
         tercet__pb__sync_record__init(to);
         to->key = proto_bytes(r->key);
         to->value = proto_bytes(r->value);
         to->version = r->version.major;
         to->version_minor = r->version.minor;
         to->dead_until_ms = r->dead_until_ms;
-        rows->record_list[i] = to;
+        reply->records[reply->n_records++] = to;
     }
 }
 
-tc_err map_append_sync(struct map *m, struct tc_slice prefix, struct map_time now,
+tc_err map_append_sync(struct map *m, const Tercet__Pb__SyncRequest *request, struct map_time now,
                        struct tc_buf *out) {
-    if (prefix.len > PERKLE_KEY_BYTES_MAX)
+    if (request->prefix.len > PERKLE_KEY_BYTES_MAX)
         return TC_ELIMIT;
-    struct rows rows;
-    perkle_answer(&m->tree, prefix, &rows.answer);
-    fill_children(&rows);
-    fill_records(&rows);
+    struct tc_arena arena = {0};
+    struct perkle_answer answer;
+    perkle_answer(&m->tree, proto_slice(request->prefix), request->want_records, &arena, &answer);
     Tercet__Pb__SyncReply reply = TERCET__PB__SYNC_REPLY__INIT;
-    reply.prefix = proto_bytes(prefix);
-    reply.hash_lo = rows.answer.hash.lo;
-    reply.hash_hi = rows.answer.hash.hi;
-    reply.n_children = rows.answer.child_count;
-    reply.children = rows.child_list;
-    reply.n_records = rows.answer.record_count;
-    reply.records = rows.record_list;
+    fill_children(&answer, &arena, &reply);
+    fill_records(&answer, &arena, &reply);
+    reply.prefix = request->prefix;
+    reply.hash_lo = answer.hash.lo;
+    reply.hash_hi = answer.hash.hi;
     reply.warm = map_warm(m, now.ns);
     reply.told_ms_ago = map_reported_ms_ago(m, now);
     proto_append(out, &reply.base);
+    tc_arena_deinit(&arena);
     return TC_OK;
+}
+
+/* ---- requesting and merging */
+
+/* A cold map lacks most records, so comparing small subtrees would only add requests. */
+Tercet__Pb__SyncRequest map_sync_request(const struct map *m, struct tc_slice prefix,
+                                         uint64_t now_ns) {
+    Tercet__Pb__SyncRequest request = TERCET__PB__SYNC_REQUEST__INIT;
+    request.prefix = proto_bytes(prefix);
+    request.want_records = !map_warm(m, now_ns);
+    return request;
 }
 
 static bool table_fits(const struct perkle_record *r, struct tc_buf *key) {
@@ -89,7 +101,8 @@ static bool record_fits(const struct perkle_record *r, struct tc_buf *key) {
         return r->value.len == 0;
     if (tc_slice_has_prefix(r->key, TC_SLICE_LIT("t/")))
         return table_fits(r, key);
-    return tc_slice_has_prefix(r->key, TC_SLICE_LIT("p/")) && partition_fits(r, key);
+    return tc_slice_has_prefix(r->key, TC_SLICE_LIT(MAP__PARTITION_PREFIX)) &&
+           partition_fits(r, key);
 }
 
 static tc_err read_records(const Tercet__Pb__SyncReply *reply, struct perkle_answer *a) {
@@ -124,14 +137,21 @@ static void read_children(const Tercet__Pb__SyncReply *reply, struct perkle_answ
 tc_err map_merge_sync(struct perkle_sync *round, struct tc_slice prefix,
                       const Tercet__Pb__SyncReply *reply, uint64_t now_ms,
                       struct map_peer_state *ret_state) {
+    struct tc_arena arena = {0};
     struct perkle_answer a = {.prefix = prefix, .hash = {reply->hash_lo, reply->hash_hi}};
-    if (reply->n_children > PERKLE_CHILDREN_MAX || reply->n_records > PERKLE_ANSWER_RECORDS_MAX ||
-        read_records(reply, &a) != TC_OK) {
-        perkle_sync_lost(round);
-        return TC_ECORRUPT;
+    tc_err err = TC_ECORRUPT;
+    if (reply->n_children <= PERKLE_CHILDREN_MAX && reply->n_records <= PERKLE_BULK_RECORDS_MAX) {
+        a.children = allocate(&arena, reply->n_children, sizeof *a.children);
+        a.records = allocate(&arena, reply->n_records, sizeof *a.records);
+        read_children(reply, &a);
+        err = read_records(reply, &a);
     }
-    read_children(reply, &a);
-    TC_TRY(perkle_sync_take(round, &a, now_ms));
-    *ret_state = (struct map_peer_state){reply->warm, reply->told_ms_ago};
-    return TC_OK;
+    if (err == TC_OK)
+        err = perkle_sync_take(round, &a, now_ms);
+    else
+        perkle_sync_lost(round);
+    tc_arena_deinit(&arena);
+    if (err == TC_OK)
+        *ret_state = (struct map_peer_state){reply->warm, reply->told_ms_ago};
+    return err;
 }

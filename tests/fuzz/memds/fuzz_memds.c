@@ -56,6 +56,21 @@ static void run_sync_round(struct map *m, struct tc_slice bytes) {
     tercet__pb__sync_reply__free_unpacked(reply, NULL);
 }
 
+/* Whatever a partition's bytes are, the compact form must reproduce them. */
+static void store_and_read(struct map *m, struct tc_slice bytes) {
+    const struct perkle_record record = {
+        .key = TC_SLICE_LIT("p/\0\0\0\0\0\0\0\1a"), .value = bytes, .version = {1, 1}};
+    struct perkle_record stored;
+    struct tc_buf value = {0};
+    (void)perkle_erase(&m->tree, record.key);
+    if (perkle_put(&m->tree, &record, NOW_MS, NULL) != TC_OK)
+        return;
+    TC_ASSERT(perkle_get(&m->tree, record.key, &stored));
+    perkle_append_value(&m->tree, &stored, &value);
+    TC_ASSERT(tc_slice_eq(tc_buf_slice(&value), bytes));
+    tc_buf_deinit(&value);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     struct map m;
     if (len == 0)
@@ -66,6 +81,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     apply_push(&m, tc_slice(all.data, split));
     look_up(&m, tc_slice_from(all, split));
     run_sync_round(&m, tc_slice_from(all, split));
+    store_and_read(&m, all);
     TC_ASSERT(perkle_check(&m.tree));
     TC_ASSERT(perkle_count(&m.tree) <= RECORDS_MAX);
     map_deinit(&m);

@@ -35,9 +35,12 @@ void store__group_announce(struct replica *r) {
     push.n_partitions = 1;
     if (twin)
         partitions[push.n_partitions++] = store__group_partition(twin);
-    if (r->desc->right_group_id && store__find(r->store, r->desc->right_group_id)) {
-        push.removed_group_ids = &r->desc->right_group_id;
-        push.n_removed_group_ids = 1;
+    struct replica *right =
+        r->desc->right_group_id ? store__find(r->store, r->desc->right_group_id) : NULL;
+    if (right) {
+        push.removed_group_ids = &right->group_id;
+        push.removed = &right->desc->partition;
+        push.n_removed_group_ids = push.n_removed = 1;
     }
     store__push(r->store, &push);
 }

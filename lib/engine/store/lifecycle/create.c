@@ -155,7 +155,8 @@ static void push_removed(struct replica *r) {
         return;
     Tercet__Pb__PushRequest push = TERCET__PB__PUSH_REQUEST__INIT;
     push.removed_group_ids = &r->group_id;
-    push.n_removed_group_ids = 1;
+    push.removed = &r->desc->partition;
+    push.n_removed_group_ids = push.n_removed = 1;
     store__push(r->store, &push);
 }
 

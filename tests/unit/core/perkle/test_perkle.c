@@ -163,7 +163,7 @@ static void behaves_as_a_sorted_array(void **state) {
         struct tc_prng p = tc_prng(seed);
         struct perkle t;
         m.count = 0;
-        perkle_init(&t, MODEL_MAX);
+        perkle_init(&t, MODEL_MAX, NULL);
         for (int i = 0; i < 800; i++) {
             const struct row r = random_row(&p);
             const struct perkle_record record = record_of(&r);
@@ -190,7 +190,7 @@ static void hash_is_a_function_of_the_records(void **state) {
     static struct model m;
     struct tc_prng p = tc_prng(77);
     struct perkle t;
-    perkle_init(&t, MODEL_MAX);
+    perkle_init(&t, MODEL_MAX, NULL);
     m.count = 0;
     for (int i = 0; i < 800; i++) {
         const struct row r = random_row(&p);
@@ -204,7 +204,7 @@ static void hash_is_a_function_of_the_records(void **state) {
         }
     }
     struct perkle again;
-    perkle_init(&again, MODEL_MAX);
+    perkle_init(&again, MODEL_MAX, NULL);
     for (size_t i = m.count; i > 0; i--) {
         const struct perkle_record record = record_of(&m.rows[i - 1]);
         assert_int_equal(perkle_put(&again, &record, 0, NULL), TC_OK);
@@ -230,7 +230,7 @@ static void purge_drops_what_has_expired(void **state) {
     struct tc_prng p = tc_prng(8);
     static struct model m;
     m.count = 0;
-    perkle_init(&t, MODEL_MAX);
+    perkle_init(&t, MODEL_MAX, NULL);
     for (int i = 0; i < 600; i++) {
         const struct row r = random_row(&p);
         const struct perkle_record record = record_of(&r);
@@ -255,7 +255,7 @@ static void purge_drops_what_has_expired(void **state) {
 static void limits(void **state) {
     (void)state;
     struct perkle t;
-    perkle_init(&t, 1);
+    perkle_init(&t, 1, NULL);
     static uint8_t bytes[PERKLE_KEY_BYTES_MAX + 1];
     struct perkle_record r = {.key = TC_SLICE_LIT("a"), .value = TC_SLICE_LIT("x")};
     assert_int_equal(perkle_put(&t, &r, 0, NULL), TC_OK);
@@ -277,7 +277,7 @@ static void long_chains(void **state) {
     (void)state;
     struct perkle t;
     static uint8_t bytes[2000];
-    perkle_init(&t, 4000);
+    perkle_init(&t, 4000, NULL);
     for (size_t len = 1; len <= sizeof bytes; len += 7) {
         const struct perkle_record r = {.key = tc_slice(bytes, len), .version = {len, 0}};
         assert_int_equal(perkle_put(&t, &r, 0, NULL), TC_OK);
@@ -292,7 +292,8 @@ static void long_chains(void **state) {
 /* Run a full sync round of a from b, with responses in random order. Return the request count. */
 static size_t run_round(struct perkle *a, const struct perkle *b, struct tc_prng *p,
                         struct perkle_sync *s) {
-    static struct perkle_answer answer;
+    struct perkle_answer answer;
+    struct tc_arena arena = {0};
     struct tc_buf asked[PERKLE_SYNC_IN_FLIGHT_MAX] = {{0}};
     size_t waiting = 0;
     size_t count = 0;
@@ -304,7 +305,8 @@ static size_t run_round(struct perkle *a, const struct perkle *b, struct tc_prng
         }
         assert_true(waiting > 0);
         const size_t pick = (size_t)tc_prng_below(p, waiting);
-        perkle_answer(b, tc_buf_slice(&asked[pick]), &answer);
+        tc_arena_reset(&arena);
+        perkle_answer(b, tc_buf_slice(&asked[pick]), /* bulk= */ false, &arena, &answer);
         assert_int_equal(perkle_sync_take(s, &answer, 0), TC_OK);
         const struct tc_buf last = asked[--waiting];
         asked[waiting] = asked[pick];
@@ -312,6 +314,7 @@ static size_t run_round(struct perkle *a, const struct perkle *b, struct tc_prng
     }
     for (size_t i = 0; i < PERKLE_SYNC_IN_FLIGHT_MAX; i++)
         tc_buf_deinit(&asked[i]);
+    tc_arena_deinit(&arena);
     return count;
 }
 
@@ -329,8 +332,8 @@ static void rounds_make_trees_equal(void **state) {
     for (uint64_t seed = 0; seed < 12; seed++) {
         struct tc_prng p = tc_prng(seed);
         struct perkle t[2];
-        perkle_init(&t[0], 8000);
-        perkle_init(&t[1], 8000);
+        perkle_init(&t[0], 8000, NULL);
+        perkle_init(&t[1], 8000, NULL);
         for (uint64_t i = 0; i < (seed % 2 ? 1500 : 40); i++) {
             struct row r = random_row(&p);
             const struct perkle_record record = record_of(&r);
@@ -360,8 +363,8 @@ static void one_difference_costs_little(void **state) {
     struct perkle full;
     struct perkle fresh;
     struct perkle_sync s = {0};
-    perkle_init(&full, 30000);
-    perkle_init(&fresh, 30000);
+    perkle_init(&full, 30000, NULL);
+    perkle_init(&fresh, 30000, NULL);
     for (uint64_t i = 0; i < 20000; i++) {
         uint8_t key[10] = "p/";
         const uint64_t hash = tc_prng_u64(&p);
@@ -385,24 +388,26 @@ static void one_difference_costs_little(void **state) {
 
 static void malformed_responses_are_rejected(void **state) {
     (void)state;
-    static struct perkle_answer a;
+    struct perkle_answer a;
+    struct perkle_part child = {0};
+    struct perkle_record record = {.key = TC_SLICE_LIT("b")};
     struct perkle t;
     struct perkle_sync s = {0};
     struct tc_buf prefix = {0};
-    perkle_init(&t, 10);
+    perkle_init(&t, 10, NULL);
     perkle_sync_start(&s, &t);
     assert_true(perkle_sync_next(&s, &prefix));
-    a = (struct perkle_answer){.hash = {1, 1}, .child_count = 1};
+    a = (struct perkle_answer){.hash = {1, 1}, .child_count = 1, .children = &child};
     assert_int_equal(perkle_sync_take(&s, &a, 0), TC_ECORRUPT);
     assert_true(perkle_sync_done(&s) && s.incomplete);
     perkle_sync_start(&s, &t);
     assert_true(perkle_sync_next(&s, &prefix));
     assert_false(perkle_sync_next(&s, &prefix));
-    a.children[0] = (struct perkle_part){.prefix = TC_SLICE_LIT("ab"), .hash = {2, 2}};
+    child = (struct perkle_part){.prefix = TC_SLICE_LIT("ab"), .hash = {2, 2}};
     assert_int_equal(perkle_sync_take(&s, &a, 0), TC_OK);
     assert_true(perkle_sync_next(&s, &prefix));
     a = (struct perkle_answer){.prefix = TC_SLICE_LIT("ab"), .hash = {2, 2}, .record_count = 1};
-    a.records[0] = (struct perkle_record){.key = TC_SLICE_LIT("b")};
+    a.records = &record;
     assert_int_equal(perkle_sync_take(&s, &a, 0), TC_ECORRUPT);
     assert_true(perkle_count(&t) == 0);
     perkle_sync_start(&s, &t);

@@ -254,7 +254,8 @@ static tc_err run_round(struct map *a, struct map *b, uint64_t now_ns) {
     perkle_sync_start(&round, &a->tree);
     while (err == TC_OK && perkle_sync_next(&round, &prefix)) {
         tc_buf_clear(&packed);
-        assert_int_equal(map_append_sync(b, tc_buf_slice(&prefix), at(now_ns), &packed), TC_OK);
+        const Tercet__Pb__SyncRequest request = map_sync_request(a, tc_buf_slice(&prefix), now_ns);
+        assert_int_equal(map_append_sync(b, &request, at(now_ns), &packed), TC_OK);
         Tercet__Pb__SyncReply *reply =
             tercet__pb__sync_reply__unpack(NULL, packed.len, packed.data);
         assert_non_null(reply);
@@ -309,6 +310,32 @@ static void a_fresh_node_fills_itself_from_a_warm_peer(void **state) {
     map_deinit(&a);
     map_deinit(&b);
     map_deinit(&c);
+}
+
+static void a_removal_with_a_key_removes_only_its_own_group(void **state) {
+    (void)state;
+    struct map m;
+    uint64_t group_id, removed_id = 2;
+    Tercet__Pb__Partition removed = TERCET__PB__PARTITION__INIT, *list = &removed;
+    Tercet__Pb__PushRequest push = TERCET__PB__PUSH_REQUEST__INIT;
+    struct map_counts counts = {0};
+    removed.table_id = 7;
+    removed.start = bytes("m");
+    push.removed = &list;
+    push.removed_group_ids = &removed_id;
+    push.n_removed = push.n_removed_group_ids = 1;
+    map_init(&m, RECORDS_MAX, at(0));
+    (void)push_partition(&m, 1, 7, "", "m", 1, 1);
+    (void)push_partition(&m, 2, 7, "m", "", 1, 1);
+    assert_int_equal(map_push(&m, &push, NOW_MS, &counts), TC_OK);
+    assert_int_equal(look_up(&m, NULL, 7, "x", false, 0, &group_id), TC_EUNAVAILABLE);
+    assert_int_equal(look_up(&m, NULL, 7, "a", false, 0, &group_id), TC_OK);
+    (void)push_partition(&m, 3, 7, "m", "", 2, 1); /* a successor with the same start */
+    assert_int_equal(map_push(&m, &push, NOW_MS, &counts), TC_OK);
+    assert_int_equal(look_up(&m, NULL, 7, "x", false, 0, &group_id), TC_OK);
+    assert_int_equal(group_id, 3);
+    assert_int_equal(counts.taken, 1);
+    map_deinit(&m);
 }
 
 /* ---- nodes without updates from storage */
@@ -455,6 +482,7 @@ int main(void) {
         cmocka_unit_test(the_newer_push_wins),
         cmocka_unit_test(removals_win_and_expire),
         cmocka_unit_test(a_fresh_node_fills_itself_from_a_warm_peer),
+        cmocka_unit_test(a_removal_with_a_key_removes_only_its_own_group),
         cmocka_unit_test(an_isolated_node_does_not_resurrect_records),
         cmocka_unit_test(nodes_cut_off_together_drop_their_maps),
         cmocka_unit_test(updates_to_one_node_keep_both_maps),

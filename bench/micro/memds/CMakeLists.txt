@@ -1,0 +1,7 @@
+set(helpers ${PROJECT_SOURCE_DIR}/tests/unit/memds/compact)
+add_executable(micro_memds micro_memds.c ${helpers}/fleet.c ${helpers}/sync.c)
+target_compile_options(micro_memds PRIVATE ${TC_WARNINGS})
+target_compile_definitions(micro_memds PRIVATE _GNU_SOURCE)
+target_include_directories(micro_memds PRIVATE ${helpers})
+target_link_libraries(micro_memds PRIVATE memds_map)
+set_target_properties(micro_memds PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench)

@@ -1,0 +1,1 @@
+tc_test(memds_compact LINK memds_map)
