@@ -214,12 +214,13 @@ bool restore_groups_system(struct restore_groups *r) {
     struct tc_buf key = {0};
     struct tc_slice item;
     struct system_record record;
-    while (reference_next(from, &key, &item) == TC_OK)
+    tc_err err = TC_OK;
+    while ((err = reference_next(from, &key, &item)) == TC_OK)
         if (system_decode(item, &record) == TC_OK)
             collect_record(r, &record);
     tc_buf_deinit(&key);
     reference_free(from);
-    return true;
+    return err == TC_EEND || report_lost(r, SYSTEM_GID, "system", tc_err_text(err));
 }
 
 static Tercet__Pb__Partition *partition_of(const struct restore_groups *r, uint64_t group_id) {

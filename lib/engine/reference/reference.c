@@ -3,8 +3,6 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "core/entry/entry.h"
-#include "core/index/index_aux.h"
-#include "env/fs.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -12,65 +10,54 @@
 #include <stdlib.h>
 
 enum {
-    DIRTY_BYTES = 64 << 20,
-    SCAN_ITEMS = 4096,
     NS_PER_MS = 1000000,
 };
 
-static struct reference *new_reference_in_file(struct reference_file *file, uint64_t group_id) {
+static struct reference *new_reference(struct reference_rows *rows,
+                                       const struct reference_opts *opts) {
     struct reference *r = calloc(1, sizeof *r);
     TC_ASSERT(r != NULL);
-    file->uses++;
-    r->file = file;
-    r->tree = file->tree;
-    r->group_id = group_id;
+    rows->uses++;
+    r->rows = rows;
+    r->group_id = opts->group_id;
+    tc_buf_append_slice(&r->start, opts->start);
+    tc_buf_append_slice(&r->end, opts->end);
     return r;
 }
 
 tc_err reference_new(struct tc_fs *fs, const char *path, const struct reference_opts *opts,
                      struct reference **ret_ref) {
-    size_t len = strlen(path);
-    if (len == 0 || len >= TC_FS_PATH_MAX)
-        return TC_EINVAL;
-    tc_err err = tc_fs_unlink(fs, path);
-    if (err != TC_OK && err != TC_ENOTFOUND)
-        return err;
-    struct btree_opts tree_opts = {.group_id = opts->group_id,
-                                   .cache_bytes = opts->cache_bytes,
-                                   .dirty_bytes_max =
-                                       opts->dirty_bytes_max ? opts->dirty_bytes_max : DIRTY_BYTES,
-                                   .scratch = true,
-                                   .create = true};
-    struct btree *tree = NULL;
-    TC_TRY(btree_open(fs, path, &tree_opts, &tree));
-    struct reference_file *file = calloc(1, sizeof *file);
-    TC_ASSERT(file != NULL);
-    file->fs = fs;
-    file->tree = tree;
-    memcpy(file->path, path, len + 1);
-    *ret_ref = new_reference_in_file(file, opts->group_id);
+    struct rowset *set = NULL;
+    TC_TRY(rowset_new(fs, path, &(struct rowset_opts){.buffer_bytes = opts->buffer_bytes}, &set));
+    struct reference_rows *rows = malloc(sizeof *rows);
+    TC_ASSERT(rows != NULL);
+    *rows = (struct reference_rows){.fs = fs, .buffer_bytes = opts->buffer_bytes, .set = set};
+    *ret_ref = new_reference(rows, opts);
     return TC_OK;
 }
 
-struct reference *reference_new_shared(struct reference *other, uint64_t group_id) {
-    struct reference *r = new_reference_in_file(other->file, group_id);
-    btree_sums(r->tree, &r->others);
-    return r;
+static struct reference_opts options_like(const struct reference *r, uint64_t group_id) {
+    return (struct reference_opts){.group_id = group_id,
+                                   .start = tc_buf_slice(&r->start),
+                                   .end = tc_buf_slice(&r->end),
+                                   .buffer_bytes = r->rows->buffer_bytes};
 }
 
-static void release_file(struct reference_file *file) {
-    if (--file->uses > 0)
-        return;
-    btree_close(file->tree);
-    /* If the unlink fails, the next reference replaces the leftover file. */
-    TC_IGNORE(tc_fs_unlink(file->fs, file->path));
-    free(file);
+struct reference *reference_new_shared(struct reference *other, uint64_t group_id) {
+    const struct reference_opts opts = options_like(other, group_id);
+    return new_reference(other->rows, &opts);
 }
 
 void reference_free(struct reference *r) {
     if (!r)
         return;
-    release_file(r->file);
+    if (--r->rows->uses == 0) {
+        rowset_free(r->rows->set);
+        free(r->rows);
+    }
+    tc_buf_deinit(&r->start);
+    tc_buf_deinit(&r->end);
+    tc_buf_deinit(&r->encoded_hash);
     tc_buf_deinit(&r->last_key);
     tc_buf_deinit(&r->split_key);
     free(r);
@@ -85,33 +72,13 @@ __attribute__((format(printf, 3, 4))) static tc_err record_problem(struct refere
     return err;
 }
 
-tc_err reference__put(struct reference *r, struct tc_slice key, struct tc_slice value) {
-    tc_err err = btree_put(r->tree, key, value);
-    if (err != TC_EBUSY)
-        return err;
-    TC_TRY(btree_checkpoint(r->tree, &(struct btree_stamp){.index = r->at.index}));
-    return btree_put(r->tree, key, value);
-}
-
-/* Every group of a table records a backfill under the same key. Remove another group's row from the
- * tree and from `others`, so that the snapshot's own row counts in full. */
-static tc_err drop_other_backfill(struct reference *r, struct tc_slice key) {
-    struct btree_sums before, after;
-    btree_sums(r->tree, &before);
-    tc_err err = btree_delete(r->tree, key);
-    btree_sums(r->tree, &after);
-    for (size_t i = 0; i < sizeof before.sum / sizeof before.sum[0]; i++)
-        r->others.sum[i] -= before.sum[i] - after.sum[i];
-    return err == TC_ENOTFOUND ? TC_OK : err;
-}
-
 tc_err reference_snapshot_item(struct reference *r, struct tc_slice key, struct tc_slice value) {
     TC_ASSERT(r->at.index == 0);
     if (tc_slice_cmp(tc_buf_slice(&r->last_key), key) >= 0)
         return record_problem(r, TC_ECORRUPT, "the snapshot's keys are out of order");
-    if (index_key_kind(key) == INDEX_KIND_BACKFILL)
-        TC_TRY(drop_other_backfill(r, key));
-    TC_TRY(reference__put(r, key, value));
+    const struct btree_item_hash hash = btree_item_hash(key, value);
+    TC_TRY(reference__put(r, key, value, &hash));
+    btree_sums_add(&r->snapshot_sums, &hash);
     tc_buf_clear(&r->last_key);
     tc_buf_append_slice(&r->last_key, key);
     return TC_OK;
@@ -120,12 +87,9 @@ tc_err reference_snapshot_item(struct reference *r, struct tc_slice key, struct 
 tc_err reference_snapshot_end(struct reference *r, const struct paxos_mark *at,
                               const struct btree_sums *sums) {
     TC_ASSERT(r->at.index == 0);
-    struct btree_sums own;
-    btree_sums(r->tree, &own);
-    for (size_t i = 0; i < sizeof own.sum / sizeof own.sum[0]; i++)
-        own.sum[i] -= r->others.sum[i];
-    if (sums && memcmp(&own, sums, sizeof own) != 0)
+    if (sums && memcmp(&r->snapshot_sums, sums, sizeof *sums) != 0)
         return record_problem(r, TC_ECORRUPT, "the snapshot's items do not match its checksums");
+    TC_TRY(rowset_flush(r->rows->set));
     r->at = *at;
     return TC_OK;
 }
@@ -155,13 +119,12 @@ static tc_err apply_write(struct reference *r, const struct paxos_entry *e, stru
     r->times.write_ms = w.hlc_ns / NS_PER_MS;
     note_time(r, w.hlc_ns);
     for (struct entry_iter it = entry_iter(&w); entry_next(&it, &m);) {
-        tc_err err =
-            m.op == ENTRY_PUT ? reference__put(r, m.key, m.item) : btree_delete(r->tree, m.key);
-        if (err == TC_EINVAL || err == TC_ELIMIT)
+        tc_err err = m.op == ENTRY_PUT ? reference__put(r, m.key, m.item, /* hash= */ NULL)
+                                       : reference__delete(r, m.key);
+        if (err == TC_ELIMIT)
             return record_problem(r, TC_ECORRUPT, "entry %" PRIu64 ": invalid key or item size",
                                   e->index);
-        if (err != TC_OK && err != TC_ENOTFOUND)
-            return err;
+        TC_TRY(err);
     }
     return TC_OK;
 }
@@ -217,7 +180,7 @@ static tc_err apply_sealing(struct reference *r, const struct paxos_entry *e,
                                    : apply_merge(r, e, body));
     r->seal_index = e->index;
     r->seal_type = e->type;
-    return TC_OK;
+    return rowset_flush(r->rows->set); /* it may now wait for a child, among many others */
 }
 
 static tc_err apply_body(struct reference *r, const struct paxos_entry *e, struct tc_slice body) {
@@ -254,9 +217,9 @@ tc_err reference_apply(struct reference *r, const struct paxos_entry *e, struct 
 }
 
 tc_err reference_copy(struct reference *from, const char *path, struct reference **ret_ref) {
-    struct reference_opts opts = {.group_id = from->group_id};
+    const struct reference_opts opts = options_like(from, from->group_id);
     struct reference *r = NULL;
-    TC_TRY(reference_new(from->file->fs, path, &opts, &r));
+    TC_TRY(reference_new(from->rows->fs, path, &opts, &r));
     tc_err err = reference__copy_rows(r, from, /* backfills= */ true);
     if (err != TC_OK) {
         reference_free(r);
@@ -289,67 +252,6 @@ void reference_snapshot_time(struct reference *r, uint64_t write_ms) {
 
 struct paxos_mark reference_mark(const struct reference *r) {
     return r->at;
-}
-
-void reference_sums(const struct reference *r, struct btree_sums *ret_sums) {
-    btree_sums(r->tree, ret_sums);
-}
-
-uint64_t reference_item_count(const struct reference *r) {
-    return btree_stats(r->tree).item_count;
-}
-
-tc_err reference_bucket(struct reference *r, uint32_t bucket,
-                        void (*visit)(void *user, struct tc_slice key,
-                                      const struct btree_item_hash *hash),
-                        void *user) {
-    struct tc_buf start = {0}, next = {0};
-    tc_err err = TC_OK;
-    while (err == TC_OK) {
-        err = btree_bucket_scan(r->tree, bucket, tc_buf_slice(&start), SCAN_ITEMS, visit, user,
-                                &next);
-        struct tc_buf swap = start;
-        start = next;
-        next = swap;
-    }
-    tc_buf_deinit(&start);
-    tc_buf_deinit(&next);
-    return err == TC_EEND ? TC_OK : err;
-}
-
-tc_err reference_get(struct reference *r, struct tc_slice key, struct tc_slice *ret_value) {
-    return btree_get(r->tree, key, ret_value);
-}
-
-tc_err reference_next(struct reference *r, struct tc_buf *key, struct tc_slice *ret_value) {
-    struct btree_cursor c;
-    btree_cursor_init(&c, r->tree);
-    tc_err err = btree_cursor_seek(&c, key->len ? BTREE_GT : BTREE_GE, tc_buf_slice(key));
-    if (err == TC_OK)
-        err = btree_get(r->tree, tc_buf_slice(&c.key), ret_value);
-    if (err == TC_OK) {
-        tc_buf_clear(key);
-        tc_buf_append_slice(key, tc_buf_slice(&c.key));
-    }
-    btree_cursor_deinit(&c);
-    return err;
-}
-
-tc_err reference_rows(struct reference *r, struct tc_slice from, struct tc_slice to,
-                      reference_visit *visit, void *user) {
-    struct btree_cursor c;
-    struct tc_slice value;
-    btree_cursor_init(&c, r->tree);
-    tc_err err = btree_cursor_seek(&c, BTREE_GE, from);
-    while (err == TC_OK && (to.len == 0 || tc_slice_cmp(tc_buf_slice(&c.key), to) < 0)) {
-        err = btree_cursor_value(&c, &value);
-        if (err == TC_OK)
-            err = visit(user, tc_buf_slice(&c.key), value);
-        if (err == TC_OK)
-            err = btree_cursor_next(&c);
-    }
-    btree_cursor_deinit(&c);
-    return err == TC_EEND ? TC_OK : err;
 }
 
 void reference_successors(const struct reference *r, uint64_t ret_group_ids[2]) {

@@ -3,25 +3,28 @@
 #define TC_ENGINE_REFERENCE_PRIVATE_H
 
 #include "engine/reference/reference.h"
-#include "env/fs.h"
+#include "engine/rowset/rowset.h"
 
 enum {
     PROBLEM_BYTES = 160,
 };
 
-/* A B-tree in a scratch file. `uses` counts the references that share it. */
-struct reference_file {
+/* A row set, and the number of references that share it. */
+struct reference_rows {
     struct tc_fs *fs;
-    struct btree *tree;
+    size_t buffer_bytes;
+    struct rowset *set;
     uint32_t uses;
-    char path[TC_FS_PATH_MAX];
 };
 
 struct reference {
-    struct reference_file *file;
-    struct btree *tree; /* same as file->tree */
+    struct reference_rows *rows;
     uint64_t group_id;
-    struct btree_sums others; /* content sums of the rows that other groups had already stored */
+    struct tc_buf start; /* as in reference_opts */
+    struct tc_buf end;
+    bool only_hashes;
+    struct tc_buf encoded_hash;      /* scratch */
+    struct btree_sums snapshot_sums; /* of the items loaded from the snapshot */
     struct paxos_mark at;
     struct reference_times times;
     struct tc_buf last_key; /* last key loaded from the snapshot */
@@ -34,11 +37,14 @@ struct reference {
     char problem[PROBLEM_BYTES];
 };
 
-/* Like btree_put, but writes a checkpoint and retries if there are too many dirty pages. */
-TC_MUST_USE tc_err reference__put(struct reference *r, struct tc_slice key, struct tc_slice value);
-/* Copy all rows of `right` into `left`. Backfill progress rows are copied only if `backfills` is
- * set, because the progress of one group does not apply to the merged group. */
-TC_MUST_USE tc_err reference__copy_rows(struct reference *left, struct reference *right,
+/* Store a row. `hash` is its hash if the caller has computed it, or else NULL.
+ *   Errors   TC_ELIMIT  no replica could hold this key or value; those of rowset_put */
+TC_MUST_USE tc_err reference__put(struct reference *r, struct tc_slice key, struct tc_slice value,
+                                  const struct btree_item_hash *hash);
+TC_MUST_USE tc_err reference__delete(struct reference *r, struct tc_slice key);
+/* Copy all rows of `from` into `to`. Backfill progress rows are copied only if `backfills` is set,
+ * because the progress of one group does not apply to a merged group. */
+TC_MUST_USE tc_err reference__copy_rows(struct reference *to, struct reference *from,
                                         bool backfills);
 
 #endif

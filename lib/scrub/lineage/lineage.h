@@ -2,17 +2,17 @@
  *
  * Splits and merges spread a table's history over the logs of many groups. A "family" is a set of
  * groups whose logs continue each other without a snapshot in between. A family is read into one
- * B-tree, parents before children. A group that starts from its own snapshot is a family of one.
+ * row set, parents before children. A group that starts from its own snapshot is a family of one.
  * The cost therefore depends on the amount of data, not on the number of groups.
  *
  * Reading verifies what a deep scrub run verifies: each object against its checksum in the
  * manifest, each entry against the log's hash chain, each snapshot against its content checksums,
  * and the start of each log against the end of its parents' logs.
  *
- * Calls block and must come from one thread. In memory, a lineage keeps the B-tree's cache and the
- * list of objects to read. It has at most LINEAGE_GROUPS_MAX groups, including ancestors. The
- * B-tree is a scratch file in env->dir that is named after the first group, so only one restore
- * point of a table can be open at a time.
+ * Calls block and must come from one thread. In memory, a lineage keeps the buffers of one row set
+ * (engine/rowset) and the list of objects to read. It has at most LINEAGE_GROUPS_MAX groups,
+ * including ancestors. The row set's scratch file is in env->dir and is named after the first
+ * group, so only one restore point of a table can be open at a time.
  */
 #ifndef TC_SCRUB_LINEAGE_H
 #define TC_SCRUB_LINEAGE_H

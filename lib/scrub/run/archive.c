@@ -2,8 +2,10 @@
 
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/hash.h"
 #include "base/mutant.h"
 #include "engine/archive/trim.h"
+#include "env/fs.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,6 +19,14 @@ void scrub__abandon_reference(struct scrub_run *p, const char *why) {
     reference_free(p->reference);
     p->reference = NULL;
     scrub__set_check(p, "reference", NOT_RUN, "%s", why);
+}
+
+static void abandon_for_scratch_file(struct scrub_run *p, tc_err err) {
+    char why[TC_FS_PATH_MAX];
+    (void)snprintf(why, sizeof why, "cannot use a scratch file in %s: %s", p->env->dir,
+                   tc_err_text(err));
+    p->scratch_err = err;
+    scrub__abandon_reference(p, why);
 }
 
 tc_err scrub__read_object(struct scrub_run *p, const char *key, uint32_t crc,
@@ -98,7 +108,7 @@ static void apply_segment(struct scrub_run *p, const char *key, const struct arc
         if (err == TC_ECORRUPT || err == TC_EUNSUPPORTED)
             scrub__abandon_reference(p, reference_problem(p->reference));
         else if (err != TC_OK)
-            scrub__abandon_reference(p, tc_err_text(err));
+            abandon_for_scratch_file(p, err);
     }
 }
 
@@ -173,8 +183,10 @@ void scrub__begin_reference(struct scrub_run *p, const struct archive_manifest *
     }
     (void)snprintf(path, sizeof path, "%s/reference-%" PRIu64, p->env->dir, p->group_id);
     tc_err err = reference_new(p->env->fs, path, &opts, &p->reference);
-    if (err != TC_OK)
-        scrub__abandon_reference(p, tc_err_text(err));
+    if (err == TC_OK)
+        reference_keep_hashes(p->reference, p->compares);
+    else
+        abandon_for_scratch_file(p, err);
 }
 
 void scrub__finish_reference(struct scrub_run *p) {
@@ -184,8 +196,14 @@ void scrub__finish_reference(struct scrub_run *p) {
         scrub__abandon_reference(p, "the archived log does not reach the scrub marker");
         return;
     }
-    reference_sums(p->reference, &p->reference_copy.sums);
-    p->reference_copy.item_count = reference_item_count(p->reference);
+    struct reference_totals totals;
+    tc_err err = reference_totals(p->reference, &totals);
+    if (err != TC_OK) {
+        abandon_for_scratch_file(p, err);
+        return;
+    }
+    p->reference_copy.sums = totals.sums;
+    p->reference_copy.item_count = totals.item_count;
     p->reference_copy.chain = reference_mark(p->reference).chain;
 }
 
@@ -270,6 +288,9 @@ static void verify_archive(struct scrub_run *p, const struct archive_manifest *m
     scrub__report_archive(p, m);
     scrub__begin_reference(p, m);
     tc_err err = scrub__check_snapshots(p, m);
+    p->snapshot_is_due = scrub__snapshot_is_due(p, m);
+    if (p->reference)
+        reference_keep_hashes(p->reference, p->compares && !p->snapshot_is_due);
     tc_err segments = err == TC_ECLOSED ? err : read_segments(p, m);
     scrub__finish_reference(p);
     err = err != TC_OK ? err : segments;
@@ -277,6 +298,23 @@ static void verify_archive(struct scrub_run *p, const struct archive_manifest *m
         p->read_snapshot = m->snapshots[m->snapshot_count - 1].index;
     record_verified(p, m, err);
     set_archive_check(p, m, err);
+}
+
+/* Changes only when a snapshot is added or the archive is trimmed, which only scrubbers do. */
+static uint64_t maintenance_digest(const struct archive_manifest *m) {
+    uint64_t digest = tc_hash64(tc_slice(m->cuts, m->cut_count * sizeof *m->cuts), 0);
+    for (size_t i = 0; i < m->snapshot_count; i++)
+        digest = tc_hash64(tc_slice(&m->snapshots[i].index, sizeof(uint64_t)), digest);
+    return digest;
+}
+
+/* Objects that seem to be missing may have been replaced and deleted since `m` was loaded. */
+static bool was_overtaken(const struct scrub_run *p, const struct archive_manifest *m) {
+    struct archive_manifest now = {0};
+    bool changed = archive_manifest_load(p->env->store, p->group_id, &now) == TC_OK &&
+                   maintenance_digest(&now) != maintenance_digest(m);
+    archive_manifest_deinit(&now);
+    return changed && !TC_MUTANT("scrub-reports-trimmed-objects");
 }
 
 void scrub__check_archive(struct scrub_run *p) {
@@ -289,6 +327,7 @@ void scrub__check_archive(struct scrub_run *p) {
     tc_err err = scrub__wait_for_archive(p, &m);
     if (err == TC_OK) {
         verify_archive(p, &m);
+        p->was_overtaken = p->compares && p->archive_findings > 0 && was_overtaken(p, &m);
     } else if (err == TC_ECORRUPT) {
         scrub__add_finding(p, "archive", "manifest", "the newest manifest is damaged");
         scrub__set_check(p, "archive", DAMAGED, "the newest manifest is damaged");

@@ -27,6 +27,7 @@ struct ancestry {
     struct scrub_run *p;
     struct ancestor *groups; /* after sorting, the scrubbed group is last */
     uint32_t count;
+    struct reference_opts opts; /* for the references of all groups */
 };
 
 static struct ancestor *find_group(const struct ancestry *l, uint64_t group_id) {
@@ -41,19 +42,24 @@ static void scratch_path(const struct ancestry *l, uint64_t group_id, char path[
                    l->p->group_id, group_id);
 }
 
+static tc_err new_reference(const struct ancestry *l, uint64_t group_id, struct reference **ret) {
+    char path[TC_FS_PATH_MAX];
+    struct reference_opts opts = l->opts;
+    opts.group_id = group_id;
+    scratch_path(l, group_id, path);
+    return reference_new(l->p->env->fs, path, &opts, ret);
+}
+
 /* ---- finding the ancestors */
 
 /* Start from a snapshot before the group's end, if it has one. Its parents are then not needed. */
 static tc_err begin_at_snapshot(const struct ancestry *l, struct ancestor *g) {
-    char path[TC_FS_PATH_MAX];
     struct scrub_run *p = l->p;
-    const struct reference_opts opts = {.group_id = g->m.group_id};
-    scratch_path(l, g->m.group_id, path);
     for (size_t i = g->m.snapshot_count; i-- > 0 && g->reference == NULL;) {
         if (g->m.snapshots[i].index >= g->end || g->m.group_id == p->group_id ||
             !archive_manifest_covers(&g->m, g->m.snapshots[i].index, g->end))
             continue; /* the run has already tried the scrubbed group's own snapshots */
-        TC_TRY(reference_new(p->env->fs, path, &opts, &p->reference));
+        TC_TRY(new_reference(l, g->m.group_id, &p->reference));
         tc_err err = scrub__read_snapshot(p, g->m.group_id, &g->m.snapshots[i], /* feed= */ true);
         if (err == TC_OK)
             g->reference = p->reference;
@@ -138,13 +144,10 @@ static tc_err merge_parents(const struct ancestry *l, struct ancestor *g) {
 }
 
 static tc_err begin_reference(const struct ancestry *l, struct ancestor *g) {
-    char path[TC_FS_PATH_MAX];
-    struct reference_opts opts = {.group_id = g->m.group_id};
-    scratch_path(l, g->m.group_id, path);
     if (g->reference != NULL)
         return TC_OK;
     if (g->m.parent_group_id == 0)
-        return reference_new(l->p->env->fs, path, &opts, &g->reference);
+        return new_reference(l, g->m.group_id, &g->reference);
     TC_TRY(take_reference(l, find_group(l, g->m.parent_group_id), g->m.group_id, &g->reference));
     return g->m.right_group_id ? merge_parents(l, g) : reference_child(g->reference, g->m.group_id);
 }
@@ -154,8 +157,8 @@ tc_err scrub__replay_log(struct scrub_run *p, const struct archive_manifest *m, 
         if (m->segments[i].last <= reference_mark(p->reference).index)
             continue;
         TC_TRY(scrub__apply_segment(p, m, &m->segments[i], last));
-        if (p->reference == NULL)
-            return TC_ECORRUPT; /* the reference was abandoned; the check has the reason */
+        if (p->reference == NULL) /* it was abandoned; the check has the reason */
+            return p->scratch_err != TC_OK ? p->scratch_err : TC_ECORRUPT;
     }
     return reference_mark(p->reference).index == last ? TC_OK : TC_ENOTFOUND;
 }
@@ -188,6 +191,12 @@ static void ancestry_deinit(struct ancestry *l) {
 
 void scrub__rebuild_from_ancestors(struct scrub_run *p, const struct archive_manifest *m) {
     struct ancestry l = {.p = p};
+    /* Rows that a split gave to another group need not be stored. Only a comparison would reveal a
+     * wrong key range in the manifest, so a restore relies on the logs alone. */
+    if (p->compares) {
+        l.opts.start = tc_buf_slice(&m->start);
+        l.opts.end = tc_buf_slice(&m->end);
+    }
     reference_free(p->reference);
     p->reference = NULL;
     tc_err err = collect_ancestors(&l, m->group_id);

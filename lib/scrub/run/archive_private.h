@@ -2,6 +2,7 @@
 #ifndef TC_SCRUB_RUN_ARCHIVE_PRIVATE_H
 #define TC_SCRUB_RUN_ARCHIVE_PRIVATE_H
 
+#include "engine/archive/snapshot.h"
 #include "engine/archive/tails.h"
 #include "scrub/run/run_private.h"
 
@@ -59,7 +60,8 @@ bool scrub__segment_is_covered(const struct archive_manifest *m,
 size_t scrub__find_ending_segment(const struct archive_manifest *m);
 /* Apply the log listed in the manifest `m` to the run's reference replica, up to index `last`.
  * Errors  TC_ENOTFOUND  the archived log does not reach that index
- *         TC_ECORRUPT   the log is damaged or cannot be applied; p->reference may be freed */
+ *         TC_ECORRUPT   the log is damaged or cannot be applied; p->reference may be freed
+ *         those of the archive and of the scratch file */
 tc_err scrub__replay_log(struct scrub_run *p, const struct archive_manifest *m, uint64_t last);
 /* Initialize the reference replica of a group that was created by a split or merge. Its initial
  * content is rebuilt from the archives of its ancestors. */
@@ -72,6 +74,29 @@ tc_err scrub__check_snapshots(struct scrub_run *p, const struct archive_manifest
  * Errors  TC_ECORRUPT  damage was found and added as a finding */
 tc_err scrub__read_snapshot(struct scrub_run *p, uint64_t group_id,
                             const struct archive_snapshot_ref *ref, bool feed);
+
+/* Reads the items of a snapshot in key order, with one part in memory at a time. Damage is added to
+ * the findings of `p` and returned as TC_ECORRUPT. Close the reader even after an error. */
+struct scrub__snapshot_reader {
+    struct scrub_run *p;
+    char key[ARCHIVE_OBJECT_KEY_BYTES]; /* of the object that was read last */
+    struct tc_buf index;
+    struct archive_snapshot snapshot; /* points into `index` */
+    struct tc_slice parts;            /* those that have not been read */
+    uint32_t part_count;              /* those that have */
+    struct tc_buf object;
+    struct tc_buf scratch;
+    struct tc_slice items; /* the rest of the current part */
+};
+TC_MUST_USE tc_err scrub__snapshot_open(struct scrub__snapshot_reader *r, struct scrub_run *p,
+                                        uint64_t group_id, const struct archive_snapshot_ref *ref);
+/* Return the next item, which is valid until the next call, or TC_EEND. */
+TC_MUST_USE tc_err scrub__snapshot_next(struct scrub__snapshot_reader *r, struct tc_slice *ret_key,
+                                        struct tc_slice *ret_item);
+void scrub__snapshot_close(struct scrub__snapshot_reader *r);
+
+/* Return true if the run should write a snapshot at its scrub marker. */
+bool scrub__snapshot_is_due(const struct scrub_run *p, const struct archive_manifest *m);
 
 /* Start a new run at a later scrub marker. Its reference replica is copied from a storage replica,
  * and is then verified to equal all storage replicas. The replicas must have agreed at the scrub

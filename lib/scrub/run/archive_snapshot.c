@@ -1,97 +1,93 @@
-#include "engine/archive/snapshot.h"
-
+/* Reads and verifies the snapshots in a group's archive. */
 #include "scrub/run/archive_private.h"
 
-#include <stdio.h>
+/* ---- reading part by part */
 
-struct snapshot_reader {
-    struct scrub_run *p;
-    bool feed; /* load the items into the reference replica */
-    struct tc_buf object;
-    struct tc_buf scratch;
-};
-
-static tc_err report_corrupt(struct snapshot_reader *r, const char *key, const char *what) {
-    scrub__add_finding(r->p, "archive", key, "%s", what);
+static tc_err report_corrupt(const struct scrub__snapshot_reader *r, const char *what) {
+    scrub__add_finding(r->p, "archive", r->key, "%s", what);
     return TC_ECORRUPT;
 }
 
-static tc_err feed_items(struct snapshot_reader *r, const char *key, struct tc_slice items) {
-    struct tc_slice k, v;
-    while (r->feed && archive_item_next(&items, &k, &v)) {
-        tc_err err = reference_snapshot_item(r->p->reference, k, v);
-        if (err == TC_ECORRUPT)
-            return report_corrupt(r, key, reference_problem(r->p->reference));
-        TC_TRY(err);
-    }
+tc_err scrub__snapshot_open(struct scrub__snapshot_reader *r, struct scrub_run *p,
+                            uint64_t group_id, const struct archive_snapshot_ref *ref) {
+    const struct archive_snapshot *s = &r->snapshot;
+    *r = (struct scrub__snapshot_reader){.p = p};
+    archive_snapshot_key(group_id, ref->index, r->key);
+    TC_TRY(scrub__read_object(p, r->key, ref->crc, &r->index));
+    if (archive_snapshot_decode(tc_buf_slice(&r->index), &r->snapshot) != TC_OK ||
+        s->group_id != group_id || s->index != ref->index || s->chain != ref->chain)
+        return report_corrupt(r, "the snapshot's index does not match its manifest entry");
+    r->parts = s->parts;
     return TC_OK;
 }
 
-static tc_err read_part(struct snapshot_reader *r, const struct archive_snapshot *s,
-                        uint32_t number, const struct archive_part_ref *ref) {
-    char key[ARCHIVE_OBJECT_KEY_BYTES];
-    struct archive_part part;
-    archive_part_key(s->group_id, s->index, number, key);
-    TC_TRY(scrub__read_object(r->p, key, ref->crc, &r->object));
-    if (archive_part_decode(tc_buf_slice(&r->object), &r->scratch, &part) != TC_OK)
-        return report_corrupt(r, key, "the snapshot part's content is corrupt");
-    if (part.group_id != s->group_id || part.index != s->index || part.part != number ||
-        part.item_count != ref->item_count)
-        return report_corrupt(r, key, "the snapshot part does not match the snapshot's index");
-    return feed_items(r, key, part.items);
-}
-
-static tc_err read_parts(struct snapshot_reader *r, const struct archive_snapshot *s) {
-    struct tc_slice rest = s->parts;
+static tc_err read_next_part(struct scrub__snapshot_reader *r) {
+    const struct scrub_env *env = r->p->env;
+    const struct archive_snapshot *s = &r->snapshot;
     struct archive_part_ref ref;
-    for (uint32_t number = 0; archive_part_ref_next(&rest, &ref); number++) {
-        TC_TRY(read_part(r, s, number, &ref));
-        if (r->p->env->pace_ms && !r->p->env->pause(r->p->env->user, r->p->env->pace_ms))
-            return TC_ECLOSED;
-    }
+    struct archive_part part;
+    if (r->part_count > 0 && env->pace_ms && !env->pause(env->user, env->pace_ms))
+        return TC_ECLOSED;
+    if (!archive_part_ref_next(&r->parts, &ref))
+        return TC_EEND;
+    archive_part_key(s->group_id, s->index, r->part_count, r->key);
+    TC_TRY(scrub__read_object(r->p, r->key, ref.crc, &r->object));
+    if (archive_part_decode(tc_buf_slice(&r->object), &r->scratch, &part) != TC_OK)
+        return report_corrupt(r, "the snapshot part's content is corrupt");
+    if (part.group_id != s->group_id || part.index != s->index || part.part != r->part_count ||
+        part.item_count != ref.item_count)
+        return report_corrupt(r, "the snapshot part does not match the snapshot's index");
+    r->part_count++;
+    r->items = part.items;
     return TC_OK;
 }
 
-static tc_err finish_snapshot(struct snapshot_reader *r, const char *key,
-                              const struct archive_snapshot *s) {
+tc_err scrub__snapshot_next(struct scrub__snapshot_reader *r, struct tc_slice *ret_key,
+                            struct tc_slice *ret_item) {
+    while (!archive_item_next(&r->items, ret_key, ret_item))
+        TC_TRY(read_next_part(r));
+    return TC_OK;
+}
+
+void scrub__snapshot_close(struct scrub__snapshot_reader *r) {
+    tc_buf_deinit(&r->index);
+    tc_buf_deinit(&r->object);
+    tc_buf_deinit(&r->scratch);
+}
+
+/* ---- loading a snapshot into the reference replica */
+
+static tc_err report_if_rejected(const struct scrub__snapshot_reader *r, tc_err err) {
+    return err == TC_ECORRUPT ? report_corrupt(r, reference_problem(r->p->reference)) : err;
+}
+
+static tc_err finish_snapshot(struct scrub__snapshot_reader *r) {
+    const struct archive_snapshot *s = &r->snapshot;
     struct paxos_mark at = {.index = s->index, .ballot = s->ballot, .chain = s->chain};
     struct btree_sums sums;
-    if (!r->feed)
-        return TC_OK;
+    archive_snapshot_key(s->group_id, s->index, r->key);
     if (s->sums.len != sizeof sums.sum)
-        return report_corrupt(r, key, "the snapshot has no content checksums");
+        return report_corrupt(r, "the snapshot has no content checksums");
     memcpy(sums.sum, s->sums.data, sizeof sums.sum);
     reference_snapshot_time(r->p->reference, s->wall_ms);
-    tc_err err = reference_snapshot_end(r->p->reference, &at, &sums);
-    return err == TC_ECORRUPT ? report_corrupt(r, key, reference_problem(r->p->reference)) : err;
-}
-
-static tc_err read_snapshot(struct snapshot_reader *r, uint64_t group_id,
-                            const struct archive_snapshot_ref *ref) {
-    char key[ARCHIVE_OBJECT_KEY_BYTES];
-    struct tc_buf index = {0}; /* s points into this buffer while the parts are read */
-    struct archive_snapshot s;
-    archive_snapshot_key(group_id, ref->index, key);
-    tc_err err = scrub__read_object(r->p, key, ref->crc, &index);
-    if (err == TC_OK && (archive_snapshot_decode(tc_buf_slice(&index), &s) != TC_OK ||
-                         s.group_id != group_id || s.index != ref->index || s.chain != ref->chain))
-        err = report_corrupt(r, key, "the snapshot's index does not match its manifest entry");
-    if (err == TC_OK)
-        err = read_parts(r, &s);
-    if (err == TC_OK)
-        err = finish_snapshot(r, key, &s);
-    tc_buf_deinit(&index);
-    return err;
+    return report_if_rejected(r, reference_snapshot_end(r->p->reference, &at, &sums));
 }
 
 tc_err scrub__read_snapshot(struct scrub_run *p, uint64_t group_id,
                             const struct archive_snapshot_ref *ref, bool feed) {
-    struct snapshot_reader r = {.p = p, .feed = feed};
-    tc_err err = read_snapshot(&r, group_id, ref);
-    tc_buf_deinit(&r.object);
-    tc_buf_deinit(&r.scratch);
+    struct scrub__snapshot_reader r;
+    struct tc_slice key, item;
+    tc_err err = scrub__snapshot_open(&r, p, group_id, ref);
+    while (err == TC_OK && (err = scrub__snapshot_next(&r, &key, &item)) == TC_OK)
+        if (feed)
+            err = report_if_rejected(&r, reference_snapshot_item(p->reference, key, item));
+    if (err == TC_EEND)
+        err = feed ? finish_snapshot(&r) : TC_OK;
+    scrub__snapshot_close(&r);
     return err;
 }
+
+/* ---- checking all snapshots */
 
 /* Verify one snapshot. If loading it into the reference fails midway, reset the reference. */
 static tc_err check_snapshot(struct scrub_run *p, const struct archive_manifest *m,
@@ -103,6 +99,8 @@ static tc_err check_snapshot(struct scrub_run *p, const struct archive_manifest 
     tc_err err = scrub__read_snapshot(p, p->group_id, ref, feed);
     if (err == TC_ECORRUPT)
         scrub__damage_add(p, &(struct archive_garbage){.first = ref->index, .parts = 1});
+    if (err == TC_OK && feed)
+        p->base = *ref;
     if (err != TC_OK && feed) {
         reference_free(p->reference);
         p->reference = NULL;

@@ -68,43 +68,59 @@ bool scrub__collect_replicas(struct scrub_run *p, const struct scrub_nodes *node
     return true;
 }
 
-/* Sets *ret_stale if a check did not run, possibly because the nodes' reports are out of date. */
-static Tercet__Pb__ScrubGroup *check_group(const struct scrub_env *env,
-                                           const struct scrub_nodes *nodes, uint64_t group_id,
-                                           enum scrub_depth depth, bool *ret_stale) {
+static void run_checks(struct scrub_run *p, enum scrub_depth depth) {
+    scrub__fetch_vectors(p);
+    if (depth == SCRUB_DEEP)
+        scrub__check_archive(p);
+    scrub__compare_vectors(p);
+    if (depth == SCRUB_QUICK)
+        return;
+    if (!p->was_overtaken) {
+        scrub__write_snapshot(p);
+        scrub__trim_archive(p);
+    }
+    scrub__check_pages(p);
+}
+
+struct attempt {
+    Tercet__Pb__ScrubGroup *result;
+    bool stale; /* a check did not run, possibly because the nodes' reports are out of date */
+    bool was_overtaken;
+};
+
+static struct attempt check_once(const struct scrub_env *env, const struct scrub_nodes *nodes,
+                                 uint64_t group_id, enum scrub_depth depth) {
     struct scrub_run *p = scrub__run_new(env, group_id);
     p->out->group_id = group_id;
-    if (scrub__collect_replicas(p, nodes)) {
-        scrub__fetch_vectors(p);
-        if (depth == SCRUB_DEEP)
-            scrub__check_archive(p);
-        scrub__compare_vectors(p);
-        if (depth == SCRUB_DEEP) {
-            scrub__write_snapshot(p);
-            scrub__trim_archive(p);
-        }
-        if (depth == SCRUB_DEEP)
-            scrub__check_pages(p);
-    } else {
+    p->compares = true;
+    if (scrub__collect_replicas(p, nodes))
+        run_checks(p, depth);
+    else
         scrub__set_check(p, "vectors", TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN,
                          "no reachable storage node holds the group");
-    }
     p->out->ended_ms = env->wall_ms(env->user);
-    Tercet__Pb__ScrubGroup *out = p->out;
-    *ret_stale = out->index == 0 || (p->replica_moved && out->n_findings == 0);
-    reference_free(p->reference);
-    tc_buf_deinit(&p->damaged);
-    tc_buf_deinit(&p->object);
-    tc_buf_deinit(&p->scratch);
-    free(p);
-    return out;
+    const struct attempt a = {.result = p->out,
+                              .stale = p->out->index == 0 ||
+                                       (p->replica_moved && p->out->n_findings == 0),
+                              .was_overtaken = p->was_overtaken};
+    p->out = NULL;
+    reference_free(scrub__run_end(p));
+    return a;
+}
+
+static struct attempt check_group(const struct scrub_env *env, const struct scrub_nodes *nodes,
+                                  uint64_t group_id, enum scrub_depth depth) {
+    const struct attempt first = check_once(env, nodes, group_id, depth);
+    if (!first.was_overtaken)
+        return first;
+    tercet__pb__scrub_group__free_unpacked(first.result, NULL);
+    return check_once(env, nodes, group_id, depth);
 }
 
 Tercet__Pb__ScrubGroup *scrub_check_group(const struct scrub_env *env,
                                           const struct scrub_nodes *nodes, uint64_t group_id,
                                           enum scrub_depth depth) {
-    bool stale = false;
-    return check_group(env, nodes, group_id, depth, &stale);
+    return check_group(env, nodes, group_id, depth).result;
 }
 
 /* A refresh queries every node, and does not help a group that has no leader. In an outage there
@@ -117,9 +133,9 @@ static bool is_worth_refreshing(const struct scrub_nodes *nodes) {
 Tercet__Pb__ScrubGroup *scrub_check_group_refreshing(const struct scrub_env *env,
                                                      struct scrub_nodes *nodes, uint64_t group_id,
                                                      enum scrub_depth depth) {
-    bool stale = false;
-    Tercet__Pb__ScrubGroup *g = check_group(env, nodes, group_id, depth, &stale);
-    if (stale && is_worth_refreshing(nodes) && !TC_MUTANT("scrub-keeps-stale-group-list")) {
+    const struct attempt first = check_group(env, nodes, group_id, depth);
+    Tercet__Pb__ScrubGroup *g = first.result;
+    if (first.stale && is_worth_refreshing(nodes) && !TC_MUTANT("scrub-keeps-stale-group-list")) {
         tercet__pb__scrub_group__free_unpacked(g, NULL);
         scrub__nodes_refresh(env, nodes);
         if (scrub__has_ended(nodes, group_id))

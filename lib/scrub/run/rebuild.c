@@ -25,7 +25,8 @@ struct scrub_run *scrub__run_new(const struct scrub_env *env, uint64_t group_id)
 
 struct reference *scrub__run_end(struct scrub_run *p) {
     struct reference *made = p->reference;
-    tercet__pb__scrub_group__free_unpacked(p->out, NULL);
+    if (p->out)
+        tercet__pb__scrub_group__free_unpacked(p->out, NULL);
     tc_buf_deinit(&p->damaged);
     tc_buf_deinit(&p->object);
     tc_buf_deinit(&p->scratch);
@@ -33,7 +34,13 @@ struct reference *scrub__run_end(struct scrub_run *p) {
     return made;
 }
 
-static void report_problem(const Tercet__Pb__ScrubGroup *g, struct tc_buf *ret_problem) {
+static void report_problem(const struct scrub_run *p, struct tc_buf *ret_problem) {
+    const Tercet__Pb__ScrubGroup *g = p->out;
+    if (p->scratch_err != TC_OK) {
+        tc_buf_printf(ret_problem, "cannot use a scratch file in %s: %s", p->env->dir,
+                      tc_err_text(p->scratch_err));
+        return;
+    }
     for (size_t i = 0; i < g->n_findings; i++) {
         tc_buf_printf(ret_problem, "%s: %s", g->findings[i]->copy, g->findings[i]->what);
         return;
@@ -138,7 +145,7 @@ static struct reference *rebuild_group(const struct scrub_env *env, uint64_t gro
     } else {
         scrub__check_archive(p);
         if (p->reference == NULL || reference_mark(p->reference).index != p->index)
-            report_problem(p->out, ret_problem);
+            report_problem(p, ret_problem);
     }
     struct reference *made = scrub__run_end(p);
     if (ret_problem->len == 0)

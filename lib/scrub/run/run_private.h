@@ -2,6 +2,7 @@
 #ifndef TC_SCRUB_RUN_RUN_PRIVATE_H
 #define TC_SCRUB_RUN_RUN_PRIVATE_H
 
+#include "engine/archive/manifest.h"
 #include "engine/reference/reference.h"
 #include "scrub/compare/compare.h"
 #include "scrub/run/run.h"
@@ -38,6 +39,13 @@ struct scrub_run {
     uint64_t index;              /* log index of the scrub marker; 0: none could be logged */
     struct reference *reference; /* the reference replica at index; NULL: could not be built */
     struct compare_copy reference_copy;
+    tc_err scratch_err; /* why the reference could not be stored, if it was abandoned for that */
+    /* The reference will be compared with the replicas, which needs only the hashes of its rows. It
+     * also has the values of the log's rows if `snapshot_is_due`. */
+    bool compares;
+    bool snapshot_is_due;
+    struct archive_snapshot_ref base;   /* the group's snapshot that was loaded; index 0: none */
+    bool was_overtaken;                 /* another scrubber changed the archive while it was read */
     struct scrub_verified_prefix known; /* archive objects that need not be read again */
     struct tc_buf damaged;   /* struct archive_garbage[]: damaged segments and snapshots */
     size_t archive_findings; /* including those beyond SCRUB_FINDINGS_MAX */

@@ -1,10 +1,15 @@
 /* Writes a group's next snapshot to the archive, from a reference that was just found equal to the
  * replicas. The parts are written first, then the index that lists them, then the manifest that
- * lists the index. A crash in between leaves only unreferenced objects. */
+ * lists the index. A crash in between leaves only unreferenced objects.
+ *
+ * The reference has only hashes for the rows of the previous snapshot, so their values are read
+ * from that snapshot again. What is written is summed independently, and the snapshot is listed
+ * only if those sums are the ones that the replicas reported. */
 #include "engine/archive/snapshot.h"
 
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "engine/archive/trim.h"
 #include "scrub/run/archive_private.h"
@@ -20,24 +25,27 @@ enum {
 
 struct snapshot_writer {
     struct scrub_run *p;
-    uint32_t part;        /* number of the current part */
-    uint64_t part_items;  /* items in the current part */
-    struct tc_buf items;  /* the encoded items of the current part */
-    struct tc_buf first;  /* first key of the current part */
-    struct tc_buf object; /* scratch */
-    struct tc_buf parts;  /* encoded references to the completed parts */
-    uint64_t item_count;
-    uint64_t bytes; /* total size of the completed parts */
+    uint32_t part;                      /* number of the current part */
+    uint64_t part_items;                /* items in the current part */
+    struct tc_buf items;                /* the encoded items of the current part */
+    struct tc_buf first;                /* first key of the current part */
+    struct tc_buf object;               /* scratch */
+    struct tc_buf parts;                /* encoded references to the completed parts */
+    uint64_t bytes;                     /* total size of the completed parts */
+    struct reference_totals totals;     /* of the items so far */
+    struct scrub__snapshot_reader base; /* the previous snapshot */
 };
 
 /* ---- deciding when a snapshot is due */
 
 /* A group created by a split or merge is due immediately, because until its first snapshot every
  * rebuild must read the archives of all its ancestors. */
-static bool is_due(const struct scrub_run *p, const struct archive_manifest *m) {
+bool scrub__snapshot_is_due(const struct scrub_run *p, const struct archive_manifest *m) {
     const struct archive_snapshot_ref *newest =
         m->snapshot_count ? &m->snapshots[m->snapshot_count - 1] : NULL;
     uint64_t log_bytes = 0, from = newest ? newest->index : 0;
+    if (p->env->snapshot_bytes == 0)
+        return false;
     if (newest == NULL && m->parent_group_id != 0)
         return true;
     if (from < p->index && scrub__damage_has_snapshot(p, from))
@@ -76,22 +84,37 @@ static tc_err put_part(struct snapshot_writer *w) {
     return p->env->pause(p->env->user, p->env->pace_ms) ? TC_OK : TC_ECLOSED;
 }
 
+/* Keys are requested in ascending order, so the previous snapshot is read once. */
+static tc_err find_in_base(void *user, struct tc_slice key, struct tc_slice *ret_value) {
+    struct snapshot_writer *w = user;
+    struct tc_slice found = TC_SLICE_EMPTY;
+    tc_err err = w->base.p ? TC_OK : TC_EEND;
+    while (err == TC_OK && tc_slice_cmp(found, key) < 0)
+        err = scrub__snapshot_next(&w->base, &found, ret_value);
+    return err == TC_EEND || (err == TC_OK && !tc_slice_eq(found, key)) ? TC_ECORRUPT : err;
+}
+
+static tc_err add_item(void *user, struct tc_slice key, struct tc_slice value) {
+    struct snapshot_writer *w = user;
+    const struct btree_item_hash hash = btree_item_hash(key, value);
+    btree_sums_add(&w->totals.sums, &hash);
+    w->totals.item_count++;
+    if (w->part_items++ == 0)
+        tc_buf_append_slice(&w->first, key);
+    archive_item_encode(key, value, &w->items);
+    return w->items.len >= PART_BYTES ? put_part(w) : TC_OK;
+}
+
+static bool equals_replicas(const struct snapshot_writer *w) {
+    const struct compare_copy *verified = &w->p->reference_copy;
+    return w->totals.item_count == verified->item_count &&
+           memcmp(&w->totals.sums, &verified->sums, sizeof verified->sums) == 0;
+}
+
 static tc_err put_parts(struct snapshot_writer *w) {
-    struct tc_buf key = {0};
-    struct tc_slice value;
-    tc_err err = TC_OK;
-    while (err == TC_OK && (err = reference_next(w->p->reference, &key, &value)) == TC_OK) {
-        if (w->part_items == 0)
-            tc_buf_append_slice(&w->first, tc_buf_slice(&key));
-        archive_item_encode(tc_buf_slice(&key), value, &w->items);
-        w->part_items++;
-        w->item_count++;
-        if (w->items.len >= PART_BYTES)
-            err = put_part(w);
-    }
-    tc_buf_deinit(&key);
-    if (err != TC_EEND)
-        return err;
+    TC_TRY(reference_rows_completed(w->p->reference, find_in_base, add_item, w));
+    if (!equals_replicas(w) && !TC_MUTANT("snapshot-written-unverified"))
+        return TC_ECORRUPT;
     return w->part_items > 0 || w->part == 0 ? put_part(w) : TC_OK;
 }
 
@@ -107,7 +130,7 @@ static tc_err put_index(struct snapshot_writer *w, const struct archive_manifest
                                        .ballot = at.ballot,
                                        .chain = at.chain,
                                        .wall_ms = reference_times(p->reference).write_ms,
-                                       .item_count = w->item_count,
+                                       .item_count = w->totals.item_count,
                                        .sums = tc_slice(sums->sum, sizeof sums->sum),
                                        .part_count = w->part,
                                        .parts = tc_buf_slice(&w->parts)};
@@ -120,7 +143,7 @@ static tc_err put_index(struct snapshot_writer *w, const struct archive_manifest
         .ballot = at.ballot,
         .chain = at.chain,
         .wall_ms = s.wall_ms,
-        .key_count = w->item_count,
+        .key_count = w->totals.item_count,
         .bytes = w->bytes,
         .part_count = w->part,
         .crc = tc_crc32c(0, w->object.data, w->object.len),
@@ -131,9 +154,16 @@ static tc_err put_index(struct snapshot_writer *w, const struct archive_manifest
 static tc_err put_objects(struct scrub_run *p, const struct archive_manifest *m,
                           struct archive_snapshot_ref *ret_ref) {
     struct snapshot_writer w = {.p = p};
-    tc_err err = put_parts(&w);
+    /* The checks are complete, so findings of the second read go to a run that is discarded. */
+    struct scrub_run *reread = scrub__run_new(p->env, p->group_id);
+    tc_err err =
+        p->base.index != 0 ? scrub__snapshot_open(&w.base, reread, p->group_id, &p->base) : TC_OK;
+    if (err == TC_OK)
+        err = put_parts(&w);
     if (err == TC_OK)
         err = put_index(&w, m, ret_ref);
+    scrub__snapshot_close(&w.base);
+    reference_free(scrub__run_end(reread));
     tc_buf_deinit(&w.items);
     tc_buf_deinit(&w.first);
     tc_buf_deinit(&w.object);
@@ -178,7 +208,8 @@ static tc_err store_snapshot(struct scrub_run *p, struct scrub_run *source,
 static tc_err snapshot_reference(struct scrub_run *p, struct archive_manifest *m) {
     TC_TRY(scrub__load_manifest(p, p->group_id, m));
     scrub__report_archive(p, m);
-    return is_due(p, m) ? store_snapshot(p, p, m) : TC_OK;
+    bool is_due = p->snapshot_is_due && scrub__snapshot_is_due(p, m);
+    return is_due ? store_snapshot(p, p, m) : TC_OK;
 }
 
 /* Without this snapshot, every later restore point would depend on what the archive has lost. */

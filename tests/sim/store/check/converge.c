@@ -218,15 +218,16 @@ static tc_err rebuild_from_archive(const struct rebuilding *b, uint32_t group, s
     return TC_OK;
 }
 
-static bool same_content(const struct reference *r, const struct tc_buf *vector) {
-    struct btree_sums sums;
-    reference_sums(r, &sums);
+static bool same_content(struct reference *r, const struct tc_buf *vector) {
+    struct reference_totals t;
+    tc_err err = reference_totals(r, &t);
+    TC_ASSERT(err == TC_OK);
     Tercet__Pb__ScrubVectorReply *v =
         tercet__pb__scrub_vector_reply__unpack(NULL, vector->len, vector->data);
     TC_ASSERT(v != NULL);
-    bool same = v->n_sums * sizeof v->sums[0] == sizeof sums &&
-                memcmp(v->sums, &sums, sizeof sums) == 0 &&
-                v->item_count == reference_item_count(r) && v->chain == reference_mark(r).chain;
+    bool same = v->n_sums * sizeof v->sums[0] == sizeof t.sums &&
+                memcmp(v->sums, &t.sums, sizeof t.sums) == 0 && v->item_count == t.item_count &&
+                v->chain == reference_mark(r).chain;
     tercet__pb__scrub_vector_reply__free_unpacked(v, NULL);
     return same;
 }

@@ -159,6 +159,12 @@ static struct reference *rebuild(struct world *w, uint64_t at_ms) {
     return r;
 }
 
+static uint64_t count_items(struct reference *r) {
+    struct reference_totals totals;
+    OK(reference_totals(r, &totals));
+    return totals.item_count;
+}
+
 static void check_rewind(uint32_t format_level) {
     struct world w;
     struct tc_buf object = {0}, why = {0};
@@ -170,7 +176,7 @@ static void check_rewind(uint32_t format_level) {
     archive(&w, WRITES / 2 + 1, WRITES / 2);
     assert_int_equal(intake_counters(w.intake)->bundles, format_level == 2);
     struct reference *r = rebuild(&w, 7500);
-    assert_int_equal(reference_item_count(r), 7);
+    assert_int_equal(count_items(r), 7);
     const struct restore_timeline line = {.partition = &p, .table = "t", .at_ms = 7500};
     OK(restore_timeline_create(&line, r, &object));
     struct paxos_mark made = reference_mark(r);
@@ -190,14 +196,14 @@ static void check_rewind(uint32_t format_level) {
     OK(restore_timeline_archive(tc_buf_slice(&object), w.intake, &why));
     OK(restore_timeline_archive(tc_buf_slice(&object), w.intake, &why));
     r = rebuild(&w, UINT64_MAX);
-    assert_int_equal(reference_item_count(r), 7);
+    assert_int_equal(count_items(r), 7);
     assert_int_equal(reference_mark(r).chain, made.chain);
     reference_free(r);
     r = rebuild(&w, 7500);
     assert_int_equal(reference_mark(r).chain, made.chain);
     reference_free(r);
     r = rebuild(&w, 6500); /* in the segment that was cut off */
-    assert_int_equal(reference_item_count(r), 6);
+    assert_int_equal(count_items(r), 6);
     reference_free(r);
 
     /* The restored cluster continues to write. */
@@ -205,7 +211,7 @@ static void check_rewind(uint32_t format_level) {
     w.generation = 2;
     archive(&w, 20, 3);
     r = rebuild(&w, UINT64_MAX);
-    assert_int_equal(reference_item_count(r), 10);
+    assert_int_equal(count_items(r), 10);
     reference_free(r);
     tc_buf_deinit(&object);
     tc_buf_deinit(&why);
@@ -268,7 +274,7 @@ static void test_records(void **state) {
     put(r, &line, SYSTEM_KIND_TABLE, "t", 5);
     put(r, &line, SYSTEM_KIND_RESHAPE, "00000000000000000101", 1);
     put(r, &line, SYSTEM_KIND_MOVE, "00000000000000000102", 1);
-    assert_int_equal(reference_item_count(r), 4);
+    assert_int_equal(count_items(r), 4);
 
     OK(restore_records_make(r, 300, (struct restore_reset){0},
                             &records)); /* ids from the discarded period stay unused */
@@ -276,7 +282,7 @@ static void test_records(void **state) {
     line.mutation_count = records.count;
     OK(restore_timeline_create(&line, r, &object));
     restore_records_free(&records);
-    assert_int_equal(reference_item_count(r), 2);
+    assert_int_equal(count_items(r), 2);
     assert_int_equal(next_id(r), 300);
 
     OK(restore_records_make(r, 200, (struct restore_reset){0}, &records));

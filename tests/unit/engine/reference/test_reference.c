@@ -100,7 +100,7 @@ static int teardown(void **state) {
 
 static struct reference *new_reference(struct world *w) {
     struct reference *r = NULL;
-    struct reference_opts o = {.group_id = GID, .dirty_bytes_max = 4 * BTREE_PAGE_BYTES};
+    struct reference_opts o = {.group_id = GID, .buffer_bytes = 2000};
     assert_int_equal(reference_new(sim_fs_fs(w->fs), "d/reference", &o, &r), TC_OK);
     return r;
 }
@@ -112,12 +112,18 @@ static tc_err apply_entries(struct reference *r, const struct world *w, uint64_t
     return TC_OK;
 }
 
+static struct reference_totals totals_of(struct reference *r) {
+    struct reference_totals totals;
+    assert_int_equal(reference_totals(r, &totals), TC_OK);
+    return totals;
+}
+
 static void assert_same(struct reference *r, struct btree *t) {
-    struct btree_sums a, b;
-    reference_sums(r, &a);
-    btree_sums(t, &b);
-    assert_memory_equal(&a, &b, sizeof a);
-    assert_int_equal(reference_item_count(r), btree_stats(t).item_count);
+    const struct reference_totals totals = totals_of(r);
+    struct btree_sums sums;
+    btree_sums(t, &sums);
+    assert_memory_equal(&totals.sums, &sums, sizeof sums);
+    assert_int_equal(totals.item_count, btree_stats(t).item_count);
 }
 
 static void full_log_matches_replica(void **state) {
@@ -229,9 +235,12 @@ static void add_item_hash(void *user, struct tc_slice key, const struct btree_it
 static void buckets_narrow_to_keys(void **state) {
     struct world *w = *state;
     struct reference *r = new_reference(w);
-    assert_int_equal(apply_entries(r, w, 1, ENTRIES), TC_OK);
-    struct btree_sums sums;
-    reference_sums(r, &sums);
+    reference_keep_hashes(r, true);
+    assert_int_equal(apply_entries(r, w, 1, ENTRIES / 2), TC_OK);
+    reference_keep_hashes(r, false);
+    assert_int_equal(apply_entries(r, w, ENTRIES / 2 + 1, ENTRIES), TC_OK);
+    assert_same(r, w->replica);
+    const struct btree_sums sums = totals_of(r).sums;
     for (uint32_t b = 0; b < BTREE_BUCKET_COUNT; b++) {
         struct sum s = {0};
         assert_int_equal(reference_bucket(r, b, add_item_hash, &s), TC_OK);
@@ -299,8 +308,8 @@ static void split_then_merge_restores_items(void **state) {
     assert_int_equal(reference_child(left, 20), TC_OK);
     assert_int_equal(reference_child(right, 21), TC_OK);
     uint64_t items = btree_stats(w->replica).item_count;
-    assert_true(reference_item_count(left) > 0 && reference_item_count(left) < items);
-    assert_int_equal(reference_item_count(left) + reference_item_count(right), items);
+    assert_true(totals_of(left).item_count > 0 && totals_of(left).item_count < items);
+    assert_int_equal(totals_of(left).item_count + totals_of(right).item_count, items);
     apply_leads(left, 20, 1);
     apply_leads(right, 21, 5);
     apply_seal(right, 21, 22);
@@ -316,6 +325,79 @@ static void split_then_merge_restores_items(void **state) {
     assert_int_equal(reference_mark(left).chain, paxos_merged_base(&merged, &sealed, 22).chain);
     apply_leads(left, 22, 1);
     reference_free(left);
+}
+
+static void apply_mutation(struct reference *r, uint64_t group_id, struct tc_slice key,
+                           struct tc_slice item) {
+    struct tc_buf body = {0};
+    const struct entry_mutation m = {item.len > 0 ? ENTRY_PUT : ENTRY_DELETE, key, item};
+    entry_write_encode(&(struct entry_write){.hlc_ns = 5}, &m, 1, &body);
+    assert_int_equal(apply_next(r, group_id, PAXOS_WRITE, tc_buf_slice(&body)), TC_OK);
+    tc_buf_deinit(&body);
+}
+
+static void put_backfill(struct reference *r, uint64_t group_id, uint8_t id, uint64_t items) {
+    struct tc_buf key = {0}, value = {0};
+    index_backfill_key(id, &key);
+    index_backfill_encode(&(struct index_backfill){.done = true, .tag = 3, .items = items}, &value);
+    apply_mutation(r, group_id, tc_buf_slice(&key), tc_buf_slice(&value));
+    tc_buf_deinit(&key);
+    tc_buf_deinit(&value);
+}
+
+/* Deleting a key of the other parent has no effect. Only the left parent's backfills continue. */
+static void merge_combines_only_what_each_parent_holds(void **state) {
+    struct world *w = *state;
+    struct reference *left = new_reference(w), *right = NULL;
+    struct tc_buf key = {0};
+    struct tc_slice value;
+    struct index_backfill progress;
+    apply_mutation(left, GID, TC_SLICE_LIT("a"), TC_SLICE_LIT("left"));
+    apply_mutation(left, GID, TC_SLICE_LIT("e"), TC_SLICE_LIT("right"));
+    put_backfill(left, GID, /* id= */ 1, /* items= */ 10);
+    apply_split(left);
+    assert_int_equal(reference_copy(left, "d/right", &right), TC_OK);
+    assert_int_equal(reference_child(left, 20), TC_OK);
+    assert_int_equal(reference_child(right, 21), TC_OK);
+    apply_mutation(left, 20, TC_SLICE_LIT("e"), TC_SLICE_EMPTY);
+    apply_mutation(right, 21, TC_SLICE_LIT("a"), TC_SLICE_EMPTY);
+    put_backfill(right, 21, /* id= */ 2, /* items= */ 5);
+    apply_seal(right, 21, 22);
+    const struct paxos_mark sealed = reference_mark(right);
+    apply_merge(left, 20, 22, &sealed);
+    assert_int_equal(reference_merge(left, right, 22), TC_OK);
+    assert_int_equal(totals_of(left).item_count, 3);
+    assert_int_equal(reference_get(left, TC_SLICE_LIT("a"), &value), TC_OK);
+    assert_int_equal(reference_get(left, TC_SLICE_LIT("e"), &value), TC_OK);
+    index_backfill_key(1, &key);
+    assert_int_equal(reference_get(left, tc_buf_slice(&key), &value), TC_OK);
+    assert_int_equal(index_backfill_decode(value, &progress), TC_OK);
+    assert_true(progress.done);
+    tc_buf_deinit(&key);
+    reference_free(right);
+    reference_free(left);
+}
+
+/* A reference that is limited to a child's range yields the same child, and writes less. */
+static void rows_outside_the_range_are_not_stored(void **state) {
+    struct world *w = *state;
+    struct reference_totals totals[2];
+    uint64_t written[2];
+    for (int limited = 0; limited < 2; limited++) {
+        struct reference *r = NULL;
+        const struct reference_opts o = {
+            .group_id = GID, .end = tc_slice("d", (size_t)limited), .buffer_bytes = 2000};
+        uint64_t before = sim_fs_counters(w->fs)->written_bytes;
+        assert_int_equal(reference_new(sim_fs_fs(w->fs), "d/reference", &o, &r), TC_OK);
+        assert_int_equal(apply_entries(r, w, 1, ENTRIES), TC_OK);
+        apply_split(r);
+        assert_int_equal(reference_child(r, 20), TC_OK);
+        totals[limited] = totals_of(r);
+        written[limited] = sim_fs_counters(w->fs)->written_bytes - before;
+        reference_free(r);
+    }
+    assert_memory_equal(&totals[0], &totals[1], sizeof totals[0]);
+    assert_true(totals[1].item_count > 0 && written[1] < written[0] * 2 / 3);
 }
 
 /* The merge is rejected if the right group's SEAL is not the one that the MERGE entry refers to. */
@@ -342,11 +424,10 @@ static void snapshots_may_share_a_backfill_key(void **state) {
     struct world *w = *state;
     struct reference *left = new_reference(w);
     const struct paxos_mark at = {.index = 1};
-    struct btree_sums sums;
     struct tc_buf key = {0};
     index_backfill_key(1, &key);
     assert_int_equal(reference_snapshot_item(left, tc_buf_slice(&key), TC_SLICE_LIT("x")), TC_OK);
-    reference_sums(left, &sums);
+    const struct btree_sums sums = totals_of(left).sums;
     assert_int_equal(reference_snapshot_end(left, &at, &sums), TC_OK);
     struct reference *right = reference_new_shared(left, 21);
     assert_int_equal(reference_snapshot_item(right, tc_buf_slice(&key), TC_SLICE_LIT("x")), TC_OK);
@@ -369,6 +450,8 @@ int main(void) {
         cmocka_unit_test(unknown_entry_types_are_rejected),
         cmocka_unit_test(buckets_narrow_to_keys),
         cmocka_unit_test(split_then_merge_restores_items),
+        cmocka_unit_test(merge_combines_only_what_each_parent_holds),
+        cmocka_unit_test(rows_outside_the_range_are_not_stored),
         cmocka_unit_test(merge_rejects_mismatched_seal),
         cmocka_unit_test(snapshots_may_share_a_backfill_key),
     };

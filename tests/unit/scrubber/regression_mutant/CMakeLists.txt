@@ -2,5 +2,5 @@
 set(scrub ${PROJECT_SOURCE_DIR}/lib/scrub)
 tc_test(scrubber_regression_mutant LINK scrub_lineage scrub_run env_sim DEFS TC_MUTANTS
     SOURCES ../run/cluster.c ../lineage/family.c ${scrub}/run/archive.c ${scrub}/run/group.c
-        ${scrub}/lineage/lineage_groups.c)
+        ${scrub}/run/snapshot.c ${scrub}/lineage/lineage_groups.c)
 target_include_directories(test_scrubber_regression_mutant PRIVATE ${PROJECT_SOURCE_DIR}/tests/unit)

@@ -1,5 +1,6 @@
 /* Directed tests for bugs in lib/scrub that random simulation reaches only rarely. */
 #include "mutant_rule.h"
+#include "scrub/run/run_private.h"
 #include "scrubber/lineage/family.h"
 #include "scrubber/run/cluster.h"
 
@@ -24,6 +25,64 @@ static bool merged_group_is_skipped_without_waiting(void) {
     scrub_nodes_deinit(&nodes);
     cluster_deinit(&c);
     return skipped;
+}
+
+/* The rows that reach the snapshot writer are not those that were compared with the replicas, as
+ * after a bug or a memory error. */
+static bool snapshot_of_other_rows_is_not_listed(void) {
+    static struct cluster c;
+    struct scrub_nodes nodes;
+    struct archive_manifest m = {0};
+    cluster_init(&c);
+    cluster_archive(&c, c.index, /* snapshot_index= */ 300, 0);
+    c.env.snapshot_bytes = 1;
+    scrub_nodes_query(&c.env, c.addrs, CLUSTER_NODES, &nodes);
+    struct scrub_run *p = scrub__run_new(&c.env, CLUSTER_GID);
+    p->compares = true;
+    assert_true(scrub__collect_replicas(p, &nodes));
+    scrub__fetch_vectors(p);
+    scrub__check_archive(p);
+    scrub__compare_vectors(p);
+    p->reference_copy.sums.sum[7]++;
+    scrub__write_snapshot(p);
+    assert_int_equal(archive_manifest_load(c.store, CLUSTER_GID, &m), TC_OK);
+    bool refused = m.snapshot_count == 1 && p->out->archive->problem[0] != 0;
+    archive_manifest_deinit(&m);
+    reference_free(scrub__run_end(p));
+    scrub_nodes_deinit(&nodes);
+    cluster_deinit(&c);
+    return refused;
+}
+
+static bool retain_nothing(void *user, uint64_t group_id, uint64_t table_id,
+                           struct scrub_retention *ret_retention) {
+    (void)user, (void)group_id, (void)table_id;
+    *ret_retention = (struct scrub_retention){0};
+    return true;
+}
+
+/* Another scrubber writes a snapshot, trims the log before it, and deletes that log. */
+static bool let_other_scrubber_trim(void *user, uint64_t bytes) {
+    struct cluster *c = user;
+    (void)bytes;
+    c->env.on_read = NULL;
+    c->env.snapshot_bytes = 1;
+    c->env.retention = retain_nothing;
+    for (int run = 0; run < 3; run++)
+        tercet__pb__scrub_group__free_unpacked(cluster_scrub(c), NULL);
+    return true;
+}
+
+static bool log_trimmed_during_a_run_is_not_damage(void) {
+    static struct cluster c;
+    cluster_init(&c);
+    cluster_archive(&c, c.index, 0, 0);
+    c.env.on_read = let_other_scrubber_trim;
+    Tercet__Pb__ScrubGroup *result = cluster_scrub(&c);
+    bool clean = scrub_group_state(result) == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
+    tercet__pb__scrub_group__free_unpacked(result, NULL);
+    cluster_deinit(&c);
+    return clean;
 }
 
 static tc_err collect_value(void *user, struct tc_slice key, struct tc_slice value) {
@@ -62,6 +121,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         MUTANT_RULE("scrub-waits-for-ended-group", merged_group_is_skipped_without_waiting),
         MUTANT_RULE("scrub-keeps-stale-group-list", merged_group_is_skipped_without_waiting),
+        MUTANT_RULE("snapshot-written-unverified", snapshot_of_other_rows_is_not_listed),
+        MUTANT_RULE("scrub-reports-trimmed-objects", log_trimmed_during_a_run_is_not_damage),
         MUTANT_RULE("restore-ignores-successors", restore_follows_splits_and_merges),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -454,6 +454,15 @@ Tercet__Pb__ScrubGroup *cluster_scrub(struct cluster *c) {
     return g;
 }
 
+void cluster_expect_items(const struct cluster *c, struct reference *made) {
+    struct reference_totals got;
+    struct btree_sums want;
+    assert_int_equal(reference_totals(made, &got), TC_OK);
+    btree_sums(c->node[0].tree, &want);
+    assert_memory_equal(&got.sums, &want, sizeof want);
+    assert_int_equal(got.item_count, btree_stats(c->node[0].tree).item_count);
+}
+
 const Tercet__Pb__ScrubCheck *cluster_check(const Tercet__Pb__ScrubGroup *g, const char *name) {
     for (size_t i = 0; i < g->n_checks; i++)
         if (strcmp(g->checks[i]->name, name) == 0)

@@ -12,6 +12,7 @@
 #include "engine/archive/manifest.h"
 #include "engine/archive/snapshot.h"
 #include "engine/btree/btree.h"
+#include "engine/reference/reference.h"
 #include "env/sim/sim.h"
 #include "scrub/run/run.h"
 
@@ -61,6 +62,8 @@ void cluster_init(struct cluster *c);
 void cluster_deinit(struct cluster *c);
 /* Store an item on every node and append the write to the log. */
 void cluster_put(struct cluster *c, uint32_t key, const char *value);
+/* Assert that the reference has exactly the items of the first node. */
+void cluster_expect_items(const struct cluster *c, struct reference *made);
 /* Flip a bit of a page in node i's B-tree file. */
 void cluster_corrupt_page(struct cluster *c, size_t i, uint64_t page);
 void cluster_checkpoint(struct cluster *c);

@@ -1,10 +1,13 @@
 /* Tests when a scrub run writes a snapshot, and what later runs read. */
-#include "engine/reference/reference.h"
 #include "flaky.h"
 
 #include <stdio.h>
 
 #define CLEAN TERCET__PB__SCRUB_STATE__SCRUB_CLEAN
+
+enum {
+    LARGE_ITEM_BYTES = 20000,
+};
 
 static struct archive_manifest load_manifest(const struct cluster *c) {
     struct archive_manifest m = {0};
@@ -82,7 +85,7 @@ static void a_rebuild_reads_what_it_needs(void **state) {
         struct reference *made = scrub_rebuild_group(&c.env, CLUSTER_GID, &problem);
         assert_int_equal(problem.len, 0);
         assert_true(made && reference_mark(made).index == 500);
-        assert_int_equal(reference_item_count(made), 500);
+        cluster_expect_items(&c, made);
         assert_int_equal(reference_times(made).write_ms, CLUSTER_BEGAN_MS + 500);
         reference_free(made);
         tc_buf_deinit(&problem);
@@ -194,15 +197,76 @@ static void open_with_lost_segment(struct cluster *c) {
 static void expect_rebuild_equals_replicas(struct cluster *c) {
     struct tc_buf problem = {0};
     struct scrub_env env = c->env;
-    struct btree_sums want, got;
     env.verified = NULL;
     struct reference *made =
         scrub_rebuild_group_at(&env, CLUSTER_GID, CLUSTER_BEGAN_MS + c->index, &problem);
     assert_non_null(made);
-    reference_sums(made, &got);
-    btree_sums(c->node[0].tree, &want);
-    assert_memory_equal(&got, &want, sizeof got);
+    cluster_expect_items(c, made);
     reference_free(made);
+}
+
+static void put_large_items(struct cluster *c, uint32_t first, uint32_t count, char filler) {
+    static char value[LARGE_ITEM_BYTES + 1];
+    memset(value, filler, LARGE_ITEM_BYTES);
+    for (uint32_t k = first; k < first + count; k++)
+        cluster_put(c, k, value);
+    cluster_archive_more(c);
+}
+
+static uint64_t scratch_bytes_of_scrub(struct cluster *c, struct sim_fs *scratch) {
+    uint64_t before = sim_fs_counters(scratch)->written_bytes;
+    (void)scrub_clean(c);
+    return sim_fs_counters(scratch)->written_bytes - before;
+}
+
+static struct sim_fs *use_scratch_disk(struct cluster *c) {
+    struct sim_fs *scratch = sim_fs_new(2);
+    c->env.fs = sim_fs_fs(scratch);
+    assert_int_equal(tc_fs_mkdir(c->env.fs, c->env.dir), TC_OK);
+    return scratch;
+}
+
+/* A check stores hashes, which fit into memory here. A new snapshot needs the log's values too. */
+static void only_the_log_of_a_new_snapshot_is_stored(void **state) {
+    (void)state;
+    struct cluster c;
+    cluster_init(&c);
+    cluster_archive(&c, c.index, 0, 0);
+    struct sim_fs *scratch = use_scratch_disk(&c);
+    put_large_items(&c, 0, 200, 'a');
+    assert_int_equal(scratch_bytes_of_scrub(&c, scratch), 0);
+    c.env.snapshot_bytes = 1;
+    assert_in_range(scratch_bytes_of_scrub(&c, scratch), 1, 201 * LARGE_ITEM_BYTES);
+    assert_int_equal(scratch_bytes_of_scrub(&c, scratch), 0);
+    put_large_items(&c, 150, 70, 'b');
+    assert_in_range(scratch_bytes_of_scrub(&c, scratch), 1, 71 * LARGE_ITEM_BYTES);
+    assert_int_equal(count_snapshots(&c), 2);
+    expect_rebuild_equals_replicas(&c);
+    cluster_deinit(&c);
+    sim_fs_free(scratch);
+}
+
+static void a_full_scratch_disk_is_not_damage(void **state) {
+    (void)state;
+    struct cluster c;
+    struct tc_buf problem = {0};
+    cluster_init(&c);
+    cluster_archive(&c, c.index, 0, 0);
+    struct sim_fs *scratch = use_scratch_disk(&c);
+    sim_fs_set_capacity(scratch, 1);
+    put_large_items(&c, 0, 100, 'a');
+    c.env.snapshot_bytes = 1;
+    Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
+    assert_int_equal(g->n_findings, 0);
+    assert_int_equal(cluster_check(g, "reference")->state, TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN);
+    assert_non_null(strstr(cluster_check(g, "reference")->why, "scratch file"));
+    assert_int_equal(count_snapshots(&c), 0);
+    assert_null(scrub_rebuild_group(&c.env, CLUSTER_GID, &problem));
+    assert_true(tc_slice_has_prefix(tc_buf_slice(&problem), TC_SLICE_LIT("cannot use a scratch")));
+    tc_buf_deinit(&problem);
+    tercet__pb__scrub_group__free_unpacked(g, NULL);
+    cluster_deinit(&c);
+    sim_fs_free(scratch);
 }
 
 static void overwrite_some(struct cluster *c) {
@@ -286,6 +350,8 @@ int snapshot_tests(void);
 int snapshot_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_snapshot_is_written_when_it_is_due),
+        cmocka_unit_test(only_the_log_of_a_new_snapshot_is_stored),
+        cmocka_unit_test(a_full_scratch_disk_is_not_damage),
         cmocka_unit_test(a_rebuild_reads_what_it_needs),
         cmocka_unit_test(an_unverified_state_is_not_snapshotted),
         cmocka_unit_test(a_crash_between_two_steps_does_no_harm),

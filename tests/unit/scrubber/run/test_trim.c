@@ -1,5 +1,4 @@
 /* Tests what a scrub run trims from the archive, and when it trims nothing. */
-#include "engine/reference/reference.h"
 #include "flaky.h"
 
 #include <stdio.h>
@@ -76,15 +75,12 @@ static size_t count_objects(const struct rig *r, const char *below) {
 static void expect_complete(struct rig *r) {
     struct tc_buf problem = {0};
     struct scrub_env env = r->c.env;
-    struct btree_sums want, got;
     env.verified = NULL;
     env.store = r->c.store;
     struct reference *made = scrub_rebuild_group(&env, CLUSTER_GID, &problem);
     assert_int_equal(problem.len, 0);
     assert_int_equal(reference_mark(made).index, r->c.index);
-    reference_sums(made, &got);
-    btree_sums(r->c.node[0].tree, &want);
-    assert_memory_equal(&got, &want, sizeof got);
+    cluster_expect_items(&r->c, made);
     reference_free(made);
 }
 

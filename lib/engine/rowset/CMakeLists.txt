@@ -1,0 +1,1 @@
+tc_library(engine_rowset LINK core_index core_key base)

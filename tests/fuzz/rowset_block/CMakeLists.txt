@@ -1,0 +1,1 @@
+tc_fuzz(rowset_block LINK engine_rowset)

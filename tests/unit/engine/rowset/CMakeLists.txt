@@ -1,0 +1,1 @@
+tc_test(engine_rowset LINK engine_rowset env_sim)
