@@ -174,10 +174,11 @@ enum btree_seek {
 
 /* A position in the current version of the tree. A cursor remains usable after writes:
  * btree_cursor_next and btree_cursor_prev continue from the current key, even if that key was
- * deleted. Only `key` is public. */
+ * deleted. Only `key` and `value_len` are public. */
 struct btree_cursor {
     struct btree *tree;
-    struct tc_buf key; /* the current key; valid until the cursor moves */
+    struct tc_buf key;  /* the current key; valid until the cursor moves */
+    uint32_t value_len; /* the length that its value had when the cursor moved there */
     uint64_t change;
     uint32_t page;
     uint32_t at;
@@ -246,6 +247,8 @@ void btree_snapshot_unpin(struct btree *t, struct btree_snapshot *s);
 struct btree_stamp btree_snapshot_stamp(const struct btree_snapshot *s);
 const struct btree_sums *btree_snapshot_sums(const struct btree_snapshot *s);
 uint64_t btree_snapshot_item_count(const struct btree_snapshot *s);
+/* Return the number of pages that the snapshot has read. */
+uint64_t btree_snapshot_page_reads(const struct btree_snapshot *s);
 /* Position the snapshot before the first key >= `key`; a new snapshot starts before its first
  * item. btree_snapshot_next then returns the items in order, and TC_EEND after the last one. The
  * slices are valid until the next call on the snapshot. */
@@ -268,13 +271,17 @@ TC_MUST_USE tc_err btree_verify_begin(struct btree *t, struct btree_verify **ret
 TC_MUST_USE tc_err btree_verify_step(struct btree_verify *v, uint32_t pages_max,
                                      void (*visit)(void *user, const struct btree_damage *bad),
                                      void *user);
+/* Leave out the pages that hold the items, because the caller has read them through a snapshot.
+ * Call it before the first step. `sums_equal` is then meaningless. */
+void btree_verify_skip_items(struct btree_verify *v);
 struct btree_verify_result btree_verify_result(const struct btree_verify *v);
 void btree_verify_end(struct btree *t, struct btree_verify *v);
 
 /* Bulk load: build a tree from strictly ascending keys in a temporary file next to `path`.
  * btree_load_add returns TC_EINVAL for a key that is out of order. btree_load_finish syncs the
  * file and atomically renames it to `path`; close any tree that is open at `path` first. Both
- * btree_load_finish and btree_load_abort free the load. */
+ * btree_load_finish and btree_load_abort free the load. A load uses no pool, and may run on any
+ * thread. After a write has failed, it can only be aborted. */
 TC_MUST_USE tc_err btree_load_begin(struct tc_fs *fs, const char *path,
                                     const struct btree_opts *opts, struct btree_load **ret_load);
 TC_MUST_USE tc_err btree_load_add(struct btree_load *l, struct tc_slice key, struct tc_slice value);

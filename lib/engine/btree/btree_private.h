@@ -150,6 +150,7 @@ struct btree {
     uint64_t group_id;
     size_t dirty_bytes_max;
     bool scratch;
+    bool immutable;
 
     uint32_t root;
     uint32_t root_crc; /* expected checksum of the root page */
@@ -165,7 +166,9 @@ struct btree {
     struct tc_list clean;
     struct tc_list dirty;
     size_t clean_bytes;
-    size_t dirty_bytes; /* includes frozen and dead frames */
+    size_t dirty_bytes;   /* includes frozen and dead frames */
+    size_t charged_bytes; /* the part of dirty_bytes that btree_charge added */
+    size_t charged_frozen_bytes;
     uint64_t page_reads;
     struct tc_map reads; /* page number -> struct btree_read */
     bool closed;         /* only the file remains, for the reads that are still running */
@@ -208,7 +211,7 @@ struct btree_checkpoint {
     uint8_t *buffer; /* collects adjacent pages into one write */
     uint32_t buffer_page;
     uint32_t buffer_pages;
-    bool retryable; /* failed with a full disk, after writing only unreferenced pages */
+    bool retryable; /* nothing was written, or only unreferenced pages until the disk was full */
 };
 
 /* cache.c */
@@ -223,6 +226,9 @@ static inline struct btree_entry *btree__entry(struct btree_entry **chunks, uint
 }
 static inline uint32_t btree__run_pages(uint32_t payload_bytes) {
     return (payload_bytes + BTREE_HEADER_BYTES + BTREE_PAGE_BYTES - 1) / BTREE_PAGE_BYTES;
+}
+static inline bool btree__needs_run(struct tc_slice key, struct tc_slice value) {
+    return 4 + key.len + value.len > BTREE_CELL_BYTES_MAX;
 }
 void btree__table_cover(struct btree *t, uint32_t page_count);
 void btree__table_deinit(struct btree_table *table);
@@ -356,6 +362,7 @@ void btree__insert(struct btree *t, struct btree_path *p, uint32_t d, uint32_t i
 void btree__rebalance(struct btree *t, struct btree_path *p);
 
 /* super.c */
+void btree__super_stamp(struct btree_super *s, const struct btree_stamp *stamp);
 void btree__super_seal(struct btree_super *s);
 const char *btree__super_check(const struct btree_super *s, uint64_t group_id);
 /* Read all BTREE_SUPER_COUNT superblocks into zeroed memory. `wait` is as for btree__try_pages. */
@@ -377,7 +384,10 @@ void btree__version_unref(struct btree *t, struct btree_version *v);
 tc_err btree__create(struct tc_fs *fs, const char *path, uint64_t group_id);
 tc_err btree__sync_parent(struct tc_fs *fs, const char *path);
 
-/* tree.c: record damage that has no key range, such as a bad superblock or page map. */
+/* tree.c */
+/* Return the number of pages to which the options let a file grow. */
+uint32_t btree__page_max(const struct btree_opts *o);
+/* Record damage that has no key range, such as a bad superblock or page map. */
 void btree__record_damage(struct btree *t, uint32_t page, const char *what);
 /* Free a closed tree, unless a running read still uses its file. */
 void btree__free_if_unused(struct btree *t);
@@ -411,6 +421,16 @@ static inline struct btree_run_ref btree__map_ref(const struct btree_super *s) {
     return (struct btree_run_ref){.page = s->map_page, .crc = s->map_crc};
 }
 
+/* filter.c */
+enum {
+    BTREE_FILTER_KEYS = 1638, /* per filter item, which then has 2 KiB */
+};
+uint64_t btree__filter_hash(struct tc_slice key);
+/* Replace `out` with the filter for these key hashes. */
+void btree__filter_build(const uint64_t *hashes, size_t count, struct tc_buf *out);
+/* Return false if the hash is certainly not in the filter, which may be any bytes. */
+bool btree__filter_test(struct tc_slice filter, uint64_t hash);
+
 /* snapshot.c */
 struct btree_snapshot_level {
     uint8_t *data;
@@ -422,7 +442,9 @@ struct btree_snapshot {
     struct btree_version *version;
     struct btree_snapshot_level level[BTREE_DEPTH_MAX];
     uint32_t depth; /* levels loaded; 0: no position yet */
-    tc_err err;     /* why the position was lost */
+    bool in_filter; /* a verification is walking the filter instead of the items */
+    uint64_t page_reads;
+    tc_err err; /* why the position was lost */
     uint8_t *run;
     size_t run_bytes_max;
     bool damaged;

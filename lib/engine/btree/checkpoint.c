@@ -55,15 +55,10 @@ static void fill_superblock(const struct btree *t, const struct btree_stamp *sta
     s->levels = t->levels;
     s->page_count = t->space.page_count;
     s->map_page = t->map_page;
-    s->index = stamp->index;
-    s->ballot = stamp->ballot;
-    s->chain = stamp->chain;
     s->item_count = t->item_count;
     s->item_bytes = t->item_bytes;
     memcpy(s->sums, t->sums, sizeof s->sums);
-    s->blob_len = (uint32_t)stamp->blob.len;
-    if (stamp->blob.len > 0)
-        memcpy(s->blob, stamp->blob.data, stamp->blob.len);
+    btree__super_stamp(s, stamp);
 }
 
 /* Report a failure to read as corruption of this tree. Checkpoints reserve TC_EIO for failed
@@ -79,6 +74,7 @@ tc_err btree_checkpoint_begin(struct btree *t, const struct btree_stamp *stamp,
                               struct btree_checkpoint **ret_ckpt) {
     if (t->failed != TC_OK)
         return t->failed;
+    TC_ASSERT(!t->immutable);
     if (t->ckpt)
         return TC_EBUSY;
     if (stamp->blob.len > BTREE_BLOB_BYTES_MAX)
@@ -100,7 +96,8 @@ tc_err btree_checkpoint_begin(struct btree *t, const struct btree_stamp *stamp,
     btree__table_cover(t, t->space.page_count);
     c->chunks = t->table.chunks;
     c->change = t->change;
-    c->frozen_bytes = t->dirty_bytes;
+    c->retryable = true;
+    c->frozen_bytes = t->dirty_bytes - t->charged_bytes;
     t->pool->frozen_bytes += c->frozen_bytes;
     t->gen++;
     t->ckpt = c;
@@ -150,7 +147,7 @@ tc_err btree_checkpoint_end(struct btree *t, struct btree_checkpoint *c, tc_err 
         t->durable = btree__version_shrink(t, c->version);
         btree__keep_stamp(t, t->durable);
         t->saved_change = c->change;
-    } else if (!c->retryable) {
+    } else if (!c->retryable || err == TC_EIO) {
         t->failed = TC_EIO;
     }
     btree__version_unref(t, gone);

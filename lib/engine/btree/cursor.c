@@ -30,6 +30,7 @@ static tc_err set_position(struct btree_cursor *c, struct btree_frame *f, uint32
     TC_ASSERT(p->type == BTREE_LEAF && at < p->count);
     tc_buf_clear(&c->key);
     tc_buf_append_slice(&c->key, btree_page_key(p, at));
+    c->value_len = btree_page_value_len(p, at);
     c->page = f->page;
     c->at = at;
     c->change = c->tree->change;

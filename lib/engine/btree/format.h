@@ -42,14 +42,19 @@
  * A superblock occupies one page:
  *    0 u32 crc of bytes 4..16383     48 u32 page count        88 u64 item count
  *    4 u32 magic "TCBS"              52 u32 map page          96 u64 item bytes
- *    8 u32 version 1                 56 u32 map crc          104 24 zero bytes
- *   12 u32 page bytes                60 u32 blob length      128 512 x u64 content sums
- *   16 u64 group_id                  64 u64 index           4224 blob, then zeros
- *   24 u64 gen                       72 u64 ballot
- *   32 u32 slot                      80 u64 chain
- *   36 u32 root (0: empty tree)
+ *    8 u32 version, 1 or 2           56 u32 map crc          104 u32 filter root (0: none)
+ *   12 u32 page bytes                60 u32 blob length      108 u32 filter root crc
+ *   16 u64 group_id                  64 u64 index            112 u32 filter levels
+ *   24 u64 gen                       72 u64 ballot           116 12 zero bytes
+ *   32 u32 slot                      80 u64 chain            128 512 x u64 content sums
+ *   36 u32 root (0: empty tree)                             4224 blob, then zeros
  *   40 u32 root crc
  *   44 u32 levels
+ * A map page of 0 means that every page of the file is in use.
+ *
+ * Version 2 marks an immutable tree (immutable.h), which may have a Bloom filter. The filter is a
+ * second tree in the same file. Each of its items covers the keys from its own key up to that of
+ * the next item, and its value is a sequence of 64-byte lines (filter.c).
  */
 #ifndef TC_ENGINE_BTREE_FORMAT_H
 #define TC_ENGINE_BTREE_FORMAT_H
@@ -61,11 +66,12 @@
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "pages are used as they lie on disk");
 
-#define BTREE_PAGE_MAGIC    0x50424354u
-#define BTREE_SUPER_MAGIC   0x53424354u
-#define BTREE_SUPER_VERSION 1u
-#define BTREE_SUPER_COUNT   4u
-#define BTREE_VALUE_IN_RUN  0x80000000u
+#define BTREE_PAGE_MAGIC        0x50424354u
+#define BTREE_SUPER_MAGIC       0x53424354u
+#define BTREE_SUPER_VERSION     1u
+#define BTREE_IMMUTABLE_VERSION 2u
+#define BTREE_SUPER_COUNT       4u
+#define BTREE_VALUE_IN_RUN      0x80000000u
 
 enum btree_page_type {
     BTREE_LEAF = 1,
@@ -124,7 +130,10 @@ struct btree_super {
     uint64_t chain;
     uint64_t item_count;
     uint64_t item_bytes;
-    uint8_t zero[24];
+    uint32_t filter_root;
+    uint32_t filter_crc;
+    uint32_t filter_levels;
+    uint8_t zero[12];
     uint64_t sums[2 * BTREE_BUCKET_COUNT];
     uint8_t blob[BTREE_PAGE_BYTES - 4224];
 };

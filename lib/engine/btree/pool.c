@@ -95,7 +95,7 @@ void *btree_pool_next_checkpoint(struct btree_pool *p, uint64_t *ret_dirty_bytes
     struct tc_list *at = p->heavy.next;
     for (int n = 0; n < CHECKPOINT_CANDIDATES && at != &p->heavy; n++, at = at->next) {
         struct btree *t = TC_CONTAINER(at, struct btree, dirty_link);
-        if (t->ckpt == NULL && t->failed == TC_OK &&
+        if (t->ckpt == NULL && t->charged_frozen_bytes == 0 && t->failed == TC_OK &&
             (best == NULL || t->dirty_bytes > best->dirty_bytes))
             best = t;
     }

@@ -44,6 +44,10 @@ uint64_t btree_snapshot_item_count(const struct btree_snapshot *s) {
     return s->version->super.item_count;
 }
 
+uint64_t btree_snapshot_page_reads(const struct btree_snapshot *s) {
+    return s->page_reads;
+}
+
 const struct btree_damage *btree_snapshot_damage(const struct btree_snapshot *s) {
     return s->damaged ? &s->damage : NULL;
 }
@@ -64,9 +68,9 @@ static void next_page(const struct btree_snapshot *s, uint32_t *ret_page, uint32
                       uint32_t *ret_level) {
     const struct btree_super *super = &s->version->super;
     if (s->depth == 0) {
-        *ret_page = super->root;
-        *ret_crc = super->root_crc;
-        *ret_level = super->levels - 1;
+        *ret_page = s->in_filter ? super->filter_root : super->root;
+        *ret_crc = s->in_filter ? super->filter_crc : super->root_crc;
+        *ret_level = (s->in_filter ? super->filter_levels : super->levels) - 1;
         return;
     }
     const struct btree_page *p = btree__snapshot_page(s, s->depth - 1);
@@ -99,6 +103,7 @@ tc_err btree__snapshot_push(struct btree_snapshot *s) {
         return err;
     l->at = 0;
     s->depth++;
+    s->page_reads++;
     return TC_OK;
 }
 
@@ -117,6 +122,7 @@ tc_err btree__snapshot_run(struct btree_snapshot *s, const struct btree_run_ref 
         TC_ASSERT(s->run != NULL);
     }
     TC_TRY(btree__read_pages(s->file, ref->page, s->run, bytes, ret_what));
+    s->page_reads += btree__run_pages(len);
     *ret_what = btree__check_run(s->run, ref, s->group_id, len);
     return *ret_what ? TC_ECORRUPT : TC_OK;
 }

@@ -3,9 +3,19 @@
 #include "base/crc32c.h"
 #include <stdlib.h>
 
+void btree__super_stamp(struct btree_super *s, const struct btree_stamp *stamp) {
+    s->index = stamp->index;
+    s->ballot = stamp->ballot;
+    s->chain = stamp->chain;
+    s->blob_len = (uint32_t)stamp->blob.len;
+    if (stamp->blob.len > 0)
+        memcpy(s->blob, stamp->blob.data, stamp->blob.len);
+}
+
 void btree__super_seal(struct btree_super *s) {
     s->magic = BTREE_SUPER_MAGIC;
-    s->version = BTREE_SUPER_VERSION;
+    if (s->version != BTREE_IMMUTABLE_VERSION)
+        s->version = BTREE_SUPER_VERSION;
     s->page_bytes = BTREE_PAGE_BYTES;
     s->crc = tc_crc32c(0, (const uint8_t *)s + 4, sizeof *s - 4);
 }
@@ -13,8 +23,8 @@ void btree__super_seal(struct btree_super *s) {
 const char *btree__super_check(const struct btree_super *s, uint64_t group_id) {
     if (s->crc != tc_crc32c(0, (const uint8_t *)s + 4, sizeof *s - 4))
         return "superblock checksum mismatch";
-    if (s->magic != BTREE_SUPER_MAGIC || s->version != BTREE_SUPER_VERSION ||
-        s->page_bytes != BTREE_PAGE_BYTES)
+    if (s->magic != BTREE_SUPER_MAGIC || s->page_bytes != BTREE_PAGE_BYTES ||
+        (s->version != BTREE_SUPER_VERSION && s->version != BTREE_IMMUTABLE_VERSION))
         return "unknown superblock format";
     if (s->group_id != group_id)
         return "superblock belongs to another group";
@@ -23,6 +33,9 @@ const char *btree__super_check(const struct btree_super *s, uint64_t group_id) {
         return "superblock field out of range";
     if (s->root >= s->page_count || (s->root == 0) != (s->levels == 0) ||
         s->levels > BTREE_DEPTH_MAX || s->map_page >= s->page_count)
+        return "superblock field out of range";
+    if (s->filter_root >= s->page_count || (s->filter_root == 0) != (s->filter_levels == 0) ||
+        s->filter_levels > BTREE_DEPTH_MAX)
         return "superblock field out of range";
     return NULL;
 }

@@ -2,8 +2,15 @@
 
 #include <stdlib.h>
 
-static void set_options(struct btree *t, const struct btree_opts *o) {
+uint32_t btree__page_max(const struct btree_opts *o) {
     const uint32_t reserve = BTREE_PAGE_COUNT_MAX / 64; /* reserved for deletes in a full file */
+    uint64_t pages = o->file_bytes_max / BTREE_PAGE_BYTES;
+    if (pages == 0 || pages > BTREE_PAGE_COUNT_MAX - reserve)
+        return BTREE_PAGE_COUNT_MAX - reserve;
+    return (uint32_t)pages;
+}
+
+static void set_options(struct btree *t, const struct btree_opts *o) {
     t->group_id = o->group_id;
     t->user = o->user;
     t->pool_owned = o->pool == NULL;
@@ -11,10 +18,7 @@ static void set_options(struct btree *t, const struct btree_opts *o) {
                       : btree_pool_new(&(struct btree_pool_opts){.memory_bytes = o->cache_bytes});
     t->scratch = o->scratch;
     t->dirty_bytes_max = o->dirty_bytes_max ? o->dirty_bytes_max : (size_t)1 << 30;
-    uint64_t pages = o->file_bytes_max / BTREE_PAGE_BYTES;
-    if (pages == 0 || pages > BTREE_PAGE_COUNT_MAX - reserve)
-        pages = BTREE_PAGE_COUNT_MAX - reserve;
-    t->space.page_max = (uint32_t)pages;
+    t->space.page_max = btree__page_max(o);
 }
 
 static tc_err open_file(struct btree *t, bool create) {

@@ -16,6 +16,7 @@ void btree__keep_stamp(struct btree *t, const struct btree_version *v) {
                                     .chain = s->chain,
                                     .blob = tc_slice(t->stamp_blob, s->blob_len)};
     t->super_crc = s->crc;
+    t->immutable = s->version == BTREE_IMMUTABLE_VERSION;
 }
 
 static void drop_durable(struct btree *t) {
@@ -140,7 +141,7 @@ tc_err btree__begin_operation(struct btree *t) {
 /* A tree can be unloaded if all changes are checkpointed and its file is not in use. */
 static bool can_unload(const struct btree *t) {
     return t->sums && t->file_users == 0 && t->version_count == 1 && t->failed == TC_OK &&
-           tc_list_empty(&t->dirty) && t->change == t->saved_change && t->reads.count == 0 &&
+           t->dirty_bytes == 0 && t->change == t->saved_change && t->reads.count == 0 &&
            tc_list_empty(&t->clean);
 }
 

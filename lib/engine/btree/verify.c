@@ -11,6 +11,7 @@ struct btree_verify {
     bool super_bad[BTREE_SUPER_COUNT];
     bool header_done;
     bool root_done;
+    bool filter_done;
     uint32_t pages_left; /* remaining budget of the current step */
     void (*visit)(void *user, const struct btree_damage *bad);
     void *user;
@@ -44,6 +45,11 @@ tc_err btree_verify_begin(struct btree *t, struct btree_verify **ret_verify) {
     v->slot_gen = &t->slot_gens[snap->version->super.slot];
     *ret_verify = v;
     return TC_OK;
+}
+
+void btree_verify_skip_items(struct btree_verify *v) {
+    TC_ASSERT(!v->header_done);
+    v->root_done = true;
 }
 
 void btree_verify_end(struct btree *t, struct btree_verify *v) {
@@ -121,7 +127,7 @@ static tc_err verify_item(struct btree_verify *v) {
         return err;
     if (err == TC_ECORRUPT) {
         report_bad_page(v, &s->damage);
-    } else {
+    } else if (!s->in_filter) {
         struct btree_item_hash h = btree_item_hash(btree_page_key(p, leaf->at), value);
         btree_sums_add(&v->sums, &h);
         v->item_count++;
@@ -132,16 +138,23 @@ static tc_err verify_item(struct btree_verify *v) {
     return TC_OK;
 }
 
+/* Enter the tree of items, and after it the filter. */
+static tc_err enter_next_root(struct btree_verify *v) {
+    const struct btree_super *super = &v->snap->version->super;
+    v->snap->in_filter = v->root_done || super->root == 0;
+    if (v->snap->in_filter && (v->filter_done || super->filter_root == 0))
+        return TC_EEND;
+    TC_TRY(enter_page(v));
+    v->root_done = true;
+    v->filter_done = v->snap->in_filter;
+    return TC_OK;
+}
+
 /* Take one step of a depth-first traversal: enter a page, check an item or leave a page. */
 static tc_err step_traversal(struct btree_verify *v) {
     struct btree_snapshot *s = v->snap;
-    if (s->depth == 0) {
-        if (v->root_done || s->version->super.root == 0)
-            return TC_EEND;
-        TC_TRY(enter_page(v));
-        v->root_done = true;
-        return TC_OK;
-    }
+    if (s->depth == 0)
+        return enter_next_root(v);
     const struct btree_page *p = btree__snapshot_page(s, s->depth - 1);
     if (s->level[s->depth - 1].at < p->count)
         return p->type == BTREE_INNER ? enter_page(v) : verify_item(v);

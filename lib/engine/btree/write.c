@@ -30,10 +30,6 @@ static void subtract_old_item(struct btree *t, const struct btree_page *p, uint3
     btree__space_drop(t, ref.page, btree__run_pages(len), ref.gen);
 }
 
-static bool needs_run(struct tc_slice key, struct tc_slice value) {
-    return 4 + key.len + value.len > BTREE_CELL_BYTES_MAX;
-}
-
 static struct btree_run_ref write_run(struct btree *t, struct tc_slice value,
                                       const struct btree_item_hash *h) {
     uint32_t pages = btree__run_pages((uint32_t)value.len);
@@ -65,13 +61,14 @@ static tc_err check_room(const struct btree *t, uint32_t run, uint32_t page_max)
 }
 
 static tc_err check_put(const struct btree *t, struct tc_slice key, struct tc_slice value) {
+    TC_ASSERT(!t->immutable);
     if (key.len == 0)
         return TC_EINVAL;
     if (key.len > BTREE_KEY_BYTES_MAX || value.len > BTREE_VALUE_BYTES_MAX)
         return TC_ELIMIT;
     if (t->dirty_bytes >= t->dirty_bytes_max)
         return TC_EBUSY;
-    uint32_t run = needs_run(key, value) ? btree__run_pages((uint32_t)value.len) : 0;
+    uint32_t run = btree__needs_run(key, value) ? btree__run_pages((uint32_t)value.len) : 0;
     return check_room(t, run, t->space.page_max);
 }
 
@@ -120,7 +117,7 @@ tc_err btree_put(struct btree *t, struct tc_slice key, struct tc_slice value) {
         subtract_old_item(t, btree__page(btree__leaf(&p)->frame), btree__leaf(&p)->at);
     struct btree_run_ref ref;
     struct btree_cell c = btree_cell_leaf((uint32_t)value.len, key, value);
-    if (needs_run(key, value)) {
+    if (btree__needs_run(key, value)) {
         ref = write_run(t, value, &h);
         c = btree_cell_leaf((uint32_t)value.len | BTREE_VALUE_IN_RUN, key,
                             tc_slice(&ref, sizeof ref));

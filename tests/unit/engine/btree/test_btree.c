@@ -337,7 +337,6 @@ static void load_sorted_replaces_a_tree(void **state) {
     harness_checkpoint(t, 1);
     btree_close(t);
     struct btree_opts o = harness_opts(0);
-    o.dirty_bytes_max = 16 * BTREE_PAGE_BYTES; /* forces checkpoints during the load */
     struct btree_load *l = NULL;
     assert_int_equal(btree_load_begin(sim_fs_fs(s), TREE_PATH, &o, &l), TC_OK);
     struct model m = {0};
