@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <zstd.h>
 
 enum {
     GOLDEN_BYTES_MAX = 4 << 20,
@@ -52,7 +53,43 @@ void golden_same(const char *name, struct tc_slice bytes) {
     tc_buf_deinit(&file);
 }
 
+void golden_read_file(struct tc_fs *fs, const char *path, struct tc_buf *out) {
+    struct tc_file *f = NULL;
+    uint64_t size = 0;
+    OK(tc_fs_open(fs, path, TC_FS_READ_ONLY, &f));
+    OK(tc_file_size(f, &size));
+    OK(tc_file_read_at(f, 0, tc_buf_extend(out, (size_t)size), (size_t)size));
+    tc_file_close(f);
+}
+
+void golden_pack_file(struct tc_fs *fs, const char *path, const char *name) {
+    struct tc_buf bytes = {0}, packed = {0};
+    golden_read_file(fs, path, &bytes);
+    size_t bound = ZSTD_compressBound(bytes.len);
+    size_t len = ZSTD_compress(tc_buf_extend(&packed, bound), bound, bytes.data, bytes.len, 19);
+    assert_false(ZSTD_isError(len));
+    (void)golden_make(name, tc_slice(packed.data, len));
+    tc_buf_deinit(&bytes);
+    tc_buf_deinit(&packed);
+}
+
+void golden_unpack_file(struct tc_fs *fs, const char *path, const char *name) {
+    struct tc_buf packed = {0}, bytes = {0};
+    struct tc_file *f = NULL;
+    golden_read(name, &packed);
+    unsigned long long size = ZSTD_getFrameContentSize(packed.data, packed.len);
+    assert_true(size < 16u << 20);
+    size_t len =
+        ZSTD_decompress(tc_buf_extend(&bytes, (size_t)size), (size_t)size, packed.data, packed.len);
+    assert_int_equal(len, size);
+    OK(tc_fs_open(fs, path, TC_FS_CREATE, &f));
+    OK(tc_file_write_at(f, 0, bytes.data, bytes.len));
+    tc_file_close(f);
+    tc_buf_deinit(&packed);
+    tc_buf_deinit(&bytes);
+}
+
 int main(void) {
     return core_formats() + archive_formats() + store_formats() + index_formats() + txn_formats() +
-           plan_formats() + history_formats() + availability_formats();
+           plan_formats() + history_formats() + availability_formats() + lsm_formats();
 }

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "base/buf.h"
+#include "env/fs.h"
 
 #define OK(expr) assert_int_equal((expr), TC_OK)
 
@@ -21,12 +22,18 @@ void golden_same(const char *name, struct tc_slice bytes);
 /* Write the file if TERCET_GOLDEN=write is set, and return true in that case. */
 bool golden_make(const char *name, struct tc_slice bytes);
 bool golden_writing(void);
+/* Append the contents of a file on the simulated disk to `out`. */
+void golden_read_file(struct tc_fs *fs, const char *path, struct tc_buf *out);
+/* Compress a file of the simulated disk with golden_make, or create it from the golden file. */
+void golden_pack_file(struct tc_fs *fs, const char *path, const char *name);
+void golden_unpack_file(struct tc_fs *fs, const char *path, const char *name);
 
 int core_formats(void);
 int archive_formats(void);
 int store_formats(void);
 int history_formats(void);
 int index_formats(void);
+int lsm_formats(void);
 int txn_formats(void);
 int plan_formats(void);
 int availability_formats(void);

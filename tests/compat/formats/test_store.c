@@ -15,7 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <zstd.h>
 
 enum {
     GID = 7,
@@ -208,55 +207,27 @@ static void create_group(struct rig *r) {
 
 static void read_file(struct tc_fs *fs, const char *name, struct tc_buf *out) {
     char path[128];
-    struct tc_file *f = NULL;
-    uint64_t size = 0;
     (void)snprintf(path, sizeof path, "d/%s", name);
-    OK(tc_fs_open(fs, path, TC_FS_READ_ONLY, &f));
-    OK(tc_file_size(f, &size));
-    OK(tc_file_read_at(f, 0, tc_buf_extend(out, (size_t)size), (size_t)size));
-    tc_file_close(f);
+    golden_read_file(fs, path, out);
 }
 
-static void golden_name(const char *name, char *to, size_t cap) {
-    const char *slash = strchr(name, '/');
-    (void)snprintf(to, cap, "store/store-v1-%s.zst", slash ? slash + 1 : name);
+static void copy_files(struct rig *r, void (*copy)(struct tc_fs *, const char *, const char *)) {
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        const char *slash = strchr(files[i], '/');
+        char name[128], path[128];
+        (void)snprintf(path, sizeof path, "d/%s", files[i]);
+        (void)snprintf(name, sizeof name, "store/store-v1-%s.zst", slash ? slash + 1 : files[i]);
+        copy(r->env.fs, path, name);
+    }
 }
 
 static void save_golden(struct rig *r) {
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        struct tc_buf bytes = {0}, packed = {0};
-        char name[128];
-        read_file(r->env.fs, files[i], &bytes);
-        size_t bound = ZSTD_compressBound(bytes.len);
-        size_t len = ZSTD_compress(tc_buf_extend(&packed, bound), bound, bytes.data, bytes.len, 19);
-        assert_false(ZSTD_isError(len));
-        golden_name(files[i], name, sizeof name);
-        (void)golden_make(name, tc_slice(packed.data, len));
-        tc_buf_deinit(&bytes);
-        tc_buf_deinit(&packed);
-    }
+    copy_files(r, golden_pack_file);
 }
 
 static void load_golden(struct rig *r) {
     OK(tc_fs_mkdir(r->env.fs, "d/wal"));
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        struct tc_buf packed = {0}, bytes = {0};
-        char name[128], path[128];
-        struct tc_file *f = NULL;
-        golden_name(files[i], name, sizeof name);
-        golden_read(name, &packed);
-        unsigned long long size = ZSTD_getFrameContentSize(packed.data, packed.len);
-        assert_true(size < 16u << 20);
-        size_t len = ZSTD_decompress(tc_buf_extend(&bytes, (size_t)size), (size_t)size, packed.data,
-                                     packed.len);
-        assert_int_equal(len, size);
-        (void)snprintf(path, sizeof path, "d/%s", files[i]);
-        OK(tc_fs_open(r->env.fs, path, TC_FS_CREATE, &f));
-        OK(tc_file_write_at(f, 0, bytes.data, bytes.len));
-        tc_file_close(f);
-        tc_buf_deinit(&packed);
-        tc_buf_deinit(&bytes);
-    }
+    copy_files(r, golden_unpack_file);
 }
 
 /* Half of the items are in the B-tree's checkpoint, and the rest only in the log. */

@@ -1,0 +1,1 @@
+tc_fuzz(lsm LINK engine_lsm)
