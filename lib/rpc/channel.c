@@ -24,7 +24,7 @@
  * every message. The "minimal stack" option is not used, because it also removes the filter that
  * limits received messages. The bandwidth probe stays enabled: its pings become rare while the
  * bandwidth is stable, and without it a stream between distant zones carries only 64 KB per round
- * trip.
+ * trip. Loopback connections have no delay to make up for, so they do without the probe.
  */
 
 enum {
@@ -51,7 +51,13 @@ static void add_text(struct args *a, const char *key, const char *value) {
                                       .value.string = (char *)(uintptr_t)value};
 }
 
-static void add_common(struct args *a) {
+static bool is_ipv4(const char *address) {
+    return address[strspn(address, "0123456789.")] == ':';
+}
+
+static void add_common(struct args *a, const char *address) {
+    if (is_ipv4(address) && strncmp(address, "127.", 4) == 0)
+        add_int(a, GRPC_ARG_HTTP2_BDP_PROBE, 0);
     add_int(a, GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, RPC_MESSAGE_BYTES_MAX);
     add_int(a, GRPC_ARG_MAX_SEND_MESSAGE_LENGTH, RPC_MESSAGE_BYTES_MAX);
     add_int(a, GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
@@ -71,13 +77,12 @@ bool rpc__target_ok(const char *target) {
 
 /* Add an explicit scheme, so that gRPC does not guess the resolver. */
 static void format_target(const char *target, char *to, size_t to_bytes) {
-    bool numeric = target[strspn(target, "0123456789.")] == ':';
-    snprintf(to, to_bytes, "%s%s", numeric ? "ipv4:" : "dns:///", target);
+    snprintf(to, to_bytes, "%s%s", is_ipv4(target) ? "ipv4:" : "dns:///", target);
 }
 
 grpc_channel *rpc__channel_new(struct rpc *rpc, const char *target) {
     struct args a = {0};
-    add_common(&a);
+    add_common(&a, target);
     /* Despite its name, gRPC uses this argument as the timeout of a connection attempt. */
     add_int(&a, GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, RPC__HANDSHAKE_TIMEOUT_MS);
     add_int(&a, GRPC_ARG_KEEPALIVE_TIME_MS, KEEPALIVE_MS);
@@ -97,9 +102,9 @@ grpc_channel *rpc__channel_new(struct rpc *rpc, const char *target) {
     return channel;
 }
 
-grpc_server *rpc__server_new(uint32_t streams_max) {
+grpc_server *rpc__server_new(const char *listen, uint32_t streams_max) {
     struct args a = {0};
-    add_common(&a);
+    add_common(&a, listen);
     add_int(&a, GRPC_ARG_ALLOW_REUSEPORT, 0);
     add_int(&a, GRPC_ARG_MAX_CONCURRENT_STREAMS, (int)streams_max);
     add_int(&a, GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 100);

@@ -29,7 +29,7 @@ struct rpc_frame {
 struct rpc_frames {
     struct rpc_conn *conn; /* set if a server received the batch; otherwise NULL */
     struct rpc_peer *peer; /* set if a client received the batch; valid while the peer is open */
-    enum rpc_role role;    /* role of conn's client */
+    enum rpc_role role;    /* role of the sender */
     uint64_t received_ns;  /* CLOCK_MONOTONIC */
     size_t count;
     const struct rpc_frame *frames;

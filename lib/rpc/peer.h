@@ -57,6 +57,9 @@ struct rpc_peer_config {
     uint64_t bytes_max;  /* 0 means 16 MiB */
     /* Called with frames that are not responses. The callee owns one reference. May be NULL. */
     void (*on_frames)(void *user, struct rpc_peer *peer, struct rpc_frames *frames);
+    /* The server sends such frames only while it owes a response. The peer then need not receive
+     * between a response and its next send, which saves a write. */
+    bool frames_precede_responses;
     /* Called whenever the peer enters or leaves UP. May be NULL. */
     void (*on_state)(void *user, struct rpc_peer *peer, enum rpc_peer_state state);
     void *user;

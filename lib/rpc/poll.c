@@ -9,7 +9,17 @@ enum {
     EVENTS_PER_FLUSH = 64,  /* limits how long a response waits for later events */
     EVENTS_PER_POLL = 1024, /* limits how long the caller's own work waits */
     BUSY_NS = 3000,         /* an event that arrives faster was already queued, so more may be */
+    LOAD_MAX = 8,
+    CHECK_INTERVAL = 64, /* polls between two checks for more messages under light load */
 };
+
+static void handle_event(grpc_event e) {
+    struct rpc__tag *tag = rpc__tag_take(e.tag);
+    bool ok = e.success != 0;
+    if (tag->failed)
+        ok = tag->failed = false;
+    tag->fn(tag, ok);
+}
 
 /* ---- queue threads */
 
@@ -53,9 +63,8 @@ void *rpc__queue_main(void *arg) {
         if (e.type == GRPC_QUEUE_SHUTDOWN)
             return NULL;
         if (e.type == GRPC_OP_COMPLETE) {
-            struct rpc__tag *tag = rpc__tag_take(e.tag);
             rpc__deferred_idle(idle);
-            tag->fn(tag, e.success != 0);
+            handle_event(e);
         }
         if (e.type == GRPC_QUEUE_TIMEOUT || idle || events % EVENTS_PER_FLUSH == 0)
             rpc__deferred_flush();
@@ -79,6 +88,11 @@ static void on_call_back(struct rpc__tag *tag, bool ok) {
 static void post_event(struct rpc *rpc, struct rpc__tag *tag) {
     grpc_call_error e = grpc_call_start_batch(rpc->polling.call, NULL, 0, rpc__tag_give(tag), NULL);
     TC_ASSERT(e == GRPC_CALL_OK);
+}
+
+void rpc__poll_repost(struct rpc *rpc, struct rpc__tag *tag, bool ok) {
+    tag->failed = !ok;
+    post_event(rpc, tag);
 }
 
 void rpc__polling_start(struct rpc *rpc) {
@@ -141,8 +155,7 @@ static bool handle_next_event(struct rpc *rpc, gpr_timespec until) {
     grpc_event e = grpc_completion_queue_next(rpc->cq, until, NULL);
     if (e.type != GRPC_OP_COMPLETE)
         return false;
-    struct rpc__tag *tag = rpc__tag_take(e.tag);
-    tag->fn(tag, e.success != 0);
+    handle_event(e);
     return true;
 }
 
@@ -154,34 +167,84 @@ static gpr_timespec timespec_of(uint64_t ns) {
                           .clock_type = GPR_CLOCK_MONOTONIC};
 }
 
-/* After a wake-up the caller has work to do, so only the events that are already ready are handled.
- */
+static bool is_woken(const struct rpc__polling *p) {
+    return __atomic_load_n(&p->woken, __ATOMIC_RELAXED);
+}
+
+/* Returns false if the deadline has passed. */
+static bool wait_until_woken(struct rpc *rpc, uint64_t until_ns) {
+    for (uint32_t events = 0; events < EVENTS_PER_POLL; events++) {
+        if (is_woken(&rpc->polling))
+            return true;
+        rpc__deferred_flush();
+        rpc__stream_resume_postponed(rpc);
+        /* Both calls above can end a stream, whose callbacks may wake this thread. */
+        if (!is_woken(&rpc->polling) && !handle_next_event(rpc, timespec_of(until_ns)))
+            return false;
+    }
+    return false;
+}
+
+static void handle_ready_events(struct rpc *rpc, uint32_t count_max) {
+    for (uint32_t events = 0; events < count_max; events++) {
+        rpc__stream_resume_postponed(rpc);
+        if (!handle_next_event(rpc, gpr_inf_past(GPR_CLOCK_MONOTONIC)))
+            return;
+    }
+}
+
+static void check_for_more(struct rpc *rpc) {
+    struct rpc__polling *p = &rpc->polling;
+    uint64_t before = p->message_count;
+    handle_ready_events(rpc, EVENTS_PER_POLL);
+    if (p->message_count > before)
+        p->load += p->load < LOAD_MAX;
+    else
+        p->load -= p->load > 0;
+    p->unchecked_count = 0;
+}
+
+/* After a wake-up, a check for more messages lets the caller handle them in one batch. Under light
+ * load the check finds nothing and only costs system calls, so it is made just often enough to
+ * notice that the load has risen. A caller that keeps waking itself still receives its messages,
+ * because at most every other poll skips gRPC. */
 void rpc_poll(struct rpc *rpc, uint64_t until_ns) {
     struct rpc__polling *p = &rpc->polling;
-    gpr_timespec until = timespec_of(until_ns), now = gpr_inf_past(GPR_CLOCK_MONOTONIC);
     TC_ASSERT(is_self(p));
     rpc__deferred_begin(rpc);
-    bool more = true;
-    for (uint32_t events = 0; more && events < EVENTS_PER_POLL; events++) {
-        bool woken = __atomic_load_n(&p->woken, __ATOMIC_RELAXED);
-        if (!woken)
-            rpc__deferred_flush();
-        more = handle_next_event(rpc, woken ? now : until);
+    bool skips = is_woken(p);
+    if (wait_until_woken(rpc, until_ns) &&
+        (p->load > 0 || (skips && p->skipped) || ++p->unchecked_count >= CHECK_INTERVAL)) {
+        check_for_more(rpc);
+        skips = false;
     }
+    p->skipped = skips;
     __atomic_store_n(&p->woken, false, __ATOMIC_RELAXED);
 }
 
 void rpc_poll_ready(struct rpc *rpc) {
     TC_ASSERT(is_self(&rpc->polling));
     rpc__deferred_begin(rpc);
-    for (uint32_t events = 0; events < EVENTS_PER_FLUSH; events++)
-        if (!handle_next_event(rpc, gpr_inf_past(GPR_CLOCK_MONOTONIC)))
-            return;
+    handle_ready_events(rpc, EVENTS_PER_FLUSH);
+}
+
+bool rpc_poll_is_busy(const struct rpc *rpc) {
+    TC_ASSERT(is_self(&rpc->polling));
+    return rpc->polling.load > LOAD_MAX / 2;
+}
+
+bool rpc__poll_note_message(struct rpc *rpc) {
+    struct rpc__polling *p = &rpc->polling;
+    if (!is_self(p))
+        return false;
+    p->message_count++;
+    return p->load == 0;
 }
 
 void rpc_poll_end(struct rpc *rpc) {
     struct rpc__polling *p = &rpc->polling;
     rpc__deferred_end();
+    rpc__stream_resume_postponed(rpc);
     pthread_mutex_lock(&p->lock);
     __atomic_store_n(&p->caller_polls, false, __ATOMIC_RELEASE);
     pthread_cond_broadcast(&p->changed);

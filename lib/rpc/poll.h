@@ -22,10 +22,14 @@
 void rpc_poll_begin(struct rpc *rpc);
 /* Run callbacks until rpc_poll_wake is called or the monotonic time until_ns is reached (UINT64_MAX
  * for no timeout). rpc_poll_wake may be called from a callback or from another thread. It also
- * takes effect if it was called before rpc_poll. The timeout may be up to 1 ms late. */
+ * takes effect if it was called before rpc_poll. The timeout may be up to 1 ms late. Callbacks that
+ * are ready at the wake-up may be left to a later call. */
 void rpc_poll(struct rpc *rpc, uint64_t until_ns);
 /* Run the callbacks that are ready, without waiting. */
 void rpc_poll_ready(struct rpc *rpc);
+/* Return true if recent polls have usually found several messages waiting. Only the polling thread
+ * may call this. */
+bool rpc_poll_is_busy(const struct rpc *rpc);
 /* Make rpc_poll return. Thread-safe. */
 void rpc_poll_wake(struct rpc *rpc);
 /* Stop polling and resume the queue threads. */

@@ -23,6 +23,7 @@
 struct rpc__tag {
     void (*fn)(struct rpc__tag *tag, bool ok);
     uint32_t given;
+    bool failed; /* the result of an event that rpc__poll_repost has put back into the queue */
 };
 
 static inline void *rpc__tag_give(struct rpc__tag *tag) {
@@ -90,6 +91,13 @@ struct rpc__polling {
     grpc_call *call;       /* its empty batches serve as user events */
     struct rpc__tag wake;
     struct rpc__tag call_back; /* makes a queue thread park */
+
+    /* The remaining fields belong to the polling thread. */
+    struct rpc__stream *postponed; /* streams whose next receive waits for a send */
+    uint64_t message_count;        /* messages received */
+    uint32_t load;                 /* rises when a check finds another message, and falls if not */
+    uint32_t unchecked_count;      /* consecutive polls that did not check for more messages */
+    bool skipped;                  /* the last poll did not call gRPC at all */
 };
 
 struct rpc {
@@ -119,6 +127,9 @@ struct rpc {
 #define RPC__COUNT(rpc, field, n) __atomic_fetch_add(&(rpc)->stats.field, (n), __ATOMIC_RELAXED)
 
 uint64_t rpc__now_ns(void);
+/* Return the first multiple of the period after now_ns. Periodic work that is due at such times
+ * shares its wake-ups with other work, also with that of other daemons on the machine. */
+uint64_t rpc__next_multiple_ns(uint64_t now_ns, uint32_t period_ms);
 __attribute__((format(printf, 3, 4))) void rpc__log(struct rpc *rpc, tc_err err, const char *fmt,
                                                     ...);
 /* Return a grpc_slice that points to `text`, which must outlive the slice. */
@@ -142,6 +153,14 @@ void rpc__polling_deinit(struct rpc *rpc); /* after all threads have exited */
  * take over polling between the two calls. */
 bool rpc__poll_pause(struct rpc *rpc);
 void rpc__poll_resume(struct rpc *rpc, bool paused);
+/* Put an event that the calling thread must not handle back into the queue. */
+void rpc__poll_repost(struct rpc *rpc, struct rpc__tag *tag, bool ok);
+/* Count a received message. Returns true if the caller is the polling thread and is lightly loaded,
+ * so that the stream's next receive may be postponed. */
+bool rpc__poll_note_message(struct rpc *rpc);
+
+/* server/role.c: return the role in the certificate of the call's other end. */
+enum rpc_role rpc__role_of(grpc_call *call);
 
 /* tls.c: loads and validates the TLS files and creates client and server credentials. If TLS is not
  * configured, it creates gRPC's insecure credentials. */
@@ -166,7 +185,7 @@ enum {
 bool rpc__target_ok(const char *target);
 /* Create a channel that has its own connection. */
 grpc_channel *rpc__channel_new(struct rpc *rpc, const char *target);
-grpc_server *rpc__server_new(uint32_t streams_max);
+grpc_server *rpc__server_new(const char *listen, uint32_t streams_max);
 /* Returns the bound port, or 0 on failure. */
 int rpc__server_bind(struct rpc__tls_served *served, grpc_server *server, const char *listen);
 
@@ -226,6 +245,12 @@ grpc_byte_buffer *rpc__chunk_take_buffer(struct rpc__chunk *c);
  * completed yet. When the last one completes after `over` was set, the call is released and on_gone
  * runs once. `lock` belongs to the owner and guards every field; each function says whether the
  * caller must hold it.
+ *
+ * If a receive starts while no message is buffered, gRPC immediately writes a WINDOW_UPDATE frame
+ * for the bytes that arrived since its last write (StreamFlowControl::UpdateAction in gRPC 1.51).
+ * That costs as many system calls and wake-ups as a message. A receive that starts right after a
+ * send costs nothing, because the send has carried the update. A stream therefore pauses between a
+ * message and its next send if it expects nothing, or if the polling thread is about to respond.
  */
 struct rpc__stream {
     struct rpc *rpc;
@@ -237,9 +262,12 @@ struct rpc__stream {
     bool over;     /* the stream is ending; no new batch may start */
     bool deferred; /* a thread in rpc_hold will flush it soon */
     struct rpc__stream *next_deferred;
+    bool paused;    /* the next send also starts the next receive */
+    bool postponed; /* the stream is in rpc__polling.postponed */
+    struct rpc__stream *next_postponed;
     uint32_t ops;
     uint64_t sent_seq; /* highest chunk handed to gRPC */
-    uint64_t last_received_ns;
+    uint64_t last_received_ns, last_sent_ns;
     struct rpc__chunk *in_flight;
     grpc_byte_buffer *send_buffer, *receive_buffer;
     struct rpc__tag sent, received;
@@ -251,6 +279,9 @@ struct rpc__stream {
      * dropped with the stream. May be NULL. */
     void (*on_sent)(struct rpc__stream *s, uint64_t release_bytes);
     void (*on_gone)(struct rpc__stream *s);
+    /* Called with the lock held. Returns true if no message can arrive before the next send. May be
+     * NULL. */
+    bool (*expects_nothing)(struct rpc__stream *s);
 };
 
 void rpc__stream_init(struct rpc__stream *s, struct rpc *rpc, pthread_mutex_t *lock);
@@ -259,6 +290,8 @@ void rpc__stream_start(struct rpc__stream *s, const grpc_op *ops, size_t count,
                        struct rpc__tag *tag);
 /* Start the next receive. The lock must not be held, and no receive may be in flight. */
 void rpc__stream_receive(struct rpc__stream *s);
+/* Start the receives that the polling thread has postponed. Only that thread may call this. */
+void rpc__stream_resume_postponed(struct rpc *rpc);
 /* Send the queued frames unless a send is in flight. The lock is held on entry and released on
  * return. On a queue thread the send is deferred until the ready events have been handled
  * (rpc__deferred_flush), so that the responses to many messages are sent as one. */

@@ -37,7 +37,7 @@ void rpc__peer_up(struct rpc_peer *p, struct rpc__session *s) {
     p->state = RPC_PEER_UP;
     p->failures = 0;
     p->problem[0] = p->logged[0] = '\0';
-    p->heartbeat_ns = rpc__now_ns() + (uint64_t)p->config.heartbeat_ms * 1000000U;
+    p->heartbeat_ns = rpc__next_multiple_ns(rpc__now_ns(), p->config.heartbeat_ms);
     RPC__COUNT(p->rpc, reconnects, p->was_up);
     p->was_up = true;
     s->stream.open = true;
@@ -86,8 +86,8 @@ static void send_heartbeat_unlock(struct rpc_peer *p, uint64_t now_ns) {
     struct rpc__session *s = p->session;
     struct rpc_frame head = {.id = 1, .kind = TERCET__PB__FRAME_KIND__FRAME_PING};
     struct rpc__payload none = rpc__payload_bytes(TC_SLICE_EMPTY);
-    p->heartbeat_ns = now_ns + (uint64_t)p->config.heartbeat_ms * 1000000U;
     if (s->ping_sent_ns == 0) {
+        s->unanswered_count++;
         s->ping_sent_ns = now_ns;
         rpc__outbox_push(&s->stream.outbox, &head, &none, 0);
     }
@@ -119,8 +119,9 @@ static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
         return now_ns < connect_ns ? min_u64(connect_ns, silent_ns) : silent_ns;
     }
     bool beat = now_ns >= p->heartbeat_ns;
-    uint64_t next_ns =
-        beat ? now_ns + (uint64_t)p->config.heartbeat_ms * 1000000U : p->heartbeat_ns;
+    if (beat)
+        p->heartbeat_ns = rpc__next_multiple_ns(now_ns, p->config.heartbeat_ms);
+    uint64_t next_ns = p->heartbeat_ns;
     if (beat)
         send_heartbeat_unlock(p, now_ns);
     else

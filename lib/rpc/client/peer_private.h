@@ -18,8 +18,10 @@ struct rpc__peer_channel {
 struct rpc__session {
     struct rpc_peer *peer;
     uint32_t number;
-    bool greeted; /* the server's Hello was accepted */
-    bool refused; /* the server's Hello was rejected; peer->problem has the reason */
+    bool greeted;              /* the server's Hello was accepted */
+    bool refused;              /* the server's Hello was rejected; peer->problem has the reason */
+    enum rpc_role role;        /* of the server */
+    uint64_t unanswered_count; /* requests and heartbeats, including those that have timed out */
     struct rpc__peer_channel channel;
     struct rpc__stream stream;
     struct rpc__tag ended;

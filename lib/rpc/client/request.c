@@ -39,6 +39,7 @@ static tc_err queue_request(struct rpc_peer *p, struct rpc_frame head,
     slot->done = done;
     slot->user = user;
     slot->session = p->session->number;
+    p->session->unanswered_count++;
     slot->seq = rpc__outbox_push(&p->session->stream.outbox, &head, payload, 0);
     rpc__stream_flush_unlock(&p->session->stream);
     if (sooner)
@@ -113,6 +114,8 @@ static size_t match_responses(struct rpc_peer *p, struct rpc_frames *frames, siz
         const struct rpc_frame *f = &frames->frames[*at];
         if (!f->reply)
             continue;
+        if (p->session && p->session->unanswered_count > 0)
+            p->session->unanswered_count--;
         if (f->kind == TERCET__PB__FRAME_KIND__FRAME_PING)
             record_round_trip(p, frames->received_ns);
         struct rpc__slot *slot = rpc__window_find(&p->window, f->id);
@@ -167,6 +170,8 @@ uint64_t rpc__peer_expire(struct rpc_peer *p, uint64_t now_ns) {
         was.done(was.user, &reply);
         pthread_mutex_lock(&p->lock);
     }
+    if (p->window.count == 0)
+        p->window.next_deadline_ns = UINT64_MAX; /* spare the timer a wake-up */
     uint64_t next_ns = p->window.next_deadline_ns;
     pthread_mutex_unlock(&p->lock);
     return next_ns;

@@ -103,6 +103,7 @@ static bool handle_hello(struct rpc__session *s, struct rpc_frames *frames) {
         return session_refused(s, why);
     }
     s->greeted = true;
+    s->role = rpc__role_of(s->stream.call);
     rpc__peer_up(s->peer, s);
     return true;
 }
@@ -132,6 +133,7 @@ static bool on_message(struct rpc__stream *stream, struct rpc_frames *frames) {
     if (!s->greeted)
         return handle_hello(s, frames);
     frames->peer = s->peer;
+    frames->role = s->role;
     rpc__peer_replies(s->peer, frames);
     deliver_unsolicited(s->peer, frames);
     return true;
@@ -141,6 +143,13 @@ static void on_sent(struct rpc__stream *stream, uint64_t release_bytes) {
     struct rpc_peer *p = session_of(stream)->peer;
     TC_ASSERT(p->window.bytes >= release_bytes);
     p->window.bytes -= release_bytes;
+}
+
+static bool expects_nothing(struct rpc__stream *stream) {
+    const struct rpc__session *s = session_of(stream);
+    const struct rpc_peer_config *config = &s->peer->config;
+    return s->unanswered_count == 0 &&
+           (config->on_frames == NULL || config->frames_precede_responses);
 }
 
 static struct rpc__session *create_session(struct rpc_peer *p) {
@@ -155,6 +164,7 @@ static struct rpc__session *create_session(struct rpc_peer *p) {
     s->stream.on_message = on_message;
     s->stream.on_sent = on_sent;
     s->stream.on_gone = on_gone;
+    s->stream.expects_nothing = expects_nothing;
     s->stream.receives_initial = true;
     s->stream.sending = true; /* our Hello */
     s->stream.ops = 3;        /* the two batches below, and this function */

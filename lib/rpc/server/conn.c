@@ -9,6 +9,7 @@
 
 enum {
     PING = TERCET__PB__FRAME_KIND__FRAME_PING,
+    SHARED_MS = 1000, /* the default heartbeat interval of peers */
 };
 
 /* The server side of a stream. The stream, the timer and each user hold a reference. */
@@ -191,8 +192,11 @@ static uint64_t on_timer(struct rpc__timer *t, uint64_t now_ns) {
     pthread_mutex_unlock(&c->lock);
     if (over)
         return 0;
-    if (now_ns < due_ns)
-        return due_ns;
+    if (now_ns < due_ns) { /* check a little early if other timers are due then */
+        uint64_t shared_ns =
+            rpc__next_multiple_ns(due_ns, SHARED_MS) - SHARED_MS * UINT64_C(1000000);
+        return shared_ns > now_ns ? shared_ns : due_ns;
+    }
     rpc__stream_cancel(&c->stream, GRPC_STATUS_CANCELLED, "idle timeout");
     return 0;
 }

@@ -193,7 +193,7 @@ tc_err rpc_server_start(struct rpc *rpc, const struct rpc_server_config *config,
     if (!is_valid_config(config))
         return TC_EINVAL;
     struct rpc_server *s = create_server(rpc, config);
-    s->server = rpc__server_new(s->config.calls_max + s->config.conns_max);
+    s->server = rpc__server_new(config->listen, s->config.calls_max + s->config.conns_max);
     grpc_server_register_completion_queue(s->server, rpc->cq, NULL);
     s->served.rpc = rpc;
     s->port = rpc__server_bind(&s->served, s->server, config->listen);

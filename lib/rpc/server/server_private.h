@@ -20,8 +20,7 @@ struct rpc_server {
     bool stopping, shut_done;
 };
 
-/* role.c: determines the role of the client that made a call, and what that role may do. */
-enum rpc_role rpc__role_of(grpc_call *call);
+/* role.c: determines what a client's role may do. */
 bool rpc__role_may_call(enum rpc_role role, const char *method);
 bool rpc__role_may_send(enum rpc_role role, uint32_t kind);
 

@@ -91,6 +91,12 @@ void test_tls_files_change(void **state);
 void test_slow_handshake_of_a_call(void **state);
 void test_slow_handshake_of_a_peer(void **state);
 
+/* test_pause.c */
+void test_an_exchange_takes_two_writes(void **state);
+void test_one_way_frames_pass_a_pause(void **state);
+void test_a_poller_that_wakes_itself_receives(void **state);
+void test_a_paused_peer_notices_the_end(void **state);
+
 /* test_poll.c */
 void test_poll_echo(void **state);
 void test_poll_blocking_calls(void **state);

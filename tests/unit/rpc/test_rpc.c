@@ -480,6 +480,10 @@ int main(void) {
         cmocka_unit_test(test_poll_echo),
         cmocka_unit_test(test_poll_blocking_calls),
         cmocka_unit_test(test_poll_wake),
+        cmocka_unit_test(test_an_exchange_takes_two_writes),
+        cmocka_unit_test(test_one_way_frames_pass_a_pause),
+        cmocka_unit_test(test_a_poller_that_wakes_itself_receives),
+        cmocka_unit_test(test_a_paused_peer_notices_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

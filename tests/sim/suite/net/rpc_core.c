@@ -63,8 +63,14 @@ void rpc_poll_begin(struct rpc *rpc) {
 
 void rpc_poll_ready(struct rpc *rpc) {
     TC_ASSERT(rpc->poller == suite_fiber_self());
+    size_t count = 0;
     while (run_callback(rpc))
-        ;
+        count++;
+    rpc->is_busy = count > 1;
+}
+
+bool rpc_poll_is_busy(const struct rpc *rpc) {
+    return rpc->is_busy;
 }
 
 void rpc_poll(struct rpc *rpc, uint64_t until_ns) {

@@ -69,6 +69,7 @@ struct rpc {
     bool running;               /* the fiber is running callbacks */
     struct suite_fiber *poller; /* runs the callbacks instead of `fiber`, or NULL */
     bool woken;                 /* rpc_poll must return */
+    bool is_busy;               /* the last poll ran several callbacks */
     bool stopping;
     struct tc_list peers;
     struct tc_list servers;
