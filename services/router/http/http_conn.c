@@ -3,6 +3,7 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <openssl/err.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -206,8 +207,21 @@ static bool is_over(const struct http_conn *c) {
     return c->state == HTTP__CLOSING && c->queue_count == 0;
 }
 
+void http__conn_try_send(struct http_conn *c) {
+    if (c->state != HTTP__HEAD || c->queue_count != 1 || c->held || c->readable ||
+        TC_CONTAINER(c->queue.next, struct http_request, link)->close_after)
+        return;
+    if (c->ssl != NULL)
+        ERR_clear_error(); /* other users of OpenSSL on this thread may have left errors */
+    c->broken = !http__send(c);
+    if (c->broken || c->blocked || is_over(c))
+        return;
+    tc_list_remove(&c->dirty);
+    rearm_timer(c);
+}
+
 void http__conn_pump(struct http_conn *c) {
-    if (c->state == HTTP__DEAD) {
+    if (c->state == HTTP__DEAD || c->broken) {
         http__conn_kill(c);
         return;
     }

@@ -13,6 +13,9 @@
 
 enum {
     EVENTS_MAX = 256,
+    /* With more requests in flight, the loop's thread writes the responses. It then handles several
+     * for each wake-up, and would have to wait for other threads that write. */
+    FEW_REQUESTS_MAX = 2,
 };
 
 uint64_t http__clock_ms(void) {
@@ -31,6 +34,7 @@ tc_err http__loop_init(struct http_loop *l, struct http_server *s, unsigned inde
     tc_list_init(&l->mailbox);
     for (size_t i = 0; i < HTTP__TIMER_COUNT; i++)
         tc_list_init(&l->timers[i]);
+    (void)pthread_mutex_init(&l->turn_lock, NULL);
     (void)pthread_mutex_init(&l->lock, NULL);
     l->scratch = malloc(HTTP__SCRATCH_BYTES);
     TC_ASSERT(l->scratch != NULL);
@@ -38,7 +42,8 @@ tc_err http__loop_init(struct http_loop *l, struct http_server *s, unsigned inde
     l->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (l->epoll_fd < 0 || l->event_fd < 0)
         return TC_EIO;
-    struct epoll_event wake = {.events = EPOLLIN, .data.ptr = l};
+    /* Each write to an eventfd is an edge, so the counter never has to be read. */
+    struct epoll_event wake = {.events = EPOLLIN | EPOLLET, .data.ptr = l};
     struct epoll_event listen = {.events = EPOLLIN | EPOLLEXCLUSIVE, .data.ptr = s};
     if (epoll_ctl(l->epoll_fd, EPOLL_CTL_ADD, l->event_fd, &wake) != 0 ||
         epoll_ctl(l->epoll_fd, EPOLL_CTL_ADD, s->listen_fd, &listen) != 0)
@@ -60,13 +65,14 @@ void http__loop_deinit(struct http_loop *l) {
         (void)close(l->epoll_fd);
     if (l->event_fd >= 0)
         (void)close(l->event_fd);
+    (void)pthread_mutex_destroy(&l->turn_lock);
     (void)pthread_mutex_destroy(&l->lock);
 }
 
 void http__loop_wake(struct http_loop *l) {
     uint64_t one = 1;
     ssize_t put = write(l->event_fd, &one, sizeof one);
-    (void)put; /* EAGAIN: the counter is full, so the loop wakes anyway */
+    (void)put; /* fails only after 2^64 calls */
 }
 
 /* Poll the socket directly, because a newly accepted connection has had no epoll event yet. */
@@ -75,15 +81,36 @@ bool http_request_hung_up(const struct http_request *r) {
     return poll(&p, 1, 0) > 0;
 }
 
+static void complete_request(struct http_request *r) {
+    r->done = true;
+    http__conn_request_done(r->conn);
+}
+
+/* Complete the request in place of the loop's thread, if that is waiting. Returns false if not. */
+static bool respond_for_loop(struct http_loop *l, struct http_request *r) {
+    if (!l->server->any_thread_may_write ||
+        atomic_load_explicit(&l->in_flight_count, memory_order_relaxed) > FEW_REQUESTS_MAX ||
+        pthread_mutex_trylock(&l->turn_lock) != 0)
+        return false;
+    l->now_ms = http__clock_ms();
+    complete_request(r);
+    http__conn_try_send(r->conn);
+    if (!tc_list_empty(&l->dirty))
+        http__loop_wake(l);
+    (void)pthread_mutex_unlock(&l->turn_lock);
+    return true;
+}
+
 void http_respond(struct http_request *r) {
     struct http_loop *l = r->loop;
     TC_ASSERT(r->dispatched && !r->done);
     http__reserve_exactly(r, r->answer.len);
     if (pthread_equal(l->self, pthread_self())) {
-        r->done = true;
-        http__conn_request_done(r->conn);
+        complete_request(r);
         return;
     }
+    if (respond_for_loop(l, r))
+        return;
     (void)pthread_mutex_lock(&l->lock);
     bool first = tc_list_empty(&l->mailbox);
     tc_list_push_back(&l->mailbox, &r->mail);
@@ -94,9 +121,6 @@ void http_respond(struct http_request *r) {
 
 static void drain_mailbox(struct http_loop *l) {
     struct tc_list batch;
-    uint64_t count;
-    ssize_t got = read(l->event_fd, &count, sizeof count);
-    (void)got; /* EAGAIN: woken by another event before */
     tc_list_init(&batch);
     (void)pthread_mutex_lock(&l->lock);
     if (!tc_list_empty(&l->mailbox)) {
@@ -106,11 +130,8 @@ static void drain_mailbox(struct http_loop *l) {
         tc_list_init(&l->mailbox);
     }
     (void)pthread_mutex_unlock(&l->lock);
-    for (struct tc_list *n = tc_list_pop_front(&batch); n != NULL; n = tc_list_pop_front(&batch)) {
-        struct http_request *r = TC_CONTAINER(n, struct http_request, mail);
-        r->done = true;
-        http__conn_request_done(r->conn);
-    }
+    for (struct tc_list *n = tc_list_pop_front(&batch); n != NULL; n = tc_list_pop_front(&batch))
+        complete_request(TC_CONTAINER(n, struct http_request, mail));
 }
 
 static void accept_enable(struct http_loop *l, bool on) {
@@ -221,9 +242,12 @@ void *http__loop_main(void *arg) {
     (void)sigemptyset(&pipe_signal);
     (void)sigaddset(&pipe_signal, SIGPIPE);
     (void)pthread_sigmask(SIG_BLOCK, &pipe_signal, NULL);
+    (void)pthread_mutex_lock(&l->turn_lock);
     while (!atomic_load_explicit(&l->server->stopping, memory_order_acquire)) {
         int wait_ms = tc_list_empty(&l->dirty) ? HTTP__TICK_MS : 0;
+        (void)pthread_mutex_unlock(&l->turn_lock);
         int count = epoll_wait(l->epoll_fd, events, EVENTS_MAX, wait_ms);
+        (void)pthread_mutex_lock(&l->turn_lock);
         bool accept_ready = false;
         l->now_ms = http__clock_ms();
         for (int i = 0; i < count; i++) {
@@ -241,5 +265,6 @@ void *http__loop_main(void *arg) {
         http__evict_stalled(l);
     }
     close_all(l);
+    (void)pthread_mutex_unlock(&l->turn_lock);
     return NULL;
 }

@@ -59,6 +59,7 @@ struct http_conn {
     bool hung_up;     /* the peer has stopped sending; read on until end of file */
     bool peer_closed; /* end of file was read */
     bool blocked;     /* the socket's send buffer is full */
+    bool broken;      /* a write failed on another thread */
     struct http_request *current; /* the request whose body is being read; also in queue */
     struct http_chunked chunked;
     size_t body_left_bytes;
@@ -88,6 +89,8 @@ struct http_loop {
     struct tc_list pool;
     unsigned pool_count;
     uint8_t *scratch;
+    /* Protects the loop and its connections. The loop's thread releases it only to wait. */
+    pthread_mutex_t turn_lock;
     pthread_mutex_t lock; /* protects the mailbox */
     struct tc_list mailbox;
     bool accepting;
@@ -101,6 +104,7 @@ struct http_server {
     SSL_CTX *tls; /* NULL without TLS; a connection keeps the context it started with */
     int listen_fd;
     uint16_t port;
+    bool any_thread_may_write;     /* a write cannot raise SIGPIPE */
     _Atomic uint64_t open_count;   /* over all loops; limited by connection_count_max */
     _Atomic size_t large_bytes;    /* limited by options.large_bytes_max */
     _Atomic size_t response_bytes; /* limited by options.response_bytes_max */
@@ -116,6 +120,10 @@ struct http_server {
 void http__conn_open(struct http_loop *l, int fd);
 /* Read, parse, dispatch and write as far as possible now; may free the connection. */
 void http__conn_pump(struct http_conn *c);
+/* Write a connection's only response, if that is all that the connection needs. Otherwise the
+ * connection stays dirty. This neither calls the handler nor frees the connection, so any thread
+ * that holds turn_lock may call it. */
+void http__conn_try_send(struct http_conn *c);
 void http__conn_expire(struct http_conn *c);
 /* Close the socket. The struct is freed once its last dispatched request has completed. */
 void http__conn_kill(struct http_conn *c);

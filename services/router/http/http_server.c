@@ -6,6 +6,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -91,6 +92,12 @@ static tc_err start_loops(struct http_server *s) {
     return TC_OK;
 }
 
+/* OpenSSL writes without MSG_NOSIGNAL, and only the loops' own threads block the signal. */
+static bool is_sigpipe_ignored(void) {
+    struct sigaction action;
+    return sigaction(SIGPIPE, NULL, &action) == 0 && action.sa_handler == SIG_IGN;
+}
+
 tc_err http_server_start(const struct http_options *options, struct http_server **ret_server) {
     TC_ASSERT(options->handler != NULL);
     if (options->loop_count == 0 || options->loop_count > HTTP_LOOP_COUNT_MAX ||
@@ -100,6 +107,7 @@ tc_err http_server_start(const struct http_options *options, struct http_server 
     TC_ASSERT(s != NULL);
     s->options = *options;
     s->listen_fd = -1;
+    s->any_thread_may_write = options->cert_file == NULL || is_sigpipe_ignored();
     (void)pthread_mutex_init(&s->tls_lock, NULL);
     tc_err err = start_loops(s);
     if (err != TC_OK) {

@@ -2,7 +2,8 @@
  *
  * Threads: each loop thread owns its connections. The handler runs on a loop thread and must not
  * block. It fills in the response fields and calls http_respond, immediately or later, from any
- * thread. Each connection's responses are sent in request order.
+ * thread. Each connection's responses are sent in request order. If the loop has nothing else to
+ * do, http_respond writes the response itself instead of waking the loop.
  * Memory: a request, its head and its body are valid from the handler's call until http_respond. If
  * the client disconnects in between, the request stays valid and the response is discarded.
  *

@@ -166,9 +166,41 @@ static void a_client_that_reads_nothing_times_out(void **state) {
     http_server_free(f.server);
 }
 
+/* Wait for a request for /later, and respond from this thread when the loop is probably idle. */
+static void respond_later(struct fixture *f, size_t len) {
+    WAIT_UNTIL(f->later != NULL);
+    pause_briefly();
+    respond_with_size(atomic_exchange(&f->later, NULL), len);
+}
+
+/* The responding thread writes for the idle loop, and leaves to it what it cannot finish: a
+ * response that fills the socket, a connection that is broken, and the idle timeout. */
+static void an_idle_loop_takes_over_from_the_responding_thread(void **state) {
+    (void)state;
+    struct fixture f = {0};
+    struct http_options o = http_options_default();
+    o.idle_ms_max = 200;
+    start_server(&f, o);
+    for (size_t len = 0; len <= 8 * MIB; len += 8 * MIB) {
+        int fd = send_request(&f, GET("later"));
+        respond_later(&f, len);
+        assert_int_equal(receive_status(fd), 200);
+        WAIT_UNTIL(server_stats(&f).open_count == 0);
+        close(fd);
+    }
+    int fd = send_request(&f, GET("later"));
+    WAIT_UNTIL(f.later != NULL);
+    setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1}, sizeof(struct linger));
+    close(fd);
+    respond_later(&f, 1);
+    WAIT_UNTIL(server_stats(&f).open_count == 0 && server_stats(&f).response_bytes == 0);
+    http_server_free(f.server);
+}
+
 const struct CMUnitTest http_memory_tests[HTTP_MEMORY_TESTS] = {
     cmocka_unit_test(unsent_and_expected_responses_hold_back_the_pipeline),
     cmocka_unit_test(large_responses_leave_room_for_smaller_ones),
     cmocka_unit_test(stalled_clients_are_closed_only_when_memory_is_short),
     cmocka_unit_test(a_client_that_reads_nothing_times_out),
+    cmocka_unit_test(an_idle_loop_takes_over_from_the_responding_thread),
 };
