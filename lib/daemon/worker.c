@@ -9,14 +9,18 @@
 
 #define TAKEOVER_NS UINT64_C(10000000)
 
+enum {
+    FREQUENT_JOBS = 3, /* within TAKEOVER_NS */
+};
+
 struct daemon_worker {
     struct daemon_worker_config config;
     char name[16], aside_name[16];
     struct daemon_mailbox *box;
-    bool ran; /* this and the next three fields belong to the current worker thread */
+    bool ran; /* this and the next two fields belong to the current worker thread */
     uint64_t due_ns;
     void *job;                /* job to run after run returns */
-    uint64_t last_job_number; /* last job number assigned */
+    uint64_t last_job_number; /* atomic; last job number assigned */
     uint64_t running_job; /* atomic; number of the job that the worker thread is running, or 0 */
     bool helper_asleep;   /* atomic; the helper thread is not watching running_job */
 
@@ -45,7 +49,7 @@ static void signal_helper(struct daemon_worker *w, void *helper_job, bool stoppe
 /* Returns false if the job took so long that the helper thread has become the worker. */
 static bool do_job(struct daemon_worker *w) {
     void *job = w->job;
-    uint64_t number = ++w->last_job_number;
+    uint64_t number = __atomic_add_fetch(&w->last_job_number, 1, __ATOMIC_RELAXED);
     w->job = NULL;
     __atomic_store_n(&w->running_job, number, __ATOMIC_SEQ_CST);
     if (__atomic_load_n(&w->helper_asleep, __ATOMIC_SEQ_CST))
@@ -111,6 +115,7 @@ static void sleep_until_needed(struct daemon_worker *w) {
 /* Returns true if this thread must take over as the worker, or false if the worker has stopped. */
 static bool run_helper_loop(struct daemon_worker *w) {
     bool takes_over = false;
+    uint64_t seen_number = 0;
     pthread_mutex_lock(&w->lock);
     while (!takes_over && (!w->stopped || w->helper_job)) {
         void *job = w->helper_job;
@@ -121,7 +126,10 @@ static bool run_helper_loop(struct daemon_worker *w) {
             pthread_mutex_lock(&w->lock);
             continue;
         }
-        sleep_until_needed(w);
+        /* While jobs are frequent, watching them costs less than being woken for them. */
+        if (__atomic_load_n(&w->last_job_number, __ATOMIC_RELAXED) < seen_number + FREQUENT_JOBS)
+            sleep_until_needed(w);
+        seen_number = __atomic_load_n(&w->last_job_number, __ATOMIC_RELAXED);
         if (!w->stopped && w->helper_job == NULL)
             takes_over = take_over(w);
     }

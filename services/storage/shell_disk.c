@@ -1,6 +1,7 @@
 /* Log writes, and the disk thread, which runs all other disk jobs. */
 #include "base/assert.h"
 #include "daemon/process/scheduling.h"
+#include "rpc/poll.h"
 #include "shell.h"
 
 #include <stdatomic.h>
@@ -10,8 +11,11 @@
 enum {
     QUICK_NS = 200000, /* below this average, writing inline costs less than a handoff */
     QUICK_AGAIN_NS = 150000,
-    LONG_NS = 4000000, /* cap per sample, as one write in a hundred may wait for the device */
-    WEIGHT = 8,        /* the last write has a weight of 1/WEIGHT in the average */
+    IN_PLACE_NS_MAX =
+        2000000,            /* up to this average, a store with nothing else to do writes inline */
+    READ_PAUSE_WRITES = 10, /* reads count as absent after the duration of this many writes */
+    LONG_NS = 4000000,      /* cap per sample, as one write in a hundred may wait for the device */
+    WEIGHT = 8,             /* the last write has a weight of 1/WEIGHT in the average */
 };
 
 static void post_back(struct shell *s, struct shell_post *post) {
@@ -59,7 +63,15 @@ void shell_write_batch(void *user, void *batch) {
 void shell_note_write(struct shell *s, uint64_t took_ns) {
     took_ns = took_ns < LONG_NS ? took_ns : LONG_NS;
     s->write_ns = s->write_ns - s->write_ns / WEIGHT + took_ns / WEIGHT;
-    s->quick = s->write_ns < (s->quick ? QUICK_NS : QUICK_AGAIN_NS);
+    s->is_disk_fast = s->write_ns < (s->is_disk_fast ? QUICK_NS : QUICK_AGAIN_NS);
+}
+
+/* A write in place delays whatever arrives meanwhile. That matters for reads, which need no disk,
+ * and for a busy store, which could prepare its next batch in that time. */
+bool shell_should_write_in_place(const struct shell *s) {
+    bool serves_reads = s->round_ns < s->read_ns + READ_PAUSE_WRITES * s->write_ns;
+    return s->is_disk_fast ||
+           (s->write_ns < IN_PLACE_NS_MAX && !serves_reads && !rpc_poll_is_busy(s->rpc));
 }
 
 uint64_t shell_disk_run(void *user, void **entries, size_t count, uint64_t now_ns) {

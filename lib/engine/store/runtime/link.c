@@ -65,6 +65,7 @@ static struct store_effect *effect_for(struct store *s, struct store_link *l, co
         return *at;
     *at = store__send_begin(s, addr, after_lsn);
     (*at)->peer = l;
+    (*at)->only_acknowledges = true;
     tc_buf_reserve(&(*at)->payload, l->usual_bytes);
     store__pack_begin(&(*at)->payload, s->uuid, l->store);
     return *at;
@@ -75,6 +76,8 @@ void store__link_send(struct store *s, struct store_link *l, const char *addr, u
     struct store_effect *e = effect_for(s, l, addr, after_lsn);
     if (after_lsn > e->after_lsn)
         e->after_lsn = after_lsn;
+    if (msg->type != PAXOS_ACCEPTED)
+        e->only_acknowledges = false;
     store__pack_append(&e->payload, l->ends, group_id, msg);
     s->counters.messages_out++;
 }

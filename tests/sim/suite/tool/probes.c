@@ -33,6 +33,7 @@ static const char *const required[] = {
     "index: a backfill goes on where another leader or group stopped",
     "index: a start found rows that are pending in its checkpoint",
     "index: a child of a split has rows that are pending",
+    "storage: an acknowledgment returns on its sender's stream",
 };
 
 static void write_one(void *user, const struct tc_probe *p) {
