@@ -168,7 +168,8 @@ static void roll_window(struct probe *p, uint64_t now_ns) {
             (int64_t)ppm);
 }
 
-/* The worker's run function. Its mailbox is unused, and its timer is the probe interval. */
+/* The worker's run function. Its mailbox is unused, and its timer is the probe interval. Probes are
+ * due at multiples of the interval, so that those on one machine share log writes and wake-ups. */
 static uint64_t run_probe(void *user, void **entries, size_t count, uint64_t now_ns) {
     struct probe *p = user;
     (void)entries;
@@ -176,7 +177,8 @@ static uint64_t run_probe(void *user, void **entries, size_t count, uint64_t now
     roll_window(p, now_ns);
     probe_once(p);
     tc_arena_reset(&p->arena);
-    return now_ns + p->config.options->interval_ms * 1000000U;
+    uint64_t interval_ns = p->config.options->interval_ms * 1000000U;
+    return (now_ns / interval_ns + 1) * interval_ns;
 }
 
 /* Prometheus computes rates between two exports, so each counter must be exported as 0 before its

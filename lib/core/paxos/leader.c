@@ -1,6 +1,8 @@
 /* Paxos phase 2 on the leader: proposals, the commit index and the lease. */
 #include "core/paxos/paxos_private.h"
 
+#include "core/support/support.h"
+
 static uint64_t last_index(const struct paxos *p) {
     return paxos__log_last(&p->log);
 }
@@ -139,7 +141,8 @@ void paxos__tick_leader(struct paxos *p) {
     paxos__check_peers_support(p);
     if (p->now_ns < p->beat_at_ns)
         return;
-    p->beat_at_ns = p->now_ns + p->opt.beat_ns;
+    p->beat_at_ns = p->support ? support_schedule_group_beat(p->support, p->now_ns)
+                               : p->now_ns + p->opt.beat_ns;
     paxos__send_heartbeats(p);
 }
 

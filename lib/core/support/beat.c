@@ -79,6 +79,23 @@ static void fill_wakes(struct support *s, struct slot *t, struct support_beat *b
 }
 
 /* Due times are aligned to the clock, so that the heartbeats to all peers are sent together. */
+static uint64_t next_due_ns(const struct support *s, uint64_t now_ns) {
+    return (now_ns / s->p.beat_ns + 1) * s->p.beat_ns;
+}
+
+/* A leader resends what is unacknowledged at two consecutive heartbeats, so these must not follow
+ * each other closely. A group that is too close to the shared time reaches it in two steps. */
+uint64_t support_schedule_group_beat(struct support *s, uint64_t now_ns) {
+    uint64_t shared_ns = next_due_ns(s, now_ns);
+    if (shared_ns != s->shared_ns)
+        s->shared_count = 0;
+    s->shared_ns = shared_ns;
+    if (s->shared_count == SUPPORT_SHARED_BEATS_MAX)
+        return now_ns + s->p.beat_ns;
+    s->shared_count++;
+    return max_u64(shared_ns, now_ns + s->p.beat_ns / 2);
+}
+
 bool support_next_beat(struct support *s, uint64_t now_ns, struct support_beat *ret_beat) {
     size_t count;
     struct slot *slots = support__slots(s, &count);
@@ -86,7 +103,7 @@ bool support_next_beat(struct support *s, uint64_t now_ns, struct support_beat *
         struct slot *t = &slots[i];
         if (t->holders == 0 || t->due_ns > now_ns || t->sent_ns >= now_ns)
             continue;
-        t->due_ns = (now_ns / s->p.beat_ns + 1) * s->p.beat_ns;
+        t->due_ns = next_due_ns(s, now_ns);
         t->sent_ns = now_ns;
         *ret_beat = (struct support_beat){.boot = s->p.boot, .sent_ns = now_ns};
         memcpy(ret_beat->from, s->p.store, SUPPORT_UUID_BYTES);

@@ -39,8 +39,9 @@
 
 enum {
     SUPPORT_UUID_BYTES = 16,
-    SUPPORT_WAKES_MAX = 4096, /* wake-ups per heartbeat */
-    SUPPORT_SLOTS_MAX = 4096, /* beyond this, only stores that share a group get a slot */
+    SUPPORT_WAKES_MAX = 4096,      /* wake-ups per heartbeat */
+    SUPPORT_SLOTS_MAX = 4096,      /* beyond this, only stores that share a group get a slot */
+    SUPPORT_SHARED_BEATS_MAX = 64, /* groups that send their heartbeats with the node's */
 };
 
 struct support;
@@ -127,6 +128,10 @@ uint64_t support_own_boot(const struct support *s);
 /* Switch to a higher boot number, which must be durable. Peers treat that as a restart. */
 void support_raise_boot(struct support *s, uint64_t boot);
 uint64_t support_lease_ns(const struct support *s);
+/* Return when a group that sends its own heartbeat now should send the next one, which is in one
+ * half to one whole heartbeat interval. Up to SUPPORT_SHARED_BEATS_MAX groups are moved to the time
+ * of the node's heartbeats, so that all share one message. The others stay spread out. */
+uint64_t support_schedule_group_beat(struct support *s, uint64_t now_ns);
 
 /* The following functions describe the lease that this store grants to the peer in `slot`. */
 uint64_t support_boot(const struct support *s, uint32_t slot); /* 0 before its first heartbeat */

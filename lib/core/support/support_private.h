@@ -49,6 +49,8 @@ struct support {
     struct tc_buf slots;      /* struct slot[] */
     struct tc_buf beat_wakes; /* struct support_wake[] of the last heartbeat returned */
     uint64_t floor_ns;        /* earlier echoes predate a clock jump and are ignored */
+    uint64_t shared_ns;       /* the time of the next heartbeats */
+    uint32_t shared_count;    /* groups that were scheduled for that time */
     bool changed;
 };
 

@@ -207,6 +207,28 @@ static void an_unreachable_peer_is_reported_once(void **state) {
     assert_int_equal(support_deadline_ns(p->two), UINT64_MAX);
 }
 
+static void a_group_joins_the_node_heartbeats_in_two_steps(void **state) {
+    struct pair *p = *state;
+    for (uint64_t phase_ms = 0; phase_ms < 150; phase_ms++) {
+        uint64_t at_ns = (1500 * (phase_ms + 1) + phase_ms) * MS;
+        for (int step = 0; step < 2; step++) {
+            uint64_t next_ns = support_schedule_group_beat(p->one, at_ns);
+            assert_in_range(next_ns - at_ns, 75 * MS, 150 * MS);
+            at_ns = next_ns;
+        }
+        (void)next(p->one, at_ns - MS);
+        assert_int_equal(support_deadline_ns(p->one), at_ns);
+    }
+}
+
+static void further_groups_keep_their_own_times(void **state) {
+    struct pair *p = *state;
+    for (int i = 0; i < SUPPORT_SHARED_BEATS_MAX; i++)
+        assert_int_equal(support_schedule_group_beat(p->one, 160 * MS), 300 * MS);
+    assert_int_equal(support_schedule_group_beat(p->one, 170 * MS), 320 * MS);
+    assert_int_equal(support_schedule_group_beat(p->one, 320 * MS), 450 * MS);
+}
+
 int main(void) {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
@@ -220,6 +242,8 @@ int main(void) {
         T(wakes_are_listed_until_acknowledged),
         T(a_partial_heartbeat_is_not_fresh),
         T(an_unreachable_peer_is_reported_once),
+        T(a_group_joins_the_node_heartbeats_in_two_steps),
+        T(further_groups_keep_their_own_times),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
