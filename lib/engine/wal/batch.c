@@ -204,6 +204,8 @@ tc_err wal_batch_done(struct wal *w, struct wal_batch *b, tc_err err, uint64_t *
     }
     TC_ASSERT(b->first_lsn == w->durable_lsn + 1 && b->last_lsn >= b->first_lsn);
     w->durable_lsn = b->last_lsn;
+    if (b->begins_segment)
+        w->recorded_oldest_seq = b->header.oldest_seq;
     wal__reuse(w);
     wal__cache_shrink(w);
     *ret_lsn = w->durable_lsn;

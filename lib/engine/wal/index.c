@@ -24,14 +24,16 @@ static struct wal_group_index *group_make(struct wal_index *x, uint64_t group_id
     return g;
 }
 
-static void release_place(struct wal_index *x, struct wal_place place) {
+static void release_place(struct wal_index *x, struct wal_place place,
+                          const struct wal_state_item *state) {
     if (place.slot != WAL_NOWHERE)
-        x->released(x->user, place);
+        x->released(x->user, place, state);
 }
 
-static void occupy_place(struct wal_index *x, struct wal_place place) {
+static void occupy_place(struct wal_index *x, struct wal_place place,
+                         const struct wal_state_item *state) {
     if (place.slot != WAL_NOWHERE)
-        x->occupied(x->user, place);
+        x->occupied(x->user, place, state);
 }
 
 void wal__index_uncache(struct wal_index *x, struct wal_item *item) {
@@ -45,7 +47,7 @@ void wal__index_uncache(struct wal_index *x, struct wal_item *item) {
 
 static void drop_item(struct wal_index *x, struct wal_item *item) {
     wal__index_uncache(x, item);
-    release_place(x, item->place);
+    release_place(x, item->place, /* state= */ NULL);
 }
 
 /* Position of the first item with index >= idx. */
@@ -149,7 +151,7 @@ static struct wal_item item_of(const struct wal_new *n, struct tc_blob *body) {
 }
 
 static void account_item(struct wal_index *x, const struct wal_item *item) {
-    occupy_place(x, item->place);
+    occupy_place(x, item->place, /* state= */ NULL);
     if (item->body)
         x->cached_bytes += wal__body_cost(item->entry.body_len);
 }
@@ -192,9 +194,8 @@ static void add_entry(struct wal_index *x, struct wal_group_index *g, const stru
 static void add_state(struct wal_index *x, struct wal_group_index *g, const struct wal_new *n,
                       struct tc_blob *body) {
     struct wal_state_item *s = &g->states[n->rec.type - WAL_HARDSTATE];
-    occupy_place(x, n->place);
     if (s->lsn)
-        release_place(x, s->place);
+        release_place(x, s->place, s);
     tc_blob_unref(s->body);
     *s = (struct wal_state_item){
         .lsn = n->lsn,
@@ -203,6 +204,7 @@ static void add_state(struct wal_index *x, struct wal_group_index *g, const stru
         .body = body ? tc_blob_ref(body) : NULL,
         .lost = n->faulty,
     };
+    occupy_place(x, s->place, s);
 }
 
 tc_err wal__index_add(struct wal_index *x, const struct wal_new *n, struct tc_blob *body) {
@@ -231,9 +233,10 @@ void wal__index_place(struct wal_index *x, const struct wal_record *rec, uint64_
     if (g == NULL || rec->type == WAL_FORGET)
         return;
     struct wal_place *to = NULL;
+    struct wal_state_item *state = NULL;
     if (wal__is_state(rec->type)) {
-        struct wal_state_item *s = &g->states[rec->type - WAL_HARDSTATE];
-        to = s->lsn == lsn ? &s->place : NULL;
+        state = &g->states[rec->type - WAL_HARDSTATE];
+        to = state->lsn == lsn ? &state->place : NULL;
     } else {
         struct wal_item *item = wal__index_find(g, rec->idx);
         to = item && item->entry.lsn == lsn ? &item->place : NULL;
@@ -242,14 +245,14 @@ void wal__index_place(struct wal_index *x, const struct wal_record *rec, uint64_
         return; /* superseded while it waited in the queue */
     TC_ASSERT(to->slot == WAL_NOWHERE);
     *to = place;
-    occupy_place(x, place);
+    occupy_place(x, place, state);
 }
 
 static void group_free(struct wal_index *x, struct wal_group_index *g) {
     cut_from(x, g, 0);
     for (size_t i = 0; i < WAL_STATE_TYPES; i++) {
         if (g->states[i].lsn)
-            release_place(x, g->states[i].place);
+            release_place(x, g->states[i].place, &g->states[i]);
         tc_blob_unref(g->states[i].body);
     }
     free(g->items);

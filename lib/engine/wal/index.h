@@ -46,9 +46,10 @@ struct wal_group_index {
 struct wal_index {
     struct tc_map groups; /* group_id -> wal_group_index */
     uint64_t cached_bytes;
-    /* Called when a record on disk stops being live (released) or becomes live (occupied). */
-    void (*released)(void *user, struct wal_place place);
-    void (*occupied)(void *user, struct wal_place place);
+    /* Called when a record on disk stops being live (released) or becomes live (occupied).
+     * `state` is NULL for an entry. */
+    void (*released)(void *user, struct wal_place place, const struct wal_state_item *state);
+    void (*occupied)(void *user, struct wal_place place, const struct wal_state_item *state);
     void *user;
 };
 

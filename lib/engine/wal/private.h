@@ -29,6 +29,8 @@ struct wal_slot {
     uint64_t size_bytes;
     uint64_t append_offset; /* where the next batch starts */
     uint64_t live_count;    /* number of live records in this segment */
+    uint64_t entry_count;   /* how many of those are entries */
+    uint64_t state_bytes;   /* the space that the others take */
     uint64_t dead_lsn;      /* if live_count is 0, reusable once this lsn is durable */
 };
 
@@ -105,6 +107,11 @@ struct wal {
     uint32_t order_count;
     uint32_t *free; /* free slots, to be used in this order */
     uint32_t free_count;
+    uint32_t free_count_min; /* since the last call of wal_shrink */
+    uint32_t surplus_count;  /* free slots whose files are to be deleted */
+    /* The oldest_seq in the newest durable segment header, or 0 if none was written since wal_open.
+     * Recovery ignores the segments below it. */
+    uint32_t recorded_oldest_seq;
     bool has_current; /* the newest live slot accepts appends */
     uint32_t last_seq;
     uint64_t last_lsn;
@@ -127,6 +134,7 @@ struct wal_prepare {
     uint32_t slot;
     uint64_t segment_bytes;
     struct tc_file *file;
+    bool deletes; /* delete `file` instead of creating it */
     tc_err err;
 };
 
@@ -152,8 +160,8 @@ uint32_t wal__slots_unused(const struct wal *w);
 struct wal_slot *wal__current(struct wal *w);
 
 /* space.c */
-void wal__released(void *user, struct wal_place place);
-void wal__occupied(void *user, struct wal_place place);
+void wal__released(void *user, struct wal_place place, const struct wal_state_item *state);
+void wal__occupied(void *user, struct wal_place place, const struct wal_state_item *state);
 void wal__reuse(struct wal *w);
 
 /* read.c */

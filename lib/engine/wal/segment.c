@@ -1,9 +1,15 @@
 #include "engine/wal/private.h"
 
 #include "base/assert.h"
+#include "base/mutant.h"
+#include "base/probe.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+
+enum {
+    SPARE_COUNT = 1, /* free segments that are never deleted */
+};
 
 tc_err wal__slots_init(struct wal *w) {
     w->slot_count = (uint32_t)(w->opts.max_bytes / w->opts.segment_bytes);
@@ -78,6 +84,10 @@ uint32_t wal__slot_next(struct wal *w) {
         return absent_slot(w);
     uint32_t slot = w->free[0];
     memmove(w->free, w->free + 1, --w->free_count * sizeof *w->free);
+    if (w->free_count < w->free_count_min)
+        w->free_count_min = w->free_count;
+    if (w->surplus_count > 0)
+        w->surplus_count--;
     return slot;
 }
 
@@ -95,22 +105,9 @@ struct wal_slot *wal__current(struct wal *w) {
     return w->has_current ? &w->slots[w->order[w->order_count - 1]] : NULL;
 }
 
-struct wal_prepare *wal_prepare_take(struct wal *w) {
-    struct wal_slot *s = wal__current(w);
-    if (w->failed || w->prepare_out)
-        return NULL;
-    /* After a failure, keep retrying, which is the only way to detect that space is available. */
-    if (!w->grow_failed && (w->free_count > 0 || (s && s->append_offset < s->size_bytes / 2)))
-        return NULL;
-    /* Never prepare the last unused slot, because a batch may need it at any time. */
-    if (!w->grow_failed && wal__slots_unused(w) < 2)
-        return NULL;
-    uint32_t slot = absent_slot(w);
-    if (slot == WAL_NOWHERE)
-        return NULL;
+static struct wal_prepare *prepare_new(struct wal *w, uint32_t slot) {
     struct wal_prepare *p = calloc(1, sizeof *p);
-    if (p == NULL)
-        return NULL;
+    TC_ASSERT(p != NULL);
     p->fs = w->fs;
     memcpy(p->dir, w->dir, sizeof p->dir);
     wal__slot_path(w, slot, p->path, sizeof p->path);
@@ -120,15 +117,70 @@ struct wal_prepare *wal_prepare_take(struct wal *w) {
     return p;
 }
 
+void wal_shrink(struct wal *w) {
+    w->surplus_count = w->free_count_min > SPARE_COUNT ? w->free_count_min - SPARE_COUNT : 0;
+    w->free_count_min = w->free_count;
+}
+
+/* The slot is unavailable while its file is deleted, so the log must be able to do without it. */
+static bool can_spare_a_segment(const struct wal *w) {
+    return w->surplus_count > 0 && !w->grow_failed && wal__slots_unused(w) > 2 &&
+           w->queue.bytes <= w->opts.queue_max_bytes / 2;
+}
+
+/* Recovery reports a missing segment as lost unless a segment header says that it is no longer
+ * needed. If no header says so yet, the next batch is made to start a segment. Files are deleted
+ * oldest first, so that the remaining ones have no gap even if that header is damaged. */
+static struct wal_prepare *take_deletion(struct wal *w) {
+    TC_ASSERT(w->free_count > SPARE_COUNT);
+    uint32_t seq = w->slots[w->free[0]].seq;
+    if (seq >= w->recorded_oldest_seq && !TC_MUTANT("delete-segment-without-record")) {
+        bool is_recording = w->batch_out && w->batch.begins_segment;
+        if (w->has_current && !is_recording && seq < w->slots[w->order[0]].seq)
+            w->has_current = false;
+        return NULL;
+    }
+    TC_PROBE("wal deletes a segment that it has not needed for a while");
+    struct wal_prepare *p = prepare_new(w, wal__slot_next(w));
+    p->deletes = true;
+    p->file = w->slots[p->slot].file;
+    w->slots[p->slot] = (struct wal_slot){.state = WAL_SLOT_ABSENT};
+    return p;
+}
+
+struct wal_prepare *wal_prepare_take(struct wal *w) {
+    struct wal_slot *s = wal__current(w);
+    if (w->failed || w->prepare_out)
+        return NULL;
+    if (can_spare_a_segment(w))
+        return take_deletion(w);
+    /* After a failure, keep retrying, which is the only way to detect that space is available. */
+    if (!w->grow_failed && (w->free_count > 0 || (s && s->append_offset < s->size_bytes / 2)))
+        return NULL;
+    /* Never prepare the last unused slot, because a batch may need it at any time. */
+    if (!w->grow_failed && wal__slots_unused(w) < 2)
+        return NULL;
+    uint32_t slot = absent_slot(w);
+    return slot == WAL_NOWHERE ? NULL : prepare_new(w, slot);
+}
+
+static tc_err delete_segment(struct wal_prepare *p) {
+    tc_file_close(p->file);
+    p->file = NULL;
+    tc_err err = tc_fs_unlink(p->fs, p->path);
+    return err == TC_OK || err == TC_ENOTFOUND ? tc_fs_sync_dir(p->fs, p->dir) : err;
+}
+
 void wal_prepare_run(struct wal_prepare *p) {
-    p->err = wal__segment_create(p->fs, p->dir, p->path, p->segment_bytes, &p->file);
+    p->err = p->deletes ? delete_segment(p)
+                        : wal__segment_create(p->fs, p->dir, p->path, p->segment_bytes, &p->file);
 }
 
 tc_err wal_prepare_done(struct wal *w, struct wal_prepare *p) {
     tc_err err = p->err;
     TC_ASSERT(p == w->prepare_out);
     w->prepare_out = NULL;
-    w->grow_failed = p->err != TC_OK;
+    w->grow_failed = p->err != TC_OK && !p->deletes;
     if (p->err == TC_OK && p->file) {
         w->slots[p->slot].file = p->file;
         w->slots[p->slot].size_bytes = p->segment_bytes;

@@ -5,20 +5,38 @@
 
 #include <stdlib.h>
 
-void wal__released(void *user, struct wal_place place) {
+enum {
+    STATES_SHARE = 4, /* states are copied early only if they fill at most 1/STATES_SHARE */
+};
+
+static uint64_t state_bytes(const struct wal_state_item *state) {
+    return WAL_HEADER_BYTES + 2 * WAL_FRAME_ITEM_BYTES + (uint64_t)tc_blob_slice(state->body).len;
+}
+
+void wal__released(void *user, struct wal_place place, const struct wal_state_item *state) {
     struct wal *w = user;
     struct wal_slot *s = &w->slots[place.slot];
     TC_ASSERT(s->live_count > 0);
     s->live_count--;
+    if (state)
+        s->state_bytes -= state_bytes(state);
+    else
+        s->entry_count--;
     /* The superseding record has been appended, but may not be durable yet. */
     if (s->live_count == 0)
         s->dead_lsn = w->last_lsn;
+    TC_ASSERT((s->live_count == s->entry_count) == (s->state_bytes == 0));
 }
 
-void wal__occupied(void *user, struct wal_place place) {
+void wal__occupied(void *user, struct wal_place place, const struct wal_state_item *state) {
     struct wal *w = user;
     TC_ASSERT(place.slot < w->slot_count && w->slots[place.slot].state == WAL_SLOT_LIVE);
-    w->slots[place.slot].live_count++;
+    struct wal_slot *s = &w->slots[place.slot];
+    s->live_count++;
+    if (state)
+        s->state_bytes += state_bytes(state);
+    else
+        s->entry_count++;
 }
 
 static bool oldest_is_reusable(const struct wal *w) {
@@ -43,6 +61,7 @@ void wal__reuse(struct wal *w) {
 struct wal_space wal_space(const struct wal *w) {
     return (struct wal_space){
         .used_bytes = w->order_count * w->opts.segment_bytes,
+        .spare_bytes = w->free_count * w->opts.segment_bytes,
         .max_bytes = w->slot_count * w->opts.segment_bytes,
         .queued_bytes = w->queue.bytes,
         .cached_bytes = w->index.cached_bytes,
@@ -79,6 +98,16 @@ size_t wal_oldest_groups(const struct wal *w, uint64_t *group_ids, size_t max) {
             group_ids[count++] = every[i];
     free(every);
     return count;
+}
+
+bool wal_trim_clears_oldest(const struct wal *w, uint64_t group_id, uint64_t idx) {
+    uint32_t slot = slot_to_empty(w);
+    struct wal_group_index *g = slot == WAL_NOWHERE ? NULL : wal__index_group(&w->index, group_id);
+    if (g == NULL || g->count == 0)
+        return false;
+    const struct wal_item *first = &g->items[g->head], *kept = wal__index_find(g, idx + 1);
+    return first->place.slot == slot && first->entry.idx <= idx &&
+           (kept == NULL || kept->place.slot != slot);
 }
 
 /* Copies may use the reserved space, but are limited to one batch in case the disk is slow. */
@@ -126,7 +155,8 @@ static tc_err copy_group(struct wal *w, struct wal_group_index *g, uint32_t slot
     tc_err result = copy_states(w, g, slot);
     if (result != TC_OK)
         return result;
-    for (size_t i = 0; i<g->count && * left_bytes> 0; i++) {
+    bool has_entries = w->slots[slot].entry_count > 0;
+    for (size_t i = 0; has_entries && *left_bytes != 0 && i < g->count; i++) {
         struct wal_item *item = &g->items[g->head + i];
         if (item->place.slot != slot)
             continue;
@@ -161,4 +191,13 @@ tc_err wal_copy_forward(struct wal *w, uint64_t copy_max_bytes) {
     }
     free(group_ids);
     return result;
+}
+
+bool wal_oldest_has_only_states(const struct wal *w) {
+    uint32_t slot = slot_to_empty(w);
+    if (slot == WAL_NOWHERE)
+        return false;
+    const struct wal_slot *s = &w->slots[slot];
+    return s->live_count > 0 && s->entry_count == 0 &&
+           s->state_bytes <= s->size_bytes / STATES_SHARE;
 }

@@ -221,12 +221,16 @@ uint64_t wal_last_lsn(const struct wal *w); /* last appended */
 
 /* ---- maintenance */
 
-/* Start preallocating the next segment, or return NULL if that is not needed yet. wal_prepare_run
- * does the I/O and may run on another thread. If no segment was prepared, wal_batch_write creates
- * one when it needs it. */
+/* Give up the free segments that were not needed since the previous call, except for one. Later
+ * calls of wal_prepare_take delete their files. A new segment has to be written twice, so call this
+ * no more often than the log's size rises and falls in normal use. */
+void wal_shrink(struct wal *w);
+/* Start preallocating the next segment or deleting a surplus one. Returns NULL if neither is
+ * needed. wal_prepare_run does the I/O and may run on another thread. If no segment was prepared,
+ * wal_batch_write creates one when it needs it. */
 struct wal_prepare *wal_prepare_take(struct wal *w);
 void wal_prepare_run(struct wal_prepare *p);
-/* Complete a preallocation and free `p`.
+/* Complete a preallocation or deletion, and free `p`.
  *   Errors   TC_EFULL  the disk is full; the log keeps using its existing segments, so retry later
  *            TC_EIO    the disk failed; exit the process, as after a failed batch
  */
@@ -238,12 +242,19 @@ TC_MUST_USE tc_err wal_prepare_done(struct wal *w, struct wal_prepare *p);
  *   Errors   as wal_append; TC_ECORRUPT if unreadable entries had to be left in place
  */
 TC_MUST_USE tc_err wal_copy_forward(struct wal *w, uint64_t copy_max_bytes);
+/* Return true if the oldest segment is full, and only a few state records keep it from being
+ * reused. wal_copy_forward is then cheap and reads nothing from disk. */
+bool wal_oldest_has_only_states(const struct wal *w);
+/* Return true if the oldest segment is full and has entries of the group, and if trimming up to
+ * `idx` would drop the last of them. */
+bool wal_trim_clears_oldest(const struct wal *w, uint64_t group_id, uint64_t idx);
 /* List up to `max` groups that have live records in the oldest segment, in ascending order.
  * Returns the number of groups listed. */
 size_t wal_oldest_groups(const struct wal *w, uint64_t *group_ids, size_t max);
 
 struct wal_space {
-    uint64_t used_bytes; /* total size of the segments in use */
+    uint64_t used_bytes;  /* total size of the segments in use */
+    uint64_t spare_bytes; /* total size of the free segments */
     uint64_t max_bytes;
     uint64_t queued_bytes;
     uint64_t cached_bytes;

@@ -14,7 +14,8 @@ struct store_upkeep {
     uint64_t next_ns;  /* time of the next upkeep */
     size_t release_at; /* index of the replica that releases its idle memory at release_ns */
     uint64_t release_ns;
-    uint64_t reclaim_ns; /* earliest time to reclaim space in a full log again */
+    uint64_t reclaim_ns; /* earliest time to reclaim log space again */
+    uint64_t shrink_ns;  /* when the log next gives up the segments that it does not need */
     uint64_t prepare_ns; /* earliest time to create a log segment */
     bool preparing;      /* a log segment is being created */
 };

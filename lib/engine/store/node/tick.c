@@ -138,7 +138,7 @@ void store__tick_replicas(struct store *s, uint64_t now_ns) {
     store__election_tick(s, now_ns);
     bool upkeep = now_ns >= d->upkeep_ns;
     if (upkeep)
-        d->upkeep_ns = now_ns + (uint64_t)UPKEEP_EVERY_MS * STORE_MS_NS;
+        d->upkeep_ns = store__upkeep_next_ns(now_ns);
     tick_active(s, now_ns, upkeep);
     sweep_replicas(s, now_ns);
 }

@@ -42,10 +42,17 @@ static uint64_t trim_target(const struct replica *r) {
     return min_u64(at, store__snapshot_log_floor(r));
 }
 
-static void trim_log(struct replica *r, bool pressure) {
+/* A short trim is worth its record if it helps to free a segment. */
+static bool is_worth_trimming(const struct replica *r, uint64_t target) {
+    const struct store *s = r->store;
+    return target >= r->status.base.index + TRIM_ENTRIES_MIN || wal_space(s->wal).pressure ||
+           (store__schedule_has_spare_time(s) &&
+            wal_trim_clears_oldest(s->wal, r->group_id, target));
+}
+
+static void trim_log(struct replica *r) {
     uint64_t target = trim_target(r);
-    uint64_t least = pressure ? 1 : TRIM_ENTRIES_MIN;
-    if (r->group.log.trim.index || target < r->status.base.index + least)
+    if (r->group.log.trim.index || target <= r->status.base.index || !is_worth_trimming(r, target))
         return;
     struct paxos_event ev = {.type = PAXOS_EV_TRIM, .index = target};
     (void)store__group_step(r, &ev);
@@ -69,7 +76,7 @@ void store__upkeep_replica(struct replica *r, uint64_t now_ns) {
     store__checkpoint_report(r);
     assume_archived(r);
     store__log_trimmed(r);
-    trim_log(r, wal_space(r->store->wal).pressure);
+    trim_log(r);
     store__heal_tick(r, now_ns);
     store__expire_tick(r, now_ns);
     store__outbox_upkeep(r);
@@ -94,7 +101,7 @@ static void prepare_done(struct store *s, struct store_job *j) {
     tc_err err = wal_prepare_done(s->wal, p->prepare);
     s->upkeep.preparing = false;
     if (err == TC_EIO && !j->cancelled)
-        store__fail_write(s, "a log segment could not be created");
+        store__fail_write(s, "a log segment could not be created or deleted");
     if (err != TC_OK)
         s->upkeep.prepare_ns = store__now_ns(s) + (uint64_t)PREPARE_AGAIN_MS * STORE_MS_NS;
     free(p);
@@ -137,12 +144,17 @@ static bool mostly_dead(const struct store *s) {
     return live < wal_space(s->wal).used_bytes / 2;
 }
 
+static void copy_forward(struct store *s) {
+    tc_err err = wal_copy_forward(s->wal, COPY_FORWARD_BYTES);
+    for (size_t i = 0; err == TC_ECORRUPT && i < s->replica_count; i++)
+        store__log_find_unreadable(s->replicas[i]);
+    if (err == TC_EIO)
+        store__fail(s, "live log entries could not be copied out of the oldest segment");
+}
+
 /* When the log is filling up, request checkpoints from the groups in its oldest segment, and
  * copy their live entries forward. */
-static void reclaim_log_space(struct store *s, uint64_t now_ns) {
-    if (now_ns < s->upkeep.reclaim_ns)
-        return;
-    s->upkeep.reclaim_ns = now_ns + (uint64_t)RECLAIM_EVERY_MS * STORE_MS_NS;
+static void relieve_pressure(struct store *s, uint64_t now_ns) {
     uint64_t group_ids[OLDEST_GROUPS_MAX];
     size_t count = wal_oldest_groups(s->wal, group_ids, OLDEST_GROUPS_MAX);
     for (size_t i = 0; i < count; i++) {
@@ -154,13 +166,25 @@ static void reclaim_log_space(struct store *s, uint64_t now_ns) {
         r->data.checkpoint.wanted = true;
         store__schedule_touch(r, now_ns);
     }
-    if (!mostly_dead(s))
+    if (mostly_dead(s))
+        copy_forward(s);
+}
+
+/* State records are rarely replaced. Unless they are moved, the log grows to its limit before it
+ * reuses a segment. Its size then rises and falls with the checkpoints, so a segment that stays
+ * free for one checkpoint interval is not needed. */
+static void reclaim_log_space(struct store *s, uint64_t now_ns) {
+    if (now_ns < s->upkeep.reclaim_ns)
         return;
-    tc_err err = wal_copy_forward(s->wal, COPY_FORWARD_BYTES);
-    for (size_t i = 0; err == TC_ECORRUPT && i < s->replica_count; i++)
-        store__log_find_unreadable(s->replicas[i]);
-    if (err == TC_EIO)
-        store__fail(s, "live log entries could not be copied out of the oldest segment");
+    s->upkeep.reclaim_ns = now_ns + (uint64_t)RECLAIM_EVERY_MS * STORE_MS_NS;
+    if (wal_space(s->wal).pressure)
+        relieve_pressure(s, now_ns);
+    else if (wal_oldest_has_only_states(s->wal))
+        copy_forward(s);
+    if (now_ns >= s->upkeep.shrink_ns) {
+        s->upkeep.shrink_ns = now_ns + s->options.checkpoint_ms * STORE_MS_NS;
+        wal_shrink(s->wal);
+    }
 }
 
 /* ---- memory of idle replicas */
@@ -191,16 +215,20 @@ static void release_some_idle_memory(struct store *s, uint64_t now_ns) {
         s->upkeep.release_ns = now_ns;
 }
 
+uint64_t store__upkeep_next_ns(uint64_t now_ns) {
+    uint64_t every_ns = (uint64_t)UPKEEP_EVERY_MS * STORE_MS_NS;
+    return (now_ns / every_ns + 1) * every_ns;
+}
+
 void store__upkeep(struct store *s, uint64_t now_ns) {
     if (now_ns < s->upkeep.next_ns)
         return;
-    s->upkeep.next_ns = now_ns + (uint64_t)UPKEEP_EVERY_MS * STORE_MS_NS;
+    s->upkeep.next_ns = store__upkeep_next_ns(now_ns);
     release_some_idle_memory(s, now_ns);
     store__memory_tick(s, now_ns);
     prepare_segment(s);
     store__jobs_tick(s);
     if (store__disk_tick(s, now_ns))
         store__drain_bad_disk(s, now_ns);
-    if (wal_space(s->wal).pressure)
-        reclaim_log_space(s, now_ns);
+    reclaim_log_space(s, now_ns);
 }

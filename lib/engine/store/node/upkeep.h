@@ -9,6 +9,9 @@ enum {
     UPKEEP_EVERY_MS = 50,
 };
 
+/* Return the time of the next upkeep. It is aligned to the clock, as node heartbeats are, so that
+ * they share their wake-ups. */
+uint64_t store__upkeep_next_ns(uint64_t now_ns);
 /* Run the store-wide maintenance: log segments, memory and disk checks. */
 void store__upkeep(struct store *s, uint64_t now_ns);
 /* Run one replica's maintenance: checkpoints, trimming, healing, expiry and transaction

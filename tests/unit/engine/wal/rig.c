@@ -67,6 +67,8 @@ bool rig_run(struct rig *r, int steps) {
         tc_err err = model_step(&r->model, r->wal, &r->prng);
         if (err == TC_EFULL)
             rig_free_space(r);
+        if (i % 16 == 0)
+            wal_shrink(r->wal);
         if (tc_prng_chance(&r->prng, 1, 4))
             prepare_segment(r);
         if (sim_fs_is_down(r->disk))
