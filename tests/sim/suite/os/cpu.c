@@ -6,11 +6,15 @@
  */
 #include "sim/suite/suite.h"
 
+#include "base/assert.h"
+
 #include <sched.h>
+#include <sys/syscall.h>
 #include <sys/types.h>
 
 pid_t __wrap_gettid(void);
 int __wrap_sched_setscheduler(pid_t pid, int policy, const struct sched_param *param);
+long __wrap_syscall(long number, ...);
 uint64_t __wrap_posix_cpu_wait_ns(int tid);
 
 void suite_cpu_charge(uint64_t ns) {
@@ -48,5 +52,13 @@ int __wrap_sched_setscheduler(pid_t pid, int policy, const struct sched_param *p
     (void)pid;
     (void)policy;
     (void)param;
+    return 0;
+}
+
+/* The same holds for sched_setattr, which is called by its number because glibc has no wrapper. A
+ * simulated thread id could even name a thread of another process. Any other direct system call
+ * would escape the simulation, and needs a model here first. */
+long __wrap_syscall(long number, ...) {
+    TC_ASSERT(number == SYS_sched_setattr);
     return 0;
 }
