@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """CPU per operation of two builds of Tercet, side by side: both clusters stand on this machine at the same time and take the same load in turns
 of about 100 ms, so that what else the machine does meets both alike. Prints the median of each and of their ratio over the rounds (least..most).
+Fails if any request fails, because a rejected request costs less than a served one.
 
 Usage: bench/macro/compare.py OLD_BUILD NEW_BUILD [--rounds 7] [--seconds 4] [--connections 64]
        OLD_BUILD needs bin/ only, NEW_BUILD bench/ too; writes NEW_BUILD/bench/compare.json
@@ -64,9 +65,13 @@ class Side:
             sys.exit(f"{self.name}: {done.stderr}")
         return json.loads(done.stdout)
 
+    def require_success(self, result):
+        if result["errors"]:
+            sys.exit(f"{self.name}: {result['errors']} of {result['requests']} {result['op']} requests failed")
+
     def fill(self):
-        self.load("plain", "--op", "put", "--sequential", "--seconds", "60")
-        self.load("ranged", "--op", "put", "--ranged", "--sequential", "--seconds", "60")
+        self.require_success(self.load("plain", "--op", "put", "--sequential", "--seconds", "60"))
+        self.require_success(self.load("ranged", "--op", "put", "--ranged", "--sequential", "--seconds", "60"))
 
     def measure(self, table, args, seconds, connections):
         before = self.cpu_seconds()
@@ -85,6 +90,7 @@ def measure_round(sides, table, args, seconds, connections):
     rows = []
     for side, cpu_before, done in zip(sides, before, runs):
         result = side.parse_result(done)
+        side.require_success(result)
         rows.append({"requests": result["requests"], "errors": result["errors"],
                      "cpu_us_per_op": 1e6 * (side.cpu_seconds() - cpu_before) / max(1, result["requests"])})
     return rows
