@@ -8,6 +8,7 @@ void addrbook_init(struct addrbook *b, uint64_t hold_ns) {
 
 void addrbook_deinit(struct addrbook *b) {
     tc_buf_deinit(&b->entries);
+    tc_buf_deinit(&b->order);
 }
 
 bool addrbook_place_set(struct addrbook_place *p, struct tc_slice store, const char *addr,
@@ -36,28 +37,59 @@ const struct addrbook_entry *addrbook_at(const struct addrbook *b, size_t at) {
     return entry_at(b, at);
 }
 
+static uint32_t *order_of(const struct addrbook *b) {
+    return (uint32_t *)(void *)b->order.data;
+}
+
+/* Return the first position in the order whose UUID is not below `store`. */
+static size_t position_of(const struct addrbook *b, const uint8_t *store) {
+    size_t low = 0, high = b->order.len / sizeof(uint32_t);
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        if (memcmp(entry_at(b, order_of(b)[middle])->place.store, store, ADDRBOOK_UUID_BYTES) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
 static struct addrbook_entry *find_entry(const struct addrbook *b, const uint8_t *store) {
-    for (size_t i = 0; i < addrbook_count(b); i++)
-        if (memcmp(entry_at(b, i)->place.store, store, ADDRBOOK_UUID_BYTES) == 0)
-            return entry_at(b, i);
-    return NULL;
+    size_t at = position_of(b, store);
+    struct addrbook_entry *e = at < addrbook_count(b) ? entry_at(b, order_of(b)[at]) : NULL;
+    return e && memcmp(e->place.store, store, ADDRBOOK_UUID_BYTES) == 0 ? e : NULL;
 }
 
 const struct addrbook_entry *addrbook_find(const struct addrbook *b, struct tc_slice store) {
     return store.len == ADDRBOOK_UUID_BYTES ? find_entry(b, store.data) : NULL;
 }
 
-static struct addrbook_entry *add_entry(struct addrbook *b, const struct addrbook_place *p) {
-    struct addrbook_entry *to = NULL, fresh = {.place = *p};
-    if (addrbook_count(b) < ADDRBOOK_ENTRIES_MAX) {
-        tc_buf_append(&b->entries, &fresh, sizeof fresh);
-        return entry_at(b, addrbook_count(b) - 1);
+/* Take the least valuable entry out of the order, and return its index. */
+static size_t evict_entry(struct addrbook *b) {
+    size_t index = 0;
+    for (size_t i = 1; i < addrbook_count(b); i++) {
+        const struct addrbook_entry *e = entry_at(b, i), *worst = entry_at(b, index);
+        if (e->listed != worst->listed ? worst->listed : e->spoke_ns < worst->spoke_ns)
+            index = i;
     }
-    for (size_t i = 0; i < addrbook_count(b); i++)
-        if (to == NULL || entry_at(b, i)->spoke_ns < to->spoke_ns)
-            to = entry_at(b, i);
-    *to = fresh;
-    return to;
+    size_t at = position_of(b, entry_at(b, index)->place.store);
+    b->order.len -= sizeof(uint32_t);
+    memmove(order_of(b) + at, order_of(b) + at + 1, b->order.len - at * sizeof(uint32_t));
+    return index;
+}
+
+static struct addrbook_entry *add_entry(struct addrbook *b, const struct addrbook_place *p) {
+    size_t index = addrbook_count(b);
+    if (index < ADDRBOOK_ENTRIES_MAX)
+        (void)tc_buf_extend(&b->entries, sizeof(struct addrbook_entry));
+    else
+        index = evict_entry(b);
+    size_t at = position_of(b, p->store), after_bytes = b->order.len - at * sizeof(uint32_t);
+    (void)tc_buf_extend(&b->order, sizeof(uint32_t));
+    memmove(order_of(b) + at + 1, order_of(b) + at, after_bytes);
+    order_of(b)[at] = (uint32_t)index;
+    *entry_at(b, index) = (struct addrbook_entry){.place = *p};
+    return entry_at(b, index);
 }
 
 bool addrbook_live(const struct addrbook *b, const struct addrbook_entry *e, uint64_t now_ns) {

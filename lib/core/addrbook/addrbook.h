@@ -14,17 +14,18 @@
  *
  * The module does no I/O and is single-threaded. The caller passes in all times, which must come
  * from one monotonic clock. At most ADDRBOOK_ENTRIES_MAX entries are kept on the heap. When the
- * book is full, the least recently active store is evicted.
+ * book is full, the least recently active store is evicted; cluster members are evicted last.
  */
 #ifndef TC_CORE_ADDRBOOK_H
 #define TC_CORE_ADDRBOOK_H
 
 #include "base/buf.h"
+#include "core/cluster/cluster_limits.h"
 
 enum {
     ADDRBOOK_UUID_BYTES = 16,
-    ADDRBOOK_ADDR_BYTES = 128, /* including the terminating NUL */
-    ADDRBOOK_ENTRIES_MAX = 1024,
+    ADDRBOOK_ADDR_BYTES = 128,                     /* including the terminating NUL */
+    ADDRBOOK_ENTRIES_MAX = 2 * CLUSTER_STORES_MAX, /* leaves room for stores that have left */
 };
 
 struct addrbook_place {
@@ -44,6 +45,7 @@ struct addrbook_entry {
 
 struct addrbook {
     struct tc_buf entries; /* struct addrbook_entry[] */
+    struct tc_buf order;   /* uint32_t[]: indexes of the entries, sorted by UUID */
     uint64_t hold_ns;
 };
 

@@ -20,12 +20,13 @@
 #ifndef TC_CORE_HEAL_H
 #define TC_CORE_HEAL_H
 
+#include "core/cluster/cluster_limits.h"
 #include "core/quorum/quorum.h"
 
 #define HEAL_NOWHERE UINT32_MAX /* no store */
 
 enum {
-    HEAL_STORES_MAX = 1024,
+    HEAL_STORES_MAX = CLUSTER_STORES_MAX,
     HEAL_RID_SPREAD = 256,   /* a new replica ID exceeds the highest by 1 to this much */
     HEAL_MEMBERS = 3,        /* a group that lost members grows back to this size */
     HEAL_PROMOTE_LAG = 4096, /* maximum lag, in entries, of a log replica being promoted */

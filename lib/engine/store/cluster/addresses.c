@@ -1,6 +1,7 @@
 #include "engine/store/cluster/addresses.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "base/probe.h"
 #include "engine/addrbook/exchange.h"
 #include "engine/store/cluster/directory.h"
@@ -178,6 +179,10 @@ enum {
     QUERY_STARTUP_MS = 100, /* after a start, all saved addresses may be stale */
     STARTUP_MS = 10000,
     QUERY_MS = 1000,
+    /* A response lists every store, so queries become rarer as the cluster grows. The limit keeps a
+     * new store visible to discovery, which forgets it after 30 s without news. */
+    STORES_PER_INTERVAL = 256,
+    INTERVALS_MAX = 4,
     SAVE_MS = 1000,
     LOG_EVERY_MS = 10000,
 };
@@ -334,7 +339,8 @@ void store__addresses_tick(struct store *s, uint64_t now_ns) {
     if (now_ns < a->query_ns || a->self.addr[0] == '\0')
         return;
     bool young = now_ns < s->opened_ns + (uint64_t)STARTUP_MS * STORE_MS_NS;
-    a->query_ns = now_ns + (uint64_t)(young ? QUERY_STARTUP_MS : QUERY_MS) * STORE_MS_NS;
+    uint64_t intervals = min_u64(1 + addrbook_count(&a->book) / STORES_PER_INTERVAL, INTERVALS_MAX);
+    a->query_ns = now_ns + intervals * (young ? QUERY_STARTUP_MS : QUERY_MS) * STORE_MS_NS;
     query_addresses(s);
 }
 

@@ -77,16 +77,14 @@ static enum heal_store_state state_of(const Tercet__Pb__DirectoryNode *n) {
 }
 
 static size_t find_node(const struct store_directory *d, struct tc_slice uuid) {
-    size_t at = 0;
-    while (d->pb && at < d->pb->n_nodes &&
-           !tc_slice_eq(proto_slice(d->pb->nodes[at]->store_uuid), uuid))
-        at++;
-    return d->pb && at < d->pb->n_nodes ? at : SIZE_MAX;
+    const struct heal_store *found = tc_map_get(&d->by_uuid, uuid);
+    return found ? (size_t)(found - d->stores) : SIZE_MAX;
 }
 
 static void clear_directory(struct store_directory *d) {
     if (d->pb)
         tercet__pb__directory__free_unpacked(d->pb, NULL);
+    tc_map_deinit(&d->by_uuid);
     free(d->stores);
     free(d->avoid_until_ns);
     *d = (struct store_directory){0};
@@ -113,6 +111,8 @@ static void adopt_directory(struct store *s, Tercet__Pb__Directory *pb_take) {
                                   .load = n->replicas};
         if (n->store_uuid.len == sizeof to->uuid)
             memcpy(to->uuid, n->store_uuid.data, sizeof to->uuid);
+        if (find_node(&next, proto_slice(n->store_uuid)) == SIZE_MAX)
+            (void)tc_map_put(&next.by_uuid, proto_slice(n->store_uuid), to);
         size_t old = find_node(s->cluster.directory, proto_slice(n->store_uuid));
         next.avoid_until_ns[i] = old != SIZE_MAX ? s->cluster.directory->avoid_until_ns[old] : 0;
     }

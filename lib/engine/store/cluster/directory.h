@@ -14,6 +14,7 @@ struct store_directory {
     Tercet__Pb__Directory *pb; /* NULL until the first directory arrives */
     struct heal_store *stores; /* one per element of pb->nodes; the zones borrow from pb */
     uint64_t *avoid_until_ns;  /* one per element of pb->nodes */
+    struct tc_map by_uuid;     /* to elements of `stores` */
 };
 
 /* Load the saved directory, if there is one.

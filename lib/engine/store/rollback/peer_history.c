@@ -4,6 +4,7 @@
 #include "base/crc32c.h"
 #include "base/mutant.h"
 #include "base/reader.h"
+#include "core/cluster/cluster_limits.h"
 #include "engine/store/rollback/history.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/runtime/file.h"
@@ -13,7 +14,7 @@
 
 enum {
     PEERS_VERSION = 1,
-    PEERS_MAX = 512,
+    PEERS_MAX = 2 * CLUSTER_STORES_MAX, /* leaves room for stores that have left */
     SAVE_MS = 1000,
     SILENCE_LEASES = 3,
     FLAG_ALL = 1,       /* the message has every history that its sender knows */
@@ -33,7 +34,9 @@ struct peer_history {
 };
 
 struct store_peer_histories {
-    struct tc_buf peers; /* struct peer_history[] */
+    struct tc_buf peers;   /* pointers to struct peer_history */
+    struct tc_map by_uuid; /* to the same */
+    bool saw_divergence;   /* a history records one, resolved or not */
     struct tc_buf field;
     bool dirty;
     bool saving;
@@ -41,18 +44,15 @@ struct store_peer_histories {
 };
 
 static size_t peer_count(const struct store_peer_histories *w) {
-    return w->peers.len / sizeof(struct peer_history);
+    return w->peers.len / sizeof(struct peer_history *);
 }
 
 static struct peer_history *peer_at(const struct store_peer_histories *w, size_t i) {
-    return (struct peer_history *)(void *)w->peers.data + i;
+    return ((struct peer_history **)(void *)w->peers.data)[i];
 }
 
 static struct peer_history *find_peer(const struct store_peer_histories *w, const uint8_t *store) {
-    for (size_t i = 0; i < peer_count(w); i++)
-        if (memcmp(peer_at(w, i)->history.store, store, HISTORY_UUID_BYTES) == 0)
-            return peer_at(w, i);
-    return NULL;
+    return tc_map_get(&w->by_uuid, tc_slice(store, HISTORY_UUID_BYTES));
 }
 
 /* A full table drops the store that was heard least recently. Valid until the next call. */
@@ -62,16 +62,19 @@ static struct peer_history *add_peer(struct store *s, const uint8_t *store) {
     if (p)
         return p;
     if (peer_count(w) < PEERS_MAX) {
-        (void)tc_buf_extend(&w->peers, sizeof *p);
-        p = peer_at(w, peer_count(w) - 1);
+        p = malloc(sizeof *p);
+        TC_ASSERT(p != NULL);
+        tc_buf_append(&w->peers, (const void *)&p, sizeof(struct peer_history *));
     } else {
         p = peer_at(w, 0);
         for (size_t i = 1; i < PEERS_MAX; i++)
             if (peer_at(w, i)->heard_ns < p->heard_ns)
                 p = peer_at(w, i);
+        (void)tc_map_del(&w->by_uuid, tc_slice(p->history.store, HISTORY_UUID_BYTES));
     }
     *p = (struct peer_history){.trusted = s->boot == 1};
     memcpy(p->history.store, store, HISTORY_UUID_BYTES);
+    (void)tc_map_put(&w->by_uuid, tc_slice(store, HISTORY_UUID_BYTES), p);
     return p;
 }
 
@@ -86,8 +89,10 @@ tc_err store__peer_history_open(struct store *s) {
     struct tc_reader r = tc_reader(tc_buf_slice(&content));
     if (err == TC_OK && tc_reader_u8(&r) == PEERS_VERSION &&
         !TC_MUTANT("peer-histories-not-durable"))
-        while (store__history_decode(&r, &h))
+        while (store__history_decode(&r, &h)) {
             add_peer(s, h.store)->history = h;
+            s->rollback.peers->saw_divergence |= h.diverged != 0;
+        }
     tc_buf_deinit(&content);
     return err == TC_ENOTFOUND || err == TC_ECORRUPT ? TC_OK : err;
 }
@@ -95,6 +100,9 @@ tc_err store__peer_history_open(struct store *s) {
 void store__peer_history_close(struct store *s) {
     if (s->rollback.peers == NULL)
         return;
+    for (size_t i = 0; i < peer_count(s->rollback.peers); i++)
+        free(peer_at(s->rollback.peers, i));
+    tc_map_deinit(&s->rollback.peers->by_uuid);
     tc_buf_deinit(&s->rollback.peers->peers);
     tc_buf_deinit(&s->rollback.peers->field);
     free(s->rollback.peers);
@@ -168,11 +176,14 @@ ProtobufCBinaryData store__peer_history_pack(struct store *s, const uint8_t *to)
     tc_buf_clear(&w->field);
     tc_buf_append_u8(&w->field, (uint8_t)((all ? FLAG_ALL : 0) | (wants ? FLAG_WANTS_ALL : 0)));
     store__history_encode(store__rollback_history(s), &w->field);
-    for (size_t i = 0; i < peer_count(w); i++) {
+    store__history_encode(&receiver->history, &w->field);
+    /* Usually only the history whose turn it is is relayed, and the others need no visit. */
+    bool visits_all = all || w->saw_divergence;
+    for (size_t i = visits_all ? 0 : turn; i < (visits_all ? peer_count(w) : turn + 1); i++) {
         const struct peer_history *p = peer_at(w, i);
         bool relayed =
             (all || i == turn || is_unresolved(&p->history)) && !TC_MUTANT("history-not-relayed");
-        if (p == receiver || relayed)
+        if (p != receiver && relayed)
             store__history_encode(&p->history, &w->field);
     }
     tc_buf_append_u32(&w->field, tc_crc32c(0, w->field.data, w->field.len));
@@ -188,6 +199,7 @@ static void merge_history(struct store *s, const struct history *h) {
     uint32_t diverged_before = known->diverged;
     if (store__history_merge(known, h))
         s->rollback.peers->dirty = true;
+    s->rollback.peers->saw_divergence |= known->diverged != 0;
     if (known->diverged > diverged_before && is_unresolved(known))
         store__rollback_diverged(s, known->store);
 }
@@ -224,11 +236,7 @@ void store__peer_history_receive(struct store *s, const uint8_t *from, struct tc
 }
 
 bool store__peer_history_saw_divergence(const struct store *s) {
-    struct store_peer_histories *w = s->rollback.peers;
-    for (size_t i = 0; i < peer_count(w); i++)
-        if (peer_at(w, i)->history.diverged != 0)
-            return true;
-    return false;
+    return s->rollback.peers->saw_divergence;
 }
 
 void store__peer_history_resolve(struct store *s) {

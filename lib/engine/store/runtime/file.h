@@ -13,7 +13,7 @@
 struct tc_fs;
 
 enum {
-    STORE_FILE_BYTES_MAX = 1 << 20,
+    STORE_FILE_BYTES_MAX = 4 << 20, /* fits the addresses or the histories of all stores */
 };
 
 /* Durably replace the file.

@@ -129,10 +129,15 @@ static void test_entry_limit(void **state) {
         snprintf(addr, sizeof addr, "n:%u", i);
         assert_true(addrbook_place_set(&p, tc_slice(uuid, sizeof uuid), addr, 1));
         assert_int_equal(addrbook_reported(&b, &p, (i + 1) * MS, (i + 1) * MS), ADDRBOOK_NEWS);
+        addrbook_list(&b, tc_slice(uuid, sizeof uuid), /* listed= */ i == 0);
     }
     assert_int_equal(addrbook_count(&b), ADDRBOOK_ENTRIES_MAX);
-    assert_string_equal(addr_of(&b, 0), ""); /* the least recently active store was evicted */
-    assert_string_equal(addr_of(&b, 1), "n:1");
+    assert_string_equal(addr_of(&b, 0), "n:0"); /* a member */
+    assert_string_equal(addr_of(&b, 1), "");    /* the least recently active of the others */
+    for (size_t i = 0; i < addrbook_count(&b); i++) {
+        const struct addrbook_entry *e = addrbook_at(&b, i);
+        assert_ptr_equal(addrbook_find(&b, tc_slice(e->place.store, ADDRBOOK_UUID_BYTES)), e);
+    }
     addrbook_deinit(&b);
 }
 
