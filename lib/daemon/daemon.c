@@ -6,6 +6,7 @@
 #include "daemon/config/reload.h"
 #include "daemon/metrics/process_metrics.h"
 #include "daemon/process/crashes.h"
+#include "daemon/process/file_limit.h"
 #include "daemon/worker.h"
 
 #include <errno.h>
@@ -210,6 +211,7 @@ bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, ch
     }
     if (!spec->serves_requests)
         daemon_sched_mark_background(&d->sched);
+    (void)daemon_raise_file_limit();
     daemon_crashes_begin();
     set_up_parts(d);
     report_ignored_options(d);

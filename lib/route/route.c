@@ -60,9 +60,7 @@ void route_free(struct route *r) {
     if (r->retry)
         daemon_worker_stop(r->retry);
     daemon_peers_close(r->memds);
-    for (size_t i = 0; i < r->peer_count; i++)
-        rpc_peer_close(r->peers[i].peer);
-    rpc_peer_close(r->retired);
+    route__peers_close_all(r);
     for (struct route__due *d = r->due, *next; d; d = next) {
         TC_ASSERT(d->call == NULL && d->find == NULL); /* only flush timers can remain */
         next = d->next;

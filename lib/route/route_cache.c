@@ -139,40 +139,39 @@ static struct route__partitions *get_or_create_partition_list(struct route *r, u
     return list;
 }
 
-static void insert_partition(struct route__partitions *list, struct route_partition *p) {
+/* Put `p` in the place of the partitions from `first` up to `end`. */
+static void replace_partitions(struct route__partitions *list, size_t first, size_t end,
+                               struct route_partition *p) {
     if (list->count == list->cap) {
         list->cap = list->cap ? list->cap * 2 : 4;
         list->at = realloc(list->at, list->cap * sizeof(struct route_partition *));
         TC_ASSERT(list->at != NULL);
     }
-    size_t at = upper_bound(list, tc_slice(p->pb->start.data, p->pb->start.len));
-    memmove(&list->at[at + 1], &list->at[at],
-            (list->count - at) * sizeof(struct route_partition *));
-    list->at[at] = p;
-    list->count++;
+    for (size_t i = first; i < end; i++)
+        route__partition_unref(list->at[i]);
+    memmove(&list->at[first + 1], &list->at[end],
+            (list->count - end) * sizeof(struct route_partition *));
+    list->at[first] = p;
+    list->count = list->count + 1 - (end - first);
     list->used = true;
 }
 
+/* Cached partitions do not overlap each other, so those that overlap `pb` are adjacent. */
 void route__partition_put(struct route *r, Tercet__Pb__Partition *pb) {
     struct route__partitions *list = get_or_create_partition_list(r, pb->table_id);
-    size_t kept = 0, before = list->count;
-    for (size_t i = 0; i < list->count; i++)
-        if (partitions_overlap(list->at[i]->pb, pb) && !is_newer_partition(pb, list->at[i]->pb)) {
+    size_t before = list->count, first = upper_bound(list, proto_slice(pb->start));
+    first -= first > 0 && partitions_overlap(list->at[first - 1]->pb, pb);
+    size_t end = first;
+    for (; end < list->count && partitions_overlap(list->at[end]->pb, pb); end++)
+        if (!is_newer_partition(pb, list->at[end]->pb)) {
             /* The cached entry is at least as new. */
             tercet__pb__partition__free_unpacked(pb, NULL);
             return;
         }
-    for (size_t i = 0; i < list->count; i++) {
-        if (partitions_overlap(list->at[i]->pb, pb))
-            route__partition_unref(list->at[i]);
-        else
-            list->at[kept++] = list->at[i];
-    }
-    list->count = kept;
     struct route_partition *p = calloc(1, sizeof *p);
     TC_ASSERT(p != NULL);
     *p = (struct route_partition){.refs = 1, .pb = pb};
-    insert_partition(list, p);
+    replace_partitions(list, first, end, p);
     r->partition_count = r->partition_count - before + list->count;
     route__partitions_make_room(r, pb->table_id);
     r->ready = r->ready || pb->table_id == SYSTEM_TABLE_ID;

@@ -105,6 +105,7 @@ tc_err rpc_start(const struct rpc_config *config, struct rpc **ret_rpc) {
     tc_list_init(&rpc->servers);
     tc_list_init(&rpc->peers);
     tc_list_init(&rpc->unary_calls);
+    tc_list_init(&rpc->unary_targets);
     tc_err err = set_identity(rpc, &config->self);
     if (err == TC_OK)
         err = rpc__tls_load(rpc, &config->tls);

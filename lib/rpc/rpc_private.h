@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/buf.h"
 #include "base/list.h"
+#include "base/map.h"
 #include "rpc/batch_private.h"
 #include "rpc/rpc.h"
 #include "rpc/server.h"
@@ -56,8 +57,6 @@ struct rpc__timers {
     bool stop;
     pthread_t thread;
 };
-
-struct rpc__unary_target;
 
 /* File metadata, used to detect that a file has changed without reading it. */
 struct rpc__stamp {
@@ -119,8 +118,9 @@ struct rpc {
     pthread_mutex_t lock;   /* guards the lists below */
     pthread_cond_t changed;
     struct tc_list servers, peers, unary_calls;
-    struct rpc__unary_target *unary_targets;
-    uint32_t unary_target_count, unary_call_count;
+    struct tc_list unary_targets; /* the least recently used first */
+    struct tc_map unary_targets_by_name;
+    uint32_t unary_call_count;
     bool stopping;
 };
 

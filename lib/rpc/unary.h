@@ -8,7 +8,8 @@
  *   TC_EUNSUPPORTED           the server has no such method
  *   TC_EAUTH                  the server belongs to another cluster; the call had no effect
  *
- * Calls to one target share a connection, and up to RPC_UNARY_TARGETS_MAX connections are cached.
+ * Calls to one target share a connection, and RPC_UNARY_TARGETS_KEPT connections are cached. More
+ * are cached, up to RPC_UNARY_TARGETS_MAX, as long as each is used at least once a minute.
  * While a connection's handshake is in progress, calls wait for it. Once the handshake has run for
  * 3 s, calls fail immediately until it has finished.
  */
@@ -19,7 +20,8 @@
 #include "rpc/peer.h"
 
 enum {
-    RPC_UNARY_TARGETS_MAX = 256,
+    RPC_UNARY_TARGETS_KEPT = 256,
+    RPC_UNARY_TARGETS_MAX = 8192,
     RPC_UNARY_CALLS_MAX = 1024, /* outstanding calls; further ones get TC_EBUSY */
 };
 

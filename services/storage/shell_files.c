@@ -2,7 +2,8 @@
  * replicas. */
 #include "shell.h"
 
-#include <sys/resource.h>
+#include "base/minmax.h"
+#include "daemon/process/file_limit.h"
 
 enum {
     FILES_MAX = 1024,
@@ -11,17 +12,7 @@ enum {
     FILES_MIN = 16,
 };
 
-/* The soft limit exists for programs that use select(). The hard limit is what the operator grants.
- */
 uint32_t shell_files_max(void) {
-    struct rlimit files;
-    if (getrlimit(RLIMIT_NOFILE, &files) != 0)
-        return FILES_MAX;
-    files.rlim_cur = files.rlim_max;
-    if (setrlimit(RLIMIT_NOFILE, &files) != 0)
-        (void)getrlimit(RLIMIT_NOFILE, &files);
-    if (files.rlim_cur == RLIM_INFINITY || files.rlim_cur / FILES_SHARE >= FILES_MAX)
-        return FILES_MAX;
-    uint32_t share = (uint32_t)files.rlim_cur / FILES_SHARE;
-    return share > FILES_MIN ? share : FILES_MIN;
+    uint64_t share = daemon_raise_file_limit() / FILES_SHARE;
+    return (uint32_t)max_u64(FILES_MIN, min_u64(share, FILES_MAX));
 }

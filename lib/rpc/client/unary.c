@@ -10,6 +10,7 @@
 enum {
     WATCH_MS = 100,         /* connectivity is checked at least this often, to notice a stop */
     CONNECT_WAIT_MS = 3000, /* calls wait for a channel's handshake until it is this old */
+    IDLE_MS = 60000,
 };
 
 /* The connection to a target. Calls hold references, so a broken one can be replaced while they
@@ -23,7 +24,8 @@ struct shared_channel {
 };
 
 struct rpc__unary_target {
-    struct rpc__unary_target *next;
+    struct tc_list link; /* rpc->unary_targets */
+    uint64_t used_ns;
     char name[RPC_NAME_BYTES_MAX];
     struct shared_channel *shared;
 };
@@ -63,37 +65,46 @@ static struct shared_channel *shared_new(struct rpc *rpc, const char *target) {
     return s;
 }
 
-/* Evict the least recently used target, because node addresses change over time. Its calls keep
- * their connection. */
-static void evict_oldest_target(struct rpc *rpc) {
-    struct rpc__unary_target **at = &rpc->unary_targets;
-    while ((*at)->next)
-        at = &(*at)->next;
-    shared_unref((*at)->shared);
-    free(*at);
-    *at = NULL;
-    rpc->unary_target_count--;
+static struct rpc__unary_target *oldest_target(const struct rpc *rpc) {
+    TC_ASSERT(!tc_list_empty(&rpc->unary_targets));
+    return TC_CONTAINER(rpc->unary_targets.next, struct rpc__unary_target, link);
 }
 
-/* Find or add the target and move it to the front of the list. The caller holds rpc->lock. */
+/* The target's calls keep their connection. */
+static void evict_oldest_target(struct rpc *rpc) {
+    struct rpc__unary_target *t = oldest_target(rpc);
+    tc_list_remove(&t->link);
+    (void)tc_map_del(&rpc->unary_targets_by_name, tc_slice_str(t->name));
+    shared_unref(t->shared);
+    free(t);
+}
+
+/* Targets are evicted because node addresses change over time. A process that polls every store
+ * must still keep all of its connections. */
+static bool has_too_many_targets(const struct rpc *rpc, uint64_t now_ns) {
+    size_t count = rpc->unary_targets_by_name.count;
+    return count >= RPC_UNARY_TARGETS_MAX ||
+           (count >= RPC_UNARY_TARGETS_KEPT &&
+            now_ns >= oldest_target(rpc)->used_ns + IDLE_MS * UINT64_C(1000000));
+}
+
+/* Find or add the target and move it to the end of the list. The caller holds rpc->lock. */
 static struct rpc__unary_target *find_target(struct rpc *rpc, const char *name) {
-    struct rpc__unary_target **at = &rpc->unary_targets, *t;
-    while (*at && strcmp((*at)->name, name) != 0)
-        at = &(*at)->next;
-    t = *at;
+    struct rpc__unary_target *t = tc_map_get(&rpc->unary_targets_by_name, tc_slice_str(name));
+    uint64_t now_ns = rpc__now_ns();
     if (t) {
-        *at = t->next;
+        tc_list_remove(&t->link);
     } else {
-        if (rpc->unary_target_count == RPC_UNARY_TARGETS_MAX)
+        while (has_too_many_targets(rpc, now_ns))
             evict_oldest_target(rpc);
         t = calloc(1, sizeof *t);
         TC_ASSERT(t != NULL);
         snprintf(t->name, sizeof t->name, "%s", name);
         t->shared = shared_new(rpc, name);
-        rpc->unary_target_count++;
+        (void)tc_map_put(&rpc->unary_targets_by_name, tc_slice_str(t->name), t);
     }
-    t->next = rpc->unary_targets;
-    rpc->unary_targets = t;
+    t->used_ns = now_ns;
+    tc_list_push_back(&rpc->unary_targets, &t->link);
     return t;
 }
 
@@ -364,11 +375,8 @@ void rpc__unary_stop(struct rpc *rpc) {
     }
     while (rpc->unary_call_count > 0)
         pthread_cond_wait(&rpc->changed, &rpc->lock);
-    while (rpc->unary_targets) {
-        struct rpc__unary_target *t = rpc->unary_targets;
-        rpc->unary_targets = t->next;
-        shared_unref(t->shared);
-        free(t);
-    }
+    while (!tc_list_empty(&rpc->unary_targets))
+        evict_oldest_target(rpc);
+    tc_map_deinit(&rpc->unary_targets_by_name);
     pthread_mutex_unlock(&rpc->lock);
 }
