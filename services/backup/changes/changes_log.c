@@ -1,7 +1,7 @@
 /* Reads the archived log between two points in time to find which items were written, and when. */
 #include "backup/changes/changes_private.h"
-#include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/map.h"
 #include "core/entry/entry.h"
 #include "core/index/index_aux.h"
 #include "core/paxos/paxos.h"
@@ -9,37 +9,25 @@
 #include "engine/archive/tails.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 enum {
-    GROUPS_MAX = 4096, /* per table, including successors from splits and merges */
     NS_PER_US = 1000,
     NS_PER_MS = 1000000,
 };
 
 struct log {
     struct changes *c;
-    uint64_t group_ids[GROUPS_MAX]; /* queue of groups, including those already read */
-    size_t count;
-    bool ends; /* according to the manifest, the period ends in this segment */
-    bool over; /* the rest of this group's log is after the period */
+    struct tc_buf queue;  /* uint64_t ids of the groups and their successors, read or not */
+    struct tc_map queued; /* the same ids */
+    bool ends;            /* according to the manifest, the period ends in this segment */
+    bool over;            /* the rest of this group's log is after the period */
     struct tc_buf object, scratch;
 };
 
-static tc_err add_group(struct log *l, uint64_t group_id) {
-    for (size_t i = 0; i < l->count; i++)
-        if (l->group_ids[i] == group_id)
-            return TC_OK;
-    if (l->count == GROUPS_MAX)
-        return TC_ELIMIT;
-    l->group_ids[l->count++] = group_id;
-    return TC_OK;
-}
-
-static tc_err add_groups(struct log *l, const uint64_t *group_ids, size_t count) {
+static void add_groups(struct log *l, const uint64_t *group_ids, size_t count) {
     for (size_t i = 0; i < count; i++)
-        TC_TRY(add_group(l, group_ids[i]));
-    return TC_OK;
+        if (tc_map_put(&l->queued, tc_map_u64_key(&group_ids[i]), l) == NULL)
+            tc_buf_append(&l->queue, &group_ids[i], sizeof group_ids[i]);
 }
 
 /* ---- entries */
@@ -83,13 +71,16 @@ static tc_err process_entry(struct log *l, const struct archive_entry *e) {
         return mark_write(l, e->body);
     case PAXOS_SPLIT:
         TC_TRY(entry_split_decode(e->body, &split));
-        return add_groups(l, split.group_ids, 2);
+        add_groups(l, split.group_ids, 2);
+        return TC_OK;
     case PAXOS_SEAL:
         TC_TRY(entry_seal_decode(e->body, &seal));
-        return add_groups(l, &seal.merged_group_id, 1);
+        add_groups(l, &seal.merged_group_id, 1);
+        return TC_OK;
     case PAXOS_MERGE:
         TC_TRY(entry_merge_decode(e->body, &merge));
-        return add_groups(l, &merge.merged_group_id, 1);
+        add_groups(l, &merge.merged_group_id, 1);
+        return TC_OK;
     default:
         return TC_OK;
     }
@@ -169,14 +160,14 @@ static tc_err read_group(struct log *l, uint64_t group_id) {
 
 tc_err changes__read_log(struct changes *c, const Tercet__Pb__TableDescriptor *d) {
     TC_TRY(restore_history_wait(c->config.env, c->config.nodes, c->config.to_ms, d, c->why));
-    struct log *l = calloc(1, sizeof *l);
-    TC_ASSERT(l != NULL);
-    l->c = c;
-    tc_err err = add_groups(l, d->group_ids, d->n_group_ids);
-    for (size_t i = 0; i < l->count && err == TC_OK; i++)
-        err = read_group(l, l->group_ids[i]);
-    tc_buf_deinit(&l->object);
-    tc_buf_deinit(&l->scratch);
-    free(l);
+    struct log l = {.c = c};
+    tc_err err = TC_OK;
+    add_groups(&l, d->group_ids, d->n_group_ids);
+    for (size_t i = 0; i < l.queued.count && err == TC_OK; i++)
+        err = read_group(&l, ((const uint64_t *)(const void *)l.queue.data)[i]);
+    tc_map_deinit(&l.queued);
+    tc_buf_deinit(&l.queue);
+    tc_buf_deinit(&l.object);
+    tc_buf_deinit(&l.scratch);
     return err;
 }

@@ -48,9 +48,8 @@ struct part {
 struct loader {
     struct jobs *jobs;
     const Tercet__Pb__TableDescriptor *table;
-    struct part *parts; /* fixed: the table is not split or merged while it is loaded */
+    struct part *parts; /* in key order; the table is not split or merged while it is loaded */
     size_t part_count;
-    size_t at;    /* partition of the previous item */
     size_t bytes; /* total size of all batches */
     uint64_t written;
     struct tc_buf why;
@@ -331,10 +330,21 @@ static bool covers_key(const struct part *p, struct tc_slice key) {
     return key_in_range(key, tc_buf_slice(&p->start), tc_buf_slice(&p->end));
 }
 
+/* Return the last partition that starts at or before the key, or else the first. */
+static struct part *part_for_key(const struct loader *l, struct tc_slice key) {
+    size_t low = 0, high = l->part_count;
+    while (high - low > 1) {
+        size_t middle = (low + high) / 2;
+        if (tc_slice_cmp(tc_buf_slice(&l->parts[middle].start), key) <= 0)
+            low = middle;
+        else
+            high = middle;
+    }
+    return &l->parts[low];
+}
+
 tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
-    for (size_t i = 0; i < l->part_count && !covers_key(&l->parts[l->at], key); i++)
-        l->at = i;
-    struct part *p = &l->parts[l->at];
+    struct part *p = part_for_key(l, key);
     if (!covers_key(p, key)) {
         tc_buf_append_str(&l->why, "no partition of the new table covers the key of an item");
         return TC_EINVAL;
