@@ -14,7 +14,7 @@
 
 enum {
     COMMAND_EXIT_USAGE = 2,
-    COMMAND_LIST_MAX = 64,
+    COMMAND_LIST_MAX = 4096, /* enough to name every store, or every partition of a table */
 };
 
 #define COMMAND_ARGS_UNLIMITED SIZE_MAX

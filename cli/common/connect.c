@@ -3,6 +3,7 @@
 #include "cli/local/process.h"
 #include "cli/options.h"
 #include "daemon/listen.h"
+#include "daemon/process/file_limit.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -116,15 +117,14 @@ static bool add_local(struct cluster *c, const char *data, bool *ret_more) {
     memcpy(c->local_directory, l.data, sizeof c->local_directory);
     for (size_t i = 0; i < l.count; i++) {
         const struct layout_daemon *d = &l.daemons[i];
-        char *to = NULL;
-        if (strcmp(d->kind, "storage") == 0 && c->storage_count < CLUSTER_NODES_MAX)
-            to = c->storage[c->storage_count++];
+        char addr[32];
+        snprintf(addr, sizeof addr, "127.0.0.1:%u", d->rpc_port);
+        if (strcmp(d->kind, "storage") == 0)
+            cluster_add_storage(c, addr);
         else if (strcmp(d->kind, "scrubber") == 0)
-            to = c->scrubbers[c->scrubber_count++];
+            cluster_add_scrubbers(c, addr);
         else if (strcmp(d->kind, "router") == 0 && l.listen[0])
             c->public_secret |= router_accepts_public_secret(d->admin_port);
-        if (to)
-            snprintf(to, CLUSTER_ADDR_BYTES_MAX, "127.0.0.1:%u", d->rpc_port);
     }
     *ret_more = l.store_threads > 1;
     return true;
@@ -172,6 +172,7 @@ bool connect_cluster(struct cluster *c, struct cluster_options options,
                                 .any_cluster =
                                     options.name == NULL && access != COMMAND_CHANGES_CLUSTER,
                                 .tls = options.tls};
+    (void)daemon_raise_file_limit();
     tc_err err = rpc_start(&config, &c->rpc);
     if (err != TC_OK)
         fprintf(stderr, "tercet: cannot start RPC: %s; check the --tls files\n", tc_err_text(err));

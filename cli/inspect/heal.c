@@ -64,13 +64,12 @@ static const char *change_name(Tercet__Pb__ChangeState s) {
 static const char *node_of_replica(const struct cluster *c, const struct group *g,
                                    uint32_t replica_id) {
     const Tercet__Pb__Member *m = group_replica(g, replica_id);
-    for (size_t i = 0; m == NULL && i < c->storage_count; i++)
-        for (size_t k = 0; c->reports[i] && k < c->reports[i]->n_replicas; k++) {
-            const Tercet__Pb__ReplicaInfo *r = c->reports[i]->replicas[k];
-            if (r->partition && r->partition->group_id == g->group_id &&
-                r->replica_id == replica_id)
-                return c->reports[i]->node;
-        }
+    for (size_t i = 0; m == NULL && i < c->storage_count; i++) {
+        const Tercet__Pb__ReplicaInfo *r =
+            c->reports[i] ? groups_reported(c->reports[i], g->group_id) : NULL;
+        if (r && r->replica_id == replica_id)
+            return c->reports[i]->node;
+    }
     return m ? m->node : "?";
 }
 

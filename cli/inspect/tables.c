@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static struct { bool all; } options;
@@ -26,12 +27,29 @@ struct totals {
     uint64_t outbox;
 };
 
+static int by_table_id(const void *a, const void *b) {
+    const struct group *x = a, *y = b;
+    return (x->table_id > y->table_id) - (x->table_id < y->table_id);
+}
+
+/* Return the groups of one table or global index. `all` is sorted by table id. */
+static struct groups groups_of_table(const struct groups *all, uint64_t table_id) {
+    const struct group key = {.table_id = table_id};
+    struct groups g = {.at = bsearch(&key, all->at, all->count, sizeof key, by_table_id)};
+    while (g.at && g.at > all->at && g.at[-1].table_id == table_id)
+        g.at--;
+    while (g.at && g.at + g.count < all->at + all->count && g.at[g.count].table_id == table_id)
+        g.count++;
+    return g;
+}
+
 static struct totals sum_groups(const struct groups *g, uint64_t table_id,
                                 uint64_t schema_version) {
     struct totals h = {0};
-    for (size_t i = 0; table_id && i < g->count; i++) {
-        const Tercet__Pb__ReplicaInfo *leader = g->at[i].leader;
-        if (g->at[i].table_id != table_id || (leader && leader->split && leader->split->state > 1))
+    const struct groups own = groups_of_table(g, table_id);
+    for (size_t i = 0; table_id && i < own.count; i++) {
+        const Tercet__Pb__ReplicaInfo *leader = own.at[i].leader;
+        if (leader && leader->split && leader->split->state > 1)
             continue;
         h.groups++;
         if (leader == NULL)
@@ -47,9 +65,10 @@ static struct totals sum_groups(const struct groups *g, uint64_t table_id,
 
 static size_t count_backfilled(const struct groups *g, uint64_t table_id, uint32_t id) {
     size_t done = 0;
-    for (size_t i = 0; i < g->count; i++) {
-        const Tercet__Pb__ReplicaInfo *leader = g->at[i].leader;
-        for (size_t k = 0; g->at[i].table_id == table_id && leader && k < leader->n_backfills; k++)
+    const struct groups own = groups_of_table(g, table_id);
+    for (size_t i = 0; i < own.count; i++) {
+        const Tercet__Pb__ReplicaInfo *leader = own.at[i].leader;
+        for (size_t k = 0; leader && k < leader->n_backfills; k++)
             done += leader->backfills[k]->id == id && leader->backfills[k]->done;
     }
     return done;
@@ -148,8 +167,10 @@ static void print_tables(const struct records *r, const struct groups *g, bool j
 static int run_tables(const struct command_call *call) {
     struct view v;
     bool is_open = view_open_or_report(&v, call->cluster);
-    if (is_open)
+    if (is_open) {
+        qsort(v.groups.at, v.groups.count, sizeof *v.groups.at, by_table_id);
         print_tables(&v.records, &v.groups, call->json);
+    }
     view_close(&v);
     return is_open ? 0 : 1;
 }

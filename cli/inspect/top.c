@@ -3,6 +3,7 @@
 #include "admin/clock.h"
 #include "admin/groups.h"
 #include "admin/records.h"
+#include "base/assert.h"
 #include "base/map.h"
 #include "cli/commands.h"
 #include "cli/common/json.h"
@@ -45,7 +46,7 @@ struct top {
     bool json;
     struct tc_map before; /* each replica's counters at the previous sample */
     uint64_t before_ms;
-    struct load nodes[CLUSTER_NODES_MAX];
+    struct load *nodes; /* one for each store */
     struct row *rows;
     size_t count;
 };
@@ -282,6 +283,8 @@ static int sample_and_print(struct top *t, uint64_t interval_ms, uint64_t count)
 
 static int run_top(const struct command_call *call) {
     struct top t = {.cluster = call->cluster, .json = call->json};
+    t.nodes = calloc(t.cluster->storage_count + 1, sizeof *t.nodes);
+    TC_ASSERT(t.nodes != NULL);
     uint64_t count = options.count == 0 && call->json ? 1 : options.count;
     int code = sample_and_print(&t, options.interval_s * 1000, count);
     size_t at = 0;
@@ -289,6 +292,7 @@ static int run_top(const struct command_call *call) {
     void *value;
     while (tc_map_next(&t.before, &at, &key, &value))
         free(value);
+    free(t.nodes);
     tc_map_deinit(&t.before);
     free(t.rows);
 

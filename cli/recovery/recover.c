@@ -305,13 +305,12 @@ static int plan_and_apply(struct job *j) {
 
 static int recover_quorums(const struct command_call *call) {
     struct job j = {.recovery = {.cluster = call->cluster,
-                                 .options = {.lost_count = options.lost.count,
+                                 .options = {.lost = options.lost.items,
+                                             .lost_count = options.lost.count,
                                              .without_archive = options.without_archive,
                                              .reporter = &reporter},
                                  .on_children = print_children},
                     .json = call->json};
-    for (size_t i = 0; i < options.lost.count; i++)
-        j.recovery.options.lost[i] = options.lost.items[i];
     int code = plan_and_apply(&j);
     free(j.gone);
     recover_plan_free(&j.recovery.plan);
@@ -344,7 +343,7 @@ static int run_recover(const struct command_call *call) {
 }
 
 static const struct command_option recover_options[] = {
-    {"--lost", .value = "NODE|DISK", .list = &options.lost, .max = RECOVER_LOST_MAX,
+    {"--lost", .value = "NODE|DISK", .list = &options.lost, .max = COMMAND_LIST_MAX,
      .help = "Declare a disk lost, by the name of its node or by its id. May be repeated."},
     {"--apply", .value = "PLAN", .text = &options.apply,
      .help = "Apply the plan with this id. Writes that were stored only on the lost disks cannot "

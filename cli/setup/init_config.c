@@ -29,17 +29,22 @@ void init_config_address(const char *host, unsigned long port, struct tc_buf *re
     tc_buf_printf(ret_text, strchr(host, ':') ? "[%s]:%lu" : "%s:%lu", host, port);
 }
 
-/* "option = HOST:PORT,..." of the machines that run the daemon `of`. */
-static void append_list(const struct plan *p, const char *option, const char *of, unsigned port,
-                        struct tc_buf *text) {
+/* "option = HOST:PORT,..." of the machines that run the daemon `of`, from machine `first` on. */
+static void append_list_from(const struct plan *p, size_t first, const char *option, const char *of,
+                             unsigned port, struct tc_buf *text) {
     tc_buf_printf(text, "%s = ", option);
-    for (size_t i = 0, count = 0; i < p->count && count < LIST_ADDRESSES_MAX; i++) {
+    for (size_t i = first, count = 0; i < p->count && count < LIST_ADDRESSES_MAX; i++) {
         if (!plan_runs(p, i, of))
             continue;
         tc_buf_append_str(text, count++ ? "," : "");
         init_config_address(p->machines[i].host, port, text);
     }
     tc_buf_append_str(text, "\n");
+}
+
+static void append_list(const struct plan *p, const char *option, const char *of, unsigned port,
+                        struct tc_buf *text) {
+    append_list_from(p, 0, option, of, port, text);
 }
 
 static void append_url(const struct plan *p, const char *option, const char *url,
@@ -71,7 +76,8 @@ static void append_head(const struct plan *p, size_t at, struct tc_buf *text) {
     append_list(p, "gac", "gac", rpc_port_of("gac"), text);
     /* One storage node per zone is enough, because each one knows the others. */
     append_list(p, "storage", "memds", rpc_port_of("storage"), text);
-    append_list(p, "routers", "router", INIT_PORT_HTTP, text);
+    /* A canary probes the routers of its own block of machines, so every router is probed. */
+    append_list_from(p, at - at % LIST_ADDRESSES_MAX, "routers", "router", INIT_PORT_HTTP, text);
     append_list(p, "scrubber", "scrubber", rpc_port_of("scrubber"), text);
     append_list(p, "archiver", "archiver", rpc_port_of("archiver"), text);
     append_url(p, "archive", p->archive, text);

@@ -11,7 +11,7 @@
 #include "base/buf.h"
 
 enum {
-    PLAN_MACHINES_MAX = 64,
+    PLAN_MACHINES_MAX = 1024, /* each may run several stores */
     PLAN_HOST_BYTES = 256,
     PLAN_NAME_BYTES = 65,
     PLAN_URL_BYTES = 1025,

@@ -13,7 +13,6 @@
 #include <stdbool.h>
 
 enum {
-    STATUS_DAEMONS_MAX = 512,
     STATUS_NAME_BYTES = 129,
     STATUS_TEXT_BYTES = 512,
 };
@@ -45,7 +44,7 @@ struct status {
     bool is_local;    /* started by `tercet local up` */
     bool is_complete; /* `daemons` covers every role, not only the storage nodes */
     double now_s;     /* Unix time */
-    struct status_daemon daemons[STATUS_DAEMONS_MAX];
+    struct status_daemon *daemons;
     size_t daemon_count;
     /* Problems come first, with likely root causes at the front. Warnings follow. */
     struct status_finding *findings;
@@ -65,6 +64,8 @@ void status_check_reports(struct status *s);
 void status_print(const struct status *s, bool json);
 void status_deinit(struct status *s);
 
+/* Append a zeroed daemon. The result is valid until the next call. */
+struct status_daemon *status_add_daemon(struct status *s);
 void status_add(struct status *s, bool is_problem, const struct status_advice *advice,
                 const char *format, ...) __attribute__((format(printf, 4, 5)));
 size_t status_problem_count(const struct status *s);

@@ -27,11 +27,20 @@ void status_add(struct status *s, bool is_problem, const struct status_advice *a
             *c = '?';
 }
 
+struct status_daemon *status_add_daemon(struct status *s) {
+    s->daemons = reallocarray(s->daemons, s->daemon_count + 1, sizeof *s->daemons);
+    TC_ASSERT(s->daemons != NULL);
+    s->daemons[s->daemon_count] = (struct status_daemon){.err = TC_OK};
+    return &s->daemons[s->daemon_count++];
+}
+
 void status_deinit(struct status *s) {
     for (size_t i = 0; i < s->daemon_count; i++)
         if (s->daemons[i].report)
             tercet__pb__health_reply__free_unpacked(s->daemons[i].report, NULL);
+    free(s->daemons);
     free(s->findings);
+    s->daemons = NULL;
     s->findings = NULL;
     s->daemon_count = s->finding_count = 0;
 }

@@ -1,44 +1,38 @@
 #include "status.h"
 
 #include "admin/cluster.h"
+#include "base/assert.h"
+#include "catalog/fan.h"
 #include "cli/common/files.h"
 #include "cli/local/layout.h"
 #include "daemon/config/config_line.h"
 #include "daemon/discovery.h"
 #include "daemon/rpc/health.h"
 #include "env/posix/posix.h"
-#include "rpc/unary.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 /* ---- which daemons there should be */
 
-static struct status_daemon *add_daemon(struct status *s, const char *role, const char *node,
-                                        const char *zone, const char *address) {
-    if (s->daemon_count == STATUS_DAEMONS_MAX) {
-        fprintf(stderr, "tercet status: there are more than %d daemons\n", STATUS_DAEMONS_MAX);
-        return NULL;
-    }
-    struct status_daemon *d = &s->daemons[s->daemon_count++];
-    *d = (struct status_daemon){.err = TC_OK};
+static void add_daemon(struct status *s, const char *role, const char *node, const char *zone,
+                       const char *address) {
+    struct status_daemon *d = status_add_daemon(s);
     snprintf(d->role, sizeof d->role, "%s", role);
     snprintf(d->node, sizeof d->node, "%s", node);
     snprintf(d->zone, sizeof d->zone, "%s", zone);
     snprintf(d->address, sizeof d->address, "%s", address);
-    return d;
 }
 
-static bool add_local(struct status *s, const char *directory) {
+static void add_local(struct status *s, const char *directory) {
     struct layout l = {0};
     snprintf(l.data, sizeof l.data, "%s", directory);
     s->is_local = s->is_complete = layout_load(&l) == TC_OK;
     for (size_t i = 0; i < l.count; i++) {
         char address[32], zone[] = {l.daemons[i].zone, '\0'};
         snprintf(address, sizeof address, "127.0.0.1:%u", l.daemons[i].rpc_port);
-        if (add_daemon(s, l.daemons[i].kind, l.daemons[i].node, zone, address) == NULL)
-            return false;
+        add_daemon(s, l.daemons[i].kind, l.daemons[i].node, zone, address);
     }
-    return true;
 }
 
 /* Add every instance behind a "dns+" name. A service without any is added under its name, so that
@@ -47,14 +41,14 @@ static bool add_instances(struct status *s, const struct status_daemon *service,
     const char *name = daemon_discovery_name(service->address);
     struct daemon_discovered found = {0};
     tc_err err = daemon_discovery_resolve(name, &found, /* ret_why= */ NULL);
+    if (err == TC_ENOTFOUND && !is_optional)
+        add_daemon(s, service->role, service->node, service->zone, name);
     if (err == TC_ENOTFOUND)
-        return is_optional ||
-               add_daemon(s, service->role, service->node, service->zone, name) != NULL;
+        return true;
     if (err != TC_OK)
         fprintf(stderr, "tercet status: %s has more than %d addresses\n", name, DAEMON_ADDRS_MAX);
     for (size_t i = 0; i < found.count; i++)
-        if (add_daemon(s, service->role, service->node, service->zone, found.addresses[i]) == NULL)
-            return false;
+        add_daemon(s, service->role, service->node, service->zone, found.addresses[i]);
     return err == TC_OK;
 }
 
@@ -68,12 +62,12 @@ static bool add_line(struct status *s, const char *directory, const char *text, 
     if (fields >= 4 && daemon_discovery_name(d.address))
         return add_instances(s, &d, /* is_optional= */ strcmp(flag, "optional") == 0);
     if (fields >= 4)
-        return add_daemon(s, d.role, d.node, d.zone, d.address) != NULL;
-    if (fields > 0)
+        add_daemon(s, d.role, d.node, d.zone, d.address);
+    else if (fields > 0)
         fprintf(stderr,
                 "tercet status: %s/daemons: expected ROLE NODE ZONE HOST:PORT, not '%.*s'\n",
                 directory, (int)strcspn(line, "\r\n"), line);
-    return fields <= 0;
+    return fields <= 0 || fields >= 4;
 }
 
 /* The file `daemons` is in the same directory as the configuration file. */
@@ -99,57 +93,37 @@ static bool add_listed(struct status *s, const char *config) {
 }
 
 /* The cluster's directory may know storage nodes that the list lacks. */
-static bool add_discovered(struct status *s, const struct cluster *c) {
+static void add_discovered(struct status *s, const struct cluster *c) {
     for (size_t i = 0; i < c->storage_count; i++) {
         bool is_listed = false;
         for (size_t k = 0; k < s->daemon_count && !is_listed; k++)
             is_listed = strcmp(s->daemons[k].address, c->storage[i]) == 0;
-        if (!is_listed && add_daemon(s, "storage", c->storage[i], "", c->storage[i]) == NULL)
-            return false;
+        if (!is_listed)
+            add_daemon(s, "storage", c->storage[i], "", c->storage[i]);
     }
-    return true;
 }
 
 /* ---- their reports */
 
-struct round {
-    pthread_mutex_t lock;
-    pthread_cond_t responded;
-    size_t pending;
-    struct request {
-        struct round *round;
-        struct status_daemon *daemon;
-    } requests[STATUS_DAEMONS_MAX];
-};
-
-static void on_report(void *user, const struct rpc_reply *reply) {
-    const struct request *q = user;
-    struct status_daemon *d = q->daemon;
-    if (reply->err == TC_OK)
-        d->report = tercet__pb__health_reply__unpack(NULL, reply->payload.len, reply->payload.data);
-    d->err = reply->err == TC_OK && d->report == NULL ? TC_ECORRUPT : reply->err;
-    pthread_mutex_lock(&q->round->lock);
-    q->round->pending--;
-    pthread_cond_signal(&q->round->responded);
-    pthread_mutex_unlock(&q->round->lock);
-}
-
-/* Send all requests concurrently, so that unreachable machines cost only one deadline in total. */
+/* Send the requests concurrently, so that unreachable machines do not each cost a deadline. */
 static void request_reports(struct rpc *rpc, struct status *s) {
-    struct round r = {.lock = PTHREAD_MUTEX_INITIALIZER,
-                      .responded = PTHREAD_COND_INITIALIZER,
-                      .pending = s->daemon_count};
+    const struct catalog_fan fan = {rpc, DAEMON_HEALTH_METHOD, .deadline_ms = CLUSTER_DEADLINE_MS};
+    const char **addrs = (const char **)calloc(s->daemon_count + 1, sizeof *addrs);
+    struct catalog_response *responses = calloc(s->daemon_count + 1, sizeof *responses);
+    TC_ASSERT(addrs != NULL && responses != NULL);
+    for (size_t i = 0; i < s->daemon_count; i++)
+        addrs[i] = s->daemons[i].address;
+    catalog_fan(&fan, addrs, s->daemon_count, responses);
     for (size_t i = 0; i < s->daemon_count; i++) {
-        r.requests[i] = (struct request){&r, &s->daemons[i]};
-        tc_err err = rpc_unary(rpc, s->daemons[i].address, DAEMON_HEALTH_METHOD, TC_SLICE_EMPTY,
-                               CLUSTER_DEADLINE_MS, on_report, &r.requests[i]);
-        if (err != TC_OK)
-            on_report(&r.requests[i], &(struct rpc_reply){.err = err});
+        struct status_daemon *d = &s->daemons[i];
+        struct catalog_response *r = &responses[i];
+        if (r->err == TC_OK)
+            d->report = tercet__pb__health_reply__unpack(NULL, r->payload.len, r->payload.data);
+        d->err = r->err == TC_OK && d->report == NULL ? TC_ECORRUPT : r->err;
+        tc_buf_deinit(&r->payload);
     }
-    pthread_mutex_lock(&r.lock);
-    while (r.pending > 0)
-        pthread_cond_wait(&r.responded, &r.lock);
-    pthread_mutex_unlock(&r.lock);
+    free(responses);
+    free((void *)addrs);
 }
 
 static bool has_reported(const struct status *s, size_t count, const Tercet__Pb__HealthReply *r) {
@@ -182,9 +156,11 @@ static void name_and_deduplicate(struct status *s) {
 bool status_gather(const struct cluster *c, struct status *ret_status) {
     struct status *s = ret_status;
     s->cluster = c->name;
-    if ((c->local_directory[0] && !add_local(s, c->local_directory)) ||
-        (c->config && !add_listed(s, c->config)) || !add_discovered(s, c))
+    if (c->local_directory[0])
+        add_local(s, c->local_directory);
+    if (c->config && !add_listed(s, c->config))
         return false;
+    add_discovered(s, c);
     request_reports(c->rpc, s);
     name_and_deduplicate(s);
     s->now_s = (double)posix_wall_ms() / 1000;

@@ -1,5 +1,7 @@
 #include "admin/cluster.h"
 
+#include "base/assert.h"
+#include "catalog/fan.h"
 #include "catalog/stores.h"
 #include "daemon/discovery.h"
 #include "proto/bytes.h"
@@ -10,12 +12,33 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-void cluster_add_storage(struct cluster *c, const char *list) {
-    while (*list && c->storage_count < CLUSTER_NODES_MAX) {
-        size_t len = strcspn(list, ",");
-        snprintf(c->storage[c->storage_count++], CLUSTER_ADDR_BYTES_MAX, "%.*s", (int)len, list);
-        list += len + (list[len] == ',');
+enum {
+    REPORTS_AT_ONCE = 64, /* a report may have megabytes, and each has its own deadline */
+};
+
+static void add_store(struct cluster *c, struct tc_slice addr) {
+    const size_t count = c->storage_count + 1;
+    char *text = tc_arena_calloc(&c->addresses, addr.len + 1, 1);
+    c->storage = (const char **)reallocarray((void *)c->storage, count, sizeof *c->storage);
+    c->reports =
+        (Tercet__Pb__NodeInfoReply **)reallocarray((void *)c->reports, count, sizeof(void *));
+    TC_ASSERT(text != NULL && c->storage != NULL && c->reports != NULL);
+    memcpy(text, addr.data, addr.len);
+    c->storage[c->storage_count] = text;
+    c->reports[c->storage_count++] = NULL;
+}
+
+static void discard_reports(struct cluster *c) {
+    for (size_t i = 0; i < c->storage_count; i++) {
+        if (c->reports[i])
+            tercet__pb__node_info_reply__free_unpacked(c->reports[i], NULL);
+        c->reports[i] = NULL;
     }
+}
+
+void cluster_add_storage(struct cluster *c, const char *list) {
+    for (struct tc_slice rest = tc_slice_str(list); rest.len > 0;)
+        add_store(c, tc_slice_cut(&rest, ','));
 }
 
 void cluster_add_scrubbers(struct cluster *c, const char *list) {
@@ -26,37 +49,29 @@ void cluster_add_scrubbers(struct cluster *c, const char *list) {
     }
 }
 
-static bool is_known_store(const struct catalog_stores *stores, const char *addr) {
+/* Keep the given addresses in their order, and append the discovered ones. */
+static void adopt_stores(struct cluster *c, const struct catalog_stores *stores) {
+    struct tc_map fresh = {0};
+    size_t kept = 0;
+    discard_reports(c);
     for (size_t i = 0; i < stores->count; i++)
-        if (strcmp(stores->addrs[i], addr) == 0)
-            return true;
-    return false;
-}
-
-static bool is_named(const struct cluster *c, size_t count, const char *addr) {
-    for (size_t i = 0; i < count; i++)
-        if (strcmp(c->storage[i], addr) == 0)
-            return true;
-    return false;
+        (void)tc_map_put(&fresh, tc_slice_str(stores->addrs[i]), &stores->at[i]);
+    for (size_t i = 0; i < c->storage_count; i++)
+        if (tc_map_del(&fresh, tc_slice_str(c->storage[i])))
+            c->storage[kept++] = c->storage[i];
+    c->storage_count = kept;
+    for (size_t i = 0; i < stores->count; i++)
+        if (tc_map_get(&fresh, tc_slice_str(stores->addrs[i])))
+            add_store(c, tc_slice_str(stores->addrs[i]));
+    tc_map_deinit(&fresh);
 }
 
 void cluster_discover(struct cluster *c) {
-    static struct catalog_stores stores;
-    const char *seeds[CLUSTER_NODES_MAX];
-    for (size_t i = 0; i < c->storage_count; i++)
-        seeds[i] = c->storage[i];
-    catalog_stores_init(&stores, c->rpc, seeds, c->storage_count);
-    if (!catalog_stores_find(&stores))
-        return;
-    /* Keep the given addresses in their order, and append the discovered ones. */
-    size_t kept = 0, named = c->storage_count;
-    for (size_t i = 0; i < named; i++)
-        if (is_known_store(&stores, c->storage[i]))
-            memmove(c->storage[kept++], c->storage[i], sizeof c->storage[i]);
-    c->storage_count = kept;
-    for (size_t i = 0; i < stores.count && c->storage_count < CLUSTER_NODES_MAX; i++)
-        if (!is_named(c, kept, stores.addrs[i]))
-            snprintf(c->storage[c->storage_count++], sizeof c->storage[0], "%s", stores.addrs[i]);
+    struct catalog_stores stores;
+    catalog_stores_init(&stores, c->rpc, c->storage, c->storage_count);
+    if (catalog_stores_find(&stores))
+        adopt_stores(c, &stores);
+    catalog_stores_deinit(&stores);
 }
 
 /* Replace each "dns+" entry by its addresses. A name that does not resolve stays as a plain one, so
@@ -91,21 +106,26 @@ void cluster_choose_scrubber(struct cluster *c) {
 }
 
 static size_t request_node_info(struct cluster *c, struct tc_slice request) {
+    const struct catalog_fan fan = {c->rpc, "/tercet.Storage/NodeInfo", request,
+                                    CLUSTER_DEADLINE_MS, REPORTS_AT_ONCE};
+    struct catalog_response *responses = calloc(c->storage_count + 1, sizeof *responses);
+    const char *rejected_by = NULL;
     size_t responded = 0;
+    TC_ASSERT(responses != NULL);
+    discard_reports(c);
+    catalog_fan(&fan, c->storage, c->storage_count, responses);
     for (size_t i = 0; i < c->storage_count; i++) {
-        struct tc_buf response = {0};
-        if (c->reports[i])
-            tercet__pb__node_info_reply__free_unpacked(c->reports[i], NULL);
-        c->reports[i] = NULL;
-        tc_err err = rpc_unary_wait(c->rpc, c->storage[i], "/tercet.Storage/NodeInfo", request,
-                                    CLUSTER_DEADLINE_MS, &response);
-        if (err == TC_OK)
-            c->reports[i] = tercet__pb__node_info_reply__unpack(NULL, response.len, response.data);
+        struct tc_buf *payload = &responses[i].payload;
+        if (responses[i].err == TC_OK)
+            c->reports[i] = tercet__pb__node_info_reply__unpack(NULL, payload->len, payload->data);
+        if (responses[i].err == TC_EAUTH && rejected_by == NULL)
+            rejected_by = c->storage[i];
         responded += c->reports[i] != NULL;
-        tc_buf_deinit(&response);
-        if (err == TC_EAUTH && c->on_rejected)
-            c->on_rejected(c, c->storage[i]);
+        tc_buf_deinit(payload);
     }
+    free(responses);
+    if (rejected_by && c->on_rejected)
+        c->on_rejected(c, rejected_by);
     return responded;
 }
 
@@ -125,8 +145,9 @@ size_t cluster_request_key_reports(struct cluster *c, uint64_t table_id) {
 }
 
 void cluster_close(struct cluster *c) {
-    for (size_t i = 0; i < CLUSTER_NODES_MAX; i++)
-        if (c->reports[i])
-            tercet__pb__node_info_reply__free_unpacked(c->reports[i], NULL);
+    discard_reports(c);
     rpc_stop(c->rpc);
+    free((void *)c->reports);
+    free((void *)c->storage);
+    tc_arena_deinit(&c->addresses);
 }

@@ -4,13 +4,13 @@
 #define TC_ADMIN_CLUSTER_H
 
 #include "admin/directory.h"
+#include "base/arena.h"
 #include "base/buf.h"
 #include "proto/storage.pb-c.h"
 #include "rpc/rpc.h"
 
 enum {
-    CLUSTER_SCRUBBERS_MAX = 16,
-    CLUSTER_NODES_MAX = 64,
+    CLUSTER_SCRUBBERS_MAX = 64, /* as many as one dns+ name can stand for */
     CLUSTER_ADDR_BYTES_MAX = 128,
     CLUSTER_DEADLINE_MS = 3000,
 };
@@ -18,7 +18,7 @@ enum {
 struct cluster {
     struct rpc *rpc;
     const char *name;
-    char storage[CLUSTER_NODES_MAX][CLUSTER_ADDR_BYTES_MAX];
+    const char **storage; /* the address of each store; see cluster_add_storage */
     size_t storage_count;
     char scrubbers[CLUSTER_SCRUBBERS_MAX][CLUSTER_ADDR_BYTES_MAX];
     size_t scrubber_count;
@@ -27,21 +27,21 @@ struct cluster {
      * options. */
     const char *config;
     char local_directory[DIRECTORY_PATH_BYTES_MAX];
-    /* Set by cluster_request_reports; NULL if the node is unreachable. */
-    Tercet__Pb__NodeInfoReply *reports[CLUSTER_NODES_MAX];
-    bool tls;           /* the daemons use TLS */
-    bool public_secret; /* routers accept the well-known local secret from other machines */
+    /* One for each store, set by cluster_request_reports; NULL if the store is unreachable. */
+    Tercet__Pb__NodeInfoReply **reports;
+    struct tc_arena addresses; /* holds the strings of `storage` */
+    bool tls;                  /* the daemons use TLS */
+    bool public_secret;        /* routers accept the well-known local secret from other machines */
     /* Called if a node rejects the cluster's name or the certificate. May be NULL. */
     void (*on_rejected)(struct cluster *c, const char *addr);
 };
 
-/* Add storage node addresses from a comma-separated list. Once the cluster has CLUSTER_NODES_MAX
- * addresses, the rest are ignored. */
+/* Add storage node addresses from a comma-separated list. */
 void cluster_add_storage(struct cluster *c, const char *list);
 void cluster_add_scrubbers(struct cluster *c, const char *list);
 
-/* Update c->storage from any node that responds, because every node knows all the others. The
- * indexes of c->reports are stale until the next cluster_request_reports. */
+/* Update c->storage from any node that responds, because every node knows all the others. If the
+ * list changes, the reports are discarded. */
 void cluster_discover(struct cluster *c);
 /* If there are several scrubbers, set c->scrubber to the first one that responds. */
 void cluster_choose_scrubber(struct cluster *c);

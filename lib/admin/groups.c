@@ -122,6 +122,22 @@ const struct group *groups_find(const struct groups *g, uint64_t group_id) {
     return low < g->count && g->at[low].group_id == group_id ? &g->at[low] : NULL;
 }
 
+/* Nodes report their replicas in ascending order of group_id. */
+const Tercet__Pb__ReplicaInfo *groups_reported(const Tercet__Pb__NodeInfoReply *n,
+                                               uint64_t group_id) {
+    size_t low = 0, high = n->n_replicas;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        const Tercet__Pb__Partition *p = n->replicas[middle]->partition;
+        if (p && p->group_id < group_id)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    const Tercet__Pb__ReplicaInfo *r = low < n->n_replicas ? n->replicas[low] : NULL;
+    return r && r->partition && r->partition->group_id == group_id ? r : NULL;
+}
+
 size_t groups_node(const struct cluster *c, const char *node) {
     for (size_t i = 0; i < c->storage_count; i++)
         if (c->reports[i] && strcmp(c->reports[i]->node, node) == 0)

@@ -52,6 +52,9 @@ const Tercet__Pb__Member *group_replica(const struct group *g, uint32_t replica_
  * true if `tercet drain` marked the node. `full` is true if the node directory lists the node as
  * full. A node with a failing disk drains itself, even if `marked` is false. */
 const char *group_node_state(const Tercet__Pb__NodeInfoReply *report, bool marked, bool full);
+/* Return the node's replica of the group, or NULL if its report has none. */
+const Tercet__Pb__ReplicaInfo *groups_reported(const Tercet__Pb__NodeInfoReply *n,
+                                               uint64_t group_id);
 /* Return the index in cluster.storage of the responding node with that name, or SIZE_MAX. */
 size_t groups_node(const struct cluster *c, const char *node);
 

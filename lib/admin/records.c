@@ -72,9 +72,7 @@ tc_err records_open(struct records *r, struct cluster *c, const struct groups *g
     const struct group *system = groups_find(g, SYSTEM_GID);
     if (system == NULL)
         return TC_EUNAVAILABLE;
-    for (size_t i = 0; i < c->storage_count; i++)
-        r->addrs[i] = c->storage[i];
-    TC_TRY(catalog_init(&r->catalog, c->rpc, r->addrs, c->storage_count));
+    TC_TRY(catalog_init(&r->catalog, c->rpc, c->storage, c->storage_count));
     r->open = true;
     if (system->leader) { /* otherwise the catalog searches for the leader */
         r->catalog.leader_index = system->leader_node;

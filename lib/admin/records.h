@@ -10,7 +10,7 @@
 #include "proto/table.pb-c.h"
 
 enum {
-    RECORDS_ARENA_BYTES_MAX = 64 * 1024 * 1024,
+    RECORDS_ARENA_BYTES_MAX = 1024 * 1024 * 1024,
 };
 
 struct records_name {
@@ -21,7 +21,6 @@ struct records_name {
 /* A zeroed struct can be closed. */
 struct records {
     struct catalog catalog;
-    const char *addrs[CLUSTER_NODES_MAX];
     struct tc_arena arena;
     bool open;
     struct catalog_records tables;

@@ -5,28 +5,35 @@
 #include "base/reader.h"
 #include "core/item/item.h"
 
+#include <stdlib.h>
 #include <sys/random.h>
 
 tc_err catalog_init(struct catalog *s, struct rpc *rpc, const char *const *addrs,
                     size_t addr_count) {
-    *s = (struct catalog){.rpc = rpc, .addrs = addrs, .addr_count = addr_count, .epoch = 1};
-    if (addr_count == 0 || addr_count > CATALOG_ADDRS_MAX)
+    *s = (struct catalog){.rpc = rpc, .addr_count = addr_count, .epoch = 1};
+    if (addr_count == 0)
         return TC_EINVAL;
-    for (size_t i = 0; i < addr_count; i++) {
-        struct rpc_peer_config config = {.target = addrs[i]};
-        tc_err err = rpc_peer_open(rpc, &config, &s->peers[i]);
-        if (err != TC_OK) {
-            catalog_deinit(s);
-            return err;
-        }
-    }
+    const char **copy = (const char **)calloc(addr_count, sizeof *copy);
+    s->peers = (struct rpc_peer **)calloc(addr_count, sizeof(struct rpc_peer *));
+    TC_ASSERT(copy != NULL && s->peers != NULL);
+    memcpy((void *)copy, (const void *)addrs, addr_count * sizeof *addrs);
+    s->addrs = copy;
     return TC_OK;
 }
 
 void catalog_deinit(struct catalog *s) {
-    for (size_t i = 0; i < CATALOG_ADDRS_MAX; i++)
+    for (size_t i = 0; s->peers && i < s->addr_count; i++)
         rpc_peer_close(s->peers[i]);
+    free((void *)s->peers);
+    free((void *)(uintptr_t)s->addrs);
     *s = (struct catalog){0};
+}
+
+size_t catalog__index_of(const struct catalog *s, const char *addr) {
+    size_t at = 0;
+    while (at < s->addr_count && strcmp(s->addrs[at], addr) != 0)
+        at++;
+    return at;
 }
 
 /* Reuses the connections to addresses that are in both lists. */
@@ -35,15 +42,14 @@ tc_err catalog_move(struct catalog *s, const char *const *addrs, size_t addr_cou
     TC_TRY(catalog_init(&next, s->rpc, addrs, addr_count));
     next.epoch = s->epoch;
     next.stores = s->stores;
-    for (size_t i = 0; i < addr_count; i++)
-        for (size_t k = 0; k < CATALOG_ADDRS_MAX; k++)
-            if (s->peers[k] && strcmp(rpc_peer_target(s->peers[k]), addrs[i]) == 0) {
-                struct rpc_peer *fresh = next.peers[i];
-                next.peers[i] = s->peers[k];
-                s->peers[k] = fresh; /* closed by catalog_deinit below */
-                next.leader_index = k == s->leader_index ? i : next.leader_index;
-                break;
-            }
+    for (size_t k = 0; k < s->addr_count; k++) {
+        size_t i = s->peers[k] ? catalog__index_of(&next, rpc_peer_target(s->peers[k])) : SIZE_MAX;
+        if (i >= addr_count || next.peers[i])
+            continue;
+        next.peers[i] = s->peers[k];
+        s->peers[k] = NULL;
+        next.leader_index = k == s->leader_index ? i : next.leader_index;
+    }
     catalog_deinit(s);
     *s = next;
     return TC_OK;

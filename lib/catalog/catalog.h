@@ -2,8 +2,9 @@
  * the system group (group 1).
  *
  * Calls block, and a catalog is used by one thread. The client discovers the leader by trying
- * storage nodes: a node that is not the leader responds with the newest membership it knows. A
- * write keeps the same request ID across retries, so it is never applied twice
+ * storage nodes: a node that is not the leader responds with the newest membership it knows. In a
+ * large cluster, where few nodes have a replica of the group, it asks many nodes at once. A write
+ * keeps the same request ID across retries, so it is never applied twice
  * (docs/internals/decisions/0002).
  */
 #ifndef TC_CATALOG_H
@@ -14,20 +15,24 @@
 #include "rpc/peer.h"
 
 enum {
-    CATALOG_ADDRS_MAX = 64,
-    CATALOG_DEADLINE_MS = 3000
+    CATALOG_DEADLINE_MS = 3000,
+    CATALOG_MEMBERS_MAX = 8,
 };
 
-struct catalog_store;
+struct catalog_stores;
 
 struct catalog {
     struct rpc *rpc;
-    const char *const *addrs; /* HOST:PORT of each storage node; borrowed */
+    const char *const *addrs; /* HOST:PORT of each storage node; the strings are borrowed */
     size_t addr_count;
-    const struct catalog_store *stores; /* the store at each address, if known; may be NULL */
-    struct rpc_peer *peers[CATALOG_ADDRS_MAX];
-    size_t leader_index; /* index of the node to try first */
-    uint64_t epoch;      /* last known epoch of group 1 */
+    const struct catalog_stores *stores; /* the source of `addrs`, if the caller sets it */
+    struct rpc_peer **peers;             /* one for each address; NULL until it is first used */
+    size_t leader_index;                 /* index of the node to try first */
+    uint64_t epoch;                      /* last known epoch of group 1 */
+    size_t members[CATALOG_MEMBERS_MAX]; /* indexes of the last known members of group 1 */
+    size_t member_count;
+    size_t members_tried; /* by this request, since its last search */
+    size_t search_index;  /* where the next search continues */
 };
 
 struct catalog_records {
@@ -36,6 +41,7 @@ struct catalog_records {
     size_t cap;
 };
 
+/* Connections are opened when they are needed. Errors: TC_EINVAL (no address) */
 TC_MUST_USE tc_err catalog_init(struct catalog *s, struct rpc *rpc, const char *const *addrs,
                                 size_t addr_count);
 void catalog_deinit(struct catalog *s);

@@ -12,6 +12,9 @@ struct catalog_request {
     const ProtobufCMessageDescriptor *reply_type;
 };
 
+/* Return the index of an address, or s->addr_count if it is not in the list. */
+size_t catalog__index_of(const struct catalog *s, const char *addr);
+
 /* Send the request, retrying for up to CATALOG_DEADLINE_MS until the leader responds. Blocks. Every
  * attempt carries the same request ID. The caller frees *ret_reply, which is NULL if there was no
  * response or it could not be decoded.

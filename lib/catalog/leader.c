@@ -2,6 +2,7 @@
 #include "catalog/catalog_private.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "env/posix/posix.h"
 #include "rpc/message.h"
 
@@ -11,6 +12,9 @@
 enum {
     ATTEMPT_MS = 1000,
     PAUSE_NS = 30 * 1000 * 1000,
+    WALK_MAX = 16,      /* up to this many nodes are simply tried in turn */
+    SEARCH_WINDOW = 64, /* nodes that a search asks at once */
+    SEARCH_MS = 300,
 };
 
 /* A request that a thread is waiting for. The callback copies the response into it. */
@@ -35,37 +39,111 @@ static void on_response(void *user, const struct rpc_reply *reply) {
     pthread_mutex_unlock(&w->lock);
 }
 
-static tc_err call_and_wait(struct rpc_peer *peer, uint32_t kind, const ProtobufCMessage *message,
-                            struct tc_buf *ret_payload, bool *ret_from_peer) {
-    struct wait w = {.lock = PTHREAD_MUTEX_INITIALIZER, .done_cond = PTHREAD_COND_INITIALIZER};
-    *ret_from_peer = false;
-    TC_TRY(rpc_peer_request_message(peer, kind, message, ATTEMPT_MS, on_response, &w));
-    pthread_mutex_lock(&w.lock);
-    while (!w.done)
-        pthread_cond_wait(&w.done_cond, &w.lock);
-    pthread_mutex_unlock(&w.lock);
-    tc_buf_clear(ret_payload);
-    tc_buf_append_slice(ret_payload, tc_buf_slice(&w.payload));
-    tc_buf_deinit(&w.payload);
-    *ret_from_peer = w.from_peer;
-    return w.err;
+/* If the request cannot be sent, w holds the error. `peer` may be NULL. */
+static void begin_call(struct wait *w, struct rpc_peer *peer, uint32_t kind,
+                       const ProtobufCMessage *message, uint32_t deadline_ms) {
+    *w = (struct wait){.lock = PTHREAD_MUTEX_INITIALIZER, .done_cond = PTHREAD_COND_INITIALIZER};
+    tc_err err = peer ? rpc_peer_request_message(peer, kind, message, deadline_ms, on_response, w)
+                      : TC_EUNAVAILABLE;
+    if (err != TC_OK)
+        on_response(w, &(struct rpc_reply){.err = err});
 }
 
-/* Switch to the leader that the response names. If it names none, try the next node. */
-static void switch_to_next_node(struct catalog *s, const Tercet__Pb__Partition *moved) {
-    if (moved && moved->group_id == SYSTEM_GID) {
-        s->epoch = moved->epoch;
-        for (size_t i = 0; i < moved->n_members; i++)
-            for (size_t k = 0; k < s->addr_count; k++)
-                if (moved->members[i]->replica_id == moved->leader_replica_id &&
-                    strcmp(moved->members[i]->addr, s->addrs[k]) == 0 && s->leader_index != k) {
-                    s->leader_index = k;
-                    return;
-                }
-    }
-    TC_ASSERT(s->addr_count > 0); /* checked by catalog_init */
-    s->leader_index = (s->leader_index + 1) % s->addr_count;
+/* The caller frees *ret_reply, which is NULL if there is no response that can be decoded. */
+static tc_err end_call(struct wait *w, const ProtobufCMessageDescriptor *reply_type,
+                       ProtobufCMessage **ret_reply) {
+    pthread_mutex_lock(&w->lock);
+    while (!w->done)
+        pthread_cond_wait(&w->done_cond, &w->lock);
+    pthread_mutex_unlock(&w->lock);
+    *ret_reply = w->from_peer
+                     ? protobuf_c_message_unpack(reply_type, NULL, w->payload.len, w->payload.data)
+                     : NULL;
+    tc_buf_deinit(&w->payload);
+    return w->err;
 }
+
+/* Return NULL if the address is invalid. */
+static struct rpc_peer *open_peer(const struct catalog *s, size_t index) {
+    const struct rpc_peer_config config = {.target = s->addrs[index]};
+    struct rpc_peer *peer = NULL;
+    return rpc_peer_open(s->rpc, &config, &peer) == TC_OK ? peer : NULL;
+}
+
+static const Tercet__Pb__Partition *routing_hint_of(const ProtobufCMessage *reply) {
+    const Tercet__Pb__Partition *moved = NULL;
+    if (reply && reply->descriptor == &tercet__pb__item_reply__descriptor)
+        moved = ((const Tercet__Pb__ItemReply *)reply)->moved;
+    else if (reply)
+        moved = ((const Tercet__Pb__RangeReply *)reply)->moved;
+    return moved && moved->group_id == SYSTEM_GID ? moved : NULL;
+}
+
+/* ---- choosing the next node */
+
+/* Ask the next nodes whether they have a replica of group 1, and switch to the first that has. A
+ * follower rejects a consistent read with its membership. Return the number of nodes asked. */
+static size_t search_window(struct catalog *s, bool *ret_found) {
+    struct rpc_peer *peers[SEARCH_WINDOW];
+    struct wait waits[SEARCH_WINDOW];
+    Tercet__Pb__RangeRequest request = TERCET__PB__RANGE_REQUEST__INIT;
+    const size_t first = s->search_index, count = min_u64(SEARCH_WINDOW, s->addr_count - first);
+    request.group_id = SYSTEM_GID;
+    request.consistent = true;
+    request.limit = 1;
+    for (size_t i = 0; i < count; i++) {
+        peers[i] = open_peer(s, first + i);
+        begin_call(&waits[i], peers[i], TERCET__PB__FRAME_KIND__FRAME_RANGE, &request.base,
+                   SEARCH_MS);
+    }
+    s->search_index = (first + count) % s->addr_count;
+    for (size_t i = 0; i < count; i++) {
+        ProtobufCMessage *reply;
+        tc_err err = end_call(&waits[i], &tercet__pb__range_reply__descriptor, &reply);
+        if (!*ret_found && (err == TC_OK || routing_hint_of(reply))) {
+            *ret_found = true;
+            s->leader_index = first + i;
+            s->search_index = (first + i + 1) % s->addr_count; /* its replica may be obsolete */
+        }
+        protobuf_c_message_free_unpacked(reply, NULL);
+        rpc_peer_close(peers[i]);
+    }
+    return count;
+}
+
+/* Remember the members. Return true after switching to a leader other than the current node. */
+static bool follow_hint(struct catalog *s, const Tercet__Pb__Partition *moved) {
+    const size_t asked = s->leader_index;
+    s->epoch = moved->epoch;
+    s->member_count = 0;
+    for (size_t i = 0; i < moved->n_members; i++) {
+        const size_t index = catalog__index_of(s, moved->members[i]->addr);
+        if (index < s->addr_count && s->member_count < CATALOG_MEMBERS_MAX)
+            s->members[s->member_count++] = index;
+        if (index < s->addr_count && moved->members[i]->replica_id == moved->leader_replica_id)
+            s->leader_index = index;
+    }
+    return s->leader_index != asked;
+}
+
+static void switch_to_next_node(struct catalog *s, const Tercet__Pb__Partition *moved,
+                                uint64_t until_ns) {
+    TC_ASSERT(s->addr_count > 0); /* checked by catalog_init */
+    if (moved && follow_hint(s, moved))
+        return;
+    if (s->addr_count > WALK_MAX && s->members_tried < s->member_count) {
+        s->leader_index = s->members[s->members_tried++];
+        return;
+    }
+    bool found = false;
+    s->members_tried = 0;
+    s->leader_index = (s->leader_index + 1) % s->addr_count;
+    for (size_t asked = 0;
+         s->addr_count > WALK_MAX && asked < s->addr_count && !found && posix_mono_ns() < until_ns;)
+        asked += search_window(s, &found);
+}
+
+/* ---- retrying */
 
 static void pause_briefly(void) {
     struct timespec t = {.tv_nsec = PAUSE_NS};
@@ -81,30 +159,22 @@ static uint64_t deadline_ns(void) {
     return posix_mono_ns() + (uint64_t)CATALOG_DEADLINE_MS * 1000000u;
 }
 
-static const Tercet__Pb__Partition *routing_hint_of(const ProtobufCMessage *reply) {
-    if (reply && reply->descriptor == &tercet__pb__item_reply__descriptor)
-        return ((const Tercet__Pb__ItemReply *)reply)->moved;
-    return reply ? ((const Tercet__Pb__RangeReply *)reply)->moved : NULL;
-}
-
 tc_err catalog__call_leader(struct catalog *s, const struct catalog_request *q,
                             ProtobufCMessage **ret_reply) {
-    struct tc_buf payload = {0};
     uint64_t until_ns = deadline_ns();
-    tc_err err;
+    s->members_tried = 0;
     for (;;) {
-        bool from_peer;
+        struct rpc_peer **peer = &s->peers[s->leader_index];
+        struct wait w;
+        if (*peer == NULL)
+            *peer = open_peer(s, s->leader_index);
         *q->epoch = s->epoch;
-        err = call_and_wait(s->peers[s->leader_index], q->kind, q->message, &payload, &from_peer);
-        *ret_reply = from_peer
-                         ? protobuf_c_message_unpack(q->reply_type, NULL, payload.len, payload.data)
-                         : NULL;
+        begin_call(&w, *peer, q->kind, q->message, ATTEMPT_MS);
+        tc_err err = end_call(&w, q->reply_type, ret_reply);
         if (err == TC_OK || !should_retry(err, until_ns))
-            break;
-        switch_to_next_node(s, routing_hint_of(*ret_reply));
+            return err;
+        switch_to_next_node(s, routing_hint_of(*ret_reply), until_ns);
         protobuf_c_message_free_unpacked(*ret_reply, NULL);
         pause_briefly();
     }
-    tc_buf_deinit(&payload);
-    return err;
 }

@@ -1,51 +1,132 @@
 #include "catalog/stores.h"
 
+#include "base/assert.h"
 #include "engine/addrbook/exchange.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 #include "proto/storage.pb-c.h"
 #include "rpc/unary.h"
 
-#include <stdio.h>
+#include <stdlib.h>
 
 static const uint8_t unknown_store_id[ADDRBOOK_UUID_BYTES];
 
-/* Ignores an address that is not of the form HOST:PORT. */
-static void add_store(struct catalog_stores *s, const uint8_t *id, const char *addr) {
-    const char *colon = strrchr(addr, ':');
-    if (s->count == CATALOG_ADDRS_MAX || colon == NULL || colon == addr ||
-        colon[1 + strspn(colon + 1, "0123456789")] != '\0')
-        return;
-    struct catalog_store *to = &s->at[s->count++];
-    memcpy(to->id, id, sizeof to->id);
-    (void)snprintf(to->addr, sizeof to->addr, "%s", addr);
+static struct tc_slice id_key(const uint8_t *id) {
+    return tc_slice(id, ADDRBOOK_UUID_BYTES);
 }
 
-static void mark_seeds(struct catalog_stores *s) {
-    for (size_t i = 0; i < s->count; i++) {
-        struct catalog_store *to = &s->at[i];
-        to->seed = false;
-        for (size_t k = 0; k < s->seed_count && !to->seed; k++)
-            to->seed = strcmp(to->addr, s->seeds[k]) == 0 ||
-                       (memcmp(to->id, unknown_store_id, sizeof unknown_store_id) != 0 &&
-                        memcmp(to->id, s->seed_ids[k], sizeof to->id) == 0);
+static bool is_unknown(const uint8_t *id) {
+    return tc_slice_eq(id_key(id), id_key(unknown_store_id));
+}
+
+/* ---- a list of stores, while it is built */
+
+struct list {
+    struct catalog_store *at;
+    size_t count;
+    struct tc_map by_id, by_addr;
+};
+
+static struct list new_list(size_t capacity) {
+    struct list l = {.at = calloc(capacity + 1, sizeof *l.at)};
+    TC_ASSERT(l.at != NULL);
+    return l;
+}
+
+static void free_list(struct list *l) {
+    free(l->at);
+    tc_map_deinit(&l->by_id);
+    tc_map_deinit(&l->by_addr);
+}
+
+static struct catalog_store *find_id(const struct list *l, const uint8_t *id) {
+    return is_unknown(id) ? NULL : tc_map_get(&l->by_id, id_key(id));
+}
+
+static struct catalog_store *find_addr(const struct list *l, const char *addr) {
+    return tc_map_get(&l->by_addr, tc_slice_str(addr));
+}
+
+static const char *keep_string(struct catalog_stores *s, const char *text) {
+    char *kept = tc_map_get(&s->strings, tc_slice_str(text));
+    if (kept)
+        return kept;
+    kept = strdup(text);
+    TC_ASSERT(kept != NULL);
+    (void)tc_map_put(&s->strings, tc_slice_str(text), kept);
+    return kept;
+}
+
+/* Ignores an address that is not of the form HOST:PORT, and a store or address that the list has
+ * already. */
+static void add_store(struct catalog_stores *s, struct list *l, const uint8_t *id,
+                      const char *addr) {
+    const char *colon = strrchr(addr, ':');
+    if (colon == NULL || colon == addr || colon[1 + strspn(colon + 1, "0123456789")] != '\0' ||
+        find_id(l, id) || find_addr(l, addr))
+        return;
+    struct catalog_store *to = &l->at[l->count++];
+    memcpy(to->id, id, sizeof to->id);
+    to->addr = keep_string(s, addr);
+    (void)tc_map_put(&l->by_id, id_key(id), to);
+    (void)tc_map_put(&l->by_addr, tc_slice_str(addr), to);
+}
+
+static void mark_seeds(const struct catalog_stores *s, struct list *l) {
+    for (size_t i = 0; i < s->seed_count; i++) {
+        struct catalog_store *by_id = find_id(l, s->seed_ids[i]);
+        struct catalog_store *by_addr = find_addr(l, s->seeds[i]);
+        if (by_id)
+            by_id->seed = true;
+        if (by_addr)
+            by_addr->seed = true;
     }
 }
 
-static void update_addr_pointers(struct catalog_stores *s) {
-    for (size_t i = 0; i < s->count; i++)
-        s->addrs[i] = s->at[i].addr;
+/* Make the list the current one, and free it. Return true if the addresses changed. */
+static bool adopt_list(struct catalog_stores *s, struct list *l) {
+    bool changed = s->at == NULL || l->count != s->count;
+    if (changed) {
+        free(s->at);
+        free((void *)s->addrs);
+        s->at = calloc(l->count + 1, sizeof *s->at);
+        s->addrs = (const char **)calloc(l->count + 1, sizeof *s->addrs);
+        TC_ASSERT(s->at != NULL && s->addrs != NULL);
+    }
+    mark_seeds(s, l);
+    s->count = l->count;
+    for (size_t i = 0; i < l->count; i++) {
+        changed = changed || s->addrs[i] != l->at[i].addr; /* equal strings are kept once */
+        s->at[i] = l->at[i];
+        s->addrs[i] = l->at[i].addr;
+    }
+    free_list(l);
+    return changed;
 }
 
 void catalog_stores_init(struct catalog_stores *s, struct rpc *rpc, const char *const *seeds,
                          size_t seed_count) {
-    *s = (struct catalog_stores){.rpc = rpc, .seeds = seeds, .seed_count = seed_count};
-    if (s->seed_count > CATALOG_ADDRS_MAX)
-        s->seed_count = CATALOG_ADDRS_MAX;
-    for (size_t i = 0; i < s->seed_count; i++)
-        add_store(s, unknown_store_id, seeds[i]);
-    mark_seeds(s);
-    update_addr_pointers(s);
+    struct list l = new_list(seed_count);
+    *s = (struct catalog_stores){.rpc = rpc,
+                                 .seeds = seeds,
+                                 .seed_count = seed_count,
+                                 .seed_ids = calloc(seed_count + 1, sizeof *s->seed_ids)};
+    TC_ASSERT(s->seed_ids != NULL);
+    for (size_t i = 0; i < seed_count; i++)
+        add_store(s, &l, unknown_store_id, seeds[i]);
+    (void)adopt_list(s, &l);
+}
+
+void catalog_stores_deinit(struct catalog_stores *s) {
+    struct tc_slice key;
+    void *string;
+    for (size_t at = 0; tc_map_next(&s->strings, &at, &key, &string);)
+        free(string);
+    tc_map_deinit(&s->strings);
+    free(s->seed_ids);
+    free(s->at);
+    free((void *)s->addrs);
+    *s = (struct catalog_stores){0};
 }
 
 /* ---- queries */
@@ -110,82 +191,50 @@ static bool is_cluster_member(const Tercet__Pb__StoreAddress *m, struct addrbook
            addrbook_decode_place(m, ret_place);
 }
 
-static const struct catalog_store *find_store(const struct catalog_stores *s, const uint8_t *id) {
-    for (size_t i = 0; i < s->count; i++)
-        if (memcmp(s->at[i].id, id, ADDRBOOK_UUID_BYTES) == 0)
-            return &s->at[i];
-    return NULL;
-}
-
-static bool has_addr(const struct catalog_stores *s, const char *addr) {
-    for (size_t i = 0; i < s->count; i++)
-        if (strcmp(s->at[i].addr, addr) == 0)
-            return true;
-    return false;
-}
-
-static bool is_same_store(const struct catalog_store *s, const struct addrbook_place *p) {
-    if (memcmp(s->id, unknown_store_id, sizeof unknown_store_id) == 0)
-        return strcmp(s->addr, p->addr) == 0;
-    return memcmp(s->id, p->store, sizeof p->store) == 0;
-}
-
-/* The store has left the directory, which lists another one at its address: the node has a new
- * disk. The old store may still count as recently heard. */
-static bool is_replaced(const Tercet__Pb__AddressBook *book, size_t i, const char *addr) {
+/* Return the members in the address book. Of two stores at one address, a listed one wins, because
+ * the other has left the directory: the node has a new disk, although its old store may still count
+ * as recently heard. Otherwise the store that is known already wins. */
+static struct list current_stores(struct catalog_stores *s, const Tercet__Pb__AddressBook *book) {
+    struct list l = new_list(book->n_stores);
+    struct tc_map known = {0};
     struct addrbook_place p;
-    for (size_t k = 0; !book->stores[i]->listed && k < book->n_stores; k++)
-        if (book->stores[k]->listed && addrbook_decode_place(book->stores[k], &p) &&
-            strcmp(p.addr, addr) == 0)
-            return true;
-    return false;
-}
-
-static bool is_current(const Tercet__Pb__AddressBook *book, size_t i,
-                       struct addrbook_place *ret_place) {
-    return is_cluster_member(book->stores[i], ret_place) && !is_replaced(book, i, ret_place->addr);
-}
-
-/* Add the stores in the address book to `next`, keeping the order of known ones. A second store at
- * the same address is stale and is skipped. Returns true if the node directory lists any store. */
-static bool add_from_address_book(const struct catalog_stores *old,
-                                  const Tercet__Pb__AddressBook *book,
-                                  struct catalog_stores *next) {
-    struct addrbook_place p;
-    bool listed = false;
-    for (size_t k = 0; k < old->count; k++)
+    for (size_t i = 0; i < s->count; i++)
+        (void)tc_map_put(&known, id_key(s->at[i].id), &s->at[i]);
+    for (int rank = 0; rank < 4; rank++)
         for (size_t i = 0; i < book->n_stores; i++)
-            if (is_current(book, i, &p) && is_same_store(&old->at[k], &p) &&
-                !find_store(next, p.store) && !has_addr(next, p.addr))
-                add_store(next, p.store, p.addr);
-    for (size_t i = 0; i < book->n_stores; i++) {
-        listed = listed || book->stores[i]->listed;
-        if (is_current(book, i, &p) && !find_store(next, p.store) && !has_addr(next, p.addr))
-            add_store(next, p.store, p.addr);
-    }
-    return listed;
+            if (is_cluster_member(book->stores[i], &p) &&
+                rank == 2 * !book->stores[i]->listed + !tc_map_get(&known, id_key(p.store)))
+                add_store(s, &l, p.store, p.addr);
+    tc_map_deinit(&known);
+    return l;
 }
 
-static void add_unknown_seeds(struct catalog_stores *next, bool has_directory) {
-    for (size_t i = 0; i < next->seed_count; i++) {
-        const uint8_t *id = next->seed_ids[i];
-        bool known =
-            memcmp(id, unknown_store_id, sizeof unknown_store_id) != 0 && find_store(next, id);
-        if (known || has_addr(next, next->seeds[i]))
+/* Add the stores in the address book to `next`, keeping the order of known ones. */
+static void add_from_address_book(struct catalog_stores *s, const Tercet__Pb__AddressBook *book,
+                                  struct list *next) {
+    struct list current = current_stores(s, book);
+    for (size_t i = 0; i < s->count; i++) {
+        const struct catalog_store *old = &s->at[i];
+        const struct catalog_store *now =
+            is_unknown(old->id) ? find_addr(&current, old->addr) : find_id(&current, old->id);
+        if (now)
+            add_store(s, next, now->id, now->addr);
+    }
+    for (size_t i = 0; i < current.count; i++)
+        add_store(s, next, current.at[i].id, current.at[i].addr);
+    free_list(&current);
+}
+
+static void add_unknown_seeds(struct catalog_stores *s, struct list *next, bool has_directory) {
+    for (size_t i = 0; i < s->seed_count; i++) {
+        if (find_id(next, s->seed_ids[i]) || find_addr(next, s->seeds[i]))
             continue;
-        enum seed kind = identify_seed(next, i);
-        if (kind == SEED_STORE && !find_store(next, id))
-            add_store(next, id, next->seeds[i]);
+        enum seed kind = identify_seed(s, i);
+        if (kind == SEED_STORE)
+            add_store(s, next, s->seed_ids[i], s->seeds[i]);
         else if (kind == SEED_UNREACHABLE && !has_directory)
-            add_store(next, unknown_store_id, next->seeds[i]);
+            add_store(s, next, unknown_store_id, s->seeds[i]);
     }
-}
-
-static bool have_same_addrs(const struct catalog_stores *a, const struct catalog_stores *b) {
-    bool same = a->count == b->count;
-    for (size_t i = 0; same && i < a->count; i++)
-        same = strcmp(a->at[i].addr, b->at[i].addr) == 0;
-    return same;
 }
 
 static bool lists_any(const Tercet__Pb__AddressBook *book) {
@@ -216,13 +265,9 @@ bool catalog_stores_find(struct catalog_stores *s) {
         book = refetch_from_store(s, book);
     if (book == NULL)
         return false;
-    struct catalog_stores next = *s;
-    next.count = 0;
-    add_unknown_seeds(&next, add_from_address_book(s, book, &next));
-    mark_seeds(&next);
+    struct list next = new_list(book->n_stores + s->seed_count);
+    add_from_address_book(s, book, &next);
+    add_unknown_seeds(s, &next, lists_any(book));
     tercet__pb__address_book__free_unpacked(book, NULL);
-    bool changed = !have_same_addrs(s, &next);
-    *s = next;
-    update_addr_pointers(s);
-    return changed;
+    return adopt_list(s, &next);
 }

@@ -9,11 +9,14 @@
  * node directory does not exist yet. A metadata server (memds) can be a seed too, which allows
  * discovery after every storage node has changed its address.
  *
- * Calls block, and the struct is used by one thread. No memory is needed beyond the struct itself.
+ * Calls block, and the struct is used by one thread. The arrays move when the list changes, but the
+ * address strings stay valid until catalog_stores_deinit. The list is not capped: placement applies
+ * CLUSTER_STORES_MAX.
  */
 #ifndef TC_CATALOG_STORES_H
 #define TC_CATALOG_STORES_H
 
+#include "base/map.h"
 #include "catalog/catalog.h"
 #include "core/addrbook/addrbook.h"
 
@@ -26,7 +29,7 @@ enum {
 
 struct catalog_store {
     uint8_t id[ADDRBOOK_UUID_BYTES]; /* all zeros: the store at this address is unknown */
-    char addr[ADDRBOOK_ADDR_BYTES];
+    const char *addr;
     bool seed; /* this store is one of the seeds */
 };
 
@@ -34,9 +37,10 @@ struct catalog_stores {
     struct rpc *rpc;
     const char *const *seeds; /* borrowed */
     size_t seed_count;
-    uint8_t seed_ids[CATALOG_ADDRS_MAX][ADDRBOOK_UUID_BYTES]; /* store last seen at each seed */
-    struct catalog_store at[CATALOG_ADDRS_MAX];
-    const char *addrs[CATALOG_ADDRS_MAX]; /* points to the addresses in `at` */
+    uint8_t (*seed_ids)[ADDRBOOK_UUID_BYTES]; /* store last seen at each seed */
+    struct tc_map strings;                    /* every address that was ever in the list */
+    struct catalog_store *at;
+    const char **addrs; /* the addresses in `at` */
     size_t count;
     size_t turn; /* index of the node to query first */
 };
@@ -44,6 +48,8 @@ struct catalog_stores {
 /* Initialize the node list to the seeds. Sends no requests. */
 void catalog_stores_init(struct catalog_stores *s, struct rpc *rpc, const char *const *seeds,
                          size_t seed_count);
+/* A zeroed struct can be freed too. */
+void catalog_stores_deinit(struct catalog_stores *s);
 /* Refresh the node list, and return true if s->addrs changed. Known nodes keep their order. If no
  * node responds, the list is unchanged. Takes at most STORES_TOTAL_DEADLINE_MS, plus the time
  * needed to identify unknown seeds. */

@@ -41,22 +41,6 @@ static bool is_named(const struct recover_options *o, const Tercet__Pb__Member *
     return false;
 }
 
-/* Nodes report their replicas in ascending order of group_id. */
-static const Tercet__Pb__ReplicaInfo *find_replica(const Tercet__Pb__NodeInfoReply *n,
-                                                   uint64_t group_id) {
-    size_t low = 0, high = n->n_replicas;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        const Tercet__Pb__Partition *p = n->replicas[middle]->partition;
-        if (p && p->group_id < group_id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    const Tercet__Pb__ReplicaInfo *r = low < n->n_replicas ? n->replicas[low] : NULL;
-    return r && r->partition && r->partition->group_id == group_id ? r : NULL;
-}
-
 bool recover_is_fenced(const Tercet__Pb__ReplicaInfo *r) {
     return r && strstr(r->state, "fenced: ") != NULL;
 }
@@ -68,7 +52,7 @@ static const Tercet__Pb__ReplicaInfo *replica_of(const struct cluster *c, uint64
         const Tercet__Pb__NodeInfoReply *n = c->reports[i];
         if (n == NULL || !tc_slice_eq(proto_slice(n->store_uuid), proto_slice(m->store_uuid)))
             continue;
-        const Tercet__Pb__ReplicaInfo *r = find_replica(n, group_id);
+        const Tercet__Pb__ReplicaInfo *r = groups_reported(n, group_id);
         *ret_node = i;
         return r && r->replica_id == m->replica_id && !recover_is_fenced(r) ? r : NULL;
     }
@@ -113,7 +97,7 @@ static void consider_replica(struct cluster *c, struct recover_group *g, size_t 
 static void find_best_replica(struct cluster *c, struct recover_group *g) {
     for (size_t i = 0; i < c->storage_count; i++) {
         const Tercet__Pb__ReplicaInfo *r =
-            c->reports[i] ? find_replica(c->reports[i], g->group->group_id) : NULL;
+            c->reports[i] ? groups_reported(c->reports[i], g->group->group_id) : NULL;
         if (r && (strcmp(r->state, "ok") == 0 || strncmp(r->state, "stalled", 7) == 0))
             consider_replica(c, g, i);
     }
@@ -133,7 +117,7 @@ static void classify_members(struct cluster *c, const struct recover_options *o,
         if (replica_of(c, g->group->group_id, m, &node))
             continue;
         const Tercet__Pb__NodeInfoReply *n = recover_report_of(c, proto_slice(m->store_uuid));
-        if (n && recover_is_fenced(find_replica(n, g->group->group_id)))
+        if (n && recover_is_fenced(groups_reported(n, g->group->group_id)))
             snprintf(g->why_not, sizeof g->why_not,
                      "%s is fenced after a rollback: see docs/runbooks/rolled-back.md", m->node);
         else if (is_named(o, m) && g->lost_count < QUORUM_VOTERS_MAX)
@@ -246,7 +230,7 @@ static uint64_t plan_id_of(const struct recover_plan *p, const struct recover_op
 static bool check_lost(struct cluster *c, const struct recover_plan *p,
                        const struct recover_options *o) {
     for (size_t i = 0; i < o->lost_count; i++) {
-        struct recover_options one = {.lost = {o->lost[i]}, .lost_count = 1};
+        struct recover_options one = {.lost = &o->lost[i], .lost_count = 1};
         const Tercet__Pb__Member *found = NULL;
         uint64_t group_id = 0;
         for (size_t k = 0; k < p->count && found == NULL; k++) {

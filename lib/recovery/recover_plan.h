@@ -12,12 +12,11 @@
 #include "recovery/reporter.h"
 
 enum {
-    RECOVER_LOST_MAX = 32, /* --lost options */
     RECOVER_WHY_BYTES = 256,
 };
 
 struct recover_options {
-    const char *lost[RECOVER_LOST_MAX]; /* node names, or ids of disks in hex */
+    const char *const *lost; /* node names, or ids of disks in hex */
     size_t lost_count;
     bool without_archive;
     const struct recovery_reporter *reporter;

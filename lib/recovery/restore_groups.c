@@ -169,15 +169,16 @@ static bool report_lost(struct restore_groups *r, uint64_t group_id, const char 
 /* ---- the system tables */
 
 static void collect_record(struct restore_groups *r, const struct system_record *record) {
-    void *message = NULL;
     struct tc_slice d = record->data;
+    Tercet__Pb__Partition *p = NULL;
     if (tc_slice_eq(record->kind, tc_slice_str(SYSTEM_KIND_PARTITION)))
-        message = tercet__pb__partition__unpack(NULL, d.len, d.data);
-    if (message)
-        tc_buf_append(&r->partitions, &message, sizeof message);
+        p = tercet__pb__partition__unpack(NULL, d.len, d.data);
+    if (p) /* a group has one record, unless the catalog is damaged */
+        tercet__pb__partition__free_unpacked(
+            tc_map_put(&r->partitions, tc_map_u64_key(&p->group_id), p), NULL);
     if (!tc_slice_eq(record->kind, tc_slice_str(SYSTEM_KIND_TABLE)))
         return;
-    message = tercet__pb__table_descriptor__unpack(NULL, d.len, d.data);
+    void *message = tercet__pb__table_descriptor__unpack(NULL, d.len, d.data);
     if (message)
         tc_buf_append(&r->tables, &message, sizeof message);
 }
@@ -223,14 +224,6 @@ bool restore_groups_system(struct restore_groups *r) {
     return err == TC_EEND || report_lost(r, SYSTEM_GID, "system", tc_err_text(err));
 }
 
-static Tercet__Pb__Partition *partition_of(const struct restore_groups *r, uint64_t group_id) {
-    Tercet__Pb__Partition **all = (Tercet__Pb__Partition **)(void *)r->partitions.data;
-    for (size_t i = 0; i < r->partitions.len / sizeof(Tercet__Pb__Partition *); i++)
-        if (all[i]->group_id == group_id)
-            return all[i];
-    return NULL;
-}
-
 size_t restore_groups_table_count(const struct restore_groups *r) {
     return r->tables.len / sizeof(Tercet__Pb__TableDescriptor *);
 }
@@ -263,7 +256,7 @@ static bool restore_partitions(struct restore_groups *r, const char *table,
                                const struct tc_buf *schema) {
     bool complete = true;
     for (size_t i = 0; i < count; i++) {
-        const Tercet__Pb__Partition *p = partition_of(r, group_ids[i]);
+        const Tercet__Pb__Partition *p = tc_map_get(&r->partitions, tc_map_u64_key(&group_ids[i]));
         if (r->is_wanted && !r->is_wanted(r->user, group_ids[i]))
             continue;
         if (p == NULL) {
@@ -304,12 +297,13 @@ bool restore_groups_restore_table(struct restore_groups *r, const Tercet__Pb__Ta
 }
 
 void restore_groups_deinit(struct restore_groups *r) {
-    Tercet__Pb__Partition **partitions = (Tercet__Pb__Partition **)(void *)r->partitions.data;
-    for (size_t i = 0; i < r->partitions.len / sizeof(Tercet__Pb__Partition *); i++)
-        tercet__pb__partition__free_unpacked(partitions[i], NULL);
+    struct tc_slice key;
+    void *partition;
+    for (size_t at = 0; tc_map_next(&r->partitions, &at, &key, &partition);)
+        tercet__pb__partition__free_unpacked(partition, NULL);
     Tercet__Pb__TableDescriptor **tables = (Tercet__Pb__TableDescriptor **)(void *)r->tables.data;
     for (size_t i = 0; i < restore_groups_table_count(r); i++)
         tercet__pb__table_descriptor__free_unpacked(tables[i], NULL);
-    tc_buf_deinit(&r->partitions);
+    tc_map_deinit(&r->partitions);
     tc_buf_deinit(&r->tables);
 }

@@ -6,6 +6,7 @@
 #ifndef TC_RECOVERY_RESTORE_GROUPS_H
 #define TC_RECOVERY_RESTORE_GROUPS_H
 
+#include "base/map.h"
 #include "proto/common.pb-c.h"
 #include "proto/table.pb-c.h"
 #include "scrub/run/run.h"
@@ -47,7 +48,7 @@ struct restore_groups {
     void (*on_result)(void *user, const struct restore_result *t);
     void *user;
     /* The contents of the system tables, set by restore_groups_system. */
-    struct tc_buf partitions; /* Tercet__Pb__Partition *[] */
+    struct tc_map partitions; /* group id -> Tercet__Pb__Partition */
     struct tc_buf tables;     /* Tercet__Pb__TableDescriptor *[] */
     uint64_t end_ms;          /* the newest archived write of the system group */
     bool is_young;            /* private: these groups may have no archive yet */

@@ -11,7 +11,7 @@ static int run_autoadmin(struct autoadmin *a) {
     catalog_stores_init(&a->stores, a->rpc.rpc, a->options.storage.items, a->options.storage.count);
     if (catalog_init(&a->system, a->rpc.rpc, a->stores.addrs, a->stores.count) != TC_OK)
         return 1;
-    a->system.stores = a->stores.at;
+    a->system.stores = &a->stores;
     if (daemon_worker_start(&work, &worker) != TC_OK)
         return 1;
     tc_err err = daemon_serve(d);
@@ -22,6 +22,7 @@ static int run_autoadmin(struct autoadmin *a) {
     shell_counts_deinit(&a->counts);
     tc_buf_deinit(&a->deleting);
     catalog_deinit(&a->system);
+    catalog_stores_deinit(&a->stores);
     daemon_rpc_stop(&a->rpc);
     return err == TC_OK ? 0 : 1;
 }

@@ -177,6 +177,7 @@ static void find_nodes(struct autoadmin *a, uint64_t now_ns) {
         return;
     tc_err err = catalog_move(&a->system, a->stores.addrs, a->stores.count);
     if (err != TC_OK) { /* start again from the seeds */
+        catalog_stores_deinit(&a->stores);
         catalog_stores_init(&a->stores, a->rpc.rpc, a->options.storage.items,
                             a->options.storage.count);
         err = catalog_move(&a->system, a->stores.addrs, a->stores.count);

@@ -177,6 +177,7 @@ static void recorder_free(struct recorder *m) {
     stop_token_unref(m->stop_token);
     tc_buf_deinit(&m->request);
     forget_nodes(&m->known);
+    catalog_stores_deinit(&m->stores);
     free(m);
 }
 

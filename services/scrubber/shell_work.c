@@ -276,4 +276,5 @@ void work_deinit(struct work *w) {
     records_deinit(&w->records);
     stop_token_unref(w->stop_token);
     progress_deinit(&w->progress);
+    catalog_stores_deinit(&w->stores);
 }

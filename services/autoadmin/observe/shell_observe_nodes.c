@@ -36,7 +36,7 @@ static bool is_reachable(const struct shell_view *v, const char *node) {
 static bool is_recorded(const Tercet__Pb__DirectoryNode *d, const struct catalog *system,
                         size_t i) {
     static const uint8_t nobody[ADDRBOOK_UUID_BYTES];
-    const uint8_t *id = system->stores ? system->stores[i].id : nobody;
+    const uint8_t *id = system->stores ? system->stores->at[i].id : nobody;
     if (memcmp(id, nobody, sizeof nobody) == 0)
         return strcmp(d->addr, system->addrs[i]) == 0;
     return tc_slice_eq(tc_slice(id, sizeof nobody),
@@ -165,7 +165,7 @@ void shell_view_add_nodes(struct shell_view *v, const struct catalog *system,
         nodes[i].process = heal_process(nodes[i].name, tc_slice_str(system->addrs[i]));
     }
     for (size_t i = 0; system->stores && i < count; i++)
-        nodes[i].seed = system->stores[i].seed;
+        nodes[i].seed = system->stores->at[i].seed;
     v->snapshot.nodes = nodes;
     v->snapshot.pace = limits->pace;
     add_replicas(v, count, limits);

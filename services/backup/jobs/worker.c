@@ -109,7 +109,6 @@ tc_err jobs__connect(struct jobs *j) {
     if (!j->connected)
         TC_TRY(catalog_init(&j->catalog, j->config.rpc, j->stores.addrs, j->stores.count));
     j->connected = true;
-    j->catalog.stores = j->stores.at;
     return TC_OK;
 }
 
@@ -268,5 +267,6 @@ void jobs__free(struct jobs *j) {
     archive_tails_free(j->env.tails);
     objstore_free(j->store);
     stop_token_unref(j->stop_token);
+    catalog_stores_deinit(&j->stores);
     free(j);
 }

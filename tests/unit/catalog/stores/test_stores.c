@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
@@ -46,11 +47,51 @@ static void a_new_disk_replaces_the_old_store_once_it_is_listed(void **state) {
     (void)catalog_stores_find(&stores);
     assert_int_equal(stores.count, 1);
     assert_memory_equal(stores.at[0].id, ids[1], sizeof ids[1]);
+    catalog_stores_deinit(&stores);
+}
+
+static void no_store_of_a_large_cluster_is_left_out(void **state) {
+    enum {
+        COUNT = CLUSTER_STORES_MAX + 1
+    };
+    static Tercet__Pb__StoreAddress entries[COUNT], *list[COUNT];
+    static char addrs[COUNT][16];
+    static uint64_t ids[COUNT][2];
+    const char *const seeds[] = {addrs[COUNT - 1]};
+    struct catalog_stores stores;
+    (void)state;
+    for (size_t i = 0; i < COUNT; i++) {
+        snprintf(addrs[i], sizeof addrs[i], "n:%zu", i);
+        ids[i][0] = i + 1;
+        tercet__pb__store_address__init(&entries[i]);
+        entries[i].store_uuid = proto_bytes(tc_slice(ids[i], sizeof ids[i]));
+        entries[i].addr = addrs[i];
+        entries[i].listed = true;
+        list[i] = &entries[i];
+    }
+    book.stores = list;
+    book.n_stores = COUNT;
+    catalog_stores_init(&stores, NULL, seeds, 1);
+    assert_true(catalog_stores_find(&stores));
+    assert_int_equal(stores.count, COUNT);
+    assert_true(stores.at[0].seed && !stores.at[1].seed);
+    /* Another node lists the stores in another order, and one of them has moved. */
+    list[0] = &entries[7];
+    list[7] = &entries[0];
+    assert_false(catalog_stores_find(&stores));
+    const char *before = stores.addrs[8];
+    snprintf(addrs[7], sizeof addrs[7], "moved:7");
+    assert_true(catalog_stores_find(&stores));
+    assert_int_equal(stores.count, COUNT);
+    assert_string_equal(stores.addrs[8], "moved:7");
+    assert_string_equal(before, "n:7");
+    catalog_stores_deinit(&stores);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_disk_replaces_the_old_store_once_it_is_listed),
+        cmocka_unit_test(no_store_of_a_large_cluster_is_left_out),
     };
     return cmocka_run_group_tests_name("catalog stores", tests, NULL, NULL);
 }

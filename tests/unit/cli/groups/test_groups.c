@@ -24,7 +24,8 @@ static char names[NODES][2] = {"a", "b", "c", "d"};
  * on d is not a member. */
 static int setup(void **state) {
     (void)state;
-    c = (struct cluster){.storage_count = NODES};
+    static Tercet__Pb__NodeInfoReply *report_list[NODES];
+    c = (struct cluster){.storage_count = NODES, .reports = report_list};
     for (uint32_t i = 0; i < 3; i++) {
         tercet__pb__member__init(&members[i]);
         members[i].replica_id = i + 1;

@@ -97,7 +97,7 @@ static void check(const char *role, const char *metrics, const char *earlier) {
     status.is_complete = status.is_local = true;
     status.now_s = 1000;
     for (const char *const *each = status_roles; *each; each++) {
-        struct status_daemon *d = &status.daemons[status.daemon_count++];
+        struct status_daemon *d = status_add_daemon(&status);
         const char *own = strcmp(*each, "scrubber") == 0 ? "tercet_scrubber_jobs_enabled 0" : "";
         own = strcmp(*each, role) == 0 ? metrics : own;
         *d = (struct status_daemon){.err = strcmp(own, DOWN) == 0 ? TC_EUNAVAILABLE : TC_OK};

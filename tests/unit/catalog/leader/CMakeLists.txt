@@ -1,0 +1,1 @@
+tc_test(catalog_leader LINK catalog)
