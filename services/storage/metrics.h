@@ -35,6 +35,13 @@
     X(COUNTER, beats_in_total, "", "", "heartbeats received from other nodes")                     \
     X(COUNTER, beats_out_total, "", "", "heartbeats sent to other nodes")                          \
     X(COUNTER, batches_total, "", "", "log batches written and synced to disk")                    \
+    X(COUNTER, compactions_total, "", "", "compactions of sorted runs completed")                  \
+    X(COUNTER, compactions_postponed_total, "", "",                                                \
+      "compactions postponed because the disk had no room for their result")                       \
+    X(GAUGE, sorted_runs, "", "", "sorted runs of all replicas")                                   \
+    X(GAUGE, replicas_congested, "", "",                                                           \
+      "replicas with so many sorted runs that their writes wait for a compaction")                 \
+    X(GAUGE, tree_file_bytes, "bytes", "", "size of the B-trees and sorted runs of all replicas")  \
     X(COUNTER, checkpoints_total, "", "", "B-tree checkpoints completed")                          \
     X(COUNTER, snapshots_sent_total, "", "", "replica snapshots sent to other nodes")              \
     X(COUNTER, snapshots_installed_total, "", "",                                                  \

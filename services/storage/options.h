@@ -26,6 +26,9 @@
     X(U64, cache_bytes, "256M", 1048576, 1099511627776, "bytes",                                   \
       "memory for the clean and dirty B-tree pages of all replicas together; values below 64M "    \
       "count as 64M")                                                                              \
+    X(U64, runs_from_bytes, "4M", 1, 1099511627776, "bytes",                                       \
+      "size of a replica's B-tree from which checkpoints write sorted runs instead of pages; "     \
+      "applies at format level 3 or higher, and a replica that has runs keeps using them")         \
     X(U64, checkpoint_bytes, "64M", 65536, 17179869184, "bytes",                                   \
       "amount of log that one replica writes between two checkpoints")                             \
     X(DURATION, checkpoint_interval_ms, "1m", 100, 3600000, "ms",                                  \

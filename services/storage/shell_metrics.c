@@ -16,6 +16,10 @@ static void count_replicas(struct shell *s, uint64_t now_ns) {
     store_outbox_counts(s->store, &pending);
     struct store_txn_counts txns;
     store_txn_counts(s->store, &txns);
+    struct store_run_counts runs = store_run_counts(s->store);
+    daemon_metric_set(m->sorted_runs, (int64_t)runs.runs);
+    daemon_metric_set(m->replicas_congested, (int64_t)runs.congested);
+    daemon_metric_set(m->tree_file_bytes, (int64_t)runs.file_bytes);
     daemon_metric_set(m->transaction_locks, (int64_t)txns.locks);
     daemon_metric_set(m->transaction_age_seconds, (int64_t)txns.age_ns);
     daemon_metric_set(m->outbox_rows, (int64_t)pending.rows);

@@ -33,6 +33,8 @@ struct store;
     X(beats_in, "heartbeats received from other stores")                                           \
     X(beats_out, "heartbeats sent to other stores")                                                \
     X(batches, "log batches written")                                                              \
+    X(compactions, "compactions of sorted runs completed")                                         \
+    X(compactions_postponed, "compactions postponed for lack of disk space")                       \
     X(checkpoints, "checkpoints completed")                                                        \
     X(snapshots_sent, "snapshots sent completely")                                                 \
     X(snapshots_installed, "snapshots installed")                                                  \
@@ -102,6 +104,16 @@ struct store_room {
     uint32_t busy;  /* utilization over a minute, in permille */
 };
 struct store_room store_room(const struct store *s);
+
+/* ---- sorted runs */
+
+struct store_run_counts {
+    uint64_t runs;
+    uint64_t congested;  /* replicas that apply no entries until a compaction has ended */
+    uint64_t file_bytes; /* of all B-trees and runs */
+};
+/* This takes O(replicas) time. */
+struct store_run_counts store_run_counts(const struct store *s);
 
 /* ---- memory */
 

@@ -102,6 +102,19 @@ static void rot_often(struct world_swarm *s) {
     concentrate_on_fault(s, FAULT_ROT);
 }
 
+/* Frequent checkpoints and slow compactions make runs pile up. */
+static void compact_slowly(struct world_swarm *s) {
+    s->keys = WORLD_KEYS_MAX;
+    s->store.runs_from_bytes = 1;
+    s->store.checkpoint_ms = 100;
+    s->job_max_ns = 10 * (uint64_t)WORLD_MS_NS;
+    s->compaction_max_ns = 1500 * (uint64_t)WORLD_MS_NS;
+}
+
+static bool has_newest_formats(const struct world_swarm *s) {
+    return !s->versions;
+}
+
 /* Lost responses make clients retry writes that were already performed. */
 static void drop_many_messages(struct world_swarm *s) {
     s->net.drop_ppm = 100000;
@@ -163,6 +176,10 @@ const struct world_scenario world_scenarios[] = {
      .summary = "all clocks leap while all nodes are down",
      .accepts = has_clock_leaps,
      .adjust = lose_power_often},
+    {.name = "compaction",
+     .summary = "sorted runs pile up while compactions are slow",
+     .accepts = has_newest_formats,
+     .adjust = compact_slowly},
     {.name = "full-disk", .summary = "disks fill up and get space again", .accepts = has_full_disk},
     {.name = "drain",
      .summary = "replicas move while disks are full or slow",

@@ -188,6 +188,16 @@ static void draw_versions(uint64_t seed, struct world_swarm *s) {
     s->format_level = s->versions ? 1 : SYSTEM_FORMAT_LEVEL;
 }
 
+/* The smallest limit gives every replica sorted runs, and the largest gives none any. With slow
+ * compactions, runs pile up until the replicas wait. */
+static void draw_runs(uint64_t seed, struct world_swarm *s) {
+    static const uint64_t from_bytes[] = {1, 1, 96u << 10, 256u << 10, 1u << 30};
+    static const uint64_t step_ms[] = {5, 50, 50, 1500};
+    struct tc_prng p = sim_stream(seed, "swarm runs", 0);
+    s->store.runs_from_bytes = from_bytes[tc_prng_below(&p, 5)];
+    s->compaction_max_ns = step_ms[tc_prng_below(&p, 4)] * WORLD_MS_NS;
+}
+
 /* Not combined with the features that compare times with the true time. */
 static void draw_outages(uint64_t seed, struct world_swarm *s) {
     struct tc_prng p = sim_stream(seed, "swarm outages", 0);
@@ -231,6 +241,7 @@ struct world_swarm world_swarm_draw(uint64_t seed) {
     draw_moves(seed, &s);
     draw_versions(seed, &s);
     draw_outages(seed, &s);
+    draw_runs(seed, &s);
     s.epochs_change = s.reshape || s.derived_rows || s.index_at_ns != 0;
     return s;
 }

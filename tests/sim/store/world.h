@@ -21,6 +21,7 @@
 #include "sim/store/faults/missing_replica.h"
 #include "sim/store/faults/strand.h"
 #include "sim/store/node/addresses.h"
+#include "sim/store/node/compaction.h"
 #include "sim/store/run.h"
 #include "sim/store/streams.h"
 #include "sim/store/swarm.h"
@@ -108,6 +109,7 @@ struct world_node {
     tc_err batch_err;
     struct store_job *job;
     bool job_ran;
+    struct world_compaction compactions[WORLD_COMPACTIONS_MAX];
     uint32_t at;        /* number of its address; see node/addresses.h */
     bool moves;         /* its next start is at another address */
     uint64_t origin_ns; /* origin of its monotonic clock */

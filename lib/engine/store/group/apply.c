@@ -105,8 +105,13 @@ static void handle_apply_error(struct replica *r, tc_err err) {
                                                  : "an entry could not be applied");
 }
 
-/* Return true if the replica must not dirty more pages until a checkpoint has freed memory. */
+/* Return true if the replica must not dirty more pages until a checkpoint has freed memory, or
+ * must not add more runs until a compaction has ended. */
 static bool waits_for_memory(const struct replica *r) {
+    if (lsm_run_count(r->tree) >= LSM_RUNS_CONGESTED) {
+        TC_PROBE("store: the log is applied as fast as runs are compacted");
+        return true;
+    }
     struct btree_pool_stats p = btree_pool_stats(r->store->trees);
     if (p.dirty_bytes < p.memory_bytes / 4 * 3 || lsm_stats(r->tree).dirty_bytes < SMALL_BYTES)
         return false;

@@ -78,9 +78,7 @@ tc_err store__replica_make_child(struct store *s, Tercet__Pb__CreateReplicaReque
 static tc_err make_tree(struct replica *r) {
     char path[TC_FS_PATH_MAX];
     store__replica_tree_path(r->store, r->group_id, path, sizeof path);
-    tc_err err = tc_fs_unlink(r->store->env.fs, path); /* left by an interrupted creation */
-    if (err != TC_OK && err != TC_ENOTFOUND)
-        return err;
+    TC_TRY(lsm_remove(r->store->env.fs, path)); /* left by an interrupted creation */
     if (r->desc->learner) {
         r->state = REPLICA_LOG;
         return TC_OK;
@@ -180,8 +178,7 @@ tc_err store_delete_replica(struct store *s, uint64_t group_id) {
     store__replica_tree_path(r->store, r->group_id, path, sizeof path);
     unregister_replica(s, r);
     store__replica_free(r);
-    tc_err unlinked = tc_fs_unlink(s->env.fs, path);
-    if (unlinked != TC_OK && unlinked != TC_ENOTFOUND)
+    if (lsm_remove(s->env.fs, path) != TC_OK)
         TC_TRACE(&s->env.trace, "cannot delete the tree of a deleted replica: %s", path);
     return err == TC_ENOTFOUND ? TC_OK : err;
 }

@@ -52,7 +52,7 @@ static void open_tree(struct replica *r) {
         TC_PROBE("store: a start found half of a split that was not finished");
         lsm_close(r->tree);
         r->tree = NULL;
-        err = tc_fs_unlink(r->store->env.fs, path) == TC_OK ? TC_ENOTFOUND : TC_EIO;
+        err = lsm_remove(r->store->env.fs, path) == TC_OK ? TC_ENOTFOUND : TC_EIO;
     }
     if (r->desc->learner && err != TC_OK)
         r->state = REPLICA_LOG; /* no snapshot was installed yet, or it will be resent */
@@ -83,39 +83,45 @@ static tc_err recover_one(struct store *s, uint64_t group_id) {
     return store__replica_start(r, stamp);
 }
 
-/* ---- B-trees without a descriptor, left by an abandoned split */
+/* ---- files left by an interrupted checkpoint, compaction, split, snapshot or deletion */
 
-static void visit_tree(void *user, const char *name) {
+struct stray_files {
+    struct store *s;
+    struct tc_buf names; /* each ends in a NUL */
+};
+
+/* The files of a live replica whose tree could not be opened are kept, because the failure may be
+ * temporary. */
+static bool is_stray(struct store *s, uint64_t group_id, const char *suffix) {
+    const struct replica *r = store__find(s, group_id);
+    if (r == NULL)
+        return store__replica_is_free(s, group_id);
+    return r->tree && !lsm_owns_file(r->tree, suffix);
+}
+
+static void note_stray(void *user, const char *name) {
+    struct stray_files *found = user;
     uint64_t group_id = 0;
-    int used = 0; /* also matches ".tree.load" */
-    if (sscanf(name, "replica-%16" SCNx64 ".tree%n", &group_id, &used) == 1 && used > 0)
-        group_id_list_add(user, group_id);
+    int used = 0;
+    if (sscanf(name, "replica-%16" SCNx64 ".tree%n", &group_id, &used) == 1 && used > 0 &&
+        is_stray(found->s, group_id, name + used))
+        tc_buf_append(&found->names, name, strlen(name) + 1);
 }
 
-static bool is_stray(struct store *s, uint64_t group_id) {
-    bool live = false;
-    Tercet__Pb__CreateReplicaRequest *desc = NULL;
-    if (store__find(s, group_id))
-        return false;
-    tc_err err = store__replica_desc_load(s, group_id, &live, &desc);
-    if (desc)
-        tercet__pb__create_replica_request__free_unpacked(desc, NULL);
-    return err == TC_ENOTFOUND;
-}
-
-static void remove_stray_trees(struct store *s) {
-    struct group_id_list list = {0};
-    char path[TC_FS_PATH_MAX - sizeof ".load"], load[TC_FS_PATH_MAX];
-    tc_err err = tc_fs_list(s->env.fs, s->dir, visit_tree, &list);
-    for (size_t i = 0; i < list.count && err == TC_OK; i++) {
-        if (!is_stray(s, list.group_ids[i]))
-            continue;
-        store__replica_tree_path(s, list.group_ids[i], path, sizeof path);
-        (void)snprintf(load, sizeof load, "%s.load", path);
-        TC_IGNORE(tc_fs_unlink(s->env.fs, path)); /* retried at the next start */
-        TC_IGNORE(tc_fs_unlink(s->env.fs, load));
+static void remove_stray_files(struct store *s) {
+    struct stray_files found = {.s = s};
+    tc_err err = tc_fs_list(s->env.fs, s->dir, note_stray, &found);
+    if (err == TC_OK && found.names.len > 0)
+        err = tc_fs_sync_dir(s->env.fs, s->dir); /* see lsm_owns_file */
+    for (size_t at = 0; err == TC_OK && at < found.names.len;) {
+        const char *name = (const char *)found.names.data + at;
+        char path[TC_FS_PATH_MAX];
+        at += strlen(name) + 1;
+        TC_PROBE("store: a start deletes a stray file");
+        if (snprintf(path, sizeof path, "%s/%s", s->dir, name) < (int)sizeof path)
+            TC_IGNORE(tc_fs_unlink(s->env.fs, path)); /* retried at the next start */
     }
-    free(list.group_ids);
+    tc_buf_deinit(&found.names);
 }
 
 /* ---- log records without a descriptor, left by an interrupted deletion */
@@ -150,7 +156,7 @@ tc_err store__replica_recover_all(struct store *s, struct tc_buf *diag) {
     if (err != TC_OK)
         return err;
     forget_orphans(s);
-    remove_stray_trees(s);
+    remove_stray_files(s);
     store__split_recovered(s);
     return TC_OK;
 }

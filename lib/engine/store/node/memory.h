@@ -1,4 +1,5 @@
-/* Keeps the dirty B-tree pages of all replicas within the node's memory budget.
+/* Keeps the dirty B-tree pages of all replicas within the node's memory budget. The changes that
+ * wait to be written as a sorted run count as dirty pages too.
  *
  * Up to a quarter of the budget may be dirty. Above that, the replicas with the most dirty pages
  * write checkpoints, so dirty pages rarely reach half of the budget. If they reach three

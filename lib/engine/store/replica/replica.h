@@ -1,7 +1,8 @@
 /* A replica's files on disk, and the handling of a damaged B-tree.
  *
- * Each replica has two files in the store's directory, named after the group id in hex.
- * replica-<group_id>.tree is the B-tree. replica-<group_id>.desc is the descriptor: a u8 state
+ * A replica's files are in the store's directory, and are named after the group id in hex.
+ * replica-<group_id>.tree is the B-tree, and the names of its sorted runs extend that name
+ * (engine/lsm/lsm.h). replica-<group_id>.desc is the descriptor: a u8 state
  * (1 live, 2 deleted) followed by a packed CreateReplicaRequest. The descriptor of a deleted
  * replica is kept, because the replica's Paxos promises are gone and its replica id must therefore
  * never be used again.

@@ -72,8 +72,7 @@ struct store_presplit {
 static void remove_file(const struct store_presplit *a, const struct half *h) {
     char path[TC_FS_PATH_MAX];
     store__replica_tree_path(a->store, h->group_id, path, sizeof path);
-    tc_err err = tc_fs_unlink(a->store->env.fs, path);
-    if (err != TC_OK && err != TC_ENOTFOUND)
+    if (lsm_remove(a->store->env.fs, path) != TC_OK)
         TC_TRACE(&a->store->env.trace, "cannot delete the half of an abandoned split: %s", path);
 }
 

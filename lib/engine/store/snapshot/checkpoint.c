@@ -9,6 +9,7 @@
 #include "engine/store/replica/replica.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
+#include "engine/store/snapshot/compaction.h"
 
 #include <stdlib.h>
 
@@ -51,7 +52,8 @@ static void checkpoint_done(struct store *s, struct store_job *j) {
         s->counters.checkpoints++;
         store__checkpoint_report(r);
         store__group_continue(r);
-    } else if (err == TC_EFULL) {
+        store__compaction_maybe(r, store__now_ns(s));
+    } else if (err == TC_EFULL || err == TC_EUNAVAILABLE) {
         r->data.checkpoint.wanted = true;
         r->data.checkpoint.retry_ns = store__now_ns(s) + (uint64_t)FULL_PAUSE_MS * STORE_MS_NS;
     } else if (!j->cancelled) {
@@ -109,6 +111,7 @@ static void apply_again(struct replica *r, uint64_t now_ns) {
 
 void store__checkpoint_maybe(struct replica *r, uint64_t now_ns) {
     struct store *s = r->store;
+    store__compaction_maybe(r, now_ns);
     if (r->state == REPLICA_OK && !TC_MUTANT("no-apply-retry-after-full-disk"))
         apply_again(r, now_ns);
     if (r->state != REPLICA_OK || r->data.checkpoint.running ||

@@ -4,7 +4,8 @@
 
 #include "engine/store/store_private.h"
 
-/* Start a checkpoint if one was requested or is due by size or age, and none is running. */
+/* Start a checkpoint if one was requested or is due by size or age, and none is running. Also start
+ * a compaction if one is due. */
 void store__checkpoint_maybe(struct replica *r, uint64_t now_ns);
 /* Report the index of the durable checkpoint to Paxos. */
 void store__checkpoint_report(struct replica *r);

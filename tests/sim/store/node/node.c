@@ -156,8 +156,8 @@ void world_node_stop(struct world_node *n, bool power, uint64_t delay_ns) {
         return;
     world_trace(w, "%u  stops (%s)", n->id, power ? "power" : "process");
     world_node_set_clock(n);
+    add_counters(n); /* first, because a process cannot find damage on a disk that died with it */
     world_work_end(n);
-    add_counters(n);
     n->durable_lsn = n->store->runtime.durable_lsn;
     store_close(n->store);
     n->store = NULL;
@@ -204,6 +204,7 @@ void world_node_pump(struct world_node *n) {
 /* ---- events */
 
 static void tick_store(struct world_node *n) {
+    world_compaction_poll(n, /* ending= */ false);
     store_tick(n->store);
     world_archive_offers(n);
     uint64_t due = store_deadline_ns(n->store), now = n->clock.now_ns;

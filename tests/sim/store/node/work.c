@@ -28,7 +28,12 @@ static void take_batch(struct world_node *n) {
 }
 
 static void take_job(struct world_node *n) {
-    if (n->job || (n->job = store_job_take(n->store)) == NULL)
+    if (n->job)
+        return;
+    do
+        n->job = store_job_take(n->store);
+    while (n->job && world_compaction_take(n, n->job));
+    if (n->job == NULL)
         return;
     n->job_ran = tc_prng_chance(&n->streams.jobs, 1, 2);
     if (n->job_ran)
@@ -61,7 +66,8 @@ void world_work_job_done(struct world_node *n) {
 void world_work_end(struct world_node *n) {
     struct world *w = n->w;
     if (!w->calm && tc_prng_chance(&n->streams.crashes, 1, 2))
-        sim_fs_crash_after(n->fs, tc_prng_below(&n->streams.crashes, n->job ? 20 : 2));
+        sim_fs_crash_after(
+            n->fs, tc_prng_below(&n->streams.crashes, n->job || n->compactions[0].job ? 20 : 2));
     bool reaches_disk = tc_prng_chance(&n->streams.crashes, 1, 2);
     if (n->batch) {
         if (!n->batch_written && reaches_disk)
@@ -74,6 +80,7 @@ void world_work_end(struct world_node *n) {
             sim_fs_crash_after(n->fs, 0);
         TC_IGNORE(store_batch_done(n->store, n->batch, TC_EIO));
     }
+    world_compaction_poll(n, /* ending= */ true);
     if (n->job) {
         if (!n->job_ran)
             store_job_run(n->job);

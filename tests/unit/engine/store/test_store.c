@@ -252,6 +252,7 @@ static void all_three_crash_and_nothing_acknowledged_is_lost(void **state) {
 
 int heartbeat_tests(void);
 int bound_tests(void);
+int compaction_tests(void);
 int overload_tests(void);
 int election_tests(void);
 int idle_tests(void);
@@ -290,6 +291,7 @@ int main(void) {
     int failed = cmocka_run_group_tests_name("store", tests, NULL, NULL);
     failed += request_tests();
     failed += bound_tests();
+    failed += compaction_tests();
     failed += overload_tests();
     failed += heartbeat_tests();
     failed += election_tests();

@@ -1,0 +1,15 @@
+/* Compactions: the merges of a replica's sorted runs (engine/lsm/lsm.h).
+ *
+ * A compaction is a series of short jobs, which the shell may run on a thread of their own
+ * (store_job_is_compaction). A store has a few compactions at a time, and starts one only if the
+ * disk has room for its result. A compaction ends early if its replica is deleted or replaced.
+ */
+#ifndef TC_ENGINE_STORE_SNAPSHOT_COMPACTION_H
+#define TC_ENGINE_STORE_SNAPSHOT_COMPACTION_H
+
+#include "engine/store/store_private.h"
+
+/* Allow runs if the cluster's format level does, and start a compaction if one is due. */
+void store__compaction_maybe(struct replica *r, uint64_t now_ns);
+
+#endif

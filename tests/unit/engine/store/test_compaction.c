@@ -1,0 +1,150 @@
+/* Sorted runs in a store: the format level, disk space, and the files that replicas leave. */
+#include "cluster.h"
+
+#include "engine/store/store_private.h"
+
+#include <stdio.h>
+
+#define OK(call) assert_int_equal(call, TC_OK)
+#define TREE     "d/replica-0000000000000007.tree"
+
+enum {
+    ITEMS = 150,
+    VALUE_BYTES = 4000,
+};
+
+static void put_items(struct cluster *c, int count, char letter) {
+    char value[VALUE_BYTES + 1] = {0};
+    memset(value, letter, VALUE_BYTES);
+    for (int i = 0; i < count; i++)
+        cluster_put(c, i, value);
+    cluster_run(c, 1500);
+}
+
+static void start_cluster(struct cluster *c, uint32_t format_level) {
+    struct store_options o = store_options_default();
+    o.segment_bytes = 4 << 20;
+    o.wal_max_bytes = 64 << 20;
+    o.archive_required = false;
+    o.runs_from_bytes = 128 << 10;
+    o.checkpoint_ms = 100;
+    o.checkpoint_bytes = 64 << 10;
+    cluster_init(c, 5, &o);
+    c->format_level = format_level;
+    cluster_report_directory(c, 1);
+    cluster_create_group(c);
+    cluster_wait_leader(c);
+    put_items(c, ITEMS, 'a');
+}
+
+static void count_tree_file(void *user, const char *name) {
+    *(size_t *)user += strstr(name, ".tree") != NULL;
+}
+
+static size_t tree_files(const struct node *n) {
+    size_t count = 0;
+    OK(tc_fs_list(n->env.fs, "d", count_tree_file, &count));
+    return count;
+}
+
+static void runs_wait_for_format_level_3(void **state) {
+    (void)state;
+    static struct cluster c;
+    start_cluster(&c, 2);
+    assert_int_equal(tree_files(&c.nodes[0]), 1);
+    c.format_level = 3;
+    cluster_report_directory(&c, 2);
+    put_items(&c, 20, 'b');
+    assert_true(store_run_counts(c.nodes[0].store).runs > 0);
+    cluster_stop(&c, 0, /* power_loss= */ true);
+    cluster_start(&c, 0);
+    cluster_assert_equal(&c);
+    assert_int_equal(store_counters(c.nodes[0].store)->snapshots_installed, 0);
+    cluster_deinit(&c);
+}
+
+static void space_returns_after_the_last_delete(void **state) {
+    (void)state;
+    static struct cluster c;
+    start_cluster(&c, 3);
+    for (int i = ITEMS / 10; i < ITEMS; i++)
+        OK(cluster_do(&c, cluster_leader(&c),
+                      &(struct op){.op = TERCET__PB__ITEM_OP__ITEM_DELETE, .key = i}));
+    cluster_run(&c, 3000);
+    for (int i = 0; i < NODES; i++)
+        assert_true(store_run_counts(c.nodes[i].store).file_bytes < ITEMS * VALUE_BYTES / 2);
+    cluster_deinit(&c);
+}
+
+static void a_compaction_waits_for_room(void **state) {
+    (void)state;
+    static struct cluster c;
+    struct tc_fs_space space;
+    start_cluster(&c, 3);
+    struct node *n = &c.nodes[(cluster_leader(&c) + 1) % NODES];
+    OK(tc_fs_space(n->env.fs, "d", &space));
+    sim_fs_set_capacity(n->fs, space.total_bytes - space.free_bytes + ITEMS * VALUE_BYTES * 3 / 2);
+    const struct store_counters before = *store_counters(n->store);
+    put_items(&c, ITEMS * 3 / 4, 'b');
+    assert_true(store_counters(n->store)->compactions_postponed > before.compactions_postponed);
+    sim_fs_set_capacity(n->fs, 0);
+    cluster_run(&c, 3000);
+    cluster_assert_equal(&c);
+    assert_true(store_run_counts(n->store).file_bytes < ITEMS * VALUE_BYTES * 2);
+    assert_int_equal(store_counters(n->store)->damage_found, 0);
+    cluster_deinit(&c);
+}
+
+static void a_lost_head_is_repaired_by_a_snapshot(void **state) {
+    (void)state;
+    static struct cluster c;
+    start_cluster(&c, 3);
+    int victim = (cluster_leader(&c) + 1) % NODES;
+    cluster_stop(&c, victim, /* power_loss= */ false);
+    OK(tc_fs_unlink(c.nodes[victim].env.fs, TREE ".head"));
+    const size_t files = tree_files(&c.nodes[victim]);
+    cluster_start(&c, victim);
+    assert_int_equal(store_counters(c.nodes[victim].store)->damage_found, 1);
+    assert_int_equal(tree_files(&c.nodes[victim]), files);
+    cluster_run(&c, 5000);
+    cluster_assert_equal(&c);
+    assert_int_equal(store_counters(c.nodes[victim].store)->snapshots_installed, 1);
+    cluster_deinit(&c);
+}
+
+static void no_file_outlives_its_use(void **state) {
+    (void)state;
+    static const char *const strays[] = {TREE ".000099", TREE ".part", TREE ".head.new",
+                                         "d/replica-0000000000000008.tree.000001"};
+    static struct cluster c;
+    start_cluster(&c, 3);
+    struct node *n = &c.nodes[0];
+    const size_t files = tree_files(n);
+    assert_int_equal(files, 2 + store_run_counts(n->store).runs);
+    cluster_stop(&c, 0, /* power_loss= */ false);
+    for (size_t i = 0; i < sizeof strays / sizeof strays[0]; i++) {
+        struct tc_file *f = NULL;
+        OK(tc_fs_open(n->env.fs, strays[i], TC_FS_CREATE, &f));
+        tc_file_close(f);
+    }
+    cluster_start(&c, 0);
+    assert_int_equal(tree_files(n), files);
+    cluster_run(&c, 3000);
+    put_items(&c, 10, 'b');
+    OK(store_delete_replica(n->store, GID));
+    assert_int_equal(tree_files(n), 0);
+    cluster_deinit(&c);
+}
+
+int compaction_tests(void);
+
+int compaction_tests(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(runs_wait_for_format_level_3),
+        cmocka_unit_test(space_returns_after_the_last_delete),
+        cmocka_unit_test(a_compaction_waits_for_room),
+        cmocka_unit_test(a_lost_head_is_repaired_by_a_snapshot),
+        cmocka_unit_test(no_file_outlives_its_use),
+    };
+    return cmocka_run_group_tests_name("compaction", tests, NULL, NULL);
+}
