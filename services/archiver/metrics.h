@@ -44,6 +44,9 @@
     X(COUNTER, refused_total, "", "",                                                              \
       "offers rejected because they were malformed or the queue was full")                         \
     X(COUNTER, failed_total, "", "", "offers not archived because the object store failed")        \
+    X(COUNTER, groups_forgotten_total, "", "",                                                     \
+      "groups whose cached state was dropped because they were idle or had ended")                 \
+    X(GAUGE, groups, "", "", "groups whose state is cached")                                       \
     X(GAUGE, late_groups, "", "", "groups whose latest upload could not be archived")              \
     X(GAUGE, late_seconds, "seconds", "",                                                          \
       "how long archiving has been failing, for the group that has been failing longest")          \

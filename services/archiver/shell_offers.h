@@ -21,7 +21,7 @@
 
 enum {
     OFFERS_COUNT_MAX = 1024,
-    OFFERS_STATUS_GROUPS_MAX = 1000,
+    OFFERS_STATUS_GROUPS_MAX = 1000, /* and as many more that have a problem */
     /* The archiver is not ready while a single offer has been blocked on the store for longer than
      * this. */
     OFFERS_BLOCKED_S_MAX = 10,
@@ -54,7 +54,7 @@ struct offers {
     uint64_t flush_ns;    /* deadline of the oldest deferred response */
     uint64_t maintain_ns; /* time of the next maintenance step */
     pthread_mutex_t lock;
-    struct tc_buf status; /* under lock: JSON, refreshed every second */
+    struct tc_buf status; /* under lock: JSON, refreshed every few seconds */
     struct tc_buf why;    /* under lock: why archiving is failing; empty if it is not */
     uint64_t status_ns;
 };

@@ -12,6 +12,7 @@ void offers__report_metrics(struct offers *o) {
     INTAKE_COUNTERS(X)
 #undef X
     o->reported = *now;
+    daemon_metric_set(o->metrics->groups, (int64_t)intake_group_count(o->intake));
     daemon_metric_set(o->metrics->queued_bytes,
                       (int64_t)__atomic_load_n(&o->queued_bytes, __ATOMIC_RELAXED));
 }
@@ -35,7 +36,7 @@ struct listing {
 
 static void list_group(void *user, const struct intake_group_status *g) {
     struct listing *l = user;
-    if (l->count >= OFFERS_STATUS_GROUPS_MAX)
+    if (l->count >= (g->problem[0] ? 2 : 1) * (size_t)OFFERS_STATUS_GROUPS_MAX)
         return;
     tc_buf_printf(l->json,
                   "%s{\"gid\":%" PRIu64 ",\"archived\":%" PRIu64 ",\"segments\":%" PRIu64
@@ -52,8 +53,13 @@ static void append_why(struct tc_buf *why, const struct offers *o,
                       late->groups, late->ns / UINT64_C(1000000000), o->late.why);
 }
 
+/* The page sorts all groups, so it is rebuilt less often if there are many. */
+static uint64_t refresh_interval_ns(const struct offers *o) {
+    return UINT64_C(1000000000) + intake_group_count(o->intake) * UINT64_C(10000);
+}
+
 void offers__refresh_status(struct offers *o, uint64_t now_ns, bool immediately) {
-    if (!immediately && o->status_ns != 0 && now_ns - o->status_ns < UINT64_C(1000000000))
+    if (!immediately && o->status_ns != 0 && now_ns - o->status_ns < refresh_interval_ns(o))
         return;
     o->status_ns = now_ns;
     struct offers_late_sum late = offers__sum_late(o);

@@ -15,10 +15,12 @@ struct archive_tails *archive_tails_new(struct objstore *store) {
     struct archive_tails *t = calloc(1, sizeof *t);
     TC_ASSERT(t != NULL);
     t->store = store;
+    tc_list_init(&t->oldest_first);
     return t;
 }
 
 static void free_tail(struct archive_tail *tail) {
+    tc_list_remove(&tail->link);
     tc_buf_deinit(&tail->entries);
     free(tail);
 }
@@ -45,6 +47,12 @@ struct archive_tail *archive_tails_find(const struct archive_tails *t, uint64_t 
     return tc_map_get(&t->groups, tc_map_u64_key(&group_id));
 }
 
+struct archive_tail *archive_tails_next_oldest(const struct archive_tails *t,
+                                               const struct archive_tail *after) {
+    struct tc_list *next = after ? after->link.next : t->oldest_first.next;
+    return next == &t->oldest_first ? NULL : TC_CONTAINER(next, struct archive_tail, link);
+}
+
 void archive_tails_forget(struct archive_tails *t, uint64_t group_id) {
     struct archive_tail *tail = tc_map_del(&t->groups, tc_map_u64_key(&group_id));
     if (tail == NULL)
@@ -65,6 +73,9 @@ static const char *tail_violation(const struct archive_tails *t, const struct ar
         return "a tail's range does not refer to its entries";
     if (tail->since == 0 || tail->since > t->number)
         return "a tail begins in a bundle that has not been applied";
+    const struct archive_tail *next = archive_tails_next_oldest(t, tail);
+    if (tc_list_empty(&tail->link) || (next != NULL && next->since < tail->since))
+        return "the tails are not listed in the order of their age";
     return NULL;
 }
 
@@ -126,8 +137,10 @@ static void append_piece(struct archive_tail *tail, const struct archive_segment
     run->last_ms = p->last_ms ? p->last_ms : run->last_ms;
 }
 
-static void begin_tail(struct archive_tail *tail, const struct archive_segment *p,
-                       uint64_t number) {
+static void begin_tail(struct archive_tails *t, struct archive_tail *tail,
+                       const struct archive_segment *p, uint64_t number) {
+    tc_list_remove(&tail->link);
+    tc_list_push_back(&t->oldest_first, &tail->link);
     tc_buf_clear(&tail->entries);
     tail->since = number;
     tail->apart = false;
@@ -142,8 +155,9 @@ static void apply_piece(struct archive_tails *t, const struct archive_segment *p
     if (tail == NULL) {
         tail = calloc(1, sizeof *tail);
         TC_ASSERT(tail != NULL);
+        tc_list_init(&tail->link);
         (void)tc_map_put(&t->groups, tc_map_u64_key(&p->group_id), tail);
-        begin_tail(tail, p, number);
+        begin_tail(t, tail, p, number);
         t->bytes += tail->entries.len;
         return;
     }
@@ -151,7 +165,7 @@ static void apply_piece(struct archive_tails *t, const struct archive_segment *p
     bool continues = p->first > tail->run.first &&
                      archive_tail_chain_at(tail, p->first - 1, &chain) && chain == p->chain_before;
     if (!continues) {
-        begin_tail(tail, p, number);
+        begin_tail(t, tail, p, number);
     } else if (!archive_tail_chain_at(tail, p->last, &chain) || chain != p->chain_after) {
         tail->entries.len -= entries_after(tail, p->first - 1, &chain).len;
         append_piece(tail, p);

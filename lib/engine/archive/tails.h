@@ -17,6 +17,7 @@
 #ifndef TC_ENGINE_ARCHIVE_TAILS_H
 #define TC_ENGINE_ARCHIVE_TAILS_H
 
+#include "base/list.h"
 #include "base/map.h"
 #include "engine/archive/bundle.h"
 #include "engine/archive/manifest.h"
@@ -25,13 +26,15 @@
 struct archive_tail {
     struct archive_segment run; /* run.entries is a view of `entries` */
     struct tc_buf entries;
-    uint64_t since; /* the oldest bundle that contains part of the tail */
-    bool apart;     /* set by the archiver if the tail does not continue the manifest */
+    uint64_t since;      /* the oldest bundle that contains part of the tail */
+    struct tc_list link; /* in archive_tails.oldest_first */
+    bool apart;          /* set by the archiver if the tail does not continue the manifest */
 };
 
 struct archive_tails {
     struct objstore *store;
     struct tc_map groups;             /* group_id -> archive_tail */
+    struct tc_list oldest_first;      /* the tails, ordered by `since` */
     uint64_t bytes;                   /* total size of all tails */
     uint64_t number;                  /* the newest applied bundle; 0 if there is none */
     uint64_t floor;                   /* that bundle's floor: earlier bundles are obsolete */
@@ -60,6 +63,10 @@ void archive_tails_apply(struct archive_tails *t, const struct archive_bundle *b
 /* Return the first invariant that `t` violates, or NULL. Linear in the number of tails. */
 const char *archive_tails_violation(const struct archive_tails *t);
 
+/* Return the tail with the lowest `since` if `after` is NULL, and otherwise the one that follows
+ * `after` in that order. Return NULL at the end. */
+struct archive_tail *archive_tails_next_oldest(const struct archive_tails *t,
+                                               const struct archive_tail *after);
 /* Return the group's tail, or NULL if it has none. */
 struct archive_tail *archive_tails_find(const struct archive_tails *t, uint64_t group_id);
 void archive_tails_forget(struct archive_tails *t, uint64_t group_id);

@@ -10,6 +10,7 @@
 
 enum {
     HOLD_BYTES = 128 << 20,
+    PROBLEM_SWEEPS = 48, /* an idle group stays on the status page this long if it has a problem */
 };
 
 /* Another archiver has bundled entries of the group, so the cached state may be stale. */
@@ -31,6 +32,7 @@ struct intake *intake_new(struct objstore *store, bool compress) {
     in->tails = archive_tails_new(store);
     in->tails->touched = invalidate_group;
     in->tails->user = in;
+    tc_list_init(&in->pending_groups);
     return in;
 }
 
@@ -38,22 +40,52 @@ void intake_hold_bytes(struct intake *in, uint64_t bytes) {
     in->hold_bytes = bytes;
 }
 
+static void free_group(struct intake_group *g) {
+    archive_manifest_deinit(&g->manifest);
+    archive_manifest_deinit(&g->dropped);
+    tc_buf_deinit(&g->pending_entries);
+    free(g);
+}
+
 void intake_free(struct intake *in) {
+    struct tc_slice key;
+    void *g;
     if (in == NULL)
         return;
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (tc_map_next(&in->groups, &at, &key, &value)) {
-        struct intake_group *g = value;
-        archive_manifest_deinit(&g->manifest);
-        archive_manifest_deinit(&g->dropped);
-        tc_buf_deinit(&g->pending_entries);
-        free(g);
-    }
+    for (size_t at = 0; tc_map_next(&in->groups, &at, &key, &g);)
+        free_group(g);
     tc_map_deinit(&in->groups);
     archive_tails_free(in->tails);
+    tc_buf_deinit(&in->due_tails);
     free(in);
+}
+
+/* Only this process knows that an operator has declared a group's archive lost. */
+static bool may_forget(const struct intake_group *g) {
+    return g->idle_sweeps > (g->problem[0] ? PROBLEM_SWEEPS : 1) && g->pending.last == 0 &&
+           !g->archive_is_lost;
+}
+
+void intake__forget_idle(struct intake *in, uint64_t now_ms) {
+    struct tc_slice key;
+    void *value;
+    if (now_ms < in->swept_ms) /* the clock was set back */
+        in->swept_ms = now_ms;
+    if (now_ms - in->swept_ms < INTAKE_SWEEP_MS)
+        return;
+    in->swept_ms = now_ms;
+    for (size_t at = 0; tc_map_next(&in->groups, &at, &key, &value);) {
+        struct intake_group *g = value;
+        g->idle_sweeps++;
+        if (!may_forget(g))
+            continue;
+        free_group(tc_map_del(&in->groups, tc_map_u64_key(&g->group_id)));
+        in->counters.groups_forgotten++;
+    }
+}
+
+size_t intake_group_count(const struct intake *in) {
+    return in->groups.count;
 }
 
 void intake_reset_lost_archive(struct intake *in) {
@@ -113,13 +145,12 @@ static tc_err load_manifest(struct intake *in, struct intake_group *g) {
 tc_err intake__load_group(struct intake *in, uint64_t group_id, struct intake_group **ret_group) {
     struct intake_group *g = tc_map_get(&in->groups, tc_map_u64_key(&group_id));
     if (g == NULL) {
-        if (in->groups.count >= INTAKE_GROUPS_MAX)
-            return TC_ELIMIT;
         g = calloc(1, sizeof *g);
         TC_ASSERT(g != NULL);
         g->group_id = group_id;
         tc_map_put(&in->groups, tc_map_u64_key(&group_id), g);
     }
+    g->idle_sweeps = 0;
     TC_TRY(load_manifest(in, g));
     *ret_group = g;
     return TC_OK;

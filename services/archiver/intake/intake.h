@@ -16,12 +16,12 @@
  * is intact, the replica is wrong. Otherwise the archive is damaged.
  *
  * The intake is single-threaded, and its calls block on the object store. It keeps one manifest per
- * known group on the heap.
- * Limits: INTAKE_GROUPS_MAX groups, and INTAKE_REPLICAS_MAX tracked replicas per group.
- * Invariant: a manifest is cached only while it equals the newest stored version. After a failed
- * write, the manifest is dropped and reloaded. All cached state is dropped when a restore has
- * started a new timeline (timeline.h). If an offer contradicts a group's cached state, the intake
- * reloads the group before it rejects the offer.
+ * known group on the heap. A group that sends no offer for one to two INTAKE_SWEEP_MS, because it
+ * is quiet or has ended, is forgotten. Its next offer is handled as after a restart. Limits:
+ * INTAKE_REPLICAS_MAX tracked replicas per group. Invariant: a manifest is cached only while it
+ * equals the newest stored version. After a failed write, the manifest is dropped and reloaded. All
+ * cached state is dropped when a restore has started a new timeline (timeline.h). If an offer
+ * contradicts a group's cached state, the intake reloads the group before it rejects the offer.
  */
 #ifndef TC_ARCHIVER_INTAKE_H
 #define TC_ARCHIVER_INTAKE_H
@@ -29,7 +29,7 @@
 #include "engine/archive/manifest.h"
 
 enum {
-    INTAKE_GROUPS_MAX = 1 << 16,
+    INTAKE_SWEEP_MS = 30 * 60 * 1000, /* longer than the interval of a follower's queries */
     INTAKE_REPLICAS_MAX = 8,
     INTAKE_NODE_BYTES_MAX = 64,
     INTAKE_PROBLEM_BYTES_MAX = 256,
@@ -110,6 +110,7 @@ struct intake_reply {
     X(lines_given_up, "timelines discarded after a restore or forced recovery")                    \
     X(restores_seen, "restores after which the cached state of the archive was dropped")           \
     X(foreign_offers, "offers rejected because the archive belongs to another cluster")            \
+    X(groups_forgotten, "idle or ended groups whose cached state was dropped")                     \
     X(races_lost, "manifests and bundles that another archiver stored first")
 
 struct intake_counters {
@@ -136,7 +137,7 @@ void intake_free(struct intake *in);
  * details.
  *
  *   Errors   TC_EINVAL        the offer is malformed
- *            TC_ELIMIT        there are too many groups
+ *            TC_ELIMIT        the group's manifest is full
  *            TC_ESTALE        another archiver won a race; retry
  *            TC_EAUTH         the archive belongs to another cluster
  *            TC_ECORRUPT      the newest manifest is damaged, so nothing is added to it
@@ -159,10 +160,10 @@ TC_MUST_USE tc_err intake_flush(struct intake *in, uint64_t now_ms);
  *            those of archive_manifest_load */
 TC_MUST_USE tc_err intake_finish_reply(struct intake *in, uint64_t group_id, uint32_t replica_id,
                                        uint64_t last, struct intake_reply *ret_reply);
-/* Run one step of background maintenance: compact one group's tail into a segment, or delete a few
- * old bundles. Return false if there is nothing to do or the step failed. Call this about once a
- * second. Each call also causes the intake to check, at the next offer, whether the cluster was
- * restored. */
+/* Run one step of background maintenance: forget idle groups, and compact one group's tail into a
+ * segment or delete a few old bundles. Return false if there is nothing to do or the step failed.
+ * Call this about once a second. Each call also causes the intake to check, at the next offer,
+ * whether the cluster was restored. */
 bool intake_maintain(struct intake *in, uint64_t now_ms);
 
 /* Append one page of a group's archived entries, from `first` up to at most `last`, in the format
@@ -190,6 +191,8 @@ struct intake_group_status {
     uint64_t last_ms;    /* wall time of the newest archived entry */
     const char *problem; /* the latest unresolved problem, or "" */
 };
+/* Return the number of groups whose state is cached. */
+size_t intake_group_count(const struct intake *in);
 /* Visit every known group, in ascending order of group_id. */
 void intake_each_group(struct intake *in,
                        void (*visit)(void *user, const struct intake_group_status *g), void *user);

@@ -14,6 +14,7 @@ enum {
     REWRITE_BYTES = 1 << 20, /* minimum budget for rewritten tails per bundle */
     REWRITE_FACTOR = 8,      /* the budget as a multiple of the average need */
     PUTS_MAX = 1000,         /* lost races for a bundle number before giving up */
+    CHECKED_EVERY = 64,      /* bundles between two checks of all tails */
 };
 
 tc_err intake__read_bundles(struct intake *in) {
@@ -71,6 +72,7 @@ void intake__add_pending(struct intake *in, struct intake_group *g, const struct
     g->pending = o->segment;
     g->pending.table = g->pending.start = g->pending.end = TC_SLICE_EMPTY;
     g->pending.entries = tc_buf_slice(&g->pending_entries);
+    tc_list_push_back(&in->pending_groups, &g->pending_link);
     in->pending_count++;
     in->pending_bytes += g->pending.entries.len;
     in->awaited |= o->awaited;
@@ -80,6 +82,7 @@ void intake__drop_pending(struct intake *in, struct intake_group *g) {
     if (g->pending.last == 0)
         return;
     TC_ASSERT(in->pending_count > 0 && in->pending_bytes >= g->pending.entries.len);
+    tc_list_remove(&g->pending_link);
     in->pending_count--;
     in->pending_bytes -= g->pending.entries.len;
     g->pending = (struct archive_segment){0};
@@ -96,74 +99,53 @@ struct piece {
     uint64_t group_id;
     const struct archive_segment *pending; /* the pending entries, or NULL */
     const struct archive_tail *rewrite;    /* the tail to rewrite, or NULL */
-    uint64_t since;                        /* the tail's first bundle once this one is stored */
 };
 
+/* A draft takes time in proportion to its pieces, however many groups and tails there are. */
 struct draft {
     uint64_t number;
-    struct piece *pieces;
-    size_t count;
+    struct tc_buf pieces; /* struct piece[] */
 };
-
-static int by_since(const void *a, const void *b) {
-    const struct piece *x = a, *y = b;
-    return (x->since > y->since) - (x->since < y->since);
-}
 
 static int by_group_id(const void *a, const void *b) {
     const struct piece *x = a, *y = b;
     return (x->group_id > y->group_id) - (x->group_id < y->group_id);
 }
 
-/* Add a piece for every tail, with the pending entries of its group. */
-static void add_tails(const struct intake *in, struct draft *d) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (tc_map_next(&in->tails->groups, &at, &key, &value)) {
-        const struct archive_tail *tail = value;
-        const struct intake_group *g = tc_map_get(&in->groups, key);
-        d->pieces[d->count++] = (struct piece){.group_id = tail->run.group_id,
-                                               .pending = g && g->pending.last ? &g->pending : NULL,
-                                               .rewrite = tail,
-                                               .since = tail->since};
+static struct intake_group *pending_group(struct tc_list *link) {
+    return TC_CONTAINER(link, struct intake_group, pending_link);
+}
+
+static void add_pending_groups(const struct intake *in, struct draft *d) {
+    for (struct tc_list *at = in->pending_groups.next; at != &in->pending_groups; at = at->next) {
+        const struct intake_group *g = pending_group(at);
+        const struct piece p = {.group_id = g->group_id, .pending = &g->pending};
+        tc_buf_append(&d->pieces, &p, sizeof p);
     }
 }
 
-static void add_new_tails(const struct intake *in, struct draft *d) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (tc_map_next(&in->groups, &at, &key, &value)) {
-        const struct intake_group *g = value;
-        if (g->pending.last != 0 && archive_tails_find(in->tails, g->group_id) == NULL)
-            d->pieces[d->count++] =
-                (struct piece){.group_id = g->group_id, .pending = &g->pending, .since = d->number};
-    }
-}
-
-/* Choose the tails to rewrite: the oldest first, and few enough to keep the bundle small. */
-static void choose_rewrites(const struct intake *in, struct draft *d) {
+/* Choose the tails to rewrite: the oldest first, and few enough to keep the bundle small. Return
+ * the bundle in which the oldest tail then begins. */
+static uint64_t add_rewrites(const struct intake *in, struct draft *d) {
     uint64_t bytes = 0, budget = in->tails->bytes / INTAKE_LIVE_MAX * REWRITE_FACTOR;
     budget = budget > REWRITE_BYTES ? budget : REWRITE_BYTES;
-    qsort(d->pieces, d->count, sizeof *d->pieces, by_since);
-    for (size_t i = 0; i < d->count; i++) {
-        struct piece *p = &d->pieces[i];
-        bool due = p->rewrite && p->since + INTAKE_LIVE_MAX / 2 <= d->number && bytes < budget;
-        bytes += due ? p->rewrite->entries.len : 0;
-        p->rewrite = due ? p->rewrite : NULL;
-        p->since = due ? d->number : p->since;
+    const struct archive_tail *tail = NULL;
+    while ((tail = archive_tails_next_oldest(in->tails, tail)) != NULL) {
+        if (tail->since + INTAKE_LIVE_MAX / 2 > d->number || bytes >= budget)
+            return tail->since;
+        const struct piece p = {.group_id = tail->run.group_id, .rewrite = tail};
+        tc_buf_append(&d->pieces, &p, sizeof p);
+        bytes += tail->entries.len;
     }
+    return d->number;
 }
 
 /* Return the lowest bundle number that is still needed once the draft is stored. A damaged bundle
  * is kept so that it can be repaired. The floor never decreases: a tail may begin below the current
  * floor if another archiver has stored that part as a segment, and those bundles may already be
  * deleted. */
-static uint64_t compute_floor(const struct intake *in, const struct draft *d) {
-    uint64_t floor = d->number;
-    for (size_t i = 0; i < d->count; i++)
-        floor = d->pieces[i].since < floor ? d->pieces[i].since : floor;
+static uint64_t compute_floor(const struct intake *in, uint64_t oldest_tail) {
+    uint64_t floor = oldest_tail;
     if (in->tails->damaged != 0 && in->tails->damaged < floor && !in->begins_anew)
         floor = in->tails->damaged;
     return floor > in->tails->floor ? floor : in->tails->floor;
@@ -189,15 +171,22 @@ static void encode_piece(const struct piece *p, struct tc_buf *pieces) {
     tc_buf_deinit(&entries);
 }
 
-/* Encode the pieces that have pending or rewritten entries, and return their number. */
+/* Encode one piece for each group, and return their number. A group that has both pending entries
+ * and a tail to rewrite is in the draft twice. */
 static uint32_t encode_pieces(struct draft *d, struct tc_buf *pieces) {
+    struct piece *all = (void *)d->pieces.data;
+    const size_t len = d->pieces.len / sizeof *all;
     uint32_t count = 0;
-    qsort(d->pieces, d->count, sizeof *d->pieces, by_group_id);
-    for (size_t i = 0; i < d->count; i++)
-        if (d->pieces[i].pending || d->pieces[i].rewrite) {
-            encode_piece(&d->pieces[i], pieces);
-            count++;
+    qsort(all, len, sizeof *all, by_group_id);
+    for (size_t i = 0; i < len; i++, count++) {
+        struct piece p = all[i];
+        if (i + 1 < len && all[i + 1].group_id == p.group_id) {
+            i++;
+            p.pending = p.pending ? p.pending : all[i].pending;
+            p.rewrite = p.rewrite ? p.rewrite : all[i].rewrite;
         }
+        encode_piece(&p, pieces);
+    }
     return count;
 }
 
@@ -239,24 +228,20 @@ static tc_err put_bundle(struct intake *in, const struct archive_bundle *b) {
 /* Fails with TC_EEXISTS if another archiver has stored the next bundle. */
 static tc_err try_bundle(struct intake *in, uint64_t now_ms) {
     struct tc_buf pieces = {0};
-    struct draft d = {
-        .number = in->tails->number + 1,
-        .pieces = calloc(in->tails->groups.count + in->pending_count + 1, sizeof *d.pieces)};
-    TC_ASSERT(d.pieces != NULL);
-    add_tails(in, &d);
-    add_new_tails(in, &d);
-    choose_rewrites(in, &d);
+    struct draft d = {.number = in->tails->number + 1};
+    add_pending_groups(in, &d);
     struct archive_bundle b = {
-        .number = d.number, .floor = compute_floor(in, &d), .wall_ms = now_ms};
+        .number = d.number, .floor = compute_floor(in, add_rewrites(in, &d)), .wall_ms = now_ms};
     b.piece_count = encode_pieces(&d, &pieces);
     b.pieces = tc_buf_slice(&pieces);
     tc_err err = put_bundle(in, &b);
     if (err == TC_OK) {
         TC_ASSERT(b.number == in->tails->number + 1 && b.floor >= in->tails->floor);
         archive_tails_apply(in->tails, &b);
-        ARCHIVE_ASSERT_VALID(archive_tails_violation(in->tails));
+        if (b.number % CHECKED_EVERY == 0)
+            ARCHIVE_ASSERT_VALID(archive_tails_violation(in->tails));
     }
-    free(d.pieces);
+    tc_buf_deinit(&d.pieces);
     tc_buf_deinit(&pieces);
     return err;
 }
@@ -280,12 +265,9 @@ static tc_err store_pending(struct intake *in, uint64_t now_ms) {
 }
 
 static void clear_pending(struct intake *in, bool stored) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (in->pending_count > 0 && tc_map_next(&in->groups, &at, &key, &value)) {
-        struct intake_group *g = value;
-        if (stored && g->pending.last != 0) {
+    while (!tc_list_empty(&in->pending_groups)) {
+        struct intake_group *g = pending_group(in->pending_groups.next);
+        if (stored) {
             in->counters.bundled_runs++;
             in->counters.entries += g->pending.last - g->pending.first + 1;
             g->problem[0] = 0;

@@ -1,10 +1,13 @@
 /* Background maintenance: compacts large tails into segments and deletes obsolete bundles. */
 #include "archiver/intake/intake_private.h"
 
+#include "base/minmax.h"
+
 #include <stdlib.h>
 
 enum {
-    DELETED_MAX = 32, /* bundles deleted per step */
+    DELETED_MAX = 32,    /* bundles deleted per step */
+    DUE_TAILS_MAX = 256, /* tails that are compacted after one search through all tails */
 };
 
 /* A tail that has had no write for this long is unlikely to grow soon. */
@@ -21,27 +24,61 @@ static bool is_current(struct intake *in) {
 /* ---- segments */
 
 /* A tail is due if it is large enough for a segment, or if it has been idle for so long that
- * rewriting it into newer bundles would be wasted work. */
+ * rewriting it into newer bundles would be wasted work. If the tails use too much memory, all of
+ * them are due. */
 static bool is_due(const struct intake *in, const struct archive_tail *tail, uint64_t now_ms) {
     bool old = tail->since + INTAKE_LIVE_MAX / 4 <= in->tails->number;
-    return tail->entries.len >= INTAKE_COMPACT_BYTES ||
-           (old && tail->run.last_ms + IDLE_MS < now_ms);
+    return !tail->apart &&
+           (in->tails->bytes > in->hold_bytes || tail->entries.len >= INTAKE_COMPACT_BYTES ||
+            (old && tail->run.last_ms + IDLE_MS < now_ms));
 }
 
-/* Return the largest tail that is due. If the tails use too much memory, all of them are due. */
-static struct archive_tail *choose_tail(const struct intake *in, uint64_t now_ms) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    struct archive_tail *best = NULL;
-    bool all = in->tails->bytes > in->hold_bytes;
-    while (tc_map_next(&in->tails->groups, &at, &key, &value)) {
-        struct archive_tail *tail = value;
-        if (!tail->apart && (all || is_due(in, tail, now_ms)) &&
-            (best == NULL || tail->entries.len > best->entries.len))
-            best = tail;
+struct due_tail {
+    uint64_t bytes;
+    uint64_t group_id;
+};
+
+static int by_bytes(const void *a, const void *b) {
+    const struct due_tail *x = a, *y = b;
+    if (x->bytes != y->bytes)
+        return x->bytes < y->bytes ? -1 : 1;
+    return (x->group_id < y->group_id) - (x->group_id > y->group_id);
+}
+
+/* List the largest tails that are due, in ascending order of size. */
+static void list_due_tails(struct intake *in, uint64_t now_ms) {
+    struct tc_buf all = {0};
+    const struct archive_tail *tail = NULL;
+    while ((tail = archive_tails_next_oldest(in->tails, tail)) != NULL)
+        if (is_due(in, tail, now_ms))
+            tc_buf_append(&all, &(struct due_tail){tail->entries.len, tail->run.group_id},
+                          sizeof(struct due_tail));
+    if (all.len > 0)
+        qsort(all.data, all.len / sizeof(struct due_tail), sizeof(struct due_tail), by_bytes);
+    size_t len = min_u64(all.len, DUE_TAILS_MAX * sizeof(struct due_tail));
+    tc_buf_append_slice(&in->due_tails, tc_slice_from(tc_buf_slice(&all), all.len - len));
+    tc_buf_deinit(&all);
+}
+
+/* Return the largest listed tail that is still due, or NULL. */
+static struct archive_tail *take_due_tail(struct intake *in, uint64_t now_ms) {
+    struct due_tail next;
+    while (in->due_tails.len > 0) {
+        in->due_tails.len -= sizeof next;
+        memcpy(&next, in->due_tails.data + in->due_tails.len, sizeof next);
+        struct archive_tail *tail = archive_tails_find(in->tails, next.group_id);
+        if (tail != NULL && is_due(in, tail, now_ms))
+            return tail;
     }
-    return best;
+    return NULL;
+}
+
+static struct archive_tail *choose_tail(struct intake *in, uint64_t now_ms) {
+    struct archive_tail *tail = take_due_tail(in, now_ms);
+    if (tail != NULL)
+        return tail;
+    list_due_tails(in, now_ms);
+    return take_due_tail(in, now_ms);
 }
 
 /* Compact one tail. A group that has been idle for long may have been deleted from the archive, so
@@ -104,6 +141,7 @@ static bool delete_obsolete_bundles(struct intake *in, uint64_t now_ms) {
 
 bool intake_maintain(struct intake *in, uint64_t now_ms) {
     in->timeline_is_fresh = in->owner.looked_up = false;
+    intake__forget_idle(in, now_ms);
     if (!in->tails_known || (in->requires_owner && !in->owner.proven))
         return false;
     struct archive_tail *tail = choose_tail(in, now_ms);

@@ -35,6 +35,8 @@ struct intake_group {
     /* Entries pending for the next bundle; last is 0 if there are none. */
     struct archive_segment pending;
     struct tc_buf pending_entries;
+    struct tc_list pending_link; /* in intake.pending_groups while entries are pending */
+    uint32_t idle_sweeps;        /* sweeps for idle groups since the group was last used */
     char problem[INTAKE_PROBLEM_BYTES_MAX];
 };
 
@@ -72,6 +74,9 @@ struct intake {
         INTAKE_IF_ABSENT_IGNORED
     } if_absent; /* whether the store supports put-if-absent, which bundles require */
     uint64_t hold_bytes;
+    struct tc_buf due_tails; /* the next tails to compact; see intake_compact.c */
+    uint64_t swept_ms;       /* when idle groups were last forgotten */
+    struct tc_list pending_groups;
     size_t pending_count;
     uint64_t pending_bytes;
     bool awaited; /* a caller is waiting for some of the pending entries */
@@ -84,9 +89,11 @@ struct intake {
 
 /* ---- intake.c */
 /* Find or create the group, and load its manifest.
- *   Errors   TC_ELIMIT (INTAKE_GROUPS_MAX); those of archive_manifest_load except TC_ENOTFOUND */
+ *   Errors   those of archive_manifest_load except TC_ENOTFOUND */
 TC_MUST_USE tc_err intake__load_group(struct intake *in, uint64_t group_id,
                                       struct intake_group **ret_group);
+/* Every INTAKE_SWEEP_MS, forget the groups that have not been used since the previous time. */
+void intake__forget_idle(struct intake *in, uint64_t now_ms);
 /* Return the group's last archived index, and the chain hash at that index. */
 uint64_t intake__archived_end(const struct intake *in, const struct intake_group *g,
                               uint64_t *ret_chain);

@@ -14,6 +14,8 @@ int main(void) {
         cmocka_unit_test(test_intake_compares_bundled_runs),
         cmocka_unit_test(test_intake_shares_the_manifest),
         cmocka_unit_test(test_intake_fault_sweep),
+        cmocka_unit_test(test_intake_forgets_idle_groups),
+        cmocka_unit_test(test_intake_takes_any_number_of_groups),
         cmocka_unit_test(test_intake_reports_violations),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -24,6 +24,8 @@ void test_intake_follows_a_fork(void **state);
 void test_intake_compares_bundled_runs(void **state);
 void test_intake_shares_the_manifest(void **state);
 void test_intake_fault_sweep(void **state);
+void test_intake_forgets_idle_groups(void **state);
+void test_intake_takes_any_number_of_groups(void **state);
 void test_intake_reports_violations(void **state);
 
 #endif
