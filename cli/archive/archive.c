@@ -52,7 +52,7 @@ static void add_leader(struct rows *r, const struct group *g) {
 static void add_scrub(struct rows *r, const struct groups *groups,
                       const Tercet__Pb__ScrubGroup *s) {
     const Tercet__Pb__ScrubArchive *a = s->archive;
-    if (a == NULL || groups_find(groups, s->group_id) == NULL)
+    if (groups_find(groups, s->group_id) == NULL)
         return;
     struct row *row = row_of(r, s->table_id);
     row->scrubbed++;
@@ -90,20 +90,54 @@ static void print_json(const struct row *r, const char *name,
     emit_end();
 }
 
+static int by_group_then_newest(const void *a, const void *b) {
+    const Tercet__Pb__ScrubGroup *x = *(void *const *)a, *y = *(void *const *)b;
+    if (x->group_id != y->group_id)
+        return x->group_id < y->group_id ? -1 : 1;
+    return (x->index < y->index) - (x->index > y->index);
+}
+
+/* Two scrubbers may have a result for the same group, so only the newest is added. */
+static void add_scrubs(struct rows *r, const struct groups *groups,
+                       Tercet__Pb__ScrubRunReply *scrubs) {
+    uint64_t added_id = 0;
+    if (scrubs->n_groups > 0)
+        qsort((void *)scrubs->groups, scrubs->n_groups, sizeof(void *), by_group_then_newest);
+    for (size_t i = 0; i < scrubs->n_groups; i++) {
+        const Tercet__Pb__ScrubGroup *s = scrubs->groups[i];
+        if (s->archive == NULL || s->group_id == added_id)
+            continue;
+        add_scrub(r, groups, s);
+        added_id = s->group_id;
+    }
+}
+
+static void report_scrubber_failure(const char *addr, tc_err err) {
+    fprintf(stderr,
+            "tercet: cannot get the archive sizes from the scrubber%s%s: %s. Check that it is "
+            "running (`tercet local ps`), or give its address with --scrubber HOST:PORT\n",
+            addr[0] ? " at " : "", addr, tc_err_text(err));
+}
+
+/* Each scrubber has the results of its own groups. Protobuf merges concatenated messages. */
 static Tercet__Pb__ScrubRunReply *request_last_scrubs(const struct cluster *c) {
-    struct tc_buf response = {0};
-    tc_err err = c->scrubber[0] ? rpc_unary_wait(c->rpc, c->scrubber, "/tercet.Scrubber/Last",
-                                                 TC_SLICE_EMPTY, CLUSTER_DEADLINE_MS, &response)
-                                : TC_EUNAVAILABLE;
+    struct tc_buf responses = {0};
+    if (c->scrubber_count == 0)
+        report_scrubber_failure("", TC_EUNAVAILABLE);
+    for (size_t i = 0; i < c->scrubber_count; i++) {
+        size_t len = responses.len;
+        tc_err err = rpc_unary_wait(c->rpc, c->scrubbers[i], "/tercet.Scrubber/Last",
+                                    TC_SLICE_EMPTY, CLUSTER_DEADLINE_MS, &responses);
+        if (err != TC_OK) {
+            responses.len = len;
+            report_scrubber_failure(c->scrubbers[i], err);
+        }
+    }
     Tercet__Pb__ScrubRunReply *reply =
-        err == TC_OK ? tercet__pb__scrub_run_reply__unpack(NULL, response.len, response.data)
-                     : NULL;
-    tc_buf_deinit(&response);
+        tercet__pb__scrub_run_reply__unpack(NULL, responses.len, responses.data);
+    tc_buf_deinit(&responses);
     if (reply == NULL)
-        fprintf(stderr,
-                "tercet: cannot get the archive sizes from the scrubber: %s. Check that it is "
-                "running (`tercet local ps`), or give its address with --scrubber HOST:PORT\n",
-                tc_err_text(err == TC_OK ? TC_ECORRUPT : err));
+        report_scrubber_failure("", TC_ECORRUPT);
     return reply;
 }
 
@@ -124,8 +158,8 @@ static void print_all(const struct view *v, const struct restorables *restorable
     struct rows rows = {.at = calloc(max, sizeof *rows.at)};
     for (size_t i = 0; rows.at && i < g->count; i++)
         add_leader(&rows, &g->at[i]);
-    for (size_t i = 0; rows.at && scrubs && i < scrubs->n_groups; i++)
-        add_scrub(&rows, g, scrubs->groups[i]);
+    if (rows.at && scrubs)
+        add_scrubs(&rows, g, scrubs);
     if (json)
         emit_array(NULL);
     else
@@ -195,7 +229,8 @@ const struct command archive_command = {
              "archive --delete-backup ID [options]",
     .description = "Show what the archive holds for each table. Sizes come from each group's last "
                    "full scrub, and are shown as ? until the first full scrub has run. Groups that "
-                   "were split, merged or dropped are not counted.\n"
+                   "were split, merged or dropped are not counted. Each scrubber knows the sizes "
+                   "of its own groups, so the command needs the addresses of all scrubbers.\n"
                    "\n"
                    "  OBJECTS\tNumber of log segments and snapshots.\n"
                    "  LOG\tCompressed size of the log segments, in bytes.\n"

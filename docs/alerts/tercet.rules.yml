@@ -227,6 +227,13 @@ groups:
         annotations:
           summary: "A backup or recovery window has been due for a test restore for over six hours"
           runbook: docs/runbooks/damaged-backup.md
+      - alert: TercetScrubBehind
+        expr: tercet_scrubber_deep_overdue_seconds > 86400
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "A group has been waiting for a deep scrub by {{ $labels.instance }} for over a day"
+          runbook: docs/runbooks/scrub-behind.md
       - alert: TercetScrubNotRun
         expr: tercet_scrubber_groups_not_run > 0
         for: 1h

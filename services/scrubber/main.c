@@ -7,6 +7,7 @@
 #include "scrubber/shell_jobs.h"
 #include "scrubber/shell_recorder.h"
 #include "scrubber/shell_run.h"
+#include "scrubber/shell_share.h"
 
 struct scrubber {
     struct daemon daemon;
@@ -18,6 +19,7 @@ struct scrubber {
     struct run *run;
     struct fallback fallback;
     struct recorder *recorder;
+    struct share *share;
     struct availability availability;
 };
 
@@ -46,16 +48,18 @@ static tc_err start_scrubber(struct scrubber *s) {
     struct daemon *d = &s->daemon;
     TC_TRY(daemon_directory_lock(d->log, d->common.data));
     TC_TRY(daemon_rpc_start(&s->rpc, d));
-    const struct run_config run = {.rpc = s->rpc.rpc,
-                                   .log = d->log,
-                                   .board = s->board,
-                                   .options = &s->options,
-                                   .metrics = &s->metrics,
-                                   .dir = d->common.data,
-                                   .node = d->node};
+    struct run_config run = {.rpc = s->rpc.rpc,
+                             .log = d->log,
+                             .board = s->board,
+                             .options = &s->options,
+                             .metrics = &s->metrics,
+                             .dir = d->common.data,
+                             .node = d->node};
+    TC_TRY(recorder_start(&run, &s->recorder));
+    TC_TRY(share_start(&run, s->recorder, &s->share));
+    run.share = s->share;
     TC_TRY(run_start(&run, &s->run));
     TC_TRY(fallback_start(&s->fallback, &run));
-    TC_TRY(recorder_start(&run, &s->recorder));
     TC_TRY(availability_start(&s->availability, &run, s->recorder));
     const struct rpc_method methods[] = {
         {"/tercet.Scrubber/Run", run_method_run, s->run},
@@ -85,12 +89,14 @@ static int run_scrubber(struct scrubber *s) {
         daemon_wait(d);
     daemon_drain(d);
     rpc_server_stop(s->server); /* no RPC method runs after this */
-    run_halt(s->run); /* signal all three first: each may be waiting for an unreachable node */
+    run_halt(s->run); /* signal all threads first: each may be waiting for an unreachable node */
     jobs_halt(s->fallback.runner);
+    share_halt(s->share);
     recorder_halt(s->recorder);
     run_stop(s->run);
     jobs_stop(s->fallback.runner);
     availability_stop(&s->availability);
+    share_stop(s->share);
     recorder_stop(s->recorder);
     daemon_rpc_stop(&s->rpc);
     return err == TC_OK ? 0 : 1;

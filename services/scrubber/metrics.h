@@ -22,10 +22,12 @@
       "Failed attempts to write a snapshot to the archive or to trim a group's archive.")          \
     X(COUNTER, archive_entries_total, "", "",                                                      \
       "Log entries that scrub runs read back from the archive.")                                   \
+    X(COUNTER, archive_read_bytes_total, "bytes", "",                                              \
+      "Bytes of segments and snapshots that scrub runs read from the archive.")                    \
     X(GAUGE, archive_log_bytes, "bytes", "",                                                       \
-      "Size of the archived log of all groups, as of each group's last deep scrub.")               \
+      "Size of the archived log of this scrubber's groups, as of their last deep scrubs.")         \
     X(GAUGE, archive_snapshot_bytes, "bytes", "",                                                  \
-      "Size of the archived snapshots of all groups, as of each group's last deep scrub.")         \
+      "Size of the archived snapshots of this scrubber's groups, as of their last deep scrubs.")   \
     X(GAUGE, archive_waste_objects, "", "",                                                        \
       "Archived segments and snapshots that are waiting to be deleted.")                           \
     X(GAUGE, archive_ended_groups, "", "",                                                         \
@@ -65,13 +67,18 @@
     X(GAUGE, deep_pass_end_seconds, "seconds", "",                                                 \
       "Unix time at which this scrubber last finished a deep scrub run, or 0 if it has "           \
       "finished none since it started.")                                                           \
+    X(GAUGE, groups_due, "", "", "Groups and global indexes that are waiting for a deep scrub.")   \
+    X(GAUGE, deep_overdue_seconds, "seconds", "",                                                  \
+      "Longest time for which a group or global index has been waiting for a deep scrub.")         \
+    X(GAUGE, scrubbers, "", "",                                                                    \
+      "Scrubbers among which this scrubber believes the groups to be divided, including itself.")  \
     X(GAUGE, nodes_silent, "", "", "Storage nodes that did not respond in the last scrub run.")    \
     X(GAUGE, groups_clean, "", "", "Groups whose latest scrub results are all clean.")             \
     X(GAUGE, groups_damaged, "", "", "Groups whose latest scrub results show damage.")             \
     X(GAUGE, groups_not_run, "", "",                                                               \
       "Groups whose latest scrub results show no damage but include a check that could not "       \
       "run.")                                                                                      \
-    X(GAUGE, findings, "", "", "Damage findings in the latest scrub results of all groups.")       \
+    X(GAUGE, findings, "", "", "Damage findings in the latest results of this scrubber.")          \
     X(HISTOGRAM, pass_seconds, "seconds", "depth",                                                 \
       "Duration of a scrub run, by depth (quick or deep).")
 

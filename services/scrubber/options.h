@@ -25,11 +25,17 @@
       "interval between quick scrubs, which compare the content checksums of each group's "        \
       "replicas")                                                                                  \
     X(DURATION, deep_interval_ms, "10m", 100, 2592000000, "ms",                                    \
-      "interval between deep scrubs, which check every page and compare the replicas with a "      \
-      "reference copy rebuilt from the archive")                                                   \
+      "interval between deep scrub runs; for each group that is due, a run checks every page and " \
+      "compares the replicas with a reference copy rebuilt from the archive")                      \
+    X(U64, deep_written_percent, "10", 0, 100, "percent",                                          \
+      "a group is due for a deep scrub once the log written since its last one has reached this "  \
+      "share of its size; with 0, it is due after any write")                                      \
     X(DURATION, idle_interval_ms, "24h", 100, 2592000000, "ms",                                    \
-      "interval between deep scrubs of a group that has had no writes since its last clean deep "  \
-      "scrub")                                                                                     \
+      "interval between deep scrubs of a group that has had few or no writes since its last "      \
+      "clean deep scrub")                                                                          \
+    X(DURATION, takeover_ms, "1m", 500, 3600000, "ms",                                             \
+      "time after which this scrubber takes over its part of the groups of a scrubber that has "   \
+      "stopped; use the same value for all scrubbers")                                             \
     X(DURATION, restore_point_interval_ms, "2s", 100, 3600000, "ms",                               \
       "interval between updates of the latest restore point, to which `tercet restore` recovers "  \
       "a cluster")                                                                                 \

@@ -5,6 +5,7 @@
 #include "objstore/objstore.h"
 #include "restore/restore_points/restore_points.h"
 #include "scrub/run/owner.h"
+#include "scrubber/shell_share.h"
 
 #include <inttypes.h>
 
@@ -181,8 +182,13 @@ static void sweep_plans(struct work *w) {
                     objstore_error_text(w->store, err));
 }
 
-void archive_sweep(struct work *w, const struct scrub_nodes *nodes) {
-    if (w->env.retention == NULL || !w->system_is_clean)
+void archive_sweep(struct work *w, const struct scrub_nodes *nodes,
+                   const struct work_request *what) {
+    if (!what->demanded && !share_takes(w->config.share, SYSTEM_GID)) {
+        daemon_metric_set(w->config.metrics->archive_ended_groups, 0);
+        return;
+    }
+    if (w->env.retention == NULL || !w->system_is_clean || !w->owns_archive)
         return;
     sweep_plans(w);
     sweep_groups(w, nodes);
@@ -219,6 +225,7 @@ void owner_follow_restore(struct work *w) {
     DAEMON_INFO(w->config.log, "the cluster was restored, verifying its archive again: archive=%s",
                 w->config.options->archive);
     scrub_verified_forget(w->verified, 0);
+    scrub_schedule_reset(w->schedule);
     w->system_is_clean = false;
     w->env.retention = NULL; /* this run's retention was computed before the restore */
 }

@@ -20,6 +20,7 @@ struct board *board_new(struct scrubber_metrics *metrics) {
     pthread_mutex_init(&b->lock, NULL);
     b->metrics = metrics;
     b->job.kind = "";
+    board_scrubbers(b, 1);
     return b;
 }
 
@@ -173,6 +174,28 @@ void board_job(struct board *b, const char *kind, const char *table, uint64_t no
     daemon_metric_set(b->metrics->job_running, kind[0] != 0);
 }
 
+void board_scrubbers(struct board *b, size_t count) {
+    pthread_mutex_lock(&b->lock);
+    b->scrubbers = count;
+    pthread_mutex_unlock(&b->lock);
+    daemon_metric_set(b->metrics->scrubbers, (int64_t)count);
+}
+
+void board_due(struct board *b, size_t count, uint64_t since_ms) {
+    pthread_mutex_lock(&b->lock);
+    b->due_count = count;
+    b->due_since_ms = since_ms;
+    pthread_mutex_unlock(&b->lock);
+    daemon_metric_set(b->metrics->groups_due, (int64_t)count);
+}
+
+uint64_t board_overdue_ms(struct board *b, uint64_t now_ms) {
+    pthread_mutex_lock(&b->lock);
+    uint64_t since_ms = b->due_since_ms;
+    pthread_mutex_unlock(&b->lock);
+    return since_ms != 0 && since_ms < now_ms ? now_ms - since_ms : 0;
+}
+
 void board_problem(struct board *b, struct tc_slice text) {
     pthread_mutex_lock(&b->lock);
     tc_buf_clear(&b->problem);
@@ -187,22 +210,21 @@ uint64_t board_run_begin(struct board *b) {
     return mark;
 }
 
-/* A deep result includes the quick check, so for SCRUB_QUICK return the newer of the two results.
- */
-static const Tercet__Pb__ScrubGroup *newest_result(const struct board_row *r,
-                                                   enum scrub_depth depth) {
-    const Tercet__Pb__ScrubGroup *deep = r->last[SCRUB_DEEP], *quick = r->last[SCRUB_QUICK];
-    if (depth == SCRUB_DEEP || quick == NULL)
-        return deep;
-    return deep && deep->index > quick->index ? deep : quick;
+static struct board_row *find_row(const struct board *b, uint64_t group_id) {
+    size_t at = lower_bound(b, group_id);
+    return at < b->count && b->rows[at].group_id == group_id ? &b->rows[at] : NULL;
 }
 
-bool board_keep(struct board *b, uint64_t group_id, enum scrub_depth depth, uint64_t index,
-                uint64_t now_ms, uint64_t age_max_ms) {
+/* A deep result includes the quick check, and replaces the quick result. */
+static const Tercet__Pb__ScrubGroup *newest_result(const struct board_row *r) {
+    return r->last[SCRUB_QUICK] ? r->last[SCRUB_QUICK] : r->last[SCRUB_DEEP];
+}
+
+bool board_keep(struct board *b, uint64_t group_id, uint64_t index, uint64_t now_ms,
+                uint64_t age_max_ms) {
     pthread_mutex_lock(&b->lock);
-    size_t at = lower_bound(b, group_id);
-    struct board_row *r = at < b->count && b->rows[at].group_id == group_id ? &b->rows[at] : NULL;
-    const Tercet__Pb__ScrubGroup *g = r ? newest_result(r, depth) : NULL;
+    struct board_row *r = find_row(b, group_id);
+    const Tercet__Pb__ScrubGroup *g = r ? newest_result(r) : NULL;
     bool keep = g && index != 0 && g->index == index && now_ms >= g->ended_ms &&
                 now_ms - g->ended_ms < age_max_ms &&
                 scrub_group_state(g) == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
@@ -212,12 +234,20 @@ bool board_keep(struct board *b, uint64_t group_id, enum scrub_depth depth, uint
     return keep;
 }
 
-void board_keep_skipped(struct board *b, uint64_t group_id) {
+static void mark_row(struct board *b, uint64_t group_id, bool keeps) {
     pthread_mutex_lock(&b->lock);
-    size_t at = lower_bound(b, group_id);
-    if (at < b->count && b->rows[at].group_id == group_id)
-        b->rows[at].posted = ++b->posted;
+    struct board_row *r = find_row(b, group_id);
+    if (r)
+        r->posted = keeps ? ++b->posted : 0;
     pthread_mutex_unlock(&b->lock);
+}
+
+void board_keep_skipped(struct board *b, uint64_t group_id) {
+    mark_row(b, group_id, /* keeps= */ true);
+}
+
+void board_release(struct board *b, uint64_t group_id) {
+    mark_row(b, group_id, /* keeps= */ false);
 }
 
 void board_run_end(struct board *b, enum scrub_depth depth, uint64_t mark) {
@@ -225,7 +255,7 @@ void board_run_end(struct board *b, enum scrub_depth depth, uint64_t mark) {
     b->passes[depth]++;
     size_t kept = 0;
     for (size_t i = 0; i < b->count; i++) {
-        if (b->rows[i].posted < mark) {
+        if (b->rows[i].posted < mark || b->rows[i].posted == 0) {
             free_result(b->rows[i].last[SCRUB_QUICK]);
             free_result(b->rows[i].last[SCRUB_DEEP]);
         } else {

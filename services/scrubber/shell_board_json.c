@@ -3,6 +3,10 @@
 
 #include <inttypes.h>
 
+enum {
+    CLEAN_RESULTS_MAX = 20000,
+};
+
 static void json_text(struct tc_buf *out, const char *text) {
     tc_buf_append_u8(out, '"');
     for (const char *c = text; *c; c++) {
@@ -90,7 +94,7 @@ static void json_job(struct tc_buf *out, const struct board_job *job) {
 }
 
 void board_json(struct board *b, struct tc_buf *ret_json) {
-    size_t printed = 0;
+    size_t printed = 0, omitted = 0;
     pthread_mutex_lock(&b->lock);
     tc_buf_printf(ret_json,
                   "{\"quick_passes\":%" PRIu64 ",\"deep_passes\":%" PRIu64 ",\"problem\":",
@@ -100,15 +104,23 @@ void board_json(struct board *b, struct tc_buf *ret_json) {
     json_text(ret_json, (const char *)b->problem.data);
     tc_buf_append_str(ret_json, ",\"job\":");
     json_job(ret_json, &b->job);
-    tc_buf_append_str(ret_json, ",\"groups\":[");
+    tc_buf_printf(ret_json,
+                  ",\"scrubbers\":%zu,\"groups_due\":%zu,\"due_since_ms\":%" PRIu64 ",\"groups\":[",
+                  b->scrubbers, b->due_count, b->due_since_ms);
     for (size_t i = 0; i < b->count; i++)
         for (int d = 0; d < BOARD_DEPTHS; d++) {
-            if (b->rows[i].last[d] == NULL)
+            const Tercet__Pb__ScrubGroup *g = b->rows[i].last[d];
+            if (g == NULL)
                 continue;
+            if (printed >= CLEAN_RESULTS_MAX &&
+                scrub_group_state(g) == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN) {
+                omitted++;
+                continue;
+            }
             tc_buf_append_str(ret_json, printed++ ? "," : "");
-            json_group(ret_json, b->rows[i].last[d], d);
+            json_group(ret_json, g, d);
         }
-    tc_buf_append_str(ret_json, "],\"recent_findings\":[");
+    tc_buf_printf(ret_json, "],\"groups_omitted\":%zu,\"recent_findings\":[", omitted);
     json_recent(ret_json, b);
     tc_buf_append_str(ret_json, "]}");
     pthread_mutex_unlock(&b->lock);

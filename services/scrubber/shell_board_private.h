@@ -23,7 +23,7 @@ struct board_recent {
 
 struct board_row {
     uint64_t group_id;
-    uint64_t posted; /* sequence number at which the row was last updated or kept */
+    uint64_t posted; /* sequence number at which the row was last updated or kept; 0: released */
     Tercet__Pb__ScrubGroup *last[BOARD_DEPTHS]; /* by enum scrub_depth; NULL: none yet */
 };
 
@@ -42,6 +42,9 @@ struct board {
     uint64_t recent_count; /* total number of findings added to the ring */
     struct tc_buf problem;
     struct board_job job;
+    size_t scrubbers;
+    size_t due_count;
+    uint64_t due_since_ms;
     uint64_t passes[BOARD_DEPTHS];
     size_t posts; /* results since the gauges were last recomputed */
     struct scrubber_metrics *metrics;

@@ -9,8 +9,6 @@
 #include <stdlib.h>
 #include <time.h>
 
-#define MS_NS UINT64_C(1000000)
-
 struct scrub_request {
     struct rpc_call *call;
     uint64_t group_id; /* 0: every group */
@@ -77,22 +75,18 @@ static void wait_for_work(struct run *r, uint64_t until_ns) {
 
 static void *run_scrub_thread(void *user) {
     struct run *r = user;
-    const struct scrubber_options *o = r->work.config.options;
-    uint64_t quick_ns = daemon_now_ns(), deep_ns = quick_ns + o->quick_interval_ms * MS_NS;
+    const struct work *w = &r->work;
     while (!is_stopping(r)) {
         struct scrub_request d;
         uint64_t now_ns = daemon_now_ns();
-        if (dequeue_request(r, &d)) {
+        if (dequeue_request(r, &d))
             serve_request(r, &d);
-        } else if (now_ns >= deep_ns) {
+        else if (now_ns >= w->deep_ns)
             (void)perform_run(r, 0, SCRUB_DEEP, /* demanded= */ false);
-            deep_ns = daemon_now_ns() + o->deep_interval_ms * MS_NS;
-        } else if (now_ns >= quick_ns) {
+        else if (now_ns >= w->quick_ns)
             (void)perform_run(r, 0, SCRUB_QUICK, /* demanded= */ false);
-            quick_ns = daemon_now_ns() + o->quick_interval_ms * MS_NS;
-        } else {
-            wait_for_work(r, quick_ns < deep_ns ? quick_ns : deep_ns);
-        }
+        else
+            wait_for_work(r, w->quick_ns < w->deep_ns ? w->quick_ns : w->deep_ns);
     }
     return NULL;
 }
@@ -142,6 +136,11 @@ void run_method_progress(void *user, struct rpc_call *call, struct tc_slice payl
 
 /* ---- starting and stopping */
 
+/* Computed when it is read, so that it also grows while the scrub thread is stuck. */
+static int64_t read_overdue_ns(void *board) {
+    return (int64_t)board_overdue_ms(board, posix_wall_ms()) * 1000000;
+}
+
 static void run_free(struct run *r) {
     verifier_stop(r->verifier);
     work_deinit(&r->work);
@@ -156,6 +155,7 @@ tc_err run_start(const struct run_config *config, struct run **ret_run) {
         free(r);
         return err;
     }
+    daemon_metric_set_read(config->metrics->deep_overdue_seconds, read_overdue_ns, config->board);
     err = verifier_start(config, &r->verifier);
     if (err == TC_OK && pthread_create(&r->thread, NULL, run_scrub_thread, r) != 0)
         err = TC_EUNAVAILABLE;

@@ -1,5 +1,5 @@
-/* The scrub thread. It starts quick and deep runs over all groups at their intervals, and serves
- * requests for deep runs in between. It also starts and stops the test restores (shell_verify.h).
+/* The scrub thread. It starts quick and deep runs at their intervals, and serves requests for deep
+ * runs in between. It also starts and stops the test restores (shell_verify.h).
  *
  * Threads: the RPC methods only queue requests, and the scrub thread does all the work. Limits:
  * RUN_REQUESTS_MAX queued requests; further ones fail with TC_EBUSY.
@@ -17,6 +17,7 @@ enum {
 };
 
 struct run;
+struct share;
 
 struct run_config {
     struct rpc *rpc;
@@ -24,8 +25,9 @@ struct run_config {
     struct board *board;
     const struct scrubber_options *options;
     struct scrubber_metrics *metrics;
-    const char *dir;  /* scratch directory; must exist */
-    const char *node; /* this node's name */
+    struct share *share; /* see shell_share.h */
+    const char *dir;     /* scratch directory; must exist */
+    const char *node;    /* this node's name */
 };
 
 /* Errors: TC_EINVAL (archive URL), TC_EUNAVAILABLE (no thread). */

@@ -1,9 +1,11 @@
 #include "scrubber/shell_verify_private.h"
 
 #include "base/assert.h"
+#include "base/hash.h"
 #include "daemon/worker.h"
 #include "engine/archive/tails.h"
 #include "proto/bytes.h"
+#include "scrubber/shell_share.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,7 +26,8 @@ static bool should_test(const struct round *r, const struct subject *s) {
     if (b && b->state != TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE && b->damage[0] == 0)
         return false;
     return r->reply || ((b == NULL || b->plan[0] || b->damage[0]) &&
-                        s->due_ms <= r->work->env.wall_ms(r->work));
+                        s->due_ms <= r->work->env.wall_ms(r->work) &&
+                        share_takes(r->work->config.share, tc_hash64(s->name, 0)));
 }
 
 static tc_err run_round(struct work *w, struct tc_buf *reply) {

@@ -3,7 +3,7 @@
  * A test restore runs the code of a real restore (lib/restore/history) and discards the items. A
  * backup must yield its recorded item count and checksum. The result is written to the backup's
  * record, or to the table's "window" record, so it survives a restart and every scrubber reports
- * the same result.
+ * the same result. The scrubbers divide the periodic tests among themselves.
  *
  * The verifier runs on its own thread, which reads at most --verify-bytes-per-s. verify_now runs in
  * its caller's thread.

@@ -5,10 +5,14 @@
 #include "engine/archive/tails.h"
 #include "objstore/url.h"
 #include "scrubber/shell_archive.h"
+#include "scrubber/shell_due.h"
 #include "scrubber/shell_nodes.h"
+#include "scrubber/shell_share.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
+
+#define MS_NS UINT64_C(1000000)
 
 enum {
     INDEX_TRIES_MAX = 3,
@@ -55,9 +59,15 @@ static void on_wait(void *user, const char *what, uint32_t max_ms) {
     progress_waits(&w->progress, what, max_ms, daemon_now_ns());
 }
 
-/* ---- scrub runs */
+static bool count_read_bytes(void *user, uint64_t bytes) {
+    const struct work *w = user;
+    daemon_metric_add(w->config.metrics->archive_read_bytes_total, bytes);
+    return true;
+}
 
-static bool is_stopping(struct work *w) {
+/* ---- one group or index */
+
+bool work_is_stopping(struct work *w) {
     return !stop_token_sleep(w->stop_token, 0);
 }
 
@@ -72,13 +82,13 @@ static void log_group(const struct work *w, const Tercet__Pb__ScrubGroup *g) {
                         g->group_id, g->checks[i]->name, g->checks[i]->why);
 }
 
-/* Return true if the group's last result is still valid because nothing was written since.
- * Scrubbing would wake a quiet group needlessly. Disk corruption is still found, because a result
- * expires after idle_interval_ms. */
-static bool keep_idle_result(struct work *w, const struct scrub_nodes *nodes, uint64_t group_id,
-                             enum scrub_depth depth) {
-    return board_keep(w->config.board, group_id, depth, scrub_nodes_idle_index(nodes, group_id),
-                      wall_ms(w), w->config.options->idle_interval_ms);
+/* A scrubber keeps a group in which it found damage, because the group's new owner may not look at
+ * it for a long time. */
+bool work_claims(struct work *w, uint64_t id) {
+    bool claims = share_takes(w->config.share, id) || scrub_schedule_is_damaged(w->schedule, id);
+    if (!claims)
+        board_release(w->config.board, id);
+    return claims;
 }
 
 static bool is_undecided(const Tercet__Pb__ScrubGroup *g) {
@@ -89,12 +99,16 @@ static bool is_undecided(const Tercet__Pb__ScrubGroup *g) {
 }
 
 /* Leaders may have changed while earlier groups were scrubbed, so query the nodes for each index
- * and again after an inconclusive result. */
-static Tercet__Pb__ScrubGroup *scrub_one_index(struct work *w,
-                                               const struct scrub_global_index *which) {
+ * and again after an inconclusive result. A scheduled run asks only those that held its groups. */
+static Tercet__Pb__ScrubGroup *check_index(struct work *w, const struct scrub_nodes *known,
+                                           const struct scrub_global_index *which, bool demanded) {
     for (int tries = 1;; tries++) {
         struct scrub_nodes nodes;
-        scrub_nodes_query(&w->env, w->stores.addrs, w->stores.count, &nodes);
+        if (demanded)
+            scrub_nodes_query(&w->env, w->stores.addrs, w->stores.count, &nodes);
+        else
+            scrub_nodes_query_tables(&w->env, known, which->table_id, which->index_table_id,
+                                     &nodes);
         Tercet__Pb__ScrubGroup *g = scrub_check_index(&w->env, &nodes, which);
         bool all_respond = scrub_nodes_unreachable(&nodes, /* ret_text= */ NULL) == 0;
         scrub_nodes_deinit(&nodes);
@@ -105,30 +119,12 @@ static Tercet__Pb__ScrubGroup *scrub_one_index(struct work *w,
     }
 }
 
-/* Compare every global index with its table. This reads all items, so quick runs skip it. */
-static void scrub_all_indexes(struct work *w, const struct scrub_nodes *nodes,
-                              enum scrub_depth depth, bool demanded) {
-    struct tc_buf listed = {0};
-    scrub_list_indexes(nodes, &listed);
-    const struct scrub_global_index *indexes = (const void *)listed.data;
-    size_t count = listed.len / sizeof *indexes;
-    progress_add_total(&w->progress, count);
-    for (size_t i = 0; i < count && !is_stopping(w); i++) {
-        uint64_t group_id = indexes[i].index_table_id;
-        progress_next(&w->progress, group_id);
-        if (depth == SCRUB_QUICK) {
-            board_keep_skipped(w->config.board, group_id);
-            continue;
-        }
-        if (!demanded &&
-            board_keep(w->config.board, group_id, SCRUB_DEEP, scrub_index_idle(nodes, &indexes[i]),
-                       wall_ms(w), w->config.options->idle_interval_ms))
-            continue;
-        Tercet__Pb__ScrubGroup *g = scrub_one_index(w, &indexes[i]);
-        log_group(w, g);
-        board_post_take(w->config.board, g, SCRUB_DEEP);
-    }
-    tc_buf_deinit(&listed);
+void work_scrub_index(struct work *w, const struct scrub_nodes *nodes,
+                      const struct scrub_global_index *which, const struct work_request *what) {
+    Tercet__Pb__ScrubGroup *g = check_index(w, nodes, which, what->demanded);
+    log_group(w, g);
+    due_record(w, nodes, g, which);
+    board_post_take(w->config.board, g, SCRUB_DEEP);
 }
 
 /* All groups share one archive. If it lagged for this group, shorten the wait for the following
@@ -142,8 +138,8 @@ static void adjust_archive_wait(struct work *w, const Tercet__Pb__ScrubGroup *g)
 
 /* A group that was requested by ID gets a result even if it does not exist. A run over all groups
  * skips a group that has ended since the run began. */
-static void scrub_one_group(struct work *w, struct scrub_nodes *nodes, uint64_t group_id,
-                            const struct work_request *what) {
+void work_scrub_group(struct work *w, struct scrub_nodes *nodes, uint64_t group_id,
+                      const struct work_request *what) {
     if (what->depth == SCRUB_DEEP)
         owner_follow_restore(w);
     Tercet__Pb__ScrubGroup *g =
@@ -157,8 +153,50 @@ static void scrub_one_group(struct work *w, struct scrub_nodes *nodes, uint64_t 
     if (what->depth == SCRUB_DEEP) {
         adjust_archive_wait(w, g);
         archive_report_changes(w, g);
+        due_record(w, nodes, g, /* which= */ NULL);
+    } else if (g->n_findings > 0) {
+        scrub_schedule_record_damage(w->schedule, group_id);
     }
     board_post_take(w->config.board, g, what->depth);
+}
+
+/* ---- runs */
+
+struct pass {
+    uint64_t mark;
+    uint64_t began_ns;
+    bool all_responded;
+};
+
+/* Query all nodes, replacing the earlier responses in `nodes`. */
+static struct pass begin_pass(struct work *w, struct scrub_nodes *nodes) {
+    struct pass pass = {.mark = board_run_begin(w->config.board), .began_ns = daemon_now_ns()};
+    struct tc_buf problem = {0};
+    scrub_nodes_deinit(nodes);
+    (void)catalog_stores_find(&w->stores);
+    scrub_nodes_query(&w->env, w->stores.addrs, w->stores.count, nodes);
+    size_t unreachable = scrub_nodes_unreachable(nodes, &problem);
+    daemon_metric_set(w->config.metrics->nodes_silent, (int64_t)unreachable);
+    if (unreachable > 0)
+        DAEMON_WARN(w->config.log, "scrub run is incomplete: why=\"%.*s\"",
+                    TC_SLICE_ARGS(tc_buf_slice(&problem)));
+    board_problem(w->config.board, tc_buf_slice(&problem));
+    tc_buf_deinit(&problem);
+    w->env.election_wait_ms = ELECTION_WAIT_MS;
+    pass.all_responded = unreachable == 0;
+    return pass;
+}
+
+/* `covers_all` is false for a run that checked only one group, or none. */
+static void end_pass(struct work *w, const struct pass *pass, enum scrub_depth depth,
+                     bool covers_all) {
+    if (work_is_stopping(w))
+        return;
+    if (covers_all)
+        board_run_end(w->config.board, depth, pass->all_responded ? pass->mark : 0);
+    daemon_metric_observe(daemon_metric_with(w->config.metrics->pass_seconds,
+                                             depth == SCRUB_DEEP ? "deep" : "quick", ""),
+                          daemon_now_ns() - pass->began_ns);
 }
 
 static uint64_t count_groups(const struct scrub_nodes *nodes) {
@@ -169,62 +207,102 @@ static uint64_t count_groups(const struct scrub_nodes *nodes) {
     return count;
 }
 
-/* Query all nodes. Report and return the number of unreachable ones. */
-static size_t query_nodes(struct work *w, struct scrub_nodes *ret_nodes) {
-    struct tc_buf problem = {0};
-    (void)catalog_stores_find(&w->stores);
-    scrub_nodes_query(&w->env, w->stores.addrs, w->stores.count, ret_nodes);
-    size_t unreachable = scrub_nodes_unreachable(ret_nodes, &problem);
-    daemon_metric_set(w->config.metrics->nodes_silent, (int64_t)unreachable);
-    if (unreachable > 0)
-        DAEMON_WARN(w->config.log, "scrub run is incomplete: why=\"%.*s\"",
-                    TC_SLICE_ARGS(tc_buf_slice(&problem)));
-    board_problem(w->config.board, tc_buf_slice(&problem));
-    tc_buf_deinit(&problem);
-    return unreachable;
+/* Return true if the group's last result is still valid because nothing was written since.
+ * Scrubbing would wake a quiet group needlessly. */
+static bool keep_idle_result(struct work *w, const struct scrub_nodes *nodes, uint64_t group_id) {
+    return board_keep(w->config.board, group_id, scrub_nodes_idle_index(nodes, group_id),
+                      wall_ms(w), w->config.options->idle_interval_ms);
 }
 
-static void scrub_all_groups(struct work *w, struct scrub_nodes *nodes,
-                             const struct work_request *what) {
+/* Comparing an index reads all items, so a quick run only keeps its last result. */
+static void keep_index_results(struct work *w, const struct scrub_nodes *nodes) {
+    struct tc_buf listed = {0};
+    scrub_list_indexes(nodes, &listed);
+    const struct scrub_global_index *indexes = (const void *)listed.data;
+    for (size_t i = 0; i < listed.len / sizeof *indexes; i++)
+        if (work_claims(w, indexes[i].index_table_id))
+            board_keep_skipped(w->config.board, indexes[i].index_table_id);
+    tc_buf_deinit(&listed);
+}
+
+static void run_quick(struct work *w, struct scrub_nodes *nodes, bool shows_progress) {
+    static const struct work_request quick = {.depth = SCRUB_QUICK};
+    const struct pass pass = begin_pass(w, nodes);
+    if (shows_progress)
+        progress_add_total(&w->progress, count_groups(nodes));
+    owner_follow_restore(w);
+    (void)owner_check(w, nodes);
+    for (uint64_t group_id = scrub_nodes_next_group_id(nodes, 0);
+         group_id != 0 && !work_is_stopping(w);
+         group_id = scrub_nodes_next_group_id(nodes, group_id)) {
+        if (shows_progress)
+            progress_next(&w->progress, group_id);
+        if (work_claims(w, group_id) && !keep_idle_result(w, nodes, group_id))
+            work_scrub_group(w, nodes, group_id, &quick);
+    }
+    keep_index_results(w, nodes);
+    end_pass(w, &pass, SCRUB_QUICK, /* covers_all= */ true);
+    w->quick_ns = daemon_now_ns() + w->config.options->quick_interval_ms * MS_NS;
+}
+
+void work_compare_replicas(struct work *w, struct scrub_nodes *nodes) {
+    run_quick(w, nodes, /* shows_progress= */ false);
+}
+
+/* A client's request covers every group and index, whichever scrubber it belongs to. */
+static void scrub_requested(struct work *w, struct scrub_nodes *nodes,
+                            const struct work_request *what) {
+    struct tc_buf listed = {0};
     uint64_t group_id = what->group_id ? what->group_id : scrub_nodes_next_group_id(nodes, 0);
-    while (group_id != 0 && !is_stopping(w)) {
+    progress_add_total(&w->progress, what->group_id ? 1 : count_groups(nodes));
+    while (group_id != 0 && !work_is_stopping(w)) {
         progress_next(&w->progress, group_id);
-        if (what->demanded || !keep_idle_result(w, nodes, group_id, what->depth))
-            scrub_one_group(w, nodes, group_id, what);
+        work_scrub_group(w, nodes, group_id, what);
         group_id = what->group_id ? 0 : scrub_nodes_next_group_id(nodes, group_id);
     }
     if (what->group_id == 0)
-        scrub_all_indexes(w, nodes, what->depth, what->demanded);
+        scrub_list_indexes(nodes, &listed);
+    const struct scrub_global_index *indexes = (const void *)listed.data;
+    progress_add_total(&w->progress, listed.len / sizeof *indexes);
+    for (size_t i = 0; i < listed.len / sizeof *indexes && !work_is_stopping(w); i++) {
+        progress_next(&w->progress, indexes[i].index_table_id);
+        work_scrub_index(w, nodes, &indexes[i], what);
+    }
+    tc_buf_deinit(&listed);
+}
+
+static void run_deep(struct work *w, struct scrub_nodes *nodes, const struct work_request *what) {
+    const struct pass pass = begin_pass(w, nodes);
+    bool is_finished = true;
+    w->env.archive_wait_ms = (uint32_t)w->config.options->archive_wait_ms;
+    owner_follow_restore(w);
+    bool runs = owner_check(w, nodes), covers_all = runs && what->group_id == 0;
+    archive_prepare(w, what);
+    if (runs && what->demanded)
+        scrub_requested(w, nodes, what);
+    else if (runs)
+        is_finished = due_scrub_all(w, nodes);
+    if (covers_all && pass.all_responded && !work_is_stopping(w))
+        archive_sweep(w, nodes, what);
+    end_pass(w, &pass, SCRUB_DEEP, covers_all);
+    if (covers_all && is_finished && !work_is_stopping(w))
+        daemon_metric_set(w->config.metrics->deep_pass_end_seconds, (int64_t)wall_ms(w) * 1000000);
+    if (!what->demanded)
+        w->deep_ns =
+            daemon_now_ns() + (is_finished ? w->config.options->deep_interval_ms * MS_NS : 0);
 }
 
 bool work_run_scrub(struct work *w, const struct work_request *what) {
+    struct scrub_nodes nodes = {0};
     w->is_urgent = what->demanded;
-    uint64_t mark = board_run_begin(w->config.board), began_ns = daemon_now_ns();
-    struct scrub_nodes nodes;
-    w->env.election_wait_ms = ELECTION_WAIT_MS;
-    w->env.archive_wait_ms = (uint32_t)w->config.options->archive_wait_ms;
     progress_begin(&w->progress, what->demanded, 0);
-    size_t unreachable = query_nodes(w, &nodes);
-    progress_add_total(&w->progress, what->group_id ? 1 : count_groups(&nodes));
-    owner_follow_restore(w);
-    bool runs = owner_check(w, &nodes) || what->depth == SCRUB_QUICK;
-    archive_prepare(w, what);
-    if (runs)
-        scrub_all_groups(w, &nodes, what);
-    if (what->group_id == 0 && unreachable == 0 && !is_stopping(w))
-        archive_sweep(w, &nodes);
+    if (what->depth == SCRUB_QUICK)
+        run_quick(w, &nodes, /* shows_progress= */ true);
+    else
+        run_deep(w, &nodes, what);
     scrub_nodes_deinit(&nodes);
     progress_end(&w->progress);
-    if (is_stopping(w))
-        return false;
-    if (what->group_id == 0 && runs)
-        board_run_end(w->config.board, what->depth, unreachable == 0 ? mark : 0);
-    if (what->group_id == 0 && runs && what->depth == SCRUB_DEEP)
-        daemon_metric_set(w->config.metrics->deep_pass_end_seconds, (int64_t)wall_ms(w) * 1000000);
-    daemon_metric_observe(daemon_metric_with(w->config.metrics->pass_seconds,
-                                             what->depth == SCRUB_DEEP ? "deep" : "quick", ""),
-                          daemon_now_ns() - began_ns);
-    return true;
+    return !work_is_stopping(w);
 }
 
 /* ---- initialization */
@@ -248,6 +326,9 @@ tc_err work_init(struct work *w, const struct run_config *config) {
     TC_TRY(open_archive(w, o->archive));
     w->stop_token = stop_token_new();
     w->verified = scrub_verified_new(o->idle_interval_ms);
+    w->schedule = due_schedule_new(w);
+    w->quick_ns = daemon_now_ns();
+    w->deep_ns = w->quick_ns + o->quick_interval_ms * MS_NS;
     w->records.store = w->store;
     progress_init(&w->progress);
     catalog_stores_init(&w->stores, config->rpc, o->storage.items, o->storage.count);
@@ -256,6 +337,7 @@ tc_err work_init(struct work *w, const struct run_config *config) {
                                 .pause = pause_ms,
                                 .wall_ms = wall_ms,
                                 .on_wait = on_wait,
+                                .on_read = count_read_bytes,
                                 .user = w,
                                 .fs = &w->fs.fs,
                                 .dir = config->dir,
@@ -273,6 +355,7 @@ void work_deinit(struct work *w) {
     archive_tails_free(w->env.tails);
     objstore_free(w->store);
     scrub_verified_free(w->verified);
+    scrub_schedule_free(w->schedule);
     records_deinit(&w->records);
     stop_token_unref(w->stop_token);
     progress_deinit(&w->progress);

@@ -1,5 +1,5 @@
-/* Performs a scrub run over all groups: provides its environment, skips idle groups, and publishes
- * results and progress.
+/* Performs a scrub run: provides its environment, skips idle groups and those of other scrubbers,
+ * and publishes results and progress.
  *
  * Threads: the scrub thread only, except that any thread may read `progress`.
  */
@@ -33,12 +33,16 @@ struct work {
     bool is_urgent;               /* a client is waiting for this run, so it is not throttled */
     struct catalog_stores stores; /* rediscovered at the start of each run */
     struct progress progress;
+    struct scrub_schedule *schedule;
+    struct tc_map planned_indexes; /* during a deep run: table ID -> struct scrub_global_index */
+    uint64_t quick_ns;             /* when the next quick run is due */
+    uint64_t deep_ns;
 };
 
 struct work_request {
     uint64_t group_id; /* 0: every group */
     enum scrub_depth depth;
-    bool demanded; /* requested by a client; idle groups are scrubbed too */
+    bool demanded; /* requested by a client; everything is scrubbed, whether or not it is due */
 };
 
 /* Errors: TC_EINVAL (archive URL); w then needs no cleanup. */
@@ -46,5 +50,19 @@ TC_MUST_USE tc_err work_init(struct work *w, const struct run_config *config);
 void work_deinit(struct work *w);
 /* Perform one scrub run. Return false if it was interrupted by shutdown. */
 bool work_run_scrub(struct work *w, const struct work_request *what);
+
+/* ---- the steps of a run */
+
+bool work_is_stopping(struct work *w);
+/* Return true if this scrubber is responsible for the group or index. Otherwise its results are
+ * dropped at the end of the run. */
+bool work_claims(struct work *w, uint64_t id);
+/* Scrub one group or index, and publish the result. */
+void work_scrub_group(struct work *w, struct scrub_nodes *nodes, uint64_t group_id,
+                      const struct work_request *what);
+void work_scrub_index(struct work *w, const struct scrub_nodes *nodes,
+                      const struct scrub_global_index *which, const struct work_request *what);
+/* Perform a quick run in the middle of a deep one. This replaces the responses in `nodes`. */
+void work_compare_replicas(struct work *w, struct scrub_nodes *nodes);
 
 #endif

@@ -20,7 +20,7 @@ GAUGES = {
     "router": {"serving": 1, "https_certificate_end_seconds": 0},
     "archiver": {"late_seconds": 0},
     "scrubber": {"jobs_enabled": 0, "job_stalled_seconds": 0, "groups_damaged": 0, "groups_not_run": 0, "moment_seconds": 6,
-                 "test_restore_overdue_seconds": 0},
+                 "test_restore_overdue_seconds": 0, "deep_overdue_seconds": 0},
     "backup": {"job_stalled_seconds": 0},
     "autoadmin": {"holder": 1, "halted": 0, "heal_halted": 0, "groups_blocked": 0},
 }
@@ -147,6 +147,7 @@ CASES = {
     "a damaged backup": ({metric("scrubber-a", "backup_damaged", table="t", backup="b"): "1"}, {0: "TercetBackupDamaged"}),
     "a damaged recovery window": ({metric("scrubber-a", "window_damaged", table="t"): "1"}, {0: "TercetRecoveryWindowDamaged"}),
     "test restores are behind": ({metric("scrubber-a", "test_restore_overdue_seconds"): "30000"}, {30: "", 61: "TercetTestRestoreOverdue"}),
+    "deep scrubs are behind": ({metric("scrubber-a", "deep_overdue_seconds"): "90000"}, {30: "", 61: "TercetScrubBehind"}),
     "no scrub ran": ({metric("scrubber-a", "groups_not_run"): "1"}, {30: "", 61: "TercetScrubNotRun"}),
     "nobody knows whether the archive is whole": ({metric("scrubber-a", "moment_seconds"): "0+60"}, {10: "", 18: "TercetMomentOld"}),
     "a job keeps failing": ({metric("backup-a", "job_stalled_seconds"): "0+60"}, {10: "", 18: "TercetJobStalled"}),

@@ -55,7 +55,7 @@ def wait_for_work(containers, name, at_least=1, seconds=120):
     ("memds-a", "tercet_memds_lookups_total", 50),
     ("gac-a", "tercet_gac_shares_total", 5),
     ("archiver-a", "tercet_archiver_entries_total", 200),
-    ("scrubber-a", "tercet_scrubber_groups_total", TABLE_COUNT),
+    ("scrubber-a", "tercet_scrubber_groups_total", TABLE_COUNT // 8),
 ])
 def test_service(cluster, load, service, work, at_least):
     wait_for_work(grow(cluster, service), work, at_least)

@@ -29,6 +29,7 @@
  *   "job"        kind/hash    holder of a job lease (docs/internals/protocols/jobs.md)
  *   "worker"     "archive"    holder of the global job lease that older scrubbers use
  *   "service"    "backup"     name of the first tercet-backup; scrubbers leave the jobs to it
+ *   "scrubber"   node name    empty; the scrubber keeps incrementing v (from format level 3)
  *
  * Every write is conditional on the version that the writer read, so concurrent writers cannot
  * overwrite each other's changes. The functions are pure, except that they allocate buffers.
@@ -72,6 +73,7 @@ enum {
 #define SYSTEM_KIND_JOB       "job"
 #define SYSTEM_KIND_WORKER    "worker"
 #define SYSTEM_KIND_SERVICE   "service"
+#define SYSTEM_KIND_SCRUBBER  "scrubber"
 
 struct system_record {
     struct tc_slice kind;

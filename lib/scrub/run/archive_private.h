@@ -98,6 +98,10 @@ void scrub__snapshot_close(struct scrub__snapshot_reader *r);
 /* Return true if the run should write a snapshot at its scrub marker. */
 bool scrub__snapshot_is_due(const struct scrub_run *p, const struct archive_manifest *m);
 
+/* Return true if a clean deep scrub would now remove something from the manifest, or delete
+ * garbage. This may change `m`, which must be discarded afterwards. */
+bool scrub__trim_is_due(const struct scrub_env *env, struct archive_manifest *m);
+
 /* Start a new run at a later scrub marker. Its reference replica is copied from a storage replica,
  * and is then verified to equal all storage replicas. The replicas must have agreed at the scrub
  * marker of the run `from`. `m` is the group's manifest, and is reloaded. Free the new run with

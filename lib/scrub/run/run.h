@@ -29,6 +29,7 @@
 #include "base/err.h"
 #include "proto/scrubber.pb-c.h"
 #include "scrub/run/nodes.h"
+#include "scrub/schedule/schedule.h"
 
 enum {
     SCRUB_FINDINGS_MAX = 200,
@@ -106,6 +107,16 @@ Tercet__Pb__ScrubGroup *scrub_check_group_refreshing(const struct scrub_env *env
                                                      struct scrub_nodes *nodes, uint64_t group_id,
                                                      enum scrub_depth depth);
 
+/* Measure, in bytes, what was archived for a group after since_index, and determine whether a deep
+ * scrub would change its archive. The group's log now ends at last_index. Only the manifest is
+ * read.
+ *
+ * Errors  those of archive_log_load
+ */
+TC_MUST_USE tc_err scrub_measure_backlog(const struct scrub_env *env, uint64_t group_id,
+                                         uint64_t since_index, uint64_t last_index,
+                                         struct scrub_backlog *ret_backlog);
+
 /* A global index, as described by the schema of its table's groups. */
 struct scrub_global_index {
     uint64_t table_id;
@@ -138,6 +149,8 @@ struct reference *scrub_rebuild_group(const struct scrub_env *env, uint64_t grou
 /* Create a cache that records which archive objects were verified. With this cache, an object is
  * verified when it is new and then once every again_ms. Memory: one small record per group. */
 struct scrub_verified *scrub_verified_new(uint64_t again_ms);
+/* Return when all objects of the group were last verified, or 0 if that is not known. */
+uint64_t scrub_verified_since_ms(const struct scrub_verified *s, uint64_t group_id);
 /* Forget which objects of a group were verified. A group_id of 0 means all groups. */
 void scrub_verified_forget(struct scrub_verified *s, uint64_t group_id);
 /* NULL is a no-op. */

@@ -61,6 +61,14 @@ static tc_err delete_garbage(struct scrub_run *p, const struct archive_garbage *
     return objstore_remove(p->env->store, key);
 }
 
+/* A restore plan may pin objects that the manifest has dropped, for example on an abandoned
+ * timeline. */
+static bool is_deletable(const struct scrub_env *env, const struct scrub_retention *retention,
+                         const struct archive_garbage *w, uint64_t now_ms) {
+    return now_ms >= w->since_ms && now_ms - w->since_ms >= env->delete_after_ms &&
+           !archive_extents_read(retention->pins, retention->pin_count, w);
+}
+
 /* Objects are deleted before they leave the manifest's garbage list. After a crash in between, the
  * next run deletes them again. */
 static tc_err delete_due(struct scrub_run *p, struct archive_manifest *m, const struct now *now,
@@ -70,10 +78,7 @@ static tc_err delete_due(struct scrub_run *p, struct archive_manifest *m, const 
     *ret_deleted = 0;
     for (size_t i = 0; i < m->waste_count; i++) {
         const struct archive_garbage w = m->wastes[i];
-        bool due = now->low_ms >= w.since_ms && now->low_ms - w.since_ms >= p->env->delete_after_ms;
-        /* A restore plan may pin objects that the manifest has dropped, for example on an abandoned
-         * timeline. */
-        due = due && !archive_extents_read(retention->pins, retention->pin_count, &w);
+        bool due = is_deletable(p->env, retention, &w, now->low_ms);
         bool named = due && !archive_trim_may_delete(m, &w); /* in use again, so not garbage */
         if (due && !named && err == TC_OK && *ret_deleted < DELETED_MAX) {
             err = delete_garbage(p, &w);
@@ -167,16 +172,35 @@ static bool may_trim(const struct scrub_run *p) {
            (scrub__is_clean(p, "archive") || p->read_snapshot > 0);
 }
 
-/* Returns TC_EEXISTS if another process has changed the manifest concurrently. */
-static tc_err try_trim(struct scrub_run *p, const struct scrub_retention *retention,
-                       struct archive_manifest *m) {
-    const struct now now = read_clocks(p);
-    const struct archive_restore_points moments = {
-        .since_ms = now.low_ms > retention->window_ms ? now.low_ms - retention->window_ms : 0,
+static struct archive_restore_points restore_points_at(const struct scrub_retention *retention,
+                                                       uint64_t now_ms) {
+    return (struct archive_restore_points){
+        .since_ms = now_ms > retention->window_ms ? now_ms - retention->window_ms : 0,
         .at_ms = retention->at_ms,
         .at_count = retention->at_count,
         .pins = retention->pins,
         .pin_count = retention->pin_count};
+}
+
+bool scrub__trim_is_due(const struct scrub_env *env, struct archive_manifest *m) {
+    struct scrub_retention retention = {0};
+    if (env->retention == NULL ||
+        !env->retention(env->user, m->group_id, m->table_id, &retention) || retention.frozen)
+        return false;
+    const uint64_t now_ms = env->wall_ms(env->user);
+    const struct archive_restore_points points = restore_points_at(&retention, now_ms);
+    for (size_t i = 0; i < m->waste_count; i++)
+        if (is_deletable(env, &retention, &m->wastes[i], now_ms))
+            return true;
+    m->segment_count -= m->tail.len > 0; /* trimming keeps the newest segment that has an object */
+    return archive_trim(m, &points, /* sound_index= */ UINT64_MAX, now_ms);
+}
+
+/* Returns TC_EEXISTS if another process has changed the manifest concurrently. */
+static tc_err try_trim(struct scrub_run *p, const struct scrub_retention *retention,
+                       struct archive_manifest *m) {
+    const struct now now = read_clocks(p);
+    const struct archive_restore_points moments = restore_points_at(retention, now.low_ms);
     uint64_t deleted = 0;
     bool changes;
     TC_ASSERT(!retention->frozen && now.low_ms <= now.high_ms);

@@ -38,6 +38,11 @@ void scrub_verified_free(struct scrub_verified *s) {
     free(s);
 }
 
+uint64_t scrub_verified_since_ms(const struct scrub_verified *s, uint64_t group_id) {
+    const struct scrub_verified_prefix *k = tc_map_get(&s->groups, tc_map_u64_key(&group_id));
+    return k ? k->since_ms : 0;
+}
+
 struct scrub_verified_prefix scrub__get_verified(const struct scrub_run *p) {
     const struct scrub_verified *s = p->env->verified;
     const struct scrub_verified_prefix nothing = {0};

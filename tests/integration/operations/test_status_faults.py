@@ -177,6 +177,12 @@ def test_verification_that_fails_or_falls_behind(cluster):
     scrubber.step("realtime", 7 * HOUR_NS)
     cluster.expect_alerts("TercetTestRestoreOverdue")
 
+    scrubber = take_control(cluster, "scrubber-a", TERCET_ARCHIVE_PAUSE_MS="60s", TERCET_SNAPSHOT_BYTES="0")
+    cluster.wait_until_listening("scrubber-a")
+    wait_for("a group is due", 30, lambda: cluster.status("scrubber-a")["groups_due"] > 0)
+    scrubber.step("realtime", 25 * HOUR_NS)
+    cluster.expect_alerts("TercetScrubBehind")
+
     cluster.one("stop", "scrubber-a")
     for segment in segments:
         segment.unlink()

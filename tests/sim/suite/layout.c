@@ -113,6 +113,7 @@ static void add_scrubber_args(struct suite_proc *p) {
     suite_proc_arg(p, "--quick-interval-ms=3s");
     suite_proc_arg(p, "--deep-interval-ms=5s");
     suite_proc_arg(p, "--idle-interval-ms=15s");
+    suite_proc_arg(p, "--takeover-ms=4s");
     suite_proc_arg(p, "--snapshot-bytes=64K");
     suite_proc_arg(p, "--trim-window-ms=2s");
     suite_proc_arg(p, "--trim-delay-ms=3s");
@@ -125,6 +126,7 @@ static void add_lifetime_args(struct suite_proc *p) {
     if (strcmp(p->kind, "scrubber") == 0) {
         suite_proc_arg(p, "--snapshot-bytes=%s", p->suite->seed % 4 ? "64K" : "256K");
         suite_proc_arg(p, "--moment-interval-ms=1s");
+        suite_proc_arg(p, "--takeover-ms=10s");
     }
     if (strcmp(p->kind, "storage") == 0)
         suite_proc_arg(p, "--bundle-age-ms=300ms");
@@ -181,6 +183,12 @@ void suite_layout_gacs(struct suite *s, uint32_t count) {
     start_all(s);
 }
 
+static uint32_t count_scrubbers(const struct suite *s) {
+    if (s->scenario == SCENARIO_LIFETIME)
+        return s->seed % 5 == 0 || s->seed % 5 == 3 ? 2 : 1;
+    return s->scenario == SCENARIO_RESTORE && s->seed % 4 >= 2 ? 2 : 1;
+}
+
 void suite_layout(struct suite *s) {
     /* Most runs of the lifetime scenario save the CPU time of redundant daemons. */
     uint32_t copies = s->scenario == SCENARIO_LIFETIME && s->seed % 5 != 0 ? 1 : 2;
@@ -189,7 +197,7 @@ void suite_layout(struct suite *s) {
     add_procs(s, "gac", copies);
     add_procs(s, "router", 2);
     add_procs(s, "archiver", s->scenario == SCENARIO_LIFETIME ? copies : 1);
-    add_procs(s, "scrubber", s->scenario == SCENARIO_LIFETIME ? copies : 1);
+    add_procs(s, "scrubber", count_scrubbers(s));
     add_procs(s, "autoadmin", copies);
     add_procs(s, "canary", s->swarm.canary);
     /* The timed scenarios are those that use jobs. Without a backup daemon the scrubber runs them.

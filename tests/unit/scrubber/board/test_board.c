@@ -137,22 +137,39 @@ static Tercet__Pb__ScrubGroup *group_at(uint64_t group_id, uint64_t index, uint6
 /* The result of an idle group stays valid and on the board until it is too old. */
 static void a_clean_result_is_kept_while_nothing_is_written(void **state) {
     struct world *w = *state;
-    assert_false(board_keep(w->board, 1, SCRUB_QUICK, 7, 150, 1000));
+    assert_false(board_keep(w->board, 1, 7, 150, 1000));
     board_post_take(w->board, group_at(1, 7, 100, false), SCRUB_DEEP);
     board_post_take(w->board, group_at(2, 7, 100, true), SCRUB_DEEP);
     board_post_take(w->board, group_at(3, 7, 100, false), SCRUB_QUICK);
     uint64_t mark = board_run_begin(w->board);
-    assert_true(board_keep(w->board, 1, SCRUB_QUICK, 7, 150, 1000));
-    assert_true(board_keep(w->board, 1, SCRUB_DEEP, 7, 150, 1000));
-    assert_false(board_keep(w->board, 1, SCRUB_DEEP, 8, 150, 1000)); /* written to */
-    assert_false(board_keep(w->board, 1, SCRUB_DEEP, 0, 150, 1000)); /* not known to be idle */
-    assert_false(board_keep(w->board, 1, SCRUB_DEEP, 7, 1100, 1000));
-    assert_false(board_keep(w->board, 2, SCRUB_DEEP, 7, 150, 1000)); /* damage is rechecked */
-    assert_true(board_keep(w->board, 3, SCRUB_QUICK, 7, 150, 1000));
-    assert_false(board_keep(w->board, 3, SCRUB_DEEP, 7, 150, 1000)); /* no deep result yet */
+    assert_true(board_keep(w->board, 1, 7, 150, 1000));
+    assert_false(board_keep(w->board, 1, 8, 150, 1000)); /* written to */
+    assert_false(board_keep(w->board, 1, 0, 150, 1000)); /* not known to be idle */
+    assert_false(board_keep(w->board, 1, 7, 1100, 1000));
+    assert_false(board_keep(w->board, 2, 7, 150, 1000)); /* damage is rechecked */
+    assert_true(board_keep(w->board, 3, 7, 150, 1000));
     board_run_end(w->board, SCRUB_DEEP, mark);
     assert_int_equal(count_groups(w->board, 1), 1);
     assert_int_equal(count_groups(w->board, 2), 0);
+}
+
+static void a_released_group_is_dropped_even_if_a_node_is_silent(void **state) {
+    struct world *w = *state;
+    board_post_take(w->board, make_result(1, 100, false), SCRUB_DEEP);
+    board_post_take(w->board, make_result(2, 100, false), SCRUB_DEEP);
+    board_release(w->board, 1);
+    board_run_end(w->board, SCRUB_QUICK, 0);
+    assert_int_equal(count_groups(w->board, 1), 0);
+    assert_int_equal(count_groups(w->board, 2), 1);
+}
+
+static void the_backlog_is_shown(void **state) {
+    struct world *w = *state;
+    assert_int_equal(board_overdue_ms(w->board, 5000), 0);
+    board_due(w->board, 3, 1000);
+    assert_int_equal(board_overdue_ms(w->board, 5000), 4000);
+    assert_int_equal(board_overdue_ms(w->board, 500), 0);
+    assert_true(json_has(w->board, "\"scrubbers\":1,\"groups_due\":3,\"due_since_ms\":1000,"));
 }
 
 static void findings_are_bounded(void **state) {
@@ -258,6 +275,9 @@ int main(void) {
         cmocka_unit_test_setup_teardown(findings_are_bounded, setup, teardown),
         cmocka_unit_test_setup_teardown(a_clean_result_is_kept_while_nothing_is_written, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(a_released_group_is_dropped_even_if_a_node_is_silent, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(the_backlog_is_shown, setup, teardown),
         cmocka_unit_test(stopping_interrupts_every_wait),
         cmocka_unit_test(an_abandoned_call_cleans_up),
         cmocka_unit_test(progress_is_reported),

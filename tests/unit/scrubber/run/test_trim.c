@@ -84,6 +84,51 @@ static void expect_complete(struct rig *r) {
     reference_free(made);
 }
 
+static struct scrub_backlog measure(struct rig *r, uint64_t since_index) {
+    struct scrub_backlog b;
+    assert_int_equal(scrub_measure_backlog(&r->c.env, CLUSTER_GID, since_index, r->c.index, &b),
+                     TC_OK);
+    return b;
+}
+
+/* Upkeep is needed exactly when a deep run would change the manifest. */
+static void the_backlog_predicts_what_a_run_changes(void **state) {
+    (void)state;
+    struct rig r;
+    size_t changes = 0;
+    setup(&r);
+    r.c.env.snapshot_bytes = 300000; /* every fifth segment */
+    struct archive_manifest m = scrub_and_load(&r);
+    for (int round = 0; round < 40; round++) {
+        write_and_archive(&r, 7);
+        bool predicted = measure(&r, r.c.index).needs_upkeep;
+        uint64_t version = m.version + 1; /* the new segment */
+        archive_manifest_deinit(&m);
+        m = scrub_and_load(&r);
+        assert_int_equal(predicted, m.version != version);
+        changes += predicted;
+    }
+    assert_in_range(changes, 10, 30);
+    archive_manifest_deinit(&m);
+    expect_complete(&r);
+    cluster_deinit(&r.c);
+}
+
+static void the_backlog_divides_the_archive_at_an_index(void **state) {
+    (void)state;
+    struct rig r;
+    setup(&r);
+    const struct scrub_backlog all = measure(&r, 0), part = measure(&r, 450);
+    assert_true(all.stored == 0 && part.stored + part.written == all.written && !all.is_partial);
+    struct archive_manifest m = scrub_and_load(&r);
+    assert_int_equal(part.written, m.segments[4].bytes / 2);
+    cluster_put(&r.c, 1, "not archived");
+    const struct scrub_backlog after = measure(&r, 500);
+    assert_true(after.written == 0 && after.stored == m.snapshots[0].bytes && after.is_partial);
+    archive_manifest_deinit(&m);
+    cluster_deinit(&r.c);
+}
+
 static void unneeded_log_is_deleted(void **state) {
     (void)state;
     struct rig r;
@@ -276,6 +321,8 @@ int trim_tests(void);
 int trim_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(unneeded_log_is_deleted),
+        cmocka_unit_test(the_backlog_predicts_what_a_run_changes),
+        cmocka_unit_test(the_backlog_divides_the_archive_at_an_index),
         cmocka_unit_test(a_backup_retains_its_restore_point),
         cmocka_unit_test(nothing_is_trimmed_in_doubt),
         cmocka_unit_test(a_damaged_archive_is_trimmed_only_if_the_damage_goes_too),

@@ -1,0 +1,1 @@
+tc_library(scrub_schedule LINK base)

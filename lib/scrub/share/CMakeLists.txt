@@ -1,0 +1,1 @@
+tc_library(scrub_share LINK base)

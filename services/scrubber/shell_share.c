@@ -1,0 +1,162 @@
+#include "scrubber/shell_share.h"
+
+#include "base/assert.h"
+#include "catalog/stores.h"
+#include "daemon/rpc/stop_token.h"
+#include "env/posix/posix.h"
+#include "scrub/share/share.h"
+
+#include <stdlib.h>
+
+enum {
+    ARENA_BYTES = 4 << 20,
+};
+
+struct share {
+    struct run_config config;
+    const struct recorder *recorder;
+    struct stop_token *stop_token;
+    struct catalog_stores stores;
+    struct catalog catalog;
+    bool connected;
+    pthread_t thread;
+    pthread_mutex_t lock;
+    struct scrub_share view; /* only this module's thread changes it, under the lock */
+};
+
+bool share_takes(struct share *s, uint64_t key) {
+    if (s == NULL)
+        return true;
+    pthread_mutex_lock(&s->lock);
+    bool takes = scrub_share_takes(&s->view, key);
+    pthread_mutex_unlock(&s->lock);
+    return takes;
+}
+
+/* `records` is NULL if they could not be read. */
+static void update_view(struct share *s, const struct catalog_records *records) {
+    size_t before = scrub_share_count(&s->view);
+    pthread_mutex_lock(&s->lock);
+    if (records)
+        scrub_share_observe(&s->view, records->at, records->count);
+    else
+        scrub_share_miss(&s->view);
+    pthread_mutex_unlock(&s->lock);
+    size_t count = scrub_share_count(&s->view);
+    board_scrubbers(s->config.board, count);
+    if (count != before)
+        DAEMON_INFO(s->config.log,
+                    "the number of scrubbers that share the work has changed: "
+                    "scrubbers=%zu",
+                    count);
+}
+
+static tc_err renew_registration(struct share *s, const struct catalog_records *records,
+                                 struct tc_arena *arena) {
+    struct system_record own = {.kind = TC_SLICE_LIT(SYSTEM_KIND_SCRUBBER), .name = s->view.name};
+    struct system_record level;
+    uint64_t version = 0;
+    for (size_t i = 0; i < records->count; i++)
+        if (tc_slice_eq(records->at[i].name, own.name))
+            version = records->at[i].version;
+    if (version == 0) {
+        TC_TRY(catalog_get(&s->catalog, SYSTEM_KIND_LEVEL, TC_SLICE_LIT("formats"), arena, &level));
+        if (level.version < SCRUB_SHARE_LEVEL)
+            return TC_OK;
+    }
+    own.version = scrub_share_next_version(version, posix_wall_ms());
+    return catalog_write(&s->catalog, &own, version);
+}
+
+static tc_err write_records(struct share *s, const struct catalog_records *records,
+                            struct tc_arena *arena) {
+    TC_TRY(renew_registration(s, records, arena));
+    for (size_t i = 0; i < records->count; i++)
+        if (scrub_share_has_expired(&s->view, &records->at[i]))
+            TC_TRY(catalog_delete(&s->catalog, SYSTEM_KIND_SCRUBBER, records->at[i].name,
+                                  records->at[i].version));
+    return TC_OK;
+}
+
+static void disconnect(struct share *s) {
+    if (s->connected)
+        catalog_deinit(&s->catalog);
+    s->connected = false;
+}
+
+/* Storage nodes are discovered again only after a failure, because the address book is large. */
+static tc_err connect_catalog(struct share *s) {
+    if (s->connected)
+        return TC_OK;
+    (void)catalog_stores_find(&s->stores);
+    TC_TRY(catalog_init(&s->catalog, s->stores.rpc, s->stores.addrs, s->stores.count));
+    s->connected = true;
+    return TC_OK;
+}
+
+static void poll_once(struct share *s) {
+    struct catalog_records records = {0};
+    struct tc_arena arena;
+    tc_arena_init(&arena, ARENA_BYTES);
+    tc_err err = connect_catalog(s);
+    if (err == TC_OK)
+        err = catalog_read(&s->catalog, SYSTEM_KIND_SCRUBBER, &arena, &records);
+    update_view(s, err == TC_OK ? &records : NULL);
+    if (err == TC_OK && recorder_owns_archive(s->recorder))
+        err = write_records(s, &records, &arena);
+    if (err != TC_OK && err != TC_ESTALE) { /* scrub runs report a lasting outage */
+        DAEMON_DEBUG(s->config.log, "failed to renew the registration: err=%s", tc_err_name(err));
+        disconnect(s);
+    }
+    tc_arena_deinit(&arena);
+}
+
+static void *run_share_thread(void *user) {
+    struct share *s = user;
+    do
+        poll_once(s);
+    while (stop_token_sleep(s->stop_token, s->config.options->takeover_ms / SCRUB_SHARE_POLLS));
+    return NULL;
+}
+
+static void share_free(struct share *s) {
+    disconnect(s);
+    scrub_share_deinit(&s->view);
+    stop_token_unref(s->stop_token);
+    pthread_mutex_destroy(&s->lock);
+    free(s);
+}
+
+tc_err share_start(const struct run_config *config, const struct recorder *recorder,
+                   struct share **ret_share) {
+    if (recorder == NULL)
+        return TC_OK;
+    struct share *s = malloc(sizeof *s);
+    TC_ASSERT(s != NULL);
+    *s = (struct share){.config = *config,
+                        .recorder = recorder,
+                        .stop_token = stop_token_new(),
+                        .view.name = tc_slice_str(config->node)};
+    pthread_mutex_init(&s->lock, NULL);
+    catalog_stores_init(&s->stores, config->rpc, config->options->storage.items,
+                        config->options->storage.count);
+    if (pthread_create(&s->thread, NULL, run_share_thread, s) != 0) {
+        share_free(s);
+        return TC_EUNAVAILABLE;
+    }
+    *ret_share = s;
+    return TC_OK;
+}
+
+void share_halt(struct share *s) {
+    if (s)
+        stop_token_stop(s->stop_token);
+}
+
+void share_stop(struct share *s) {
+    if (s == NULL)
+        return;
+    share_halt(s);
+    pthread_join(s->thread, NULL);
+    share_free(s);
+}

@@ -1,0 +1,124 @@
+"""Two scrubbers divide the groups, scrub only what was written, and take over from each other."""
+import json
+import pathlib
+import random
+import subprocess
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from conftest import Cluster, http_get, make_table, start, wait_for
+
+TIMERS = {"TERCET_QUICK_INTERVAL_MS": "300ms", "TERCET_DEEP_INTERVAL_MS": "300ms", "TERCET_TAKEOVER_MS": "2s",
+          "TERCET_RESTORE_POINT_INTERVAL_MS": "200ms", "TERCET_BUNDLE_AGE_MS": "200ms", "TERCET_BUNDLE_WAIT_MS": "50ms"}
+PARTITIONS = 6
+
+
+class Scrubbers:
+    """The scrubber of a local cluster, and a second one with the same options."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        first = next(d for d in cluster.ps() if d["daemon"] == "tercet-scrubber")
+        self.admin_ports = [first["admin_port"], cluster.port + 229]
+        self.second_address = f"127.0.0.1:{cluster.port + 129}"
+        command = pathlib.Path(f"/proc/{first['pid']}/cmdline").read_text().split("\0")[:-1]
+        own = {"--node": "scrubber-b", "--data": str(cluster.data / "scrubber-b"), "--rpc-listen": self.second_address,
+               "--admin-listen": f"127.0.0.1:{self.admin_ports[1]}"}
+        assert own.keys() <= set(command), command
+        command = [own.get(option, value) for option, value in zip(["", *command], command, strict=False)]
+        (cluster.data / "scrubber-b").mkdir()
+        with open(cluster.data / "log/scrubber-b.log", "w") as log:
+            self.second = subprocess.Popen(command, env=cluster.env, stdout=log, stderr=log)
+
+    def status(self, which: int) -> dict[str, Any]:
+        try:
+            return dict(json.loads(http_get(self.admin_ports[which], "/status")))
+        except OSError:
+            return {"scrubbers": 0, "groups": [], "deep_passes": 0}
+
+    def deep_results(self, which: int, among: set[int]) -> dict[int, int]:
+        """Return the log index of each clean deep result, by group."""
+        return {g["gid"]: g["index"] for g in self.status(which)["groups"] if g["gid"] in among and g["depth"] == "deep" and g["state"] == "clean"}
+
+    def divide(self, groups: set[int]) -> bool:
+        first, second = (self.deep_results(which, groups).keys() for which in (0, 1))
+        return bool(first and second and not first & second and first | second == groups)
+
+
+@pytest.fixture(scope="module")
+def scrubbers(request: pytest.FixtureRequest) -> Iterator[Scrubbers]:
+    for cluster in start(request, env=TIMERS):
+        pair = Scrubbers(cluster)
+        try:
+            yield pair
+        finally:
+            pair.second.kill()
+            pair.second.wait()
+
+
+def groups_of(cluster: Cluster, table: str) -> set[int]:
+    return {replica["gid"] for _, replica in cluster.replicas(table)}
+
+
+def put(db: Any, table: str, keys: range) -> None:
+    for first in keys[::25]:
+        batch = [{"PutRequest": {"Item": {"pk": {"S": f"key-{k}"}, "v": {"B": random_bytes(k)}}}} for k in range(first, min(first + 25, keys.stop))]
+        assert not db.batch_write_item(RequestItems={table: batch})["UnprocessedItems"]
+
+
+def random_bytes(seed: int) -> bytes:
+    return random.Random(seed).randbytes(900)
+
+
+def test_a_group_is_scrubbed_again_once_a_tenth_is_written(scrubbers: Scrubbers) -> None:
+    cluster, db = scrubbers.cluster, scrubbers.cluster.client()
+    table = make_table(db, "paced", BillingMode="PROVISIONED", ProvisionedThroughput={"ReadCapacityUnits": 1, "WriteCapacityUnits": 900})
+    (group,) = groups_of(cluster, table)
+    put(db, table, range(400))
+    wait_for("both scrubbers", 30, lambda: scrubbers.status(0)["scrubbers"] == scrubbers.status(1)["scrubbers"] == 2)
+
+    def results(depth: str) -> list[dict[str, Any]]:
+        return [g for which in (0, 1) for g in scrubbers.status(which)["groups"] if g["gid"] == group and g["depth"] == depth]
+
+    def deep_items() -> list[int]:
+        return [g["items"] for g in results("deep")]
+
+    def wait_for_deep_runs() -> None:
+        before = [scrubbers.status(which)["deep_passes"] for which in (0, 1)]
+        wait_for("two more deep runs", 30, lambda: all(scrubbers.status(which)["deep_passes"] >= before[which] + 2 for which in (0, 1)))
+
+    def write_and_wait(keys: range) -> None:
+        put(db, table, keys)
+        wait_for("a result with the new items", 30, lambda: keys.stop in [g["items"] for g in results("quick") + results("deep")])
+        wait_for_deep_runs()
+
+    count = 400
+    write_and_wait(range(count, count))
+    assert deep_items()[0] > count * 0.85  # what came later is less than a tenth
+    while deep_items() != [count]:  # until no backlog is left
+        write_and_wait(range(count, count := count + 25))
+    write_and_wait(range(count, count + 5))
+    assert deep_items() == [count]
+    write_and_wait(range(count + 5, count + 105))
+    assert deep_items()[0] > count + 5
+
+
+def test_two_scrubbers_share_the_groups_and_one_takes_over(scrubbers: Scrubbers) -> None:
+    cluster, db = scrubbers.cluster, scrubbers.cluster.client()
+    units = {"ReadCapacityUnits": 1, "WriteCapacityUnits": PARTITIONS * 1000 - 1}
+    table = make_table(db, "shared", BillingMode="PROVISIONED", ProvisionedThroughput=units)
+    groups = {row["gid"] for row in cluster.partitions()}
+    wait_for("each group has one scrubber", 60, lambda: scrubbers.divide(groups))
+
+    addresses = {d["node"]: f"127.0.0.1:{d['rpc_port']}" for d in cluster.ps()}
+    done = cluster.tercet("archive", "--json", "--storage", addresses["storage-a"], "--scrubber", f"{addresses['scrubber-a']},{scrubbers.second_address}")
+    assert next(t["scrubbed_groups"] for t in json.loads(done.stdout) if t["table"] == table) == len(groups_of(cluster, table))
+    of_second = max(scrubbers.deep_results(1, groups))
+    code, results = cluster.scrub(of_second)  # asks the first scrubber
+    assert code == 0 and [g["gid"] for g in results] == [of_second]
+
+    cluster.kill("scrubber-a")
+    wait_for("the second scrubber has all groups", 60, lambda: scrubbers.deep_results(1, groups).keys() == groups)
+    assert scrubbers.status(1)["scrubbers"] == 1

@@ -1,0 +1,1 @@
+tc_test(scrub_schedule LINK scrub_schedule)

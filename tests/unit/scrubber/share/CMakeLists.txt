@@ -1,0 +1,1 @@
+tc_test(scrub_share LINK scrub_share)
