@@ -121,6 +121,7 @@ static void *run_share_thread(void *user) {
 
 static void share_free(struct share *s) {
     disconnect(s);
+    catalog_stores_deinit(&s->stores);
     scrub_share_deinit(&s->view);
     stop_token_unref(s->stop_token);
     pthread_mutex_destroy(&s->lock);
