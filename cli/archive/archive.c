@@ -3,6 +3,7 @@
 #include "admin/groups.h"
 #include "admin/records.h"
 #include "archive_backups.h"
+#include "base/map.h"
 #include "cli/commands.h"
 #include "cli/common/json.h"
 #include "cli/common/view.h"
@@ -31,12 +32,14 @@ struct row {
 struct rows {
     struct row *at;
     size_t count;
+    struct tc_map by_table_id;
 };
 
 static struct row *row_of(struct rows *r, uint64_t table_id) {
-    for (size_t i = r->count; i-- > 0;)
-        if (r->at[i].table_id == table_id)
-            return &r->at[i];
+    struct row *row = tc_map_get(&r->by_table_id, tc_map_u64_key(&table_id));
+    if (row)
+        return row;
+    (void)tc_map_put(&r->by_table_id, tc_map_u64_key(&table_id), &r->at[r->count]);
     r->at[r->count] = (struct row){.table_id = table_id};
     return &r->at[r->count++];
 }
@@ -178,6 +181,7 @@ static void print_all(const struct view *v, const struct restorables *restorable
     } else {
         restorables_print(restorables);
     }
+    tc_map_deinit(&rows.by_table_id);
     free(rows.at);
     if (scrubs)
         tercet__pb__scrub_run_reply__free_unpacked(scrubs, NULL);

@@ -47,6 +47,9 @@ void cluster_add_scrubbers(struct cluster *c, const char *list) {
         snprintf(c->scrubbers[c->scrubber_count++], CLUSTER_ADDR_BYTES_MAX, "%.*s", (int)len, list);
         list += len + (list[len] == ',');
     }
+    if (*list)
+        fprintf(stderr, "tercet: only the first %d scrubbers are used, so %s is left out\n",
+                CLUSTER_SCRUBBERS_MAX, list);
 }
 
 /* Keep the given addresses in their order, and append the discovered ones. */
