@@ -110,6 +110,7 @@ void archive_prepare(struct work *w, const struct work_request *what) {
 
 struct rules {
     struct work *work;
+    struct scrub_nodes *nodes;
     struct tc_map groups; /* groups that the catalog refers to */
 };
 
@@ -121,6 +122,13 @@ static bool in_catalog(void *user, uint64_t group_id) {
 static void get_ended_retention(void *user, uint64_t group_id, uint64_t table_id,
                                 struct scrub_retention *ret_retention) {
     compute_retention(((struct rules *)user)->work, group_id, table_id, ret_retention);
+}
+
+/* A quick run may notice a cluster restore, which invalidates the records that were read. */
+static bool keep_comparing_replicas(void *user) {
+    const struct rules *r = user;
+    work_compare_replicas_if_due(r->work, r->nodes);
+    return r->work->env.retention != NULL;
 }
 
 static void report_ended_groups(struct work *w, const struct scrub_ended_counts *c, tc_err err) {
@@ -135,8 +143,8 @@ static void report_ended_groups(struct work *w, const struct scrub_ended_counts 
                     objstore_error_text(w->store, err));
 }
 
-static void sweep_groups(struct work *w, const struct scrub_nodes *nodes) {
-    struct rules rules = {.work = w};
+static void sweep_groups(struct work *w, struct scrub_nodes *nodes) {
+    struct rules rules = {.work = w, .nodes = nodes};
     struct scrub_ended_counts counts;
     uint64_t now_ns = daemon_now_ns();
     const struct scrubber_options *o = w->config.options;
@@ -145,6 +153,7 @@ static void sweep_groups(struct work *w, const struct scrub_nodes *nodes) {
         return;
     const struct scrub_ended_rules r = {.in_catalog = in_catalog,
                                         .retention = get_ended_retention,
+                                        .on_manifest = keep_comparing_replicas,
                                         .user = &rules,
                                         .keep_ms =
                                             o->deleted_retention_ms + restore_point_age_ms(w),
@@ -182,8 +191,7 @@ static void sweep_plans(struct work *w) {
                     objstore_error_text(w->store, err));
 }
 
-void archive_sweep(struct work *w, const struct scrub_nodes *nodes,
-                   const struct work_request *what) {
+void archive_sweep(struct work *w, struct scrub_nodes *nodes, const struct work_request *what) {
     if (!what->demanded && !share_takes(w->config.share, SYSTEM_GID)) {
         daemon_metric_set(w->config.metrics->archive_ended_groups, 0);
         return;

@@ -17,8 +17,7 @@ void archive_report_changes(struct work *w, const Tercet__Pb__ScrubGroup *g);
  * archives of groups that were deleted, split or merged. Call this after a run over all groups in
  * which every node responded. The function acts only if the last deep scrub found that the system
  * tables match their archived copy. In a scheduled run, only the system group's scrubber acts. */
-void archive_sweep(struct work *w, const struct scrub_nodes *nodes,
-                   const struct work_request *what);
+void archive_sweep(struct work *w, struct scrub_nodes *nodes, const struct work_request *what);
 
 /* Set w->owns_archive at the start of a scrub run. If the archive belongs to another cluster, log
  * and report the problem, and return false. The run must then not use the archive. */

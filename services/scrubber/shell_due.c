@@ -100,11 +100,6 @@ void due_record(struct work *w, const struct scrub_nodes *nodes, const Tercet__P
 
 /* ---- the run */
 
-static void compare_replicas_if_due(struct work *w, struct scrub_nodes *nodes) {
-    if (daemon_now_ns() >= w->quick_ns)
-        work_compare_replicas(w, nodes);
-}
-
 static void add_subject(struct work *w, const struct scrub_subject *subject, uint64_t now_ms) {
     board_keep_skipped(w->config.board, subject->id);
     scrub_schedule_add(w->schedule, subject, now_ms);
@@ -121,7 +116,7 @@ static void make_plan(struct work *w, struct scrub_nodes *nodes, struct tc_buf *
         const struct scrub_subject subject = group_subject(w, nodes, group_id);
         if (work_claims(w, group_id))
             add_subject(w, &subject, now_ms);
-        compare_replicas_if_due(w, nodes);
+        work_compare_replicas_if_due(w, nodes);
     }
     scrub_list_indexes(nodes, ret_indexes);
     struct scrub_global_index *indexes = (void *)ret_indexes->data;
@@ -168,7 +163,7 @@ bool due_scrub_all(struct work *w, struct scrub_nodes *nodes) {
         scrub_subject(w, nodes, q.next_id);
         scrub_schedule_pop(w->schedule);
         q = publish_queue(w);
-        compare_replicas_if_due(w, nodes);
+        work_compare_replicas_if_due(w, nodes);
     }
     tc_map_deinit(&w->planned_indexes);
     w->planned_indexes = (struct tc_map){0};

@@ -245,8 +245,9 @@ static void run_quick(struct work *w, struct scrub_nodes *nodes, bool shows_prog
     w->quick_ns = daemon_now_ns() + w->config.options->quick_interval_ms * MS_NS;
 }
 
-void work_compare_replicas(struct work *w, struct scrub_nodes *nodes) {
-    run_quick(w, nodes, /* shows_progress= */ false);
+void work_compare_replicas_if_due(struct work *w, struct scrub_nodes *nodes) {
+    if (daemon_now_ns() >= w->quick_ns && !w->is_urgent)
+        run_quick(w, nodes, /* shows_progress= */ false);
 }
 
 /* A client's request covers every group and index, whichever scrubber it belongs to. */

@@ -62,7 +62,8 @@ void work_scrub_group(struct work *w, struct scrub_nodes *nodes, uint64_t group_
                       const struct work_request *what);
 void work_scrub_index(struct work *w, const struct scrub_nodes *nodes,
                       const struct scrub_global_index *which, const struct work_request *what);
-/* Perform a quick run in the middle of a deep one. This replaces the responses in `nodes`. */
-void work_compare_replicas(struct work *w, struct scrub_nodes *nodes);
+/* In the middle of a scheduled deep run, perform a quick run if one is due. That replaces the
+ * responses in `nodes`. */
+void work_compare_replicas_if_due(struct work *w, struct scrub_nodes *nodes);
 
 #endif

@@ -1,5 +1,6 @@
-/* Measures what was written to a group since its last deep scrub, from its manifest alone. Both
- * amounts are sizes of archived objects, so they are compressed alike. */
+/* Measures what was written to a group since its last deep scrub, from its manifest alone. The
+ * amounts are sizes of archived objects, so they are compressed alike. Only a tail that is still in
+ * bundles counts uncompressed, which can make a small group due early. */
 #include "scrub/run/archive_private.h"
 
 /* Add each segment after the newest snapshot to `stored` or `written`. Segments before the snapshot

@@ -132,7 +132,8 @@ static tc_err read_groups(struct collection *r) {
         e->needs_parents = needs_parents(r, &m);
         log_ms = e->newest_ms > log_ms ? e->newest_ms : log_ms;
         archive_manifest_deinit(&m);
-        if (!r->env->pause(r->env->user, r->env->pace_ms))
+        if (!r->env->pause(r->env->user, r->env->pace_ms) ||
+            (r->rules->on_manifest && !r->rules->on_manifest(r->rules->user)))
             return TC_ECLOSED;
     }
     uint64_t wall_ms = r->env->wall_ms(r->env->user);

@@ -168,6 +168,10 @@ struct scrub_ended_rules {
      * is 0 for a group without a manifest. */
     void (*retention)(void *user, uint64_t group_id, uint64_t table_id,
                       struct scrub_retention *ret_retention);
+    /* Called after each manifest is read, which may take hours in all. It may refresh the nodes'
+     * reports, and returns false to end the call with TC_ECLOSED before anything is deleted. May be
+     * NULL. */
+    bool (*on_manifest)(void *user);
     void *user;
     uint64_t keep_ms; /* minimum retention after the group's newest write */
     /* If a restore plan pins some of a group's objects, allow the group's other objects to be

@@ -354,6 +354,26 @@ static void an_unreadable_manifest_prevents_all_deletion(void **state) {
     teardown(&r);
 }
 
+static bool give_up(void *user) {
+    (void)user;
+    return false;
+}
+
+static void an_abandoned_collection_deletes_nothing(void **state) {
+    (void)state;
+    struct rig r;
+    struct scrub_ended_counts c;
+    setup(&r);
+    archive_group(&r, &(struct group){.group_id = 2, .age_days = 36});
+    (void)run_and_wait(&r);
+    r.rules.on_manifest = give_up;
+    assert_int_equal(collect(&r, &c), TC_ECLOSED);
+    assert_true(count_objects(&r, 2) > 0);
+    r.rules.on_manifest = NULL;
+    assert_int_equal(run_only(&r).deleted, 1);
+    teardown(&r);
+}
+
 /* The process crashes before each deletion in turn. A later run deletes what is left. */
 static void deletion_resumes_after_a_crash(void **state) {
     (void)state;
@@ -390,6 +410,7 @@ int ended_tests(void) {
         cmocka_unit_test(only_pinned_objects_are_retained),
         cmocka_unit_test(parents_stay_as_long_as_children_need_them),
         cmocka_unit_test(an_unreadable_manifest_prevents_all_deletion),
+        cmocka_unit_test(an_abandoned_collection_deletes_nothing),
         cmocka_unit_test(deletion_resumes_after_a_crash),
     };
     return cmocka_run_group_tests_name("ended", tests, NULL, NULL);
