@@ -1,4 +1,5 @@
 #include "gauges.h"
+#include "pings.h"
 #include "shell.h"
 
 #include "daemon/rpc/daemon_rpc.h"
@@ -129,6 +130,7 @@ static tc_err listen_on(struct storage *st, struct shell *s) {
     struct rpc_server_config config = {
         .listen = s->place.listen,
         .on_frames = shell_on_frames,
+        .idle_ms = PINGS_SERVER_TIMEOUT * pings_interval_ms(s->options),
         .user = s,
         .methods = methods,
         .method_count = 1 + shell_methods(s, methods + 1, RPC_METHODS_MAX - 1),

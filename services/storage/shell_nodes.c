@@ -14,6 +14,7 @@
  */
 #include "base/assert.h"
 #include "base/probe.h"
+#include "pings.h"
 #include "shell.h"
 
 #include <stdlib.h>
@@ -77,11 +78,15 @@ void shell_node_keep_request(struct rpc_conn *conn, const struct shell_work *wor
 /* ---- this node's streams */
 
 static struct rpc_peer *open_peer(struct shell *s, const char *target) {
+    uint32_t ping_ms = pings_interval_ms(s->options);
     struct rpc_peer_config config = {.target = target,
                                      .bytes_max = SHELL_BULK_BYTES_MAX,
                                      .on_frames = shell_on_acknowledgments,
                                      .frames_precede_responses = true,
-                                     .user = s};
+                                     .user = s,
+                                     .heartbeat_ms = ping_ms,
+                                     .silence_ms = PINGS_CLIENT_TIMEOUT * ping_ms,
+                                     .connect_ms = ping_ms};
     struct rpc_peer *peer = NULL;
     tc_err err = rpc_peer_open(s->rpc, &config, &peer);
     if (err != TC_OK)

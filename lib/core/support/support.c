@@ -24,6 +24,7 @@ void support_free(struct support *s) {
     for (size_t i = 0; i < count; i++)
         tc_buf_deinit(&slots[i].wakes);
     tc_buf_deinit(&s->slots);
+    tc_map_deinit(&s->slot_of);
     tc_buf_deinit(&s->beat_wakes);
     tc_arena_deinit(&self);
 }
@@ -41,12 +42,8 @@ struct slot *support__slot(const struct support *s, uint32_t slot) {
 }
 
 uint32_t support_find(const struct support *s, const uint8_t *store) {
-    size_t count;
-    const struct slot *slots = support__slots(s, &count);
-    for (size_t i = 0; i < count; i++)
-        if (memcmp(slots[i].store, store, SUPPORT_UUID_BYTES) == 0)
-            return (uint32_t)i + 1;
-    return 0;
+    const uint32_t *slot = tc_map_get(&s->slot_of, tc_slice(store, SUPPORT_UUID_BYTES));
+    return slot ? *slot : 0;
 }
 
 /* Slots are never freed, because an epoch must not decrease within one boot. */
@@ -60,7 +57,10 @@ uint32_t support__slot_of(struct support *s, const uint8_t *store) {
     tc_buf_append(&s->slots, &fresh, sizeof fresh);
     (void)support__slots(s, &count);
     support__slot(s, (uint32_t)count)->index = (uint32_t)count;
-    TC_DASSERT(support_find(s, store) == count);
+    uint32_t *number = tc_arena_alloc(&s->self, sizeof *number);
+    TC_ASSERT(number != NULL);
+    *number = (uint32_t)count;
+    (void)tc_map_put(&s->slot_of, tc_slice(store, SUPPORT_UUID_BYTES), number);
     return (uint32_t)count;
 }
 

@@ -6,6 +6,7 @@
 #include "base/arena.h"
 #include "base/assert.h"
 #include "base/buf.h"
+#include "base/map.h"
 #include "base/probe.h"
 #include "core/support/support.h"
 
@@ -47,6 +48,7 @@ struct support {
     struct tc_arena self;
     struct support_params p;
     struct tc_buf slots;      /* struct slot[] */
+    struct tc_map slot_of;    /* UUID -> uint32_t slot number, allocated in `self` */
     struct tc_buf beat_wakes; /* struct support_wake[] of the last heartbeat returned */
     uint64_t floor_ns;        /* earlier echoes predate a clock jump and are ignored */
     uint64_t shared_ns;       /* the time of the next heartbeats */
