@@ -3,6 +3,10 @@
 
 #include "base/reader.h"
 
+enum {
+    PARTITIONS_MAX = 256, /* per page, once it has evaluated an item */
+};
+
 static void free_page(void *state) {
     struct exec_page *p = state;
     tc_buf_deinit(&p->start);
@@ -82,8 +86,11 @@ static bool is_range_exhausted(struct exec_page *p, const Tercet__Pb__Partition 
     return false;
 }
 
+/* Partitions are read one after another, so a page of a sparse table must end before the request's
+ * deadline. It can end only at an item, which becomes the LastEvaluatedKey. */
 static bool is_page_full(const struct exec_page *p) {
-    return p->bytes >= API_RESPONSE_PAGE_BYTES_MAX || (p->limited && p->limit_left == 0);
+    return p->bytes >= API_RESPONSE_PAGE_BYTES_MAX || (p->limited && p->limit_left == 0) ||
+           (p->partitions >= PARTITIONS_MAX && p->last.len > 0);
 }
 
 static void send_page(struct exec_op *op);
@@ -100,6 +107,7 @@ static void part_done(struct route_call *c, tc_err err, const ProtobufCMessage *
         exec__storage_error(op, err, NULL);
         return;
     }
+    p->partitions++;
     p->count += reply->count;
     p->scanned += reply->scanned;
     p->bytes += reply->bytes;

@@ -20,6 +20,7 @@ struct exec_page {
     uint64_t fetch_units;
     uint64_t count;
     uint64_t scanned;
+    uint32_t partitions; /* that have responded */
     unsigned select;
 };
 
