@@ -231,3 +231,11 @@ def test_an_upgrade_gives_up_on_a_hanging_ssh(work):
     printed, _ = tercet("upgrade", "run", "--machines", "cluster", "--package", "keys", "--back", "keys", "--watch", "1",
                         "--ssh", "sh ssh", "--ssh-timeout", "1", code=1, timeout=60)
     assert "10.0.0.1: ssh did not finish within 1 s" in printed
+
+
+def test_a_large_cluster_probes_every_router_and_has_a_limit(work):
+    machines = [f"{'abc'[i % 3]}=10.0.{i // 250}.{i % 250 + 1}" for i in range(1025)]
+    init(*machines[:70])
+    probed = [re.search("routers = (.*)", config(work, m[2:]).read_text())[1].split(",") for m in machines[:70]]
+    assert max(map(len, probed)) == 16 and len({router for routers in probed for router in routers}) == 70
+    assert "1024 machines at most" in init(*machines[70:], code=2)[1]
