@@ -65,7 +65,7 @@ bool stop_token_sleep(struct stop_token *b, uint64_t ms) {
     struct timespec end = deadline_after(ms);
     int rc = 0;
     pthread_mutex_lock(&b->lock);
-    while (!b->stopping && rc == 0)
+    while (!b->stopping && rc == 0 && ms > 0) /* even an expired wait costs a context switch */
         rc = pthread_cond_timedwait(&b->cond, &b->lock, &end);
     bool stopping = b->stopping;
     pthread_mutex_unlock(&b->lock);

@@ -65,7 +65,7 @@ void store_end_round(struct store *s) {
 }
 
 uint64_t store_deadline_ns(const struct store *s) {
-    uint64_t at = store__min_ns(s->upkeep.next_ns, store__heartbeat_deadline_ns(s));
+    uint64_t at = store__min_ns(store__upkeep_deadline_ns(s), store__heartbeat_deadline_ns(s));
     at = store__min_ns(at, store__addresses_deadline_ns(s));
     at = store__min_ns(at, s->index.outbox_ns);
     return store__min_ns(at, store__schedule_deadline_ns(s));

@@ -12,6 +12,8 @@ struct replica_drain {
 
 struct store_upkeep {
     uint64_t next_ns;  /* time of the next upkeep */
+    uint64_t lsn;      /* the log's last lsn at the previous upkeep */
+    bool was_idle;     /* nothing was logged between the previous two */
     size_t release_at; /* index of the replica that releases its idle memory at release_ns */
     uint64_t release_ns;
     uint64_t reclaim_ns; /* earliest time to reclaim log space again */

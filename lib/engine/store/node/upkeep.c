@@ -215,15 +215,31 @@ static void release_some_idle_memory(struct store *s, uint64_t now_ns) {
         s->upkeep.release_ns = now_ns;
 }
 
+static uint64_t next_multiple_ns(uint64_t now_ns, uint64_t ms) {
+    return (now_ns / (ms * STORE_MS_NS) + 1) * ms * STORE_MS_NS;
+}
+
 uint64_t store__upkeep_next_ns(uint64_t now_ns) {
-    uint64_t every_ns = (uint64_t)UPKEEP_EVERY_MS * STORE_MS_NS;
-    return (now_ns / every_ns + 1) * every_ns;
+    return next_multiple_ns(now_ns, UPKEEP_EVERY_MS);
+}
+
+/* Background work such as expiry takes one step per upkeep, and shows in the log or in jobs. */
+static bool is_idle(const struct store *s) {
+    return s->upkeep.was_idle && s->upkeep.lsn == wal_last_lsn(s->wal) &&
+           s->runtime.job_count == 0 && tc_list_empty(&s->runtime.slow_jobs) &&
+           s->schedule.degraded_count == 0 && !wal_space(s->wal).pressure;
+}
+
+uint64_t store__upkeep_deadline_ns(const struct store *s) {
+    return is_idle(s) ? next_multiple_ns(s->upkeep.next_ns - 1, UPKEEP_IDLE_MS) : s->upkeep.next_ns;
 }
 
 void store__upkeep(struct store *s, uint64_t now_ns) {
     if (now_ns < s->upkeep.next_ns)
         return;
     s->upkeep.next_ns = store__upkeep_next_ns(now_ns);
+    s->upkeep.was_idle = s->upkeep.lsn == wal_last_lsn(s->wal);
+    s->upkeep.lsn = wal_last_lsn(s->wal);
     release_some_idle_memory(s, now_ns);
     store__memory_tick(s, now_ns);
     prepare_segment(s);
