@@ -5,7 +5,7 @@ For the idle cluster, this prints CPU time, context switches and system calls pe
 prints the same figures per request, with the idle rates subtracted, and the median latency. System calls are counted by `perf stat`, which
 needs root and slows the daemons down, so latency, CPU time and context switches come from a separate run without it.
 
-Usage: bench/macro/low_load.py BUILD [OLD_BUILD] [--seconds 4] [--settle 12]
+Usage: bench/macro/low_load.py BUILD [OLD_BUILD] [--seconds 4] [--settle 20]
        OLD_BUILD needs bin/ only. The clusters run one after the other. Writes BUILD/bench/low_load.json.
 TERCET_BENCH_PORT: first port; TERCET_BENCH_DIR: where the data goes.
 """
@@ -201,7 +201,7 @@ def main() -> None:
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("old_build", type=pathlib.Path, nargs="?")
     parser.add_argument("--seconds", type=int, default=4, help="length of each measurement")
-    parser.add_argument("--settle", type=int, default=12, help="seconds between the start of a cluster and the idle measurement")
+    parser.add_argument("--settle", type=int, default=20, help="seconds between the start of a cluster and the idle measurement")
     args = parser.parse_args()
     load_program = args.build.resolve() / "bench/bench_load"
     new = measure_build(args.build.resolve(), load_program, args.seconds, args.settle)
