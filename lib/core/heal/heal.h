@@ -7,7 +7,8 @@
  * The module does no I/O. Times are passed as durations, and the caller owns all memory.
  *
  * Placement (heal_place): two replicas never share a zone while another zone has a usable store.
- * The zone of the departing replica is preferred, then the least loaded store. A store is usable if
+ * The zone of the departing replica is preferred, then a lightly loaded one among three stores that
+ * are drawn pseudorandomly from those that qualify. A store is usable if
  * it is UP, holds no member of the group and is not marked `avoid`. It must also not share a
  * process with a remaining member, because one crash would then lose the quorum. As an exception,
  * the store of the voter being replaced is usable if that store reports that it does not have the

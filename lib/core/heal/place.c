@@ -2,6 +2,8 @@
 #include "core/heal/heal.h"
 
 #include "base/hash.h"
+#include "base/minmax.h"
+#include "base/prng.h"
 
 /* Lower is better. */
 enum rank {
@@ -72,21 +74,71 @@ static enum rank rank_of(const struct quorum_config *c, uint32_t remove_replica_
     return rank;
 }
 
+enum {
+    SAMPLE_STORES = 3,
+    SIMILAR_SHARE = 8, /* loads within an eighth of each other count as equal */
+};
+
+/* The usable stores of the best rank that have the lowest tickets. Only these are compared by load:
+ * all leaders have the same directory, and would otherwise queue their copies at one store. */
+struct sample {
+    enum rank rank;
+    uint32_t count;
+    uint32_t stores[SAMPLE_STORES];
+    uint64_t tickets[SAMPLE_STORES];
+};
+
+/* Return a number that differs between groups, as far as their members do. */
+static uint64_t seed_of(const struct quorum_config *c) {
+    uint64_t seed = c->version;
+    for (uint32_t i = 0; i < c->sets[0].count; i++) {
+        const struct quorum_member *m = &c->sets[0].members[i];
+        seed = tc_hash64(tc_slice(m->store, sizeof m->store), seed + m->replica_id);
+    }
+    return seed;
+}
+
+static void add_to_sample(struct sample *s, uint32_t store, enum rank rank, uint64_t ticket) {
+    uint32_t at = 0;
+    if (rank < s->rank)
+        *s = (struct sample){.rank = rank};
+    if (s->count < SAMPLE_STORES) {
+        at = s->count++;
+    } else {
+        for (uint32_t i = 1; i < s->count; i++)
+            at = s->tickets[i] > s->tickets[at] ? i : at;
+        if (ticket >= s->tickets[at])
+            return;
+    }
+    s->stores[at] = store;
+    s->tickets[at] = ticket;
+}
+
+/* The directory's loads lag behind when many replicas are placed at once. Small differences are
+ * therefore ignored, or the store that was a little emptier would end up far fuller. */
+static uint32_t pick_from_sample(const struct sample *s, const struct heal_store *stores) {
+    uint64_t least = UINT32_MAX;
+    uint32_t best = HEAL_NOWHERE;
+    for (uint32_t i = 0; i < s->count; i++)
+        least = min_u64(least, stores[s->stores[i]].load);
+    for (uint32_t i = 0; i < s->count; i++)
+        if (stores[s->stores[i]].load <= least + least / SIMILAR_SHARE &&
+            (best == HEAL_NOWHERE || s->tickets[i] < s->tickets[best]))
+            best = i;
+    return best == HEAL_NOWHERE ? best : s->stores[best];
+}
+
 uint32_t heal_place(const struct quorum_config *config, uint32_t remove_replica_id, bool vacant,
                     const struct heal_store *stores, uint32_t store_count) {
-    uint32_t best = HEAL_NOWHERE;
-    enum rank best_rank = RANK_UNUSABLE;
     struct processes staying = staying_processes(config, remove_replica_id, stores, store_count);
+    struct sample sample = {.rank = RANK_USED_ZONE};
+    struct tc_prng tickets = tc_prng(seed_of(config));
     for (uint32_t i = 0; i < store_count; i++) {
         enum rank rank = rank_of(config, remove_replica_id, vacant, &stores[i]);
-        bool better = rank < best_rank || (rank == best_rank && best != HEAL_NOWHERE &&
-                                           stores[i].load < stores[best].load);
-        if (rank == RANK_UNUSABLE || !better || has_process(&staying, stores[i].process))
-            continue;
-        best = i;
-        best_rank = rank;
+        if (rank <= sample.rank && !has_process(&staying, stores[i].process))
+            add_to_sample(&sample, i, rank, tc_prng_u64(&tickets));
     }
-    return best;
+    return pick_from_sample(&sample, stores);
 }
 
 bool heal_violates_spread(const struct quorum_config *config, uint32_t remove_replica_id,

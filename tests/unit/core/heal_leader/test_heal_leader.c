@@ -110,11 +110,11 @@ static void missing_members_are_added(void **state) {
     config.sets[0].count = 1;
     in.peer_count = 0;
     expect(HEAL_LEARN, 0);
-    assert_int_equal(heal_next(&in).store, 1); /* the first store in a free zone */
+    assert_false(tc_slice_eq(stores[heal_next(&in).store].zone, S("a"))); /* any free zone */
     config.sets[0].count = 2;
     in.peer_count = 1;
     expect(HEAL_LEARN, 0);
-    assert_int_equal(heal_next(&in).store, 2);
+    assert_true(tc_slice_eq(stores[heal_next(&in).store].zone, S("c")));
     silence(2, 3);
     expect(HEAL_LEARN, 2); /* replacing an unreachable voter comes first */
     in.store_count = 0;
@@ -192,6 +192,26 @@ static void least_loaded_store_of_the_zone(void **state) {
     assert_int_equal(heal_place(&config, 3, /* vacant= */ false, stores, 6), 4);
     stores[5].load = 6;
     assert_int_equal(heal_place(&config, 3, /* vacant= */ false, stores, 6), 5);
+}
+
+/* Every leader decides from the same directory, in which one store is empty. */
+static void many_groups_do_not_choose_the_same_store(void **state) {
+    (void)state;
+    enum {
+        STORES = 100,
+        GROUPS = 5000
+    };
+    static struct heal_store many[STORES];
+    uint32_t chosen[STORES] = {0};
+    for (uint32_t i = 0; i < STORES; i++) {
+        many[i] = (struct heal_store){.zone = S("c"), .load = i ? 3000 + i : 0};
+        name_store(many[i].uuid, (uint8_t)(10 + i));
+    }
+    for (config.version = 0; config.version < GROUPS; config.version++)
+        chosen[heal_place(&config, 3, /* vacant= */ false, many, STORES)]++;
+    assert_in_range(chosen[0], 2 * GROUPS / STORES, 4 * GROUPS / STORES);
+    for (uint32_t i = 1; i < STORES; i++)
+        assert_in_range(chosen[i], GROUPS / STORES / 3, 2 * GROUPS / STORES);
 }
 
 static void free_zone_before_a_used_one(void **state) {
@@ -406,6 +426,7 @@ int main(void) {
         T(no_usable_store_means_waiting),
         T(zone_of_the_lost_one_comes_first),
         T(least_loaded_store_of_the_zone),
+        T(many_groups_do_not_choose_the_same_store),
         T(free_zone_before_a_used_one),
         T(used_zone_only_while_none_is_free),
         T(two_members_never_share_a_process),
