@@ -57,6 +57,10 @@ METHOD(node_info, NodeInfoRequest) {
     return TC_OK;
 }
 
+METHOD(system_changes, SystemChangesRequest) {
+    return store_system_changes(s->store, req, &a->out);
+}
+
 METHOD(scrub_mark, ScrubMarkRequest) {
     a->later = true;
     store_scrub_mark(s->store, a->token, req->group_id);
@@ -191,6 +195,7 @@ static const struct shell_method methods[] = {
     ROW("CreateReplica", create_replica_request, create_replica),
     ROW("DeleteReplica", delete_replica_request, delete_replica),
     ROW("NodeInfo", node_info_request, node_info),
+    ROW("SystemChanges", system_changes_request, system_changes),
     ROW("ScrubMark", scrub_mark_request, scrub_mark),
     ROW("Fill", fill_request, fill),
     ROW("FillChecksum", fill_checksum_request, fill_checksum),

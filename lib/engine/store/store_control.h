@@ -81,10 +81,16 @@ void store_call_done(struct store *s, uint64_t token, tc_err err, struct tc_slic
 void store_addresses(struct store *s, const Tercet__Pb__AddressBook *asked, struct tc_buf *out);
 
 /* Append the packed NodeInfoReply. The replicas are omitted if their digest equals the one in the
- * request, where 0 means that the caller has no digest yet. */
+ * request, where 0 means that the caller has no digest yet. The request may instead ask for
+ * the census, or for the replicas of some groups. */
 void store_node_info_request(struct store *s, const Tercet__Pb__NodeInfoRequest *req,
                              struct tc_buf *out);
 void store_node_info(struct store *s, uint64_t known_digest, struct tc_buf *out);
+/* Append the packed SystemChangesReply.
+ *   Errors   those of a consistent read of the system group, such as TC_ENOTLEADER */
+TC_MUST_USE tc_err store_system_changes(struct store *s,
+                                        const Tercet__Pb__SystemChangesRequest *req,
+                                        struct tc_buf *out);
 /* Append a JSON object with the node and its replicas, for the admin endpoint. */
 void store_status_json(struct store *s, struct tc_buf *out);
 

@@ -34,6 +34,16 @@ bool system_key_is_of(struct tc_slice key, const char *kind) {
     return matches;
 }
 
+struct tc_slice system_key_name(struct tc_slice key, const char *kind) {
+    struct tc_buf prefix = {0};
+    struct tc_slice name = TC_SLICE_EMPTY;
+    append_kind(&prefix, kind);
+    if (tc_slice_has_prefix(key, tc_buf_slice(&prefix)))
+        name = tc_slice(key.data + prefix.len, key.len - prefix.len);
+    tc_buf_deinit(&prefix);
+    return name;
+}
+
 void system_kind_range(const char *kind, struct tc_buf *start, struct tc_buf *end) {
     struct tc_buf prefix = {0};
     append_kind(&prefix, kind);

@@ -86,6 +86,9 @@ struct system_record {
 void system_key(struct tc_buf *out, const char *kind, struct tc_slice name);
 /* Return true if this is the storage key of a record of that kind. */
 bool system_key_is_of(struct tc_slice key, const char *kind);
+/* If this is the storage key of a record of that kind, return the record's name, which points into
+ * the key. Otherwise return an empty slice. */
+struct tc_slice system_key_name(struct tc_slice key, const char *kind);
 /* Append the range [start, end) of all records of one kind. */
 void system_kind_range(const char *kind, struct tc_buf *start, struct tc_buf *end);
 /* Append the encoded item. */

@@ -6,6 +6,7 @@
 #include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/node/node.h"
 #include "engine/store/replica/aux.h"
+#include "engine/store/report/changes.h"
 #include "engine/store/report/digest.h"
 #include "engine/store/reshape/presplit.h"
 #include "engine/store/reshape/split.h"
@@ -44,6 +45,12 @@ static void on_write_applied(struct replica *r, const struct entry_write *w, uin
             store__txn_applied(r, &m, index);
     if (r->index.outbox)
         store__outbox_applied(r);
+    store__changes_written(r, w, index);
+}
+
+static void on_apply_finished(struct replica *r) {
+    store__changes_applied(r);
+    store__complete_applied(r);
 }
 
 static tc_err apply_scrub(struct replica *r, const struct paxos_entry *e, struct tc_slice body) {
@@ -73,7 +80,7 @@ const struct store_hooks *store__hooks(void) {
         .mutation_applied = on_mutation_applied,
         .write_applied = on_write_applied,
         .apply_control_entry = apply_control_entry,
-        .apply_finished = store__complete_applied,
+        .apply_finished = on_apply_finished,
         .create_child = store__replica_make_child,
         .load_changed = on_load_changed,
     };

@@ -183,6 +183,7 @@ void store_close(struct store *s) {
     free((void *)s->replicas);
     btree_pool_free(s->trees);
     store__schedule_deinit(s);
+    census_feed_deinit(&s->report.census);
     tc_buf_deinit(&s->group.tables_at);
     store__heartbeat_close(s);
     paxos_room_free(s->group.room);

@@ -6,6 +6,7 @@
 #include "engine/store/group/seal.h"
 #include "engine/store/heal/heal.h"
 #include "engine/store/index/backfill.h"
+#include "engine/store/report/changes.h"
 #include "engine/store/request/load.h"
 
 enum {
@@ -57,11 +58,13 @@ void store__digest_note(struct replica *r, uint64_t now_ns) {
     r->store->report.digest_sum -= r->report.digest;
     r->report.digest = digest_replica(r, now_ns);
     r->store->report.digest_sum += r->report.digest;
+    store__changes_note(r);
 }
 
 void store__digest_drop(struct replica *r) {
     r->store->report.digest_sum -= r->report.digest;
     r->report.digest = 0;
+    store__changes_drop(r);
 }
 
 uint64_t store__digest(struct store *s) {

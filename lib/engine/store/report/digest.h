@@ -11,7 +11,7 @@
  * whole seconds), as of the replica's last tick. The digest leaves out values that grow
  * constantly, such as indexes and sizes. The call takes O(active replicas) time. */
 uint64_t store__digest(struct store *s);
-/* Recompute the replica's contribution to the digest. */
+/* Recompute the replica's contribution to the digest, and its census state. */
 void store__digest_note(struct replica *r, uint64_t now_ns);
 /* Remove the contribution of a replica that is being freed. */
 void store__digest_drop(struct replica *r);

@@ -1,4 +1,6 @@
 /* Builds the response to NodeInfo requests. */
+#include "engine/store/report/info.h"
+
 #include "base/assert.h"
 #include "core/index/index.h"
 #include "engine/store/archive/archive.h"
@@ -8,6 +10,7 @@
 #include "engine/store/index/backfill.h"
 #include "engine/store/index/outbox.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/report/changes.h"
 #include "engine/store/report/digest.h"
 #include "engine/store/request/insights.h"
 #include "engine/store/request/load.h"
@@ -66,9 +69,6 @@ static void fill_leader(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     }
     info->peers = l->pointers;
     info->n_peers = count;
-    if (r->index.outbox)
-        fill_outbox(r, info, l);
-    store__txn_fill(r, &l->txn, info);
 }
 
 /* Backing memory for a ReplicaInfo. */
@@ -187,6 +187,18 @@ static void fill_replica(struct replica *r, Tercet__Pb__ReplicaInfo *info,
     fill_items(r, info, parts);
 }
 
+struct census_state store__info_census_state(struct replica *r) {
+    Tercet__Pb__ReplicaInfo info;
+    struct info_parts parts = {0};
+    struct leader_info leader;
+    fill_replica(r, &info, &parts);
+    if (r->paxos && store__group_leads(r))
+        fill_leader(r, &info, &leader);
+    struct census_state state = census_state_of(&info);
+    tc_buf_deinit(&parts.state);
+    return state;
+}
+
 /* ---- all replicas of a node */
 
 enum {
@@ -206,6 +218,9 @@ static void pack_replica(struct replica *r, bool tells_keys, struct tc_buf *out)
         leader = calloc(1, sizeof *leader);
         TC_ASSERT(leader != NULL);
         fill_leader(r, &info, leader);
+        if (r->index.outbox)
+            fill_outbox(r, &info, leader);
+        store__txn_fill(r, &leader->txn, &info);
     }
     tc_buf_append_varint(out, REPLICAS_TAG);
     tc_buf_append_varint(out, protobuf_c_message_get_packed_size(&info.base));
@@ -289,6 +304,18 @@ static bool reports_keys(const struct replica *r, const Tercet__Pb__NodeInfoRequ
     return false;
 }
 
+/* These reports bypass the cache, in which the durations do not advance. */
+static void append_groups(struct store *s, const Tercet__Pb__NodeInfoRequest *req,
+                          struct tc_buf *out) {
+    for (size_t i = 0; i < req->n_group_ids && i < s->options.replicas_max; i++) {
+        struct replica *r = store__find(s, req->group_ids[i]);
+        if (r == NULL)
+            continue;
+        store__load_expire(r);
+        pack_replica(r, reports_keys(r, req), out);
+    }
+}
+
 void store_node_info_request(struct store *s, const Tercet__Pb__NodeInfoRequest *req,
                              struct tc_buf *out) {
     Tercet__Pb__NodeInfoReply reply = TERCET__PB__NODE_INFO_REPLY__INIT;
@@ -297,6 +324,15 @@ void store_node_info_request(struct store *s, const Tercet__Pb__NodeInfoRequest 
     if (req->archived) {
         reply.archived_ms = store_archived_until_ms(s);
         proto_append(out, &reply.base);
+        return;
+    }
+    if (req->since) {
+        store__changes_append_census(s, req->since, &reply, out);
+        return;
+    }
+    if (req->n_group_ids > 0) {
+        proto_append(out, &reply.base);
+        append_groups(s, req, out);
         return;
     }
     reply.digest = defers_full_info(s, known, store__now_ns(s)) ? known : store__digest(s);

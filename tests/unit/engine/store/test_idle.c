@@ -1,5 +1,6 @@
 /* Idle replicas must be cheap: they need no repeated full reports, and they release memory. */
 #include "cluster.h"
+#include "engine/system/census.h"
 
 #define PUT TERCET__PB__ITEM_OP__ITEM_PUT
 
@@ -101,11 +102,75 @@ static void the_replica_limit_is_enforced(void **state) {
     cluster_deinit(&c);
 }
 
+static Tercet__Pb__NodeInfoReply *request_info(struct cluster *c, int n,
+                                               const Tercet__Pb__NodeInfoRequest *req) {
+    struct tc_buf packed = {0};
+    store_node_info_request(c->nodes[n].store, req, &packed);
+    Tercet__Pb__NodeInfoReply *r =
+        tercet__pb__node_info_reply__unpack(NULL, packed.len, packed.data);
+    assert_non_null(r);
+    tc_buf_deinit(&packed);
+    return r;
+}
+
+/* Advance `at`, and return the flags of the last change, or 0 if there is none. */
+static unsigned poll_census(struct cluster *c, int n, Tercet__Pb__CensusPosition *at, bool whole) {
+    Tercet__Pb__NodeInfoRequest req = TERCET__PB__NODE_INFO_REQUEST__INIT;
+    req.since = at;
+    Tercet__Pb__NodeInfoReply *r = request_info(c, n, &req);
+    size_t words = r->census->n_entries;
+    unsigned flags = words ? census_unpack(r->census->entries[words - 1]).flags : 0;
+    assert_int_equal(r->n_replicas, 0);
+    assert_int_equal(r->census->whole, whole);
+    *at = *r->census->position;
+    tercet__pb__node_info_reply__free_unpacked(r, NULL);
+    return flags;
+}
+
+static void the_census_reports_only_changes(void **state) {
+    (void)state;
+    struct cluster *c = start_cluster(42);
+    int leader = cluster_leader(c), other = (leader + 1) % NODES;
+    Tercet__Pb__CensusPosition at = TERCET__PB__CENSUS_POSITION__INIT, other_at = at;
+    assert_int_equal(poll_census(c, leader, &at, true), CENSUS_PRESENT | CENSUS_LEADER);
+    assert_int_equal(poll_census(c, other, &other_at, true), CENSUS_PRESENT);
+    cluster_put(c, 1, "one");
+    cluster_run(c, 5000);
+    assert_int_equal(poll_census(c, leader, &at, false), 0);
+    cluster_stop(c, other, false);
+    cluster_run(c, 5000);
+    Tercet__Pb__CensusPosition lost = at; /* a caller whose response is lost asks again */
+    assert_true(poll_census(c, leader, &lost, false) & CENSUS_DEGRADED);
+    assert_true(poll_census(c, leader, &at, false) & CENSUS_DEGRADED);
+    cluster_start(c, other);
+    cluster_run(c, 5000);
+    assert_int_equal(poll_census(c, leader, &at, false), CENSUS_PRESENT | CENSUS_LEADER);
+    assert_int_equal(poll_census(c, other, &other_at, true), CENSUS_PRESENT);
+    cluster_deinit(c);
+}
+
+static void a_report_can_be_limited_to_some_groups(void **state) {
+    (void)state;
+    struct cluster *c = start_cluster(43);
+    uint64_t group_ids[] = {GID + 1, GID + 2};
+    Tercet__Pb__NodeInfoRequest req = TERCET__PB__NODE_INFO_REQUEST__INIT;
+    cluster_create_group_as(c, GID + 1);
+    req.group_ids = group_ids;
+    req.n_group_ids = 2;
+    Tercet__Pb__NodeInfoReply *r = request_info(c, 0, &req);
+    assert_int_equal(r->n_replicas, 1);
+    assert_int_equal(r->replicas[0]->partition->group_id, GID + 1);
+    tercet__pb__node_info_reply__free_unpacked(r, NULL);
+    cluster_deinit(c);
+}
+
 int idle_tests(void);
 int idle_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_unchanged_report_omits_the_replicas),
         cmocka_unit_test(an_idle_group_serves_after_dropping_its_cache),
+        cmocka_unit_test(the_census_reports_only_changes),
+        cmocka_unit_test(a_report_can_be_limited_to_some_groups),
         cmocka_unit_test(the_replica_limit_is_enforced),
     };
     return cmocka_run_group_tests_name("idle", tests, NULL, NULL);

@@ -1,0 +1,1 @@
+tc_test(engine_journal LINK engine_system)
