@@ -110,7 +110,7 @@ void cluster_choose_scrubber(struct cluster *c) {
 
 static size_t request_node_info(struct cluster *c, struct tc_slice request) {
     const struct catalog_fan fan = {c->rpc, "/tercet.Storage/NodeInfo", request,
-                                    CLUSTER_DEADLINE_MS, REPORTS_AT_ONCE};
+                                    CLUSTER_DEADLINE_MS, .window = REPORTS_AT_ONCE};
     struct catalog_response *responses = calloc(c->storage_count + 1, sizeof *responses);
     const char *rejected_by = NULL;
     size_t responded = 0;

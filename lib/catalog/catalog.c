@@ -151,16 +151,22 @@ static tc_err read_page(struct catalog *s, Tercet__Pb__RangeRequest *request,
     return err == TC_OK && *ret_page == NULL ? TC_ECORRUPT : err;
 }
 
-static tc_err read_range(struct catalog *s, const struct tc_buf *start, const struct tc_buf *end,
-                         struct tc_arena *arena, struct catalog_records *ret_records) {
-    struct catalog_records records = {0};
-    struct tc_buf after = {0};
+static Tercet__Pb__RangeRequest range_request(const struct tc_buf *start,
+                                              const struct tc_buf *end) {
     Tercet__Pb__RangeRequest request = TERCET__PB__RANGE_REQUEST__INIT;
     request.group_id = SYSTEM_GID;
     request.start = (ProtobufCBinaryData){start->len, start->data};
     request.end = (ProtobufCBinaryData){end->len, end->data};
     request.consistent = true;
     request.max_bytes = 1024 * 1024;
+    return request;
+}
+
+static tc_err read_range(struct catalog *s, const struct tc_buf *start, const struct tc_buf *end,
+                         struct tc_arena *arena, struct catalog_records *ret_records) {
+    struct catalog_records records = {0};
+    struct tc_buf after = {0};
+    Tercet__Pb__RangeRequest request = range_request(start, end);
     bool more = true;
     tc_err err = TC_OK;
     while (more && err == TC_OK) {
@@ -198,6 +204,29 @@ tc_err catalog_read_from(struct catalog *s, const char *kind, struct tc_slice fi
 tc_err catalog_read(struct catalog *s, const char *kind, struct tc_arena *arena,
                     struct catalog_records *ret_records) {
     return catalog_read_from(s, kind, TC_SLICE_EMPTY, arena, ret_records);
+}
+
+tc_err catalog_read_page(struct catalog *s, const char *kind, struct tc_slice after,
+                         struct tc_arena *arena, struct catalog_records *ret_records,
+                         bool *ret_more) {
+    struct tc_buf start = {0}, end = {0}, key = {0};
+    Tercet__Pb__RangeReply *page;
+    system_kind_range(kind, &start, &end);
+    if (after.len > 0)
+        system_key(&key, kind, after);
+    Tercet__Pb__RangeRequest request = range_request(&start, &end);
+    request.after = (ProtobufCBinaryData){key.len, key.data};
+    *ret_records = (struct catalog_records){0};
+    tc_err err = read_page(s, &request, &page);
+    if (err == TC_OK)
+        err = add_page(arena, page, ret_records);
+    *ret_more = err == TC_OK && page->more;
+    if (page)
+        tercet__pb__range_reply__free_unpacked(page, NULL);
+    tc_buf_deinit(&start);
+    tc_buf_deinit(&end);
+    tc_buf_deinit(&key);
+    return err;
 }
 
 tc_err catalog_get(struct catalog *s, const char *kind, struct tc_slice name,

@@ -47,7 +47,8 @@ void catalog_fan(const struct catalog_fan *fan, const char *const *addrs, size_t
             continue;
         each[i] = (struct call){&calls, &ret_responses[i]};
         take_turn(&calls, fan->window ? fan->window : RPC_UNARY_CALLS_MAX / 2);
-        tc_err err = rpc_unary(fan->rpc, addrs[i], fan->method, fan->request, fan->deadline_ms,
+        struct tc_slice request = fan->requests ? fan->requests[i] : fan->request;
+        tc_err err = rpc_unary(fan->rpc, addrs[i], fan->method, request, fan->deadline_ms,
                                on_response, &each[i]);
         if (err != TC_OK)
             on_response(&each[i], &(struct rpc_reply){.err = err});

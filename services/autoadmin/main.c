@@ -12,6 +12,7 @@ static int run_autoadmin(struct autoadmin *a) {
     if (catalog_init(&a->system, a->rpc.rpc, a->stores.addrs, a->stores.count) != TC_OK)
         return 1;
     a->system.stores = &a->stores;
+    shell_round_init(a);
     if (daemon_worker_start(&work, &worker) != TC_OK)
         return 1;
     tc_err err = daemon_serve(d);
@@ -19,8 +20,7 @@ static int run_autoadmin(struct autoadmin *a) {
         daemon_wait(d);
     daemon_drain(d);
     daemon_worker_stop(worker);
-    shell_counts_deinit(&a->counts);
-    tc_buf_deinit(&a->deleting);
+    shell_round_deinit(a);
     catalog_deinit(&a->system);
     catalog_stores_deinit(&a->stores);
     daemon_rpc_stop(&a->rpc);

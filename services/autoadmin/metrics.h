@@ -9,6 +9,12 @@
     X(COUNTER, actions_total, "", "action", "planned actions that succeeded")                      \
     X(COUNTER, failures_total, "", "action",                                                       \
       "planned actions that failed and will be planned again")                                     \
+    X(COUNTER, read_bytes_total, "bytes", "",                                                      \
+      "size of the system records and node reports that autoadmin has read")                       \
+    X(COUNTER, groups_examined_total, "", "", "groups on which a round has requested reports")     \
+    X(COUNTER, reloads_total, "", "", "reads of all system records")                               \
+    X(COUNTER, corrections_total, "", "",                                                          \
+      "times that autoadmin's copy of the cluster was found to be wrong; any is a bug")            \
     X(GAUGE, halted, "", "",                                                                       \
       "1 while a safety rule prevents autoadmin from acting; /status names the rule")              \
     X(GAUGE, holder, "", "", "1 while this autoadmin holds the lease")                             \

@@ -15,7 +15,7 @@
     X(DURATION, node_interval_ms, "2s", 100, 60000, "ms",                                          \
       "interval between polls of all storage nodes while no work is pending")                      \
     X(DURATION, count_interval_ms, "30s", 100, 86400000, "ms",                                     \
-      "interval between updates of each table's item count and size")                              \
+      "minimum interval between updates of each table's item count and size")                      \
     X(U64, membership_changes_max, "8", 1, 1024, "groups",                                         \
       "maximum number of groups in the cluster that change their members or copy a replica "       \
       "concurrently")                                                                              \

@@ -2,9 +2,9 @@
  */
 #include "shell_round.h"
 
+#include "base/minmax.h"
 #include "execute/shell_create.h"
 #include "execute/shell_execute.h"
-#include "publish/shell_gauges.h"
 
 enum {
     FIND_MS = 1000,
@@ -13,26 +13,32 @@ enum {
     /* Pause between rounds for RECENT_MS after an action, if none is pending. */
     RECENT_PAUSE_MS = 30,
     RECENT_MS = 10000,
+    POLLS_PER_MS = 4, /* the pause after a poll of all nodes keeps their rate below this */
 };
 
 static bool holds_lease(struct autoadmin *a) {
-    struct tc_arena arena = {0};
-    struct catalog_records leases = {0};
-    bool held = false;
-    if (catalog_read(&a->system, SYSTEM_KIND_LEASE, &arena, &leases) == TC_OK) {
-        const struct system_record *r = leases.count ? leases.at : NULL;
-        struct tc_slice me = tc_slice_str(a->daemon.node);
-        uint64_t version = r ? r->version : 0;
-        enum plan_lease_action next =
-            plan_lease_step(&a->lease, version, r && tc_slice_eq(r->data, me), daemon_now_ns());
-        struct system_record fresh = {TC_SLICE_LIT(SYSTEM_KIND_LEASE), TC_SLICE_LIT("autoadmin"),
-                                      version + 1, me};
-        held = next == PLAN_LEASE_ACT;
-        if (next == PLAN_LEASE_TAKE || next == PLAN_LEASE_RENEW)
-            held = catalog_write(&a->system, &fresh, version) == TC_OK;
+    struct tc_slice me = tc_slice_str(a->daemon.node), name = TC_SLICE_LIT("autoadmin");
+    const struct system_record *r = model_get(&a->observer.model, MODEL_LEASE, name);
+    uint64_t version = r ? r->version : 0;
+    enum plan_lease_action next =
+        plan_lease_step(&a->lease, version, r && tc_slice_eq(r->data, me), daemon_now_ns());
+    struct system_record fresh = {TC_SLICE_LIT(SYSTEM_KIND_LEASE), name, version + 1, me};
+    if (next == PLAN_LEASE_TAKE || next == PLAN_LEASE_RENEW)
+        return catalog_write(&a->system, &fresh, version) == TC_OK;
+    return next == PLAN_LEASE_ACT;
+}
+
+/* Call this after each attempt to read the system records. */
+static void update_lease(struct autoadmin *a, bool catalog_available) {
+    bool held = a->holder;
+    a->catalog_available = catalog_available;
+    a->holder = catalog_available && holds_lease(a);
+    if (held && !a->holder)
+        shell_gauges_clear(&a->gauges, &a->metrics);
+    if (a->holder && !held) { /* survey now, and set the gauges */
+        a->surveyed_ns = 0;
+        a->observer.model.stirred = true;
     }
-    tc_arena_deinit(&arena);
-    return held;
 }
 
 static void report_result(struct autoadmin *a, const struct plan_action *action, tc_err err) {
@@ -81,115 +87,113 @@ static void set_heal_metrics(struct autoadmin *a) {
     daemon_metric_set(a->metrics.directory_refused, a->directory.refused_count);
 }
 
-static void publish_status(struct autoadmin *a, const struct shell_view *v, bool asked) {
-    int64_t silent = 0;
-    for (uint32_t i = 0; asked && i < v->snapshot.node_count; i++)
-        silent += !v->snapshot.nodes[i].alive;
-    if (asked) {
-        daemon_metric_set(a->metrics.nodes_silent, silent);
-        set_heal_metrics(a);
-    }
+static void publish_status(struct autoadmin *a) {
+    uint32_t tables = (uint32_t)a->observer.model.records[MODEL_TABLE].count;
     daemon_metric_set(a->metrics.halted, a->plan.halted != NULL);
     daemon_metric_set(a->metrics.holder, a->holder);
-    daemon_metric_set(a->metrics.tables, v->snapshot.table_count);
-    daemon_metric_set(a->metrics.orders_open, (int64_t)a->orders.open_count);
+    daemon_metric_set(a->metrics.tables, tables);
+    daemon_metric_set(a->metrics.orders_open, a->order_count);
     pthread_mutex_lock(&a->lock);
-    if (asked)
-        a->seen.plan = a->plan;
     a->seen.directory_version = a->directory.pushed_version;
-    a->seen.tables = v->snapshot.table_count;
-    a->seen.orders = (uint32_t)a->orders.open_count;
+    a->seen.tables = tables;
+    a->seen.orders = a->order_count;
     a->seen.holder = a->holder;
     pthread_mutex_unlock(&a->lock);
 }
 
-/* The nodes are polled in every round only if the records show pending work. An idle round costs
- * just two small reads of the system group. */
-static bool needs_nodes(const struct autoadmin *a, const struct shell_view *v) {
-    if (shell_seen_hash_tables(v) != a->tables_seen)
-        /* A table changed (its TTL setting, for example), and its groups must learn of it. */
-        return true;
-    for (uint32_t i = 0; i < v->snapshot.table_count; i++) {
-        const struct plan_table *t = &v->snapshot.tables[i];
-        bool filling = t->source == PLAN_SOURCE_FILLING && t->table_id != 0;
-        if (t->status != PLAN_ACTIVE && !(t->status == PLAN_CREATING && filling))
-            return true;
+static void publish_plan(struct autoadmin *a, const struct shell_view *v) {
+    int64_t silent = 0;
+    for (uint32_t i = 0; i < v->snapshot.node_count; i++)
+        silent += !v->snapshot.nodes[i].alive;
+    daemon_metric_set(a->metrics.nodes_silent, silent);
+    set_heal_metrics(a);
+    pthread_mutex_lock(&a->lock);
+    a->seen.plan = a->plan;
+    pthread_mutex_unlock(&a->lock);
+}
+
+/* Most steps of a table write its record, which queues the table again. These do not. */
+static void follow_up(struct autoadmin *a, const struct shell_view *v) {
+    struct model *m = v->model;
+    for (uint32_t i = 0; i < a->plan.count && v->snapshot.tables_read; i++) {
+        const struct plan_action *x = &a->plan.actions[i];
+        struct model_table *t = NULL;
+        if (x->type == PLAN_SET_SCHEMA || x->type == PLAN_RAISE_SCHEMA ||
+            x->type == PLAN_PLACE_MORE)
+            t = v->focus.tables[x->table_index].table;
+        else if (x->type == PLAN_CREATE_REPLICA)
+            t = model_table(m, model_group(m, x->group_id)->table_id);
+        if (t)
+            model_hurry(m, t);
+        a->balancing = a->balancing || x->type == PLAN_TRANSFER || x->type == PLAN_CHANGE_REPLICA;
     }
-    return !v->snapshot.tables_read;
 }
 
 static void plan_and_act(struct autoadmin *a, struct shell_view *v,
                          const struct shell_limits *limits, uint64_t now_ns) {
     if (a->catalog_available) {
         tc_err err = shell_directory_publish(&a->directory, &a->system, v, limits, now_ns);
-        if (err != TC_OK)
+        if (err == TC_ELIMIT)
+            DAEMON_ERROR(a->daemon.log,
+                         "the node directory exceeds 400 KB, so the stores do not learn of new "
+                         "nodes; remove stores or shorten their names and addresses: stores=%zu",
+                         a->system.addr_count);
+        else if (err != TC_OK)
             DAEMON_WARN(a->daemon.log, "cannot publish the node directory, will retry: err=%s",
                         tc_err_name(err));
     }
     plan_step(&v->snapshot, &a->plan);
     execute_plan(a, v);
+    follow_up(a, v);
+    a->healing = a->plan.changing_count + a->plan.waiting_count + a->plan.unhealthy_count > 0;
 }
 
-/* Write the tables' item counts and sizes to the catalog. */
-static void count_tables(struct autoadmin *a, const struct shell_view *v, uint64_t now_ns) {
-    if (!a->holder || !v->snapshot.tables_read)
-        return;
-    tc_err err =
-        shell_counts_publish(&a->counts, &a->system, v, a->options.count_interval_ms, now_ns);
+/* Advance the splits and merges, and publish the tables' counts and gauges. */
+static void finish_round(struct autoadmin *a, struct shell_view *v, struct shell_orders *orders) {
+    uint32_t done = 0, failed = 0;
+    shell_orders_step(orders, &a->system, v, a->daemon.log, &done, &failed);
+    daemon_metric_add(daemon_metric_with(a->metrics.actions_total, "reshape", NULL), done);
+    daemon_metric_add(daemon_metric_with(a->metrics.failures_total, "reshape", NULL), failed);
+    tc_err err = shell_counts_publish(&a->system, v);
     if (err != TC_OK)
         DAEMON_WARN(a->daemon.log, "cannot record the tables' item counts, will retry: err=%s",
                     tc_err_name(err));
+    shell_gauges_set(&a->gauges, &a->metrics, v);
 }
 
-/* Advance the splits and merges. Requires a full view. */
-static void step_orders(struct autoadmin *a, const struct shell_view *v) {
-    uint32_t done = 0, failed = 0;
-    if (!a->holder || !v->snapshot.tables_read)
-        return;
-    shell_orders_step(&a->orders, &a->system, v, a->daemon.log, &done, &failed);
-    daemon_metric_add(daemon_metric_with(a->metrics.actions_total, "reshape", NULL), done);
-    daemon_metric_add(daemon_metric_with(a->metrics.failures_total, "reshape", NULL), failed);
-}
-
-/* Return true if nothing is planned, pending or unhealthy. */
-static bool is_idle(const struct autoadmin *a) {
-    return a->catalog_available && !a->busy && !a->healing && a->orders.open_count == 0 &&
-           a->plan.count == 0 && !a->plan.halted && !a->plan.heal_halted && !a->plan.blocked;
-}
-
-/* A round takes a full view when there is work to do, and otherwise at intervals. */
-static bool needs_full_view(struct autoadmin *a, const struct shell_limits *limits,
-                            uint64_t now_ns) {
-    if (!a->catalog_available || a->busy || a->healing || a->orders.urgent)
-        return true;
-    if (now_ns - a->nodes_polled_ns <= a->options.node_interval_ms * 1000000u)
-        return false;
-    a->nodes_polled_ns = now_ns;
-    return a->orders.open_count > 0 || !shell_seen_unchanged(&a->idle, &a->system, limits, now_ns);
+static bool is_survey_due(const struct autoadmin *a, uint64_t now_ns) {
+    return a->surveyed_ns == 0 || now_ns - a->surveyed_ns >= a->options.node_interval_ms * 1000000u;
 }
 
 /* Discover storage nodes that were added, removed or moved since the last check. */
 static void find_nodes(struct autoadmin *a, uint64_t now_ns) {
-    if (a->stores_ns != 0 && now_ns < a->stores_ns + FIND_MS * UINT64_C(1000000))
+    bool at_rest = a->catalog_available && !a->busy && !a->healing;
+    if (a->stores_ns != 0 &&
+        (at_rest ? !is_survey_due(a, now_ns) : now_ns < a->stores_ns + FIND_MS * UINT64_C(1000000)))
         return;
     a->stores_ns = now_ns;
     if (!catalog_stores_find(&a->stores))
         return;
-    tc_err err = catalog_move(&a->system, a->stores.addrs, a->stores.count);
+    if (a->stores.count > PLAN_NODES_MAX) /* the stores that were known before come first */
+        DAEMON_ERROR(a->daemon.log,
+                     "the cluster has too many stores, so the newest get no replicas; remove some: "
+                     "count=%zu limit=%d",
+                     a->stores.count, PLAN_NODES_MAX);
+    tc_err err =
+        catalog_move(&a->system, a->stores.addrs, min_u64(a->stores.count, PLAN_NODES_MAX));
     if (err != TC_OK) { /* start again from the seeds */
         catalog_stores_deinit(&a->stores);
         catalog_stores_init(&a->stores, a->rpc.rpc, a->options.storage.items,
                             a->options.storage.count);
         err = catalog_move(&a->system, a->stores.addrs, a->stores.count);
     }
-    a->idle.valid = false;
-    a->nodes_polled_ns = 0;
+    a->surveyed_ns = 0;
     DAEMON_INFO(a->daemon.log, "the list of storage nodes changed: count=%zu err=%s",
                 a->stores.count, tc_err_name(err));
 }
 
-static void run_round(struct autoadmin *a, uint64_t now_ns) {
-    find_nodes(a, now_ns);
+/* Without the catalog there is no lease, and every instance may try to bootstrap the cluster. */
+static void poll_and_act(struct autoadmin *a, uint64_t now_ns) {
     const struct shell_limits limits = {
         .pace = {.changes_max = (uint32_t)a->options.membership_changes_max,
                  .changes_per_node_max = (uint32_t)a->options.heals_per_node,
@@ -197,39 +201,54 @@ static void run_round(struct autoadmin *a, uint64_t now_ns) {
         .full_bytes = a->options.node_min_free_bytes,
         .partition_bytes = a->options.partition_bytes,
         .merge_after_ms = a->options.merge_after_ms};
-    if (a->holder)
-        shell_orders_read(&a->orders, &a->system);
-    bool whole = needs_full_view(a, &limits, now_ns), held = a->holder;
     struct shell_view v;
-    shell_view_init(&v, &a->system, &limits, whole);
-    shell_orders_note(&a->orders, &v);
-    shell_view_note_deleting(&v, &a->deleting);
-    if (whole) {
-        a->nodes_polled_ns = now_ns;
-        a->plan = (struct plan_out){0};
-    }
-    a->catalog_available = v.snapshot.tables_read;
-    a->holder = a->catalog_available && holds_lease(a);
-    if (whole && (!a->catalog_available || a->holder)) {
+    struct shell_orders orders = {0};
+    shell_view_init(&v, &a->observer, &limits, now_ns);
+    update_lease(a, v.snapshot.tables_read);
+    const struct model_focus_request request = {.survey = is_survey_due(a, now_ns),
+                                                .balance = a->balancing || a->healing,
+                                                .count_interval_ns =
+                                                    a->options.count_interval_ms * 1000000u,
+                                                .now_ns = now_ns};
+    a->surveyed_ns = request.survey ? now_ns : a->surveyed_ns;
+    a->polled_ns = now_ns;
+    a->plan = (struct plan_out){0};
+    a->healing = a->balancing = false;
+    if (a->holder)
+        shell_orders_read(&orders, &v);
+    if (a->holder || !a->catalog_available) {
+        shell_view_focus(&v, &a->observer, &limits, &request);
         plan_and_act(a, &v, &limits, now_ns);
-        step_orders(a, &v);
-        count_tables(a, &v, now_ns);
-        shell_gauges_set(&a->metrics, a->holder ? &v : NULL);
-        a->healing = a->plan.changing_count + a->plan.waiting_count + a->plan.unhealthy_count > 0;
     }
-    if (held && !a->holder)
-        shell_gauges_set(&a->metrics, NULL);
-    if (whole && a->plan.count == 0)
-        a->tables_seen = shell_seen_hash_tables(&v);
-    a->busy = needs_nodes(a, &v) || a->orders.urgent;
-    if (whole && is_idle(a))
-        shell_seen_remember(&a->idle, &v, &a->system, &limits, now_ns);
-    else if (whole || a->holder != held)
-        a->idle.valid = false;
-    publish_status(a, &v, whole);
-    daemon_metric_add(a->metrics.rounds_total, 1);
+    if (a->holder)
+        finish_round(a, &v, &orders);
+    a->order_count = (uint32_t)orders.open_count;
+    a->busy = orders.urgent;
+    publish_plan(a, &v);
     shell_view_deinit(&v);
-    shell_orders_free(&a->orders);
+}
+
+static bool needs_poll(const struct autoadmin *a, uint64_t now_ns) {
+    bool heals = a->healing && now_ns - a->polled_ns >= a->options.busy_interval_ms * 1000000u;
+    bool work = heals || (a->holder && model_is_urgent(&a->observer.model));
+    return work || is_survey_due(a, now_ns);
+}
+
+/* Returns true if the nodes were polled. */
+static bool run_round(struct autoadmin *a, uint64_t now_ns) {
+    find_nodes(a, now_ns);
+    bool poll = a->busy || !a->catalog_available || needs_poll(a, now_ns);
+    if (!poll) {
+        update_lease(a, shell_follow(&a->observer, /* all= */ false, now_ns));
+        poll = a->catalog_available && needs_poll(a, now_ns);
+    }
+    if (poll)
+        poll_and_act(a, now_ns);
+    a->busy =
+        a->busy || !a->catalog_available || (a->holder && model_is_urgent(&a->observer.model));
+    publish_status(a);
+    daemon_metric_add(a->metrics.rounds_total, 1);
+    return poll;
 }
 
 /* Rounds are more frequent shortly after an action. The next step can run as soon as the groups
@@ -245,15 +264,25 @@ static uint64_t pause_ms(const struct autoadmin *a, uint64_t now_ns) {
     return a->busy ? busy_ms : a->options.idle_interval_ms;
 }
 
+void shell_round_init(struct autoadmin *a) {
+    a->observer =
+        (struct shell_observer){.system = &a->system, .metrics = &a->metrics, .log = a->daemon.log};
+    model_init(&a->observer.model);
+}
+
+void shell_round_deinit(struct autoadmin *a) {
+    model_deinit(&a->observer.model);
+}
+
 uint64_t shell_round_run(void *user, void **entries, size_t count, uint64_t now_ns) {
     struct autoadmin *a = user;
     (void)entries;
     (void)count;
     a->done_count = 0;
-    run_round(a, now_ns);
+    size_t polled = run_round(a, now_ns) ? a->system.addr_count : 0;
     if (a->done_count > 0)
         a->acted_ns = now_ns;
-    return daemon_now_ns() + pause_ms(a, now_ns) * 1000000u;
+    return daemon_now_ns() + max_u64(pause_ms(a, now_ns), polled / POLLS_PER_MS) * 1000000u;
 }
 
 void shell_round_status(void *user, struct tc_buf *ret_json) {

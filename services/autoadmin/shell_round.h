@@ -1,7 +1,7 @@
 /* The daemon's state, and the rounds that its single worker runs.
  *
- * An idle round costs two small reads of the system group. The nodes are polled when the records
- * show pending work, and otherwise at intervals.
+ * An idle round costs one small request to the system group. The nodes are polled when there is
+ * work, and otherwise at intervals.
  *
  * Threads: all fields belong to the worker, except those that `lock` guards. /status reads the
  * guarded fields.
@@ -15,10 +15,10 @@
 #include "daemon/rpc/daemon_rpc.h"
 #include "daemon/worker.h"
 #include "metrics.h"
-#include "observe/shell_seen.h"
 #include "options.h"
 #include "publish/shell_counts.h"
 #include "publish/shell_directory.h"
+#include "publish/shell_gauges.h"
 #include "reshape/shell_orders.h"
 
 #include <pthread.h>
@@ -34,13 +34,13 @@ struct autoadmin {
     struct plan_lease lease;
     struct plan_out plan;
     struct shell_directory directory;
-    struct shell_orders orders; /* this round's splits and merges */
-    struct shell_counts counts;
-    uint64_t nodes_polled_ns;
-    struct shell_seen idle; /* cluster state at the last idle round */
-    uint64_t tables_seen;   /* hash of the table records when no action was last needed */
-    struct tc_buf deleting; /* ids of the tables that the previous round saw DELETING */
-    bool healing;           /* a group is changing its members or waiting to */
+    struct shell_observer observer;
+    struct shell_gauges gauges;
+    uint32_t order_count;   /* splits and merges in progress */
+    uint64_t polled_ns;     /* time of the last poll of the nodes */
+    uint64_t surveyed_ns;   /* time of the last survey (model/model_focus.h) */
+    bool healing;           /* a group is unhealthy, changing its members or waiting to */
+    bool balancing;         /* the last round has planned a transfer or a change of members */
     bool busy;              /* the last round had pending work */
     uint64_t acted_ns;      /* time of the last round that executed an action; 0 if none */
     uint32_t done_count;    /* actions that succeeded in the last round */
@@ -56,6 +56,9 @@ struct autoadmin {
     bool holder;
 };
 
+/* Set up and free the state that rounds keep. The catalog, log and metrics must exist. */
+void shell_round_init(struct autoadmin *a);
+void shell_round_deinit(struct autoadmin *a);
 /* The worker's run function; `user` is the struct autoadmin. */
 uint64_t shell_round_run(void *user, void **entries, size_t count, uint64_t now_ns);
 /* The daemon's status callback, which runs on the admin thread. */

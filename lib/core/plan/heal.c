@@ -162,6 +162,21 @@ static bool choose_node(struct plan_round *h, const struct plan_group *g, const 
     return false;
 }
 
+bool plan__change_replica(struct plan_round *h, const struct plan_group *g,
+                          const struct plan_member *leaving, uint32_t node) {
+    struct plan_action *a = plan__add(h->out, PLAN_CHANGE_REPLICA);
+    if (a == NULL)
+        return false;
+    a->group_id = g->group_id;
+    a->replica_id = leaving->replica_id;
+    a->node_index = node;
+    a->leader_node = g->leader_node;
+    h->changes++;
+    h->incoming[node]++;
+    h->replicas[node]++;
+    return true;
+}
+
 static void plan_replacement(struct plan_round *h, const struct plan_group *g,
                              const struct need *need) {
     uint32_t node = 0;
@@ -170,18 +185,7 @@ static void plan_replacement(struct plan_round *h, const struct plan_group *g,
         h->out->waiting_count += !plan_transfer(h, g);
         return;
     }
-    struct plan_action *a = fits ? plan__add(h->out, PLAN_CHANGE_REPLICA) : NULL;
-    if (a == NULL) {
-        h->out->waiting_count++;
-        return;
-    }
-    a->group_id = g->group_id;
-    a->replica_id = need->member->replica_id;
-    a->node_index = node;
-    a->leader_node = g->leader_node;
-    h->changes++;
-    h->incoming[node]++;
-    h->replicas[node]++;
+    h->out->waiting_count += !fits || !plan__change_replica(h, g, need->member, node);
 }
 
 static void plan_promotion(struct plan_round *h, const struct plan_group *g,
@@ -277,8 +281,12 @@ uint32_t plan__leaderless(const struct plan_snapshot *s) {
 }
 
 static void count_changes(struct plan_round *h) {
-    for (uint32_t i = 0; i < h->s->node_count; i++)
+    h->changes = h->s->rest.changing;
+    h->out->waiting_count = h->needs = h->s->rest.waiting;
+    for (uint32_t i = 0; i < h->s->node_count; i++) {
         h->replicas[i] = h->s->nodes[i].replica_count;
+        h->incoming[i] = h->s->nodes[i].rest.incoming;
+    }
     for (uint32_t i = 0; i < h->s->group_count; i++) {
         const struct plan_group *g = &h->s->groups[i];
         h->out->unhealthy_count += !g->retired && !is_fully_replicated(g);
@@ -303,7 +311,7 @@ static void plan_record(struct plan_round *h, const struct plan_group *g) {
 }
 
 void plan_heal(const struct plan_snapshot *s, struct plan_out *out) {
-    struct plan_round h = {.s = s, .out = out, .three_zones = plan__has_three_zones(s)};
+    struct plan_round h = {.s = s, .out = out, .three_zones = plan_has_three_zones(s)};
     TC_ASSERT(s->node_count <= PLAN_NODES_MAX);
     for (uint32_t i = 0; i < s->table_count; i++)
         h.unsettled |= plan_has_unsettled(&s->tables[i]);

@@ -13,6 +13,7 @@
  *      replicas within their zones, one at a time. Balancing never gives leadership to a node that
  *      has just started. It also skips any node with a broken link to another node, because one-way
  *      packet loss is no reason for an election.
+ *   7. Even out the number of replicas within each zone, so that new nodes fill up.
  *
  * Rules, each covered by a test:
  * - A group changes one member at a time. No change starts while another change or a snapshot
@@ -39,9 +40,11 @@ enum {
     PLAN_DEAD_MS = 10000,       /* fallback: leaders normally replace a member after 2.5 s */
     PLAN_TRANSFERS_MAX = 4,     /* leadership transfers per round for balancing */
     PLAN_TRANSFERS_SHARE = 256, /* plus one per this many groups */
-    PLAN_EVEN_SHARE = 16,       /* an imbalance of 1/16 of a node's load is tolerated */
-    PLAN_GROUP_LOAD = 20,       /* the weight of an idle group, in permille */
-    PLAN_TERM_MS = 120000,      /* a group under load keeps its leader at least this long */
+    PLAN_SILENT_SHARE = 32,     /* balancing tolerates one unreachable node in this many */
+    PLAN_BUSY = 500,       /* the utilization, in permille, from which a node may need relief */
+    PLAN_EVEN_SHARE = 16,  /* an imbalance of 1/16 of a node's load is tolerated */
+    PLAN_GROUP_LOAD = 20,  /* the weight of an idle group, in permille */
+    PLAN_TERM_MS = 120000, /* a group under load keeps its leader at least this long */
     /* If a leader has not heard from a member for this long, both are left out of balancing. */
     PLAN_APART_MS = 1000,
     PLAN_YOUNG_MS = 5000, /* a younger process is still catching up and gets no leaderships */
@@ -49,5 +52,7 @@ enum {
 
 /* Append the healing actions to out. */
 void plan_heal(const struct plan_snapshot *s, struct plan_out *out);
+/* Return true if at least three zones have a reachable node that is not draining. */
+bool plan_has_three_zones(const struct plan_snapshot *s);
 
 #endif

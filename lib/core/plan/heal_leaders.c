@@ -8,22 +8,25 @@
 
 #include "base/mutant.h"
 
-static bool is_cluster_stable(const struct plan_round *h) {
-    for (uint32_t i = 0; i < h->s->node_count; i++)
-        if (!h->s->nodes[i].alive)
-            return false;
-    return h->needs == 0 && h->changes == 0;
+/* In a large cluster, some node is nearly always unreachable. */
+static bool nodes_allow_balancing(const struct plan_snapshot *s) {
+    uint32_t silent = 0;
+    for (uint32_t i = 0; i < s->node_count; i++)
+        silent += !s->nodes[i].alive;
+    return silent <= s->node_count / PLAN_SILENT_SHARE;
 }
 
 enum {
     SPREAD_GROUPS = 4096, /* size of spread.gone; groups that collide wait for the next round */
+    FILL_GROUPS_MIN = 16, /* groups per node from which nodes that lead too little are filled up */
 };
 
 /* The per-node state of one balancing round. */
 struct spread {
     uint64_t load[PLAN_NODES_MAX]; /* total weight of the groups that the node leads */
     uint64_t total;
-    uint32_t nodes;             /* number of nodes that are not draining */
+    uint32_t nodes;             /* number of reachable nodes that are not draining */
+    bool fills;                 /* some node leads too little, as a new one does */
     bool apart[PLAN_NODES_MAX]; /* the node is at either end of a failing leader-to-member link */
     bool even[PLAN_NODES_MAX];  /* no further transfer from the node would help */
     bool gone[SPREAD_GROUPS];   /* transferred in this round, by position in the group list */
@@ -42,8 +45,12 @@ static bool may_lead(const struct plan_snapshot *s, const struct spread *d,
     return !n->draining && !n->leads_not && !is_young(n);
 }
 
+uint64_t plan_leader_weight(uint32_t load) {
+    return PLAN_GROUP_LOAD + (TC_MUTANT("balance-leaders-by-count") ? 0 : (uint64_t)load);
+}
+
 static uint64_t leader_weight(const struct plan_group *g) {
-    return PLAN_GROUP_LOAD + (TC_MUTANT("balance-leaders-by-count") ? 0 : g->load);
+    return plan_leader_weight(g->load);
 }
 
 /* Retired groups are skipped: their replicas are being deleted, and their leaders are idle. */
@@ -62,15 +69,41 @@ static void count_group_load(const struct plan_group *g, struct spread *d) {
     }
 }
 
+/* Return true if the node's load is over 20 % below average. */
+static bool is_starved(const struct spread *d, uint32_t node) {
+    return d->load[node] * d->nodes * 10 < d->total * 8;
+}
+
+static void count_loads(const struct plan_snapshot *s, struct spread *d) {
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        d->nodes += s->nodes[i].alive && !s->nodes[i].draining;
+        d->load[i] = s->nodes[i].rest.leader_weight;
+        d->total += d->load[i];
+    }
+    for (uint32_t i = 0; i < s->group_count; i++)
+        count_group_load(&s->groups[i], d);
+    if (s->group_count + s->rest.groups < FILL_GROUPS_MIN * d->nodes)
+        return;
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        const struct plan_node *n = &s->nodes[i];
+        d->fills = d->fills || (is_starved(d, i) && n->alive && !n->draining && !n->leads_not);
+    }
+}
+
 /* Return true if the node's load is over 10 % above average. Smaller differences are noise. */
 static bool is_busy(const struct spread *d, uint32_t node) {
     return d->load[node] * d->nodes * 10 > d->total * 11;
 }
 
+/* A few new nodes hardly lower the average, so any node above it gives leaderships to them. */
+static bool sheds(const struct spread *d, uint32_t node) {
+    return is_busy(d, node) || (d->fills && d->load[node] * d->nodes > d->total);
+}
+
 /* Return true if the group's leadership may be transferred. */
 static bool may_transfer(const struct plan_group *g) {
     bool busy = g->load >= PLAN_GROUP_LOAD;
-    return !g->retired && !(busy && g->term_ms > 0 && g->term_ms < PLAN_TERM_MS);
+    return !g->retired && !g->changing && !(busy && g->term_ms > 0 && g->term_ms < PLAN_TERM_MS);
 }
 
 struct transfer {
@@ -80,18 +113,24 @@ struct transfer {
     uint64_t there;  /* the target's load after the transfer */
 };
 
-/* Update best with this group's possible transfers. The required gain grows with the node's load,
- * because among thousands of groups a small imbalance is not worth an election. */
+/* The required gain grows with the node's load, because among thousands of groups a small imbalance
+ * is not worth an election. */
+bool plan_transfer_pays(uint32_t load, uint64_t from, uint64_t to) {
+    uint64_t carried = plan_leader_weight(load);
+    uint64_t margin =
+        TC_MUTANT("leader-move-no-hysteresis") ? 0 : carried / 2 + from / PLAN_EVEN_SHARE;
+    return to + carried + margin <= from;
+}
+
+/* Update best with this group's possible transfers. */
 static void consider_transfer(const struct plan_snapshot *s, const struct plan_group *g,
                               const struct spread *d, struct transfer *best) {
     uint64_t carried = leader_weight(g), here = d->load[g->leader_node];
-    uint64_t least =
-        carried +
-        (TC_MUTANT("leader-move-no-hysteresis") ? 0 : carried / 2 + here / PLAN_EVEN_SHARE);
     for (uint32_t i = 0; i < g->member_count; i++) {
         const struct plan_member *m = &g->members[i];
         if (m->replica_id == g->leader_replica_id || !may_lead(s, d, m) ||
-            d->load[m->node_index] + least > here)
+            !(is_busy(d, g->leader_node) || is_starved(d, m->node_index)) ||
+            !plan_transfer_pays(g->load, here, d->load[m->node_index]))
             continue;
         uint64_t there = d->load[m->node_index] + carried, left = here - carried;
         uint64_t busier = there > left ? there : left;
@@ -104,7 +143,7 @@ static void consider_transfer(const struct plan_snapshot *s, const struct plan_g
 static uint32_t busiest_leader_node(const struct plan_snapshot *s, const struct spread *d) {
     uint32_t best = PLAN_NODE_NONE;
     for (uint32_t i = 0; i < s->node_count; i++)
-        if (is_busy(d, i) && !d->apart[i] && !d->even[i] &&
+        if (sheds(d, i) && !d->apart[i] && !d->even[i] &&
             (best == PLAN_NODE_NONE || d->load[i] > d->load[best]))
             best = i;
     return best;
@@ -130,15 +169,15 @@ static bool plan_best_transfer(struct plan_round *h, struct spread *d, uint32_t 
     return true;
 }
 
-void plan__rebalance(struct plan_round *h) {
+/* Return the number of transfers planned. */
+static uint32_t balance_leaders(struct plan_round *h, uint32_t limit) {
     struct spread d = {0};
-    if (!is_cluster_stable(h))
-        return;
+    uint32_t moved = 0;
+    count_loads(h->s, &d);
     for (uint32_t i = 0; i < h->s->node_count; i++)
-        d.nodes += !h->s->nodes[i].draining;
+        d.even[i] = true;
     for (uint32_t i = 0; i < h->s->group_count; i++)
-        count_group_load(&h->s->groups[i], &d);
-    uint32_t moved = 0, limit = PLAN_TRANSFERS_MAX + h->s->group_count / PLAN_TRANSFERS_SHARE;
+        d.even[h->s->groups[i].leader_node] = false;
     for (uint32_t node = busiest_leader_node(h->s, &d); node != PLAN_NODE_NONE && moved < limit;
          node = busiest_leader_node(h->s, &d)) {
         if (plan_best_transfer(h, &d, node))
@@ -146,6 +185,33 @@ void plan__rebalance(struct plan_round *h) {
         else
             d.even[node] = true;
     }
-    if (moved == 0)
+    return moved;
+}
+
+/* A large cluster is rarely at rest, so its leaders are balanced beside a few other changes. */
+void plan__rebalance(struct plan_round *h) {
+    uint32_t share = (h->s->group_count + h->s->rest.groups) / PLAN_TRANSFERS_SHARE;
+    if (!nodes_allow_balancing(h->s) || h->out->waiting_count > 0)
+        return;
+    bool at_rest = h->needs + h->changes == 0;
+    bool moved =
+        h->needs + h->changes <= share && balance_leaders(h, PLAN_TRANSFERS_MAX + share) > 0;
+    if (at_rest && !moved)
         plan__spread_replicas(h);
+    plan__even_replicas(h);
+}
+
+bool plan_find_excess(const struct plan_snapshot *s, uint8_t *ret_flags) {
+    struct spread d = {0};
+    bool any = false;
+    count_loads(s, &d);
+    for (uint32_t i = 0; i < s->node_count; i++)
+        ret_flags[i] = (is_busy(&d, i) ? PLAN_EXCESS_LEADERS : 0) |
+                       (sheds(&d, i) ? PLAN_EXCESS_SPARE : 0) |
+                       (d.fills && is_starved(&d, i) ? PLAN_EXCESS_ROOM : 0);
+    plan__find_load_excess(s, ret_flags);
+    plan__find_replica_excess(s, ret_flags);
+    for (uint32_t i = 0; i < s->node_count; i++)
+        any = any || ret_flags[i] != 0;
+    return any && nodes_allow_balancing(s);
 }

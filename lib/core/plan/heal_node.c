@@ -1,7 +1,7 @@
 #include "core/plan/heal_private.h"
 #include "core/plan/plan_private.h"
 
-bool plan__has_three_zones(const struct plan_snapshot *s) {
+bool plan_has_three_zones(const struct plan_snapshot *s) {
     struct tc_slice zones[PLAN_REPLICAS_PER_GROUP];
     uint32_t count = 0;
     for (uint32_t i = 0; i < s->node_count && count < PLAN_REPLICAS_PER_GROUP; i++) {

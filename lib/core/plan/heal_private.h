@@ -2,6 +2,7 @@
 #ifndef TC_CORE_PLAN_HEAL_PRIVATE_H
 #define TC_CORE_PLAN_HEAL_PRIVATE_H
 
+#include "core/plan/balance.h"
 #include "core/plan/heal.h"
 
 struct plan_round {
@@ -12,7 +13,7 @@ struct plan_round {
     uint32_t replicas[PLAN_NODES_MAX]; /* replicas per node, including planned ones */
     uint32_t needs;                    /* groups that need a change */
     bool unsettled;                    /* a table is being created or deleted */
-    bool three_zones;                  /* plan__has_three_zones */
+    bool three_zones;                  /* plan_has_three_zones */
 };
 
 static inline bool plan__is_reachable(const struct plan_member *m) {
@@ -30,8 +31,6 @@ bool plan__fits(const struct plan_round *h, const struct plan_group *g,
  * member, or would share a zone when that is avoidable. */
 bool plan__shares_failure_domain(const struct plan_round *h, const struct plan_group *g,
                                  const struct plan_member *leaving, uint32_t node);
-/* Return true if at least three zones have a reachable node that is not draining. */
-bool plan__has_three_zones(const struct plan_snapshot *s);
 /* Drop the move requests that are done or impossible. */
 void plan__drop_finished_moves(struct plan_round *h);
 /* Return the member of g that a move request applies to, and its target in *ret_to. Return NULL if
@@ -46,5 +45,16 @@ void plan__rebalance(struct plan_round *h);
 /* Move one replica from the busiest node to a less busy one if that helps. Call only when no other
  * change is in progress. */
 void plan__spread_replicas(struct plan_round *h);
+/* Move replicas from the nodes that have the most to those of the same zone with the fewest. */
+void plan__even_replicas(struct plan_round *h);
+/* Each of these adds its flag to the nodes that its balancer would relieve. */
+void plan__find_load_excess(const struct plan_snapshot *s, uint8_t *flags);
+void plan__find_replica_excess(const struct plan_snapshot *s, uint8_t *flags);
+/* Return true if the group's replica on that node has been there long enough to be moved again. */
+bool plan__is_settled(const struct plan_snapshot *s, const struct plan_group *g, uint32_t node);
+/* Plan to replace the member with a replica on `node`, and count the change. Return false if the
+ * plan is full. */
+bool plan__change_replica(struct plan_round *h, const struct plan_group *g,
+                          const struct plan_member *leaving, uint32_t node);
 
 #endif

@@ -12,7 +12,6 @@
 #include "base/mutant.h"
 
 enum {
-    BUSY = 500,         /* minimum utilization of the source node, in permille */
     BUSIER = 20,        /* minimum percentage by which it exceeds the average */
     LEADS = 3,          /* a leader's cost relative to a follower's */
     SPLITS = 800,       /* a group with this load, in permille, is split instead */
@@ -20,10 +19,12 @@ enum {
     GAIN_PERMILLE = 20, /* minimum utilization that a move must shift */
 };
 
-static const uint32_t IDLE_WEIGHT = PLAN_GROUP_LOAD;
+uint64_t plan_replica_weight(uint32_t load, bool leader) {
+    return (PLAN_GROUP_LOAD + (uint64_t)load) * (leader ? LEADS : 1);
+}
 
 static uint64_t replica_weight(const struct plan_group *g, const struct plan_member *m) {
-    return (IDLE_WEIGHT + g->load) * (m->replica_id == g->leader_replica_id ? LEADS : 1);
+    return plan_replica_weight(g->load, m->replica_id == g->leader_replica_id);
 }
 
 /* Return the busiest node if it is overloaded, or PLAN_NODE_NONE. */
@@ -40,12 +41,19 @@ static uint32_t busiest_node(const struct plan_snapshot *s) {
     }
     if (best == PLAN_NODE_NONE || TC_MUTANT("replica-move-no-hysteresis"))
         return best;
-    bool needs_help = s->nodes[best].busy >= BUSY &&
+    bool needs_help = s->nodes[best].busy >= PLAN_BUSY &&
                       (uint64_t)s->nodes[best].busy * count * 100 > (uint64_t)sum * (100 + BUSIER);
     return needs_help ? best : PLAN_NODE_NONE;
 }
 
-static bool is_settled(const struct plan_snapshot *s, const struct plan_group *g, uint32_t node) {
+void plan__find_load_excess(const struct plan_snapshot *s, uint8_t *flags) {
+    uint32_t from = busiest_node(s);
+    for (uint32_t i = 0; from != PLAN_NODE_NONE && i < s->node_count; i++)
+        if (i != from && tc_slice_eq(s->nodes[i].zone, s->nodes[from].zone))
+            flags[from] |= PLAN_EXCESS_LOAD;
+}
+
+bool plan__is_settled(const struct plan_snapshot *s, const struct plan_group *g, uint32_t node) {
     const struct plan_replica *r = plan__replica(s, g->group_id, node);
     return r && r->here_ms >= STOOD_MS && !g->retired && !g->changing &&
            (g->load < SPLITS || TC_MUTANT("move-hot-replica"));
@@ -77,7 +85,7 @@ static void consider_move(const struct plan_round *h, const struct plan_group *g
 void plan__spread_replicas(struct plan_round *h) {
     const struct plan_snapshot *s = h->s;
     uint32_t from = busiest_node(s);
-    uint64_t total = 0;
+    uint64_t total = from == PLAN_NODE_NONE ? 0 : s->nodes[from].rest.replica_weight;
     struct move best = {.busier = UINT64_MAX};
     for (uint32_t i = 0; from != PLAN_NODE_NONE && i < s->group_count; i++) {
         const struct plan_member *m = plan__member_on(&s->groups[i], from);
@@ -86,17 +94,13 @@ void plan__spread_replicas(struct plan_round *h) {
     for (uint32_t i = 0; total > 0 && i < s->group_count; i++) {
         const struct plan_group *g = &s->groups[i];
         const struct plan_member *m = plan__member_on(g, from);
-        if (m == NULL || m->replica_id == g->leader_replica_id || m->log || !is_settled(s, g, from))
+        if (m == NULL || m->replica_id == g->leader_replica_id || m->log ||
+            !plan__is_settled(s, g, from))
             continue;
         uint64_t part = s->nodes[from].busy * replica_weight(g, m) / total;
         if (part >= GAIN_PERMILLE)
             consider_move(h, g, m, part, &best);
     }
-    struct plan_action *a = best.group ? plan__add(h->out, PLAN_CHANGE_REPLICA) : NULL;
-    if (a == NULL)
-        return;
-    a->group_id = best.group->group_id;
-    a->replica_id = best.member->replica_id;
-    a->node_index = best.to;
-    a->leader_node = best.group->leader_node;
+    if (best.group)
+        (void)plan__change_replica(h, best.group, best.member, best.to);
 }

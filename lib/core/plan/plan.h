@@ -5,6 +5,11 @@
  * and writes to system tables are conditional on the versions in the snapshot, so a stale or
  * repeated plan is harmless.
  *
+ * A snapshot has every node, but only the tables and groups that need attention. It describes each
+ * of its groups completely, and has that group's table. A table that is not marked `partial` comes
+ * with all groups that have its ID or the ID of one of its indexes, and so does each dropped ID.
+ * The `rest` fields sum up the groups that are left out.
+ *
  * Safety rules, each covered by a test:
  * - The cluster is bootstrapped only if every configured node responded and every store is empty.
  * - Replicas of one group are placed in different zones. Without enough zones, nothing is placed.
@@ -49,6 +54,21 @@ enum {
 #define PLAN_NODE_NONE    UINT32_MAX
 #define PLAN_SILENT_NEVER UINT64_MAX
 
+/* What the groups that a snapshot leaves out contribute to one node. */
+struct plan_node_rest {
+    uint64_t leader_weight;  /* the sum of plan_leader_weight over the groups that it leads */
+    uint64_t replica_weight; /* the sum of plan_replica_weight over its replicas */
+    uint32_t incoming;       /* replicas that it is receiving */
+};
+
+/* The groups that a snapshot leaves out. */
+struct plan_rest {
+    uint32_t groups;    /* those with a replica on a reachable node */
+    uint32_t changing;  /* a change is in progress */
+    uint32_t waiting;   /* they may need a change */
+    uint32_t unhealthy; /* as in plan_out */
+};
+
 /* A configured storage node. An unreachable node has the name that the store directory records for
  * its address, or an empty name if it has never responded. */
 struct plan_node {
@@ -64,6 +84,7 @@ struct plan_node {
     uint32_t replica_count;
     uint64_t uptime_ms; /* of its process; 0 if not reported */
     uint32_t busy;      /* utilization over the last minute, in permille */
+    struct plan_node_rest rest;
 };
 
 struct plan_replica {
@@ -74,6 +95,7 @@ struct plan_replica {
     uint64_t first_hash; /* hash of the first key in its range */
     bool leader;
     bool has_items;
+    bool partial;     /* the snapshot may lack other groups with its table ID */
     bool over_rate;   /* demand exceeds the partition limit, so it is using burst capacity */
     bool large;       /* it exceeds the size limit of a partition */
     bool cold;        /* leader only: the partition is small and has long had little load */
@@ -124,6 +146,7 @@ struct plan_table {
     enum plan_status status;
     /* The table stays CREATING until this is FILLED, but its groups already accept writes. */
     enum plan_source source;
+    bool partial; /* the snapshot lacks some of its groups, so only healing is planned */
     bool on_demand;
     uint64_t rcu;
     uint64_t wcu;
@@ -233,6 +256,7 @@ struct plan_snapshot {
     const uint64_t *refused;
     uint32_t refused_count;
     struct plan_pace pace;
+    struct plan_rest rest;
 };
 
 enum plan_action_type {

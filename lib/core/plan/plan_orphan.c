@@ -41,6 +41,8 @@ static bool is_forgotten(const struct plan_snapshot *s, uint64_t table_id) {
 /* A recovered system group may have lost the record of a table that was never deleted. Such a
  * table's last replica is therefore deleted only from a node that is being emptied. */
 static bool is_orphan(const struct plan_snapshot *s, const struct plan_replica *r) {
+    if (r->partial)
+        return false; /* its ancestor may be among the groups that are left out */
     if (plan__record(s, r->group_id) || plan__has_leader(s, r->group_id))
         return false;
     return is_superseded(s, r) ||

@@ -1,5 +1,6 @@
 #include "shell_create.h"
 
+#include "../observe/shell_groups.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
 #include "shell_execute.h"
@@ -41,14 +42,11 @@ void shell_create_pack(const Tercet__Pb__Partition *p, uint32_t replica_id, cons
 
 /* Return the partition from the catalog or, for the system group, from the nodes' reports. */
 static const Tercet__Pb__Partition *find_partition(const struct shell_view *v, uint64_t group_id) {
-    for (size_t i = 0; group_id == SYSTEM_GID && i < v->snapshot.node_count; i++)
-        for (size_t k = 0; v->reports[i] && k < v->reports[i]->n_replicas; k++)
-            if (v->reports[i]->replicas[k]->partition->group_id == group_id)
-                return v->reports[i]->replicas[k]->partition;
-    for (size_t i = 0; group_id != SYSTEM_GID && i < v->partition_records.count; i++)
-        if (v->partitions[i]->group_id == group_id)
-            return v->partitions[i];
-    return NULL;
+    size_t at;
+    if (group_id != SYSTEM_GID)
+        return shell_view_partition(v, group_id, &at) ? v->partitions[at] : NULL;
+    struct shell_span span = shell_groups_replicas(v, group_id);
+    return span.first < span.end ? v->infos[span.first]->partition : NULL;
 }
 
 static const char *find_table(const struct shell_view *v, const Tercet__Pb__Partition *p) {

@@ -42,13 +42,12 @@ tc_err shell_record_members(struct catalog *system, const struct shell_view *v,
     Tercet__Pb__Partition p = *leader->partition;
     p.leader_replica_id = 0;
     p.leader_round = 0;
-    for (size_t i = 0; i < v->partition_records.count; i++)
-        if (v->partitions[i]->group_id == a->group_id) {
-            const struct system_record *r = &v->partition_records.at[i];
-            return shell_write_record(system, SYSTEM_KIND_PARTITION, r->name, r->version + 1,
-                                      r->version, &p.base);
-        }
-    return TC_ESTALE;
+    size_t at;
+    if (!shell_view_partition(v, a->group_id, &at))
+        return TC_ESTALE;
+    const struct system_record *r = &v->partition_records.at[at];
+    return shell_write_record(system, SYSTEM_KIND_PARTITION, r->name, r->version + 1, r->version,
+                              &p.base);
 }
 
 tc_err shell_drop_order(struct catalog *system, const struct shell_view *v,

@@ -16,9 +16,6 @@ TC_MUST_USE tc_err shell_write_record(struct catalog *system, const char *kind,
                                       struct tc_slice name, uint64_t version, uint64_t expected,
                                       const ProtobufCMessage *message);
 
-/* Format the name of a group's placement record. */
-struct tc_slice shell_group_id_name(uint64_t group_id, char text[24]);
-
 /* A modifiable copy of a table's record. The descriptor and its indexes are shallow copies that
  * point into the view. */
 struct shell_table {

@@ -97,9 +97,9 @@ tc_err shell_set_schema(struct catalog *system, const struct shell_view *v,
 
 /* The record already exists if this is a retry after a crash. */
 static tc_err remember_dropped(struct catalog *system, uint64_t table_id) {
-    char name[24];
-    tc_err err = shell_write_record(system, SYSTEM_KIND_DROPPED,
-                                    shell_group_id_name(table_id, name), 1, 0, NULL);
+    char name[MODEL_NAME_BYTES];
+    tc_err err =
+        shell_write_record(system, SYSTEM_KIND_DROPPED, model_id_name(table_id, name), 1, 0, NULL);
     return err == TC_ESTALE ? TC_OK : err;
 }
 
@@ -134,7 +134,13 @@ tc_err shell_drop_table(struct catalog *system, const struct shell_view *v,
     TC_TRY(forget_partitions(system, v, d->table_id, a->node_silent));
     for (size_t i = 0; i < d->n_indexes; i++)
         TC_TRY(forget_partitions(system, v, d->indexes[i]->table_id, a->node_silent));
-    return catalog_delete(system, SYSTEM_KIND_TABLE, record->name, record->version);
+    TC_TRY(catalog_delete(system, SYSTEM_KIND_TABLE, record->name, record->version));
+    char name[MODEL_NAME_BYTES];
+    const struct system_record *count =
+        model_get(v->model, MODEL_COUNT, model_id_name(d->table_id, name));
+    if (count) /* if this fails, the next pass deletes the record */
+        TC_IGNORE(catalog_delete(system, SYSTEM_KIND_COUNT, count->name, count->version));
+    return TC_OK;
 }
 
 tc_err shell_drop_index(struct catalog *system, const struct shell_view *v,

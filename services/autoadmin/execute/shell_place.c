@@ -8,8 +8,6 @@
 #include "shell_create.h"
 #include "shell_execute_private.h"
 
-#include <stdio.h>
-
 static tc_err create_replica(struct catalog *system, uint32_t node, const Tercet__Pb__Partition *p,
                              uint32_t replica_id, const char *table) {
     struct tc_buf request = {0}, answer = {0};
@@ -66,11 +64,6 @@ tc_err shell_bootstrap(struct catalog *system, const struct shell_view *v,
     return TC_OK;
 }
 
-struct tc_slice shell_group_id_name(uint64_t group_id, char text[24]) {
-    snprintf(text, 24, "%020llu", (unsigned long long)group_id);
-    return tc_slice_str(text);
-}
-
 static void put_u64be(uint8_t bytes[8], uint64_t v) {
     for (int i = 0; i < 8; i++)
         bytes[i] = (uint8_t)(v >> (56 - 8 * i));
@@ -99,7 +92,7 @@ static tc_err place_partition(const struct placing *g, const struct run *run, ui
     Tercet__Pb__Member members[PLAN_REPLICAS_PER_GROUP], *list[PLAN_REPLICAS_PER_GROUP];
     Tercet__Pb__Partition p;
     uint8_t start[8], end[8];
-    char name[24];
+    char name[MODEL_NAME_BYTES];
     fill_members(g->system, g->v, g->nodes, run->table_id + i, members);
     fill_partition(&p, members, list);
     p.group_id = run->table_id + 1 + i;
@@ -113,8 +106,8 @@ static tc_err place_partition(const struct placing *g, const struct run *run, ui
         put_u64be(end, plan_partition_start(i + 1, run->count));
         p.end = (ProtobufCBinaryData){sizeof end, end};
     }
-    return shell_write_record(g->system, SYSTEM_KIND_PARTITION,
-                              shell_group_id_name(p.group_id, name), 1, 0, &p.base);
+    return shell_write_record(g->system, SYSTEM_KIND_PARTITION, model_id_name(p.group_id, name), 1,
+                              0, &p.base);
 }
 
 /* Write the next PLAN_PLACE_BATCH missing records of the table's groups, or of the groups of its

@@ -1,6 +1,15 @@
 #include "shell_groups.h"
 
+#include "core/heat/heat.h"
+#include "proto/bytes.h"
+#include "shell_observe_private.h"
+
 #include <stdlib.h>
+
+enum {
+    /* Per group, because their keys are unavailable while a merge copies them. */
+    MERGE_BYTES_MAX = 32 << 20,
+};
 
 /* One reported replica, and the node that reports it. */
 struct reported {
@@ -22,29 +31,65 @@ static int by_group_id_replica_id(const void *a, const void *b) {
            (x->info->replica_id < y->info->replica_id);
 }
 
-static struct reports collect_reports(struct shell_view *v, const struct catalog *c) {
+static bool has_mark(const struct shell_view *v, const Tercet__Pb__ReplicaInfo *r, unsigned mark) {
+    const struct model_group *g =
+        r->partition ? model_group(v->model, r->partition->group_id) : NULL;
+    return g && (g->marks & mark);
+}
+
+/* A node of an older release reports all its replicas, whichever it is asked for. */
+static struct reports collect_reports(struct shell_view *v) {
     struct reports all = {0};
     size_t count = 0;
-    for (size_t i = 0; i < c->addr_count; i++)
+    for (uint32_t i = 0; i < v->snapshot.node_count; i++)
         count += v->reports[i] ? v->reports[i]->n_replicas : 0;
     all.at = shell_view_alloc(v, count, sizeof *all.at);
-    for (size_t i = 0; i < c->addr_count; i++)
+    for (uint32_t i = 0; i < v->snapshot.node_count; i++)
         for (size_t k = 0; v->reports[i] && k < v->reports[i]->n_replicas; k++)
-            if (v->reports[i]->replicas[k]->partition)
-                all.at[all.count++] = (struct reported){v->reports[i]->replicas[k], (uint32_t)i};
+            if (has_mark(v, v->reports[i]->replicas[k], MODEL_FOCUSED))
+                all.at[all.count++] = (struct reported){v->reports[i]->replicas[k], i};
     if (all.count)
         qsort(all.at, all.count, sizeof *all.at, by_group_id_replica_id);
     return all;
 }
 
-/* Nodes of older versions do not report their peers. All members then count as reachable. */
-static uint64_t unreachable_ms(const Tercet__Pb__ReplicaInfo *leader, uint32_t replica_id) {
-    if (replica_id == leader->replica_id || leader->n_peers == 0)
-        return 0;
-    for (size_t i = 0; i < leader->n_peers; i++)
-        if (leader->peers[i]->replica_id == replica_id)
-            return leader->peers[i]->silent_ms;
-    return PLAN_SILENT_NEVER;
+static struct plan_replica replica_of(size_t node, const Tercet__Pb__ReplicaInfo *r,
+                                      const struct shell_limits *limits) {
+    const Tercet__Pb__Partition *p = r->partition;
+    bool splits = r->split_kind == (uint32_t)HEAT_SPLITS + 1;
+    bool unsplit =
+        r->split_kind == (uint32_t)HEAT_FRONT + 1 || r->split_kind == (uint32_t)HEAT_ITEM + 1;
+    return (struct plan_replica){
+        .node_index = (uint32_t)node,
+        .group_id = p->group_id,
+        .table_id = p->table_id,
+        .epoch = p->epoch,
+        .first_hash = shell_view_hash(p->start),
+        .leader = r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER,
+        .has_items = r->item_count > 0,
+        .over_rate = r->over_rate,
+        .large = limits->partition_bytes > 0 && r->item_bytes > limits->partition_bytes,
+        .cold = limits->merge_after_ms > 0 && r->cold_ms >= limits->merge_after_ms &&
+                r->item_bytes <= MERGE_BYTES_MAX,
+        .warm = r->warm_ago_ms > 0 && r->warm_ago_ms < limits->merge_after_ms,
+        .room_key = proto_slice(r->room_key),
+        .unarchived = r->archive_waits,
+        .unsplit = unsplit,
+        .here_ms = r->here_ms,
+        .split_key = splits ? proto_slice(r->split_key) : TC_SLICE_EMPTY};
+}
+
+static void add_replicas(struct shell_view *v, const struct reports *all,
+                         const struct shell_limits *limits) {
+    struct plan_replica *replicas = shell_view_alloc(v, all->count, sizeof *replicas);
+    v->infos = shell_view_alloc(v, all->count, sizeof(void *));
+    for (size_t i = 0; i < all->count; i++) {
+        v->infos[i] = all->at[i].info;
+        replicas[i] = replica_of(all->at[i].node, v->infos[i], limits);
+        replicas[i].partial = !has_mark(v, v->infos[i], MODEL_WHOLE);
+    }
+    v->snapshot.replicas = replicas;
+    v->snapshot.replica_count = (uint32_t)all->count;
 }
 
 static void fill_member(const struct shell_view *v, const Tercet__Pb__ReplicaInfo *leader,
@@ -55,7 +100,7 @@ static void fill_member(const struct shell_view *v, const Tercet__Pb__ReplicaInf
                                 .node_index = node,
                                 .zone = tc_slice_str(m->zone),
                                 .log = m->role == TERCET__PB__MEMBER_ROLE__MEMBER_LOG,
-                                .silent_ms = unreachable_ms(leader, m->replica_id)};
+                                .silent_ms = census_silent_ms(leader, m->replica_id)};
     /* A replaced disk can be detected only while the node is reachable. An unreachable node may
      * still have its data. */
     if (node != PLAN_NODE_NONE && v->snapshot.nodes[node].alive)
@@ -70,18 +115,6 @@ static uint32_t changing_node(const struct reports *all, size_t first, size_t en
         if (all->at[i].info->replica_id == replica_id)
             return all->at[i].node;
     return PLAN_NODE_NONE;
-}
-
-static bool is_in_progress(const Tercet__Pb__ChangeReplicaReply *change) {
-    return change && change->state != TERCET__PB__CHANGE_STATE__CHANGE_NONE &&
-           change->state != TERCET__PB__CHANGE_STATE__CHANGE_LOG &&
-           change->state != TERCET__PB__CHANGE_STATE__CHANGE_DONE;
-}
-
-static bool is_retired(const Tercet__Pb__ReplicaInfo *r) {
-    return (r->split && r->split->state >= TERCET__PB__SPLIT_STATE__SPLIT_MADE) ||
-           (r->seal && r->seal->state == TERCET__PB__SEAL_STATE__SEAL_DONE) ||
-           (r->merge && r->merge->state >= TERCET__PB__MERGE_STATE__MERGE_MADE);
 }
 
 /* If several replicas claim to lead, the one with the highest ballot is the leader. */
@@ -126,8 +159,8 @@ static void add_group(struct shell_view *v, const struct reports *all, size_t fi
                              .load = r->steady_permille,
                              .term_ms = r->term_ms,
                              .leader_node = leader->node,
-                             .retired = is_retired(r),
-                             .changing = is_in_progress(r->change),
+                             .retired = census_is_retired(r),
+                             .changing = census_is_changing(r),
                              .change_node = PLAN_NODE_NONE};
     add_schema(v, r, g);
     if (g->changing)
@@ -136,8 +169,9 @@ static void add_group(struct shell_view *v, const struct reports *all, size_t fi
         fill_member(v, r, r->partition->members[m], &g->members[g->member_count++]);
 }
 
-void shell_groups_fill(struct shell_view *v, const struct catalog *c) {
-    struct reports all = collect_reports(v, c);
+void shell_groups_fill(struct shell_view *v, const struct shell_limits *limits) {
+    struct reports all = collect_reports(v);
+    add_replicas(v, &all, limits);
     struct plan_group *groups = shell_view_alloc(v, all.count, sizeof *groups);
     v->leaders = shell_view_alloc(v, all.count, sizeof *v->leaders);
     v->snapshot.groups = groups;
@@ -161,6 +195,21 @@ const struct plan_group *shell_groups_find(const struct shell_view *v, uint64_t 
     }
     bool found = from < v->snapshot.group_count && v->snapshot.groups[from].group_id == group_id;
     return found ? &v->snapshot.groups[from] : NULL;
+}
+
+struct shell_span shell_groups_replicas(const struct shell_view *v, uint64_t group_id) {
+    struct shell_span span = {0, v->snapshot.replica_count};
+    while (span.first < span.end) {
+        uint32_t middle = span.first + (span.end - span.first) / 2;
+        if (v->snapshot.replicas[middle].group_id < group_id)
+            span.first = middle + 1;
+        else
+            span.end = middle;
+    }
+    while (span.end < v->snapshot.replica_count &&
+           v->snapshot.replicas[span.end].group_id == group_id)
+        span.end++;
+    return span;
 }
 
 const Tercet__Pb__ReplicaInfo *shell_groups_leader(const struct shell_view *v, uint64_t group_id) {

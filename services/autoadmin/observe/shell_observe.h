@@ -1,13 +1,22 @@
-/* Builds the snapshot that plan_step reads, from the nodes' reports and the catalog. */
+/* Builds the snapshot that plan_step reads. A view is made in three steps, in this order:
+ *
+ *   1. Poll every node for its census changes, and then read the changed system records. A replica
+ *      is thus never newer than the records by which it is judged to be an orphan.
+ *   2. Choose the focus from the model.
+ *   3. Ask the nodes for reports on the groups in the focus. These are newer than the records, so a
+ *      report on a table that is DELETING includes the last writes to that table.
+ */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_OBSERVE_H
 #define TC_SERVICES_AUTOADMIN_SHELL_OBSERVE_H
 
+#include "../model/model_focus.h"
 #include "catalog/catalog.h"
 #include "core/plan/plan.h"
 #include "proto/common.pb-c.h"
 #include "proto/storage.pb-c.h"
 #include "proto/system.pb-c.h"
 #include "proto/table.pb-c.h"
+#include "shell_follow.h"
 
 enum {
     SHELL_REPORT_DEADLINE_MS = 800,
@@ -21,14 +30,19 @@ struct shell_limits {
     uint64_t merge_after_ms;
 };
 
-/* All data of one round, which is freed together. Four arrays are parallel to arrays in the
- * snapshot: `descriptors` to `tables`, `leaders` to `groups`, `order_records` to `orders`, and
- * `dropped_records` to `dropped_ids`. */
+/* All data of one round, which is freed together. Several arrays are parallel to arrays in the
+ * snapshot: `descriptors`, `table_records` and `focus.tables` to `tables`, `infos` to `replicas`,
+ * `leaders` to `groups`, `partitions` and `partition_records` to `partitions`, `order_records` to
+ * `orders`, and `dropped_records` to `dropped_ids`. The partition records have no data. */
 struct shell_view {
     struct tc_arena arena;
+    struct model *model;
+    struct model_focus focus;
     struct plan_snapshot snapshot;
+    struct plan_node *nodes;             /* snapshot.nodes */
+    const struct plan_node **by_name;    /* the same, sorted */
     Tercet__Pb__NodeInfoReply **reports; /* for each node; NULL if it is unreachable */
-    struct plan_replica *replicas;       /* snapshot.replicas */
+    const Tercet__Pb__ReplicaInfo **infos;
     struct catalog_records table_records;
     struct catalog_records partition_records;
     struct catalog_records counters;
@@ -44,20 +58,20 @@ struct shell_view {
     uint32_t format_level; /* format level that the operator has enabled; 0 if never set */
 };
 
-/* Read the table records. If `whole` is set, build a full view: also poll every node and read all
- * other records. Only a full view may be used for planning. This never fails: anything that is
- * unavailable is missing from the snapshot, and plan_step accounts for that. */
-void shell_view_init(struct shell_view *v, struct catalog *system,
-                     const struct shell_limits *limits, bool whole);
+/* Step 1. This never fails: anything that is unavailable is missing from the snapshot, and
+ * plan_step accounts for that. The snapshot has no tables and groups yet, and must not be used for
+ * planning. */
+void shell_view_init(struct shell_view *v, struct shell_observer *o,
+                     const struct shell_limits *limits, uint64_t now_ns);
+/* Steps 2 and 3. */
+void shell_view_focus(struct shell_view *v, struct shell_observer *o,
+                      const struct shell_limits *limits, const struct model_focus_request *request);
 void shell_view_deinit(struct shell_view *v);
-/* Mark the replicas of each table that has just become DELETING as not fully archived. The nodes
- * are polled before the table records are read, so the nodes' reports may lack the last writes to
- * such a table. `known` holds the ids (uint64_t) of the tables that were DELETING in the previous
- * view, and this function updates it. */
-void shell_view_note_deleting(struct shell_view *v, struct tc_buf *known);
+/* Find the position of a group's placement record. Returns false if the view has none. */
+bool shell_view_partition(const struct shell_view *v, uint64_t group_id, size_t *ret_at);
 /* Find the table or global index whose groups have this table id. *ret_table is set to the table's
  * position in `descriptors`. *ret_index is set to the global index, or to NULL if the id is that of
- * the table itself. Returns false if the catalog has no such table or index. */
+ * the table itself. Returns false if the view has no such table or index. */
 bool shell_view_owner(const struct shell_view *v, uint64_t table_id, size_t *ret_table,
                       const Tercet__Pb__IndexDescriptor **ret_index);
 /* Return the entry in the node directory for node `i`, which is unreachable. The entry is matched

@@ -5,8 +5,6 @@
 #include "schema/schema.h"
 #include "shell_observe_private.h"
 
-#include <stdlib.h>
-
 static struct plan_index index_of(const Tercet__Pb__IndexDescriptor *x) {
     return (struct plan_index){.id = x->id,
                                .global = x->global,
@@ -69,22 +67,22 @@ static struct plan_table table_of(struct shell_view *v, struct tc_slice name,
                                .schema_version = d->schema_version};
 }
 
-bool shell_view_unpack_tables(struct shell_view *v) {
-    size_t count = v->table_records.count;
-    v->descriptors = shell_view_alloc(v, count, sizeof(void *));
+/* The model has already unpacked each record once. */
+void shell_view_add_tables(struct shell_view *v) {
+    size_t count = v->table_records.count = v->focus.table_count;
     struct plan_table *tables = shell_view_alloc(v, count, sizeof *tables);
+    v->table_records.at = shell_view_alloc(v, count, sizeof *v->table_records.at);
+    v->descriptors = shell_view_alloc(v, count, sizeof(void *));
     for (size_t i = 0; i < count; i++) {
-        const struct system_record *r = &v->table_records.at[i];
-        Tercet__Pb__TableDescriptor *d =
-            tercet__pb__table_descriptor__unpack(NULL, r->data.len, r->data.data);
-        if (d == NULL)
-            return false;
-        v->descriptors[i] = d;
-        tables[i] = table_of(v, r->name, d);
+        const struct system_record *r = v->focus.tables[i].table->record;
+        v->table_records.at[i] = *r;
+        v->descriptors[i] =
+            model_unpack(&v->arena, &tercet__pb__table_descriptor__descriptor, r->data);
+        tables[i] = table_of(v, r->name, v->descriptors[i]);
+        tables[i].partial = !v->focus.tables[i].whole;
     }
     v->snapshot.tables = tables;
     v->snapshot.table_count = (uint32_t)count;
-    return true;
 }
 
 static void add_range(const Tercet__Pb__Partition *p, struct plan_partition *out) {
@@ -96,28 +94,35 @@ static void add_range(const Tercet__Pb__Partition *p, struct plan_partition *out
         out->last_hash--;
 }
 
-bool shell_view_unpack_partitions(struct shell_view *v) {
-    size_t count = v->partition_records.count;
-    v->partitions = shell_view_alloc(v, count, sizeof(void *));
-    struct plan_partition *plans = shell_view_alloc(v, count, sizeof *plans);
-    for (size_t i = 0; i < count; i++) {
-        const struct system_record *r = &v->partition_records.at[i];
-        Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, r->data.len, r->data.data);
-        if (p == NULL)
-            return false;
-        v->partitions[i] = p;
-        plans[i] = (struct plan_partition){
-            .group_id = p->group_id, .table_id = p->table_id, .epoch = p->epoch};
-        add_range(p, &plans[i]);
-        for (size_t m = 0; m < p->n_members && m < PLAN_REPLICAS_PER_GROUP; m++) {
-            plans[i].nodes[m] = tc_slice_str(p->members[m]->node);
-            plans[i].stores[m] = proto_slice(p->members[m]->store_uuid);
-            plans[i].replica_ids[m] = p->members[m]->replica_id;
-        }
+static struct plan_partition partition_of(const Tercet__Pb__Partition *p) {
+    struct plan_partition plan = {
+        .group_id = p->group_id, .table_id = p->table_id, .epoch = p->epoch};
+    add_range(p, &plan);
+    for (size_t m = 0; m < p->n_members && m < PLAN_REPLICAS_PER_GROUP; m++) {
+        plan.nodes[m] = tc_slice_str(p->members[m]->node);
+        plan.stores[m] = proto_slice(p->members[m]->store_uuid);
+        plan.replica_ids[m] = p->members[m]->replica_id;
     }
+    return plan;
+}
+
+void shell_view_add_partitions(struct shell_view *v) {
+    size_t most = v->focus.group_count, count = 0;
+    struct plan_partition *plans = shell_view_alloc(v, most, sizeof *plans);
+    struct system_record *records = shell_view_alloc(v, most, sizeof *records);
+    v->partitions = shell_view_alloc(v, most, sizeof(void *));
+    for (size_t i = 0; i < most; i++) {
+        const struct model_group *g = v->focus.groups[i];
+        if (g->record == NULL)
+            continue;
+        records[count].name = model_id_name(g->id, shell_view_alloc(v, MODEL_NAME_BYTES, 1));
+        v->partitions[count] = model_placement(v->model, g, &v->arena, &records[count].version);
+        plans[count] = partition_of(v->partitions[count]);
+        count++;
+    }
+    v->partition_records = (struct catalog_records){.at = records, .count = count};
     v->snapshot.partitions = plans;
     v->snapshot.partition_count = (uint32_t)count;
-    return true;
 }
 
 /* A move request that cannot be unpacked gets no nodes, so the plan drops it. */
@@ -140,13 +145,8 @@ void shell_view_add_orders(struct shell_view *v) {
 /* The record's name is the table id in decimal. An invalid name gives id 0, which no table has. */
 void shell_view_add_dropped(struct shell_view *v) {
     uint64_t *ids = shell_view_alloc(v, v->dropped_records.count, sizeof *ids);
-    for (size_t i = 0; i < v->dropped_records.count; i++) {
-        char text[24] = "";
-        struct tc_slice name = v->dropped_records.at[i].name;
-        if (name.len < sizeof text)
-            memcpy(text, name.data, name.len);
-        ids[i] = strtoull(text, NULL, 10);
-    }
+    for (size_t i = 0; i < v->dropped_records.count; i++)
+        ids[i] = model_name_id(v->dropped_records.at[i].name);
     v->snapshot.dropped_ids = ids;
     v->snapshot.dropped_count = (uint32_t)v->dropped_records.count;
 }

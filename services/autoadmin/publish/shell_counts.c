@@ -1,90 +1,20 @@
 #include "shell_counts.h"
 
 #include "../observe/shell_groups.h"
-#include "base/assert.h"
-#include "catalog/reshape.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 
-#include <stdlib.h>
-
 enum {
-    INDEXES_MAX = 32
+    INDEXES_MAX = 32,
+    DELETES_MAX = 128, /* per pass */
 };
 
-struct written {
-    uint64_t table_id;
-    uint64_t version; /* version of the record; 0 if there is none */
+/* A TableCount and the memory that it points to. */
+struct counted {
     Tercet__Pb__TableCount count;
     Tercet__Pb__IndexCount indexes[INDEXES_MAX];
     Tercet__Pb__IndexCount *list[INDEXES_MAX];
-    bool seen; /* its table is in the catalog */
 };
-
-/* ---- cache of the written records ---- */
-
-static struct written *find_or_add_entry(struct shell_counts *k, uint64_t table_id) {
-    struct written *w = tc_map_get(&k->written, tc_map_u64_key(&table_id));
-    if (w)
-        return w;
-    w = calloc(1, sizeof *w);
-    TC_ASSERT(w != NULL);
-    w->table_id = table_id;
-    tercet__pb__table_count__init(&w->count);
-    tc_map_put(&k->written, tc_map_u64_key(&table_id), w);
-    return w;
-}
-
-static void copy_count(struct written *w, const Tercet__Pb__TableCount *m) {
-    w->count = *m;
-    w->count.n_indexes = m->n_indexes < INDEXES_MAX ? m->n_indexes : INDEXES_MAX;
-    for (size_t i = 0; i < w->count.n_indexes; i++) {
-        w->indexes[i] = *m->indexes[i];
-        w->list[i] = &w->indexes[i];
-    }
-    w->count.indexes = w->list;
-}
-
-static void forget_all(struct shell_counts *k) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (tc_map_next(&k->written, &at, &key, &value))
-        free(value);
-    tc_map_deinit(&k->written);
-    k->written = (struct tc_map){0};
-    k->loaded = false;
-}
-
-void shell_counts_deinit(struct shell_counts *k) {
-    forget_all(k);
-}
-
-/* A record that cannot be unpacked is overwritten later. */
-static tc_err load_records(struct shell_counts *k, struct catalog *c) {
-    struct tc_arena arena = {0};
-    struct catalog_records records = {0};
-    if (k->loaded)
-        return TC_OK;
-    tc_err err = catalog_read(c, SYSTEM_KIND_COUNT, &arena, &records);
-    for (size_t i = 0; err == TC_OK && i < records.count; i++) {
-        const struct system_record *r = &records.at[i];
-        char text[24] = "";
-        if (r->name.len < sizeof text)
-            memcpy(text, r->name.data, r->name.len);
-        struct written *w = find_or_add_entry(k, strtoull(text, NULL, 10));
-        w->version = r->version;
-        Tercet__Pb__TableCount *m =
-            tercet__pb__table_count__unpack(NULL, r->data.len, r->data.data);
-        if (m == NULL)
-            continue;
-        copy_count(w, m);
-        tercet__pb__table_count__free_unpacked(m, NULL);
-    }
-    tc_arena_deinit(&arena);
-    k->loaded = err == TC_OK;
-    return err;
-}
 
 /* ---- counts in the view ---- */
 
@@ -121,9 +51,8 @@ static bool add_local(const struct shell_view *v, const Tercet__Pb__TableDescrip
 }
 
 static bool count_table(const struct shell_view *v, const Tercet__Pb__TableDescriptor *d,
-                        struct written *ret_seen) {
+                        struct counted *ret_seen) {
     struct shell_counts_sum sum;
-    *ret_seen = (struct written){.table_id = d->table_id};
     tercet__pb__table_count__init(&ret_seen->count);
     if (!shell_counts_sum(v, d->group_ids, d->n_group_ids, &sum))
         return false;
@@ -157,85 +86,51 @@ static bool same_counts(const Tercet__Pb__TableCount *a, const Tercet__Pb__Table
 
 /* ---- writing ---- */
 
-static tc_err write_count(struct catalog *c, struct written *w, struct written *seen) {
-    char name[24];
+/* A record that cannot be unpacked counts as empty. */
+static tc_err publish_table(struct catalog *c, struct shell_view *v, size_t table) {
+    static const Tercet__Pb__TableCount empty = TERCET__PB__TABLE_COUNT__INIT;
+    const Tercet__Pb__TableDescriptor *d = v->descriptors[table];
+    struct counted seen;
+    char text[MODEL_NAME_BYTES];
+    if (d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING || !count_table(v, d, &seen))
+        return TC_OK;
+    struct tc_slice name = model_id_name(d->table_id, text);
+    const struct system_record *old = model_get(v->model, MODEL_COUNT, name);
+    const Tercet__Pb__TableCount *known =
+        old ? model_unpack(&v->arena, &tercet__pb__table_count__descriptor, old->data) : NULL;
+    known = known ? known : &empty;
+    if (seen.count.schema_version == known->schema_version &&
+        (!v->focus.tables[table].counted || same_counts(&seen.count, known)))
+        return TC_OK;
     struct tc_buf data = {0};
-    catalog_reshape_record_name(w->table_id, name);
-    seen->count.counted_ms = posix_wall_ms();
-    seen->count.indexes = seen->list;
-    proto_append(&data, &seen->count.base);
-    struct system_record r = {TC_SLICE_LIT(SYSTEM_KIND_COUNT), tc_slice_str(name), w->version + 1,
+    uint64_t version = old ? old->version : 0;
+    seen.count.counted_ms = posix_wall_ms();
+    proto_append(&data, &seen.count.base);
+    struct system_record r = {TC_SLICE_LIT(SYSTEM_KIND_COUNT), name, version + 1,
                               tc_buf_slice(&data)};
-    tc_err err = catalog_write(c, &r, w->version);
+    tc_err err = catalog_write(c, &r, version);
     tc_buf_deinit(&data);
-    if (err != TC_OK)
-        return err;
-    w->version++;
-    copy_count(w, &seen->count);
+    return err == TC_ESTALE ? TC_OK : err; /* another autoadmin has just written it */
+}
+
+/* Delete the records that outlived their tables. */
+static tc_err delete_leftovers(struct catalog *c, struct shell_view *v) {
+    size_t count = 0, deleted = 0;
+    const struct system_record *all = model_list(v->model, MODEL_COUNT, &v->arena, &count);
+    for (size_t i = 0; i < count && deleted < DELETES_MAX; i++) {
+        if (model_table(v->model, model_name_id(all[i].name)))
+            continue;
+        tc_err err = catalog_delete(c, SYSTEM_KIND_COUNT, all[i].name, all[i].version);
+        if (err != TC_OK && err != TC_ESTALE)
+            return err;
+        deleted++;
+    }
     return TC_OK;
 }
 
-/* Delete the records of tables that no longer exist. */
-static tc_err drop_unseen(struct shell_counts *k, struct catalog *c) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    tc_err err = TC_OK;
-    while (err == TC_OK && tc_map_next(&k->written, &at, &key, &value)) {
-        struct written *w = value;
-        char name[24];
-        if (w->seen || w->version == 0)
-            continue;
-        catalog_reshape_record_name(w->table_id, name);
-        err = catalog_delete(c, SYSTEM_KIND_COUNT, tc_slice_str(name), w->version);
-        if (err == TC_OK)
-            w->version = 0;
-    }
-    return err;
-}
-
-static void mark_unseen(struct shell_counts *k) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (tc_map_next(&k->written, &at, &key, &value))
-        ((struct written *)value)->seen = false;
-}
-
-static tc_err write_changed_counts(struct shell_counts *k, struct catalog *c,
-                                   const struct shell_view *v, bool due, bool *ret_all) {
-    unsigned writes = 0;
-    *ret_all = true;
-    mark_unseen(k);
-    for (size_t i = 0; i < v->table_records.count; i++) {
-        const Tercet__Pb__TableDescriptor *d = v->descriptors[i];
-        struct written seen, *w = d->table_id ? find_or_add_entry(k, d->table_id) : NULL;
-        if (w == NULL)
-            continue;
-        w->seen = true;
-        if (d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING || !count_table(v, d, &seen))
-            continue;
-        bool schema = seen.count.schema_version != w->count.schema_version;
-        if (!schema && (!due || same_counts(&seen.count, &w->count)))
-            continue;
-        if (writes++ == SHELL_COUNTS_WRITES_MAX) {
-            *ret_all = false;
-            continue;
-        }
-        TC_TRY(write_count(c, w, &seen));
-    }
-    return drop_unseen(k, c);
-}
-
-tc_err shell_counts_publish(struct shell_counts *k, struct catalog *c, const struct shell_view *v,
-                            uint64_t interval_ms, uint64_t now_ns) {
-    bool all = true;
-    bool due = k->written_ns == 0 || now_ns - k->written_ns >= interval_ms * 1000000;
-    TC_TRY(load_records(k, c));
-    tc_err err = write_changed_counts(k, c, v, due, &all);
-    if (err == TC_ESTALE)
-        forget_all(k); /* another autoadmin wrote them, so reload the cache */
-    if (err == TC_OK && due && all)
-        k->written_ns = now_ns;
-    return err == TC_ESTALE ? TC_OK : err;
+tc_err shell_counts_publish(struct catalog *c, struct shell_view *v) {
+    for (size_t i = 0; i < v->focus.table_count; i++)
+        if (v->focus.tables[i].whole)
+            TC_TRY(publish_table(c, v, i));
+    return v->focus.pass_ended ? delete_leftovers(c, v) : TC_OK;
 }

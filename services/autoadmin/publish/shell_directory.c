@@ -1,7 +1,7 @@
 #include "shell_directory.h"
 
-#include "../shell_fan.h"
 #include "base/minmax.h"
+#include "catalog/fan.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 
@@ -21,25 +21,9 @@ static Tercet__Pb__DirectoryState state_of(const struct plan_node *n) {
                          : TERCET__PB__DIRECTORY_STATE__DIRECTORY_UP;
 }
 
-static bool has_member(const Tercet__Pb__Partition *p, struct tc_slice store) {
-    for (size_t i = 0; p && i < p->n_members; i++)
-        if (tc_slice_eq(proto_slice(p->members[i]->store_uuid), store))
-            return true;
-    return false;
-}
-
 /* An unreachable node that was completely drained is considered removed. */
 static bool is_gone(const struct shell_view *v, size_t i, struct tc_slice store) {
-    const struct plan_node *n = &v->snapshot.nodes[i];
-    if (!n->draining)
-        return false;
-    for (size_t k = 0; k < v->partition_records.count; k++)
-        if (has_member(v->partitions[k], store))
-            return false;
-    for (size_t k = 0; k < PLAN_REPLICAS_PER_GROUP; k++)
-        if (tc_slice_eq(v->snapshot.system.nodes[k], n->name))
-            return false;
-    return true;
+    return v->snapshot.nodes[i].draining && !model_places_on(v->model, store);
 }
 
 static void draft_node(struct draft *d, const struct catalog *c, const struct shell_view *v,
@@ -58,7 +42,7 @@ static void draft_node(struct draft *d, const struct catalog *c, const struct sh
         n->node = r->node;
         n->zone = r->zone;
         n->store_uuid = r->store_uuid;
-        n->replicas = (uint32_t)r->n_replicas;
+        n->replicas = v->snapshot.nodes[i].replica_count;
         n->disk_free_bytes = r->disk_free_bytes;
     }
     d->list[d->directory.n_nodes++] = n;
@@ -133,7 +117,8 @@ static tc_err record_directory(struct shell_directory *d, struct catalog *c,
     proto_append(&data, &draft->directory.base);
     struct system_record r = {TC_SLICE_LIT(SYSTEM_KIND_DIRECTORY), TC_SLICE_LIT("nodes"), version,
                               tc_buf_slice(&data)};
-    tc_err err = catalog_write(c, &r, v->directory_version);
+    tc_err err = data.len > SHELL_DIRECTORY_BYTES_MAX ? TC_ELIMIT
+                                                      : catalog_write(c, &r, v->directory_version);
     tc_buf_deinit(&data);
     if (err == TC_OK)
         d->recorded_ns = now_ns;
@@ -143,18 +128,22 @@ static tc_err record_directory(struct shell_directory *d, struct catalog *c,
 /* Send the directory to the nodes that do not report its version. */
 static void push_directory(struct shell_directory *d, const struct catalog *c, struct shell_view *v,
                            const struct draft *draft, uint64_t now_ns) {
-    struct shell_fan_response *answers = shell_view_alloc(v, c->addr_count, sizeof *answers);
-    bool *to = shell_view_alloc(v, c->addr_count, sizeof *to);
+    struct catalog_response *responses = shell_view_alloc(v, c->addr_count, sizeof *responses);
+    const char **addrs = shell_view_alloc(v, c->addr_count, sizeof(char *));
     struct tc_buf payload = {0};
     proto_append(&payload, &draft->directory.base);
     for (size_t i = 0; i < c->addr_count; i++)
-        to[i] = v->reports[i] && v->reports[i]->directory_version != draft->directory.version;
-    shell_fan(c, to, "/tercet.Storage/SetDirectory", tc_buf_slice(&payload),
-              SHELL_DIRECTORY_DEADLINE_MS, answers);
+        if (v->reports[i] && v->reports[i]->directory_version != draft->directory.version)
+            addrs[i] = c->addrs[i];
+    const struct catalog_fan fan = {.rpc = c->rpc,
+                                    .method = "/tercet.Storage/SetDirectory",
+                                    .request = tc_buf_slice(&payload),
+                                    .deadline_ms = SHELL_DIRECTORY_DEADLINE_MS};
+    catalog_fan(&fan, addrs, c->addr_count, responses);
     d->refused_count = 0;
     for (size_t i = 0; i < c->addr_count; i++) {
-        d->refused_count += answers[i].err != TC_OK;
-        tc_buf_deinit(&answers[i].payload);
+        d->refused_count += responses[i].err != TC_OK;
+        tc_buf_deinit(&responses[i].payload);
     }
     tc_buf_deinit(&payload);
     d->pushed_version = draft->directory.version;

@@ -19,6 +19,7 @@ enum {
     SHELL_DIRECTORY_COUNTERS_MS = 5000,
     SHELL_DIRECTORY_NODE_MS = 60, /* that time is also at least this much per node */
     SHELL_DIRECTORY_DEADLINE_MS = 800,
+    SHELL_DIRECTORY_BYTES_MAX = 399 * 1024, /* its record is one item */
 };
 
 struct shell_directory {
@@ -28,10 +29,10 @@ struct shell_directory {
     uint32_t refused_count; /* nodes for which the last push failed */
 };
 
-/* If an update is due, build the node directory from a full view, write its system record, and push
+/* If an update is due, build the node directory from the view, write its system record, and push
  * it to the storage nodes.
- * Errors: TC_ESTALE if another autoadmin wrote the record first, or the error of the write. The
- * next round retries. */
+ * Errors: TC_ESTALE if another autoadmin wrote the record first, TC_ELIMIT if the directory is too
+ * large, or the error of the write. The next round retries. */
 TC_MUST_USE tc_err shell_directory_publish(struct shell_directory *d, struct catalog *c,
                                            struct shell_view *v, const struct shell_limits *limits,
                                            uint64_t now_ns);

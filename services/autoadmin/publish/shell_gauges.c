@@ -76,37 +76,40 @@ static uint64_t log_bytes(const Tercet__Pb__ReplicaInfo *r) {
     return r->log_bytes;
 }
 
-static const char *table_of(const struct shell_view *v, uint64_t table_id) {
-    const Tercet__Pb__IndexDescriptor *index;
-    size_t table;
-    return shell_view_owner(v, table_id, &table, &index) ? v->descriptors[table]->name : "";
+static bool is_passed(const struct shell_view *v, uint64_t table_id) {
+    const struct model_table *t = model_table(v->model, table_id);
+    return t ? t->focus_at && v->focus.tables[t->focus_at - 1].passed
+             : table_id == SYSTEM_TABLE_ID && v->focus.pass_began;
 }
 
-/* Export the groups with the largest values, found by insertion sort into a short list. */
-static void set_largest(struct daemon_metric *family, const struct shell_view *v,
-                        group_value *value_of) {
-    struct {
-        const struct plan_group *group;
-        uint64_t value;
-    } top[SHELL_GAUGE_GROUPS + 1];
-    size_t count = 0;
+/* Keep the groups with the largest values, by insertion sort into a short list. */
+static void note_largest(struct shell_gauge_top *top, const struct shell_view *v,
+                         group_value *value_of) {
     for (uint32_t i = 0; i < v->snapshot.group_count; i++) {
+        const struct plan_group *g = &v->snapshot.groups[i];
         uint64_t value = value_of(v->leaders[i]);
-        size_t at = count;
-        if (value == 0 || (count == SHELL_GAUGE_GROUPS && value <= top[count - 1].value))
+        size_t at = top->count;
+        if (value == 0 || (at == SHELL_GAUGE_GROUPS && value <= top->at[at - 1].value) ||
+            !is_passed(v, g->table_id))
             continue;
-        for (; at > 0 && top[at - 1].value < value; at--)
-            top[at] = top[at - 1];
-        top[at].group = &v->snapshot.groups[i];
-        top[at].value = value;
-        count += count < SHELL_GAUGE_GROUPS;
+        for (; at > 0 && top->at[at - 1].value < value; at--)
+            top->at[at] = top->at[at - 1];
+        top->at[at] = (struct shell_gauge_group){g->group_id, g->table_id, value};
+        top->count += top->count < SHELL_GAUGE_GROUPS;
     }
-    for (size_t i = 0; i < count; i++) {
-        char gid[24];
-        snprintf(gid, sizeof gid, "%" PRIu64, top[i].group->group_id);
-        daemon_metric_set_in(family, table_of(v, top[i].group->table_id), gid,
-                             (int64_t)top[i].value);
+}
+
+static void set_largest(struct daemon_metric *family, const struct model *model,
+                        struct shell_gauge_top *top) {
+    for (size_t i = 0; i < top->count; i++) {
+        const struct model_table *t = model_table(model, top->at[i].table_id);
+        char table[SYSTEM_NAME_BYTES_MAX + 1] = "", gid[24];
+        if (t)
+            snprintf(table, sizeof table, "%.*s", TC_SLICE_ARGS(t->record->name));
+        snprintf(gid, sizeof gid, "%" PRIu64, top->at[i].group_id);
+        daemon_metric_set_in(family, table, gid, (int64_t)top->at[i].value);
     }
+    top->count = 0;
 }
 
 /* ---- by node */
@@ -117,16 +120,8 @@ static void set_draining(struct daemon_metric *family, const struct shell_view *
             daemon_metric_set_in(family, v->reports[i]->node, NULL, 1);
 }
 
-void shell_gauges_set(const struct autoadmin_metrics *m, const struct shell_view *v) {
-    for (size_t i = 0; v && i < v->table_records.count; i++)
-        if (v->descriptors[i]->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING)
-            set_table(m, v, v->descriptors[i]);
-    if (v) {
-        set_largest(m->group_replica_lag_entries, v, replica_lag);
-        set_largest(m->group_archive_lag_entries, v, archive_lag);
-        set_largest(m->group_log_bytes, v, log_bytes);
-        set_draining(m->node_draining, v);
-    }
+/* Remove the series of tables and groups that were not set since the last call. */
+static void sweep_pass(const struct autoadmin_metrics *m) {
     struct daemon_metric *const families[] = {
         m->table_items,
         m->table_bytes,
@@ -137,8 +132,33 @@ void shell_gauges_set(const struct autoadmin_metrics *m, const struct shell_view
         m->group_replica_lag_entries,
         m->group_archive_lag_entries,
         m->group_log_bytes,
-        m->node_draining,
     };
     for (size_t i = 0; i < sizeof families / sizeof families[0]; i++)
         daemon_metric_sweep(families[i]);
+}
+
+void shell_gauges_set(struct shell_gauges *g, const struct autoadmin_metrics *m,
+                      const struct shell_view *v) {
+    for (size_t i = 0; i < v->focus.table_count; i++)
+        if (v->focus.tables[i].whole &&
+            v->descriptors[i]->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING)
+            set_table(m, v, v->descriptors[i]);
+    set_draining(m->node_draining, v);
+    daemon_metric_sweep(m->node_draining);
+    note_largest(&g->replica_lag, v, replica_lag);
+    note_largest(&g->archive_lag, v, archive_lag);
+    note_largest(&g->log_bytes, v, log_bytes);
+    if (!v->focus.pass_ended)
+        return;
+    set_largest(m->group_replica_lag_entries, v->model, &g->replica_lag);
+    set_largest(m->group_archive_lag_entries, v->model, &g->archive_lag);
+    set_largest(m->group_log_bytes, v->model, &g->log_bytes);
+    sweep_pass(m);
+}
+
+void shell_gauges_clear(struct shell_gauges *g, const struct autoadmin_metrics *m) {
+    *g = (struct shell_gauges){0};
+    daemon_metric_sweep(m->node_draining);
+    sweep_pass(m);
+    sweep_pass(m); /* for the series that an unfinished pass has set */
 }

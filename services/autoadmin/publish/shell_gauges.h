@@ -14,8 +14,25 @@ enum {
     SHELL_GAUGE_GROUPS = 20
 };
 
-/* Set the gauges from a full view. Pass NULL to remove them when another autoadmin holds the lease.
- */
-void shell_gauges_set(const struct autoadmin_metrics *m, const struct shell_view *v);
+/* The groups with the largest values that the current pass has seen, in descending order. */
+struct shell_gauge_top {
+    struct shell_gauge_group {
+        uint64_t group_id;
+        uint64_t table_id;
+        uint64_t value;
+    } at[SHELL_GAUGE_GROUPS + 1];
+    size_t count;
+};
+
+struct shell_gauges {
+    struct shell_gauge_top replica_lag, archive_lag, log_bytes;
+};
+
+/* Set the gauges of the nodes and of the tables in the focus. At the end of a pass, set those of
+ * the groups, and remove those of the tables that it did not find. */
+void shell_gauges_set(struct shell_gauges *g, const struct autoadmin_metrics *m,
+                      const struct shell_view *v);
+/* Remove all gauges, because another autoadmin holds the lease. */
+void shell_gauges_clear(struct shell_gauges *g, const struct autoadmin_metrics *m);
 
 #endif

@@ -1,6 +1,5 @@
 #include "shell_orders.h"
 
-#include "base/assert.h"
 #include "shell_orders_private.h"
 
 enum {
@@ -12,52 +11,26 @@ enum {
 
 /* Returns false if the record is not understood. It is then not executed, and stays in the catalog
  * for the operator (`tercet orders`). */
-static bool unpack_order(struct shell_order *o, const struct system_record *r) {
-    Tercet__Pb__ReshapeOrder *m =
-        tercet__pb__reshape_order__unpack(NULL, r->data.len, r->data.data);
+static bool unpack_order(struct shell_view *v, struct shell_order *o,
+                         const struct system_record *r) {
+    const Tercet__Pb__ReshapeOrder *m =
+        model_unpack(&v->arena, &tercet__pb__reshape_order__descriptor, r->data);
     if (m == NULL)
         return false;
     bool merge = m->kind == TERCET__PB__RESHAPE_KIND__RESHAPE_MERGE;
     bool known = (unsigned)m->kind <= (unsigned)RESHAPE_MERGE &&
                  m->n_parents == (merge ? 2u : 1u) && m->n_children <= RESHAPE_CHILDREN_MAX &&
                  (unsigned)m->step < (unsigned)RESHAPE_STEPS;
-    if (!known) {
-        tercet__pb__reshape_order__free_unpacked(m, NULL);
+    if (!known)
         return false;
-    }
-    *o = (struct shell_order){.message = *m, .unpacked = m, .name = r->name, .version = r->version};
+    *o = (struct shell_order){.message = *m, .name = r->name, .version = r->version};
     for (size_t i = 0; i < m->n_children; i++)
         o->children[i] = m->children[i];
     o->message.children = o->children;
     return true;
 }
 
-void shell_orders_read(struct shell_orders *o, struct catalog *c) {
-    struct catalog_records records = {0};
-    *o = (struct shell_orders){0};
-    if (catalog_read(c, SYSTEM_KIND_RESHAPE, &o->arena, &records) != TC_OK)
-        return;
-    o->at = tc_arena_calloc(&o->arena, records.count + 1, sizeof *o->at);
-    TC_ASSERT(o->at != NULL); /* the arena has no limit */
-    for (size_t i = 0; i < records.count; i++) {
-        struct shell_order *order = &o->at[o->count];
-        if (!unpack_order(order, &records.at[i]))
-            continue;
-        o->count++;
-        enum reshape_step step = (enum reshape_step)order->message.step;
-        o->open_count += !reshape_is_closed(step);
-        o->urgent = o->urgent || reshape_is_urgent(step);
-    }
-}
-
-void shell_orders_free(struct shell_orders *o) {
-    for (size_t i = 0; i < o->count; i++)
-        tercet__pb__reshape_order__free_unpacked(o->at[i].unpacked, NULL);
-    tc_arena_deinit(&o->arena);
-    *o = (struct shell_orders){0};
-}
-
-void shell_orders_note(const struct shell_orders *o, struct shell_view *v) {
+static void note_in_snapshot(const struct shell_orders *o, struct shell_view *v) {
     uint64_t *open = shell_view_alloc(v, o->count * RESHAPE_PARENTS_MAX, sizeof *open);
     uint64_t *refused = shell_view_alloc(v, o->count * RESHAPE_PARENTS_MAX, sizeof *refused);
     uint32_t open_count = 0, refused_count = 0;
@@ -73,6 +46,33 @@ void shell_orders_note(const struct shell_orders *o, struct shell_view *v) {
     v->snapshot.reshaped_count = open_count;
     v->snapshot.refused = refused;
     v->snapshot.refused_count = refused_count;
+}
+
+/* A closed operation may have left a record behind if its table is gone. */
+static void ask_for_focus(struct model *m, const Tercet__Pb__ReshapeOrder *order) {
+    enum reshape_step step = (enum reshape_step)order->step;
+    struct model_table *t = model_table(m, order->table_id);
+    if (t && reshape_is_urgent(step))
+        model_hurry(m, t);
+    else if (t == NULL || !reshape_is_closed(step))
+        model_watch(m, order->table_id);
+}
+
+void shell_orders_read(struct shell_orders *o, struct shell_view *v) {
+    size_t count = 0;
+    const struct system_record *records = model_list(v->model, MODEL_RESHAPE, &v->arena, &count);
+    *o = (struct shell_orders){.at = shell_view_alloc(v, count, sizeof *o->at)};
+    for (size_t i = 0; i < count; i++) {
+        struct shell_order *order = &o->at[o->count];
+        if (!unpack_order(v, order, &records[i]))
+            continue;
+        o->count++;
+        enum reshape_step step = (enum reshape_step)order->message.step;
+        o->open_count += !reshape_is_closed(step);
+        o->urgent = o->urgent || reshape_is_urgent(step);
+        ask_for_focus(v->model, &order->message);
+    }
+    note_in_snapshot(o, v);
 }
 
 /* ---- one operation */
@@ -156,9 +156,17 @@ static void advance_order(struct shell_order *o, struct catalog *c, const struct
     }
 }
 
+/* Return true if the view has everything on which the operation's next step depends. */
+static bool is_in_view(const struct shell_order *o, const struct shell_view *v) {
+    const struct model_table *t = model_table(v->model, o->message.table_id);
+    return t == NULL || reshape_is_closed((enum reshape_step)o->message.step) ||
+           (t->focus_at != 0 && v->focus.tables[t->focus_at - 1].whole);
+}
+
 void shell_orders_step(struct shell_orders *o, struct catalog *c, const struct shell_view *v,
                        struct daemon_log *log, uint32_t *ret_done, uint32_t *ret_failed) {
     *ret_done = *ret_failed = 0;
     for (size_t i = 0; i < o->count; i++)
-        advance_order(&o->at[i], c, v, log, ret_done, ret_failed);
+        if (is_in_view(&o->at[i], v))
+            advance_order(&o->at[i], c, v, log, ret_done, ret_failed);
 }

@@ -159,10 +159,9 @@ static tc_err delete_copies(const struct shell_order *o, struct catalog *c,
     tc_err first = TC_OK;
     request.group_id = o->message.parents[a->index];
     request.retired = !a->sole;
-    for (uint32_t i = 0; i < v->snapshot.replica_count; i++) {
+    struct shell_span span = shell_groups_replicas(v, request.group_id);
+    for (uint32_t i = span.first; i < span.end; i++) {
         const struct plan_replica *r = &v->snapshot.replicas[i];
-        if (r->group_id != request.group_id)
-            continue;
         tc_err err =
             shell_control(c, r->node_index, "/tercet.Storage/DeleteReplica", &request.base);
         if (first == TC_OK && err != TC_ENOTFOUND)
@@ -172,11 +171,11 @@ static tc_err delete_copies(const struct shell_order *o, struct catalog *c,
 }
 
 static tc_err forget_partition(struct catalog *c, const struct shell_view *v, uint64_t group_id) {
-    for (size_t i = 0; i < v->partition_records.count; i++)
-        if (v->partitions[i]->group_id == group_id)
-            return catalog_delete(c, SYSTEM_KIND_PARTITION, v->partition_records.at[i].name,
-                                  v->partition_records.at[i].version);
-    return TC_OK;
+    size_t at;
+    if (!shell_view_partition(v, group_id, &at))
+        return TC_OK;
+    const struct system_record *r = &v->partition_records.at[at];
+    return catalog_delete(c, SYSTEM_KIND_PARTITION, r->name, r->version);
 }
 
 tc_err shell_order_act(struct shell_order *o, struct catalog *c, const struct shell_view *v,

@@ -15,9 +15,9 @@ static bool has_member_on(const struct plan_group *g, uint32_t node) {
 }
 
 static bool holds_replica(const struct shell_view *v, uint32_t node, uint64_t group_id) {
-    for (uint32_t i = 0; i < v->snapshot.replica_count; i++)
-        if (v->snapshot.replicas[i].node_index == node &&
-            v->snapshot.replicas[i].group_id == group_id)
+    struct shell_span span = shell_groups_replicas(v, group_id);
+    for (uint32_t i = span.first; i < span.end; i++)
+        if (v->snapshot.replicas[i].node_index == node)
             return true;
     return false;
 }

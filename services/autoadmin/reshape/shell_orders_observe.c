@@ -6,13 +6,10 @@
 
 static const Tercet__Pb__ReplicaInfo *replica_on(const struct shell_view *v, uint32_t node,
                                                  uint64_t group_id, uint32_t replica_id) {
-    const Tercet__Pb__NodeInfoReply *r = node == PLAN_NODE_NONE ? NULL : v->reports[node];
-    for (size_t i = 0; r && i < r->n_replicas; i++) {
-        const Tercet__Pb__ReplicaInfo *info = r->replicas[i];
-        if (info->partition && info->partition->group_id == group_id &&
-            info->replica_id == replica_id)
-            return info;
-    }
+    struct shell_span span = shell_groups_replicas(v, group_id);
+    for (uint32_t i = span.first; i < span.end; i++)
+        if (v->snapshot.replicas[i].node_index == node && v->infos[i]->replica_id == replica_id)
+            return v->infos[i];
     return NULL;
 }
 
@@ -32,21 +29,6 @@ static void count_members(const struct shell_view *v, const Tercet__Pb__ReplicaI
         g->present += r && !starts_with(r->state, "building");
         g->durable += r && (starts_with(r->state, "ok") || starts_with(r->state, "stalled"));
     }
-}
-
-/* If any replica has applied the seal, the seal is committed. */
-static bool is_sealed(const struct shell_view *v, uint64_t group_id) {
-    bool sealed = false;
-    for (size_t i = 0; i < v->snapshot.node_count; i++)
-        for (size_t k = 0; v->reports[i] && k < v->reports[i]->n_replicas; k++) {
-            const Tercet__Pb__ReplicaInfo *r = v->reports[i]->replicas[k];
-            if (r->partition == NULL || r->partition->group_id != group_id)
-                continue;
-            sealed |= r->split && r->split->state >= TERCET__PB__SPLIT_STATE__SPLIT_MADE;
-            sealed |= r->seal && r->seal->state == TERCET__PB__SEAL_STATE__SEAL_DONE;
-            sealed |= r->merge && r->merge->state >= TERCET__PB__MERGE_STATE__MERGE_MADE;
-        }
-    return sealed;
 }
 
 /* The table that owns the groups, and its index if they belong to one. */
@@ -85,11 +67,12 @@ static struct reshape_group observe_group(const struct shell_view *v, uint64_t g
     const Tercet__Pb__ReplicaInfo *leader = shell_groups_leader(v, group_id);
     if (leader)
         count_members(v, leader, &g);
-    for (uint32_t i = 0; i < v->snapshot.replica_count; i++)
-        g.holders += v->snapshot.replicas[i].group_id == group_id;
-    g.sealed = is_sealed(v, group_id);
-    for (size_t i = 0; i < v->partition_records.count; i++)
-        g.recorded = g.recorded || v->partitions[i]->group_id == group_id;
+    struct shell_span span = shell_groups_replicas(v, group_id);
+    size_t at;
+    g.holders = span.end - span.first;
+    for (uint32_t i = span.first; i < span.end; i++) /* an applied seal is committed */
+        g.sealed = g.sealed || census_is_retired(v->infos[i]);
+    g.recorded = shell_view_partition(v, group_id, &at);
     g.listed = is_listed(owner, group_id);
     return g;
 }
@@ -97,19 +80,22 @@ static struct reshape_group observe_group(const struct shell_view *v, uint64_t g
 struct reshape_view shell_order_observe(const struct shell_order *o, const struct shell_view *v) {
     const Tercet__Pb__ReshapeOrder *m = &o->message;
     const struct owner owner = find_owner(v, m->table_id);
-    bool goes = owner_has(&owner, TERCET__PB__TABLE_STATUS__TABLE_DELETING);
+    bool goes = model_table(v->model, m->table_id) == NULL ||
+                owner_has(&owner, TERCET__PB__TABLE_STATUS__TABLE_DELETING);
     struct reshape_view seen = {
         .kind = (enum reshape_kind)m->kind,
         .step = (enum reshape_step)m->step,
         .step_age_ms = reshape_age_ms(m->step_ms, posix_wall_ms()),
         .reserved = m->n_children > 0,
-        .table_goes = owner.table == NULL || goes,
+        .table_goes = goes,
         .table_serves =
             owner.table && !goes && !owner_has(&owner, TERCET__PB__TABLE_STATUS__TABLE_CREATING),
         .nodes_answer = true,
         .parent_count = (uint32_t)m->n_parents,
         .child_count = m->kind == TERCET__PB__RESHAPE_KIND__RESHAPE_SPLIT ? 2 : 1,
     };
+    if (reshape_is_closed(seen.step) && !goes)
+        return seen; /* only its age matters */
     for (uint32_t i = 0; i < v->snapshot.node_count; i++)
         seen.nodes_answer = seen.nodes_answer && v->snapshot.nodes[i].alive;
     for (size_t i = 0; i < m->n_parents; i++)

@@ -177,42 +177,10 @@ static void leaders_avoid_full_and_slow_disks(void **state) {
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
-static void reports_from_before_a_deletion_do_not_count_as_archived(void **state) {
-    (void)state;
-    const uint64_t group_id = 101;
-    const struct plan_table table = {.table_id = 100,
-                                     .status = PLAN_DELETING,
-                                     .restorable = true,
-                                     .group_ids = &group_id,
-                                     .group_id_count = 1};
-    struct tc_buf known = {0};
-    for (uint32_t round = 0; round < 2; round++) {
-        const struct plan_node node = {.alive = true};
-        struct plan_replica leader = {.group_id = group_id, .table_id = 100, .leader = true};
-        struct shell_view v = {.replicas = &leader,
-                               .snapshot = {.nodes = &node,
-                                            .node_count = 1,
-                                            .replicas = &leader,
-                                            .replica_count = 1,
-                                            .tables_read = true,
-                                            .tables = &table,
-                                            .table_count = 1,
-                                            .next_id = 102}};
-        shell_view_note_deleting(&v, &known);
-        plan_step(&v.snapshot, &out);
-        assert_int_equal(out.count, round); /* the replica is deleted in the second round */
-    }
-    assert_int_equal(out.actions[0].type, PLAN_DELETE_REPLICA);
-    tc_buf_deinit(&known);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(reports_from_before_a_deletion_do_not_count_as_archived),
-        TEST(a_healthy_disk_is_left_alone),
-        TEST(a_store_that_asks_for_it_is_drained),
-        TEST(a_full_disk_gets_no_replicas),
-        TEST(a_full_disk_is_not_drained),
+        TEST(a_healthy_disk_is_left_alone),      TEST(a_store_that_asks_for_it_is_drained),
+        TEST(a_full_disk_gets_no_replicas),      TEST(a_full_disk_is_not_drained),
         TEST(leaders_avoid_full_and_slow_disks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -134,6 +134,30 @@ static void a_follower_leaves_a_busy_node(void **state) {
     nothing();
 }
 
+/* B2 is new. The group has been on B1 for an hour. */
+static void a_new_node_is_filled_within_the_limits(void **state) {
+    (void)state;
+    const struct plan_replica follower = {
+        .group_id = groups[0].group_id, .node_index = B1, .here_ms = 3600000};
+    s.replicas = &follower;
+    s.replica_count = 1;
+    nodes[B1].replica_count = 33;
+    nothing();
+    nodes[B1].replica_count = 100;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 1);
+    assert_int_equal(out.actions[0].type, PLAN_CHANGE_REPLICA);
+    assert_int_equal(out.actions[0].node_index, B2);
+    uint32_t *const obstacles[] = {&nodes[B2].busy, &nodes[B2].rest.incoming, &s.rest.changing,
+                                   &s.rest.waiting};
+    const uint32_t values[] = {PLAN_BUSY, s.pace.changes_per_node_max, s.pace.changes_max, 1};
+    for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
+        *obstacles[i] = values[i];
+        nothing();
+        *obstacles[i] = 0;
+    }
+}
+
 int test_leaders(void) {
     const struct CMUnitTest tests[] = {
         TEST(leaders_spread_after_a_restart),
@@ -142,6 +166,7 @@ int test_leaders(void) {
         TEST(leaders_stay_off_a_node_that_has_just_started),
         TEST(leaders_stay_when_a_link_is_cut),
         TEST(a_follower_leaves_a_busy_node),
+        TEST(a_new_node_is_filled_within_the_limits),
     };
     return cmocka_run_group_tests_name("plan leaders", tests, NULL, NULL);
 }

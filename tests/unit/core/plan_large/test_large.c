@@ -145,11 +145,40 @@ static void a_duplicate_among_many_nodes_halts_healing(void **state) {
     assert_non_null(out.heal_halted);
 }
 
+/* The view has a newer group that covers the replica's first key. Only a whole view shows that no
+ * ancestor covers it too. */
+static void a_partial_view_deletes_and_creates_nothing(void **state) {
+    (void)state;
+    list_groups(2);
+    add_group((const uint32_t[]){0, 1, 2});
+    replicas[0] =
+        (struct plan_replica){.group_id = TABLE_ID, .table_id = TABLE_ID, .partial = true};
+    table.partial = true;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    replicas[0].partial = false;
+    assert_int_equal(only(PLAN_DELETE_REPLICA)->group_id, TABLE_ID);
+    table.partial = false;
+    plan_step(&s, &out);
+    assert_int_equal(out.actions[0].type, PLAN_CREATE_REPLICA);
+}
+
+static void groups_outside_the_view_prevent_a_bootstrap(void **state) {
+    (void)state;
+    s.tables_read = false;
+    (void)only(PLAN_BOOTSTRAP);
+    s.rest.groups = 1;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_large_table_is_placed_in_batches_on_all_nodes, setup),
         cmocka_unit_test_setup(older_format_levels_keep_the_old_limits, setup),
         cmocka_unit_test_setup(a_table_at_its_limit_is_reported_and_not_split, setup),
+        cmocka_unit_test_setup(a_partial_view_deletes_and_creates_nothing, setup),
+        cmocka_unit_test_setup(groups_outside_the_view_prevent_a_bootstrap, setup),
         cmocka_unit_test_setup(a_duplicate_among_many_nodes_halts_healing, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

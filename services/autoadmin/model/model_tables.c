@@ -1,0 +1,101 @@
+/* The tables, and the queues in which they wait to be examined. */
+#include "base/assert.h"
+#include "model_private.h"
+#include "proto/table.pb-c.h"
+
+#include <stdlib.h>
+
+static const Tercet__Pb__TableStatus ACTIVE = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
+
+void model_hurry(struct model *m, struct model_table *t) {
+    if (t->urgent)
+        return;
+    t->urgent = true;
+    tc_list_remove(&t->link);
+    tc_list_push_back(&m->urgent, &t->link);
+}
+
+void model__watch_table(struct model *m, struct model_table *t) {
+    if (tc_list_empty(&t->link))
+        tc_list_push_back(&m->watched, &t->link);
+}
+
+void model_watch(struct model *m, uint64_t table_id) {
+    struct model_owner *o = model__owner(m, table_id);
+    if (o && o->table)
+        model__watch_table(m, o->table);
+    else if (o && tc_list_empty(&o->link))
+        tc_list_push_back(&m->strays, &o->link);
+}
+
+bool model_is_urgent(const struct model *m) {
+    return m->steered || !tc_list_empty(&m->urgent);
+}
+
+static void release_ids(struct model *m, struct model_table *t) {
+    for (uint32_t i = 0; i < t->id_count; i++)
+        if (model_table(m, t->ids[i]) == t)
+            model__set_owner(m, t->ids[i], NULL);
+    free(t->ids);
+    t->ids = NULL;
+    t->id_count = 0;
+}
+
+static void claim_id(struct model *m, struct model_table *t, uint64_t table_id) {
+    if (table_id == 0)
+        return;
+    t->ids[t->id_count++] = table_id;
+    model__set_owner(m, table_id, t);
+}
+
+/* An initial data load can take hours, during which its table needs no frequent rounds. */
+static bool is_unsettled(const Tercet__Pb__TableDescriptor *d) {
+    bool filling = d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING && d->table_id != 0 &&
+                   d->source && d->source->state != TERCET__PB__SOURCE_STATE__SOURCE_FILLED &&
+                   d->source->state != TERCET__PB__SOURCE_STATE__SOURCE_FAILED;
+    return d->status != ACTIVE && !filling;
+}
+
+static void describe_table(struct model *m, struct model_table *t,
+                           const Tercet__Pb__TableDescriptor *d) {
+    release_ids(m, t);
+    t->ids = calloc(1 + d->n_indexes, sizeof *t->ids);
+    TC_ASSERT(t->ids != NULL);
+    t->table_id = d->table_id;
+    t->schema = (uint8_t)d->schema_version;
+    t->unsettled = is_unsettled(d);
+    t->pending = d->status != ACTIVE || d->partitions_wanted > d->n_group_ids;
+    claim_id(m, t, d->table_id);
+    for (size_t i = 0; i < d->n_indexes; i++) {
+        claim_id(m, t, d->indexes[i]->table_id);
+        t->pending = t->pending || d->indexes[i]->status != ACTIVE;
+    }
+}
+
+/* The first load finds every table new. Those at rest are left to the pass. */
+tc_err model__put_table(struct model *m, struct model_table **t, const struct system_record *r) {
+    Tercet__Pb__TableDescriptor *d =
+        tercet__pb__table_descriptor__unpack(NULL, r->data.len, r->data.data);
+    if (d == NULL)
+        return TC_ECORRUPT;
+    if (*t == NULL) {
+        *t = calloc(1, sizeof **t);
+        TC_ASSERT(*t != NULL);
+        (*t)->pass = m->pass.number;
+        tc_list_init(&(*t)->link);
+        tc_list_push_back(&m->tables, &(*t)->order);
+    }
+    (*t)->record = r;
+    describe_table(m, *t, d);
+    if (m->loaded || (*t)->pending)
+        model_hurry(m, *t);
+    tercet__pb__table_descriptor__free_unpacked(d, NULL);
+    return TC_OK;
+}
+
+void model__delete_table(struct model *m, struct model_table *t) {
+    release_ids(m, t);
+    tc_list_remove(&t->link);
+    tc_list_remove(&t->order);
+    free(t);
+}
