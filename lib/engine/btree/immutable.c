@@ -2,12 +2,23 @@
 
 #include "engine/btree/btree_private.h"
 
+enum {
+    SYNC_TRIES = 100000,
+};
+
 bool btree_is_immutable(const struct btree *t) {
     return t->immutable;
 }
 
 void btree_checkpoint_make_last(struct btree_checkpoint *c) {
     c->version->super.version = BTREE_IMMUTABLE_VERSION;
+}
+
+tc_err btree_sync_rename(struct tc_fs *fs, const char *path) {
+    tc_err err = TC_ENOMEM; /* another thread may have taken the free descriptor for a moment */
+    for (int i = 0; i < SYNC_TRIES && err == TC_ENOMEM; i++)
+        err = btree__sync_parent(fs, path);
+    return err == TC_OK ? TC_OK : TC_EIO;
 }
 
 void btree_join_pool(struct btree *t, struct btree_pool *pool) {

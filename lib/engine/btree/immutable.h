@@ -37,6 +37,10 @@ TC_MUST_USE tc_err btree_load_publish(struct btree_load *l, const struct btree_t
  * Call it on the pool's owner thread. It does no I/O. */
 void btree_join_pool(struct btree *t, struct btree_pool *pool);
 
+/* Make a rename to `path` durable. This needs a file descriptor, so close one just before. Every
+ * failure is TC_EIO, because the rename cannot be taken back. */
+TC_MUST_USE tc_err btree_sync_rename(struct tc_fs *fs, const char *path);
+
 /* Test the tree's filter. Returns TC_ENOTFOUND if the key is certainly absent, and TC_OK if it may
  * be present or there is no filter. About 1 % of absent keys pass. Other errors as btree_get. */
 TC_MUST_USE tc_err btree_filter_test(struct btree *t, struct tc_slice key);

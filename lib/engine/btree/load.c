@@ -305,13 +305,15 @@ static tc_err complete_file(struct btree_load *l, const struct btree_totals *tot
 
 /* Unless `err` is set, move the file into place. Frees the load. */
 static tc_err rename_file(struct btree_load *l, tc_err err) {
+    tc_file_close(l->file); /* syncing the directory needs its descriptor */
+    l->file = NULL;
     if (err == TC_OK)
         err = tc_fs_rename(l->fs, l->temporary, l->path);
     if (err != TC_OK) {
         btree_load_abort(l);
         return err;
     }
-    err = btree__sync_parent(l->fs, l->path) == TC_OK ? TC_OK : TC_EIO;
+    err = btree_sync_rename(l->fs, l->path);
     load_free(l);
     return err;
 }

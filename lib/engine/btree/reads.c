@@ -111,6 +111,16 @@ struct btree_waiter *btree_pool_set_waiter(struct btree_pool *p, struct btree_wa
     return before;
 }
 
+bool btree_pool_yield(struct btree_pool *p) {
+    struct btree_waiter *w = p->waiter;
+    if (w == NULL || w->prefetch)
+        return false;
+    w->missed = true;
+    if (w->pending_count == 0 && tc_list_empty(&w->ready_link))
+        tc_list_push_back(&p->ready, &w->ready_link);
+    return true;
+}
+
 struct btree_waiter *btree_pool_next_ready(struct btree_pool *p) {
     struct tc_list *link = tc_list_pop_front(&p->ready);
     return link ? TC_CONTAINER(link, struct btree_waiter, ready_link) : NULL;

@@ -54,6 +54,9 @@ static inline bool btree_waiter_is_waiting(const struct btree_waiter *w) {
 
 /* Set the waiter for the following calls, or NULL for none. Returns the previous one. */
 struct btree_waiter *btree_pool_set_waiter(struct btree_pool *p, struct btree_waiter *w);
+/* Suspend the pool's waiter as if for a read that has ended already, so that the owner can do other
+ * work in the middle of a long call. Returns false if there is no waiter that could be resumed. */
+bool btree_pool_yield(struct btree_pool *p);
 /* Return a waiter whose reads have all ended, or NULL. */
 struct btree_waiter *btree_pool_next_ready(struct btree_pool *p);
 bool btree_pool_has_ready(const struct btree_pool *p);

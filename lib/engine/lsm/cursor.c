@@ -1,11 +1,13 @@
 /* Cursors: a merge of the layers and tables in which the newest entry of a key wins. */
 #include "base/probe.h"
+#include "engine/btree/reads.h"
 #include "engine/lsm/lsm_private.h"
 
 #include <stdlib.h>
 
 enum {
     GAP_TOMBSTONES_MIN = 16, /* fewer are quicker to skip than to jump over */
+    YIELD_TOMBSTONES = 4096, /* a move that skips as many lets the owner do other work */
 };
 
 /* A position in a layer, or else in one of the two tables. */
@@ -128,6 +130,8 @@ static tc_err find_item(struct lsm_cursor *c) {
     tc_err err = choose_source(c);
     while (err == TC_OK && is_tombstone(&c->sources[c->current])) {
         err = skip_tombstone(c, &skipped, &count);
+        if (err == TC_OK && count >= YIELD_TOMBSTONES && btree_pool_yield(c->tree->opts.pool))
+            err = TC_EPENDING;
         if (err == TC_OK)
             err = choose_source(c);
     }

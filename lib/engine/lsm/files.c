@@ -53,12 +53,6 @@ static const char *split_path(const char *path, char dir[TC_FS_PATH_MAX]) {
     return slash ? slash + 1 : path;
 }
 
-static tc_err sync_directory(const struct lsm_place *p) {
-    char dir[TC_FS_PATH_MAX];
-    (void)split_path(p->path, dir);
-    return tc_fs_sync_dir(p->fs, dir) == TC_OK ? TC_OK : TC_EIO;
-}
-
 static tc_err open_file(const struct lsm_place *p, const char *path, unsigned flags,
                         struct tc_file **ret_file) {
     tc_err err = tc_fs_open(p->fs, path, flags, ret_file);
@@ -70,7 +64,7 @@ tc_err lsm__sync_files(const struct lsm_place *p) {
     TC_TRY(open_file(p, p->path, 0, &base));
     tc_err err = tc_file_sync(base);
     tc_file_close(base);
-    return err == TC_OK ? sync_directory(p) : err;
+    return err == TC_OK ? btree_sync_rename(p->fs, p->path) : err;
 }
 
 /* ---- the head */
@@ -108,7 +102,7 @@ tc_err lsm__head_write(const struct lsm_place *p, struct tc_slice head) {
     tc_file_close(f);
     if (err == TC_OK)
         err = tc_fs_rename(p->fs, temporary, path);
-    return err == TC_OK ? sync_directory(p) : err;
+    return err == TC_OK ? btree_sync_rename(p->fs, p->path) : err;
 }
 
 /* ---- removal */

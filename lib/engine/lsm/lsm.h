@@ -16,7 +16,7 @@
  *
  * Restarts: a call that fails with TC_EPENDING has changed neither the tree nor the cursor, and can
  * be repeated. The tree remembers long stretches of deleted keys, so even a scan that starts over
- * with a new cursor makes progress.
+ * with a new cursor makes progress. In such a stretch a cursor also yields (btree_pool_yield).
  *
  * Threads: one owner thread calls all functions except lsm_checkpoint_write, lsm_merge_step,
  * lsm_verify_step, the functions that read a snapshot, and those of a load. Each of these objects
@@ -168,9 +168,14 @@ void lsm_snapshot_unpin(struct lsm *t, struct lsm_snapshot *s);
 struct btree_stamp lsm_snapshot_stamp(const struct lsm_snapshot *s);
 const struct btree_sums *lsm_snapshot_sums(const struct lsm_snapshot *s);
 uint64_t lsm_snapshot_item_count(const struct lsm_snapshot *s);
+uint64_t lsm_snapshot_page_reads(const struct lsm_snapshot *s);
 TC_MUST_USE tc_err lsm_snapshot_seek(struct lsm_snapshot *s, struct tc_slice key);
 TC_MUST_USE tc_err lsm_snapshot_next(struct lsm_snapshot *s, struct tc_slice *ret_key,
                                      struct tc_slice *ret_value);
+/* Like lsm_snapshot_next, but return TC_EPENDING after reading pages_max pages of deleted items.
+ * The next call continues from there. */
+TC_MUST_USE tc_err lsm_snapshot_try_next(struct lsm_snapshot *s, uint32_t pages_max,
+                                         struct tc_slice *ret_key, struct tc_slice *ret_value);
 const struct btree_damage *lsm_snapshot_damage(const struct lsm_snapshot *s);
 
 /* A verification reads the head and every page of the base and the runs. A damaged head is

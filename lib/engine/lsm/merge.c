@@ -7,6 +7,10 @@
 
 #include <stdlib.h>
 
+enum {
+    SLOW_CLOSE_BYTES = 4 << 20, /* a smaller file is not worth a second descriptor */
+};
+
 enum merge_state {
     MERGE_COPYING,
     MERGE_COPIED,   /* or failed; the owner must release the inputs */
@@ -109,6 +113,8 @@ static tc_err replace_files(struct lsm_merge *m) {
     if (lsm_merge_rewrites_base(m) && !lsm__snapshot_matches(m->inputs, &m->totals))
         return TC_ECORRUPT;
     for (uint32_t i = 0; i < count; i++) {
+        if (m->inputs->inputs[i].layer->span.bytes < SLOW_CLOSE_BYTES)
+            continue;
         lsm__layer_path(m->place, &m->inputs->inputs[i].layer->span, path);
         /* Without this descriptor, the owner thread frees the blocks. */
         TC_IGNORE(tc_fs_open(m->place->fs, path, TC_FS_READ_ONLY, &m->old_files[i]));

@@ -104,13 +104,25 @@ tc_err lsm__snapshot_next_entry(struct lsm_snapshot *s, struct tc_slice *ret_key
     return TC_OK;
 }
 
+tc_err lsm_snapshot_try_next(struct lsm_snapshot *s, uint32_t pages_max, struct tc_slice *ret_key,
+                             struct tc_slice *ret_value) {
+    const uint64_t until = s->page_reads + pages_max;
+    do {
+        struct lsm_entry e;
+        TC_TRY(lsm__snapshot_next_entry(s, ret_key, &e));
+        *ret_value = e.value;
+        if (!e.deleted)
+            return TC_OK;
+    } while (s->page_reads < until);
+    return TC_EPENDING;
+}
+
 tc_err lsm_snapshot_next(struct lsm_snapshot *s, struct tc_slice *ret_key,
                          struct tc_slice *ret_value) {
-    struct lsm_entry e = {.deleted = true};
-    while (e.deleted)
-        TC_TRY(lsm__snapshot_next_entry(s, ret_key, &e));
-    *ret_value = e.value;
-    return TC_OK;
+    tc_err err = TC_EPENDING;
+    while (err == TC_EPENDING)
+        err = lsm_snapshot_try_next(s, UINT32_MAX, ret_key, ret_value);
+    return err;
 }
 
 /* ---- queries */
@@ -125,6 +137,10 @@ const struct btree_sums *lsm_snapshot_sums(const struct lsm_snapshot *s) {
 
 uint64_t lsm_snapshot_item_count(const struct lsm_snapshot *s) {
     return btree_snapshot_item_count(s->inputs[s->input_count - 1].snap);
+}
+
+uint64_t lsm_snapshot_page_reads(const struct lsm_snapshot *s) {
+    return s->page_reads;
 }
 
 const struct btree_damage *lsm_snapshot_damage(const struct lsm_snapshot *s) {

@@ -108,7 +108,8 @@ static void handle_apply_error(struct replica *r, tc_err err) {
 /* Return true if the replica must not dirty more pages until a checkpoint has freed memory, or
  * must not add more runs until a compaction has ended. */
 static bool waits_for_memory(const struct replica *r) {
-    if (lsm_run_count(r->tree) >= LSM_RUNS_CONGESTED) {
+    /* A sealing entry is applied repeatedly, adds no items, and stops the compactions. */
+    if (lsm_run_count(r->tree) >= LSM_RUNS_CONGESTED && r->group.seal == NULL) {
         TC_PROBE("store: the log is applied as fast as runs are compacted");
         return true;
     }

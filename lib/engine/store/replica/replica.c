@@ -15,7 +15,7 @@ const char *store__replica_state_text(const struct replica *r) {
         return r->fence == FENCE_DIVERGED ? "fenced: diverged" : "fenced: rolled back";
     switch (r->state) {
     case REPLICA_OK:
-        if (lsm_run_count(r->tree) >= LSM_RUNS_CONGESTED)
+        if (lsm_run_count(r->tree) >= LSM_RUNS_CONGESTED && r->status.seal_index == 0)
             return "stalled: waits for a compaction";
         return r->data.stalled ? "stalled: waits for a checkpoint" : "ok";
     case REPLICA_INSTALLING:

@@ -203,6 +203,7 @@ bool store__snapshot_progress(const struct replica *r, uint32_t to, uint64_t *re
 
 enum {
     CHUNK_FILL_BYTES = 192 * 1024, /* the item that exceeds this is the last of its chunk */
+    CHUNK_PAGES_MAX = 128, /* among deleted items, a short or empty chunk prevents a timeout */
 };
 
 struct fill_job {
@@ -233,9 +234,11 @@ static void append_lenbytes(struct tc_buf *out, struct tc_slice s) {
 
 static void fill_run(struct store_job *j) {
     struct fill_job *f = TC_CONTAINER(j, struct fill_job, job);
-    while (f->err == TC_OK && f->data.len < CHUNK_FILL_BYTES) {
+    const uint64_t until = lsm_snapshot_page_reads(f->send->snap) + CHUNK_PAGES_MAX;
+    while (f->err == TC_OK && f->data.len < CHUNK_FILL_BYTES &&
+           lsm_snapshot_page_reads(f->send->snap) < until) {
         struct tc_slice key, value;
-        f->err = lsm_snapshot_next(f->send->snap, &key, &value);
+        f->err = lsm_snapshot_try_next(f->send->snap, CHUNK_PAGES_MAX, &key, &value);
         if (f->err != TC_OK)
             break;
         append_lenbytes(&f->data, key);
@@ -243,7 +246,7 @@ static void fill_run(struct store_job *j) {
         f->item_count++;
     }
     f->ended = f->err == TC_EEND;
-    if (f->ended)
+    if (f->ended || f->err == TC_EPENDING)
         f->err = TC_OK;
 }
 

@@ -232,6 +232,41 @@ static void skipped_tombstones_are_not_read_again(void **state) {
     rig_deinit(&r);
 }
 
+static void long_stretches_of_tombstones_are_crossed_in_steps(void **state) {
+    (void)state;
+    struct rig r;
+    struct btree_waiter w;
+    struct lsm_snapshot *snap = NULL;
+    struct tc_slice key, value;
+    rig_init(&r, 11, &(struct btree_pool_opts){.readers = 1});
+    rig_put_range(&r, 0, 13001, 1);
+    OK(rig_checkpoint(&r));
+    rig_assert_equal(r.tree, &r.now); /* fills the cache */
+    rig_delete_range(&r, 0, 13000);
+    btree_waiter_init(&w);
+    (void)btree_pool_set_waiter(r.pool, &w);
+    int yields = 0;
+    for (tc_err err = TC_EPENDING; err != TC_OK;) {
+        struct lsm_cursor c;
+        lsm_cursor_init(&c, r.tree);
+        err = lsm_cursor_seek(&c, BTREE_GE, TC_SLICE_EMPTY);
+        lsm_cursor_deinit(&c);
+        yields += run_reads(&r) == 0 && err == TC_EPENDING;
+        assert_ptr_equal(btree_pool_next_ready(r.pool), err == TC_OK ? NULL : &w);
+    }
+    assert_int_equal(yields, 3);
+    btree_waiter_reset(&w);
+    (void)btree_pool_set_waiter(r.pool, NULL);
+    OK(rig_checkpoint(&r));
+    OK(lsm_snapshot_pin(r.tree, &snap));
+    int steps = 0;
+    while (lsm_snapshot_try_next(snap, 4, &key, &value) == TC_EPENDING)
+        steps++;
+    assert_true(steps > 3 && tc_slice_eq(key, tc_buf_slice(&r.now.items[0].key)));
+    lsm_snapshot_unpin(r.tree, snap);
+    rig_deinit(&r);
+}
+
 void random_operations_match_model(void **state);
 void crash_at_every_call(void **state);
 void full_disk_changes_nothing(void **state);
@@ -280,6 +315,7 @@ int main(void) {
         cmocka_unit_test(policy_relieves_any_congestion),
         cmocka_unit_test(cold_calls_are_repeated_without_blocking),
         cmocka_unit_test(skipped_tombstones_are_not_read_again),
+        cmocka_unit_test(long_stretches_of_tombstones_are_crossed_in_steps),
         cmocka_unit_test(random_operations_match_model),
         cmocka_unit_test(crash_at_every_call),
         cmocka_unit_test(full_disk_changes_nothing),
