@@ -97,6 +97,7 @@ static void add_storage_args(struct suite_proc *p) {
     suite_proc_arg(p, "--wal-segment-bytes=16M");
     suite_proc_arg(p, "--wal-max-bytes=128M");
     suite_proc_arg(p, "--cache-bytes=1M");
+    suite_proc_arg(p, "--runs-from-bytes=%s", p->suite->seed % 4 == 0 ? "4M" : "96K");
     suite_proc_arg(p, "--checkpoint-bytes=64K");
     suite_proc_arg(p, "--checkpoint-interval-ms=3s");
     suite_proc_arg(p, "--segment-age-ms=1s");

@@ -21,6 +21,8 @@ static size_t sum_count;
 
 /* A few hundred seeds must reach these probes. A missed one is a gap in the workload. */
 static const char *const required[] = {
+    "lsm: a merge combines runs",
+    "lsm: a merge rewrites the base",
     "index: rows reached an index twice",
     "index: a row arrived after a newer one",
     "index: an answer waited for what made its rows old",
