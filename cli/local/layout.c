@@ -202,6 +202,12 @@ void layout_args(const struct layout *l, const struct layout_daemon *d, struct l
         append_arg(out, "--store-threads");
         append_arg(out, "%u", l->store_threads);
     }
+    /* The default assumes that a node has its cgroup to itself. */
+    const char *cache = getenv("TERCET_CACHE_BYTES");
+    if (strcmp(d->kind, "storage") == 0 && (cache == NULL || cache[0] == '\0')) {
+        append_arg(out, "--cache-bytes");
+        append_arg(out, "256M");
+    }
     if (d->http_port != 0) {
         append_arg(out, "--http-listen");
         append_arg(out, "%s:%u", l->listen[0] ? l->listen : "127.0.0.1", d->http_port);

@@ -23,9 +23,10 @@
     X(U64, wal_cache_bytes, "64M", 0, 17179869184, "bytes",                                        \
       "memory for the newest log entries of all replicas together; the limit excludes entries "    \
       "that are not yet on disk and an overhead of 200 bytes for each entry in the log")           \
-    X(U64, cache_bytes, "256M", 1048576, 1099511627776, "bytes",                                   \
-      "memory for the clean and dirty B-tree pages of all replicas together; values below 64M "    \
-      "count as 64M")                                                                              \
+    X(U64, cache_bytes, "0", 0, 1099511627776, "bytes",                                            \
+      "memory for the pages and unwritten changes of all replicas together; 0 means a quarter "    \
+      "of the cgroup's memory limit, or without a limit a sixteenth of the machine's memory but "  \
+      "at least 256M; values below 64M count as 64M")                                              \
     X(U64, runs_from_bytes, "4M", 1, 1099511627776, "bytes",                                       \
       "size of a replica's B-tree from which checkpoints write sorted runs instead of pages; "     \
       "applies at format level 3 or higher, and a replica that has runs keeps using them")         \

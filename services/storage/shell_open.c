@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "daemon/discovery.h"
 #include "daemon/metrics/process_metrics.h"
+#include "daemon/process/cgroup.h"
 #include "daemon/process/directory_lock.h"
 #include "engine/store/store_import.h"
 #include "shell.h"
@@ -9,6 +10,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/random.h>
+#include <unistd.h>
 
 enum {
     ROOM_PAUSE_S = 5,
@@ -36,10 +38,17 @@ static void log_notice(void *user, const char *text) {
                     replica ? "damage found" : "operator action needed", text);
 }
 
+static uint64_t machine_bytes(void) {
+    long pages = sysconf(_SC_PHYS_PAGES);
+    return pages > 0 ? (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
+}
+
 static struct store_options store_options_of(struct shell *s) {
     const struct storage_options *o = s->options;
     struct store_options to = store_options_default();
-    uint64_t cache_bytes = o->cache_bytes > CACHE_BYTES_MIN ? o->cache_bytes : CACHE_BYTES_MIN;
+    uint64_t cache_bytes =
+        o->cache_bytes ? o->cache_bytes : daemon_cgroup_cache_bytes("", machine_bytes());
+    cache_bytes = cache_bytes > CACHE_BYTES_MIN ? cache_bytes : CACHE_BYTES_MIN;
     to.node = s->place.node;
     to.zone = s->daemon->common.zone;
     to.version = daemon_version();

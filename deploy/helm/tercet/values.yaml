@@ -45,6 +45,7 @@ storage:
   replaceAfter: 5m # the replicas of a pod that has been unreachable for this long are rebuilt on other pods
   rejectManualScaleDown: true # installs a ValidatingAdmissionPolicy, which is a cluster-wide object
   resources: {requests: {cpu: "1", memory: 1Gi}}
+  options: {cache-bytes: 256M} # a quarter of the request; with a memory limit, 0 takes a quarter of that
 router:
   replicas: 3
   shutdownDelaySeconds: 5 # a terminating router serves for this long, while load balancers remove it

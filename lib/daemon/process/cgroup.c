@@ -95,6 +95,13 @@ uint64_t daemon_cgroup_memory_bytes(const char *root) {
     return lowest_limit(root, "memory", memory_limit);
 }
 
+uint64_t daemon_cgroup_cache_bytes(const char *root, uint64_t machine_bytes) {
+    const uint64_t least = 256 << 20, limit = daemon_cgroup_memory_bytes(root);
+    if (limit < machine_bytes)
+        return limit / 4;
+    return machine_bytes / 16 > least ? machine_bytes / 16 : least;
+}
+
 uint64_t daemon_cgroup_cpus(const char *root) {
     return lowest_limit(root, "cpu", cpu_limit);
 }

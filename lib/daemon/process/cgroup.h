@@ -12,6 +12,10 @@
 
 /* Return the memory limit, or UINT64_MAX if there is none. */
 uint64_t daemon_cgroup_memory_bytes(const char *root);
+/* Return a safe size for the process's main cache on a machine with this much memory. A cgroup's
+ * limit is taken to be the process's own, and the cache gets a quarter of it. Otherwise other
+ * daemons may share the machine, and the cache gets a sixteenth, but at least 256 MiB. */
+uint64_t daemon_cgroup_cache_bytes(const char *root, uint64_t machine_bytes);
 /* Return the CPU quota rounded up to whole processors, or UINT64_MAX if there is none. */
 uint64_t daemon_cgroup_cpus(const char *root);
 /* Return the number of processors in the affinity mask (which reflects cpusets), limited by the CPU

@@ -35,10 +35,13 @@ void test_cgroup_limits(void **state) {
 
     put(root, "proc/self/cgroup", "0::/db.slice/tercet@storage.service\n");
     put(root, "sys/fs/cgroup/db.slice/tercet@storage.service/memory.max", "max\n");
+    assert_int_equal(daemon_cgroup_cache_bytes(root, UINT64_C(64) << 30), UINT64_C(4) << 30);
+    assert_int_equal(daemon_cgroup_cache_bytes(root, 1 << 30), 256 << 20);
     put(root, "sys/fs/cgroup/db.slice/tercet@storage.service/cpu.max", "max 100000\n");
     assert_true(daemon_cgroup_memory_bytes(root) == UINT64_MAX);
     assert_true(daemon_cgroup_cpus(root) == UINT64_MAX);
     put(root, "sys/fs/cgroup/db.slice/memory.max", "4096\n");
+    assert_int_equal(daemon_cgroup_cache_bytes(root, 1 << 30), 1024);
     put(root, "sys/fs/cgroup/db.slice/cpu.max", "250000 100000\n");
     assert_int_equal(daemon_cgroup_memory_bytes(root), 4096);
     assert_int_equal(daemon_cgroup_cpus(root), 3);
