@@ -4,6 +4,7 @@
  *
  * Usage: bench_load --host 127.0.0.1:8000[,HOST:PORT] --table T
  *                   --op put|get|get-eventual|query|mixed|transact-put|transact-get
+ *                        |batch-put|batch-delete
  *                   [--connections 64] [--seconds 5] [--keys 100000] [--bytes 900] [--sequential]
  *                   [--ranged] [--rate N] [--timeline FILE] [--stored] [--first N] [--tokens]
  *
@@ -16,6 +17,9 @@
  *   --stored    With --sequential, write the keys in storage order, so that a large table fills as
  *               fast as a small one.
  *   --first     The number of the first key.
+ *
+ * For the batch operations, a key stands for 25 items, and a batch that leaves items unprocessed is
+ * sent again.
  */
 #include "order.h"
 #include "request.h"
@@ -45,7 +49,9 @@ struct connection {
     int host;
     uint64_t sent_ns;
     uint64_t sent_wall_ms;
-    bool idle; /* with --rate: waiting for a send slot */
+    bool idle;  /* with --rate: waiting for a send slot */
+    bool again; /* the batch for `key` was not processed completely */
+    uint64_t key;
     struct tc_buf in;
 };
 
@@ -102,6 +108,10 @@ static enum request_op pick_op(struct tc_prng *p) {
         return REQUEST_TRANSACT_PUT;
     if (strcmp(opt.op, "transact-get") == 0)
         return REQUEST_TRANSACT_GET;
+    if (strcmp(opt.op, "batch-put") == 0)
+        return REQUEST_BATCH_PUT;
+    if (strcmp(opt.op, "batch-delete") == 0)
+        return REQUEST_BATCH_DELETE;
     if (strcmp(opt.op, "mixed") == 0)
         return tc_prng_chance(p, 1, 2) ? REQUEST_PUT : REQUEST_GET;
     return REQUEST_GET;
@@ -122,11 +132,11 @@ static void send_next(struct connection *c, struct sigv4 *signer, struct tc_prng
     struct request_shape shape = {
         opt.hosts[c->host],           opt.table, opt.bytes, opt.ranged, opt.actions, opt.keys,
         opt.tokens ? next_token() : 0};
-    uint64_t key = opt.sequential ? next_key++ % opt.keys : tc_prng_below(p, opt.keys);
-    if (stored)
-        key = stored[key];
-    key += opt.first;
-    request_append(&out, signer, &shape, pick_op(p), key, (uint64_t)time(NULL));
+    if (!c->again) {
+        uint64_t key = opt.sequential ? next_key++ % opt.keys : tc_prng_below(p, opt.keys);
+        c->key = opt.first + (stored ? stored[key] : key);
+    }
+    request_append(&out, signer, &shape, pick_op(p), c->key, (uint64_t)time(NULL));
     c->sent_ns = now_ns();
     c->sent_wall_ms = wall_ms();
     for (size_t at = 0; at < out.len;) {
@@ -155,6 +165,13 @@ static size_t response_len(const struct tc_buf *in) {
 static void finish(struct connection *c) {
     uint64_t us = (now_ns() - c->sent_ns) / 1000;
     bool ok = memcmp(c->in.data, "HTTP/1.1 200", 12) == 0;
+    c->again = strncmp(opt.op, "batch-", 6) == 0 &&
+               (memmem(c->in.data, c->in.len, "Request\":", 9) ||
+                memmem(c->in.data, c->in.len, "ThroughputExceeded", 18));
+    if (c->again) {
+        tc_buf_clear(&c->in);
+        return;
+    }
     if (opt.timeline)
         fprintf(opt.timeline, "%llu %llu %d\n", (unsigned long long)c->sent_wall_ms,
                 (unsigned long long)us, ok);
@@ -255,7 +272,8 @@ static void parse(int argc, char **argv) {
     if (opt.host_count == 0 || opt.connections == 0 || opt.connections > CONNECTIONS_MAX) {
         fprintf(stderr,
                 "usage: bench_load --host HOST:PORT[,..] --table T --op put|get|get-eventual|"
-                "query|mixed|transact-put|transact-get [--actions N] [--connections N] [--seconds "
+                "query|mixed|transact-put|transact-get|batch-put|batch-delete [--actions N] "
+                "[--connections N] [--seconds "
                 "N] [--keys N] [--bytes N]"
                 " [--sequential] [--stored] [--first N] [--ranged] [--tokens] [--rate N] "
                 "[--timeline FILE]\n");

@@ -4,6 +4,7 @@
 
 enum {
     RANGED_ITEMS = 10, /* per partition key */
+    BATCH_ITEMS = 25,
 };
 
 void request_append_name(struct tc_buf *out, uint64_t key) {
@@ -18,14 +19,33 @@ static void append_key(struct tc_buf *body, const struct request_shape *shape, u
         tc_buf_printf(body, ",\"sk\":{\"N\":\"%u\"}", (unsigned)(key % RANGED_ITEMS));
 }
 
-static void append_item(struct tc_buf *body, const struct request_shape *shape, uint64_t key) {
-    tc_buf_printf(body, "{\"TableName\":\"%s\",\"Item\":{", shape->table);
+static void append_attributes(struct tc_buf *body, const struct request_shape *shape,
+                              uint64_t key) {
     append_key(body, shape, key);
     tc_buf_append_str(body, ",\"field\":{\"S\":\"");
     uint8_t *at = tc_buf_extend(body, shape->item_bytes);
     for (uint32_t i = 0; i < shape->item_bytes; i++)
         at[i] = (uint8_t)('a' + (key * 31 + i * 7) % 26);
-    tc_buf_append_str(body, "\"}}");
+    tc_buf_append_str(body, "\"}");
+}
+
+static void append_item(struct tc_buf *body, const struct request_shape *shape, uint64_t key) {
+    tc_buf_printf(body, "{\"TableName\":\"%s\",\"Item\":{", shape->table);
+    append_attributes(body, shape, key);
+    tc_buf_append_str(body, "}");
+}
+
+static void append_batch(struct tc_buf *body, const struct request_shape *shape, bool put,
+                         uint64_t batch) {
+    tc_buf_printf(body, "{\"RequestItems\":{\"%s\":[", shape->table);
+    for (uint64_t i = 0; i < BATCH_ITEMS; i++) {
+        tc_buf_append_str(body, i ? "," : "");
+        tc_buf_append_str(body,
+                          put ? "{\"PutRequest\":{\"Item\":{" : "{\"DeleteRequest\":{\"Key\":{");
+        (put ? append_attributes : append_key)(body, shape, batch * BATCH_ITEMS + i);
+        tc_buf_append_str(body, "}}}");
+    }
+    tc_buf_append_str(body, "]}}");
 }
 
 static void append_put(struct tc_buf *body, const struct request_shape *shape, uint64_t key) {
@@ -80,6 +100,8 @@ static void append_body(struct tc_buf *body, const struct request_shape *shape, 
                         uint64_t key) {
     if (op == REQUEST_PUT)
         append_put(body, shape, key);
+    else if (op == REQUEST_BATCH_PUT || op == REQUEST_BATCH_DELETE)
+        append_batch(body, shape, op == REQUEST_BATCH_PUT, key);
     else if (op == REQUEST_QUERY)
         append_query(body, shape, key);
     else if (op == REQUEST_TRANSACT_PUT || op == REQUEST_TRANSACT_GET)
@@ -89,6 +111,8 @@ static void append_body(struct tc_buf *body, const struct request_shape *shape, 
 }
 
 static const char *target_of(enum request_op op) {
+    if (op == REQUEST_BATCH_PUT || op == REQUEST_BATCH_DELETE)
+        return "DynamoDB_20120810.BatchWriteItem";
     return op == REQUEST_PUT            ? "DynamoDB_20120810.PutItem"
            : op == REQUEST_QUERY        ? "DynamoDB_20120810.Query"
            : op == REQUEST_TRANSACT_PUT ? "DynamoDB_20120810.TransactWriteItems"

@@ -11,7 +11,9 @@ enum request_op {
     REQUEST_PUT,
     REQUEST_QUERY, /* the ten items of one partition key */
     REQUEST_TRANSACT_PUT,
-    REQUEST_TRANSACT_GET
+    REQUEST_TRANSACT_GET,
+    REQUEST_BATCH_PUT, /* key n stands for the 25 items from 25 n on */
+    REQUEST_BATCH_DELETE,
 };
 
 struct request_shape {

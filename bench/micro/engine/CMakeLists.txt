@@ -1,0 +1,13 @@
+# RocksDB, the peer, is measured only where it is installed (bench/packages.txt).
+find_path(ROCKSDB_INCLUDE rocksdb/c.h)
+find_library(ROCKSDB_LIBRARY rocksdb)
+add_executable(micro_engine micro_engine.c tercet.c)
+target_compile_options(micro_engine PRIVATE ${TC_WARNINGS})
+target_compile_definitions(micro_engine PRIVATE _GNU_SOURCE)
+target_link_libraries(micro_engine PRIVATE engine_lsm env_posix)
+if(ROCKSDB_INCLUDE AND ROCKSDB_LIBRARY)
+    target_sources(micro_engine PRIVATE rocksdb.c)
+    target_compile_definitions(micro_engine PRIVATE WITH_ROCKSDB)
+    target_link_libraries(micro_engine PRIVATE ${ROCKSDB_LIBRARY})
+endif()
+set_target_properties(micro_engine PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench)
