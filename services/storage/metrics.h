@@ -14,6 +14,20 @@
     X(COUNTER, repeats_total, "", "",                                                              \
       "requests that a router retried and whose result was already in the log")                    \
     X(COUNTER, ranges_total, "", "", "range requests served")                                      \
+    X(COUNTER, page_reads_total, "", "", "B-tree pages read from the disk by reader threads")      \
+    X(COUNTER, log_reads_total, "", "",                                                            \
+      "batches of old log entries read from the disk by reader threads")                           \
+    X(COUNTER, requests_parked_total, "", "",                                                      \
+      "requests that waited for a page from the disk, or paused to let other work run")            \
+    X(COUNTER, refused_cold_total, "", "",                                                         \
+      "requests rejected because too many were waiting for the disk, or for too long; routers "    \
+      "retry them")                                                                                \
+    X(COUNTER, pages_cut_short_total, "", "",                                                      \
+      "Query and Scan pages that ended below their size limit because the disk was too slow")      \
+    X(HISTOGRAM, disk_read_seconds, "seconds", "", "time that a reader thread took for one read")  \
+    X(GAUGE, reads_running, "", "", "reads that reader threads are making now")                    \
+    X(GAUGE, reads_queued, "", "", "pages that wait for a reader thread")                          \
+    X(GAUGE, parked_requests, "", "", "requests that wait for a page or for their next turn")      \
     X(COUNTER, throttled_total, "", "", "requests throttled by a partition's throughput limit")    \
     X(COUNTER, throttled_node_total, "", "",                                                       \
       "requests throttled because this node or one of its followers is overloaded")                \

@@ -30,6 +30,9 @@
     X(U64, runs_from_bytes, "4M", 1, 1099511627776, "bytes",                                       \
       "size of a replica's B-tree from which checkpoints write sorted runs instead of pages; "     \
       "applies at format level 3 or higher, and a replica that has runs keeps using them")         \
+    X(U64, disk_readers, "32", 1, 256, "",                                                         \
+      "B-tree pages that each store may read from the disk at once; one table uses at most three " \
+      "quarters of them")                                                                          \
     X(U64, checkpoint_bytes, "64M", 65536, 17179869184, "bytes",                                   \
       "amount of log that one replica writes between two checkpoints")                             \
     X(DURATION, checkpoint_interval_ms, "1m", 100, 3600000, "ms",                                  \

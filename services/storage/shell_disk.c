@@ -18,7 +18,7 @@ enum {
     WEIGHT = 8,             /* the last write has a weight of 1/WEIGHT in the average */
 };
 
-static void post_back(struct shell *s, struct shell_post *post) {
+void shell_post_back(struct shell *s, struct shell_post *post) {
     if (daemon_worker_post_reserved(s->worker, post) == TC_OK)
         return;
     /* This cannot happen: the reserve covers all work that can be in flight on these threads. */
@@ -57,7 +57,7 @@ void shell_write_batch(void *user, void *batch) {
     post->took_ns = daemon_now_ns() - from_ns;
     s->written_ns = from_ns + post->took_ns;
     daemon_metric_observe(s->metrics->log_write_seconds, post->took_ns);
-    post_back(s, post);
+    shell_post_back(s, post);
 }
 
 void shell_note_write(struct shell *s, uint64_t took_ns) {
@@ -81,7 +81,7 @@ uint64_t shell_disk_run(void *user, void **entries, size_t count, uint64_t now_n
         struct shell_post *post = shell_post_new(SHELL_JOB);
         post->job = entries[i];
         store_job_run(post->job);
-        post_back(s, post);
+        shell_post_back(s, post);
     }
     return UINT64_MAX;
 }

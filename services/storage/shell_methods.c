@@ -74,7 +74,9 @@ METHOD(fill, FillRequest) {
 }
 
 METHOD(fill_checksum, FillChecksumRequest) {
-    return store_fill_checksum(s->store, req, &a->out);
+    a->later = true;
+    store_fill_checksum(s->store, a->token, req);
+    return TC_OK;
 }
 
 METHOD(scrub_vector, ScrubVectorRequest) {
@@ -88,15 +90,21 @@ METHOD(scrub_pages, ScrubPagesRequest) {
 }
 
 METHOD(scrub_bucket, ScrubBucketRequest) {
-    return store_scrub_bucket(s->store, req->group_id, req->bucket, &a->out);
+    a->later = true;
+    store_scrub_bucket(s->store, a->token, req);
+    return TC_OK;
 }
 
 METHOD(scrub_rows, ScrubRowsRequest) {
-    return store_scrub_rows(s->store, req->group_id, proto_slice(req->after), &a->out);
+    a->later = true;
+    store_scrub_rows(s->store, a->token, req);
+    return TC_OK;
 }
 
 METHOD(scrub_index, ScrubIndexRequest) {
-    return store_scrub_index(s->store, req, &a->out);
+    a->later = true;
+    store_scrub_index(s->store, a->token, req);
+    return TC_OK;
 }
 
 METHOD(reinstall, ReinstallRequest) {

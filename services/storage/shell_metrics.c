@@ -61,6 +61,10 @@ void shell_metrics(struct shell *s, uint64_t now_ns) {
     daemon_metric_set(m->busy_permille, room.busy);
     daemon_metric_set(m->extra_refused_permille, 1000 - (int64_t)room.share);
     daemon_metric_set(m->promises_refused_permille, 1000 - (int64_t)room.kept);
+    struct store_reads reads = store_reads(s->store);
+    daemon_metric_set(m->reads_running, (int64_t)reads.running);
+    daemon_metric_set(m->reads_queued, (int64_t)reads.queued);
+    daemon_metric_set(m->parked_requests, (int64_t)reads.parked);
     struct store_memory memory = store_memory(s->store);
     daemon_metric_set(m->memory_budget_bytes, (int64_t)memory.budget_bytes);
     daemon_metric_set(m->memory_page_bytes, (int64_t)memory.page_bytes);

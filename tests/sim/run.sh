@@ -17,7 +17,7 @@ usage: ./dev sim [--seeds N] [--seed FIRST] [--core | --store | --suite] [--trac
   --probes         list the rare branches that were reached
   --scenario NAME  with --core or --store, run a scenario from that simulator's scenario.c;
                    otherwise run whole clusters in one of these:
-                     one-way, rolling, hanging-disk, overload   one kind of fault
+                     one-way, rolling, hanging-disk, slow-reads, overload   one kind of fault
                      stores       random faults, with two stores in each storage process
                      bank         random faults, with transactions
                      restore      random faults, with point-in-time restores

@@ -96,3 +96,8 @@ void btree__queue_leave(struct btree_read *r) {
     (void)tc_map_del(&r->pool->shares, tc_map_u64_key(&s->id));
     free(s);
 }
+
+void btree__queue_trim(struct btree_read *r) {
+    if (r->share->queued_count > BTREE_PREFETCH_MAX)
+        btree__queue_leave(r);
+}

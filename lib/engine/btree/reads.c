@@ -53,7 +53,6 @@ void btree_waiter_init(struct btree_waiter *w) {
 }
 
 static void add_wait(struct btree_waiter *w, struct btree_read *r) {
-    w->missed = true;
     if (!tc_list_empty(&r->waits) &&
         TC_CONTAINER(r->waits.prev, struct btree_wait, read_link)->waiter == w)
         return;
@@ -72,7 +71,8 @@ static void free_wait(struct btree_wait *wait) {
     free(wait);
 }
 
-/* A read that has lost its waiters still runs, because a request that gave up will be retried. */
+/* A read that has lost its waiters becomes a prefetch, because a request that gave up is retried.
+ */
 static void drop_waits(struct btree_waiter *w, bool pending_too) {
     for (struct tc_list *at = w->waits.next, *next; at != &w->waits; at = next) {
         struct btree_wait *wait = TC_CONTAINER(at, struct btree_wait, waiter_link);
@@ -82,6 +82,8 @@ static void drop_waits(struct btree_waiter *w, bool pending_too) {
             continue;
         w->pending_count -= r->state != BTREE_READ_ENDED;
         free_wait(wait);
+        if (r->state == BTREE_READ_QUEUED && tc_list_empty(&r->waits))
+            btree__queue_trim(r);
         free_if_unused(r);
     }
 }
@@ -126,6 +128,13 @@ struct btree_waiter *btree_pool_next_ready(struct btree_pool *p) {
     return link ? TC_CONTAINER(link, struct btree_waiter, ready_link) : NULL;
 }
 
+uint32_t btree_pool_ready_count(const struct btree_pool *p, uint32_t max) {
+    uint32_t count = 0;
+    for (const struct tc_list *at = p->ready.next; at != &p->ready && count < max; at = at->next)
+        count++;
+    return count;
+}
+
 bool btree_pool_has_ready(const struct btree_pool *p) {
     return !tc_list_empty(&p->ready);
 }
@@ -166,6 +175,7 @@ tc_err btree__defer(struct btree *t, const struct btree_target *target, const ch
         *ret_what = r->what;
         return r->err;
     }
+    w->missed = true;
     if (w->prefetch) {
         btree__prefetch(t, target);
         return TC_EPENDING;
@@ -209,7 +219,7 @@ void btree__cancel_reads(struct btree *t) {
 
 static void end_read(struct btree_read *r) {
     btree__queue_leave(r);
-    if (r->err == TC_OK)
+    if (r->err == TC_OK && r->target.page != BTREE_RELOAD_PAGE)
         unlist(r);
     wake_waiters(r);
     free_if_unused(r);

@@ -35,7 +35,7 @@ struct btree_waiter {
     uint32_t ahead; /* a cursor that misses also prefetches this many of the following pages */
     bool urgent;    /* urgent reads have a queue of their own in the share, and every other turn */
     bool prefetch;  /* queue the reads, but neither wait for them nor pin their pages */
-    bool missed;    /* set when the waiter is made to wait; only the owner clears it */
+    bool missed;    /* set when a call returns TC_EPENDING; only the owner clears it */
 
     /* Private. */
     uint32_t pending_count;
@@ -60,6 +60,8 @@ bool btree_pool_yield(struct btree_pool *p);
 /* Return a waiter whose reads have all ended, or NULL. */
 struct btree_waiter *btree_pool_next_ready(struct btree_pool *p);
 bool btree_pool_has_ready(const struct btree_pool *p);
+/* Return how many waiters are ready, counting no further than `max`. */
+uint32_t btree_pool_ready_count(const struct btree_pool *p, uint32_t max);
 /* Evict nothing until the matching release, so that every page that a call finds is still there for
  * later calls (see btree_prepare). Holds nest, and must be short. */
 void btree_pool_hold(struct btree_pool *p);

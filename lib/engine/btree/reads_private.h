@@ -10,7 +10,8 @@ enum btree_read_state {
     BTREE_READ_ENDED,
 };
 
-/* A read can be found in its tree's `reads` while it is queued or running, and after a failure. It
+/* A read can be found in its tree's `reads` while it is queued or running, and after a failure. A
+ * reload stays there too, which keeps the tree loaded for its waiters. A read
  * is freed when it is not running and no waiter refers to it. */
 struct btree_read {
     struct btree_pool *pool;
@@ -39,6 +40,8 @@ void btree__queue_add(struct btree_read *r, uint64_t share, bool urgent);
 void btree__queue_promote(struct btree_read *r);
 /* Remove the read whose turn it is from its queue and count it as running, or return NULL. */
 struct btree_read *btree__queue_next(struct btree_pool *p);
+/* End a queued read that nobody waits for, if its share has no room for such reads. */
+void btree__queue_trim(struct btree_read *r);
 /* Remove a queued or running read from its share. */
 void btree__queue_leave(struct btree_read *r);
 

@@ -105,10 +105,10 @@ void store_scrub_mark(struct store *s, uint64_t token, uint64_t group_id);
  *            TC_ELIMIT  too large for one entry
  *            TC_ENOTFOUND, TC_EINVAL, and those of a write except TC_ETHROTTLED */
 void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *req);
-/* Append the packed FillChecksumReply for one page of the group's items.
+/* Respond with the FillChecksumReply for one page of the group's items.
  *   Errors   TC_ENOTFOUND; TC_EMOVED  the log is sealed; those of a strongly consistent read */
-TC_MUST_USE tc_err store_fill_checksum(struct store *s, const Tercet__Pb__FillChecksumRequest *req,
-                                       struct tc_buf *out);
+void store_fill_checksum(struct store *s, uint64_t token,
+                         const Tercet__Pb__FillChecksumRequest *req);
 /* Append the packed ScrubVectorReply: the replica's checksums at the scrub marker with the log
  * index `index`.
  *   Errors   TC_ENOTFOUND  no such group, or no checksums are stored for that log index
@@ -117,20 +117,19 @@ TC_MUST_USE tc_err store_scrub_vector(struct store *s, uint64_t group_id, uint64
                                       struct tc_buf *out);
 /* Verify every live page in a worker job. The response is an effect (a packed ScrubPagesReply). */
 void store_scrub_pages(struct store *s, uint64_t token, uint64_t group_id);
-/* Append the packed ScrubBucketReply. Errors: TC_ENOTFOUND, TC_EINVAL (bucket), TC_ECORRUPT. */
-TC_MUST_USE tc_err store_scrub_bucket(struct store *s, uint64_t group_id, uint32_t bucket,
-                                      struct tc_buf *out);
-/* Append the packed ScrubRowsReply. Errors: TC_ENOTFOUND, TC_ECORRUPT, TC_EIO. */
-TC_MUST_USE tc_err store_scrub_rows(struct store *s, uint64_t group_id, struct tc_slice after,
-                                    struct tc_buf *out);
+/* Respond with a ScrubBucketReply. The scan pauses, and the reply has the index at its end. Keys
+ * that are written in the meantime may be listed as they were before.
+ *   Errors   TC_ENOTFOUND, TC_EINVAL (bucket), TC_ECORRUPT, TC_EIO, TC_EBUSY */
+void store_scrub_bucket(struct store *s, uint64_t token, const Tercet__Pb__ScrubBucketRequest *req);
+/* Respond with a ScrubRowsReply. Errors: TC_ENOTFOUND, TC_ECORRUPT, TC_EIO, TC_EBUSY. */
+void store_scrub_rows(struct store *s, uint64_t token, const Tercet__Pb__ScrubRowsRequest *req);
 
-/* Append the packed ScrubIndexReply for one page. A group of a table returns the checksums of
+/* Respond with the ScrubIndexReply for one page. A group of a table returns the checksums of
  * the rows that a global index should have. A group of an index returns the checksums of the
  * rows that the index actually has.
  *   Errors   TC_ENOTFOUND; TC_EINVAL (no such index, or no schema)
- *            TC_EBUSY  not the leader, or the log is sealed */
-TC_MUST_USE tc_err store_scrub_index(struct store *s, const Tercet__Pb__ScrubIndexRequest *req,
-                                     struct tc_buf *out);
+ *            TC_EBUSY  not the leader, the log is sealed, or the disk is too slow */
+void store_scrub_index(struct store *s, uint64_t token, const Tercet__Pb__ScrubIndexRequest *req);
 
 /* ---- splits and merges */
 

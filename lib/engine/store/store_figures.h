@@ -22,6 +22,11 @@ struct store;
     X(conditions_failed, "writes rejected because their condition failed")                         \
     X(repeats, "retried writes that were answered from the log without running again")             \
     X(ranges, "range requests served")                                                             \
+    X(page_reads, "page reads made by reader threads")                                             \
+    X(log_reads, "reads of log entries made by reader threads")                                    \
+    X(requests_parked, "requests that waited for a page or paused for other work")                 \
+    X(refused_cold, "requests rejected because too many waited for the disk, or for too long")     \
+    X(pages_cut_short, "range pages that ended early because the scan could not continue")         \
     X(throttled, "requests throttled by a partition's throughput limit")                           \
     X(throttled_node, "requests throttled because this node or a follower's node is overloaded")   \
     X(refused_full, "writes rejected because the log is full")                                     \
@@ -125,6 +130,16 @@ struct store_memory {
     uint32_t open_trees;   /* B-tree files open now */
 };
 struct store_memory store_memory(const struct store *s);
+
+/* ---- reads from the disk */
+
+struct store_reads {
+    size_t running;
+    size_t queued;     /* pages that wait for a reader */
+    size_t parked;     /* requests that wait for a page or for their next turn */
+    uint64_t blocking; /* pages that the owner thread has read itself since the store was opened */
+};
+struct store_reads store_reads(const struct store *s);
 
 /* ---- the clock */
 

@@ -122,6 +122,7 @@ struct store {
     struct store_runtime runtime;
     struct store_cluster cluster;
     struct store_schedule schedule;
+    struct store_reading reading;
     struct store_group group;
     struct store_snapshot snapshot;
     struct store_histories rollback;

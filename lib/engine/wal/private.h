@@ -5,6 +5,7 @@
  *   append.c   the append queue
  *   batch.c    writing batches
  *   read.c     reading entries and caching their bodies; ahead.c adds read-ahead
+ *   fetch.c    reading entries on another thread
  *   space.c    reusing segments
  *   recover.c  recovery, using the segment scanner in scan.c
  */
@@ -141,6 +142,7 @@ struct wal_prepare {
 /* segment.c */
 TC_MUST_USE tc_err wal__slots_init(struct wal *w);
 void wal__slots_deinit(struct wal *w);
+void wal__segment_path(const char *dir, uint32_t slot, char *to, size_t cap);
 void wal__slot_path(const struct wal *w, uint32_t slot, char *to, size_t cap);
 /* Create and preallocate a segment file, and sync its directory. */
 TC_MUST_USE tc_err wal__segment_create(struct tc_fs *fs, const char *dir, const char *path,
@@ -165,6 +167,10 @@ void wal__occupied(void *user, struct wal_place place, const struct wal_state_it
 void wal__reuse(struct wal *w);
 
 /* read.c */
+/* Copy the item's body out of `bytes`, which starts at offset `from` of the segment with sequence
+ * number `seq`. Returns false if the record there is invalid or is not the expected one. */
+bool wal__copy_verified_body(uint64_t group_id, const struct wal_item *item, uint32_t seq,
+                             struct tc_slice bytes, uint64_t from, struct tc_blob **ret_body);
 void wal__cache_add(struct wal *w, const struct wal_record *rec, uint64_t lsn);
 void wal__cache_shrink(struct wal *w);
 void wal__cache_deinit(struct wal *w);

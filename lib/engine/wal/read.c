@@ -91,15 +91,13 @@ static bool is_expected(const struct wal_header *h, uint64_t group_id, const str
            h->body_len == e->body_len;
 }
 
-/* Copy the item's body out of `bytes`, which starts at segment offset `from`. Returns false if the
- * record there is invalid or is not the expected one. */
-static bool copy_verified_body(const struct wal *w, uint64_t group_id, const struct wal_item *item,
-                               struct tc_slice bytes, uint64_t from, struct tc_blob **ret_body) {
+bool wal__copy_verified_body(uint64_t group_id, const struct wal_item *item, uint32_t seq,
+                             struct tc_slice bytes, uint64_t from, struct tc_blob **ret_body) {
     struct wal_header h;
     struct tc_slice body;
     if (bytes.len == 0 ||
         !wal__record_decode(tc_slice_from(bytes, (size_t)(item->place.offset - from)), &h, &body) ||
-        !is_expected(&h, group_id, &item->entry, w->slots[item->place.slot].seq))
+        !is_expected(&h, group_id, &item->entry, seq))
         return false;
     *ret_body = tc_blob_dup(body);
     return true;
@@ -111,8 +109,8 @@ static tc_err read_record_directly(struct wal *w, uint64_t group_id, const struc
     if (posix_memalign(&memory, WAL_BLOCK_BYTES, (size_t)bytes) != 0)
         return TC_ENOMEM;
     tc_err err = tc_file_read_at(w->slots[item->place.slot].file, from, memory, (size_t)bytes);
-    if (err == TC_OK &&
-        !copy_verified_body(w, group_id, item, tc_slice(memory, (size_t)bytes), from, ret_body))
+    if (err == TC_OK && !wal__copy_verified_body(group_id, item, w->slots[item->place.slot].seq,
+                                                 tc_slice(memory, (size_t)bytes), from, ret_body))
         err = TC_ECORRUPT;
     free(memory);
     return err == TC_EEND ? TC_ECORRUPT : err;
@@ -128,7 +126,7 @@ static tc_err read_record(struct wal *w, uint64_t group_id, const struct wal_ite
     uint64_t bytes = wal__align(end, WAL_BLOCK_BYTES) - from;
     for (int fresh = 0; fresh <= 1; fresh++) {
         struct tc_slice piece = wal__ahead_read(w, slot, from, bytes, fresh == 1);
-        if (copy_verified_body(w, group_id, item, piece, from, ret_body))
+        if (wal__copy_verified_body(group_id, item, w->slots[slot].seq, piece, from, ret_body))
             return TC_OK;
     }
     return read_record_directly(w, group_id, item, from, bytes, ret_body);

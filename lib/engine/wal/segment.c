@@ -27,9 +27,13 @@ void wal__slots_deinit(struct wal *w) {
     free(w->free);
 }
 
-void wal__slot_path(const struct wal *w, uint32_t slot, char *to, size_t cap) {
-    int n = snprintf(to, cap, "%s/seg-%04u", w->dir, slot);
+void wal__segment_path(const char *dir, uint32_t slot, char *to, size_t cap) {
+    int n = snprintf(to, cap, "%s/seg-%04u", dir, slot);
     TC_ASSERT(n > 0 && (size_t)n < cap);
+}
+
+void wal__slot_path(const struct wal *w, uint32_t slot, char *to, size_t cap) {
+    wal__segment_path(w->dir, slot, to, cap);
 }
 
 tc_err wal__segment_create(struct tc_fs *fs, const char *dir, const char *path, uint64_t bytes,

@@ -1,6 +1,7 @@
 #include "sim/store/scenario.h"
 
 #include "sim/store/faults/rollback.h"
+#include "sim/store/faults/slow_reads.h"
 #include "sim/store/world.h"
 
 #include <string.h>
@@ -129,6 +130,16 @@ static void cut_off_archive(struct world_swarm *s) {
     s->clients = 2;
 }
 
+/* Nearly every request misses, and every scan pauses after each row. */
+static void starve_cache(struct world_swarm *s) {
+    s->store.cache_bytes = 16u << 10;
+    s->store.slice_bytes = 1;
+    s->store.wal_cache_bytes = 0;
+    s->clients = WORLD_CLIENTS_MAX;
+    s->think_ns = 5 * (uint64_t)WORLD_MS_NS;
+    s->faults[FAULT_SLOW] = true;
+}
+
 const struct world_scenario world_scenarios[] = {
     {.name = "power-loss",
      .summary = "all nodes often lose power at the same time",
@@ -184,6 +195,15 @@ const struct world_scenario world_scenarios[] = {
     {.name = "drain",
      .summary = "replicas move while disks are full or slow",
      .accepts = has_drain},
+    {.name = "cold",
+     .summary = "no page or log entry stays in memory, and scans pause after each row",
+     .accepts = is_short,
+     .adjust = starve_cache},
+    {.name = "slow-reads",
+     .summary = "reads hang for seconds, which must not affect leaders or cached items",
+     .accepts = is_plain,
+     .adjust = world_slow_reads_adjust,
+     .run = world_slow_reads_run},
     {.name = "rollback",
      .summary = "a node starts from an old copy of its disk",
      .adjust = world_rollback_adjust,

@@ -204,6 +204,19 @@ static void draw_outages(uint64_t seed, struct world_swarm *s) {
     s->outages = !s->derived_rows && !s->indexed && tc_prng_chance(&p, 1, 2);
 }
 
+/* A third of the seeds have no room for clean pages, so that nearly every request misses. */
+static void draw_reads(uint64_t seed, struct world_swarm *s) {
+    static const uint32_t readers[] = {1, 4, WORLD_READERS_MAX};
+    static const uint64_t read_ns[] = {200000, 2000000, 10000000};
+    struct tc_prng p = sim_stream(seed, "swarm reads", 0);
+    s->store.readers = readers[tc_prng_below(&p, 3)];
+    s->read_max_ns = read_ns[tc_prng_below(&p, 3)];
+    if (tc_prng_chance(&p, 2, 3))
+        s->store.slice_bytes = tc_prng_between(&p, 1, 500);
+    if (tc_prng_chance(&p, 1, 3))
+        s->store.cache_bytes = 16u << 10;
+}
+
 struct world_swarm world_swarm_draw(uint64_t seed) {
     struct tc_prng prng = sim_stream(seed, "swarm", 0);
     struct tc_prng *p = &prng;
@@ -242,6 +255,7 @@ struct world_swarm world_swarm_draw(uint64_t seed) {
     draw_versions(seed, &s);
     draw_outages(seed, &s);
     draw_runs(seed, &s);
+    draw_reads(seed, &s);
     s.epochs_change = s.reshape || s.derived_rows || s.index_at_ns != 0;
     return s;
 }

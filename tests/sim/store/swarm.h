@@ -39,6 +39,7 @@ struct world_swarm {
     uint64_t batch_max_ns;
     uint64_t job_max_ns;
     uint64_t compaction_max_ns; /* of one step */
+    uint64_t read_max_ns;
     uint32_t value_bytes_max;
     uint64_t stale_max_ns; /* maximum staleness of eventually consistent reads */
     int32_t drift_ppm;     /* maximum error of a clock's rate */

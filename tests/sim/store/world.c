@@ -153,6 +153,8 @@ static void dispatch_event(struct world *w, const struct sim_event *ev) {
     case EVENT_PARCEL:
     case EVENT_BATCH:
     case EVENT_JOB:
+    case EVENT_READ:
+    case EVENT_RESUME:
     case EVENT_START:
     case EVENT_ARCHIVE:
         world_node_event(&w->nodes[ev->node], ev);

@@ -16,12 +16,14 @@
 #include "env/sim/sim.h"
 #include "sim/kit/heap.h"
 #include "sim/kit/net.h"
+#include "sim/store/check/oracle.h"
 #include "sim/store/faults/clock.h"
 #include "sim/store/faults/disk.h"
 #include "sim/store/faults/missing_replica.h"
 #include "sim/store/faults/strand.h"
 #include "sim/store/node/addresses.h"
 #include "sim/store/node/compaction.h"
+#include "sim/store/node/reads.h"
 #include "sim/store/run.h"
 #include "sim/store/streams.h"
 #include "sim/store/swarm.h"
@@ -110,6 +112,7 @@ struct world_node {
     struct store_job *job;
     bool job_ran;
     struct world_compaction compactions[WORLD_COMPACTIONS_MAX];
+    struct world_reads reads;
     uint32_t at;        /* number of its address; see node/addresses.h */
     bool moves;         /* its next start is at another address */
     uint64_t origin_ns; /* origin of its monotonic clock */
@@ -123,19 +126,6 @@ struct world_node {
     struct world_disk disk;
     bool failing;         /* a disk fault is armed or has happened in this life */
     bool damage_expected; /* a B-tree was deliberately damaged or discarded in this life */
-};
-
-enum world_kind {
-    OP_GET,
-    OP_GET_EVENTUAL,
-    OP_PUT,
-    OP_PUT_IF,     /* condition: the item's stamp is the one the client last saw */
-    OP_PUT_ABSENT, /* condition: the item does not exist */
-    OP_ADD,
-    OP_DELETE,
-    OP_RANGE,
-    OP_RANGE_EVENTUAL,
-    OP_KINDS,
 };
 
 struct world_seen {
@@ -169,7 +159,7 @@ struct world_op {
     uint64_t index;
     struct world_seen seen[WORLD_RANGE_ITEMS_MAX];
     uint32_t seen_count;
-    bool more;
+    bool cut_short;  /* a range read may have ended below its limit */
     uint64_t logged; /* index of its log entry, set by the checker */
 };
 
@@ -226,6 +216,7 @@ struct world {
     struct tc_map calls; /* token of a call in progress -> its response parcel */
     uint64_t call_count;
     uint64_t archive_out_until_ns;
+    uint64_t reads_hang_until_ns;
     uint64_t hash; /* hash of all events so far */
     uint64_t event_count;
     uint64_t acked_count;
@@ -270,6 +261,8 @@ enum world_event {
     EVENT_PARCEL,   /* node; data: struct world_parcel */
     EVENT_BATCH,    /* node, arg: life */
     EVENT_JOB,      /* node, arg: life */
+    EVENT_READ,     /* node, arg: life */
+    EVENT_RESUME,   /* node, arg: life */
     EVENT_START,    /* node, arg: life */
     EVENT_RESPONSE, /* data: parcel for a client */
     EVENT_CLIENT,   /* node: client, arg: wake */
@@ -421,17 +414,6 @@ void world_fault_power(struct world *w, uint32_t node);
 /* Restart the nodes that lost power without noticing because they had nothing to write. */
 void world_fault_end_dead(struct world *w);
 void world_calm(struct world *w);
-
-/* ---- check/oracle.c */
-/* Record a response as it leaves its node. From then on a client may know its index. */
-void world_oracle_record(struct world *w, uint32_t group, enum world_kind kind, tc_err err,
-                         uint64_t index);
-/* Return the highest index that had been reported at at_ns. */
-uint64_t world_oracle_reported(const struct world_group *g, uint64_t at_ns);
-/* Send a strong read to a random node and schedule the next one. */
-void world_oracle_next(struct world *w);
-bool world_oracle_owns(uint64_t token);
-void world_oracle_reply(struct world *w, const struct store_effect *e);
 
 /* ---- check/scrub.c */
 /* Advance the group's scrub: request a marker, or compare the replicas at the last marker. */

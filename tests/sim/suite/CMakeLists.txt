@@ -116,7 +116,7 @@ set(suite_wraps pthread_create pthread_join pthread_self pthread_setname_np pthr
     daemon_log_write daemon_log_text curl_global_init curl_global_cleanup curl_easy_init curl_easy_setopt
     curl_easy_perform curl_easy_getinfo curl_easy_header curl_easy_cleanup posix_cpu_wait_ns
     store__overload_admits store_end_round quota_share_init transfer_place_dir sched_setscheduler
-    syscall)
+    store_open syscall)
 list(TRANSFORM suite_wraps PREPEND "LINKER:--wrap=")
 
 # Libraries with mutants (base/mutant.h, mutants.txt), for tercet-sim-suite_mutant.
@@ -170,6 +170,7 @@ suite_test(sim_suite --seeds 2 --twice)
 suite_test(sim_suite_one_way --scenario one-way --seeds 1)
 suite_test(sim_suite_rolling --scenario rolling --seeds 1)
 suite_test(sim_suite_hanging_disk --scenario hanging-disk --seeds 1)
+suite_test(sim_suite_slow_reads --scenario slow-reads --seeds 1)
 suite_test(sim_suite_bank --scenario bank --seeds 2)
 suite_test(sim_suite_restore --scenario restore --seeds 1)
 suite_test(sim_suite_gac_outage --scenario gac-outage --seeds 1)

@@ -118,10 +118,11 @@ struct suite_proc {
     bool power_loss_armed; /* the disk will lose power in an upcoming write */
     uint64_t slow_until_ns;
     uint64_t hangs_until_ns; /* until then, each sync of its disk takes a second */
-    uint32_t cpu_slowness;   /* factor on charged CPU time; 0: code takes no time */
-    uint64_t cpu_free_ns;    /* its CPU is busy until then */
-    struct tc_prng prng;     /* for getrandom */
-    uint64_t origin_ns;      /* of its monotonic clock */
+    uint64_t reads_hang_until_ns;
+    uint32_t cpu_slowness; /* factor on charged CPU time; 0: code takes no time */
+    uint64_t cpu_free_ns;  /* its CPU is busy until then */
+    struct tc_prng prng;   /* for getrandom */
+    uint64_t origin_ns;    /* of its monotonic clock */
     int32_t drift_ppm;
     int64_t wall_skew_ns;
     struct tc_list fibers;
@@ -205,6 +206,7 @@ enum suite_scenario {
     SCENARIO_ROLLING,
     SCENARIO_OVERLOAD,
     SCENARIO_HANGING,
+    SCENARIO_SLOW_READS,
     SCENARIO_STORES,     /* random faults, with several stores in each storage process */
     SCENARIO_BANK,       /* random faults and transactions; see scenario/bank.h */
     SCENARIO_RESTORE,    /* random faults and restores; see scenario/restore.h */

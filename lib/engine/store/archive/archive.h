@@ -19,5 +19,7 @@ bool store__archive_waits(const struct replica *r);
 /* Fill in the fields that identify this cluster's archive: the cluster id, and the index and chain
  * hash of an archived entry in the system group's log. */
 void store__archive_identify(const struct store *s, Tercet__Pb__NodeInfoReply *reply);
+/* Note the time of the oldest unarchived entry, which had to be read from the disk. */
+void store__archive_time_fetched(struct replica *r);
 
 #endif

@@ -7,6 +7,7 @@
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
+#include "engine/store/group/log_fetch.h"
 
 #include <stdlib.h>
 
@@ -97,8 +98,12 @@ static void segment_read(struct replica *r, struct segment *g) {
     for (uint64_t at = r->archive.archived + 1; at <= r->group.committed; at++) {
         const struct paxos_entry *e = paxos_entry_at(r->paxos, at);
         struct tc_blob *body = NULL;
-        if (e == NULL || g->count == OFFER_ENTRIES_MAX || g->bytes >= limit_bytes ||
-            store__log_body(r, e, &body) != TC_OK)
+        if (e == NULL || g->count == OFFER_ENTRIES_MAX || g->bytes >= limit_bytes)
+            return;
+        bool at_hand = store__log_has_body(r, e);
+        if (!at_hand && g->count == 0)
+            store__log_fetch(r, STORE_FETCH_ARCHIVE, at);
+        if (!at_hand || store__log_body(r, e, &body) != TC_OK)
             return;
         segment_add(g, e, body);
     }
@@ -129,6 +134,7 @@ bool store__offer_pack_entries(struct replica *r, struct tc_buf *out) {
     segment_read(r, &g);
     bool any = g.count > 0;
     if (any) {
+        store__log_fetch_release(r, STORE_FETCH_ARCHIVE, UINT64_MAX);
         fill_common(r, &o);
         o.first = g.entries[0].index;
         o.last = g.entries[g.count - 1].index;

@@ -1,8 +1,10 @@
 /* Computes the time up to which everything in this node's logs is archived. The scrubber combines
  * the results of all nodes into a restore point (services/scrubber/shell_recorder.h). */
+#include "engine/store/archive/archive.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
+#include "engine/store/group/log_fetch.h"
 
 enum {
     IN_FLIGHT_MS = 200, /* margin for entries that this node has not received yet */
@@ -44,11 +46,21 @@ static uint64_t replica_restore_point_ms(struct replica *r, uint64_t now_ms) {
     uint64_t first = first_waiting(r);
     if (first == 0 || first != r->archive.pending_index) {
         const struct paxos_entry *e = first ? paxos_entry_at(r->paxos, first) : NULL;
+        if (e && entry_changes_data(e) && !store__log_has_body(r, e)) {
+            store__log_fetch(r, STORE_FETCH_TIME, first);
+            return r->archive.pending_ms; /* an earlier bound, or 0 */
+        }
         uint64_t ms = e && entry_changes_data(e) ? entry_time_ms(r, e) : 0;
         r->archive.pending_index = first;
         r->archive.pending_ms = ms ? ms - 1 : now_ms - UNDATED_MS;
     }
     return first ? r->archive.pending_ms : now_ms;
+}
+
+void store__archive_time_fetched(struct replica *r) {
+    uint64_t now_ms = store__wall_ns(r->store) / STORE_MS_NS;
+    if (now_ms >= UNDATED_MS)
+        (void)replica_restore_point_ms(r, now_ms);
 }
 
 uint64_t store_archived_until_ms(struct store *s) {

@@ -5,15 +5,20 @@
 #include "engine/btree/pool.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
+#include "engine/store/group/log_fetch.h"
 #include "engine/store/group/members.h"
 #include "engine/store/group/tables.h"
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/dedup.h"
 #include "engine/store/replica/overlay.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/replica/view.h"
 
 enum {
     SMALL_BYTES = 64 * BTREE_PAGE_BYTES, /* a replica with fewer dirty bytes never waits */
+    PREFETCH_COUNT = 64, /* entries whose pages are requested before they are applied */
+    COLD_MS = 10000,     /* how long that continues after the last miss */
 };
 
 static tc_err change_tree(struct replica *r, const struct entry_mutation *m) {
@@ -27,20 +32,71 @@ static tc_err change_tree(struct replica *r, const struct entry_mutation *m) {
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
-static tc_err apply_mutation(struct replica *r, const struct entry_mutation *m) {
-    TC_TRY(change_tree(r, m));
-    r->store->hooks->mutation_applied(r, m);
+/* Read all that applying the mutation will need, and change nothing. */
+static tc_err prepare_mutation(struct replica *r, const struct entry_mutation *m) {
+    TC_TRY(store__aux_prepare(r->tree, store__aux_is_global(r), m));
+    if (r->group_id == STORE_SYSTEM_GID)
+        TC_TRY(store__tables_prepare(r, m));
+    TC_TRY(store__views_save(r, m->key));
+    return r->store->hooks->mutation_coming(r, m);
+}
+
+/* Continues after a miss, so that the reads of all mutations run side by side. */
+static tc_err prepare_write(struct replica *r, const struct entry_write *w) {
+    struct entry_mutation m;
+    tc_err result = TC_OK;
+    for (struct entry_iter it = entry_iter(w); entry_next(&it, &m);) {
+        tc_err err = prepare_mutation(r, &m);
+        if (err != TC_OK && err != TC_EPENDING)
+            return err;
+        result = err == TC_OK ? result : err;
+    }
+    return result;
+}
+
+/* Preparing misses a page only if the entry adds a key, alone in a new leaf, and deletes it again.
+ * Half an entry must not become visible, so that page is worth a blocking read. */
+static tc_err change_prepared(struct replica *r, const struct entry_mutation *m) {
+    tc_err err = change_tree(r, m);
+    if (err != TC_EPENDING)
+        return err;
+    struct btree_waiter *waiter = btree_pool_set_waiter(r->store->trees, NULL);
+    err = change_tree(r, m);
+    (void)btree_pool_set_waiter(r->store->trees, waiter);
+    return err;
+}
+
+static tc_err apply_mutations(struct replica *r, const struct entry_write *w, bool prepared) {
+    struct entry_mutation m;
+    for (struct entry_iter it = entry_iter(w); entry_next(&it, &m);) {
+        TC_TRY(prepared ? change_prepared(r, &m) : change_tree(r, &m));
+        r->store->hooks->mutation_applied(r, &m);
+    }
     return TC_OK;
 }
 
+/* Apply all mutations, or return TC_EPENDING and apply none. A single change of the tree has that
+ * property by itself. */
+static tc_err apply_atomically(struct replica *r, const struct entry_write *w) {
+    bool single = w->mutation_count == 1 && r->data.views == NULL && !r->data.mirrored &&
+                  r->group_id != STORE_SYSTEM_GID;
+    if (single || r->store->options.readers == 0)
+        return apply_mutations(r, w, /* prepared= */ false);
+    btree_pool_hold(r->store->trees);
+    tc_err err = prepare_write(r, w);
+    if (err == TC_OK)
+        err = apply_mutations(r, w, /* prepared= */ true);
+    btree_pool_release(r->store->trees);
+    return err;
+}
+
 /* After a failure, the entry is applied again from its first mutation. That is safe because puts
- * and deletes are idempotent and nothing reads in between. */
+ * and deletes are idempotent. */
 static tc_err apply_write(struct replica *r, const struct paxos_entry *e, struct tc_slice body) {
     struct entry_write w;
     TC_TRY(entry_write_decode(body, &w));
+    TC_TRY(apply_atomically(r, &w));
     struct entry_mutation m;
-    for (struct entry_iter it = entry_iter(&w); entry_next(&it, &m);)
-        TC_TRY(apply_mutation(r, &m));
     for (struct entry_iter it = entry_iter(&w); entry_next(&it, &m);)
         store_overlay_applied(&r->data.overlay, m.key, e->index);
     store_dedup_add(&r->data.dedup, w.request_id, e->index, store__now_ns(r->store));
@@ -64,6 +120,7 @@ static tc_err apply_body(struct replica *r, const struct paxos_entry *e, struct 
     case PAXOS_SPLIT:
     case PAXOS_SEAL:
     case PAXOS_MERGE:
+        TC_TRY(lsm_reload(r->tree));
         return r->store->hooks->apply_control_entry(r, e, body);
     case PAXOS_TXN_PREPARE:
     case PAXOS_TXN_COMMIT:
@@ -75,6 +132,10 @@ static tc_err apply_body(struct replica *r, const struct paxos_entry *e, struct 
 
 static tc_err apply_entry(struct replica *r, const struct paxos_entry *e) {
     struct tc_blob *body = NULL;
+    if (!store__log_has_body(r, e)) {
+        store__log_fetch(r, STORE_FETCH_APPLY, e->index);
+        return TC_EPENDING;
+    }
     if (store__log_body(r, e, &body) != TC_OK)
         return TC_EUNAVAILABLE; /* applied after it is repaired from a peer */
     tc_err err = apply_body(r, e, tc_blob_slice(body));
@@ -94,7 +155,7 @@ static void handle_apply_error(struct replica *r, tc_err err) {
         r->data.stalled = true; /* the disk has failed; the B-tree is not damaged */
         return;
     }
-    if (err == TC_EUNAVAILABLE)
+    if (err == TC_EUNAVAILABLE || err == TC_EPENDING)
         return;
     if (err == TC_EBUSY || err == TC_EFULL) {
         r->data.stalled = true;
@@ -120,7 +181,7 @@ static bool waits_for_memory(const struct replica *r) {
     return true;
 }
 
-void store__apply(struct replica *r) {
+static void apply_entries(struct replica *r, const struct store_attempt *attempt) {
     for (int i = 0; i < STORE_APPLY_COUNT_MAX; i++) {
         if (r->state != REPLICA_OK || r->data.stalled ||
             r->data.applied.index >= r->group.committed || waits_for_memory(r))
@@ -138,7 +199,56 @@ void store__apply(struct replica *r) {
         }
         r->data.applied = (struct paxos_mark){e->index, e->ballot, e->chain};
         r->group.ids_loaded = e->index;
+        store__task_progress(attempt);
     }
+}
+
+void store__apply(struct replica *r) {
+    if (r->data.applied.index >= r->group.committed || store__task_waits(r, STORE_TASK_APPLY))
+        return;
+    uint64_t reads = btree_pool_stats(r->store->trees).deferred_reads;
+    struct store_attempt attempt = store__task_begin(r, STORE_TASK_APPLY);
+    apply_entries(r, &attempt);
+    store__log_fetch_release(r, STORE_FETCH_APPLY, r->data.applied.index);
+    if (!store__task_end(&attempt))
+        return;
+    TC_PROBE("store: applying waits for a page");
+    r->group.cold_until_ns = store__now_ns(r->store) + (uint64_t)COLD_MS * STORE_MS_NS;
+    /* A prefetch gets only one level further. If this entry needed more, so do the next ones. */
+    if (btree_pool_stats(r->store->trees).deferred_reads != reads)
+        r->group.prefetched = r->data.applied.index + 1;
+}
+
+static void prefetch_entry(struct replica *r, const struct paxos_entry *e) {
+    struct tc_blob *body = NULL;
+    struct entry_write w;
+    struct entry_mutation m;
+    if (e == NULL || e->type != PAXOS_WRITE || (e->flags & PAXOS_FAULTY) ||
+        !store__log_has_body(r, e) || store__log_body(r, e, &body) != TC_OK)
+        return;
+    if (entry_write_decode(tc_blob_slice(body), &w) == TC_OK)
+        for (struct entry_iter it = entry_iter(&w); entry_next(&it, &m);)
+            TC_IGNORE(store__aux_prepare(r->tree, store__aux_is_global(r), &m));
+    tc_blob_unref(body);
+}
+
+void store__apply_prefetch(struct replica *r) {
+    struct replica_group *g = &r->group;
+    if (g->cold_until_ns != 0 && store__now_ns(r->store) >= g->cold_until_ns)
+        g->cold_until_ns = 0;
+    if (g->cold_until_ns == 0 || r->state != REPLICA_OK)
+        return;
+    struct btree_waiter w = {
+        .share = r->desc->partition->table_id, .urgent = true, .prefetch = true};
+    struct btree_waiter *outer = btree_pool_set_waiter(r->store->trees, &w);
+    if (g->prefetched < r->data.applied.index)
+        g->prefetched = r->data.applied.index;
+    while (g->prefetched < r->status.last.index &&
+           g->prefetched < r->data.applied.index + PREFETCH_COUNT)
+        prefetch_entry(r, paxos_entry_at(r->paxos, ++g->prefetched));
+    (void)btree_pool_set_waiter(r->store->trees, outer);
+    if (w.missed)
+        g->cold_until_ns = store__now_ns(r->store) + (uint64_t)COLD_MS * STORE_MS_NS;
 }
 
 void store__apply_add_pending(struct replica *r, uint64_t index, struct tc_blob *body) {

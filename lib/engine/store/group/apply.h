@@ -11,8 +11,12 @@ enum {
 /* Apply the entries that are committed and locally durable. One call applies at most
  * STORE_APPLY_COUNT_MAX, so that the store stays responsive after a restart; the next tick
  * continues. Stops early if a checkpoint must be written first (r->data.stalled) or the B-tree
- * is damaged. */
+ * is damaged. An entry that needs a read from the disk pauses this group until the read has ended,
+ * and no part of it is applied before that. */
 void store__apply(struct replica *r);
+/* If applying has recently had to wait for a page, request the pages of the next entries, including
+ * those that are not committed yet. */
+void store__apply_prefetch(struct replica *r);
 /* Record the keys of a WRITE entry as pending (replica/overlay.h). The leader has just proposed
  * that entry at `index`. */
 void store__apply_add_pending(struct replica *r, uint64_t index, struct tc_blob *body);

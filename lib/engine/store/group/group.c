@@ -8,6 +8,7 @@
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
 #include "engine/store/group/members.h"
+#include "engine/store/group/send.h"
 #include "engine/store/group/staleness.h"
 #include "engine/store/replica/overlay.h"
 #include "engine/store/replica/replica.h"
@@ -87,7 +88,7 @@ static tc_err step_paxos(struct replica *r, struct paxos_event *ev, struct paxos
     if (out->append_count > 0 && r->fence == FENCE_NONE)
         r->store->group.appended = true;
     store__log_unit(r, out);
-    store__log_sends(r, out);
+    store__send_messages(r, out);
     if (out->snapshot_count > 0 || out->restore_index != 0)
         r->store->hooks->log_gap_found(r, out);
     if (out->base_changed && !r->group.log.restarting)
@@ -122,6 +123,7 @@ static void apply_and_report(struct replica *r) {
         r->group.reported = known;
         report_index(r, PAXOS_EV_APPLIED, known);
     }
+    store__apply_prefetch(r);
     if (r->data.applied.index < r->group.committed)
         r->store->schedule.behind = true;
     if (r->group.blocked && r->data.applied.index >= r->status.last.index)

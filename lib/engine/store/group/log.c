@@ -5,11 +5,9 @@
 #include "base/probe.h"
 #include "base/reader.h"
 #include "engine/store/group/group.h"
-#include "engine/store/group/members.h"
+#include "engine/store/group/log_fetch.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/runtime/link.h"
 #include "engine/store/runtime/runtime.h"
-#include "engine/store/runtime/wire.h"
 #include "engine/store/schedule/schedule.h"
 
 #include <inttypes.h>
@@ -200,84 +198,6 @@ void store__log_release_lost(struct replica *r) {
     store__log_trim_released(r);
 }
 
-/* ---- sending messages */
-
-/* Return the LSN that covers all units up to `seq`, or 0 if they are already durable. */
-static uint64_t lsn_of(const struct replica *r, uint64_t seq) {
-    for (size_t i = r->group.log.unit_count; i > 0; i--)
-        if (r->group.log.units[i - 1].seq <= seq)
-            return r->group.log.units[i - 1].lsn;
-    return 0;
-}
-
-/* Copy a message's entries and load their bodies. Returns false if a body is unreadable. */
-static bool load_entries(struct replica *r, const struct paxos_msg *msg, struct paxos_entry *to) {
-    for (size_t i = 0; i < msg->entry_count; i++) {
-        to[i] = msg->entries[i];
-        if (to[i].flags & PAXOS_FAULTY) {
-            to[i].body = NULL;
-            continue;
-        }
-        if (store__log_body(r, &msg->entries[i], &to[i].body) == TC_OK)
-            continue;
-        while (i-- > 0)
-            tc_blob_unref(to[i].body);
-        return false;
-    }
-    return true;
-}
-
-/* After a membership change, the receiver may not know the sender yet and needs its address to
- * respond. Acknowledgments never need this, and entries only while a member is missing: a member
- * that was down while all others were replaced knows none of them. */
-static bool must_introduce_sender(const struct replica *r, const struct paxos_msg *msg) {
-    bool busy = msg->type == PAXOS_ACCEPTED || (msg->entry_count > 0 && !r->group.degraded);
-    return !busy && paxos_config(r->paxos)->version > 1;
-}
-
-/* Send the message in its own PaxosMessage, which can carry all optional fields. */
-static void send_unpacked(const struct replica *r, const struct paxos_msg *msg,
-                          const Tercet__Pb__Member *to, uint64_t after_lsn, bool introduced) {
-    struct store *s = r->store;
-    Tercet__Pb__Member self;
-    struct store_wire_ends ends = {
-        .group_id = r->group_id, .from_store = s->uuid, .to_store = to->store_uuid.data};
-    if (introduced) {
-        store__members_self(r, &self);
-        ends.sender = &self;
-    }
-    store__wire_out_init(s->group.wire_out, &ends, msg);
-    store__send(s, STORE_SEND, to->addr, after_lsn, &s->group.wire_out->pb.base);
-    store__wire_out_deinit(s->group.wire_out);
-}
-
-static void send_message(struct replica *r, const struct paxos_send *out,
-                         const Tercet__Pb__Member *to) {
-    struct store *s = r->store;
-    struct paxos_msg msg = out->msg;
-    TC_ASSERT(msg.entry_count <= PAXOS_MSG_ENTRIES_MAX);
-    if (!load_entries(r, &out->msg, s->group.wire_entries))
-        return; /* Paxos retries, and the entry is repaired meanwhile */
-    msg.entries = s->group.wire_entries;
-    uint64_t after_lsn = lsn_of(r, out->after_seq);
-    bool introduced = must_introduce_sender(r, &msg);
-    struct store_link *link = store__link_find(s, to->store_uuid.data);
-    if (link && !introduced && msg.config == NULL)
-        store__link_send(s, link, to->addr, after_lsn, r->group_id, &msg);
-    else
-        send_unpacked(r, &msg, to, after_lsn, introduced);
-    for (size_t i = 0; i < msg.entry_count; i++)
-        tc_blob_unref(s->group.wire_entries[i].body);
-}
-
-void store__log_sends(struct replica *r, const struct paxos_out *out) {
-    for (size_t i = 0; i < out->send_count && r->fence == FENCE_NONE; i++) {
-        const Tercet__Pb__Member *to = store__members_find(r, out->sends[i].msg.to);
-        if (to && to->store_uuid.len == STORE_UUID_BYTES)
-            send_message(r, &out->sends[i], to);
-    }
-}
-
 /* ---- reading entry bodies from the log */
 
 static tc_err read_body(const struct replica *r, const struct paxos_entry *e,
@@ -300,8 +220,9 @@ static void note_unreadable(struct replica *r, const struct paxos_entry *e, tc_e
 }
 
 tc_err store__log_body(struct replica *r, const struct paxos_entry *e, struct tc_blob **ret_body) {
-    if (e->body) {
-        *ret_body = tc_blob_ref(e->body);
+    struct tc_blob *held = e->body ? e->body : store__log_fetched(r, e);
+    if (held) {
+        *ret_body = tc_blob_ref(held);
         return TC_OK;
     }
     if (e->body_len == 0) {

@@ -40,11 +40,8 @@ void store__log_release_lost(struct replica *r);
  * this at startup, because trimming is not logged. */
 void store__log_trim_released(struct replica *r);
 
-/* Turn the messages of one Paxos step into effects. Each effect is held until the log records
- * that it depends on are durable. */
-void store__log_sends(struct replica *r, const struct paxos_out *out);
-
-/* Read the body of a committed entry and return one reference to it. After a failure, the next
+/* Read the body of a committed entry and return one reference to it. This blocks
+ * unless store__log_has_body is true. After a failure, the next
  * ticks repair the entry from a peer (store__log_repair_unreadable). If the replica is the leader,
  * it also transfers its leadership, because it can neither archive nor replicate an unreadable
  * entry.

@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "core/paxos/paxos.h"
+#include "engine/store/runtime/hooks.h"
 #include "proto/storage.pb-c.h"
 
 /* The log records of one Paxos step, and the LSN at which they are durable. */
@@ -26,8 +27,18 @@ struct store_members {
     size_t count;
 };
 
+/* See log_fetch.h. */
+struct store_fetches {
+    struct tc_list queued;
+    struct tc_list ended; /* oldest first */
+    size_t running_count;
+    size_t response_count; /* queued or running fetches that answer a retry */
+};
+
 struct replica_log {
-    struct store_unit *units; /* not yet durable, oldest first */
+    struct store_fetch *fetches[STORE_FETCH_USERS];
+    struct store_postponed *postponed; /* messages that wait for a fetch, oldest first (send.h) */
+    struct store_unit *units;          /* not yet durable, oldest first */
     size_t unit_count;
     size_t unit_cap;
     uint64_t durable_seq;
@@ -60,6 +71,8 @@ struct replica_group {
     uint64_t committed;       /* highest index that is committed and locally durable */
     uint64_t reported;        /* the applied index that was reported to Paxos */
     uint64_t ids_loaded;      /* request ids are loaded up to this index */
+    uint64_t prefetched;      /* the pages of entries up to this index were requested */
+    uint64_t cold_until_ns;   /* until then, pages are requested when their entry arrives */
     uint64_t term_ballot;     /* own ballot while leading, otherwise 0 */
     uint64_t term_ns;         /* when term_ballot last changed */
     uint64_t term_ended_ns;   /* when the replica last stopped leading; 0: never */
@@ -90,7 +103,9 @@ struct store_group {
     uint64_t clock_wall_ns;
     uint64_t persist_time_ns; /* earliest time for the next store__hybrid_time_persist */
     size_t push_at;           /* index of the next replica whose partition is pushed to memds */
-    struct tc_buf tables_at;  /* key of the last table pushed to memds; empty: start at the first */
+    struct store_fetches fetches;
+    size_t tables_left;      /* records that the current push of tables has yet to send */
+    struct tc_buf tables_at; /* key of the last table pushed to memds; empty: start at the first */
 };
 
 #endif

@@ -5,6 +5,7 @@
 #include "core/key/key.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/group/group.h"
+#include "engine/store/replica/reading.h"
 #include "engine/system/system.h"
 #include "proto/bytes.h"
 #include "proto/table.pb-c.h"
@@ -63,6 +64,12 @@ static void push_records(struct store *s, struct tc_buf *packed) {
     tc_buf_clear(packed);
 }
 
+tc_err store__tables_prepare(struct replica *r, const struct entry_mutation *m) {
+    struct tc_slice old;
+    tc_err err = m->op == ENTRY_DELETE ? lsm_get(r->tree, m->key, &old) : TC_OK;
+    return err == TC_ENOTFOUND ? TC_OK : err;
+}
+
 void store__tables_changing(struct replica *r, const struct entry_mutation *m) {
     if (!store__group_leads(r) || !is_table_key(m->key))
         return;
@@ -76,9 +83,8 @@ void store__tables_changing(struct replica *r, const struct entry_mutation *m) {
     tc_buf_deinit(&packed);
 }
 
-void store__tables_push(struct replica *r, size_t count) {
-    if (r == NULL || !store__group_leads(r))
-        return;
+static void push_tables(struct replica *r, const struct store_attempt *attempt) {
+    size_t *left = &r->store->group.tables_left;
     struct tc_buf *at = &r->store->group.tables_at;
     struct tc_buf start = {0}, end = {0}, packed = {0};
     struct lsm_cursor c;
@@ -86,23 +92,40 @@ void store__tables_push(struct replica *r, size_t count) {
     lsm_cursor_init(&c, r->tree);
     tc_err err = at->len ? lsm_cursor_seek(&c, BTREE_GT, tc_buf_slice(at))
                          : lsm_cursor_seek(&c, BTREE_GE, tc_buf_slice(&start));
-    tc_buf_clear(at);
-    while (err == TC_OK &&
+    while (err == TC_OK && *left > 0 &&
            key_in_range(tc_buf_slice(&c.key), tc_buf_slice(&start), tc_buf_slice(&end))) {
         struct tc_slice item;
-        if (lsm_cursor_value(&c, &item) == TC_OK)
+        err = lsm_cursor_value(&c, &item);
+        if (err == TC_EPENDING)
+            break;
+        if (err == TC_OK)
             append_record(&packed, item, /* deleted= */ false);
         if (packed.len >= PUSH_BYTES)
             push_records(r->store, &packed);
-        if (--count == 0) {
-            tc_buf_append_slice(at, tc_buf_slice(&c.key));
-            break;
-        }
-        err = lsm_cursor_next(&c);
+        tc_buf_clear(at);
+        tc_buf_append_slice(at, tc_buf_slice(&c.key));
+        store__task_progress(attempt);
+        err = --*left > 0 ? lsm_cursor_next(&c) : TC_OK;
+    }
+    if (err != TC_EPENDING && *left > 0) {
+        tc_buf_clear(at);
+        *left = 0;
     }
     push_records(r->store, &packed);
     lsm_cursor_deinit(&c);
     tc_buf_deinit(&packed);
     tc_buf_deinit(&start);
     tc_buf_deinit(&end);
+}
+
+void store__tables_push(struct replica *r, size_t count) {
+    if (r == NULL || !store__group_leads(r))
+        return;
+    size_t *left = &r->store->group.tables_left;
+    *left = count > *left ? count : *left;
+    if (*left == 0 || store__task_waits(r, STORE_TASK_TABLES))
+        return;
+    struct store_attempt attempt = store__task_begin(r, STORE_TASK_TABLES);
+    push_tables(r, &attempt);
+    (void)store__task_end(&attempt);
 }

@@ -10,6 +10,7 @@
 #include "engine/store/index/outbox.h"
 #include "engine/store/replica/overlay.h"
 #include "engine/store/replica/read.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
 #include "engine/store/replica/span.h"
@@ -34,7 +35,8 @@ static TC_MUST_USE tc_err backfill_advance_with(struct store_outbox *o, struct b
                                                 struct entry_mutation *mutations, size_t count);
 
 /* Process the next batch. Afterwards it is either in flight (backfill.out) or complete.
- *   Errors   TC_ECORRUPT, TC_EIO: an item or its page is unreadable */
+ *   Errors   TC_ECORRUPT, TC_EIO: an item or its page is unreadable
+ *            TC_EPENDING: not even the first item is in memory */
 static TC_MUST_USE tc_err backfill_step(struct store_outbox *o, struct backfill_task *t);
 
 /* Propose the barrier if necessary, and return true once it is applied. */
@@ -77,11 +79,19 @@ uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns) {
         return UINT64_MAX;
     if (b->wait_ns > now_ns)
         return b->wait_ns;
-    if (t->end_index > 0 || !store__delivery_may_start(o->r->store) ||
-        store__group_may_read(o->r) != TC_OK || !barrier_is_applied(o, t))
+    if (t->end_index > 0 || store__task_waits(o->r, STORE_TASK_BACKFILL) ||
+        !store__delivery_may_start(o->r->store) || store__group_may_read(o->r) != TC_OK ||
+        !barrier_is_applied(o, t))
         return again_ns;
     b->began_ns = now_ns;
-    if (backfill_step(o, t) != TC_OK) {
+    struct store_attempt attempt = store__task_begin(o->r, STORE_TASK_BACKFILL);
+    tc_err err = backfill_step(o, t);
+    if (err == TC_OK)
+        store__task_progress(&attempt);
+    (void)store__task_end(&attempt);
+    if (err == TC_EPENDING)
+        return again_ns;
+    if (err != TC_OK) {
         store__replica_damaged(o->r, "an item or its page is damaged");
         return UINT64_MAX;
     }
@@ -295,7 +305,8 @@ static tc_err scan_items(struct store_outbox *o, const struct backfill_task *t, 
     lsm_cursor_deinit(&c);
     store__span_deinit(&span);
     b->next_end = err == TC_EEND;
-    return err == TC_EEND ? TC_OK : err;
+    bool cut_short = err == TC_EPENDING && b->next_items > t->items;
+    return err == TC_EEND || cut_short ? TC_OK : err;
 }
 
 /* ---- a global index */
@@ -353,7 +364,7 @@ static bool visit_expiry(struct store_outbox *o, const struct backfill_task *t, 
     return e->count < EXPIRY_ROWS_MAX;
 }
 
-/* Skip the rows that already exist and that no pending write deletes. */
+/* Skip the rows that are known to exist and that no pending write deletes. */
 static void drop_present(struct replica *r, struct expiries *e) {
     struct tc_buf bytes = {0};
     struct tc_slice value;

@@ -7,6 +7,7 @@
 #include "engine/store/index/rows.h"
 #include "engine/store/replica/overlay.h"
 #include "engine/store/replica/read.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/replica/schema.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/request/derive.h"
@@ -72,7 +73,8 @@ static tc_err expire_item(struct replica *r, struct tc_slice row_key, struct tc_
 
 /* Delay the next batch, for longer after a rejection. */
 static void pause_expiry(struct replica *r, uint64_t now_ns, tc_err err) {
-    uint64_t pause_ms = err == TC_OK ? STORE_EXPIRE_PAUSE_MS : STORE_EXPIRE_REFUSED_MS;
+    uint64_t pause_ms =
+        err == TC_OK || err == TC_EPENDING ? STORE_EXPIRE_PAUSE_MS : STORE_EXPIRE_REFUSED_MS;
     r->index.expire.retry_ns = now_ns + pause_ms * STORE_MS_NS;
     store__schedule_touch(r, now_ns);
 }
@@ -85,6 +87,7 @@ struct batch {
     uint64_t next_s; /* time of the first row that is not due; UINT64_MAX: none */
     size_t looked;
     bool more; /* rows remain, or their deletion is pending */
+    bool proposed;
     bool gone; /* drop tombstones instead of items */
 };
 
@@ -105,13 +108,19 @@ static tc_err expire_row(struct batch *b, const struct lsm_cursor *c) {
         return TC_EEND;
     if (store_overlay_deletes(&b->r->data.overlay, row_key))
         return TC_OK; /* its deletion is already pending */
-    return b->gone ? drop_tombstone(b->r, row_key, key) : expire_item(b->r, row_key, key, seconds);
+    tc_err err =
+        b->gone ? drop_tombstone(b->r, row_key, key) : expire_item(b->r, row_key, key, seconds);
+    b->proposed = b->proposed || store_overlay_deletes(&b->r->data.overlay, row_key);
+    return err == TC_EPENDING ? TC_OK : err; /* go on, so that the reads run side by side */
 }
 
 static tc_err expire_batch(struct batch *b) {
     struct lsm_cursor c;
     struct tc_buf from = {0};
     uint64_t from_s = b->now_s > STORE_EXPIRE_PAST_S ? b->now_s - STORE_EXPIRE_PAST_S : 0;
+    if (store__task_waits(b->r, STORE_TASK_EXPIRE))
+        return TC_EPENDING;
+    struct store_attempt attempt = store__task_begin(b->r, STORE_TASK_EXPIRE);
     index_expiry_key(from_s, TC_SLICE_EMPTY, &from);
     lsm_cursor_init(&c, b->r->tree);
     tc_err err = lsm_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
@@ -122,6 +131,9 @@ static tc_err expire_batch(struct batch *b) {
     }
     lsm_cursor_deinit(&c);
     tc_buf_deinit(&from);
+    if (b->proposed)
+        store__task_progress(&attempt);
+    (void)store__task_end(&attempt);
     return err == TC_EEND ? TC_OK : err;
 }
 
@@ -159,7 +171,9 @@ static tc_err collect_expiry_rows(struct replica *r, struct sweep *w) {
 static tc_err delete_expiry_rows(struct replica *r, bool *ret_more) {
     struct entry_mutation m[STORE_EXPIRE_BATCH];
     struct sweep w = {0};
+    struct store_attempt attempt = store__task_begin(r, STORE_TASK_EXPIRE);
     tc_err err = collect_expiry_rows(r, &w);
+    (void)store__task_end(&attempt);
     for (size_t i = 0, at = 0; i < w.count; at = w.ends[i++])
         m[i] = (struct entry_mutation){.op = ENTRY_DELETE,
                                        .key = tc_slice(w.keys.data + at, w.ends[i] - at)};

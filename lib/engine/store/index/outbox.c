@@ -11,6 +11,7 @@
 #include "engine/store/index/index_wait.h"
 #include "engine/store/replica/overlay.h"
 #include "engine/store/replica/read.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
 #include "engine/store/request/leader_write.h"
@@ -102,8 +103,12 @@ void store__outbox_upkeep(struct replica *r) {
         tc_list_init(&o->link);
         store__index_waits_init(&o->waits);
     }
-    if (!outbox_leads(o) || o->schema_version != r->data.schema->version)
-        begin_term(o);
+    if (outbox_leads(o) && o->schema_version == r->data.schema->version)
+        return;
+    struct store_attempt attempt = store__task_begin(r, STORE_TASK_OUTBOX_TERM);
+    begin_term(o);
+    if (store__task_end(&attempt)) /* the progress of the backfills is not known yet */
+        store__outbox_free(r);
 }
 
 void store__outbox_free(struct replica *r) {
@@ -248,7 +253,19 @@ static tc_err add_at(struct store_outbox *o, struct delivery *d, struct lsm_curs
     return add_pending(o, d, key, value, copy);
 }
 
-/* Add outbox rows until the batch is full. */
+/* Request the items of the outbox rows from the cursor on. */
+static void prefetch_items(struct store_outbox *o, struct lsm_cursor *c) {
+    struct tc_slice base_key;
+    tc_err err = TC_OK;
+    for (size_t i = 0; i < STORE_OUTBOX_ITEMS_MAX && err == TC_OK &&
+                       index_outbox_key_decode(tc_buf_slice(&c->key), &base_key) == TC_OK;
+         i++) {
+        store__read_prefetch(o->r, base_key);
+        err = lsm_cursor_next(c);
+    }
+}
+
+/* Add outbox rows until the batch is full. A miss ends the batch, unless it is empty. */
 static tc_err collect_batch(struct store_outbox *o, struct delivery *d) {
     struct lsm_cursor c;
     struct tc_buf start = {0}, end = {0}, copy = {0};
@@ -262,12 +279,14 @@ static tc_err collect_batch(struct store_outbox *o, struct delivery *d) {
         err = add_at(o, d, &c, &copy);
         if (err == TC_OK)
             err = lsm_cursor_next(&c);
+        else if (err == TC_EPENDING)
+            prefetch_items(o, &c);
     }
     lsm_cursor_deinit(&c);
     tc_buf_deinit(&start);
     tc_buf_deinit(&end);
     tc_buf_deinit(&copy);
-    return err == TC_EEND ? TC_OK : err;
+    return err == TC_EEND || (err == TC_EPENDING && d->owner_count > 0) ? TC_OK : err;
 }
 
 /* Return when a row was written. If a wrong clock put its time in the future, use the time at
@@ -302,10 +321,15 @@ static tc_err collect_round(struct store_outbox *o, struct delivery *d) {
 
 static void send_batch(struct store_outbox *o, uint64_t now_ns) {
     struct delivery *d = store__delivery_new(o->r, DELIVERY_OUTBOX);
+    struct store_attempt attempt = store__task_begin(o->r, STORE_TASK_OUTBOX_SEND);
     tc_err err = collect_round(o, d);
+    if (err == TC_OK)
+        store__task_progress(&attempt);
+    (void)store__task_end(&attempt);
     if (err != TC_OK) {
         store__delivery_free(d);
-        store__replica_damaged(o->r, "an outbox row, an item or their page is damaged");
+        if (err != TC_EPENDING)
+            store__replica_damaged(o->r, "an outbox row, an item or their page is damaged");
         return;
     }
     if (d->owner_count == 0) { /* all remaining rows have pending deletions */
@@ -329,7 +353,8 @@ static uint64_t outbox_serve(struct store_outbox *o, uint64_t now_ns) {
         return UINT64_MAX;
     if (o->wait_ns > now_ns)
         return o->wait_ns;
-    if (!store__delivery_may_start(o->r->store) || store__group_may_read(o->r) != TC_OK ||
+    if (store__task_waits(o->r, STORE_TASK_OUTBOX_SEND) ||
+        !store__delivery_may_start(o->r->store) || store__group_may_read(o->r) != TC_OK ||
         store__backfill_awaits_barrier(o))
         return again_ns;
     send_batch(o, now_ns);
@@ -352,7 +377,8 @@ tc_err store__outbox_propose(struct replica *r, const struct entry_mutation *mut
                                ret_index);
 }
 
-/* Return true if no applied or pending write has changed the row since it was read. */
+/* Return true if no applied or pending write has changed the row since it was read. A row that
+ * is no longer in memory counts as changed, and is delivered again. */
 static bool is_unchanged(struct replica *r, struct tc_slice key, uint64_t hlc_ns) {
     struct store_overlay_hit hit;
     struct tc_slice value;
@@ -371,12 +397,16 @@ static void delete_delivered_rows(struct replica *r, const struct delivery *d) {
     struct entry_mutation mutations[STORE_OUTBOX_ITEMS_MAX];
     uint64_t index = 0;
     size_t count = 0;
+    struct store_attempt attempt = store__task_begin(r, STORE_TASK_OUTBOX_DELETE);
     for (size_t i = 0; i < d->owner_count; i++) {
         struct tc_slice key = store__delivery_owner_key(d, i);
         bool delivered = !d->owners[i].failed || TC_MUTANT("outbox-deletes-rejected-row");
         if (delivered && is_unchanged(r, key, d->owners[i].hlc_ns))
             mutations[count++] = (struct entry_mutation){.op = ENTRY_DELETE, .key = key};
     }
+    if (count > 0)
+        store__task_progress(&attempt);
+    (void)store__task_end(&attempt);
     if (count > 0 && store__outbox_propose(r, mutations, count, &index) == TC_OK)
         r->store->counters.outbox_paid += count;
 }

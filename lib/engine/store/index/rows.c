@@ -15,6 +15,7 @@
 #include "engine/store/replica/schema.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/request/load.h"
+#include "engine/store/request/park.h"
 #include "engine/store/request/respond.h"
 #include "engine/store/runtime/runtime.h"
 #include "proto/bytes.h"
@@ -90,7 +91,7 @@ static tc_err admit_rows(struct replica *r, const Tercet__Pb__IndexRequest *req)
     if (r->data.schema == NULL || r->data.schema->kind != INDEX_GLOBAL)
         return TC_EINVAL;
     tc_err err = store__admit_write(r, /* deletes= */ false);
-    for (size_t i = 0; i < req->n_rows; i++)
+    for (size_t i = 0; i < req->n_rows && !store__request_is_resumed(r->store); i++)
         store__load_note_row(r, proto_slice(req->rows[i]->key), err);
     return err;
 }
@@ -215,7 +216,10 @@ static void process_rows(struct rows_op *op, uint64_t token) {
     for (size_t i = 0; i < op->req->n_rows && err == TC_OK; i++)
         err = process_row(op, op->req->rows[i], &buf);
     tc_buf_deinit(&buf);
-    if (err != TC_OK)
+    if (err == TC_EPENDING && store__request_parks(s))
+        for (size_t i = 0; i < op->req->n_rows; i++)
+            store__read_prefetch(op->r, proto_slice(op->req->rows[i]->key));
+    else if (err != TC_OK)
         store__respond_rows_redirect(s, token, TC_EUNAVAILABLE, op->r);
     else if (op->count > 0)
         propose_rows(op, token);
@@ -223,7 +227,8 @@ static void process_rows(struct rows_op *op, uint64_t token) {
         respond_all_stale(op, token);
 }
 
-void store_index_request(struct store *s, uint64_t token, const Tercet__Pb__IndexRequest *req) {
+static void serve_rows(struct store *s, uint64_t token, void *request) {
+    const Tercet__Pb__IndexRequest *req = request;
     tc_err err = store__rows_check(req);
     if (err != TC_OK) {
         store__reply(s, token, err, NULL);
@@ -239,4 +244,8 @@ void store_index_request(struct store *s, uint64_t token, const Tercet__Pb__Inde
     }
     struct rows_op op = {.r = r, .req = req};
     process_rows(&op, token);
+}
+
+void store_index_request(struct store *s, uint64_t token, const Tercet__Pb__IndexRequest *req) {
+    store__request_run(s, req->group_id, token, serve_rows, &req->base);
 }

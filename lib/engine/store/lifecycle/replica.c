@@ -1,12 +1,15 @@
 /* Allocates and frees a replica, including the state that each submodule keeps in it. */
 #include "base/assert.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/log_fetch.h"
 #include "engine/store/group/members.h"
+#include "engine/store/group/send.h"
 #include "engine/store/heal/heal.h"
 #include "engine/store/index/outbox.h"
 #include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/replica/dedup.h"
 #include "engine/store/replica/overlay.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/replica/schema.h"
 #include "engine/store/replica/wait.h"
 #include "engine/store/report/digest.h"
@@ -14,6 +17,7 @@
 #include "engine/store/request/insights.h"
 #include "engine/store/request/load.h"
 #include "engine/store/request/overload.h"
+#include "engine/store/request/park.h"
 #include "engine/store/reshape/presplit.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/schedule/schedule.h"
@@ -48,6 +52,10 @@ void store__replica_free(struct replica *r) {
     if (r == NULL)
         return;
     TC_ASSERT(r->jobs_out == 0 && r->data.waits.count == 0);
+    store__parked_free(r);
+    store__tasks_free(r);
+    store__postponed_free(r);
+    store__log_fetches_free(r);
     store__group_drop_proposals(r);
     tc_list_remove(&r->archive.link);
     store__snapshot_free(r);

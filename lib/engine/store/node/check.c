@@ -79,13 +79,15 @@ static const char *check_replica(const struct replica *r) {
 /* The store's totals must equal the sums over its replicas. */
 static const char *check_totals(const struct store *s) {
     uint64_t proposed_bytes = 0, digest_sum = 0;
-    size_t degraded_count = 0, searching_count = 0;
+    size_t degraded_count = 0, searching_count = 0, parked_count = 0, view_count = 0;
     for (size_t i = 0; i < s->replica_count; i++) {
         const struct replica *r = s->replicas[i];
         STORE_REQUIRE(i == 0 || s->replicas[i - 1]->group_id < r->group_id);
         proposed_bytes += r->group.proposals ? r->group.proposals->bytes : 0;
         digest_sum += r->report.digest;
         degraded_count += r->group.degraded;
+        parked_count += r->request.parked_count;
+        view_count += r->data.view_count;
         searching_count += r->schedule.election == ELECTION_SEARCHING;
     }
     STORE_REQUIRE(s->by_group_id.count == s->replica_count);
@@ -93,6 +95,9 @@ static const char *check_totals(const struct store *s) {
     STORE_REQUIRE(s->report.digest_sum == digest_sum);
     STORE_REQUIRE(s->schedule.degraded_count == degraded_count);
     STORE_REQUIRE(s->schedule.elections.searching_count == searching_count);
+    STORE_REQUIRE(s->request.parked_count == parked_count && s->request.running == NULL);
+    STORE_REQUIRE(s->reading.view_count == view_count && view_count <= parked_count);
+    STORE_REQUIRE(TC_IMPLIES(s->options.readers > 0, store_reads(s).blocking == 0));
     STORE_REQUIRE(s->serve.retried_read == NULL);
     return store__txn_check_queries(s);
 }

@@ -1,19 +1,53 @@
 /* Routes the events of the lower layers (runtime/hooks.h) to the higher ones. */
+#include "engine/store/archive/archive.h"
 #include "engine/store/archive/restore.h"
+#include "engine/store/group/group.h"
+#include "engine/store/group/send.h"
+#include "engine/store/group/tables.h"
 #include "engine/store/heal/heal.h"
 #include "engine/store/index/expire.h"
 #include "engine/store/index/outbox.h"
 #include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/node/node.h"
 #include "engine/store/replica/aux.h"
+#include "engine/store/replica/view.h"
 #include "engine/store/report/changes.h"
 #include "engine/store/report/digest.h"
 #include "engine/store/reshape/presplit.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/rollback/rollback.h"
+#include "engine/store/schedule/schedule.h"
 #include "engine/store/scrub/scrub.h"
 #include "engine/store/serve/complete.h"
 #include "engine/store/txn/txn.h"
+
+static void on_tree_invalidated(struct replica *r) {
+    store__presplit_drop(r);
+    store__views_lose(r);
+}
+
+/* A task that is not continued here runs in the replica's next tick. */
+static void on_task_ready(struct replica *r, enum store_task task) {
+    store__schedule_touch(r, store__now_ns(r->store));
+    if (task == STORE_TASK_APPLY)
+        store__group_continue(r);
+    else if (task == STORE_TASK_TABLES)
+        store__tables_push(r, 0);
+    else if (task == STORE_TASK_OUTBOX_SEND || task == STORE_TASK_BACKFILL)
+        store__outbox_wake(r->store);
+}
+
+static void on_log_fetched(struct replica *r, enum store_fetch_user user) {
+    store__schedule_touch(r, store__now_ns(r->store));
+    if (user == STORE_FETCH_APPLY)
+        store__group_continue(r);
+    else if (user == STORE_FETCH_SEND)
+        store__send_postponed(r);
+    else if (user == STORE_FETCH_TIME)
+        store__archive_time_fetched(r);
+    else
+        r->archive.next_ns = 0;
+}
 
 static void on_log_gap_found(struct replica *r, const struct paxos_out *out) {
     for (size_t i = 0; i < out->snapshot_count; i++)
@@ -72,11 +106,14 @@ static void on_load_changed(struct replica *r) {
 
 const struct store_hooks *store__hooks(void) {
     static const struct store_hooks hooks = {
-        .tree_invalidated = store__presplit_drop,
+        .tree_invalidated = on_tree_invalidated,
         .before_step = store__rollback_before_step,
         .log_gap_found = on_log_gap_found,
         .term_changing = on_term_changing,
         .proposals_rejected = store__complete_rejected,
+        .task_ready = on_task_ready,
+        .log_fetched = on_log_fetched,
+        .mutation_coming = store__presplit_coming,
         .mutation_applied = on_mutation_applied,
         .write_applied = on_write_applied,
         .apply_control_entry = apply_control_entry,

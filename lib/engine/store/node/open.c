@@ -9,6 +9,7 @@
 #include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/node/heartbeat.h"
 #include "engine/store/node/node.h"
+#include "engine/store/node/readers.h"
 #include "engine/store/rollback/peer_history.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/runtime/call.h"
@@ -39,6 +40,7 @@ struct store_options store_options_default(void) {
         .wal_max_bytes = (uint64_t)4 << 30,
         .wal_cache_bytes = 64u << 20,
         .cache_bytes = 64u << 20,
+        .slice_bytes = 64u << 10,
         .rest_ms = 60000,
         .checkpoint_bytes = 64u << 20,
         .checkpoint_ms = 60000,
@@ -67,7 +69,7 @@ static tc_err check_options(const struct store_options *o) {
                  strlen(o->addr) < STORE_ADDR_BYTES_MAX && disk_options_sound(&o->disk) &&
                  strlen(o->suspect_dir) < TC_FS_PATH_MAX / 2 && o->replicas_max > 0 &&
                  o->rest_ms > 0 && o->replicas_max <= STORE_REPLICAS_MAX &&
-                 o->collection_bytes_max > 0;
+                 o->collection_bytes_max > 0 && o->slice_bytes > 0;
     return sound ? TC_OK : TC_EINVAL;
 }
 
@@ -119,8 +121,9 @@ static struct store *store_new(const struct store_env *env, const struct store_o
     s->index.outbox_ns = UINT64_MAX;
     fair_init(&s->request.overload.fair);
     store__schedule_init(s);
-    s->trees = btree_pool_new(
-        &(struct btree_pool_opts){.memory_bytes = o->cache_bytes, .files_max = o->files_max});
+    s->trees = btree_pool_new(&(struct btree_pool_opts){
+        .memory_bytes = o->cache_bytes, .files_max = o->files_max, .readers = o->readers});
+    store__readers_init(s);
     store__election_init(s);
     s->cluster.directory = calloc(1, sizeof *s->cluster.directory);
     tc_arena_init(&s->scratch, STORE_SCRATCH_BYTES_MAX);
@@ -167,6 +170,7 @@ tc_err store_open(const struct store_env *env, const char *dir, const struct sto
         store_close(s);
         return err;
     }
+    s->reading.excused_reads = btree_pool_stats(s->trees).blocking_reads;
     *ret_store = s;
     return TC_OK;
 }
@@ -181,6 +185,7 @@ void store_close(struct store *s) {
         store__replica_free(s->replicas[i]);
     }
     free((void *)s->replicas);
+    store__readers_deinit(s);
     btree_pool_free(s->trees);
     store__schedule_deinit(s);
     census_feed_deinit(&s->report.census);

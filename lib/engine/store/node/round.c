@@ -8,6 +8,7 @@
 #include "engine/store/index/outbox.h"
 #include "engine/store/node/heartbeat.h"
 #include "engine/store/node/node.h"
+#include "engine/store/node/readers.h"
 #include "engine/store/node/upkeep.h"
 #include "engine/store/request/overload.h"
 #include "engine/store/rollback/peer_history.h"
@@ -59,6 +60,7 @@ void store_tick(struct store *s) {
 }
 
 void store_end_round(struct store *s) {
+    store__readers_resume(s);
     if (s->index.outbox_ns != UINT64_MAX)
         store__outbox_tick(s, store__now_ns(s));
     store__flush(s);

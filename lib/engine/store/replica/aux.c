@@ -76,6 +76,13 @@ tc_err store__aux_recount(struct replica *r) {
     return err == TC_EEND ? TC_OK : err;
 }
 
+tc_err store__aux_prepare(struct lsm *tree, bool global, const struct entry_mutation *m) {
+    struct tc_slice before;
+    TC_TRY(lsm_prepare(tree, m->key, m->op == ENTRY_DELETE));
+    tc_err err = global || index_key_is_auxiliary(m->key) ? lsm_get(tree, m->key, &before) : TC_OK;
+    return err == TC_ENOTFOUND ? TC_OK : err;
+}
+
 tc_err store__aux_apply_to(struct lsm *tree, struct store_aux *aux, bool global,
                            const struct entry_mutation *m) {
     struct tc_slice before = TC_SLICE_EMPTY;

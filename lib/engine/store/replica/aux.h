@@ -24,6 +24,9 @@ TC_MUST_USE tc_err store__aux_recount(struct replica *r);
  * btree_delete, except that deleting a missing key succeeds. */
 TC_MUST_USE tc_err store__aux_apply_to(struct lsm *tree, struct store_aux *aux, bool global,
                                        const struct entry_mutation *m);
+/* Read the pages that store__aux_apply_to needs; see lsm_prepare. */
+TC_MUST_USE tc_err store__aux_prepare(struct lsm *tree, bool global,
+                                      const struct entry_mutation *m);
 /* Like store__aux_apply_to, for the replica's own B-tree. */
 TC_MUST_USE tc_err store__aux_apply(struct replica *r, const struct entry_mutation *m);
 

@@ -23,3 +23,8 @@ tc_err store__read_latest(struct replica *r, struct tc_slice key, struct tc_slic
     *ret_value = hit.item;
     return TC_OK;
 }
+
+void store__read_prefetch(struct replica *r, struct tc_slice key) {
+    struct tc_slice value;
+    TC_IGNORE(lsm_get(r->tree, key, &value)); /* the real read reports any error */
+}

@@ -94,22 +94,34 @@ static bool past_others(struct store_span *s, struct tc_slice key) {
     return true;
 }
 
+static bool must_skip(struct store_span *s, struct tc_slice key) {
+    return s->index_id ? past_others(s, key) : past_auxiliary(s, key);
+}
+
+static tc_err seek_jump(const struct store_span *s, struct lsm_cursor *c) {
+    return lsm_cursor_seek(c, s->reverse ? BTREE_LT : BTREE_GE, tc_buf_slice(&s->jump));
+}
+
 /* Advance the cursor until it is on a matching row. */
 static tc_err skip_to_match(struct store_span *s, struct lsm_cursor *c) {
     for (;;) {
         const struct tc_slice key = tc_buf_slice(&c->key);
         if (!key_in_range(key, s->start, s->end))
             return TC_EEND;
-        const bool past = s->index_id ? past_others(s, key) : past_auxiliary(s, key);
-        if (!past)
+        if (!must_skip(s, key))
             return TC_OK;
-        if (s->jump.len == 0)
+        s->jumping = s->jump.len > 0;
+        if (!s->jumping)
             return TC_EEND;
-        TC_TRY(lsm_cursor_seek(c, s->reverse ? BTREE_LT : BTREE_GE, tc_buf_slice(&s->jump)));
+        if (++s->skip_count == s->skip_max)
+            return TC_EPENDING;
+        TC_TRY(seek_jump(s, c));
     }
 }
 
 static tc_err seek_first(const struct store_span *s, struct lsm_cursor *c) {
+    if (s->jumping)
+        return seek_jump(s, c);
     if (!s->reverse) {
         bool later = s->after.len && tc_slice_cmp(s->after, s->start) >= 0;
         if (later)
@@ -132,4 +144,27 @@ tc_err store__span_first(struct store_span *s, struct lsm_cursor *c) {
 tc_err store__span_next(struct store_span *s, struct lsm_cursor *c) {
     TC_TRY(s->reverse ? lsm_cursor_prev(c) : lsm_cursor_next(c));
     return skip_to_match(s, c);
+}
+
+tc_err store__span_end_page(tc_err err, struct tc_buf *last) {
+    if (err == TC_EEND)
+        tc_buf_clear(last);
+    return err == TC_EEND || (err == TC_EPENDING && last->len > 0) ? TC_OK : err;
+}
+
+bool store__span_will_visit(const struct store_span *s, struct tc_slice key) {
+    int order = tc_slice_cmp(key, s->after);
+    if (!key_in_range(key, s->start, s->end) ||
+        (s->after.len > 0 && (s->reverse ? order >= 0 : order <= 0)))
+        return false;
+    struct store_span probe = {.reverse = s->reverse, .index_id = s->index_id};
+    bool skipped = must_skip(&probe, key);
+    store__span_deinit(&probe);
+    return !skipped;
+}
+
+bool store__span_may_index(struct tc_slice start, struct tc_slice end, struct tc_slice key) {
+    key.len = key.len < STORE_KEY_HASH_BYTES ? key.len : STORE_KEY_HASH_BYTES;
+    start.len = start.len < STORE_KEY_HASH_BYTES ? start.len : STORE_KEY_HASH_BYTES;
+    return key_in_range(key, start, end);
 }

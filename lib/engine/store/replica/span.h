@@ -14,14 +14,29 @@ struct store_span {
     struct tc_slice end;   /* exclusive; empty: unbounded */
     struct tc_slice after; /* last key of the previous page; empty: none */
     bool reverse;
-    uint8_t index_id;   /* rows of this local index; 0: items */
-    struct tc_buf jump; /* scratch */
+    uint8_t index_id; /* rows of this local index; 0: items */
+    size_t skip_max;  /* pause when skip_count reaches this; 0: never */
+
+    size_t skip_count;  /* seeks past rows of other kinds */
+    struct tc_buf jump; /* the target of the last one */
+    bool jumping;       /* store__span_first continues at `jump`; clear this when `after` changes */
 };
 
 void store__span_deinit(struct store_span *s);
 /* Move the cursor to the first or the next matching row.
- *   Errors   TC_EEND (no more rows), and those of the B-tree */
+ *   Errors   TC_EEND      there are no more rows
+ *            TC_EPENDING  a read was deferred or skip_max was reached; continue with
+ * store__span_first and those of the B-tree */
 TC_MUST_USE tc_err store__span_first(struct store_span *s, struct lsm_cursor *c);
 TC_MUST_USE tc_err store__span_next(struct store_span *s, struct lsm_cursor *c);
+/* Finish one page of a scan that the caller can continue after `last`, the last key visited. `err`
+ * is what stopped the scan. At the end of the rows, `last` is cleared. A deferred read ends the
+ * page early, unless the page is empty. */
+TC_MUST_USE tc_err store__span_end_page(tc_err err, struct tc_buf *last);
+/* Return true if a row with this key matches and follows `after`. */
+bool store__span_will_visit(const struct store_span *s, struct tc_slice key);
+/* Return true if the item with this key may have a local index row between `start` and `end`. Such
+ * bounds share only the partition key's hash with the item, so its whole item collection counts. */
+bool store__span_may_index(struct tc_slice start, struct tc_slice end, struct tc_slice key);
 
 #endif

@@ -4,9 +4,11 @@
 
 #include "core/index/index.h"
 #include "core/paxos/paxos.h"
+#include "engine/btree/reads.h"
 #include "engine/store/replica/dedup.h"
 #include "engine/store/replica/overlay.h"
 #include "engine/store/replica/wait.h"
+#include "engine/store/runtime/hooks.h"
 
 enum {
     STORE_AUX_LOCALS_MAX =
@@ -37,6 +39,21 @@ struct replica_checkpoint {
     uint64_t reported;  /* the index that was reported to Paxos */
 };
 
+/* Every waiter that the store gives to the B-tree pool, except for prefetches. */
+struct store_waiter {
+    struct btree_waiter base;
+    void (*ready)(struct store *s, struct store_waiter *w);
+};
+
+struct store_reading {
+    struct tc_list suspended; /* tasks, by the time of their last attempt */
+    struct store_suspended *spare;
+    size_t view_count;
+    size_t view_bytes;
+    uint64_t excused_reads; /* blocking reads that were not made while serving, but by recovery or a
+                               test */
+};
+
 struct replica_data {
     struct paxos_mark applied; /* last entry applied to the B-tree */
     struct store_aux aux;      /* as of applied.index */
@@ -44,6 +61,10 @@ struct replica_data {
     struct store_overlay overlay;
     struct store_dedup dedup;
     struct store_waits waits;
+    struct store_suspended *tasks[STORE_TASK_COUNT]; /* NULL: not suspended */
+    struct store_view *views;                        /* of paused scans; see view.h */
+    size_t view_count;
+    bool mirrored;               /* mutations are also applied to the halves of a split */
     struct index_schema *schema; /* NULL if there is none; borrows from the descriptor */
     bool schema_unknown;         /* this release cannot decode the schema */
     bool schema_reloaded;        /* set by store__schema_load, cleared by store__expire_tick */

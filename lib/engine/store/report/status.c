@@ -69,6 +69,8 @@ static void append_replica_json(const struct replica *r, struct tc_buf *out) {
     append_log_json(r, out);
     if (r->tree)
         append_tree_json(r, out);
+    if (r->request.parked_count > 0)
+        tc_buf_printf(out, ",\"parked\":%zu", r->request.parked_count);
     tc_buf_append_str(out, ",\"state\":");
     append_json_text(out, store__replica_state_text(r));
     if (r->paxos && store__group_leads(r))
@@ -89,6 +91,12 @@ static void append_disk_json(const struct store *s, struct tc_buf *out) {
                   disk.errors);
     append_json_text(out, disk.drain ? disk.drain : "");
     tc_buf_append_str(out, "},");
+}
+
+static void append_reads_json(const struct store *s, struct tc_buf *out) {
+    struct store_reads reads = store_reads(s);
+    tc_buf_printf(out, "\"reads\":{\"running\":%zu,\"queued\":%zu,\"parked\":%zu},", reads.running,
+                  reads.queued, reads.parked);
 }
 
 static void append_clock_json(const struct store *s, struct tc_buf *out) {
@@ -120,6 +128,7 @@ static void append_node_json(const struct store *s, struct tc_buf *out) {
 void store_status_json(struct store *s, struct tc_buf *out) {
     append_node_json(s, out);
     append_disk_json(s, out);
+    append_reads_json(s, out);
     append_clock_json(s, out);
     tc_buf_append_str(out, "\"replicas\":[");
     for (size_t i = 0; i < s->replica_count; i++) {

@@ -11,6 +11,7 @@
 #include "engine/store/request/insights.h"
 #include "engine/store/request/load.h"
 #include "engine/store/request/overload.h"
+#include "engine/store/request/park.h"
 #include "engine/store/runtime/disk.h"
 #include "engine/store/runtime/runtime.h"
 
@@ -96,6 +97,8 @@ void store__admit_charge_write(struct replica *r, uint64_t bytes) {
 
 /* A request is admitted while any tokens are left, because its cost is known only afterwards. */
 static tc_err check_bucket(struct replica *r, bool limited, struct bucket *b) {
+    if (store__request_is_resumed(r->store))
+        return TC_OK;
     bool open = !limited || bucket_open(b, store__now_ns(r->store));
     if (open && store__overload_admits(r))
         return TC_OK;
@@ -144,6 +147,8 @@ tc_err store__admit_write(struct replica *r, bool deletes) {
 
 void store__admit_note(struct replica *r, const Tercet__Pb__ItemRequest *req, bool write,
                        tc_err admitted) {
+    if (store__request_is_resumed(r->store))
+        return;
     store__load_note(r, proto_slice(req->key), admitted);
     store__overload_set_provisioned(r, req->promised, write);
     store__insights_note(r, req->insight, proto_slice(req->key), admitted);

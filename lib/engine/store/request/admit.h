@@ -1,4 +1,5 @@
-/* Admission control: decides whether a replica may serve a request now. */
+/* Admission control: decides whether a replica may serve a request now. A request that runs again
+ * after it was parked is checked again, but is neither throttled nor recorded a second time. */
 #ifndef TC_ENGINE_STORE_REQUEST_ADMIT_H
 #define TC_ENGINE_STORE_REQUEST_ADMIT_H
 

@@ -52,6 +52,23 @@ tc_err store__derive_read(struct replica *r, struct tc_slice key, struct store_d
     return TC_OK;
 }
 
+void store__derive_prefetch(struct replica *r, struct tc_slice key) {
+    struct tc_buf at = {0};
+    store__read_prefetch(r, key);
+    if (!store__derives(r) || key_check(key, NULL) != TC_OK)
+        return;
+    if (index_schema_has_local(r->data.schema)) {
+        index_collection_key(key, &at);
+        store__read_prefetch(r, tc_buf_slice(&at));
+    }
+    if (index_schema_has_global(r->data.schema)) {
+        tc_buf_clear(&at);
+        index_outbox_key(key, &at);
+        store__read_prefetch(r, tc_buf_slice(&at));
+    }
+    tc_buf_deinit(&at);
+}
+
 static void describe_error(const struct store_derivation *d, tc_err err, struct tc_buf *message) {
     tc_buf_clear(message);
     if (err == TC_EINVAL)

@@ -4,7 +4,9 @@
 #include "core/index/index_derive.h"
 #include "core/item/item.h"
 #include "engine/store/group/group.h"
+#include "engine/store/replica/replica.h"
 #include "engine/store/replica/wait.h"
+#include "engine/store/request/park.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/election.h"
 #include "proto/bytes.h"
@@ -79,6 +81,15 @@ void store__respond_error(struct store *s, uint64_t token, tc_err err, struct tc
     reply.message = (char *)text.data;
     store__reply(s, token, err, &reply.base);
     tc_buf_deinit(&text);
+}
+
+void store__respond_scan(struct store *s, uint64_t token, struct replica *r, tc_err err,
+                         const ProtobufCMessage *reply) {
+    if (err == TC_EPENDING && store__request_parks(s))
+        return;
+    if (err == TC_ECORRUPT || err == TC_EIO)
+        store__replica_damaged(r, "an item or its page is damaged");
+    store__reply(s, token, err, err == TC_OK ? reply : NULL);
 }
 
 static struct store_wait *wait_new(enum store_wait_kind kind, uint64_t token, uint64_t index) {

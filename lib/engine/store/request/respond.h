@@ -13,6 +13,10 @@ void store__respond_write(struct store *s, uint64_t token, uint64_t index, struc
 void store__respond_redirect(struct store *s, uint64_t token, tc_err err, struct replica *r,
                              bool is_range);
 void store__respond_error(struct store *s, uint64_t token, tc_err err, struct tc_slice message);
+/* Finish a control call that has scanned the replica: send `reply`, park the call, or send the
+ * error and note any damage. `r` may be NULL if the call was not admitted. */
+void store__respond_scan(struct store *s, uint64_t token, struct replica *r, tc_err err,
+                         const ProtobufCMessage *reply);
 
 /* Respond to the write when its entry at `index` is applied. */
 void store__defer_write_response(struct replica *r, uint64_t token,

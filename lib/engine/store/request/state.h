@@ -2,6 +2,7 @@
 #ifndef TC_ENGINE_STORE_REQUEST_STATE_H
 #define TC_ENGINE_STORE_REQUEST_STATE_H
 
+#include "base/list.h"
 #include "core/bucket/bucket.h"
 #include "core/fair/fair.h"
 
@@ -36,6 +37,7 @@ struct replica_request {
     struct replica_demand demand;
     uint32_t provisioned_reads; /* this partition's even share of the table's units */
     uint32_t provisioned_writes;
+    size_t parked_count;
     struct fair_meter *meter;       /* NULL unless a node is overloaded */
     struct store_load *load;        /* NULL unless the partition is busy */
     struct store_insight *insights; /* NULL unless Contributor Insights samples its keys */
@@ -57,6 +59,15 @@ struct store_request {
     uint64_t last_client_ns; /* time of the latest client request */
     size_t insight_rings;    /* allocated sample rings; see insights.h */
     uint64_t insight_sweep_ns;
+
+    /* See park.h. */
+    struct store_parked *running; /* the request whose handler is running, or NULL */
+    bool resumed;                 /* that request was parked before */
+    struct tc_list parked;        /* by deadline */
+    struct tc_list turns;         /* parked requests that need no read */
+    size_t parked_count;
+    size_t parked_bytes;
+    struct store_parked *spare;
 };
 
 #endif

@@ -1,4 +1,4 @@
-#include "engine/store/reshape/presplit.h"
+#include "engine/store/reshape/presplit_private.h"
 
 #include "base/assert.h"
 #include "base/mutant.h"
@@ -6,13 +6,13 @@
 #include "base/reader.h"
 #include "core/entry/entry.h"
 #include "core/index/index_aux.h"
-#include "engine/store/group/members.h"
 #include "engine/store/group/seal.h"
 #include "engine/store/replica/aux.h"
+#include "engine/store/replica/read.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/reshape/split_rows.h"
-#include "engine/store/runtime/call.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
 #include "env/fs.h"
@@ -22,49 +22,9 @@
 enum {
     CHANGED_BYTES_MAX = 64 << 20, /* maximum backlog of keys to replay before starting over */
     REPLAY_COUNT = 2000,          /* keys replayed per tick */
+    PREFETCH_COUNT = 64,          /* keys whose pages are requested after a miss */
     DIRTY_BYTES_MAX = 8 << 20,    /* a half with more dirty bytes is checkpointed */
     FORGET_MS = 30000,            /* the halves are dropped this long after the last request */
-    REQUEST_MS = 250,             /* interval between requests to one member */
-    STRAGGLER_WAIT_MS = 3000,     /* wait for the remaining members once a majority is ready */
-};
-
-enum presplit_state {
-    PRESPLIT_AWAITING_CHECKPOINT,
-    PRESPLIT_COPYING,   /* the worker is copying the halves */
-    PRESPLIT_FOLLOWING, /* replaying the backlog, then mirroring each change */
-};
-
-struct half {
-    uint64_t group_id;
-    struct lsm *tree; /* NULL before the copy ends and after the handover */
-    struct store_aux aux;
-    struct lsm_checkpoint *saving;
-    struct replica *child; /* the child that waits for this half */
-    bool given;
-};
-
-struct member {
-    uint32_t replica_id;
-    uint64_t sent_ns;
-    bool responded; /* the member is ready, or never will be */
-    bool ready;
-};
-
-struct store_presplit {
-    struct store *store;
-    struct replica *r;
-    bool ending; /* freed when its jobs end; they may still write its files */
-    enum presplit_state state;
-    struct half halves[2];
-    struct tc_buf key;     /* first key of the right half */
-    struct tc_buf changed; /* length-prefixed keys changed since the checkpoint */
-    size_t replayed;       /* bytes of `changed` that were replayed */
-    uint64_t from_index;
-    uint64_t wanted_ns;
-    size_t jobs;
-    bool global;
-    struct member members[QUORUM_MEMBERS_MAX]; /* used by the leader only */
-    uint64_t majority_ns;
 };
 
 /* ---- teardown */
@@ -80,6 +40,7 @@ static void end_when_idle(struct store_presplit *a) {
     if (!a->ending || a->jobs > 0)
         return;
     a->r->reshape.presplit = NULL;
+    a->r->data.mirrored = false;
     for (size_t i = 0; i < 2; i++) {
         lsm_close(a->halves[i].tree);
         if (!a->halves[i].given)
@@ -129,6 +90,13 @@ static tc_err replay_mutation(struct store_presplit *a, const struct entry_mutat
     return TC_OK;
 }
 
+static tc_err prepare_halves(const struct store_presplit *a, const struct entry_mutation *m) {
+    for (size_t i = 0; i < 2; i++)
+        if (a->halves[i].tree && belongs_to_half(a, i, m->key))
+            TC_TRY(store__aux_prepare(a->halves[i].tree, a->global, m));
+    return TC_OK;
+}
+
 /* Copy the key's current value, which reflects all its changes. */
 static tc_err replay_key(struct store_presplit *a, struct tc_slice key) {
     struct tc_slice value = TC_SLICE_EMPTY;
@@ -143,31 +111,59 @@ static tc_err replay_key(struct store_presplit *a, struct tc_slice key) {
     return err;
 }
 
-static tc_err replay_some_keys(struct store_presplit *a, size_t count) {
-    for (size_t i = 0; i < count && a->replayed < a->changed.len; i++) {
-        struct tc_reader r =
-            tc_reader(tc_slice(a->changed.data + a->replayed, a->changed.len - a->replayed));
-        struct tc_slice key = tc_reader_lenbytes(&r);
-        TC_ASSERT(tc_reader_ok(&r));
-        TC_TRY(replay_key(a, key));
-        a->replayed = a->changed.len - r.rest.len;
+static struct tc_reader backlog_of(const struct store_presplit *a) {
+    return tc_reader(tc_slice_from(tc_buf_slice(&a->changed), a->replayed));
+}
+
+static void prefetch_backlog(const struct store_presplit *a) {
+    struct tc_reader keys = backlog_of(a);
+    for (size_t i = 0; i < PREFETCH_COUNT && keys.rest.len > 0; i++) {
+        struct entry_mutation m = {.op = ENTRY_PUT, .key = tc_reader_lenbytes(&keys)};
+        store__read_prefetch(a->r, m.key);
+        TC_IGNORE(prepare_halves(a, &m));
     }
+}
+
+/* Replaying a key again is harmless, so a miss just ends this tick's share. */
+static tc_err replay_some_keys(struct store_presplit *a, size_t count) {
+    if (a->changed.len == 0 || store__task_waits(a->r, STORE_TASK_PRESPLIT))
+        return TC_OK;
+    struct store_attempt attempt = store__task_begin(a->r, STORE_TASK_PRESPLIT);
+    size_t before = a->replayed;
+    tc_err err = TC_OK;
+    for (struct tc_reader keys = backlog_of(a); count > 0 && keys.rest.len > 0; count--) {
+        if ((err = replay_key(a, tc_reader_lenbytes(&keys))) != TC_OK)
+            break;
+        a->replayed = a->changed.len - keys.rest.len;
+    }
+    if (a->replayed != before)
+        store__task_progress(&attempt);
+    if (err == TC_EPENDING)
+        prefetch_backlog(a);
+    (void)store__task_end(&attempt);
     if (a->replayed == a->changed.len) {
         tc_buf_clear(&a->changed);
         a->replayed = 0;
     }
-    return TC_OK;
+    return err == TC_EPENDING ? TC_OK : err;
+}
+
+tc_err store__presplit_coming(struct replica *r, const struct entry_mutation *m) {
+    const struct store_presplit *a = r->reshape.presplit;
+    bool mirrors = a && !a->ending && a->state == PRESPLIT_FOLLOWING;
+    return mirrors && prepare_halves(a, m) == TC_EPENDING ? TC_EPENDING : TC_OK;
 }
 
 void store__presplit_applied(struct replica *r, const struct entry_mutation *m) {
     struct store_presplit *a = r->reshape.presplit;
     if (a->ending)
         return;
-    if (a->state == PRESPLIT_FOLLOWING && a->changed.len == 0) {
-        if (TC_MUTANT("presplit-misses-later-writes") || replay_mutation(a, m) == TC_OK)
+    if (a->state == PRESPLIT_FOLLOWING) { /* the backlog has only keys, so order does not matter */
+        tc_err err = TC_MUTANT("presplit-misses-later-writes") ? TC_OK : replay_mutation(a, m);
+        if (err != TC_OK && err != TC_EPENDING)
+            abandon_presplit(a, "a change could not be replayed");
+        if (err != TC_EPENDING)
             return;
-        abandon_presplit(a, "a change could not be replayed");
-        return;
     }
     if (TC_MUTANT("presplit-misses-concurrent-writes") && a->state == PRESPLIT_COPYING)
         return;
@@ -289,8 +285,12 @@ static void checkpoint_half(struct store_presplit *a, size_t side, const struct 
         stamp = (struct btree_stamp){
             .index = base.index, .chain = base.chain, .blob = tc_buf_slice(&blob)};
     }
-    tc_err err = lsm_checkpoint_begin(h->tree, &stamp, &h->saving);
+    tc_err err = store__tree_load(a->r, h->tree);
+    if (err == TC_OK)
+        err = lsm_checkpoint_begin(h->tree, &stamp, &h->saving);
     tc_buf_deinit(&blob);
+    if (err == TC_EPENDING)
+        return;
     if (err != TC_OK) {
         abandon_presplit(a, tc_err_text(err));
         return;
@@ -329,7 +329,8 @@ static void checkpoint_halves(struct replica *r) {
 static void begin_copy(struct replica *r) {
     r->data.checkpoint.wanted =
         r->data.checkpoint.wanted || r->data.checkpoint.durable < r->reshape.presplit->from_index;
-    if (r->data.checkpoint.durable < r->reshape.presplit->from_index)
+    if (r->data.checkpoint.durable < r->reshape.presplit->from_index ||
+        store__tree_load(r, r->tree) == TC_EPENDING)
         return;
     r->reshape.presplit->state = PRESPLIT_COPYING;
     for (size_t i = 0; r->reshape.presplit && !r->reshape.presplit->ending && i < 2; i++)
@@ -405,79 +406,9 @@ tc_err store__presplit_prepare(struct replica *r, struct tc_slice key,
             .global = store__aux_is_global(r)};
         tc_buf_append_slice(&a->key, key);
         r->reshape.presplit = a;
+        r->data.mirrored = true;
     }
     a->wanted_ns = store__now_ns(r->store);
     store__schedule_touch(r, a->wanted_ns);
     return store__presplit_is_ready(r) ? TC_OK : TC_EBUSY;
-}
-
-/* ---- the other members */
-
-static struct member *member_of(struct store_presplit *a, uint32_t replica_id) {
-    size_t free_at = 0;
-    for (size_t i = 0; i < QUORUM_MEMBERS_MAX; i++) {
-        if (a->members[i].replica_id == replica_id)
-            return &a->members[i];
-        if (a->members[i].replica_id == 0 && a->members[free_at].replica_id != 0)
-            free_at = i;
-    }
-    a->members[free_at] = (struct member){.replica_id = replica_id};
-    return &a->members[free_at];
-}
-
-static void request_presplit(struct replica *r, struct member *m, uint64_t now_ns) {
-    const Tercet__Pb__Member *to = store__members_find(r, m->replica_id);
-    const struct store_presplit *a = r->reshape.presplit;
-    if (to == NULL || now_ns < m->sent_ns + (uint64_t)REQUEST_MS * STORE_MS_NS)
-        return;
-    m->sent_ns = now_ns;
-    Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
-    struct store_call call = {
-        .kind = STORE_CALL_PRESPLIT, .group_id = r->group_id, .replica_id = m->replica_id};
-    uint64_t id = 0;
-    req.group_id = r->group_id;
-    req.key = proto_bytes(tc_buf_slice(&a->key));
-    req.left_group_id = a->halves[0].group_id;
-    req.right_group_id = a->halves[1].group_id;
-    req.ahead = true;
-    TC_IGNORE(store__call(r->store, &call, to->addr, &req.base, &id)); /* retried later */
-}
-
-/* A member that does not support presplits, or cannot build the halves, copies after the SPLIT. */
-void store__presplit_call_done(struct replica *r, const struct store_call *c, tc_err err) {
-    if (r == NULL || r->reshape.presplit == NULL || r->reshape.presplit->ending)
-        return;
-    struct member *m = member_of(r->reshape.presplit, c->replica_id);
-    m->ready = err == TC_OK;
-    m->responded = err != TC_EBUSY && err != TC_ETIMEOUT && err != TC_EUNAVAILABLE;
-}
-
-tc_err store__presplit_prepare_all(struct replica *r, struct tc_slice key,
-                                   const uint64_t group_ids[2]) {
-    const struct quorum_config *config = paxos_config(r->paxos);
-    uint64_t now_ns = store__now_ns(r->store);
-    bool ready = store__presplit_prepare(r, key, group_ids) == TC_OK;
-    if (r->reshape.presplit == NULL || r->reshape.presplit->ending)
-        return TC_EBUSY;
-    uint32_t count = ready, responded = 1;
-    for (uint32_t i = 0; i < config->sets[0].count; i++) {
-        uint32_t replica_id = config->sets[0].members[i].replica_id;
-        if (replica_id == r->replica_id)
-            continue;
-        struct member *m = member_of(r->reshape.presplit, replica_id);
-        count += m->ready;
-        responded += m->responded;
-        if (!m->ready)
-            request_presplit(r, m, now_ns);
-    }
-    if (!ready)
-        return TC_EBUSY;
-    bool enough = count > config->sets[0].count / 2;
-    if (!enough)
-        r->reshape.presplit->majority_ns = 0;
-    else if (r->reshape.presplit->majority_ns == 0)
-        r->reshape.presplit->majority_ns = now_ns;
-    bool waited = enough && now_ns >= r->reshape.presplit->majority_ns +
-                                          (uint64_t)STRAGGLER_WAIT_MS * STORE_MS_NS;
-    return responded == config->sets[0].count || waited ? TC_OK : TC_EBUSY;
 }

@@ -27,6 +27,8 @@ TC_MUST_USE tc_err store__presplit_prepare(struct replica *r, struct tc_slice ke
 TC_MUST_USE tc_err store__presplit_prepare_all(struct replica *r, struct tc_slice key,
                                                const uint64_t group_ids[2]);
 void store__presplit_call_done(struct replica *r, const struct store_call *c, tc_err err);
+/* Read the pages that mirroring the mutation will need. Returns TC_OK or TC_EPENDING. */
+TC_MUST_USE tc_err store__presplit_coming(struct replica *r, const struct entry_mutation *m);
 /* Mirror a mutation that was applied to the parent. r->reshape.presplit must not be NULL. */
 void store__presplit_applied(struct replica *r, const struct entry_mutation *m);
 /* Call this when the SPLIT is applied. The child takes over its half as its B-tree as soon as the

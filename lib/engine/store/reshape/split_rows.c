@@ -8,6 +8,7 @@
 #include "core/index/index_aux.h"
 #include "core/key/key.h"
 #include "engine/store/replica/aux.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/runtime/runtime.h"
 
@@ -158,7 +159,8 @@ static void copy_run(struct store_job *j) {
 
 static bool add_source(struct split_rows *b, struct replica *parent) {
     struct split_source *to = &b->sources[b->source_count];
-    if (lsm_snapshot_pin(parent->tree, &to->snap) != TC_OK)
+    if (store__tree_load(parent, parent->tree) != TC_OK ||
+        lsm_snapshot_pin(parent->tree, &to->snap) != TC_OK)
         return false;
     to->parent = parent;
     parent->jobs_out++;

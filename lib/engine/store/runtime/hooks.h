@@ -13,6 +13,33 @@ struct entry_write;
 struct replica;
 struct store;
 
+/* The kinds of a replica's own work that read its items; see replica/reading.h. */
+enum store_task {
+    STORE_TASK_APPLY,
+    STORE_TASK_LOAD,
+    STORE_TASK_TABLES,
+    STORE_TASK_PRESPLIT,
+    STORE_TASK_LOCKS,
+    STORE_TASK_RESOLVE,
+    STORE_TASK_OUTCOME_SCAN,
+    STORE_TASK_OUTCOME_DELETE,
+    STORE_TASK_EXPIRE,
+    STORE_TASK_OUTBOX_TERM,
+    STORE_TASK_OUTBOX_SEND,
+    STORE_TASK_OUTBOX_DELETE,
+    STORE_TASK_BACKFILL,
+    STORE_TASK_COUNT,
+};
+
+/* The users of log entries that are read from the disk; see group/log_fetch.h. */
+enum store_fetch_user {
+    STORE_FETCH_APPLY,
+    STORE_FETCH_SEND,
+    STORE_FETCH_ARCHIVE,
+    STORE_FETCH_TIME, /* of the oldest unarchived entry */
+    STORE_FETCH_USERS,
+};
+
 struct store_hooks {
     /* The B-tree was found damaged, or a snapshot is about to replace it. */
     void (*tree_invalidated)(struct replica *r);
@@ -26,6 +53,12 @@ struct store_hooks {
     void (*term_changing)(struct replica *r);
     /* Paxos rejected the proposals that had been given the indexes from `first` on. */
     void (*proposals_rejected)(struct replica *r, uint64_t first);
+    /* The reads that a task waited for have ended. */
+    void (*task_ready)(struct replica *r, enum store_task task);
+    /* Log entries were read from the disk. */
+    void (*log_fetched)(struct replica *r, enum store_fetch_user user);
+    /* A mutation is about to be applied. TC_EPENDING: its effects need a page, so not yet. */
+    tc_err (*mutation_coming)(struct replica *r, const struct entry_mutation *m);
     /* One mutation of a WRITE entry was applied to the B-tree. */
     void (*mutation_applied)(struct replica *r, const struct entry_mutation *m);
     /* All mutations of the WRITE entry at `index` were applied. */

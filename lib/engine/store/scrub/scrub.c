@@ -4,7 +4,9 @@
 #include "base/mutant.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/request/park.h"
 #include "engine/store/request/respond.h"
 #include "engine/store/runtime/runtime.h"
 
@@ -12,8 +14,8 @@
 
 enum {
     VERIFY_PAGES_PER_STEP = 64,
-    BAD_PAGES_MAX = 64, /* listed individually; further ones are only counted */
-    BUCKET_ITEMS_PER_STEP = 4096,
+    BAD_PAGES_MAX = 64,       /* listed individually; further ones are only counted */
+    BUCKET_ROW_BYTES = 128,   /* what visiting a row costs, besides hashing it */
     BUCKET_KEYS_MAX = 100000, /* per response */
     PAGE_ROWS_MAX = 1024,
     PAGE_BYTES = 256 << 10, /* the row that exceeds this is the last of its page */
@@ -211,14 +213,16 @@ static void pages_done(struct store *s, struct store_job *j) {
     free(p);
 }
 
-void store_scrub_pages(struct store *s, uint64_t token, uint64_t group_id) {
-    struct replica *r = store__find(s, group_id);
+static void serve_pages(struct store *s, uint64_t token, void *request) {
+    const Tercet__Pb__ScrubPagesRequest *req = request;
+    struct replica *r = store__find(s, req->group_id);
     struct lsm_verify *verify = NULL;
     tc_err err = r == NULL ? TC_ENOTFOUND : r->state != REPLICA_OK ? TC_EBUSY : TC_OK;
     if (err == TC_OK)
         err = lsm_verify_begin(r->tree, &verify);
     if (err != TC_OK) {
-        store__reply(s, token, err, NULL);
+        if (!store__request_parks(s))
+            store__reply(s, token, err, NULL);
         return;
     }
     struct pages_job *p = calloc(1, sizeof *p);
@@ -231,25 +235,69 @@ void store_scrub_pages(struct store *s, uint64_t token, uint64_t group_id) {
     store__job_add(s, r, &p->job);
 }
 
+void store_scrub_pages(struct store *s, uint64_t token, uint64_t group_id) {
+    Tercet__Pb__ScrubPagesRequest req = TERCET__PB__SCRUB_PAGES_REQUEST__INIT;
+    req.group_id = group_id;
+    store__request_run(s, group_id, token, serve_pages, &req.base);
+}
+
 /* ---- bucket */
 
-struct bucket_keys {
+/* The keys of one bucket are spread over the whole replica, which is scanned in slices. */
+struct bucket_scan {
+    uint64_t group_id;
+    uint32_t bucket;
+    struct tc_buf after;
     struct tc_buf keys;   /* length-prefixed keys */
-    struct tc_buf hashes; /* u64 pairs */
+    struct tc_buf hashes; /* u64 each */
     size_t count;
 };
 
-static void note_key(void *user, struct tc_slice key, const struct btree_item_hash *hash) {
-    struct bucket_keys *b = user;
-    if (b->count >= BUCKET_KEYS_MAX)
-        return;
-    b->count++;
-    tc_buf_append_u32(&b->keys, (uint32_t)key.len);
-    tc_buf_append_slice(&b->keys, key);
-    tc_buf_append(&b->hashes, &hash->lo, sizeof hash->lo);
+static void drop_bucket_scan(void *state) {
+    struct bucket_scan *b = state;
+    tc_buf_deinit(&b->after);
+    tc_buf_deinit(&b->keys);
+    tc_buf_deinit(&b->hashes);
+    free(b);
 }
 
-static void pack_bucket(const struct replica *r, const struct bucket_keys *b, struct tc_buf *out) {
+/* The bucket depends on the key alone, so most values need not be read. */
+static tc_err visit_row(struct bucket_scan *b, struct lsm_cursor *c, uint64_t *bytes) {
+    struct tc_slice key = tc_buf_slice(&c->key), value = TC_SLICE_EMPTY;
+    if (btree_item_hash(key, value).bucket == b->bucket && b->count < BUCKET_KEYS_MAX) {
+        TC_TRY(lsm_cursor_value(c, &value));
+        const struct btree_item_hash hash = btree_item_hash(key, value);
+        b->count++;
+        tc_buf_append_u32(&b->keys, (uint32_t)key.len);
+        tc_buf_append_slice(&b->keys, key);
+        tc_buf_append(&b->hashes, &hash.lo, sizeof hash.lo);
+    }
+    tc_buf_clear(&b->after);
+    tc_buf_append_slice(&b->after, key);
+    *bytes += BUCKET_ROW_BYTES + value.len;
+    return TC_OK;
+}
+
+/* Returns TC_EPENDING at the end of a slice, and TC_OK at the end of the rows. */
+static tc_err scan_bucket(struct replica *r, struct bucket_scan *b) {
+    struct store *s = r->store;
+    struct lsm_cursor c;
+    uint64_t bytes = 0;
+    lsm_cursor_init(&c, r->tree);
+    tc_err err = lsm_cursor_seek(&c, b->after.len ? BTREE_GT : BTREE_GE, tc_buf_slice(&b->after));
+    while (err == TC_OK && (err = visit_row(b, &c, &bytes)) == TC_OK) {
+        bool pauses = bytes >= s->options.slice_bytes && s->options.readers > 0;
+        err = pauses ? TC_EPENDING : lsm_cursor_next(&c);
+    }
+    lsm_cursor_deinit(&c);
+    if (bytes > 0) {
+        store__request_progress(s);
+        store__request_extend(s);
+    }
+    return err == TC_EEND ? TC_OK : err;
+}
+
+static void respond_bucket(struct replica *r, uint64_t token, const struct bucket_scan *b) {
     Tercet__Pb__ScrubBucketReply reply = TERCET__PB__SCRUB_BUCKET_REPLY__INIT;
     reply.index = r->data.applied.index;
     reply.n_keys = reply.n_hashes = b->count;
@@ -263,34 +311,34 @@ static void pack_bucket(const struct replica *r, const struct bucket_keys *b, st
         reply.keys[i] = (ProtobufCBinaryData){.len = len, .data = b->keys.data + at + sizeof len};
         at += sizeof len + len;
     }
-    proto_append(out, &reply.base);
+    store__reply(r->store, token, TC_OK, &reply.base);
     free(reply.keys);
 }
 
-tc_err store_scrub_bucket(struct store *s, uint64_t group_id, uint32_t bucket, struct tc_buf *out) {
-    struct replica *r = store__find(s, group_id);
-    if (r == NULL || r->state != REPLICA_OK)
-        return TC_ENOTFOUND;
-    if (bucket >= BTREE_BUCKET_COUNT)
-        return TC_EINVAL;
-    struct bucket_keys keys = {0};
-    struct tc_buf start = {0}, next = {0};
-    tc_err err = TC_OK;
-    while (err == TC_OK) {
-        tc_buf_clear(&next);
-        err = lsm_bucket_scan(r->tree, bucket, tc_buf_slice(&start), BUCKET_ITEMS_PER_STEP,
-                              note_key, &keys, &next);
-        struct tc_buf swap = start;
-        start = next;
-        next = swap;
-    }
-    if (err == TC_EEND)
-        pack_bucket(r, &keys, out);
-    tc_buf_deinit(&start);
-    tc_buf_deinit(&next);
-    tc_buf_deinit(&keys.keys);
-    tc_buf_deinit(&keys.hashes);
-    return err == TC_EEND ? TC_OK : err;
+static void serve_bucket(struct store *s, uint64_t token, void *state) {
+    struct bucket_scan *b = state;
+    struct replica *r = store__find(s, b->group_id);
+    tc_err err = r == NULL || r->state != REPLICA_OK ? TC_ENOTFOUND : TC_OK;
+    store__request_read_ahead(s, STORE_AHEAD_PAGES);
+    if (err == TC_OK)
+        err = b->bucket < BTREE_BUCKET_COUNT ? scan_bucket(r, b) : TC_EINVAL;
+    if (err == TC_OK)
+        respond_bucket(r, token, b);
+    else if (err == TC_EPENDING && store__request_may_park(s))
+        store__request_continue_take(
+            s,
+            (struct store_continuation){.run = serve_bucket, .drop = drop_bucket_scan, .state = b});
+    else
+        store__reply(s, token, err == TC_EPENDING ? TC_EBUSY : err, NULL);
+}
+
+void store_scrub_bucket(struct store *s, uint64_t token,
+                        const Tercet__Pb__ScrubBucketRequest *req) {
+    struct bucket_scan *b = malloc(sizeof *b);
+    TC_ASSERT(b != NULL);
+    *b = (struct bucket_scan){.group_id = req->group_id, .bucket = req->bucket};
+    struct store_continuation first = {.run = serve_bucket, .drop = drop_bucket_scan, .state = b};
+    store__request_run_take(s, req->group_id, token, first);
 }
 
 /* ---- rows */
@@ -315,29 +363,29 @@ static tc_err read_rows(struct replica *r, struct tc_slice after, struct row_pag
         err = lsm_cursor_next(&c);
     }
     lsm_cursor_deinit(&c);
-    return err == TC_EEND ? TC_OK : err;
+    return err == TC_EEND || (err == TC_EPENDING && page->count > 0) ? TC_OK : err;
 }
 
-tc_err store_scrub_rows(struct store *s, uint64_t group_id, struct tc_slice after,
-                        struct tc_buf *out) {
-    struct replica *r = store__find(s, group_id);
-    if (r == NULL || r->state != REPLICA_OK || r->tree == NULL)
-        return TC_ENOTFOUND;
+static void serve_rows(struct store *s, uint64_t token, void *request) {
+    const Tercet__Pb__ScrubRowsRequest *req = request;
+    struct replica *r = store__find(s, req->group_id);
     struct row_page *page = calloc(1, sizeof *page);
     TC_ASSERT(page != NULL);
-    tc_err err = read_rows(r, after, page);
+    store__request_read_ahead(s, STORE_AHEAD_PAGES);
+    tc_err err =
+        r && r->state == REPLICA_OK ? read_rows(r, proto_slice(req->after), page) : TC_ENOTFOUND;
     Tercet__Pb__ScrubRowsReply reply = TERCET__PB__SCRUB_ROWS_REPLY__INIT;
     reply.n_keys = reply.n_values = page->count;
     reply.keys = page->keys;
     reply.values = page->values;
-    if (err == TC_OK)
-        proto_append(out, &reply.base);
-    else if (err == TC_ECORRUPT || err == TC_EIO)
-        store__replica_damaged(r, "an item or its page is damaged");
+    store__respond_scan(s, token, r, err, &reply.base);
     for (size_t i = 0; i < page->count; i++) {
         free(page->keys[i].data);
         free(page->values[i].data);
     }
     free(page);
-    return err;
+}
+
+void store_scrub_rows(struct store *s, uint64_t token, const Tercet__Pb__ScrubRowsRequest *req) {
+    store__request_run(s, req->group_id, token, serve_rows, &req->base);
 }

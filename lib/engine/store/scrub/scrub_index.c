@@ -4,9 +4,11 @@
 #include "core/index/index.h"
 #include "core/index/index_aux.h"
 #include "engine/store/group/group.h"
-#include "engine/store/replica/replica.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/replica/schema.h"
 #include "engine/store/replica/span.h"
+#include "engine/store/request/park.h"
+#include "engine/store/request/respond.h"
 #include "proto/bytes.h"
 
 #include <stdlib.h>
@@ -77,19 +79,19 @@ static tc_err scan_page(struct replica *r, const struct index_def *def, struct t
         else
             add_stored(s, tc_buf_slice(&c.key), value);
         bytes += value.len;
-        if (looks + 1 >= LOOKS_MAX || bytes >= BYTES_MAX) {
-            tc_buf_append_slice(ret_next, tc_buf_slice(&c.key));
+        tc_buf_clear(ret_next);
+        tc_buf_append_slice(ret_next, tc_buf_slice(&c.key));
+        if (looks + 1 >= LOOKS_MAX || bytes >= BYTES_MAX)
             break;
-        }
         err = store__span_next(&span, &c);
     }
     lsm_cursor_deinit(&c);
     store__span_deinit(&span);
-    return err == TC_EEND ? TC_OK : err;
+    return store__span_end_page(err, ret_next);
 }
 
-static void pack_response(const struct replica *r, struct sums *s, const struct tc_buf *next,
-                          struct tc_buf *out) {
+static Tercet__Pb__ScrubIndexReply reply_of(const struct replica *r, struct sums *s,
+                                            const struct tc_buf *next) {
     Tercet__Pb__ScrubIndexReply reply = TERCET__PB__SCRUB_INDEX_REPLY__INIT;
     uint8_t *key = s->keys.data;
     for (size_t i = 0; i < s->count; key += s->at[i++].len)
@@ -105,7 +107,7 @@ static void pack_response(const struct replica *r, struct sums *s, const struct 
     reply.hashes = s->hashes;
     reply.n_hashes = s->count;
     reply.table = r->data.schema->kind == INDEX_TABLE;
-    proto_append(out, &reply.base);
+    return reply;
 }
 
 static tc_err admit_index_scrub(struct replica *r, const Tercet__Pb__ScrubIndexRequest *req,
@@ -123,22 +125,28 @@ static tc_err admit_index_scrub(struct replica *r, const Tercet__Pb__ScrubIndexR
     return *ret_def && (*ret_def)->global ? TC_OK : TC_EINVAL;
 }
 
-tc_err store_scrub_index(struct store *s, const Tercet__Pb__ScrubIndexRequest *req,
-                         struct tc_buf *out) {
+static void serve_index_scrub(struct store *s, uint64_t token, void *request) {
+    const Tercet__Pb__ScrubIndexRequest *req = request;
     struct replica *r = store__find(s, req->group_id);
     const struct index_def *def;
-    TC_TRY(admit_index_scrub(r, req, &def));
+    tc_err err = admit_index_scrub(r, req, &def);
+    if (err != TC_OK) {
+        store__respond_scan(s, token, r, err, NULL);
+        return;
+    }
     struct sums *sums = calloc(1, sizeof *sums);
     TC_ASSERT(sums != NULL);
     struct tc_buf next = {0};
     sums->bucket = req->bucket;
-    tc_err err = scan_page(r, def, proto_slice(req->after), sums, &next);
-    if (err == TC_OK)
-        pack_response(r, sums, &next, out);
-    else if (err == TC_ECORRUPT || err == TC_EIO)
-        store__replica_damaged(r, "an item or its page is damaged");
+    store__request_read_ahead(s, STORE_AHEAD_PAGES);
+    err = scan_page(r, def, proto_slice(req->after), sums, &next);
+    Tercet__Pb__ScrubIndexReply reply = reply_of(r, sums, &next);
+    store__respond_scan(s, token, r, err, &reply.base);
     tc_buf_deinit(&next);
     tc_buf_deinit(&sums->keys);
     free(sums);
-    return err;
+}
+
+void store_scrub_index(struct store *s, uint64_t token, const Tercet__Pb__ScrubIndexRequest *req) {
+    store__request_run(s, req->group_id, token, serve_index_scrub, &req->base);
 }

@@ -5,10 +5,13 @@
 #include "core/item/item.h"
 #include "core/key/key.h"
 #include "engine/store/group/group.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/span.h"
 #include "engine/store/request/admit.h"
+#include "engine/store/request/derive.h"
 #include "engine/store/request/overload.h"
+#include "engine/store/request/park.h"
 #include "engine/store/request/respond.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
@@ -64,7 +67,7 @@ static tc_err admit_fill(struct replica *r, const Tercet__Pb__FillRequest *req) 
             return TC_EINVAL;
     }
     TC_TRY(store__admit_room(r, /* deletes= */ false));
-    return may_fill_now(r, req->n_keys) ? TC_OK : TC_EBUSY;
+    return store__request_is_resumed(r->store) || may_fill_now(r, req->n_keys) ? TC_OK : TC_EBUSY;
 }
 
 /* The source table may hold items that a client could not write now: an index was added after them,
@@ -104,7 +107,8 @@ static tc_err check_ticket(struct replica *r, uint64_t ticket) {
     return current || TC_MUTANT("fill-from-replaced-worker") ? TC_OK : TC_ESTALE;
 }
 
-void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *req) {
+static void serve_fill(struct store *s, uint64_t token, void *request) {
+    const Tercet__Pb__FillRequest *req = request;
     struct replica *r = store__find(s, req->group_id);
     Tercet__Pb__FillReply reply = TERCET__PB__FILL_REPLY__INIT;
     struct txn_entry e;
@@ -123,6 +127,11 @@ void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *
         err = store__txn_entry(r, &e);
     if (err == TC_OK)
         err = add_items(&e, req);
+    if (err != TC_OK && store__request_parks(s)) {
+        for (size_t i = 0; i < req->n_keys; i++)
+            store__derive_prefetch(r, proto_slice(req->keys[i]));
+        return;
+    }
     if (err == TC_OK && e.count > 0)
         err = store__txn_entry_propose(&e, &index);
     if (err == TC_OK)
@@ -131,6 +140,10 @@ void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *
         store__respond_when_applied(r, token, index, /* proposed= */ true, &reply.base);
     else
         store__reply(s, token, err, NULL);
+}
+
+void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *req) {
+    store__request_run(s, req->group_id, token, serve_fill, &req->base);
 }
 
 /* ---- the checksum of what was stored */
@@ -153,35 +166,39 @@ static tc_err sum_page(struct replica *r, struct tc_slice after,
         reply->sum_lo += h.lo;
         reply->sum_hi += h.hi;
         bytes += item.len + ITEM_COST;
-        if (bytes >= bytes_max) {
-            tc_buf_append_slice(ret_next, tc_buf_slice(&c.key));
+        tc_buf_clear(ret_next);
+        tc_buf_append_slice(ret_next, tc_buf_slice(&c.key));
+        if (bytes >= bytes_max)
             break;
-        }
         err = store__span_next(&span, &c);
     }
     lsm_cursor_deinit(&c);
     store__span_deinit(&span);
-    return err == TC_EEND ? TC_OK : err;
+    return store__span_end_page(err, ret_next);
 }
 
-tc_err store_fill_checksum(struct store *s, const Tercet__Pb__FillChecksumRequest *req,
-                           struct tc_buf *out) {
-    struct replica *r = store__find(s, req->group_id);
+static tc_err admit_checksum(struct replica *r) {
     if (r == NULL || r->paxos == NULL)
         return TC_ENOTFOUND;
-    if (r->state != REPLICA_OK)
-        return TC_ENOTLEADER;
     TC_TRY(store__group_may_read(r));
-    if (r->group.seal)
-        return TC_EMOVED;
+    return r->group.seal ? TC_EMOVED : TC_OK;
+}
+
+static void serve_checksum(struct store *s, uint64_t token, void *request) {
+    const Tercet__Pb__FillChecksumRequest *req = request;
+    struct replica *r = store__find(s, req->group_id);
     Tercet__Pb__FillChecksumReply reply = TERCET__PB__FILL_CHECKSUM_REPLY__INIT;
     struct tc_buf next = {0};
-    tc_err err = sum_page(r, proto_slice(req->after), &reply, &next);
-    reply.next = proto_bytes(tc_buf_slice(&next));
+    tc_err err = admit_checksum(r);
+    store__request_read_ahead(s, STORE_AHEAD_PAGES);
     if (err == TC_OK)
-        proto_append(out, &reply.base);
-    else if (err == TC_ECORRUPT || err == TC_EIO)
-        store__replica_damaged(r, "an item or its page is damaged");
+        err = sum_page(r, proto_slice(req->after), &reply, &next);
+    reply.next = proto_bytes(tc_buf_slice(&next));
+    store__respond_scan(s, token, r, err, &reply.base);
     tc_buf_deinit(&next);
-    return err;
+}
+
+void store_fill_checksum(struct store *s, uint64_t token,
+                         const Tercet__Pb__FillChecksumRequest *req) {
+    store__request_run(s, req->group_id, token, serve_checksum, &req->base);
 }

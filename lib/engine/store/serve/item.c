@@ -4,6 +4,7 @@
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
+#include "engine/store/group/log_fetch.h"
 #include "engine/store/group/seal.h"
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/dedup.h"
@@ -12,10 +13,13 @@
 #include "engine/store/request/admit.h"
 #include "engine/store/request/decide.h"
 #include "engine/store/request/derive.h"
+#include "engine/store/request/park.h"
 #include "engine/store/request/respond.h"
 #include "engine/store/runtime/runtime.h"
+#include "engine/store/serve/handlers.h"
 #include "engine/store/serve/locked_read.h"
 #include "engine/store/txn/txn.h"
+#include "engine/wal/fetch.h"
 #include "proto/bytes.h"
 
 /* The state of one write, for the duration of the call. */
@@ -35,7 +39,8 @@ static void respond_get(struct store *s, struct replica *r, uint64_t token,
                         const Tercet__Pb__ItemRequest *req) {
     struct tc_slice item;
     if (store__read_applied(r, proto_slice(req->key), &item) != TC_OK) {
-        store__respond_redirect(s, token, TC_EUNAVAILABLE, r, /* is_range= */ false);
+        if (!store__request_parks(s))
+            store__respond_redirect(s, token, TC_EUNAVAILABLE, r, /* is_range= */ false);
         return;
     }
     Tercet__Pb__ItemReply reply = TERCET__PB__ITEM_REPLY__INIT;
@@ -84,7 +89,11 @@ static bool handle_retry(struct write_op *op) {
         return false;
     struct tc_blob *body = NULL;
     op->s->counters.repeats++;
-    if (wal_read(op->s->wal, group_id ? group_id : op->r->group_id, index, &body) != TC_OK)
+    group_id = group_id ? group_id : op->r->group_id;
+    if (op->s->options.readers > 0 && wal_read_blocks(op->s->wal, group_id, index))
+        store__log_fetch_response(op->s, group_id, index, op->token, op->req->want,
+                                  store__respond_write);
+    else if (wal_read(op->s->wal, group_id, index, &body) != TC_OK)
         store__reply(op->s, op->token, TC_EUNKNOWN, NULL);
     else
         store__respond_write(op->s, op->token, index, tc_blob_slice(body), op->req->want);
@@ -223,11 +232,16 @@ static void write_op_run(struct write_op *op) {
         return;
     if (store__txn_may_have_locks(op->r) &&
         store__txn_is_locked(op->r, proto_slice(op->req->key))) {
-        store__respond_redirect(op->s, op->token, TC_ECONFLICT, op->r, /* is_range= */ false);
+        if (!store__request_parks(op->s))
+            store__respond_redirect(op->s, op->token, TC_ECONFLICT, op->r, /* is_range= */ false);
         return;
     }
     tc_arena_reset(&op->s->scratch);
     tc_err err = find_old(op);
+    if (err != TC_OK && store__request_parks(op->s)) {
+        store__derive_prefetch(op->r, proto_slice(op->req->key));
+        return;
+    }
     if (err != TC_OK) {
         tc_err why = err == TC_EINVAL || err == TC_ENOMEM ? err : TC_EUNAVAILABLE;
         store__respond_redirect(op->s, op->token, why, op->r, /* is_range= */ false);
@@ -242,7 +256,8 @@ static void write_op_run(struct write_op *op) {
         propose_write(op);
 }
 
-void store_item_request(struct store *s, uint64_t token, const Tercet__Pb__ItemRequest *req) {
+void store__serve_item(struct store *s, uint64_t token, void *request) {
+    const Tercet__Pb__ItemRequest *req = request;
     struct tc_buf message = {0};
     tc_err err = store__decide_check(req, &message);
     if (err != TC_OK) {
@@ -262,4 +277,8 @@ void store_item_request(struct store *s, uint64_t token, const Tercet__Pb__ItemR
         write_op_run(&op);
         store__decision_deinit(&op.decision);
     }
+}
+
+void store_item_request(struct store *s, uint64_t token, const Tercet__Pb__ItemRequest *req) {
+    store__request_run(s, req->group_id, token, store__serve_item, &req->base);
 }

@@ -6,7 +6,9 @@
 #include "core/key/key.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
+#include "engine/store/replica/span.h"
 #include "engine/store/request/respond.h"
+#include "engine/store/serve/handlers.h"
 #include "engine/store/txn/query.h"
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
@@ -66,7 +68,8 @@ static struct txn_query *keep_read(struct replica *r, uint64_t token, const Prot
 static void defer_read(struct replica *r, const struct visibility *met, uint64_t token,
                        const ProtobufCMessage *req, bool is_range) {
     if (met->visibility == TXN_ITEM_UNKNOWN) {
-        store__respond_redirect(r->store, token, TC_EUNAVAILABLE, r, is_range);
+        if (!store__request_parks(r->store))
+            store__respond_redirect(r->store, token, TC_EUNAVAILABLE, r, is_range);
         return;
     }
     struct txn_query *a = keep_read(r, token, req, is_range);
@@ -118,16 +121,11 @@ bool store__txn_defers_item(struct replica *r, uint64_t token, const Tercet__Pb_
     return true;
 }
 
-/* Return true if writing the item could change the result of the range request. The bounds of a
- * request on a local index are index keys, which share only the partition key's hash with the item.
- * A write may move the item into or out of the bounds, so its whole item collection counts. */
+/* Return true if writing the item could change the result of the range request. */
 static bool affects_range(struct tc_slice key, const Tercet__Pb__RangeRequest *req) {
-    struct tc_slice start = proto_slice(req->start);
-    if (req->auxiliary && !TC_MUTANT("local-index-ignores-locks")) {
-        key.len = key.len < STORE_KEY_HASH_BYTES ? key.len : STORE_KEY_HASH_BYTES;
-        start.len = start.len < STORE_KEY_HASH_BYTES ? start.len : STORE_KEY_HASH_BYTES;
-    }
-    return key_in_range(key, start, proto_slice(req->end));
+    if (req->auxiliary && !TC_MUTANT("local-index-ignores-locks"))
+        return store__span_may_index(proto_slice(req->start), proto_slice(req->end), key);
+    return key_in_range(key, proto_slice(req->start), proto_slice(req->end));
 }
 
 bool store__txn_defers_range(struct replica *r, uint64_t token,
@@ -152,23 +150,28 @@ bool store__txn_defers_range(struct replica *r, uint64_t token,
     return found || wait_for_pending_entries(r, token, req);
 }
 
+/* What the read has learned about locks is void if it was parked beyond the end of its term. */
+static void run_again(struct store *s, uint64_t token, void *query) {
+    const struct txn_query *a = query, *outer = s->serve.retried_read;
+    const struct replica *r = store__find(s, a->group_id);
+    ProtobufCMessage *req =
+        protobuf_c_message_unpack(a->is_range ? &tercet__pb__range_request__descriptor
+                                              : &tercet__pb__item_request__descriptor,
+                                  NULL, a->request.len, a->request.data);
+    TC_ASSERT(req != NULL);
+    s->serve.retried_read = r && r->group.term_ballot == a->term ? a : NULL;
+    (a->is_range ? store__serve_range : store__serve_item)(s, token, req);
+    s->serve.retried_read = outer;
+    protobuf_c_message_free_unpacked(req, NULL);
+}
+
+static void drop_query(void *query) {
+    store__txn_query_free(query);
+}
+
 void store__txn_read_again(struct store *s, struct txn_query *a) {
-    s->serve.retried_read = a;
-    if (a->is_range) {
-        Tercet__Pb__RangeRequest *m =
-            tercet__pb__range_request__unpack(NULL, a->request.len, a->request.data);
-        TC_ASSERT(m != NULL);
-        store_range_request(s, a->token, m);
-        tercet__pb__range_request__free_unpacked(m, NULL);
-    } else {
-        Tercet__Pb__ItemRequest *m =
-            tercet__pb__item_request__unpack(NULL, a->request.len, a->request.data);
-        TC_ASSERT(m != NULL);
-        store_item_request(s, a->token, m);
-        tercet__pb__item_request__free_unpacked(m, NULL);
-    }
-    s->serve.retried_read = NULL;
-    store__txn_query_free(a);
+    struct store_continuation again = {.run = run_again, .drop = drop_query, .state = a};
+    store__request_run_take(s, a->group_id, a->token, again);
 }
 
 static void reject_read(struct store *s, struct txn_query *a, struct replica *r, tc_err err) {

@@ -6,6 +6,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/seal.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
@@ -73,7 +74,9 @@ static tc_err begin_checkpoint(struct replica *r, struct checkpoint_job *c) {
                                 .chain = r->data.applied.chain,
                                 .blob = tc_buf_slice(&blob)};
     c->index = r->data.applied.index;
+    struct store_attempt attempt = store__task_begin(r, STORE_TASK_LOAD);
     tc_err err = lsm_checkpoint_begin(r->tree, &stamp, &c->checkpoint);
+    (void)store__task_end(&attempt);
     tc_buf_deinit(&blob);
     return err;
 }

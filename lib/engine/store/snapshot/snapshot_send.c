@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "engine/store/group/members.h"
 #include "engine/store/replica/dedup.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/snapshot/snapshot.h"
@@ -91,7 +92,7 @@ struct paxos_mark store__snapshot_base(const struct replica *r, uint64_t index) 
 
 static void begin_snapshot_send(struct replica *r, uint32_t to) {
     struct lsm_snapshot *snap = NULL;
-    if (lsm_snapshot_pin(r->tree, &snap) != TC_OK)
+    if (store__tree_load(r, r->tree) != TC_OK || lsm_snapshot_pin(r->tree, &snap) != TC_OK)
         return;
     struct btree_stamp stamp = lsm_snapshot_stamp(snap);
     struct snapshot_send *send = calloc(1, sizeof *send);

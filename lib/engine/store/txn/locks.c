@@ -37,7 +37,7 @@ static bool load_locks(struct replica *r) {
     lsm_cursor_deinit(&c);
     tc_buf_deinit(&from);
     tc_buf_deinit(&to);
-    if (TC_MUTANT("serve-with-unreadable-locks"))
+    if (err != TC_EPENDING && TC_MUTANT("serve-with-unreadable-locks"))
         return true;
     store__replica_note_read(r, err);
     return err == TC_OK || err == TC_EEND;
@@ -124,12 +124,11 @@ void store__txn_applied(struct replica *r, const struct entry_mutation *m, uint6
     struct store_txn *t = r->txn.leader;
     if (index_key_kind(m->key) == INDEX_KIND_LOCK && t->term == r->group.term_ballot) {
         struct tc_slice key = index_key_owner(m->key);
-        struct txn_lock lock;
-        uint64_t newest = 0;
-        if (m->op == ENTRY_DELETE) /* drops the key from the map unless it is locked again */
-            TC_IGNORE(store__txn_find(r, key, &lock, &newest));
-        else if (tc_map_get(&t->locks, key) == NULL)
+        struct store_overlay_hit pending;
+        if (m->op == ENTRY_PUT && tc_map_get(&t->locks, key) == NULL)
             store__txn_lock(r, key);
+        else if (m->op == ENTRY_DELETE && !store_overlay_get(&r->data.overlay, m->key, &pending))
+            free(tc_map_del(&t->locks, key));
     }
     if (t->watch.on && m->key.len >= 8 &&
         (m->op == ENTRY_PUT || !TC_MUTANT("validation-ignores-deletes")))

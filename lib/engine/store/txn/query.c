@@ -1,6 +1,7 @@
 #include "engine/store/txn/query.h"
 
 #include "base/assert.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
@@ -74,5 +75,8 @@ void store__txn_query_primary(struct replica *r, struct txn_query *a, const stru
 tc_err store__txn_query_resolve(struct replica *r, const struct txn_query *a, bool commit,
                                 uint64_t *ret_index) {
     const struct txn_part part = {r->desc->partition->table_id, tc_buf_slice(&a->key), a->lock};
-    return store__txn_finish(r, a->txid, &part, commit, ret_index);
+    struct store_attempt attempt = store__task_begin(r, STORE_TASK_RESOLVE);
+    tc_err err = store__txn_finish(r, a->txid, &part, commit, ret_index);
+    (void)store__task_end(&attempt);
+    return err;
 }

@@ -5,6 +5,7 @@
 #include "core/expr/expr.h"
 #include "core/item/item.h"
 #include "engine/store/request/admit.h"
+#include "engine/store/request/park.h"
 #include "engine/store/txn/step.h"
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
@@ -49,9 +50,12 @@ void store__txn_read(struct txn_op *op) {
             err = TC_ELIMIT;
         else if (item.len > 0)
             err = project_item(op, i, item);
-        if (op->sizes[i].found)
-            store__admit_charge_read(op->r, item_size_bytes(item), /* consistent= */ true);
     }
+    if (store__txn_parks(op))
+        return;
+    for (size_t i = 0; op->sizes && i < op->req->n_actions; i++)
+        if (op->sizes[i].found)
+            store__admit_charge_read(op->r, op->sizes[i].new_bytes, /* consistent= */ true);
     if (err != TC_OK) {
         store__txn_respond_error(op, err);
         return;
@@ -80,6 +84,8 @@ void store__txn_validate_read(struct txn_op *op) {
         changed = changed || key.len < 8 || w->last[key.data[7]] > since ||
                   (is_written(op, key) && !TC_MUTANT("validation-ignores-locks"));
     }
+    if (store__request_parks(op->r->store))
+        return;
     store__txn_respond(
         op, changed ? TERCET__PB__TXN_OUTCOME__TXN_REFUSED : TERCET__PB__TXN_OUTCOME__TXN_DONE, 0);
 }

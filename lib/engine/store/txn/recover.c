@@ -7,6 +7,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/replica/read.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/request/leader_write.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/txn/query.h"
@@ -104,7 +105,8 @@ static void finish_parts(struct replica *r, struct tc_slice row_key, const struc
     }
 }
 
-/* Returns the number of rows that were scanned. */
+/* Returns the number of rows that were scanned. After a miss it returns the maximum, so that the
+ * next tick continues the scan. */
 static size_t scan_outcomes(struct replica *r) {
     static _Thread_local struct txn_outcome o;
     const struct tc_buf *cursor = &r->txn.leader->recovery.cursor;
@@ -112,6 +114,7 @@ static size_t scan_outcomes(struct replica *r) {
     struct tc_buf from = {0}, to = {0};
     struct tc_slice value;
     size_t count = 0;
+    struct store_attempt attempt = store__task_begin(r, STORE_TASK_OUTCOME_SCAN);
     index_kind_range(INDEX_KIND_OUTCOME, &from, &to);
     lsm_cursor_init(&c, r->tree);
     tc_err err = lsm_cursor_seek(&c, cursor->len ? BTREE_GT : BTREE_GE,
@@ -119,8 +122,10 @@ static size_t scan_outcomes(struct replica *r) {
     for (; err == TC_OK && count < TXN_RECOVERY_SCAN_ROWS &&
            tc_slice_cmp(tc_buf_slice(&c.key), tc_buf_slice(&to)) < 0;
          count++) {
-        bool readable =
-            lsm_cursor_value(&c, &value) == TC_OK && txn_outcome_decode(value, &o) == TC_OK;
+        if ((err = lsm_cursor_value(&c, &value)) == TC_EPENDING)
+            break;
+        store__task_progress(&attempt);
+        bool readable = err == TC_OK && txn_outcome_decode(value, &o) == TC_OK;
         struct txn_recovery_event ev = {.type = TXN_RECOVERY_EV_ROW,
                                         .key = tc_buf_slice(&c.key),
                                         .outcome = readable ? &o : NULL};
@@ -131,11 +136,12 @@ static size_t scan_outcomes(struct replica *r) {
     lsm_cursor_deinit(&c);
     tc_buf_deinit(&from);
     tc_buf_deinit(&to);
-    return count;
+    return store__task_end(&attempt) ? TXN_RECOVERY_SCAN_ROWS : count;
 }
 
-/* One entry deletes all rows. If it is rejected, the next scan finds them again. */
-static void delete_outcomes(struct replica *r) {
+/* One entry deletes all rows. If it is rejected, the next scan finds them again. Returns false
+ * if the rows have to be read first. */
+static bool delete_outcomes(struct replica *r) {
     static _Thread_local struct txn_outcome o;
     const struct txn_recovery *recovery = &r->txn.leader->recovery;
     struct tc_reader keys = tc_reader(tc_buf_slice(&recovery->deletable));
@@ -144,6 +150,7 @@ static void delete_outcomes(struct replica *r) {
     tc_arena_reset(&r->store->scratch);
     struct entry_mutation *m =
         tc_arena_calloc(&r->store->scratch, recovery->deletable_count + 1, sizeof *m);
+    struct store_attempt attempt = store__task_begin(r, STORE_TASK_OUTCOME_DELETE);
     for (size_t i = 0; i < recovery->deletable_count && m != NULL; i++) {
         struct tc_slice value, key = tc_reader_bytes(&keys, tc_reader_u32(&keys));
         uint64_t pending = 0;
@@ -152,39 +159,34 @@ static void delete_outcomes(struct replica *r) {
             txn_outcome_decode(value, &o) == TC_OK && txn_recovery_expired(recovery, &o))
             m[count++] = (struct entry_mutation){.op = ENTRY_DELETE, .key = key};
     }
+    if (store__task_end(&attempt))
+        return false;
     if (count > 0)
         TC_IGNORE(store__leader_write(r, m, count, store__hybrid_time_next(r), /* if_room= */ true,
                                       &index));
+    return true;
 }
 
 /* ---- inputs */
 
-/* Return true if the B-tree has lock or outcome rows, or cannot be read. */
-static bool has_rows(struct replica *r) {
+/* Return TC_OK if the B-tree has lock or outcome rows, and TC_EEND if it has none. */
+static tc_err find_rows(struct replica *r) {
     struct lsm_cursor c;
     struct tc_buf from = {0}, to = {0}, unused = {0};
     index_kind_range(INDEX_KIND_LOCK, &from, &unused);
     index_kind_range(INDEX_KIND_OUTCOME, &unused, &to);
     lsm_cursor_init(&c, r->tree);
     tc_err err = lsm_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
-    bool found =
-        err == TC_OK ? tc_slice_cmp(tc_buf_slice(&c.key), tc_buf_slice(&to)) < 0 : err != TC_EEND;
+    if (err == TC_OK && tc_slice_cmp(tc_buf_slice(&c.key), tc_buf_slice(&to)) >= 0)
+        err = TC_EEND;
     lsm_cursor_deinit(&c);
     tc_buf_deinit(&from);
     tc_buf_deinit(&to);
     tc_buf_deinit(&unused);
-    return found;
+    return err;
 }
 
-void store__txn_tick(struct replica *r, uint64_t now_ns) {
-    if (r->data.aux.count > 0 && r->txn.scanned_term != r->group.term_ballot &&
-        store__group_leads(r)) {
-        r->txn.scanned_term = r->group.term_ballot;
-        if (r->txn.leader || has_rows(r))
-            (void)store__txn_state(r);
-    }
-    if (r->txn.leader == NULL || now_ns < r->txn.leader->recovery.tick_ns || !store__group_leads(r))
-        return;
+static void run_recovery(struct replica *r, uint64_t now_ns) {
     struct store_txn *t = store__txn_state(r);
     if (!TC_MUTANT("token-never-expires"))
         txn_fencing_tick(&t->passes, now_ns);
@@ -201,10 +203,32 @@ void store__txn_tick(struct replica *r, uint64_t now_ns) {
             ev.type = TXN_RECOVERY_EV_SCAN_END;
         } else {
             TC_ASSERT(action == TXN_RECOVERY_DELETE);
-            delete_outcomes(r);
+            if (!delete_outcomes(r))
+                return;
             ev.type = TXN_RECOVERY_EV_DELETED;
         }
     }
+}
+
+/* Find out once in each term whether recovery has anything to do. */
+static void scan_for_rows(struct replica *r) {
+    struct store_attempt attempt = store__task_begin(r, STORE_TASK_LOCKS);
+    tc_err err = r->txn.leader ? TC_OK : find_rows(r);
+    if (err != TC_EEND && err != TC_EPENDING)
+        (void)store__txn_state(r);
+    if (!store__task_end(&attempt))
+        r->txn.scanned_term = r->group.term_ballot;
+}
+
+void store__txn_tick(struct replica *r, uint64_t now_ns) {
+    if (r->data.aux.count > 0 && r->txn.scanned_term != r->group.term_ballot &&
+        store__group_leads(r) && !store__task_waits(r, STORE_TASK_LOCKS))
+        scan_for_rows(r);
+    if (r->txn.leader == NULL || now_ns < r->txn.leader->recovery.tick_ns || !store__group_leads(r))
+        return;
+    struct store_attempt attempt = store__task_begin(r, STORE_TASK_LOCKS);
+    run_recovery(r, now_ns);
+    (void)store__task_end(&attempt);
 }
 
 void store__txn_recovery_response(struct store *s, struct replica *r, struct txn_query *a,

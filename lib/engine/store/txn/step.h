@@ -25,6 +25,9 @@ void *store__txn_scratch(const struct txn_op *op, size_t count, size_t size);
 void store__txn_fill_fencing_token(struct txn_op *op);
 /* Respond once the entry at `index` and all pending entries that the step has read are applied. */
 void store__txn_respond(struct txn_op *op, Tercet__Pb__TxnOutcome outcome, uint64_t index);
+/* If a read of the step was deferred, park the step, prefetch its other items and return true. */
+bool store__txn_parks(const struct txn_op *op);
+/* Respond with the error, unless the step parks. */
 void store__txn_respond_error(struct txn_op *op, tc_err err);
 /* Start building the step's log entry, and allocate a result for each action. */
 TC_MUST_USE tc_err store__txn_begin_actions(struct txn_op *op);

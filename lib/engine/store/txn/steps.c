@@ -5,8 +5,11 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/seal.h"
+#include "engine/store/replica/read.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/request/decide.h"
+#include "engine/store/request/derive.h"
+#include "engine/store/request/park.h"
 #include "engine/store/request/respond.h"
 #include "engine/store/txn/step.h"
 #include "engine/store/txn/txn.h"
@@ -40,9 +43,24 @@ void store__txn_respond(struct txn_op *op, Tercet__Pb__TxnOutcome outcome, uint6
                                 &op->reply.base);
 }
 
+bool store__txn_parks(const struct txn_op *op) {
+    if (op->r->state != REPLICA_OK || !store__request_parks(op->r->store))
+        return false;
+    for (size_t i = 0; i < op->req->n_actions; i++) {
+        const Tercet__Pb__ItemRequest *a = op->req->actions[i];
+        if (a->op == TERCET__PB__ITEM_OP__ITEM_GET)
+            store__read_prefetch(op->r, proto_slice(a->key));
+        else
+            store__derive_prefetch(op->r, proto_slice(a->key));
+    }
+    return true;
+}
+
 void store__txn_respond_error(struct txn_op *op, tc_err err) {
-    if (err == TC_ECORRUPT || err == TC_EIO) /* local damage: the next leader can serve it */
-        err = TC_EUNAVAILABLE;
+    if (store__txn_parks(op))
+        return;
+    if (err == TC_ECORRUPT || err == TC_EIO || err == TC_EPENDING)
+        err = TC_EUNAVAILABLE; /* local damage: the next leader can serve it */
     store__respond_redirect(op->r->store, op->token, err == TC_OK ? TC_EINTERNAL : err, op->r,
                             /* is_range= */ false);
 }
@@ -184,7 +202,8 @@ static void run_step(struct txn_op *op) {
     store__txn_respond_error(op, TC_EINVAL);
 }
 
-void store_txn_request(struct store *s, uint64_t token, const Tercet__Pb__TxnRequest *req) {
+static void serve_step(struct store *s, uint64_t token, void *request) {
+    const Tercet__Pb__TxnRequest *req = request;
     struct replica *r = store__find(s, req->group_id);
     struct tc_slice key = TC_SLICE_EMPTY;
     tc_err err = request_is_valid(req) ? TC_OK : TC_EINVAL;
@@ -203,4 +222,8 @@ void store_txn_request(struct store *s, uint64_t token, const Tercet__Pb__TxnReq
     store__hybrid_time_observe(r, req->hlc_ns);
     tc_arena_reset(&s->scratch);
     run_step(&op);
+}
+
+void store_txn_request(struct store *s, uint64_t token, const Tercet__Pb__TxnRequest *req) {
+    store__request_run(s, req->group_id, token, serve_step, &req->base);
 }

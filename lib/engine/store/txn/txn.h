@@ -5,7 +5,8 @@
  * and which items have changed recently. It rebuilds that state from the rows in each term.
  *
  * An unreadable row is never treated as missing: the request fails with TC_EUNAVAILABLE, and the
- * caller retries.
+ * caller retries. The functions below report a deferred read in the same way, so their callers ask
+ * whether the request parks (request/park.h).
  */
 #ifndef TC_ENGINE_STORE_TXN_TXN_H
 #define TC_ENGINE_STORE_TXN_TXN_H

@@ -57,7 +57,8 @@ static void check_failed_condition(const struct checker *j, const struct world_o
 static void check_range(const struct checker *j, const struct world_op *op) {
     const struct world_group *part = &j->w->groups[op->part];
     uint32_t at = 0, keys = part->to - part->from;
-    for (uint32_t i = 0; i < keys && at < op->limit; i++) {
+    uint32_t limit = op->cut_short && op->seen_count < op->limit ? op->seen_count : op->limit;
+    for (uint32_t i = 0; i < keys && at < limit; i++) {
         uint32_t key = op->reverse ? part->to - 1 - i : part->from + i;
         const struct versions *v = &j->keys[key];
         if (v->at[version_at(v, op->index)].stamp == 0)

@@ -65,6 +65,13 @@ void world_oracle_next(struct world *w) {
     if (n->store == NULL || n->paused_until_ns > w->now_ns)
         return;
     uint32_t k = g->from + (uint32_t)tc_prng_below(&w->streams.oracle, g->to - g->from);
+    world_oracle_send(n, group, k);
+    world_node_pump(n);
+}
+
+void world_oracle_send(struct world_node *n, uint32_t group, uint32_t k) {
+    struct world *w = n->w;
+    struct world_group *g = &w->groups[group];
     struct tc_buf *key = &g->keys[k];
     Tercet__Pb__ItemRequest req = TERCET__PB__ITEM_REQUEST__INIT;
     req.group_id = g->group_id;
@@ -74,5 +81,4 @@ void world_oracle_next(struct world *w) {
     req.key = (ProtobufCBinaryData){.len = key->len, .data = key->data};
     world_node_set_clock(n);
     store_item_request(n->store, ORACLE_TOKEN | k * WORLD_GROUPS_MAX | group, &req);
-    world_node_pump(n);
 }

@@ -228,6 +228,12 @@ static void handle_event(struct world_node *n, const struct sim_event *ev) {
         if (current)
             world_work_job_done(n);
         break;
+    case EVENT_READ:
+        world_reads_done(n);
+        break;
+    case EVENT_RESUME:
+        n->reads.resuming = n->reads.resuming && !current;
+        break;
     case EVENT_PARCEL:
         world_deliver(n, ev->data);
         break;

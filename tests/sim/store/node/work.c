@@ -45,6 +45,7 @@ static void take_job(struct world_node *n) {
 void world_work_take(struct world_node *n) {
     take_batch(n);
     take_job(n);
+    world_reads_take(n);
 }
 
 void world_work_batch_done(struct world_node *n) {
@@ -65,6 +66,7 @@ void world_work_job_done(struct world_node *n) {
 
 void world_work_end(struct world_node *n) {
     struct world *w = n->w;
+    world_reads_end(n);
     if (!w->calm && tc_prng_chance(&n->streams.crashes, 1, 2))
         sim_fs_crash_after(
             n->fs, tc_prng_below(&n->streams.crashes, n->job || n->compactions[0].job ? 20 : 2));

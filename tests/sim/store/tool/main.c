@@ -148,6 +148,10 @@ static const char *const required_probes[] = {
     "sim: a replica moves away from a store that asks to be drained",
     "sim: a store no longer asks to be drained",
     "store: an entry that found no room on the disk is applied again",
+    "store: a request was parked for too long",
+    "store: a row changed ahead of a paused scan",
+    "store: applying waits for a page",
+    "store: a message waits for its entries to be read",
 };
 
 enum {

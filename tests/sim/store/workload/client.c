@@ -217,7 +217,7 @@ static void read_item(struct world *w, struct world_client *c, const struct worl
 static void read_items(struct world *w, struct world_op *op, const Tercet__Pb__RangeReply *m) {
     struct tc_reader r = tc_reader(tc_slice(m->items.data, m->items.len));
     const struct world_group *g = &w->groups[op->group];
-    op->more = m->more;
+    op->cut_short = m->more && m->bytes >= STORE_SHORT_PAGE_BYTES_MIN;
     while (!tc_reader_at_end(&r) && op->seen_count < WORLD_RANGE_ITEMS_MAX) {
         struct tc_slice item = tc_reader_lenbytes(&r);
         uint32_t key = world_key_of_item(w, g, item);

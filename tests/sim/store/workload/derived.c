@@ -230,6 +230,7 @@ static void check_derived_rows(struct world *w, uint32_t group, const struct wor
                               .end = proto_slice(r->desc->partition->end)};
     struct store_aux_local locals =
         r->data.aux.local_count ? r->data.aux.locals[0] : (struct store_aux_local){0};
+    uint64_t blocking = store_reads(r->store).blocking;
     lsm_cursor_init(&c, r->tree);
     tc_err err = lsm_cursor_seek(&c, BTREE_GE, TC_SLICE_EMPTY);
     while (err == TC_OK) {
@@ -240,6 +241,7 @@ static void check_derived_rows(struct world *w, uint32_t group, const struct wor
         err = lsm_cursor_next(&c);
     }
     lsm_cursor_deinit(&c);
+    r->store->reading.excused_reads += store_reads(r->store).blocking - blocking;
     if (err == TC_ECORRUPT && n->rotten)
         TC_PROBE("sim: the final check finds rot");
     else if (err != TC_EEND)

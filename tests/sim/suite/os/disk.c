@@ -55,7 +55,20 @@ static struct disk_file *file_of(struct tc_file *f) {
 
 static tc_err file_read_at(struct tc_file *f, uint64_t offset, void *data, size_t len) {
     struct disk_file *d = file_of(f);
+    const struct suite_proc *p = suite_proc_self();
+    if (p->suite->now_ns < p->reads_hang_until_ns)
+        suite_sleep(p->reads_hang_until_ns - p->suite->now_ns);
     return charge_io_time(d->fs, tc_file_read_at(d->inner, offset, data, len));
+}
+
+/* The operating system's cache has one page in four. */
+static tc_err file_read_cached_at(struct tc_file *f, uint64_t offset, void *data, size_t len) {
+    struct disk_file *d = file_of(f);
+    if (!tc_prng_chance(&suite_proc_self()->prng, 1, 4))
+        return TC_EPENDING;
+    tc_err err = tc_file_read_at(d->inner, offset, data, len);
+    (void)sim_fs_take_busy_ns(d->fs);
+    return err == TC_OK ? TC_OK : TC_EPENDING;
 }
 
 static tc_err file_write_at(struct tc_file *f, uint64_t offset, const void *data, size_t len) {
@@ -92,6 +105,7 @@ static void file_close(struct tc_file *f) {
 
 static const struct tc_file_ops file_ops = {
     .read_at = file_read_at,
+    .read_cached_at = file_read_cached_at,
     .write_at = file_write_at,
     .sync = file_sync,
     .size = file_size,

@@ -24,6 +24,7 @@ static uint64_t duration_ns; /* 0: the seed chooses */
 static void run_one_way_round(struct suite *s);
 static void run_rolling_round(struct suite *s);
 static void run_hanging_disk_round(struct suite *s);
+static void run_slow_reads_round(struct suite *s);
 
 static const struct {
     const char *name;
@@ -35,6 +36,7 @@ static const struct {
     [SCENARIO_ROLLING] = {"rolling", STALL_MAX_MS, run_rolling_round},
     [SCENARIO_OVERLOAD] = {"overload", UINT64_MAX, NULL},
     [SCENARIO_HANGING] = {"hanging-disk", STALL_MAX_MS, run_hanging_disk_round},
+    [SCENARIO_SLOW_READS] = {"slow-reads", UINT64_MAX, run_slow_reads_round},
     [SCENARIO_STORES] = {"stores", UINT64_MAX, NULL},
     [SCENARIO_BANK] = {"bank", UINT64_MAX, NULL},
     [SCENARIO_RESTORE] = {"restore", UINT64_MAX, NULL},
@@ -223,6 +225,16 @@ static void run_hanging_disk_round(struct suite *s) {
     suite_run_for(s, p->hangs_until_ns - s->now_ns + 1000 * SUITE_MS);
     suite_trace(s, "---- the disk is fast again");
     suite_run_for(s, draw_below(s, 6000) * SUITE_MS);
+}
+
+/* ---- slow reads */
+
+static void run_slow_reads_round(struct suite *s) {
+    struct suite_proc *p = pick_proc(s, "storage");
+    suite_trace(s, "---- reads from the disk of %s hang for 3 s", p->name);
+    s->fault_count++;
+    p->reads_hang_until_ns = s->now_ns + 3 * SUITE_S;
+    suite_run_for(s, (3000 + draw_below(s, 6000)) * SUITE_MS);
 }
 
 /* ---- running a scenario */

@@ -1,4 +1,4 @@
-/* scenario: the named scenarios, and the three that repeat a single kind of fault.
+/* scenario: the named scenarios, and the four that repeat a single kind of fault.
  *
  * one-way: one direction of a link between a storage node and another storage node, an autoadmin
  * or a memds is cut for seconds, one link at a time. No group should need an election.
@@ -9,7 +9,10 @@
  * hanging-disk: for some seconds, each write to one storage node's otherwise fast disk takes a
  * second. Heartbeats, leases and reads must not wait for the disk.
  *
- * In addition to the checks of every run, these three fail if an election starts because a
+ * slow-reads: the stores cache almost nothing, and all reads from one node's disk hang for 3 s.
+ * Requests may wait for them, so there is no bound on stalls.
+ *
+ * In addition to the checks of every run, these four fail if an election starts because a
  * leader was unreachable (elections after a resignation are counted separately), or if a
  * partition in use stalls for longer than the scenario's bound. In hanging-disk, the bound
  * applies to reads only.

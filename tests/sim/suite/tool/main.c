@@ -47,7 +47,7 @@ static int print_usage(FILE *to, int code) {
             "  --trace     print the faults and the daemons' log lines\n"
             "  --mutant M  enable mutant M and stop at the first failure (tercet-sim-suite_mutant "
             "only)\n"
-            "  --scenario NAME  one-way, rolling, hanging-disk, overload: one kind of fault\n"
+            "  --scenario NAME  one-way, rolling, hanging-disk, slow-reads, overload: one fault\n"
             "                   stores: random faults, with two stores in each storage process\n"
             "                   bank: random faults, with transactions\n"
             "                   restore: random faults, with point-in-time restores\n"

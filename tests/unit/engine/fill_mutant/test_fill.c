@@ -41,20 +41,27 @@ static tc_err fill_item(struct cluster *c, const char *json, struct sum *sent) {
     return fill_with_ticket(c, 0, json, sent);
 }
 
+static const struct reply *ask_checksum(struct cluster *c, int node,
+                                        const Tercet__Pb__FillChecksumRequest *req) {
+    const uint64_t token = ++c->next_token;
+    store_fill_checksum(c->nodes[node].store, token, req);
+    cluster_drain(c, &c->nodes[node]);
+    return cluster_wait(c, token);
+}
+
 /* Returns the number of pages. */
 static int read_sum(struct cluster *c, struct sum *ret) {
-    struct tc_buf after = {0}, out = {0};
+    struct tc_buf after = {0};
     int pages = 0;
     *ret = (struct sum){0};
     do {
         Tercet__Pb__FillChecksumRequest req = TERCET__PB__FILL_CHECKSUM_REQUEST__INIT;
         req.group_id = GID;
         req.after = proto_bytes(tc_buf_slice(&after));
-        tc_buf_clear(&out);
-        assert_int_equal(store_fill_checksum(c->nodes[index_leader(c, GID)].store, &req, &out),
-                         TC_OK);
+        const struct reply *page = ask_checksum(c, index_leader(c, GID), &req);
+        assert_int_equal(page->err, TC_OK);
         Tercet__Pb__FillChecksumReply *r =
-            tercet__pb__fill_checksum_reply__unpack(NULL, out.len, out.data);
+            tercet__pb__fill_checksum_reply__unpack(NULL, page->payload.len, page->payload.data);
         assert_non_null(r);
         *ret = (struct sum){ret->items + r->items, ret->lo + r->sum_lo, ret->hi + r->sum_hi};
         tc_buf_clear(&after);
@@ -63,7 +70,6 @@ static int read_sum(struct cluster *c, struct sum *ret) {
         pages++;
     } while (after.len > 0);
     tc_buf_deinit(&after);
-    tc_buf_deinit(&out);
     return pages;
 }
 
@@ -119,7 +125,6 @@ static void a_collection_may_exceed_its_limit(void **state) {
 static void the_checksum_is_paged_and_comes_from_the_leader(void **state) {
     struct cluster *c = *state;
     struct sum sent = {0}, stored;
-    struct tc_buf out = {0};
     char json[128];
     tc_mutant = NULL;
     index_install_schema(c, 1);
@@ -134,11 +139,9 @@ static void the_checksum_is_paged_and_comes_from_the_leader(void **state) {
     assert_memory_equal(&stored, &sent, sizeof sent);
     Tercet__Pb__FillChecksumRequest req = TERCET__PB__FILL_CHECKSUM_REQUEST__INIT;
     req.group_id = GID;
-    assert_int_equal(
-        store_fill_checksum(c->nodes[(index_leader(c, GID) + 1) % NODES].store, &req, &out),
-        TC_ENOTLEADER);
+    assert_int_equal(ask_checksum(c, (index_leader(c, GID) + 1) % NODES, &req)->err, TC_ENOTLEADER);
     req.group_id = 999;
-    assert_int_equal(store_fill_checksum(leader, &req, &out), TC_ENOTFOUND);
+    assert_int_equal(ask_checksum(c, 0, &req)->err, TC_ENOTFOUND);
 }
 
 static uint64_t new_ticket(struct cluster *c) {

@@ -308,6 +308,10 @@ static void write_log(struct cluster *c, struct node *n) {
 }
 
 static void run_jobs(struct cluster *c, struct node *n) {
+    for (struct store_job *j; !n->reads_hang && (j = store_read_take(n->store)) != NULL;) {
+        store_job_run(j);
+        store_job_done(n->store, j);
+    }
     for (struct store_job *j = store_job_take(n->store); j; j = store_job_take(n->store)) {
         struct late_job *late = calloc(1, sizeof *late);
         late->job = j;

@@ -34,6 +34,7 @@ struct node {
     struct tc_list inbox;
     uint8_t uuid[STORE_UUID_BYTES];
     bool cut;                  /* partitioned: no message arrives or leaves */
+    bool reads_hang;           /* the reader threads make no progress */
     uint32_t disk_ms;          /* extra latency of every WAL batch */
     struct store_batch *batch; /* held by the WAL thread until batch_ns */
     uint64_t batch_ns;

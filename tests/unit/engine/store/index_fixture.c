@@ -10,7 +10,7 @@
 static struct cluster cluster;
 static struct tc_buf item_bytes, key_bytes;
 
-int index_setup(void **state) {
+struct store_options index_options(void) {
     struct store_options options = store_options_default();
     options.archive_required = false;
     options.segment_bytes = 4 << 20;
@@ -18,10 +18,19 @@ int index_setup(void **state) {
     options.checkpoint_ms = 200;
     options.tombstone_ms = 3000;
     options.outbox_rows_max = 100;
-    cluster_init(&cluster, 77, &options);
+    return options;
+}
+
+void index_setup_with(void **state, const struct store_options *options) {
+    cluster_init(&cluster, 77, options);
     cluster_create_group(&cluster);
     cluster.epoch = 0; /* match any epoch, because schema changes raise it */
     *state = &cluster;
+}
+
+int index_setup(void **state) {
+    struct store_options options = index_options();
+    index_setup_with(state, &options);
     return 0;
 }
 
@@ -214,12 +223,20 @@ int index_leader(struct cluster *c, uint64_t group_id) {
 }
 
 void index_assert_range(struct cluster *c, Tercet__Pb__RangeRequest *req, const char *want) {
-    struct tc_buf got = {0};
-    tc_err err = TC_OK;
+    struct node *leader = &c->nodes[index_leader(c, GID)];
     req->group_id = GID;
     req->consistent = true;
-    Tercet__Pb__RangeReply *m = cluster_range(c, index_leader(c, GID), req, &err);
-    assert_int_equal(err, TC_OK);
+    store_range_request(leader->store, ++c->next_token, req);
+    cluster_drain(c, leader);
+    index_assert_page(cluster_wait(c, c->next_token), req, want);
+}
+
+void index_assert_page(const struct reply *page, const Tercet__Pb__RangeRequest *req,
+                       const char *want) {
+    struct tc_buf got = {0};
+    assert_int_equal(page->err, TC_OK);
+    Tercet__Pb__RangeReply *m =
+        tercet__pb__range_reply__unpack(NULL, page->payload.len, page->payload.data);
     struct tc_reader r = tc_reader(tc_slice(m->items.data, m->items.len));
     while (!tc_reader_at_end(&r)) {
         struct item_value v;

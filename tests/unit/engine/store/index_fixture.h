@@ -16,6 +16,8 @@ enum {
     MERGED = 32,
 };
 
+struct store_options index_options(void);
+void index_setup_with(void **state, const struct store_options *options);
 int index_setup(void **state);
 int index_teardown(void **state);
 struct index_schema index_schema_at(uint64_t version);
@@ -40,6 +42,8 @@ int index_leader(struct cluster *c, uint64_t group_id);
 /* Assert that a range request returns the concatenated sort keys `want`. With req->fetch, an item
  * that has the attribute x adds an "x" after its sort key. */
 void index_assert_range(struct cluster *c, Tercet__Pb__RangeRequest *req, const char *want);
+void index_assert_page(const struct reply *page, const Tercet__Pb__RangeRequest *req,
+                       const char *want);
 
 #define ITEM(pk, sk, l, rest)                                                                      \
     "{\"pk\":{\"S\":\"" pk "\"},\"sk\":{\"S\":\"" sk "\"},\"l\":{\"N\":\"" l "\"}" rest "}"

@@ -273,6 +273,7 @@ int lost_quorum_tests(void);
 int watch_tests(void);
 int link_tests(void);
 int dedup_tests(void);
+int read_tests(void);
 
 int main(void) {
     const struct CMUnitTest tests[] = {
@@ -311,5 +312,6 @@ int main(void) {
     failed += index_wait_tests();
     failed += link_tests();
     failed += dedup_tests();
+    failed += read_tests();
     return failed + chaos_tests();
 }

@@ -1,0 +1,71 @@
+/* Parks a request that needs a page from the disk, and runs it again when the page has arrived.
+ *
+ * A handler must change nothing before its last read. After a read has failed, it asks
+ * store__request_parks, and if that returns true it returns without a response. The next run starts
+ * from the top, so the route, the lease and the request id are checked again. It is not throttled
+ * or counted again (store__request_is_resumed). A handler that wants to keep its place names a
+ * continuation instead.
+ *
+ * A request is rejected with TC_EBUSY if it would exceed a limit below, or after
+ * STORE_PARKED_MS_MAX. That is shorter than a router's attempt, and far shorter than the time for
+ * which request ids are kept, so a parked write cannot outlive the record of its own retry.
+ */
+#ifndef TC_ENGINE_STORE_REQUEST_PARK_H
+#define TC_ENGINE_STORE_REQUEST_PARK_H
+
+#include "engine/store/store_private.h"
+
+enum {
+    STORE_PARKED_MS_MAX = 1500,
+    STORE_PARKED_GROUP_MAX = 256,
+    STORE_PARKED_MAX = 8192,
+    STORE_PARKED_BYTES_MAX = 128 << 20, /* the requests and their pinned pages */
+    /* Once the store has reached half of a limit, a group gets only this fraction of its own, so
+     * that one table cannot use up the rest. */
+    STORE_CROWDED_SHARE = 32,
+};
+
+typedef void store_handler(struct store *s, uint64_t token, void *state);
+
+struct store_continuation {
+    store_handler *run;
+    store_handler *expire;     /* responds when the time is up; NULL: reject with TC_EBUSY */
+    void (*drop)(void *state); /* frees the state, after the response */
+    void *state;
+};
+
+/* Run a request of the group. The handler gets `req`, or a copy of it, and must not change it. */
+void store__request_run(struct store *s, uint64_t group_id, uint64_t token, store_handler *run,
+                        const ProtobufCMessage *req);
+/* Like store__request_run, for a request that the continuation's state describes. */
+void store__request_run_take(struct store *s, uint64_t group_id, uint64_t token,
+                             struct store_continuation first);
+
+/* ---- for handlers */
+
+/* Return true if a read of this run was deferred. The request is then parked or rejected. */
+bool store__request_parks(struct store *s);
+/* Return true if the request may be parked and the store has readers. */
+bool store__request_may_park(const struct store *s);
+static inline bool store__request_is_resumed(const struct store *s) {
+    return s->request.resumed;
+}
+/* Park the request. `next` runs when its reads have ended, or in a later round if it has none. The
+ * previous state is dropped unless `next` has the same. Requires store__request_may_park. */
+void store__request_continue_take(struct store *s, struct store_continuation next);
+/* Unpin the pages that the request has read so far, because it has moved on. */
+void store__request_progress(struct store *s);
+/* Give a parked request another STORE_PARKED_MS_MAX. */
+void store__request_extend(struct store *s);
+void store__request_read_ahead(struct store *s, uint32_t pages);
+
+/* ---- for the round */
+
+/* Reject the requests whose time is up. Call it before resuming any. */
+void store__parked_expire(struct store *s, uint64_t now_ns);
+/* Run the next request that paused without a read. Returns false if there is none. */
+bool store__parked_take_turn(struct store *s);
+/* Reject all parked requests of a replica that is being freed. */
+void store__parked_free(struct replica *r);
+
+#endif

@@ -1,0 +1,262 @@
+/* Tests of a store with reader threads and no room for clean pages: parked requests, paused scans,
+ * and entries that wait for pages. */
+#include "index_fixture.h"
+
+#include "engine/store/replica/view.h"
+#include "engine/store/request/park.h"
+
+enum {
+    CHECKPOINT_MS = 600, /* enough for all pages to become clean */
+    BIG_BYTES = 300000,
+};
+
+static const struct op GET = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = 1, .consistent = true};
+
+static int setup(void **state) {
+    struct store_options options = index_options();
+    options.readers = 4;
+    options.cache_bytes = 1;
+    options.slice_bytes = 1;
+    options.wal_cache_bytes = 0;
+    index_setup_with(state, &options);
+    return 0;
+}
+
+static struct replica *replica_on(struct cluster *c, int n) {
+    return store__find(c->nodes[n].store, GID);
+}
+
+/* Write the item that GET reads, and return the leader, whose reads hang from now on. */
+static int hang_leader(struct cluster *c) {
+    cluster_put(c, 1, "one");
+    cluster_run(c, CHECKPOINT_MS);
+    int leader = cluster_wait_leader(c);
+    c->nodes[leader].reads_hang = true;
+    return leader;
+}
+
+static void parked_read_is_admitted_once(void **state) {
+    struct cluster *c = *state;
+    int leader = hang_leader(c);
+    struct replica *r = replica_on(c, leader);
+    uint64_t used_mu = r->request.use.read_mu, reads = r->store->counters.page_reads;
+    uint64_t first = cluster_send(c, leader, &GET), second = cluster_send(c, leader, &GET);
+    cluster_run(c, 100);
+    assert_null(cluster_peek(c, first));
+    r->request.limits_reads = true; /* the bucket is empty, so a new request is throttled */
+    assert_int_equal(cluster_do(c, leader, &GET), TC_ETHROTTLED);
+    c->nodes[leader].reads_hang = false;
+    assert_int_equal(cluster_wait(c, first)->err, TC_OK);
+    assert_int_equal(cluster_wait(c, second)->err, TC_OK);
+    assert_int_equal(r->request.use.read_mu - used_mu, 2000);
+    assert_int_equal(r->store->counters.page_reads - reads, 1);
+}
+
+static void parked_read_checks_the_lease_again(void **state) {
+    struct cluster *c = *state;
+    int leader = hang_leader(c);
+    uint64_t token = cluster_send(c, leader, &GET);
+    c->nodes[leader].cut = true;
+    cluster_run(c, c->options.lease_ms + 100);
+    assert_null(cluster_peek(c, token));
+    c->nodes[leader].reads_hang = false;
+    tc_err err = cluster_wait(c, token)->err;
+    assert_true(err == TC_EUNAVAILABLE || err == TC_ENOTLEADER);
+}
+
+static void parked_requests_are_bounded_in_number_and_time(void **state) {
+    struct cluster *c = *state;
+    int leader = hang_leader(c);
+    struct store *s = c->nodes[leader].store;
+    uint64_t token = 0, writes = s->counters.writes;
+    const struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 1, .value = "late"};
+    for (int i = 0; i < STORE_PARKED_GROUP_MAX; i++)
+        token = cluster_send(c, leader, &put);
+    assert_int_equal(cluster_peek(c, cluster_send(c, leader, &GET))->err, TC_EBUSY);
+    cluster_run(c, STORE_PARKED_MS_MAX - 10);
+    assert_null(cluster_peek(c, token));
+    cluster_run(c, 20);
+    assert_int_equal(cluster_peek(c, token)->err, TC_EBUSY);
+    c->nodes[leader].reads_hang = false;
+    assert_string_equal(cluster_get(c, 1), "one");
+    assert_int_equal(s->counters.writes, writes);
+}
+
+static void retry_of_a_parked_write_is_applied_once(void **state) {
+    struct cluster *c = *state;
+    int leader = hang_leader(c);
+    const struct op put = {
+        .op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 2, .value = "two", .if_absent = true, .id = 77};
+    uint64_t first = cluster_send(c, leader, &put), retry = cluster_send(c, leader, &put);
+    c->nodes[leader].reads_hang = false;
+    assert_int_equal(cluster_wait(c, first)->err, TC_OK);
+    assert_int_equal(cluster_wait(c, retry)->err, TC_OK);
+}
+
+static void deleting_a_replica_ends_its_parked_requests(void **state) {
+    struct cluster *c = *state;
+    int leader = hang_leader(c);
+    uint64_t token = cluster_send(c, leader, &GET);
+    cluster_run(c, 10);
+    assert_int_equal(store_delete_replica(c->nodes[leader].store, GID), TC_OK);
+    assert_int_equal(cluster_wait(c, token)->err, TC_EMOVED);
+}
+
+static void follower_applies_no_part_of_an_entry_that_waits(void **state) {
+    struct cluster *c = *state;
+    index_install_schema(c, 1);
+    index_put(c, GID, ITEM("a", "1", "1", T(FUTURE)));
+    cluster_run(c, CHECKPOINT_MS);
+    int follower = (index_leader(c, GID) + 1) % NODES;
+    const struct replica *r = replica_on(c, follower);
+    uint64_t rows = lsm_stats(r->tree).item_count, applied = r->data.applied.index;
+    c->nodes[follower].reads_hang = true;
+    index_put(c, GID, ITEM("a", "2", "2", T(FUTURE)));
+    cluster_run(c, 3000);
+    assert_true(r->group.committed > applied && r->data.applied.index == applied);
+    assert_int_equal(lsm_stats(r->tree).item_count, rows);
+    c->nodes[follower].reads_hang = false;
+    cluster_assert_equal(c);
+}
+
+static void follower_catches_up_from_fetched_entries(void **state) {
+    struct cluster *c = *state;
+    int leader = cluster_wait_leader(c), follower = (leader + 1) % NODES;
+    const struct store_counters *counters = store_counters(c->nodes[leader].store);
+    c->nodes[follower].cut = true;
+    for (int i = 0; i < 300; i++)
+        cluster_put(c, i, "value");
+    c->nodes[leader].reads_hang = true;
+    c->nodes[follower].cut = false;
+    uint64_t reads = sim_fs_counters(c->nodes[leader].fs)->reads;
+    cluster_run(c, 3000);
+    assert_int_equal(sim_fs_counters(c->nodes[leader].fs)->reads, reads);
+    assert_int_equal(replica_on(c, follower)->status.leader, leader + 1);
+    c->nodes[leader].reads_hang = false;
+    cluster_assert_equal(c);
+    assert_true(counters->log_reads > 0 && counters->snapshots_sent == 0);
+}
+
+/* ---- scans */
+
+static uint64_t start_scan(struct cluster *c, Tercet__Pb__RangeRequest *req) {
+    uint64_t token = ++c->next_token;
+    req->group_id = GID;
+    req->consistent = true;
+    store_range_request(c->nodes[index_leader(c, GID)].store, token, req);
+    return token;
+}
+
+/* Take the scan out of the rotation, so that it stays paused while the cluster runs. */
+static struct tc_list *suspend_scan(struct store *s) {
+    while (tc_list_empty(&s->request.turns)) {
+        for (struct store_job *j; (j = store_read_take(s)) != NULL; store_job_done(s, j))
+            store_job_run(j);
+        store_end_round(s);
+    }
+    return tc_list_pop_front(&s->request.turns);
+}
+
+static void put_collection(struct cluster *c) {
+    index_install_schema(c, 1);
+    index_put(c, GID, ITEM("a", "1", "1", ""));
+    index_put(c, GID, ITEM("a", "3", "3", ",\"x\":{\"S\":\"y\"}"));
+    index_put(c, GID, ITEM("a", "5", "5", ""));
+    index_put(c, GID, ITEM("a", "7", "7", ",\"x\":{\"S\":\"y\"}"));
+    index_put(c, GID, ITEM("a", "9", "9", ""));
+}
+
+static void assert_scan_ignores_writes(struct cluster *c, Tercet__Pb__RangeRequest *req,
+                                       const char *want) {
+    struct store *s = c->nodes[index_leader(c, GID)].store;
+    uint64_t token = start_scan(c, req);
+    struct tc_list *turn = suspend_scan(s);
+    index_delete(c, GID, ITEM("a", "3", "3", ""));
+    index_put(c, GID, ITEM("a", "4", "4", ""));
+    index_put(c, GID, ITEM("a", "5", "0", ",\"x\":{\"S\":\"y\"}"));
+    index_put(c, GID, ITEM("a", "7", "7", ""));
+    index_delete(c, GID, ITEM("a", "1", "1", ""));
+    index_delete(c, GID, ITEM("a", "9", "9", ""));
+    tc_list_push_back(&s->request.turns, turn);
+    index_assert_page(cluster_wait(c, token), req, want);
+}
+
+static void paused_scan_sees_one_state(void **state) {
+    Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
+    put_collection(*state);
+    req.reverse = true;
+    assert_scan_ignores_writes(*state, &req, "97531");
+}
+
+static void paused_index_scan_fetches_items_of_the_same_state(void **state) {
+    Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
+    put_collection(*state);
+    req.auxiliary = req.fetch = true;
+    req.index_id = 1;
+    assert_scan_ignores_writes(*state, &req, "13x57x9");
+}
+
+static void scan_ends_its_page_when_too_much_changes(void **state) {
+    static char big[BIG_BYTES];
+    struct cluster *c = *state;
+    const int count = STORE_VIEW_BYTES_MAX / BIG_BYTES + 4;
+    Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
+    memset(big, 'b', sizeof big - 1);
+    for (int i = 0; i < count; i++)
+        cluster_put(c, i, big);
+    struct store *s = c->nodes[index_leader(c, GID)].store;
+    uint64_t token = start_scan(c, &req), index = store__find(s, GID)->data.applied.index;
+    struct tc_list *turn = suspend_scan(s);
+    for (int i = 0; i < count; i++)
+        cluster_put(c, i, "small");
+    assert_int_equal(s->reading.view_bytes, 0);
+    tc_list_push_back(&s->request.turns, turn);
+    const struct reply *r = cluster_wait(c, token);
+    assert_int_equal(r->err, TC_OK);
+    Tercet__Pb__RangeReply *m =
+        tercet__pb__range_reply__unpack(NULL, r->payload.len, r->payload.data);
+    assert_true(m->more && m->count == 1 && m->bytes > BIG_BYTES && m->index == index);
+    assert_true(m->last_key.len > 0 && m->last_item.len > 0);
+    tercet__pb__range_reply__free_unpacked(m, NULL);
+}
+
+static void bucket_scan_continues_across_pauses(void **state) {
+    struct cluster *c = *state;
+    size_t keys = 0;
+    for (int i = 0; i < 20; i++)
+        cluster_put(c, i, "value");
+    cluster_run(c, CHECKPOINT_MS);
+    for (uint32_t bucket = 0; bucket < BTREE_BUCKET_COUNT; bucket++) {
+        Tercet__Pb__ScrubBucketRequest req = TERCET__PB__SCRUB_BUCKET_REQUEST__INIT;
+        req.group_id = GID;
+        req.bucket = bucket;
+        store_scrub_bucket(c->nodes[0].store, ++c->next_token, &req);
+        const struct reply *r = cluster_wait(c, c->next_token);
+        assert_int_equal(r->err, TC_OK);
+        Tercet__Pb__ScrubBucketReply *m =
+            tercet__pb__scrub_bucket_reply__unpack(NULL, r->payload.len, r->payload.data);
+        keys += m->n_keys;
+        tercet__pb__scrub_bucket_reply__free_unpacked(m, NULL);
+    }
+    assert_int_equal(keys, 20);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, index_teardown)
+
+int read_tests(void);
+int read_tests(void) {
+    const struct CMUnitTest tests[] = {
+        TEST(parked_read_is_admitted_once),
+        TEST(parked_read_checks_the_lease_again),
+        TEST(parked_requests_are_bounded_in_number_and_time),
+        TEST(retry_of_a_parked_write_is_applied_once),
+        TEST(deleting_a_replica_ends_its_parked_requests),
+        TEST(follower_applies_no_part_of_an_entry_that_waits),
+        TEST(follower_catches_up_from_fetched_entries),
+        TEST(paused_scan_sees_one_state),
+        TEST(paused_index_scan_fetches_items_of_the_same_state),
+        TEST(scan_ends_its_page_when_too_much_changes),
+        TEST(bucket_scan_continues_across_pauses),
+    };
+    return cmocka_run_group_tests_name("reads", tests, NULL, NULL);
+}
