@@ -111,12 +111,12 @@ uint32_t model_apply_reports(struct model *m, Tercet__Pb__NodeInfoReply **report
         m->nodes[i].forgotten =
             reports[i] && (reports[i]->census ? reports[i]->census->whole : !reports[i]->unchanged);
     remove_forgotten(m);
-    for (uint16_t i = 0; i < m->node_count; i++) {
+    for (uint32_t i = 0; i < m->node_count; i++) {
         if (reports[i] == NULL)
             continue;
         if (reports[i]->census == NULL) {
-            apply_old_report(m, i, reports[i]);
-        } else if (!apply_census(m, i, reports[i]->census)) {
+            apply_old_report(m, (uint16_t)i, reports[i]);
+        } else if (!apply_census(m, (uint16_t)i, reports[i]->census)) {
             reports[i] = NULL;
             wrong++;
         }

@@ -22,9 +22,9 @@ static bool is_up(const struct replica *r) {
 }
 
 uint8_t groups_position(const struct group *g, uint32_t store) {
-    for (uint8_t i = 0; i <= NEWCOMER; i++)
+    for (uint32_t i = 0; i <= NEWCOMER; i++)
         if (g->replicas[i].exists && g->replicas[i].store == store)
-            return i;
+            return (uint8_t)i;
     return NOBODY;
 }
 
@@ -102,12 +102,12 @@ static void set_census(uint32_t group_id, struct replica *r, uint64_t state) {
 static void note_change(uint32_t group_id) {
     struct group *g = &world.groups[group_id];
     bool unhealthy = g->leader == NOBODY;
-    for (uint8_t i = 0; i <= NEWCOMER; i++) {
+    for (uint32_t i = 0; i <= NEWCOMER; i++) {
         struct report report;
         unhealthy = unhealthy || (i < MEMBERS && (!is_up(&g->replicas[i]) || g->replicas[i].log));
         if (!is_up(&g->replicas[i]))
             continue;
-        groups_report(group_id, i, &report);
+        groups_report(group_id, (uint8_t)i, &report);
         set_census(group_id, &g->replicas[i], census_pack(census_state_of(&report.info)));
     }
     world.unhealthy_count += (uint32_t)unhealthy - (uint32_t)g->unhealthy;
@@ -168,9 +168,9 @@ void groups_lead(uint32_t group_id, uint8_t position) {
 }
 
 static uint8_t find_lost(const struct group *g) {
-    for (uint8_t i = 0; i < MEMBERS; i++)
+    for (uint32_t i = 0; i < MEMBERS; i++)
         if (!is_up(&g->replicas[i]))
-            return i;
+            return (uint8_t)i;
     return NOBODY;
 }
 
@@ -188,7 +188,7 @@ static void elect(uint32_t group_id) {
 
 void groups_change(uint32_t group_id, uint8_t position, uint32_t store, bool requested) {
     struct group *g = &world.groups[group_id];
-    for (uint8_t i = 0; i < MEMBERS; i++)
+    for (uint32_t i = 0; i < MEMBERS; i++)
         if (i != position &&
             strcmp(world.stores[g->replicas[i].store].zone, world.stores[store].zone) == 0)
             world_fail("group %u gets two replicas in %s", group_id, world.stores[store].zone);

@@ -250,6 +250,7 @@ static void create_table(void) {
 /* Each lost replica must be copied once, and no store may attract much more than its share. */
 static void lose_stores(const char *name, uint32_t first, uint32_t stride, uint32_t targets) {
     uint64_t lost = 0;
+    TC_ASSERT(targets > 0);
     for (uint32_t i = 0; i < world.store_count; i++)
         world.stores[i].healed = 0;
     for (uint32_t i = first; i < world.store_count; i += stride) {
@@ -271,6 +272,7 @@ static void lose_stores(const char *name, uint32_t first, uint32_t stride, uint3
 static void add_stores(void) {
     Tercet__Pb__NodeMark mark = TERCET__PB__NODE_MARK__INIT;
     uint64_t running = options.new_stores, replicas = 0;
+    TC_ASSERT(running > 0);
     mark.draining = true;
     for (uint32_t i = 0; i < world.store_count; i++) {
         running += world.stores[i].up;
