@@ -12,6 +12,13 @@
 #   traffic            admission control, and how tables adapt to their load
 #   transactions       the cost of transactions compared with PutItem and GetItem
 #   restore            imports, exports and restores, and their effect on other tables
+#   cold-reads [OLD]   a cached table beside tables that are read from a slow disk
+#   growth             bytes written, disk space and latency while a table outgrows the cache; draws a plot
+#   scrub              the cost of deep scrubs per stored and per written byte
+#   low-load [OLD]     system calls and latency of one connection, and the cost of an idle cluster; needs root
+#   control-plane      autoadmin's work for one CreateTable, beside 10 and 10,000 tables
+#   large-cluster      100 stores serve a table of 1,024 partitions
+#   scale              the control plane, simulated with 1,000 stores and a million groups; draws a plot
 #   peers              PutItem, GetItem and Query compared with other implementations of the API
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -28,7 +35,9 @@ case $what in
   traffic) exec /usr/bin/python3 bench/macro/traffic.py build/release "${@:2}" ;;
   transactions) exec /usr/bin/python3 bench/macro/transactions.py build/release "${@:2}" ;;
   restore) exec /usr/bin/python3 bench/macro/restore.py build/release "${@:2}" ;;
+  cold-reads | growth | scrub | low-load | control-plane | large-cluster | scale)
+    exec /usr/bin/python3 "bench/macro/${what//-/_}.py" build/release "${@:2}" ;;
   peers) exec /usr/bin/python3 bench/peers/main.py build/release "${@:2}" ;;
   micro) for b in build/release/bench/micro_*; do echo "== ${b##*/micro_}"; "$b"; done ;;
-  *) echo "usage: ./dev bench [macro|micro|compare OLD_BUILD|node-lost|idle-groups|busy-restart|memory|create|saturation|traffic|transactions|restore|peers]" >&2; exit 2 ;;
+  *) echo "usage: ./dev bench [BENCHMARK], where BENCHMARK is one of:" >&2; sed -n 's/^#   /  /p' bench/run.sh >&2; exit 2 ;;
 esac
