@@ -275,6 +275,7 @@ void missing_file_is_corruption(void **state);
 void run_from_another_history_is_corruption(void **state);
 void rot_in_any_page_is_found_and_never_served(void **state);
 void merge_does_not_hide_damage(void **state);
+void lack_of_descriptors_is_not_a_disk_failure(void **state);
 void disk_work_runs_concurrently_with_owner(void **state);
 
 /* Run the test in a child process with the mutant switched on, and expect it to fail. */
@@ -320,6 +321,7 @@ int main(void) {
         cmocka_unit_test(crash_at_every_call),
         cmocka_unit_test(full_disk_changes_nothing),
         cmocka_unit_test(lack_of_file_descriptors_is_retried),
+        cmocka_unit_test(lack_of_descriptors_is_not_a_disk_failure),
         cmocka_unit_test(missing_file_is_corruption),
         cmocka_unit_test(run_from_another_history_is_corruption),
         cmocka_unit_test(rot_in_any_page_is_found_and_never_served),

@@ -1,6 +1,7 @@
 /* Sorted runs in a store: the format level, disk space, and the files that replicas leave. */
 #include "cluster.h"
 
+#include "engine/store/group/seal.h"
 #include "engine/store/store_private.h"
 
 #include <stdio.h>
@@ -136,6 +137,44 @@ static void no_file_outlives_its_use(void **state) {
     cluster_deinit(&c);
 }
 
+/* A sealed replica does not compact, so its split must not wait for a compaction. */
+static void a_split_completes_with_too_many_runs(void **state) {
+    (void)state;
+    static struct cluster c;
+    uint8_t middle = 0x80;
+    struct tc_buf reply = {0};
+    Tercet__Pb__SplitRequest split = TERCET__PB__SPLIT_REQUEST__INIT;
+    split.group_id = GID;
+    split.key = (ProtobufCBinaryData){.len = 1, .data = &middle};
+    split.left_group_id = 20;
+    split.right_group_id = 21;
+    start_cluster(&c, 3);
+    struct store *s = c.nodes[cluster_leader(&c)].store;
+    struct replica *r = s->replicas[0];
+    r->snapshot.compaction_ns = UINT64_MAX;
+    for (int i = 0; lsm_run_count(r->tree) < LSM_RUNS_CONGESTED - 2; i++) {
+        cluster_put(&c, i, "x");
+        cluster_run(&c, 400);
+    }
+    s->options.checkpoint_ms = 60000; /* only the split writes the last two runs */
+    cluster_put(&c, 1, "y");
+    split.ahead = true;
+    TC_IGNORE(store_split(s, &split, &reply)); /* it is repeated, as autoadmin would */
+    cluster_run(&c, 2000);
+    cluster_put(&c, 2, "z");
+    split.ahead = false;
+    for (int i = 0; i < 4000 && r->group.seal == NULL; i++) {
+        TC_IGNORE(store_split(s, &split, &reply));
+        cluster_run(&c, 1);
+    }
+    r->snapshot.compaction_ns = 0;
+    cluster_run(&c, 10000);
+    assert_true(lsm_run_count(r->tree) >= LSM_RUNS_CONGESTED);
+    assert_true(r->group.seal != NULL && r->group.seal->done);
+    tc_buf_deinit(&reply);
+    cluster_deinit(&c);
+}
+
 int compaction_tests(void);
 
 int compaction_tests(void) {
@@ -145,6 +184,7 @@ int compaction_tests(void) {
         cmocka_unit_test(a_compaction_waits_for_room),
         cmocka_unit_test(a_lost_head_is_repaired_by_a_snapshot),
         cmocka_unit_test(no_file_outlives_its_use),
+        cmocka_unit_test(a_split_completes_with_too_many_runs),
     };
     return cmocka_run_group_tests_name("compaction", tests, NULL, NULL);
 }
