@@ -38,12 +38,26 @@ void archive_report_changes(struct work *w, const Tercet__Pb__ScrubGroup *g) {
     }
 }
 
+/* Report a failed read of the system tables. Return true if `err` is TC_OK. */
+static bool check_read(struct work *w, tc_err err) {
+    if (err != TC_OK) {
+        daemon_metric_add(w->config.metrics->archive_failed_total, 1);
+        DAEMON_WARN(w->config.log,
+                    "failed to read the system tables; postponing changes to the archive: err=%s",
+                    tc_err_name(err));
+    }
+    return err == TC_OK;
+}
+
+static bool read_records(struct work *w) {
+    return check_read(w, records_read(&w->records, &w->stores));
+}
+
 /* Until the operator raises the format level, an archiver of the previous release may be running.
  * It would not notice in time that another process writes manifests. */
 static bool may_write(struct work *w) {
     tc_err err = TC_OK;
-    if (!w->owns_archive || records_read(&w->records, &w->stores) != TC_OK ||
-        w->records.level < MANIFESTS_LEVEL)
+    if (!w->owns_archive || !read_records(w) || w->records.level < MANIFESTS_LEVEL)
         return false;
     if (!w->shared)
         err = objstore_probe_if_absent(w->store);
@@ -149,7 +163,7 @@ static void sweep_groups(struct work *w, struct scrub_nodes *nodes) {
     uint64_t now_ns = daemon_now_ns();
     const struct scrubber_options *o = w->config.options;
     bool due = w->swept_ns == 0 || now_ns - w->swept_ns >= o->idle_interval_ms * 1000000;
-    if (!due || records_groups(&w->stores, &rules.groups) != TC_OK)
+    if (!due || !check_read(w, records_groups(&w->stores, &rules.groups)))
         return;
     const struct scrub_ended_rules r = {.in_catalog = in_catalog,
                                         .retention = get_ended_retention,
@@ -159,7 +173,7 @@ static void sweep_groups(struct work *w, struct scrub_nodes *nodes) {
                                             o->deleted_retention_ms + restore_point_age_ms(w),
                                         .prunes = w->records.level >= PLANS_LEVEL};
     /* A backup may be created just before its table is deleted, so the backups are read last. */
-    if (records_read(&w->records, &w->stores) == TC_OK) {
+    if (read_records(w)) {
         tc_err err = scrub_collect_ended(&w->env, nodes, &r, &counts);
         report_ended_groups(w, &counts, err);
         w->swept_ns = err == TC_OK ? now_ns : w->swept_ns;
@@ -183,7 +197,7 @@ static void sweep_plans(struct work *w) {
                                      .user = w,
                                      .now_ms = w->env.wall_ms(w),
                                      .keep_ms = base_window_ms(w)};
-    if (records_read(&w->records, &w->stores) != TC_OK)
+    if (!read_records(w))
         return;
     tc_err err = pins_collect(&w->records.pins, w->store, &rules);
     if (err != TC_OK)

@@ -42,7 +42,8 @@ struct recorder {
     uint64_t began_ms;
     uint64_t found_ns;
     uint64_t warned_ns;
-    bool owns_archive; /* atomic */
+    bool owns_archive;   /* atomic */
+    bool writes_archive; /* atomic */
     pthread_t thread;
 };
 
@@ -136,6 +137,7 @@ static void record_restore_point(struct recorder *m, const struct scrub_nodes *n
     __atomic_store_n(&m->owns_archive, err == TC_OK, __ATOMIC_RELAXED);
     if (err == TC_OK && (err = store_restore_point(m, ms)) != TC_OK)
         tc_buf_append_str(&why, objstore_error_text(m->store, err));
+    __atomic_store_n(&m->writes_archive, err == TC_OK, __ATOMIC_RELAXED);
     if (err != TC_OK)
         warn_not_recorded(m, tc_buf_slice(&why));
     m->unchanged = m->tails->number == bundle ? m->unchanged + 1 : 0;
@@ -167,6 +169,10 @@ static void *run_recorder_thread(void *user) {
 
 bool recorder_owns_archive(const struct recorder *m) {
     return __atomic_load_n(&m->owns_archive, __ATOMIC_RELAXED);
+}
+
+bool recorder_writes_archive(const struct recorder *m) {
+    return __atomic_load_n(&m->writes_archive, __ATOMIC_RELAXED);
 }
 
 /* ---- starting and stopping */

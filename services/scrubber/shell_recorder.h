@@ -17,6 +17,8 @@ struct recorder;
 TC_MUST_USE tc_err recorder_start(const struct run_config *config, struct recorder **ret_recorder);
 /* Return true if the last check found that the archive belongs to this cluster. Thread-safe. */
 bool recorder_owns_archive(const struct recorder *m);
+/* Return true if the last attempt to record a restore point succeeded. Thread-safe. */
+bool recorder_writes_archive(const struct recorder *m);
 /* recorder_halt signals the thread to stop. recorder_stop also joins the thread and frees `m`. NULL
  * is a no-op for both. */
 void recorder_halt(struct recorder *m);

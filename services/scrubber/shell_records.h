@@ -13,8 +13,8 @@
 #include "scrubber/retention/retention.h"
 
 enum {
-    RECORDS_BYTES_MAX = 256 * 1024 * 1024,
-    RECORDS_AGE_MAX_MS = 300000, /* older records are read again before they are used */
+    RECORDS_BYTES_MAX = 1024 * 1024 * 1024, /* about 450 bytes for each partition */
+    RECORDS_AGE_MAX_MS = 300000,            /* older records are read again before they are used */
 };
 
 struct records {

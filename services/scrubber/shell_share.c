@@ -102,7 +102,7 @@ static void poll_once(struct share *s) {
     if (err == TC_OK)
         err = catalog_read(&s->catalog, SYSTEM_KIND_SCRUBBER, &arena, &records);
     update_view(s, err == TC_OK ? &records : NULL);
-    if (err == TC_OK && recorder_owns_archive(s->recorder))
+    if (err == TC_OK && recorder_writes_archive(s->recorder))
         err = write_records(s, &records, &arena);
     if (err != TC_OK && err != TC_ESTALE) { /* scrub runs report a lasting outage */
         DAEMON_DEBUG(s->config.log, "failed to renew the registration: err=%s", tc_err_name(err));
