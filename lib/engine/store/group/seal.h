@@ -18,6 +18,9 @@ struct store_seal {
     bool done;
     uint64_t done_ns;
     uint64_t retry_ns; /* when a failed build is retried */
+    /* A snapshot has set the replica back, so it applies the entries before `at` again. It serves
+     * nothing meanwhile, and children are built only from a checkpoint right before `at`. */
+    bool replays;
 };
 
 /* Return the type of the entry that seals the log, even if that entry is not applied yet. Returns 0

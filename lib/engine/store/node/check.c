@@ -27,7 +27,8 @@ static const char *check_progress(const struct replica *r) {
     STORE_REQUIRE(data->checkpoint.durable <= data->applied.index);
     STORE_REQUIRE(data->checkpoint.reported <= group->reported);
     STORE_REQUIRE(data->aux.outbox_count <= data->aux.count);
-    STORE_REQUIRE(TC_IMPLIES(group->seal, data->applied.index + 1 >= group->seal->at.index));
+    STORE_REQUIRE(TC_IMPLIES(group->seal && !group->seal->replays,
+                             data->applied.index + 1 >= group->seal->at.index));
     return NULL;
 }
 

@@ -10,6 +10,7 @@
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
 #include "engine/store/group/members.h"
+#include "engine/store/group/seal.h"
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/overlay.h"
 #include "engine/store/replica/replica.h"
@@ -405,6 +406,8 @@ static void finish_install(struct replica *r) {
     r->data.damage[0] = 0;
     r->data.stalled = false;
     r->data.applied = incoming.at;
+    if (r->group.seal)
+        r->group.seal->replays = true;
     store__hybrid_time_reset(r, incoming.time_ns);
     r->data.aux = incoming.aux;
     r->data.checkpoint.durable = incoming.at.index;
