@@ -32,7 +32,6 @@ struct catalog {
     size_t members[CATALOG_MEMBERS_MAX]; /* indexes of the last known members of group 1 */
     size_t member_count;
     size_t members_tried; /* by this request, since its last search */
-    size_t search_index;  /* where the next search continues */
 };
 
 struct catalog_records {

@@ -7,6 +7,7 @@
 #include "rpc/message.h"
 
 #include <pthread.h>
+#include <sys/random.h>
 #include <time.h>
 
 enum {
@@ -81,13 +82,14 @@ static const Tercet__Pb__Partition *routing_hint_of(const ProtobufCMessage *repl
 
 /* ---- choosing the next node */
 
-/* Ask the next nodes whether they have a replica of group 1, and switch to the first that has. A
- * follower rejects a consistent read with its membership. Return the number of nodes asked. */
-static size_t search_window(struct catalog *s, bool *ret_found) {
+/* Ask the nodes from `first` on whether they have a replica of group 1, and switch to the first
+ * that has. A follower rejects a consistent read with its membership. Return the number of nodes
+ * asked. */
+static size_t search_window(struct catalog *s, size_t first, bool *ret_found) {
     struct rpc_peer *peers[SEARCH_WINDOW];
     struct wait waits[SEARCH_WINDOW];
     Tercet__Pb__RangeRequest request = TERCET__PB__RANGE_REQUEST__INIT;
-    const size_t first = s->search_index, count = min_u64(SEARCH_WINDOW, s->addr_count - first);
+    const size_t count = min_u64(SEARCH_WINDOW, s->addr_count - first);
     request.group_id = SYSTEM_GID;
     request.consistent = true;
     request.limit = 1;
@@ -96,14 +98,12 @@ static size_t search_window(struct catalog *s, bool *ret_found) {
         begin_call(&waits[i], peers[i], TERCET__PB__FRAME_KIND__FRAME_RANGE, &request.base,
                    SEARCH_MS);
     }
-    s->search_index = (first + count) % s->addr_count;
     for (size_t i = 0; i < count; i++) {
         ProtobufCMessage *reply;
         tc_err err = end_call(&waits[i], &tercet__pb__range_reply__descriptor, &reply);
         if (!*ret_found && (err == TC_OK || routing_hint_of(reply))) {
             *ret_found = true;
             s->leader_index = first + i;
-            s->search_index = (first + i + 1) % s->addr_count; /* its replica may be obsolete */
         }
         protobuf_c_message_free_unpacked(reply, NULL);
         rpc_peer_close(peers[i]);
@@ -126,6 +126,17 @@ static bool follow_hint(struct catalog *s, const Tercet__Pb__Partition *moved) {
     return s->leader_index != asked;
 }
 
+/* A search starts at a random node. A caller that uses a new catalog for each request would
+ * otherwise always time out on the same slow nodes, or find the same obsolete replica. */
+static void search(struct catalog *s, uint64_t until_ns) {
+    bool found = false;
+    uint32_t start;
+    if (getrandom(&start, sizeof start, 0) != (ssize_t)sizeof start)
+        start = 0;
+    for (size_t asked = 0; asked < s->addr_count && !found && posix_mono_ns() < until_ns;)
+        asked += search_window(s, (start + asked) % s->addr_count, &found);
+}
+
 static void switch_to_next_node(struct catalog *s, const Tercet__Pb__Partition *moved,
                                 uint64_t until_ns) {
     TC_ASSERT(s->addr_count > 0); /* checked by catalog_init */
@@ -135,12 +146,10 @@ static void switch_to_next_node(struct catalog *s, const Tercet__Pb__Partition *
         s->leader_index = s->members[s->members_tried++];
         return;
     }
-    bool found = false;
     s->members_tried = 0;
     s->leader_index = (s->leader_index + 1) % s->addr_count;
-    for (size_t asked = 0;
-         s->addr_count > WALK_MAX && asked < s->addr_count && !found && posix_mono_ns() < until_ns;)
-        asked += search_window(s, &found);
+    if (s->addr_count > WALK_MAX)
+        search(s, until_ns);
 }
 
 /* ---- retrying */

@@ -116,9 +116,30 @@ static void the_leader_is_found_among_all_stores(void **state) {
     assert_int_equal(world.open_count, 0);
 }
 
+/* A search that always started at the first store would never get past slow ones in time. */
+static void new_catalogs_search_from_different_stores(void **state) {
+    static const char *addrs[CLUSTER_STORES_MAX];
+    const size_t last = CLUSTER_STORES_MAX - 1;
+    size_t fewest = SIZE_MAX;
+    (void)state;
+    for (size_t i = 0; i < CLUSTER_STORES_MAX; i++) {
+        snprintf(names[i], sizeof names[i], "n:%zu", i);
+        addrs[i] = names[i];
+    }
+    world.down = SIZE_MAX;
+    for (int i = 0; i < 64 && fewest > last / 2; i++) {
+        struct catalog c;
+        assert_int_equal(catalog_init(&c, NULL, addrs, CLUSTER_STORES_MAX), TC_OK);
+        fewest = read_from(&c, last, last - 1, last - 2);
+        catalog_deinit(&c);
+    }
+    assert_true(fewest <= last / 2);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_leader_is_found_among_all_stores),
+        cmocka_unit_test(new_catalogs_search_from_different_stores),
     };
     return cmocka_run_group_tests_name("catalog leader", tests, NULL, NULL);
 }
