@@ -39,6 +39,8 @@ void world_rollback_adjust(struct world_swarm *swarm) {
                             .batch_min_ns = drawn.batch_min_ns,
                             .batch_max_ns = drawn.batch_max_ns,
                             .job_max_ns = drawn.job_max_ns,
+                            .read_max_ns = drawn.read_max_ns,
+                            .compaction_max_ns = drawn.compaction_max_ns,
                             .value_bytes_max = 200,
                             .stale_max_ns = drawn.stale_max_ns,
                             .drift_ppm = drawn.drift_ppm,
