@@ -33,6 +33,9 @@ uint64_t map_reported_ms_ago(const struct map *m, struct map_time now) {
 void map_reported(struct map *m, struct map_time now) {
     const uint64_t count = perkle_count(&m->tree);
     m->last_update = now;
+    if (!m->pushed && now.ns - m->grown_ns >= MAP_WARM_NS)
+        m->grown_ns =
+            now.ns; /* the wait passed without storage nodes, so filling begins only now */
     if (map_warm(m, now.ns) || count < m->grown_count + MAP_FILLING_RECORDS)
         return;
     m->grown_ns = now.ns;

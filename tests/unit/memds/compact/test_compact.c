@@ -116,7 +116,7 @@ static void one_round_copies_a_large_map(void **state) {
 static void a_map_that_is_still_filling_is_not_warm(void **state) {
     (void)state;
     const struct fleet f = {30, 8, MAP_FILLING_RECORDS, .key_bytes = 8, .epoch = 1};
-    struct map_time now = {.ms = FLEET_NOW_MS};
+    struct map_time now = {.ns = 3 * MAP_WARM_NS, .ms = FLEET_NOW_MS}; /* they connect late */
     struct map m;
     start_map(&m);
     for (uint64_t i = 0; i < f.tables * f.partitions_per_table; i++) {
