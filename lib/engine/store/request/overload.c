@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "core/item/capacity.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/request/park.h"
 #include "engine/store/runtime/link.h"
 
 #include <stdlib.h>
@@ -45,7 +46,8 @@ void store_report_round_time(struct store *s, uint64_t ns) {
     struct store_overload *c = &s->request.overload;
     store_report_round_progress(s, ns);
     c->round_ns = 0;
-    c->waited_ns = store__min_ns(c->waited_ns, ns);
+    const uint64_t paused_ns = store__parked_delay_ns(s);
+    c->waited_ns = store__min_ns(c->waited_ns, ns > paused_ns ? ns : paused_ns);
 }
 
 struct store_room store_room(const struct store *s) {

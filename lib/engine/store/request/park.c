@@ -14,6 +14,7 @@ struct store_parked {
     struct replica *r;
     uint64_t token;
     uint64_t deadline_ns;
+    uint64_t runnable_ns; /* since when it has waited only for its turns; 0: it waits for a read */
     size_t bytes;
     struct store_continuation now; /* without `drop`, the state is a borrowed message */
     struct store_continuation next;
@@ -52,8 +53,12 @@ static void set_deadline(struct store *s, struct store_parked *p) {
 }
 
 static void park(struct store *s, struct store_parked *p) {
-    if (!p->waiter.base.missed)
+    if (p->waiter.base.missed) {
+        p->runnable_ns = 0;
+    } else {
+        p->runnable_ns = p->runnable_ns ? p->runnable_ns : store__now_ns(s);
         tc_list_push_back(&s->request.turns, &p->turn_link);
+    }
     if (is_parked(p))
         return;
     TC_PROBE("store: a request is parked");
@@ -191,6 +196,14 @@ bool store__parked_take_turn(struct store *s) {
     if (link)
         run_request(s, TC_CONTAINER(link, struct store_parked, turn_link));
     return link != NULL;
+}
+
+uint64_t store__parked_delay_ns(const struct store *s) {
+    uint64_t oldest_ns = UINT64_MAX;
+    for (struct tc_list *at = s->request.turns.next; at != &s->request.turns; at = at->next)
+        oldest_ns =
+            store__min_ns(oldest_ns, TC_CONTAINER(at, struct store_parked, turn_link)->runnable_ns);
+    return oldest_ns == UINT64_MAX ? 0 : store__now_ns(s) - oldest_ns;
 }
 
 void store__parked_free(struct replica *r) {

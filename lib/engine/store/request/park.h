@@ -65,6 +65,9 @@ void store__request_read_ahead(struct store *s, uint32_t pages);
 void store__parked_expire(struct store *s, uint64_t now_ns);
 /* Run the next request that paused without a read. Returns false if there is none. */
 bool store__parked_take_turn(struct store *s);
+/* Return for how long the oldest paused request has needed nothing but the CPU, or 0 if there is
+ * none. Rounds stay short however many requests are paused, so they do not show this queue. */
+uint64_t store__parked_delay_ns(const struct store *s);
 /* Reject all parked requests of a replica that is being freed. */
 void store__parked_free(struct replica *r);
 
