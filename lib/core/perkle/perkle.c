@@ -112,7 +112,7 @@ static struct perkle_node descend(struct perkle *t, struct tc_slice key) {
     tc_buf_clear(&t->trail);
     push_link(t, (struct link){&t->root, &t->root_hash});
     while (n.path.len < key.len && perkle__find_child(&n, key.data[n.path.len], &at)) {
-        const struct perkle_node below = perkle__node(n.children[at]);
+        const struct perkle_node below = perkle__child(&n, at);
         if (perkle__shared(below.path, key, n.path.len) < below.path.len)
             break;
         push_child(t, &n, at);
@@ -155,7 +155,7 @@ static void insert_node(struct perkle *t, struct tc_slice key) {
     struct perkle_node n = last_node(t);
     size_t at;
     if (n.path.len < key.len && perkle__find_child(&n, key.data[n.path.len], &at)) {
-        const struct tc_slice other = perkle__node(n.children[at]).path;
+        const struct tc_slice other = perkle__child(&n, at).path;
         insert_fork(t, at, tc_slice(key.data, perkle__shared(other, key, n.path.len)));
         n = last_node(t);
     }

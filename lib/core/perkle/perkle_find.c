@@ -107,7 +107,7 @@ bool perkle_floor(const struct perkle *t, struct tc_slice key, bool strict, enum
         if (!deeper)
             break;
         known = n.path.len;
-        n = perkle__node(n.children[end]);
+        n = perkle__child(&n, end);
     }
     return best && last_of(perkle__node(best), best_end, kind, ret_record);
 }
@@ -133,7 +133,7 @@ bool perkle_ceiling(const struct perkle *t, struct tc_slice key, bool strict, en
         if (!deeper)
             break;
         known = n.path.len;
-        n = perkle__node(n.children[at]);
+        n = perkle__child(&n, at);
     }
     return first_of(best, kind, ret_record);
 }
@@ -149,7 +149,7 @@ static bool find_top(const struct perkle *t, struct tc_slice prefix, struct perk
         if (shared < n.path.len || !perkle__find_child(&n, prefix.data[shared], &at))
             return false;
         hash = &n.hashes[at];
-        n = perkle__node(n.children[at]);
+        n = perkle__child(&n, at);
     }
     *ret_node = n;
     *ret_hash = *hash;

@@ -73,6 +73,11 @@ static inline struct perkle_node perkle__node(struct tc_blob *blob) {
     return n;
 }
 
+static inline struct perkle_node perkle__child(const struct perkle_node *n, size_t at) {
+    TC_ASSERT(n->children != NULL && at < n->child_count);
+    return perkle__node(n->children[at]);
+}
+
 /* Count the node's own record. */
 static inline struct perkle_sums perkle__own_sums(const struct perkle_node *n) {
     return (struct perkle_sums){.count = n->record.len > 0,

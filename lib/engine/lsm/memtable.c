@@ -148,6 +148,7 @@ static struct memtable_node *insert_node(struct memtable *m, struct tc_slice key
         before[m->height] = m->start;
     struct memtable_node *n = node_new(m, key, height);
     for (uint32_t level = 0; level < height; level++) {
+        TC_ASSERT(before[level] != NULL);
         n->next[level] = before[level]->next[level];
         before[level]->next[level] = n;
     }
@@ -162,8 +163,10 @@ void memtable_set(struct memtable *m, struct tc_slice key, const struct lsm_entr
         n->shadows = e->shadows;
     }
     if (e->deleted && !n->shadows) {
-        for (uint32_t level = 0; level < n->height; level++)
+        for (uint32_t level = 0; level < n->height; level++) {
+            TC_ASSERT(before[level] != NULL);
             before[level]->next[level] = n->next[level];
+        }
         return;
     }
     if (e->value.len > n->value_cap) {
