@@ -100,6 +100,19 @@ static bool replayed_retry_never_commits(void) {
     return !decide_attempt(&b);
 }
 
+/* A condition fails on a write that is not committed yet, and that a failover could still lose. */
+static bool rejection_waits_for_its_cause(void) {
+    struct attempt a = begin_attempt(1, 1);
+    const struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = HOME, .value = "there"};
+    a.if_absent = true;
+    for (int i = 0; i < NODES; i++)
+        cluster.nodes[i].disk_ms = 10 * TICK_MS;
+    const uint64_t token = cluster_send(&cluster, leader_node(), &put);
+    assert_int_equal(write_item(&a, TERCET__PB__TXN_STEP__TXN_PREPARE, HOME, "new"),
+                     TERCET__PB__TXN_OUTCOME__TXN_REFUSED);
+    return cluster_peek(&cluster, token) != NULL;
+}
+
 /* ---- reads of several items */
 
 static Tercet__Pb__TxnOutcome read_x(struct attempt *a, Tercet__Pb__TxnStep step, uint64_t since) {
@@ -198,6 +211,7 @@ static const struct rule {
     {"outcome-forgotten-early", outcome_waits_for_locks, NULL},
     {"token-never-expires", late_decision_is_rejected, NULL},
     {"replayed-outcome-not-fenced", replayed_retry_never_commits, NULL},
+    {"txn-reports-uncommitted", rejection_waits_for_its_cause, NULL},
     {"validation-ignores-locks", NULL, lock_x},
     {"validation-ignores-deletes", NULL, delete_x},
     {"validation-trusts-old-leader", NULL, change_leader},
