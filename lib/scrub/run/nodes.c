@@ -92,7 +92,9 @@ static size_t count_before_table(const struct scrub_nodes *n, uint64_t table_id,
 struct scrub_replicas scrub_nodes_table(const struct scrub_nodes *n, uint64_t table_id) {
     size_t first = count_before_table(n, table_id, /* or_equal= */ false);
     size_t end = count_before_table(n, table_id, /* or_equal= */ true);
-    return (struct scrub_replicas){first < end ? n->by_table + first : NULL, end - first};
+    if (first >= end)
+        return (struct scrub_replicas){0};
+    return (struct scrub_replicas){n->by_table + first, end - first};
 }
 
 /* ---- querying */

@@ -177,6 +177,8 @@ static uint32_t encode_pieces(struct draft *d, struct tc_buf *pieces) {
     struct piece *all = (void *)d->pieces.data;
     const size_t len = d->pieces.len / sizeof *all;
     uint32_t count = 0;
+    if (all == NULL)
+        return 0;
     qsort(all, len, sizeof *all, by_group_id);
     for (size_t i = 0; i < len; i++, count++) {
         struct piece p = all[i];
