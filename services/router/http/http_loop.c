@@ -114,9 +114,9 @@ void http_respond(struct http_request *r) {
     (void)pthread_mutex_lock(&l->lock);
     bool first = tc_list_empty(&l->mailbox);
     tc_list_push_back(&l->mailbox, &r->mail);
-    (void)pthread_mutex_unlock(&l->lock);
-    if (first)
+    if (first) /* under the lock, because the server may be freed once the request is complete */
         http__loop_wake(l);
+    (void)pthread_mutex_unlock(&l->lock);
 }
 
 static void drain_mailbox(struct http_loop *l) {
