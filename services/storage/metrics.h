@@ -24,7 +24,7 @@
       "retry them")                                                                                \
     X(COUNTER, pages_cut_short_total, "", "",                                                      \
       "Query and Scan pages that ended below their size limit because the disk was too slow")      \
-    X(HISTOGRAM, disk_read_seconds, "seconds", "", "time that a reader thread took for one read")  \
+    X(HISTOGRAM, cold_read_seconds, "seconds", "", "time that a reader thread took for one read")  \
     X(GAUGE, reads_running, "", "", "reads that reader threads are making now")                    \
     X(GAUGE, reads_queued, "", "", "pages that wait for a reader thread")                          \
     X(GAUGE, parked_requests, "", "", "requests that wait for a page or for their next turn")      \

@@ -26,7 +26,7 @@ struct shell_readers {
 static void run_read(struct shell *s, struct store_job *job) {
     uint64_t from_ns = daemon_now_ns();
     store_job_run(job);
-    daemon_metric_observe(s->metrics->disk_read_seconds, daemon_now_ns() - from_ns);
+    daemon_metric_observe(s->metrics->cold_read_seconds, daemon_now_ns() - from_ns);
 }
 
 static void report_read(struct shell *s, struct store_job *job) {
