@@ -134,6 +134,7 @@ def test_two_of_three_disks_lost(archiving):
 
 def test_all_disks_lost(archiving):
     make_table(archiving.client(), TABLE)
+    archiving.settle()  # a table that is created after the wait below would have nothing in the archive
     with Ledger(archiving) as ledger:
         wait_for("100 writes", 60, lambda: len(ledger.written) >= 100)
         gid = min(r["gid"] for _, r in archiving.replicas(TABLE))
