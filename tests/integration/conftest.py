@@ -180,6 +180,12 @@ class Cluster:
         return "\n".join(out)
 
 
+def count_rows(db, table, index=None):
+    """Count the rows with a new paginator. One that is iterated again starts at its last page."""
+    pages = db.get_paginator("scan").paginate(TableName=table, Select="COUNT", **({"IndexName": index} if index else {}))
+    return sum(page["Count"] for page in pages)
+
+
 def http_get(port, path):
     import urllib.request
     with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=5) as answer:

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from conftest import make_table, start, wait_for
+from conftest import count_rows, make_table, start, wait_for
 from waiting import stays_true
 
 UNITS = 40  # write units per partition
@@ -82,8 +82,8 @@ def test_every_kind_of_load_splits(narrow):
         return all(len({r["gid"] for r in rows if r["table"] == name}) > 1 for name in ("read", "written", "written/by-g"))
 
     wait_for("both tables and the index are split", 60, all_are_split)
-    written, pages = next(numbers), dbs[0].get_paginator("scan").paginate(TableName="written", IndexName="by-g", Select="COUNT")
-    wait_for("every row is in the index", 20, lambda: sum(page["Count"] for page in pages) == written)
+    written = next(numbers)
+    wait_for("every row is in the index", 20, lambda: count_rows(dbs[0], "written", "by-g") == written, interval=1)  # a Scan costs many units
 
 
 @pytest.fixture

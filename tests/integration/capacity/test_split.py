@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from conftest import make_table, start, wait_for
+from conftest import count_rows, make_table, start, wait_for
 from workload import Crew
 
 SPLITS = int(os.environ.get("TERCET_SPLITS", "12"))  # a third of them are merges
@@ -219,5 +219,4 @@ def test_an_on_demand_table_grows_with_its_traffic(request):
             return written % 500 == 0 and min(partitions(table), partitions(f"{table}/by-pk")) >= 4
         wait_for("four partitions each", 90, grown)
         for name in (None, "by-pk"):
-            pages = db.get_paginator("scan").paginate(TableName=table, Select="COUNT", **({"IndexName": name} if name else {}))
-            wait_for(f"all items are in {name or table}", 20, lambda p=pages: sum(page["Count"] for page in p) == written)
+            wait_for(f"all items are in {name or table}", 20, lambda index=name: count_rows(db, table, index) == written)
