@@ -2,9 +2,10 @@
 #include "router/exec/queries/exec_page.h"
 
 #include "base/reader.h"
+#include "daemon/worker.h"
 
 enum {
-    PARTITIONS_MAX = 256, /* per page, once it has evaluated an item */
+    PARTITIONS_MAX = 256, /* per page */
 };
 
 static void free_page(void *state) {
@@ -13,6 +14,7 @@ static void free_page(void *state) {
     tc_buf_deinit(&p->end);
     tc_buf_deinit(&p->after);
     tc_buf_deinit(&p->at);
+    tc_buf_deinit(&p->began);
     tc_buf_deinit(&p->last);
     tc_buf_deinit(&p->watched);
 }
@@ -86,11 +88,20 @@ static bool is_range_exhausted(struct exec_page *p, const Tercet__Pb__Partition 
     return false;
 }
 
-/* Partitions are read one after another, so a page of a sparse table must end before the request's
- * deadline. It can end only at an item, which becomes the LastEvaluatedKey. */
 static bool is_page_full(const struct exec_page *p) {
-    return p->bytes >= API_RESPONSE_PAGE_BYTES_MAX || (p->limited && p->limit_left == 0) ||
-           (p->partitions >= PARTITIONS_MAX && p->last.len > 0);
+    return p->bytes >= API_RESPONSE_PAGE_BYTES_MAX || (p->limited && p->limit_left == 0);
+}
+
+/* Partitions are read one after another, so a page that spans many must end before the request's
+ * deadline. Return true if it ends before p->at; p->last is then set. */
+static bool end_page_early(struct exec_op *op) {
+    struct exec_page *p = op->state;
+    bool late = daemon_now_ns() + EXEC_DEADLINE_MS / 2 * UINT64_C(1000000) >= op->deadline_ns;
+    if (p->scanned > 0)
+        return p->last.len > 0 && (late || p->partitions >= PARTITIONS_MAX);
+    return op->req->op->op == API_OP_SCAN && (late || p->partitions % PARTITIONS_MAX == 0) &&
+           exec__key_between(op->table->descriptor, p->index, tc_buf_slice(&p->began),
+                             tc_buf_slice(&p->at), &p->last);
 }
 
 static void send_page(struct exec_op *op);
@@ -125,7 +136,7 @@ static void part_done(struct route_call *c, tc_err err, const ProtobufCMessage *
     bool ended = (!paused || reply->at_end) && is_range_exhausted(p, partition);
     if (ended)
         tc_buf_clear(&p->last);
-    if (paused || ended)
+    if (paused || ended || end_page_early(op))
         finish_page(op);
     else if (api_reserve_output(op->req))
         send_page(op);
@@ -204,6 +215,7 @@ static void start_page(struct exec_op *op) {
         assign_buf(&p->at, tc_buf_slice(&p->after));
     else
         assign_buf(&p->at, tc_buf_slice(p->reverse ? &p->end : &p->start));
+    assign_buf(&p->began, tc_buf_slice(&p->at));
     api_write_page_begin(op->req->out, p->select);
     send_page(op);
 }

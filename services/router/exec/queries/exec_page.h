@@ -10,6 +10,7 @@ struct exec_page {
     struct tc_buf end;              /* empty: unbounded */
     struct tc_buf after;            /* exclusive start key; empty: none */
     struct tc_buf at;               /* the key that selects the next partition */
+    struct tc_buf began;            /* the first value of `at` */
     struct tc_buf last;             /* LastEvaluatedKey as an item */
     struct tc_buf watched; /* a Query's partition key, for Contributor Insights; else empty */
     bool reverse;
@@ -28,5 +29,10 @@ struct exec_page {
 struct exec_page *exec__page_new(struct exec_op *op);
 /* Read the page and respond. The caller has set the range. */
 void exec__page_run(struct exec_op *op);
+/* Find a valid ExclusiveStartKey whose storage key is strictly between `after` and `before`, and
+ * close to `before`. `index` is NULL for the table itself. Return false, with ret_key empty, if
+ * none was found. That is likely only for less than a thousandth of the hash space. */
+bool exec__key_between(const Tercet__Pb__TableDescriptor *d, const struct exec_index *index,
+                       struct tc_slice after, struct tc_slice before, struct tc_buf *ret_key);
 
 #endif

@@ -32,6 +32,7 @@ int main(void) {
         cmocka_unit_test(index_throughput_changes),
         cmocka_unit_test(index_follows_the_billing_mode),
         cmocka_unit_test(index_start_keys),
+        cmocka_unit_test(index_key_between),
         cmocka_unit_test(recovery_times),
         cmocka_unit_test(recovery_window),
         cmocka_unit_test(restored_table_has_its_settings),

@@ -3,6 +3,7 @@
 
 #include "router/exec/indexes/exec_index.h"
 #include "router/exec/indexes/exec_table_index.h"
+#include "router/exec/queries/exec_page.h"
 
 static const struct exec_limits limits = {40000, 80000, 2500, 900000};
 
@@ -315,5 +316,35 @@ void index_start_keys(void **state) {
     for (size_t i = 0; i < sizeof bufs / sizeof bufs[0]; i++)
         tc_buf_deinit(bufs[i]);
     item_builder_deinit(&b);
+    deinit_fixture(&f);
+}
+
+static void expect_keys_between(const struct fixture *f, const struct exec_index *x) {
+    struct tc_buf key = {0}, stored = {0};
+    for (uint8_t from = 0, to = 15; from < 255; from = to, to = (uint8_t)(to + 15)) {
+        assert_true(exec__key_between(f->d, x, tc_slice(&from, 1), tc_slice(&to, 1), &key));
+        assert_true(exec__index_names_fit(x, tc_buf_slice(&key)));
+        assert_true(exec__index_start_key(x, tc_buf_slice(&key), &stored));
+        assert_in_range(stored.data[0], to - 2, to - 1);
+        /* The next page must not end at the same key. */
+        assert_false(exec__key_between(f->d, x, tc_buf_slice(&stored), tc_slice(&to, 1), &key));
+    }
+    tc_buf_deinit(&key);
+    tc_buf_deinit(&stored);
+}
+
+void index_key_between(void **state) {
+    (void)state;
+    struct fixture f;
+    struct exec_index x = {0};
+    init_fixture(&f, /* on_demand= */ true);
+    assert_int_equal(create_index(&f, index_named("one")), API_OK);
+    f.d->indexes[0]->table_id = 200;
+    assert_int_equal(schema_of_index(f.d, f.d->indexes[0], &x.schema), TC_OK);
+    x.def = &x.schema.defs[0];
+    expect_keys_between(&f, &x);
+    x.schema.defs[0].global = false;
+    x.schema.defs[0].hash[0] = x.schema.hash;
+    expect_keys_between(&f, &x);
     deinit_fixture(&f);
 }

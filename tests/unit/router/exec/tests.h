@@ -52,6 +52,7 @@ void index_is_dropped(void **state);
 void index_throughput_changes(void **state);
 void index_follows_the_billing_mode(void **state);
 void index_start_keys(void **state);
+void index_key_between(void **state);
 
 /* test_recovery.c */
 void recovery_times(void **state);
