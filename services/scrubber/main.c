@@ -30,7 +30,14 @@ static void write_status(void *user, struct tc_buf *ret_json) {
 
 static bool check_ready(void *user, struct tc_buf *ret_why) {
     struct scrubber *s = user;
-    return owner_ready(&s->metrics, ret_why);
+    if (!owner_ready(&s->metrics, ret_why))
+        return false;
+    bool failing = daemon_metric_value(s->metrics.scratch_failing) != 0;
+    if (failing)
+        tc_buf_printf(ret_why,
+                      "cannot use a scratch file in %s: free some space or repair the disk",
+                      s->daemon.common.data);
+    return !failing;
 }
 
 static tc_err check_options(void *user, struct tc_buf *ret_problem) {

@@ -72,6 +72,8 @@
       "Longest time for which a group or global index has been waiting for a deep scrub.")         \
     X(GAUGE, scrubbers, "", "",                                                                    \
       "Scrubbers among which this scrubber believes the groups to be divided, including itself.")  \
+    X(GAUGE, scratch_failing, "", "",                                                              \
+      "1 if deep scrubs fail because the --data directory is full or unusable, otherwise 0.")      \
     X(GAUGE, nodes_silent, "", "", "Storage nodes that did not respond in the last scrub run.")    \
     X(GAUGE, groups_clean, "", "", "Groups whose latest scrub results are all clean.")             \
     X(GAUGE, groups_damaged, "", "", "Groups whose latest scrub results show damage.")             \

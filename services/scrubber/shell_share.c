@@ -94,6 +94,11 @@ static tc_err connect_catalog(struct share *s) {
     return TC_OK;
 }
 
+static bool can_scrub(const struct share *s) {
+    return recorder_writes_archive(s->recorder) &&
+           daemon_metric_value(s->config.metrics->scratch_failing) == 0;
+}
+
 static void poll_once(struct share *s) {
     struct catalog_records records = {0};
     struct tc_arena arena;
@@ -102,7 +107,7 @@ static void poll_once(struct share *s) {
     if (err == TC_OK)
         err = catalog_read(&s->catalog, SYSTEM_KIND_SCRUBBER, &arena, &records);
     update_view(s, err == TC_OK ? &records : NULL);
-    if (err == TC_OK && recorder_writes_archive(s->recorder))
+    if (err == TC_OK && can_scrub(s))
         err = write_records(s, &records, &arena);
     if (err != TC_OK && err != TC_ESTALE) { /* scrub runs report a lasting outage */
         DAEMON_DEBUG(s->config.log, "failed to renew the registration: err=%s", tc_err_name(err));

@@ -1,9 +1,9 @@
 /* Keeps this scrubber registered in the system tables, and tells the other threads which work is
  * theirs (lib/scrub/share/share.h).
  *
- * A scrubber registers only while it can write to the cluster's archive, so that its peers take
- * over from one that is read-only or cut off. Below format level 3 no scrubber registers, and each
- * does all the work, as the scrubbers of earlier releases do.
+ * A scrubber registers only while it can write to the cluster's archive and to its scratch
+ * files. Otherwise its peers take over, while it keeps trying its own groups. Below format level 3
+ * no scrubber registers, and each does all the work, as the scrubbers of earlier releases do.
  *
  * Threads: the registration has a thread of its own, and any thread may call share_takes.
  */

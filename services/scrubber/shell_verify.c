@@ -96,6 +96,7 @@ static tc_err make_directory(struct verifier *v, const char *parent) {
     if (len < 0 || (size_t)len >= sizeof v->dir - 64)
         return TC_EINVAL;
     v->work.env.dir = v->dir;
+    v->work.env.on_scratch_error = NULL; /* the test restore fails and becomes overdue instead */
     tc_err err = tc_fs_mkdir(v->work.env.fs, v->dir);
     return err == TC_EEXISTS ? TC_OK : err;
 }

@@ -65,6 +65,17 @@ static bool count_read_bytes(void *user, uint64_t bytes) {
     return true;
 }
 
+static void on_scratch_error(void *user, tc_err err) {
+    struct work *w = user;
+    if (!w->scratch_failed)
+        DAEMON_WARN(
+            w->config.log,
+            "cannot use a scratch file; free some space or repair the disk: data=\"%s\" err=%s",
+            w->env.dir, tc_err_name(err));
+    w->scratch_failed = true;
+    daemon_metric_set(w->config.metrics->scratch_failing, 1);
+}
+
 /* ---- one group or index */
 
 bool work_is_stopping(struct work *w) {
@@ -275,6 +286,7 @@ static void scrub_requested(struct work *w, struct scrub_nodes *nodes,
 static void run_deep(struct work *w, struct scrub_nodes *nodes, const struct work_request *what) {
     const struct pass pass = begin_pass(w, nodes);
     bool is_finished = true;
+    w->scratch_failed = false;
     w->env.archive_wait_ms = (uint32_t)w->config.options->archive_wait_ms;
     owner_follow_restore(w);
     bool runs = owner_check(w, nodes), covers_all = runs && what->group_id == 0;
@@ -283,6 +295,8 @@ static void run_deep(struct work *w, struct scrub_nodes *nodes, const struct wor
         scrub_requested(w, nodes, what);
     else if (runs)
         is_finished = due_scrub_all(w, nodes);
+    if (covers_all) /* the run has retried every group that failed before */
+        daemon_metric_set(w->config.metrics->scratch_failing, w->scratch_failed);
     if (covers_all && pass.all_responded && !work_is_stopping(w))
         archive_sweep(w, nodes, what);
     end_pass(w, &pass, SCRUB_DEEP, covers_all);
@@ -339,6 +353,7 @@ tc_err work_init(struct work *w, const struct run_config *config) {
                                 .wall_ms = wall_ms,
                                 .on_wait = on_wait,
                                 .on_read = count_read_bytes,
+                                .on_scratch_error = on_scratch_error,
                                 .user = w,
                                 .fs = &w->fs.fs,
                                 .dir = config->dir,

@@ -29,6 +29,7 @@ struct work {
     struct scrub_env env;
     struct archive_timeline timeline;
     bool owns_archive;            /* as checked at the start of this run */
+    bool scratch_failed;          /* in this deep run */
     uint64_t paused_ns;           /* when the last pause ended */
     bool is_urgent;               /* a client is waiting for this run, so it is not throttled */
     struct catalog_stores stores; /* rediscovered at the start of each run */

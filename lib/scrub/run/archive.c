@@ -21,11 +21,20 @@ void scrub__abandon_reference(struct scrub_run *p, const char *why) {
     scrub__set_check(p, "reference", NOT_RUN, "%s", why);
 }
 
-static void abandon_for_scratch_file(struct scrub_run *p, tc_err err) {
+tc_err scrub__note_scratch_error(struct scrub_run *p, tc_err err) {
+    if (err != TC_EFULL && err != TC_EIO && err != TC_ENOMEM)
+        return err;
+    p->scratch_err = err;
+    if (p->env->on_scratch_error)
+        p->env->on_scratch_error(p->env->user, err);
+    return err;
+}
+
+void scrub__abandon_for_scratch_file(struct scrub_run *p, tc_err err) {
     char why[TC_FS_PATH_MAX];
     (void)snprintf(why, sizeof why, "cannot use a scratch file in %s: %s", p->env->dir,
                    tc_err_text(err));
-    p->scratch_err = err;
+    p->scratch_err = scrub__note_scratch_error(p, err);
     scrub__abandon_reference(p, why);
 }
 
@@ -108,7 +117,7 @@ static void apply_segment(struct scrub_run *p, const char *key, const struct arc
         if (err == TC_ECORRUPT || err == TC_EUNSUPPORTED)
             scrub__abandon_reference(p, reference_problem(p->reference));
         else if (err != TC_OK)
-            abandon_for_scratch_file(p, err);
+            scrub__abandon_for_scratch_file(p, err);
     }
 }
 
@@ -186,7 +195,7 @@ void scrub__begin_reference(struct scrub_run *p, const struct archive_manifest *
     if (err == TC_OK)
         reference_keep_hashes(p->reference, p->compares);
     else
-        abandon_for_scratch_file(p, err);
+        scrub__abandon_for_scratch_file(p, err);
 }
 
 void scrub__finish_reference(struct scrub_run *p) {
@@ -199,7 +208,7 @@ void scrub__finish_reference(struct scrub_run *p) {
     struct reference_totals totals;
     tc_err err = reference_totals(p->reference, &totals);
     if (err != TC_OK) {
-        abandon_for_scratch_file(p, err);
+        scrub__abandon_for_scratch_file(p, err);
         return;
     }
     p->reference_copy.sums = totals.sums;

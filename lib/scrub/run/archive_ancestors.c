@@ -168,7 +168,7 @@ static tc_err replay_ancestors(const struct ancestry *l) {
     struct scrub_run *p = l->p;
     for (uint32_t i = 0; i < l->count; i++) {
         struct ancestor *g = &l->groups[i];
-        TC_TRY(begin_reference(l, g));
+        TC_TRY(scrub__note_scratch_error(p, begin_reference(l, g)));
         bool is_last = g->m.group_id == p->group_id;
         p->reference = g->reference;
         g->reference = NULL;
@@ -208,7 +208,9 @@ void scrub__rebuild_from_ancestors(struct scrub_run *p, const struct archive_man
         err = TC_ECORRUPT;
     }
     ancestry_deinit(&l);
-    if (err != TC_OK)
+    if (p->scratch_err != TC_OK)
+        scrub__abandon_for_scratch_file(p, p->scratch_err);
+    else if (err != TC_OK)
         scrub__abandon_reference(p, "the archive of a parent group cannot be read to its end");
     TC_PROBE("scrubber: a reference was rebuilt through a line of groups");
 }

@@ -17,6 +17,10 @@ void scrub__finish_reference(struct scrub_run *p);
 TC_MUST_USE tc_err scrub__wait_for_archive(struct scrub_run *p, struct archive_manifest *m);
 /* Free the reference replica and record why the "reference" check did not run. */
 void scrub__abandon_reference(struct scrub_run *p, const char *why);
+void scrub__abandon_for_scratch_file(struct scrub_run *p, tc_err err);
+/* Return `err`, which a call on a reference has returned. If the scratch file caused it, also set
+ * p->scratch_err and notify the environment. */
+TC_MUST_USE tc_err scrub__note_scratch_error(struct scrub_run *p, tc_err err);
 /* Read one object and verify it against its checksum from the manifest.
  * Errors  TC_ECORRUPT  the object is missing or damaged; a finding was added */
 tc_err scrub__read_object(struct scrub_run *p, const char *key, uint32_t crc,

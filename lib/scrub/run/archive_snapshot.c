@@ -58,7 +58,8 @@ void scrub__snapshot_close(struct scrub__snapshot_reader *r) {
 /* ---- loading a snapshot into the reference replica */
 
 static tc_err report_if_rejected(const struct scrub__snapshot_reader *r, tc_err err) {
-    return err == TC_ECORRUPT ? report_corrupt(r, reference_problem(r->p->reference)) : err;
+    return err == TC_ECORRUPT ? report_corrupt(r, reference_problem(r->p->reference))
+                              : scrub__note_scratch_error(r->p, err);
 }
 
 static tc_err finish_snapshot(struct scrub__snapshot_reader *r) {
@@ -101,7 +102,9 @@ static tc_err check_snapshot(struct scrub_run *p, const struct archive_manifest 
         scrub__damage_add(p, &(struct archive_garbage){.first = ref->index, .parts = 1});
     if (err == TC_OK && feed)
         p->base = *ref;
-    if (err != TC_OK && feed) {
+    if (feed && p->scratch_err != TC_OK) {
+        scrub__abandon_for_scratch_file(p, p->scratch_err);
+    } else if (err != TC_OK && feed) {
         reference_free(p->reference);
         p->reference = NULL;
         scrub__begin_reference(p, m);

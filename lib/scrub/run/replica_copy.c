@@ -30,7 +30,7 @@ static tc_err copy_page(struct scrub_run *p, struct tc_buf *after) {
         tc_buf_append_slice(after, proto_slice(page->keys[page->n_keys - 1]));
     }
     tercet__pb__scrub_rows_reply__free_unpacked(page, NULL);
-    return err;
+    return scrub__note_scratch_error(p, err);
 }
 
 static tc_err copy_rows(struct scrub_run *p) {
@@ -41,8 +41,10 @@ static tc_err copy_rows(struct scrub_run *p) {
         if (!p->env->pause(p->env->user, p->env->pace_ms))
             err = TC_ECLOSED;
     tc_buf_deinit(&after);
-    return err == TC_EEND ? reference_snapshot_end(p->reference, &first_mark, /* sums= */ NULL)
-                          : err;
+    if (err != TC_EEND)
+        return err;
+    err = reference_snapshot_end(p->reference, &first_mark, /* sums= */ NULL);
+    return scrub__note_scratch_error(p, err);
 }
 
 /* Return an upper bound for the time of every row: the time of the newest write if the manifest has

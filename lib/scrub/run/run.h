@@ -68,6 +68,8 @@ struct scrub_env {
     /* Called after each segment or snapshot object is read. It may sleep to pace the reads, and
      * returns false to abort the run. May be NULL. */
     bool (*on_read)(void *user, uint64_t bytes);
+    /* Called when a scratch file cannot be created, written or read. May be NULL. */
+    void (*on_scratch_error)(void *user, tc_err err);
     void *user;
     struct tc_fs *fs;       /* for the scratch file of the reference replica */
     const char *dir;        /* directory of the scratch file; must exist */

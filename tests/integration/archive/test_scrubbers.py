@@ -3,6 +3,7 @@ import json
 import pathlib
 import random
 import subprocess
+import urllib.error
 from collections.abc import Iterator
 from typing import Any
 
@@ -37,6 +38,13 @@ class Scrubbers:
             return dict(json.loads(http_get(self.admin_ports[which], "/status")))
         except OSError:
             return {"scrubbers": 0, "groups": [], "deep_passes": 0}
+
+    def why_not_ready(self, which: int) -> str:
+        try:
+            http_get(self.admin_ports[which], "/readyz")
+        except urllib.error.HTTPError as error:
+            return error.read().decode()
+        return ""
 
     def deep_results(self, which: int, among: set[int]) -> dict[int, int]:
         """Return the log index of each clean deep result, by group."""
@@ -103,6 +111,28 @@ def test_a_group_is_scrubbed_again_once_a_tenth_is_written(scrubbers: Scrubbers)
     assert deep_items() == [count]
     write_and_wait(range(count + 5, count + 105))
     assert deep_items()[0] > count + 5
+
+
+def test_a_scrubber_without_scratch_space_is_not_ready_and_is_replaced(scrubbers: Scrubbers) -> None:
+    cluster, db = scrubbers.cluster, scrubbers.cluster.client()
+    wait_for("both scrubbers", 30, lambda: scrubbers.status(0)["scrubbers"] == scrubbers.status(1)["scrubbers"] == 2)
+
+    def new_table_of_the_second() -> str:
+        table = make_table(db, f"scratch-{random.getrandbits(32)}", sort="B")
+        group = groups_of(cluster, table)
+        wait_for("the group is scrubbed", 30, lambda: scrubbers.deep_results(0, group) or scrubbers.deep_results(1, group))
+        return table if scrubbers.deep_results(1, group) else ""
+
+    table = wait_for("a table of the second scrubber", 120, new_table_of_the_second)
+    away = (cluster.data / "scrubber-b").rename(cluster.data / "away")
+    for k in range(600):  # more than a megabyte of keys, which needs a scratch file
+        db.put_item(TableName=table, Item={"pk": {"S": random_bytes(k).hex()}, "sk": {"B": random_bytes(k)}})
+    wait_for("the second scrubber is not ready", 30, lambda: "scratch" in scrubbers.why_not_ready(1))
+    groups = groups_of(cluster, table)
+    wait_for("the first scrubber has taken over", 30, lambda: scrubbers.deep_results(0, groups).keys() == groups)
+    assert scrubbers.why_not_ready(1) and not scrubbers.why_not_ready(0)
+    away.rename(cluster.data / "scrubber-b")
+    wait_for("the second scrubber is back", 30, lambda: not scrubbers.why_not_ready(1) and scrubbers.status(0)["scrubbers"] == 2)
 
 
 def test_two_scrubbers_share_the_groups_and_one_takes_over(scrubbers: Scrubbers) -> None:

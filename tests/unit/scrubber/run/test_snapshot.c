@@ -269,6 +269,29 @@ static void a_full_scratch_disk_is_not_damage(void **state) {
     sim_fs_free(scratch);
 }
 
+/* The log before the snapshot is missing, so falling back to it would blame the archive. */
+static void a_snapshot_that_does_not_fit_is_not_damage(void **state) {
+    (void)state;
+    struct cluster c;
+    struct tc_buf problem = {0};
+    char path[256];
+    const char *key = NULL;
+    cluster_init(&c);
+    cluster_archive(&c, c.index, 0, 0);
+    struct sim_fs *scratch = use_scratch_disk(&c);
+    put_large_items(&c, 0, 100, 'a');
+    c.env.snapshot_bytes = 1;
+    (void)scrub_clean(&c);
+    cluster_segment_path(&c, 0, path, &key);
+    assert_int_equal(objstore_remove(c.store, key), TC_OK);
+    sim_fs_set_capacity(scratch, 1);
+    assert_null(scrub_rebuild_group(&c.env, CLUSTER_GID, &problem));
+    assert_true(tc_slice_has_prefix(tc_buf_slice(&problem), TC_SLICE_LIT("cannot use a scratch")));
+    tc_buf_deinit(&problem);
+    cluster_deinit(&c);
+    sim_fs_free(scratch);
+}
+
 static void overwrite_some(struct cluster *c) {
     if (c->index >= 540)
         return;
@@ -352,6 +375,7 @@ int snapshot_tests(void) {
         cmocka_unit_test(a_snapshot_is_written_when_it_is_due),
         cmocka_unit_test(only_the_log_of_a_new_snapshot_is_stored),
         cmocka_unit_test(a_full_scratch_disk_is_not_damage),
+        cmocka_unit_test(a_snapshot_that_does_not_fit_is_not_damage),
         cmocka_unit_test(a_rebuild_reads_what_it_needs),
         cmocka_unit_test(an_unverified_state_is_not_snapshotted),
         cmocka_unit_test(a_crash_between_two_steps_does_no_harm),
