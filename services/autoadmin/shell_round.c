@@ -13,7 +13,8 @@ enum {
     /* Pause between rounds for RECENT_MS after an action, if none is pending. */
     RECENT_PAUSE_MS = 30,
     RECENT_MS = 10000,
-    POLLS_PER_MS = 4, /* the pause after a poll of all nodes keeps their rate below this */
+    TRANSFER_MS = 200, /* time for a leadership transfer to show in the reports */
+    POLLS_PER_MS = 4,  /* the pause after a poll of all nodes keeps their rate below this */
 };
 
 static bool holds_lease(struct autoadmin *a) {
@@ -125,6 +126,8 @@ static void follow_up(struct autoadmin *a, const struct shell_view *v) {
             t = model_table(m, model_group(m, x->group_id)->table_id);
         if (t)
             model_hurry(m, t);
+        if (x->type == PLAN_TRANSFER)
+            a->transfers_end_ns = daemon_now_ns() + TRANSFER_MS * UINT64_C(1000000);
         a->balancing = a->balancing || x->type == PLAN_TRANSFER || x->type == PLAN_CHANGE_REPLICA;
     }
 }
@@ -142,6 +145,8 @@ static void plan_and_act(struct autoadmin *a, struct shell_view *v,
             DAEMON_WARN(a->daemon.log, "cannot publish the node directory, will retry: err=%s",
                         tc_err_name(err));
     }
+    v->snapshot.transferring = now_ns < a->transfers_end_ns;
+    a->balancing = v->snapshot.transferring;
     plan_step(&v->snapshot, &a->plan);
     execute_plan(a, v);
     follow_up(a, v);

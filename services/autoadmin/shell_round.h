@@ -36,16 +36,17 @@ struct autoadmin {
     struct shell_directory directory;
     struct shell_observer observer;
     struct shell_gauges gauges;
-    uint32_t order_count;   /* splits and merges in progress */
-    uint64_t polled_ns;     /* time of the last poll of the nodes */
-    uint64_t surveyed_ns;   /* time of the last survey (model/model_focus.h) */
-    bool healing;           /* a group is unhealthy, changing its members or waiting to */
-    bool balancing;         /* the last round has planned a transfer or a change of members */
-    bool busy;              /* the last round had pending work */
-    uint64_t acted_ns;      /* time of the last round that executed an action; 0 if none */
-    uint32_t done_count;    /* actions that succeeded in the last round */
-    bool catalog_available; /* the system group responded in the last round */
-    pthread_mutex_t lock;   /* guards `seen`, which /status reads on the admin thread */
+    uint32_t order_count;      /* splits and merges in progress */
+    uint64_t polled_ns;        /* time of the last poll of the nodes */
+    uint64_t surveyed_ns;      /* time of the last survey (model/model_focus.h) */
+    uint64_t transfers_end_ns; /* leaderships are not balanced before this time */
+    bool healing;              /* a group is unhealthy, changing its members or waiting to */
+    bool balancing;            /* a transfer or a change of members has just been planned */
+    bool busy;                 /* the last round had pending work */
+    uint64_t acted_ns;         /* time of the last round that executed an action; 0 if none */
+    uint32_t done_count;       /* actions that succeeded in the last round */
+    bool catalog_available;    /* the system group responded in the last round */
+    pthread_mutex_t lock;      /* guards `seen`, which /status reads on the admin thread */
     struct autoadmin_seen {
         struct plan_out plan; /* only its texts and counts are used */
         uint64_t directory_version;

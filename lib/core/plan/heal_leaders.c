@@ -122,6 +122,15 @@ bool plan_transfer_pays(uint32_t load, uint64_t from, uint64_t to) {
     return to + carried + margin <= from;
 }
 
+/* The system group loses a tie, because every daemon has to find its new leader. */
+static bool is_better(const struct transfer *t, const struct transfer *best) {
+    if (t->busier != best->busier)
+        return t->busier < best->busier;
+    if (t->there != best->there)
+        return t->there < best->there;
+    return best->group->group_id == PLAN_SYSTEM_GID && t->group != best->group;
+}
+
 /* Update best with this group's possible transfers. */
 static void consider_transfer(const struct plan_snapshot *s, const struct plan_group *g,
                               const struct spread *d, struct transfer *best) {
@@ -134,8 +143,9 @@ static void consider_transfer(const struct plan_snapshot *s, const struct plan_g
             continue;
         uint64_t there = d->load[m->node_index] + carried, left = here - carried;
         uint64_t busier = there > left ? there : left;
-        if (busier < best->busier || (busier == best->busier && there < best->there))
-            *best = (struct transfer){g, m, busier, there};
+        const struct transfer t = {g, m, busier, there};
+        if (best->group == NULL || is_better(&t, best))
+            *best = t;
     }
 }
 
@@ -151,7 +161,7 @@ static uint32_t busiest_leader_node(const struct plan_snapshot *s, const struct 
 
 /* Plan the transfer from node that balances the load best. Return false if there is none. */
 static bool plan_best_transfer(struct plan_round *h, struct spread *d, uint32_t node) {
-    struct transfer best = {.busier = UINT64_MAX};
+    struct transfer best = {0};
     for (uint32_t i = 0; i < h->s->group_count; i++) {
         const struct plan_group *g = &h->s->groups[i];
         if (g->leader_node == node && may_transfer(g) && !d->gone[i % SPREAD_GROUPS])
@@ -194,8 +204,8 @@ void plan__rebalance(struct plan_round *h) {
     if (!nodes_allow_balancing(h->s) || h->out->waiting_count > 0)
         return;
     bool at_rest = h->needs + h->changes == 0;
-    bool moved =
-        h->needs + h->changes <= share && balance_leaders(h, PLAN_TRANSFERS_MAX + share) > 0;
+    bool moved = h->s->transferring || (h->needs + h->changes <= share &&
+                                        balance_leaders(h, PLAN_TRANSFERS_MAX + share) > 0);
     if (at_rest && !moved)
         plan__spread_replicas(h);
     plan__even_replicas(h);

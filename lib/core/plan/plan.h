@@ -255,6 +255,8 @@ struct plan_snapshot {
     /* Groups that recently rejected a split or merge. */
     const uint64_t *refused;
     uint32_t refused_count;
+    /* A leadership transfer may be in progress, so the nodes' loads are not known. */
+    bool transferring;
     struct plan_pace pace;
     struct plan_rest rest;
 };

@@ -143,6 +143,12 @@ static void add_schema(struct shell_view *v, const Tercet__Pb__ReplicaInfo *lead
     g->backfilled = done;
 }
 
+/* A group must weigh the same inside and outside the focus. Otherwise the nodes' loads would change
+ * with each round's choice of groups, and leaderships would move back and forth. */
+static uint32_t rounded_load(const Tercet__Pb__ReplicaInfo *leader) {
+    return (uint32_t)census_state_of(leader).load * CENSUS_LOAD_STEP;
+}
+
 static void add_group(struct shell_view *v, const struct reports *all, size_t first, size_t end,
                       struct plan_group *groups) {
     const struct reported *leader = find_leader(all, first, end);
@@ -156,7 +162,7 @@ static void add_group(struct shell_view *v, const struct reports *all, size_t fi
                              .table_id = r->partition->table_id,
                              .epoch = r->partition->epoch,
                              .leader_replica_id = r->replica_id,
-                             .load = r->steady_permille,
+                             .load = rounded_load(r),
                              .term_ms = r->term_ms,
                              .leader_node = leader->node,
                              .retired = census_is_retired(r),

@@ -18,3 +18,11 @@ set_target_properties(tercet-sim-scale PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PRO
 add_test(NAME sim_scale COMMAND tercet-sim-scale --stores 68 --groups 1500 --new-stores 6
     --new-partitions 200 --copy-ms 100)
 set_tests_properties(sim_scale PROPERTIES LABELS sim TIMEOUT 300)
+
+# A load just below one step of the census is where the census and the reports differ most. Only
+# some placements let that move leaderships back and forth.
+foreach(seed RANGE 1 8)
+    add_test(NAME sim_scale_loaded_${seed} COMMAND tercet-sim-scale --stores 16 --groups 200
+        --new-stores 3 --new-partitions 40 --copy-ms 100 --load 19 --seed ${seed})
+    set_tests_properties(sim_scale_loaded_${seed} PROPERTIES LABELS sim TIMEOUT 300)
+endforeach()

@@ -163,6 +163,10 @@ static tc_err transfer(uint32_t store, const void *message, struct tc_buf *out) 
     uint8_t position;
     (void)out;
     TC_TRY(find_member(store, request->group_id, request->replica_id, &position));
+    if (world.transferred_ns < world.round_ns &&
+        world.round_ns < world.transferred_ns + TRANSFER_MS * MS_NS)
+        world_fail("autoadmin balances again before its last transfer can have ended");
+    world.transferred_ns = world.now_ns;
     groups_lead((uint32_t)request->group_id, position);
     world.counts.transfers++;
     world.acted_ns = world.now_ns;

@@ -59,6 +59,7 @@ static void report_partition(uint32_t group_id, struct report *r) {
 
 static void report_leader(const struct group *g, struct report *r) {
     r->info.role = TERCET__PB__REPLICA_ROLE__REPLICA_LEADER;
+    r->info.steady_permille = g->table_id % 2 ? (uint32_t)world.load : 0;
     r->info.peers = r->peer_list;
     for (uint32_t i = 0; i < MEMBERS; i++) {
         if (i == g->leader)

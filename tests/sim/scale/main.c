@@ -32,6 +32,7 @@ enum {
     X(U64, new_stores, "100", 3, 1000, "stores", "stores to add in the last phase")                \
     X(U64, new_partitions, "4096", 1, 4096, "groups", "size of the table that is created")         \
     X(DURATION, copy_ms, "1s", 100, 6000, "ms", "time that one copy of a replica takes")           \
+    X(U64, load, "0", 0, 10000, "permille", "constant load on each group of every second table")   \
     X(U64, seed, "1", 0, 4294967295, "", "seed of the random placement and delays")
 
 DAEMON_OPTIONS(scale_options, "Simulation", SCALE_OPTIONS)
@@ -103,6 +104,7 @@ static void build_cluster(void) {
     size_t stores = options.stores + options.new_stores;
     world.prng = tc_prng(options.seed);
     world.copy_ms = options.copy_ms;
+    world.load = options.load;
     world.group_end = id + tables * (1 + TABLE_PARTITIONS) + 1 + (uint32_t)options.new_partitions;
     world.groups = calloc(world.group_end, sizeof *world.groups);
     world.stores = calloc(stores, sizeof *world.stores);
@@ -153,6 +155,7 @@ static void run_second(struct phase *p) {
     uint64_t began_ns = world.now_ns, copying = 0;
     while (world.now_ns < began_ns + SECOND_NS) {
         double cpu_s = cpu_seconds();
+        world.round_ns = world.now_ns;
         uint64_t next_ns = shell_round_run(&world.autoadmin, NULL, 0, world.now_ns);
         p->autoadmin_s += cpu_seconds() - cpu_s;
         copying = max_u64(copying, world.copying_count);
@@ -218,6 +221,8 @@ static struct counts run_phase(const char *name) {
             check_model();
         if (world.now_ns > max_u64(p.healthy_ns, world.acted_ns) + QUIET_S / 2 * SECOND_NS)
             world.lose_one_in = 0;
+        if (world.counts.transfers - p.before.transfers > world.group_end)
+            world_fail("leaderships move back and forth in the phase \"%s\"", name);
         if (step == PHASE_S_MAX)
             world_fail("the phase \"%s\" does not end", name);
     }

@@ -25,6 +25,7 @@ enum {
     NEWCOMER = MEMBERS, /* the position of the replica that is joining a group */
     NOBODY = UINT8_MAX,
     TABLE_PARTITIONS = 100,
+    TRANSFER_MS = 150, /* what a real transfer may take; in the model it is immediate */
     TICK_MS = 100,
     TICKS = 64,    /* no delay is longer */
     DAY_S = 86400, /* the age of the cluster when the run starts */
@@ -103,9 +104,12 @@ struct world {
     uint64_t now_ns;
     struct tc_prng prng;
     uint64_t copy_ms;
+    uint64_t load;        /* of a busy group, in permille */
     uint32_t lose_one_in; /* responses; 0: none is lost */
     struct counts counts;
-    uint64_t acted_ns; /* when autoadmin last changed a group or a placement record */
+    uint64_t round_ns;       /* when the current round began */
+    uint64_t transferred_ns; /* when a leadership was last transferred */
+    uint64_t acted_ns;       /* when autoadmin last changed a group or a placement record */
 
     struct store *stores;
     uint32_t store_count;

@@ -52,6 +52,16 @@ static void leaders_are_spread_by_load(void **state) {
     assert_in_range(moved, 4, 6);
 }
 
+static void the_system_group_stays_if_another_group_can_move(void **state) {
+    (void)state;
+    set_group(1, A1, B1, C1);
+    s.group_count = 2;
+    groups[0].group_id = PLAN_SYSTEM_GID;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 1);
+    assert_int_equal(out.actions[0].group_id, groups[1].group_id);
+}
+
 static void leaders_stay_while_a_node_is_unreachable(void **state) {
     (void)state;
     for (uint32_t i = 0; i < 6; i++)
@@ -162,6 +172,7 @@ int test_leaders(void) {
     const struct CMUnitTest tests[] = {
         TEST(leaders_spread_after_a_restart),
         TEST(leaders_are_spread_by_load),
+        TEST(the_system_group_stays_if_another_group_can_move),
         TEST(leaders_stay_while_a_node_is_unreachable),
         TEST(leaders_stay_off_a_node_that_has_just_started),
         TEST(leaders_stay_when_a_link_is_cut),
