@@ -15,8 +15,9 @@
  * outstanding or queued, although a single frame always fits. Further sends fail immediately with
  * TC_EBUSY.
  *
- * Heartbeats queue behind the message that is being written. A payload that takes longer than
- * silence_ms to transmit therefore ends the stream, so send bulk data in pieces.
+ * A stream with traffic in both directions sends no heartbeats. Heartbeats queue behind the message
+ * that is being written. A payload that takes longer than silence_ms to transmit therefore ends the
+ * stream, so send bulk data in pieces.
  *
  * If rpc_peer_request returns TC_OK, its callback runs exactly once, with one of these results:
  *   from_peer is true   the server responded; err and payload are the server's

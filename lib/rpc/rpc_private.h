@@ -127,9 +127,6 @@ struct rpc {
 #define RPC__COUNT(rpc, field, n) __atomic_fetch_add(&(rpc)->stats.field, (n), __ATOMIC_RELAXED)
 
 uint64_t rpc__now_ns(void);
-/* Return the first multiple of the period after now_ns. Periodic work that is due at such times
- * shares its wake-ups with other work, also with that of other daemons on the machine. */
-uint64_t rpc__next_multiple_ns(uint64_t now_ns, uint32_t period_ms);
 __attribute__((format(printf, 3, 4))) void rpc__log(struct rpc *rpc, tc_err err, const char *fmt,
                                                     ...);
 /* Return a grpc_slice that points to `text`, which must outlive the slice. */

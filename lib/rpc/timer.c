@@ -12,11 +12,6 @@ uint64_t rpc__now_ns(void) {
     return posix_mono_ns();
 }
 
-uint64_t rpc__next_multiple_ns(uint64_t now_ns, uint32_t period_ms) {
-    uint64_t period_ns = (uint64_t)period_ms * 1000000U;
-    return (now_ns / period_ns + 1) * period_ns;
-}
-
 static struct rpc__timer *timer_of(struct tc_list *link) {
     return TC_CONTAINER(link, struct rpc__timer, link);
 }

@@ -1,6 +1,7 @@
 #include "shell_probe.h"
 
 #include "base/assert.h"
+#include "base/period.h"
 #include "engine/system/system.h"
 #include "shell_request.h"
 #include "sigv4/sigv4.h"
@@ -177,8 +178,7 @@ static uint64_t run_probe(void *user, void **entries, size_t count, uint64_t now
     roll_window(p, now_ns);
     probe_once(p);
     tc_arena_reset(&p->arena);
-    uint64_t interval_ns = p->config.options->interval_ms * 1000000U;
-    return (now_ns / interval_ns + 1) * interval_ns;
+    return period_next_ns(now_ns, p->config.options->interval_ms);
 }
 
 /* Prometheus computes rates between two exports, so each counter must be exported as 0 before its

@@ -2,6 +2,7 @@
 #include "memds/shell_private.h"
 
 #include "base/assert.h"
+#include "base/period.h"
 #include "proto/common.pb-c.h"
 #include "proto/memds.pb-c.h"
 
@@ -128,7 +129,7 @@ static bool follow_list(struct shell *s, struct shell_peer *peer) {
 }
 
 static void begin_round(struct shell *s, struct shell_peer *peer, struct map_time now) {
-    peer->next_ns = now.ns + s->config.sync_interval_ms * UINT64_C(1000000);
+    peer->next_ns = period_next_ns(now.ns, s->config.sync_interval_ms);
     if (!follow_list(s, peer))
         return;
     if (daemon_peers_may_change(s->streams))

@@ -1,5 +1,6 @@
 #include "shell_serving.h"
 
+#include "base/minmax.h"
 #include "engine/system/system.h"
 
 #define MS_NS UINT64_C(1000000)
@@ -43,11 +44,14 @@ static void send_probe(struct serving *s, uint64_t now_ns) {
 static uint64_t run_serving(void *user, void **entries, size_t count, uint64_t now_ns) {
     struct serving *s = user;
     (void)entries, (void)count;
-    bool quiet = route_served_ns(s->route) + SERVING_QUIET_MS * MS_NS < now_ns;
-    if (quiet && !__atomic_load_n(&s->probing, __ATOMIC_ACQUIRE) && route_ready(s->route))
+    uint64_t served_ns = route_served_ns(s->route);
+    uint64_t quiet_ns = served_ns + SERVING_QUIET_MS * MS_NS;
+    if (quiet_ns < now_ns && !__atomic_load_n(&s->probing, __ATOMIC_ACQUIRE) &&
+        route_ready(s->route))
         send_probe(s, now_ns);
-    bool begins = route_served_ns(s->route) == 0; /* poll faster during startup */
-    return now_ns + (begins ? SERVING_STARTUP_POLL_MS : SERVING_POLL_MS) * MS_NS;
+    if (served_ns == 0)
+        return now_ns + SERVING_STARTUP_POLL_MS * MS_NS;
+    return max_u64(now_ns, quiet_ns) + SERVING_POLL_MS * MS_NS;
 }
 
 tc_err serving_start(struct serving *s, struct route *route) {

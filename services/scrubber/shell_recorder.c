@@ -155,7 +155,7 @@ static void update_age_gauge(const struct recorder *m) {
 
 static void *run_recorder_thread(void *user) {
     struct recorder *m = user;
-    while (stop_token_sleep(m->stop_token, m->config.options->restore_point_interval_ms)) {
+    while (stop_token_sleep_period(m->stop_token, m->config.options->restore_point_interval_ms)) {
         find_nodes(m);
         struct scrub_nodes nodes;
         uint64_t ms = query_nodes(m, &nodes);

@@ -1,6 +1,7 @@
 #include "daemon/rpc/stop_token.h"
 
 #include "base/assert.h"
+#include "base/period.h"
 #include "daemon/worker.h"
 #include "rpc/unary.h"
 
@@ -70,6 +71,11 @@ bool stop_token_sleep(struct stop_token *b, uint64_t ms) {
     bool stopping = b->stopping;
     pthread_mutex_unlock(&b->lock);
     return !stopping;
+}
+
+bool stop_token_sleep_period(struct stop_token *b, uint64_t period_ms) {
+    uint64_t now_ns = daemon_now_ns();
+    return stop_token_sleep(b, (period_next_ns(now_ns, period_ms) - now_ns) / 1000000 + 1);
 }
 
 static void call_free(struct call *c) {

@@ -26,6 +26,8 @@ void stop_token_stop(struct stop_token *b);
 /* Sleep for ms milliseconds. If stop_token_stop has been called, the sleep ends early and returns
  * false. */
 bool stop_token_sleep(struct stop_token *b, uint64_t ms);
+/* Like stop_token_sleep, until the next multiple of the period (base/period.h). */
+bool stop_token_sleep_period(struct stop_token *b, uint64_t period_ms);
 
 /* Make a unary call and append its response to ret_reply. Returns TC_ECLOSED after stop_token_stop;
  * for other errors see rpc/unary.h. */

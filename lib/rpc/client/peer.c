@@ -1,6 +1,7 @@
 #include "rpc/client/peer_private.h"
 
 #include "base/minmax.h"
+#include "base/period.h"
 #include "proto/common.pb-c.h"
 
 #include <stdio.h>
@@ -37,7 +38,7 @@ void rpc__peer_up(struct rpc_peer *p, struct rpc__session *s) {
     p->state = RPC_PEER_UP;
     p->failures = 0;
     p->problem[0] = p->logged[0] = '\0';
-    p->heartbeat_ns = rpc__next_multiple_ns(rpc__now_ns(), p->config.heartbeat_ms);
+    p->heartbeat_ns = period_next_ns(rpc__now_ns(), p->config.heartbeat_ms);
     RPC__COUNT(p->rpc, reconnects, p->was_up);
     p->was_up = true;
     s->stream.open = true;
@@ -94,6 +95,13 @@ static void send_heartbeat_unlock(struct rpc_peer *p, uint64_t now_ns) {
     rpc__stream_flush_unlock(&s->stream);
 }
 
+/* Messages that have just passed in both directions show both ends that the stream works. */
+static bool has_recent_traffic(const struct rpc_peer *p, uint64_t now_ns) {
+    const struct rpc__stream *s = &p->session->stream;
+    uint64_t recent_ns = (uint64_t)p->config.heartbeat_ms * 1000000U / 4;
+    return now_ns < min_u64(s->last_sent_ns, s->last_received_ns) + recent_ns;
+}
+
 /* Send a heartbeat if one is due, and enforce the receive and connect timeouts. Returns the time of
  * the next check. */
 static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
@@ -120,9 +128,9 @@ static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
     }
     bool beat = now_ns >= p->heartbeat_ns;
     if (beat)
-        p->heartbeat_ns = rpc__next_multiple_ns(now_ns, p->config.heartbeat_ms);
+        p->heartbeat_ns = period_next_ns(now_ns, p->config.heartbeat_ms);
     uint64_t next_ns = p->heartbeat_ns;
-    if (beat)
+    if (beat && !has_recent_traffic(p, now_ns))
         send_heartbeat_unlock(p, now_ns);
     else
         pthread_mutex_unlock(&p->lock);

@@ -1,6 +1,7 @@
 #include "rpc/message.h"
 #include "rpc/server/server_private.h"
 
+#include "base/period.h"
 #include "proto/common.pb-c.h"
 
 #include <grpc/byte_buffer.h>
@@ -193,8 +194,7 @@ static uint64_t on_timer(struct rpc__timer *t, uint64_t now_ns) {
     if (over)
         return 0;
     if (now_ns < due_ns) { /* check a little early if other timers are due then */
-        uint64_t shared_ns =
-            rpc__next_multiple_ns(due_ns, SHARED_MS) - SHARED_MS * UINT64_C(1000000);
+        uint64_t shared_ns = period_next_ns(due_ns, SHARED_MS) - SHARED_MS * UINT64_C(1000000);
         return shared_ns > now_ns ? shared_ns : due_ns;
     }
     rpc__stream_cancel(&c->stream, GRPC_STATUS_CANCELLED, "idle timeout");

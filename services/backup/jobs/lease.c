@@ -208,7 +208,7 @@ void *jobs__keeper_thread(void *user) {
     struct jobs *keeper = user;
     struct tc_map versions = {0};
     uint64_t swept_ms = jobs__mono_ms();
-    while (stop_token_sleep(keeper->stop_token, RENEW_MS)) {
+    while (stop_token_sleep_period(keeper->stop_token, RENEW_MS)) {
         struct tc_arena arena = {0};
         tc_arena_init(&arena, JOBS_ARENA_BYTES);
         renew_all(keeper, &arena);

@@ -13,6 +13,8 @@
 
 enum {
     TICK_MS = 200,
+    IDLE_TICK_MS = 1000,
+    IDLE_AFTER_MS = 10000,  /* without a job */
     RECENT_MS = 5000,       /* age of the records that count as new */
     REGISTRATION_MS = 5000, /* interval between checks of the registration */
     FALLBACK_MS = 1000,     /* that interval while a scrubber runs the jobs */
@@ -32,12 +34,18 @@ static const struct {
 struct scan {
     struct jobs *jobs;
     bool enabled;
-    bool decided; /* enabled reflects a registration that was read */
-    bool missed;  /* an earlier check found no registration */
+    bool decided;     /* enabled reflects a registration that was read */
+    bool missed;      /* an earlier check found no registration */
+    uint64_t idle_ms; /* from this time on, the thread wakes only every IDLE_TICK_MS */
     uint64_t registration_due_ms;
     uint64_t recent_due_ms[JOB_KINDS], full_due_ms[JOB_KINDS];
     uint64_t covered_ms[JOB_KINDS]; /* wall clock at the start of the latest scan */
 };
+
+/* Intervals count from the start of a tick, so that jitter never postpones work by a whole tick. */
+static uint64_t tick_start_ms(void) {
+    return jobs__mono_ms() / TICK_MS * TICK_MS;
+}
 
 /* ---- whether this process runs jobs */
 
@@ -80,7 +88,7 @@ static tc_err check_registration(struct scan *s, struct tc_arena *arena) {
     s->decided = true;
     s->enabled = enabled;
     s->registration_due_ms =
-        jobs__mono_ms() + (role == JOBS_FALLBACK && enabled ? FALLBACK_MS : REGISTRATION_MS);
+        tick_start_ms() + (role == JOBS_FALLBACK && enabled ? FALLBACK_MS : REGISTRATION_MS);
     pthread_mutex_lock(&j->runner->lock);
     j->runner->enabled = enabled;
     if (!enabled)
@@ -107,7 +115,7 @@ static void enqueue_if_needed(struct jobs *j, enum job_kind kind,
 static tc_err scan_kind(struct scan *s, enum job_kind kind, struct tc_arena *arena) {
     struct jobs *j = s->jobs;
     struct catalog_records found = {0};
-    uint64_t now_ms = jobs__mono_ms(), wall_ms = jobs__now_ms(j);
+    uint64_t now_ms = tick_start_ms(), wall_ms = jobs__now_ms(j);
     bool full = now_ms >= s->full_due_ms[kind];
     char first[32] = "";
     if (!full && (intervals[kind].recent_ms == 0 || now_ms < s->recent_due_ms[kind]))
@@ -122,8 +130,8 @@ static tc_err scan_kind(struct scan *s, enum job_kind kind, struct tc_arena *are
     s->covered_ms[kind] = wall_ms;
     s->recent_due_ms[kind] = now_ms + intervals[kind].recent_ms;
     if (full)
-        s->full_due_ms[kind] =
-            now_ms + intervals[kind].full_ms + found.count * intervals[kind].per_record_ms;
+        s->full_due_ms[kind] = now_ms + intervals[kind].full_ms +
+                               found.count * intervals[kind].per_record_ms / TICK_MS * TICK_MS;
     return TC_OK;
 }
 
@@ -140,11 +148,16 @@ static tc_err scan_once(struct scan *s, struct tc_arena *arena) {
     return first;
 }
 
+static uint64_t tick_ms(const struct scan *s) {
+    if (s->decided && !s->enabled)
+        return REGISTRATION_MS;
+    return jobs__mono_ms() < s->idle_ms ? TICK_MS : IDLE_TICK_MS;
+}
+
 void *jobs__scan_thread(void *scanner) {
-    struct scan s = {.jobs = scanner};
+    struct scan s = {.jobs = scanner, .idle_ms = jobs__mono_ms() + IDLE_AFTER_MS};
     struct job_runner *r = s.jobs->runner;
-    uint64_t wait_ms = 0;
-    while (stop_token_sleep(s.jobs->stop_token, wait_ms)) {
+    do {
         struct tc_arena arena = {0};
         tc_arena_init(&arena, JOBS_ARENA_BYTES);
         tc_err err = scan_once(&s, &arena);
@@ -153,9 +166,10 @@ void *jobs__scan_thread(void *scanner) {
         r->scan_err = err;
         if (err == TC_OK)
             r->scanned_ms = jobs__mono_ms();
+        if (err != TC_OK || r->queue.jobs.count > 0)
+            s.idle_ms = jobs__mono_ms() + IDLE_AFTER_MS;
         jobs__wake(r);
         pthread_mutex_unlock(&r->lock);
-        wait_ms = s.decided && !s.enabled ? REGISTRATION_MS : TICK_MS;
-    }
+    } while (stop_token_sleep_period(s.jobs->stop_token, tick_ms(&s)));
     return NULL;
 }
