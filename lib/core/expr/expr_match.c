@@ -102,21 +102,6 @@ static bool begins_with(const struct operand *a, const struct operand *b) {
     return (type == ITEM_S || type == ITEM_B) && tc_slice_has_prefix(a->value.body, b->value.body);
 }
 
-static bool has_substring(struct tc_slice text, struct tc_slice part) {
-    if (part.len == 0)
-        return true;
-    while (text.len >= part.len) {
-        const uint8_t *at = memchr(text.data, part.data[0], text.len - part.len + 1);
-        if (at == NULL)
-            return false;
-        text = tc_slice_from(text, (size_t)(at - text.data));
-        if (tc_slice_has_prefix(text, part))
-            return true;
-        text = tc_slice_from(text, 1);
-    }
-    return false;
-}
-
 static bool has_element(struct item_value container, const struct item_value *wanted) {
     struct item_iter it = item_value_iter(container);
     struct item_value element;
@@ -131,7 +116,7 @@ static bool operand_contains(const struct operand *a, const struct operand *b) {
         return false;
     enum item_type type = a->value.type;
     if (type == ITEM_S || type == ITEM_B)
-        return b->value.type == type && has_substring(a->value.body, b->value.body);
+        return b->value.type == type && expr__has_substring(a->value.body, b->value.body);
     if (type != ITEM_L && !expr__is_set(type))
         return false;
     return has_element(a->value, &b->value);

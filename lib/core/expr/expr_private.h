@@ -306,4 +306,7 @@ tc_err expr__eval_fail(struct expr_eval *e, const char *text);
 /* Returns TC_ETYPE. */
 tc_err expr__eval_fail_type(struct expr_eval *e);
 
+/* Return true if `part` occurs in `text`. The time is linear in their lengths. */
+bool expr__has_substring(struct tc_slice text, struct tc_slice part);
+
 #endif

@@ -1,8 +1,11 @@
 /* Tests the result of each operator and function on one item. */
 #include "notation.h"
 
+#include "core/expr/expr_private.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -230,9 +233,44 @@ static void referenced_attributes_are_found(void **state) {
     request_deinit(&r);
 }
 
+/* Return the nth of all strings over the first `letters` letters, shortest first. */
+static struct tc_slice nth_string(uint32_t n, uint32_t letters, uint8_t out[32]) {
+    size_t len = 0;
+    for (; n > 0; n = (n - 1) / letters)
+        out[len++] = (uint8_t)('a' + (n - 1) % letters);
+    return tc_slice(out, len);
+}
+
+static void substrings_are_found_as_by_memmem(void **state) {
+    (void)state;
+    uint8_t a[32], b[32];
+    for (uint32_t letters = 2; letters <= 3; letters++)
+        for (uint32_t i = 0; i < 10000; i++)
+            for (uint32_t k = 0; k < 400; k++) {
+                struct tc_slice text = nth_string(i, letters, a), part = nth_string(k, letters, b);
+                assert_int_equal(expr__has_substring(text, part),
+                                 memmem(a, text.len, b, part.len) != NULL);
+            }
+}
+
+/* A quadratic search needs many seconds for this, and a linear one a few milliseconds. */
+static void repetitive_strings_are_searched_in_linear_time(void **state) {
+    (void)state;
+    static uint8_t text[1 << 20], part[1 << 19];
+    const clock_t start = clock();
+    for (size_t at = 0; at < sizeof part; at += sizeof part / 2 - 1) {
+        part[at] = 1;
+        assert_false(expr__has_substring(tc_slice(text, sizeof text), tc_slice(part, sizeof part)));
+        part[at] = 0;
+    }
+    assert_true(clock() - start < 2 * CLOCKS_PER_SEC);
+}
+
 int condition_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_operator_and_function),
+        cmocka_unit_test(substrings_are_found_as_by_memmem),
+        cmocka_unit_test(repetitive_strings_are_searched_in_linear_time),
         cmocka_unit_test(a_missing_item_has_no_attributes),
         cmocka_unit_test(referenced_attributes_are_found),
         cmocka_unit_test(nested_attribute_names_are_visited),
