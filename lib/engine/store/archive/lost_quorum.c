@@ -7,6 +7,7 @@
 #include "engine/store/archive/restore.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
+#include "engine/store/group/log_fetch.h"
 #include "engine/store/group/members.h"
 #include "engine/store/lost_quorum_text.h"
 #include "engine/store/rollback/rollback.h"
@@ -118,8 +119,10 @@ static bool is_cut_off(const struct replica *r) {
 static uint64_t write_ns(struct replica *r, const struct paxos_entry *e) {
     struct tc_blob *body = NULL;
     struct entry_write w = {.hlc_ns = 0};
-    if (e->type != PAXOS_WRITE || (e->flags & PAXOS_FAULTY) ||
-        store__log_body(r, e, &body) != TC_OK)
+    if (e->type != PAXOS_WRITE || (e->flags & PAXOS_FAULTY))
+        return 0;
+    r->store->reading.excused_reads += !store__log_has_body(r, e);
+    if (store__log_body(r, e, &body) != TC_OK)
         return 0;
     if (entry_write_decode(tc_blob_slice(body), &w) != TC_OK)
         w.hlc_ns = 0;

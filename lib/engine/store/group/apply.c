@@ -130,12 +130,19 @@ static tc_err apply_body(struct replica *r, const struct paxos_entry *e, struct 
     return TC_ECORRUPT; /* only a newer release could have written these */
 }
 
+/* Return true if the entry's body has to be read from the disk first, and start that read. */
+static bool waits_for_body(struct replica *r, const struct paxos_entry *e,
+                           enum store_fetch_user user) {
+    if (store__log_has_body(r, e))
+        return false;
+    store__log_fetch(r, user, e->index);
+    return true;
+}
+
 static tc_err apply_entry(struct replica *r, const struct paxos_entry *e) {
     struct tc_blob *body = NULL;
-    if (!store__log_has_body(r, e)) {
-        store__log_fetch(r, STORE_FETCH_APPLY, e->index);
+    if (waits_for_body(r, e, STORE_FETCH_APPLY))
         return TC_EPENDING;
-    }
     if (store__log_body(r, e, &body) != TC_OK)
         return TC_EUNAVAILABLE; /* applied after it is repaired from a peer */
     tc_err err = apply_body(r, e, tc_blob_slice(body));
@@ -206,6 +213,8 @@ static void apply_entries(struct replica *r, const struct store_attempt *attempt
 void store__apply(struct replica *r) {
     if (r->data.applied.index >= r->group.committed || store__task_waits(r, STORE_TASK_APPLY))
         return;
+    if (store__log_is_fetching(r, STORE_FETCH_IDS))
+        return; /* request ids are recorded in log order */
     uint64_t reads = btree_pool_stats(r->store->trees).deferred_reads;
     struct store_attempt attempt = store__task_begin(r, STORE_TASK_APPLY);
     apply_entries(r, &attempt);
@@ -282,16 +291,20 @@ void store__apply_load_request_ids(struct replica *r) {
         const struct paxos_entry *e = paxos_entry_at(r->paxos, r->group.ids_loaded + 1);
         if (e == NULL)
             return; /* the log after a snapshot has not arrived yet */
+        if (e->type == PAXOS_WRITE && waits_for_body(r, e, STORE_FETCH_IDS))
+            return;
         load_request_id(r, e);
         r->group.ids_loaded++;
     }
+    store__log_fetch_release(r, STORE_FETCH_IDS, r->group.ids_loaded);
 }
 
 static void follow_entry(struct replica *r, const struct paxos_entry *e, bool *ret_stop) {
     struct tc_blob *body = NULL;
     if (e->type != PAXOS_CONF)
         return;
-    tc_err err = store__log_body(r, e, &body);
+    tc_err err =
+        waits_for_body(r, e, STORE_FETCH_APPLY) ? TC_EPENDING : store__log_body(r, e, &body);
     if (err == TC_OK)
         err = store__members_apply(r, tc_blob_slice(body));
     tc_blob_unref(body);

@@ -22,7 +22,7 @@ void store__apply_prefetch(struct replica *r);
 void store__apply_add_pending(struct replica *r, uint64_t index, struct tc_blob *body);
 /* Load request ids and hybrid times from the committed log entries whose changes arrived in a
  * snapshot. The replica never applied those entries itself, but it needs their ids and times before
- * it can lead. */
+ * it can lead. While they are being fetched from the disk, no later entry is applied. */
 void store__apply_load_request_ids(struct replica *r);
 /* On a replica that has no B-tree, advance the applied position past the committed entries. Does
  * nothing on other replicas. */

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/minmax.h"
 #include "base/probe.h"
 #include "core/support/support.h"
 #include "engine/store/group/apply.h"
@@ -144,7 +145,9 @@ tc_err store__group_step(struct replica *r, struct paxos_event *ev) {
 
 void store__group_continue(struct replica *r) {
     bool applies = r->state == REPLICA_OK && !r->data.stalled;
-    if ((applies || r->status.log_only) && r->data.applied.index < r->group.committed)
+    bool lacks_ids = r->group.ids_loaded < min_u64(r->data.applied.index, r->group.committed);
+    if (lacks_ids ||
+        ((applies || r->status.log_only) && r->data.applied.index < r->group.committed))
         apply_and_report(r);
 }
 

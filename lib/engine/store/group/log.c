@@ -229,6 +229,7 @@ tc_err store__log_body(struct replica *r, const struct paxos_entry *e, struct tc
         *ret_body = tc_blob_new(0);
         return TC_OK;
     }
+    r->store->reading.blocking_log_reads += !store__log_has_body(r, e);
     tc_err err = read_body(r, e, ret_body);
     if (err != TC_OK)
         note_unreadable(r, e, err);

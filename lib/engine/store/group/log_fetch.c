@@ -102,10 +102,15 @@ static void end_fetch(struct store *s, struct store_job *j) {
     s->hooks->log_fetched(f->r, f->user);
 }
 
+bool store__log_is_fetching(const struct replica *r, enum store_fetch_user user) {
+    const struct store_fetch *f = r->group.log.fetches[user];
+    return f && f->state != FETCH_ENDED;
+}
+
 void store__log_fetch(struct replica *r, enum store_fetch_user user, uint64_t first) {
     struct store *s = r->store;
     struct store_fetch *f = r->group.log.fetches[user];
-    if (f && f->state != FETCH_ENDED)
+    if (store__log_is_fetching(r, user))
         return;
     if (f)
         fetch_free(f);

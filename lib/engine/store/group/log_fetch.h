@@ -18,6 +18,8 @@ bool store__log_has_body(const struct replica *r, const struct paxos_entry *e);
  * least one, unless the user's previous fetch is still under way. The hook `log_fetched` reports
  * the end. */
 void store__log_fetch(struct replica *r, enum store_fetch_user user, uint64_t first);
+/* Return true if the user's fetch is queued or running. */
+bool store__log_is_fetching(const struct replica *r, enum store_fetch_user user);
 /* Return the entry's body if a window has it, otherwise NULL. The body is borrowed. */
 struct tc_blob *store__log_fetched(const struct replica *r, const struct paxos_entry *e);
 /* Free the user's window if it ends at or before `index`. */

@@ -39,7 +39,7 @@ static void on_task_ready(struct replica *r, enum store_task task) {
 
 static void on_log_fetched(struct replica *r, enum store_fetch_user user) {
     store__schedule_touch(r, store__now_ns(r->store));
-    if (user == STORE_FETCH_APPLY)
+    if (user == STORE_FETCH_APPLY || user == STORE_FETCH_IDS)
         store__group_continue(r);
     else if (user == STORE_FETCH_SEND)
         store__send_postponed(r);

@@ -170,7 +170,7 @@ tc_err store_open(const struct store_env *env, const char *dir, const struct sto
         store_close(s);
         return err;
     }
-    s->reading.excused_reads = btree_pool_stats(s->trees).blocking_reads;
+    s->reading.excused_reads = store_reads(s).blocking;
     *ret_store = s;
     return TC_OK;
 }

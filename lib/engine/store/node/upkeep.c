@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
+#include "engine/store/group/log_fetch.h"
 #include "engine/store/heal/heal.h"
 #include "engine/store/index/expire.h"
 #include "engine/store/index/outbox.h"
@@ -37,6 +38,8 @@ static uint64_t trim_target(const struct replica *r) {
     uint64_t at = paxos_trim_max(r->paxos);
     if (!r->status.log_only)
         at = min_u64(at, r->data.checkpoint.durable);
+    if (store__log_is_fetching(r, STORE_FETCH_IDS) || store__log_is_fetching(r, STORE_FETCH_APPLY))
+        at = min_u64(at, r->group.ids_loaded);
     uint64_t oldest = store_dedup_oldest_index(&r->data.dedup);
     at = min_u64(at, oldest > 0 ? oldest - 1 : 0);
     return min_u64(at, store__snapshot_log_floor(r));

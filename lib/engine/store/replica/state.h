@@ -50,8 +50,8 @@ struct store_reading {
     struct store_suspended *spare;
     size_t view_count;
     size_t view_bytes;
-    uint64_t excused_reads; /* blocking reads that were not made while serving, but by recovery or a
-                               test */
+    uint64_t blocking_log_reads; /* entries that were read from the disk without trying a fetch */
+    uint64_t excused_reads;      /* blocking reads by recovery, `tercet recover` or a test */
 };
 
 struct replica_data {

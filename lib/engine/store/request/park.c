@@ -224,5 +224,6 @@ struct store_reads store_reads(const struct store *s) {
     return (struct store_reads){.running = p.running_reads + s->group.fetches.running_count,
                                 .queued = p.queued_reads,
                                 .parked = s->request.parked_count,
-                                .blocking = p.blocking_reads - s->reading.excused_reads};
+                                .blocking = p.blocking_reads + s->reading.blocking_log_reads -
+                                            s->reading.excused_reads};
 }

@@ -37,6 +37,7 @@ enum store_fetch_user {
     STORE_FETCH_SEND,
     STORE_FETCH_ARCHIVE,
     STORE_FETCH_TIME, /* of the oldest unarchived entry */
+    STORE_FETCH_IDS,  /* request ids of entries that the replica did not apply itself */
     STORE_FETCH_USERS,
 };
 

@@ -137,6 +137,31 @@ static void follower_catches_up_from_fetched_entries(void **state) {
     assert_true(counters->log_reads > 0 && counters->snapshots_sent == 0);
 }
 
+/* The follower gets the entries that its snapshot covers only afterwards. */
+static void request_ids_of_a_snapshot_are_fetched_before_trimming(void **state) {
+    struct cluster *c = *state;
+    int leader = cluster_wait_leader(c), follower = (leader + 1) % NODES;
+    struct node *n = &c->nodes[follower];
+    const struct replica *r = replica_on(c, follower);
+    n->cut = true;
+    for (int i = 0; i < 300; i++)
+        cluster_put(c, i, "old");
+    cluster_run(c, 33000); /* request ids expire, and the log is trimmed */
+    for (int i = 0; i < 600; i++)
+        cluster_put(c, i, "recent");
+    cluster_run(c, CHECKPOINT_MS);
+    n->reads_hang = true;
+    n->cut = false;
+    cluster_run(c, 3000);
+    cluster_put(c, 1, "after the snapshot");
+    cluster_run(c, 3000);
+    assert_int_equal(n->store->counters.snapshots_installed, 1);
+    assert_true(r->data.dedup.count < 600);
+    n->reads_hang = false;
+    cluster_assert_equal(c);
+    assert_int_equal(r->data.dedup.count, 601);
+}
+
 /* ---- scans */
 
 static uint64_t start_scan(struct cluster *c, Tercet__Pb__RangeRequest *req) {
@@ -253,6 +278,7 @@ int read_tests(void) {
         TEST(deleting_a_replica_ends_its_parked_requests),
         TEST(follower_applies_no_part_of_an_entry_that_waits),
         TEST(follower_catches_up_from_fetched_entries),
+        TEST(request_ids_of_a_snapshot_are_fetched_before_trimming),
         TEST(paused_scan_sees_one_state),
         TEST(paused_index_scan_fetches_items_of_the_same_state),
         TEST(scan_ends_its_page_when_too_much_changes),
