@@ -1,6 +1,7 @@
 #include "engine/wal/fetch.h"
 
 #include "base/assert.h"
+#include "base/buf.h"
 #include "base/probe.h"
 #include "engine/wal/private.h"
 
@@ -12,15 +13,15 @@ enum {
 
 struct fetched {
     struct wal_item item; /* owns a reference to the body */
-    uint32_t seq;         /* of its segment */
-    bool wanted;          /* it has to be read from the disk */
+    uint64_t group_id;
+    uint32_t seq; /* of its segment */
+    bool wanted;  /* it has to be read from the disk */
     bool damaged;
 };
 
 struct wal_fetch {
     struct tc_fs *fs;
     char dir[TC_FS_PATH_MAX];
-    uint64_t group_id;
     size_t count;
     struct fetched entries[];
 };
@@ -39,6 +40,15 @@ bool wal_read_blocks(const struct wal *w, uint64_t group_id, uint64_t idx) {
     return item && is_only_on_disk(item);
 }
 
+static struct wal_fetch *fetch_new(const struct wal *w, size_t count) {
+    struct wal_fetch *f = calloc(1, sizeof *f + count * sizeof f->entries[0]);
+    TC_ASSERT(f != NULL);
+    f->fs = w->fs;
+    memcpy(f->dir, w->dir, sizeof f->dir);
+    f->count = count;
+    return f;
+}
+
 struct wal_fetch *wal_fetch_new(const struct wal *w, uint64_t group_id, uint64_t first,
                                 uint64_t last, uint64_t bytes_max) {
     const struct wal_item *item;
@@ -47,15 +57,12 @@ struct wal_fetch *wal_fetch_new(const struct wal *w, uint64_t group_id, uint64_t
                              (item = find_item(w, group_id, first + count)) != NULL;
          count++)
         bytes += item->entry.body_len;
-    struct wal_fetch *f = calloc(1, sizeof *f + count * sizeof f->entries[0]);
-    TC_ASSERT(f != NULL && count > 0);
-    f->fs = w->fs;
-    memcpy(f->dir, w->dir, sizeof f->dir);
-    f->group_id = group_id;
-    f->count = count;
+    TC_ASSERT(count > 0);
+    struct wal_fetch *f = fetch_new(w, count);
     for (size_t i = 0; i < count; i++) {
         struct fetched *e = &f->entries[i];
         e->item = *find_item(w, group_id, first + i);
+        e->group_id = group_id;
         e->wanted = is_only_on_disk(&e->item);
         if (e->wanted)
             e->seq = w->slots[e->item.place.slot].seq;
@@ -63,6 +70,53 @@ struct wal_fetch *wal_fetch_new(const struct wal *w, uint64_t group_id, uint64_t
             (void)tc_blob_ref(e->item.body);
     }
     return f;
+}
+
+/* ---- the oldest segment */
+
+static int by_lsn(const void *a, const void *b) {
+    const struct fetched *x = a, *y = b;
+    return (x->item.entry.lsn > y->item.entry.lsn) - (x->item.entry.lsn < y->item.entry.lsn);
+}
+
+/* Append a struct fetched for each entry that has to be read, in the order of copying. */
+static void list_oldest(const struct wal *w, uint64_t bytes_max, struct tc_buf *out) {
+    const uint32_t slot = wal__slot_to_empty(w);
+    if (slot == WAL_NOWHERE)
+        return;
+    size_t count = 0;
+    uint64_t *group_ids = wal__index_group_ids(&w->index, &count), bytes = 0;
+    for (size_t k = 0; k < count; k++) {
+        const struct wal_group_index *g = wal__index_group(&w->index, group_ids[k]);
+        for (size_t i = 0; i < g->count && bytes < bytes_max; i++) {
+            const struct wal_item *item = &g->items[g->head + i];
+            if (item->place.slot != slot || !is_only_on_disk(item))
+                continue;
+            const struct fetched e = {
+                .item = *item, .group_id = g->group_id, .seq = w->slots[slot].seq, .wanted = true};
+            tc_buf_append(out, &e, sizeof e);
+            bytes += wal__body_cost(item->entry.body_len);
+        }
+    }
+    free(group_ids);
+}
+
+/* In the order of the file, one read covers the entries of many groups. */
+struct wal_fetch *wal_fetch_oldest(const struct wal *w, uint64_t copy_max_bytes) {
+    struct tc_buf list = {0};
+    list_oldest(w, copy_max_bytes, &list);
+    struct wal_fetch *f = fetch_new(w, list.len / sizeof(struct fetched));
+    if (list.len > 0)
+        memcpy(f->entries, list.data, list.len);
+    tc_buf_deinit(&list);
+    qsort(f->entries, f->count, sizeof f->entries[0], by_lsn);
+    return f;
+}
+
+const struct wal_item *wal__fetched_item(const struct wal_fetch *f, const struct wal_item *item) {
+    const struct fetched key = {.item = *item};
+    const struct fetched *e = bsearch(&key, f->entries, f->count, sizeof key, by_lsn);
+    return e ? &e->item : NULL;
 }
 
 /* ---- on the reader thread */
@@ -86,8 +140,7 @@ static size_t span_count(const struct fetched *e, size_t count) {
     return n;
 }
 
-static bool read_span(const struct wal_fetch *f, struct tc_file *file, struct fetched *e,
-                      size_t count) {
+static bool read_span(struct tc_file *file, struct fetched *e, size_t count) {
     uint64_t from = record_start(e);
     size_t len = (size_t)(record_end(&e[count - 1]) - from);
     void *memory = aligned_alloc(WAL_BLOCK_BYTES, len);
@@ -95,7 +148,7 @@ static bool read_span(const struct wal_fetch *f, struct tc_file *file, struct fe
     bool read = tc_file_read_at(file, from, memory, len) == TC_OK;
     for (size_t i = 0; i < count; i++)
         e[i].damaged =
-            !read || !wal__copy_verified_body(f->group_id, &e[i].item, e[i].seq,
+            !read || !wal__copy_verified_body(e[i].group_id, &e[i].item, e[i].seq,
                                               tc_slice(memory, len), from, &e[i].item.body);
     free(memory);
     return read;
@@ -108,9 +161,9 @@ static void fetch_span(const struct wal_fetch *f, struct fetched *e, size_t coun
     wal__segment_path(f->dir, e->item.place.slot, path, sizeof path);
     if (tc_fs_open(f->fs, path, TC_FS_DIRECT | TC_FS_READ_ONLY, &file) != TC_OK)
         return;
-    if (!read_span(f, file, e, count)) /* the bad sector may belong to another record */
+    if (!read_span(file, e, count)) /* the bad sector may belong to another record */
         for (size_t i = 0; i < count; i++)
-            (void)read_span(f, file, &e[i], 1);
+            (void)read_span(file, &e[i], 1);
     tc_file_close(file);
 }
 
@@ -129,7 +182,8 @@ void wal_fetch_run(struct wal_fetch *f) {
 void wal_fetch_done(struct wal *w, const struct wal_fetch *f) {
     for (size_t i = 0; i < f->count; i++) {
         const struct wal_entry *e = &f->entries[i].item.entry;
-        struct wal_item *item = f->entries[i].damaged ? find_item(w, f->group_id, e->idx) : NULL;
+        struct wal_item *item =
+            f->entries[i].damaged ? find_item(w, f->entries[i].group_id, e->idx) : NULL;
         if (item == NULL || item->entry.lsn != e->lsn)
             continue;
         TC_PROBE("wal fetch finds a damaged record");

@@ -1,4 +1,4 @@
-/* Reads consecutive entries of one group on another thread, where wal_read would block.
+/* Reads entries on another thread, where wal_read would block.
  *
  * A fetch opens the segments itself and verifies each record as wal_read does, so the log may be
  * trimmed, truncated or reused in the meantime. wal_fetch_run may run on any thread. All other
@@ -26,5 +26,13 @@ bool wal_fetch_find(const struct wal_fetch *f, uint64_t idx, uint64_t chain,
                     struct tc_blob **ret_body);
 uint64_t wal_fetch_last(const struct wal_fetch *f);
 void wal_fetch_free(struct wal_fetch *f);
+
+/* Prepare to read the entries that wal_copy_forward would read from the disk, which may be none.
+ * wal_fetch_find and wal_fetch_last do not apply to such a fetch. */
+struct wal_fetch *wal_fetch_oldest(const struct wal *w, uint64_t copy_max_bytes);
+/* Like wal_copy_forward, after wal_fetch_done. Entries that are neither cached nor part of the
+ * fetch are left for the next call. This reads only if the fetch could not open the segment. */
+TC_MUST_USE tc_err wal_copy_fetched(struct wal *w, const struct wal_fetch *f,
+                                    uint64_t copy_max_bytes);
 
 #endif

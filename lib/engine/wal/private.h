@@ -165,6 +165,13 @@ struct wal_slot *wal__current(struct wal *w);
 void wal__released(void *user, struct wal_place place, const struct wal_state_item *state);
 void wal__occupied(void *user, struct wal_place place, const struct wal_state_item *state);
 void wal__reuse(struct wal *w);
+/* Return the oldest segment's slot, or WAL_NOWHERE if there is none or it still accepts appends. */
+uint32_t wal__slot_to_empty(const struct wal *w);
+
+/* fetch.c */
+struct wal_fetch;
+/* Return the copy of the item in a fetch from wal_fetch_oldest, or NULL. */
+const struct wal_item *wal__fetched_item(const struct wal_fetch *f, const struct wal_item *item);
 
 /* read.c */
 /* Copy the item's body out of `bytes`, which starts at offset `from` of the segment with sequence

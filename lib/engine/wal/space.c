@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/probe.h"
+#include "engine/wal/fetch.h"
 
 #include <stdlib.h>
 
@@ -70,8 +71,7 @@ struct wal_space wal_space(const struct wal *w) {
     };
 }
 
-/* Return the oldest segment's slot, or WAL_NOWHERE if there is none or it still accepts appends. */
-static uint32_t slot_to_empty(const struct wal *w) {
+uint32_t wal__slot_to_empty(const struct wal *w) {
     bool only_current = w->order_count == 1 && w->has_current;
     return w->order_count == 0 || only_current ? WAL_NOWHERE : w->order[0];
 }
@@ -87,7 +87,7 @@ static bool group_has_records_in(const struct wal_group_index *g, uint32_t slot)
 }
 
 size_t wal_oldest_groups(const struct wal *w, uint64_t *group_ids, size_t max) {
-    uint32_t slot = slot_to_empty(w);
+    uint32_t slot = wal__slot_to_empty(w);
     if (slot == WAL_NOWHERE)
         return 0;
     size_t all = 0;
@@ -101,7 +101,7 @@ size_t wal_oldest_groups(const struct wal *w, uint64_t *group_ids, size_t max) {
 }
 
 bool wal_trim_clears_oldest(const struct wal *w, uint64_t group_id, uint64_t idx) {
-    uint32_t slot = slot_to_empty(w);
+    uint32_t slot = wal__slot_to_empty(w);
     struct wal_group_index *g = slot == WAL_NOWHERE ? NULL : wal__index_group(&w->index, group_id);
     if (g == NULL || g->count == 0)
         return false;
@@ -132,9 +132,11 @@ static tc_err copy_states(struct wal *w, struct wal_group_index *g, uint32_t slo
     return TC_OK;
 }
 
-static tc_err copy_entry(struct wal *w, uint64_t group_id, const struct wal_entry *e) {
-    struct tc_blob *body = NULL;
-    TC_TRY(wal_read(w, group_id, e->idx, &body));
+static tc_err copy_entry(struct wal *w, uint64_t group_id, const struct wal_entry *e,
+                         const struct wal_item *fetched) {
+    struct tc_blob *body = fetched && fetched->body ? tc_blob_ref(fetched->body) : NULL;
+    if (body == NULL)
+        TC_TRY(wal_read(w, group_id, e->idx, &body));
     struct wal_record rec = {
         .group_id = group_id,
         .idx = e->idx,
@@ -151,7 +153,7 @@ static tc_err copy_entry(struct wal *w, uint64_t group_id, const struct wal_entr
 
 /* A damaged entry is not copied. It must stay, because only its frame still identifies it. */
 static tc_err copy_group(struct wal *w, struct wal_group_index *g, uint32_t slot,
-                         uint64_t *left_bytes) {
+                         const struct wal_fetch *f, uint64_t *left_bytes) {
     tc_err result = copy_states(w, g, slot);
     if (result != TC_OK)
         return result;
@@ -161,7 +163,10 @@ static tc_err copy_group(struct wal *w, struct wal_group_index *g, uint32_t slot
         if (item->place.slot != slot)
             continue;
         struct wal_entry e = item->entry;
-        tc_err err = e.faulty ? TC_ECORRUPT : copy_entry(w, g->group_id, &e);
+        const struct wal_item *fetched = f ? wal__fetched_item(f, item) : NULL;
+        if (f && fetched == NULL && wal_read_blocks(w, g->group_id, e.idx))
+            break;
+        tc_err err = e.faulty ? TC_ECORRUPT : copy_entry(w, g->group_id, &e, fetched);
         if (err == TC_ECORRUPT)
             result = TC_ECORRUPT;
         else if (err != TC_OK)
@@ -172,8 +177,8 @@ static tc_err copy_group(struct wal *w, struct wal_group_index *g, uint32_t slot
     return result;
 }
 
-tc_err wal_copy_forward(struct wal *w, uint64_t copy_max_bytes) {
-    uint32_t slot = slot_to_empty(w);
+tc_err wal_copy_fetched(struct wal *w, const struct wal_fetch *f, uint64_t copy_max_bytes) {
+    uint32_t slot = wal__slot_to_empty(w);
     if (slot == WAL_NOWHERE)
         return TC_OK;
     TC_PROBE("wal copies a segment's live records forward");
@@ -183,7 +188,7 @@ tc_err wal_copy_forward(struct wal *w, uint64_t copy_max_bytes) {
     uint64_t left = copy_max_bytes;
     for (size_t i = 0; i < count && left > 0; i++) {
         struct wal_group_index *g = wal__index_group(&w->index, group_ids[i]);
-        tc_err err = copy_group(w, g, slot, &left);
+        tc_err err = copy_group(w, g, slot, f, &left);
         if (err != TC_OK)
             result = err;
         if (err != TC_OK && err != TC_ECORRUPT)
@@ -193,8 +198,12 @@ tc_err wal_copy_forward(struct wal *w, uint64_t copy_max_bytes) {
     return result;
 }
 
+tc_err wal_copy_forward(struct wal *w, uint64_t copy_max_bytes) {
+    return wal_copy_fetched(w, NULL, copy_max_bytes);
+}
+
 bool wal_oldest_has_only_states(const struct wal *w) {
-    uint32_t slot = slot_to_empty(w);
+    uint32_t slot = wal__slot_to_empty(w);
     if (slot == WAL_NOWHERE)
         return false;
     const struct wal_slot *s = &w->slots[slot];

@@ -19,6 +19,7 @@ struct store_upkeep {
     uint64_t reclaim_ns; /* earliest time to reclaim log space again */
     uint64_t shrink_ns;  /* when the log next gives up the segments that it does not need */
     uint64_t prepare_ns; /* earliest time to create a log segment */
+    bool fetching;       /* the live entries of the oldest segment are being read */
     bool preparing;      /* a log segment is being created */
 };
 

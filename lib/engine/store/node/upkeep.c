@@ -18,6 +18,7 @@
 #include "engine/store/snapshot/checkpoint.h"
 #include "engine/store/snapshot/snapshot.h"
 #include "engine/store/txn/txn.h"
+#include "engine/wal/fetch.h"
 
 #include <stdlib.h>
 
@@ -147,12 +148,46 @@ static bool mostly_dead(const struct store *s) {
     return live < wal_space(s->wal).used_bytes / 2;
 }
 
-static void copy_forward(struct store *s) {
-    tc_err err = wal_copy_forward(s->wal, COPY_FORWARD_BYTES);
+static void handle_copy_result(struct store *s, tc_err err) {
     for (size_t i = 0; err == TC_ECORRUPT && i < s->replica_count; i++)
         store__log_find_unreadable(s->replicas[i]);
     if (err == TC_EIO)
         store__fail(s, "live log entries could not be copied out of the oldest segment");
+}
+
+struct copy_job {
+    struct store_job job;
+    struct wal_fetch *entries;
+};
+
+static void fetch_oldest(struct store_job *j) {
+    wal_fetch_run(TC_CONTAINER(j, struct copy_job, job)->entries);
+}
+
+static void copy_fetched(struct store *s, struct store_job *j) {
+    struct copy_job *c = TC_CONTAINER(j, struct copy_job, job);
+    s->upkeep.fetching = false;
+    if (!j->cancelled && !s->runtime.failed && wal_space(s->wal).pressure) {
+        wal_fetch_done(s->wal, c->entries);
+        handle_copy_result(s, wal_copy_fetched(s->wal, c->entries, COPY_FORWARD_BYTES));
+    }
+    wal_fetch_free(c->entries);
+    free(c);
+}
+
+static void copy_forward(struct store *s) {
+    if (wal_oldest_has_only_states(s->wal)) {
+        handle_copy_result(s, wal_copy_forward(s->wal, COPY_FORWARD_BYTES));
+        return;
+    }
+    if (s->upkeep.fetching)
+        return;
+    struct copy_job *c = malloc(sizeof *c);
+    TC_ASSERT(c != NULL);
+    *c = (struct copy_job){.job = {.run = fetch_oldest, .done = copy_fetched},
+                           .entries = wal_fetch_oldest(s->wal, COPY_FORWARD_BYTES)};
+    s->upkeep.fetching = true;
+    store__job_add(s, NULL, &c->job);
 }
 
 /* When the log is filling up, request checkpoints from the groups in its oldest segment, and

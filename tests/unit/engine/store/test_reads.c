@@ -162,6 +162,39 @@ static void request_ids_of_a_snapshot_are_fetched_before_trimming(void **state) 
     assert_int_equal(r->data.dedup.count, 601);
 }
 
+static void run_worker(struct store *s) {
+    for (struct store_job *j; (j = store_job_take(s)) != NULL; store_job_done(s, j))
+        store_job_run(j);
+}
+
+/* Every restart begins a segment, and the entries in the first one are too recent to trim. */
+static void nearly_full_log_is_read_by_a_job(void **state) {
+    struct cluster *c = *state;
+    int follower = (cluster_wait_leader(c) + 1) % NODES;
+    struct node *n = &c->nodes[follower];
+    uint64_t oldest = 0;
+    static char big[BIG_BYTES]; /* larger than the read-ahead buffer of the log */
+    memset(big, 'b', sizeof big - 1);
+    cluster_put(c, 2, big);
+    cluster_run(c, CHECKPOINT_MS);
+    while (!wal_space(n->store->wal).pressure) {
+        cluster_stop(c, follower, /* power_loss= */ false);
+        cluster_start(c, follower);
+        n->store->upkeep.reclaim_ns = UINT64_MAX;
+        cluster_put(c, 1, "value");
+        cluster_run(c, CHECKPOINT_MS);
+    }
+    assert_int_equal(wal_oldest_groups(n->store->wal, &oldest, 1), 1);
+    uint64_t reads = sim_fs_counters(n->fs)->reads;
+    n->store->upkeep.reclaim_ns = n->store->upkeep.next_ns = 0;
+    store_tick(n->store);
+    assert_int_equal(sim_fs_counters(n->fs)->reads, reads);
+    run_worker(n->store);
+    assert_int_equal(wal_oldest_groups(n->store->wal, &oldest, 1), 0);
+    cluster_assert_equal(c);
+    assert_false(wal_space(n->store->wal).pressure);
+}
+
 /* ---- scans */
 
 static uint64_t start_scan(struct cluster *c, Tercet__Pb__RangeRequest *req) {
@@ -279,6 +312,7 @@ int read_tests(void) {
         TEST(follower_applies_no_part_of_an_entry_that_waits),
         TEST(follower_catches_up_from_fetched_entries),
         TEST(request_ids_of_a_snapshot_are_fetched_before_trimming),
+        TEST(nearly_full_log_is_read_by_a_job),
         TEST(paused_scan_sees_one_state),
         TEST(paused_index_scan_fetches_items_of_the_same_state),
         TEST(scan_ends_its_page_when_too_much_changes),

@@ -1,6 +1,7 @@
 #include "model.h"
 
 #include "base/crc32c.h"
+#include "engine/wal/fetch.h"
 
 struct tc_blob *model_body(uint64_t seed, uint32_t len) {
     struct tc_blob *b = tc_blob_new(len);
@@ -109,6 +110,16 @@ static tc_err step_entry(struct model *m, struct wal *w, struct tc_prng *p, uint
     return model_append(m, w, &op);
 }
 
+/* The fetch covers only a part of what may be copied. */
+static tc_err fetch_and_copy(struct wal *w, uint64_t bytes) {
+    struct wal_fetch *f = wal_fetch_oldest(w, bytes / 2);
+    wal_fetch_run(f);
+    wal_fetch_done(w, f);
+    tc_err err = wal_copy_fetched(w, f, bytes);
+    wal_fetch_free(f);
+    return err;
+}
+
 static void step_trim(struct model *m, struct wal *w, struct tc_prng *p, uint64_t group_id) {
     struct model_group *g = &m->groups[group_id];
     uint64_t idx = g->last ? tc_prng_between(p, g->trimmed, g->last) : 0;
@@ -138,7 +149,8 @@ tc_err model_step(struct model *m, struct wal *w, struct tc_prng *p) {
         tc_err err = model_forget(m, w, group_id);
         return err == TC_ENOTFOUND ? TC_OK : err;
     }
-    tc_err err = wal_copy_forward(w, tc_prng_below(p, 20000));
+    uint64_t bytes = tc_prng_below(p, 20000);
+    tc_err err = bytes % 2 ? wal_copy_forward(w, bytes) : fetch_and_copy(w, bytes);
     return err == TC_ECORRUPT ? TC_OK : err;
 }
 
