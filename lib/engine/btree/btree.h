@@ -125,6 +125,9 @@ TC_MUST_USE tc_err btree_open(struct tc_fs *fs, const char *path, const struct b
 /* Close the tree, discarding changes since the last checkpoint. No checkpoint, snapshot,
  * verification or cursor may be in use, but deferred reads may be. NULL is a no-op. */
 void btree_close(struct btree *t);
+/* Move a tree that was opened in a shared pool, and not used since, to another. This does no I/O.
+ */
+void btree_set_pool(struct btree *t, struct btree_pool *pool);
 /* Replace the `user` pointer that was given in btree_opts. */
 void btree_set_user(struct btree *t, void *user);
 /* Unload the tree if it has not been read or written since the previous call. Unloading drops

@@ -72,6 +72,11 @@ static void drop_frames(struct btree *t, struct tc_list *list) {
         btree__frame_drop(t, TC_CONTAINER(list->next, struct btree_frame, link));
 }
 
+void btree_set_pool(struct btree *t, struct btree_pool *pool) {
+    TC_ASSERT(!t->pool_owned && t->file == NULL && t->sums == NULL);
+    t->pool = pool;
+}
+
 void btree_set_user(struct btree *t, void *user) {
     t->user = user;
 }

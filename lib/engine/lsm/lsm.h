@@ -51,6 +51,11 @@ enum {
  *            TC_ECORRUPT, TC_EIO, TC_EUNAVAILABLE */
 TC_MUST_USE tc_err lsm_open(struct tc_fs *fs, const char *path, const struct btree_opts *opts,
                             struct lsm **ret_tree);
+/* Like lsm_open for an existing tree, but on any thread, because opts->pool is not used yet. The
+ * pool's owner must call lsm_attach, which does no I/O, before any function but lsm_close. */
+TC_MUST_USE tc_err lsm_open_detached(struct tc_fs *fs, const char *path,
+                                     const struct btree_opts *opts, struct lsm **ret_tree);
+void lsm_attach(struct lsm *t, struct btree_pool *pool);
 /* As btree_close. No merge may be in progress either. */
 void lsm_close(struct lsm *t);
 /* Delete the files of a tree that is not open. A missing tree is not an error. A crash may leave

@@ -152,6 +152,23 @@ tc_err lsm_open(struct tc_fs *fs, const char *path, const struct btree_opts *opt
     return TC_OK;
 }
 
+tc_err lsm_open_detached(struct tc_fs *fs, const char *path, const struct btree_opts *opts,
+                         struct lsm **ret_tree) {
+    struct btree_opts detached = *opts;
+    detached.pool = NULL;
+    detached.create = false;
+    return lsm_open(fs, path, &detached, ret_tree);
+}
+
+void lsm_attach(struct lsm *t, struct btree_pool *pool) {
+    TC_ASSERT(t->pool_owned);
+    for (uint32_t i = 0; i < t->layer_count; i++)
+        btree_set_pool(t->layers[i]->tree, pool);
+    btree_pool_free(t->opts.pool);
+    t->opts.pool = pool;
+    t->pool_owned = false;
+}
+
 void lsm_close(struct lsm *t) {
     if (t == NULL)
         return;

@@ -188,8 +188,7 @@ static void copy_done(struct store *s, struct store_job *j) {
         return;
     }
     if (lives && b->err == TC_OK) {
-        b->opts.create = false;
-        b->err = lsm_open(b->fs, b->path, &b->opts, &h->tree);
+        h->tree = store__split_rows_take_tree(b);
         h->aux = b->aux;
     }
     tc_err err = b->err;

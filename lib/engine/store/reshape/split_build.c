@@ -56,13 +56,11 @@ static void handle_build_error(struct replica *c, struct replica *parent, tc_err
     } /* otherwise the disk is full, and the build is retried */
 }
 
-static tc_err open_built_tree(struct replica *c, const struct split_rows *b) {
-    struct btree_opts opts = store__replica_tree_opts(c, /* create= */ false);
-    TC_TRY(lsm_open(b->fs, b->path, &opts, &c->tree));
+static void adopt_built_tree(struct replica *c, struct split_rows *b) {
+    c->tree = store__split_rows_take_tree(b);
     c->data.aux = b->aux;
     if (c->data.aux.outbox_count > 0)
         TC_PROBE("index: a child of a split has rows that are pending");
-    return TC_OK;
 }
 
 static void build_done(struct store *s, struct store_job *j) {
@@ -76,7 +74,7 @@ static void build_done(struct store *s, struct store_job *j) {
     struct replica *c = j->r, *parent = b->sources[at].parent;
     tc_err err = b->err;
     if (!cancelled && err == TC_OK)
-        err = open_built_tree(c, b);
+        adopt_built_tree(c, b);
     store__split_rows_free(b);
     c->reshape.building = false;
     if (cancelled)

@@ -28,6 +28,8 @@ static void finish_copy(struct split_rows *b) {
     }
     b->err = lsm_load_finish(b->load, &stamp);
     b->load = NULL; /* freed either way */
+    if (b->err == TC_OK)
+        b->err = lsm_open_detached(b->fs, b->path, &b->opts, &b->tree);
     b->ended = true;
     tc_buf_deinit(&blob);
 }
@@ -190,7 +192,16 @@ struct split_rows *store__split_rows_new(struct store *s, const struct split_row
     return b;
 }
 
+struct lsm *store__split_rows_take_tree(struct split_rows *b) {
+    struct lsm *tree = b->tree;
+    TC_ASSERT(tree != NULL);
+    b->tree = NULL;
+    lsm_attach(tree, b->opts.pool);
+    return tree;
+}
+
 void store__split_rows_free(struct split_rows *b) {
+    lsm_close(b->tree);
     lsm_load_abort(b->load);
     for (size_t i = 0; i < b->source_count; i++) {
         struct replica *parent = b->sources[i].parent;

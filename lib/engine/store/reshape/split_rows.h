@@ -28,6 +28,7 @@ struct split_rows {
     bool global; /* the group belongs to a global index */
     struct tc_buf united;
     struct lsm_load *load;
+    struct lsm *tree; /* the finished tree, detached */
     struct tc_fs *fs;
     char path[TC_FS_PATH_MAX];
     struct btree_opts opts;
@@ -55,6 +56,8 @@ struct split_rows_to {
  * for a split. Returns NULL if too many checkpoints are pinned. */
 struct split_rows *store__split_rows_new(struct store *s, const struct split_rows_to *to,
                                          struct replica *left, struct replica *right);
+/* Return the open tree of a copy that has ended without an error. The caller closes it. */
+struct lsm *store__split_rows_take_tree(struct split_rows *b);
 void store__split_rows_free(struct split_rows *b);
 
 /* For mutation testing: return true if an enabled mutant drops this lock or outcome row instead of

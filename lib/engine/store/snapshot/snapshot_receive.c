@@ -58,6 +58,7 @@ struct load_job {
     struct tc_buf data;
     bool last;
     uint64_t sums_hash;
+    struct lsm *tree; /* the finished tree, detached */
     tc_err err;
 };
 
@@ -435,6 +436,8 @@ static void swap_run(struct store_job *j) {
                                 .blob = tc_buf_slice(&blob)};
     t->err = lsm_load_finish(t->incoming->load, &stamp);
     t->incoming->load = NULL; /* btree_load_finish always frees it */
+    if (t->err == TC_OK)
+        t->err = lsm_open_detached(t->fs, t->path, &t->opts, &t->tree);
     tc_buf_deinit(&blob);
 }
 
@@ -443,9 +446,10 @@ static void swap_done(struct store *s, struct store_job *j) {
     struct replica *r = j->r;
     r->snapshot.incoming->jobs_out--;
     tc_err err = j->cancelled ? TC_ECLOSED : t->err;
-    struct btree_opts opts = store__replica_tree_opts(r, /* create= */ false);
-    if (!j->cancelled && err == TC_OK)
-        err = lsm_open(s->env.fs, t->path, &opts, &r->tree);
+    if (err == TC_OK) {
+        r->tree = t->tree;
+        lsm_attach(r->tree, s->trees);
+    }
     load_job_free(t);
     if (err == TC_OK)
         finish_install(r);

@@ -324,7 +324,9 @@ static void run_jobs(struct cluster *c, struct node *n) {
             return;
         tc_list_remove(&late->link);
         store_job_run(late->job);
+        uint64_t reads = sim_fs_counters(n->fs)->reads;
         store_job_done(n->store, late->job);
+        n->reads_after_jobs += sim_fs_counters(n->fs)->reads - reads;
         free(late);
     }
 }

@@ -38,7 +38,8 @@ struct node {
     uint32_t disk_ms;          /* extra latency of every WAL batch */
     struct store_batch *batch; /* held by the WAL thread until batch_ns */
     uint64_t batch_ns;
-    struct tc_list jobs; /* struct late_job, held by the disk thread */
+    uint64_t reads_after_jobs; /* made by the store thread when it took the result of a job */
+    struct tc_list jobs;       /* struct late_job, held by the disk thread */
 };
 
 struct cluster {

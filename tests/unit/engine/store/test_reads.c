@@ -195,6 +195,38 @@ static void nearly_full_log_is_read_by_a_job(void **state) {
     assert_false(wal_space(n->store->wal).pressure);
 }
 
+static void split_group(struct cluster *c, uint64_t group_id, uint8_t key, uint64_t left,
+                        bool ahead) {
+    struct store *s = c->nodes[index_leader(c, group_id)].store;
+    struct tc_buf reply = {0};
+    Tercet__Pb__SplitRequest split = TERCET__PB__SPLIT_REQUEST__INIT;
+    split.group_id = group_id;
+    split.key = (ProtobufCBinaryData){.len = 1, .data = &key};
+    split.left_group_id = left;
+    split.right_group_id = left + 1;
+    for (int i = 0; i < 40; i++) {
+        split.ahead = ahead && i < 20;
+        TC_IGNORE(store_split(s, &split, &reply)); /* it is repeated, as autoadmin would */
+        cluster_run(c, 100);
+    }
+    assert_non_null(store__find(s, left));
+    assert_int_equal(store__find(s, left)->state, REPLICA_OK);
+    tc_buf_deinit(&reply);
+}
+
+static void new_trees_are_opened_by_their_jobs(void **state) {
+    struct cluster *c = *state;
+    struct store *follower = c->nodes[(cluster_wait_leader(c) + 1) % NODES].store;
+    cluster_put(c, 1, "one");
+    assert_int_equal(store_reinstall(follower, GID), TC_OK);
+    cluster_assert_equal(c);
+    assert_int_equal(follower->counters.snapshots_installed, 1);
+    split_group(c, GID, 0x80, LEFT, /* ahead= */ true);
+    split_group(c, LEFT, 0x40, RIGHT + 1, /* ahead= */ false);
+    for (int i = 0; i < NODES; i++)
+        assert_int_equal(c->nodes[i].reads_after_jobs, 0);
+}
+
 /* ---- scans */
 
 static uint64_t start_scan(struct cluster *c, Tercet__Pb__RangeRequest *req) {
@@ -313,6 +345,7 @@ int read_tests(void) {
         TEST(follower_catches_up_from_fetched_entries),
         TEST(request_ids_of_a_snapshot_are_fetched_before_trimming),
         TEST(nearly_full_log_is_read_by_a_job),
+        TEST(new_trees_are_opened_by_their_jobs),
         TEST(paused_scan_sees_one_state),
         TEST(paused_index_scan_fetches_items_of_the_same_state),
         TEST(scan_ends_its_page_when_too_much_changes),
