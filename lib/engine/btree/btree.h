@@ -128,6 +128,9 @@ void btree_close(struct btree *t);
 /* Move a tree that was opened in a shared pool, and not used since, to another. This does no I/O.
  */
 void btree_set_pool(struct btree *t, struct btree_pool *pool);
+/* Leave the closing of the tree's file to the pool's closer (pool.h). Call this before the file is
+ * deleted, or while a snapshot keeps it open. */
+void btree_mark_obsolete(struct btree *t);
 /* Replace the `user` pointer that was given in btree_opts. */
 void btree_set_user(struct btree *t, void *user);
 /* Unload the tree if it has not been read or written since the previous call. Unloading drops
@@ -293,5 +296,7 @@ TC_MUST_USE tc_err btree_load_add(struct btree_load *l, struct tc_slice key, str
 void btree_load_sums(const struct btree_load *l, struct btree_sums *ret_sums);
 TC_MUST_USE tc_err btree_load_finish(struct btree_load *l, const struct btree_stamp *stamp);
 void btree_load_abort(struct btree_load *l);
+/* Like btree_load_abort, on the owner thread of `pool`, whose closer gets the file. */
+void btree_load_discard(struct btree_load *l, struct btree_pool *pool);
 
 #endif

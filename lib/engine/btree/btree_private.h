@@ -122,6 +122,7 @@ struct btree_pool {
     struct tc_list files; /* trees whose file may be closed, least recently used first */
     size_t frozen_bytes;
     struct tc_list heavy; /* trees with dirty pages, in order of checkpoint priority */
+    struct btree_closer closer;
 
     /* Deferred reads; see reads.h. */
     uint32_t readers;
@@ -171,6 +172,7 @@ struct btree {
     size_t charged_frozen_bytes;
     uint64_t page_reads;
     struct tc_map reads; /* page number -> struct btree_read */
+    bool obsolete;       /* the file goes to the pool's closer */
     bool closed;         /* only the file remains, for the reads that are still running */
 
     uint32_t map_page; /* page map run that the next checkpoint replaces; 0: none */
@@ -286,6 +288,8 @@ bool btree__read_blocks(struct btree_pool *p);
 /* Evict clean pages that exceed the budget. Call it before an operation, never during one. */
 void btree__evict_pages(struct btree_pool *p);
 void btree__pool_drop_spare(struct btree_pool *p);
+/* Return true if a deleted file of this size goes to the pool's closer. */
+bool btree__closes_later(const struct btree_pool *p, uint32_t page_count);
 /* Open t->file if necessary. The pool may close it again when another tree opens its file.
  *   Errors   those of tc_fs_open; TC_EUNAVAILABLE if the process cannot open more files
  */

@@ -349,3 +349,11 @@ void btree_load_abort(struct btree_load *l) {
     TC_IGNORE(tc_fs_unlink(l->fs, l->temporary));
     load_free(l);
 }
+
+void btree_load_discard(struct btree_load *l, struct btree_pool *pool) {
+    if (l && btree__closes_later(pool, l->page_count)) {
+        pool->closer.close_take(pool->closer.user, l->file);
+        l->file = NULL;
+    }
+    btree_load_abort(l);
+}

@@ -17,6 +17,7 @@ struct btree_pool *btree_pool_new(const struct btree_pool_opts *opts) {
     tc_list_init(&p->spare);
     tc_list_init(&p->files);
     tc_list_init(&p->heavy);
+    p->closer = opts->closer;
     p->readers = opts->readers;
     tc_list_init(&p->ready);
     tc_list_init(&p->turns);
@@ -111,9 +112,21 @@ void *btree_pool_next_checkpoint(struct btree_pool *p, uint64_t *ret_dirty_bytes
 
 /* ---- files */
 
+bool btree__closes_later(const struct btree_pool *p, uint32_t page_count) {
+    return p->closer.close_take && (uint64_t)page_count * BTREE_PAGE_BYTES >= p->closer.from_bytes;
+}
+
+/* Without a descriptor, the unlink frees the blocks. */
+void btree_mark_obsolete(struct btree *t) {
+    t->obsolete = btree__closes_later(t->pool, t->space.page_count) && btree__file_open(t) == TC_OK;
+}
+
 static void close_file(struct btree *t) {
     tc_list_remove(&t->file_link);
-    tc_file_close(t->file);
+    if (t->obsolete)
+        t->pool->closer.close_take(t->pool->closer.user, t->file);
+    else
+        tc_file_close(t->file);
     t->file = NULL;
     t->pool->open_files--;
 }

@@ -18,11 +18,21 @@
 #include <stdint.h>
 
 struct btree_pool;
+struct tc_file;
+
+/* The last close of a deleted file frees its blocks, which can take seconds. A closer takes over
+ * such files, in order to close them on another thread once the owner's current work has ended. */
+struct btree_closer {
+    void (*close_take)(void *user, struct tc_file *file); /* NULL: the owner closes all files */
+    void *user;
+    uint64_t from_bytes; /* the owner closes smaller files */
+};
 
 struct btree_pool_opts {
     size_t memory_bytes; /* page memory for all trees; 0: 64 MiB */
     uint32_t files_max;  /* maximum number of open files; 0: 1024 */
     uint32_t readers;    /* deferred reads that may run at once (reads.h); 0: all reads block */
+    struct btree_closer closer;
 };
 
 struct btree_pool_stats {

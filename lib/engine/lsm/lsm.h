@@ -58,6 +58,8 @@ TC_MUST_USE tc_err lsm_open_detached(struct tc_fs *fs, const char *path,
 void lsm_attach(struct lsm *t, struct btree_pool *pool);
 /* As btree_close. No merge may be in progress either. */
 void lsm_close(struct lsm *t);
+/* As btree_mark_obsolete. Call it before lsm_close and lsm_remove. NULL is a no-op. */
+void lsm_mark_obsolete(struct lsm *t);
 /* Delete the files of a tree that is not open. A missing tree is not an error. A crash may leave
  * some of the files. */
 TC_MUST_USE tc_err lsm_remove(struct tc_fs *fs, const char *path);
@@ -200,5 +202,6 @@ TC_MUST_USE tc_err lsm_load_add(struct lsm_load *l, struct tc_slice key, struct 
 void lsm_load_sums(const struct lsm_load *l, struct btree_sums *ret_sums);
 TC_MUST_USE tc_err lsm_load_finish(struct lsm_load *l, const struct btree_stamp *stamp);
 void lsm_load_abort(struct lsm_load *l);
+void lsm_load_discard(struct lsm_load *l, struct btree_pool *pool);
 
 #endif

@@ -7,14 +7,10 @@
 
 #include <stdlib.h>
 
-enum {
-    SLOW_CLOSE_BYTES = 4 << 20, /* a smaller file is not worth a second descriptor */
-};
-
 enum merge_state {
     MERGE_COPYING,
     MERGE_COPIED,   /* or failed; the owner must release the inputs */
-    MERGE_RELEASED, /* only files remain to be closed or deleted */
+    MERGE_RELEASED, /* only an unfinished result remains to be deleted */
     MERGE_DONE,
 };
 
@@ -28,9 +24,6 @@ struct lsm_merge {
     struct btree_totals totals; /* for a new base, those of the items copied so far */
     struct lsm_writer writer;
     struct btree *result;
-    /* The last close of a deleted file frees its blocks, which can take seconds. These descriptors
-     * outlive those of the owner thread. */
-    struct tc_file *old_files[LSM_LAYERS_MAX];
 };
 
 /* ---- starting */
@@ -112,13 +105,6 @@ static tc_err replace_files(struct lsm_merge *m) {
     const uint32_t target = lsm_merge_rewrites_base(m) ? 0 : count - 1;
     if (lsm_merge_rewrites_base(m) && !lsm__snapshot_matches(m->inputs, &m->totals))
         return TC_ECORRUPT;
-    for (uint32_t i = 0; i < count; i++) {
-        if (m->inputs->inputs[i].layer->span.bytes < SLOW_CLOSE_BYTES)
-            continue;
-        lsm__layer_path(m->place, &m->inputs->inputs[i].layer->span, path);
-        /* Without this descriptor, the owner thread frees the blocks. */
-        TC_IGNORE(tc_fs_open(m->place->fs, path, TC_FS_READ_ONLY, &m->old_files[i]));
-    }
     TC_TRY(lsm__writer_publish(&m->writer, &m->totals, &m->result));
     for (uint32_t i = 0; i < count; i++) {
         lsm__layer_path(m->place, &m->inputs->inputs[i].layer->span, path);
@@ -128,16 +114,14 @@ static tc_err replace_files(struct lsm_merge *m) {
     return TC_OK;
 }
 
-static void dispose_of_files(struct lsm_merge *m) {
+static void dispose_of_writer(struct lsm_merge *m) {
     lsm__writer_deinit(&m->writer);
-    for (uint32_t i = 0; i < LSM_LAYERS_MAX; i++)
-        tc_file_close(m->old_files[i]);
     m->state = MERGE_DONE;
 }
 
 void lsm_merge_step(struct lsm_merge *m, uint32_t pages_max) {
     if (m->state == MERGE_RELEASED) {
-        dispose_of_files(m);
+        dispose_of_writer(m);
         return;
     }
     TC_ASSERT(m->state == MERGE_COPYING && pages_max > 0);
@@ -163,6 +147,7 @@ static void install_result(struct lsm *t, struct lsm_merge *m) {
     }
     for (uint32_t i = 0; i < count; i++) {
         TC_ASSERT(t->layers[from + i] == m->inputs->inputs[i].layer);
+        btree_mark_obsolete(t->layers[from + i]->tree);
         lsm__layer_unref(t->layers[from + i]);
     }
     t->layers[from] = lsm__layer_adopt(t, m->result, &m->writer.span);
@@ -199,7 +184,7 @@ bool lsm_merge_continue(struct lsm *t, struct lsm_merge *m, bool abandon) {
 
 tc_err lsm_merge_end(struct lsm *t, struct lsm_merge *m) {
     if (lsm_merge_continue(t, m, /* abandon= */ true))
-        dispose_of_files(m);
+        dispose_of_writer(m);
     tc_err err = m->err;
     free(m);
     return err;

@@ -190,6 +190,11 @@ void lsm_close(struct lsm *t) {
     free(t);
 }
 
+void lsm_mark_obsolete(struct lsm *t) {
+    for (uint32_t i = 0; t && i < t->layer_count; i++)
+        btree_mark_obsolete(t->layers[i]->tree);
+}
+
 void lsm__layer_if_large(struct lsm *t) {
     if (t->layered || t->runs_from_bytes == 0)
         return;

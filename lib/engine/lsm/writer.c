@@ -87,3 +87,10 @@ void lsm_load_abort(struct lsm_load *l) {
     btree_load_abort(l->base);
     free(l);
 }
+
+void lsm_load_discard(struct lsm_load *l, struct btree_pool *pool) {
+    if (l == NULL)
+        return;
+    btree_load_discard(l->base, pool);
+    free(l);
+}

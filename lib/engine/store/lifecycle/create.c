@@ -177,6 +177,7 @@ tc_err store_delete_replica(struct store *s, uint64_t group_id) {
     char path[TC_FS_PATH_MAX];
     store__replica_tree_path(r->store, r->group_id, path, sizeof path);
     unregister_replica(s, r);
+    lsm_mark_obsolete(r->tree);
     store__replica_free(r);
     if (lsm_remove(s->env.fs, path) != TC_OK)
         TC_TRACE(&s->env.trace, "cannot delete the tree of a deleted replica: %s", path);

@@ -27,7 +27,8 @@
 #include <stdlib.h>
 
 enum {
-    SEGMENT_BYTES_MIN = 4 << 20, /* two of the largest entries */
+    SLOW_CLOSE_BYTES = 128 << 10, /* a smaller deleted file is not worth a job */
+    SEGMENT_BYTES_MIN = 4 << 20,  /* two of the largest entries */
     SEGMENTS_MIN = 8,
 };
 
@@ -122,7 +123,11 @@ static struct store *store_new(const struct store_env *env, const struct store_o
     fair_init(&s->request.overload.fair);
     store__schedule_init(s);
     s->trees = btree_pool_new(&(struct btree_pool_opts){
-        .memory_bytes = o->cache_bytes, .files_max = o->files_max, .readers = o->readers});
+        .memory_bytes = o->cache_bytes,
+        .files_max = o->files_max,
+        .readers = o->readers,
+        .closer = {
+            .close_take = store__job_close_take, .user = s, .from_bytes = SLOW_CLOSE_BYTES}});
     store__readers_init(s);
     store__election_init(s);
     s->cluster.directory = calloc(1, sizeof *s->cluster.directory);
@@ -184,6 +189,7 @@ void store_close(struct store *s) {
         store__complete_term_ended(s->replicas[i]);
         store__replica_free(s->replicas[i]);
     }
+    store__jobs_cancel(s); /* those that close the files of unfinished copies */
     free((void *)s->replicas);
     store__readers_deinit(s);
     btree_pool_free(s->trees);

@@ -42,6 +42,8 @@ static void end_when_idle(struct store_presplit *a) {
     a->r->reshape.presplit = NULL;
     a->r->data.mirrored = false;
     for (size_t i = 0; i < 2; i++) {
+        if (!a->halves[i].given)
+            lsm_mark_obsolete(a->halves[i].tree);
         lsm_close(a->halves[i].tree);
         if (!a->halves[i].given)
             remove_file(a, &a->halves[i]);

@@ -202,7 +202,7 @@ struct lsm *store__split_rows_take_tree(struct split_rows *b) {
 
 void store__split_rows_free(struct split_rows *b) {
     lsm_close(b->tree);
-    lsm_load_abort(b->load);
+    lsm_load_discard(b->load, b->opts.pool);
     for (size_t i = 0; i < b->source_count; i++) {
         struct replica *parent = b->sources[i].parent;
         lsm_snapshot_unpin(parent->tree, b->sources[i].snap);

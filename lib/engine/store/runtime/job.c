@@ -2,6 +2,8 @@
 #include "base/assert.h"
 #include "engine/store/runtime/runtime.h"
 
+#include <stdlib.h>
+
 void store__job_add(struct store *s, struct replica *r, struct store_job *j) {
     TC_ASSERT(j->run != NULL && j->done != NULL);
     j->r = r;
@@ -54,4 +56,33 @@ void store__jobs_cancel(struct store *s) {
         j->cancelled = true;
         store_job_done(s, j);
     }
+}
+
+/* ---- closing deleted files */
+
+struct close_job {
+    struct store_job job;
+    struct tc_file *file;
+};
+
+static void close_run(struct store_job *j) {
+    tc_file_close(TC_CONTAINER(j, struct close_job, job)->file);
+}
+
+bool store_job_is_close(const struct store_job *j) {
+    return j->run == close_run;
+}
+
+static void close_done(struct store *s, struct store_job *j) {
+    (void)s;
+    if (j->cancelled)
+        close_run(j);
+    free(TC_CONTAINER(j, struct close_job, job));
+}
+
+void store__job_close_take(void *user, struct tc_file *file) {
+    struct close_job *c = malloc(sizeof *c);
+    TC_ASSERT(c != NULL);
+    *c = (struct close_job){.job = {.run = close_run, .done = close_done}, .file = file};
+    store__job_add(user, NULL, &c->job);
 }

@@ -4,6 +4,7 @@
 #define TC_ENGINE_STORE_RUNTIME_RUNTIME_H
 
 #include "engine/store/store_private.h"
+#include "env/fs.h"
 
 struct store_job {
     struct tc_list link;
@@ -36,6 +37,8 @@ void store__effects_deinit(struct store *s);
 void store__job_add(struct store *s, struct replica *r, struct store_job *j);
 /* Queue a low-priority job. The worker thread receives one such job per maintenance interval. */
 void store__job_add_slow(struct store *s, struct replica *r, struct store_job *j);
+/* Queue a job that closes the file. This is the btree_closer of the store `user`. */
+void store__job_close_take(void *user, struct tc_file *file);
 void store__jobs_tick(struct store *s);
 void store__jobs_cancel(struct store *s);
 

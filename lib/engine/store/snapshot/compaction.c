@@ -56,7 +56,7 @@ static void run_step(struct store_job *j) {
 }
 
 bool store_job_is_compaction(const struct store_job *j) {
-    return j->run == run_step;
+    return j->run == run_step || store_job_is_close(j);
 }
 
 static tc_err end_compaction(struct replica *r, struct compaction *c) {

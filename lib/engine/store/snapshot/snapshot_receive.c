@@ -210,7 +210,7 @@ static tc_err begin_incoming(struct replica *r, const Tercet__Pb__SnapshotChunk 
 
 static void free_incoming(struct replica *r) {
     if (r->snapshot.incoming && r->snapshot.incoming->load)
-        lsm_load_abort(r->snapshot.incoming->load);
+        lsm_load_discard(r->snapshot.incoming->load, r->store->trees);
     if (r->snapshot.incoming && r->snapshot.incoming->partition)
         tercet__pb__partition__free_unpacked(r->snapshot.incoming->partition, NULL);
     free(r->snapshot.incoming);

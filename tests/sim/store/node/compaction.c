@@ -4,7 +4,7 @@
 
 bool world_compaction_take(struct world_node *n, struct store_job *j) {
     struct world *w = n->w;
-    if (!store_job_is_compaction(j))
+    if (!store_job_is_compaction(j) || store_job_is_close(j))
         return false;
     if (w->swarm.format_level < 3)
         world_fail(w, "node %u has sorted runs before format level 3", n->id);

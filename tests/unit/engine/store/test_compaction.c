@@ -137,6 +137,35 @@ static void no_file_outlives_its_use(void **state) {
     cluster_deinit(&c);
 }
 
+/* Run the node's queued jobs, and return how many files they closed. */
+static size_t files_closed_by_jobs(struct node *n) {
+    const size_t before = sim_fs_open_files(n->fs);
+    for (struct store_job *j; (j = store_job_take(n->store)) != NULL; store_job_done(n->store, j))
+        store_job_run(j);
+    return before - sim_fs_open_files(n->fs);
+}
+
+/* The file system frees a deleted file's blocks in its last close. */
+static void a_job_closes_large_deleted_files(void **state) {
+    (void)state;
+    static struct cluster c;
+    struct lsm_snapshot *snap = NULL;
+    start_cluster(&c, 3);
+    struct node *n = &c.nodes[0];
+    struct lsm *tree = n->store->replicas[0]->tree;
+    OK(lsm_snapshot_pin(tree, &snap));
+    put_items(&c, ITEMS, 'b'); /* a compaction replaces the pinned base */
+    lsm_snapshot_unpin(tree, snap);
+    assert_true(files_closed_by_jobs(n) > 0);
+    for (int i = 0; i < 2; i++)
+        lsm_unload_if_idle(tree); /* closes the files */
+    OK(store_delete_replica(n->store, GID));
+    assert_int_equal(tree_files(n), 0);
+    assert_true(files_closed_by_jobs(n) > 0);
+    OK(store_delete_replica(c.nodes[1].store, GID)); /* this store closes before the job runs */
+    cluster_deinit(&c);
+}
+
 /* A sealed replica does not compact, so its split must not wait for a compaction. */
 static void a_split_completes_with_too_many_runs(void **state) {
     (void)state;
@@ -184,6 +213,7 @@ int compaction_tests(void) {
         cmocka_unit_test(a_compaction_waits_for_room),
         cmocka_unit_test(a_lost_head_is_repaired_by_a_snapshot),
         cmocka_unit_test(no_file_outlives_its_use),
+        cmocka_unit_test(a_job_closes_large_deleted_files),
         cmocka_unit_test(a_split_completes_with_too_many_runs),
     };
     return cmocka_run_group_tests_name("compaction", tests, NULL, NULL);
