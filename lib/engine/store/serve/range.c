@@ -26,6 +26,8 @@ enum {
     PAUSED_GROUP_MAX = 64, /* each paused scan holds up to a page */
     PAUSED_MAX = 512,
     WORK_PER_PAGE_AHEAD = 8 << 10, /* the longer a scan has run, the further it reads ahead */
+    /* For a scan that has no room to pause. It allows a full page unless the filter is long. */
+    UNPAUSED_WORK_MAX = 4 * STORE_PAGE_BYTES_MAX,
 };
 
 struct paused_scan {
@@ -68,7 +70,8 @@ static void cut_short(struct store *s, uint64_t token, struct store_scan *scan) 
 static bool run_slice(struct store *s, uint64_t token, struct store_scan *scan, bool may_pause) {
     uint64_t work = scan->work, ahead = 1 + work / WORK_PER_PAGE_AHEAD;
     store__request_read_ahead(s, ahead < STORE_AHEAD_PAGES ? (uint32_t)ahead : STORE_AHEAD_PAGES);
-    tc_err err = store__scan_slice(scan, may_pause ? s->options.slice_bytes : 0);
+    uint64_t unpaused_max = s->options.readers > 0 ? UNPAUSED_WORK_MAX : 0;
+    tc_err err = store__scan_slice(scan, may_pause ? s->options.slice_bytes : unpaused_max);
     if (err == TC_OK) {
         respond_page(s, token, scan);
     } else if (err != TC_EPENDING) {

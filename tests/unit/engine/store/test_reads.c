@@ -2,6 +2,7 @@
  * and entries that wait for pages. */
 #include "index_fixture.h"
 
+#include "core/expr/expr.h"
 #include "engine/store/replica/view.h"
 #include "engine/store/request/park.h"
 
@@ -310,6 +311,52 @@ static void scan_ends_its_page_when_too_much_changes(void **state) {
     tercet__pb__range_reply__free_unpacked(m, NULL);
 }
 
+static void assert_page_size(struct cluster *c, uint64_t token, uint32_t least, uint32_t most,
+                             bool more) {
+    const struct reply *r = cluster_wait(c, token);
+    assert_int_equal(r->err, TC_OK);
+    Tercet__Pb__RangeReply *m =
+        tercet__pb__range_reply__unpack(NULL, r->payload.len, r->payload.data);
+    assert_in_range(m->scanned, least, most);
+    assert_int_equal(m->more, more);
+    tercet__pb__range_reply__free_unpacked(m, NULL);
+}
+
+static void make_long_filter(struct tc_buf *out) {
+    struct tc_buf text = {0}, diag = {0};
+    struct tc_arena scratch = {0};
+    struct expr_ctx ctx = {.scratch = &scratch};
+    for (int i = 0; i < 100; i++)
+        tc_buf_printf(&text, "%scontains(a, b%d)", i > 0 ? " OR " : "", i);
+    assert_int_equal(expr_compile(EXPR_CONDITION, tc_buf_slice(&text), &ctx, out, &diag), TC_OK);
+    tc_buf_deinit(&text);
+    tc_buf_deinit(&diag);
+    tc_arena_deinit(&scratch);
+}
+
+static void scan_that_cannot_pause_does_bounded_work(void **state) {
+    static char value[10000];
+    struct cluster *c = *state;
+    struct tc_buf filter = {0};
+    Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
+    struct store *s = c->nodes[cluster_wait_leader(c)].store;
+    memset(value, 'v', sizeof value - 1);
+    btree_pool_hold(s->trees); /* keeps all pages cached */
+    for (int i = 0; i < 90; i++)
+        cluster_put(c, i, value);
+    req.group_id = GID;
+    for (size_t i = 0; s->reading.view_count == i; i++)
+        store_range_request(s, ++c->next_token, &req);
+    const uint64_t plain = c->next_token, filtered = ++c->next_token;
+    make_long_filter(&filter);
+    req.filter = proto_bytes(tc_buf_slice(&filter));
+    store_range_request(s, filtered, &req);
+    btree_pool_release(s->trees);
+    assert_page_size(c, plain, 90, 90, /* more= */ false);
+    assert_page_size(c, filtered, 1, 45, /* more= */ true);
+    tc_buf_deinit(&filter);
+}
+
 static void bucket_scan_continues_across_pauses(void **state) {
     struct cluster *c = *state;
     size_t keys = 0;
@@ -349,6 +396,7 @@ int read_tests(void) {
         TEST(paused_scan_sees_one_state),
         TEST(paused_index_scan_fetches_items_of_the_same_state),
         TEST(scan_ends_its_page_when_too_much_changes),
+        TEST(scan_that_cannot_pause_does_bounded_work),
         TEST(bucket_scan_continues_across_pauses),
     };
     return cmocka_run_group_tests_name("reads", tests, NULL, NULL);
