@@ -26,6 +26,7 @@ enum {
     PAUSED_GROUP_MAX = 64, /* each paused scan holds up to a page */
     PAUSED_MAX = 512,
     WORK_PER_PAGE_AHEAD = 8 << 10, /* the longer a scan has run, the further it reads ahead */
+    SPARSE_ROWS_MIN = 4096,        /* passing over this many rows justifies a page of any size */
     /* For a scan that has no room to pause. It allows a full page unless the filter is long. */
     UNPAUSED_WORK_MAX = 4 * STORE_PAGE_BYTES_MAX,
 };
@@ -53,10 +54,17 @@ static void respond_page(struct store *s, uint64_t token, const struct store_sca
     store__reply(s, token, TC_OK, &reply.base);
 }
 
+/* A small page is better retried, because the retry finds its rows cached. That does not help in a
+ * sparse index, where the time goes into the rows in between. */
+static bool may_end_early(const struct store_scan *scan) {
+    const struct store_page *page = &scan->page;
+    return page->more || page->bytes + page->fetch_bytes >= STORE_SHORT_PAGE_BYTES_MIN ||
+           (page->scanned > 0 && scan->visited - page->scanned >= SPARSE_ROWS_MIN);
+}
+
 /* End a scan that cannot continue. The rows so far are a valid page, which the client continues. */
 static void cut_short(struct store *s, uint64_t token, struct store_scan *scan) {
-    if (!scan->page.more &&
-        scan->page.bytes + scan->page.fetch_bytes < STORE_SHORT_PAGE_BYTES_MIN) {
+    if (!may_end_early(scan)) {
         s->counters.refused_cold++;
         store__reply(s, token, TC_EBUSY, NULL);
         return;

@@ -173,6 +173,7 @@ static void move_past(struct store_scan *scan, struct tc_slice key) {
     scan->span.after = tc_buf_slice(&scan->position);
     scan->span.jumping = false;
     scan->work += ROW_WORK;
+    scan->visited++;
 }
 
 /* Request the items of the next local index rows, which lie anywhere in the item collection. */
@@ -246,5 +247,6 @@ tc_err store__scan_slice(struct store_scan *scan, uint64_t work_max) {
     tc_err err = walk_rows(scan, &c, work_max ? scan->work + work_max : UINT64_MAX);
     lsm_cursor_deinit(&c);
     scan->work += span->skip_count * SEEK_WORK;
+    scan->visited += span->skip_count;
     return err;
 }

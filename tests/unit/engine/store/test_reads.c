@@ -6,6 +6,8 @@
 #include "engine/store/replica/view.h"
 #include "engine/store/request/park.h"
 
+#include <stdio.h>
+
 enum {
     CHECKPOINT_MS = 600, /* enough for all pages to become clean */
     BIG_BYTES = 300000,
@@ -357,6 +359,36 @@ static void scan_that_cannot_pause_does_bounded_work(void **state) {
     tc_buf_deinit(&filter);
 }
 
+static void put_sparse_items(struct cluster *c, int count, int indexed_every) {
+    int leader = index_leader(c, GID);
+    for (int i = 0; i < count; i++) {
+        char json[96];
+        snprintf(json, sizeof json, "{\"pk\":{\"S\":\"%d\"},\"sk\":{\"S\":\"1\"}%s}", i,
+                 i % indexed_every == 0 ? ",\"l\":{\"N\":\"1\"}" : "");
+        uint64_t token =
+            index_send(c, leader, GID, TERCET__PB__ITEM_OP__ITEM_PUT, json, ++c->next_id);
+        assert_int_equal(cluster_wait(c, token)->err, TC_OK);
+    }
+}
+
+/* A retry would have to pass the same items, and would run out of time again. */
+static void slow_scan_of_a_sparse_index_returns_its_few_rows(void **state) {
+    struct cluster *c = *state;
+    Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
+    index_install_schema(c, 1);
+    put_sparse_items(c, 6000, 100);
+    req.auxiliary = true;
+    req.index_id = 1;
+    struct store *s = c->nodes[index_leader(c, GID)].store;
+    uint64_t token = start_scan(c, &req);
+    for (int i = 0; i < 5000; i++) { /* each turn passes one row */
+        tc_list_push_back(&s->request.turns, suspend_scan(s));
+        assert_true(store__parked_take_turn(s));
+    }
+    (void)suspend_scan(s);
+    assert_page_size(c, token, 1, 59, /* more= */ true);
+}
+
 static void bucket_scan_continues_across_pauses(void **state) {
     struct cluster *c = *state;
     size_t keys = 0;
@@ -397,6 +429,7 @@ int read_tests(void) {
         TEST(paused_index_scan_fetches_items_of_the_same_state),
         TEST(scan_ends_its_page_when_too_much_changes),
         TEST(scan_that_cannot_pause_does_bounded_work),
+        TEST(slow_scan_of_a_sparse_index_returns_its_few_rows),
         TEST(bucket_scan_continues_across_pauses),
     };
     return cmocka_run_group_tests_name("reads", tests, NULL, NULL);
