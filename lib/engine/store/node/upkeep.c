@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
+#include "base/period.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
 #include "engine/store/group/log_fetch.h"
@@ -253,12 +254,8 @@ static void release_some_idle_memory(struct store *s, uint64_t now_ns) {
         s->upkeep.release_ns = now_ns;
 }
 
-static uint64_t next_multiple_ns(uint64_t now_ns, uint64_t ms) {
-    return (now_ns / (ms * STORE_MS_NS) + 1) * ms * STORE_MS_NS;
-}
-
 uint64_t store__upkeep_next_ns(uint64_t now_ns) {
-    return next_multiple_ns(now_ns, UPKEEP_EVERY_MS);
+    return period_next_ns(now_ns, UPKEEP_EVERY_MS);
 }
 
 /* Background work such as expiry takes one step per upkeep, and shows in the log or in jobs. */
@@ -269,7 +266,7 @@ static bool is_idle(const struct store *s) {
 }
 
 uint64_t store__upkeep_deadline_ns(const struct store *s) {
-    return is_idle(s) ? next_multiple_ns(s->upkeep.next_ns - 1, UPKEEP_IDLE_MS) : s->upkeep.next_ns;
+    return is_idle(s) ? period_next_ns(s->upkeep.next_ns - 1, UPKEEP_IDLE_MS) : s->upkeep.next_ns;
 }
 
 void store__upkeep(struct store *s, uint64_t now_ns) {
