@@ -57,6 +57,11 @@ void archive_tails_clear(struct archive_tails *t);
  * makes two object store requests.
  *   Errors   those of objstore; the next call continues after the last applied bundle */
 TC_MUST_USE tc_err archive_tails_refresh(struct archive_tails *t);
+/* Report whether a later bundle has made bundle `number` obsolete. This applies no bundle. If there
+ * is no later one, the call makes one object store request.
+ *   Errors   TC_ECORRUPT, TC_ELIMIT  the newest bundle is unreadable; those of objstore */
+TC_MUST_USE tc_err archive_tails_is_obsolete(struct archive_tails *t, uint64_t number,
+                                             bool *ret_obsolete);
 /* Apply the next bundle, which the caller has stored or read. */
 void archive_tails_apply(struct archive_tails *t, const struct archive_bundle *b);
 

@@ -126,3 +126,27 @@ tc_err archive_tails_refresh(struct archive_tails *t) {
     tc_buf_deinit(&r.scratch);
     return err;
 }
+
+/* The listing that ended at `listed` may be stale, so also request the following bundles. */
+static tc_err read_newest_floor(struct archive_tails *t, uint64_t listed, uint64_t *ret_floor) {
+    struct reading r = {0};
+    uint64_t number = listed;
+    tc_err err;
+    for (; (err = read_bundle(t, number, &r)) == TC_OK; number++)
+        *ret_floor = r.bundle.floor;
+    tc_buf_deinit(&r.object);
+    tc_buf_deinit(&r.scratch);
+    if (err != TC_ENOTFOUND)
+        return err;
+    return number > listed ? TC_OK : TC_EUNAVAILABLE;
+}
+
+tc_err archive_tails_is_obsolete(struct archive_tails *t, uint64_t number, bool *ret_obsolete) {
+    struct listing l;
+    uint64_t floor = 0;
+    TC_TRY(list_bundles(t, number, &l));
+    if (l.last != 0)
+        TC_TRY(read_newest_floor(t, l.last, &floor));
+    *ret_obsolete = number < floor;
+    return TC_OK;
+}

@@ -192,17 +192,13 @@ static uint32_t encode_pieces(struct draft *d, struct tc_buf *pieces) {
     return count;
 }
 
-static void note_any(void *user, const char *key, uint64_t size_bytes) {
-    (void)key, (void)size_bytes;
-    *(bool *)user = true;
-}
-
-/* Old bundles are deleted, so an archiver that was stalled for long can find its next number free.
- * A higher number then exists, and the write is treated as a lost race. */
-static tc_err check_newest(struct intake *in, const char *key) {
-    bool deferred = false, more = false;
-    TC_TRY(objstore_list(in->store, ARCHIVE_BUNDLE_PREFIX, key, note_any, &deferred, &more));
-    if (!deferred)
+/* Bundles below the floor are deleted, so an archiver that was stalled for long can find its next
+ * number free. That write is treated as a lost race. Any other bundle must stay even if a higher
+ * number exists, because the writer of that number relies on it. */
+static tc_err check_not_obsolete(struct intake *in, uint64_t number, const char *key) {
+    bool obsolete = false;
+    TC_TRY(archive_tails_is_obsolete(in->tails, number, &obsolete));
+    if (!obsolete)
         return TC_OK;
     archive_tails_clear(in->tails);
     in->tails_known = false;
@@ -218,7 +214,7 @@ static tc_err put_bundle(struct intake *in, const struct archive_bundle *b) {
     if (err == TC_OK)
         err = objstore_put(in->store, key, tc_buf_slice(&object));
     if (err == TC_OK)
-        err = check_newest(in, key);
+        err = check_not_obsolete(in, b->number, key);
     if (err == TC_OK) {
         in->counters.bundles++;
         in->counters.bundle_bytes += object.len;
