@@ -13,11 +13,19 @@ enum {
     PROBLEM_SWEEPS = 48, /* an idle group stays on the status page this long if it has a problem */
 };
 
+/* Return true if the group has pending entries that directly follow its tail. That remains so when
+ * another archiver merely rewrites the tail into a newer bundle. */
+static bool pending_follows_tail(const struct intake *in, const struct intake_group *g) {
+    const struct archive_tail *tail = g->pending.last != 0 ? intake__tail(in, g) : NULL;
+    return tail != NULL && tail->run.last + 1 == g->pending.first &&
+           tail->run.chain_after == g->pending.chain_before;
+}
+
 /* Another archiver has bundled entries of the group, so the cached state may be stale. */
 static void invalidate_group(void *user, uint64_t group_id) {
     struct intake *in = user;
     struct intake_group *g = tc_map_get(&in->groups, tc_map_u64_key(&group_id));
-    if (g == NULL)
+    if (g == NULL || pending_follows_tail(in, g))
         return;
     intake__drop_manifest(g);
     intake__drop_pending(in, g);

@@ -15,6 +15,7 @@ enum {
     REWRITE_FACTOR = 8,      /* the budget as a multiple of the average need */
     PUTS_MAX = 1000,         /* lost races for a bundle number before giving up */
     CHECKED_EVERY = 64,      /* bundles between two checks of all tails */
+    SHARED_FLUSHES = 16,     /* flushes without another archiver's bundle until none is expected */
 };
 
 tc_err intake__read_bundles(struct intake *in) {
@@ -244,10 +245,22 @@ static tc_err try_bundle(struct intake *in, uint64_t now_ms) {
     return err;
 }
 
-/* Retry until the bundle is stored. If another archiver has bundled entries of a group, that
+/* While other archivers store bundles, the next known number is usually taken. Reading first then
+ * saves an upload. A single archiver does not pay for those requests. */
+static tc_err catch_up(struct intake *in) {
+    const uint64_t number = in->tails->number;
+    if (in->shared_flushes == 0)
+        return TC_OK;
+    TC_TRY(intake__read_bundles(in));
+    in->shared_flushes = in->tails->number != number ? SHARED_FLUSHES : in->shared_flushes - 1;
+    return TC_OK;
+}
+
+/* Retry until the bundle is stored. If another archiver has bundled new entries of a group, that
  * group's pending entries are dropped (invalidate_group in intake.c) and its leader offers them
  * again. */
 static tc_err store_pending(struct intake *in, uint64_t now_ms) {
+    TC_TRY(catch_up(in));
     tc_err err = TC_EEXISTS;
     for (int tries = 0; err == TC_EEXISTS && in->pending_count > 0; tries++) {
         uint64_t number = in->tails->number;
@@ -255,6 +268,7 @@ static tc_err store_pending(struct intake *in, uint64_t now_ms) {
         if (err != TC_EEXISTS)
             break;
         in->counters.races_lost++;
+        in->shared_flushes = SHARED_FLUSHES;
         TC_TRY(intake__read_bundles(in));
         if (in->tails->number == number || tries == PUTS_MAX)
             return TC_EUNAVAILABLE;

@@ -68,6 +68,7 @@ struct intake {
 
     struct archive_tails *tails; /* the contents of all bundles up to the newest known one */
     bool tails_known;            /* the bundles have been read */
+    uint32_t shared_flushes;     /* how many more flushes begin by reading new bundles */
     enum {
         INTAKE_IF_ABSENT_UNKNOWN,
         INTAKE_IF_ABSENT_WORKS,

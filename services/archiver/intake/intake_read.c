@@ -24,6 +24,9 @@ tc_err intake_read(struct intake *in, uint64_t group_id, uint64_t first, uint64_
         return TC_EINVAL;
     TC_TRY(intake__ensure_bundles(in));
     TC_TRY(intake__load_group(in, group_id, &g));
+    uint64_t chain = 0;
+    if (first > intake__archived_end(in, g, &chain)) /* another archiver may have stored it */
+        TC_TRY(intake__reload(in, g));
     const struct archive_segment_ref *ref = archive_manifest_find(&g->manifest, first);
     const struct archive_tail *tail = ref ? NULL : intake__tail(in, g);
     if (tail && first >= tail->run.first && first <= tail->run.last) {

@@ -222,14 +222,14 @@ static void test_damaged_bundle(void **state) {
     world_free(w);
 }
 
-/* Two archivers run for hours on a store with stale listings, and are killed between any two
- * calls. */
+/* Two or three archivers run for hours on a store with stale listings, and are killed between any
+ * two calls. */
 static void run_random(uint64_t seed) {
     struct world *w = world_new(seed);
     struct tc_prng *p = &w->prng;
     bool late = tc_prng_chance(p, 1, 2), waits;
     for (int step = 0; step < 2500; step++) {
-        size_t i = tc_prng_chance(p, 1, 4);
+        size_t i = seed % 2 ? tc_prng_chance(p, 1, 4) : tc_prng_below(p, WORLD_ARCHIVERS);
         struct gate *g = &w->gates[i];
         uint64_t id = 1 + tc_prng_below(p, tc_prng_chance(p, 3, 4) ? 3 : WORLD_GROUPS);
         g->lists_late = late;
@@ -273,6 +273,9 @@ int main(void) {
         cmocka_unit_test(test_random),
         cmocka_unit_test(test_requests),
         cmocka_unit_test(test_forks),
+        cmocka_unit_test(test_overtaken_bundle_is_kept),
+        cmocka_unit_test(test_archivers_take_turns),
+        cmocka_unit_test(test_reads_what_another_archived),
     };
     if (getenv("TERCET_BUNDLE_GROUPS")) /* see test_requests.c */
         cmocka_set_test_filter("test_requests");

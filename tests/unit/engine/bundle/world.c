@@ -27,6 +27,10 @@ static tc_err gate_put(struct objstore *o, const char *key, struct tc_slice byte
     g->calls++;
     bool alive = survives_call(g, &done);
     tc_err err = done ? objstore_put(g->inner, key, bytes) : TC_EIO;
+    void (*after_put)(void *) = g->after_put;
+    g->after_put = NULL;
+    if (after_put)
+        after_put(g->user);
     return alive ? err : TC_EIO;
 }
 

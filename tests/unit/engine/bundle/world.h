@@ -21,7 +21,7 @@
 enum {
     WORLD_LOG = 4000,
     WORLD_GROUPS = 12,
-    WORLD_ARCHIVERS = 2,
+    WORLD_ARCHIVERS = 3,
 };
 
 /* One archiver's view of the store, with fault injection. */
@@ -33,6 +33,9 @@ struct gate {
     uint64_t gets;
     uint64_t left;   /* calls until it is killed; UINT64_MAX: never */
     bool lists_late; /* listings are sometimes stale */
+    /* If set, this is called once, before the next put returns. */
+    void (*after_put)(void *user);
+    void *user;
 };
 
 struct world_log {
@@ -71,5 +74,10 @@ void world_check(struct world *w, uint64_t group_id);
 
 void test_requests(void **state); /* test_requests.c */
 void test_forks(void **state);    /* test_forks.c */
+
+/* test_sharing.c */
+void test_overtaken_bundle_is_kept(void **state);
+void test_archivers_take_turns(void **state);
+void test_reads_what_another_archived(void **state);
 
 #endif

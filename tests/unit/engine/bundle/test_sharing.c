@@ -1,0 +1,78 @@
+/* Archivers that work at the same time, each for its own groups. */
+#include "world.h"
+
+enum {
+    ROUNDS = 200, /* enough for tails to be rewritten twice */
+};
+
+/* Archiver i serves group i + 1. */
+static void offer_one(struct world *w, size_t archiver) {
+    bool waits;
+    OK(world_offer(w, archiver, archiver + 1, 1, &waits));
+}
+
+/* Store each group's first entry, which is never bundled. */
+static struct world *begin(void) {
+    struct world *w = world_new(6);
+    for (size_t i = 0; i < WORLD_ARCHIVERS; i++)
+        offer_one(w, i);
+    return w;
+}
+
+static void flush_second(void *user) {
+    OK(world_flush(user, 1));
+}
+
+/* The next bundle is stored between an archiver's write and its listing. */
+void test_overtaken_bundle_is_kept(void **state) {
+    (void)state;
+    struct world *w = begin();
+    offer_one(w, 0);
+    offer_one(w, 1);
+    w->gates[0].after_put = flush_second;
+    w->gates[0].user = w;
+    tc_err err = world_flush(w, 0);
+    for (uint64_t id = 1; id <= 2; id++) {
+        assert_int_equal(w->logs[id].acked, 2);
+        world_check(w, id);
+    }
+    OK(err);
+    world_free(w);
+}
+
+/* Every upload is in its archiver's next bundle, even if another archiver rewrites the tail. */
+void test_archivers_take_turns(void **state) {
+    (void)state;
+    struct world *w = begin();
+    uint64_t races = 0, bundles = 0;
+    for (int round = 0; round < ROUNDS; round++) {
+        for (size_t i = 0; i < WORLD_ARCHIVERS; i++)
+            offer_one(w, i);
+        for (size_t i = 0; i < WORLD_ARCHIVERS; i++)
+            OK(world_flush(w, i));
+    }
+    for (size_t i = 0; i < WORLD_ARCHIVERS; i++) {
+        races += intake_counters(w->in[i])->races_lost;
+        bundles += intake_counters(w->in[i])->bundles;
+        world_check(w, i + 1);
+    }
+    print_message("%d races for %d bundles\n", (int)races, (int)bundles);
+    assert_int_equal(bundles, ROUNDS * WORLD_ARCHIVERS);
+    assert_in_range(races, 0, WORLD_ARCHIVERS);
+    world_free(w);
+}
+
+void test_reads_what_another_archived(void **state) {
+    (void)state;
+    struct world *w = begin();
+    struct tc_buf page = {0}, expected = {0};
+    bool waits;
+    OK(world_offer(w, 1, 1, 3, &waits));
+    OK(world_flush(w, 1));
+    OK(intake_read(w->in[0], 1, 2, 4, &page));
+    world_entries(w, 1, 2, 4, &expected);
+    assert_true(tc_slice_eq(tc_buf_slice(&page), tc_buf_slice(&expected)));
+    tc_buf_deinit(&page);
+    tc_buf_deinit(&expected);
+    world_free(w);
+}
