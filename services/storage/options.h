@@ -13,9 +13,8 @@
     X(ADDRS, memds, "", 0, 16, "[dns+]host:port,...",                                              \
       "addresses of the metadata (memds) nodes, which receive partition updates")                  \
     X(ADDRS, archiver, "", 0, 16, "[dns+]host:port,...",                                           \
-      "addresses of the archivers; the first archiver that responds is used, but groups are "      \
-      "spread over all archivers behind one dns+ name; if empty, the log is trimmed without "      \
-      "being archived")                                                                            \
+      "addresses of the archivers, which divide the groups and must all use the same archive; "    \
+      "if empty, the log is trimmed without being archived")                                       \
     X(U64, wal_segment_bytes, "64M", 16777216, 1073741824, "bytes",                                \
       "size of one segment file of the write-ahead log")                                           \
     X(U64, wal_max_bytes, "4G", 134217728, 1099511627776, "bytes",                                 \

@@ -78,13 +78,14 @@ static bool is_any_connected(struct shell *s) {
 
 /* On success, the offer belongs to post_response. */
 static tc_err send_to_archiver(struct shell *s, struct offer *offer, struct tc_slice payload) {
-    struct connected_archivers connected = {.servers.share_keys =
-                                                daemon_peers_may_change(s->archivers)};
+    struct connected_archivers connected = {0};
+    uint64_t key =
+        store_segment_may_spread(s->store, offer->group_id) ? offer->group_id : FAILOVER_KEY_FIRST;
     tc_err err = TC_EUNAVAILABLE;
     list_connected(daemon_peers_acquire(s->archivers), &connected);
     if (connected.servers.count > 0) {
-        size_t at = failover_choose(&s->archiver_failover, &connected.servers, offer->group_id,
-                                    daemon_now_ns());
+        size_t at =
+            failover_choose(&s->archiver_failover, &connected.servers, key, daemon_now_ns());
         offer->archiver_id = connected.servers.ids[at];
         err = rpc_peer_request(connected.peers[at], TERCET__PB__FRAME_KIND__FRAME_SEGMENT, payload,
                                OFFER_DEADLINE_MS, post_response, offer);

@@ -54,7 +54,8 @@ size_t failover_choose(struct failover *f, const struct failover_servers *server
     TC_ASSERT(count > 0);
     for (size_t i = 0; i < count; i++)
         pairs[i] = (struct rendezvous_pair){.bytes = key_bytes, .seed = servers->ids[positions[i]]};
-    size_t best = positions[servers->share_keys ? rendezvous_pick(pairs, count, /* rank= */ 0) : 0];
+    size_t best =
+        positions[key == FAILOVER_KEY_FIRST ? 0 : rendezvous_pick(pairs, count, /* rank= */ 0)];
     struct failover_failure *on_trial = find_failure(f, servers->ids[best]);
     if (on_trial)
         on_trial->at_ns = now_ns;

@@ -1,5 +1,8 @@
 /* failover: chooses which of several equivalent servers gets the next request.
  *
+ * Keys are distributed by rendezvous hashing, so adding or removing a server moves only that
+ * server's keys.
+ *
  * A server is skipped while it is disconnected, and for FAILOVER_RETRY_MS after a request to it has
  * failed. After that delay the server gets one trial request, and further requests only if the
  * trial succeeds. If all connected servers have failed, they are tried in rotation.
@@ -18,6 +21,9 @@ enum {
     FAILOVER_RETRY_MS = 60000, /* shorter than the time an archiver remembers its own failure */
 };
 
+/* The key of a request that goes to the first usable server in the list. */
+#define FAILOVER_KEY_FIRST UINT64_C(0)
+
 struct failover {
     struct failover_failure {
         uint64_t id;
@@ -25,13 +31,10 @@ struct failover {
     } failures[FAILOVER_SERVERS_MAX];
 };
 
-/* The connected servers. All clients must use the same ID for a server. */
+/* The connected servers. Clients that use the same IDs choose the same server for a key. */
 struct failover_servers {
     size_t count;
     uint64_t ids[FAILOVER_SERVERS_MAX];
-    /* If false, the first usable server gets every key. If true, keys are distributed by rendezvous
-     * hashing, so adding or removing a server moves only that server's keys. */
-    bool share_keys;
 };
 
 /* Return the position in servers->ids of the server to use for `key`. The caller must then send the

@@ -5,6 +5,7 @@
 #include "base/probe.h"
 #include "engine/store/archive/offer.h"
 #include "engine/store/archive/restore.h"
+#include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
 #include "engine/store/rollback/rollback.h"
@@ -24,6 +25,7 @@ enum {
     QUERY_SPREAD_S = 64,      /* spreads the rare queries of many groups */
     QUERY_IDLE_MS = 600000,   /* the interval when there was nothing to verify */
     LEADS_MAX = 64,
+    SPREAD_LEVEL = 3, /* the format level from which all nodes divide groups among archivers */
 };
 
 /* ---- scheduling offers */
@@ -89,7 +91,7 @@ static bool build_next_offer(struct replica *r, uint64_t now_ns, struct tc_buf *
     if (r->paxos == NULL || r->archive.offered || now_ns < r->archive.next_ns)
         return false;
     r->archive.next_ns = now_ns + (uint64_t)OFFER_PAUSE_MS * STORE_MS_NS;
-    r->archive.is_short = false;
+    r->archive.is_short = r->archive.is_first = false;
     bool leads = r->status.role == PAXOS_LEADER;
     if (store__offer_pack_read(r, now_ns,
                                out)) /* the group is blocked on this, so load does not matter */
@@ -151,6 +153,15 @@ tc_err store_segment_next(struct store *s, struct tc_buf *out, uint64_t *ret_gro
 bool store_segment_is_short(const struct store *s, uint64_t group_id) {
     const struct replica *r = store__find(s, group_id);
     return r != NULL && r->archive.offered && r->archive.is_short;
+}
+
+/* An archiver that was given the wrong archive rejects a group that is known to be archived
+ * elsewhere. It would accept a group's first entries, though, and would respond to a read that
+ * nothing is archived. */
+bool store_segment_may_spread(const struct store *s, uint64_t group_id) {
+    const struct replica *r = store__find(s, group_id);
+    return r != NULL && !r->archive.is_first && !r->archive.reading &&
+           store__directory_level(s) >= SPREAD_LEVEL;
 }
 
 /* ---- responses */

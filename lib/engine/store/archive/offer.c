@@ -149,6 +149,7 @@ bool store__offer_pack_entries(struct replica *r, struct tc_buf *out) {
         o.format_level = store__directory_level(r->store);
         o.awaited = store__offer_is_awaited(r);
         r->archive.is_short = store__offer_has_bundles(r) && g.bytes <= SHORT_BYTES_MAX;
+        r->archive.is_first = o.known_archived == 0;
         archive_fork_fill(r, &o);
         proto_append(out, &o.base);
         count_unverified(r, o.last);

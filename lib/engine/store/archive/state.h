@@ -10,6 +10,7 @@ struct replica_archive {
     uint64_t archived;   /* last archived index, as reported by the archiver or the leader */
     bool offered;        /* an offer is in flight */
     bool is_short;       /* that offer is small enough to be bundled with other groups' entries */
+    bool is_first;       /* that offer has entries, and none are known to be archived */
     bool reading;        /* that offer requests archived entries */
     bool end_known;      /* the archiver has confirmed `archived` in this term */
     uint64_t next_ns;    /* earliest time for the next offer */
