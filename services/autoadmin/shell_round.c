@@ -3,6 +3,7 @@
 #include "shell_round.h"
 
 #include "base/minmax.h"
+#include "core/plan/heal.h"
 #include "execute/shell_create.h"
 #include "execute/shell_execute.h"
 
@@ -116,6 +117,7 @@ static void publish_plan(struct autoadmin *a, const struct shell_view *v) {
 /* Most steps of a table write its record, which queues the table again. These do not. */
 static void follow_up(struct autoadmin *a, const struct shell_view *v) {
     struct model *m = v->model;
+    const uint64_t transfer_ms = a->plan.moves_load ? PLAN_MEASURE_MS : TRANSFER_MS;
     for (uint32_t i = 0; i < a->plan.count && v->snapshot.tables_read; i++) {
         const struct plan_action *x = &a->plan.actions[i];
         struct model_table *t = NULL;
@@ -127,7 +129,8 @@ static void follow_up(struct autoadmin *a, const struct shell_view *v) {
         if (t)
             model_hurry(m, t);
         if (x->type == PLAN_TRANSFER)
-            a->transfers_end_ns = daemon_now_ns() + TRANSFER_MS * UINT64_C(1000000);
+            a->transfers_end_ns =
+                max_u64(a->transfers_end_ns, daemon_now_ns() + transfer_ms * 1000000u);
         a->balancing = a->balancing || x->type == PLAN_TRANSFER || x->type == PLAN_CHANGE_REPLICA;
     }
 }

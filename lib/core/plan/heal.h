@@ -41,10 +41,11 @@ enum {
     PLAN_TRANSFERS_MAX = 4,     /* leadership transfers per round for balancing */
     PLAN_TRANSFERS_SHARE = 256, /* plus one per this many groups */
     PLAN_SILENT_SHARE = 32,     /* balancing tolerates one unreachable node in this many */
-    PLAN_BUSY = 500,       /* the utilization, in permille, from which a node may need relief */
-    PLAN_EVEN_SHARE = 16,  /* an imbalance of 1/16 of a node's load is tolerated */
-    PLAN_GROUP_LOAD = 20,  /* the weight of an idle group, in permille */
-    PLAN_TERM_MS = 120000, /* a group under load keeps its leader at least this long */
+    PLAN_BUSY = 500,        /* the utilization, in permille, from which a node may need relief */
+    PLAN_EVEN_SHARE = 16,   /* an imbalance of 1/16 of a node's load is tolerated */
+    PLAN_GROUP_LOAD = 20,   /* the weight of an idle group, in permille */
+    PLAN_MEASURE_MS = 3000, /* time until a new leader reports its load */
+    PLAN_TERM_MS = 120000,  /* a group under load keeps its leader at least this long */
     /* If a leader has not heard from a member for this long, both are left out of balancing. */
     PLAN_APART_MS = 1000,
     PLAN_YOUNG_MS = 5000, /* a younger process is still catching up and gets no leaderships */

@@ -102,8 +102,8 @@ static bool sheds(const struct spread *d, uint32_t node) {
 
 /* Return true if the group's leadership may be transferred. */
 static bool may_transfer(const struct plan_group *g) {
-    bool busy = g->load >= PLAN_GROUP_LOAD;
-    return !g->retired && !g->changing && !(busy && g->term_ms > 0 && g->term_ms < PLAN_TERM_MS);
+    uint64_t hold_ms = g->load >= PLAN_GROUP_LOAD ? PLAN_TERM_MS : PLAN_MEASURE_MS;
+    return !g->retired && !g->changing && (g->term_ms == 0 || g->term_ms >= hold_ms);
 }
 
 struct transfer {
@@ -173,6 +173,7 @@ static bool plan_best_transfer(struct plan_round *h, struct spread *d, uint32_t 
     a->group_id = best.group->group_id;
     a->replica_id = best.to->replica_id;
     a->leader_node = node;
+    h->out->moves_load = h->out->moves_load || best.group->load > 0;
     d->load[node] -= leader_weight(best.group);
     d->load[best.to->node_index] += leader_weight(best.group);
     d->gone[(size_t)(best.group - h->s->groups) % SPREAD_GROUPS] = true;

@@ -323,6 +323,7 @@ struct plan_out {
     uint32_t changing_count;  /* groups with a change in progress */
     uint32_t waiting_count;   /* groups whose change is queued */
     uint32_t unhealthy_count; /* groups without a leader, or without three storage replicas */
+    bool moves_load;          /* a transfer moves load, which no node reports for PLAN_MEASURE_MS */
 };
 
 void plan_step(const struct plan_snapshot *s, struct plan_out *out);

@@ -1,6 +1,7 @@
 #include "engine/store/request/load.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "base/mutant.h"
 #include "core/item/capacity.h"
 #include "engine/store/replica/replica.h"
@@ -11,6 +12,7 @@ enum {
     SAMPLE_MS = 1000,
     SMOOTH_MS = 5000,
     STEADY_MS = 60000,
+    PPM_PER_PERMILLE = 1000,
     WINDOW_S = 10,     /* time span of the samples */
     STALE_MS = 3000,   /* without requests for this long, the load is 0 */
     REPEAT_MS = 60000, /* first delay before rechecking a load that cannot be split */
@@ -56,13 +58,28 @@ uint32_t store__load_now(const struct replica *r) {
     return age_ms > STALE_MS ? 0 : r->request.demand.load;
 }
 
+static uint64_t decay_while_idle(uint64_t ppm, uint64_t idle_ms) {
+    if (idle_ms <= STALE_MS)
+        return ppm;
+    return idle_ms >= STEADY_MS ? 0 : ppm * (STEADY_MS - idle_ms) / STEADY_MS;
+}
+
 uint32_t store__load_steady(const struct replica *r) {
     uint64_t idle_ms = (store__now_ns(r->store) - r->request.demand.sampled_ns) / STORE_MS_NS;
-    if (idle_ms <= STALE_MS)
-        return r->request.demand.steady;
-    return idle_ms >= STEADY_MS
-               ? 0
-               : (uint32_t)(r->request.demand.steady * (STEADY_MS - idle_ms) / STEADY_MS);
+    return (uint32_t)(decay_while_idle(r->request.demand.steady_ppm, idle_ms) / PPM_PER_PERMILLE);
+}
+
+/* Add a sample of the last `ms` to the average. A new leader averages over its term only, because
+ * it did not see the group's writes and consistent reads before. */
+static void update_steady(struct replica *r, uint32_t load, uint64_t ms, uint64_t now_ns) {
+    struct replica_demand *d = &r->request.demand;
+    uint64_t span_ms = STEADY_MS, ppm = (uint64_t)load * PPM_PER_PERMILLE;
+    if (r->group.term_ballot != 0)
+        span_ms = min_u64(max_u64((now_ns - r->group.term_ns) / STORE_MS_NS, ms), STEADY_MS);
+    d->steady_ppm = ms < STALE_MS ? (d->steady_ppm * (span_ms - ms) + ppm * ms) / span_ms
+                                  : decay_while_idle(d->steady_ppm, ms);
+    if (d->steady_ppm / PPM_PER_PERMILLE >= STORE_LOAD_COLD)
+        d->warm_ns = now_ns;
 }
 
 /* ---- the split point */
@@ -128,16 +145,11 @@ static void record_request(struct replica *r, struct tc_slice key, uint64_t now_
     if (ms < SAMPLE_MS)
         return;
     uint32_t load = measure_demand(r, ms);
+    update_steady(r, load, ms, now_ns);
     if (ms < STALE_MS) { /* after an idle period there is nothing to smooth */
         int64_t step = ((int64_t)load - r->request.demand.load) * (int64_t)ms / SMOOTH_MS;
         load = (uint32_t)(r->request.demand.load + step);
     }
-    uint32_t steady = store__load_steady(r); /* includes the decay while idle */
-    r->request.demand.steady =
-        ms < STALE_MS ? steady + (uint32_t)(((int64_t)load - steady) * (int64_t)ms / STEADY_MS)
-                      : steady;
-    if (r->request.demand.steady >= STORE_LOAD_COLD)
-        r->request.demand.warm_ns = now_ns;
     r->request.demand.sampled_ns = now_ns;
     r->request.demand.load = load;
     track_load(r, load, now_ns);

@@ -29,7 +29,8 @@ void store__load_note(struct replica *r, struct tc_slice key, tc_err admitted);
 void store__load_note_row(struct replica *r, struct tc_slice key, tc_err admitted);
 /* Return the current load in permille, or 0 if the replica is idle. */
 uint32_t store__load_now(const struct replica *r);
-/* Return the load averaged over a minute, which is used to balance nodes. */
+/* Return the load averaged over a minute, or over a leader's term if that is shorter. It is used to
+ * balance nodes. A new leader needs one to two seconds for its first sample. */
 uint32_t store__load_steady(const struct replica *r);
 /* Return true if the load has been above STORE_LOAD_HOT for STORE_LOAD_HOT_MS. */
 bool store__load_is_hot(const struct replica *r);

@@ -21,10 +21,10 @@ struct replica_demand {
     uint64_t sampled_ns;
     uint64_t read_mu; /* totals at sampled_ns */
     uint64_t write_mu;
-    uint64_t requests; /* since sampled_ns */
-    uint32_t load;     /* in permille of one partition's limit */
-    uint32_t steady;   /* the load averaged over a minute */
-    uint64_t warm_ns;  /* when `steady` was last at or above STORE_LOAD_COLD */
+    uint64_t requests;   /* since sampled_ns */
+    uint32_t load;       /* in permille of one partition's limit */
+    uint64_t steady_ppm; /* the load averaged over a minute, in millionths */
+    uint64_t warm_ns;    /* when that average was last at or above STORE_LOAD_COLD */
 };
 
 struct replica_request {

@@ -62,6 +62,26 @@ static void the_system_group_stays_if_another_group_can_move(void **state) {
     assert_int_equal(out.actions[0].group_id, groups[1].group_id);
 }
 
+static void a_new_leader_stays_until_its_load_is_known(void **state) {
+    (void)state;
+    set_group(1, A1, B1, C1);
+    s.group_count = 2;
+    groups[0].term_ms = groups[1].term_ms = 1000;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    groups[1].term_ms = 10000;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 1);
+    assert_int_equal(out.actions[0].group_id, groups[1].group_id);
+    assert_false(out.moves_load);
+    groups[0].load = groups[1].load = 300;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    groups[1].term_ms = PLAN_TERM_MS;
+    plan_step(&s, &out);
+    assert_true(out.count == 1 && out.moves_load);
+}
+
 static void leaders_stay_while_a_node_is_unreachable(void **state) {
     (void)state;
     for (uint32_t i = 0; i < 6; i++)
@@ -173,6 +193,7 @@ int test_leaders(void) {
         TEST(leaders_spread_after_a_restart),
         TEST(leaders_are_spread_by_load),
         TEST(the_system_group_stays_if_another_group_can_move),
+        TEST(a_new_leader_stays_until_its_load_is_known),
         TEST(leaders_stay_while_a_node_is_unreachable),
         TEST(leaders_stay_off_a_node_that_has_just_started),
         TEST(leaders_stay_when_a_link_is_cut),

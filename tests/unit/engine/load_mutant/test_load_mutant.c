@@ -82,6 +82,22 @@ static bool want_of_reserve_is_told_with_its_cause(void) {
     return r->over_rate && r->split_kind == HEAT_ITEM + 1;
 }
 
+static bool new_leader_reports_its_load(void) {
+    assert_in_range(ask(leader, 3, UNITS * 2 / 5, 0)->steady_permille, 300, 450);
+    assert_in_range(ask(leader, 60, UNITS * 2 / 5, 0)->steady_permille, 360, 420);
+    return ask(leader, 3, UNITS, 0)->steady_permille < 450; /* later, a burst hardly counts */
+}
+
+/* Each sample moves the average by less than one permille. */
+static bool light_load_is_reported(void) {
+    cluster_run(&cluster, 60000);
+    for (int second = 0; second < 180; second++) {
+        (void)get(leader, second);
+        cluster_run(&cluster, 1000);
+    }
+    return ask(leader, 0, 0, 0)->steady_permille >= 1000 / UNITS * 9 / 10;
+}
+
 static const struct rule {
     const char *mutant; /* NULL if the rule has none */
     bool (*holds)(void);
@@ -92,6 +108,8 @@ static const struct rule {
     {"no-early-capacity-request", room_is_asked_for},
     {NULL, follower_tells_of_its_reads},
     {NULL, want_of_reserve_is_told_with_its_cause},
+    {NULL, new_leader_reports_its_load},
+    {NULL, light_load_is_reported},
 };
 
 static bool try_rule(const struct rule *rule, const char *mutant) {
