@@ -200,6 +200,16 @@ static void find_nodes(struct autoadmin *a, uint64_t now_ns) {
                 a->stores.count, tc_err_name(err));
 }
 
+/* Most rounds do not examine a table that is at its partition limit. Keep reporting it while it
+ * exists, and have a survey check it again. */
+static void carry_limited(const struct autoadmin *a, struct shell_view *v) {
+    const struct plan_limited *limited = &a->plan.limited;
+    if (limited->why == NULL || model_table(v->model, limited->table_id) == NULL)
+        return;
+    v->snapshot.limited = *limited;
+    model_watch(v->model, limited->table_id);
+}
+
 /* Without the catalog there is no lease, and every instance may try to bootstrap the cluster. */
 static void poll_and_act(struct autoadmin *a, uint64_t now_ns) {
     const struct shell_limits limits = {
@@ -220,6 +230,7 @@ static void poll_and_act(struct autoadmin *a, uint64_t now_ns) {
                                                 .now_ns = now_ns};
     a->surveyed_ns = request.survey ? now_ns : a->surveyed_ns;
     a->polled_ns = now_ns;
+    carry_limited(a, &v);
     a->plan = (struct plan_out){0};
     a->healing = a->balancing = false;
     if (a->holder)

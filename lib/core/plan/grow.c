@@ -48,14 +48,17 @@ static uint32_t splits_at_once(const struct plan_growth *g) {
 }
 
 /* Tell the operator that a group needs a split, but its table may have no more partitions. */
-static void report_limit(const struct plan_snapshot *s, uint64_t group_id, struct plan_out *out) {
-    if (out->blocked)
+static void report_limit(const struct plan_snapshot *s, uint32_t table, uint64_t group_id,
+                         struct plan_out *out) {
+    if (out->limited.why)
         return;
-    out->blocked_group_id = group_id;
-    out->blocked = s->small ? "it needs a split, but a table has at most 64 partitions at this "
-                              "format level: run tercet upgrade finalize"
-                            : "it needs a split, but a table has at most 4096 partitions: merge "
-                              "idle partitions, or move items to another table";
+    out->limited.table_id = s->tables[table].table_id;
+    out->limited.group_id = group_id;
+    out->limited.why = s->small
+                           ? "it needs a split, but a table has at most 64 partitions at this "
+                             "format level: run tercet upgrade finalize"
+                           : "it needs a split, but a table has at most 4096 partitions: merge "
+                             "idle partitions, or move items to another table";
 }
 
 void plan__grow(const struct plan_snapshot *s, const struct plan_growth *g, struct plan_out *out) {
@@ -159,7 +162,7 @@ static void adapt_to_load(const struct plan_snapshot *s, struct plan_growth g, b
         if (!led || (!d.large && d.split_key.len == 0))
             continue;
         if (g.group_id_count >= plan_partitions_max(s))
-            report_limit(s, d.group_id, out);
+            report_limit(s, g.table_index, d.group_id, out);
         if (splits < splits_at_once(&g) && g.group_id_count + splits < plan_partitions_max(s)) {
             split_one(s, &g, d.group_id, d.split_key, out);
             splits++;

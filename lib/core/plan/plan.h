@@ -221,6 +221,13 @@ struct plan_pace {
     uint64_t dead_ms; /* replace a member unreachable for this long (at least PLAN_DEAD_MS) */
 };
 
+/* A group that needs a split, although its table or index may have no more partitions. */
+struct plan_limited {
+    const char *why;   /* a static text for the operator; NULL if there is no such group */
+    uint64_t table_id; /* of the table, also for a group of its global index */
+    uint64_t group_id;
+};
+
 struct plan_snapshot {
     const struct plan_node *nodes; /* every configured node, reachable or not */
     uint32_t node_count;
@@ -257,6 +264,8 @@ struct plan_snapshot {
     uint32_t refused_count;
     /* A leadership transfer may be in progress, so the nodes' loads are not known. */
     bool transferring;
+    /* The previous plan's `limited`, which holds until a round examines that table again. */
+    struct plan_limited limited;
     struct plan_pace pace;
     struct plan_rest rest;
 };
@@ -315,7 +324,8 @@ struct plan_action {
 struct plan_out {
     struct plan_action actions[PLAN_ACTIONS_MAX];
     uint32_t count;
-    const char *halted; /* why planning is halted, for the operator; NULL if it is not */
+    const char *halted;          /* why planning is halted, for the operator; NULL if it is not */
+    struct plan_limited limited; /* also reported in `blocked`, unless healing is blocked */
     /* Healing (core/plan/heal.h). */
     const char *heal_halted; /* why all membership changes are halted; NULL if they are not */
     const char *blocked;     /* why blocked_group_id needs the operator; NULL if no group does */

@@ -136,6 +136,29 @@ static void a_table_at_its_limit_is_reported_and_not_split(void **state) {
     }
 }
 
+static void the_limit_is_reported_until_the_table_is_examined_again(void **state) {
+    (void)state;
+    table.status = PLAN_ACTIVE;
+    s.small = true;
+    list_groups(plan_partitions_max(&s));
+    while (s.partition_count < plan_partitions_max(&s))
+        add_group((const uint32_t[]){0, 1, 2});
+    replicas[0].large = true;
+    for (int round = 0; round < 3; round++) { /* the table is whole, partial, and then absent */
+        table.partial = round == 1;
+        s.table_count = round < 2;
+        plan_step(&s, &out);
+        assert_int_equal(out.blocked_group_id, group_ids[0]);
+        assert_non_null(strstr(out.blocked, "64 partitions"));
+        s.limited = out.limited;
+    }
+    s.table_count = 1;
+    replicas[0].large = false;
+    plan_step(&s, &out);
+    assert_int_equal(out.blocked_group_id, 0);
+    assert_null(out.limited.why);
+}
+
 static void a_duplicate_among_many_nodes_halts_healing(void **state) {
     (void)state;
     plan_step(&s, &out);
@@ -179,6 +202,7 @@ int main(void) {
         cmocka_unit_test_setup(a_table_at_its_limit_is_reported_and_not_split, setup),
         cmocka_unit_test_setup(a_partial_view_deletes_and_creates_nothing, setup),
         cmocka_unit_test_setup(groups_outside_the_view_prevent_a_bootstrap, setup),
+        cmocka_unit_test_setup(the_limit_is_reported_until_the_table_is_examined_again, setup),
         cmocka_unit_test_setup(a_duplicate_among_many_nodes_halts_healing, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
