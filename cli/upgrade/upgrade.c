@@ -110,8 +110,8 @@ static int finalize_upgrade(struct view *v) {
         return 1;
     }
     if (all <= active) {
-        printf("Nothing to do: level %u is in effect, and %s cannot read a newer one.\n", active,
-               by);
+        printf("Nothing to do: level %u is in effect, and is the newest that %s can read.\n",
+               active, by);
         return 0;
     }
     tc_err err = records_set_level(&v->records, all);
