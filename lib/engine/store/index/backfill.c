@@ -36,7 +36,8 @@ static TC_MUST_USE tc_err backfill_advance_with(struct store_outbox *o, struct b
 
 /* Process the next batch. Afterwards it is either in flight (backfill.out) or complete.
  *   Errors   TC_ECORRUPT, TC_EIO: an item or its page is unreadable
- *            TC_EPENDING: not even the first item is in memory */
+ *            TC_EPENDING: not even the first item is in memory
+ *            TC_EUNAVAILABLE: no file descriptor is free */
 static TC_MUST_USE tc_err backfill_step(struct store_outbox *o, struct backfill_task *t);
 
 /* Propose the barrier if necessary, and return true once it is applied. */
@@ -89,7 +90,7 @@ uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns) {
     if (err == TC_OK)
         store__task_progress(&attempt);
     (void)store__task_end(&attempt);
-    if (err == TC_EPENDING)
+    if (err == TC_EPENDING || err == TC_EUNAVAILABLE)
         return again_ns;
     if (err != TC_OK) {
         store__replica_damaged(o->r, "an item or its page is damaged");

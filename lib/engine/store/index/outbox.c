@@ -328,7 +328,7 @@ static void send_batch(struct store_outbox *o, uint64_t now_ns) {
     (void)store__task_end(&attempt);
     if (err != TC_OK) {
         store__delivery_free(d);
-        if (err != TC_EPENDING)
+        if (err != TC_EPENDING && err != TC_EUNAVAILABLE)
             store__replica_damaged(o->r, "an outbox row, an item or their page is damaged");
         return;
     }

@@ -43,11 +43,14 @@ static bool is_unfinished(const struct replica *r) {
            lsm_durable_stamp(r->tree).index < r->desc->base_index;
 }
 
-static void open_tree(struct replica *r) {
+/* A lack of file descriptors fails the start, because the tree may be intact. */
+static tc_err open_tree(struct replica *r) {
     char path[TC_FS_PATH_MAX];
     store__replica_tree_path(r->store, r->group_id, path, sizeof path);
     struct btree_opts opts = store__replica_tree_opts(r, /* create= */ false);
     tc_err err = lsm_open(r->store->env.fs, path, &opts, &r->tree);
+    if (err == TC_EUNAVAILABLE)
+        return err;
     if (err == TC_OK && is_unfinished(r)) {
         TC_PROBE("store: a start found half of a split that was not finished");
         lsm_close(r->tree);
@@ -61,6 +64,7 @@ static void open_tree(struct replica *r) {
     else if (err != TC_OK)
         store__replica_damaged(r, err == TC_ENOTFOUND ? "the B-tree file is missing"
                                                       : "the B-tree file cannot be opened");
+    return TC_OK;
 }
 
 static tc_err recover_one(struct store *s, uint64_t group_id) {
@@ -73,11 +77,12 @@ static tc_err recover_one(struct store *s, uint64_t group_id) {
     }
     struct replica *r = store__replica_new(s, desc);
     r->reshape.may_begin = TC_MUTANT("child-reuses-first-ballot");
-    open_tree(r);
+    tc_err err = open_tree(r);
     struct btree_stamp stamp = {0};
     if (r->tree)
         stamp = lsm_durable_stamp(r->tree);
     store__replica_insert(s, r);
+    TC_TRY(err);
     if (r->tree)
         TC_TRY(store__learner_done(r)); /* in case of a crash right after installing a snapshot */
     return store__replica_start(r, stamp);

@@ -63,28 +63,33 @@ static bool log_holds(const struct replica *r, const struct paxos_mark *at) {
            e.ballot == at->ballot;
 }
 
-static void count_locals(struct replica *r) {
-    if (r->tree && r->data.aux.uncounted && store__aux_recount(r) != TC_OK)
+static tc_err count_locals(struct replica *r) {
+    tc_err err = r->tree && r->data.aux.uncounted ? store__aux_recount(r) : TC_OK;
+    if (err == TC_EUNAVAILABLE)
+        return err;
+    if (err != TC_OK)
         store__replica_damaged(r, "a damaged page was found while counting local index rows");
+    return TC_OK;
 }
 
 /* Load the stamp, and restart the log if a crash followed the installation of a snapshot. */
-static void finish_install(struct replica *r, struct btree_stamp stamp, struct store_base *base) {
+static tc_err finish_install(struct replica *r, struct btree_stamp stamp, struct store_base *base) {
     struct paxos_mark mark;
     struct quorum_config config;
     if (stamp.index == 0 ||
         store__replica_blob_decode(stamp.blob, &mark, &config, &r->data.aux) != TC_OK)
-        return;
+        return TC_OK;
     if (r->data.aux.outbox_count > 0)
         TC_PROBE("index: a start found rows that are pending in its checkpoint");
     if (TC_MUTANT("restart-forgets-outbox"))
         r->data.aux.outbox_count = 0;
-    count_locals(r);
+    TC_TRY(count_locals(r));
     if (mark.index <= base->mark.index || log_holds(r, &mark))
-        return;
+        return TC_OK;
     TC_PROBE("store: recovery finishes an install");
     store__log_restart(r, &mark, &config);
     *base = (struct store_base){.mark = mark, .config = config};
+    return TC_OK;
 }
 
 /* ---- start */
@@ -115,7 +120,7 @@ static tc_err find_base(struct replica *r, struct btree_stamp stamp, struct stor
     TC_TRY(store__split_child_base(r, ret_base, ret_promised));
     TC_TRY(read_states(r, ret_base, ret_promised));
     if (r->tree)
-        finish_install(r, stamp, ret_base);
+        TC_TRY(finish_install(r, stamp, ret_base));
     drop_leftovers(r, ret_base);
     if (r->tree && stamp.index < ret_base->mark.index)
         store__replica_damaged(r, "the B-tree is older than the log's base");

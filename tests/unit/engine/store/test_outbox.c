@@ -4,6 +4,7 @@
 
 #include "core/index/index_aux.h"
 #include "engine/store/index/expire.h"
+#include "engine/store/index/outbox.h"
 #include "engine/store/index/rows.h"
 #include "engine/store/store_private.h"
 #include "proto/bytes.h"
@@ -296,6 +297,45 @@ static void existing_items_are_backfilled(void **state) {
     tc_buf_deinit(&key);
 }
 
+/* ---- a shortage of file descriptors */
+
+static int setup_with_one_file(void **state) {
+    struct store_options options = index_options();
+    options.cache_bytes = 1;
+    options.files_max = 1;
+    index_setup_with(state, &options);
+    return 0;
+}
+
+/* The index rejects all rows, so the leader keeps reading them. */
+static void assert_survives_without_descriptors(struct cluster *c) {
+    cluster_run(c, 2000);
+    struct node *n = &c->nodes[index_leader(c, GID)];
+    struct btree *other = NULL;
+    struct btree_opts opts = {.pool = n->store->trees, .create = true};
+    assert_int_equal(btree_open(n->env.fs, "d/other", &opts, &other), TC_OK); /* takes the file */
+    btree_close(other);
+    sim_fs_set_files_max(n->fs, 1);
+    cluster_run(c, 3 * STORE_OUTBOX_WAIT_MAX_MS);
+    sim_fs_set_files_max(n->fs, 0);
+    uint64_t sent = n->store->counters.index_refused;
+    assert_int_equal(n->store->counters.damage_found, 0);
+    cluster_run(c, 3 * STORE_OUTBOX_WAIT_MAX_MS);
+    assert_true(n->store->counters.index_refused > sent);
+}
+
+static void outbox_waits_for_a_descriptor(void **state) {
+    index_install_schema(*state, 1);
+    index_put(*state, GID, ITEM("a", "1", "1", ",\"g\":{\"S\":\"g\"}"));
+    assert_survives_without_descriptors(*state);
+}
+
+static void backfill_waits_for_a_descriptor(void **state) {
+    index_put(*state, GID, "{\"pk\":{\"S\":\"a\"},\"sk\":{\"S\":\"1\"},\"g\":{\"S\":\"g\"}}");
+    index_install_schema(*state, 1);
+    assert_survives_without_descriptors(*state);
+}
+
 int outbox_tests(void);
 
 int outbox_tests(void) {
@@ -310,6 +350,10 @@ int outbox_tests(void) {
         OUTBOX_TEST(rows_are_resent_until_acknowledged),
         OUTBOX_TEST(a_full_outbox_throttles_the_table),
         OUTBOX_TEST(existing_items_are_backfilled),
+        cmocka_unit_test_setup_teardown(outbox_waits_for_a_descriptor, setup_with_one_file,
+                                        index_teardown),
+        cmocka_unit_test_setup_teardown(backfill_waits_for_a_descriptor, setup_with_one_file,
+                                        index_teardown),
     };
     return cmocka_run_group_tests_name("outbox", tests, NULL, NULL);
 }
