@@ -112,6 +112,9 @@ static bool is_tombstone(const struct lsm_source *s) {
 static tc_err skip_tombstone(struct lsm_cursor *c, struct lsm_gap *skipped, uint32_t *count) {
     struct tc_slice key = c->sources[c->current].key;
     const struct lsm_gap *known = lsm_gaps_find(&c->tree->gaps, key);
+    tc_buf_clear(&c->tombstone);
+    tc_buf_append_slice(&c->tombstone, key);
+    c->tombstone_count++;
     if (known == NULL) {
         lsm_gap_cover_key(skipped, key);
         *count += 1;
@@ -175,6 +178,7 @@ void lsm_cursor_init(struct lsm_cursor *c, struct lsm *t) {
 void lsm_cursor_deinit(struct lsm_cursor *c) {
     drop_sources(c);
     tc_buf_deinit(&c->key);
+    tc_buf_deinit(&c->tombstone);
     *c = (struct lsm_cursor){0};
 }
 

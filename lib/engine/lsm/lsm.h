@@ -106,6 +106,10 @@ struct lsm_cursor {
     bool valid;
     bool forward;
     bool aligned; /* each source is at `key` or at its next key in the direction `forward` */
+
+    /* Shows how far a move got that returned TC_EPENDING. The caller may reset the count. */
+    struct tc_buf tombstone; /* the key of the last one skipped */
+    uint64_t tombstone_count;
 };
 
 void lsm_cursor_init(struct lsm_cursor *c, struct lsm *t);

@@ -3,6 +3,18 @@
 #include "core/index/index_aux.h"
 #include "core/key/key.h"
 
+void store__trail_add(struct store_trail *t, struct tc_slice key, uint64_t count) {
+    if (key.len >= STORE_KEY_HASH_BYTES && t->last.len >= STORE_KEY_HASH_BYTES &&
+        memcmp(key.data, t->last.data, STORE_KEY_HASH_BYTES) != 0) {
+        struct tc_buf spare = t->previous;
+        t->previous = t->last;
+        t->last = spare;
+    }
+    tc_buf_clear(&t->last);
+    tc_buf_append_slice(&t->last, key);
+    t->count += count;
+}
+
 void store__span_deinit(struct store_span *s) {
     tc_buf_deinit(&s->jump);
 }
@@ -102,6 +114,17 @@ static tc_err seek_jump(const struct store_span *s, struct lsm_cursor *c) {
     return lsm_cursor_seek(c, s->reverse ? BTREE_LT : BTREE_GE, tc_buf_slice(&s->jump));
 }
 
+/* Record the tombstones of a move that returned `err`. One beyond the range ends the scan. */
+static tc_err note_tombstones(struct store_span *s, struct lsm_cursor *c, tc_err err) {
+    if (s->trail == NULL || c->tombstone_count == 0 || (err != TC_OK && err != TC_EPENDING))
+        return err;
+    if (!key_in_range(tc_buf_slice(&c->tombstone), s->start, s->end))
+        return TC_EEND;
+    store__trail_add(s->trail, tc_buf_slice(&c->tombstone), c->tombstone_count);
+    c->tombstone_count = 0;
+    return err;
+}
+
 /* Advance the cursor until it is on a matching row. */
 static tc_err skip_to_match(struct store_span *s, struct lsm_cursor *c) {
     for (;;) {
@@ -110,12 +133,14 @@ static tc_err skip_to_match(struct store_span *s, struct lsm_cursor *c) {
             return TC_EEND;
         if (!must_skip(s, key))
             return TC_OK;
+        if (s->trail)
+            store__trail_add(s->trail, key, 1);
         s->jumping = s->jump.len > 0;
         if (!s->jumping)
             return TC_EEND;
         if (++s->skip_count == s->skip_max)
             return TC_EPENDING;
-        TC_TRY(seek_jump(s, c));
+        TC_TRY(note_tombstones(s, c, seek_jump(s, c)));
     }
 }
 
@@ -137,12 +162,12 @@ static tc_err seek_first(const struct store_span *s, struct lsm_cursor *c) {
 }
 
 tc_err store__span_first(struct store_span *s, struct lsm_cursor *c) {
-    TC_TRY(seek_first(s, c));
+    TC_TRY(note_tombstones(s, c, seek_first(s, c)));
     return skip_to_match(s, c);
 }
 
 tc_err store__span_next(struct store_span *s, struct lsm_cursor *c) {
-    TC_TRY(s->reverse ? lsm_cursor_prev(c) : lsm_cursor_next(c));
+    TC_TRY(note_tombstones(s, c, s->reverse ? lsm_cursor_prev(c) : lsm_cursor_next(c)));
     return skip_to_match(s, c);
 }
 

@@ -9,18 +9,29 @@
 
 #include "engine/store/store_private.h"
 
+/* How far a scan has come through keys that it does not return. */
+struct store_trail {
+    struct tc_buf last;
+    struct tc_buf previous; /* the last key with another hash than `last` */
+    uint64_t count;
+};
+
 struct store_span {
     struct tc_slice start;
     struct tc_slice end;   /* exclusive; empty: unbounded */
     struct tc_slice after; /* last key of the previous page; empty: none */
     bool reverse;
-    uint8_t index_id; /* rows of this local index; 0: items */
-    size_t skip_max;  /* pause when skip_count reaches this; 0: never */
+    uint8_t index_id;          /* rows of this local index; 0: items */
+    size_t skip_max;           /* pause when skip_count reaches this; 0: never */
+    struct store_trail *trail; /* receives the skipped keys; may be NULL */
 
     size_t skip_count;  /* seeks past rows of other kinds */
     struct tc_buf jump; /* the target of the last one */
     bool jumping;       /* store__span_first continues at `jump`; clear this when `after` changes */
 };
+
+/* Record `count` skipped keys, of which `key` is the last. */
+void store__trail_add(struct store_trail *t, struct tc_slice key, uint64_t count);
 
 void store__span_deinit(struct store_span *s);
 /* Move the cursor to the first or the next matching row.

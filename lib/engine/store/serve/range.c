@@ -27,6 +27,7 @@ enum {
     PAUSED_MAX = 512,
     WORK_PER_PAGE_AHEAD = 8 << 10, /* the longer a scan has run, the further it reads ahead */
     SPARSE_ROWS_MIN = 4096,        /* passing over this many rows justifies a page of any size */
+    SPARSE_ROWS_EXPIRED_MIN = 128, /* the same for a scan that has used all its time */
     /* For a scan that has no room to pause. It allows a full page unless the filter is long. */
     UNPAUSED_WORK_MAX = 4 * STORE_PAGE_BYTES_MAX,
 };
@@ -48,6 +49,11 @@ static void respond_page(struct store *s, uint64_t token, const struct store_sca
     reply.at_end = page->at_end;
     reply.last_key = proto_bytes(tc_buf_slice(&page->last_key));
     reply.last_item = proto_bytes(tc_buf_slice(&page->last_row));
+    if (page->more && page->scanned == 0) {
+        TC_ASSERT(scan->req->accepts_position && scan->trail.last.len > 0);
+        reply.position = proto_bytes(tc_buf_slice(&scan->trail.last));
+        reply.previous_key = proto_bytes(tc_buf_slice(&scan->trail.previous));
+    }
     reply.fetch_units = page->fetch_bytes / CAPACITY_READ_BYTES;
     s->counters.ranges++;
     store__admit_charge_read(scan->r, page->bytes + page->fetch_bytes, scan->req->consistent);
@@ -55,16 +61,18 @@ static void respond_page(struct store *s, uint64_t token, const struct store_sca
 }
 
 /* A small page is better retried, because the retry finds its rows cached. That does not help in a
- * sparse index, where the time goes into the rows in between. */
-static bool may_end_early(const struct store_scan *scan) {
+ * sparse index, where the time goes into the rows in between. An older router would take a page
+ * without rows for the end of the range. */
+static bool may_end_early(const struct store_scan *scan, uint64_t passed_min) {
     const struct store_page *page = &scan->page;
     return page->more || page->bytes + page->fetch_bytes >= STORE_SHORT_PAGE_BYTES_MIN ||
-           (page->scanned > 0 && scan->visited - page->scanned >= SPARSE_ROWS_MIN);
+           ((page->scanned > 0 || scan->req->accepts_position) && scan->trail.count >= passed_min);
 }
 
 /* End a scan that cannot continue. The rows so far are a valid page, which the client continues. */
-static void cut_short(struct store *s, uint64_t token, struct store_scan *scan) {
-    if (!may_end_early(scan)) {
+static void cut_short(struct store *s, uint64_t token, struct store_scan *scan,
+                      uint64_t passed_min) {
+    if (!may_end_early(scan, passed_min)) {
         s->counters.refused_cold++;
         store__reply(s, token, TC_EBUSY, NULL);
         return;
@@ -86,7 +94,7 @@ static bool run_slice(struct store *s, uint64_t token, struct store_scan *scan, 
         store__replica_note_read(scan->r, err);
         store__respond_redirect(s, token, TC_EUNAVAILABLE, scan->r, /* is_range= */ true);
     } else if (!may_pause) {
-        cut_short(s, token, scan);
+        cut_short(s, token, scan, SPARSE_ROWS_MIN);
     } else if (scan->work > work) {
         store__request_progress(s);
     }
@@ -105,7 +113,7 @@ static void drop_scan(void *state) {
 }
 
 static void expire_scan(struct store *s, uint64_t token, void *state) {
-    cut_short(s, token, &((struct paused_scan *)state)->scan);
+    cut_short(s, token, &((struct paused_scan *)state)->scan, SPARSE_ROWS_EXPIRED_MIN);
 }
 
 static void resume_scan(struct store *s, uint64_t token, void *state) {
@@ -113,7 +121,7 @@ static void resume_scan(struct store *s, uint64_t token, void *state) {
     if (p->scan.r->state != REPLICA_OK)
         store__respond_redirect(s, token, TC_EUNAVAILABLE, p->scan.r, /* is_range= */ true);
     else if (p->scan.view.r == NULL)
-        cut_short(s, token, &p->scan);
+        cut_short(s, token, &p->scan, SPARSE_ROWS_MIN);
     else if (run_slice(s, token, &p->scan, /* may_pause= */ true))
         pause_scan(s, p);
 }

@@ -82,6 +82,8 @@ void store__scan_deinit(struct store_scan *scan) {
     tc_buf_deinit(&scan->bounds[0]);
     tc_buf_deinit(&scan->bounds[1]);
     tc_buf_deinit(&scan->position);
+    tc_buf_deinit(&scan->trail.last);
+    tc_buf_deinit(&scan->trail.previous);
     tc_buf_deinit(&scan->row);
     tc_buf_deinit(&scan->base_key);
     tc_buf_deinit(&scan->projected);
@@ -151,8 +153,10 @@ static tc_err fetch_item(struct store_scan *scan, struct tc_slice *ret_item) {
 /* Add a row to the page, unless it is a tombstone of a global index. */
 static tc_err add_row(struct store_scan *scan, struct tc_slice key, struct tc_slice value) {
     bool global = store__aux_is_global(scan->r);
-    if (global && index_version_is_tombstone(value))
+    if (global && index_version_is_tombstone(value)) {
+        store__trail_add(&scan->trail, key, 1);
         return TC_OK;
+    }
     tc_buf_clear(&scan->row);
     if (global)
         index_version_strip(value, &scan->row);
@@ -173,7 +177,6 @@ static void move_past(struct store_scan *scan, struct tc_slice key) {
     scan->span.after = tc_buf_slice(&scan->position);
     scan->span.jumping = false;
     scan->work += ROW_WORK;
-    scan->visited++;
 }
 
 /* Request the items of the next local index rows, which lie anywhere in the item collection. */
@@ -182,6 +185,7 @@ static void prefetch_items(struct store_scan *scan, struct lsm_cursor *c) {
     struct store_span span = scan->span;
     struct tc_slice row;
     uint32_t left = req->limit > 0 ? req->limit - scan->page.scanned - 1 : UINT32_MAX;
+    span.trail = NULL;
     span.jump = (struct tc_buf){0};
     span.skip_max = span.skip_count + STORE_AHEAD_PAGES;
     for (uint32_t i = 0; i < STORE_AHEAD_PAGES && i < left; i++) {
@@ -241,12 +245,13 @@ static tc_err walk_rows(struct store_scan *scan, struct lsm_cursor *c, uint64_t 
 tc_err store__scan_slice(struct store_scan *scan, uint64_t work_max) {
     struct store_span *span = &scan->span;
     struct lsm_cursor c;
+    span->trail = &scan->trail;
     span->skip_count = 0;
     span->skip_max = work_max ? 1 + work_max / SEEK_WORK : 0;
     lsm_cursor_init(&c, scan->r->tree);
     tc_err err = walk_rows(scan, &c, work_max ? scan->work + work_max : UINT64_MAX);
     lsm_cursor_deinit(&c);
     scan->work += span->skip_count * SEEK_WORK;
-    scan->visited += span->skip_count;
+    span->trail = NULL; /* the scan may move */
     return err;
 }

@@ -27,10 +27,10 @@ struct store_scan {
     struct store_page page;
     struct store_span span;
     struct store_view view;
-    struct tc_buf bounds[2]; /* of the span, once the scan is kept */
-    struct tc_buf position;  /* the last key visited, including rows that are not evaluated */
-    uint64_t work;           /* done so far, in bytes of plain rows */
-    uint64_t visited;        /* rows so far, including tombstones and rows of other kinds */
+    struct tc_buf bounds[2];  /* of the span, once the scan is kept */
+    struct tc_buf position;   /* the last key visited, including rows that are not evaluated */
+    uint64_t work;            /* done so far, in bytes of plain rows */
+    struct store_trail trail; /* tombstones and rows of other kinds */
 
     /* Scratch space. */
     struct tc_buf row;

@@ -104,6 +104,32 @@ static bool end_page_early(struct exec_op *op) {
                              tc_buf_slice(&p->at), &p->last);
 }
 
+/* The storage node stopped before it found a row. Move to its position, and return true if the page
+ * can end there or earlier; p->last is then set. */
+static bool end_page_at_position(struct exec_op *op, const Tercet__Pb__RangeReply *reply) {
+    const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
+    struct exec_page *p = op->state;
+    assign_buf(&p->at, proto_slice(reply->position));
+    assign_buf(&p->after, proto_slice(reply->position));
+    if (p->scanned > 0)
+        return p->last.len > 0;
+    return exec__key_from_passed(d, p, proto_slice(reply->position)) ||
+           exec__key_from_passed(d, p, proto_slice(reply->previous_key)) || end_page_early(op);
+}
+
+/* Return true if the page ends with this response. Otherwise prepare for the next request. */
+static bool advance_page(struct exec_op *op, const Tercet__Pb__RangeReply *reply,
+                         const Tercet__Pb__Partition *partition) {
+    struct exec_page *p = op->state;
+    if (reply->position.len > 0)
+        return end_page_at_position(op, reply);
+    bool paused = reply->more || is_page_full(p);
+    bool ended = (!paused || reply->at_end) && is_range_exhausted(p, partition);
+    if (ended)
+        tc_buf_clear(&p->last);
+    return paused || ended || end_page_early(op);
+}
+
 static void send_page(struct exec_op *op);
 
 static void part_done(struct route_call *c, tc_err err, const ProtobufCMessage *message,
@@ -132,11 +158,7 @@ static void part_done(struct route_call *c, tc_err err, const ProtobufCMessage *
         else
             exec__project_key(op->table->descriptor, last, &p->last);
     }
-    bool paused = reply->more || is_page_full(p);
-    bool ended = (!paused || reply->at_end) && is_range_exhausted(p, partition);
-    if (ended)
-        tc_buf_clear(&p->last);
-    if (paused || ended || end_page_early(op))
+    if (advance_page(op, reply, partition))
         finish_page(op);
     else if (api_reserve_output(op->req))
         send_page(op);
@@ -173,6 +195,7 @@ static void send_page(struct exec_op *op) {
     clip_to_unread(p, r);
     r->after = exec__pb(&p->after);
     r->reverse = p->reverse;
+    r->accepts_position = true;
     r->tell_end = p->tell_end;
     r->consistent = in->consistent_read == API_TRUE;
     r->count_only = p->select == API_SELECT_COUNT;

@@ -34,5 +34,9 @@ void exec__page_run(struct exec_op *op);
  * none was found. That is likely only for less than a thousandth of the hash space. */
 bool exec__key_between(const Tercet__Pb__TableDescriptor *d, const struct exec_index *index,
                        struct tc_slice after, struct tc_slice before, struct tc_buf *ret_key);
+/* Set p->last to a valid ExclusiveStartKey derived from `passed`, a storage key of any kind. Return
+ * false, with p->last empty, unless that key is after p->began and not beyond p->at. */
+bool exec__key_from_passed(const Tercet__Pb__TableDescriptor *d, struct exec_page *p,
+                           struct tc_slice passed);
 
 #endif

@@ -2,6 +2,7 @@
 #include "cluster.h"
 
 #include "engine/store/group/seal.h"
+#include "engine/store/request/park.h"
 #include "engine/store/store_private.h"
 
 #include <stdio.h>
@@ -204,6 +205,54 @@ static void a_split_completes_with_too_many_runs(void **state) {
     cluster_deinit(&c);
 }
 
+/* Delete items that a checkpoint holds, and keep their tombstones. Returns the leader. */
+static int make_tombstones(struct cluster *c, int count) {
+    struct store_options o = store_options_default();
+    o.archive_required = false;
+    o.segment_bytes = 4 << 20;
+    o.readers = 4;
+    o.runs_from_bytes = 1;
+    o.checkpoint_ms = 20000;
+    cluster_init(c, 5, &o);
+    c->format_level = 3;
+    cluster_report_directory(c, 1);
+    cluster_create_group(c);
+    int leader = cluster_wait_leader(c);
+    c->nodes[leader].store->replicas[0]->snapshot.compaction_ns = UINT64_MAX;
+    for (int i = 0; i < count; i++)
+        cluster_put(c, i, "v");
+    cluster_run(c, 2 * o.checkpoint_ms);
+    for (int i = 0; i < count; i++)
+        OK(cluster_do(c, leader, &(struct op){.op = TERCET__PB__ITEM_OP__ITEM_DELETE, .key = i}));
+    return leader;
+}
+
+static void slow_scan_of_tombstones_reports_its_position(void **state) {
+    (void)state;
+    static struct cluster c;
+    int leader = make_tombstones(&c, 9000);
+    struct store *s = c.nodes[leader].store;
+    for (int reverse = 0; reverse < 2; reverse++) {
+        Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
+        req.group_id = GID;
+        req.accepts_position = true;
+        req.reverse = reverse;
+        const struct reply *r = NULL;
+        for (int i = 0; i < 6 && (r == NULL || r->err == TC_EBUSY); i++) {
+            store_range_request(s, ++c.next_token, &req);
+            store__parked_expire(s, UINT64_MAX);
+            cluster_run(&c, 10); /* reads one more level of the cold trees */
+            r = cluster_wait(&c, c.next_token);
+        }
+        OK(r->err);
+        Tercet__Pb__RangeReply *m =
+            tercet__pb__range_reply__unpack(NULL, r->payload.len, r->payload.data);
+        assert_true(m->more && m->scanned == 0 && m->position.len > 0);
+        tercet__pb__range_reply__free_unpacked(m, NULL);
+    }
+    cluster_deinit(&c);
+}
+
 int compaction_tests(void);
 
 int compaction_tests(void) {
@@ -215,6 +264,7 @@ int compaction_tests(void) {
         cmocka_unit_test(no_file_outlives_its_use),
         cmocka_unit_test(a_job_closes_large_deleted_files),
         cmocka_unit_test(a_split_completes_with_too_many_runs),
+        cmocka_unit_test(slow_scan_of_tombstones_reports_its_position),
     };
     return cmocka_run_group_tests_name("compaction", tests, NULL, NULL);
 }

@@ -364,7 +364,7 @@ static void put_sparse_items(struct cluster *c, int count, int indexed_every) {
     for (int i = 0; i < count; i++) {
         char json[96];
         snprintf(json, sizeof json, "{\"pk\":{\"S\":\"%d\"},\"sk\":{\"S\":\"1\"}%s}", i,
-                 i % indexed_every == 0 ? ",\"l\":{\"N\":\"1\"}" : "");
+                 indexed_every > 0 && i % indexed_every == 0 ? ",\"l\":{\"N\":\"1\"}" : "");
         uint64_t token =
             index_send(c, leader, GID, TERCET__PB__ITEM_OP__ITEM_PUT, json, ++c->next_id);
         assert_int_equal(cluster_wait(c, token)->err, TC_OK);
@@ -387,6 +387,44 @@ static void slow_scan_of_a_sparse_index_returns_its_few_rows(void **state) {
     }
     (void)suspend_scan(s);
     assert_page_size(c, token, 1, 59, /* more= */ true);
+}
+
+/* Let a scan run for `turns` slices and then expire. */
+static const struct reply *scan_slowly(struct cluster *c, Tercet__Pb__RangeRequest *req,
+                                       int turns) {
+    struct store *s = c->nodes[index_leader(c, GID)].store;
+    uint64_t token = start_scan(c, req);
+    for (int i = 0; i < turns; i++) {
+        tc_list_push_back(&s->request.turns, suspend_scan(s));
+        assert_true(store__parked_take_turn(s));
+    }
+    (void)suspend_scan(s);
+    return cluster_wait(c, token);
+}
+
+static void slow_scan_without_rows_reports_its_position(void **state) {
+    struct cluster *c = *state;
+    index_install_schema(c, 1);
+    put_sparse_items(c, 400, /* indexed_every= */ 0);
+    for (int reverse = 0; reverse < 2; reverse++) {
+        Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
+        req.auxiliary = true;
+        req.index_id = 1;
+        req.reverse = reverse;
+        assert_int_equal(scan_slowly(c, &req, 200)->err, TC_EBUSY); /* an older router */
+        req.accepts_position = true;
+        assert_int_equal(scan_slowly(c, &req, 10)->err, TC_EBUSY);
+        const struct reply *r = scan_slowly(c, &req, 200);
+        assert_int_equal(r->err, TC_OK);
+        Tercet__Pb__RangeReply *m =
+            tercet__pb__range_reply__unpack(NULL, r->payload.len, r->payload.data);
+        assert_true(m->more && m->scanned == 0 && m->position.len > 0 && m->previous_key.len > 0);
+        int order = memcmp(m->previous_key.data, m->position.data, STORE_KEY_HASH_BYTES);
+        assert_true(reverse ? order > 0 : order < 0);
+        req.after = m->position;
+        assert_page_size(c, start_scan(c, &req), 0, 0, /* more= */ false);
+        tercet__pb__range_reply__free_unpacked(m, NULL);
+    }
 }
 
 static void bucket_scan_continues_across_pauses(void **state) {
@@ -430,6 +468,7 @@ int read_tests(void) {
         TEST(scan_ends_its_page_when_too_much_changes),
         TEST(scan_that_cannot_pause_does_bounded_work),
         TEST(slow_scan_of_a_sparse_index_returns_its_few_rows),
+        TEST(slow_scan_without_rows_reports_its_position),
         TEST(bucket_scan_continues_across_pauses),
     };
     return cmocka_run_group_tests_name("reads", tests, NULL, NULL);

@@ -1,0 +1,1 @@
+tc_test(router_position LINK router_exec)
