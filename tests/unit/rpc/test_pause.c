@@ -129,3 +129,23 @@ void test_a_paused_peer_notices_the_end(void **state) {
     gate_wait(&p.tally.gate, &p.tally.state_changes, changes + 1);
     node_stop(p.client);
 }
+
+/* Traffic replaces heartbeats only if it flows in both directions. */
+void test_unanswered_traffic_keeps_the_heartbeats(void **state) {
+    (void)state;
+    struct pair w = {0};
+    start_pair(&w);
+    struct rpc_peer_config pc = {.target = w.server->target,
+                                 .heartbeat_ms = 200,
+                                 .silence_ms = 2 * FIXTURE_WAIT_MS,
+                                 .connect_ms = FIXTURE_WAIT_MS};
+    struct rpc_peer *p = NULL;
+    assert_int_equal(rpc_peer_open(w.client->rpc, &pc, &p), TC_OK);
+    struct rpc_peer_stats stats = {0};
+    for (int sent = 1; stats.rtt_us == 0; sent++) {
+        assert_int_equal(rpc_peer_send(p, KIND_HOLD, TC_SLICE_EMPTY), TC_OK);
+        gate_wait(&w.server->gate, &w.server->held_count, sent);
+        rpc_peer_stats(p, &stats);
+    }
+    stop_pair(&w);
+}

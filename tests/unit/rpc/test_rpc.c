@@ -371,23 +371,6 @@ static void test_idle_stream_is_closed(void **state) {
     node_stop(s);
 }
 
-/* Traffic replaces heartbeats only if it flows in both directions. */
-static void test_unanswered_traffic_keeps_the_heartbeats(void **state) {
-    struct pair *w = *state;
-    struct rpc_peer_config pc = {.target = w->server->target,
-                                 .heartbeat_ms = 200,
-                                 .silence_ms = 2 * FIXTURE_WAIT_MS,
-                                 .connect_ms = FIXTURE_WAIT_MS};
-    struct rpc_peer *p = NULL;
-    assert_int_equal(rpc_peer_open(w->client->rpc, &pc, &p), TC_OK);
-    struct rpc_peer_stats stats = {0};
-    for (int sent = 1; stats.rtt_us == 0; sent++) {
-        assert_int_equal(rpc_peer_send(p, KIND_HOLD, TC_SLICE_EMPTY), TC_OK);
-        gate_wait(&w->server->gate, &w->server->held_count, sent);
-        rpc_peer_stats(p, &stats);
-    }
-}
-
 static void test_hold(void **state) {
     struct pair *w = *state;
     struct rpc_peer *p = pair_peer(w, 0);
@@ -483,7 +466,7 @@ int main(void) {
         cmocka_unit_test(test_hello_mismatch),
         PAIR_TEST(test_wrong_node),
         cmocka_unit_test(test_idle_stream_is_closed),
-        PAIR_TEST(test_unanswered_traffic_keeps_the_heartbeats),
+        cmocka_unit_test(test_unanswered_traffic_keeps_the_heartbeats),
         PAIR_TEST(test_hold),
         PAIR_TEST(test_outbox_bound),
         cmocka_unit_test(test_close_with_requests),
