@@ -95,6 +95,8 @@ class Cluster:
                 *self.certificates.options(d.kind)]
         for other in GROWN_WITH.get(d.kind, ()):
             args += [FLAG.get((d.kind, other), f"--{other}"), ",".join(o.address(other) for o in self.of(other))]
+        if d.kind == "storage" and self.builds.get(d.node, self.build) == self.build:
+            args += ["--runs-from-bytes", "64K"]
         if d.kind == "router":
             args += ["--http-listen", f"{d.ip}:{d.http}"]
         if d.kind in ("archiver", "scrubber", "backup"):
