@@ -125,14 +125,21 @@ static void add_pending_groups(const struct intake *in, struct draft *d) {
     }
 }
 
+static bool awaits_repair(const struct intake *in) {
+    return in->tails->damaged != 0 && !in->begins_anew;
+}
+
 /* Choose the tails to rewrite: the oldest first, and few enough to keep the bundle small. Return
- * the bundle in which the oldest tail then begins. */
+ * the bundle in which the oldest tail then begins.
+ *
+ * While a bundle is damaged, any tail may lack its end. A rewrite would replace the complete tail,
+ * both in other archivers and after the repair. */
 static uint64_t add_rewrites(const struct intake *in, struct draft *d) {
     uint64_t bytes = 0, budget = in->tails->bytes / INTAKE_LIVE_MAX * REWRITE_FACTOR;
     budget = budget > REWRITE_BYTES ? budget : REWRITE_BYTES;
     const struct archive_tail *tail = NULL;
     while ((tail = archive_tails_next_oldest(in->tails, tail)) != NULL) {
-        if (tail->since + INTAKE_LIVE_MAX / 2 > d->number || bytes >= budget)
+        if (tail->since + INTAKE_LIVE_MAX / 2 > d->number || bytes >= budget || awaits_repair(in))
             return tail->since;
         const struct piece p = {.group_id = tail->run.group_id, .rewrite = tail};
         tc_buf_append(&d->pieces, &p, sizeof p);
@@ -147,7 +154,7 @@ static uint64_t add_rewrites(const struct intake *in, struct draft *d) {
  * deleted. */
 static uint64_t compute_floor(const struct intake *in, uint64_t oldest_tail) {
     uint64_t floor = oldest_tail;
-    if (in->tails->damaged != 0 && in->tails->damaged < floor && !in->begins_anew)
+    if (awaits_repair(in) && in->tails->damaged < floor)
         floor = in->tails->damaged;
     return floor > in->tails->floor ? floor : in->tails->floor;
 }

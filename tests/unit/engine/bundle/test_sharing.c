@@ -19,6 +19,13 @@ static struct world *begin(void) {
     return w;
 }
 
+static void store_bundles(struct world *w, size_t archiver, int count) {
+    for (int i = 0; i < count; i++) {
+        offer_one(w, archiver);
+        OK(world_flush(w, archiver));
+    }
+}
+
 static void flush_second(void *user) {
     OK(world_flush(user, 1));
 }
@@ -75,4 +82,27 @@ void test_reads_what_another_archived(void **state) {
     tc_buf_deinit(&page);
     tc_buf_deinit(&expected);
     world_free(w);
+}
+
+/* The second archiver cannot read the end of a tail. The entries must return when the bundle is
+ * repaired, or when the first archiver stores them again. */
+void test_damage_does_not_shorten_a_tail(void **state) {
+    (void)state;
+    char path[ARCHIVE_OBJECT_KEY_BYTES + 2] = "s/";
+    archive_bundle_key(2, path + 2);
+    for (int repairs = 0; repairs < 2; repairs++) {
+        struct world *w = begin();
+        store_bundles(w, 0, 2);
+        OK(sim_fs_flip(w->disk, path, 100, 1));
+        store_bundles(w, 1, 2 * ROUNDS);
+        if (repairs) {
+            OK(sim_fs_flip(w->disk, path, 100, 1));
+        } else {
+            bool waits;
+            OK(world_offer(w, 0, 3, 1, &waits));
+            OK(world_flush(w, 0));
+        }
+        world_check(w, 1);
+        world_free(w);
+    }
 }

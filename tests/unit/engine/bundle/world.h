@@ -79,5 +79,6 @@ void test_forks(void **state);    /* test_forks.c */
 void test_overtaken_bundle_is_kept(void **state);
 void test_archivers_take_turns(void **state);
 void test_reads_what_another_archived(void **state);
+void test_damage_does_not_shorten_a_tail(void **state);
 
 #endif
