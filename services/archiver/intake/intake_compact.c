@@ -23,14 +23,17 @@ static bool is_current(struct intake *in) {
 
 /* ---- segments */
 
+static bool is_old(const struct intake *in, const struct archive_tail *tail) {
+    return tail->since + INTAKE_LIVE_MAX / 4 <= in->tails->number;
+}
+
 /* A tail is due if it is large enough for a segment, or if it has been idle for so long that
  * rewriting it into newer bundles would be wasted work. If the tails use too much memory, all of
  * them are due. */
 static bool is_due(const struct intake *in, const struct archive_tail *tail, uint64_t now_ms) {
-    bool old = tail->since + INTAKE_LIVE_MAX / 4 <= in->tails->number;
     return !tail->apart &&
            (in->tails->bytes > in->hold_bytes || tail->entries.len >= INTAKE_COMPACT_BYTES ||
-            (old && tail->run.last_ms + IDLE_MS < now_ms));
+            (is_old(in, tail) && tail->run.last_ms + IDLE_MS < now_ms));
 }
 
 struct due_tail {
@@ -90,6 +93,10 @@ static tc_err compact_tail(struct intake *in, struct archive_tail *tail, uint64_
     if (tail->run.last_ms + IDLE_MS < now_ms) {
         intake__drop_manifest(g);
         TC_TRY(intake__load_group(in, group_id, &g));
+    }
+    if (g->manifest.version == 0 && !is_old(in, tail)) {
+        intake__drop_manifest(g); /* a new group may be missing from a stale listing */
+        return TC_EUNAVAILABLE;
     }
     if (g->manifest.version == 0 || tail->run.last <= archive_manifest_last(&g->manifest, &chain))
         archive_tails_forget(in->tails, group_id);

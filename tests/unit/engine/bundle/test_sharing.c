@@ -106,3 +106,22 @@ void test_damage_does_not_shorten_a_tail(void **state) {
         world_free(w);
     }
 }
+
+/* The second archiver compacts the tail of a new group, whose manifest is not listed yet. */
+void test_unlisted_group_keeps_its_tail(void **state) {
+    (void)state;
+    struct world *w = begin();
+    store_bundles(w, 0, 3);
+    offer_one(w, 1);
+    OK(intake_flush(w->in[1], w->now_ms)); /* world_flush would load all manifests */
+    intake_hold_bytes(w->in[1], 1);
+    w->gates[1].hides_last = true;
+    (void)world_maintain(w, 1);
+    w->gates[1].hides_last = false;
+    store_bundles(w, 1, 1);
+    world_check(w, 1);
+    while (world_maintain(w, 1)) {
+    }
+    assert_int_equal(intake_counters(w->in[1])->segments, 3); /* a first upload and two tails */
+    world_free(w);
+}

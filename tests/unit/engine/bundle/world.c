@@ -65,7 +65,7 @@ static tc_err gate_list(struct objstore *o, const char *prefix, const char *afte
     if (!survives_call(g, &done))
         return TC_EIO;
     TC_TRY(objstore_list(g->inner, prefix, after, hold_back, &l, ret_more));
-    if (l.key[0] && !(g->lists_late && tc_prng_chance(g->prng, 1, 8)))
+    if (l.key[0] && !g->hides_last && !(g->lists_late && tc_prng_chance(g->prng, 1, 8)))
         visit(user, l.key, l.size_bytes);
     return TC_OK;
 }

@@ -33,6 +33,7 @@ struct gate {
     uint64_t gets;
     uint64_t left;   /* calls until it is killed; UINT64_MAX: never */
     bool lists_late; /* listings are sometimes stale */
+    bool hides_last; /* every listing lacks its last key */
     /* If set, this is called once, before the next put returns. */
     void (*after_put)(void *user);
     void *user;
@@ -80,5 +81,6 @@ void test_overtaken_bundle_is_kept(void **state);
 void test_archivers_take_turns(void **state);
 void test_reads_what_another_archived(void **state);
 void test_damage_does_not_shorten_a_tail(void **state);
+void test_unlisted_group_keeps_its_tail(void **state);
 
 #endif
