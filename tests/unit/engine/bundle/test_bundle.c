@@ -271,6 +271,7 @@ int main(void) {
         cmocka_unit_test(test_floor_never_falls),
         cmocka_unit_test(test_damaged_bundle),
         cmocka_unit_test(test_random),
+        cmocka_unit_test(test_interleaved),
         cmocka_unit_test(test_requests),
         cmocka_unit_test(test_forks),
         cmocka_unit_test(test_overtaken_bundle_is_kept),

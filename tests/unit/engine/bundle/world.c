@@ -14,6 +14,8 @@ static struct gate *as_gate(struct objstore *o) {
 
 /* Return false if the call must fail. It may take effect anyway, which ret_done reports. */
 static bool survives_call(struct gate *g, bool *ret_done) {
+    if (g->before_call)
+        g->before_call(g->user);
     *ret_done = g->left > 0 || tc_prng_chance(g->prng, 1, 2);
     if (g->left == 0)
         return false;
@@ -186,7 +188,7 @@ tc_err world_offer(struct world *w, size_t archiver, uint64_t group_id, uint64_t
     tc_err queried = intake_handle_offer(w->in[archiver], &o, &reply);
     ARCHIVE_ASSERT_VALID(intake_violation(w->in[archiver]));
     TC_TRY(queried);
-    assert_true(reply.archived >= l->acked || !knows);
+    assert_true(reply.archived >= o.known_archived);
     note_reply(w, group_id, &reply);
     uint64_t first = reply.archived + 1, last = reply.archived + count;
     if (count == 0)

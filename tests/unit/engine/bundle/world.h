@@ -36,6 +36,7 @@ struct gate {
     bool hides_last; /* every listing lacks its last key */
     /* If set, this is called once, before the next put returns. */
     void (*after_put)(void *user);
+    void (*before_call)(void *user); /* may be NULL */
     void *user;
 };
 
@@ -73,8 +74,9 @@ bool world_maintain(struct world *w, size_t archiver);
 /* Check that a reader finds every acknowledged entry, with the content that was written. */
 void world_check(struct world *w, uint64_t group_id);
 
-void test_requests(void **state); /* test_requests.c */
-void test_forks(void **state);    /* test_forks.c */
+void test_requests(void **state);    /* test_requests.c */
+void test_interleaved(void **state); /* test_interleaved.c */
+void test_forks(void **state);       /* test_forks.c */
 
 /* test_sharing.c */
 void test_overtaken_bundle_is_kept(void **state);
