@@ -85,15 +85,14 @@ static struct archive_tail *choose_tail(struct intake *in, uint64_t now_ms) {
 }
 
 /* Compact one tail. A group that has been idle for long may have been deleted from the archive, so
- * its manifest is reloaded first to avoid recreating it. */
+ * its manifest is reloaded first to avoid recreating it. It is also reloaded if another archiver
+ * may have compacted part of the tail, because a lost race leaves an unused segment. */
 static tc_err compact_tail(struct intake *in, struct archive_tail *tail, uint64_t now_ms) {
-    struct intake_group *g = NULL;
     uint64_t chain = 0, group_id = tail->run.group_id;
-    TC_TRY(intake__load_group(in, group_id, &g));
-    if (tail->run.last_ms + IDLE_MS < now_ms) {
+    struct intake_group *g = tc_map_get(&in->groups, tc_map_u64_key(&group_id));
+    if (g != NULL && (in->shared_flushes > 0 || tail->run.last_ms + IDLE_MS < now_ms))
         intake__drop_manifest(g);
-        TC_TRY(intake__load_group(in, group_id, &g));
-    }
+    TC_TRY(intake__load_group(in, group_id, &g));
     if (g->manifest.version == 0 && !is_old(in, tail)) {
         intake__drop_manifest(g); /* a new group may be missing from a stale listing */
         return TC_EUNAVAILABLE;

@@ -125,3 +125,21 @@ void test_unlisted_group_keeps_its_tail(void **state) {
     assert_int_equal(intake_counters(w->in[1])->segments, 3); /* a first upload and two tails */
     world_free(w);
 }
+
+/* A lost race for the manifest would leave a segment that no manifest lists. */
+void test_compacts_after_another_archiver(void **state) {
+    (void)state;
+    struct world *w = begin();
+    for (size_t turn = 0; turn < 2; turn++) {
+        size_t compactor = 1 - turn;
+        store_bundles(w, 0, 1);
+        store_bundles(w, 1, 1);
+        uint64_t races = intake_counters(w->in[compactor])->races_lost;
+        intake_hold_bytes(w->in[compactor], 1);
+        while (world_maintain(w, compactor)) {
+        }
+        assert_int_equal(intake_counters(w->in[compactor])->races_lost, races);
+    }
+    world_check(w, 1);
+    world_free(w);
+}
