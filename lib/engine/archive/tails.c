@@ -9,6 +9,7 @@
 
 enum {
     NS_PER_MS = 1000000,
+    OBSOLETE_MAX = 512, /* bundles below the floor whose entries a reader may hold */
 };
 
 struct archive_tails *archive_tails_new(struct objstore *store) {
@@ -288,6 +289,16 @@ tc_err archive_tail_store_segment(struct objstore *o, struct archive_manifest *m
     return err;
 }
 
+/* A reader's tails keep the entries that have moved into segments. Starting again at the floor
+ * drops those entries, and at most doubles the number of bundles read. */
+static tc_err drop_obsolete_entries(struct archive_tails *t) {
+    const struct archive_tail *oldest = archive_tails_next_oldest(t, NULL);
+    if (oldest == NULL || oldest->since + OBSOLETE_MAX >= t->floor)
+        return TC_OK;
+    archive_tails_clear(t);
+    return archive_tails_refresh(t);
+}
+
 tc_err archive_log_load(struct objstore *o, struct archive_tails *t, uint64_t group_id,
                         struct archive_manifest *ret_manifest) {
     bool restored = false;
@@ -296,6 +307,7 @@ tc_err archive_log_load(struct objstore *o, struct archive_tails *t, uint64_t gr
         if (restored)
             archive_tails_clear(t);
         TC_TRY(archive_tails_refresh(t));
+        TC_TRY(drop_obsolete_entries(t));
     }
     TC_TRY(archive_manifest_load(o, group_id, ret_manifest));
     const struct archive_tail *tail = t ? archive_tails_find(t, group_id) : NULL;

@@ -143,3 +143,24 @@ void test_compacts_after_another_archiver(void **state) {
     world_check(w, 1);
     world_free(w);
 }
+
+/* A scrubber reads bundles for weeks, and does not see that their entries move into segments. */
+void test_reader_drops_obsolete_entries(void **state) {
+    (void)state;
+    struct world *w = begin();
+    struct archive_tails *t = archive_tails_new(w->honest);
+    intake_hold_bytes(w->in[0], 1);
+    for (int i = 0; i < 7; i++) {
+        struct archive_manifest m = {0};
+        uint64_t chain = 0;
+        store_bundles(w, 0, 100);
+        OK(archive_log_load(w->honest, t, 1, &m));
+        assert_int_equal(archive_manifest_last(&m, &chain), w->logs[1].acked);
+        archive_manifest_deinit(&m);
+        assert_true(world_maintain(w, 0));
+    }
+    const struct archive_segment *run = &archive_tails_find(t, 1)->run;
+    assert_int_equal(run->last - run->first + 1, 100);
+    archive_tails_free(t);
+    world_free(w);
+}
