@@ -69,7 +69,7 @@ struct intake_offer {
     uint64_t rejected_chain;
     uint64_t known_archived; /* highest index that the replica knows is archived, or 0 */
     uint32_t format_level;   /* the cluster's format level, as known to the replica */
-    bool awaited;            /* a caller is waiting for these entries to be archived */
+    bool awaited;            /* a caller waits for these entries, or for the log's current end */
 };
 
 struct intake_reply {

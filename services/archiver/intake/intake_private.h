@@ -133,7 +133,8 @@ TC_MUST_USE tc_err intake__check_timeline(struct intake *in);
  * before, another process may have rewound the group's log. Earlier reports from replicas are then
  * discarded. */
 void intake__note_generation(struct intake_group *g);
-/* Reload the group if the offer contradicts the cached end of the group's archived log.
+/* Reload the group if the offer contradicts the cached end of the group's archived log, or is an
+ * awaited query. Another archiver may have extended the log.
  *   Errors   those of intake__check_timeline and intake__reload */
 TC_MUST_USE tc_err intake__refresh(struct intake *in, struct intake_group *g,
                                    const struct intake_offer *o);

@@ -65,7 +65,9 @@ static bool contradicts_cached_end(const struct intake *in, const struct intake_
 }
 
 tc_err intake__refresh(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
-    if (!contradicts_cached_end(in, g, o) || TC_MUTANT("archiver-keeps-stale-cache"))
+    bool must_be_current = o->awaited && o->segment.first == 0;
+    if (!(must_be_current || contradicts_cached_end(in, g, o)) ||
+        TC_MUTANT("archiver-keeps-stale-cache"))
         return TC_OK;
     TC_TRY(intake__check_timeline(in));
     return intake__reload(in, g);

@@ -40,6 +40,7 @@ bool store__lost_quorum_fill_offer(struct replica *r, Tercet__Pb__SegmentOffer *
         return false;
     q->query = LOST_QUORUM_SENT;
     offer->read_first = offer->read_last = q->compared.index;
+    offer->awaited = true; /* the archiver that responds may not be the one that wrote the end */
     r->archive.reading = true;
     return true;
 }

@@ -164,3 +164,18 @@ void test_reader_drops_obsolete_entries(void **state) {
     archive_tails_free(t);
     world_free(w);
 }
+
+/* The last replica of a group may know less than the archiver that it asks before a recovery. */
+void test_awaited_query_sees_what_another_archived(void **state) {
+    (void)state;
+    struct world *w = begin();
+    const struct intake_offer query = {
+        .segment = {.group_id = 1, .table_id = 8}, .replica_id = 1, .awaited = true};
+    struct intake_reply reply;
+    bool waits;
+    OK(world_offer(w, 1, 1, 3, &waits));
+    OK(world_flush(w, 1));
+    OK(intake_handle_offer(w->in[0], &query, &reply));
+    assert_int_equal(reply.archived, 4);
+    world_free(w);
+}
