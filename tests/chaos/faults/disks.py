@@ -45,7 +45,12 @@ class DiskError(DiskFault):
     def heal(self, cluster, p):
         d = cluster.named(p["node"])
         d.control.heal_disk()
-        cluster.start(d)
+        # Follow docs/runbooks/failed-sync.md. Otherwise a node accepts no replicas for a day after its second failure.
+        with cluster.lock:
+            if (mark := d.data / "node/suspect").exists():
+                cluster.kill(d)
+                mark.unlink()
+            cluster.start(d)
 
 
 class PowerCut(Fault):
