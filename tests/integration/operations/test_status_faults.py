@@ -262,17 +262,22 @@ def test_a_transaction_whose_primary_partition_has_no_leader(six_nodes):
     cluster.settle()
     done = []
 
-    def write_until_it_fails(key):
+    def write(client, key):
+        return client.transact_write_items(TransactItems=[{"Put": {"TableName": t, "Item": {"pk": {"S": key}}}} for t in (home, other)])
+    write(cluster.client(1), "first")  # waits for leaders, and creates the token table while the disks are fast
+
+    def write_until_disconnected(key):
         while True:
             # Group commit keeps the writers in step, so all of them could be between two transactions at the same time.
             time.sleep(random.uniform(0, 0.6))
-            done.append(db.transact_write_items(TransactItems=[{"Put": {"TableName": t, "Item": {"pk": {"S": key}}}} for t in (home, other)]))
+            with contextlib.suppress(db.exceptions.ClientError):  # slow disks cause leader changes, and this client does not retry
+                done.append(write(db, key))
     victims = [cluster.pid(node) for node in (*lost, "router-b")]
     with ThreadPoolExecutor(32) as pool:
         for control in controls:
             control.slow(150, 1)  # transactions then spend most of their time holding a lock here
         for n in range(32):
-            pool.submit(write_until_it_fails, str(n))
+            pool.submit(write_until_disconnected, str(n))
         try:
             wait_for("transactions are in progress", 30, lambda: len(done) > 100)
         finally:
