@@ -6,7 +6,9 @@ import json
 import shutil
 import time
 
-from conftest import make_table, wait_for
+import pytest
+
+from conftest import make_table, start, wait_for
 from waiting import let_time_pass
 from workload import Load
 
@@ -226,16 +228,22 @@ def test_cluster_grows_while_it_runs(own_cluster):
     assert smaller.returncode == 1 and "drain" in smaller.stderr, smaller
 
 
-def test_leaders_spread_after_a_restart(own_cluster):
-    settled(own_cluster)
-    with Load(own_cluster) as load:
-        own_cluster.one("stop", "storage-a")
-        own_cluster.one("start", "storage-a")
+@pytest.fixture
+def roomy(request):
+    """Leaderships are balanced by load. With these limits the test's load is negligible, so all groups weigh the same."""
+    yield from start(request, env={"TERCET_PARTITION_WRITE_UNITS": "1000000", "TERCET_PARTITION_READ_UNITS": "1000000"})
+
+
+def test_leaders_spread_after_a_restart(roomy):
+    settled(roomy)
+    with Load(roomy) as load:
+        roomy.one("stop", "storage-a")
+        roomy.one("start", "storage-a")
 
         def spread():
-            leads = [r["node"] for r in own_cluster.partitions() if r["role"] == "leader"]
-            counts = [leads.count(n) for n in own_cluster.nodes("storage")]
+            leads = [r["node"] for r in roomy.partitions() if r["role"] == "leader"]
+            counts = [leads.count(n) for n in roomy.nodes("storage")]
             return max(counts) - min(counts) < 2
         wait_for("every node to lead as many groups as the others, give or take one", 60, spread)
     assert not load.errors, load.errors
-    load.verify(own_cluster.client())
+    load.verify(roomy.client())
