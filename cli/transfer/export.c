@@ -177,6 +177,7 @@ static tc_err finish_export(struct export_run *run, const struct bucket *bucket)
 
 static int export_table(struct export_run *run, const struct options *o) {
     const struct bucket bucket = bucket_of(o->to);
+    const volatile int *interrupted = interrupt_install();
     bucket_retry_enable(run->place);
     if (resume_or_begin(run, o, &bucket) != TC_OK)
         return 1;
@@ -184,7 +185,7 @@ static int export_table(struct export_run *run, const struct options *o) {
         (struct progress){.verb = "exporting", .unit = "items", .total = run->table.items};
     uint64_t before = transfer_export_items(run->out, false);
     progress_begin(&run->progress, before, before);
-    if (!export_scan(run, interrupt_install())) {
+    if (!export_scan(run, interrupted)) {
         fprintf(stderr, "Run the same command again to resume.\n");
         return 1;
     }
