@@ -5,7 +5,8 @@
 #include "daemon/worker.h"
 
 enum {
-    PARTITIONS_MAX = 256, /* per page */
+    PARTITIONS_MAX = 256,      /* per page */
+    QUERY_PARTITIONS_MIN = 16, /* a slow Query may end its page after so many */
 };
 
 static void free_page(void *state) {
@@ -97,6 +98,10 @@ static bool is_page_full(const struct exec_page *p) {
 static bool end_page_early(struct exec_op *op) {
     struct exec_page *p = op->state;
     bool late = daemon_now_ns() + EXEC_DEADLINE_MS / 2 * UINT64_C(1000000) >= op->deadline_ns;
+    /* Over few partitions, the delay was an outage. Applications that expect a small Query to have
+     * one page would then miss items, whereas they retry after a timeout. */
+    if (op->req->op->op == API_OP_QUERY && p->partitions < QUERY_PARTITIONS_MIN)
+        return false;
     if (p->scanned > 0)
         return p->last.len > 0 && (late || p->partitions >= PARTITIONS_MAX);
     return op->req->op->op == API_OP_SCAN && (late || p->partitions % PARTITIONS_MAX == 0) &&

@@ -68,6 +68,8 @@ static struct tc_slice item_of(struct tc_slice body, uint32_t key) {
 /* A query counts as one read of each key under its partition key value. */
 static void record_query(struct suite_op *op, struct tc_slice body) {
     struct suite *s = op->suite;
+    if (suite_contains(body, "LastEvaluatedKey"))
+        suite_fail(s, "a Query of a few items has a second page: %.*s", TC_SLICE_ARGS(body));
     for (uint32_t k = 0; k < s->swarm.keys; k++) {
         if (partition_of(k) != op->partition)
             continue;

@@ -195,7 +195,9 @@ static void on_scanned(void *user, enum suite_outcome outcome, struct tc_slice b
         at = stop + 2;
     }
     for (uint32_t i = 1; i < ACCOUNTS && outcome == OUTCOME_OK; i += 2)
-        check_account(t->suite, i, items[i], &t->known, &now);
+        if (items[i].len > 0 ||
+            !suite_contains(body, "LastEvaluatedKey")) /* a slow page is short */
+            check_account(t->suite, i, items[i], &t->known, &now);
     finish_request(t);
 }
 
