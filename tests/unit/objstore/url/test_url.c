@@ -2,6 +2,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
@@ -35,6 +36,7 @@ static void test_directory_urls(void **state) {
 
 static void test_bucket_urls(void **state) {
     (void)state;
+    assert_int_equal(clearenv(), 0); /* the user's own credentials must not be found */
     const char *good = "s3://b/some/prefix?endpoint=http://127.0.0.1:9000&region=eu&virtual=1";
     assert_int_equal(try_open(good, "secret"), TC_OK);
     assert_int_equal(try_open("s3://b?endpoint=http://127.0.0.1:9000", "secret"), TC_OK);
