@@ -3,7 +3,7 @@
 
 A local cluster with a cache of 64 MB gets a table three times that size. Every read of a B-tree file then takes --read-ms (slow_disk.c). One
 connection reads a cached item of a second table: alone, beside 24 connections that read random items of the large table, beside nine clients
-that scan it, and while single reads hang for 3 s.
+that scan it, while single reads hang for 3 s, and while tables are created and deleted with 150 ms per sync of a replica's file.
 
 Usage: bench/macro/cold_reads.py BUILD [OLD_BUILD] [--seconds 8] [--read-ms 50]
        OLD_BUILD needs bin/ only. Writes BUILD/bench/cold_reads.json, and exits with 1 if BUILD misses a target.
@@ -35,13 +35,13 @@ from low_load import PORT, Cluster, running_cluster
 ITEMS, ITEM_BYTES, UNITS = 50_000, 3_900, 40_000
 COLD_READERS, SCANNERS, SEGMENTS = 24, 9, 64
 HOT_RATE = 100
-HANG_S = 3
+HANG_S, SYNC_MS = 3, 150
 RISE_MS_MAX, IN_FLIGHT_MIN = 25, 12
 
 
 class Control(ctypes.Structure):
     """The memory that slow_disk.c shares."""
-    _fields_ = [("delay_us", ctypes.c_int64), ("hang_us", ctypes.c_int64), ("slept_us", ctypes.c_int64)]
+    _fields_ = [("delay_us", ctypes.c_int64), ("hang_us", ctypes.c_int64), ("slept_us", ctypes.c_int64), ("sync_us", ctypes.c_int64)]
 
 
 @dataclasses.dataclass
@@ -50,7 +50,7 @@ class Row:
     p90_ms: float
     max_ms: float
     errors: int
-    cold_rate: float  # items or Scan pages per second
+    cold_rate: float  # items, Scan pages or tables per second
     in_flight: float  # mean over the phase, on all three disks
     elections: int
 
@@ -118,6 +118,17 @@ def hang_reads(cluster: Cluster, control: Control, seconds: int) -> float:
         return rate.result()
 
 
+def cycle_tables(cluster: Cluster, control: Control, seconds: int) -> float:
+    began, count = time.monotonic(), 0
+    control.sync_us = SYNC_MS * 1000
+    while time.monotonic() < began + seconds:
+        create_table(cluster, f"new-{count}", 3000, 1)
+        client().delete_table(TableName=f"new-{count}")
+        count += 1
+    control.sync_us = 0
+    return count / (time.monotonic() - began)
+
+
 def run_phase(cluster: Cluster, control: Control, seconds: int, beside: Callable[[], float]) -> Row:
     timeline = pathlib.Path(cluster.data) / "timeline"
     elections, slept_us, began = count_elections(cluster), control.slept_us, time.monotonic()
@@ -147,6 +158,7 @@ def measure(build: pathlib.Path, bench: pathlib.Path, seconds: int, read_ms: int
                 "cold reads": lambda: read_cold(cluster, seconds),
                 "scans": lambda: scan_cold(seconds),
                 "hanging reads": lambda: hang_reads(cluster, control, seconds),
+                "slow syncs": lambda: cycle_tables(cluster, control, seconds),
             }
             rows = {name: run_phase(cluster, control, seconds, beside) for name, beside in phases.items()}
             control.delay_us = 0

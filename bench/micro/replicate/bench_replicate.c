@@ -254,6 +254,8 @@ static void run_round(struct bench *b, int i, size_t writers) {
         perform_effects(b, n);
         charge_phase(b, SEND);
     }
+    for (struct store_job *j; (j = store_save_take(n->store)) != NULL; store_job_done(n->store, j))
+        store_job_run(j);
     for (struct store_job *j = store_job_take(n->store); j; j = store_job_take(n->store)) {
         store_job_run(j);
         store_job_done(n->store, j);

@@ -105,6 +105,8 @@ static void run_round(struct bench *b) {
         exit_on_error(store_batch_done(b->store, w, store_batch_write(w)), "log");
     while ((e = store_effect_next(b->store)) != NULL)
         store_effect_free(e);
+    for (struct store_job *j; (j = store_save_take(b->store)) != NULL; store_job_done(b->store, j))
+        store_job_run(j);
     for (struct store_job *j = store_job_take(b->store); j; j = store_job_take(b->store)) {
         store_job_run(j);
         store_job_done(b->store, j);
