@@ -37,19 +37,36 @@ struct shell_binding {
     static tc_err fn##_of(struct shell *s, const Tercet__Pb__##Request *req,                       \
                           __attribute__((unused)) struct response *a)
 
-METHOD(create_replica, CreateReplicaRequest) {
-    tc_err err = store_create_replica(s->store, req);
+static struct shell_pending *respond_later(struct response *a) {
+    a->later = true;
+    return (struct shell_pending *)(uintptr_t)a->token;
+}
+
+static void log_creation(struct shell *s, const struct shell_pending *p, tc_err err) {
     DAEMON_INFO(s->daemon->log, "replica created: gid=%llu rid=%u err=%s",
-                (unsigned long long)(req->partition ? req->partition->group_id : 0),
-                req->replica_id, tc_err_name(err));
-    return err;
+                (unsigned long long)p->subject, p->replica_id, tc_err_name(err));
+}
+
+METHOD(create_replica, CreateReplicaRequest) {
+    struct shell_pending *p = respond_later(a);
+    p->log_result = log_creation;
+    p->subject = req->partition ? req->partition->group_id : 0;
+    p->replica_id = req->replica_id;
+    store_create_replica_async(s->store, a->token, req);
+    return TC_OK;
+}
+
+static void log_deletion(struct shell *s, const struct shell_pending *p, tc_err err) {
+    DAEMON_INFO(s->daemon->log, "replica deleted: gid=%llu err=%s", (unsigned long long)p->subject,
+                tc_err_name(err));
 }
 
 METHOD(delete_replica, DeleteReplicaRequest) {
-    tc_err err = store_delete_request(s->store, req);
-    DAEMON_INFO(s->daemon->log, "replica deleted: gid=%llu err=%s",
-                (unsigned long long)req->group_id, tc_err_name(err));
-    return err;
+    struct shell_pending *p = respond_later(a);
+    p->log_result = log_deletion;
+    p->subject = req->group_id;
+    store_delete_request_async(s->store, a->token, req);
+    return TC_OK;
 }
 
 METHOD(node_info, NodeInfoRequest) {
@@ -113,12 +130,18 @@ METHOD(reinstall, ReinstallRequest) {
     return store_reinstall(s->store, req->group_id);
 }
 
-METHOD(set_directory, Directory) {
-    tc_err err = store_set_directory(s->store, req);
+static void log_directory(struct shell *s, const struct shell_pending *p, tc_err err) {
     if (err != TC_OK)
         DAEMON_WARN(s->daemon->log, "node directory rejected: version=%llu err=%s",
-                    (unsigned long long)req->version, tc_err_name(err));
-    return err;
+                    (unsigned long long)p->subject, tc_err_name(err));
+}
+
+METHOD(set_directory, Directory) {
+    struct shell_pending *p = respond_later(a);
+    p->log_result = log_directory;
+    p->subject = req->version;
+    store_set_directory_async(s->store, a->token, req);
+    return TC_OK;
 }
 
 METHOD(change_replica, ChangeReplicaRequest) {

@@ -1,7 +1,8 @@
-/* The reader threads, which read pages and log entries that are not in memory.
+/* The reader threads, which read pages and log entries that are not in memory. They also save
+ * small files.
  *
  * The store limits and orders the reads, so each one that it hands out gets a thread at once. A
- * thread is started only if all others are busy: a store whose data is cached has none. */
+ * thread is started only if all others are busy. */
 #include "base/assert.h"
 #include "daemon/process/scheduling.h"
 #include "shell.h"
@@ -26,7 +27,8 @@ struct shell_readers {
 static void run_read(struct shell *s, struct store_job *job) {
     uint64_t from_ns = daemon_now_ns();
     store_job_run(job);
-    daemon_metric_observe(s->metrics->cold_read_seconds, daemon_now_ns() - from_ns);
+    if (!store_job_is_save(job))
+        daemon_metric_observe(s->metrics->cold_read_seconds, daemon_now_ns() - from_ns);
 }
 
 static void report_read(struct shell *s, struct store_job *job) {
@@ -68,7 +70,7 @@ static struct shell_readers *readers_new(struct shell *s) {
     struct shell_readers *r = calloc(1, sizeof *r);
     TC_ASSERT(r != NULL);
     r->shell = s;
-    r->capacity = s->options->disk_readers + STORE_LOG_READERS;
+    r->capacity = s->options->disk_readers + STORE_LOG_READERS + STORE_SAVERS;
     r->threads = calloc(r->capacity, sizeof *r->threads);
     r->queue = calloc(r->capacity, sizeof(struct store_job *));
     TC_ASSERT(r->threads != NULL && r->queue != NULL);

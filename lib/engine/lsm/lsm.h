@@ -52,7 +52,8 @@ enum {
 TC_MUST_USE tc_err lsm_open(struct tc_fs *fs, const char *path, const struct btree_opts *opts,
                             struct lsm **ret_tree);
 /* Like lsm_open for an existing tree, but on any thread, because opts->pool is not used yet. The
- * pool's owner must call lsm_attach, which does no I/O, before any function but lsm_close. */
+ * pool's owner must call lsm_attach, which does no I/O, before any function but lsm_close. The
+ * same holds for a tree that lsm_open has created without a pool. */
 TC_MUST_USE tc_err lsm_open_detached(struct tc_fs *fs, const char *path,
                                      const struct btree_opts *opts, struct lsm **ret_tree);
 void lsm_attach(struct lsm *t, struct btree_pool *pool);

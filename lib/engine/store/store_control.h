@@ -16,7 +16,10 @@
 
 struct store;
 
-/* ---- creating and deleting replicas */
+/* ---- creating and deleting replicas
+ *
+ * The calls that return an error save their files on the calling thread, and fail with TC_EBUSY if
+ * another thread is saving the same file. A shell that serves requests uses the _async forms. */
 
 /* Durably create a replica, as a member of a new group or as a learner of an existing one.
  *   Errors   TC_EEXISTS  the group is already on this store
@@ -42,6 +45,15 @@ TC_MUST_USE tc_err store_reinstall(struct store *s, uint64_t group_id);
 /* Durably save the directory of nodes.
  *   Errors   TC_ESTALE (the saved one is newer), TC_EINVAL, TC_EIO, TC_EFULL */
 TC_MUST_USE tc_err store_set_directory(struct store *s, const Tercet__Pb__Directory *directory);
+/* These forms do not block. The result is a STORE_REPLY effect with this token and no payload.
+ *   Errors   also TC_EBUSY (STORE_CONTROLS_MAX requests are waiting) */
+void store_create_replica_async(struct store *s, uint64_t token,
+                                const Tercet__Pb__CreateReplicaRequest *req);
+void store_delete_request_async(struct store *s, uint64_t token,
+                                const Tercet__Pb__DeleteReplicaRequest *req);
+void store_set_directory_async(struct store *s, uint64_t token,
+                               const Tercet__Pb__Directory *directory);
+
 /* ---- members of a group */
 
 /* Move a replica, heal a log replica, or transfer the leadership. Each request must be sent to

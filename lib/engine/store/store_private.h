@@ -122,6 +122,7 @@ struct store {
     struct store_runtime runtime;
     struct store_cluster cluster;
     struct store_schedule schedule;
+    struct store_descriptors descriptors;
     struct store_reading reading;
     struct store_group group;
     struct store_snapshot snapshot;
@@ -133,6 +134,7 @@ struct store {
     struct store_serve serve;
     struct store_report report;
     struct store_lifecycle lifecycle;
+    struct store_controls control;
     struct store_upkeep upkeep;
 };
 

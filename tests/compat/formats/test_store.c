@@ -81,6 +81,8 @@ static void rig_step(struct rig *r) {
     store_end_round(r->store);
     for (struct store_batch *b = store_batch_take(r->store); b; b = store_batch_take(r->store))
         OK(store_batch_done(r->store, b, store_batch_write(b)));
+    for (struct store_job *j; (j = store_save_take(r->store)) != NULL; store_job_done(r->store, j))
+        store_job_run(j);
     for (struct store_job *j = store_job_take(r->store); j; j = store_job_take(r->store)) {
         store_job_run(j);
         store_job_done(r->store, j);

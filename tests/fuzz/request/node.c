@@ -206,6 +206,9 @@ static bool run_disk(void) {
         tc_err err = store_batch_done(node.store, b, store_batch_write(b));
         TC_ASSERT(err == TC_OK);
     }
+    for (struct store_job *j; (j = store_save_take(node.store)) != NULL;
+         store_job_done(node.store, j))
+        store_job_run(j);
     for (struct store_job *j; (j = store_job_take(node.store)) != NULL; any = true) {
         store_job_run(j);
         store_job_done(node.store, j);

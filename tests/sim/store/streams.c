@@ -26,6 +26,7 @@ struct world_node_streams world_node_streams(uint64_t seed, uint32_t node) {
         .batches = sim_stream(seed, "node batches", node),
         .jobs = sim_stream(seed, "node jobs", node),
         .reads = sim_stream(seed, "node reads", node),
+        .saves = sim_stream(seed, "node saves", node),
         .crashes = sim_stream(seed, "node crashes", node),
     };
 }

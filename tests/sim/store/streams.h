@@ -29,6 +29,7 @@ struct world_node_streams {
     struct tc_prng batches; /* timing of log batches */
     struct tc_prng jobs;    /* timing of worker jobs */
     struct tc_prng reads;   /* timing of reads */
+    struct tc_prng saves;   /* timing of saves of small files */
     struct tc_prng crashes; /* what reaches the disk in a crash, and restarts */
 };
 

@@ -8,11 +8,11 @@
 #include "engine/store/runtime/call.h"
 #include "engine/store/runtime/file.h"
 #include "engine/store/runtime/runtime.h"
+#include "engine/store/runtime/save.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-static TC_MUST_USE tc_err addresses_save(struct store *s);
 /* Schedule a save and an update of all addresses in memory if the address was new. */
 static void addresses_note(struct store *s, enum addrbook_verdict verdict);
 /* Log, with a rate limit, that two processes claim to be the same store. */
@@ -26,11 +26,22 @@ enum {
 
 /* ---- the file */
 
-static tc_err addresses_save(struct store *s) {
+static struct tc_buf encode_addresses(const struct store *s) {
     struct tc_buf b = {0};
     tc_buf_append_u8(&b, ADDRESSES_VERSION);
     addrbook_pack(&s->cluster.addresses->book, /* now_ns= */ UINT64_MAX,
                   &b); /* liveness is not saved */
+    return b;
+}
+
+static void addresses_saved(struct store *s, void *user, tc_err err) {
+    (void)user;
+    s->cluster.addresses->saving = false;
+    s->cluster.addresses->dirty = s->cluster.addresses->dirty || err != TC_OK;
+}
+
+static tc_err addresses_save(struct store *s) {
+    struct tc_buf b = encode_addresses(s);
     tc_err err = store__file_save(s->env.fs, s->dir, ADDRESSES_FILE, tc_buf_slice(&b));
     tc_buf_deinit(&b);
     return err;
@@ -332,8 +343,12 @@ void store__addresses_tick(struct store *s, uint64_t now_ns) {
 
     if (a->elsewhere[0])
         probe_duplicate(s, now_ns);
-    if (a->dirty && now_ns >= a->save_ns) {
-        a->dirty = addresses_save(s) != TC_OK;
+    if (a->dirty && !a->saving && now_ns >= a->save_ns) {
+        struct store_save save = {
+            .name = ADDRESSES_FILE, .content = encode_addresses(s), .done = addresses_saved};
+        store__save_begin(s, &save);
+        a->dirty = false;
+        a->saving = true;
         a->save_ns = now_ns + (uint64_t)SAVE_MS * STORE_MS_NS;
     }
     if (now_ns < a->query_ns || a->self.addr[0] == '\0')

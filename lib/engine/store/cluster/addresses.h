@@ -34,6 +34,7 @@ struct store_addresses {
     uint64_t save_ns;   /* earliest time for the next save */
     uint64_t report_ns; /* earliest time to log a duplicate store again */
     bool moved;         /* a store has moved: the addresses in memory must be updated */
+    bool saving;        /* the file is being saved */
     bool dirty;         /* the file is out of date */
 };
 

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "engine/store/cluster/addresses.h"
 #include "engine/store/runtime/file.h"
+#include "engine/store/runtime/save.h"
 #include "engine/system/system.h"
 
 #include <stdlib.h>
@@ -44,17 +45,6 @@ tc_err store__directory_decode(struct tc_slice bytes, Tercet__Pb__Directory **re
     }
     *ret = d;
     return TC_OK;
-}
-
-static tc_err save_directory(struct store *s, const Tercet__Pb__Directory *d) {
-    struct tc_buf b = {0};
-    tc_buf_append_u8(&b, DIRECTORY_VERSION);
-    proto_append(&b, &d->base);
-    tc_err err = b.len > STORE_FILE_BYTES_MAX
-                     ? TC_EINVAL
-                     : store__file_save(s->env.fs, s->dir, DIRECTORY_FILE, tc_buf_slice(&b));
-    tc_buf_deinit(&b);
-    return err;
 }
 
 /* ---- in memory */
@@ -160,7 +150,16 @@ void store__directory_free(struct store *s) {
     s->cluster.directory = NULL;
 }
 
-tc_err store_set_directory(struct store *s, const Tercet__Pb__Directory *d) {
+static void directory_saved(struct store *s, void *directory_take, tc_err err) {
+    s->cluster.saving_directory = false;
+    if (err == TC_OK)
+        adopt_directory(s, directory_take);
+    else
+        tercet__pb__directory__free_unpacked(directory_take, NULL);
+    s->hooks->file_saved(s, /* group_id= */ 0, err == TC_ELIMIT ? TC_EINVAL : err);
+}
+
+tc_err store__directory_set(struct store *s, const Tercet__Pb__Directory *d) {
     const Tercet__Pb__Directory *known = s->cluster.directory->pb;
     if (!directory_is_valid(d))
         return TC_EINVAL;
@@ -169,17 +168,19 @@ tc_err store_set_directory(struct store *s, const Tercet__Pb__Directory *d) {
     if (known && d->version == known->version)
         return TC_OK;
     TC_TRY(check_level(d, NULL));
+    if (s->cluster.saving_directory)
+        return TC_EPENDING;
     Tercet__Pb__Directory *next = (Tercet__Pb__Directory *)proto_dup(&d->base);
     if (known && next->format_level < known->format_level) /* an older autoadmin sends no level */
         next->format_level = known->format_level;
     if (known && next->cluster_id == 0)
         next->cluster_id = known->cluster_id;
-    tc_err err = save_directory(s, next);
-    if (err == TC_OK)
-        adopt_directory(s, next);
-    else
-        tercet__pb__directory__free_unpacked(next, NULL);
-    return err;
+    struct store_save save = {.name = DIRECTORY_FILE, .done = directory_saved, .user = next};
+    tc_buf_append_u8(&save.content, DIRECTORY_VERSION);
+    proto_append(&save.content, &next->base);
+    s->cluster.saving_directory = true;
+    store__save_begin(s, &save);
+    return TC_EPENDING;
 }
 
 /* ---- queries */

@@ -23,6 +23,9 @@ struct store_directory {
  *              details */
 TC_MUST_USE tc_err store__directory_load(struct store *s, struct tc_buf *diag);
 void store__directory_free(struct store *s);
+/* Save a newer directory, and then adopt it.
+ *   Errors   TC_EPENDING (call again after the hook `file_saved`), those of store_set_directory */
+TC_MUST_USE tc_err store__directory_set(struct store *s, const Tercet__Pb__Directory *d);
 /* Decode and validate a Directory. The caller frees it with free_unpacked.
  *   Errors   TC_ECORRUPT */
 TC_MUST_USE tc_err store__directory_decode(struct tc_slice bytes, Tercet__Pb__Directory **ret);

@@ -9,6 +9,7 @@
 struct store_cluster {
     struct store_addresses *addresses; /* NULL until the store's identity is loaded */
     struct store_directory *directory; /* never NULL */
+    bool saving_directory;
 
     uint32_t clock_id; /* shared by the stores of one process */
     enum clocks_state clock_state;

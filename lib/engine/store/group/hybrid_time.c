@@ -5,7 +5,7 @@
 #include "base/reader.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/cluster/directory.h"
-#include "engine/store/replica/replica.h"
+#include "engine/store/replica/descriptor.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -120,34 +120,33 @@ uint64_t store__hybrid_time_for_stamp(const struct store *s, uint64_t time_ns) {
                : 0;
 }
 
-tc_err store__hybrid_time_inherit(struct replica *r, const Tercet__Pb__SnapshotChunk *first) {
-    uint64_t kept_ns = r->desc->hlc_ns;
-    if (store__hybrid_time_for_stamp(r->store, first->applied_time_ns) != 0 ||
-        first->hlc_ns <= kept_ns)
+static tc_err save_time(struct replica *r, uint64_t hlc_ns) {
+    if (hlc_ns <= r->desc->hlc_ns)
         return TC_OK;
-    r->desc->hlc_ns = first->hlc_ns;
-    tc_err err = store__replica_desc_save(r->store, r->desc);
-    if (err == TC_OK)
-        store__hybrid_time_advance(r, first->hlc_ns);
-    else
-        r->desc->hlc_ns = kept_ns;
-    return err;
+    TC_TRY(store__desc_may_change(r));
+    Tercet__Pb__CreateReplicaRequest *desc = store__desc_copy(r);
+    desc->hlc_ns = hlc_ns;
+    store__desc_replace(r, desc);
+    return TC_EPENDING;
+}
+
+tc_err store__hybrid_time_inherit(struct replica *r, uint64_t hlc_ns) {
+    TC_TRY(save_time(r, hlc_ns));
+    store__hybrid_time_advance(r, hlc_ns);
+    return TC_OK;
 }
 
 /* The saved time has a margin of one second, which covers a billion writes of one nanosecond
  * each. */
 void store__hybrid_time_persist(struct replica *r, uint64_t now_ns) {
     struct store *s = r->store;
-    uint64_t kept_ns = r->desc->hlc_ns;
-    if (r->state == REPLICA_BUILDING || r->group.time.hlc_ns <= kept_ns ||
-        now_ns < s->group.persist_time_ns || !store__clock_known(s) ||
-        r->group.time.hlc_ns <= store__wall_ns(s) + STORE_SECOND_NS)
+    if (r->state == REPLICA_BUILDING || r->group.time.hlc_ns <= r->desc->hlc_ns ||
+        store__desc_may_change(r) != TC_OK || now_ns < s->group.persist_time_ns ||
+        !store__clock_known(s) || r->group.time.hlc_ns <= store__wall_ns(s) + STORE_SECOND_NS)
         return;
     TC_PROBE("store: a log that was dragged ahead is remembered as such");
     s->group.persist_time_ns = now_ns + (uint64_t)PERSIST_EVERY_MS * STORE_MS_NS;
-    r->desc->hlc_ns = r->group.time.hlc_ns + STORE_SECOND_NS;
-    if (store__replica_desc_save(s, r->desc) != TC_OK)
-        r->desc->hlc_ns = kept_ns;
+    TC_IGNORE(save_time(r, r->group.time.hlc_ns + STORE_SECOND_NS)); /* the upkeep retries */
 }
 
 void store__hybrid_time_advance(struct replica *r, uint64_t hlc_ns) {

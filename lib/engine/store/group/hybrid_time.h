@@ -37,12 +37,10 @@ void store__hybrid_time_reset(struct replica *r, uint64_t applied_time_ns);
 void store__hybrid_time_recover(struct replica *r, const struct paxos_entry *entries, size_t count);
 /* Return the value to write into a stamp: time_ns, or 0 below format level 3. */
 uint64_t store__hybrid_time_for_stamp(const struct store *s, uint64_t time_ns);
-/* Call this before receiving a snapshot. The sender includes a lower bound for the times of new
- * entries. If the stamp of the new B-tree will have no hybrid time, that bound is saved durably in
- * the descriptor.
- *   Errors   TC_EIO, TC_EFULL */
-TC_MUST_USE tc_err store__hybrid_time_inherit(struct replica *r,
-                                              const Tercet__Pb__SnapshotChunk *first);
+/* Save a snapshot's lower bound for the times of new entries in the descriptor. Call this before
+ * installing a B-tree whose stamp has no hybrid time.
+ *   Errors   TC_EPENDING, TC_EFULL: call again (replica/descriptor.h) */
+TC_MUST_USE tc_err store__hybrid_time_inherit(struct replica *r, uint64_t hlc_ns);
 /* If a wrong clock has pushed the log's time into the future, save that time in the descriptor.
  * After a restart, new entries then still get later times, even if the old entries have been
  * trimmed. */

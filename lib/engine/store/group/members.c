@@ -4,9 +4,9 @@
 #include "base/probe.h"
 #include "engine/store/cluster/addresses.h"
 #include "engine/store/group/group.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
-#include "engine/store/runtime/runtime.h"
 
 #include <stdlib.h>
 
@@ -208,24 +208,10 @@ static void copy_members(const struct replica *r, Tercet__Pb__Partition *to,
 
 /* ---- the descriptor */
 
-/* Replace the descriptor, on disk first. An I/O error fails the whole store. */
-static tc_err desc_replace(struct replica *r, Tercet__Pb__CreateReplicaRequest *desc_take) {
-    tc_err err = store__replica_desc_save(r->store, desc_take);
-    Tercet__Pb__CreateReplicaRequest *old = err == TC_OK ? r->desc : desc_take;
-    if (err == TC_EIO)
-        store__fail_write(r->store, "a replica's descriptor file could not be written");
-    if (err == TC_OK)
-        r->desc = desc_take;
-    tercet__pb__create_replica_request__free_unpacked(old, NULL);
-    store__schema_load(r); /* the schema borrows from the descriptor */
-    return err;
-}
-
 /* Copy the descriptor for modification. Until the first trim, only the original member list
  * records the log's initial configuration, so the copy saves it in base_config. */
 static Tercet__Pb__CreateReplicaRequest *desc_copy(const struct replica *r) {
-    Tercet__Pb__CreateReplicaRequest *desc =
-        (Tercet__Pb__CreateReplicaRequest *)proto_dup(&r->desc->base);
+    Tercet__Pb__CreateReplicaRequest *desc = store__desc_copy(r);
     struct tc_buf b = {0};
     struct quorum_config first;
     if (desc->base_config.len == 0 && store__replica_first_config(r->desc, &first) == TC_OK) {
@@ -253,14 +239,14 @@ tc_err store__members_apply(struct replica *r, struct tc_slice body) {
     uint64_t before = store__members_version(r);
     if (c.version <= before)
         return TC_OK;
+    TC_TRY(store__desc_may_change(r));
     Tercet__Pb__CreateReplicaRequest *desc = desc_copy(r);
     desc->config_version = c.version;
     desc->partition->epoch += c.version - before;
     set_members_of(r, desc->partition, &c);
     take_schema(desc->partition, driver);
-    TC_TRY(desc_replace(r, desc));
-    store__group_announce(r);
-    return TC_OK;
+    store__desc_replace(r, desc);
+    return TC_EPENDING;
 }
 
 tc_err store__members_installed(struct replica *r, const Tercet__Pb__Partition *p,
@@ -268,11 +254,13 @@ tc_err store__members_installed(struct replica *r, const Tercet__Pb__Partition *
     members_learn_all(r, p, /* logged= */ false);
     if (config_version <= store__members_version(r))
         return TC_OK;
+    TC_TRY(store__desc_may_change(r));
     Tercet__Pb__CreateReplicaRequest *desc = desc_copy(r);
     Tercet__Pb__Partition *to = desc->partition;
     copy_members(r, to, p);
     to->epoch = p->epoch > to->epoch ? p->epoch : to->epoch;
     store__schema_keep_newer(to, proto_slice(p->schema));
     desc->config_version = config_version;
-    return desc_replace(r, desc);
+    store__desc_replace(r, desc);
+    return TC_EPENDING;
 }

@@ -1,35 +1,121 @@
-/* Creates and deletes replicas on behalf of the control plane, a leader, or a split or merge. */
-#include "engine/store/cluster/clock.h"
-#include "engine/store/group/group.h"
+/* Creates replicas on behalf of the control plane, a leader, or a split or merge. A replica starts
+ * to run once another thread has made its files durable. */
+#include "base/assert.h"
 #include "engine/store/lifecycle/lifecycle.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
-#include "engine/store/reshape/split.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/runtime/disk.h"
-#include "engine/store/runtime/runtime.h"
-#include "engine/store/serve/complete.h"
 #include "engine/store/snapshot/learner.h"
-#include "env/fs.h"
 
-static void unregister_replica(struct store *s, const struct replica *r) {
-    size_t at = 0;
-    while (s->replicas[at] != r)
-        at++;
-    memmove(&s->replicas[at], &s->replicas[at + 1],
-            (s->replica_count - at - 1) * sizeof(struct replica *));
-    s->replica_count--;
-    (void)tc_map_del(&s->by_group_id, tc_map_u64_key(&r->group_id));
+#include <stdlib.h>
+
+struct creation {
+    struct replica *r;
+    struct replica *parent; /* NULL unless `r` comes from a split or merge */
+
+    /* The saving thread uses only the following fields. */
+    struct tc_fs *fs;
+    char tree_path[TC_FS_PATH_MAX];
+    struct btree_opts tree_opts;
+    struct lsm *tree; /* detached */
+};
+
+/* ---- the files */
+
+static tc_err make_tree(void *user) {
+    struct creation *c = user;
+    TC_TRY(lsm_remove(c->fs, c->tree_path)); /* left by an interrupted creation */
+    return c->tree_opts.create ? lsm_open(c->fs, c->tree_path, &c->tree_opts, &c->tree) : TC_OK;
+}
+
+static tc_err start_created(struct replica *r) {
+    struct store *s = r->store;
+    struct btree_stamp stamp = {0};
+    if (r->tree) {
+        lsm_attach(r->tree, s->trees);
+        stamp = lsm_durable_stamp(r->tree);
+    }
+    TC_TRY(store__replica_start(r, stamp));
+    store__desc_set_deleted_id(s, r->group_id, 0);
+    store__replica_insert(s, r);
+    return TC_OK;
+}
+
+/* An I/O error fails the whole store. Otherwise a store without groups, which writes nothing else,
+ * would keep reporting that it is healthy. */
+static void end_creation(struct store *s, void *user, tc_err err) {
+    struct creation *c = user;
+    struct replica *r = c->r, *parent = c->parent;
+    uint64_t group_id = r->group_id;
+    r->tree = c->tree;
+    free(c);
+    store__desc_remove_creating(r);
+    if (err == TC_OK)
+        err = start_created(r);
+    if (err != TC_OK)
+        store__replica_free(r);
+    if (parent)
+        store__desc_note_result(parent, err);
+    else if (err == TC_EIO)
+        store__fail_write(s, "a new replica could not be written");
+    if (parent && err == TC_OK)
+        s->hooks->task_ready(parent, STORE_TASK_APPLY);
+    s->hooks->file_saved(s, group_id, err);
+}
+
+static void begin_creation(struct replica *r, struct replica *parent) {
+    struct store *s = r->store;
+    struct creation *c = malloc(sizeof *c);
+    TC_ASSERT(c != NULL);
+    *c = (struct creation){.r = r, .parent = parent, .fs = s->env.fs};
+    store__replica_tree_path(s, r->group_id, c->tree_path, sizeof c->tree_path);
+    c->tree_opts = store__replica_tree_opts(r, /* create= */ r->state == REPLICA_OK);
+    c->tree_opts.pool = NULL;
+    struct store_save save = store__desc_encode(r->desc);
+    save.r = parent;
+    save.low_priority = parent == NULL;
+    save.prepare = parent ? NULL : make_tree; /* a child's tree is built from its parents' */
+    save.done = end_creation;
+    save.user = c;
+    store__desc_add_creating(r);
+    store__save_begin(s, &save);
+}
+
+tc_err store__replica_make_child(struct replica *parent,
+                                 Tercet__Pb__CreateReplicaRequest *desc_take, bool may_begin) {
+    tc_err err = store__desc_may_change(parent);
+    if (err != TC_OK) {
+        tercet__pb__create_replica_request__free_unpacked(desc_take, NULL);
+        return err;
+    }
+    struct replica *r = store__replica_new(parent->store, desc_take);
+    r->state = REPLICA_BUILDING;
+    r->reshape.may_begin = may_begin;
+    begin_creation(r, parent);
+    return TC_EPENDING;
+}
+
+/* ---- requests */
+
+/* A saved descriptor that Paxos rejects would keep the store from starting. */
+static bool can_start(const Tercet__Pb__CreateReplicaRequest *req) {
+    struct quorum_config config;
+    return req->replica_id < QUORUM_RID_MAX && store__replica_first_config(req, &config) == TC_OK &&
+           quorum_valid(&config);
 }
 
 static tc_err check_create(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
-    if (req->partition == NULL || !store__replica_desc_valid(req, req->partition->group_id))
+    if (req->partition == NULL || !store__desc_valid(req, req->partition->group_id))
         return TC_EINVAL;
     if (store__find(s, req->partition->group_id))
         return TC_EEXISTS;
-    if (s->replica_count >= s->options.replicas_max)
+    if (store__desc_find_creating(s, req->partition->group_id))
+        return TC_EPENDING;
+    if (s->replica_count + s->descriptors.creating_count >= s->options.replicas_max)
         return TC_ELIMIT;
-    if (!store__schema_valid(proto_slice(req->partition->schema)))
+    if (!store__schema_valid(proto_slice(req->partition->schema)) || !can_start(req))
         return TC_EINVAL;
     if (req->learner)
         return store__learner_check(s, req);
@@ -44,164 +130,38 @@ static tc_err check_create(struct store *s, const Tercet__Pb__CreateReplicaReque
     return TC_OK;
 }
 
-/* A replica id that was already used here, or a lower one, must not be recreated without its
- * promises. */
-static tc_err check_not_deleted(struct store *s, uint64_t group_id, uint32_t replica_id) {
-    bool live = false;
-    Tercet__Pb__CreateReplicaRequest *before = NULL;
-    tc_err err = store__replica_desc_load(s, group_id, &live, &before);
-    if (err == TC_ENOTFOUND)
-        return TC_OK;
-    TC_TRY(err);
-    bool refused = live || before->replica_id >= replica_id;
-    tercet__pb__create_replica_request__free_unpacked(before, NULL);
-    return refused ? TC_EEXISTS : TC_OK;
-}
-
-tc_err store__replica_make_child(struct store *s, Tercet__Pb__CreateReplicaRequest *desc_take,
-                                 bool may_begin, struct replica **ret_replica) {
-    struct replica *r = store__replica_new(s, desc_take);
-    r->state = REPLICA_BUILDING;
-    r->reshape.may_begin = may_begin;
-    tc_err err = store__replica_desc_save(s, r->desc);
-    if (err == TC_OK)
-        err = store__replica_start(r, (struct btree_stamp){0});
-    if (err != TC_OK) {
-        store__replica_free(r);
-        return err;
-    }
-    store__replica_insert(s, r);
-    *ret_replica = r;
-    return TC_OK;
-}
-
-static tc_err make_tree(struct replica *r) {
-    char path[TC_FS_PATH_MAX];
-    store__replica_tree_path(r->store, r->group_id, path, sizeof path);
-    TC_TRY(lsm_remove(r->store->env.fs, path)); /* left by an interrupted creation */
-    if (r->desc->learner) {
-        r->state = REPLICA_LOG;
-        return TC_OK;
-    }
-    struct btree_opts opts = store__replica_tree_opts(r, /* create= */ true);
-    return lsm_open(r->store->env.fs, path, &opts, &r->tree);
-}
-
 /* Return true if the request is a retry for a learner that already exists. */
 static bool is_retry(const struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
     const struct replica *r =
         req->learner && req->partition ? store__find(s, req->partition->group_id) : NULL;
     return r && r->fence == FENCE_NONE && r->replica_id == req->replica_id && r->desc->learner &&
-           r->state == REPLICA_LOG;
+           r->state == REPLICA_LOG && !r->data.delete_pending;
 }
 
 /* A store that was rolled back may have forgotten a whole replica, with its promises, so it takes
  * only new replica ids. The request for one proves that the group has a leader without the old
  * replica, which can then be deleted. */
 static tc_err replace_rolled_back(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
-    const struct replica *r = req->partition ? store__find(s, req->partition->group_id) : NULL;
+    struct replica *r = req->partition ? store__find(s, req->partition->group_id) : NULL;
     if (!req->learner)
         return r == NULL && store__rollback_pending(s) ? TC_EBUSY : TC_OK;
     if (r == NULL || r->fence != FENCE_ROLLED_BACK || r->replica_id >= req->replica_id)
         return TC_OK;
     TC_TRY(store__learner_check(s, req));
-    return store_delete_replica(s, r->group_id);
+    return store__replica_delete(r);
 }
 
-static tc_err create_replica(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
+tc_err store__replica_create(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
     if (is_retry(s, req))
         return TC_OK;
     TC_TRY(replace_rolled_back(s, req));
     TC_TRY(check_create(s, req));
     TC_TRY(store__disk_admit_replica(s));
-    TC_TRY(check_not_deleted(s, req->partition->group_id, req->replica_id));
+    if (req->replica_id <= store__desc_deleted_id(s, req->partition->group_id))
+        return TC_EEXISTS; /* it must not be recreated without its promises */
     struct replica *r =
         store__replica_new(s, (Tercet__Pb__CreateReplicaRequest *)proto_dup(&req->base));
-    struct btree_stamp stamp = {0};
-    tc_err err = make_tree(r);
-    if (err == TC_OK && r->tree)
-        stamp = lsm_durable_stamp(r->tree);
-    if (err == TC_OK)
-        err = store__replica_start(r, stamp);
-    if (err == TC_OK)
-        err = store__replica_desc_save(s, r->desc);
-    if (err != TC_OK) {
-        store__replica_free(r);
-        return err;
-    }
-    store__replica_insert(s, r);
-    return TC_OK;
-}
-
-/* An I/O error here fails the whole store. Otherwise a store without groups, which writes
- * nothing else, would keep reporting that it is healthy. */
-static tc_err fail_store_on_io_error(struct store *s, tc_err err, const char *what) {
-    if (err != TC_EIO)
-        return err;
-    store__fail_write(s, what);
-    return err;
-}
-
-tc_err store_create_replica(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
-    return fail_store_on_io_error(s, create_replica(s, req), "a new replica could not be written");
-}
-
-/* Only deleting the leader removes the partition from memds. Another replica may merely have
- * moved. */
-static void push_removed(struct replica *r) {
-    if (!store__group_leads(r))
-        return;
-    Tercet__Pb__PushRequest push = TERCET__PB__PUSH_REQUEST__INIT;
-    push.removed_group_ids = &r->group_id;
-    push.removed = &r->desc->partition;
-    push.n_removed_group_ids = push.n_removed = 1;
-    store__push(r->store, &push);
-}
-
-tc_err store_delete_replica(struct store *s, uint64_t group_id) {
-    struct replica *r = store__find(s, group_id);
-    if (r == NULL)
-        return TC_ENOTFOUND;
-    store__group_flush(r);
-    if (r->fence == FENCE_DIVERGED || (r->fence == FENCE_NONE && store__seal_needed(r)))
-        return TC_EBUSY;
-    r->data.delete_pending = r->jobs_out > 0;
-    if (r->data.delete_pending)
-        return TC_EBUSY;
-    TC_TRY(fail_store_on_io_error(s, store__replica_desc_mark_deleted(s, r->desc),
-                                  "the descriptor of a deleted replica could not be written"));
-    push_removed(r);
-    store__complete_term_ended(r);
-    uint64_t lsn = 0;
-    tc_err err = wal_forget(s->wal, group_id, &lsn);
-    char path[TC_FS_PATH_MAX];
-    store__replica_tree_path(r->store, r->group_id, path, sizeof path);
-    unregister_replica(s, r);
-    lsm_mark_obsolete(r->tree);
-    store__replica_free(r);
-    if (lsm_remove(s->env.fs, path) != TC_OK)
-        TC_TRACE(&s->env.trace, "cannot delete the tree of a deleted replica: %s", path);
-    return err == TC_ENOTFOUND ? TC_OK : err;
-}
-
-tc_err store_delete_request(struct store *s, const Tercet__Pb__DeleteReplicaRequest *req) {
-    const struct replica *r = store__find(s, req->group_id);
-    struct tc_slice uuid = proto_slice(req->store_uuid);
-    if (r && req->replica_id != 0 && req->replica_id != r->replica_id)
-        return TC_ESTALE;
-    if (uuid.len > 0 && !tc_slice_eq(uuid, tc_slice(s->uuid, STORE_UUID_BYTES)))
-        return TC_ESTALE;
-    if (r && req->retired && r->fence == FENCE_NONE && store__seal_unarchived(r))
-        return TC_EBUSY;
-    return store_delete_replica(s, req->group_id);
-}
-
-tc_err store_reinstall(struct store *s, uint64_t group_id) {
-    struct replica *r = store__find(s, group_id);
-    if (r == NULL)
-        return TC_ENOTFOUND;
-    if (r->state != REPLICA_OK)
-        return TC_EBUSY;
-    store__replica_damaged(r, "a reinstall was requested");
-    return TC_OK;
+    r->state = req->learner ? REPLICA_LOG : REPLICA_OK;
+    begin_creation(r, /* parent= */ NULL);
+    return TC_EPENDING;
 }

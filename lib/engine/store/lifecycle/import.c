@@ -1,6 +1,7 @@
 #include "core/heal/heal.h"
 #include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/replica/aux.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
 #include "engine/store/store_import.h"
@@ -104,7 +105,7 @@ static tc_err write_replica(struct store *s, const struct store_import *in, uint
         store__replica_new(s, (Tercet__Pb__CreateReplicaRequest *)proto_dup(&desc.base));
     tc_err err = make_tree(r, in, &config);
     if (err == TC_OK)
-        err = store__replica_desc_save(s, r->desc);
+        err = store__desc_write(s, r->desc);
     store__replica_free(r);
     tc_buf_deinit(&encoded);
     return err;
@@ -116,7 +117,7 @@ tc_err store_import(struct store *s, const struct store_import *in) {
     Tercet__Pb__CreateReplicaRequest *before = NULL;
     if (in->partition->group_id == 0 || !store__schema_valid(proto_slice(in->partition->schema)))
         return TC_EINVAL;
-    tc_err err = store__replica_desc_load(s, in->partition->group_id, &live, &before);
+    tc_err err = store__desc_load(s, in->partition->group_id, &live, &before);
     if (err == TC_OK)
         tercet__pb__create_replica_request__free_unpacked(before, NULL);
     if (err != TC_ENOTFOUND)

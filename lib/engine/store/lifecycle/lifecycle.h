@@ -7,13 +7,22 @@
 /* Open every replica that has a descriptor, and drop the log records of all other groups.
  *   Errors   TC_EIO, TC_ECORRUPT (a damaged descriptor); `diag` gets a description */
 TC_MUST_USE tc_err store__replica_recover_all(struct store *s, struct tc_buf *diag);
-/* Durably create the child of a split or merge, in state REPLICA_BUILDING. Takes ownership of
- * `desc_take`. Set `may_begin` if this replica may become the child's first leader: this process
- * proposed the SPLIT or MERGE entry and has not used the child's first ballot yet.
- *   Errors   TC_EFULL, TC_EIO */
-TC_MUST_USE tc_err store__replica_make_child(struct store *s,
+/* These three implement store_create_replica, store_delete_request and store_delete_replica. After
+ * TC_EPENDING, the hook `file_saved` is called for the group. A deletion that returns TC_OK has
+ * freed the replica. */
+TC_MUST_USE tc_err store__replica_create(struct store *s,
+                                         const Tercet__Pb__CreateReplicaRequest *req);
+TC_MUST_USE tc_err store__replica_delete_request(struct store *s,
+                                                 const Tercet__Pb__DeleteReplicaRequest *req);
+TC_MUST_USE tc_err store__replica_delete(struct replica *r);
+/* Start creating the child of a split or merge, in state REPLICA_BUILDING. The parent continues to
+ * apply its log once the child is durable. Set `may_begin` if this replica may become the child's
+ * first leader: this process proposed the SPLIT or MERGE entry and has not used the child's first
+ * ballot yet.
+ *   Errors   always TC_EPENDING or TC_EFULL (replica/descriptor.h) */
+TC_MUST_USE tc_err store__replica_make_child(struct replica *parent,
                                              Tercet__Pb__CreateReplicaRequest *desc_take,
-                                             bool may_begin, struct replica **ret_replica);
+                                             bool may_begin);
 struct replica *store__replica_new(struct store *s, Tercet__Pb__CreateReplicaRequest *desc_take);
 /* Add the replica to the store's array and map. */
 void store__replica_insert(struct store *s, struct replica *r);

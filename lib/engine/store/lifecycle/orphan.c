@@ -99,13 +99,12 @@ static bool is_removed(struct replica *r, uint64_t now_ns) {
 }
 
 void store__orphan_sweep(struct replica *r, uint64_t now_ns) {
-    struct store *s = r->store;
-    if (!is_removed(r, now_ns))
-        return;
-    uint64_t group_id = r->group_id;
-    uint32_t replica_id = r->replica_id;
-    tc_err err = store_delete_replica(s, group_id);
-    TC_TRACE(&s->env.trace, "replica %u of group %llu is no longer a member -> deleted: %s",
-             replica_id, (unsigned long long)group_id, tc_err_name(err));
-    s->counters.replicas_left += err == TC_OK;
+    if (r->data.descriptor.state != DESC_DELETED) {
+        if (!is_removed(r, now_ns))
+            return;
+        r->lifecycle.orphaned = true;
+        TC_TRACE(&r->store->env.trace, "replica %u of group %llu is no longer a member -> deleting",
+                 r->replica_id, (unsigned long long)r->group_id);
+    }
+    TC_IGNORE(store__replica_delete(r)); /* the next sweep retries */
 }

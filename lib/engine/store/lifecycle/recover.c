@@ -3,10 +3,10 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "engine/store/lifecycle/lifecycle.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/runtime/runtime.h"
-#include "engine/store/snapshot/learner.h"
 #include "env/fs.h"
 
 #include <inttypes.h>
@@ -70,8 +70,9 @@ static tc_err open_tree(struct replica *r) {
 static tc_err recover_one(struct store *s, uint64_t group_id) {
     bool live = false;
     Tercet__Pb__CreateReplicaRequest *desc = NULL;
-    TC_TRY(store__replica_desc_load(s, group_id, &live, &desc));
+    TC_TRY(store__desc_load(s, group_id, &live, &desc));
     if (!live) {
+        store__desc_set_deleted_id(s, group_id, desc->replica_id);
         tercet__pb__create_replica_request__free_unpacked(desc, NULL);
         return TC_OK;
     }
@@ -83,8 +84,6 @@ static tc_err recover_one(struct store *s, uint64_t group_id) {
         stamp = lsm_durable_stamp(r->tree);
     store__replica_insert(s, r);
     TC_TRY(err);
-    if (r->tree)
-        TC_TRY(store__learner_done(r)); /* in case of a crash right after installing a snapshot */
     return store__replica_start(r, stamp);
 }
 
@@ -99,9 +98,7 @@ struct stray_files {
  * temporary. */
 static bool is_stray(struct store *s, uint64_t group_id, const char *suffix) {
     const struct replica *r = store__find(s, group_id);
-    if (r == NULL)
-        return store__replica_is_free(s, group_id);
-    return r->tree && !lsm_owns_file(r->tree, suffix);
+    return r == NULL || (r->tree && !lsm_owns_file(r->tree, suffix));
 }
 
 static void note_stray(void *user, const char *name) {

@@ -82,6 +82,7 @@ void store__replica_free(struct replica *r) {
     store__scrub_free(r);
     free(r->archive.lost_quorum);
     tc_buf_deinit(&r->report.info);
+    tc_buf_deinit(&r->lifecycle.early_messages);
     free(r);
 }
 

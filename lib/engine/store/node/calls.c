@@ -3,7 +3,7 @@
 #include "engine/store/cluster/addresses.h"
 #include "engine/store/heal/heal.h"
 #include "engine/store/lifecycle/lifecycle.h"
-#include "engine/store/replica/replica.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/reshape/presplit.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/runtime/call.h"
@@ -42,7 +42,8 @@ static enum heal_opinion local_opinion(struct store *s,
     if (!tc_slice_eq(proto_slice(req->store_uuid), tc_slice(s->uuid, STORE_UUID_BYTES)))
         return HEAL_LOST;
     if (r == NULL)
-        return store__replica_is_free(s, req->group_id) && !TC_MUTANT("absent-replica-not-reported")
+        return !store__desc_find_creating(s, req->group_id) &&
+                       !TC_MUTANT("absent-replica-not-reported")
                    ? HEAL_ABSENT
                    : HEAL_LOST;
     if (r->fence == FENCE_ROLLED_BACK)

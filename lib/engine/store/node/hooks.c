@@ -8,6 +8,7 @@
 #include "engine/store/index/expire.h"
 #include "engine/store/index/outbox.h"
 #include "engine/store/lifecycle/lifecycle.h"
+#include "engine/store/node/control.h"
 #include "engine/store/node/node.h"
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/view.h"
@@ -19,6 +20,7 @@
 #include "engine/store/schedule/schedule.h"
 #include "engine/store/scrub/scrub.h"
 #include "engine/store/serve/complete.h"
+#include "engine/store/snapshot/snapshot.h"
 #include "engine/store/txn/txn.h"
 
 static void on_tree_invalidated(struct replica *r) {
@@ -100,6 +102,25 @@ static tc_err apply_control_entry(struct replica *r, const struct paxos_entry *e
     return e->type == PAXOS_SCRUB ? apply_scrub(r, e, body) : store__seal_apply(r, e, body);
 }
 
+static void on_descriptor_saved(struct replica *r) {
+    if (r->data.descriptor.state == DESC_DELETED) {
+        TC_IGNORE(store__replica_delete(r)); /* the sweep retries if a job still uses it */
+    } else if (r->paxos) {
+        store__schedule_touch(r, store__now_ns(r->store));
+        store__receive_early_messages(r);
+        store__group_announce(r);
+        store__group_continue(r);
+        store__snapshot_tick(r, store__now_ns(r->store));
+    }
+}
+
+static void on_file_saved(struct store *s, uint64_t group_id, tc_err err) {
+    struct replica *r = store__find(s, group_id);
+    if (r && err == TC_OK)
+        on_descriptor_saved(r);
+    store__control_resume(s, group_id, err);
+}
+
 static void on_load_changed(struct replica *r) {
     store__digest_note(r, store__now_ns(r->store));
 }
@@ -119,6 +140,7 @@ const struct store_hooks *store__hooks(void) {
         .apply_control_entry = apply_control_entry,
         .apply_finished = on_apply_finished,
         .create_child = store__replica_make_child,
+        .file_saved = on_file_saved,
         .load_changed = on_load_changed,
     };
     return &hooks;

@@ -9,6 +9,8 @@ const struct store_hooks *store__hooks(void);
 /* Run the periodic work of the replicas that are active, past their deadline, or next in the sweep.
  */
 void store__tick_replicas(struct store *s, uint64_t now_ns);
+/* Deliver the messages that arrived while the replica was being created. */
+void store__receive_early_messages(struct replica *r);
 /* Transfer some leaderships to other nodes because this disk is full, slow or failing. */
 void store__drain_bad_disk(struct store *s, uint64_t now_ns);
 

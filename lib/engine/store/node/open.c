@@ -10,6 +10,7 @@
 #include "engine/store/node/heartbeat.h"
 #include "engine/store/node/node.h"
 #include "engine/store/node/readers.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/rollback/peer_history.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/runtime/call.h"
@@ -129,6 +130,8 @@ static struct store *store_new(const struct store_env *env, const struct store_o
         .closer = {
             .close_take = store__job_close_take, .user = s, .from_bytes = SLOW_CLOSE_BYTES}});
     store__readers_init(s);
+    store__saves_init(s);
+    tc_list_init(&s->control.waiting);
     store__election_init(s);
     s->cluster.directory = calloc(1, sizeof *s->cluster.directory);
     tc_arena_init(&s->scratch, STORE_SCRATCH_BYTES_MAX);
@@ -185,12 +188,15 @@ void store_close(struct store *s) {
         return;
     TC_ASSERT(s->runtime.batch == NULL || s->runtime.batch->wal == NULL);
     store__jobs_cancel(s);
+    store__saves_cancel(s);
+    TC_ASSERT(s->control.count == 0);
     for (size_t i = 0; i < s->replica_count; i++) {
         store__complete_term_ended(s->replicas[i]);
         store__replica_free(s->replicas[i]);
     }
     store__jobs_cancel(s); /* those that close the files of unfinished copies */
     free((void *)s->replicas);
+    store__descs_deinit(s);
     store__readers_deinit(s);
     btree_pool_free(s->trees);
     store__schedule_deinit(s);

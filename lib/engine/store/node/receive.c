@@ -1,16 +1,24 @@
 /* Receives replication messages and snapshot chunks. A message is accepted only if a member sent
  * it from its own store and addressed it to this replica on this store. */
+#include "base/assert.h"
 #include "base/probe.h"
+#include "base/reader.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/members.h"
 #include "engine/store/group/staleness.h"
 #include "engine/store/heal/heal.h"
+#include "engine/store/node/node.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/rollback/peer_history.h"
 #include "engine/store/runtime/pack.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/runtime/wire.h"
 #include "engine/store/snapshot/learner.h"
 #include "engine/store/snapshot/snapshot.h"
+
+enum {
+    EARLY_BYTES_MAX = 16 << 10, /* per replica */
+};
 
 /* The sender and receiver that a message claims. */
 struct ends {
@@ -31,6 +39,48 @@ static bool is_addressed_to(const struct replica *r, const struct ends *e) {
 static struct replica *find_member(const struct store *s, uint64_t group_id) {
     struct replica *r = store__find(s, group_id);
     return r && r->paxos && r->fence == FENCE_NONE ? r : NULL;
+}
+
+/* ---- messages for a replica that is being created */
+
+/* The leader of a split's child may be faster than its followers. If its first message were lost,
+ * the key range would stay unavailable until the next heartbeat. */
+static bool keep_early(const struct store *s, uint64_t group_id,
+                       const Tercet__Pb__PaxosMessage *msg) {
+    struct replica *r = store__desc_find_creating(s, group_id);
+    if (r == NULL)
+        return false;
+    struct tc_buf *kept = &r->lifecycle.early_messages;
+    size_t size = tercet__pb__paxos_message__get_packed_size(msg);
+    if (kept->len + size > EARLY_BYTES_MAX)
+        return false;
+    tc_buf_append_varint(kept, size);
+    proto_append(kept, &msg->base);
+    return true;
+}
+
+static bool keep_early_packed(const struct store *s, uint64_t group_id, struct tc_slice bytes,
+                              const struct ends *stores) {
+    Tercet__Pb__PaxosMessage msg = TERCET__PB__PAXOS_MESSAGE__INIT;
+    ProtobufCBinaryData packed = proto_bytes(bytes);
+    msg.from_store = proto_bytes(stores->from_store);
+    msg.to_store = proto_bytes(stores->to_store);
+    msg.packed = &packed;
+    msg.n_packed = 1;
+    return keep_early(s, group_id, &msg);
+}
+
+void store__receive_early_messages(struct replica *r) {
+    struct tc_reader kept = tc_reader(tc_buf_slice(&r->lifecycle.early_messages));
+    while (kept.rest.len > 0) {
+        struct tc_slice bytes = tc_reader_lenbytes(&kept);
+        Tercet__Pb__PaxosMessage *msg =
+            tercet__pb__paxos_message__unpack(NULL, bytes.len, bytes.data);
+        TC_ASSERT(msg != NULL);
+        store_receive(r->store, msg);
+        tercet__pb__paxos_message__free_unpacked(msg, NULL);
+    }
+    tc_buf_deinit(&r->lifecycle.early_messages);
 }
 
 /* ---- Paxos messages */
@@ -71,6 +121,8 @@ static tc_err receive_packed(struct store *s, struct tc_slice bytes, uint32_t en
     struct store_packed p;
     TC_TRY(store__pack_open(bytes, ends, &p));
     struct replica *r = find_member(s, p.head.group_id);
+    if (r == NULL && keep_early_packed(s, p.head.group_id, bytes, stores))
+        return TC_EPENDING;
     stores->from = p.head.from;
     stores->to = p.head.to;
     if (r == NULL || !is_addressed_to(r, stores) ||
@@ -90,11 +142,13 @@ static void receive_all(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
         return;
     }
     uint32_t ends = store__pack_ends(stores.from_store.data, stores.to_store.data);
-    for (size_t i = 0; i < msg->n_packed; i++)
-        if (receive_packed(s, proto_slice(msg->packed[i]), ends, &stores) == TC_OK)
+    for (size_t i = 0; i < msg->n_packed; i++) {
+        tc_err err = receive_packed(s, proto_slice(msg->packed[i]), ends, &stores);
+        if (err == TC_OK)
             s->counters.messages_in++;
-        else
+        else if (err != TC_EPENDING)
             s->counters.messages_dropped++;
+    }
 }
 
 void store_receive(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
@@ -112,6 +166,8 @@ void store_receive(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
     size_t first_bytes = msg->n_entries > 0 ? msg->entries[0]->body.len : 0;
     if (r)
         learn_sender(s, r, msg);
+    else if (keep_early(s, msg->group_id, msg))
+        return;
     if (r == NULL || !is_addressed_to(r, &ends) ||
         !has_room(s, msg->type, msg->n_entries, first_bytes) ||
         store__wire_in_init(s->group.wire_in, msg) != TC_OK) {

@@ -10,6 +10,7 @@
 #include "engine/store/node/node.h"
 #include "engine/store/node/readers.h"
 #include "engine/store/node/upkeep.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/request/overload.h"
 #include "engine/store/rollback/peer_history.h"
 #include "engine/store/rollback/rollback.h"
@@ -35,8 +36,9 @@ static void correct_replica(struct replica *r) {
 static void correct_addresses(struct store *s) {
     const Tercet__Pb__Directory *d = s->cluster.directory->pb;
     s->cluster.addresses->moved = false;
-    for (size_t i = 0; i < s->replica_count; i++)
-        correct_replica(s->replicas[i]);
+    struct replica *r = NULL;
+    for (size_t i = 0; (r = store__desc_replica_at(s, i)) != NULL; i++)
+        correct_replica(r);
     for (size_t i = 0; d && i < d->n_nodes; i++)
         store__addresses_correct(s, d->nodes[i]->store_uuid, &d->nodes[i]->addr);
     store_push_all(s);

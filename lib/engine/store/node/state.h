@@ -2,12 +2,20 @@
 #ifndef TC_ENGINE_STORE_NODE_STATE_H
 #define TC_ENGINE_STORE_NODE_STATE_H
 
+#include "base/list.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 struct replica_drain {
     uint64_t disk_stay_ns; /* earliest time for another leadership transfer caused by the disk */
+};
+
+/* See control.h. */
+struct store_controls {
+    struct tc_list waiting;
+    size_t count;
 };
 
 struct store_upkeep {

@@ -17,6 +17,8 @@ const char *store__replica_state_text(const struct replica *r) {
     case REPLICA_OK:
         if (lsm_run_count(r->tree) >= LSM_RUNS_CONGESTED && r->status.seal_index == 0)
             return "stalled: waits for a compaction";
+        if (r->data.descriptor.retry_ns != 0 && r->data.applied.index < r->status.commit)
+            return "stalled: cannot save its descriptor";
         return r->data.stalled ? "stalled: waits for a checkpoint" : "ok";
     case REPLICA_INSTALLING:
         return "installing";

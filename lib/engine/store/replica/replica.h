@@ -2,10 +2,7 @@
  *
  * A replica's files are in the store's directory, and are named after the group id in hex.
  * replica-<group_id>.tree is the B-tree, and the names of its sorted runs extend that name
- * (engine/lsm/lsm.h). replica-<group_id>.desc is the descriptor: a u8 state
- * (1 live, 2 deleted) followed by a packed CreateReplicaRequest. The descriptor of a deleted
- * replica is kept, because the replica's Paxos promises are gone and its replica id must therefore
- * never be used again.
+ * (engine/lsm/lsm.h). See descriptor.h for the descriptor.
  */
 #ifndef TC_ENGINE_STORE_REPLICA_REPLICA_H
 #define TC_ENGINE_STORE_REPLICA_REPLICA_H
@@ -16,20 +13,6 @@ enum {
     STORE_SYSTEM_GID = 1,
 };
 
-/* Load the descriptor of a live or deleted replica.
- *   Errors   TC_ENOTFOUND, TC_ECORRUPT, TC_EIO */
-TC_MUST_USE tc_err store__replica_desc_load(struct store *s, uint64_t group_id, bool *ret_live,
-                                            Tercet__Pb__CreateReplicaRequest **ret_desc);
-/* Return true if the disk certainly holds no live replica of the group. */
-bool store__replica_is_free(struct store *s, uint64_t group_id);
-/* Write a live replica's descriptor.
- *   Errors   TC_EIO, TC_EFULL: the file holds the old or the new descriptor */
-TC_MUST_USE tc_err store__replica_desc_save(struct store *s,
-                                            const Tercet__Pb__CreateReplicaRequest *desc);
-/* Write the descriptor as deleted, so that the replica cannot be recreated empty. */
-TC_MUST_USE tc_err store__replica_desc_mark_deleted(struct store *s,
-                                                    const Tercet__Pb__CreateReplicaRequest *desc);
-bool store__replica_desc_valid(const Tercet__Pb__CreateReplicaRequest *desc, uint64_t group_id);
 /* Get the configuration at the start of the replica's log.
  *   Errors   TC_EINVAL, TC_ECORRUPT */
 TC_MUST_USE tc_err store__replica_first_config(const Tercet__Pb__CreateReplicaRequest *desc,

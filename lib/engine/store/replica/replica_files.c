@@ -1,17 +1,14 @@
-/* A replica's files: the descriptor, the B-tree's path and options, and the blob in its stamp. */
+/* A replica's B-tree: its path and options, the blob in its stamp, and its first configuration. */
 #include "base/assert.h"
 #include "base/reader.h"
 #include "core/quorum/quorum.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/runtime/file.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 enum {
-    DESC_LIVE = 1,
-    DESC_GONE = 2,
     BLOB_VERSION = 1,
     BLOB_VERSION_AUX = 2,       /* with auxiliary rows */
     BLOB_VERSION_LOCALS = 3,    /* as 2, with counts per local index */
@@ -19,10 +16,6 @@ enum {
     DIRTY_CHECKPOINTS = 4,      /* limit of dirty pages, as a multiple of checkpoint_bytes */
     DIRTY_BYTES_MIN = 64 << 20, /* lower bound of that limit; applying waits above the limit */
 };
-
-static void desc_name(char *name, size_t cap, uint64_t group_id) {
-    (void)snprintf(name, cap, "replica-%016" PRIx64 ".desc", group_id);
-}
 
 void store__replica_tree_path(const struct store *s, uint64_t group_id, char *path, size_t cap) {
     (void)snprintf(path, cap, "%s/replica-%016" PRIx64 ".tree", s->dir, group_id);
@@ -37,67 +30,6 @@ struct btree_opts store__replica_tree_opts(const struct replica *r, bool create)
                                .dirty_bytes_max =
                                    dirty_bytes > DIRTY_BYTES_MIN ? dirty_bytes : DIRTY_BYTES_MIN,
                                .create = create};
-}
-
-static tc_err desc_save(struct store *s, const Tercet__Pb__CreateReplicaRequest *desc,
-                        uint8_t state) {
-    char name[64];
-    struct tc_buf b = {0};
-    desc_name(name, sizeof name, desc->partition->group_id);
-    tc_buf_append_u8(&b, state);
-    proto_append(&b, &desc->base);
-    tc_err err = b.len > STORE_FILE_BYTES_MAX
-                     ? TC_ELIMIT
-                     : store__file_save(s->env.fs, s->dir, name, tc_buf_slice(&b));
-    tc_buf_deinit(&b);
-    return err;
-}
-
-tc_err store__replica_desc_save(struct store *s, const Tercet__Pb__CreateReplicaRequest *desc) {
-    return desc_save(s, desc, DESC_LIVE);
-}
-
-tc_err store__replica_desc_mark_deleted(struct store *s,
-                                        const Tercet__Pb__CreateReplicaRequest *desc) {
-    return desc_save(s, desc, DESC_GONE);
-}
-
-bool store__replica_desc_valid(const Tercet__Pb__CreateReplicaRequest *d, uint64_t group_id) {
-    return d->partition && d->partition->group_id == group_id && group_id != 0 &&
-           d->replica_id != 0 && d->partition->n_members > 0 &&
-           d->partition->n_members <= QUORUM_VOTERS_MAX;
-}
-
-tc_err store__replica_desc_load(struct store *s, uint64_t group_id, bool *ret_live,
-                                Tercet__Pb__CreateReplicaRequest **ret_desc) {
-    char name[64];
-    struct tc_buf b = {0};
-    desc_name(name, sizeof name, group_id);
-    tc_err err = store__file_load(s->env.fs, s->dir, name, &b);
-    if (err == TC_OK && (b.len < 1 || b.data[0] < DESC_LIVE || b.data[0] > DESC_GONE))
-        err = TC_ECORRUPT;
-    Tercet__Pb__CreateReplicaRequest *desc = NULL;
-    if (err == TC_OK)
-        desc = tercet__pb__create_replica_request__unpack(NULL, b.len - 1, b.data + 1);
-    if (err == TC_OK && (desc == NULL || !store__replica_desc_valid(desc, group_id)))
-        err = TC_ECORRUPT;
-    if (err == TC_OK) {
-        *ret_live = b.data[0] == DESC_LIVE;
-        *ret_desc = desc;
-    } else if (desc) {
-        tercet__pb__create_replica_request__free_unpacked(desc, NULL);
-    }
-    tc_buf_deinit(&b);
-    return err;
-}
-
-bool store__replica_is_free(struct store *s, uint64_t group_id) {
-    bool live = false;
-    Tercet__Pb__CreateReplicaRequest *desc = NULL;
-    tc_err err = store__replica_desc_load(s, group_id, &live, &desc);
-    if (err == TC_OK)
-        tercet__pb__create_replica_request__free_unpacked(desc, NULL);
-    return err == TC_ENOTFOUND || (err == TC_OK && !live);
 }
 
 static void append_aux(struct tc_buf *out, const struct store_aux *aux) {

@@ -54,7 +54,28 @@ struct store_reading {
     uint64_t excused_reads;      /* blocking reads by recovery, `tercet recover` or a test */
 };
 
+enum descriptor_state {
+    DESC_SAVED,     /* the file holds r->desc */
+    DESC_REPLACING, /* `next` is being saved */
+    DESC_DELETING,  /* the file is being marked as deleted */
+    DESC_DELETED,   /* it has been, and the replica is freed once its jobs have ended */
+};
+
+/* See descriptor.h. */
+struct replica_descriptor {
+    enum descriptor_state state;
+    Tercet__Pb__CreateReplicaRequest *next;
+    uint64_t retry_ns; /* earliest save after a failed one; 0: the last one succeeded */
+};
+
+struct store_descriptors {
+    struct tc_map deleted_ids; /* group id -> replica id */
+    struct replica **creating;
+    size_t creating_count;
+};
+
 struct replica_data {
+    struct replica_descriptor descriptor;
     struct paxos_mark applied; /* last entry applied to the B-tree */
     struct store_aux aux;      /* as of applied.index */
     struct replica_checkpoint checkpoint;

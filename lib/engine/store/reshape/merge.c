@@ -73,10 +73,7 @@ static tc_err make_merged(struct replica *r, const struct paxos_entry *e,
     struct replica *merged = NULL;
     tc_err err = store__split_child_known(r->store, m->merged_group_id, &merged);
     if (err == TC_ENOTFOUND)
-        err = r->store->hooks->create_child(r->store, merged_desc(r, e, m),
-                                            store__seal_is_live(r, e), &merged);
-    if (err == TC_EIO)
-        store__fail_write(r->store, "a merged group could not be created");
+        err = r->store->hooks->create_child(r, merged_desc(r, e, m), store__seal_is_live(r, e));
     TC_TRY(err);
     r->group.seal = store__seal_new(PAXOS_MERGE, e);
     r->group.seal->hlc_ns = m->hlc_ns;

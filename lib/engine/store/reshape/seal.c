@@ -55,7 +55,7 @@ static bool is_recent(const struct replica *r, uint64_t since_ns) {
 
 static bool right_needed(const struct replica *r) {
     struct replica *merged = NULL;
-    if (store__split_child_known(r->store, r->group.seal->group_ids[0], &merged) == TC_ENOTFOUND)
+    if (store__split_child_known(r->store, r->group.seal->group_ids[0], &merged) != TC_OK)
         return may_be_merged(r);
     if (merged == NULL) /* it has been deleted since */
         return false;
@@ -122,10 +122,7 @@ void store__seal_tick(struct replica *r, uint64_t now_ns) {
 
 tc_err store__seal_group_id_free(struct store *s, uint64_t group_id) {
     struct replica *child;
-    tc_err err = store__split_child_known(s, group_id, &child);
-    if (err == TC_ENOTFOUND)
-        return TC_OK;
-    return err == TC_OK ? TC_EEXISTS : TC_EBUSY; /* the descriptor is unreadable */
+    return store__split_child_known(s, group_id, &child) == TC_ENOTFOUND ? TC_OK : TC_EEXISTS;
 }
 
 tc_err store__seal_may_begin(struct replica *r) {

@@ -10,7 +10,6 @@
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
 #include "engine/store/reshape/presplit.h"
-#include "engine/store/runtime/runtime.h"
 
 #include <inttypes.h>
 
@@ -30,8 +29,8 @@ static tc_err make_child(struct replica *r, const struct paxos_entry *e,
     struct replica *child = NULL;
     tc_err err = store__split_child_known(r->store, split->group_ids[side], &child);
     if (err == TC_ENOTFOUND)
-        err = r->store->hooks->create_child(r->store, half_desc(r, e, split, side),
-                                            store__seal_is_live(r, e), &child);
+        err = r->store->hooks->create_child(r, half_desc(r, e, split, side),
+                                            store__seal_is_live(r, e));
     if (err == TC_OK && child)
         store__split_inherit(child, r, NULL);
     return err;
@@ -39,12 +38,9 @@ static tc_err make_child(struct replica *r, const struct paxos_entry *e,
 
 static tc_err make_children(struct replica *r, const struct paxos_entry *e,
                             const struct entry_split *split) {
-    for (int side = 0; side < 2; side++) {
-        tc_err err = make_child(r, e, split, side);
-        if (err == TC_EIO)
-            store__fail_write(r->store, "a child group could not be created during a split");
-        TC_TRY(err);
-    }
+    tc_err left_err = make_child(r, e, split, 0); /* both descriptors are saved concurrently */
+    TC_TRY(make_child(r, e, split, 1));
+    TC_TRY(left_err);
     r->group.seal = store__seal_new(PAXOS_SPLIT, e);
     r->group.seal->hlc_ns = split->hlc_ns;
     r->group.seal->group_ids[0] = split->group_ids[0];

@@ -41,11 +41,12 @@ bool store__seal_neighbours(const struct replica *left, const struct replica *ri
 /* Start or continue applying the entry that seals the log.
  *   Errors   TC_EBUSY  waiting for a checkpoint, a B-tree or the other side of a merge; the
  *              caller stalls and retries
- *            TC_ECORRUPT, TC_EIO, TC_EFULL */
+ *            TC_EPENDING, TC_EFULL  a child's descriptor is not saved yet
+ *            TC_ECORRUPT */
 TC_MUST_USE tc_err store__seal_apply(struct replica *r, const struct paxos_entry *e,
                                      struct tc_slice body);
 /* Check that no group with this id is or was on this store.
- *   Errors   TC_EEXISTS; TC_EBUSY (the descriptor cannot be read now) */
+ *   Errors   TC_EEXISTS */
 TC_MUST_USE tc_err store__seal_group_id_free(struct store *s, uint64_t group_id);
 /* Check that the replica leads and holds a lease.
  *   Errors   TC_ENOTLEADER; TC_EBUSY (it leads but has no lease yet) */
@@ -89,7 +90,7 @@ Tercet__Pb__CreateReplicaRequest *store__split_child_desc(struct replica *parent
 /* Check whether the child was already created on this store, because it must never be created
  * twice. A descriptor for the child, live or deleted, proves that it was. *ret_child is NULL if
  * the child has been deleted since.
- *   Errors   TC_ENOTFOUND (never created), TC_EIO, TC_ECORRUPT */
+ *   Errors   TC_ENOTFOUND (never created), TC_EPENDING (it is being created) */
 TC_MUST_USE tc_err store__split_child_known(struct store *s, uint64_t group_id,
                                             struct replica **ret_child);
 /* Give a child the request ids of its parents; `right` is NULL for a split.

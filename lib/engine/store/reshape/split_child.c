@@ -7,6 +7,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
 #include "engine/store/replica/dedup.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
 
@@ -24,23 +25,13 @@ tc_err store__split_child_base(struct replica *r, struct store_base *ret_base,
     return TC_OK;
 }
 
-static Tercet__Pb__CreateReplicaRequest *desc_copy(const struct replica *r) {
-    struct tc_buf b = {0};
-    proto_append(&b, &r->desc->base);
-    Tercet__Pb__CreateReplicaRequest *copy =
-        tercet__pb__create_replica_request__unpack(NULL, b.len, b.data);
-    TC_ASSERT(copy != NULL);
-    tc_buf_deinit(&b);
-    return copy;
-}
-
 /* The child has the same members, stores and replica ids. That is safe because it is a new
  * group. */
 Tercet__Pb__CreateReplicaRequest *store__split_child_desc(struct replica *parent,
                                                           const struct paxos_entry *e,
                                                           uint64_t group_id,
                                                           const struct paxos_mark *base) {
-    Tercet__Pb__CreateReplicaRequest *d = desc_copy(parent);
+    Tercet__Pb__CreateReplicaRequest *d = store__desc_copy(parent);
     const struct quorum_config *config = paxos_config_at(parent->paxos, e->index);
     struct tc_buf encoded = {0};
     TC_ASSERT(config != NULL);
@@ -63,14 +54,14 @@ Tercet__Pb__CreateReplicaRequest *store__split_child_desc(struct replica *parent
 }
 
 tc_err store__split_child_known(struct store *s, uint64_t group_id, struct replica **ret_child) {
-    bool live = false;
-    Tercet__Pb__CreateReplicaRequest *desc = NULL;
     *ret_child = store__find(s, group_id);
     if (*ret_child)
         return TC_OK;
-    TC_TRY(store__replica_desc_load(s, group_id, &live, &desc));
+    if (store__desc_find_creating(s, group_id))
+        return TC_EPENDING;
+    if (store__desc_deleted_id(s, group_id) == 0)
+        return TC_ENOTFOUND;
     TC_PROBE("store: a child was here before");
-    tercet__pb__create_replica_request__free_unpacked(desc, NULL);
     return TC_OK;
 }
 

@@ -9,6 +9,7 @@
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/runtime/file.h"
 #include "engine/store/runtime/runtime.h"
+#include "engine/store/runtime/save.h"
 
 #include <stdlib.h>
 
@@ -109,42 +110,24 @@ void store__peer_history_close(struct store *s) {
     s->rollback.peers = NULL;
 }
 
-struct save_job {
-    struct store_job job;
-    struct tc_fs *fs;
-    const char *dir;
-    struct tc_buf content;
-    tc_err err;
-};
-
-static void save_run(struct store_job *job) {
-    struct save_job *j = TC_CONTAINER(job, struct save_job, job);
-    j->err = store__file_save(j->fs, j->dir, PEERS_FILE, tc_buf_slice(&j->content));
-}
-
-static void save_done(struct store *s, struct store_job *job) {
-    struct save_job *j = TC_CONTAINER(job, struct save_job, job);
+static void peers_saved(struct store *s, void *user, tc_err err) {
+    (void)user;
     s->rollback.peers->saving = false;
-    s->rollback.peers->dirty = s->rollback.peers->dirty || j->err != TC_OK;
-    tc_buf_deinit(&j->content);
-    free(j);
+    s->rollback.peers->dirty = s->rollback.peers->dirty || err != TC_OK;
 }
 
 void store__peer_history_tick(struct store *s, uint64_t now_ns) {
     struct store_peer_histories *w = s->rollback.peers;
     if (!w->dirty || w->saving || now_ns < w->save_ns)
         return;
-    struct save_job *j = calloc(1, sizeof *j);
-    TC_ASSERT(j != NULL);
-    *j = (struct save_job){
-        .job = {.run = save_run, .done = save_done}, .fs = s->env.fs, .dir = s->dir};
-    tc_buf_append_u8(&j->content, PEERS_VERSION);
+    struct store_save save = {.name = PEERS_FILE, .done = peers_saved};
+    tc_buf_append_u8(&save.content, PEERS_VERSION);
     for (size_t i = 0; i < peer_count(w); i++)
-        store__history_encode(&peer_at(w, i)->history, &j->content);
+        store__history_encode(&peer_at(w, i)->history, &save.content);
     w->dirty = false;
     w->saving = true;
     w->save_ns = now_ns + (uint64_t)SAVE_MS * STORE_MS_NS;
-    store__job_add(s, /* r= */ NULL, &j->job);
+    store__save_begin(s, &save);
 }
 
 /* ---- the exchange */

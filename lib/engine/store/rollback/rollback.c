@@ -9,6 +9,7 @@
 #include "engine/store/foreign_archive.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/rollback/history.h"
 #include "engine/store/rollback/peer_history.h"
 #include "engine/store/runtime/call.h"
@@ -56,8 +57,8 @@ static tc_err save_history(struct store *s, const struct history *h, bool runnin
     tc_buf_append_u8(&b, running);
     store__history_encode(h, &b);
     const bool diverged = saw_divergence(s);
-    for (size_t i = 0; i < s->replica_count; i++) {
-        const struct replica *r = s->replicas[i];
+    const struct replica *r = NULL;
+    for (size_t i = 0; (r = store__desc_replica_at(s, i)) != NULL; i++) {
         if (r->fence == FENCE_NONE && !(diverged && r->rollback.archive_follows))
             continue;
         tc_buf_append_varint(&b, r->group_id);
@@ -221,9 +222,10 @@ void store__rollback_check(struct store *s, const struct history *reported) {
     b->start_lsn = s->runtime.durable_lsn;
     b->asking = true;
     TC_PROBE("store: a store found that it was rolled back");
-    for (size_t i = 0; i < s->replica_count; i++)
-        if (s->replicas[i]->fence != FENCE_DIVERGED)
-            set_fence(s->replicas[i], diverged ? FENCE_DIVERGED : FENCE_ROLLED_BACK);
+    struct replica *r = NULL;
+    for (size_t i = 0; (r = store__desc_replica_at(s, i)) != NULL; i++)
+        if (r->fence != FENCE_DIVERGED)
+            set_fence(r, diverged ? FENCE_DIVERGED : FENCE_ROLLED_BACK);
     store__notify(s, diverged ? diverged_text : rolled_back_text);
     TC_IGNORE(commit_fences(s, reported->boot)); /* a failure stops the store */
 }
@@ -238,9 +240,10 @@ static bool has_member(const struct replica *r, const uint8_t *store) {
 
 void store__rollback_diverged(struct store *s, const uint8_t *store) {
     bool any = false;
-    for (size_t i = 0; i < s->replica_count && !TC_MUTANT("follow-rolled-back-leader"); i++)
-        if (has_member(s->replicas[i], store)) {
-            set_fence(s->replicas[i], FENCE_DIVERGED);
+    struct replica *r = NULL;
+    for (size_t i = 0; (r = store__desc_replica_at(s, i)) != NULL; i++)
+        if (has_member(r, store) && !TC_MUTANT("follow-rolled-back-leader")) {
+            set_fence(r, FENCE_DIVERGED);
             any = true;
         }
     if (!any)
@@ -252,9 +255,10 @@ void store__rollback_diverged(struct store *s, const uint8_t *store) {
 
 tc_err store__rollback_accept(struct store *s) {
     bool any = false;
-    for (size_t i = 0; i < s->replica_count; i++)
-        if (s->replicas[i]->fence != FENCE_NONE) {
-            set_fence(s->replicas[i], FENCE_NONE);
+    struct replica *r = NULL;
+    for (size_t i = 0; (r = store__desc_replica_at(s, i)) != NULL; i++)
+        if (r->fence != FENCE_NONE) {
+            set_fence(r, FENCE_NONE);
             any = true;
         }
     if (!any)

@@ -70,8 +70,11 @@ struct store_hooks {
     /* The replica has applied what it can for now, and waiting requests can be completed. */
     void (*apply_finished)(struct replica *r);
     /* Create the child of a split or merge; see store__replica_make_child. */
-    tc_err (*create_child)(struct store *s, Tercet__Pb__CreateReplicaRequest *desc_take,
-                           bool may_begin, struct replica **ret_replica);
+    tc_err (*create_child)(struct replica *parent, Tercet__Pb__CreateReplicaRequest *desc_take,
+                           bool may_begin);
+    /* A save of the group's descriptor has ended, or one of the node directory if `group_id` is 0.
+     * The hook may free the group's replica. */
+    void (*file_saved)(struct store *s, uint64_t group_id, tc_err err);
     /* The load that the replica reports to the control plane has changed. */
     void (*load_changed)(struct replica *r);
 };

@@ -26,6 +26,10 @@ struct store_runtime {
     struct tc_list slow_jobs; /* one is moved to `jobs` per upkeep interval */
     size_t job_count;         /* length of `jobs` */
 
+    struct tc_list saves; /* see save.h */
+    struct tc_list low_priority_saves;
+    size_t saves_running;
+
     struct tc_list calls; /* outstanding control calls */
     size_t call_count;
     uint64_t next_call;

@@ -4,7 +4,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
 #include "engine/store/group/members.h"
-#include "engine/store/replica/replica.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/snapshot/snapshot.h"
 
@@ -87,13 +87,11 @@ void store__learner_receive_base(struct replica *r, const Tercet__Pb__SnapshotCh
     restart_log(r, &base, &config, c->archived);
 }
 
-tc_err store__learner_done(struct replica *r) {
-    if (!r->desc->learner)
-        return TC_OK;
+void store__learner_tick(struct replica *r) {
+    if (!r->desc->learner || r->tree == NULL || store__desc_may_change(r) != TC_OK)
+        return;
     TC_PROBE("store: a log replica became a storage replica in place");
-    r->desc->learner = false;
-    tc_err err = store__replica_desc_save(r->store, r->desc);
-    if (err != TC_OK)
-        r->desc->learner = true;
-    return err;
+    Tercet__Pb__CreateReplicaRequest *desc = store__desc_copy(r);
+    desc->learner = false;
+    store__desc_replace(r, desc);
 }

@@ -20,8 +20,8 @@ TC_MUST_USE tc_err store__learner_check(const struct store *s,
 void store__learner_send_base(struct replica *r, uint32_t to);
 /* Process a message from store__learner_send_base. */
 void store__learner_receive_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c);
-/* Record in the descriptor that the replica has a B-tree from now on.
- *   Errors   TC_EIO, TC_EFULL: the descriptor is unchanged */
-TC_MUST_USE tc_err store__learner_done(struct replica *r);
+/* Once the replica has a B-tree, record that in its descriptor. Nothing waits for this, because
+ * recovery also opens the B-tree of a learner. */
+void store__learner_tick(struct replica *r);
 
 #endif

@@ -39,6 +39,7 @@ struct snapshot_incoming {
     struct paxos_mark at;
     uint64_t time_ns; /* hybrid time at `at`; 0: unknown */
     uint64_t stamp_time_ns;
+    uint64_t hlc_ns; /* lower bound for the times of new entries */
     struct paxos_mark base;
     struct quorum_config config;
     uint64_t archived;
@@ -63,7 +64,7 @@ struct load_job {
 };
 
 /* Start receiving a snapshot, given its first chunk.
- *   Errors   TC_ECORRUPT, TC_EIO, TC_EFULL, those of quorum_decode; nothing was started */
+ *   Errors   TC_ECORRUPT, those of quorum_decode; nothing was started */
 static TC_MUST_USE tc_err begin_incoming(struct replica *r, const Tercet__Pb__SnapshotChunk *first);
 static void free_incoming(struct replica *r);
 /* Abandon the transfer. The replica returns to its previous state. */
@@ -162,15 +163,18 @@ static void incoming_tick(struct replica *r, uint64_t now_ns) {
     }
     if (r->snapshot.incoming == NULL)
         return;
-    swap_trees(r);
-    if (r->snapshot.incoming->jobs_out == 0 && !r->snapshot.incoming->full &&
-        now_ns > r->snapshot.incoming->progress_ns + (uint64_t)SNAPSHOT_TIMEOUT_MS * STORE_MS_NS)
+    if (r->snapshot.incoming->full)
+        swap_trees(r);
+    else if (r->snapshot.incoming->jobs_out == 0 &&
+             now_ns >
+                 r->snapshot.incoming->progress_ns + (uint64_t)SNAPSHOT_TIMEOUT_MS * STORE_MS_NS)
         abandon_incoming(r, "timed out waiting for the next chunk");
 }
 
 void store__snapshot_tick(struct replica *r, uint64_t now_ns) {
     store__snapshot_sends_tick(r, now_ns);
     incoming_tick(r, now_ns);
+    store__learner_tick(r);
 }
 
 void store__snapshot_free(struct replica *r) {
@@ -185,7 +189,6 @@ static tc_err begin_incoming(struct replica *r, const Tercet__Pb__SnapshotChunk 
     TC_TRY(quorum_decode(tc_slice(c->config.data, c->config.len), &config));
     if (c->partition && !store__members_all_valid(c->partition, r->group_id))
         return TC_ECORRUPT;
-    TC_TRY(store__hybrid_time_inherit(r, c));
     struct snapshot_incoming *incoming = calloc(1, sizeof *incoming);
     TC_ASSERT(incoming != NULL);
     incoming->id = c->snapshot_id;
@@ -195,6 +198,7 @@ static tc_err begin_incoming(struct replica *r, const Tercet__Pb__SnapshotChunk 
     incoming->base = (struct paxos_mark){c->base_index, c->base_ballot, c->base_chain};
     incoming->time_ns = c->applied_time_ns;
     incoming->stamp_time_ns = store__hybrid_time_for_stamp(r->store, c->applied_time_ns);
+    incoming->hlc_ns = c->hlc_ns;
     incoming->config = config;
     incoming->archived = c->archived;
     incoming->global = store__aux_is_global(r);
@@ -389,19 +393,8 @@ void store__snapshot_cut_off(struct replica *r) {
 
 /* ---- after the new B-tree is durable */
 
-/* Save the members, and the fact that a B-tree exists, before Paxos learns of the snapshot. */
-static void save_members(struct replica *r, const struct snapshot_incoming *incoming) {
-    tc_err err = store__learner_done(r);
-    if (err == TC_OK && incoming->partition)
-        err = store__members_installed(r, incoming->partition, incoming->config_version);
-    if (err != TC_OK)
-        store__fail(r->store,
-                    "a replica's descriptor file could not be saved after installing a snapshot");
-}
-
 static void finish_install(struct replica *r) {
     struct snapshot_incoming incoming = *r->snapshot.incoming;
-    save_members(r, &incoming);
     free_incoming(r);
     r->state = REPLICA_OK;
     r->data.damage[0] = 0;
@@ -457,11 +450,26 @@ static void swap_done(struct store *s, struct store_job *j) {
         abandon_incoming(r, "the new B-tree could not be installed");
 }
 
+/* The descriptor must not lag behind the B-tree, because the CONF entries that the snapshot covers
+ * are never applied here. */
+static tc_err update_descriptor(struct replica *r, const struct snapshot_incoming *incoming) {
+    if (incoming->stamp_time_ns == 0)
+        TC_TRY(store__hybrid_time_inherit(r, incoming->hlc_ns));
+    if (incoming->partition == NULL)
+        return TC_OK;
+    return store__members_installed(r, incoming->partition, incoming->config_version);
+}
+
 static void swap_trees(struct replica *r) {
     if (!r->snapshot.incoming || !r->snapshot.incoming->full)
         return;
     store__snapshot_sends_drop(r);
     if (r->snapshot.incoming->jobs_out > 0 || r->jobs_out > 0)
+        return;
+    tc_err err = update_descriptor(r, r->snapshot.incoming);
+    if (err == TC_EFULL)
+        abandon_incoming(r, "the descriptor could not be saved");
+    if (err != TC_OK)
         return;
     lsm_close(r->tree);
     r->tree = NULL;

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "engine/addrbook/exchange.h"
+#include "engine/store/replica/descriptor.h"
 
 #include <stdlib.h>
 
@@ -65,28 +66,35 @@ static void send_response(struct world_node *n, uint32_t to, struct world_parcel
 
 /* ---- the receiving node */
 
-static tc_err handle_create_replica(struct world_node *n, const struct world_parcel *p) {
+/* Return the token for a response that comes later as an effect. */
+static uint64_t expect_response(struct world_node *n, const struct world_parcel *p) {
+    uint64_t token = CALL_TOKEN | ++n->w->call_count;
+    struct world_parcel *response = response_new(p, n->id, TC_OK);
+    response->group_id = p->from; /* this field holds the calling node */
+    (void)tc_map_put(&n->w->calls, tc_map_u64_key(&token), response);
+    return token;
+}
+
+static void handle_create_replica(struct world_node *n, const struct world_parcel *p) {
     Tercet__Pb__CreateReplicaRequest *m =
         tercet__pb__create_replica_request__unpack(NULL, p->bytes.len, p->bytes.data);
     TC_ASSERT(m != NULL);
-    bool known = world_node_has(n, m->partition->group_id);
+    bool known = store__desc_find_creating(n->store, m->partition->group_id);
     struct store_disk disk = store_disk(n->store);
-    tc_err err = store_create_replica(n->store, m);
-    if (err == TC_OK && !known)
+    store_create_replica_async(n->store, expect_response(n, p), m);
+    if (!known && store__desc_find_creating(n->store, m->partition->group_id))
         world_disk_check_new_replica(n, &disk);
-    world_trace(n->w, "%u  learner %u of group %lu: %s", n->id, m->replica_id,
-                (unsigned long)m->partition->group_id, tc_err_name(err));
+    world_trace(n->w, "%u  learner %u of group %lu is requested", n->id, m->replica_id,
+                (unsigned long)m->partition->group_id);
     tercet__pb__create_replica_request__free_unpacked(m, NULL);
-    return err;
 }
 
-static tc_err handle_delete_replica(struct world_node *n, const struct world_parcel *p) {
+static void handle_delete_replica(struct world_node *n, const struct world_parcel *p) {
     Tercet__Pb__DeleteReplicaRequest *m =
         tercet__pb__delete_replica_request__unpack(NULL, p->bytes.len, p->bytes.data);
     TC_ASSERT(m != NULL);
-    tc_err err = store_delete_request(n->store, m);
+    store_delete_request_async(n->store, expect_response(n, p), m);
     tercet__pb__delete_replica_request__free_unpacked(m, NULL);
-    return err;
 }
 
 static void get_partition(struct world_node *n, const struct world_parcel *p) {
@@ -121,15 +129,10 @@ static tc_err prepare_split(struct world_node *n, const struct world_parcel *p,
 
 /* The response comes later as an effect, possibly after a call to a third node. */
 static void handle_replica_alive(struct world_node *n, const struct world_parcel *p) {
-    struct world *w = n->w;
     Tercet__Pb__ReplicaAliveRequest *m =
         tercet__pb__replica_alive_request__unpack(NULL, p->bytes.len, p->bytes.data);
     TC_ASSERT(m != NULL);
-    uint64_t token = CALL_TOKEN | ++w->call_count;
-    struct world_parcel *response = response_new(p, n->id, TC_OK);
-    response->group_id = p->from; /* this field holds the calling node */
-    (void)tc_map_put(&w->calls, tc_map_u64_key(&token), response);
-    store_replica_alive(n->store, token, m);
+    store_replica_alive(n->store, expect_response(n, p), m);
     tercet__pb__replica_alive_request__free_unpacked(m, NULL);
 }
 
@@ -163,9 +166,10 @@ void world_call_deliver(struct world_node *n, const struct world_parcel *p) {
         send_response(n, p->from, response);
         return;
     }
-    bool creates = strcmp(p->method, "/tercet.Storage/CreateReplica") == 0;
-    tc_err err = creates ? handle_create_replica(n, p) : handle_delete_replica(n, p);
-    send_response(n, p->from, response_new(p, n->id, err));
+    if (strcmp(p->method, "/tercet.Storage/CreateReplica") == 0)
+        handle_create_replica(n, p);
+    else
+        handle_delete_replica(n, p);
 }
 
 bool world_call_owns(uint64_t token) {

@@ -21,17 +21,29 @@ static uint64_t draw_delay(struct world_node *n) {
            WORLD_MS_NS;
 }
 
+static uint64_t draw_save_delay(struct world_node *n) {
+    if (n->w->now_ns < n->slow_until_ns)
+        return tc_prng_between(&n->streams.saves, 0, STALL_MS) * WORLD_MS_NS;
+    return tc_prng_between(&n->streams.saves, READ_MIN_NS, n->w->swarm.job_max_ns);
+}
+
+static void start_job(struct world_node *n, struct store_job *job, uint64_t delay_ns,
+                      struct tc_prng *stream) {
+    struct world_reads *reads = &n->reads;
+    bool ran = tc_prng_chance(stream, 1, 2);
+    TC_ASSERT(reads->count < n->w->swarm.store.readers + STORE_LOG_READERS + STORE_SAVERS);
+    reads->out[reads->count++] = (struct world_read){job, n->w->now_ns + delay_ns, ran};
+    if (ran)
+        store_job_run(job);
+    world_push(n->w, delay_ns, EVENT_READ, n->id, n->life, NULL);
+}
+
 void world_reads_take(struct world_node *n) {
     struct world_reads *reads = &n->reads;
-    for (struct store_job *job; (job = store_read_take(n->store)) != NULL;) {
-        uint64_t delay_ns = draw_delay(n);
-        bool ran = tc_prng_chance(&n->streams.reads, 1, 2);
-        TC_ASSERT(reads->count < n->w->swarm.store.readers + STORE_LOG_READERS);
-        reads->out[reads->count++] = (struct world_read){job, n->w->now_ns + delay_ns, ran};
-        if (ran)
-            store_job_run(job);
-        world_push(n->w, delay_ns, EVENT_READ, n->id, n->life, NULL);
-    }
+    for (struct store_job *job; (job = store_read_take(n->store)) != NULL;)
+        start_job(n, job, draw_delay(n), &n->streams.reads);
+    for (struct store_job *job; (job = store_save_take(n->store)) != NULL;)
+        start_job(n, job, draw_save_delay(n), &n->streams.saves);
     if (reads->resuming || !store_can_resume(n->store))
         return;
     reads->resuming = true;
@@ -56,6 +68,10 @@ void world_reads_done(struct world_node *n) {
 }
 
 void world_reads_end(struct world_node *n) {
+    for (size_t i = 0; i < n->reads.count; i++)
+        if (store_job_is_save(n->reads.out[i].job) && !n->reads.out[i].ran && !n->w->calm &&
+            !sim_fs_is_down(n->fs))
+            sim_fs_crash_after(n->fs, tc_prng_below(&n->streams.saves, 12));
     end_reads(n, UINT64_MAX);
     n->reads.resuming = false;
 }

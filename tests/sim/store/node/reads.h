@@ -1,5 +1,6 @@
 /* The simulated reader threads of a node. Each read takes a time drawn from the seed, so reads
- * overtake each other, as well as writes, checkpoints and changes of leadership. */
+ * overtake each other, as well as writes, checkpoints and changes of leadership. The same threads
+ * save small files. */
 #ifndef TC_SIM_STORE_NODE_READS_H
 #define TC_SIM_STORE_NODE_READS_H
 
@@ -18,12 +19,12 @@ struct world_read {
 };
 
 struct world_reads {
-    struct world_read out[WORLD_READERS_MAX + STORE_LOG_READERS];
+    struct world_read out[WORLD_READERS_MAX + STORE_LOG_READERS + STORE_SAVERS];
     size_t count;
     bool resuming; /* an EVENT_RESUME is scheduled */
 };
 
-/* Start the store's reads, and schedule another round if it has paused work. */
+/* Start the store's reads and saves, and schedule another round if it has paused work. */
 void world_reads_take(struct world_node *n);
 /* Complete the reads whose time has come. */
 void world_reads_done(struct world_node *n);

@@ -67,7 +67,7 @@ void world_work_job_done(struct world_node *n) {
 void world_work_end(struct world_node *n) {
     struct world *w = n->w;
     world_reads_end(n);
-    if (!w->calm && tc_prng_chance(&n->streams.crashes, 1, 2))
+    if (!w->calm && tc_prng_chance(&n->streams.crashes, 1, 2) && !sim_fs_is_down(n->fs))
         sim_fs_crash_after(
             n->fs, tc_prng_below(&n->streams.crashes, n->job || n->compactions[0].job ? 20 : 2));
     bool reaches_disk = tc_prng_chance(&n->streams.crashes, 1, 2);

@@ -91,6 +91,9 @@ static uint64_t wait_for_call(struct rig *r, const char *method, const char *add
         r->clock.now_ns += 1000000;
         store_tick(r->store);
         store_end_round(r->store);
+        for (struct store_job *j; (j = store_save_take(r->store)) != NULL;
+             store_job_done(r->store, j))
+            store_job_run(j);
         for (struct store_batch *b = store_batch_take(r->store); b; b = store_batch_take(r->store))
             OK(store_batch_done(r->store, b, store_batch_write(b)));
         while ((e = store_effect_next(r->store)) != NULL) {

@@ -293,7 +293,9 @@ static uint64_t disk_time(struct cluster *c) {
 
 static void write_log(struct cluster *c, struct node *n) {
     if (n->batch && c->clock.now_ns >= n->batch_ns) {
+        uint64_t syncs = sim_fs_counters(n->fs)->syncs;
         tc_err err = store_batch_write(n->batch);
+        n->background_syncs += sim_fs_counters(n->fs)->syncs - syncs;
         assert_int_equal(store_batch_done(n->store, n->batch, err), TC_OK);
         n->batch = NULL;
     }
@@ -307,7 +309,17 @@ static void write_log(struct cluster *c, struct node *n) {
         write_log(c, n);
 }
 
+static void run_job(struct node *n, struct store_job *j) {
+    uint64_t syncs = sim_fs_counters(n->fs)->syncs;
+    store_job_run(j);
+    n->background_syncs += sim_fs_counters(n->fs)->syncs - syncs;
+}
+
 static void run_jobs(struct cluster *c, struct node *n) {
+    for (struct store_job *j; !n->saves_hang && (j = store_save_take(n->store)) != NULL;) {
+        run_job(n, j);
+        store_job_done(n->store, j);
+    }
     for (struct store_job *j; !n->reads_hang && (j = store_read_take(n->store)) != NULL;) {
         store_job_run(j);
         store_job_done(n->store, j);
@@ -323,7 +335,7 @@ static void run_jobs(struct cluster *c, struct node *n) {
         if (late->at_ns > c->clock.now_ns)
             return;
         tc_list_remove(&late->link);
-        store_job_run(late->job);
+        run_job(n, late->job);
         uint64_t reads = sim_fs_counters(n->fs)->reads;
         store_job_done(n->store, late->job);
         n->reads_after_jobs += sim_fs_counters(n->fs)->reads - reads;

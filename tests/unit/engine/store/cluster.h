@@ -35,6 +35,8 @@ struct node {
     uint8_t uuid[STORE_UUID_BYTES];
     bool cut;                  /* partitioned: no message arrives or leaves */
     bool reads_hang;           /* the reader threads make no progress */
+    bool saves_hang;           /* no small file is saved */
+    uint64_t background_syncs; /* made by jobs and log batches, and not by the store thread */
     uint32_t disk_ms;          /* extra latency of every WAL batch */
     struct store_batch *batch; /* held by the WAL thread until batch_ns */
     uint64_t batch_ns;

@@ -280,7 +280,7 @@ static void a_stalled_entry_is_applied_when_space_returns(void **state) {
     tc_buf_deinit(&bytes);
     tc_buf_deinit(&out);
     cluster_run(&c, 5000);
-    assert_string_equal(replica_state(&c, victim), "stalled: waits for a checkpoint");
+    assert_string_equal(replica_state(&c, victim), "stalled: cannot save its descriptor");
     sim_fs_set_capacity(c.nodes[victim].fs, 0);
     cluster_run(&c, 5000);
     assert_string_equal(replica_state(&c, victim), "ok");

@@ -167,6 +167,7 @@ static int setup_unsplit(void **state) {
 static int setup(void **state) {
     (void)setup_unsplit(state);
     wait_split(*state);
+    cluster_run(*state, STEP_MS); /* a heartbeat gives the children's leaders their leases */
     return 0;
 }
 

@@ -274,6 +274,7 @@ int watch_tests(void);
 int link_tests(void);
 int dedup_tests(void);
 int read_tests(void);
+int save_tests(void);
 
 int main(void) {
     const struct CMUnitTest tests[] = {
@@ -313,5 +314,6 @@ int main(void) {
     failed += link_tests();
     failed += dedup_tests();
     failed += read_tests();
+    failed += save_tests();
     return failed + chaos_tests();
 }

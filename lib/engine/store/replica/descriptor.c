@@ -1,0 +1,197 @@
+#include "engine/store/replica/descriptor.h"
+
+#include "base/assert.h"
+#include "engine/store/cluster/addresses.h"
+#include "engine/store/replica/replica.h"
+#include "engine/store/replica/schema.h"
+#include "engine/store/runtime/file.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    FILE_LIVE = 1,
+    FILE_DELETED = 2,
+    RETRY_MS = 250,
+};
+
+/* ---- reading and writing */
+
+static void desc_name(char *name, size_t cap, uint64_t group_id) {
+    (void)snprintf(name, cap, "replica-%016" PRIx64 ".desc", group_id);
+}
+
+bool store__desc_valid(const Tercet__Pb__CreateReplicaRequest *d, uint64_t group_id) {
+    return d->partition && d->partition->group_id == group_id && group_id != 0 &&
+           d->replica_id != 0 && d->partition->n_members > 0 &&
+           d->partition->n_members <= QUORUM_VOTERS_MAX;
+}
+
+tc_err store__desc_load(struct store *s, uint64_t group_id, bool *ret_live,
+                        Tercet__Pb__CreateReplicaRequest **ret_desc) {
+    char name[64];
+    struct tc_buf b = {0};
+    desc_name(name, sizeof name, group_id);
+    tc_err err = store__file_load(s->env.fs, s->dir, name, &b);
+    if (err == TC_OK && (b.len < 1 || b.data[0] < FILE_LIVE || b.data[0] > FILE_DELETED))
+        err = TC_ECORRUPT;
+    Tercet__Pb__CreateReplicaRequest *desc = NULL;
+    if (err == TC_OK)
+        desc = tercet__pb__create_replica_request__unpack(NULL, b.len - 1, b.data + 1);
+    if (err == TC_OK && (desc == NULL || !store__desc_valid(desc, group_id)))
+        err = TC_ECORRUPT;
+    if (err == TC_OK) {
+        *ret_live = b.data[0] == FILE_LIVE;
+        *ret_desc = desc;
+    } else if (desc) {
+        tercet__pb__create_replica_request__free_unpacked(desc, NULL);
+    }
+    tc_buf_deinit(&b);
+    return err;
+}
+
+static struct store_save encode(const Tercet__Pb__CreateReplicaRequest *desc, uint8_t state) {
+    struct store_save save = {0};
+    desc_name(save.name, sizeof save.name, desc->partition->group_id);
+    tc_buf_append_u8(&save.content, state);
+    proto_append(&save.content, &desc->base);
+    return save;
+}
+
+struct store_save store__desc_encode(const Tercet__Pb__CreateReplicaRequest *desc) {
+    return encode(desc, FILE_LIVE);
+}
+
+tc_err store__desc_write(struct store *s, const Tercet__Pb__CreateReplicaRequest *desc) {
+    struct store_save save = encode(desc, FILE_LIVE);
+    tc_err err = save.content.len > STORE_FILE_BYTES_MAX
+                     ? TC_ELIMIT
+                     : store__file_save(s->env.fs, s->dir, save.name, tc_buf_slice(&save.content));
+    tc_buf_deinit(&save.content);
+    return err;
+}
+
+/* ---- changing the descriptor of a running replica */
+
+Tercet__Pb__CreateReplicaRequest *store__desc_copy(const struct replica *r) {
+    return (Tercet__Pb__CreateReplicaRequest *)proto_dup(&r->desc->base);
+}
+
+void store__desc_note_result(struct replica *r, tc_err err) {
+    struct replica_descriptor *d = &r->data.descriptor;
+    if (err == TC_EIO) {
+        store__fail_write(r->store, "a replica's descriptor file could not be written");
+    } else if (err != TC_OK && err != TC_ECLOSED && d->retry_ns == 0) {
+        char text[160];
+        (void)snprintf(text, sizeof text,
+                       "what=\"a descriptor cannot be saved; check the free space and the limit on "
+                       "open files\" gid=%" PRIu64 " err=%s",
+                       r->group_id, tc_err_name(err));
+        store__notify(r->store, text);
+    }
+    d->retry_ns = err == TC_OK ? 0 : store__now_ns(r->store) + (uint64_t)RETRY_MS * STORE_MS_NS;
+}
+
+static void replaced(struct store *s, void *user, tc_err err) {
+    struct replica *r = user;
+    Tercet__Pb__CreateReplicaRequest *unused = r->data.descriptor.next;
+    if (err == TC_OK) {
+        unused = r->desc;
+        r->desc = r->data.descriptor.next;
+        r->desc->partition->leader_round = unused->partition->leader_round;
+        store__addresses_correct_partition(s, r->desc->partition);
+        store__schema_load(r); /* the schema borrows from the descriptor */
+    }
+    tercet__pb__create_replica_request__free_unpacked(unused, NULL);
+    r->data.descriptor.next = NULL;
+    r->data.descriptor.state = DESC_SAVED;
+    store__desc_note_result(r, err);
+    s->hooks->file_saved(s, r->group_id, err);
+}
+
+tc_err store__desc_may_change(const struct replica *r) {
+    if (r->data.descriptor.state != DESC_SAVED)
+        return TC_EPENDING;
+    return store__now_ns(r->store) < r->data.descriptor.retry_ns ? TC_EFULL : TC_OK;
+}
+
+void store__desc_replace(struct replica *r, Tercet__Pb__CreateReplicaRequest *desc_take) {
+    TC_ASSERT(r->data.descriptor.state == DESC_SAVED);
+    struct store_save save = encode(desc_take, FILE_LIVE);
+    save.user = save.r = r;
+    save.done = replaced;
+    r->data.descriptor.state = DESC_REPLACING;
+    r->data.descriptor.next = desc_take;
+    store__save_begin(r->store, &save);
+}
+
+static void marked_deleted(struct store *s, void *user, tc_err err) {
+    struct replica *r = user;
+    r->data.descriptor.state = err == TC_OK ? DESC_DELETED : DESC_SAVED;
+    store__desc_note_result(r, err);
+    s->hooks->file_saved(s, r->group_id, err);
+}
+
+void store__desc_mark_deleted(struct replica *r) {
+    TC_ASSERT(r->data.descriptor.state == DESC_SAVED);
+    struct store_save save = encode(r->desc, FILE_DELETED);
+    save.user = save.r = r;
+    save.low_priority = true;
+    save.done = marked_deleted;
+    r->data.descriptor.state = DESC_DELETING;
+    store__save_begin(r->store, &save);
+}
+
+/* ---- groups without a running replica */
+
+void store__desc_set_deleted_id(struct store *s, uint64_t group_id, uint32_t replica_id) {
+    struct tc_map *deleted = &s->descriptors.deleted_ids;
+    if (replica_id == 0)
+        (void)tc_map_del(deleted, tc_map_u64_key(&group_id));
+    else
+        (void)tc_map_put(deleted, tc_map_u64_key(&group_id), (void *)(uintptr_t)replica_id);
+}
+
+uint32_t store__desc_deleted_id(const struct store *s, uint64_t group_id) {
+    return (uint32_t)(uintptr_t)tc_map_get(&s->descriptors.deleted_ids, tc_map_u64_key(&group_id));
+}
+
+static size_t find_creating(const struct store_descriptors *d, uint64_t group_id) {
+    size_t at = 0;
+    while (at < d->creating_count && d->creating[at]->group_id != group_id)
+        at++;
+    return at;
+}
+
+void store__desc_add_creating(struct replica *r) {
+    struct store_descriptors *d = &r->store->descriptors;
+    d->creating = realloc(d->creating, (d->creating_count + 1) * sizeof(struct replica *));
+    TC_ASSERT(d->creating != NULL);
+    d->creating[d->creating_count++] = r;
+}
+
+void store__desc_remove_creating(const struct replica *r) {
+    struct store_descriptors *d = &r->store->descriptors;
+    size_t at = find_creating(d, r->group_id);
+    TC_ASSERT(at < d->creating_count);
+    d->creating[at] = d->creating[--d->creating_count];
+}
+
+struct replica *store__desc_find_creating(const struct store *s, uint64_t group_id) {
+    size_t at = find_creating(&s->descriptors, group_id);
+    return at < s->descriptors.creating_count ? s->descriptors.creating[at] : NULL;
+}
+
+struct replica *store__desc_replica_at(const struct store *s, size_t index) {
+    if (index < s->replica_count)
+        return s->replicas[index];
+    index -= s->replica_count;
+    return index < s->descriptors.creating_count ? s->descriptors.creating[index] : NULL;
+}
+
+void store__descs_deinit(struct store *s) {
+    TC_ASSERT(s->descriptors.creating_count == 0);
+    free((void *)s->descriptors.creating);
+    tc_map_deinit(&s->descriptors.deleted_ids);
+}
