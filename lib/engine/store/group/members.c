@@ -157,6 +157,10 @@ uint64_t store__members_version(const struct replica *r) {
     return r->desc->config_version ? r->desc->config_version : 1;
 }
 
+bool store__members_settled(const struct replica *r) {
+    return r->status.config_settled && store__members_version(r) >= paxos_config(r->paxos)->version;
+}
+
 /* Build a member record from the configuration, with the address if it is known. */
 static Tercet__Pb__Member *member_of(const struct replica *r, const struct quorum_member *q) {
     Tercet__Pb__Member m = TERCET__PB__MEMBER__INIT;

@@ -51,5 +51,8 @@ TC_MUST_USE tc_err store__members_installed(struct replica *r, const Tercet__Pb_
                                             uint64_t config_version);
 /* Return the version of the configuration in the descriptor. */
 uint64_t store__members_version(const struct replica *r);
+/* Return true if the latest configuration is committed, is not joint, and has reached the
+ * descriptor. Until then, the members, epoch and schema in r->desc may be out of date. */
+bool store__members_settled(const struct replica *r);
 
 #endif

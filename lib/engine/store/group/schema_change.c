@@ -10,7 +10,7 @@ static tc_err propose_schema(struct replica *r, struct tc_slice schema) {
     struct quorum_config next = *now;
     struct tc_buf driver = {0};
     struct paxos_event ev = {.type = PAXOS_EV_CONFIGURE};
-    if (!r->status.config_settled)
+    if (!store__members_settled(r))
         return TC_EBUSY;
     next.version++;
     store__members_encode(r, &next, schema, &driver);

@@ -23,7 +23,7 @@ tc_err store_get_partition(struct store *s, uint64_t group_id, struct tc_buf *ou
     struct replica *r = store__find(s, group_id);
     if (r == NULL)
         return TC_ENOTFOUND;
-    bool certain = store__group_may_read(r) == TC_OK && r->status.config_settled;
+    bool certain = store__group_may_read(r) == TC_OK && store__members_settled(r);
     Tercet__Pb__Partition p = *store__group_partition(r);
     p.leader_replica_id = certain ? r->replica_id : 0;
     proto_append(out, &p.base);

@@ -4,6 +4,7 @@
 #include "core/entry/entry.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
+#include "engine/store/group/members.h"
 #include "engine/store/group/seal.h"
 #include "engine/store/heal/heal.h"
 #include "engine/store/replica/dedup.h"
@@ -282,7 +283,7 @@ static tc_err check_merge(struct replica *r, const Tercet__Pb__MergeRequest *req
     if ((type != 0 && type != PAXOS_SEAL) ||
         (right->group.seal && right->group.seal->group_ids[0] != req->merged_group_id))
         return TC_EEXISTS;
-    if (right->state != REPLICA_OK || !store__seal_done(right) || !r->status.config_settled)
+    if (right->state != REPLICA_OK || !store__seal_done(right) || !store__members_settled(r))
         return TC_EBUSY;
     const struct quorum_config *ours = paxos_config(r->paxos);
     uint32_t shared = shared_count(ours, paxos_config(right->paxos));

@@ -84,6 +84,8 @@ void cluster_stop(struct cluster *c, int n, bool power_loss);
 void cluster_start(struct cluster *c, int n);
 /* Send the directory of all nodes to every running node. */
 void cluster_report_directory(struct cluster *c, uint64_t version);
+/* Send one request for schema version 1, which has a TTL attribute. */
+tc_err cluster_enable_ttl(struct cluster *c, int n, uint64_t group_id);
 /* Run for 3 s, then assert that all replicas have the same applied index, item count and size. */
 void cluster_assert_equal(struct cluster *c);
 

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "core/expr/expr.h"
+#include "core/index/index.h"
 #include "core/item/item.h"
 #include "core/key/key.h"
 #include "proto/bytes.h"
@@ -180,4 +181,21 @@ const char *cluster_get(struct cluster *c, int key) {
     }
     tercet__pb__item_reply__free_unpacked(m, NULL);
     return found;
+}
+
+tc_err cluster_enable_ttl(struct cluster *c, int n, uint64_t group_id) {
+    struct index_schema s = {.version = 1,
+                             .kind = INDEX_TABLE,
+                             .hash = {TC_SLICE_LIT("pk"), ITEM_S},
+                             .ttl = TC_SLICE_LIT("t"),
+                             .ttl_tag = 1};
+    Tercet__Pb__SetSchemaRequest req = TERCET__PB__SET_SCHEMA_REQUEST__INIT;
+    struct tc_buf bytes = {0}, out = {0};
+    assert_int_equal(index_schema_encode(&s, &bytes), TC_OK);
+    req.group_id = group_id;
+    req.schema = (ProtobufCBinaryData){.len = bytes.len, .data = bytes.data};
+    tc_err err = store_set_schema(c->nodes[n].store, &req, &out);
+    tc_buf_deinit(&bytes);
+    tc_buf_deinit(&out);
+    return err;
 }

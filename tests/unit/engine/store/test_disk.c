@@ -1,7 +1,6 @@
 /* A running store whose disk fails, fills up, slows down or corrupts data. */
 #include "cluster.h"
 
-#include "core/index/index.h"
 #include "engine/store/runtime/disk.h"
 #include "env/fs.h"
 
@@ -265,20 +264,8 @@ static void a_stalled_entry_is_applied_when_space_returns(void **state) {
     cluster_run(&c, 3000);
     int leader = cluster_wait_leader(&c), victim = (leader + 1) % NODES;
     set_disk_usage(&c.nodes[victim], 1000);
-    struct index_schema s = {.version = 1,
-                             .kind = INDEX_TABLE,
-                             .hash = {TC_SLICE_LIT("pk"), ITEM_S},
-                             .ttl = TC_SLICE_LIT("t"),
-                             .ttl_tag = 1};
-    Tercet__Pb__SetSchemaRequest req = TERCET__PB__SET_SCHEMA_REQUEST__INIT;
-    struct tc_buf bytes = {0}, out = {0};
-    assert_int_equal(index_schema_encode(&s, &bytes), TC_OK);
-    req.group_id = GID;
-    req.schema = (ProtobufCBinaryData){.len = bytes.len, .data = bytes.data};
-    tc_err err = store_set_schema(c.nodes[leader].store, &req, &out);
+    tc_err err = cluster_enable_ttl(&c, leader, GID);
     assert_true(err == TC_OK || err == TC_EBUSY);
-    tc_buf_deinit(&bytes);
-    tc_buf_deinit(&out);
     cluster_run(&c, 5000);
     assert_string_equal(replica_state(&c, victim), "stalled: cannot save its descriptor");
     sim_fs_set_capacity(c.nodes[victim].fs, 0);

@@ -303,6 +303,26 @@ static void a_leader_without_the_right_side_does_not_merge(void **state) {
     assert_merged(c);
 }
 
+/* Both have the same start key, and memds keeps the partition with the higher epoch. */
+static void the_merged_epoch_exceeds_one_that_was_being_saved(void **state) {
+    struct cluster *c = *state;
+    wait_sealed(c);
+    cluster_run(c, 1000);
+    int l = leader_of(c, LEFT);
+    c->nodes[l].saves_hang = true;
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(cluster_enable_ttl(c, l, LEFT), TC_EBUSY);
+        cluster_run(c, STEP_MS);
+    }
+    (void)request_merge(c, l, RIGHT, MERGED, NULL);
+    c->nodes[l].saves_hang = false;
+    wait_merged(c);
+    Tercet__Pb__NodeInfoReply *info = cluster_info(c, l);
+    assert_in_range(replica_of(info, MERGED)->partition->epoch,
+                    replica_of(info, LEFT)->partition->epoch + 1, UINT32_MAX);
+    tercet__pb__node_info_reply__free_unpacked(info, NULL);
+}
+
 int merge_tests(void);
 
 int merge_tests(void) {
@@ -313,6 +333,8 @@ int merge_tests(void) {
         cmocka_unit_test_setup_teardown(a_seal_permits_only_its_own_merge, setup, teardown),
         cmocka_unit_test_setup_teardown(parents_are_kept_until_request_ids_expire, setup, teardown),
         cmocka_unit_test_setup_teardown(a_seal_survives_power_loss_on_all_nodes, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_merged_epoch_exceeds_one_that_was_being_saved, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(a_leader_without_the_right_side_does_not_merge, setup,
                                         teardown),
     };

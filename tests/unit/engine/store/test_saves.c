@@ -152,6 +152,49 @@ static void a_member_change_is_applied_after_its_descriptor_is_saved(void **stat
     assert_int_equal(blocking_syncs(slow), syncs);
 }
 
+static uint32_t reported_leader(struct node *n) {
+    struct tc_buf out = {0};
+    assert_int_equal(store_get_partition(n->store, GID, &out), TC_OK);
+    Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, out.len, out.data);
+    uint32_t leader = p->leader_replica_id;
+    tercet__pb__partition__free_unpacked(p, NULL);
+    tc_buf_deinit(&out);
+    return leader;
+}
+
+/* A learner deletes itself if a response names a leader and does not list the learner. */
+static void a_leader_does_not_confirm_outdated_members(void **state) {
+    struct cluster *c = *state;
+    int leader = cluster_wait_leader(c);
+    struct node *n = &c->nodes[leader];
+    const struct replica *r = store__find(n->store, GID);
+    cluster_report_directory(c, 1);
+    n->saves_hang = true;
+    cluster_stop(c, (leader + 1) % NODES, /* power_loss= */ true);
+    cluster_run(c, 8000);
+    const struct replica *added = store__find(c->nodes[SPARE].store, GID);
+    assert_true(quorum_may_vote(paxos_config(r->paxos), added->replica_id));
+    assert_int_equal(r->desc->partition->epoch, 1);
+    assert_int_equal(reported_leader(n), 0);
+    n->saves_hang = false;
+    cluster_run(c, 3000);
+    assert_int_equal(reported_leader(n), r->replica_id);
+}
+
+static void a_schema_is_not_proposed_again_while_it_is_saved(void **state) {
+    struct cluster *c = *state;
+    int leader = cluster_wait_leader(c);
+    c->nodes[leader].saves_hang = true;
+    for (int i = 0; i < 10; i++) {
+        assert_int_equal(cluster_enable_ttl(c, leader, GID), TC_EBUSY);
+        cluster_run(c, 100);
+    }
+    c->nodes[leader].saves_hang = false;
+    cluster_run(c, 100);
+    assert_int_equal(cluster_enable_ttl(c, leader, GID), TC_OK);
+    assert_int_equal(store__find(c->nodes[leader].store, GID)->desc->partition->epoch, 2);
+}
+
 /* Otherwise a crash in between would leave a replica that never applies the CONF entries. */
 static void a_snapshot_is_installed_after_its_members_are_saved(void **state) {
     struct cluster *c = *state;
@@ -210,6 +253,8 @@ int save_tests(void) {
         T(a_crash_at_any_point_of_a_creation_leaves_all_or_nothing),
         T(a_replica_that_is_being_created_is_fenced_with_the_others),
         T(a_member_change_is_applied_after_its_descriptor_is_saved),
+        T(a_leader_does_not_confirm_outdated_members),
+        T(a_schema_is_not_proposed_again_while_it_is_saved),
         T(a_snapshot_is_installed_after_its_members_are_saved),
         T(children_run_after_their_descriptors_are_saved),
     };
