@@ -157,8 +157,12 @@ uint64_t store__members_version(const struct replica *r) {
     return r->desc->config_version ? r->desc->config_version : 1;
 }
 
+/* A descriptor that still lags when everything is applied, as one from an older release may,
+ * catches up only with the next CONF entry. */
 bool store__members_settled(const struct replica *r) {
-    return r->status.config_settled && store__members_version(r) >= paxos_config(r->paxos)->version;
+    return r->status.config_settled &&
+           (store__members_version(r) >= paxos_config(r->paxos)->version ||
+            r->data.applied.index >= r->status.commit);
 }
 
 /* Build a member record from the configuration, with the address if it is known. */
@@ -256,15 +260,20 @@ tc_err store__members_apply(struct replica *r, struct tc_slice body) {
 tc_err store__members_installed(struct replica *r, const Tercet__Pb__Partition *p,
                                 uint64_t config_version) {
     members_learn_all(r, p, /* logged= */ false);
-    if (config_version <= store__members_version(r))
+    /* A leader whose own descriptor lagged may have sent newer members with an older schema. */
+    bool has_members = config_version <= store__members_version(r);
+    if (has_members && index_schema_version(proto_slice(p->schema)) <=
+                           index_schema_version(proto_slice(r->desc->partition->schema)))
         return TC_OK;
     TC_TRY(store__desc_may_change(r));
     Tercet__Pb__CreateReplicaRequest *desc = desc_copy(r);
     Tercet__Pb__Partition *to = desc->partition;
-    copy_members(r, to, p);
-    to->epoch = p->epoch > to->epoch ? p->epoch : to->epoch;
+    if (!has_members) {
+        copy_members(r, to, p);
+        to->epoch = p->epoch > to->epoch ? p->epoch : to->epoch;
+        desc->config_version = config_version;
+    }
     store__schema_keep_newer(to, proto_slice(p->schema));
-    desc->config_version = config_version;
     store__desc_replace(r, desc);
     return TC_EPENDING;
 }

@@ -45,7 +45,7 @@ void store__members_self(const struct replica *r, Tercet__Pb__Member *m);
  *   Errors   TC_ECORRUPT  the body is invalid
  *            TC_EPENDING, TC_EFULL: call again (replica/descriptor.h) */
 TC_MUST_USE tc_err store__members_apply(struct replica *r, struct tc_slice body);
-/* Adopt the members and schema that came with a snapshot, if their configuration is newer.
+/* Adopt the members and schema that came with a snapshot, if they are newer.
  *   Errors   TC_EPENDING, TC_EFULL: as for store__members_apply */
 TC_MUST_USE tc_err store__members_installed(struct replica *r, const Tercet__Pb__Partition *p,
                                             uint64_t config_version);

@@ -75,7 +75,7 @@ static void begin_creation(struct replica *r, struct replica *parent) {
     c->tree_opts.pool = NULL;
     struct store_save save = store__desc_encode(r->desc);
     save.r = parent;
-    save.low_priority = parent == NULL;
+    save.low_priority = parent == NULL && !r->desc->learner;
     save.prepare = parent ? NULL : make_tree; /* a child's tree is built from its parents' */
     save.done = end_creation;
     save.user = c;

@@ -25,6 +25,7 @@ bool store_drain(struct store *s) {
 
 enum {
     TRANSFER_COUNT_MAX = 256, /* leaderships transferred per tick */
+    SAVE_LEASES_MAX = 3,
 };
 
 /* A leadership that returns right after a transfer has no better place, so it stays for this
@@ -41,6 +42,13 @@ static bool transfer_leadership(struct replica *r, uint64_t now_ns) {
     r->drain.disk_stay_ns = now_ns + TRANSFER_PAUSE_NS;
     r->store->counters.disk_leaders_given++;
     return true;
+}
+
+void store__drain_if_save_hangs(struct replica *r, uint64_t now_ns) {
+    const struct replica_descriptor *d = &r->data.descriptor;
+    if (d->state == DESC_REPLACING &&
+        now_ns > d->began_ns + SAVE_LEASES_MAX * r->store->options.lease_ms * STORE_MS_NS)
+        (void)transfer_leadership(r, now_ns);
 }
 
 /* Thousands of simultaneous elections would do more harm than the disk, so limit the number and

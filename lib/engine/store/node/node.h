@@ -11,6 +11,9 @@ const struct store_hooks *store__hooks(void);
 void store__tick_replicas(struct store *s, uint64_t now_ns);
 /* Deliver the messages that arrived while the replica was being created. */
 void store__receive_early_messages(struct replica *r);
+/* Transfer the leadership if the replica cannot apply its log because its descriptor is not saved.
+ */
+void store__drain_if_save_hangs(struct replica *r, uint64_t now_ns);
 /* Transfer some leaderships to other nodes because this disk is full, slow or failing. */
 void store__drain_bad_disk(struct store *s, uint64_t now_ns);
 

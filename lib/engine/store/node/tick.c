@@ -38,6 +38,7 @@ static void tick_replica(struct replica *r, uint64_t now_ns) {
     if (r->state != REPLICA_OK)
         (void)store__group_resign(r, /* leaves= */ true);
     store__group_hand_over(r, now_ns);
+    store__drain_if_save_hangs(r, now_ns);
     store__snapshot_tick(r, now_ns);
     store__presplit_tick(r, now_ns);
     store__seal_tick(r, now_ns);

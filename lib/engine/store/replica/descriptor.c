@@ -123,12 +123,14 @@ void store__desc_replace(struct replica *r, Tercet__Pb__CreateReplicaRequest *de
     save.done = replaced;
     r->data.descriptor.state = DESC_REPLACING;
     r->data.descriptor.next = desc_take;
+    r->data.descriptor.began_ns = store__now_ns(r->store);
     store__save_begin(r->store, &save);
 }
 
 static void marked_deleted(struct store *s, void *user, tc_err err) {
     struct replica *r = user;
     r->data.descriptor.state = err == TC_OK ? DESC_DELETED : DESC_SAVED;
+    r->data.delete_pending = err == TC_OK;
     store__desc_note_result(r, err);
     s->hooks->file_saved(s, r->group_id, err);
 }

@@ -65,6 +65,7 @@ enum descriptor_state {
 struct replica_descriptor {
     enum descriptor_state state;
     Tercet__Pb__CreateReplicaRequest *next;
+    uint64_t began_ns; /* of the save of `next` */
     uint64_t retry_ns; /* earliest save after a failed one; 0: the last one succeeded */
 };
 

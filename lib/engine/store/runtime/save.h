@@ -12,7 +12,7 @@ struct store_save {
     char name[64];
     struct tc_buf content;
     struct replica *r; /* is not freed before the save has ended; may be NULL */
-    bool low_priority; /* no client request waits for this save */
+    bool low_priority; /* neither a client request nor healing waits for this save */
     /* Runs first, on the saving thread. If it fails, the file is not saved. May be NULL. */
     tc_err (*prepare)(void *user);
     /* Runs on the store's thread. `err` is TC_ECLOSED if the store is being closed or has failed,

@@ -114,7 +114,7 @@ static tc_err admit_index_scrub(struct replica *r, const Tercet__Pb__ScrubIndexR
                                 const struct index_def **ret_def) {
     if (r == NULL)
         return TC_ENOTFOUND;
-    if (store__group_may_read(r) != TC_OK || r->group.seal)
+    if (store__group_may_read(r) != TC_OK || r->group.seal || r->status.seal_index)
         return TC_EBUSY;
     if (r->data.schema == NULL || req->bucket > BTREE_BUCKET_COUNT || req->id > UINT8_MAX)
         return TC_EINVAL;

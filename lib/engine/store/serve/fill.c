@@ -181,7 +181,7 @@ static tc_err admit_checksum(struct replica *r) {
     if (r == NULL || r->paxos == NULL)
         return TC_ENOTFOUND;
     TC_TRY(store__group_may_read(r));
-    return r->group.seal ? TC_EMOVED : TC_OK;
+    return r->group.seal || r->status.seal_index ? TC_EMOVED : TC_OK;
 }
 
 static void serve_checksum(struct store *s, uint64_t token, void *request) {

@@ -170,6 +170,7 @@ static void a_leader_does_not_confirm_outdated_members(void **state) {
     const struct replica *r = store__find(n->store, GID);
     cluster_report_directory(c, 1);
     n->saves_hang = true;
+    c->nodes[leader].store->replicas[0]->drain.disk_stay_ns = UINT64_MAX; /* keep leading */
     cluster_stop(c, (leader + 1) % NODES, /* power_loss= */ true);
     cluster_run(c, 8000);
     const struct replica *added = store__find(c->nodes[SPARE].store, GID);
@@ -185,6 +186,7 @@ static void a_schema_is_not_proposed_again_while_it_is_saved(void **state) {
     struct cluster *c = *state;
     int leader = cluster_wait_leader(c);
     c->nodes[leader].saves_hang = true;
+    c->nodes[leader].store->replicas[0]->drain.disk_stay_ns = UINT64_MAX; /* keep leading */
     for (int i = 0; i < 10; i++) {
         assert_int_equal(cluster_enable_ttl(c, leader, GID), TC_EBUSY);
         cluster_run(c, 100);
@@ -193,6 +195,18 @@ static void a_schema_is_not_proposed_again_while_it_is_saved(void **state) {
     cluster_run(c, 100);
     assert_int_equal(cluster_enable_ttl(c, leader, GID), TC_OK);
     assert_int_equal(store__find(c->nodes[leader].store, GID)->desc->partition->epoch, 2);
+}
+
+static void a_leader_whose_save_hangs_hands_over(void **state) {
+    struct cluster *c = *state;
+    int leader = cluster_wait_leader(c);
+    cluster_report_directory(c, 1);
+    c->nodes[leader].saves_hang = true;
+    cluster_stop(c, (leader + 2) % NODES, /* power_loss= */ true);
+    cluster_run(c, 8000);
+    assert_int_not_equal(c->nodes[leader].store->replicas[0]->status.role, PAXOS_LEADER);
+    c->epoch = 0; /* the members have changed */
+    cluster_put(c, 2, "y");
 }
 
 /* Otherwise a crash in between would leave a replica that never applies the CONF entries. */
@@ -255,6 +269,7 @@ int save_tests(void) {
         T(a_member_change_is_applied_after_its_descriptor_is_saved),
         T(a_leader_does_not_confirm_outdated_members),
         T(a_schema_is_not_proposed_again_while_it_is_saved),
+        T(a_leader_whose_save_hangs_hands_over),
         T(a_snapshot_is_installed_after_its_members_are_saved),
         T(children_run_after_their_descriptors_are_saved),
     };
