@@ -3,6 +3,7 @@
 #include "shell_round.h"
 
 #include "base/minmax.h"
+#include "base/period.h"
 #include "core/plan/heal.h"
 #include "execute/shell_create.h"
 #include "execute/shell_execute.h"
@@ -175,7 +176,8 @@ static void finish_round(struct autoadmin *a, struct shell_view *v, struct shell
 }
 
 static bool is_survey_due(const struct autoadmin *a, uint64_t now_ns) {
-    return a->surveyed_ns == 0 || now_ns - a->surveyed_ns >= a->options.node_interval_ms * 1000000u;
+    return a->surveyed_ns == 0 ||
+           now_ns >= period_next_ns(a->surveyed_ns, a->options.node_interval_ms);
 }
 
 /* Discover storage nodes that were added, removed or moved since the last check. */
@@ -306,7 +308,9 @@ uint64_t shell_round_run(void *user, void **entries, size_t count, uint64_t now_
     size_t polled = run_round(a, now_ns) ? a->system.addr_count : 0;
     if (a->done_count > 0)
         a->acted_ns = now_ns;
-    return daemon_now_ns() + max_u64(pause_ms(a, now_ns), polled / POLLS_PER_MS) * 1000000u;
+    uint64_t end_ns = daemon_now_ns(), wait_ms = pause_ms(a, now_ns);
+    uint64_t due_ns = a->busy ? end_ns + wait_ms * 1000000u : period_next_ns(end_ns, wait_ms);
+    return max_u64(due_ns, end_ns + polled / POLLS_PER_MS * 1000000u);
 }
 
 void shell_round_status(void *user, struct tc_buf *ret_json) {
