@@ -20,13 +20,19 @@ enum {
      * next to busy loops. */
     WAIT_PER_RUN_MAX = 5,
     WAIT_NS_MIN = 10000000,
-    RUN_NS_MIN = 5000000, /* with less CPU time per check, there is nothing to gain */
+    RUN_NS_MIN = 5000000,       /* with less CPU time per check, there is nothing to gain */
+    CALM_RUN_NS_MIN = 25000000, /* the same while no check has found excessive waiting */
     /* Consecutive checks, because threads briefly wait for each other when load starts. */
     CHECKS_MIN = 3,
     URGENT_MAX = 64,
     URGENT_SLICE_NS = 100000,
     BACKGROUND_NICE = 5, /* a third of the default weight: scheduled later, but never starved */
 };
+
+bool daemon_sched_is_check_due(const struct daemon_sched *t, uint64_t run_ns) {
+    bool is_calm = t->backoff_ms == 0 && t->starved_checks == 0;
+    return !t->uses_batch || run_ns >= t->run_ns + (is_calm ? CALM_RUN_NS_MIN : RUN_NS_MIN);
+}
 
 int daemon_sched_decide(struct daemon_sched *t, uint64_t run_ns, uint64_t wait_ns) {
     uint64_t ran = run_ns - t->run_ns;
@@ -165,7 +171,7 @@ int daemon_sched_update(struct daemon_sched *t) {
         return -1;
     if (t->run_ns == 0)
         t->uses_batch = true;
-    else if (t->uses_batch && run_ns < t->run_ns + RUN_NS_MIN)
+    else if (!daemon_sched_is_check_due(t, run_ns))
         return CHECK_INTERVAL_MS;
     bool before = t->uses_batch;
     int next_ms = daemon_sched_decide(t, run_ns, all_waited_ns());

@@ -23,6 +23,9 @@ struct daemon_sched {
     uint64_t recent_run_ns, recent_wait_ns; /* recent totals, halved at each check */
 };
 
+/* Return true if the process has run enough to justify reading every thread's times from /proc. */
+bool daemon_sched_is_check_due(const struct daemon_sched *t, uint64_t run_ns);
+
 /* Decide whether to use SCHED_BATCH (t->uses_batch), given the threads' total run and wait times.
  * Returns the milliseconds until the next check. This function does no I/O. */
 int daemon_sched_decide(struct daemon_sched *t, uint64_t run_ns, uint64_t wait_ns);

@@ -24,16 +24,22 @@ void test_scheduling_backs_off_under_contention(void **state) {
     assert_int_equal(simulate_checks(&t, 500, &next_ms), 10); /* typical of one busy cluster */
     assert_int_equal(next_ms, 1000);
 
+    /* An almost idle process is rarely checked. */
+    assert_false(daemon_sched_is_check_due(&t, t.run_ns + 10 * MS));
+    assert_true(daemon_sched_is_check_due(&t, t.run_ns + 30 * MS));
+
     /* A short spike changes nothing. */
     for (int i = 0; i < 2; i++)
         (void)daemon_sched_decide(&t, t.run_ns + 200 * MS, t.wait_ns + 2000 * MS);
     assert_true(t.uses_batch);
+    assert_true(daemon_sched_is_check_due(&t, t.run_ns + 10 * MS));
     simulate_checks(&t, 100, &next_ms);
 
     /* Next to busy loops, SCHED_BATCH is dropped and retried at growing intervals. */
     for (int i = 0; i < 3; i++)
         first_ms = daemon_sched_decide(&t, t.run_ns + 200 * MS, t.wait_ns + 2000 * MS);
     assert_false(t.uses_batch);
+    assert_true(daemon_sched_is_check_due(&t, t.run_ns));
     assert_true(daemon_sched_decide(&t, t.run_ns, t.wait_ns) < 1000);
     assert_true(t.uses_batch);
     simulate_checks(&t, 2000, &next_ms);
