@@ -66,7 +66,7 @@ static tc_err end_call(struct wait *w, const ProtobufCMessageDescriptor *reply_t
 
 /* Return NULL if the address is invalid. */
 static struct rpc_peer *open_peer(const struct catalog *s, size_t index) {
-    const struct rpc_peer_config config = {.target = s->addrs[index]};
+    const struct rpc_peer_config config = {.target = s->addrs[index], .is_background = true};
     struct rpc_peer *peer = NULL;
     return rpc_peer_open(s->rpc, &config, &peer) == TC_OK ? peer : NULL;
 }

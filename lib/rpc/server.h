@@ -8,7 +8,7 @@
  * Limits: streams beyond conns_max and unary calls beyond calls_max are rejected. If a client stops
  * reading and RPC_CONN_OUTBOX_BYTES_MAX bytes are queued for it, further responses are replaced by
  * TC_EUNKNOWN without a payload. At twice that size the connection is closed. A connection that
- * receives nothing for idle_ms is also closed; peers send a heartbeat every second.
+ * receives nothing for idle_ms is also closed; peers send a heartbeat every second or two.
  */
 #ifndef TC_RPC_SERVER_H
 #define TC_RPC_SERVER_H

@@ -174,7 +174,7 @@ tc_err shell__peers_open(struct shell *s) {
         if (strcmp(peers->items[i], s->config.listen) != 0)
             others.items[others.count++] = peers->items[i];
     const struct daemon_peers_config config = {
-        .rpc = s->config.rpc, .entries = &others, .log = s->config.log};
+        .rpc = s->config.rpc, .entries = &others, .peer.is_background = true, .log = s->config.log};
     TC_TRY(daemon_peers_open(&config, &s->streams));
     const struct daemon_peer_list *list = daemon_peers_acquire(s->streams);
     for (size_t i = 0; i < list->count; i++)

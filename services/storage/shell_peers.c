@@ -78,10 +78,11 @@ void shell_handle_call_response(struct shell *s, struct shell_post *post) {
 /* ---- life cycle */
 
 tc_err shell_peers_open(struct shell *s) {
-    struct daemon_peers_config config = {.rpc = s->rpc,
-                                         .entries = &s->options->memds,
-                                         .peer = {.on_state = memds_changed, .user = s},
-                                         .log = s->daemon->log};
+    struct daemon_peers_config config = {
+        .rpc = s->rpc,
+        .entries = &s->options->memds,
+        .peer = {.on_state = memds_changed, .user = s, .is_background = true},
+        .log = s->daemon->log};
     TC_TRY(daemon_peers_open(&config, &s->memds));
     config.entries = &s->options->archiver;
     config.peer = (struct rpc_peer_config){.bytes_max = SHELL_BULK_BYTES_MAX};

@@ -91,6 +91,10 @@ void test_tls_files_change(void **state);
 void test_slow_handshake_of_a_call(void **state);
 void test_slow_handshake_of_a_peer(void **state);
 
+/* test_heartbeat.c */
+void test_idle_stream_is_closed(void **state);
+void test_background_stream(void **state);
+
 /* test_pause.c */
 void test_an_exchange_takes_two_writes(void **state);
 void test_one_way_frames_pass_a_pause(void **state);

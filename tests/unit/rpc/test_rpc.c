@@ -345,32 +345,6 @@ static void test_wrong_node(void **state) {
     assert_string_equal(stats.problem, "refused: node 'server-a', expected 'server-b'");
 }
 
-/* The server closes a stream whose client sends no heartbeats. */
-static void test_idle_stream_is_closed(void **state) {
-    (void)state;
-    struct node *s = node_start(&server_a), *c = node_start(&client_a);
-    node_serve(s, NULL, 60);
-    struct tally t;
-    tally_init(&t);
-    struct rpc_peer_config pc = {.target = s->target,
-                                 .on_state = tally_state,
-                                 .user = &t,
-                                 .heartbeat_ms = 20,
-                                 .silence_ms = 10000};
-    struct rpc_peer *p = NULL;
-    assert_int_equal(rpc_peer_open(c->rpc, &pc, &p), TC_OK);
-    struct rpc_peer_stats stats = {0};
-    while (stats.rtt_us == 0)
-        rpc_peer_stats(p, &stats);
-    rpc_peer_close(p);
-    pc.heartbeat_ms = 60000;
-    int changes = gate_read(&t.gate, &t.state_changes);
-    assert_int_equal(rpc_peer_open(c->rpc, &pc, &p), TC_OK);
-    gate_wait(&t.gate, &t.state_changes, changes + 2); /* up, then closed */
-    node_stop(c);
-    node_stop(s);
-}
-
 static void test_hold(void **state) {
     struct pair *w = *state;
     struct rpc_peer *p = pair_peer(w, 0);
@@ -466,6 +440,7 @@ int main(void) {
         cmocka_unit_test(test_hello_mismatch),
         PAIR_TEST(test_wrong_node),
         cmocka_unit_test(test_idle_stream_is_closed),
+        cmocka_unit_test(test_background_stream),
         cmocka_unit_test(test_unanswered_traffic_keeps_the_heartbeats),
         PAIR_TEST(test_hold),
         PAIR_TEST(test_outbox_bound),
