@@ -1,6 +1,6 @@
 #include "shell_serving.h"
 
-#include "base/minmax.h"
+#include "base/period.h"
 #include "engine/system/system.h"
 
 #define MS_NS UINT64_C(1000000)
@@ -51,7 +51,9 @@ static uint64_t run_serving(void *user, void **entries, size_t count, uint64_t n
         send_probe(s, now_ns);
     if (served_ns == 0)
         return now_ns + SERVING_STARTUP_POLL_MS * MS_NS;
-    return max_u64(now_ns, quiet_ns) + SERVING_POLL_MS * MS_NS;
+    if (quiet_ns < now_ns)
+        return now_ns + SERVING_POLL_MS * MS_NS;
+    return period_next_ns(quiet_ns, SERVING_QUIET_MS);
 }
 
 tc_err serving_start(struct serving *s, struct route *route) {

@@ -2,7 +2,7 @@
  *
  * The router is ready if any storage leader has responded within SERVING_WINDOW_MS. Client and
  * canary requests normally prove that. When there are no such requests, the router sends one small
- * read per second to the system group. If that read fails, it tries partitions of other tables in
+ * read every 2 s to the system group. If that read fails, it tries partitions of other tables in
  * rotation. A single unavailable table therefore does not take any router out of the load balancer,
  * whereas a total outage takes out all of them.
  */
@@ -14,7 +14,7 @@
 
 enum {
     SERVING_WINDOW_MS = 5000,
-    SERVING_QUIET_MS = 1000, /* probe after this long without a response */
+    SERVING_QUIET_MS = 1000, /* after this long without a response, probe at the next multiple */
     SERVING_POLL_MS = 250,
     SERVING_STARTUP_POLL_MS = 20, /* poll interval until the first response */
     SERVING_PROBE_MS = 1000,      /* deadline of a probe */
