@@ -177,13 +177,16 @@ int process_run_in_session(int (*fn)(void *user), void *user, size_t sessions) {
     return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }
 
-/* Routers and canaries get the scrubber's address from the environment and not as an option,
- * because an upgrade that is rolled back starts programs that would reject the option. */
+/* These settings are in the environment and not in flags, because an upgrade that is rolled back
+ * starts programs that would reject the flags. The user's variables come later and override them.
+ */
 static void make_environment(const struct layout *l, char *variable, struct tc_buf *ret_list) {
     const struct layout_daemon *scrubber = layout_find(l, "scrubber-a");
     TC_ASSERT(scrubber != NULL);
     snprintf(variable, VARIABLE_BYTES, "TERCET_SCRUBBER=127.0.0.1:%u", scrubber->rpc_port);
     tc_buf_append(ret_list, (const void *)&variable, sizeof variable);
+    const char *slowdown = "TERCET_UNWATCHED_SLOWDOWN=10";
+    tc_buf_append(ret_list, (const void *)&slowdown, sizeof slowdown);
     size_t count = 0;
     while (environ[count])
         count++;

@@ -55,6 +55,8 @@ static void get_metrics(struct daemon_admin *a, struct MHD_Connection *c, bool p
                         struct response *out) {
     (void)c, (void)put;
     out->type = "text/plain; version=0.0.4; charset=utf-8";
+    if (a->config.on_metrics_read)
+        a->config.on_metrics_read(a->config.user);
     if (a->config.metrics_lock)
         pthread_mutex_lock(a->config.metrics_lock);
     daemon_metrics_text(a->config.metrics, &out->body);

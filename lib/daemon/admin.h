@@ -31,6 +31,7 @@ struct daemon_admin_config {
     bool (*ready)(void *user, struct tc_buf *ret_why);
     /* Append one JSON object. If this is NULL, /status returns "{}". */
     void (*status)(void *user, struct tc_buf *ret_json);
+    void (*on_metrics_read)(void *user); /* may be NULL */
     void *user;
 };
 

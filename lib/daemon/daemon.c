@@ -227,7 +227,14 @@ static bool is_ready(void *user, struct tc_buf *ret_why) {
     return d->spec.ready == NULL || d->spec.ready(d->spec.user, ret_why);
 }
 
+static void note_metrics_read(void *user) {
+    const struct daemon *d = user;
+    if (d->spec.on_metrics_read)
+        d->spec.on_metrics_read(d->spec.user);
+}
+
 bool daemon_report(struct daemon *d, struct tc_buf *ret_why, struct tc_buf *ret_metrics) {
+    note_metrics_read(d);
     pthread_mutex_lock(&d->metrics_lock);
     daemon_metrics_samples(d->metrics, /* with_gauges= */ true, ret_metrics);
     daemon_process_metrics_text(d->node, d->common.zone, ret_metrics);
@@ -262,6 +269,7 @@ tc_err daemon_serve(struct daemon *d) {
                                     .log = d->log,
                                     .ready = is_ready,
                                     .status = report_status,
+                                    .on_metrics_read = note_metrics_read,
                                     .user = d};
     tc_err err = daemon_admin_start(&c, &d->admin);
     if (err != TC_OK) {

@@ -73,6 +73,8 @@ struct daemon_spec {
     tc_err (*check)(void *user, struct tc_buf *ret_problem);
     bool (*ready)(void *user, struct tc_buf *ret_why); /* must be thread-safe */
     void (*status)(void *user, struct tc_buf *ret_json);
+    /* Called on any thread when /metrics or `tercet status` reads the metrics; may be NULL. */
+    void (*on_metrics_read)(void *user);
     /* On SIGHUP the options are parsed again. Those named in `live` (NULL-terminated, such as
      * "credentials") take their new values, so only the main thread may read them. The daemon logs
      * which changes took effect and which need a restart. Then `reload`, if not NULL, applies the

@@ -38,6 +38,12 @@ static void append_status(void *user, struct tc_buf *ret_json) {
     tc_buf_append_str(ret_json, "]}");
 }
 
+static void watch_probes(void *user) {
+    struct canary *c = user;
+    for (size_t i = 0; i < c->probe_count; i++)
+        probe_watch(&c->probes[i]);
+}
+
 static tc_err check_options(void *user, struct tc_buf *ret_problem) {
     struct canary *c = user;
     if (c->options.https || c->options.https_ca[0] == '\0')
@@ -111,6 +117,7 @@ int main(int argc, char **argv) {
         .shared_metrics_values = &c.rpc.metrics,
         .check = check_options,
         .status = append_status,
+        .on_metrics_read = watch_probes,
         .user = &c,
     };
     int code = 0;

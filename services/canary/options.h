@@ -13,6 +13,9 @@ enum {
     X(ADDRS, routers, "127.0.0.1:8000", 1, CANARY_ROUTERS_MAX, "host:port,...",                    \
       "routers to probe; each is probed independently")                                            \
     X(DURATION, interval_ms, "1s", 10, 3600000, "ms", "interval between probes of one router")     \
+    X(U64, unwatched_slowdown, "1", 1, 60, "factor",                                               \
+      "probe this many times less often while the probes succeed and the metrics have not been "   \
+      "read for 5 minutes; `tercet local` sets 10")                                                \
     X(DURATION, timeout_ms, "2s", 10, 60000, "ms",                                                 \
       "a probe request that takes longer than this counts as failed")                              \
     X(DURATION, window_ms, "5m", 100, 86400000, "ms",                                              \

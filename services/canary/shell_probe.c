@@ -13,6 +13,7 @@
 enum {
     TABLE_GRACE_MS = 30000,
     SETTLE_MS = 15000, /* a router keeps retrying a request for 10 s */
+    WATCH_MS = 300000,
     ARENA_BYTES_MAX = 1 << 20,
 };
 
@@ -28,11 +29,12 @@ static bool record_result(struct probe *p, const struct request_result *r) {
     else
         DAEMON_WARN(c->log, "request failed: router=%s op=%s outcome=%s http=%ld text=\"%s\"",
                     c->router, r->operation, r->outcome, r->http_status, r->text);
-    availability_reporter_count(c->availability, tc_slice_str(p->table),
-                                (uint64_t)((int64_t)time(NULL) + p->ahead_s), !ok);
+    for (uint64_t i = 0; i < p->weight; i++)
+        availability_reporter_count(c->availability, tc_slice_str(p->table),
+                                    (uint64_t)((int64_t)time(NULL) + p->ahead_s), !ok);
     pthread_mutex_lock(&p->lock);
-    p->state.window_count++;
-    p->state.window_ok_count += ok;
+    p->state.window_count += p->weight;
+    p->state.window_ok_count += ok ? p->weight : 0;
     p->state.ok_count += ok;
     p->state.failed_count += !ok;
     if (ok)
@@ -150,6 +152,22 @@ static void probe_once(struct probe *p) {
         p->acked = value; /* this resolves any unknown outcome */
 }
 
+static uint64_t problem_count(struct probe *p) {
+    struct probe_state s = probe_state(p);
+    return s.failed_count + s.inconsistent_count;
+}
+
+static void probe_if_due(struct probe *p, uint64_t now_ns) {
+    uint64_t interval = now_ns / 1000000U / p->config.options->interval_ms;
+    p->weight = pace_begin(&p->pace, interval, now_ns < p->watched_until_ns);
+    if (p->weight == 0)
+        return;
+    uint64_t before = problem_count(p);
+    probe_once(p);
+    pace_end(&p->pace, p->known && problem_count(p) == before);
+    tc_arena_reset(&p->arena);
+}
+
 /* Publish the success ratio when a window ends. */
 static void roll_window(struct probe *p, uint64_t now_ns) {
     pthread_mutex_lock(&p->lock);
@@ -176,8 +194,7 @@ static uint64_t run_probe(void *user, void **entries, size_t count, uint64_t now
     (void)entries;
     TC_ASSERT(count == 0);
     roll_window(p, now_ns);
-    probe_once(p);
-    tc_arena_reset(&p->arena);
+    probe_if_due(p, now_ns);
     return period_next_ns(now_ns, p->config.options->interval_ms);
 }
 
@@ -191,7 +208,7 @@ static void create_series(const struct probe_config *c) {
 }
 
 tc_err probe_start(struct probe *p, const struct probe_config *config) {
-    *p = (struct probe){.config = *config};
+    *p = (struct probe){.config = *config, .pace.slowdown = config->options->unwatched_slowdown};
     create_series(config);
     snprintf(p->table, sizeof p->table, SYSTEM_TABLE_PREFIX "%s", config->zone);
     snprintf(p->key, sizeof p->key, "%s/%s", config->node, config->router);
@@ -220,6 +237,10 @@ void probe_stop(struct probe *p) {
     tc_arena_deinit(&p->arena);
     pthread_mutex_destroy(&p->lock);
     *p = (struct probe){0};
+}
+
+void probe_watch(struct probe *p) {
+    p->watched_until_ns = daemon_now_ns() + WATCH_MS * UINT64_C(1000000);
 }
 
 struct probe_state probe_state(struct probe *p) {

@@ -22,6 +22,7 @@
 #include "daemon/worker.h"
 #include "metrics.h"
 #include "options.h"
+#include "pace.h"
 
 #include <pthread.h>
 
@@ -61,6 +62,9 @@ struct probe {
      * group that had no leader. The period starts at this process's first write. */
     uint64_t settled_ns;
     uint64_t table_grace_ns; /* until this time, a new table may still be unavailable */
+    struct pace pace;
+    uint64_t weight; /* of the current probe in the availability figures */
+    _Atomic uint64_t watched_until_ns;
     struct tc_buf body, answer;
     struct tc_arena arena;
     pthread_mutex_t lock; /* guards state */
@@ -71,6 +75,8 @@ struct probe {
 TC_MUST_USE tc_err probe_start(struct probe *p, const struct probe_config *config);
 /* Stop probing. Waits up to timeout_ms for the request in flight. */
 void probe_stop(struct probe *p);
+/* Probe at the full rate for the next 5 minutes. Thread-safe. */
+void probe_watch(struct probe *p);
 struct probe_state probe_state(struct probe *p);
 
 #endif

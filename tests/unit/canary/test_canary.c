@@ -145,6 +145,7 @@ static void fixture_start(struct fixture *x, enum fake_mode mode, bool has_table
     x->metrics = daemon_metrics_new();
     daemon_metrics_add(x->metrics, canary_metrics_table(), &metrics);
     options = (struct canary_options){.interval_ms = 10,
+                                      .unwatched_slowdown = 1,
                                       .timeout_ms = mode == FAKE_LATE ? 50 : 10000,
                                       .window_ms = 100,
                                       .https_ca = "",
@@ -237,11 +238,29 @@ static void test_unknown_outcome(void **state) {
     daemon_metrics_free(x.metrics);
 }
 
+/* In `events`, each interval is normal (.), watched (w) or has an outage (x). */
+static void expect_weights(uint64_t slowdown, const char *events, const char *weights) {
+    struct pace pace = {.slowdown = slowdown};
+    for (size_t i = 0; events[i]; i++) {
+        uint64_t weight = pace_begin(&pace, i, events[i] == 'w');
+        assert_int_equal(weight, weights[i] - '0');
+        if (weight > 0)
+            pace_end(&pace, events[i] != 'x');
+    }
+}
+
+static void test_pace(void **state) {
+    (void)state;
+    expect_weights(1, "...x.w..", "11111111");
+    expect_weights(3, "..........", "1111003003");
+    expect_weights(3, ".....www.....", "1111021102003");
+    expect_weights(3, ".....xxx........", "1111003111102003");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_honest),
-        cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_lost_writes),
+        cmocka_unit_test(test_honest),          cmocka_unit_test(test_pace),
+        cmocka_unit_test(test_refused),         cmocka_unit_test(test_lost_writes),
         cmocka_unit_test(test_unknown_outcome),
     };
     curl_global_init(CURL_GLOBAL_DEFAULT);
