@@ -105,6 +105,15 @@ void index_row_item(const struct index_schema *s, const struct index_def *def, s
 /* Append the table's storage key for an item or index row. Returns false and appends nothing if a
  * key attribute is missing or invalid. */
 bool index_base_key(const struct index_schema *s, struct tc_slice item, struct tc_buf *out);
+/* Replace ret_key with the key attributes of a scan position. This is the inverse of index_row_key,
+ * or of index_base_key if `def` is NULL.
+ *
+ * `stored` may be any bytes. Values that it lacks are made up, as for an auxiliary row or a row
+ * whose base key was hashed. Encode the result again to check its lengths and to see where it
+ * sorts. Errors   those of item_check, if a value is invalid for its type; ret_key is then
+ * undefined */
+TC_MUST_USE tc_err index_position_decode(const struct index_schema *s, const struct index_def *def,
+                                         struct tc_slice stored, struct tc_buf *ret_key);
 
 /* ---- row versions in a global index, stored in an attribute with an empty name */
 

@@ -5,13 +5,12 @@
  */
 #include "router/exec/queries/exec_page.h"
 
-#include "core/index/index_aux.h"
+#include "core/index/index.h"
 #include "core/key/key.h"
 
 #include <stdio.h>
 
 enum {
-    HASH_BYTES = 8,
     TRIES = 2048, /* about one for every two partitions of the largest table */
 };
 
@@ -86,85 +85,15 @@ bool exec__key_between(const Tercet__Pb__TableDescriptor *d, const struct exec_i
     return ret_key->len > 0;
 }
 
-/* ---- decoding a storage key (core/key/key.h, core/index/index_aux.h)
- *
- * Values that the key lacks are made up. The result is encoded again to see where it sorts. */
-
-struct decoder {
-    struct tc_slice rest;
-    struct item_builder key;
-    struct tc_buf values[2 + 2 * INDEX_KEY_ATTRS_MAX];
-};
-
-static void skip_bytes(struct decoder *k, size_t count) {
-    k->rest = count < k->rest.len ? tc_slice_from(k->rest, count) : TC_SLICE_EMPTY;
-}
-
-static void add_value(struct decoder *k, struct index_attr attr, struct tc_slice body) {
-    for (size_t i = 0; i < k->key.count; i++)
-        if (tc_slice_eq(k->key.attrs[i].name, attr.name))
-            return;
-    struct tc_buf *value = &k->values[k->key.count];
-    if (body.len == 0 && attr.type == ITEM_N) {
-        tc_err err = item_put_number(value, TC_SLICE_LIT("1"));
-        TC_ASSERT(err == TC_OK);
-    } else {
-        body = body.len > 0 ? body : TC_SLICE_LIT("1");
-        tc_buf_append_u8(value, (uint8_t)attr.type);
-        tc_buf_append_varint(value, body.len);
-        tc_buf_append_slice(value, body);
-    }
-    item_builder_add(&k->key, attr.name, tc_buf_slice(value));
-}
-
-static void take_escaped(struct decoder *k, struct index_attr attr) {
-    struct tc_buf body = {0};
-    skip_bytes(k, k->rest.len > 0 && k->rest.data[0] == attr.type ? 1 : SIZE_MAX);
-    while (k->rest.len >= 2 && (k->rest.data[0] != 0 || k->rest.data[1] != 0)) {
-        tc_buf_append_u8(&body, k->rest.data[0]);
-        skip_bytes(k, k->rest.data[0] == 0 ? 2 : 1);
-    }
-    skip_bytes(k, 2);
-    add_value(k, attr, tc_buf_slice(&body));
-    tc_buf_deinit(&body);
-}
-
-static void take_table_key(struct decoder *k, struct expr_key_schema s, enum index_kind kind) {
-    take_escaped(k, (struct index_attr){s.hash[0].name, s.hash[0].type});
-    if (s.sort_count > 0)
-        add_value(k, (struct index_attr){s.sort[0].name, s.sort[0].type},
-                  kind == INDEX_KIND_ITEM ? k->rest : TC_SLICE_EMPTY);
-}
-
-static void take_index_key(struct decoder *k, const struct exec_index *x, enum index_kind kind) {
-    for (size_t i = 0; i < x->def->hash_count; i++)
-        take_escaped(k, x->def->hash[i]);
-    if (!x->def->global) {
-        bool is_row = kind == INDEX_KIND_LOCAL && k->rest.len > 0 && k->rest.data[0] == x->def->id;
-        skip_bytes(k, is_row ? 1 : SIZE_MAX);
-    }
-    for (size_t i = 0; i < x->def->range_count; i++)
-        take_escaped(k, x->def->range[i]);
-    if (x->def->global)
-        take_escaped(k, x->schema.hash);
-    if (x->schema.has_range)
-        add_value(k, x->schema.range, k->rest);
-}
-
 static tc_err decode_key(const Tercet__Pb__TableDescriptor *d, const struct exec_index *index,
                          struct tc_slice stored, struct tc_buf *ret_key) {
-    struct decoder k = {.rest = stored};
-    skip_bytes(&k, index_key_is_auxiliary(stored) ? HASH_BYTES + 1 : HASH_BYTES);
     if (index)
-        take_index_key(&k, index, index_key_kind(stored));
-    else
-        take_table_key(&k, exec__key_schema(d), index_key_kind(stored));
-    tc_buf_clear(ret_key);
-    tc_err err = item_builder_finish(&k.key, ret_key);
-    item_builder_deinit(&k.key);
-    for (size_t i = 0; i < sizeof k.values / sizeof k.values[0]; i++)
-        tc_buf_deinit(&k.values[i]);
-    return err == TC_OK ? item_check(tc_buf_slice(ret_key)) : err;
+        return index_position_decode(&index->schema, index->def, stored, ret_key);
+    const struct expr_key_schema k = exec__key_schema(d);
+    const struct index_schema table = {.hash = {k.hash[0].name, k.hash[0].type},
+                                       .range = {k.sort[0].name, k.sort[0].type},
+                                       .has_range = k.sort_count > 0};
+    return index_position_decode(&table, NULL, stored, ret_key);
 }
 
 static bool was_passed(const struct exec_page *p, struct tc_slice key) {

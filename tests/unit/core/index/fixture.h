@@ -20,5 +20,6 @@ void base_key_of(const struct index_schema *s, struct tc_slice item, struct tc_b
 int range_tests(void);
 int aux_tests(void);
 int derive_tests(void);
+int position_tests(void);
 
 #endif

@@ -295,5 +295,6 @@ int main(void) {
     failed += range_tests();
     failed += aux_tests();
     failed += derive_tests();
+    failed += position_tests();
     return failed;
 }

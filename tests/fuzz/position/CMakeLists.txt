@@ -1,0 +1,1 @@
+tc_fuzz(position LINK core_index)
