@@ -99,6 +99,7 @@ tc_err rpc_start(const struct rpc_config *config, struct rpc **ret_rpc) {
     rpc->log = config->log;
     rpc->log_user = config->log_user;
     rpc->any_cluster = config->any_cluster;
+    rpc->connect_wait_ms = config->connect_wait_ms ? config->connect_wait_ms : RPC__CONNECT_WAIT_MS;
     pthread_mutex_init(&rpc->lock, NULL);
     pthread_mutex_init(&rpc->tls.lock, NULL);
     pthread_cond_init(&rpc->changed, NULL);

@@ -113,6 +113,7 @@ struct rpc {
     uint32_t thread_count;
     struct rpc__polling polling;
     bool any_cluster;
+    uint32_t connect_wait_ms;
     struct rpc__timers timers;
     struct rpc_stats stats; /* relaxed atomics */
     pthread_mutex_t lock;   /* guards the lists below */
@@ -177,6 +178,7 @@ grpc_server_credentials *rpc__server_creds(struct rpc__tls_served *served);
 /* channel.c */
 enum {
     RPC__HANDSHAKE_TIMEOUT_MS = 20000,
+    RPC__CONNECT_WAIT_MS = 3000,
 };
 /* Return true if target is HOST:PORT with a port up to 65535. */
 bool rpc__target_ok(const char *target);

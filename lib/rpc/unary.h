@@ -11,7 +11,7 @@
  * Calls to one target share a connection, and RPC_UNARY_TARGETS_KEPT connections are cached. More
  * are cached, up to RPC_UNARY_TARGETS_MAX, as long as each is used at least once a minute.
  * While a connection's handshake is in progress, calls wait for it. Once the handshake has run for
- * 3 s, calls fail immediately until it has finished.
+ * rpc_config.connect_wait_ms, calls fail immediately until it has finished.
  */
 #ifndef TC_RPC_UNARY_H
 #define TC_RPC_UNARY_H

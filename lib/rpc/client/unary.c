@@ -8,8 +8,7 @@
 #include <stdlib.h>
 
 enum {
-    WATCH_MS = 100,         /* connectivity is checked at least this often, to notice a stop */
-    CONNECT_WAIT_MS = 3000, /* calls wait for a channel's handshake until it is this old */
+    WATCH_MS = 100, /* connectivity is checked at least this often, to notice a stop */
     IDLE_MS = 60000,
 };
 
@@ -122,7 +121,7 @@ static struct shared_channel *take_channel(struct rpc *rpc, const char *target) 
     bool failed = state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN;
     bool lost =
         state != GRPC_CHANNEL_READY && __atomic_load_n(&t->shared->connected, __ATOMIC_RELAXED);
-    bool lost_unused = state == GRPC_CHANNEL_IDLE && is_older(t->shared, CONNECT_WAIT_MS);
+    bool lost_unused = state == GRPC_CHANNEL_IDLE && is_older(t->shared, rpc->connect_wait_ms);
     bool stuck = state == GRPC_CHANNEL_CONNECTING && is_older(t->shared, RPC__HANDSHAKE_TIMEOUT_MS);
     if (failed || lost || lost_unused || stuck || t->shared->tls_version != rpc__tls_version(rpc)) {
         shared_unref(t->shared);
@@ -255,7 +254,7 @@ static void start_call_when_ready(struct unary *u) {
         return;
     }
     bool failed = state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN;
-    bool slow = is_older(u->shared, CONNECT_WAIT_MS);
+    bool slow = is_older(u->shared, u->rpc->connect_wait_ms);
     if (stopping || failed || slow || gpr_time_cmp(now, u->deadline) >= 0) {
         fail_call(u, TC_EUNAVAILABLE);
         return;

@@ -163,6 +163,7 @@ struct node *node_start(const struct node_options *o) {
         .tls = o->tls,
         .any_cluster = o->any_cluster,
         .thread_count = o->threads,
+        .connect_wait_ms = o->default_connect_wait ? 0 : FIXTURE_WAIT_MS,
         .log = on_log,
         .log_user = n};
     assert_int_equal(rpc_start(&c, &n->rpc), TC_OK);

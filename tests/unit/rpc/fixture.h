@@ -57,6 +57,7 @@ struct node_options {
     struct rpc_tls tls;
     const char *listen; /* NULL picks a free port */
     bool any_cluster;
+    bool default_connect_wait; /* otherwise calls wait FIXTURE_WAIT_MS for a handshake */
     uint32_t threads;
     uint32_t idle_ms;
 };

@@ -72,7 +72,8 @@ static void relay_stop(struct relay *r) {
 void test_slow_handshake_of_a_call(void **state) {
     (void)state;
     struct node *s = node_start(&(struct node_options){.node = "server"});
-    struct node *c = node_start(&(struct node_options){.node = "client"});
+    struct node *c =
+        node_start(&(struct node_options){.node = "client", .default_connect_wait = true});
     struct relay relay;
     node_serve(s, NULL, 0);
     relay_start(&relay, s);

@@ -154,20 +154,22 @@ static struct node *tls_node(const struct rpc_tls *tls) {
     return node_start(&o);
 }
 
-static tc_err echo_within(uint32_t ms, struct node *from, const struct node *to) {
+static tc_err try_echo(struct node *from, const struct node *to) {
     struct tc_buf out = {0};
-    tc_err err =
-        rpc_unary_wait(from->rpc, to->target, "/tercet.Test/Echo", TC_SLICE_LIT("hi"), ms, &out);
+    tc_err err = rpc_unary_wait(from->rpc, to->target, "/tercet.Test/Echo", TC_SLICE_LIT("hi"),
+                                FIXTURE_WAIT_MS, &out);
     tc_buf_deinit(&out);
     return err;
 }
 
 static void echo_once(struct node *from, const struct node *to) {
-    assert_int_equal(echo_within(FIXTURE_WAIT_MS, from, to), TC_OK);
+    assert_int_equal(try_echo(from, to), TC_OK);
 }
 
+/* With a short deadline, a slow handshake would pass as refused, and the next call would join it.
+ */
 static void echo_refused(struct node *from, const struct node *to) {
-    assert_int_not_equal(echo_within(2000, from, to), TC_OK);
+    assert_int_not_equal(try_echo(from, to), TC_OK);
 }
 
 static void echo_on(struct rpc_peer *p, struct tally *t, int count) {
