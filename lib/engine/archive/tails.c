@@ -106,6 +106,10 @@ const char *archive_tails_violation(const struct archive_tails *t) {
 static struct tc_slice entries_after(const struct archive_tail *tail, uint64_t index,
                                      uint64_t *ret_chain) {
     struct tc_slice rest = tail->run.entries;
+    if (index == tail->run.last) { /* every append gets here, so it must not walk the tail */
+        *ret_chain = tail->run.chain_after;
+        return TC_SLICE_EMPTY;
+    }
     struct archive_entry e = {.index = tail->run.first - 1, .chain = tail->run.chain_before};
     while (e.index < index && archive_entry_next(&rest, &e)) {
     }
@@ -116,10 +120,7 @@ static struct tc_slice entries_after(const struct archive_tail *tail, uint64_t i
 bool archive_tail_chain_at(const struct archive_tail *tail, uint64_t index, uint64_t *ret_chain) {
     if (index + 1 < tail->run.first || index > tail->run.last)
         return false;
-    if (index == tail->run.last)
-        *ret_chain = tail->run.chain_after;
-    else
-        (void)entries_after(tail, index, ret_chain);
+    (void)entries_after(tail, index, ret_chain);
     return true;
 }
 
