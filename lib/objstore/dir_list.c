@@ -3,7 +3,6 @@
  * early and later directories can be skipped. */
 #include "objstore/dir.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -66,14 +65,24 @@ static bool may_be_on_page(const struct listing *l, const char *beginning) {
            (l->bound == NULL || strncmp(beginning, l->bound, len) <= 0);
 }
 
+/* Return false if the key is too long. This runs for every file, where snprintf would dominate. */
+static bool join_key(const char *below, const char *name, char *ret_key) {
+    size_t at = strlen(below), name_len = strlen(name);
+    if (at + (at > 0) + name_len > OBJSTORE_KEY_BYTES_MAX)
+        return false;
+    memcpy(ret_key, below, at + 1);
+    if (at > 0)
+        ret_key[at++] = '/';
+    memcpy(ret_key + at, name, name_len + 1);
+    return true;
+}
+
 static tc_err walk_child(struct listing *l, const char *below, const char *name, int depth) {
-    char key[OBJSTORE_KEY_BYTES_MAX + 2];
-    int n = snprintf(key, sizeof key, "%s%s%s", below, *below ? "/" : "", name);
-    if (n < 0 || n > OBJSTORE_KEY_BYTES_MAX || !objstore_key_ok(key) ||
-        !strncmp(name, DIR_TEMPORARY, strlen(DIR_TEMPORARY)))
-        return TC_OK; /* not an object */
-    if (!may_be_on_page(l, key))
+    char key[OBJSTORE_KEY_BYTES_MAX + 1];
+    if (!join_key(below, name, key) || !may_be_on_page(l, key))
         return TC_OK;
+    if (!objstore_key_ok(key) || !strncmp(name, DIR_TEMPORARY, strlen(DIR_TEMPORARY)))
+        return TC_OK; /* not an object */
     tc_err err = walk_directory(l, key, depth + 1);
     if (err == TC_ENOTFOUND)
         add_key(l, key);
