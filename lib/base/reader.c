@@ -14,11 +14,13 @@ struct tc_slice tc_reader_bytes(struct tc_reader *r, uint64_t len) {
     return taken;
 }
 
-static uint64_t read_little_endian(struct tc_reader *r, size_t count) {
+_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "integers are copied as they are stored");
+
+static inline uint64_t read_little_endian(struct tc_reader *r, size_t count) {
     struct tc_slice s = tc_reader_bytes(r, count);
     uint64_t v = 0;
-    for (size_t i = 0; i < s.len; i++)
-        v |= (uint64_t)s.data[i] << (8 * i);
+    if (s.len == count)
+        memcpy(&v, s.data, count);
     return v;
 }
 
