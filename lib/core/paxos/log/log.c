@@ -9,10 +9,8 @@ uint64_t paxos_chain(uint64_t group_id, uint64_t chain_before, const struct paxo
     uint64_t words[6] = {
         chain_before, group_id, e->index, e->ballot, (uint64_t)e->type << 32 | e->body_len,
         e->body_crc};
-    uint8_t bytes[sizeof words];
-    for (size_t i = 0; i < sizeof bytes; i++)
-        bytes[i] = (uint8_t)(words[i / 8] >> (i % 8 * 8));
-    return tc_hash64(tc_slice(bytes, sizeof bytes), CHAIN_SEED);
+    _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "the hashed words are little-endian");
+    return tc_hash64(tc_slice(words, sizeof words), CHAIN_SEED);
 }
 
 static struct paxos_entry *entry_slots(const struct paxos_log *l) {
