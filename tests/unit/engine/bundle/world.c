@@ -103,6 +103,14 @@ static void make_log(struct world_log *l, uint64_t group_id) {
     }
 }
 
+/* The logs are the same in every world, and hashing them takes longer than most tests. */
+static const struct world_log *initial_log(uint64_t group_id) {
+    static struct world_log logs[WORLD_GROUPS + 1];
+    if (logs[group_id].chain[0] == 0)
+        make_log(&logs[group_id], group_id);
+    return &logs[group_id];
+}
+
 void world_entries(const struct world *w, uint64_t group_id, uint64_t first, uint64_t last,
                    struct tc_buf *out) {
     for (uint64_t i = first; i <= last; i++) {
@@ -138,7 +146,7 @@ struct world *world_new(uint64_t seed) {
     OK(tc_fs_mkdir(sim_fs_fs(w->disk), "s"));
     OK(objstore_dir_new(sim_fs_fs(w->disk), "s", &w->honest));
     for (uint64_t id = 1; id <= WORLD_GROUPS; id++)
-        make_log(&w->logs[id], id);
+        w->logs[id] = *initial_log(id);
     for (size_t i = 0; i < WORLD_ARCHIVERS; i++) {
         w->gates[i] = (struct gate){.store.ops = &GATE_OPS, .prng = &w->prng};
         OK(objstore_dir_new(sim_fs_fs(w->disk), "s", &w->gates[i].inner));
