@@ -32,26 +32,22 @@ struct run {
     struct tc_prng prng;
     struct router *routers;
     struct quota gacs[SIM_LOAD_GACS];
+    uint64_t now_ns; /* on the routers' clock, which may run fast */
     uint64_t tick;
     uint64_t asks;
 };
 
-/* Return the time on the routers' clock, which may run fast. */
-static uint64_t clock_ns(const struct run *r) {
-    return 1 + r->tick * SIM_LOAD_TICK_NS / 100 * (100 + r->row->fast);
-}
-
 static void start_router(struct run *r, struct router *me) {
-    quota_share_init(&me->share, &r->limit, clock_ns(r));
+    quota_share_init(&me->share, &r->limit, r->now_ns);
     me->asked_tick = 0;
 }
 
 static bool admit_request(void *user, size_t router) {
     struct run *r = user;
     struct quota_share *share = &r->routers[router].share;
-    bool open = quota_share_open(share, clock_ns(r));
+    bool open = quota_share_open(share, r->now_ns);
     if (open)
-        quota_share_charge(share, QUOTA_UNIT_MU, clock_ns(r));
+        quota_share_charge(share, QUOTA_UNIT_MU, r->now_ns);
     return open;
 }
 
@@ -78,14 +74,14 @@ static void exchange_messages(struct run *r, struct router *me) {
     } else if (since == 1) {
         me->lost = true;
     } else if (since == 2 && !me->lost) {
-        quota_share_answered(&me->share, &me->grant, routers, clock_ns(r));
+        quota_share_answered(&me->share, &me->grant, routers, r->now_ns);
         me->asked_tick = 0;
     } else if (since > TIMEOUT_TICKS) {
-        quota_share_unanswered(&me->share, routers, clock_ns(r));
+        quota_share_unanswered(&me->share, routers, r->now_ns);
         me->asked_tick = 0;
     }
-    if (me->asked_tick == 0 && quota_share_due(&me->share, clock_ns(r)) <= clock_ns(r)) {
-        me->report = quota_share_ask(&me->share, clock_ns(r));
+    if (me->asked_tick == 0 && quota_share_due(&me->share, r->now_ns) <= r->now_ns) {
+        me->report = quota_share_ask(&me->share, r->now_ns);
         me->report.router = tc_slice_str(me->name);
         me->asked_tick = r->tick;
         me->gac = choose_gac(r);
@@ -107,7 +103,7 @@ static void inject_faults(struct run *r) {
 }
 
 static bool run_row(const struct sim_load_row *row, uint64_t seed) {
-    struct run r = {.row = row, .limit = sim_load_limit(row), .prng = tc_prng(seed)};
+    struct run r = {.row = row, .limit = sim_load_limit(row), .prng = tc_prng(seed), .now_ns = 1};
     struct sim_load *load = sim_load_new(row, seed, admit_request, &r);
     r.routers = calloc(row->routers, sizeof *r.routers);
     for (size_t i = 0; i < row->routers; i++) {
@@ -115,6 +111,7 @@ static bool run_row(const struct sim_load_row *row, uint64_t seed) {
         start_router(&r, &r.routers[i]);
     }
     for (r.tick = 1; r.tick < sim_load_ticks(row); r.tick++) {
+        r.now_ns = 1 + r.tick * SIM_LOAD_TICK_NS / 100 * (100 + row->fast);
         inject_faults(&r);
         sim_load_offer(load, r.tick);
         for (size_t i = 0; i < row->routers; i++)
