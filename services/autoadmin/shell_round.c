@@ -4,9 +4,12 @@
 
 #include "base/minmax.h"
 #include "base/period.h"
+#include "core/json/json.h"
 #include "core/plan/heal.h"
 #include "execute/shell_create.h"
 #include "execute/shell_execute.h"
+
+#include <stdio.h>
 
 enum {
     FIND_MS = 1000,
@@ -109,7 +112,32 @@ static void publish_status(struct autoadmin *a) {
     pthread_mutex_unlock(&a->lock);
 }
 
-static void publish_plan(struct autoadmin *a, const struct shell_view *v) {
+static struct autoadmin_halt halt_of(const struct plan_out *p, const struct plan_snapshot *s) {
+    struct autoadmin_halt halt = {.why = p->unplaceable ? p->halted : NULL};
+    if (halt.why && p->halted_node != PLAN_NODE_NONE && s->nodes[p->halted_node].zone.len > 0) {
+        snprintf(halt.node, sizeof halt.node, "%.*s", TC_SLICE_ARGS(s->nodes[p->halted_node].name));
+        snprintf(halt.zone, sizeof halt.zone, "%.*s", TC_SLICE_ARGS(s->nodes[p->halted_node].zone));
+    }
+    return halt;
+}
+
+/* Log each change. Only a survey ends a halt, because other rounds skip a table whose new index is
+ * waiting to be placed. */
+static void log_halt(struct autoadmin *a, const struct autoadmin_halt *halt, bool survey) {
+    bool same = halt->why == a->logged_halt.why && strcmp(halt->node, a->logged_halt.node) == 0;
+    if (same || (halt->why == NULL && !(survey && a->catalog_available)))
+        return;
+    a->logged_halt = *halt;
+    if (halt->why)
+        DAEMON_WARN(a->daemon.log, "placement halted: node=\"%s\" zone=\"%s\" reason=\"%s\"",
+                    halt->node, halt->zone, halt->why);
+    else if (a->holder)
+        DAEMON_INFO(a->daemon.log, "placement is no longer halted");
+}
+
+static void publish_plan(struct autoadmin *a, const struct shell_view *v, bool survey) {
+    const struct autoadmin_halt halt = halt_of(&a->plan, &v->snapshot);
+    log_halt(a, &halt, survey);
     int64_t silent = 0;
     for (uint32_t i = 0; i < v->snapshot.node_count; i++)
         silent += !v->snapshot.nodes[i].alive;
@@ -117,6 +145,7 @@ static void publish_plan(struct autoadmin *a, const struct shell_view *v) {
     set_heal_metrics(a);
     pthread_mutex_lock(&a->lock);
     a->seen.plan = a->plan;
+    a->seen.halt = halt;
     pthread_mutex_unlock(&a->lock);
 }
 
@@ -250,7 +279,7 @@ static void poll_and_act(struct autoadmin *a, uint64_t now_ns) {
         finish_round(a, &v, &orders);
     a->order_count = (uint32_t)orders.open_count;
     a->busy = orders.urgent;
-    publish_plan(a, &v);
+    publish_plan(a, &v, request.survey);
     shell_view_deinit(&v);
 }
 
@@ -322,11 +351,15 @@ void shell_round_status(void *user, struct tc_buf *ret_json) {
                   "{\"node\":\"%s\",\"holder\":%s,\"tables\":%u,\"halted\":\"%s\","
                   "\"directory_version\":%llu,\"groups_unhealthy\":%u,\"groups_changing\":%u,"
                   "\"groups_waiting\":%u,\"heal_halted\":\"%s\",\"blocked\":\"%s\","
-                  "\"blocked_gid\":%llu,\"orders_open\":%u}",
+                  "\"blocked_gid\":%llu,\"orders_open\":%u,\"halted_node\":",
                   a->daemon.node, seen->holder ? "true" : "false", seen->tables,
                   p->halted ? p->halted : "", (unsigned long long)seen->directory_version,
                   p->unhealthy_count, p->changing_count, p->waiting_count,
                   p->heal_halted ? p->heal_halted : "", p->blocked ? p->blocked : "",
                   (unsigned long long)p->blocked_group_id, seen->orders);
+    json_put_string(ret_json, tc_slice_str(seen->halt.node));
+    tc_buf_printf(ret_json, ",\"halted_zone\":");
+    json_put_string(ret_json, tc_slice_str(seen->halt.zone));
+    tc_buf_append_u8(ret_json, '}');
     pthread_mutex_unlock(&a->lock);
 }

@@ -23,6 +23,12 @@
 
 #include <pthread.h>
 
+/* Why new partitions cannot be placed. The names are empty if no known node is the cause. */
+struct autoadmin_halt {
+    const char *why; /* NULL if placement is not halted */
+    char node[RPC_NAME_BYTES_MAX], zone[RPC_NAME_BYTES_MAX];
+};
+
 struct autoadmin {
     struct daemon daemon;
     struct autoadmin_options options;
@@ -33,6 +39,7 @@ struct autoadmin {
     uint64_t stores_ns;           /* time of the last node discovery */
     struct plan_lease lease;
     struct plan_out plan;
+    struct autoadmin_halt logged_halt;
     struct shell_directory directory;
     struct shell_observer observer;
     struct shell_gauges gauges;
@@ -49,6 +56,7 @@ struct autoadmin {
     pthread_mutex_t lock;      /* guards `seen`, which /status reads on the admin thread */
     struct autoadmin_seen {
         struct plan_out plan; /* only its texts and counts are used */
+        struct autoadmin_halt halt;
         uint64_t directory_version;
         uint32_t tables;
         uint32_t orders; /* splits and merges in progress */

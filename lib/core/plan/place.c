@@ -65,13 +65,68 @@ bool plan__accepts_replicas(const struct plan_snapshot *s, uint32_t node) {
     return n->alive && !n->draining && !n->full && (!s->small || node < CLUSTER_SMALL_STORES_MAX);
 }
 
+/* Why a node accepts no replicas. Of several nodes, the one with the first cause is reported. */
+enum cause {
+    CAUSE_FORMAT_LEVEL,
+    CAUSE_FULL,
+    CAUSE_BAD_DISK,
+    CAUSE_UNREACHABLE,
+    CAUSE_DRAINING,
+    CAUSE_NEVER_SEEN, /* its zone is unknown */
+    CAUSE_NO_NODE,
+};
+
+static enum cause cause_of(const struct plan_node *n) {
+    if (n->bad_disk) /* a bad disk also drains its node */
+        return CAUSE_BAD_DISK;
+    if (n->draining)
+        return CAUSE_DRAINING;
+    if (!n->alive)
+        return n->zone.len > 0 ? CAUSE_UNREACHABLE : CAUSE_NEVER_SEEN;
+    return n->full ? CAUSE_FULL : CAUSE_FORMAT_LEVEL;
+}
+
+#define NEEDS_ZONES "new partitions need three zones, but "
+
+static const char *const CAUSE_TEXTS[] = {
+    [CAUSE_FORMAT_LEVEL] =
+        NEEDS_ZONES "only 64 stores get replicas below format level 3; run tercet upgrade finalize",
+    [CAUSE_FULL] = NEEDS_ZONES "a node's disk is nearly full (--disk-no-replicas-permille, "
+                               "--node-min-free-bytes); free disk space, or add a node to its zone",
+    [CAUSE_BAD_DISK] = NEEDS_ZONES
+    "a node's disk is slow or has write errors; replace the disk, or add a node to its zone",
+    [CAUSE_UNREACHABLE] = NEEDS_ZONES "a node is unreachable; start it, or add a node to its zone",
+    [CAUSE_DRAINING] =
+        NEEDS_ZONES "a node is draining; add a node to its zone, or run tercet drain NODE --cancel",
+    [CAUSE_NEVER_SEEN] =
+        NEEDS_ZONES "a configured node has never responded; start it, or correct --storage",
+    [CAUSE_NO_NODE] = NEEDS_ZONES "the cluster has fewer; add a storage node in another zone",
+};
+
+/* `chosen` has one node of each usable zone, followed by PLAN_NODE_NONE. */
+static void explain_halt(const struct plan_snapshot *s, const uint32_t *chosen,
+                         struct plan_out *out) {
+    enum cause first = CAUSE_NO_NODE;
+    uint32_t count = 0;
+    while (count < PLAN_REPLICAS_PER_GROUP && chosen[count] != PLAN_NODE_NONE)
+        count++;
+    out->halted_node = PLAN_NODE_NONE;
+    for (uint32_t i = 0; i < s->node_count; i++)
+        if (!zone_used(s, chosen, count, s->nodes[i].zone) && cause_of(&s->nodes[i]) < first) {
+            first = cause_of(&s->nodes[i]);
+            out->halted_node = i;
+        }
+    out->halted = CAUSE_TEXTS[first];
+    out->unplaceable = true;
+}
+
 bool plan__pick_nodes(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out,
                       uint32_t *ret_nodes) {
     struct plan_placer placer;
     plan_placer_init(&placer, s, table_id);
     if (plan_placer_pick(&placer, ret_nodes))
         return true;
-    out->halted = "fewer than three zones have a reachable storage node with free space";
+    explain_halt(s, ret_nodes, out);
     return false;
 }
 

@@ -81,6 +81,7 @@ struct plan_node {
     bool draining;  /* the operator is draining it: its replicas move away and none are added */
     bool leads_not; /* its disk is slow or nearly full, so it sheds leaderships */
     bool full;      /* accepts no new replicas because its disk is slow or nearly full */
+    bool bad_disk;  /* its disk is slow or has had write errors */
     uint32_t replica_count;
     uint64_t uptime_ms; /* of its process; 0 if not reported */
     uint32_t busy;      /* utilization over the last minute, in permille */
@@ -324,7 +325,9 @@ struct plan_action {
 struct plan_out {
     struct plan_action actions[PLAN_ACTIONS_MAX];
     uint32_t count;
-    const char *halted;          /* why planning is halted, for the operator; NULL if it is not */
+    const char *halted;   /* why planning is halted, for the operator; NULL if it is not */
+    bool unplaceable;     /* it is halted because a new group cannot be placed in three zones */
+    uint32_t halted_node; /* if unplaceable: the node that `halted` is about, or PLAN_NODE_NONE */
     struct plan_limited limited; /* also reported in `blocked`, unless healing is blocked */
     /* Healing (core/plan/heal.h). */
     const char *heal_halted; /* why all membership changes are halted; NULL if they are not */

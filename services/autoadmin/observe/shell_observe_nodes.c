@@ -66,6 +66,7 @@ static struct plan_node node_of(const struct shell_view *v, const Tercet__Pb__No
                               .draining = marked_draining(v, r->node) || r->disk_drain[0],
                               .full = r->disk_free_bytes < limits->full_bytes || r->disk_fill > 0 ||
                                       r->disk_slow,
+                              .bad_disk = r->disk_slow || r->disk_drain[0],
                               .leads_not = r->disk_fill > 1 || r->disk_slow,
                               .uptime_ms = r->uptime_ms,
                               .busy = r->busy_permille};

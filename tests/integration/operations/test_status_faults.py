@@ -145,6 +145,27 @@ def test_the_loss_of_half_the_nodes_halts_healing(six_nodes):
     kill_all(six_nodes)
 
 
+def test_halted_placement_is_explained_once(own_cluster):
+    cluster, db = own_cluster, own_cluster.client()
+
+    def logged(text):
+        return [line for log in (cluster.data / "log").glob("autoadmin*.log") for line in log.read_text().splitlines() if text in line]
+
+    def halted():
+        return [(s["halted_node"], "unreachable" in s["halted"]) for s in map(cluster.status, cluster.nodes("autoadmin")) if s["halted_zone"]]
+
+    cluster.kill("storage-c")
+    make_table(db, "waiting", wait=False)
+    wait_for("the cause in /status", 60, lambda: halted() == [("storage-c", True)])
+    let_time_pass(2, "further rounds must not log the halt again")
+    [line] = logged("placement halted")
+    assert "storage-c" in line and "is unreachable; start it" in line
+    cluster.one("start", "storage-c")
+    wait_for("the table", 60, lambda: db.describe_table(TableName="waiting")["Table"]["TableStatus"] == "ACTIVE")
+    wait_for("the end of the halt", 60, lambda: len(logged("placement is no longer halted")) == 1)
+    assert halted() == []
+
+
 def test_a_stopped_archive(cluster):
     db = cluster.client(retries={"total_max_attempts": 1}, read_timeout=30)
     backup = take_control(cluster, "backup-a")

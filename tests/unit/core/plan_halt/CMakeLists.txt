@@ -1,0 +1,1 @@
+tc_test(core_plan_halt LINK core_plan)

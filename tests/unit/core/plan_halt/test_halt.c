@@ -1,0 +1,39 @@
+/* What the planner reports when it cannot place a new group. */
+#include "../plan/nodes.h"
+
+static void halts_for(const struct plan_snapshot *s, uint32_t node, const char *text) {
+    halts(s);
+    assert_true(out.unplaceable);
+    assert_int_equal(out.halted_node, node);
+    assert_non_null(strstr(out.halted, text));
+}
+
+static void halted_placement_names_its_cause(void **state) {
+    (void)state;
+    struct plan_snapshot s = three_nodes();
+    struct plan_table t = {.name = S("t"), .status = PLAN_CREATING, .wcu = 1, .rcu = 1};
+    s.tables_read = true;
+    s.tables = &t;
+    s.table_count = 1;
+    s.node_count = 2;
+    halts_for(&s, PLAN_NODE_NONE, "another zone");
+    s.node_count = 4;
+    nodes[2].full = true; /* never the cause, because its zone has another node */
+    nodes[1].alive = false;
+    halts_for(&s, 1, "unreachable");
+    nodes[1].draining = true;
+    halts_for(&s, 1, "draining");
+    nodes[1] = (struct plan_node){0};
+    halts_for(&s, 1, "never responded");
+    nodes[0].full = true;
+    halts_for(&s, 0, "nearly full");
+    nodes[0].bad_disk = nodes[0].draining = true;
+    halts_for(&s, 0, "slow");
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(halted_placement_names_its_cause),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
