@@ -158,6 +158,10 @@ foreach(flavor "" "_mutant")
 endforeach()
 set_source_files_properties(${suite_objects} PROPERTIES EXTERNAL_OBJECT ON GENERATED ON)
 target_compile_definitions(tercet-sim-suite_mutant PRIVATE TC_MUTANTS)
+if(TERCET_SANITIZE) # only the release build runs these mutants
+    set_target_properties(tercet-sim-suite_mutant suite_router_mutants suite_archive_mutants
+        PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
 
 # A smoke test of each scenario. Do not pin seeds here: a seed gives a different run after almost
 # every commit. tests/sim/README.md explains how to write a regression test instead.
