@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/minmax.h"
+#include "base/period.h"
 #include "base/probe.h"
 #include "engine/addrbook/exchange.h"
 #include "engine/store/cluster/directory.h"
@@ -355,7 +356,7 @@ void store__addresses_tick(struct store *s, uint64_t now_ns) {
         return;
     bool young = now_ns < s->opened_ns + (uint64_t)STARTUP_MS * STORE_MS_NS;
     uint64_t intervals = min_u64(1 + addrbook_count(&a->book) / STORES_PER_INTERVAL, INTERVALS_MAX);
-    a->query_ns = now_ns + intervals * (young ? QUERY_STARTUP_MS : QUERY_MS) * STORE_MS_NS;
+    a->query_ns = period_next_ns(now_ns, intervals * (young ? QUERY_STARTUP_MS : QUERY_MS));
     query_addresses(s);
 }
 

@@ -69,12 +69,16 @@ static void space_returns_after_the_last_delete(void **state) {
     (void)state;
     static struct cluster c;
     start_cluster(&c, 3);
-    for (int i = ITEMS / 10; i < ITEMS; i++)
+    enum {
+        MANY = 4 * ITEMS
+    }; /* so that the 96 KB of an empty run do not decide the result */
+    put_items(&c, MANY, 'b');
+    for (int i = MANY / 10; i < MANY; i++)
         OK(cluster_do(&c, cluster_leader(&c),
                       &(struct op){.op = TERCET__PB__ITEM_OP__ITEM_DELETE, .key = i}));
     cluster_run(&c, 3000);
     for (int i = 0; i < NODES; i++)
-        assert_true(store_run_counts(c.nodes[i].store).file_bytes < ITEMS * VALUE_BYTES / 2);
+        assert_true(store_run_counts(c.nodes[i].store).file_bytes < MANY * VALUE_BYTES / 2);
     cluster_deinit(&c);
 }
 
@@ -198,6 +202,7 @@ static void a_split_completes_with_too_many_runs(void **state) {
         cluster_run(&c, 1);
     }
     r->snapshot.compaction_ns = 0;
+    s->schedule.upkeep_ns = 0; /* the last checkpoint begins before the children are ready */
     cluster_run(&c, 10000);
     assert_true(lsm_run_count(r->tree) >= LSM_RUNS_CONGESTED);
     assert_true(r->group.seal != NULL && r->group.seal->done);
