@@ -22,17 +22,14 @@ enum {
     POLLS_PER_MS = 4,  /* the pause after a poll of all nodes keeps their rate below this */
 };
 
+/* The lease is renewed even without a standby. `tercet restore` relies on these writes to recognize
+ * a running cluster, and to find the time at which its archive ends. */
 static bool holds_lease(struct autoadmin *a) {
     struct tc_slice me = tc_slice_str(a->daemon.node), name = TC_SLICE_LIT("autoadmin");
     const struct system_record *r = model_get(&a->observer.model, MODEL_LEASE, name);
     uint64_t version = r ? r->version : 0;
-    struct system_record standby = {TC_SLICE_LIT(SYSTEM_KIND_LEASE),
-                                    TC_SLICE_LIT("autoadmin-standby"), 1, me};
-    bool has_standby = model_get(&a->observer.model, MODEL_LEASE, standby.name) != NULL;
-    enum plan_lease_action next = plan_lease_step_lazily(
-        &a->lease, version, r && tc_slice_eq(r->data, me), has_standby, daemon_now_ns());
-    if (next == PLAN_LEASE_REGISTER)
-        TC_IGNORE(catalog_write(&a->system, &standby, 0)); /* the next round tries again */
+    enum plan_lease_action next =
+        plan_lease_step(&a->lease, version, r && tc_slice_eq(r->data, me), daemon_now_ns());
     struct system_record fresh = {TC_SLICE_LIT(SYSTEM_KIND_LEASE), name, version + 1, me};
     if (next == PLAN_LEASE_TAKE || next == PLAN_LEASE_RENEW)
         return catalog_write(&a->system, &fresh, version) == TC_OK;

@@ -14,11 +14,3 @@ enum plan_lease_action plan_lease_step(struct plan_lease *l, uint64_t version, b
         return age_ns >= PLAN_LEASE_RENEW_NS ? PLAN_LEASE_RENEW : PLAN_LEASE_ACT;
     return age_ns >= PLAN_LEASE_NS ? PLAN_LEASE_TAKE : PLAN_LEASE_WATCH;
 }
-
-enum plan_lease_action plan_lease_step_lazily(struct plan_lease *l, uint64_t version, bool mine,
-                                              bool has_standby, uint64_t now_ns) {
-    if (has_standby || version == 0)
-        return plan_lease_step(l, version, mine, now_ns);
-    l->seen = false;
-    return mine ? PLAN_LEASE_ACT : PLAN_LEASE_REGISTER;
-}

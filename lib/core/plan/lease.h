@@ -7,10 +7,6 @@
  * its write fails. The old holder is thus fenced by the failed write and not by a clock. Every
  * action that the old holder plans is also conditional on record versions.
  *
- * A renewal is a replicated write, which a holder without a standby can omit. A standby therefore
- * registers in a second, permanent record, and starts to count only when it has read that record.
- * A holder that finds no such record thus has a full PLAN_LEASE_NS, as it would after a renewal.
- *
  * The module does no I/O and reads no clock.
  */
 #ifndef TC_CORE_PLAN_LEASE_H
@@ -29,11 +25,10 @@ struct plan_lease {
 };
 
 enum plan_lease_action {
-    PLAN_LEASE_WATCH,    /* another autoadmin holds the lease: do nothing */
-    PLAN_LEASE_TAKE,     /* write version + 1, and act only if the write succeeds */
-    PLAN_LEASE_RENEW,    /* the same, by the current holder */
-    PLAN_LEASE_ACT,      /* this process holds the lease and no renewal is due */
-    PLAN_LEASE_REGISTER, /* create the standby record, and do not act */
+    PLAN_LEASE_WATCH, /* another autoadmin holds the lease: do nothing */
+    PLAN_LEASE_TAKE,  /* write version + 1, and act only if the write succeeds */
+    PLAN_LEASE_RENEW, /* the same, by the current holder */
+    PLAN_LEASE_ACT,   /* this process holds the lease and no renewal is due */
 };
 
 /* Decide what to do after reading the lease record. `version` is the record's version, and `mine`
@@ -41,8 +36,5 @@ enum plan_lease_action {
  * record. */
 enum plan_lease_action plan_lease_step(struct plan_lease *l, uint64_t version, bool mine,
                                        uint64_t now_ns);
-/* Like plan_lease_step, for a lease that is renewed only if the standby record exists. */
-enum plan_lease_action plan_lease_step_lazily(struct plan_lease *l, uint64_t version, bool mine,
-                                              bool has_standby, uint64_t now_ns);
 
 #endif

@@ -14,8 +14,7 @@
  *   "table"      table name   TableDescriptor (table.proto)
  *   "partition"  group id     Partition (common.proto): range and placement, written first
  *   "counter"    "id"         empty; v is the next unused table or group id
- *   "lease"      "autoadmin"  the holder's name; the holder keeps incrementing v if the record
- *                             "autoadmin-standby" of this kind exists (core/plan/lease.h)
+ *   "lease"      "autoadmin"  the holder's name; the holder keeps incrementing v
  *   "node"       node name    NodeMark (system.proto): the operator's settings for the node
  *   "move"       group id     MoveOrder (system.proto)
  *   "reshape"    group id     ReshapeOrder (system.proto): a split or merge and its progress

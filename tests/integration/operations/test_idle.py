@@ -1,14 +1,12 @@
 """An idle local cluster omits work that has no user, and resumes it when there is one."""
-import subprocess
-
 import pytest
 
-from conftest import BIN, make_table, start, wait_for
+from conftest import start, wait_for
 
 
 @pytest.fixture(scope="module")
 def cluster(request):
-    yield from start(request, env={"TERCET_INTERVAL_MS": "200ms"})
+    yield from start(request, env={"TERCET_INTERVAL_MS": "200ms", "TERCET_COUNT_INTERVAL_MS": "30s"})
 
 
 def test_canary_slows_down_until_its_metrics_are_read(cluster):
@@ -22,12 +20,14 @@ def test_canary_slows_down_until_its_metrics_are_read(cluster):
     wait_for("the watched canary to send more requests", 60, lambda: lead() > before + 30)
 
 
-def test_standby_takes_over_a_lease_that_was_never_renewed(cluster):
-    make_table(cluster.client(), "before")
-    standby = subprocess.Popen([BIN / "tercet-autoadmin", "--zone", "b", "--storage", f"127.0.0.1:{cluster.port + 100}"])
-    try:
-        cluster.kill("autoadmin-a")
-        make_table(cluster.client(), "after")
-    finally:
-        standby.kill()
-        standby.wait()
+def test_restore_recognizes_an_idle_cluster_without_its_scrubber(cluster, tmp_path):
+    """Only autoadmin's lease renewals then show that the cluster is running."""
+    def is_recognized():
+        tried = cluster.tercet("restore", "--data", tmp_path / "beside", "--archive", f"dir:{cluster.data}/archive",
+                               "--port", str(cluster.port + 400), check=False)
+        assert tried.returncode != 0, "a restore succeeded while the cluster was running"
+        return "a running cluster is writing to" in tried.stderr
+
+    cluster.kill("scrubber-a")
+    for _ in range(4):  # the first attempts may still see the writes of the cluster's start
+        wait_for("the restore to detect the running cluster", 60, is_recognized)

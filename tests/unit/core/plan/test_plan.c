@@ -1,3 +1,4 @@
+#include "core/plan/lease.h"
 #include "nodes.h"
 
 static void read_table(struct plan_snapshot *s, struct plan_table *t, struct plan_partition *p) {
@@ -249,6 +250,20 @@ static void partition_starts_divide_the_hash_space(void **state) {
     assert_true(plan_partition_start(1, 2) == (uint64_t)1 << 63);
 }
 
+static void lease_is_taken_only_after_it_expires(void **state) {
+    (void)state;
+    struct plan_lease l = {0};
+    const uint64_t s = 1000000000;
+    assert_int_equal(plan_lease_step(&l, 0, false, 1 * s), PLAN_LEASE_TAKE);
+    assert_int_equal(plan_lease_step(&l, 4, false, 2 * s), PLAN_LEASE_WATCH);
+    /* The holder renewed it. */
+    assert_int_equal(plan_lease_step(&l, 5, false, 6 * s), PLAN_LEASE_WATCH);
+    assert_int_equal(plan_lease_step(&l, 5, false, 11 * s - 1), PLAN_LEASE_WATCH);
+    assert_int_equal(plan_lease_step(&l, 5, false, 11 * s), PLAN_LEASE_TAKE);
+    assert_int_equal(plan_lease_step(&l, 6, true, 12 * s), PLAN_LEASE_ACT);
+    assert_int_equal(plan_lease_step(&l, 6, true, 13 * s), PLAN_LEASE_RENEW);
+}
+
 /* ---- indexes */
 
 static const uint64_t table_group_ids[2] = {101, 102}, index_group_id = 201;
@@ -464,6 +479,7 @@ int main(void) {
         cmocka_unit_test(index_is_deleted_only_after_leaving_every_schema),
         cmocka_unit_test(changed_schema_gets_a_version_and_reaches_every_group),
         cmocka_unit_test(table_and_indexes_are_created_and_deleted_together),
+        cmocka_unit_test(lease_is_taken_only_after_it_expires),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,1 +1,0 @@
-tc_test(core_plan_lease LINK core_plan)
