@@ -56,6 +56,7 @@ def stored(cluster, name):
 def test_a_table_overwritten_many_times(trimming):
     cluster = trimming
     name = make_table(cluster.client(), "busy")
+    (first,) = gids_of(cluster, name)
     content = overwrite(cluster, name, ROUNDS)
     highest = archived_bytes(cluster, name)
     wait_for("an archive below three times the table", 60, lambda: archived_bytes(cluster, name) < 3 * TABLE_BYTES)
@@ -69,7 +70,11 @@ def test_a_table_overwritten_many_times(trimming):
     assert TABLE_BYTES < row["snapshot_bytes"] and row["snapshot_bytes"] + row["log_bytes"] < 3 * TABLE_BYTES, row
     assert 0 < row["restorable_since_ms"] < time.time() * 1000, row
     seen = cluster.metrics("scrubber-a")
-    assert seen["tercet_scrubber_snapshots_total"] > 0 and seen["tercet_scrubber_archive_deleted_total"] > ROUNDS // 2
+    assert seen["tercet_scrubber_snapshots_total"] > 0
+    if gids_of(cluster, name) == [first]:
+        assert seen["tercet_scrubber_archive_deleted_total"] > ROUNDS // 2
+    else:  # the log of a split group is not trimmed, but deleted with its whole archive
+        wait_for("the parent's archive to be deleted", 150, lambda: not (cluster.data / "archive" / "groups" / f"{first:016x}").exists())
     assert seen["tercet_scrubber_archive_failed_total"] == 0
 
     cluster.wait_until_archived()
