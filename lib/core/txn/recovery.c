@@ -39,7 +39,7 @@ static bool outcome_names_lock(const struct txn_recovery_event *ev) {
 static enum txn_recovery_action end_query(const struct txn_recovery_event *ev) {
     if (ev->lock)
         ev->lock->querying = false;
-    if (ev->lock && ev->err != TC_OK)
+    if (ev->lock && ev->err != TC_OK && ev->err != TC_EPENDING)
         ev->lock->query_ns = after_ms(ev->now_ns, TXN_RECOVERY_RETRY_MS);
     return TXN_RECOVERY_NOTHING;
 }

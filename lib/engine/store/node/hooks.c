@@ -37,6 +37,8 @@ static void on_task_ready(struct replica *r, enum store_task task) {
         store__tables_push(r, 0);
     else if (task == STORE_TASK_OUTBOX_SEND || task == STORE_TASK_BACKFILL)
         store__outbox_wake(r->store);
+    else if ((task == STORE_TASK_LOCKS || task == STORE_TASK_RESOLVE) && r->txn.leader)
+        r->txn.leader->recovery.tick_ns = 0; /* continue while the pages are still pinned */
 }
 
 static void on_log_fetched(struct replica *r, enum store_fetch_user user) {

@@ -75,6 +75,8 @@ static void on_lock_response(struct replica *r, const struct txn_query *a, tc_er
     uint64_t index = 0;
     ev.type = TXN_RECOVERY_EV_LOCK_RESOLVED;
     ev.err = store__txn_query_resolve(r, a, action == TXN_RECOVERY_COMMIT_LOCK, &index);
+    if (ev.err != TC_OK && store__task_waits(r, STORE_TASK_RESOLVE))
+        ev.err = TC_EPENDING;
     ev.lock = tc_map_get(&r->txn.leader->locks, key); /* resolving may have freed it */
     (void)step_recovery(r, ev);
 }
