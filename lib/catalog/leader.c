@@ -82,35 +82,6 @@ static const Tercet__Pb__Partition *routing_hint_of(const ProtobufCMessage *repl
 
 /* ---- choosing the next node */
 
-/* Ask the nodes from `first` on whether they have a replica of group 1, and switch to the first
- * that has. A follower rejects a consistent read with its membership. Return the number of nodes
- * asked. */
-static size_t search_window(struct catalog *s, size_t first, bool *ret_found) {
-    struct rpc_peer *peers[SEARCH_WINDOW];
-    struct wait waits[SEARCH_WINDOW];
-    Tercet__Pb__RangeRequest request = TERCET__PB__RANGE_REQUEST__INIT;
-    const size_t count = min_u64(SEARCH_WINDOW, s->addr_count - first);
-    request.group_id = SYSTEM_GID;
-    request.consistent = true;
-    request.limit = 1;
-    for (size_t i = 0; i < count; i++) {
-        peers[i] = open_peer(s, first + i);
-        begin_call(&waits[i], peers[i], TERCET__PB__FRAME_KIND__FRAME_RANGE, &request.base,
-                   SEARCH_MS);
-    }
-    for (size_t i = 0; i < count; i++) {
-        ProtobufCMessage *reply;
-        tc_err err = end_call(&waits[i], &tercet__pb__range_reply__descriptor, &reply);
-        if (!*ret_found && (err == TC_OK || routing_hint_of(reply))) {
-            *ret_found = true;
-            s->leader_index = first + i;
-        }
-        protobuf_c_message_free_unpacked(reply, NULL);
-        rpc_peer_close(peers[i]);
-    }
-    return count;
-}
-
 /* Remember the members. Return true after switching to a leader other than the current node. */
 static bool follow_hint(struct catalog *s, const Tercet__Pb__Partition *moved) {
     const size_t asked = s->leader_index;
@@ -124,6 +95,37 @@ static bool follow_hint(struct catalog *s, const Tercet__Pb__Partition *moved) {
             s->leader_index = index;
     }
     return s->leader_index != asked;
+}
+
+/* Ask the nodes from `first` on whether they have a replica of group 1, and switch to the first
+ * that has, or to the leader that it names. Return the number of nodes asked. */
+static size_t search_window(struct catalog *s, size_t first, bool *ret_found) {
+    struct rpc_peer *peers[SEARCH_WINDOW];
+    struct wait waits[SEARCH_WINDOW];
+    Tercet__Pb__RangeRequest request = TERCET__PB__RANGE_REQUEST__INIT;
+    const size_t count = min_u64(SEARCH_WINDOW, s->addr_count - first);
+    request.group_id = SYSTEM_GID;
+    request.epoch = UINT64_MAX; /* even the leader rejects this, and responds with the members */
+    request.consistent = true;
+    request.limit = 1;
+    for (size_t i = 0; i < count; i++) {
+        peers[i] = open_peer(s, first + i);
+        begin_call(&waits[i], peers[i], TERCET__PB__FRAME_KIND__FRAME_RANGE, &request.base,
+                   SEARCH_MS);
+    }
+    for (size_t i = 0; i < count; i++) {
+        ProtobufCMessage *reply;
+        (void)end_call(&waits[i], &tercet__pb__range_reply__descriptor, &reply);
+        const Tercet__Pb__Partition *hint = routing_hint_of(reply);
+        if (!*ret_found && hint) {
+            *ret_found = true;
+            s->leader_index = first + i;
+            (void)follow_hint(s, hint);
+        }
+        protobuf_c_message_free_unpacked(reply, NULL);
+        rpc_peer_close(peers[i]);
+    }
+    return count;
 }
 
 /* A search starts at a random node. A caller that uses a new catalog for each request would

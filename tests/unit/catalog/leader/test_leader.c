@@ -55,7 +55,8 @@ tc_err rpc_peer_request_message(struct rpc_peer *peer, uint32_t kind,
     Tercet__Pb__Member members[REPLICAS], *list[REPLICAS];
     struct tc_buf packed = {0};
     tc_err err = TC_EMOVED;
-    (void)kind, (void)message, (void)deadline_ms;
+    const bool epoch_matches = ((const Tercet__Pb__RangeRequest *)message)->epoch == moved.epoch;
+    (void)kind, (void)deadline_ms;
     world.request_count++;
     if (peer->node == world.down)
         return TC_EUNAVAILABLE;
@@ -68,8 +69,8 @@ tc_err rpc_peer_request_message(struct rpc_peer *peer, uint32_t kind,
         members[i].addr = names[world.members[i]];
         list[moved.n_members++] = &members[i];
         if (peer->node == world.members[i]) {
-            err = i == 0 ? TC_OK : TC_ENOTLEADER;
-            reply.moved = i == 0 ? NULL : &moved;
+            err = i == 0 && epoch_matches ? TC_OK : TC_ENOTLEADER;
+            reply.moved = err == TC_OK ? NULL : &moved;
         }
     }
     proto_append(&packed, &reply.base);
@@ -116,6 +117,23 @@ static void the_leader_is_found_among_all_stores(void **state) {
     assert_int_equal(world.open_count, 0);
 }
 
+/* With adjacent members, all but two starting points lead the search to the leader first. */
+static void a_search_that_meets_the_leader_first_learns_the_members(void **state) {
+    static const char *addrs[CLUSTER_STORES_MAX];
+    struct catalog c;
+    (void)state;
+    for (size_t i = 0; i < CLUSTER_STORES_MAX; i++) {
+        snprintf(names[i], sizeof names[i], "n:%zu", i);
+        addrs[i] = names[i];
+    }
+    world.down = SIZE_MAX;
+    assert_int_equal(catalog_init(&c, NULL, addrs, CLUSTER_STORES_MAX), TC_OK);
+    (void)read_from(&c, 1000, 1001, 1002);
+    world.down = 1000;
+    assert_in_range(read_from(&c, 1002, 1001, 1000), 2, 5);
+    catalog_deinit(&c);
+}
+
 /* A search that always started at the first store would never get past slow ones in time. */
 static void new_catalogs_search_from_different_stores(void **state) {
     static const char *addrs[CLUSTER_STORES_MAX];
@@ -139,6 +157,7 @@ static void new_catalogs_search_from_different_stores(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_leader_is_found_among_all_stores),
+        cmocka_unit_test(a_search_that_meets_the_leader_first_learns_the_members),
         cmocka_unit_test(new_catalogs_search_from_different_stores),
     };
     return cmocka_run_group_tests_name("catalog leader", tests, NULL, NULL);
