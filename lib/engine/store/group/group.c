@@ -73,6 +73,14 @@ static void note_campaign(struct replica *r) {
         r->store->counters.elections++;
 }
 
+/* Return true for a step that changed nothing but timers, such as a heartbeat or a lease check. */
+static bool is_routine_step(const struct replica *r, const struct paxos_event *ev,
+                            const struct paxos_out *out) {
+    return (ev->type == PAXOS_EV_RECEIVE || ev->type == PAXOS_EV_READ) && out->seq == 0 &&
+           out->apply_index <= r->group.committed && out->snapshot_count == 0 &&
+           out->restore_index == 0 && !out->role_changed && !out->base_changed && !out->stuck;
+}
+
 static tc_err step_paxos(struct replica *r, struct paxos_event *ev, struct paxos_out *out) {
     ev->now_ns = store__now_ns(r->store);
     r->store->hooks->before_step(r);
@@ -81,7 +89,10 @@ static tc_err step_paxos(struct replica *r, struct paxos_event *ev, struct paxos
     r->status = paxos_status(r->paxos);
     r->schedule.deadline_ns = out->deadline_ns;
     store__schedule_set(r);
-    store__schedule_touch(r, ev->now_ns);
+    if (is_routine_step(r, ev, out))
+        store__schedule_keep_active(r, ev->now_ns);
+    else
+        store__schedule_touch(r, ev->now_ns);
     if (out->apply_index > r->group.committed)
         r->group.committed = out->apply_index;
     store__members_logged(r, out->appends, out->append_count);

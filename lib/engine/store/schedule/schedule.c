@@ -17,16 +17,19 @@ void store__schedule_deinit(struct store *s) {
     s->schedule.heap = NULL;
 }
 
-void store__schedule_touch(struct replica *r, uint64_t now_ns) {
+void store__schedule_keep_active(struct replica *r, uint64_t now_ns) {
     r->schedule.touched = true;
     r->schedule.active_until_ns = now_ns + (uint64_t)SCHEDULE_ACTIVE_MS * STORE_MS_NS;
     if (tc_list_empty(&r->schedule.active_link))
         tc_list_push_back(&r->store->schedule.active, &r->schedule.active_link);
+}
+
+void store__schedule_touch(struct replica *r, uint64_t now_ns) {
+    store__schedule_keep_active(r, now_ns);
     r->store->schedule.busy = true;
 }
 
 void store__schedule_drop(struct replica *r) {
-
     store__election_leave(r);
     if (r->schedule.heap_at)
         store__schedule_heap_remove(&r->store->schedule, r);

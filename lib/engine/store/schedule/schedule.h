@@ -33,7 +33,9 @@ enum {
 
 void store__schedule_init(struct store *s);
 void store__schedule_deinit(struct store *s);
-/* Mark the replica as active after an event. */
+/* Mark the replica as active after an event that leaves no work for the next tick. */
+void store__schedule_keep_active(struct replica *r, uint64_t now_ns);
+/* Mark the replica as active, and request a tick within SCHEDULE_TICK_MS. */
 void store__schedule_touch(struct replica *r, uint64_t now_ns);
 /* Remove a replica that is being freed from all queues. */
 void store__schedule_drop(struct replica *r);
