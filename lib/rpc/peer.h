@@ -67,8 +67,8 @@ struct rpc_peer_config {
     uint32_t heartbeat_ms; /* 0 means 1000 */
     uint32_t silence_ms;   /* close the stream if nothing is received for this long; 0 means 3000 */
     uint32_t connect_ms;   /* how long queued requests wait for a connection; 0 means 1000 */
-    /* No failover depends on how soon this stream is found dead. The defaults of heartbeat_ms and
-     * silence_ms are then a second longer, which halves the cost of an idle stream. */
+    /* No client request depends on how soon this stream is found dead. The defaults of heartbeat_ms
+     * and silence_ms are then 3 s longer, which cuts the cost of an idle stream to a quarter. */
     bool is_background;
 };
 

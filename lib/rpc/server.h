@@ -8,7 +8,7 @@
  * Limits: streams beyond conns_max and unary calls beyond calls_max are rejected. If a client stops
  * reading and RPC_CONN_OUTBOX_BYTES_MAX bytes are queued for it, further responses are replaced by
  * TC_EUNKNOWN without a payload. At twice that size the connection is closed. A connection that
- * receives nothing for idle_ms is also closed; peers send a heartbeat every second or two.
+ * receives nothing for idle_ms is also closed; peers send a heartbeat at least every 4 s.
  */
 #ifndef TC_RPC_SERVER_H
 #define TC_RPC_SERVER_H
@@ -46,7 +46,7 @@ struct rpc_server_config {
     size_t method_count;
     uint32_t conns_max; /* 0 means 1024 */
     uint32_t calls_max; /* 0 means 256 */
-    uint32_t idle_ms;   /* 0 means 5000 */
+    uint32_t idle_ms;   /* 0 means 7000 */
     uint32_t grace_ms;  /* how long a stop waits for queued responses to be sent; 0 means 1000 */
 };
 

@@ -85,7 +85,8 @@ tc_err shell_peers_open(struct shell *s) {
         .log = s->daemon->log};
     TC_TRY(daemon_peers_open(&config, &s->memds));
     config.entries = &s->options->archiver;
-    config.peer = (struct rpc_peer_config){.bytes_max = SHELL_BULK_BYTES_MAX};
+    config.peer =
+        (struct rpc_peer_config){.bytes_max = SHELL_BULK_BYTES_MAX, .is_background = true};
     return daemon_peers_open(&config, &s->archivers);
 }
 

@@ -16,7 +16,7 @@
 #include <stdint.h>
 
 #define PLAN_LEASE_NS       UINT64_C(5000000000)
-#define PLAN_LEASE_RENEW_NS UINT64_C(1000000000)
+#define PLAN_LEASE_RENEW_NS UINT64_C(1500000000)
 
 struct plan_lease {
     uint64_t version;  /* the last version seen; 0 if there is no record */

@@ -179,7 +179,7 @@ static struct rpc_peer *create_peer(struct rpc *rpc, const struct rpc_peer_confi
     TC_ASSERT(p != NULL);
     p->rpc = rpc;
     p->config = *c;
-    uint32_t extra_ms = c->is_background ? 1000 : 0;
+    uint32_t extra_ms = c->is_background ? 3000 : 0;
     p->config.heartbeat_ms = c->heartbeat_ms ? c->heartbeat_ms : 1000 + extra_ms;
     p->config.silence_ms = c->silence_ms ? c->silence_ms : 3000 + extra_ms;
     p->config.connect_ms = c->connect_ms ? c->connect_ms : 1000;

@@ -149,7 +149,7 @@ static struct rpc_server *create_server(struct rpc *rpc, const struct rpc_server
     s->config = *c;
     s->config.conns_max = c->conns_max ? c->conns_max : 1024;
     s->config.calls_max = c->calls_max ? c->calls_max : 256;
-    s->config.idle_ms = c->idle_ms ? c->idle_ms : 5000;
+    s->config.idle_ms = c->idle_ms ? c->idle_ms : 7000;
     s->config.grace_ms = c->grace_ms ? c->grace_ms : 1000;
     s->config.listen = NULL;
     s->config.methods = NULL;

@@ -13,7 +13,7 @@
 
 enum {
     TICK_MS = 200,
-    IDLE_TICK_MS = 1000,
+    IDLE_TICK_MS = 2000,
     IDLE_AFTER_MS = 10000,  /* without a job */
     RECENT_MS = 5000,       /* age of the records that count as new */
     REGISTRATION_MS = 5000, /* interval between checks of the registration */

@@ -32,7 +32,8 @@ void test_idle_stream_is_closed(void **state) {
     node_stop(s);
 }
 
-/* A background stream sends half of the heartbeats, and waits just as long for each response. */
+/* A background stream sends a quarter of the heartbeats, and waits just as long for each response.
+ */
 void test_background_stream(void **state) {
     (void)state;
     struct node *s = node_start(&server_a), *c = node_start(&client_a);
@@ -43,7 +44,7 @@ void test_background_stream(void **state) {
     pc.is_background = true;
     assert_int_equal(rpc_peer_open(c->rpc, &pc, &background), TC_OK);
     const struct rpc_peer_config *n = &normal->config, *b = &background->config;
-    assert_int_equal(b->heartbeat_ms, 2 * n->heartbeat_ms);
+    assert_int_equal(b->heartbeat_ms, 4 * n->heartbeat_ms);
     assert_int_equal(b->silence_ms - b->heartbeat_ms, n->silence_ms - n->heartbeat_ms);
     node_stop(c);
     node_stop(s);

@@ -190,11 +190,11 @@ void store__addresses_list(struct store *s) {
 enum {
     QUERY_STARTUP_MS = 100, /* after a start, all saved addresses may be stale */
     STARTUP_MS = 10000,
-    QUERY_MS = 1000,
+    QUERY_MS = 2000,
     /* A response lists every store, so queries become rarer as the cluster grows. The limit keeps a
      * new store visible to discovery, which forgets it after 30 s without news. */
-    STORES_PER_INTERVAL = 256,
-    INTERVALS_MAX = 4,
+    STORES_PER_INTERVAL = 512,
+    INTERVALS_MAX = 2,
     SAVE_MS = 1000,
     LOG_EVERY_MS = 10000,
 };

@@ -7,7 +7,7 @@
  *
  * New addresses spread through heartbeats and through a query (engine/addrbook/exchange.h). The
  * query goes to the seeds and to each known store in rotation, frequently after a start and then
- * once per second, or up to four times less often in a large cluster. Even if all stores have
+ * every two seconds, or every four in a large cluster. Even if all stores have
  * moved, they find each other as long as they share one seed.
  *
  * The address book is saved in the file `addresses` (docs/internals/formats/addresses.md).

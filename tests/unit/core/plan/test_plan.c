@@ -261,7 +261,7 @@ static void lease_is_taken_only_after_it_expires(void **state) {
     assert_int_equal(plan_lease_step(&l, 5, false, 11 * s - 1), PLAN_LEASE_WATCH);
     assert_int_equal(plan_lease_step(&l, 5, false, 11 * s), PLAN_LEASE_TAKE);
     assert_int_equal(plan_lease_step(&l, 6, true, 12 * s), PLAN_LEASE_ACT);
-    assert_int_equal(plan_lease_step(&l, 6, true, 13 * s), PLAN_LEASE_RENEW);
+    assert_int_equal(plan_lease_step(&l, 6, true, 12 * s + PLAN_LEASE_RENEW_NS), PLAN_LEASE_RENEW);
 }
 
 /* ---- indexes */
