@@ -1,6 +1,7 @@
 #include "schema/schema.h"
 
 #include "core/key/key.h"
+#include "schema/capture.h"
 
 static bool convert_key_attr(const Tercet__Pb__KeyAttribute *k, struct index_attr *ret) {
     ret->name = tc_slice_str(k->name);
@@ -77,8 +78,21 @@ bool schema_has_index(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__In
            x->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING;
 }
 
+static bool add_captures(struct index_schema *s, const Tercet__Pb__TableDescriptor *d) {
+    for (size_t i = 0; i < d->n_captures; i++) {
+        const Tercet__Pb__Capture *c = d->captures[i];
+        if (!schema_wants_capture(d, c))
+            continue;
+        if (s->capture_count == INDEX_CAPTURES_MAX)
+            return false;
+        s->captures[s->capture_count++] =
+            (struct index_capture){.id = c->id, .old_images = schema_view_has_old(c->view)};
+    }
+    return true;
+}
+
 tc_err schema_of_table(const Tercet__Pb__TableDescriptor *d, struct index_schema *ret_schema) {
-    if (!init_schema_keys(d, INDEX_TABLE, ret_schema))
+    if (!init_schema_keys(d, INDEX_TABLE, ret_schema) || !add_captures(ret_schema, d))
         return TC_EINVAL;
     for (size_t i = 0; i < d->n_indexes; i++)
         if (schema_has_index(d, d->indexes[i]) && !add_index(ret_schema, d->indexes[i]))
@@ -99,7 +113,7 @@ tc_err schema_of_index(const Tercet__Pb__TableDescriptor *d,
 tc_err schema_append_table(const Tercet__Pb__TableDescriptor *d, struct tc_buf *out) {
     struct index_schema s;
     TC_TRY(schema_of_table(d, &s));
-    if (d->schema_version == 0 && s.def_count == 0 && s.ttl.len == 0)
+    if (d->schema_version == 0 && s.def_count == 0 && s.ttl.len == 0 && d->n_captures == 0)
         return TC_OK;
     return index_schema_encode(&s, out);
 }

@@ -24,7 +24,7 @@ TC_MUST_USE tc_err schema_of_index(const Tercet__Pb__TableDescriptor *d,
                                    struct index_schema *ret_schema);
 
 /* Append the encoded schema for the table's groups. Appends nothing if the table has never had an
- * index or a TTL attribute. */
+ * index, a TTL attribute or a capture. */
 TC_MUST_USE tc_err schema_append_table(const Tercet__Pb__TableDescriptor *d, struct tc_buf *out);
 /* Append the encoded schema for the groups of one of the table's global indexes. */
 TC_MUST_USE tc_err schema_append_index(const Tercet__Pb__TableDescriptor *d, struct tc_buf *out);

@@ -33,6 +33,7 @@ LAYERS = {
     "admin": ["catalog", "daemon", "rpc", "engine", "env", "core", "base", "proto"],
     "recovery": ["admin", "restore", "scrub", "schema", "daemon", "rpc", "engine", "objstore", "env", "core", "base",
                  "proto"],
+    "stream": ["schema", "engine", "objstore", "core", "base", "proto"],
     "route": ["daemon", "rpc", "engine", "core", "base", "proto"],
 }
 # Names a pure folder must not mention at all (lib/core).

@@ -1,17 +1,26 @@
 #include "core/entry/entry.h"
 
 #include "base/assert.h"
+#include "core/entry/change.h"
 
 static void append_lenbytes(struct tc_buf *out, struct tc_slice s) {
     tc_buf_append_varint(out, s.len);
     tc_buf_append_slice(out, s);
 }
 
+static uint8_t version_of(const struct entry_write *w) {
+    if (w->period > 0)
+        return ENTRY_VERSION_CHANGES;
+    return w->answer.len ? ENTRY_VERSION_ANSWER : ENTRY_VERSION;
+}
+
 void entry_write_encode(const struct entry_write *w, const struct entry_mutation *mutations,
                         size_t count, struct tc_buf *out) {
     TC_ASSERT(count > 0 && count <= ENTRY_MUTATIONS_MAX);
     TC_ASSERT(TC_IMPLIES(w->has_old, w->old_bytes > 0));
-    tc_buf_append_u8(out, w->answer.len ? ENTRY_VERSION_ANSWER : ENTRY_VERSION);
+    TC_ASSERT(TC_IMPLIES(w->changes.len > 0, w->period > 0));
+    const uint8_t version = version_of(w);
+    tc_buf_append_u8(out, version);
     tc_buf_append_u64(out, w->hlc_ns);
     tc_buf_append(out, w->request_id, sizeof w->request_id);
     tc_buf_append_varint(out, count);
@@ -21,8 +30,12 @@ void entry_write_encode(const struct entry_write *w, const struct entry_mutation
         append_lenbytes(out, mutations[i].key);
         append_lenbytes(out, mutations[i].item);
     }
-    if (w->answer.len)
+    if (version >= ENTRY_VERSION_ANSWER)
         append_lenbytes(out, w->answer);
+    if (version == ENTRY_VERSION_CHANGES) {
+        tc_buf_append_varint(out, w->period);
+        append_lenbytes(out, w->changes);
+    }
     tc_buf_append_varint(out, w->old_bytes);
     if (w->has_old)
         append_lenbytes(out, w->old_item);
@@ -39,12 +52,20 @@ static bool take_mutation(struct tc_reader *r, struct entry_mutation *ret) {
     return ret->key.len > 0 && (ret->item.len == 0) == (ret->op == ENTRY_DELETE);
 }
 
+static bool changes_are_valid(const struct entry_write *w) {
+    if (w->changes.len == 0)
+        return true;
+    struct entry_change_iter it = entry_change_iter(w);
+    struct entry_change change;
+    while (entry_change_next(&it, &change))
+        continue;
+    return tc_reader_at_end(&it.rest);
+}
+
 tc_err entry_write_decode(struct tc_slice body, struct entry_write *ret_write) {
     struct tc_reader r = tc_reader(body);
     struct entry_write w = {0};
     const uint8_t version = tc_reader_u8(&r);
-    if (version != ENTRY_VERSION && version != ENTRY_VERSION_ANSWER)
-        return TC_ECORRUPT;
     w.hlc_ns = tc_reader_u64(&r);
     struct tc_slice id = tc_reader_bytes(&r, sizeof w.request_id);
     w.mutation_count = tc_reader_varint(&r);
@@ -58,15 +79,19 @@ tc_err entry_write_decode(struct tc_slice body, struct entry_write *ret_write) {
             return TC_ECORRUPT;
     }
     w.mutations = tc_slice(from.data, from.len - r.rest.len);
-    if (version == ENTRY_VERSION_ANSWER)
+    if (version >= ENTRY_VERSION_ANSWER)
         w.answer = tc_reader_lenbytes(&r);
-    if (version == ENTRY_VERSION_ANSWER && w.answer.len == 0)
-        return TC_ECORRUPT;
+    if (version == ENTRY_VERSION_CHANGES) {
+        w.period = tc_reader_varint(&r);
+        w.changes = tc_reader_lenbytes(&r);
+    }
     w.old_bytes = tc_reader_varint(&r);
     w.has_old = tc_reader_ok(&r) && r.rest.len > 0;
     if (w.has_old)
         w.old_item = tc_reader_lenbytes(&r);
     if (!tc_reader_at_end(&r) || (w.has_old && (w.old_bytes == 0 || w.old_item.len == 0)))
+        return TC_ECORRUPT;
+    if (version != version_of(&w) || !changes_are_valid(&w))
         return TC_ECORRUPT;
     *ret_write = w;
     return TC_OK;

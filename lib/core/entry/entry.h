@@ -6,12 +6,13 @@
  * items.
  *
  * WRITE
- *   u8 version: 1, or 2 if the entry has extra response data
+ *   u8 version: 1; 2 if the entry has extra response data; 3 if the group has a capture row
  *   u64 hlc_ns | 16 bytes request ID | varint mutation count
  *   per mutation: u8 op (1 put, 2 delete) | lenbytes storage key | lenbytes item (empty for a
  *   delete). The request's own mutation is first, followed by the rows derived from it
  *   (core/index).
- *   version 2 only: lenbytes extra response data (index_write_result_encode)
+ *   from version 2: lenbytes extra response data (index_write_result_encode)
+ *   version 3: varint period | lenbytes change list (change.h)
  *   varint old_bytes: the replaced item's size by DynamoDB's rules; 0 if there was none
  *   optional lenbytes old item, present if the request asked for it
  * SCRUB
@@ -39,6 +40,7 @@
 enum {
     ENTRY_VERSION = 1,
     ENTRY_VERSION_ANSWER = 2, /* a WRITE with extra response data */
+    ENTRY_VERSION_CHANGES = 3,
     /* Enough for a transaction and its derived rows. Up to format level 1, the limit is 100. */
     ENTRY_MUTATIONS_MAX = 1024,
     ENTRY_REQUEST_ID_BYTES = 16,
@@ -64,6 +66,9 @@ struct entry_write {
     uint64_t old_bytes;
     bool has_old; /* old_item is present */
     struct tc_slice old_item;
+    /* The index in the capture row that was in effect before this entry; 0 if there was no row. */
+    uint64_t period;
+    struct tc_slice changes; /* encoded (change.h); empty if period is 0 */
 };
 
 struct entry_iter {

@@ -23,7 +23,7 @@ enum index_kind index_key_kind(struct tc_slice key) {
     if (!index_key_is_auxiliary(key))
         return INDEX_KIND_ITEM;
     const uint8_t kind = key.data[INDEX__HASH_BYTES];
-    return kind <= INDEX_KIND_OUTCOME ? (enum index_kind)kind : INDEX_KIND_OTHER;
+    return kind <= INDEX_KIND_CAPTURE ? (enum index_kind)kind : INDEX_KIND_OTHER;
 }
 
 static bool at_zero(struct tc_slice key) {

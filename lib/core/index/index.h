@@ -8,6 +8,7 @@
  *    schema  u8 layout = 1 | varint version | u8 kind (1 table, 2 global index)
  *            | u8 key attribute count (1, 2) | attr* | lenbytes expiry attribute (empty: none)
  *            | varint expiry tag | u8 index count | index*
+ *            | only with captures: u8 count | (u64 id | u8 old images)*, by ascending id
  *    attr    u8 type (S 1, N 2, B 3) | lenbytes name
  *    index   u8 id | u8 flags (1 global) | u8 projection | varint table id | lenbytes name
  *            | u8 hash count | attr* | u8 range count | attr* | u8 attribute count | lenbytes*
@@ -25,6 +26,7 @@ enum {
     INDEX_GLOBAL_MAX = 20,
     INDEX_DEFS_MAX = INDEX_LOCAL_MAX + INDEX_GLOBAL_MAX,
     INDEX_KEY_ATTRS_MAX = API_INDEX_KEY_ATTRS_MAX, /* hash attributes; the same for range */
+    INDEX_CAPTURES_MAX = 4,
     INDEX_ATTRIBUTES_MAX = 100,
     INDEX_NAME_BYTES_MAX = API_NAME_BYTES_MAX,
     INDEX_SCHEMA_BYTES_MAX = 96 * 1024,
@@ -62,6 +64,12 @@ struct index_def {
     size_t attribute_count;
 };
 
+/* A reader of the group's changes, such as the table's stream (core/stream/capture.h). */
+struct index_capture {
+    uint64_t id; /* not 0 */
+    bool old_images;
+};
+
 struct index_schema {
     uint64_t version; /* a schema replaces one with a lower version */
     enum index_schema_kind kind;
@@ -74,6 +82,8 @@ struct index_schema {
     size_t def_count;
     struct tc_slice attributes[INDEX_ATTRIBUTES_MAX];
     size_t attribute_count; /* the projected attributes of all defs, concatenated */
+    struct index_capture captures[INDEX_CAPTURES_MAX];
+    size_t capture_count;
 };
 
 /* Append the encoded schema.

@@ -7,6 +7,7 @@
  *    0x14 expiry      8 zero bytes | 0x14 | u64be seconds | base key u8 1
  *    0x15 lock        8 zero bytes | 0x15 | base key                 see core/txn
  *    0x16 outcome     8 zero bytes | 0x16 | 16 bytes | base key      see core/txn
+ *    0x17 capture     8 zero bytes | 0x17                            see core/stream
  *
  * Values are never empty, because an empty value in a WRITE entry means a delete. Keys and values
  * are read from disk, so the decoders validate everything. The module does no I/O.
@@ -33,6 +34,7 @@ enum index_kind {
     INDEX_KIND_EXPIRY = 0x14,
     INDEX_KIND_LOCK = 0x15,
     INDEX_KIND_OUTCOME = 0x16,
+    INDEX_KIND_CAPTURE = 0x17,
     INDEX_KIND_OTHER = 0xff, /* an auxiliary row of an unknown kind */
 };
 
@@ -42,8 +44,8 @@ static inline bool index_key_is_auxiliary(struct tc_slice key) {
     return key.len > 8 && key.data[8] >= 0x10;
 }
 /* Return the key that decides which child group gets this row in a split. That is the key of the
- * item to which the row belongs. An empty result (backfill rows) means that every child gets the
- * row. */
+ * item to which the row belongs. An empty result (backfill and capture rows) means that every child
+ * gets the row. */
 struct tc_slice index_key_owner(struct tc_slice key);
 /* Return a key that sorts after all rows stored under hash zero, whose keys start with 8 zero
  * bytes. Only for those rows does index_key_owner differ from the row's own key. */

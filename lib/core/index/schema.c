@@ -68,11 +68,20 @@ static bool defs_ok(const struct index_schema *s) {
            s->def_count - locals <= INDEX_GLOBAL_MAX;
 }
 
+static bool captures_ok(const struct index_schema *s) {
+    if (s->capture_count > (s->kind == INDEX_TABLE ? INDEX_CAPTURES_MAX : 0))
+        return false;
+    for (size_t i = 0; i < s->capture_count; i++)
+        if (s->captures[i].id <= (i > 0 ? s->captures[i - 1].id : 0))
+            return false;
+    return true;
+}
+
 static bool schema_ok(const struct index_schema *s) {
     return s->version > 0 && (s->kind == INDEX_TABLE || s->kind == INDEX_GLOBAL) &&
            attr_ok(&s->hash) && (!s->has_range || attr_ok(&s->range)) &&
            s->ttl.len <= INDEX_NAME_BYTES_MAX && s->def_count <= INDEX_DEFS_MAX &&
-           s->attribute_count <= INDEX_ATTRIBUTES_MAX && defs_ok(s);
+           s->attribute_count <= INDEX_ATTRIBUTES_MAX && defs_ok(s) && captures_ok(s);
 }
 
 /* ---- encoding */
@@ -121,6 +130,12 @@ tc_err index_schema_encode(const struct index_schema *s, struct tc_buf *out) {
     tc_buf_append_u8(out, (uint8_t)s->def_count);
     for (size_t i = 0; i < s->def_count; i++)
         put_def(out, s, &s->defs[i]);
+    if (s->capture_count > 0)
+        tc_buf_append_u8(out, (uint8_t)s->capture_count);
+    for (size_t i = 0; i < s->capture_count; i++) {
+        tc_buf_append_u64(out, s->captures[i].id);
+        tc_buf_append_u8(out, s->captures[i].old_images);
+    }
     return TC_OK;
 }
 
@@ -176,6 +191,20 @@ static bool take_head(struct tc_reader *r, struct index_schema *s) {
     return tc_reader_ok(r);
 }
 
+static bool take_captures(struct tc_reader *r, struct index_schema *s) {
+    s->capture_count = tc_reader_u8(r);
+    if (s->capture_count == 0 || s->capture_count > INDEX_CAPTURES_MAX)
+        return false;
+    for (size_t i = 0; i < s->capture_count; i++) {
+        s->captures[i].id = tc_reader_u64(r);
+        const uint8_t old_images = tc_reader_u8(r);
+        if (old_images > 1)
+            return false;
+        s->captures[i].old_images = old_images;
+    }
+    return true;
+}
+
 tc_err index_schema_decode(struct tc_slice bytes, struct index_schema *ret_schema) {
     struct tc_reader r = tc_reader(bytes);
     struct index_schema *s = ret_schema;
@@ -188,6 +217,8 @@ tc_err index_schema_decode(struct tc_slice bytes, struct index_schema *ret_schem
     for (; s->def_count < count; s->def_count++)
         if (!take_def(&r, s, &s->defs[s->def_count]))
             return TC_ECORRUPT;
+    if (r.rest.len > 0 && !take_captures(&r, s))
+        return TC_ECORRUPT;
     return tc_reader_at_end(&r) && schema_ok(s) ? TC_OK : TC_ECORRUPT;
 }
 

@@ -30,6 +30,9 @@
  *   "worker"     "archive"    holder of the global job lease that older scrubbers use
  *   "service"    "backup"     name of the first tercet-backup; scrubbers leave the jobs to it
  *   "scrubber"   node name    empty; the scrubber keeps incrementing v (from format level 3)
+ *   "stream"     hash/id      StreamRecord (stream.proto)
+ *   "shard"      hash/id/n    JournalRecord (stream.proto)
+ *   "trigger"    name         an operator's definition of a trigger (trigger.proto)
  *
  * Every write is conditional on the version that the writer read, so concurrent writers cannot
  * overwrite each other's changes. The functions are pure, except that they allocate buffers.
@@ -74,6 +77,9 @@ enum {
 #define SYSTEM_KIND_WORKER    "worker"
 #define SYSTEM_KIND_SERVICE   "service"
 #define SYSTEM_KIND_SCRUBBER  "scrubber"
+#define SYSTEM_KIND_STREAM    "stream"
+#define SYSTEM_KIND_SHARD     "shard"
+#define SYSTEM_KIND_TRIGGER   "trigger"
 
 struct system_record {
     struct tc_slice kind;

@@ -1,0 +1,18 @@
+/* Queries on the captures in a table record (docs/internals/protocols/streams.md). */
+#ifndef TC_SCHEMA_CAPTURE_H
+#define TC_SCHEMA_CAPTURE_H
+
+#include "proto/table.pb-c.h"
+
+#include <stdbool.h>
+
+/* Return true if the table's groups must record changes for this capture. */
+bool schema_wants_capture(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__Capture *c);
+/* Return true if the capture is ENABLING or DISABLING. */
+bool schema_capture_is_changing(const Tercet__Pb__Capture *c);
+/* Return the capture with this id, or NULL. */
+Tercet__Pb__Capture *schema_find_capture(const Tercet__Pb__TableDescriptor *d, uint64_t id);
+bool schema_view_has_old(Tercet__Pb__CaptureView view);
+bool schema_view_has_new(Tercet__Pb__CaptureView view);
+
+#endif
