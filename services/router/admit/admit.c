@@ -120,7 +120,7 @@ tc_err admit_new(const struct admit_config *config, struct admit **ret_admit) {
                                         .run = admit__refresh_shares,
                                         .user = a};
     const struct daemon_peers_config gac = {
-        .rpc = config->rpc, .entries = config->gac, .peer.is_background = true, .log = config->log};
+        .rpc = config->rpc, .entries = config->gac, .log = config->log};
     tc_err err = daemon_peers_open(&gac, &a->gac_peers);
     if (err == TC_OK)
         err = daemon_worker_start(&work, &a->worker);
