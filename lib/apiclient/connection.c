@@ -60,11 +60,20 @@ static struct tc_slice host_of(const char *endpoint) {
     return tc_slice(host, strcspn(host, "/"));
 }
 
+static const char *service_of(const char *operation) {
+    static const char *const streams[] = {"ListStreams", "DescribeStream", "GetShardIterator",
+                                          "GetRecords"};
+    for (size_t i = 0; i < sizeof streams / sizeof streams[0]; i++)
+        if (strcmp(operation, streams[i]) == 0)
+            return "DynamoDBStreams_20120810";
+    return "DynamoDB_20120810";
+}
+
 tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *signer,
                                  const char *operation, struct tc_slice body, uint64_t now_s) {
     const struct client_target *t = &c->target;
     char target[96];
-    (void)snprintf(target, sizeof target, "DynamoDB_20120810.%s", operation);
+    (void)snprintf(target, sizeof target, "%s.%s", service_of(operation), operation);
     const struct sigv4_header headers[] = {
         {TC_SLICE_LIT("host"), host_of(t->endpoint)},
         {TC_SLICE_LIT("content-type"), TC_SLICE_LIT(CONTENT_TYPE)},

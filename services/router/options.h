@@ -25,6 +25,9 @@
     X(ADDRS, gac, "", 0, 16, "[dns+]host:port,...",                                                \
       "addresses of the global admission control (gac) nodes; dns+NAME means every address of "    \
       "NAME")                                                                                      \
+    X(ADDRS, streams, "", 0, 16, "[dns+]host:port,...",                                            \
+      "addresses of the tercet-streams nodes, which streams and Kinesis destinations require; "    \
+      "dns+NAME means every address of NAME")                                                      \
     X(STRING, region, "us-east-1", 1, 64, "name",                                                  \
       "region name shown by GET /; signatures for any region are accepted")                        \
     X(U64, table_units_max, "40000", 1, 1000000000, "units",                                       \
