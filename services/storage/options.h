@@ -45,6 +45,9 @@
     X(U64, segment_bytes, "4M", 65536, 16777216, "bytes",                                          \
       "size at which committed log entries are sent to the archiver, even before "                 \
       "--segment-age-ms has passed")                                                               \
+    X(DURATION, shard_age_ms, "4h", 1000, 86400000, "ms",                                          \
+      "maximum time for which a shard of a stream stays open; the partition's leader ends the "    \
+      "shard after 7/8 to 31/32 of it")                                                            \
     X(DURATION, lease_ms, "1s", 50, 60000, "ms",                                                   \
       "duration of a leader lease; the heartbeat interval and the failure detection timeout are "  \
       "fixed ratios of it")                                                                        \

@@ -5,6 +5,7 @@
  */
 #include "base/assert.h"
 #include "engine/addrbook/exchange.h"
+#include "engine/store/store_stream.h"
 #include "proto/bytes.h"
 #include "shell.h"
 
@@ -214,6 +215,12 @@ METHOD(get_partition, GetPartitionRequest) {
     return store_get_partition(s->store, req->group_id, &a->out);
 }
 
+METHOD(read_log, ReadLogRequest) {
+    a->later = true;
+    store_read_log(s->store, a->token, req);
+    return TC_OK;
+}
+
 METHOD(addresses, AddressBook) {
     store_addresses(s->store, req, &a->out);
     return TC_OK;
@@ -247,6 +254,7 @@ static const struct shell_method methods[] = {
     ROW("ReplicaAlive", replica_alive_request, replica_alive),
     ROW("Recover", recover_request, recover),
     ROW("GetPartition", get_partition_request, get_partition),
+    ROW("ReadLog", read_log_request, read_log),
     {ADDRBOOK_METHOD, &tercet__pb__address_book__descriptor, addresses},
 };
 

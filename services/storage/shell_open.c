@@ -70,6 +70,7 @@ static struct store_options store_options_of(struct shell *s) {
     to.checkpoint_ms = o->checkpoint_interval_ms;
     to.segment_age_ms = o->segment_age_ms;
     to.segment_offer_bytes = o->segment_bytes;
+    to.shard_age_ms = o->shard_age_ms;
     to.bundle_age_ms = o->bundle_age_ms;
     to.archive_required = o->archiver.count > 0;
     to.lease_ms = o->lease_ms;

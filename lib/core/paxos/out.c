@@ -215,7 +215,7 @@ static uint64_t next_deadline_ns(const struct paxos *p) {
         at = p->asking || p->resigning ? min_u64(p->beat_at_ns, p->resign_at_ns) : p->beat_at_ns;
     if (p->log.faulty_count > 0 && p->role != PAXOS_EXCLUDED)
         at = min_u64(at, p->fetch_at_ns);
-    return at;
+    return p->notice_at_ns ? min_u64(at, p->notice_at_ns) : at;
 }
 
 void paxos__out_end(struct paxos *p) {

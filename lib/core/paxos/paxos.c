@@ -210,6 +210,7 @@ tc_err paxos_step(struct paxos *p, const struct paxos_event *ev, struct paxos_ou
         paxos__advance_quiet(p);
     if (p->role == PAXOS_FOLLOWER && paxos__excluded(p) && !TC_MUTANT("removed-replica-not-told"))
         paxos__become_excluded(p);
+    paxos__advance_notices(p);
     paxos__out_end(p);
     advance_log_replica_applied(p, out->apply_index);
     TC_ASSERT(p->promised >= old_promised && p->commit >= old_commit);

@@ -230,7 +230,9 @@ void paxos__replicate(struct paxos *p);
 /* Send a heartbeat to every peer, except where node-level heartbeats (core/support) replace it. */
 void paxos__send_heartbeats(struct paxos *p);
 /* Send an ACCEPT without entries. The response echoes its send time. */
-void paxos__send_heartbeat(struct paxos *p, const struct peer *f);
+void paxos__send_heartbeat(struct paxos *p, struct peer *f);
+/* Send the commit notices that are due, and schedule the next (commit_notice.h). */
+void paxos__advance_notices(struct paxos *p);
 /* Ask the driver to send f a snapshot, at most once per lease period. */
 void paxos__need_snapshot(struct paxos *p, struct peer *f);
 tc_err paxos__recv_accepted(struct paxos *p, const struct paxos_msg *m);

@@ -45,9 +45,11 @@ struct peer {
     uint64_t snapshot_ns; /* when a snapshot was last requested */
     uint64_t rewound_ns;  /* when a mismatch last lowered `next` */
     uint64_t matched_ns;  /* when `match` last advanced */
-    uint32_t slot;        /* its node's slot in core/support; 0 if none */
-    bool asked_quiet;     /* it was asked to become quiet, and may have done so */
-    bool quiet; /* it is quiet: its node's acks count while fort_boot and fort_epoch match */
+    uint64_t sent_commit; /* the indexes in the latest ACCEPT (commit_notice.h) */
+    uint64_t sent_archived;
+    uint32_t slot;    /* its node's slot in core/support; 0 if none */
+    bool asked_quiet; /* it was asked to become quiet, and may have done so */
+    bool quiet;       /* it is quiet: its node's acks count while fort_boot and fort_epoch match */
     uint64_t fort_boot;
     uint64_t fort_epoch;
     uint64_t woken_number; /* latest wake-up count reported by its node's heartbeats */
@@ -188,6 +190,8 @@ struct paxos {
     uint64_t quiet_number;    /* wake-up count; never decreases while the process runs */
     uint64_t active_ns;       /* time of the last proposal */
     uint64_t reported_archived; /* the archived index last sent to the followers */
+    bool sends_notices;         /* see commit_notice.h */
+    uint64_t notice_at_ns;      /* 0: no notice is needed */
 
     /* Output of the current step. */
     struct paxos_out *out;

@@ -5,7 +5,7 @@
  * the lease from the match indexes and echo times recorded here. */
 #include "core/paxos/paxos_private.h"
 
-static void send_accept(struct paxos *p, const struct peer *f, uint64_t prev, size_t count) {
+static void send_accept(struct paxos *p, struct peer *f, uint64_t prev, size_t count) {
     TC_ASSERT(p->role == PAXOS_LEADER);
     struct paxos_msg m = {.type = PAXOS_ACCEPT,
                           .to = f->replica_id,
@@ -17,6 +17,8 @@ static void send_accept(struct paxos *p, const struct peer *f, uint64_t prev, si
                           .echo_ns = p->now_ns,
                           .entries = paxos__copy_entries(p, prev + 1, count),
                           .entry_count = count};
+    f->sent_commit = p->commit;
+    f->sent_archived = p->archived;
     paxos__send(p, &m, AFTER_NOTHING);
 }
 
@@ -58,7 +60,7 @@ static size_t send_pending_entries(struct paxos *p, struct peer *f) {
     return sent;
 }
 
-void paxos__send_heartbeat(struct paxos *p, const struct peer *f) {
+void paxos__send_heartbeat(struct paxos *p, struct peer *f) {
     uint64_t prev = f->mode == PEER_REPLICATE ? f->match : p->log.base.index;
     send_accept(p, f, prev < p->log.base.index ? p->log.base.index : prev, 0);
 }

@@ -220,7 +220,7 @@ tc_err reference_copy(struct reference *from, const char *path, struct reference
     const struct reference_opts opts = options_like(from, from->group_id);
     struct reference *r = NULL;
     TC_TRY(reference_new(from->rows->fs, path, &opts, &r));
-    tc_err err = reference__copy_rows(r, from, /* backfills= */ true);
+    tc_err err = reference__copy_rows(r, from, /* group_rows= */ true);
     if (err != TC_OK) {
         reference_free(r);
         return err;

@@ -44,7 +44,7 @@ TC_MUST_USE tc_err reference_copy(struct reference *from, const char *path,
                                   struct reference **ret_ref);
 /* Create a reference for another group. The new reference starts at index 0 and stores its rows
  * in the same set as `other`. This works because the groups of a table have disjoint keys. The
- * exception is backfill progress rows, which are meaningless in a shared set.
+ * exceptions are backfill progress rows and the capture row, which are meaningless in a shared set.
  *
  * Reads and totals cover all groups in the set. When a snapshot is loaded, however,
  * its sums are checked against only that snapshot's items.

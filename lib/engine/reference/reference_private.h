@@ -42,9 +42,9 @@ struct reference {
 TC_MUST_USE tc_err reference__put(struct reference *r, struct tc_slice key, struct tc_slice value,
                                   const struct btree_item_hash *hash);
 TC_MUST_USE tc_err reference__delete(struct reference *r, struct tc_slice key);
-/* Copy all rows of `from` into `to`. Backfill progress rows are copied only if `backfills` is set,
- * because the progress of one group does not apply to a merged group. */
+/* Copy all rows of `from` into `to`. Backfill and capture rows are copied only if `group_rows` is
+ * set, because those of one group do not apply to a merged group. */
 TC_MUST_USE tc_err reference__copy_rows(struct reference *to, struct reference *from,
-                                        bool backfills);
+                                        bool group_rows);
 
 #endif

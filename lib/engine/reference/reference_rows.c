@@ -77,17 +77,17 @@ static tc_err walk_all(struct reference *r, row_visit *visit, void *user) {
 
 struct row_copy {
     struct rowset *to;
-    bool backfills;
+    bool group_rows;
 };
 
 static tc_err copy_row(void *user, const struct rowset_row *row) {
     const struct row_copy *c = user;
-    bool copies = c->backfills || index_key_kind(row->key) != INDEX_KIND_BACKFILL;
+    bool copies = c->group_rows || index_key_owner(row->key).len > 0;
     return copies ? rowset_put(c->to, row) : TC_OK;
 }
 
-tc_err reference__copy_rows(struct reference *to, struct reference *from, bool backfills) {
-    struct row_copy c = {.to = to->rows->set, .backfills = backfills};
+tc_err reference__copy_rows(struct reference *to, struct reference *from, bool group_rows) {
+    struct row_copy c = {.to = to->rows->set, .group_rows = group_rows};
     TC_ASSERT(to->rows != from->rows);
     TC_TRY(walk_all(from, copy_row, &c));
     return rowset_flush(c.to);

@@ -29,6 +29,7 @@
 #include "engine/store/serve/state.h"
 #include "engine/store/snapshot/state.h"
 #include "engine/store/store.h"
+#include "engine/store/stream/state.h"
 #include "engine/store/txn/state.h"
 #include "engine/wal/wal.h"
 #include "env/clock.h"
@@ -132,6 +133,7 @@ struct store {
     struct store_txn_queries txn;
     struct store_index index;
     struct store_serve serve;
+    struct store_log_pages log_pages;
     struct store_report report;
     struct store_lifecycle lifecycle;
     struct store_controls control;

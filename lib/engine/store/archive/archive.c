@@ -130,6 +130,15 @@ uint64_t store_archive_lag_ns(const struct store *s) {
     return oldest_ns < now_ns ? now_ns - oldest_ns : 0;
 }
 
+void store__archive_hurry(struct replica *r, uint64_t index) {
+    if (index <= r->archive.urgent_index)
+        return;
+    r->archive.urgent_index = index;
+    if (r->archive.end_known) /* otherwise the pause is a backoff */
+        r->archive.next_ns = 0;
+    store__schedule_touch(r, store__now_ns(r->store));
+}
+
 void store__archive_schedule(struct replica *r, uint64_t now_ns) {
     update_archive_lag(r, now_ns);
     if (!r->archive.offered && now_ns >= r->archive.next_ns && tc_list_empty(&r->archive.link))

@@ -16,6 +16,8 @@ void store__archive_schedule(struct replica *r, uint64_t now_ns);
 /* Return true if this leader has committed writes that are not archived yet, or cannot rule that
  * out because a leadership change is in progress. */
 bool store__archive_waits(const struct replica *r);
+/* Archive the log up to `index` without waiting for more entries. */
+void store__archive_hurry(struct replica *r, uint64_t index);
 /* Fill in the fields that identify this cluster's archive: the cluster id, and the index and chain
  * hash of an archived entry in the system group's log. */
 void store__archive_identify(const struct store *s, Tercet__Pb__NodeInfoReply *reply);

@@ -217,6 +217,10 @@ static bool pipeline_full(const struct replica *r) {
                PAXOS_LOG_COUNT_MAX - PAXOS_PROPOSALS_MAX;
 }
 
+uint64_t store__group_next_index(const struct replica *r) {
+    return r->status.last.index + 1 + (r->group.proposals ? r->group.proposals->count : 0);
+}
+
 tc_err store__group_propose(struct replica *r, enum paxos_entry_type type, struct tc_blob *body,
                             uint64_t *ret_index) {
     if (!store__group_leads(r))
@@ -228,8 +232,9 @@ tc_err store__group_propose(struct replica *r, enum paxos_entry_type type, struc
     if (r->group.blocked || pipeline_full(r) || !store__hybrid_time_allows(r, (uint16_t)type))
         return TC_EBUSY;
     if (r->group.proposals && r->group.proposals->count == PAXOS_PROPOSALS_MAX) {
+        const uint64_t index = store__group_next_index(r); /* the body was evaluated for it */
         store__group_flush(r);
-        if (!store__group_leads(r) || r->group.blocked)
+        if (!store__group_leads(r) || r->group.blocked || store__group_next_index(r) != index)
             return TC_EBUSY;
     }
     if (r->group.proposals == NULL)
@@ -238,7 +243,7 @@ tc_err store__group_propose(struct replica *r, enum paxos_entry_type type, struc
     TC_ASSERT(q != NULL);
     if (q->count == 0)
         tc_list_push_back(&r->store->group.flush_waiting, &r->group.flush_link);
-    *ret_index = r->status.last.index + 1 + q->count;
+    *ret_index = store__group_next_index(r);
     q->items[q->count++] = (struct paxos_proposal){
         .type = type, .body = tc_blob_ref(body), .body_crc = tc_crc32c(0, body->data, body->len)};
     q->bytes += WAL_HEADER_BYTES + body->len;

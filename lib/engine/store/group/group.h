@@ -29,6 +29,8 @@ bool store__group_leads(const struct replica *r);
 /* Like store__group_leads, but also check against the clock that the leader's lease is valid.
  *   Errors   TC_ENOTLEADER, TC_EUNAVAILABLE (no lease) */
 TC_MUST_USE tc_err store__group_may_read(struct replica *r);
+/* Return the index that store__group_propose would assign now. */
+uint64_t store__group_next_index(const struct replica *r);
 /* Queue an entry for proposal and assign its log index. Takes a reference on `body`.
  *   Errors   TC_ENOTLEADER
  *            TC_EBUSY   the pipeline is full, the overlay of pending writes is invalid, or the

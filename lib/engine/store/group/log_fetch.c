@@ -163,7 +163,8 @@ void store__log_fetch_release(struct replica *r, enum store_fetch_user user, uin
 
 struct store_job *store__log_fetch_take(struct store *s) {
     struct store_fetches *all = &s->group.fetches;
-    if (tc_list_empty(&all->queued) || all->running_count == STORE_LOG_READERS)
+    if (tc_list_empty(&all->queued) ||
+        all->running_count == STORE_LOG_READERS - STORE_STREAM_READERS)
         return NULL;
     struct store_fetch *f = TC_CONTAINER(tc_list_pop_front(&all->queued), struct store_fetch, link);
     f->state = FETCH_RUNNING;

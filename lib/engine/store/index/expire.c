@@ -1,5 +1,6 @@
 #include "engine/store/index/expire.h"
 
+#include "base/mutant.h"
 #include "core/index/index_aux.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/group/group.h"
@@ -34,7 +35,14 @@ static tc_err delete_item(struct replica *r, struct store_derivation *d, struct 
     TC_TRY(err);
     m[0] = (struct entry_mutation){.op = ENTRY_DELETE, .key = key};
     memcpy(&m[1], d->derived.mutations, d->derived.count * sizeof m[0]);
-    TC_TRY(propose_deletes(r, m, 1 + d->derived.count, hlc_ns));
+    const struct store_change_list changes = store__capture_begin(r);
+    const struct entry_change change = {
+        .cause = TC_MUTANT("stream-ttl-without-cause") ? ENTRY_BY_CLIENT : ENTRY_BY_TTL,
+        .old_image = item,
+        .mutation = m[0]};
+    uint64_t index = 0;
+    store__capture_change(&changes, change);
+    TC_TRY(store__leader_write_changes(r, m, 1 + d->derived.count, &changes, hlc_ns, &index));
     r->store->counters.expired++;
     return TC_OK;
 }
@@ -62,6 +70,7 @@ static tc_err expire_item(struct replica *r, struct tc_slice row_key, struct tc_
     tc_arena_reset(&r->store->scratch);
     if (store__txn_is_locked(r, key))
         return TC_OK; /* a later batch retries */
+    TC_TRY(store__capture_load(r));
     TC_TRY(store__derive_read(r, key, &d));
     TC_TRY(store__read_latest(r, key, &item, &pending));
     bool due = index_expiry_of(r->data.schema, item, &at_s) && at_s == seconds;

@@ -14,6 +14,7 @@
 #include "engine/store/replica/wait.h"
 #include "engine/store/report/digest.h"
 #include "engine/store/request/admit.h"
+#include "engine/store/request/capture.h"
 #include "engine/store/request/insights.h"
 #include "engine/store/request/load.h"
 #include "engine/store/request/overload.h"
@@ -61,6 +62,7 @@ void store__replica_free(struct replica *r) {
     store__snapshot_free(r);
     store__heal_free(r);
     store__outbox_free(r);
+    store__capture_forget(r);
     store__load_free(r);
     store__overload_free(r);
     store__insights_free(r);

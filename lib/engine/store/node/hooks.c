@@ -14,6 +14,7 @@
 #include "engine/store/replica/view.h"
 #include "engine/store/report/changes.h"
 #include "engine/store/report/digest.h"
+#include "engine/store/request/capture.h"
 #include "engine/store/reshape/presplit.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/rollback/rollback.h"
@@ -21,11 +22,13 @@
 #include "engine/store/scrub/scrub.h"
 #include "engine/store/serve/complete.h"
 #include "engine/store/snapshot/snapshot.h"
+#include "engine/store/stream/period.h"
 #include "engine/store/txn/txn.h"
 
 static void on_tree_invalidated(struct replica *r) {
     store__presplit_drop(r);
     store__views_lose(r);
+    store__capture_forget(r);
 }
 
 /* A task that is not continued here runs in the replica's next tick. */
@@ -33,6 +36,8 @@ static void on_task_ready(struct replica *r, enum store_task task) {
     store__schedule_touch(r, store__now_ns(r->store));
     if (task == STORE_TASK_APPLY)
         store__group_continue(r);
+    else if (task == STORE_TASK_CAPTURE)
+        store__period_tick(r);
     else if (task == STORE_TASK_TABLES)
         store__tables_push(r, 0);
     else if (task == STORE_TASK_OUTBOX_SEND || task == STORE_TASK_BACKFILL)
@@ -70,8 +75,10 @@ static void on_term_changing(struct replica *r) {
 }
 
 static void on_mutation_applied(struct replica *r, const struct entry_mutation *m) {
-    if (store__aux_concerns(r, m->key))
+    if (store__aux_concerns(r, m->key)) {
         store__expire_applied(r, m);
+        store__period_applied(r, m);
+    }
     if (r->reshape.presplit)
         store__presplit_applied(r, m);
 }

@@ -54,6 +54,7 @@ struct store_options store_options_default(void) {
         .suspect_dir = "",
         .dead_ms = 2500,
         .learner_orphan_ms = 10000,
+        .shard_age_ms = UINT64_C(4) * 3600 * 1000,
         .tombstone_ms = 15 * 60 * 1000,
         .outbox_rows_max = 100000,
         .index_wait_ms = 100,
@@ -211,6 +212,7 @@ void store_close(struct store *s) {
     store__effects_deinit(s);
     store__links_free(s);
     tc_buf_deinit(&s->serve.body);
+    tc_buf_deinit(&s->request.changes);
     store__calls_deinit(s);
     store__txn_queries_deinit(s);
     store__deliveries_deinit(s);

@@ -6,6 +6,7 @@
 #include "engine/store/replica/reading.h"
 #include "engine/store/request/park.h"
 #include "engine/store/runtime/runtime.h"
+#include "engine/store/stream/log_page.h"
 
 #include <stdlib.h>
 
@@ -26,10 +27,12 @@ void store__readers_init(struct store *s) {
     tc_list_init(&s->request.turns);
     tc_list_init(&s->group.fetches.queued);
     tc_list_init(&s->group.fetches.ended);
+    tc_list_init(&s->log_pages.queued);
 }
 
 void store__readers_deinit(struct store *s) {
     store__log_fetches_deinit(s);
+    store__log_pages_deinit(s);
     free(s->reading.spare);
     free(s->request.spare);
 }
@@ -47,8 +50,10 @@ static void end_read(struct store *s, struct store_job *j) {
 
 struct store_job *store_read_take(struct store *s) {
     struct btree_read *read = btree_read_take(s->trees);
-    if (read == NULL)
-        return store__log_fetch_take(s);
+    if (read == NULL) {
+        struct store_job *fetch = store__log_fetch_take(s);
+        return fetch ? fetch : store__log_page_take(s);
+    }
     struct read_job *r = malloc(sizeof *r);
     TC_ASSERT(r != NULL);
     *r = (struct read_job){.job = {.run = run_read, .done = end_read}, .read = read};

@@ -18,6 +18,7 @@
 #include "engine/store/schedule/schedule.h"
 #include "engine/store/snapshot/checkpoint.h"
 #include "engine/store/snapshot/snapshot.h"
+#include "engine/store/stream/period.h"
 #include "engine/store/txn/txn.h"
 #include "engine/wal/fetch.h"
 
@@ -83,6 +84,7 @@ void store__upkeep_replica(struct replica *r, uint64_t now_ns) {
     store__log_trimmed(r);
     trim_log(r);
     store__heal_tick(r, now_ns);
+    store__period_tick(r);
     store__expire_tick(r, now_ns);
     store__outbox_upkeep(r);
     store__txn_tick(r, now_ns);

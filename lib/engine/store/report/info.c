@@ -16,6 +16,7 @@
 #include "engine/store/request/load.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/schedule/schedule.h"
+#include "engine/store/stream/period.h"
 #include "engine/store/txn/txn.h"
 #include "engine/system/system.h"
 #include "env/fs.h"
@@ -105,6 +106,7 @@ static void fill_state(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
                  : r->status.role == PAXOS_CANDIDATE ? TERCET__PB__REPLICA_ROLE__REPLICA_CANDIDATE
                                                      : TERCET__PB__REPLICA_ROLE__REPLICA_FOLLOWER;
     info->archive_waits = store__archive_waits(r);
+    info->capturing = store__period_may_be_open(r);
     info->last = r->status.last.index;
     info->commit = r->status.commit;
     info->applied = r->data.applied.index;

@@ -2,6 +2,7 @@
 #ifndef TC_ENGINE_STORE_REQUEST_STATE_H
 #define TC_ENGINE_STORE_REQUEST_STATE_H
 
+#include "base/buf.h"
 #include "base/list.h"
 #include "core/bucket/bucket.h"
 #include "core/fair/fair.h"
@@ -27,7 +28,15 @@ struct replica_demand {
     uint64_t warm_ns;    /* when that average was last at or above STORE_LOAD_COLD */
 };
 
+/* See capture.h. */
+struct replica_capture {
+    bool loaded;
+    struct capture_row *row; /* as of the applied index; NULL: none, or not loaded */
+    uint64_t proposed_index; /* of this replica's latest proposal to change the row */
+};
+
 struct replica_request {
+    struct replica_capture capture;
     struct bucket reads; /* the partition's limits; enforced only if the flags below are set */
     struct bucket writes;
     bool limits_reads;
@@ -59,6 +68,7 @@ struct store_request {
     uint64_t last_client_ns; /* time of the latest client request */
     size_t insight_rings;    /* allocated sample rings; see insights.h */
     uint64_t insight_sweep_ns;
+    struct tc_buf changes; /* of the entry that is being built; see capture.h */
 
     /* See park.h. */
     struct store_parked *running; /* the request whose handler is running, or NULL */

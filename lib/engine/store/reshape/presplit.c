@@ -74,7 +74,7 @@ static void abandon_presplit(struct store_presplit *a, const char *why) {
 
 /* ---- mirroring changes */
 
-/* Rows with hash zero follow their item. Backfill progress rows go to both halves. */
+/* Rows with hash zero follow their item. Backfill and capture rows go to both halves. */
 static bool belongs_to_half(const struct store_presplit *a, size_t side, struct tc_slice key) {
     if (store__split_loses(key))
         return false;

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "core/index/index_aux.h"
 #include "core/key/key.h"
+#include "core/stream/capture.h"
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
@@ -63,19 +64,23 @@ static struct split_source *lowest_source(struct split_rows *b) {
     return found;
 }
 
-/* Copy a backfill progress row. Both children of a split inherit the parent's progress. A merged
- * group gets only the progress that both parents have made. */
-static tc_err load_backfill(struct split_rows *b, struct split_source *from) {
+/* Copy a row of the group as a whole. Both children of a split inherit it. A merged group gets the
+ * captures of either parent, but only the backfill progress that both have made. */
+static tc_err load_group_row(struct split_rows *b, struct split_source *from) {
     struct split_source *right = &b->sources[1];
     bool both =
         b->source_count == 2 && from == &b->sources[0] && tc_slice_eq(from->key, right->key);
     tc_err err = TC_OK;
-    if (b->source_count == 1)
+    const bool captures = tc_slice_eq(from->key, capture_row_key());
+    if (b->source_count == 1 || (captures && !both))
         return add_row(b, from->key, from->value);
     if (!both)
         return TC_OK; /* one parent has not started the backfill */
     tc_buf_clear(&b->united);
-    index_backfill_merge(from->value, right->value, &b->united);
+    if (captures)
+        capture_row_merge(from->value, right->value, &b->united);
+    else
+        index_backfill_merge(from->value, right->value, &b->united);
     if (b->united.len > 0)
         err = add_row(b, from->key, tc_buf_slice(&b->united));
     return err == TC_OK ? advance_source(right) : err;
@@ -85,7 +90,7 @@ static tc_err load_hash_zero_row(struct split_rows *b, struct split_source *from
     struct tc_slice home = index_key_owner(from->key);
     tc_err err = TC_OK;
     if (home.len == 0)
-        err = load_backfill(b, from);
+        err = load_group_row(b, from);
     else if (store__split_loses(from->key))
         return advance_source(from);
     else if (key_in_range(home, tc_buf_slice(&b->start), tc_buf_slice(&b->end)) ||

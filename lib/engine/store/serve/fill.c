@@ -76,6 +76,7 @@ static tc_err admit_fill(struct replica *r, const Tercet__Pb__FillRequest *req) 
 static tc_err add_items(struct txn_entry *e, const Tercet__Pb__FillRequest *req) {
     struct tc_buf message = {0};
     tc_err err = TC_OK;
+    e->omits_changes = true;
     e->allow_violations = !TC_MUTANT("restore-drops-violating-items");
     for (size_t i = 0; i < req->n_keys && err == TC_OK; i++) {
         err = store__txn_entry_item(

@@ -1,5 +1,6 @@
 /* Requests for one item. Reads are served immediately, and writes enter the leader's pipeline. */
 #include "core/item/item.h"
+#include "base/mutant.h"
 #include "core/expr/expr.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
@@ -11,6 +12,7 @@
 #include "engine/store/replica/read.h"
 #include "engine/store/replica/wait.h"
 #include "engine/store/request/admit.h"
+#include "engine/store/request/capture.h"
 #include "engine/store/request/decide.h"
 #include "engine/store/request/derive.h"
 #include "engine/store/request/park.h"
@@ -105,6 +107,7 @@ static bool handle_retry(struct write_op *op) {
  * B-tree. */
 static tc_err find_old(struct write_op *op) {
     struct tc_slice key = proto_slice(op->req->key);
+    TC_TRY(store__capture_load(op->r));
     if (store__derives(op->r))
         TC_TRY(store__derive_read(op->r, key, &op->derivation));
     if (op->derivation) {
@@ -156,6 +159,19 @@ static struct tc_blob *encode_derived(const struct write_op *op, struct entry_wr
     return blob;
 }
 
+static void add_change(const struct write_op *op, const struct entry_mutation *own,
+                       struct entry_write *w) {
+    const struct store_change_list changes = store__capture_begin(op->r);
+    struct entry_change change = {.cause = ENTRY_BY_CLIENT,
+                                  .old_image = op->old,
+                                  .shares_old_item = w->has_old,
+                                  .mutation = *own};
+    if (TC_MUTANT("stream-old-image-ignores-pending") && !w->has_old)
+        TC_IGNORE(store__read_applied(op->r, own->key, &change.old_image));
+    store__capture_change(&changes, change);
+    store__capture_finish(&changes, w);
+}
+
 static struct tc_blob *encode_write(const struct write_op *op) {
     struct entry_write w = {.hlc_ns = op->hlc_ns};
     memcpy(w.request_id, op->req->request_id.data, sizeof w.request_id);
@@ -164,6 +180,7 @@ static struct tc_blob *encode_write(const struct write_op *op) {
     w.old_item = op->old;
     struct entry_mutation m = {
         .op = op->decision.op, .key = proto_slice(op->req->key), .item = op->decision.new_item};
+    add_change(op, &m, &w);
     return op->derivation ? encode_derived(op, &w, &m) : encode_with(op->s, &w, &m, 1);
 }
 

@@ -11,6 +11,12 @@
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
+enum {
+    /* Room in a FINISH entry for its framing, the lock's key, and the outbox keys of indexes that
+     * are created while the item is locked. */
+    FINISH_RESERVE_BYTES = 64 * 1024,
+};
+
 /* ---- one action */
 
 static bool reject_action(struct txn_op *op, size_t i, tc_err err, struct tc_buf *message,
@@ -147,17 +153,23 @@ static tc_err add_lock(struct txn_op *op, size_t i, struct tc_slice item,
     return err;
 }
 
-/* Check now everything that could reject the write, because the commit cannot fail. */
+/* Check now everything that could reject the write, because the commit cannot fail. The FINISH
+ * must have room for an old image, since a stream may be enabled before it. */
 static tc_err try_write(struct txn_op *op, size_t i, struct tc_slice item) {
     const Tercet__Pb__ItemRequest *a = op->req->actions[i];
     size_t at = op->entry.count;
     struct tc_buf message = {0};
     if (a->op == TERCET__PB__ITEM_OP__ITEM_GET)
         return TC_OK;
+    op->entry.omits_changes = !(TC_MUTANT("stream-records-prepare") && item.len > 0);
     tc_err err = store__txn_entry_item(&op->entry, proto_slice(a->key), item,
                                        a->op == TERCET__PB__ITEM_OP__ITEM_UPDATE,
                                        /* forced= */ false, &message);
     op->entry.count = at;
+    if (err == TC_OK && op->entry.item_bytes > PAXOS_BODY_BYTES_MAX - FINISH_RESERVE_BYTES) {
+        tc_buf_append_str(&message, "Item size has exceeded the maximum allowed size");
+        err = TC_ELIMIT;
+    }
     if (err == TC_OK)
         err = note_indexes(op, i);
     if (err == TC_EINVAL || err == TC_ELIMIT || err == TC_ETHROTTLED) {
@@ -192,7 +204,7 @@ void store__txn_prepare(struct txn_op *op) {
     Tercet__Pb__TxnPart *parts = err == TC_OK ? store__txn_scratch(op, n, sizeof *parts) : NULL;
     op->reply.parts = parts ? store__txn_scratch(op, n, sizeof(void *)) : NULL;
     if (op->reply.parts == NULL) {
-        store__txn_respond_error(op, TC_ENOMEM);
+        store__txn_respond_error(op, err == TC_OK ? TC_ENOMEM : err);
         return;
     }
     for (size_t i = 0; i < n && err == TC_OK; i++) {

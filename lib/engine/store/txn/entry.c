@@ -1,15 +1,16 @@
 /* Builds one log entry with several items and their derived rows. */
 #include "core/item/item.h"
-#include "engine/store/group/apply.h"
-#include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/request/derive.h"
+#include "engine/store/request/leader_write.h"
 #include "engine/store/txn/txn.h"
 
 tc_err store__txn_entry(struct replica *r, struct txn_entry *ret_entry) {
     tc_arena_reset(&r->store->scratch);
     *ret_entry = (struct txn_entry){.r = r, .hlc_ns = store__hybrid_time_next(r)};
+    TC_TRY(store__capture_load(r));
+    ret_entry->changes = store__capture_begin(r);
     ret_entry->m = tc_arena_calloc(&r->store->scratch, ENTRY_MUTATIONS_MAX, sizeof *ret_entry->m);
     return ret_entry->m ? TC_OK : TC_ENOMEM;
 }
@@ -68,6 +69,21 @@ static tc_err derive_rows(struct txn_entry *e, struct store_derivation *d, struc
     return TC_OK;
 }
 
+/* Describe the item whose mutations begin at `at`. The size of a request does not limit the old
+ * images, so their total is checked here and not only when the entry is proposed. */
+static tc_err add_change(struct txn_entry *e, size_t at, struct tc_slice old) {
+    const struct entry_change change = {
+        .number = (uint32_t)at, .cause = ENTRY_BY_CLIENT, .old_image = old, .mutation = e->m[at]};
+    if (e->changes.bytes->len > PAXOS_BODY_BYTES_MAX)
+        return TC_ELIMIT;
+    if (!e->omits_changes)
+        store__capture_change(&e->changes, change);
+    e->item_bytes = old.len;
+    for (size_t i = at; i < e->count; i++)
+        e->item_bytes += e->m[i].key.len + e->m[i].item.len;
+    return TC_OK;
+}
+
 tc_err store__txn_entry_item(struct txn_entry *e, struct tc_slice key, struct tc_slice item,
                              bool updated, bool forced, struct tc_buf *message) {
     struct store_derivation *d = NULL;
@@ -83,6 +99,8 @@ tc_err store__txn_entry_item(struct txn_entry *e, struct tc_slice key, struct tc
     size_t at = e->count;
     TC_TRY(add_mutation(e, item.len ? ENTRY_PUT : ENTRY_DELETE, key, item));
     tc_err err = d ? derive_rows(e, d, key, old, item, updated, forced, message) : TC_OK;
+    if (err == TC_OK)
+        err = add_change(e, at, old);
     if (err != TC_OK)
         e->count = at;
     e->derivation = err == TC_OK ? d : NULL;
@@ -90,15 +108,5 @@ tc_err store__txn_entry_item(struct txn_entry *e, struct tc_slice key, struct tc
 }
 
 tc_err store__txn_entry_propose(struct txn_entry *e, uint64_t *ret_index) {
-    struct entry_write w = {.hlc_ns = e->hlc_ns};
-    struct tc_buf bytes = {0};
-    store__random_id(e->r->store, w.request_id);
-    entry_write_encode(&w, e->m, e->count, &bytes);
-    struct tc_blob *body = tc_blob_dup(tc_buf_slice(&bytes));
-    tc_err err = store__group_propose(e->r, PAXOS_WRITE, body, ret_index);
-    if (err == TC_OK)
-        store__apply_add_pending(e->r, *ret_index, body);
-    tc_blob_unref(body);
-    tc_buf_deinit(&bytes);
-    return err;
+    return store__leader_write_changes(e->r, e->m, e->count, &e->changes, e->hlc_ns, ret_index);
 }

@@ -5,9 +5,15 @@
 /* Write a prepared item. An index that was added since the item was prepared cannot reject it. */
 static tc_err put_item(struct txn_entry *e, struct tc_slice key, struct tc_slice item) {
     struct tc_buf message = {0};
-    e->allow_violations = !TC_MUTANT("violating-item-skips-indexes");
+    e->allow_violations =
+        !TC_MUTANT("violating-item-skips-indexes") && !TC_MUTANT("stream-omits-violating-item");
     tc_err err =
         store__txn_entry_item(e, key, item, /* updated= */ true, /* forced= */ true, &message);
+    if (err == TC_EINVAL && TC_MUTANT("stream-omits-violating-item")) {
+        e->allow_violations = e->omits_changes = true;
+        err =
+            store__txn_entry_item(e, key, item, /* updated= */ true, /* forced= */ true, &message);
+    }
     tc_buf_deinit(&message);
     if (err == TC_EINVAL &&
         TC_MUTANT(

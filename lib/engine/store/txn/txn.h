@@ -13,6 +13,7 @@
 
 #include "core/txn/recovery.h"
 #include "core/txn/txn.h"
+#include "engine/store/request/capture.h"
 #include "engine/store/store_private.h"
 
 enum {
@@ -78,10 +79,13 @@ struct txn_entry {
      * TC_EINVAL. The item is left out of that index only (index_write.allow_violations). Set
      * this flag before adding items. */
     bool allow_violations;
+    bool omits_changes; /* the items that are added make no stream records */
+    struct store_change_list changes;
+    size_t item_bytes; /* of the last item: its mutations and its old image, wanted or not */
 };
 
 /* Reset the store's scratch arena and start an entry in it.
- *   Errors   TC_ENOMEM */
+ *   Errors   TC_ENOMEM, those of store__capture_load */
 TC_MUST_USE tc_err store__txn_entry(struct replica *r, struct txn_entry *ret_entry);
 TC_MUST_USE tc_err store__txn_entry_row(struct txn_entry *e, enum entry_op op, struct tc_buf *key,
                                         struct tc_buf *value);
