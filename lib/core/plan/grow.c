@@ -133,8 +133,10 @@ static bool is_cold(const struct plan_snapshot *s, uint64_t group_id) {
 /* Merge the first pair of adjacent cold groups. group_ids is in key order. */
 static void merge_cold_pair(const struct plan_snapshot *s, const struct plan_growth *g,
                             struct plan_out *out) {
+    const struct plan_table *t = &s->tables[g->table_index];
     for (uint32_t i = 0; i + 1 < g->group_id_count; i++) {
-        if (!is_cold(s, g->group_ids[i]) || !is_cold(s, g->group_ids[i + 1]))
+        if (!is_cold(s, g->group_ids[i]) || !is_cold(s, g->group_ids[i + 1]) ||
+            is_among(t->unmergeable, t->unmergeable_count, g->group_ids[i]))
             continue;
         struct plan_action *a = plan__add(out, PLAN_MERGE);
         if (a == NULL)

@@ -5,7 +5,7 @@
 
 /* ---- the schemas of the table's groups */
 
-static bool has_current_schema(const struct plan_table *t, const struct plan_group *g) {
+bool plan__has_current_schema(const struct plan_table *t, const struct plan_group *g) {
     return g->schema_version == t->schema_version && tc_slice_eq(g->schema, t->schema);
 }
 
@@ -23,7 +23,7 @@ static bool all_have_schema(const struct plan_snapshot *s, const struct plan_tab
                             uint32_t id) {
     for (uint32_t i = 0; i < t->group_id_count; i++) {
         const struct plan_group *g = plan__find_group(s, t->group_ids[i]);
-        if (g == NULL || g->retired || !has_current_schema(t, g) ||
+        if (g == NULL || g->retired || !plan__has_current_schema(t, g) ||
             (id != 0 && !has_backfilled(g, id)))
             return false;
     }
@@ -47,7 +47,7 @@ static bool distribute_schema(const struct plan_snapshot *s, uint32_t table, str
     bool outdated = false;
     for (uint32_t i = 0; i < s->group_count; i++) {
         const struct plan_group *g = &s->groups[i];
-        if (g->table_id != t->table_id || g->retired || has_current_schema(t, g))
+        if (g->table_id != t->table_id || g->retired || plan__has_current_schema(t, g))
             continue;
         if (g->schema_version >= t->schema_version)
             outdated = true;
@@ -55,6 +55,17 @@ static bool distribute_schema(const struct plan_snapshot *s, uint32_t table, str
             add_set_schema(g, table, out);
     }
     return outdated;
+}
+
+bool plan__sync_schema(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
+    const struct plan_table *t = &s->tables[table];
+    bool has_schema = t->schema.len > 0 || t->schema_version > 0;
+    if (!has_schema || !distribute_schema(s, table, out))
+        return true;
+    struct plan_action *a = plan__add(out, PLAN_RAISE_SCHEMA);
+    if (a)
+        a->table_index = table;
+    return false;
 }
 
 /* ---- one index */
@@ -147,11 +158,8 @@ static void plan_change(const struct plan_snapshot *s, uint32_t table, const str
 void plan_indexes(const struct plan_snapshot *s, uint32_t table, uint64_t *next_id,
                   struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
-    bool has_schema = t->schema.len > 0 || t->schema_version > 0;
-    if (has_schema && distribute_schema(s, table, out)) {
-        add_index_action(out, PLAN_RAISE_SCHEMA, table, 0);
+    if (!plan__sync_schema(s, table, out))
         return;
-    }
     const struct plan_index *open = find_open(t);
     if (open)
         plan_change(s, table, open, next_id, out);
@@ -173,8 +181,9 @@ bool plan_has_unsettled(const struct plan_table *t) {
 bool plan_is_unsettled(const struct plan_snapshot *s, const struct plan_group *g) {
     for (uint32_t i = 0; i < s->table_count; i++) {
         const struct plan_table *t = &s->tables[i];
-        bool filled = t->source == PLAN_SOURCE_FILLING && g->term_ms >= PLAN_DEAD_MS;
-        bool whole = is_unsettled(t->status) && !filled;
+        bool waits =
+            t->source == PLAN_SOURCE_FILLING || (t->status == PLAN_CREATING && t->enabling);
+        bool whole = is_unsettled(t->status) && !(waits && g->term_ms >= PLAN_DEAD_MS);
         if (t->table_id == g->table_id)
             return whole;
         for (uint32_t k = 0; k < t->index_count; k++)

@@ -11,8 +11,8 @@
  *   ACTIVE.
  * - A deleted index is first removed from every group's schema, so that nothing writes to it. Then
  *   its replicas are deleted, and finally its records.
- * - Any other change, such as TTL, gives the schema a new version. The new schema is sent to every
- *   group, including groups that were unreachable and the children of splits.
+ * - Any other change, such as TTL or a stream, gives the schema a new version. The new schema is
+ * sent to every group, including groups that were unreachable and the children of splits.
  *
  * The table is UPDATING until all its indexes are ACTIVE. At most one action per round changes a
  * table's record. Like the rest of core/plan, this module does no I/O.
@@ -27,9 +27,9 @@
 void plan_indexes(const struct plan_snapshot *s, uint32_t table, uint64_t *next_id,
                   struct plan_out *out);
 /* Return true if the group belongs to a table or index that is being created or deleted, so that
- * healing must leave it alone. The exception is an initial data load, which can take hours. A group
- * that is being loaded is healed normally once it has had a leader for long enough that all its
- * replicas have been created. */
+ * healing must leave it alone. The exceptions are an initial data load and the wait for a new
+ * table's stream, which can take hours. Such a group is healed normally once it has had a leader
+ * for long enough that all its replicas have been created. */
 bool plan_is_unsettled(const struct plan_snapshot *s, const struct plan_group *g);
 
 /* Return true if the table is being created or deleted, or one of its indexes is being deleted. */

@@ -151,10 +151,15 @@ struct plan_table {
     bool on_demand;
     uint64_t rcu;
     uint64_t wcu;
-    bool restorable; /* it can be restored after deletion, so deletion waits for the archive */
+    bool restorable;   /* it can be restored after deletion, so deletion waits for the archive */
+    bool has_captures; /* it has or had a stream or a Kinesis destination */
+    bool enabling;     /* a capture is ENABLING, so a new table stays CREATING */
     uint32_t partitions_wanted; /* 0: derive the count from its throughput at creation */
     const uint64_t *group_ids;
     uint32_t group_id_count;
+    /* Groups that would have too many stream shards if merged with their right neighbor. */
+    const uint64_t *unmergeable;
+    uint32_t unmergeable_count;
     const struct plan_index *indexes;
     uint32_t index_count;
     /* The schema (core/index) that the table's groups should have, according to the catalog; empty
@@ -198,6 +203,7 @@ struct plan_group {
     struct plan_member members[PLAN_MEMBERS_MAX];
     uint32_t member_count;
     bool retired;           /* sealed by a split or merge, and awaiting deletion */
+    bool capturing;         /* it has a capture row; a retired group keeps its row */
     uint32_t load;          /* over the last minute, in permille of one partition's limit */
     uint64_t term_ms;       /* how long its leader has led; 0 if unknown */
     bool changing;          /* a membership change or snapshot transfer is in progress */
@@ -291,7 +297,7 @@ enum plan_action_type {
     PLAN_SET_SCHEMA,     /* ask leader_node to apply the table's schema to group_id */
     PLAN_RAISE_SCHEMA,   /* the recorded schema has changed: give it a new version */
     PLAN_SPLIT,          /* request a split of group_id before `hash` or `key` */
-    PLAN_GIVE_UP,        /* delete a CREATING table whose initial load cannot finish */
+    PLAN_GIVE_UP,        /* delete a CREATING table whose creation cannot finish */
     PLAN_MERGE,          /* request a merge of the cold neighbors group_id and right_group_id */
     PLAN_UNPLACE, /* a CREATING table is on lost stores: drop its groups but keep its record */
     PLAN_UNPLACE_INDEX, /* the same for a CREATING index of an active table */

@@ -1,4 +1,5 @@
 /* Planning the deletion of tables and indexes. */
+#include "base/mutant.h"
 #include "core/plan/plan_private.h"
 
 /* Return true if the named node is unreachable and may still hold a replica. An unknown name may
@@ -61,6 +62,34 @@ static bool awaits_archive(const struct plan_snapshot *s, const struct plan_tabl
     return false;
 }
 
+/* Return true if the group can still log or archive the end of its shards. A retired group's shards
+ * ended with its log. A leaderless group is waited for only if it may yet get a majority. */
+static bool has_open_shards(const struct plan_snapshot *s, const struct plan_table *t,
+                            const struct plan_replica *r, bool has_hidden_replicas) {
+    const struct plan_group *g = plan__find_group(s, r->group_id);
+    if (g == NULL)
+        return (plan__holders(s, r->group_id) > 1 || has_hidden_replicas) &&
+               !plan__any_lost(s, &r->group_id, 1);
+    /* Under an older schema, the leader may be about to write a capture row. */
+    return r->unarchived || (!g->retired && (g->capturing || !plan__has_current_schema(t, g)));
+}
+
+/* A stream stays readable after its table is deleted. Send the schema, which has no captures now,
+ * and return true once the archive has the end of every shard. */
+static bool end_captures(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
+    const struct plan_table *t = &s->tables[table];
+    if (!t->has_captures || t->schema.len == 0 || TC_MUTANT("stream-delete-skips-archive"))
+        return true;
+    if (!plan__sync_schema(s, table, out))
+        return false;
+    bool hidden = plan__hidden_replicas(s, t->table_id);
+    for (uint32_t i = 0; i < s->replica_count; i++)
+        if (s->replicas[i].table_id == t->table_id &&
+            has_open_shards(s, t, &s->replicas[i], hidden))
+            return false;
+    return true;
+}
+
 /* Delete every replica of the table and its indexes, whether or not the catalog lists it, because a
  * replica may have moved since its record was written. The table's records are removed only after
  * every node that they name has confirmed, so an unreachable node's replicas are deleted when it
@@ -68,7 +97,7 @@ static bool awaits_archive(const struct plan_snapshot *s, const struct plan_tabl
  * until it returns. */
 void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
-    if (awaits_archive(s, t))
+    if (!end_captures(s, table, out) || awaits_archive(s, t))
         return;
     bool gone = plan__delete_replicas(s, t->table_id, out);
     for (uint32_t i = 0; i < t->index_count; i++)

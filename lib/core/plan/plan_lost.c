@@ -47,7 +47,7 @@ static bool has_items(const struct plan_snapshot *s, uint64_t table_id) {
 
 /* A table that has items is left to `tercet recover`: either it is being loaded, or the system
  * group has lost the write that made it ACTIVE. A restore or import cannot restart on other groups,
- * so it fails. */
+ * so it fails. So does the creation of a table with a stream, whose shards may name the groups. */
 bool plan__creation_lost(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
     bool lost = plan__any_lost(s, t->group_ids, t->group_id_count);
@@ -55,8 +55,8 @@ bool plan__creation_lost(const struct plan_snapshot *s, uint32_t table, struct p
         lost = lost || plan__any_lost(s, t->indexes[i].group_ids, t->indexes[i].group_id_count);
     if (!lost || has_items(s, t->table_id))
         return false;
-    struct plan_action *a =
-        plan__add(out, t->source == PLAN_SOURCE_NONE ? PLAN_UNPLACE : PLAN_GIVE_UP);
+    struct plan_action *a = plan__add(
+        out, t->source == PLAN_SOURCE_NONE && !t->has_captures ? PLAN_UNPLACE : PLAN_GIVE_UP);
     if (a) {
         a->table_index = table;
         a->table_id = t->table_id;

@@ -38,6 +38,12 @@ void plan__create_replicas(const struct plan_snapshot *s, const struct plan_part
 bool plan__create_index_replicas(const struct plan_snapshot *s, uint32_t table,
                                  const struct plan_index *index, struct plan_out *out);
 
+/* index.c */
+bool plan__has_current_schema(const struct plan_table *t, const struct plan_group *g);
+/* Send the table's schema to the groups that have an older one. Return false if the schema needs a
+ * new version first, in which case no other action may write the table's record in this round. */
+bool plan__sync_schema(const struct plan_snapshot *s, uint32_t table, struct plan_out *out);
+
 /* place.c */
 bool plan__accepts_replicas(const struct plan_snapshot *s, uint32_t node);
 /* Choose the nodes for the next group of table_id, which is 0 for a new table. If that is
@@ -72,8 +78,8 @@ bool plan__abandoned(const struct plan_node *n);
  * its replicas. */
 bool plan__any_lost(const struct plan_snapshot *s, const uint64_t *group_ids, uint32_t count);
 /* Handle a CREATING table that has no items yet and has lost one of its groups (see
- * plan__any_lost): plan to undo its placement, or to fail its restore or import. Return true for
- * such a table, and false for any other. */
+ * plan__any_lost): plan to undo its placement, or to delete it if that is not possible. Return true
+ * for such a table, and false for any other. */
 bool plan__creation_lost(const struct plan_snapshot *s, uint32_t table, struct plan_out *out);
 
 /* plan_orphan.c: delete leftover replicas of groups that have neither a leader nor a placement

@@ -180,7 +180,7 @@ static uint64_t assign_ids(struct placing *g, const struct plan_action *a) {
         assign_index_ids(g, d->indexes[i], a->table_id + used, count);
         used += 1 + count;
     }
-    if (d->n_indexes && d->schema_version == 0)
+    if ((d->n_indexes || d->n_captures) && d->schema_version == 0)
         d->schema_version = 1;
     return used;
 }

@@ -90,9 +90,12 @@ struct model_table {
     uint8_t schema;       /* the low bits of the schema version */
     bool unsettled;       /* a client waits for it to be created, changed or deleted */
     bool pending;         /* its record asks for something that takes longer */
+    bool enabling;        /* a capture is ENABLING */
     bool urgent;          /* `link` is in model.urgent */
     struct tc_list link;  /* in model.urgent or model.watched, or alone */
     struct tc_list order; /* in model.tables */
+    /* As in plan_table (uint64_t). It is cleared when the record changes. */
+    struct tc_buf unmergeable;
 };
 
 struct model_node {

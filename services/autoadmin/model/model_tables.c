@@ -48,12 +48,20 @@ static void claim_id(struct model *m, struct model_table *t, uint64_t table_id) 
     model__set_owner(m, table_id, t);
 }
 
-/* An initial data load can take hours, during which its table needs no frequent rounds. */
+static bool is_enabling(const Tercet__Pb__TableDescriptor *d) {
+    for (size_t i = 0; i < d->n_captures; i++)
+        if (d->captures[i]->state == TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLING)
+            return true;
+    return false;
+}
+
+/* An initial data load or an outage of tercet-streams can take hours, during which a new table
+ * needs no frequent rounds. */
 static bool is_unsettled(const Tercet__Pb__TableDescriptor *d) {
-    bool filling = d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING && d->table_id != 0 &&
-                   d->source && d->source->state != TERCET__PB__SOURCE_STATE__SOURCE_FILLED &&
+    bool placed = d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING && d->table_id != 0;
+    bool filling = d->source && d->source->state != TERCET__PB__SOURCE_STATE__SOURCE_FILLED &&
                    d->source->state != TERCET__PB__SOURCE_STATE__SOURCE_FAILED;
-    return d->status != ACTIVE && !filling;
+    return d->status != ACTIVE && !(placed && (filling || is_enabling(d)));
 }
 
 static void describe_table(struct model *m, struct model_table *t,
@@ -64,7 +72,9 @@ static void describe_table(struct model *m, struct model_table *t,
     t->table_id = d->table_id;
     t->schema = (uint8_t)d->schema_version;
     t->unsettled = is_unsettled(d);
-    t->pending = d->status != ACTIVE || d->partitions_wanted > d->n_group_ids;
+    t->enabling = is_enabling(d);
+    tc_buf_deinit(&t->unmergeable);
+    t->pending = d->status != ACTIVE || t->enabling || d->partitions_wanted > d->n_group_ids;
     claim_id(m, t, d->table_id);
     for (size_t i = 0; i < d->n_indexes; i++) {
         claim_id(m, t, d->indexes[i]->table_id);
@@ -97,5 +107,6 @@ void model__delete_table(struct model *m, struct model_table *t) {
     release_ids(m, t);
     tc_list_remove(&t->link);
     tc_list_remove(&t->order);
+    tc_buf_deinit(&t->unmergeable);
     free(t);
 }

@@ -166,6 +166,7 @@ static void add_group(struct shell_view *v, const struct reports *all, size_t fi
                              .term_ms = r->term_ms,
                              .leader_node = leader->node,
                              .retired = census_is_retired(r),
+                             .capturing = r->capturing,
                              .changing = census_is_changing(r),
                              .change_node = PLAN_NODE_NONE};
     add_schema(v, r, g);

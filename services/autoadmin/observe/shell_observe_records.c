@@ -58,6 +58,7 @@ static struct plan_table table_of(struct shell_view *v, struct tc_slice name,
                                .rcu = d->rcu,
                                .wcu = d->wcu,
                                .restorable = d->recovery,
+                               .has_captures = d->n_captures > 0,
                                .partitions_wanted = d->partitions_wanted,
                                .group_ids = d->group_ids,
                                .group_id_count = (uint32_t)d->n_group_ids,
@@ -74,11 +75,15 @@ void shell_view_add_tables(struct shell_view *v) {
     v->table_records.at = shell_view_alloc(v, count, sizeof *v->table_records.at);
     v->descriptors = shell_view_alloc(v, count, sizeof(void *));
     for (size_t i = 0; i < count; i++) {
-        const struct system_record *r = v->focus.tables[i].table->record;
+        const struct model_table *t = v->focus.tables[i].table;
+        const struct system_record *r = t->record;
         v->table_records.at[i] = *r;
         v->descriptors[i] =
             model_unpack(&v->arena, &tercet__pb__table_descriptor__descriptor, r->data);
         tables[i] = table_of(v, r->name, v->descriptors[i]);
+        tables[i].enabling = t->enabling;
+        tables[i].unmergeable = (const void *)t->unmergeable.data;
+        tables[i].unmergeable_count = (uint32_t)(t->unmergeable.len / sizeof(uint64_t));
         tables[i].partial = !v->focus.tables[i].whole;
     }
     v->snapshot.tables = tables;

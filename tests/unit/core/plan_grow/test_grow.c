@@ -315,8 +315,26 @@ static void headroom_splits_are_on_demand_and_follow_hot_splits(void **state) {
     assert_int_equal(w.out.actions[1].group_id, 102);
 }
 
+static void a_pair_with_too_many_shards_is_skipped(void **state) {
+    (void)state;
+    struct world w;
+    struct plan_replica leaders[3];
+    const uint64_t left = 101;
+    setup(&w, 1, (unsigned[]){4, 4, 4}, 3);
+    for (uint32_t i = 0; i < 3; i++)
+        leaders[i] = (struct plan_replica){.group_id = 101 + i, .leader = true, .cold = true};
+    w.s.replicas = leaders;
+    w.s.replica_count = 3;
+    w.table.unmergeable = &left;
+    w.table.unmergeable_count = 1;
+    plan__grow_busy(&w.s, 0, &w.out);
+    assert_int_equal(w.out.count, 1);
+    assert_int_equal(w.out.actions[0].group_id, 102);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_pair_with_too_many_shards_is_skipped),
         cmocka_unit_test(on_demand_table_begins_with_one_group),
         cmocka_unit_test(on_demand_table_grows_with_its_traffic),
         cmocka_unit_test(hot_and_large_groups_are_split),

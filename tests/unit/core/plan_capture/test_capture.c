@@ -1,0 +1,163 @@
+/* Creating and deleting a table that has a stream. */
+#include "core/plan/heal.h"
+#include "core/plan/index.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#define S(text) TC_SLICE_LIT(text)
+
+static const uint64_t GROUP = 101;
+static struct plan_node nodes[3];
+static struct plan_replica replicas[3];
+static struct plan_partition record;
+static struct plan_group group;
+static struct plan_table table;
+static struct plan_snapshot s;
+
+/* One group with a leader, three replicas and the table's schema. */
+static void setup(enum plan_status status) {
+    static const char *const names[] = {"a", "b", "c"};
+    table = (struct plan_table){.table_id = 100,
+                                .status = status,
+                                .has_captures = true,
+                                .group_ids = &GROUP,
+                                .group_id_count = 1,
+                                .schema = S("new"),
+                                .schema_version = 2};
+    group = (struct plan_group){.group_id = GROUP,
+                                .table_id = 100,
+                                .leader_replica_id = 1,
+                                .member_count = 3,
+                                .schema = S("new"),
+                                .schema_version = 2};
+    record = (struct plan_partition){.group_id = GROUP, .table_id = 100};
+    for (uint32_t i = 0; i < 3; i++) {
+        const struct tc_slice name = record.nodes[i] = record.stores[i] = tc_slice_str(names[i]);
+        record.replica_ids[i] = i + 1;
+        nodes[i] = (struct plan_node){.name = name, .zone = name, .store = name, .alive = true};
+        replicas[i] = (struct plan_replica){
+            .node_index = i, .group_id = GROUP, .table_id = 100, .leader = i == 0};
+        group.members[i] =
+            (struct plan_member){.replica_id = i + 1, .node = name, .node_index = i, .zone = name};
+    }
+    s = (struct plan_snapshot){.nodes = nodes,
+                               .node_count = 3,
+                               .replicas = replicas,
+                               .replica_count = 3,
+                               .tables_read = true,
+                               .tables = &table,
+                               .table_count = 1,
+                               .partitions = &record,
+                               .partition_count = 1,
+                               .groups = &group,
+                               .group_count = 1,
+                               .next_id = 200};
+}
+
+static void lose_leader(uint32_t replicas_left) {
+    replicas[0].leader = false;
+    s.group_count = 0;
+    s.replica_count = replicas_left;
+}
+
+/* The plan must consist of exactly this many actions of the type. */
+static void expect_plan(uint32_t count, enum plan_action_type type) {
+    static struct plan_out out;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, count);
+    for (uint32_t i = 0; i < count; i++)
+        assert_int_equal(out.actions[i].type, type);
+}
+
+static void a_new_table_waits_for_its_stream(void **state) {
+    (void)state;
+    setup(PLAN_CREATING);
+    expect_plan(1, PLAN_SET_ACTIVE);
+    table.enabling = true;
+    expect_plan(0, PLAN_SET_ACTIVE);
+    table.schema_version++; /* a restore has replaced the capture */
+    expect_plan(1, PLAN_SET_SCHEMA);
+    assert_true(plan_is_unsettled(&s, &group));
+    group.term_ms = PLAN_DEAD_MS;
+    assert_false(plan_is_unsettled(&s, &group));
+}
+
+static void a_new_table_is_not_placed_again(void **state) {
+    (void)state;
+    setup(PLAN_CREATING);
+    lose_leader(1);
+    nodes[1].store = S("new b");
+    nodes[2].store = S("new c");
+    expect_plan(1, PLAN_GIVE_UP);
+    table.has_captures = false;
+    expect_plan(1, PLAN_UNPLACE);
+}
+
+static void the_first_schema_gets_a_version(void **state) {
+    (void)state;
+    setup(PLAN_ACTIVE);
+    group.schema = TC_SLICE_EMPTY;
+    table.schema_version = group.schema_version = 0;
+    expect_plan(1, PLAN_RAISE_SCHEMA);
+    table.schema_version = 1;
+    expect_plan(1, PLAN_SET_SCHEMA);
+}
+
+static void deletion_waits_for_the_end_of_the_shards(void **state) {
+    (void)state;
+    setup(PLAN_DELETING);
+    group.schema = S("old");
+    expect_plan(1, PLAN_RAISE_SCHEMA);
+    table.schema_version++;
+    expect_plan(1, PLAN_SET_SCHEMA);
+    setup(PLAN_DELETING);
+    group.capturing = true;
+    expect_plan(0, PLAN_DELETE_REPLICA);
+    group.capturing = false;
+    replicas[0].unarchived = true;
+    expect_plan(0, PLAN_DELETE_REPLICA);
+    replicas[0].unarchived = false;
+    expect_plan(3, PLAN_DELETE_REPLICA);
+}
+
+static void a_retired_parent_only_needs_to_be_archived(void **state) {
+    (void)state;
+    setup(PLAN_DELETING);
+    group.schema_version = 1;
+    group.retired = group.capturing = replicas[0].unarchived = true;
+    expect_plan(0, PLAN_DELETE_REPLICA);
+    replicas[0].unarchived = false;
+    expect_plan(3, PLAN_DELETE_REPLICA);
+}
+
+static void deletion_waits_only_for_a_possible_leader(void **state) {
+    (void)state;
+    setup(PLAN_DELETING);
+    lose_leader(2);
+    expect_plan(0, PLAN_DELETE_REPLICA);
+    lose_leader(1); /* the others were never created */
+    expect_plan(1, PLAN_DELETE_REPLICA);
+    nodes[1].alive = nodes[2].alive = false;
+    expect_plan(0, PLAN_DELETE_REPLICA);
+    nodes[1].draining = nodes[2].draining = true;
+    expect_plan(1, PLAN_DELETE_REPLICA);
+    lose_leader(0);
+    expect_plan(1, PLAN_DROP_TABLE);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_new_table_waits_for_its_stream),
+        cmocka_unit_test(a_new_table_is_not_placed_again),
+        cmocka_unit_test(the_first_schema_gets_a_version),
+        cmocka_unit_test(deletion_waits_for_the_end_of_the_shards),
+        cmocka_unit_test(a_retired_parent_only_needs_to_be_archived),
+        cmocka_unit_test(deletion_waits_only_for_a_possible_leader),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
