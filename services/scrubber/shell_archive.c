@@ -93,8 +93,11 @@ static void compute_retention(struct work *w, uint64_t group_id, uint64_t table_
                               struct scrub_retention *ret_retention) {
     const struct retention_policy a =
         retention_of_table(&w->records.retention, table_id, w->env.wall_ms(w), base_window_ms(w));
-    *ret_retention = (struct scrub_retention){
-        .window_ms = a.window_ms, .at_ms = a.at_ms, .at_count = a.at_count, .frozen = a.frozen};
+    *ret_retention = (struct scrub_retention){.window_ms = a.window_ms,
+                                              .at_ms = a.at_ms,
+                                              .at_count = a.at_count,
+                                              .log_from_ms = a.log_from_ms,
+                                              .frozen = a.frozen};
     ret_retention->pins = pins_of(&w->records.pins, group_id, &ret_retention->pin_count);
 }
 

@@ -1,8 +1,9 @@
 /* Garbage collection of ended groups: those of deleted tables, and partitions that were split or
  * merged. They are not trimmed, because no replica is left to compare them with. A group's archive
- * is kept complete while any restore point in a retention window needs it. After that, only the
- * objects that backups pin are kept. */
+ * is kept complete while a stream or any restore point in a retention window needs it. After that,
+ * only the objects that backups pin are kept. */
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "base/mutant.h"
 #include "engine/archive/tails.h"
 #include "engine/archive/trim.h"
@@ -180,7 +181,11 @@ static tc_err decide_ended_group(struct collection *r, struct archived_group *e)
     const struct scrub_retention retention = group_retention(r, e->group_id, e->table_id);
     uint64_t window_ms = e->table_id != 0 ? retention.window_ms : UNKNOWN_WINDOW_MS;
     uint64_t ended_for_ms = age_ms(r, ended_ms);
-    e->stays = retention.frozen || retention.at_count > 0 || ended_for_ms < window_ms ||
+    /* Shards also pass through groups without writes, so the newest write alone cannot decide. */
+    bool has_shards =
+        retention.log_from_ms != 0 && max_u64(ended_ms, e->newest_ms) >= retention.log_from_ms;
+    e->stays = retention.frozen || has_shards || retention.at_count > 0 ||
+               ended_for_ms < window_ms ||
                age_ms(r, e->newest_ms != 0 ? e->newest_ms : ended_ms) < r->rules->keep_ms ||
                (retention.pin_count > 0 && !r->rules->prunes);
     e->due = !is_new && !e->stays && ended_for_ms - window_ms >= r->env->delete_after_ms;

@@ -44,6 +44,9 @@ struct scrub_retention {
     size_t at_count;
     const struct archive_extent *pins; /* extents that restore plans list; borrowed */
     size_t pin_count;
+    /* For streams: retain every write in or after this millisecond, and all entries that follow
+     * one, also in successor groups. 0: nothing. */
+    uint64_t log_from_ms;
     bool frozen; /* remove nothing, because it is not known what a backup needs */
 };
 
@@ -195,6 +198,7 @@ struct scrub_ended_counts {
  * current time (unused.h). A later call deletes the group's objects once all of these are true:
  *   - The stored time has been outside every retention window for env->delete_after_ms.
  *   - The group's newest write is at least rules->keep_ms old.
+ *   - The stored time is before log_from_ms, if that is set.
  *   - No group that is still retained needs this group's archive in order to be rebuilt.
  * Objects that a restore plan lists are never deleted.
  *

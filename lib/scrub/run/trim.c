@@ -174,12 +174,16 @@ static bool may_trim(const struct scrub_run *p) {
 
 static struct archive_restore_points restore_points_at(const struct scrub_retention *retention,
                                                        uint64_t now_ms) {
-    return (struct archive_restore_points){
-        .since_ms = now_ms > retention->window_ms ? now_ms - retention->window_ms : 0,
-        .at_ms = retention->at_ms,
-        .at_count = retention->at_count,
-        .pins = retention->pins,
-        .pin_count = retention->pin_count};
+    uint64_t since_ms = now_ms > retention->window_ms ? now_ms - retention->window_ms : 0;
+    /* A snapshot has the time of its newest write, which may be an ancestor's. The log after a
+     * snapshot from before log_from_ms therefore has everything that the streams need. */
+    if (retention->log_from_ms != 0 && retention->log_from_ms <= since_ms)
+        since_ms = retention->log_from_ms - 1;
+    return (struct archive_restore_points){.since_ms = since_ms,
+                                           .at_ms = retention->at_ms,
+                                           .at_count = retention->at_count,
+                                           .pins = retention->pins,
+                                           .pin_count = retention->pin_count};
 }
 
 bool scrub__trim_is_due(const struct scrub_env *env, struct archive_manifest *m) {

@@ -5,6 +5,7 @@
 #include "core/item/api_limits.h"
 #include "engine/system/system.h"
 #include "proto/recovery.pb-c.h"
+#include "proto/stream.pb-c.h"
 
 #include <stdlib.h>
 
@@ -12,6 +13,7 @@
 
 enum {
     DAYS_MAX = API_RECOVERY_DAYS_MAX,
+    CAPTURE_SKEW_MS = 60000, /* a capture's id comes from a router's clock, not from the log's */
 };
 
 struct retention__table {
@@ -24,6 +26,7 @@ enum reason {
     REASON_JOB,       /* an export or a restore reads the table from at_ms on */
     REASON_UNPLANNED, /* a backup needs a plan, which is attempted from replan_ms on */
     REASON_PLAN_LOST, /* a backup's plan cannot be read */
+    REASON_STREAM,    /* a stream reads the table's log from at_ms on */
 };
 
 struct retention__point {
@@ -39,7 +42,7 @@ struct retention__plan {
 };
 
 const char *const retention_kinds[] = {SYSTEM_KIND_TABLE, SYSTEM_KIND_BACKUP, SYSTEM_KIND_EXPORT,
-                                       NULL};
+                                       SYSTEM_KIND_STREAM, NULL};
 
 void retention_deinit(struct retention *w) {
     size_t at = 0;
@@ -76,6 +79,12 @@ static void add_job(struct retention *w, uint64_t table_id, uint64_t at_ms) {
                      .reason = REASON_JOB, .table_id = SYSTEM_TABLE_ID, .at_ms = at_ms});
 }
 
+static void add_stream(struct retention *w, uint64_t table_id, uint64_t from_ms) {
+    if (from_ms != 0 && !TC_MUTANT("stream-trim-ignores-stream"))
+        add_point(w, (struct retention__point){
+                         .reason = REASON_STREAM, .table_id = table_id, .at_ms = from_ms});
+}
+
 static tc_err add_table_record(struct retention *w, struct tc_slice data) {
     Tercet__Pb__TableDescriptor *d =
         tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
@@ -85,6 +94,11 @@ static tc_err add_table_record(struct retention *w, struct tc_slice data) {
     for (size_t i = 0; i < d->n_indexes; i++)
         if (d->indexes[i]->global)
             add_table(w, d, d->indexes[i]->table_id);
+    for (size_t i = 0; i < d->n_captures; i++) {
+        const Tercet__Pb__Capture *c = d->captures[i];
+        if (c->state == TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLING)
+            add_stream(w, d->table_id, c->id > CAPTURE_SKEW_MS ? c->id - CAPTURE_SKEW_MS : 1);
+    }
     const Tercet__Pb__TableSource *s = d->source;
     if (s && s->state != TERCET__PB__SOURCE_STATE__SOURCE_FILLED &&
         s->state != TERCET__PB__SOURCE_STATE__SOURCE_FAILED && s->table_id != 0)
@@ -136,11 +150,22 @@ static tc_err add_export_record(struct retention *w, struct tc_slice data) {
     return done || valid ? TC_OK : TC_ECORRUPT;
 }
 
+static tc_err add_stream_record(struct retention *w, struct tc_slice data) {
+    Tercet__Pb__StreamRecord *s = tercet__pb__stream_record__unpack(NULL, data.len, data.data);
+    bool valid = s != NULL && s->capture != NULL;
+    if (valid)
+        add_stream(w, s->table_id, s->keep_from_ms);
+    tercet__pb__stream_record__free_unpacked(s, NULL);
+    return valid ? TC_OK : TC_ECORRUPT;
+}
+
 tc_err retention_add_record(struct retention *w, const char *kind, struct tc_slice data) {
     if (strcmp(kind, SYSTEM_KIND_TABLE) == 0)
         return add_table_record(w, data);
     if (strcmp(kind, SYSTEM_KIND_BACKUP) == 0)
         return add_backup_record(w, data);
+    if (strcmp(kind, SYSTEM_KIND_STREAM) == 0)
+        return add_stream_record(w, data);
     return strcmp(kind, SYSTEM_KIND_EXPORT) == 0 ? add_export_record(w, data) : TC_ECORRUPT;
 }
 
@@ -204,6 +229,8 @@ struct retention_policy retention_of_table(struct retention *w, uint64_t table_i
             a.window_ms = age_ms;
         if (own && m->reason == REASON_UNPLANNED)
             tc_buf_append(&w->result_points, &m->at_ms, sizeof m->at_ms);
+        if (own && m->reason == REASON_STREAM && (a.log_from_ms == 0 || m->at_ms < a.log_from_ms))
+            a.log_from_ms = m->at_ms;
         a.frozen |= own && (planning || m->reason == REASON_PLAN_LOST);
     }
     a.window_ms += last_ms;

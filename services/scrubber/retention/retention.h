@@ -4,6 +4,9 @@
  * retains its recovery window. While an export or restore is unfinished, its source table also
  * retains everything since the restore point that the job reads.
  *
+ * A stream retains its table's log from the time in its record, even after the table is deleted. A
+ * capture that is being enabled may have no record yet, and retains the log since it was requested.
+ *
  * A backup is retained by its restore plan (restore/plan/pins.h), not by this module. While a plan
  * is being created, nothing is removed from the archive of the backup's table. During that time
  * every other table also retains the backup's restore point, because any table may hold the
@@ -32,10 +35,12 @@ struct retention_policy {
     uint64_t window_ms;    /* retain every restore point of the last window_ms */
     const uint64_t *at_ms; /* additional restore points; borrowed until the next call */
     size_t at_count;
-    bool frozen; /* nothing may be removed */
+    uint64_t log_from_ms; /* the earliest StreamRecord.keep_from_ms; 0: no stream needs the log */
+    bool frozen;          /* nothing may be removed */
 };
 
-/* The kinds of system records (engine/system) that affect retention, terminated by NULL. */
+/* The kinds of system records (engine/system) that affect retention, terminated by NULL. Read
+ * them in this order, because a stream's record is written before its table shows it as enabled. */
 extern const char *const retention_kinds[];
 
 void retention_deinit(struct retention *w);

@@ -11,6 +11,7 @@
 #include "engine/system/system.h"
 #include "proto/bytes.h"
 #include "proto/recovery.pb-c.h"
+#include "proto/stream.pb-c.h"
 
 #define DAY_MS UINT64_C(86400000)
 #define NOW_MS (1000 * DAY_MS)
@@ -163,8 +164,44 @@ static void test_a_plan_that_cannot_be_read_freezes_its_table(void **state) {
     retention_deinit(&w);
 }
 
+static uint64_t log_from_ms(struct retention *w, uint64_t table_id) {
+    return retention_of_table(w, table_id, NOW_MS, LAST_MS).log_from_ms;
+}
+
+static void test_streams(void **state) {
+    (void)state;
+    struct retention w = {0};
+    Tercet__Pb__Capture c = TERCET__PB__CAPTURE__INIT, *captures = &c;
+    Tercet__Pb__StreamRecord s = TERCET__PB__STREAM_RECORD__INIT;
+    assert_int_equal(add_record(&w, SYSTEM_KIND_STREAM, &s.base), TC_ECORRUPT);
+    assert_int_equal(retention_add_record(&w, SYSTEM_KIND_STREAM, TC_SLICE_LIT("?")), TC_ECORRUPT);
+    s.capture = &c;
+    s.table_id = TABLE; /* the table has no record */
+    const uint64_t times_ms[] = {NOW_MS - 1, NOW_MS - 2, NOW_MS, 0};
+    for (size_t i = 0; i < 4; i++) {
+        s.keep_from_ms = times_ms[i];
+        assert_int_equal(add_record(&w, SYSTEM_KIND_STREAM, &s.base), TC_OK);
+    }
+    assert_true(log_from_ms(&w, TABLE) == NOW_MS - 2 && log_from_ms(&w, 0) == NOW_MS - 2);
+    retention_deinit(&w);
+
+    Tercet__Pb__TableDescriptor d = make_table();
+    d.captures = &captures;
+    d.n_captures = 1;
+    c.id = NOW_MS - DAY_MS;
+    c.state = TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLED;
+    assert_int_equal(add_record(&w, SYSTEM_KIND_TABLE, &d.base), TC_OK);
+    assert_int_equal(log_from_ms(&w, TABLE), 0);
+    c.state = TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLING;
+    assert_int_equal(add_record(&w, SYSTEM_KIND_TABLE, &d.base), TC_OK);
+    assert_in_range(log_from_ms(&w, TABLE), c.id - 60000, c.id);
+    assert_int_equal(log_from_ms(&w, INDEX), 0);
+    retention_deinit(&w);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_streams),
         cmocka_unit_test(test_tables),
         cmocka_unit_test(test_backups_and_jobs),
         cmocka_unit_test(test_nothing_is_trimmed_before_a_backup_has_its_plan),

@@ -401,8 +401,24 @@ static void deletion_resumes_after_a_crash(void **state) {
 
 int ended_tests(void);
 
+static void a_stream_retains_groups_with_and_without_writes(void **state) {
+    (void)state;
+    struct rig r;
+    const struct group line[] = {{.group_id = 2, .age_days = 1},
+                                 {.group_id = 3, .parent = 2, .snapshot_age_days = 2}};
+    setup(&r);
+    r.rules.keep_ms = 0;
+    r.retention.log_from_ms = NOW_MS - DAY_MS;
+    expect_archives(&r, line, 2, "++");
+    setup(&r);
+    r.rules.keep_ms = 0;
+    r.retention.log_from_ms = NOW_MS + 1;
+    expect_archives(&r, line, 2, "--");
+}
+
 int ended_tests(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_stream_retains_groups_with_and_without_writes),
         cmocka_unit_test(an_old_group_is_deleted_after_the_delay),
         cmocka_unit_test(a_group_that_is_needed_is_retained),
         cmocka_unit_test(an_idle_parent_stays_for_the_whole_window),

@@ -10,7 +10,8 @@ enum {
 
 struct rig {
     struct cluster c;
-    uint64_t backup_ms;     /* 0: there is none */
+    uint64_t backup_ms; /* 0: there is none */
+    uint64_t log_from_ms;
     bool retention_unknown; /* the retention is not known */
 };
 
@@ -20,8 +21,10 @@ static bool get_retention(void *user, uint64_t group_id, uint64_t table_id,
                           struct scrub_retention *ret_retention) {
     (void)user;
     assert_true(group_id == CLUSTER_GID && table_id == 3);
-    *ret_retention = (struct scrub_retention){
-        .window_ms = WINDOW_MS, .at_ms = &the_rig->backup_ms, .at_count = the_rig->backup_ms != 0};
+    *ret_retention = (struct scrub_retention){.window_ms = WINDOW_MS,
+                                              .log_from_ms = the_rig->log_from_ms,
+                                              .at_ms = &the_rig->backup_ms,
+                                              .at_count = the_rig->backup_ms != 0};
     return !the_rig->retention_unknown;
 }
 
@@ -318,8 +321,28 @@ static void trimming_tolerates_a_concurrent_archiver(void **state) {
 
 int trim_tests(void);
 
+static void a_stream_retains_the_log_from_its_millisecond(void **state) {
+    (void)state;
+    struct rig r;
+    setup(&r);
+    scrub_only(&r);
+    r.c.env.snapshot_bytes = 0;
+    r.log_from_ms = CLUSTER_BEGAN_MS + 500; /* the newest write in the snapshot */
+    write_and_archive(&r, 30);
+    assert_false(measure(&r, r.c.index).needs_upkeep);
+    struct archive_manifest m = scrub_and_load(&r);
+    assert_true(m.cut_count == 0 && m.waste_count == 0);
+    archive_manifest_deinit(&m);
+    r.log_from_ms++;
+    m = scrub_and_load(&r);
+    assert_true(m.cut_count == 1 && m.cuts[0].last == 500);
+    archive_manifest_deinit(&m);
+    cluster_deinit(&r.c);
+}
+
 int trim_tests(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_stream_retains_the_log_from_its_millisecond),
         cmocka_unit_test(unneeded_log_is_deleted),
         cmocka_unit_test(the_backlog_predicts_what_a_run_changes),
         cmocka_unit_test(the_backlog_divides_the_archive_at_an_index),
