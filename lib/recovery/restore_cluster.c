@@ -1,6 +1,7 @@
 #include "recovery/restore_cluster.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "engine/archive/tails.h"
 #include "engine/archive/timeline.h"
 #include "engine/reference/reference.h"
@@ -10,6 +11,7 @@
 #include "recovery/restore_time.h"
 #include "recovery/restore_timeline.h"
 #include "restore/restore_points/restore_points.h"
+#include "schema/capture.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -39,8 +41,14 @@ static tc_err make_system_records(struct cluster_restore *j, struct reference *f
                                   struct restore_records *ret) {
     struct tc_buf ids = {0};
     uint64_t highest = 0;
-    /* A table's versions count up from its creation time in milliseconds. */
-    const struct restore_reset reset = {tc_buf_slice(&j->reset_ids), j->groups.end_ms};
+    /* A table's versions count up from its creation time in milliseconds, and a capture's id is its
+     * creation time. The old cluster may have outlived its archive, and this clock may be behind.
+     */
+    const struct restore_reset reset = {
+        .table_ids = tc_buf_slice(&j->reset_ids),
+        .version = j->groups.end_ms,
+        .used_capture_id =
+            max_u64(posix_wall_ms(), max_u64(j->groups.end_ms, j->state.sum.newest_ms))};
     tc_err err = scrub_archived_groups(j->node.archive, &ids);
     if (err == TC_OK && ids.len > 0)
         memcpy(&highest, ids.data + ids.len - sizeof highest, sizeof highest);
@@ -290,6 +298,26 @@ static bool rewind_archive(struct cluster_restore *j) {
     return done && archive_timeline_begin(j->node.archive, offline_node_random(NULL)) == TC_OK;
 }
 
+static void report_new_captures(const struct cluster_restore *j,
+                                const Tercet__Pb__TableDescriptor *d) {
+    for (size_t i = 0; i < d->n_captures; i++) {
+        const Tercet__Pb__Capture *c = d->captures[i];
+        if (!schema_wants_capture(d, c))
+            continue;
+        if (c->kind == TERCET__PB__CAPTURE_KIND__CAPTURE_STREAM)
+            recovery_note(j->node.reporter,
+                          "The stream of %s ends at the restore point, and the table gets a new "
+                          "one. Its consumers may have read writes that are now lost: "
+                          "resynchronize them, and give them the new LatestStreamArn.",
+                          d->name);
+        else
+            recovery_note(j->node.reporter,
+                          "The Kinesis destination of %s starts again. %s may have received writes "
+                          "that are now lost: resynchronize its consumers.",
+                          d->name, c->kinesis_arn);
+    }
+}
+
 /* ---- public functions */
 
 size_t cluster_restore_table_count(const struct cluster_restore *j) {
@@ -322,6 +350,8 @@ bool cluster_restore_run(struct cluster_restore *j) {
                                "to retry, or add --allow-partial to continue without them");
     if (!rewind_archive(j))
         return fail_restore(j, "the archive could not be written; run the command again to resume");
+    for (size_t i = 0; i < restore_groups_table_count(&j->groups); i++)
+        report_new_captures(j, restore_groups_table(&j->groups, i));
     offline_node_close_store(&j->node);
     return true;
 }

@@ -1,6 +1,7 @@
 #include "recovery/restore_point.h"
 
 #include "admin/clock.h"
+#include "base/minmax.h"
 #include "engine/system/system.h"
 #include "env/posix/posix.h"
 #include "recovery/reporter.h"
@@ -12,6 +13,7 @@
 enum {
     WATCH_MS = 15000, /* a running cluster writes to its archive within this time */
     WATCH_PAUSE_MS = 500,
+    FLUSH_MS = 5000,  /* an archiver that outlives its cluster stores its last bundle by then */
     DEAD_MS = 600000, /* an archive that is idle for this long needs no watching */
     GUESS_MS = 30000, /* assumed maximum lag of an archive without restore points */
 };
@@ -88,8 +90,19 @@ struct activity {
     uint64_t index; /* last entry of the system group, which is written constantly */
     uint64_t newest_ms;
     uint64_t complete_ms;
+    /* The other groups keep serving while the system group has no quorum. */
+    uint64_t bundle;     /* number of the newest bundle */
+    uint64_t bundled_ms; /* newest write of any group in the bundles */
     tc_err log_err, moments_err;
 };
+
+static uint64_t newest_bundled_write(const struct archive_tails *tails) {
+    uint64_t ms = 0;
+    for (const struct archive_tail *t = archive_tails_next_oldest(tails, NULL); t;
+         t = archive_tails_next_oldest(tails, t))
+        ms = max_u64(ms, t->run.last_ms);
+    return ms;
+}
 
 static struct activity read_activity(const struct offline_node *n) {
     struct archive_manifest m = {0};
@@ -101,6 +114,8 @@ static struct activity read_activity(const struct offline_node *n) {
         s.index = archive_manifest_last(&m, &chain);
     }
     archive_manifest_deinit(&m);
+    s.bundle = n->tails->number; /* archive_log_load has read the new bundles */
+    s.bundled_ms = newest_bundled_write(n->tails);
     s.moments_err = restore_points_newest(n->archive, &s.complete_ms);
     if (s.moments_err != TC_OK)
         s.complete_ms = 0;
@@ -117,13 +132,18 @@ static tc_err read_error(const struct activity *s) {
 /* The last read decides, because it would show every write since the first one. */
 static bool stays_unchanged(const struct offline_node *n, const struct activity *before) {
     tc_err err = TC_OK;
+    const uint64_t began_ms = max_u64(posix_wall_ms(), before->bundled_ms);
+    uint64_t bundle = before->bundle;
     recovery_note(n->reporter, "Checking for %d s whether a cluster still writes to this archive",
                   WATCH_MS / 1000);
     for (int waited_ms = 0; waited_ms < WATCH_MS; waited_ms += WATCH_PAUSE_MS) {
         admin_sleep_ms(WATCH_PAUSE_MS);
         struct activity now = read_activity(n);
         err = read_error(&now);
-        if (err != TC_OK || (now.index == before->index && now.complete_ms == before->complete_ms))
+        if (err == TC_OK && waited_ms < FLUSH_MS && now.bundled_ms <= began_ms)
+            bundle = now.bundle;
+        if (err != TC_OK || (now.index == before->index && now.bundle == bundle &&
+                             now.complete_ms == before->complete_ms))
             continue;
         recovery_error(n->reporter,
                        "a running cluster is writing to %s, so nothing was done. To rehearse a "
@@ -149,7 +169,8 @@ bool restore_point_check_archive_idle(const struct offline_node *n) {
         report_no_cluster(n, before.log_err);
         return false;
     }
-    if (before.log_err == TC_OK && newest_ms + DEAD_MS < posix_wall_ms())
+    if (before.log_err == TC_OK &&
+        max_u64(newest_ms, before.bundled_ms) + DEAD_MS < posix_wall_ms())
         return true;
     return stays_unchanged(n, &before);
 }

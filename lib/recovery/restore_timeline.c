@@ -8,12 +8,15 @@
 #include "engine/system/system.h"
 #include "proto/bytes.h"
 #include "proto/table.pb-c.h"
+#include "recovery/restore_captures.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#define ARENA_BYTES ((size_t)64 << 20)
+#define ARENA_BYTES ((size_t)1 << 30)
+/* Table records can be large, so an entry ends once its items reach this size. */
+#define ENTRY_ITEM_BYTES ((size_t)512 << 10)
 
 /* ---- creating the entries */
 
@@ -44,19 +47,26 @@ static tc_err append_entry(struct timeline_builder *m, uint16_t type, struct tc_
     return reference_apply(m->from, &e, body);
 }
 
+/* Return how many of the mutations go into the next entry. */
+static size_t count_fitting(const struct entry_mutation *mutations, size_t left) {
+    size_t count = 0, bytes = 0;
+    while (count < left && count < ENTRY_MUTATIONS_MAX && bytes < ENTRY_ITEM_BYTES)
+        bytes += mutations[count++].item.len;
+    return count;
+}
+
 static tc_err append_writes(struct timeline_builder *m, const struct restore_timeline *l) {
     tc_err err = TC_OK;
-    for (size_t at = 0; at < l->mutation_count && err == TC_OK; at += ENTRY_MUTATIONS_MAX) {
+    for (size_t at = 0, count = 0; at < l->mutation_count && err == TC_OK; at += count) {
         /* Hybrid time keeps rising, also after a scrub mark that is later than the restore point.
          */
         const uint64_t at_ns = l->at_ms * 1000000, next_ns = reference_times(m->from).newest_ns + 1;
         const struct entry_write w = {.hlc_ns = at_ns > next_ns ? at_ns : next_ns};
         m->last_ms = w.hlc_ns / 1000000;
         m->first_ms = at == 0 ? m->last_ms : m->first_ms;
-        size_t left = l->mutation_count - at;
+        count = count_fitting(l->mutations + at, l->mutation_count - at);
         struct tc_buf body = {0};
-        entry_write_encode(&w, l->mutations + at,
-                           left < ENTRY_MUTATIONS_MAX ? left : ENTRY_MUTATIONS_MAX, &body);
+        entry_write_encode(&w, l->mutations + at, count, &body);
         err = append_entry(m, PAXOS_WRITE, tc_buf_slice(&body));
         tc_buf_deinit(&body);
     }
@@ -127,7 +137,7 @@ static tc_err add_change(struct restore_records *r, enum entry_op op, struct tc_
     if (item.len > 0)
         m.item = tc_arena_dup(&r->arena, item);
     r->mutations[r->count++] = m;
-    return m.key.data ? TC_OK : TC_ENOMEM;
+    return m.key.data && (item.len == 0 || m.item.data) ? TC_OK : TC_ENOMEM;
 }
 
 static bool is_operation_request(const struct system_record *s) {
@@ -167,27 +177,36 @@ static bool is_reset_partition(const struct system_record *s, struct restore_res
 /* The table becomes CREATING instead of being deleted, because memds and routers that were left
  * running would never learn of the deletion. The dropped id removes partitions that were restored.
  */
-static tc_err reset_table(struct restore_records *r, const struct system_record *s,
-                          struct restore_reset reset) {
-    Tercet__Pb__TableDescriptor *old =
+static tc_err reset_table(struct restore_records *r, Tercet__Pb__TableDescriptor *d) {
+    char id[24];
+    (void)snprintf(id, sizeof id, "%020" PRIu64, d->table_id);
+    d->status = TERCET__PB__TABLE_STATUS__TABLE_CREATING;
+    d->table_id = 0;
+    d->n_group_ids = 0;
+    return put_record(r, SYSTEM_KIND_DROPPED, id, 1, TC_SLICE_EMPTY);
+}
+
+/* `d` is a shallow copy of the table in record `s`. */
+static tc_err rewrite_table(struct restore_records *r, const struct system_record *s,
+                            Tercet__Pb__TableDescriptor d, struct restore_reset reset) {
+    struct tc_buf data = {0};
+    TC_TRY(restore_captures_replace(&d, reset.used_capture_id, &r->arena));
+    if (is_reset(reset, d.table_id))
+        TC_TRY(reset_table(r, &d));
+    d.version = reset.version > s->version ? reset.version : s->version + 1;
+    proto_append(&data, &d.base);
+    tc_err err = put_record(r, SYSTEM_KIND_TABLE, d.name, d.version, tc_buf_slice(&data));
+    tc_buf_deinit(&data);
+    return err;
+}
+
+static tc_err update_table(struct restore_records *r, const struct system_record *s,
+                           struct restore_reset reset) {
+    Tercet__Pb__TableDescriptor *d =
         tercet__pb__table_descriptor__unpack(NULL, s->data.len, s->data.data);
-    tc_err err = TC_OK;
-    if (old && is_reset(reset, old->table_id)) {
-        char id[24];
-        struct tc_buf data = {0};
-        Tercet__Pb__TableDescriptor d = *old;
-        d.status = TERCET__PB__TABLE_STATUS__TABLE_CREATING;
-        d.table_id = 0;
-        d.n_group_ids = 0;
-        d.version = reset.version > s->version ? reset.version : s->version + 1;
-        proto_append(&data, &d.base);
-        (void)snprintf(id, sizeof id, "%020" PRIu64, old->table_id);
-        err = put_record(r, SYSTEM_KIND_TABLE, d.name, d.version, tc_buf_slice(&data));
-        if (err == TC_OK)
-            err = put_record(r, SYSTEM_KIND_DROPPED, id, 1, TC_SLICE_EMPTY);
-        tc_buf_deinit(&data);
-    }
-    tercet__pb__table_descriptor__free_unpacked(old, NULL);
+    bool changes = d && (is_reset(reset, d->table_id) || restore_captures_any_open(d));
+    tc_err err = changes ? rewrite_table(r, s, *d, reset) : TC_OK;
+    tercet__pb__table_descriptor__free_unpacked(d, NULL);
     return err;
 }
 
@@ -205,7 +224,7 @@ tc_err restore_records_make(struct reference *system, uint64_t first_free,
         if (is_operation_request(&s) || is_reset_partition(&s, reset))
             err = add_change(ret, ENTRY_DELETE, tc_buf_slice(&key), TC_SLICE_EMPTY);
         if (tc_slice_eq(s.kind, TC_SLICE_LIT(SYSTEM_KIND_TABLE)))
-            err = reset_table(ret, &s, reset);
+            err = update_table(ret, &s, reset);
         if (tc_slice_eq(s.kind, TC_SLICE_LIT(SYSTEM_KIND_COUNTER)) && s.version > first_free)
             first_free = s.version; /* the counter never decreases */
     }

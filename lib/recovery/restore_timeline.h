@@ -39,14 +39,18 @@ TC_MUST_USE tc_err restore_timeline_create(const struct restore_timeline *l, str
  *   Errors   TC_ECORRUPT  `object` is not a segment, or does not follow the last entry of `from` */
 TC_MUST_USE tc_err restore_timeline_apply(struct tc_slice object, struct reference *from);
 
-/* Tables that autoadmin must create again, empty and with new IDs. These tables have no indexes. */
+/* How the table records change. */
 struct restore_reset {
-    struct tc_slice table_ids; /* uint64_t */
-    uint64_t version;          /* their records get at least this version, to replace cached ones */
+    /* Tables (uint64_t) that autoadmin must create again, empty and with new IDs. These tables have
+     * no indexes. */
+    struct tc_slice table_ids;
+    uint64_t version; /* changed records get at least this version, to replace cached ones */
+    uint64_t used_capture_id; /* the highest that the discarded period may have used */
 };
 
-/* Changes to the system records: pending split, merge and move requests are deleted, and the id
- * counter is raised to at least first_free. The caller calls restore_records_free. */
+/* Changes to the system records: pending split, merge and move requests are deleted, captures are
+ * replaced (restore_captures.h), and the id counter is raised to at least first_free. The caller
+ * calls restore_records_free. */
 struct restore_records {
     struct entry_mutation *mutations;
     size_t count;

@@ -1,0 +1,1 @@
+tc_test(cli_restore_captures LINK recovery)
