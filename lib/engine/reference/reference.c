@@ -116,6 +116,7 @@ static tc_err apply_write(struct reference *r, const struct paxos_entry *e, stru
     struct entry_mutation m;
     if (entry_write_decode(body, &w) != TC_OK)
         return record_problem(r, TC_ECORRUPT, "entry %" PRIu64 ": malformed WRITE entry", e->index);
+    TC_TRY(reference__changes_add(r, &w));
     r->times.write_ms = w.hlc_ns / NS_PER_MS;
     note_time(r, w.hlc_ns);
     for (struct entry_iter it = entry_iter(&w); entry_next(&it, &m);) {
@@ -178,6 +179,7 @@ static tc_err apply_sealing(struct reference *r, const struct paxos_entry *e,
     TC_TRY(e->type == PAXOS_SPLIT  ? apply_split(r, e, body)
            : e->type == PAXOS_SEAL ? apply_seal(r, e, body)
                                    : apply_merge(r, e, body));
+    TC_TRY(reference__changes_end_span(r));
     r->seal_index = e->index;
     r->seal_type = e->type;
     return rowset_flush(r->rows->set); /* it may now wait for a child, among many others */
@@ -227,6 +229,7 @@ tc_err reference_copy(struct reference *from, const char *path, struct reference
     }
     r->at = from->at;
     r->times = from->times;
+    r->changes = from->changes;
     r->seal_index = from->seal_index;
     r->seal_type = from->seal_type;
     memcpy(r->seal_group_ids, from->seal_group_ids, sizeof r->seal_group_ids);

@@ -107,6 +107,18 @@ TC_MUST_USE tc_err reference_drop_child(struct reference *r, uint64_t group_id,
  */
 TC_MUST_USE tc_err reference_merge_shared(struct reference *left, struct reference *right,
                                           uint64_t group_id, struct reference **ret_ref);
+/* Check the change lists (core/entry/change.h) of the entries that are applied from now on. This
+ * costs two more reads of all rows if the log has change lists, and nothing otherwise. The
+ * reference must not share its rows. */
+void reference_check_changes(struct reference *r);
+/* Get a part of the applied log that has a missing change, a wrong kind or a wrong old image.
+ * `first` is 0 if there is none. The rows are correct in either case. */
+struct reference_span {
+    uint64_t group_id;
+    uint64_t first;
+    uint64_t last;
+};
+TC_MUST_USE tc_err reference_wrong_changes(struct reference *r, struct reference_span *ret_span);
 /* Return a description of the last TC_ECORRUPT or TC_EUNSUPPORTED error, or "" if there was
  * none. */
 const char *reference_problem(const struct reference *r);

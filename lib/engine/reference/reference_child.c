@@ -134,6 +134,8 @@ tc_err reference_merge(struct reference *left, struct reference *right, uint64_t
     TC_TRY(reference__copy_rows(left, right, /* group_rows= */ false));
     if (right->times.write_ms > left->times.write_ms)
         left->times.write_ms = right->times.write_ms;
+    if (right->changes.wrong.first != 0)
+        left->changes.wrong = right->changes.wrong;
     left->at = paxos_merged_base(&left->at, &right->at, group_id);
     left->group_id = group_id;
     left->seal_index = 0;

@@ -1,5 +1,6 @@
 /* Stores the rows of a reference in its row set, and reads them back in key order. */
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/reader.h"
 #include "core/index/index_aux.h"
 #include "core/key/key.h"
@@ -14,7 +15,7 @@ _Static_assert(BTREE_KEY_BYTES_MAX + BTREE_VALUE_BYTES_MAX <= ROWSET_ROW_BYTES_M
 
 /* ---- writing */
 
-static bool is_wanted(const struct reference *r, struct tc_slice key) {
+bool reference__is_wanted(const struct reference *r, struct tc_slice key) {
     const struct tc_slice owner = index_key_owner(key);
     return owner.len == 0 || key_in_range(owner, tc_buf_slice(&r->start), tc_buf_slice(&r->end));
 }
@@ -32,7 +33,7 @@ tc_err reference__put(struct reference *r, struct tc_slice key, struct tc_slice 
     struct rowset_row row = {.key = key, .value = value, .kind = ROWSET_VALUE};
     if (!is_valid_key(key) || value.len > BTREE_VALUE_BYTES_MAX)
         return TC_ELIMIT;
-    if (!is_wanted(r, key))
+    if (!reference__is_wanted(r, key))
         return TC_OK;
     if (r->only_hashes && value.len > HASH_BYTES) {
         const struct btree_item_hash h = hash ? *hash : btree_item_hash(key, value);
@@ -46,7 +47,7 @@ tc_err reference__put(struct reference *r, struct tc_slice key, struct tc_slice 
 }
 
 tc_err reference__delete(struct reference *r, struct tc_slice key) {
-    if (!is_valid_key(key) || !is_wanted(r, key))
+    if (!is_valid_key(key) || !reference__is_wanted(r, key))
         return TC_OK; /* there is no such row */
     return rowset_put(r->rows->set, &(struct rowset_row){.key = key, .kind = ROWSET_DELETED});
 }
@@ -117,6 +118,20 @@ static tc_err add_to_totals(void *user, const struct rowset_row *row) {
 tc_err reference_totals(struct reference *r, struct reference_totals *ret_totals) {
     *ret_totals = (struct reference_totals){0};
     return walk_all(r, add_to_totals, ret_totals);
+}
+
+static tc_err add_to_item_sums(void *user, const struct rowset_row *row) {
+    struct reference_item_sums *sums = user;
+    if (!index_key_is_auxiliary(row->key)) {
+        sums->keys += tc_hash64(row->key, 0);
+        sums->items += hash_of(row).lo;
+    }
+    return TC_OK;
+}
+
+tc_err reference__sum_items(struct reference *r, struct reference_item_sums *ret_sums) {
+    *ret_sums = (struct reference_item_sums){0};
+    return walk_all(r, add_to_item_sums, ret_sums);
 }
 
 struct bucket_walk {
