@@ -187,18 +187,29 @@ static tc_err read_range(struct catalog *s, const struct tc_buf *start, const st
     return err;
 }
 
-tc_err catalog_read_from(struct catalog *s, const char *kind, struct tc_slice first,
-                         struct tc_arena *arena, struct catalog_records *ret_records) {
+tc_err catalog_read_between(struct catalog *s, const char *kind, struct tc_slice first,
+                            struct tc_slice last, struct tc_arena *arena,
+                            struct catalog_records *ret_records) {
     struct tc_buf start = {0}, end = {0};
     system_kind_range(kind, &start, &end);
     if (first.len > 0) {
         tc_buf_clear(&start);
         system_key(&start, kind, first);
     }
+    if (last.len > 0) {
+        tc_buf_clear(&end);
+        system_key(&end, kind, last);
+        tc_buf_append_u8(&end, 0);
+    }
     tc_err err = read_range(s, &start, &end, arena, ret_records);
     tc_buf_deinit(&start);
     tc_buf_deinit(&end);
     return err;
+}
+
+tc_err catalog_read_from(struct catalog *s, const char *kind, struct tc_slice first,
+                         struct tc_arena *arena, struct catalog_records *ret_records) {
+    return catalog_read_between(s, kind, first, TC_SLICE_EMPTY, arena, ret_records);
 }
 
 tc_err catalog_read(struct catalog *s, const char *kind, struct tc_arena *arena,
@@ -232,17 +243,11 @@ tc_err catalog_read_page(struct catalog *s, const char *kind, struct tc_slice af
 tc_err catalog_get(struct catalog *s, const char *kind, struct tc_slice name,
                    struct tc_arena *arena, struct system_record *ret_record) {
     struct catalog_records found = {0};
-    struct tc_buf start = {0}, end = {0};
     *ret_record = (struct system_record){0};
     if (name.len == 0 || name.len > SYSTEM_NAME_BYTES_MAX)
         return TC_OK; /* no record can have such a name */
-    system_key(&start, kind, name);
-    system_key(&end, kind, name);
-    tc_buf_append_u8(&end, 0);
-    tc_err err = read_range(s, &start, &end, arena, &found);
-    if (err == TC_OK && found.count > 0)
+    TC_TRY(catalog_read_between(s, kind, name, name, arena, &found));
+    if (found.count > 0)
         *ret_record = found.at[0];
-    tc_buf_deinit(&start);
-    tc_buf_deinit(&end);
-    return err;
+    return TC_OK;
 }

@@ -54,6 +54,11 @@ TC_MUST_USE tc_err catalog_read(struct catalog *s, const char *kind, struct tc_a
 /* Like catalog_read, but skip records whose name sorts before `first`, which may be empty. */
 TC_MUST_USE tc_err catalog_read_from(struct catalog *s, const char *kind, struct tc_slice first,
                                      struct tc_arena *arena, struct catalog_records *ret_records);
+/* Like catalog_read_from, but also skip records whose name sorts after `last`, unless it is empty.
+ */
+TC_MUST_USE tc_err catalog_read_between(struct catalog *s, const char *kind, struct tc_slice first,
+                                        struct tc_slice last, struct tc_arena *arena,
+                                        struct catalog_records *ret_records);
 /* Read about a megabyte of the records whose name sorts after `after`, which may be empty. Set
  * *ret_more if further records may follow. Errors: as catalog_read. */
 TC_MUST_USE tc_err catalog_read_page(struct catalog *s, const char *kind, struct tc_slice after,

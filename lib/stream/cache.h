@@ -1,0 +1,82 @@
+/* What the stream service remembers about groups: their replicas, the end of their logs, and pages
+ * of entries. The pages that were used least recently are dropped first. The module does no I/O. */
+#ifndef TC_STREAM_CACHE_H
+#define TC_STREAM_CACHE_H
+
+#include "base/list.h"
+#include "base/map.h"
+#include "core/stream/capture.h"
+#include "engine/archive/manifest.h"
+#include "proto/common.pb-c.h"
+
+/* The end of a group's log, according to one replica or the archive. See ReadLogReply. */
+struct stream_head {
+    uint64_t last;
+    uint64_t last_chain;
+    uint64_t generation;
+    uint64_t archived;
+    bool from_archive;
+    /* only from a replica */
+    bool current;
+    bool sealed;
+    bool settled;
+    struct capture_row row;
+    /* only from the archive */
+    uint64_t base_index;
+    uint64_t base_chain;
+};
+
+/* Consecutive entries whose checksums and chain hashes have been verified. */
+struct stream_page {
+    uint64_t first, last;
+    uint64_t chain_before;
+    struct tc_buf entries; /* see archive_entry_next */
+    /* private */
+    struct stream_group *group;
+    struct tc_list group_link, cache_link;
+};
+
+struct stream_group {
+    uint64_t id;
+    size_t users;
+    uint64_t used_ms;
+
+    Tercet__Pb__Partition *partition; /* NULL: no replica is known */
+    uint64_t avoided; /* bit (replica id % 64): it recently failed to serve a read */
+    uint64_t avoided_until_ms;
+    struct archive_segment_ref *segments; /* part of the manifest */
+    size_t segment_count;
+
+    struct stream_head head;
+    uint64_t head_ms;      /* when `head` was requested */
+    uint64_t fetching;     /* the index that a task is fetching; 0: none */
+    uint64_t end_check_ms; /* readers do not try to publish a shard's end before this time */
+
+    struct tc_list pages; /* private; most recently used first */
+    size_t page_count;
+};
+
+struct stream_cache {
+    struct tc_map groups;
+    struct tc_list pages;
+    uint64_t bytes, bytes_max; /* the newest page is kept even if it exceeds the limit */
+};
+
+void stream_cache_init(struct stream_cache *c, uint64_t bytes_max);
+void stream_cache_deinit(struct stream_cache *c);
+/* Return the group, which may be new and empty. A caller that yields must count itself in `users`.
+ */
+struct stream_group *stream_cache_group(struct stream_cache *c, uint64_t id, uint64_t now_ms);
+/* Drop the groups that have no users and were last used before this time. */
+void stream_cache_sweep(struct stream_cache *c, uint64_t before_ms);
+/* Drop the group's pages, segments and head, because its log may have been rewound. */
+void stream_cache_forget_log(struct stream_cache *c, struct stream_group *g);
+
+/* Return a page that contains the index, or NULL. A page is valid until the cache changes. */
+const struct stream_page *stream_cache_find(struct stream_cache *c, struct stream_group *g,
+                                            uint64_t index);
+/* Add a page, taking over its entries. */
+const struct stream_page *stream_cache_add(struct stream_cache *c, struct stream_group *g,
+                                           struct stream_page *page);
+
+#endif

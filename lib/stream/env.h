@@ -1,0 +1,41 @@
+/* The I/O and clocks that the stream service uses (stream/service.h).
+ *
+ * Every function except mono_ms and wake may block, and may let other tasks run meanwhile. */
+#ifndef TC_STREAM_ENV_H
+#define TC_STREAM_ENV_H
+
+#include "base/arena.h"
+#include "engine/archive/manifest.h"
+#include "engine/system/system.h"
+#include "proto/stream.pb-c.h"
+
+struct stream_records {
+    struct system_record *at;
+    size_t count;
+};
+
+struct stream_env {
+    /* Read consistently the records whose names are in [first, last]. An empty name is no bound. */
+    tc_err (*read_records)(void *user, const char *kind, const char *first, const char *last,
+                           struct tc_arena *arena, struct stream_records *ret_records);
+    /* Write the record if its stored version is one lower. Errors include TC_ESTALE. */
+    tc_err (*write_record)(void *user, const struct system_record *record);
+    tc_err (*delete_record)(void *user, const char *kind, struct tc_slice name, uint64_t version);
+
+    /* Call ReadLog, and append the response even after an error. */
+    tc_err (*read_log)(void *user, const Tercet__Pb__Member *member,
+                       const Tercet__Pb__ReadLogRequest *request, struct tc_buf *ret_reply);
+    /* As archive_log_load. */
+    tc_err (*load_manifest)(void *user, uint64_t group_id, struct archive_manifest *ret_manifest);
+    /* Read and verify a segment, and append its encoded entries. */
+    tc_err (*read_segment)(void *user, uint64_t group_id, const struct archive_segment_ref *ref,
+                           struct tc_buf *ret_entries);
+
+    tc_err (*cluster_ms)(void *user, uint64_t *ret_ms);
+    uint64_t (*mono_ms)(void *user);
+    void (*pause)(void *user, uint64_t ms);
+    /* stream_maintain has work earlier than it announced. */
+    void (*wake)(void *user);
+};
+
+#endif

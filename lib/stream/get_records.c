@@ -1,0 +1,178 @@
+/* GetRecords. */
+#include "stream/batch.h"
+
+#include "stream/shards.h"
+
+enum {
+    /* A call reads no more than this, so a page may be empty although records follow. */
+    SCAN_BYTES_MAX = 4 << 20,
+    SCAN_MS_MAX = 500,
+    END_CHECK_PAUSE_MS = 100,
+};
+
+struct reader {
+    struct stream_task *task;
+    struct stream *stream;
+    struct stream_shard shard;
+    struct stream_iterator iterator;
+    struct stream_batch batch;
+    uint64_t scanned_bytes;
+    bool saw_end; /* the log shows that the shard ends at or before the position */
+};
+
+static bool is_finished(const struct reader *r) {
+    if (r->shard.closed_by == 0)
+        return r->saw_end && TC_MUTANT("stream-ends-before-journal");
+    return r->iterator.next.index >= r->shard.last_index;
+}
+
+static bool can_continue(const struct reader *r) {
+    return !r->saw_end && !is_finished(r) && !r->batch.full && r->scanned_bytes < SCAN_BYTES_MAX;
+}
+
+static tc_err report_mismatch(struct reader *r) {
+    struct stream_task *t = r->task;
+    stream_cache_forget_log(&t->service->cache, stream__log_group(t, &r->shard));
+    return STREAM_FAIL(t, TC_ECORRUPT,
+                       "entry %" PRIu64 " of group %" PRIu64 " does not continue %s",
+                       r->iterator.next.index, r->shard.group_id, r->shard.id);
+}
+
+static tc_err read_entries(struct reader *r, struct stream_entries entries) {
+    struct stream_iterator *it = &r->iterator;
+    struct archive_entry e;
+    if (entries.from_archive && TC_MUTANT("stream-archive-skips-entry"))
+        it->next.number = STREAM_NUMBER_MAX;
+    for (uint64_t chain = entries.chain_before;
+         can_continue(r) && archive_entry_next(&entries.rest, &e); chain = e.chain) {
+        struct entry_write w = {0};
+        enum stream_side side = stream__side_of(&r->shard, &e, &w);
+        if (w.period != 0 && TC_MUTANT("stream-reads-past-period"))
+            side = STREAM_BEFORE;
+        r->saw_end = side == STREAM_AFTER;
+        if (r->saw_end)
+            break;
+        if ((it->chain != 0 && it->chain != chain) ||
+            stream__generation(e.ballot) < r->shard.generation)
+            return report_mismatch(r);
+        if (side == STREAM_BEFORE &&
+            stream__batch_add(&r->batch, &r->shard, &w, &it->next) != TC_OK)
+            return report_mismatch(r);
+        if (r->batch.full && !(it->next.number > 0 && TC_MUTANT("stream-page-skips-rest-of-entry")))
+            break;
+        it->next = (struct stream_position){it->next.shard, e.index + 1, 0};
+        it->chain = e.chain;
+        r->scanned_bytes += ARCHIVE_ENTRY_HEADER_BYTES + e.body.len;
+    }
+    return TC_OK;
+}
+
+static tc_err read_log(struct reader *r) {
+    const uint64_t until_ms = stream__mono_ms(r->task) + SCAN_MS_MAX;
+    while (can_continue(r) && (r->scanned_bytes == 0 || stream__mono_ms(r->task) < until_ms)) {
+        struct stream_entries entries = {0};
+        struct stream_head head = {0};
+        tc_err err = stream__log_read(r->task, &r->shard, r->iterator.next.index, &entries, &head);
+        if (err == TC_EEND) {
+            r->saw_end = !stream__head_is_inside(&r->shard, &head);
+            break;
+        }
+        TC_TRY(err);
+        TC_TRY(read_entries(r, entries));
+        if (head.current && head.last < r->iterator.next.index)
+            break;
+    }
+    return r->saw_end && r->shard.closed_by != 0 ? report_mismatch(r) : TC_OK;
+}
+
+/* Load the shard from the journal, or set reply->fault. */
+static tc_err refresh_shard(struct reader *r, Tercet__Pb__GetRecordsReply *reply) {
+    const struct stream_state *state = &r->stream->state;
+    const uint64_t number = r->iterator.next.shard;
+    tc_err err = r->stream->record && TC_MUTANT("stream-stale-journal-not-found")
+                     ? TC_OK
+                     : stream__refresh(r->task, r->stream);
+    if (err == TC_ENOTFOUND) {
+        reply->fault = TERCET__PB__STREAM_FAULT__FAULT_NO_STREAM;
+        return TC_OK;
+    }
+    TC_TRY(err);
+    if (!stream__copy_shard(r->task, r->stream, number, &r->shard))
+        reply->fault = state->deleted_through > 0 && number < stream_state_next_number(state)
+                           ? TERCET__PB__STREAM_FAULT__FAULT_TRIMMED
+                           : TERCET__PB__STREAM_FAULT__FAULT_NO_SHARD;
+    else if (stream__is_expired(r->stream, &r->shard))
+        reply->fault = TERCET__PB__STREAM_FAULT__FAULT_TRIMMED;
+    return TC_OK;
+}
+
+/* The reader cannot continue. Find out whether that is because the shard has ended or expired. */
+static tc_err explain_stop(struct reader *r, Tercet__Pb__GetRecordsReply *reply) {
+    struct stream_task *t = r->task;
+    if (is_finished(r) ||
+        (r->saw_end && stream__mono_ms(t) < stream__log_group(t, &r->shard)->end_check_ms))
+        return TC_OK;
+    TC_TRY(refresh_shard(r, reply));
+    if (reply->fault != TERCET__PB__STREAM_FAULT__FAULT_NONE || r->shard.closed_by != 0)
+        return TC_OK;
+    tc_err err = stream__publish_end(t, r->stream, &r->shard);
+    if (err == TC_EPENDING)
+        stream__log_group(t, &r->shard)->end_check_ms = stream__mono_ms(t) + END_CHECK_PAUSE_MS;
+    (void)stream__copy_shard(t, r->stream, r->shard.number, &r->shard);
+    return err == TC_EPENDING ? TC_OK : err;
+}
+
+/* Records that were read before a failure are returned. The next call then meets the failure. */
+static tc_err read_shard(struct reader *r, Tercet__Pb__GetRecordsReply *reply) {
+    tc_err err = read_log(r);
+    if (reply->n_records > 0 || (err == TC_OK && !r->saw_end))
+        return TC_OK;
+    TC_TRY(explain_stop(r, reply));
+    return is_finished(r) || reply->fault != TERCET__PB__STREAM_FAULT__FAULT_NONE ? TC_OK : err;
+}
+
+static tc_err open_reader(struct reader *r, const Tercet__Pb__GetRecordsRequest *request,
+                          Tercet__Pb__GetRecordsReply *reply) {
+    struct stream_iterator *it = &r->iterator;
+    if (!stream_token_parse(tc_slice_str(request->token), tc_slice_str(r->stream->name.text), it)) {
+        reply->fault = TERCET__PB__STREAM_FAULT__FAULT_ITERATOR_INVALID;
+    } else if (request->now_ms - min_u64(request->now_ms, it->issued_ms) >
+               STREAM_ITERATOR_LIFE_MS) {
+        reply->fault = TERCET__PB__STREAM_FAULT__FAULT_ITERATOR_EXPIRED;
+        reply->issued_ms = it->issued_ms;
+    } else if (r->stream->record == NULL ||
+               !stream__copy_shard(r->task, r->stream, it->next.shard, &r->shard) ||
+               stream__is_expired(r->stream, &r->shard)) {
+        TC_TRY(refresh_shard(r, reply));
+    }
+    if (reply->fault == TERCET__PB__STREAM_FAULT__FAULT_NONE &&
+        (it->next.index <= r->shard.after_index || it->group_id != r->shard.group_id))
+        reply->fault = TERCET__PB__STREAM_FAULT__FAULT_ITERATOR_INVALID;
+    return TC_OK;
+}
+
+static tc_err get_records(struct reader *r, const Tercet__Pb__GetRecordsRequest *request,
+                          Tercet__Pb__GetRecordsReply *reply) {
+    TC_TRY(open_reader(r, request, reply));
+    if (reply->fault != TERCET__PB__STREAM_FAULT__FAULT_NONE)
+        return TC_OK;
+    stream__batch_init(&r->batch, r->task, r->stream, request->limit, reply);
+    TC_TRY(read_shard(r, reply));
+    if (!is_finished(r)) {
+        r->iterator.issued_ms = request->now_ms;
+        reply->next_token = stream__alloc(r->task, STREAM_TOKEN_BYTES, 1);
+        stream_token_format(&r->iterator, tc_slice_str(r->stream->name.text), reply->next_token);
+    }
+    return TC_OK;
+}
+
+tc_err stream_get_records(struct stream_task *t, const Tercet__Pb__GetRecordsRequest *request,
+                          Tercet__Pb__GetRecordsReply *reply) {
+    struct reader r = {.task = t};
+    if (request->stream == NULL)
+        return TC_EINVAL;
+    r.stream = stream__acquire(t->service, request->stream->table, request->stream->capture_id);
+    tc_err err = get_records(&r, request, reply);
+    stream__release(t->service, r.stream);
+    return err;
+}

@@ -1,0 +1,34 @@
+/* Reads and extends a stream's records in the system tables. */
+#ifndef TC_STREAM_JOURNAL_H
+#define TC_STREAM_JOURNAL_H
+
+#include "stream/service_private.h"
+
+/* Bring stream->record and stream->state up to date, by a read that begins after this call.
+ * Concurrent calls share a read. Errors include TC_ENOTFOUND: the stream does not exist. */
+TC_MUST_USE tc_err stream__refresh(struct stream_task *t, struct stream *stream);
+/* Like stream__refresh, but create the record if the table has a capture that lacks one. */
+TC_MUST_USE tc_err stream__refresh_or_create(struct stream_task *t, struct stream *stream);
+
+/* Set the record's time and shard numbers, append it to the journal, and refresh the stream. The
+ * call also succeeds, without writing, if another record has taken this one's purpose. */
+TC_MUST_USE tc_err stream__publish(struct stream_task *t, struct stream *stream,
+                                   Tercet__Pb__JournalRecord *record);
+
+/* Copy a shard, so that it stays valid when the task yields. Return false if it is unknown. */
+bool stream__copy_shard(struct stream_task *t, const struct stream *stream, uint64_t number,
+                        struct stream_shard *ret_shard);
+bool stream__is_expired(const struct stream *stream, const struct stream_shard *shard);
+
+/* The stream's table and capture, in the task's arena. */
+struct stream_table {
+    Tercet__Pb__TableDescriptor *descriptor; /* NULL: the table was deleted */
+    Tercet__Pb__Capture *capture;            /* NULL: the table does not list it */
+    bool wanted;                             /* see schema_wants_capture */
+};
+TC_MUST_USE tc_err stream__read_table(struct stream_task *t, const struct stream *stream,
+                                      struct stream_table *ret_table);
+/* Unpack a stream record into the task's arena. Return NULL if it is invalid. */
+Tercet__Pb__StreamRecord *stream__unpack_record(struct stream_task *t, struct tc_slice data);
+
+#endif

@@ -1,0 +1,29 @@
+/* Finds where shards begin and end in the logs, and publishes that in the journal.
+ *
+ * TC_EPENDING means that a leader or the archiver has not done its part yet. */
+#ifndef TC_STREAM_SHARDS_H
+#define TC_STREAM_SHARDS_H
+
+#include "core/entry/entry.h"
+#include "stream/journal.h"
+#include "stream/log.h"
+
+/* Return STREAM_AFTER if the entry ends the shard or lies beyond its end, and STREAM_BEFORE for one
+ * of the shard's writes, which is then decoded into *ret_write. A WRITE that cannot be decoded is
+ * STREAM_AFTER, so that no reader passes it. */
+enum stream_side stream__side_of(const struct stream_shard *shard, const struct archive_entry *e,
+                                 struct entry_write *ret_write);
+/* Return true if the head proves that the shard has not ended up to there. */
+bool stream__head_is_inside(const struct stream_shard *shard, const struct stream_head *head);
+
+/* If the open shard has ended in the log, publish its end and its children. */
+TC_MUST_USE tc_err stream__publish_end(struct stream_task *t, struct stream *stream,
+                                       const struct stream_shard *shard);
+/* Close the shard before this entry, without children. */
+TC_MUST_USE tc_err stream__publish_cut(struct stream_task *t, struct stream *stream,
+                                       const struct stream_shard *shard, uint64_t index);
+/* Publish root shards for all keys that have none. */
+TC_MUST_USE tc_err stream__publish_roots(struct stream_task *t, struct stream *stream,
+                                         const Tercet__Pb__TableDescriptor *table);
+
+#endif

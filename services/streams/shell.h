@@ -1,0 +1,133 @@
+/* The threads of tercet-streams, and the I/O that they give to the stream service (lib/stream).
+ *
+ * Workers serve requests, checkers run stream_maintain, and one thread runs stream_discover. A
+ * thread holds shell.lock except while it waits or does I/O. Unless noted, the lock guards every
+ * field and must be held to call the functions below. */
+#ifndef TC_SERVICES_STREAMS_SHELL_H
+#define TC_SERVICES_STREAMS_SHELL_H
+
+#include "catalog/stores.h"
+#include "daemon/rpc/daemon_rpc.h"
+#include "daemon/rpc/stop_token.h"
+#include "engine/archive/identity.h"
+#include "engine/archive/tails.h"
+#include "env/posix/posix.h"
+#include "metrics.h"
+#include "options.h"
+#include "stream/service.h"
+
+enum {
+    SHELL_METHODS = 5,
+    SHELL_CALLS_MAX = 1024, /* queued or running */
+};
+
+struct shell_thread {
+    struct shell *shell;
+    pthread_t id;
+    struct stop_token *stop_token;
+    struct objstore *archive; /* for segments; opened on first use */
+};
+
+struct shell_cluster {
+    pthread_mutex_t lock; /* guards the next three fields; never taken while shell.lock is held */
+    struct catalog_stores stores;
+    struct catalog catalog;
+    uint64_t found_ms;
+
+    uint64_t failed_ms;      /* when the catalog last failed */
+    bool store_unreachable;  /* since the stores were last discovered */
+    struct tc_map addresses; /* by store uuid */
+    const char *leader;      /* the store that last served the catalog, or NULL */
+    uint64_t time_ms, time_mono_ms;
+};
+
+struct shell_archive {
+    struct posix_fs fs;
+    struct posix_clock clock;
+    pthread_mutex_t lock; /* guards the next two fields; never taken while shell.lock is held */
+    struct objstore *store;
+    struct archive_tails *tails;
+
+    size_t users;
+    uint64_t used_ms; /* when a read last ended, or began while there were no users */
+    enum archive_ownership ownership;
+};
+
+struct shell {
+    /* constant while the threads run */
+    struct daemon *daemon;
+    struct rpc *rpc;
+    struct streams_options options;
+    struct streams_metrics metrics;
+    struct shell_thread *threads;
+    size_t thread_count;
+    struct shell_method {
+        struct shell *shell;
+        size_t number;
+    } methods[SHELL_METHODS];
+
+    pthread_mutex_t
+        queue_lock; /* guards the next two fields, so that RPC threads never wait long */
+    struct tc_list calls;
+    bool closed;
+    pthread_cond_t call_queued;
+
+    pthread_mutex_t lock;
+    pthread_cond_t check_due;
+    bool stopping;
+    struct stream_service *service;
+    struct shell_cluster cluster;
+    struct shell_archive archive;
+    char not_ready[512];            /* empty if the daemon is ready */
+    uint64_t age_minute, age_ms[2]; /* the greatest iterator age of this minute and the last */
+};
+
+static inline uint64_t shell_now_ms(void) {
+    return posix_mono_ns() / 1000000;
+}
+
+/* ---- shell_threads.c; the first four functions are called without the lock */
+
+void shell_init(struct shell *s, struct daemon *d);
+TC_MUST_USE tc_err shell_start(struct shell *s, struct rpc *rpc);
+/* Respond to all calls and end the threads. Call it before the RPC layer stops. */
+void shell_stop(struct shell *s);
+void shell_deinit(struct shell *s);
+struct stream_task shell_task(struct shell_thread *thread);
+/* Log and count the task's result, and free its memory. */
+void shell_task_end(struct stream_task *t, tc_err err);
+void shell_pause(void *thread, uint64_t ms);
+
+/* ---- shell_calls.c; called without the lock */
+
+void shell_methods(struct shell *s, struct rpc_method ret_methods[SHELL_METHODS]);
+void *shell_run_worker(void *thread);
+
+/* ---- shell_cluster.c and shell_archive.c, mostly the functions of stream_env */
+
+tc_err shell_read_records(void *thread, const char *kind, const char *first, const char *last,
+                          struct tc_arena *arena, struct stream_records *ret_records);
+tc_err shell_write_record(void *thread, const struct system_record *record);
+tc_err shell_delete_record(void *thread, const char *kind, struct tc_slice name, uint64_t version);
+tc_err shell_read_log(void *thread, const Tercet__Pb__Member *member,
+                      const Tercet__Pb__ReadLogRequest *request, struct tc_buf *ret_reply);
+tc_err shell_cluster_ms(void *thread, uint64_t *ret_ms);
+/* Close the catalog's connections until they are needed again, to save their heartbeats. */
+void shell_disconnect(struct shell *s);
+
+TC_MUST_USE tc_err shell_open_archive(struct shell *s, struct objstore **ret_store);
+tc_err shell_load_manifest(void *thread, uint64_t group_id, struct archive_manifest *ret_manifest);
+tc_err shell_read_segment(void *thread, uint64_t group_id, const struct archive_segment_ref *ref,
+                          struct tc_buf *ret_entries);
+/* Errors, described in t->problem: TC_ENOTFOUND if no cluster has written to the archive, and
+ * TC_EUNAVAILABLE if it is unreadable or belongs to another cluster. */
+TC_MUST_USE tc_err shell_check_archive(struct stream_task *t);
+
+/* ---- shell_metrics.c; the first three functions are called without the lock */
+
+void shell_watch_metrics(struct shell *s);
+bool shell_ready(struct shell *s, struct tc_buf *ret_why);
+void shell_status(struct shell *s, struct tc_buf *ret_json);
+void shell_note_age(struct shell *s, uint64_t age_ms);
+
+#endif

@@ -1,0 +1,133 @@
+/* Access to the archive. At most half of the workers use it at a time, so that consumers of recent
+ * records are still served while the object store hangs. */
+#include "shell.h"
+
+#include "objstore/url.h"
+#include "proto/storage.pb-c.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    TURN_MS = 1000, /* threads wait for their turn only if reads end at least this often */
+    TURN_PAUSE_MS = 5,
+};
+
+tc_err shell_open_archive(struct shell *s, struct objstore **ret_store) {
+    const struct objstore_url_env env = {.fs = &s->archive.fs.fs,
+                                         .clock = &s->archive.clock.clock,
+                                         .key_id = getenv("TERCET_S3_KEY_ID"),
+                                         .secret = getenv("TERCET_S3_SECRET"),
+                                         .seed = posix_mono_ns()};
+    return objstore_url_open(s->options.archive, &env, ret_store);
+}
+
+/* On success, shell.lock is released until leave_archive. */
+static tc_err enter_archive(struct shell_thread *thread) {
+    struct shell *s = thread->shell;
+    struct shell_archive *a = &s->archive;
+    while (2 * a->users >= s->options.workers) {
+        if (shell_now_ms() >= a->used_ms + TURN_MS)
+            return TC_EUNAVAILABLE;
+        shell_pause(thread, TURN_PAUSE_MS);
+    }
+    if (s->stopping || (!thread->archive && shell_open_archive(s, &thread->archive) != TC_OK))
+        return TC_EUNAVAILABLE;
+    if (a->users++ == 0)
+        a->used_ms = shell_now_ms();
+    pthread_mutex_unlock(&s->lock);
+    return TC_OK;
+}
+
+static void leave_archive(struct shell *s) {
+    pthread_mutex_lock(&s->lock);
+    s->archive.users--;
+    s->archive.used_ms = shell_now_ms();
+}
+
+static tc_err read_cluster_id(struct stream_task *t, uint64_t *ret_id) {
+    struct stream_records found;
+    TC_TRY(shell_read_records(t->user, SYSTEM_KIND_DIRECTORY, "nodes", "nodes", &t->arena, &found));
+    const struct tc_slice data = found.count > 0 ? found.at[0].data : TC_SLICE_EMPTY;
+    Tercet__Pb__Directory *directory = tercet__pb__directory__unpack(NULL, data.len, data.data);
+    *ret_id = directory ? directory->cluster_id : 0;
+    tercet__pb__directory__free_unpacked(directory, NULL);
+    return TC_OK;
+}
+
+static tc_err report_archive(struct stream_task *t, tc_err err, const char *cause) {
+    (void)snprintf(t->problem, sizeof t->problem, "streams need the archive, but %s", cause);
+    return err;
+}
+
+tc_err shell_check_archive(struct stream_task *t) {
+    struct shell_thread *thread = t->user;
+    enum archive_ownership ownership = ARCHIVE_UNCLAIMED;
+    uint64_t cluster_id = 0;
+    if (read_cluster_id(t, &cluster_id) != TC_OK)
+        return report_archive(t, TC_EUNAVAILABLE,
+                              "its identity in the system tables is unreadable");
+    if (enter_archive(thread) != TC_OK)
+        return report_archive(t, TC_EUNAVAILABLE, "it does not respond");
+    tc_err err = archive_identity_find(thread->archive, cluster_id, &ownership);
+    leave_archive(thread->shell);
+    if (err != TC_OK) {
+        (void)snprintf(t->problem, sizeof t->problem, "cannot read the archive: %s",
+                       objstore_error_text(thread->archive, err));
+        return TC_EUNAVAILABLE;
+    }
+    thread->shell->archive.ownership = ownership;
+    if (ownership == ARCHIVE_UNCLAIMED || cluster_id == 0)
+        return report_archive(t, TC_ENOTFOUND,
+                              "it is empty: start tercet-archiver, and give tercet-streams the "
+                              "same --archive");
+    if (ownership == ARCHIVE_FOREIGN)
+        return report_archive(t, TC_EUNAVAILABLE,
+                              "it belongs to another cluster: give tercet-streams the archiver's "
+                              "--archive");
+    return TC_OK;
+}
+
+/* In the wrong archive, a log would seem to be damaged or to have ended. */
+static tc_err require_own_archive(struct shell_thread *thread) {
+    if (thread->shell->archive.ownership == ARCHIVE_OURS)
+        return TC_OK;
+    struct stream_task t = shell_task(thread);
+    tc_err err = shell_check_archive(&t);
+    shell_task_end(&t, err);
+    return err == TC_OK ? TC_OK : TC_EUNAVAILABLE;
+}
+
+tc_err shell_load_manifest(void *user, uint64_t group_id, struct archive_manifest *ret_manifest) {
+    struct shell_thread *thread = user;
+    struct shell_archive *a = &thread->shell->archive;
+    TC_TRY(require_own_archive(thread));
+    TC_TRY(enter_archive(thread));
+    pthread_mutex_lock(&a->lock);
+    tc_err err = archive_log_load(a->store, a->tails, group_id, ret_manifest);
+    pthread_mutex_unlock(&a->lock);
+    leave_archive(thread->shell);
+    return err;
+}
+
+tc_err shell_read_segment(void *user, uint64_t group_id, const struct archive_segment_ref *ref,
+                          struct tc_buf *ret_entries) {
+    struct shell_thread *thread = user;
+    struct tc_buf object = {0}, scratch = {0};
+    struct archive_segment segment;
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    archive_segment_key(group_id, ref->first, ref->last, ref->chain_after, key);
+    TC_TRY(enter_archive(thread));
+    tc_err err = objstore_get(thread->archive, key, &object);
+    if (err == TC_OK)
+        err = archive_segment_decode(tc_buf_slice(&object), &scratch, &segment);
+    if (err == TC_OK && (segment.group_id != group_id || segment.first != ref->first ||
+                         segment.last != ref->last || segment.chain_after != ref->chain_after))
+        err = TC_ECORRUPT;
+    if (err == TC_OK)
+        tc_buf_append_slice(ret_entries, segment.entries);
+    tc_buf_deinit(&object);
+    tc_buf_deinit(&scratch);
+    leave_archive(thread->shell);
+    return err;
+}

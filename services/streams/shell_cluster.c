@@ -1,0 +1,147 @@
+/* Access to the storage nodes: the system tables, the replicas' logs and the cluster time. */
+#include "shell.h"
+
+#include "proto/bytes.h"
+
+enum {
+    FIND_MS = 50000,
+    FIND_AFTER_FAILURE_MS = 2000,
+    READ_LOG_MS = 1000,
+    TIME_FRESH_MS = 1000,
+};
+
+/* ---- the catalog, which the threads use in turn */
+
+static void find_stores(struct shell *s) {
+    struct shell_cluster *c = &s->cluster;
+    if (catalog_stores_find(&c->stores))
+        catalog_deinit(&c->catalog);
+    c->found_ms = shell_now_ms();
+    pthread_mutex_lock(&s->lock);
+    c->store_unreachable = false;
+    tc_map_deinit(&c->addresses);
+    for (size_t i = 0; i < c->stores.count; i++) {
+        const struct catalog_store *store = &c->stores.at[i];
+        tc_map_put(&c->addresses, tc_slice(store->id, sizeof store->id),
+                   (void *)(uintptr_t)store->addr);
+    }
+    pthread_mutex_unlock(&s->lock);
+}
+
+/* Exchange shell.lock for the catalog's lock, whatever the result. A thread that has waited for
+ * another one's failure fails too, so that an outage does not occupy the workers for long. */
+static tc_err enter_catalog(struct shell *s) {
+    struct shell_cluster *c = &s->cluster;
+    const uint64_t failed_ms = c->failed_ms;
+    pthread_mutex_unlock(&s->lock);
+    pthread_mutex_lock(&c->lock);
+    pthread_mutex_lock(&s->lock);
+    const bool hopeless = s->stopping || c->failed_ms != failed_ms;
+    const uint64_t pause_ms = c->store_unreachable ? FIND_AFTER_FAILURE_MS : FIND_MS;
+    pthread_mutex_unlock(&s->lock);
+    if (hopeless)
+        return TC_EPENDING;
+    if (c->found_ms == 0 || shell_now_ms() >= c->found_ms + pause_ms)
+        find_stores(s);
+    if (c->catalog.addr_count == 0)
+        TC_TRY(catalog_init(&c->catalog, s->rpc, c->stores.addrs, c->stores.count));
+    return TC_OK;
+}
+
+static tc_err leave_catalog(struct shell *s, tc_err err) {
+    struct shell_cluster *c = &s->cluster;
+    const bool served = err == TC_OK || err == TC_ESTALE;
+    pthread_mutex_lock(&s->lock);
+    if (served) {
+        c->leader = c->catalog.addrs[c->catalog.leader_index];
+    } else if (err != TC_EPENDING) {
+        c->failed_ms = shell_now_ms();
+        c->store_unreachable = true;
+    }
+    pthread_mutex_unlock(&c->lock);
+    return served ? err : TC_EUNAVAILABLE;
+}
+
+void shell_disconnect(struct shell *s) {
+    pthread_mutex_unlock(&s->lock);
+    pthread_mutex_lock(&s->cluster.lock);
+    catalog_deinit(&s->cluster.catalog);
+    pthread_mutex_unlock(&s->cluster.lock);
+    pthread_mutex_lock(&s->lock);
+}
+
+tc_err shell_read_records(void *thread, const char *kind, const char *first, const char *last,
+                          struct tc_arena *arena, struct stream_records *ret_records) {
+    struct shell *s = ((struct shell_thread *)thread)->shell;
+    struct catalog_records found = {0};
+    tc_err err = enter_catalog(s);
+    if (err == TC_OK)
+        err = catalog_read_between(&s->cluster.catalog, kind, tc_slice_str(first),
+                                   tc_slice_str(last), arena, &found);
+    *ret_records = (struct stream_records){found.at, found.count};
+    return leave_catalog(s, err);
+}
+
+tc_err shell_write_record(void *thread, const struct system_record *record) {
+    struct shell *s = ((struct shell_thread *)thread)->shell;
+    tc_err err = enter_catalog(s);
+    if (err == TC_OK)
+        err = catalog_write(&s->cluster.catalog, record, record->version - 1);
+    return leave_catalog(s, err);
+}
+
+tc_err shell_delete_record(void *thread, const char *kind, struct tc_slice name, uint64_t version) {
+    struct shell *s = ((struct shell_thread *)thread)->shell;
+    tc_err err = enter_catalog(s);
+    if (err == TC_OK)
+        err = catalog_delete(&s->cluster.catalog, kind, name, version);
+    return leave_catalog(s, err);
+}
+
+/* ---- ReadLog */
+
+static tc_err call_read_log(struct shell_thread *thread, const char *addr,
+                            const Tercet__Pb__ReadLogRequest *request, struct tc_buf *ret_reply) {
+    struct shell *s = thread->shell;
+    struct tc_buf packed = {0};
+    if (s->stopping)
+        return TC_ECLOSED;
+    pthread_mutex_unlock(&s->lock);
+    proto_append(&packed, &request->base);
+    tc_err err = stop_token_call(thread->stop_token, s->rpc, addr, "/tercet.Storage/ReadLog",
+                                 tc_buf_slice(&packed), READ_LOG_MS, ret_reply);
+    tc_buf_deinit(&packed);
+    pthread_mutex_lock(&s->lock);
+    if (ret_reply->len == 0)
+        s->cluster.store_unreachable = true;
+    return err;
+}
+
+/* The address in a placement record is outdated if the store has moved. */
+tc_err shell_read_log(void *user, const Tercet__Pb__Member *member,
+                      const Tercet__Pb__ReadLogRequest *request, struct tc_buf *ret_reply) {
+    struct shell_thread *thread = user;
+    const char *addr =
+        tc_map_get(&thread->shell->cluster.addresses, proto_slice(member->store_uuid));
+    return call_read_log(thread, addr ? addr : member->addr, request, ret_reply);
+}
+
+/* This machine's clock must not decide when records expire, because it may be wrong. */
+tc_err shell_cluster_ms(void *user, uint64_t *ret_ms) {
+    struct shell_thread *thread = user;
+    struct shell_cluster *c = &thread->shell->cluster;
+    if (c->leader && (c->time_ms == 0 || shell_now_ms() >= c->time_mono_ms + TIME_FRESH_MS)) {
+        Tercet__Pb__ReadLogRequest request = TERCET__PB__READ_LOG_REQUEST__INIT;
+        struct tc_buf packed = {0};
+        request.group_id = SYSTEM_GID;
+        TC_IGNORE(call_read_log(thread, c->leader, &request, &packed)); /* errors have a time too */
+        Tercet__Pb__ReadLogReply *reply =
+            tercet__pb__read_log_reply__unpack(NULL, packed.len, packed.data);
+        c->time_ms = reply ? reply->now_ms : 0;
+        c->time_mono_ms = shell_now_ms();
+        tercet__pb__read_log_reply__free_unpacked(reply, NULL);
+        tc_buf_deinit(&packed);
+    }
+    *ret_ms = c->time_ms + shell_now_ms() - c->time_mono_ms;
+    return c->time_ms != 0 ? TC_OK : TC_EUNAVAILABLE;
+}

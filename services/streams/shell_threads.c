@@ -1,0 +1,200 @@
+/* Starts and stops the threads, and runs the background work. */
+#include "shell.h"
+
+#include "base/minmax.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+enum {
+    CHECKERS = 2,
+    RETRY_MS_MIN = 50,
+    RETRY_MS_MAX = 2000,
+    UNREACHABLE_MS = 10000, /* longer than an election in the system group */
+};
+
+/* ---- tasks */
+
+static uint64_t read_mono_ms(void *thread) {
+    (void)thread;
+    return shell_now_ms();
+}
+
+static void wake_checker(void *user) {
+    const struct shell_thread *thread = user;
+    pthread_cond_signal(&thread->shell->check_due);
+}
+
+void shell_pause(void *user, uint64_t ms) {
+    const struct shell_thread *thread = user;
+    const struct timespec pause = {(time_t)(ms / 1000), (long)(ms % 1000) * 1000000};
+    pthread_mutex_unlock(&thread->shell->lock);
+    nanosleep(&pause, NULL);
+    pthread_mutex_lock(&thread->shell->lock);
+}
+
+struct stream_task shell_task(struct shell_thread *thread) {
+    static const struct stream_env env = {.read_records = shell_read_records,
+                                          .write_record = shell_write_record,
+                                          .delete_record = shell_delete_record,
+                                          .read_log = shell_read_log,
+                                          .load_manifest = shell_load_manifest,
+                                          .read_segment = shell_read_segment,
+                                          .cluster_ms = shell_cluster_ms,
+                                          .mono_ms = read_mono_ms,
+                                          .pause = shell_pause,
+                                          .wake = wake_checker};
+    return (struct stream_task){.service = thread->shell->service, .env = &env, .user = thread};
+}
+
+void shell_task_end(struct stream_task *t, tc_err err) {
+    const struct shell *s = ((struct shell_thread *)t->user)->shell;
+    const char *cause = t->problem[0] ? t->problem : tc_err_text(err);
+    if (err == TC_ECORRUPT) {
+        daemon_metric_add(s->metrics.damaged_reads_total, 1);
+        DAEMON_ERROR(s->daemon->log, "a stream is damaged: cause=\"%s\" help=\"%s\"", cause,
+                     "check --archive and repair the archive, or disable and enable the stream");
+    } else if (err != TC_OK && !s->stopping) {
+        DAEMON_WARN(s->daemon->log, "a stream is unavailable: cause=\"%s\"", cause);
+    }
+    tc_arena_deinit(&t->arena);
+}
+
+/* ---- background threads */
+
+static void *run_checker(void *user) {
+    struct shell_thread *thread = user;
+    struct shell *s = thread->shell;
+    pthread_mutex_lock(&s->lock);
+    while (!s->stopping) {
+        struct stream_task t = shell_task(thread);
+        uint64_t next_ms = 0;
+        shell_task_end(&t, stream_maintain(&t, &next_ms));
+        next_ms = min_u64(next_ms, shell_now_ms() + s->options.check_interval_ms);
+        const struct timespec until = {(time_t)(next_ms / 1000), (long)(next_ms % 1000) * 1000000};
+        if (next_ms > shell_now_ms() && !s->stopping)
+            pthread_cond_timedwait(&s->check_due, &s->lock, &until);
+    }
+    pthread_mutex_unlock(&s->lock);
+    return NULL;
+}
+
+/* The archive of a new cluster is still empty, which matters only once there are streams. */
+static tc_err discover(struct shell *s, struct stream_task *t) {
+    TC_TRY(stream_discover(t));
+    tc_err err = shell_check_archive(t);
+    if (stream_service_stats(s->service, shell_now_ms()).streams > 0)
+        return err;
+    shell_disconnect(s);
+    return err == TC_ENOTFOUND ? TC_OK : err;
+}
+
+static void *run_discovery(void *user) {
+    struct shell_thread *thread = user;
+    struct shell *s = thread->shell;
+    uint64_t pause_ms, first_try_ms = 0;
+    do {
+        pthread_mutex_lock(&s->lock);
+        struct stream_task t = shell_task(thread);
+        first_try_ms = first_try_ms ? first_try_ms : shell_now_ms();
+        const bool ok = discover(s, &t) == TC_OK;
+        const uint64_t failing_ms = shell_now_ms() - first_try_ms;
+        if (ok || s->not_ready[0] || failing_ms >= UNREACHABLE_MS)
+            (void)snprintf(s->not_ready, sizeof s->not_ready, "%s", ok ? "" : t.problem);
+        first_try_ms = ok ? 0 : first_try_ms;
+        pause_ms = ok ? s->options.check_interval_ms
+                      : min_u64(RETRY_MS_MIN + failing_ms / 4, RETRY_MS_MAX);
+        shell_task_end(&t, TC_OK);
+        pthread_mutex_unlock(&s->lock);
+    } while (stop_token_sleep(thread->stop_token, pause_ms));
+    return NULL;
+}
+
+/* ---- life cycle */
+
+void shell_init(struct shell *s, struct daemon *d) {
+    pthread_condattr_t monotonic;
+    s->daemon = d;
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&s->check_due, &monotonic);
+    pthread_cond_init(&s->call_queued, &monotonic);
+    pthread_condattr_destroy(&monotonic);
+    pthread_mutex_init(&s->lock, NULL);
+    pthread_mutex_init(&s->queue_lock, NULL);
+    pthread_mutex_init(&s->cluster.lock, NULL);
+    pthread_mutex_init(&s->archive.lock, NULL);
+    tc_list_init(&s->calls);
+    posix_fs_init(&s->archive.fs);
+    posix_clock_init(&s->archive.clock);
+    (void)snprintf(s->not_ready, sizeof s->not_ready, "the system tables have not been read yet");
+    const struct stream_options options = {.zone = d->common.zone,
+                                           .cache_bytes = s->options.cache_bytes,
+                                           .check_interval_ms = s->options.check_interval_ms,
+                                           .retention_ms = s->options.retention_ms};
+    s->service = stream_service_new(&options);
+    shell_watch_metrics(s);
+}
+
+static tc_err start_threads(struct shell *s, size_t count, void *(*run)(void *), const char *name) {
+    for (size_t i = 0; i < count; i++) {
+        struct shell_thread *thread = &s->threads[s->thread_count];
+        *thread = (struct shell_thread){.shell = s, .stop_token = stop_token_new()};
+        if (pthread_create(&thread->id, NULL, run, thread) != 0) {
+            stop_token_unref(thread->stop_token);
+            DAEMON_ERROR(s->daemon->log, "cannot start a thread: help=\"lower --workers\"");
+            return TC_ENOMEM;
+        }
+        pthread_setname_np(thread->id, name);
+        s->thread_count++;
+    }
+    return TC_OK;
+}
+
+tc_err shell_start(struct shell *s, struct rpc *rpc) {
+    s->rpc = rpc;
+    tc_err err = shell_open_archive(s, &s->archive.store);
+    if (err != TC_OK) {
+        DAEMON_ERROR(s->daemon->log, "cannot open the archive: archive=\"%s\" err=%s help=\"%s\"",
+                     s->options.archive, tc_err_name(err),
+                     "use the archiver's --archive and credentials");
+        return err;
+    }
+    s->archive.tails = archive_tails_new(s->archive.store);
+    catalog_stores_init(&s->cluster.stores, rpc, s->options.storage.items,
+                        s->options.storage.count);
+    s->threads = calloc(s->options.workers + CHECKERS + 1, sizeof *s->threads);
+    TC_ASSERT(s->threads != NULL);
+    TC_TRY(start_threads(s, s->options.workers, shell_run_worker, "worker"));
+    TC_TRY(start_threads(s, CHECKERS, run_checker, "checker"));
+    return start_threads(s, 1, run_discovery, "discovery");
+}
+
+void shell_stop(struct shell *s) {
+    pthread_mutex_lock(&s->queue_lock);
+    s->closed = true;
+    pthread_cond_broadcast(&s->call_queued);
+    pthread_mutex_unlock(&s->queue_lock);
+    pthread_mutex_lock(&s->lock);
+    s->stopping = true;
+    pthread_cond_broadcast(&s->check_due);
+    pthread_mutex_unlock(&s->lock);
+    for (size_t i = 0; i < s->thread_count; i++)
+        stop_token_stop(s->threads[i].stop_token);
+    for (size_t i = 0; i < s->thread_count; i++) {
+        pthread_join(s->threads[i].id, NULL);
+        stop_token_unref(s->threads[i].stop_token);
+        objstore_free(s->threads[i].archive);
+    }
+    catalog_deinit(&s->cluster.catalog);
+}
+
+void shell_deinit(struct shell *s) {
+    free(s->threads);
+    tc_map_deinit(&s->cluster.addresses);
+    catalog_stores_deinit(&s->cluster.stores);
+    archive_tails_free(s->archive.tails);
+    objstore_free(s->archive.store);
+    stream_service_free(s->service);
+}
