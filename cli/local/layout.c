@@ -15,8 +15,11 @@ static const struct {
     {"archiver", "a"},  {"scrubber", "a"}, {"autoadmin", "a"}, {"canary", "abc"},
 };
 
+/* Daemons that later releases added, all in zone a. The position determines the ports. */
+static const char *const additions[] = {"backup", "streams"};
+
 enum {
-    BACKUP_SLOT = 27, /* after the slots of the largest cluster, so that no other port moves */
+    ADDITIONS_SLOT = 27, /* after the slots of the largest cluster, so that no other port moves */
 };
 
 static void set_ports(const struct layout *l, struct layout_daemon *d, size_t slot) {
@@ -25,13 +28,13 @@ static void set_ports(const struct layout *l, struct layout_daemon *d, size_t sl
 }
 
 /* number counts the zone's daemons of this kind, from 1. */
-static void add_daemon(struct layout *l, const char *kind, char zone, unsigned number) {
+static void add_daemon(struct layout *l, const char *kind, char zone, unsigned number,
+                       size_t slot) {
     TC_ASSERT(l->count < LAYOUT_DAEMONS_MAX);
-    size_t slot = l->count;
     struct layout_daemon *d = &l->daemons[l->count++];
-    *d = (struct layout_daemon){.kind = kind, .zone = zone};
+    *d = (struct layout_daemon){.kind = kind, .zone = zone, .is_addition = slot >= ADDITIONS_SLOT};
     snprintf(d->node, sizeof d->node, number > 1 ? "%s-%c%u" : "%s-%c", kind, zone, number);
-    set_ports(l, d, strcmp(kind, "backup") == 0 ? BACKUP_SLOT : slot);
+    set_ports(l, d, slot);
     if (strcmp(kind, "router") == 0)
         d->http_port = (uint16_t)(l->port + (zone - 'a'));
 }
@@ -68,12 +71,13 @@ tc_err layout_init(struct layout *l) {
     l->count = 0;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         for (const char *z = rows[i].zones; *z; z++)
-            add_daemon(l, rows[i].kind, *z, 1);
+            add_daemon(l, rows[i].kind, *z, 1, l->count);
     for (unsigned number = 2; number <= l->nodes_per_zone; number++)
         for (const char *z = rows[0].zones; *z; z++)
-            add_daemon(l, rows[0].kind, *z, number);
-    TC_ASSERT(l->count <= BACKUP_SLOT);
-    add_daemon(l, "backup", 'a', 1);
+            add_daemon(l, rows[0].kind, *z, number, l->count);
+    TC_ASSERT(l->count <= ADDITIONS_SLOT);
+    for (size_t i = 0; i < sizeof additions / sizeof additions[0]; i++)
+        add_daemon(l, additions[i], 'a', 1, ADDITIONS_SLOT + i);
     if (l->store_threads > 1)
         assign_store_ports(l);
     return TC_OK;
@@ -188,11 +192,12 @@ void layout_args(const struct layout *l, const struct layout_daemon *d, struct l
         const char *option;
         const char *of;
     } links[] = {
-        {"storage", "--memds", "memds"},    {"storage", "--archiver", "archiver"},
-        {"memds", "--peers", "memds"},      {"router", "--memds", "memds"},
-        {"router", "--gac", "gac"},         {"scrubber", "--storage", "storage"},
-        {"backup", "--storage", "storage"}, {"autoadmin", "--storage", "storage"},
-        {"canary", "--routers", "router"},
+        {"storage", "--memds", "memds"},     {"storage", "--archiver", "archiver"},
+        {"memds", "--peers", "memds"},       {"router", "--memds", "memds"},
+        {"router", "--gac", "gac"},          {"scrubber", "--storage", "storage"},
+        {"backup", "--storage", "storage"},  {"autoadmin", "--storage", "storage"},
+        {"canary", "--routers", "router"},   {"streams", "--storage", "storage"},
+        {"trigger", "--storage", "storage"}, {"trigger", "--routers", "router"},
     };
     append_common_args(l, d, out);
     for (size_t i = 0; i < sizeof links / sizeof links[0]; i++)
@@ -213,7 +218,8 @@ void layout_args(const struct layout *l, const struct layout_daemon *d, struct l
         append_arg(out, "%s:%u", l->listen[0] ? l->listen : "127.0.0.1", d->http_port);
     }
     bool backup = strcmp(d->kind, "backup") == 0;
-    if (backup || strcmp(d->kind, "archiver") == 0 || strcmp(d->kind, "scrubber") == 0) {
+    if (backup || strcmp(d->kind, "archiver") == 0 || strcmp(d->kind, "scrubber") == 0 ||
+        strcmp(d->kind, "streams") == 0) {
         append_arg(out, "--archive");
         append_arg(out, "%s", l->archive);
     }

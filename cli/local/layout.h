@@ -6,7 +6,7 @@
  *
  * Each daemon has a slot number, which determines its ports. Additional storage nodes (storage-a2,
  * storage-b2, ...) come after the other daemons, so that a growing cluster keeps its ports.
- * backup-a always has slot 27.
+ * The daemons that later releases added have the slots from 27 on.
  *
  *   HTTP   port, port + 1            routers a and b
  *   RPC    port + 100 + slot         every daemon
@@ -34,6 +34,7 @@ struct layout_daemon {
     uint16_t rpc_port;
     uint16_t admin_port;
     uint16_t http_port; /* routers only, else 0 */
+    bool is_addition;   /* some earlier releases do not have this program */
 };
 
 struct layout {

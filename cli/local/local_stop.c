@@ -9,17 +9,19 @@
 #include <unistd.h>
 
 enum {
-    STAGES = 3,
+    STAGES = 4,
 };
 
 /* Stop clients before their servers. A router finishes its requests immediately while the
  * storage nodes are up, but retries for ten seconds once they are gone. */
 int local_stop_stage(const struct layout_daemon *d) {
-    static const char *const early[] = {"canary", "autoadmin", "scrubber", "backup"};
+    static const char *const early[] = {"canary", "autoadmin", "scrubber", "backup", "trigger"};
     for (size_t i = 0; i < sizeof early / sizeof early[0]; i++)
         if (strcmp(d->kind, early[i]) == 0)
             return 0;
-    return strcmp(d->kind, "router") == 0 ? 1 : STAGES - 1;
+    if (strcmp(d->kind, "router") == 0)
+        return 1;
+    return strcmp(d->kind, "streams") == 0 ? 2 : STAGES - 1;
 }
 
 /* Return the number of daemons that are still running afterwards. */

@@ -97,11 +97,19 @@ static const struct layout_daemon *find_exited(const struct layout *l) {
     return NULL;
 }
 
+/* A client's first request may enable a stream, so tercet-streams must be listening. Its failure
+ * does not hold up the cluster, which serves everything else without it. */
+static bool is_starting(const struct layout *l, const struct layout_daemon *d) {
+    if (strcmp(d->kind, "streams") == 0)
+        return !process_port_taken(d->rpc_port) && process_find(l, d) != 0;
+    return strcmp(d->kind, "router") == 0 && !process_http_ok(d->admin_port, "/readyz");
+}
+
 static bool wait_ready(const struct layout *l) {
     uint64_t began_ms = admin_now_ms(), check_ms = began_ms + READY_CHECK_MS;
     for (size_t i = 0; i < l->count && !local_foreground_is_stopping();) {
         const struct layout_daemon *d = &l->daemons[i];
-        if (strcmp(d->kind, "router") != 0 || process_http_ok(d->admin_port, "/readyz")) {
+        if (!is_starting(l, d)) {
             i++;
             continue;
         }
@@ -147,8 +155,8 @@ static void print_greeting(const struct layout *l, uint64_t took_ms) {
 }
 
 /* Stop daemons whose arguments are outdated because the cluster has grown. Autoadmin, the
- * scrubber and the backup daemon get the storage nodes as arguments, and none of them serves
- * requests. */
+ * scrubber and the backup and trigger daemons get the storage nodes as arguments, and none of them
+ * serves requests. */
 static void stop_outdated(const struct layout *l) {
     for (size_t i = 0; i < l->count; i++) {
         const struct layout_daemon *d = &l->daemons[i];

@@ -177,14 +177,24 @@ int process_run_in_session(int (*fn)(void *user), void *user, size_t sessions) {
     return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }
 
+struct address_variables {
+    char scrubber[VARIABLE_BYTES], streams[VARIABLE_BYTES];
+};
+
+static void append_address(const char *name, const struct layout_daemon *d, char *variable,
+                           struct tc_buf *list) {
+    TC_ASSERT(d != NULL);
+    snprintf(variable, VARIABLE_BYTES, "%s=127.0.0.1:%u", name, d->rpc_port);
+    tc_buf_append(list, (const void *)&variable, sizeof variable);
+}
+
 /* These settings are in the environment and not in flags, because an upgrade that is rolled back
  * starts programs that would reject the flags. The user's variables come later and override them.
  */
-static void make_environment(const struct layout *l, char *variable, struct tc_buf *ret_list) {
-    const struct layout_daemon *scrubber = layout_find(l, "scrubber-a");
-    TC_ASSERT(scrubber != NULL);
-    snprintf(variable, VARIABLE_BYTES, "TERCET_SCRUBBER=127.0.0.1:%u", scrubber->rpc_port);
-    tc_buf_append(ret_list, (const void *)&variable, sizeof variable);
+static void make_environment(const struct layout *l, struct address_variables *v,
+                             struct tc_buf *ret_list) {
+    append_address("TERCET_SCRUBBER", layout_find(l, "scrubber-a"), v->scrubber, ret_list);
+    append_address("TERCET_STREAMS", layout_find(l, "streams-a"), v->streams, ret_list);
     const char *slowdown = "TERCET_UNWATCHED_SLOWDOWN=10";
     tc_buf_append(ret_list, (const void *)&slowdown, sizeof slowdown);
     size_t count = 0;
@@ -219,9 +229,9 @@ tc_err process_start(const struct layout *l, const struct layout_daemon *d) {
     char log[PATH_BYTES];
     snprintf(log, sizeof log, "%s/log/%s.log", l->data, d->node);
     pid_t pid = 0;
-    char variable[VARIABLE_BYTES];
+    struct address_variables variables;
     struct tc_buf environment = {0};
-    make_environment(l, variable, &environment);
+    make_environment(l, &variables, &environment);
     tc_err err = spawn_daemon(log, argv, (char *const *)(void *)environment.data, &pid);
     tc_buf_deinit(&environment);
     if (err == TC_OK)

@@ -13,8 +13,8 @@ struct target {
     const struct layout *layout;
     size_t parts[LAYOUT_DAEMONS_MAX]; /* index of each part's daemon in the layout */
     char old_bin[LAYOUT_DAEMONS_MAX][LAYOUT_PATH_BYTES_MAX];
-    bool without_backup; /* the release that runs has no tercet-backup */
-    uint32_t missing;    /* consecutive checks that did not find the last upgraded daemon */
+    bool absent[LAYOUT_DAEMONS_MAX]; /* by daemon: the release that runs lacks its program */
+    uint32_t missing; /* consecutive checks that did not find the last upgraded daemon */
 };
 
 enum {
@@ -24,8 +24,9 @@ enum {
 
 /* Servers are upgraded before their clients. The canaries come last, because they watch the
  * upgrade. */
-static const char *const order[] = {"memds",  "gac",       "storage", "archiver", "scrubber",
-                                    "backup", "autoadmin", "router",  "canary"};
+static const char *const order[] = {"memds",    "gac",     "storage", "archiver",
+                                    "scrubber", "backup",  "streams", "autoadmin",
+                                    "router",   "trigger", "canary"};
 
 static const struct layout_daemon *daemon_of(const struct target *t, size_t part) {
     return &t->layout->daemons[t->parts[part]];
@@ -35,30 +36,25 @@ static const char *part_name(void *user, size_t part) {
     return daemon_of(user, part)->node;
 }
 
-static bool is_backup(const struct layout_daemon *d) {
-    return strcmp(d->kind, "backup") == 0;
-}
-
-static bool has_backup_program(const char *bin) {
+static bool has_program(const char *bin, const struct layout_daemon *d) {
     char path[LAYOUT_PATH_BYTES_MAX + 32];
-    snprintf(path, sizeof path, "%s/tercet-backup", bin);
+    snprintf(path, sizeof path, "%s/tercet-%s", bin, d->kind);
     return bin[0] != '\0' && access(path, X_OK) == 0;
 }
 
-/* Return true if tercet-backup is not running because an older release started the cluster. */
-static bool predates_backup(const struct layout *l) {
-    const struct layout_daemon *backup = layout_find(l, "backup-a");
+/* Return true if the daemon is not running because an older release started the cluster. */
+static bool predates(const struct layout *l, const struct layout_daemon *d) {
     char path[LAYOUT_PATH_BYTES_MAX + 64], bin[LAYOUT_PATH_BYTES_MAX];
-    if (process_find(l, backup) != 0)
+    if (!d->is_addition || process_find(l, d) != 0)
         return false;
     /* Created at its first start. */
-    snprintf(path, sizeof path, "%s/%s/jobs", l->data, backup->node);
+    snprintf(path, sizeof path, "%s/run/%s.pid", l->data, d->node);
     return access(path, F_OK) != 0 ||
-           (process_bin(l, layout_find(l, "scrubber-a"), bin) == TC_OK && !has_backup_program(bin));
+           (process_bin(l, layout_find(l, "scrubber-a"), bin) == TC_OK && !has_program(bin, d));
 }
 
 static bool is_absent(const struct target *t, const struct layout_daemon *d) {
-    return t->without_backup && is_backup(d);
+    return t->absent[d - t->layout->daemons];
 }
 
 static bool replace_part(void *user, size_t part, bool back, char ret_why[UPGRADE_REASON_BYTES]) {
@@ -72,10 +68,9 @@ static bool replace_part(void *user, size_t part, bool back, char ret_why[UPGRAD
         TC_IGNORE(process_signal(&with, d, SIGKILL)); /* the wait below detects a failure */
         TC_IGNORE(process_wait_gone(&with, d, DRAIN_TIMEOUT_MS));
     }
-    if (is_backup(d))
-        t->without_backup = !has_backup_program(with.bin);
+    t->absent[t->parts[part]] = d->is_addition && !has_program(with.bin, d);
     if (is_absent(t, d))
-        return true; /* the scrubber of that release runs the jobs */
+        return true;
     snprintf(ret_why, UPGRADE_REASON_BYTES, "%s failed to start; see %.200s/log/%s.log", d->node,
              with.data, d->node);
     return local_start(&with, d, 1) == 0;
@@ -145,7 +140,8 @@ int upgrade_local(const struct layout *l, const struct upgrade_local_options *o)
     int code = 1;
     bool fine = true;
     t->layout = l;
-    t->without_backup = predates_backup(l);
+    for (size_t i = 0; i < l->count; i++)
+        t->absent[i] = predates(l, &l->daemons[i]);
     for (size_t k = 0; k < sizeof order / sizeof order[0]; k++)
         for (size_t i = 0; i < l->count && fine; i++) {
             const struct layout_daemon *d = &l->daemons[i];
