@@ -40,6 +40,7 @@ DIFFERENT = {
     ("CreateTable.AttributeDefinitions", "max"): "Tercet limits how many definitions it stores",
     ("UpdateTable.AttributeDefinitions", "max"): "Tercet limits how many definitions it stores",
     ("CreateTable.TableName", "min"): "a new table's name needs three characters; the model's constraint also covers ARNs",
+    ("GetRecords.Limit", "max"): "the API reference sets a maximum of 1,000, which the model omits",
     ("*.ResourceArn", "required"): "checked separately, to return a specific message",
     ("*.Tags.Key", "required"): "checked separately, to return a specific message",
     ("*.Tags.Key", "min"): "checked separately, to return a specific message",
@@ -216,7 +217,7 @@ def between(text, begin, fresh):
 
 def unbuilt_by_source():
     source = (API / "api_op.c").read_text()
-    return re.findall(r'^ {4}(?:UNBUILT|STREAMS)\("(\w+)"', source, re.M)
+    return re.findall(r'^ {4}UNBUILT\("(\w+)"', source, re.M)
 
 
 def put(path, fresh, check):

@@ -7,7 +7,7 @@ struct api_unbuilt_input.
 NAME_PATTERN = "[a-zA-Z0-9_.-]+"
 # Members that name what an operation is about; the first that an operation has is its resource.
 RESOURCES = ["TableName", "SourceTableName", "SourceTableArn", "TableArn", "ResourceArn", "BackupArn", "ExportArn", "ImportArn",
-             "GlobalTableName", "BulkOperationArn", "StreamArn"]
+             "GlobalTableName", "BulkOperationArn"]
 # Members that say whether more is asked for than there is.
 KEPT = {"ExpectedRevisionId": "revision"}
 HEAD = """/* Parameters of the operations that are not built, as the public service model has them.

@@ -26,10 +26,15 @@ enum rpc_role rpc__role_of(grpc_call *call) {
     return role;
 }
 
+static bool is_router_method(const char *method) {
+    return strcmp(method, RPC__STREAM_METHOD) == 0 ||
+           tc_slice_has_prefix(tc_slice_str(method), TC_SLICE_LIT("/tercet.Streams/"));
+}
+
 bool rpc__role_may_call(enum rpc_role role, const char *method) {
     return role == RPC_ROLE_UNRESTRICTED || strcmp(method, "/tercet.Daemon/Health") == 0 ||
            strcmp(method, "/tercet.Scrubber/ReportAvailability") == 0 ||
-           (role == RPC_ROLE_ROUTER && strcmp(method, RPC__STREAM_METHOD) == 0);
+           (role == RPC_ROLE_ROUTER && is_router_method(method));
 }
 
 bool rpc__role_may_send(enum rpc_role role, uint32_t kind) {

@@ -94,7 +94,8 @@ bool api_reserve_output(struct api_request *req) {
 
 static bool reads_items(const struct api_op_info *op) {
     return op->op == API_OP_GET_ITEM || op->op == API_OP_QUERY || op->op == API_OP_SCAN ||
-           op->op == API_OP_BATCH_GET_ITEM || op->shape == &api_shape_transact_get;
+           op->op == API_OP_BATCH_GET_ITEM || op->op == API_OP_GET_RECORDS ||
+           op->shape == &api_shape_transact_get;
 }
 
 /* Return the usual upper bound on the response's size. It limits how many requests one connection
@@ -104,7 +105,7 @@ static size_t expected_bytes(const struct api_op_info *op) {
         return HTTP_BODY_BYTES_MAX;
     if (op->op == API_OP_TRANSACT)
         return TXN_BYTES_MAX;
-    if (op->op == API_OP_QUERY || op->op == API_OP_SCAN)
+    if (op->op == API_OP_QUERY || op->op == API_OP_SCAN || op->op == API_OP_GET_RECORDS)
         return API_RESPONSE_PAGE_BYTES_MAX;
     return ITEM_BYTES_MAX;
 }

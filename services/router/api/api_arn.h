@@ -10,7 +10,7 @@
 
 struct api_arn {
     struct tc_slice region, table;
-    const char *kind; /* "backup", "export", "import"; NULL: the table itself */
+    const char *kind; /* "backup", "export", "import", "stream"; NULL: the table itself */
     struct tc_slice id;
 };
 void api_arn_write(struct tc_buf *out, struct api_arn arn);

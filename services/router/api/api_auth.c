@@ -123,7 +123,8 @@ static struct tc_slice table_name(const struct api_request *req) {
 static bool is_probe(enum api_op op, struct tc_slice table) {
     return (op == API_OP_CREATE_TABLE || op == API_OP_GET_ITEM || op == API_OP_PUT_ITEM) &&
            tc_slice_has_prefix(table, TC_SLICE_LIT(SYSTEM_TABLE_PREFIX)) &&
-           !tc_slice_eq(table, TC_SLICE_LIT(SYSTEM_TOKEN_TABLE));
+           !tc_slice_eq(table, TC_SLICE_LIT(SYSTEM_TOKEN_TABLE)) &&
+           !tc_slice_eq(table, TC_SLICE_LIT(SYSTEM_TABLE_PREFIX "trigger.checkpoints"));
 }
 
 bool api__authorize(struct api_request *req) {

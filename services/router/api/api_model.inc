@@ -52,27 +52,10 @@ static const struct api_field model_DescribeGlobalTableSettingsInput_rows[] = {
 };
 static const struct api_shape model_DescribeGlobalTableSettingsInput = MODEL_SHAPE(model_DescribeGlobalTableSettingsInput_rows, "DescribeGlobalTableSettingsInput");
 
-static const struct api_field model_DescribeKinesisStreamingDestinationInput_rows[] = {
-    {"TableName", API_KIND_TABLE, API_REQUIRED | API_NAME_PATTERN, offsetof(struct api_unbuilt_input, resource), NULL, NULL, API_TABLE_BYTES_MIN, API_NAME_BYTES_MAX},
-};
-static const struct api_shape model_DescribeKinesisStreamingDestinationInput = MODEL_SHAPE(model_DescribeKinesisStreamingDestinationInput_rows, "DescribeKinesisStreamingDestinationInput");
-
 static const struct api_field model_DescribeTableReplicaAutoScalingInput_rows[] = {
     {"TableName", API_KIND_TABLE, API_REQUIRED | API_NAME_PATTERN, offsetof(struct api_unbuilt_input, resource), NULL, NULL, API_TABLE_BYTES_MIN, API_NAME_BYTES_MAX},
 };
 static const struct api_shape model_DescribeTableReplicaAutoScalingInput = MODEL_SHAPE(model_DescribeTableReplicaAutoScalingInput_rows, "DescribeTableReplicaAutoScalingInput");
-
-static const struct api_field model_EnableKinesisStreamingConfiguration_rows[] = {
-    {"ApproximateCreationDateTimePrecision", API_KIND_ENUM, 0, offsetof(struct api_unbuilt_input, slot), NULL, "MILLISECOND, MICROSECOND", 0, 0},
-};
-static const struct api_shape model_EnableKinesisStreamingConfiguration = MODEL_SHAPE(model_EnableKinesisStreamingConfiguration_rows, "EnableKinesisStreamingConfiguration");
-
-static const struct api_field model_KinesisStreamingDestinationInput_rows[] = {
-    {"TableName", API_KIND_TABLE, API_REQUIRED | API_NAME_PATTERN, offsetof(struct api_unbuilt_input, resource), NULL, NULL, API_TABLE_BYTES_MIN, API_NAME_BYTES_MAX},
-    {"StreamArn", API_KIND_STRING, API_REQUIRED, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 37, 1024},
-    {"EnableKinesisStreamingConfiguration", API_KIND_STRUCT, 0, offsetof(struct api_unbuilt_input, slot), &model_EnableKinesisStreamingConfiguration, NULL, 0, 0},
-};
-static const struct api_shape model_KinesisStreamingDestinationInput = MODEL_SHAPE(model_KinesisStreamingDestinationInput_rows, "KinesisStreamingDestinationInput");
 
 static const struct api_field model_ExecuteStatementInput_rows[] = {
     {"Statement", API_KIND_STRING, API_REQUIRED, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 1, 8192},
@@ -245,18 +228,6 @@ static const struct api_field model_UpdateGlobalTableSettingsInput_rows[] = {
 };
 static const struct api_shape model_UpdateGlobalTableSettingsInput = MODEL_SHAPE(model_UpdateGlobalTableSettingsInput_rows, "UpdateGlobalTableSettingsInput");
 
-static const struct api_field model_UpdateKinesisStreamingConfiguration_rows[] = {
-    {"ApproximateCreationDateTimePrecision", API_KIND_ENUM, 0, offsetof(struct api_unbuilt_input, slot), NULL, "MILLISECOND, MICROSECOND", 0, 0},
-};
-static const struct api_shape model_UpdateKinesisStreamingConfiguration = MODEL_SHAPE(model_UpdateKinesisStreamingConfiguration_rows, "UpdateKinesisStreamingConfiguration");
-
-static const struct api_field model_UpdateKinesisStreamingDestinationInput_rows[] = {
-    {"TableName", API_KIND_TABLE, API_REQUIRED | API_NAME_PATTERN, offsetof(struct api_unbuilt_input, resource), NULL, NULL, API_TABLE_BYTES_MIN, API_NAME_BYTES_MAX},
-    {"StreamArn", API_KIND_STRING, API_REQUIRED, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 37, 1024},
-    {"UpdateKinesisStreamingConfiguration", API_KIND_STRUCT, 0, offsetof(struct api_unbuilt_input, slot), &model_UpdateKinesisStreamingConfiguration, NULL, 0, 0},
-};
-static const struct api_shape model_UpdateKinesisStreamingDestinationInput = MODEL_SHAPE(model_UpdateKinesisStreamingDestinationInput_rows, "UpdateKinesisStreamingDestinationInput");
-
 static const struct api_field model_GlobalSecondaryIndexAutoScalingUpdate_rows[] = {
     {"IndexName", API_KIND_STRING, API_NAME_PATTERN, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 3, 255},
     {"ProvisionedWriteCapacityAutoScalingUpdate", API_KIND_STRUCT, 0, offsetof(struct api_unbuilt_input, slot), &model_AutoScalingSettingsUpdate, NULL, 0, 0},
@@ -283,39 +254,3 @@ static const struct api_field model_UpdateTableReplicaAutoScalingInput_rows[] = 
     {"ReplicaUpdates", API_KIND_STRUCT_LIST, 0, offsetof(struct api_unbuilt_input, slot), &model_ReplicaAutoScalingUpdate, NULL, 1, 0},
 };
 static const struct api_shape model_UpdateTableReplicaAutoScalingInput = MODEL_SHAPE(model_UpdateTableReplicaAutoScalingInput_rows, "UpdateTableReplicaAutoScalingInput");
-
-static const struct api_field model_Streams_ShardFilter_rows[] = {
-    {"Type", API_KIND_ENUM, 0, offsetof(struct api_unbuilt_input, slot), NULL, "CHILD_SHARDS", 0, 0},
-    {"ShardId", API_KIND_STRING, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 28, 65},
-};
-static const struct api_shape model_Streams_ShardFilter = MODEL_SHAPE(model_Streams_ShardFilter_rows, "ShardFilter");
-
-static const struct api_field model_Streams_DescribeStreamInput_rows[] = {
-    {"StreamArn", API_KIND_STRING, API_REQUIRED, offsetof(struct api_unbuilt_input, resource), NULL, NULL, 37, 1024},
-    {"Limit", API_KIND_INTEGER, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 1, INT32_MAX},
-    {"ExclusiveStartShardId", API_KIND_STRING, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 28, 65},
-    {"ShardFilter", API_KIND_STRUCT, 0, offsetof(struct api_unbuilt_input, slot), &model_Streams_ShardFilter, NULL, 0, 0},
-};
-static const struct api_shape model_Streams_DescribeStreamInput = MODEL_SHAPE(model_Streams_DescribeStreamInput_rows, "DescribeStreamInput");
-
-static const struct api_field model_Streams_GetRecordsInput_rows[] = {
-    {"ShardIterator", API_KIND_STRING, API_REQUIRED, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 1, 2048},
-    {"Limit", API_KIND_INTEGER, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 1, INT32_MAX},
-};
-static const struct api_shape model_Streams_GetRecordsInput = MODEL_SHAPE(model_Streams_GetRecordsInput_rows, "GetRecordsInput");
-
-static const struct api_field model_Streams_GetShardIteratorInput_rows[] = {
-    {"StreamArn", API_KIND_STRING, API_REQUIRED, offsetof(struct api_unbuilt_input, resource), NULL, NULL, 37, 1024},
-    {"ShardId", API_KIND_STRING, API_REQUIRED, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 28, 65},
-    {"ShardIteratorType", API_KIND_ENUM, API_REQUIRED, offsetof(struct api_unbuilt_input, slot), NULL, "TRIM_HORIZON, LATEST, AT_SEQUENCE_NUMBER, AFTER_SEQUENCE_NUMBER, AT_TIMESTAMP", 0, 0},
-    {"SequenceNumber", API_KIND_STRING, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 21, 40},
-    {"Timestamp", API_KIND_NUMBER, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 0, 0},
-};
-static const struct api_shape model_Streams_GetShardIteratorInput = MODEL_SHAPE(model_Streams_GetShardIteratorInput_rows, "GetShardIteratorInput");
-
-static const struct api_field model_Streams_ListStreamsInput_rows[] = {
-    {"TableName", API_KIND_STRING, API_NAME_PATTERN, offsetof(struct api_unbuilt_input, resource), NULL, NULL, 3, 255},
-    {"Limit", API_KIND_INTEGER, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 1, INT32_MAX},
-    {"ExclusiveStartStreamArn", API_KIND_STRING, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 37, 1024},
-};
-static const struct api_shape model_Streams_ListStreamsInput = MODEL_SHAPE(model_Streams_ListStreamsInput_rows, "ListStreamsInput");

@@ -11,8 +11,8 @@
     { op_name, op, false, &shape, mix, check }
 #define UNBUILT(op_name)                                                                           \
     { op_name, API_OP_UNBUILT, false, &api_shape_nothing, NULL, NULL }
-#define STREAMS(op_name)                                                                           \
-    { op_name, API_OP_UNBUILT, true, &api_shape_nothing, NULL, NULL }
+#define STREAMS(op_name, op, shape, check)                                                         \
+    { op_name, op, true, &shape, NULL, check }
 
 static const struct api_op_info ops[] = {
     UNBUILT("BatchExecuteStatement"),
@@ -37,13 +37,15 @@ static const struct api_op_info ops[] = {
     UNBUILT("DescribeGlobalTable"),
     UNBUILT("DescribeGlobalTableSettings"),
     BUILT("DescribeImport", API_OP_DESCRIBE_IMPORT, api_shape_import_only, api_check_arn_only),
-    UNBUILT("DescribeKinesisStreamingDestination"),
+    BUILT("DescribeKinesisStreamingDestination", API_OP_DESCRIBE_KINESIS, api_shape_table_only,
+          NULL),
     BUILT("DescribeLimits", API_OP_DESCRIBE_LIMITS, api_shape_nothing, NULL),
     BUILT("DescribeTable", API_OP_DESCRIBE_TABLE, api_shape_table_only, NULL),
     UNBUILT("DescribeTableReplicaAutoScaling"),
     BUILT("DescribeTimeToLive", API_OP_DESCRIBE_TTL, api_shape_table_only, NULL),
-    UNBUILT("DisableKinesisStreamingDestination"),
-    UNBUILT("EnableKinesisStreamingDestination"),
+    BUILT("DisableKinesisStreamingDestination", API_OP_DISABLE_KINESIS, api_shape_kinesis,
+          api_check_disable_kinesis),
+    BUILT("EnableKinesisStreamingDestination", API_OP_ENABLE_KINESIS, api_shape_kinesis, NULL),
     UNBUILT("ExecuteStatement"),
     UNBUILT("ExecuteTransaction"),
     BUILT("ExportTableToPointInTime", API_OP_EXPORT, api_shape_export, api_check_export),
@@ -80,14 +82,17 @@ static const struct api_op_info ops[] = {
     UNBUILT("UpdateGlobalTableSettings"),
     MIXED("UpdateItem", API_OP_UPDATE_ITEM, api_shape_update_item, api_mix_update_item,
           api_check_update_item),
-    UNBUILT("UpdateKinesisStreamingDestination"),
+    BUILT("UpdateKinesisStreamingDestination", API_OP_UPDATE_KINESIS, api_shape_update_kinesis,
+          api_check_update_kinesis),
     BUILT("UpdateTable", API_OP_UPDATE_TABLE, api_shape_update_table, api_check_update_table),
     UNBUILT("UpdateTableReplicaAutoScaling"),
     BUILT("UpdateTimeToLive", API_OP_UPDATE_TTL, api_shape_update_ttl, NULL),
-    STREAMS("DescribeStream"),
-    STREAMS("GetRecords"),
-    STREAMS("GetShardIterator"),
-    STREAMS("ListStreams"),
+    STREAMS("DescribeStream", API_OP_DESCRIBE_STREAM, api_shape_describe_stream,
+            api_check_describe_stream),
+    STREAMS("GetRecords", API_OP_GET_RECORDS, api_shape_get_records, NULL),
+    STREAMS("GetShardIterator", API_OP_GET_ITERATOR, api_shape_get_iterator,
+            api_check_get_iterator),
+    STREAMS("ListStreams", API_OP_LIST_STREAMS, api_shape_list_streams, NULL),
 };
 
 enum {

@@ -77,17 +77,24 @@ enum api_op {
     API_OP_DESCRIBE_EXPORT,
     API_OP_DESCRIBE_IMPORT,
     API_OP_DESCRIBE_INSIGHTS,
+    API_OP_DESCRIBE_KINESIS,
     API_OP_DESCRIBE_LIMITS,
     API_OP_DESCRIBE_RECOVERY, /* DescribeContinuousBackups */
+    API_OP_DESCRIBE_STREAM,
     API_OP_DESCRIBE_TABLE,
     API_OP_DESCRIBE_TTL,
+    API_OP_DISABLE_KINESIS,
+    API_OP_ENABLE_KINESIS,
     API_OP_EXPORT,
     API_OP_GET_ITEM,
+    API_OP_GET_ITERATOR,
+    API_OP_GET_RECORDS,
     API_OP_IMPORT,
     API_OP_LIST_BACKUPS,
     API_OP_LIST_EXPORTS,
     API_OP_LIST_IMPORTS,
     API_OP_LIST_INSIGHTS,
+    API_OP_LIST_STREAMS,
     API_OP_LIST_TABLES,
     API_OP_LIST_TAGS,
     API_OP_PUT_ITEM,
@@ -99,6 +106,7 @@ enum api_op {
     API_OP_UNTAG_RESOURCE,
     API_OP_UPDATE_INSIGHTS,
     API_OP_UPDATE_ITEM,
+    API_OP_UPDATE_KINESIS,
     API_OP_UPDATE_RECOVERY, /* UpdateContinuousBackups */
     API_OP_UPDATE_TABLE,
     API_OP_UPDATE_TTL,
@@ -132,7 +140,8 @@ extern const struct api_shape api_shape_create_table, api_shape_update_table, ap
     api_shape_create_backup, api_shape_backup_only, api_shape_list_backups, api_shape_export,
     api_shape_export_only, api_shape_list_exports, api_shape_import, api_shape_import_only,
     api_shape_list_imports, api_shape_describe_insights, api_shape_list_insights,
-    api_shape_update_insights;
+    api_shape_update_insights, api_shape_list_streams, api_shape_describe_stream,
+    api_shape_get_iterator, api_shape_get_records, api_shape_kinesis, api_shape_update_kinesis;
 
 bool api_check_create_table(struct api_decoder *d, const void *input);
 bool api_check_update_table(struct api_decoder *d, const void *input);
@@ -157,5 +166,9 @@ bool api_check_restore_backup(struct api_decoder *d, const void *input);
 bool api_check_arn_only(struct api_decoder *d, const void *input);
 bool api_check_export(struct api_decoder *d, const void *input);
 bool api_check_import(struct api_decoder *d, const void *input);
+bool api_check_describe_stream(struct api_decoder *d, const void *input);
+bool api_check_get_iterator(struct api_decoder *d, const void *input);
+bool api_check_disable_kinesis(struct api_decoder *d, const void *input);
+bool api_check_update_kinesis(struct api_decoder *d, const void *input);
 
 #endif

@@ -8,11 +8,7 @@
 #include "router/api/api_model.inc"
 
 #define UNSUPPORTED NULL
-#define NO_STREAM   "Requested resource not found: Stream: $ not found"
 #define NO_GLOBAL   "Global table not found: Global table with name: '$' does not exist."
-#define NO_KINESIS(what, word)                                                                     \
-    "Table is not in a valid state to " what " Kinesis Streaming Destination: "                    \
-    "KinesisStreamingDestination must be ACTIVE to perform " word " operation."
 
 static const struct api_unbuilt rows[] = {
     {"BatchExecuteStatement", API_OK, API_UNKNOWN_OPERATION, UNSUPPORTED,
@@ -31,15 +27,8 @@ static const struct api_unbuilt rows[] = {
      &model_DescribeGlobalTableInput},
     {"DescribeGlobalTableSettings", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
      &model_DescribeGlobalTableSettingsInput},
-    {"DescribeKinesisStreamingDestination", API_RESOURCE_NOT_FOUND, API_OK,
-     "{\"TableName\":\"$\",\"KinesisDataStreamDestinations\":[]}",
-     &model_DescribeKinesisStreamingDestinationInput},
     {"DescribeTableReplicaAutoScaling", API_RESOURCE_NOT_FOUND, API_UNKNOWN_OPERATION, UNSUPPORTED,
      &model_DescribeTableReplicaAutoScalingInput},
-    {"DisableKinesisStreamingDestination", API_RESOURCE_NOT_FOUND, API_VALIDATION,
-     NO_KINESIS("disable", "DISABLE"), &model_KinesisStreamingDestinationInput},
-    {"EnableKinesisStreamingDestination", API_RESOURCE_NOT_FOUND, API_UNKNOWN_OPERATION,
-     UNSUPPORTED, &model_KinesisStreamingDestinationInput},
     {"ExecuteStatement", API_OK, API_UNKNOWN_OPERATION, UNSUPPORTED, &model_ExecuteStatementInput},
     {"ExecuteTransaction", API_OK, API_UNKNOWN_OPERATION, UNSUPPORTED,
      &model_ExecuteTransactionInput},
@@ -59,18 +48,8 @@ static const struct api_unbuilt rows[] = {
      &model_UpdateGlobalTableInput},
     {"UpdateGlobalTableSettings", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
      &model_UpdateGlobalTableSettingsInput},
-    {"UpdateKinesisStreamingDestination", API_RESOURCE_NOT_FOUND, API_VALIDATION,
-     NO_KINESIS("update", "UPDATE"), &model_UpdateKinesisStreamingDestinationInput},
     {"UpdateTableReplicaAutoScaling", API_RESOURCE_NOT_FOUND, API_UNKNOWN_OPERATION, UNSUPPORTED,
      &model_UpdateTableReplicaAutoScalingInput},
-    {"DescribeStream", API_OK, API_RESOURCE_NOT_FOUND, NO_STREAM,
-     &model_Streams_DescribeStreamInput},
-    /* Tercet never issues a shard iterator. */
-    {"GetRecords", API_OK, API_VALIDATION, "Invalid ShardIterator", &model_Streams_GetRecordsInput},
-    {"GetShardIterator", API_OK, API_RESOURCE_NOT_FOUND, NO_STREAM,
-     &model_Streams_GetShardIteratorInput},
-    {"ListStreams", API_RESOURCE_NOT_FOUND, API_OK, "{\"Streams\":[]}",
-     &model_Streams_ListStreamsInput},
 };
 
 const struct api_unbuilt *api_unbuilt_find(const char *op_name) {

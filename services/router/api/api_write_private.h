@@ -34,6 +34,11 @@ void api__member_index_settings(struct tc_buf *out, const char *member,
 /* Write the global or the local indexes. The member is omitted if there are none. */
 void api__member_indexes(struct tc_buf *out, const char *member,
                          const struct api_table_description *t, bool global);
+/* Write a StreamSpecification, if the stream is enabled. */
+void api__member_stream_specification(struct tc_buf *out, const char *name,
+                                      const struct api_table_description *t);
+/* Write LatestStreamLabel and LatestStreamArn, if the table has ever had a stream. */
+void api__member_latest_stream(struct tc_buf *out, const struct api_table_description *t);
 struct tc_slice api__table_status(enum api_table_status status);
 
 #endif

@@ -14,6 +14,7 @@
 #include "router/admit/admit.h"
 #include "router/api/api.h"
 #include "router/metrics.h"
+#include "router/streams/streams_client.h"
 
 enum {
     EXEC_DEADLINE_MS = 8000, /* below the 10 s for which storage recognizes a retried request */
@@ -44,6 +45,7 @@ struct exec_throttle_sample {
 struct exec {
     struct route *route;
     struct admit *admit;
+    struct streams_client *streams; /* NULL without --streams */
     const struct router_metrics *metrics;
     const char *endpoint; /* for DescribeEndpoints, if the request has no Host header */
     struct exec_limits limits;

@@ -196,6 +196,12 @@ void exec__list_exports(struct exec_op *op);
 void exec__import(struct exec_op *op);
 void exec__describe_import(struct exec_op *op);
 void exec__list_imports(struct exec_op *op);
+void exec__change_kinesis(struct exec_op *op); /* enable, disable or update a destination */
+void exec__describe_kinesis(struct exec_op *op);
+void exec__describe_stream(struct exec_op *op);
+void exec__get_iterator(struct exec_op *op);
+void exec__get_records(struct exec_op *op);
+void exec__list_streams(struct exec_op *op);
 void exec__transact(struct exec_op *op);
 void exec__unbuilt(struct exec_op *op);
 

@@ -65,6 +65,7 @@ static void member_features(struct tc_buf *out, const struct api_backup *b) {
     tc_buf_append_u8(out, '{');
     api__member_index_settings(out, "LocalSecondaryIndexes", b->table, /* global= */ false);
     api__member_index_settings(out, "GlobalSecondaryIndexes", b->table, /* global= */ true);
+    api__member_stream_specification(out, "StreamDescription", b->table);
     if (b->ttl_attribute.len) {
         api__member(out, "TimeToLiveDescription");
         tc_buf_append_u8(out, '{');

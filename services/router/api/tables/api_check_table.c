@@ -66,7 +66,7 @@ static bool check_stream(struct api_decoder *d, const struct api_stream_specific
         return true;
     bool enable = stream->enabled == API_TRUE, view = stream->view != 0;
     if (enable && view)
-        return refuse_unsupported(d, "StreamSpecification");
+        return true;
     if (enable)
         return api_invalid(d, INVALID_VALUES "%s UpdateViewType is required",
                            creating ? "Table is being created with a stream enabled,"
@@ -184,6 +184,14 @@ static bool check_alone(struct api_decoder *d, unsigned set) {
     return true;
 }
 
+static bool creates_or_deletes_index(const struct api_update_table *in) {
+    const struct api_index_update *u = in->index_updates.items;
+    for (size_t i = 0; i < in->index_updates.count; i++)
+        if (u[i].create || u[i].del)
+            return true;
+    return false;
+}
+
 bool api_check_update_table(struct api_decoder *d, const void *input) {
     const struct api_update_table *in = input;
     unsigned set = given_changes(in);
@@ -197,13 +205,11 @@ bool api_check_update_table(struct api_decoder *d, const void *input) {
         ((set & GIVEN_THROUGHPUT) || in->billing_mode == API_BILLING_PROVISIONED))
         return api_invalid(d, INVALID_VALUES
                            "You cannot modify stream status while updating table IOPS");
-    if (!check_alone(d, set) || !api_check_index_updates(d, in) ||
-        !api_check_billing(d, in->billing_mode, in->throughput, /* creating= */ false) ||
-        !check_stream(d, in->stream, /* creating= */ false) ||
-        !api__check_encryption(d, in->sse, /* creating= */ false))
-        return false;
-    if (in->stream != NULL && set == GIVEN_STREAM)
-        return api_invalid(d, "Table has no stream to disable: TableName: %.*s",
-                           TC_SLICE_ARGS(in->table_name));
-    return true;
+    if ((set & GIVEN_STREAM) && creates_or_deletes_index(in))
+        return api_invalid(d, INVALID_VALUES
+                           "You cannot create or delete index while changing stream status");
+    return check_alone(d, set) && api_check_index_updates(d, in) &&
+           api_check_billing(d, in->billing_mode, in->throughput, /* creating= */ false) &&
+           check_stream(d, in->stream, /* creating= */ false) &&
+           api__check_encryption(d, in->sse, /* creating= */ false);
 }

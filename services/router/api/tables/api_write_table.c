@@ -172,6 +172,8 @@ void api_write_table(struct tc_buf *out, const char *member,
     write_warm(out, t);
     api__member_indexes(out, "LocalSecondaryIndexes", t, /* global= */ false);
     api__member_indexes(out, "GlobalSecondaryIndexes", t, /* global= */ true);
+    api__member_stream_specification(out, "StreamSpecification", t);
+    api__member_latest_stream(out, t);
     if (t->restored_table.len)
         write_restore(out, t);
     api__member(out, "DeletionProtectionEnabled");

@@ -1,4 +1,5 @@
 /* Read-modify-write of a table record, conditional on its version. */
+#include "router/exec/streams/exec_settle.h"
 #include "router/exec/tables/exec_table.h"
 
 enum {
@@ -34,7 +35,10 @@ static void respond_to_change(struct exec_op *op) {
     struct changing *c = op->state;
     if (c->change.respond)
         c->change.respond(op, c->descriptor);
-    exec__complete(op);
+    if (c->change.settles)
+        exec__settle_and_complete(op, c->descriptor, c->change.settle_wait_ms);
+    else
+        exec__complete(op);
 }
 
 /* The change has been written, so respond with success even if the count cannot be read. */
@@ -80,6 +84,14 @@ void exec__change_write(struct exec_op *op) {
     exec__table_write(op, c->descriptor, c->expected, on_change_written);
 }
 
+static void prepare_write(struct exec_op *op) {
+    struct changing *c = op->state;
+    if (c->change.before)
+        c->change.before(op, c->descriptor);
+    else
+        exec__change_write(op);
+}
+
 static void read_done(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
                       const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
@@ -97,11 +109,9 @@ static void read_done(struct route_call *call, tc_err err, const ProtobufCMessag
     }
     c->descriptor->version = c->expected + 1;
     if (c->change.counts && c->change.counts(op))
-        exec__check_quota(op, c->descriptor, /* creating= */ false, exec__change_write);
-    else if (c->change.before)
-        c->change.before(op, c->descriptor);
+        exec__check_quota(op, c->descriptor, /* creating= */ false, prepare_write);
     else
-        exec__change_write(op);
+        prepare_write(op);
 }
 
 static void read_for_change(struct exec_op *op) {

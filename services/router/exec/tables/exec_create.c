@@ -1,5 +1,6 @@
 /* CreateTable. The router writes the table record, and autoadmin then places the partitions. */
 #include "router/exec/indexes/exec_table_index.h"
+#include "router/exec/streams/exec_settle.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -60,6 +61,8 @@ static enum api_error set_limited(const struct exec_settings *c, const struct ap
         error = exec__start_warm(c, in->warm, d);
     if (error == API_OK)
         error = exec__add_indexes(c, in, d);
+    if (error == API_OK && exec__enables_stream(in->stream))
+        error = exec__set_stream(c, in->stream, d);
     return error ? error : exec__add_tags(c, &in->tags, d);
 }
 
@@ -92,7 +95,7 @@ static void respond_created(struct exec_op *op) {
     t.creating = true;
     t.warm_asked = in->warm != NULL && (in->warm->read_units.set || in->warm->write_units.set);
     api_write_table(op->req->out, "TableDescription", &t);
-    exec__complete(op);
+    exec__settle_and_complete(op, op->state, /* wait_ms= */ 0);
 }
 
 static void on_table_written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
@@ -114,6 +117,10 @@ static void write_table(struct exec_op *op) {
     exec__table_write(op, op->state, 0, on_table_written);
 }
 
+static void check_quota(struct exec_op *op) {
+    exec__check_quota(op, op->state, /* creating= */ true, write_table);
+}
+
 void exec__create_table(struct exec_op *op) {
     struct exec_settings c = exec__settings(op);
     Tercet__Pb__TableDescriptor *d = malloc(sizeof *d);
@@ -123,6 +130,8 @@ void exec__create_table(struct exec_op *op) {
     enum api_error error = exec__new_table(&c, op->req->input, d);
     if (error)
         exec__fail(op, error, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
+    else if (d->n_captures > 0)
+        exec__require_streams(op, check_quota);
     else
-        exec__check_quota(op, d, /* creating= */ true, write_table);
+        check_quota(op);
 }

@@ -1,6 +1,7 @@
 /* DeleteTable. The router marks the record DELETING. Autoadmin then drops the partitions and
  * finally the record. A table with point-in-time recovery gets a system backup first. */
 #include "router/exec/backups/exec_recovery.h"
+#include "router/exec/streams/exec_capture.h"
 
 /* Return true if an index of an existing table is being changed. The indexes of a table that is
  * still being created do not count. */
@@ -10,6 +11,12 @@ static bool has_open_index(const Tercet__Pb__TableDescriptor *d) {
             return d->status == TERCET__PB__TABLE_STATUS__TABLE_ACTIVE ||
                    d->status == TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
     return false;
+}
+
+/* A new table stays CREATING until its stream is enabled, which never happens while tercet-streams
+ * is down. Such a table can be deleted. */
+static bool waits_for_stream(const Tercet__Pb__TableDescriptor *d) {
+    return d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING && exec__has_changing_capture(d);
 }
 
 static enum api_error mark_deleting(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
@@ -22,7 +29,7 @@ static enum api_error mark_deleting(struct exec_op *op, Tercet__Pb__TableDescrip
                             "Attempt to change a resource which is still in use: Table: %s is in "
                             "the process of being updated.",
                             d->name);
-    enum api_error error = exec__require_active(op, d);
+    enum api_error error = waits_for_stream(d) ? API_OK : exec__require_active(op, d);
     if (error)
         return error;
     if (d->deletion_protection)
@@ -31,6 +38,8 @@ static enum api_error mark_deleting(struct exec_op *op, Tercet__Pb__TableDescrip
             "Resource cannot be deleted as it is currently protected against deletion. "
             "Disable deletion protection first.");
     d->status = TERCET__PB__TABLE_STATUS__TABLE_DELETING;
+    if (d->n_captures > 0)
+        d->schema_version++; /* the captures leave the schema */
     return API_OK;
 }
 
@@ -67,5 +76,6 @@ void exec__delete_table(struct exec_op *op) {
     exec__table_change(op, &(struct exec_change){.table_name = in->table_name,
                                                  .apply = mark_deleting,
                                                  .before = back_up,
+                                                 .settles = true,
                                                  .respond = respond_deleting});
 }

@@ -1,5 +1,6 @@
 /* DescribeTable, and the table description that other operations return. */
 #include "router/exec/indexes/exec_table_index.h"
+#include "router/exec/streams/exec_settle.h"
 
 static void add_keys(const Tercet__Pb__TableDescriptor *d, struct api_table_description *t) {
     t->key_count = d->n_keys < 2 ? d->n_keys : 2;
@@ -54,6 +55,7 @@ struct api_table_description exec__description(struct exec_op *op,
         t.class_changed_ms = d->class_changes_ms[d->n_class_changes_ms - 1];
     add_source(d, &t);
     add_keys(d, &t);
+    exec__describe_table_stream(d, &t);
     add_throughput(d, exec_wall_ms(op->exec), &t);
     exec__describe_indexes(op, d, count, &t);
     return t;
@@ -62,6 +64,7 @@ struct api_table_description exec__description(struct exec_op *op,
 static void respond_with_description(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                                      const Tercet__Pb__TableCount *count) {
     struct api_table_description t = exec__description(op, d, count);
+    exec__settle_in_background(op->exec, d);
     api_write_table(op->req->out, "Table", &t);
     exec__complete(op);
 }

@@ -57,6 +57,8 @@ struct exec_change {
     /* Runs before `d` is written, and must call exec__change_write or respond. May be NULL. */
     void (*before)(struct exec_op *op, const Tercet__Pb__TableDescriptor *d);
     bool counted; /* read the counts for exec__change_count before responding */
+    bool settles; /* complete the request with exec__settle_and_complete */
+    uint32_t settle_wait_ms;
     /* Append the response body, given the stored record. If NULL, the body is empty. */
     void (*respond)(struct exec_op *op, const Tercet__Pb__TableDescriptor *d);
 };

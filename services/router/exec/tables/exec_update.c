@@ -1,5 +1,6 @@
 /* UpdateTable. */
 #include "router/exec/indexes/exec_table_index.h"
+#include "router/exec/streams/exec_settle.h"
 
 static bool is_either_set(const struct api_integer *a, const struct api_integer *b) {
     return a->set || b->set;
@@ -56,6 +57,8 @@ static enum api_error apply_settings(const struct exec_settings *c,
         error = exec__set_class(c, in->table_class, d);
     if (error == API_OK)
         error = exec__change_indexes(c, in, d);
+    if (error == API_OK && in->stream)
+        error = exec__set_stream(c, in->stream, d);
     if (in->deletion_protection != API_UNSET)
         d->deletion_protection = in->deletion_protection == API_TRUE;
     return error;
@@ -67,7 +70,7 @@ static enum api_error apply_table_update(struct exec_op *op, Tercet__Pb__TableDe
     enum api_error error = refuse_busy(op, in, d);
     if (error == API_OK)
         error = apply_settings(&c, in, d);
-    /* These changes need work by autoadmin. All others take effect as soon as they are stored. */
+    /* Only these changes need work by autoadmin. A stream has its own state. */
     if (error == API_OK &&
         (in->billing_mode || in->throughput || in->table_class || in->index_updates.count))
         d->status = TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
@@ -90,11 +93,23 @@ static bool affects_quota(const struct exec_op *op) {
     return in->throughput != NULL || in->index_updates.count > 0;
 }
 
+static void check_and_write(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+    const struct api_update_table *in = op->req->input;
+    (void)d;
+    if (exec__enables_stream(in->stream))
+        exec__require_streams(op, exec__change_write);
+    else
+        exec__change_write(op);
+}
+
 void exec__update_table(struct exec_op *op) {
     const struct api_update_table *in = op->req->input;
     exec__table_change(op, &(struct exec_change){.table_name = in->table_name,
                                                  .apply = apply_table_update,
                                                  .counts = affects_quota,
+                                                 .before = check_and_write,
                                                  .counted = true,
+                                                 .settles = in->stream != NULL,
+                                                 .settle_wait_ms = EXEC_SETTLE_WAIT_MS,
                                                  .respond = respond_updated});
 }

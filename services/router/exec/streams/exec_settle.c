@@ -1,0 +1,127 @@
+#include "router/exec/streams/exec_settle.h"
+
+#include "base/hash.h"
+#include "base/minmax.h"
+#include "base/utf8.h"
+#include "core/stream/capture.h"
+#include "daemon/worker.h"
+#include "proto/stream.pb-c.h"
+
+enum {
+    /* Added to a call's wait_ms. They are short, so that a hung daemon leaves time for the write.
+     */
+    SETTLE_ATTEMPT_MS = 2000,
+    SETTLE_CALL_MS = 5000,
+};
+
+void exec__streams_outage(struct exec_op *op, tc_err err, struct tc_slice cause) {
+    if (cause.len == 0 || !tc_utf8_valid(cause))
+        cause = tc_slice_str(tc_err_name(err));
+    exec__fail(op, API_INTERNAL_SERVER_ERROR,
+               "No tercet-streams daemon can serve the request now; retry the request (%.*s)",
+               TC_SLICE_ARGS(cause));
+}
+
+/* `call` holds the callback and the latest possible deadline. A NULL table only probes the daemon.
+ */
+static void call_settle(struct exec *e, const Tercet__Pb__TableDescriptor *d, uint32_t wait_ms,
+                        struct streams_call call) {
+    Tercet__Pb__SettleRequest request;
+    tercet__pb__settle_request__init(&request);
+    if (d)
+        request.table = d->name;
+    request.wait_ms = wait_ms;
+    call.method = "/tercet.Streams/Settle";
+    call.request = &request.base;
+    call.key = tc_hash64(tc_slice_str(request.table), 0);
+    call.attempt_ms = wait_ms + SETTLE_ATTEMPT_MS;
+    call.deadline_ns =
+        min_u64(call.deadline_ns, daemon_now_ns() + (wait_ms + SETTLE_CALL_MS) * UINT64_C(1000000));
+    streams_client_call(e->streams, &call);
+}
+
+static void on_settled(void *user, tc_err err, struct tc_slice payload) {
+    (void)err, (void)payload;
+    exec__complete(user);
+}
+
+void exec__settle_and_complete(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+                               uint32_t wait_ms) {
+    const struct streams_call call = {
+        .deadline_ns = op->deadline_ns, .done = on_settled, .user = op};
+    if (op->exec->streams && d->n_captures > 0)
+        call_settle(op->exec, d, wait_ms, call);
+    else
+        exec__complete(op);
+}
+
+void exec__settle_in_background(struct exec *e, const Tercet__Pb__TableDescriptor *d) {
+    if (e->streams && exec__has_changing_capture(d))
+        call_settle(e, d, /* wait_ms= */ 0, (struct streams_call){.deadline_ns = UINT64_MAX});
+}
+
+/* ---- the preconditions of a new capture */
+
+struct preconditions {
+    void (*then)(struct exec_op *op);
+    /* A new cluster records its format level just before its first directory. Once the directory
+     * exists, a missing level means level 1. */
+    bool has_directory;
+};
+
+static void on_probed(void *user, tc_err err, struct tc_slice payload) {
+    struct exec_op *op = user;
+    const struct preconditions *p = op->substep;
+    if (err == TC_OK)
+        p->then(op);
+    else
+        exec__streams_outage(op, err, payload);
+}
+
+static void on_level_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                          const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    const struct preconditions *p = op->substep;
+    const struct streams_call probe = {
+        .deadline_ns = op->deadline_ns, .done = on_probed, .user = op};
+    struct system_record level;
+    bool found;
+    (void)partition;
+    err = exec__record_decode(err, reply, &level, &found);
+    if (err != TC_OK)
+        exec__storage_error(op, err, NULL);
+    else if (!found && !p->has_directory)
+        exec__fail(op, API_SERVICE_UNAVAILABLE, "The cluster is still starting; retry the request");
+    else if (!found || level.version < CAPTURE_FORMAT_LEVEL)
+        exec__fail(op, API_VALIDATION,
+                   "Streams require format level %d; an operator must upgrade every node and run "
+                   "`tercet upgrade finalize`",
+                   CAPTURE_FORMAT_LEVEL);
+    else
+        call_settle(op->exec, /* d= */ NULL, /* wait_ms= */ 0, probe);
+}
+
+static void on_directory_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                              const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    struct preconditions *p = op->substep;
+    struct system_record directory;
+    (void)partition;
+    err = exec__record_decode(err, reply, &directory, &p->has_directory);
+    if (err == TC_OK)
+        exec__record_read(op, SYSTEM_KIND_LEVEL, TC_SLICE_LIT("formats"), on_level_read, 0);
+    else
+        exec__storage_error(op, err, NULL);
+}
+
+void exec__require_streams(struct exec_op *op, void (*then)(struct exec_op *op)) {
+    if (op->exec->streams == NULL) {
+        exec__fail(op, API_VALIDATION, EXEC_NO_STREAMS_TEXT);
+        return;
+    }
+    struct preconditions *p = tc_arena_calloc(op->req->arena, 1, sizeof *p);
+    TC_ASSERT(p != NULL);
+    p->then = then;
+    op->substep = p;
+    exec__record_read(op, SYSTEM_KIND_DIRECTORY, TC_SLICE_LIT("nodes"), on_directory_read, 0);
+}
