@@ -1,0 +1,1 @@
+tc_fuzz(stream LINK stream)

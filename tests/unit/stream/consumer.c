@@ -1,0 +1,130 @@
+/* A consumer that behaves like the Kinesis Client Library. */
+#include "world.h"
+
+#include "proto/bytes.h"
+
+#include <stdio.h>
+
+#define COPY(array, text) snprintf(array, sizeof(array), "%s", text)
+
+static Tercet__Pb__StreamRef stream = {PROTOBUF_C_MESSAGE_INIT(&tercet__pb__stream_ref__descriptor),
+                                       table_name, CAPTURE_ID};
+
+static struct lease *find_lease(struct consumer *c, const char *id) {
+    for (size_t i = c->count; id[0] && i-- > 0;)
+        if (strcmp(c->leases[i].id, id) == 0)
+            return &c->leases[i];
+    return NULL;
+}
+
+/* Lists only the shards after the last known one, so it misses an id that is out of order. */
+struct outcome consumer_list(struct consumer *c, struct daemon *d) {
+    Tercet__Pb__DescribeStreamRequest request = TERCET__PB__DESCRIBE_STREAM_REQUEST__INIT;
+    Tercet__Pb__DescribeStreamReply reply = TERCET__PB__DESCRIBE_STREAM_REPLY__INIT;
+    struct stream_task t = task_begin(d);
+    request.stream = &stream;
+    if (c->count > 0)
+        request.after_shard_id = c->leases[c->count - 1].id;
+    tc_err err = stream_describe(&t, &request, &reply);
+    for (size_t i = 0; i < reply.n_shards; i++) {
+        TC_ASSERT(c->count < SHARDS_MAX);
+        COPY(c->leases[c->count].id, reply.shards[i]->id);
+        COPY(c->leases[c->count].parent_id, reply.shards[i]->parent_id);
+        c->count++;
+    }
+    task_end(&t);
+    return (struct outcome){err, reply.fault};
+}
+
+struct outcome consumer_seek(struct lease *l, struct daemon *d, Tercet__Pb__IteratorType type,
+                             uint64_t timestamp_ms) {
+    Tercet__Pb__GetIteratorRequest request = TERCET__PB__GET_ITERATOR_REQUEST__INIT;
+    Tercet__Pb__GetIteratorReply reply = TERCET__PB__GET_ITERATOR_REPLY__INIT;
+    struct stream_task t = task_begin(d);
+    request.stream = &stream;
+    request.shard_id = l->id;
+    request.type = type;
+    request.sequence = l->checkpoint;
+    request.timestamp_ms = timestamp_ms;
+    request.now_ms = world.now_ms;
+    tc_err err = stream_get_iterator(&t, &request, &reply);
+    COPY(l->token, reply.token);
+    task_end(&t);
+    return (struct outcome){err, reply.fault};
+}
+
+static void take_record(struct consumer *c, struct lease *l, const Tercet__Pb__ChangeRecord *r) {
+    struct item_value value, key;
+    uint64_t number;
+    TC_ASSERT(item_get(proto_slice(r->new_image), TC_SLICE_LIT("v"), &value));
+    TC_ASSERT(item_get(proto_slice(r->keys), TC_SLICE_LIT("k"), &key));
+    memcpy(&number, value.body.data, sizeof number);
+    struct version *v = &world.versions[number];
+    world_require(tc_slice_eq(key.body, tc_slice_str(world.keys[v->key].name)), "a key is wrong");
+    world_require(number > c->newest[v->key], "a record is repeated or out of order");
+    world_require(strcmp(r->sequence, l->checkpoint) > 0, "a sequence number does not rise");
+    c->newest[v->key] = number;
+    c->records++;
+    v->seen = true;
+    COPY(l->checkpoint, r->sequence);
+}
+
+static void require_children(struct lease *l, struct daemon *d) {
+    Tercet__Pb__DescribeStreamRequest request = TERCET__PB__DESCRIBE_STREAM_REQUEST__INIT;
+    Tercet__Pb__DescribeStreamReply reply = TERCET__PB__DESCRIBE_STREAM_REPLY__INIT;
+    struct stream_task t = task_begin(d);
+    request.stream = &stream;
+    request.parent_shard_id = l->id;
+    world_require(stream_describe(&t, &request, &reply) != TC_OK || reply.n_shards > 0,
+                  "a finished shard has no child");
+    task_end(&t);
+}
+
+struct outcome consumer_read(struct consumer *c, struct lease *l, struct daemon *d,
+                             uint32_t limit) {
+    Tercet__Pb__GetRecordsRequest request = TERCET__PB__GET_RECORDS_REQUEST__INIT;
+    Tercet__Pb__GetRecordsReply reply = TERCET__PB__GET_RECORDS_REPLY__INIT;
+    struct stream_task t = task_begin(d);
+    request.stream = &stream;
+    request.token = l->token;
+    request.limit = limit;
+    request.now_ms = world.now_ms;
+    tc_err err = stream_get_records(&t, &request, &reply);
+    if (err == TC_OK && reply.fault == TERCET__PB__STREAM_FAULT__FAULT_NONE) {
+        world_require(reply.n_records <= limit, "a page exceeds its limit");
+        for (size_t i = 0; i < reply.n_records; i++)
+            take_record(c, l, reply.records[i]);
+        COPY(l->token, reply.next_token);
+        l->finished = l->token[0] == '\0';
+    }
+    task_end(&t);
+    return (struct outcome){err, reply.fault};
+}
+
+static struct daemon *any_daemon(void) {
+    return &world.daemons[tc_prng_below(&world.random, DAEMONS)];
+}
+
+static void require_no_fault(struct outcome o) {
+    world_require(o.fault == TERCET__PB__STREAM_FAULT__FAULT_NONE, "a valid request is rejected");
+    world_require(o.err != TC_ECORRUPT, "a request reports damage");
+}
+
+void consumer_step(struct consumer *c, uint32_t limit) {
+    require_no_fault(consumer_list(c, any_daemon()));
+    for (struct lease *l = c->leases; l < c->leases + c->count; l++) {
+        const struct lease *parent = l->finished ? NULL : find_lease(c, l->parent_id);
+        if (l->finished || (parent && !parent->finished))
+            continue;
+        if (l->token[0] == '\0' || chance(10))
+            require_no_fault(consumer_seek(l, any_daemon(),
+                                           l->checkpoint[0]
+                                               ? TERCET__PB__ITERATOR_TYPE__ITERATOR_AFTER_SEQUENCE
+                                               : TERCET__PB__ITERATOR_TYPE__ITERATOR_TRIM_HORIZON,
+                                           0));
+        if (l->token[0] != '\0')
+            require_no_fault(consumer_read(c, l, any_daemon(), limit));
+        if (l->finished && table_state() == TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLED)
+            require_children(l, any_daemon());
+    }
+}
