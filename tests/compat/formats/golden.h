@@ -34,6 +34,7 @@ int store_formats(void);
 int history_formats(void);
 int index_formats(void);
 int lsm_formats(void);
+int capture_formats(void);
 int txn_formats(void);
 int plan_formats(void);
 int availability_formats(void);

@@ -1,6 +1,6 @@
 /* Any entry body that decodes must encode to the same bytes. */
 #include "base/assert.h"
-#include "core/entry/entry.h"
+#include "core/entry/change.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -36,6 +36,17 @@ static void fuzz_merge(struct tc_slice body) {
     tc_buf_deinit(&out);
 }
 
+static void encode_changes(const struct entry_write *w, const struct entry_mutation *m,
+                           struct tc_buf *list) {
+    struct entry_change_iter it = entry_change_iter(w);
+    struct entry_change c;
+    while (entry_change_next(&it, &c)) {
+        TC_ASSERT(c.number < w->mutation_count && c.mutation.key.data == m[c.number].key.data);
+        entry_change_encode(&c, list);
+    }
+    TC_ASSERT(tc_reader_at_end(&it.rest));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct entry_write w;
     fuzz_split(tc_slice(data, size));
@@ -49,12 +60,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     while (entry_next(&it, &m[count]))
         count++;
     TC_ASSERT(count == w.mutation_count);
-    struct tc_buf out = {0};
+    struct tc_buf out = {0}, list = {0};
+    encode_changes(&w, m, &list);
+    w.changes = tc_buf_slice(&list);
     entry_write_encode(&w, m, count, &out);
     struct entry_write again;
     TC_ASSERT(entry_write_decode(tc_buf_slice(&out), &again) == TC_OK);
     TC_ASSERT(again.hlc_ns == w.hlc_ns && tc_slice_eq(again.old_item, w.old_item) &&
               tc_slice_eq(again.answer, w.answer));
+    TC_ASSERT(again.period == w.period && tc_slice_eq(again.changes, w.changes));
+    tc_buf_deinit(&list);
     tc_buf_deinit(&out);
     return 0;
 }

@@ -3,6 +3,7 @@
 #include "core/index/index.h"
 #include "core/index/index_aux.h"
 #include "core/index/index_derive.h"
+#include "core/stream/capture.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -15,6 +16,7 @@ static void fuzz_schema(struct tc_slice bytes) {
     TC_ASSERT(index_schema_encode(&s, &out) == TC_OK);
     TC_ASSERT(index_schema_decode(tc_buf_slice(&out), &again) == TC_OK);
     TC_ASSERT(again.def_count == s.def_count && again.attribute_count == s.attribute_count);
+    TC_ASSERT(again.capture_count == s.capture_count);
     tc_buf_deinit(&out);
 }
 
@@ -40,6 +42,20 @@ static void fuzz_backfill(struct tc_slice bytes) {
     tc_buf_clear(&out);
     index_backfill_merge(bytes, bytes, &out);
     TC_ASSERT(out.len > 0);
+    tc_buf_deinit(&out);
+}
+
+static void fuzz_capture_row(struct tc_slice bytes) {
+    struct capture_row row;
+    struct tc_buf out = {0};
+    if (capture_row_decode(bytes, &row) == TC_OK) {
+        capture_row_merge(bytes, bytes, &out);
+        TC_ASSERT(tc_slice_eq(tc_buf_slice(&out), bytes));
+    }
+    tc_buf_clear(&out);
+    capture_row_merge(tc_slice(bytes.data, bytes.len / 2), tc_slice_from(bytes, bytes.len / 2),
+                      &out);
+    TC_ASSERT(capture_row_decode(tc_buf_slice(&out), &row) == TC_OK);
     tc_buf_deinit(&out);
 }
 
@@ -78,6 +94,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     fuzz_schema(bytes);
     fuzz_outbox(bytes);
     fuzz_backfill(bytes);
+    fuzz_capture_row(bytes);
     fuzz_keys(bytes);
     fuzz_answer(bytes);
     TC_IGNORE(index_collection_decode(bytes, &ignored)); /* checks only for out-of-bounds reads */

@@ -19,6 +19,7 @@ enum {
     OUTBOX = 0x12,
     BACKFILL = 0x13,
     EXPIRY = 0x14,
+    CAPTURE = 0x17,
 };
 
 void index_rows_add(struct index_rows *r, struct tc_slice key, struct tc_slice value) {
@@ -193,8 +194,8 @@ static bool is_in_range(const struct index_rows *r, struct tc_slice key) {
     return tc_slice_cmp(key, r->start) >= 0 && (r->end.len == 0 || tc_slice_cmp(key, r->end) < 0);
 }
 
-/* Outbox and backfill rows need no matching item. Unless ttl_strict is set, neither does an
- * expiry row, which may remain from a time when TTL was disabled. */
+/* Outbox, backfill and capture rows need no matching item. Unless ttl_strict is set, neither does
+ * an expiry row, which may remain from a time when TTL was disabled. */
 static bool is_row_allowed(struct index_rows *r, const struct index_row *row) {
     struct tc_slice key = tc_buf_slice(&row->key);
     switch (kind_of(row)) {
@@ -202,6 +203,7 @@ static bool is_row_allowed(struct index_rows *r, const struct index_row *row) {
         return is_in_range(r, tc_slice_from(key, HASH + 1)) ||
                report_problem(r, "not of this group", key);
     case BACKFILL:
+    case CAPTURE:
         return true;
     case EXPIRY:
         if (!is_in_range(r, tc_slice_from(key, HASH + 1 + 8)))

@@ -109,6 +109,8 @@ static void run_calm_phase(struct world *w) {
         world_derived_check(w);
     if (!w->failed)
         world_check_history(w);
+    if (!w->failed && swarm.captures)
+        world_capture_check(w);
     if (!w->failed && w->swarm.indexed)
         world_index_check(w);
     if (!w->failed)

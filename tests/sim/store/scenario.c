@@ -60,6 +60,10 @@ static bool has_local_index(const struct world_swarm *s) {
     return s->derived_rows && s->splits > 0 && is_short(s);
 }
 
+static bool has_captures(const struct world_swarm *s) {
+    return s->captures && has_local_index(s);
+}
+
 static bool has_wrong_clock(const struct world_swarm *s) {
     return s->clocks && is_short(s);
 }
@@ -180,6 +184,9 @@ const struct world_scenario world_scenarios[] = {
     {.name = "local-index",
      .summary = "tables with a local index and expiry times split",
      .accepts = has_local_index},
+    {.name = "captures",
+     .summary = "streams start, rotate and end while groups split and merge",
+     .accepts = has_captures},
     {.name = "wrong-clock",
      .summary = "one node's wall clock is hours or years wrong",
      .accepts = has_wrong_clock},

@@ -217,6 +217,14 @@ static void draw_reads(uint64_t seed, struct world_swarm *s) {
         s->store.cache_bytes = 16u << 10;
 }
 
+/* Below format level 3, the captures in the schemas must have no effect. */
+static void draw_captures(uint64_t seed, struct world_swarm *s) {
+    struct tc_prng p = sim_stream(seed, "swarm captures", 0);
+    s->captures = (s->derived_rows || s->indexed) && tc_prng_chance(&p, 2, 3);
+    if (tc_prng_chance(&p, 2, 3))
+        s->store.shard_age_ms = tc_prng_between(&p, 1000, 8000);
+}
+
 struct world_swarm world_swarm_draw(uint64_t seed) {
     struct tc_prng prng = sim_stream(seed, "swarm", 0);
     struct tc_prng *p = &prng;
@@ -256,6 +264,7 @@ struct world_swarm world_swarm_draw(uint64_t seed) {
     draw_outages(seed, &s);
     draw_runs(seed, &s);
     draw_reads(seed, &s);
+    draw_captures(seed, &s);
     s.epochs_change = s.reshape || s.derived_rows || s.index_at_ns != 0;
     return s;
 }

@@ -65,6 +65,7 @@ struct world_swarm {
     bool epochs_change;    /* members or schemas change, so clients learn epochs from responses */
     bool moves;            /* nodes restart at other addresses */
     bool versions;         /* nodes sometimes run the previous version (node/messages.h) */
+    bool captures;         /* schemas have captures, and the logs are read (workload/capture.h) */
     bool derived_rows; /* tables have a local index and expiry times, and their schemas change */
 };
 

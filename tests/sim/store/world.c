@@ -79,6 +79,9 @@ void world_init(struct world *w, uint64_t seed, const struct world_swarm *swarm)
     world_address_init(w);
     for (uint32_t i = 0; i < swarm->nodes; i++)
         world_node_init(w, i);
+    w->captures.prng = sim_stream(seed, "captures", 0);
+    if (swarm->captures)
+        world_push(w, WORLD_MS_NS, EVENT_READ_LOG, 0, 0, NULL);
     if (swarm->derived_rows) {
         world_derived_init(w);
         world_push(w, 1000 * (uint64_t)WORLD_MS_NS, EVENT_DERIVED, 0, 0, NULL);
@@ -132,6 +135,7 @@ void world_deinit(struct world *w) {
             tc_buf_deinit(&w->groups[g].keys[k]);
     }
     tc_buf_deinit(&w->missing_replica.request);
+    tc_buf_deinit(&w->captures.claims);
     world_calls_deinit(w);
     world_index_deinit(w);
     world_derived_deinit(w);
@@ -207,6 +211,9 @@ static void dispatch_event(struct world *w, const struct sim_event *ev) {
         break;
     case EVENT_DISK:
         world_disk_next(w);
+        break;
+    case EVENT_READ_LOG:
+        world_capture_read_next(w);
         break;
     case EVENT_CLOCK:
         world_clock_next(w);

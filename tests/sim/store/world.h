@@ -27,6 +27,7 @@
 #include "sim/store/run.h"
 #include "sim/store/streams.h"
 #include "sim/store/swarm.h"
+#include "sim/store/workload/capture.h"
 #include "sim/store/workload/derived.h"
 #include "sim/store/workload/index.h"
 
@@ -195,6 +196,7 @@ struct world {
     uint32_t root_count;
     struct world_index index;
     struct world_derived derived;
+    struct world_captures captures;
     struct world_clock clock;
     uint64_t split_count;       /* completed splits */
     bool split_watch;           /* the leader of the next child loses power right after it starts */
@@ -281,6 +283,7 @@ enum world_event {
     EVENT_DERIVED,
     EVENT_DISK,
     EVENT_CLOCK,
+    EVENT_READ_LOG,
 };
 
 enum world_parcel_kind {

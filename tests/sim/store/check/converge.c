@@ -162,6 +162,7 @@ static struct reference *reference_of(struct world *w, uint32_t group, struct tc
     snprintf(path, sizeof path, "d/reference-%u", group);
     tc_err err = reference_new(fs, path, &opts, &r);
     TC_ASSERT(err == TC_OK);
+    reference_check_changes(r);
     return r;
 }
 
@@ -238,12 +239,15 @@ static void check_reference(struct world *w, uint32_t group, const struct conver
     TC_ASSERT(err == TC_OK);
     struct rebuilding b = {.w = w, .fs = sim_fs_fs(fs)};
     struct reference *r = reference_of(w, group, b.fs);
+    struct reference_span wrong;
     err = rebuild_from_archive(&b, group, r, c->index);
     if (err != TC_OK)
         world_fail(w, "I9: group %u cannot be rebuilt from the archive: %s", group,
                    reference_problem(r));
     else if (!same_content(r, &c->vector))
         world_fail(w, "I9: group %u rebuilt from the archive differs from its replicas", group);
+    else if (reference_wrong_changes(r, &wrong) != TC_OK || wrong.first != 0)
+        world_fail(w, "the reference of group %u finds a wrong change list", group);
     reference_free(r);
     sim_fs_free(fs);
 }

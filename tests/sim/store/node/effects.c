@@ -71,6 +71,10 @@ static void send_response(struct world_node *n, struct store_effect *e) {
         record_marker(w, e);
         return;
     }
+    if (world_capture_owns(e->token)) {
+        world_capture_reply(w, e);
+        return;
+    }
     if (world_index_owns(e->token)) {
         world_index_reply(n, e);
         return;

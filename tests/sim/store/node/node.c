@@ -257,6 +257,7 @@ static void handle_event(struct world_node *n, const struct sim_event *ev) {
     case EVENT_DERIVED:
     case EVENT_DISK:
     case EVENT_CLOCK:
+    case EVENT_READ_LOG:
         break;
     }
 }

@@ -49,6 +49,7 @@ static void make_schema(struct world *w) {
                                    .range = {{TC_SLICE_LIT("l"), ITEM_N}},
                                    .range_count = 1,
                                    .projection = INDEX_KEYS_ONLY};
+    world_capture_draw(w, &s);
     tc_buf_clear(&f->schema);
     tc_err err = index_schema_encode(&s, &f->schema);
     TC_ASSERT(err == TC_OK);

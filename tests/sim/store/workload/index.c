@@ -26,10 +26,12 @@ static struct index_def index_definition(void) {
                               .projection = INDEX_ALL};
 }
 
-static void schema_of(enum index_schema_kind kind, struct tc_buf *out) {
+static void schema_of(struct world *w, enum index_schema_kind kind, struct tc_buf *out) {
     struct index_schema s = {
         .version = 1, .kind = kind, .hash = {TC_SLICE_LIT("pk"), ITEM_S}, .def_count = 1};
     s.defs[0] = index_definition();
+    if (kind == INDEX_TABLE)
+        world_capture_draw(w, &s);
     tc_err err = index_schema_encode(&s, out);
     TC_ASSERT(err == TC_OK);
 }
@@ -62,8 +64,8 @@ void world_index_init(struct world *w) {
     x->base = 1;
     x->root = w->swarm.groups;
     x->prng = sim_stream(w->seed, "global index", 0);
-    schema_of(INDEX_TABLE, &x->schema);
-    schema_of(INDEX_GLOBAL, &x->own_schema);
+    schema_of(w, INDEX_TABLE, &x->schema);
+    schema_of(w, INDEX_GLOBAL, &x->own_schema);
     struct world_group *g = &w->groups[x->root];
     for (uint32_t k = 0; k < w->swarm.keys; k++) {
         tc_buf_clear(&g->keys[k]);

@@ -172,12 +172,41 @@ static void lookback_continues_past_a_clock_jump(void **state) {
     assert_false(entry_lookback_takes(&l, now - 20 * s));
 }
 
+static void invalid_change_lists_are_rejected(void **state) {
+    (void)state;
+    const struct entry_mutation m[2] = {
+        {.op = ENTRY_PUT, .key = TC_SLICE_LIT("key"), .item = TC_SLICE_LIT("item")},
+        {.op = ENTRY_DELETE, .key = TC_SLICE_LIT("gone")},
+    };
+    const struct tc_slice lists[] = {
+        TC_SLICE_LIT("\0\2\1\1\1x\1\3\2\0"), /* the only valid one */
+        TC_SLICE_LIT("\0\2\1"),              /* truncated */
+        TC_SLICE_LIT("\2\2\1\0"),            /* no such mutation */
+        TC_SLICE_LIT("\0\2\1\0\0\2\1\0"),    /* the same mutation twice */
+        TC_SLICE_LIT("\0\3\1\0"),            /* a put as a REMOVE */
+        TC_SLICE_LIT("\1\2\1\0"),            /* a delete as a MODIFY */
+        TC_SLICE_LIT("\0\4\1\0"),            /* unknown kind */
+        TC_SLICE_LIT("\0\2\3\0"),            /* unknown cause */
+        TC_SLICE_LIT("\0\2\1\3"),            /* unknown form of the image */
+        TC_SLICE_LIT("\0\1\1\1\1x"),         /* an INSERT with an old image */
+        TC_SLICE_LIT("\0\2\1\2"),            /* the entry has no old item to share */
+    };
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        struct entry_write w = {.period = 1, .changes = lists[i]};
+        struct tc_buf out = {0};
+        entry_write_encode(&w, m, 2, &out);
+        assert_int_equal(entry_write_decode(tc_buf_slice(&out), &w), i ? TC_ECORRUPT : TC_OK);
+        tc_buf_deinit(&out);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(write_bodies_round_trip),
         cmocka_unit_test(the_old_item_is_optional_and_kept),
         cmocka_unit_test(truncated_or_padded_bodies_are_rejected),
         cmocka_unit_test(a_delete_with_an_item_is_refused),
+        cmocka_unit_test(invalid_change_lists_are_rejected),
         cmocka_unit_test(scrub_bodies_round_trip),
         cmocka_unit_test(split_bodies_round_trip),
         cmocka_unit_test(seal_bodies_round_trip),

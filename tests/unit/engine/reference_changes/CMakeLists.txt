@@ -1,0 +1,1 @@
+tc_test(engine_reference_changes LINK engine_reference env_sim)
