@@ -16,7 +16,7 @@ static const struct {
 };
 
 /* Daemons that later releases added, all in zone a. The position determines the ports. */
-static const char *const additions[] = {"backup", "streams"};
+static const char *const additions[] = {"backup", "streams", "trigger"};
 
 enum {
     ADDITIONS_SLOT = 27, /* after the slots of the largest cluster, so that no other port moves */

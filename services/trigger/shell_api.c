@@ -1,0 +1,129 @@
+#include "shell_api.h"
+
+#include "base/minmax.h"
+
+enum {
+    RESPONSE_BYTES_MAX = 32 << 20, /* JSON can be many times larger than the items in it */
+    READ_TIMEOUT_MS = 30000,
+    ROUTERS_TRIED_MAX = 3,
+};
+
+/* The file has the routers' format, in which commas also separate keys. */
+static bool read_first_key(const char *path, struct access_key *ret) {
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return false;
+    char line[4096];
+    struct tc_slice rest = TC_SLICE_EMPTY;
+    while (rest.len == 0 && fgets(line, sizeof line, file))
+        rest = tc_slice(line, strcspn(line, ",\n"));
+    (void)fclose(file);
+    struct tc_slice id = tc_slice_cut(&rest, ':');
+    snprintf(ret->id, sizeof ret->id, "%.*s", TC_SLICE_ARGS(id));
+    snprintf(ret->secret, sizeof ret->secret, "%.*s", TC_SLICE_ARGS(rest));
+    return id.len > 0 && id.len < sizeof ret->id && rest.len > 0 && rest.len < sizeof ret->secret;
+}
+
+tc_err api_load_key(struct context *c) {
+    const char *path = c->options.credentials_file;
+    struct access_key key;
+    snprintf(key.id, sizeof key.id, "%s", c->options.access_key);
+    snprintf(key.secret, sizeof key.secret, "%s", c->options.secret_key);
+    if (path[0] && !read_first_key(path, &key)) {
+        DAEMON_ERROR(c->log,
+                     "--credentials-file is unreadable or does not begin with a key: file=\"%s\"",
+                     path);
+        return TC_EINVAL;
+    }
+    pthread_mutex_lock(&c->key_lock);
+    c->key = key;
+    pthread_mutex_unlock(&c->key_lock);
+    return TC_OK;
+}
+
+static const char *router_of(const struct context *c, const struct api_call *call) {
+    return c->options.routers.items[call->router % c->options.routers.count];
+}
+
+void api_start(struct context *c, struct http *h, struct api_call *call, const char *operation) {
+    const struct trigger_options *o = &c->options;
+    char url[512];
+    call->operation = operation;
+    call->router = c->router;
+    snprintf(url, sizeof url, "%s://%s", o->https ? "https" : "http", router_of(c, call));
+    pthread_mutex_lock(&c->key_lock);
+    const struct access_key key = c->key;
+    pthread_mutex_unlock(&c->key_lock);
+    /* Only these two can wait for the archive. For the others, a router that hangs must be replaced
+     * before the leases run out. */
+    bool is_read =
+        strcmp(operation, "GetRecords") == 0 || strcmp(operation, "GetShardIterator") == 0;
+    const struct client_connection settings = {.target = {.endpoint = url,
+                                                          .region = o->region,
+                                                          .ca = o->https_ca[0] ? o->https_ca : NULL,
+                                                          .key_id = key.id,
+                                                          .secret = key.secret},
+                                               .response_bytes_max = RESPONSE_BYTES_MAX,
+                                               .timeout_ms = is_read ? READ_TIMEOUT_MS
+                                                                     : o->shard_lease_ms / 3};
+    struct client_connection *connection = &call->http.connection;
+    http_open(&call->http, settings);
+    curl_easy_setopt(connection->curl, CURLOPT_PROXY, "");
+    /* The router rejects a request that could not be signed, and api_result logs that. */
+    TC_IGNORE(client_connection_prepare(connection, h->signer, operation,
+                                        tc_buf_slice(&call->http.body), posix_wall_ms() / 1000));
+    connection->target = (struct client_target){0}; /* it pointed to local variables */
+    http_start(h, &call->http);
+}
+
+tc_err api_result(struct context *c, const struct api_call *call) {
+    static const struct {
+        const char *name;
+        tc_err err;
+    } expected[] = {
+        {"ResourceNotFoundException", TC_ENOTFOUND},
+        {"TrimmedDataAccessException", TC_ENOTFOUND},
+        {"ResourceInUseException", TC_EEXISTS},
+        {"ConditionalCheckFailedException", TC_ECONDITION},
+        {"ExpiredIteratorException", TC_ESTALE},
+    };
+    const long status = call->http.status;
+    if (status == 200)
+        return TC_OK;
+    const struct client_fault fault = client_fault_parse(tc_buf_slice(&call->http.response));
+    for (size_t i = 0; status == 400 && i < sizeof expected / sizeof *expected; i++)
+        if (strcmp(fault.name, expected[i].name) == 0)
+            return expected[i].err;
+    DAEMON_WARN(c->log,
+                "a request to a router failed and will be retried: router=%s op=%s "
+                "err=\"%s\" detail=\"%.200s\"",
+                router_of(c, call), call->operation, http_problem(&call->http).text, fault.text);
+    if (strcmp(fault.name, "ValidationException") == 0)
+        return TC_ESTALE;
+    size_t failed = call->router;
+    (void)atomic_compare_exchange_strong(&c->router, &failed, failed + 1);
+    return TC_EUNAVAILABLE;
+}
+
+tc_err api_check_parsed(struct context *c, const struct api_call *call, tc_err err) {
+    if (err != TC_OK)
+        DAEMON_ERROR(c->log, "a response is malformed; check --routers: router=%s op=%s",
+                     router_of(c, call), call->operation);
+    return err;
+}
+
+tc_err api_request(struct api_session *s, const char *operation) {
+    const size_t tries = min_u64(s->context->options.routers.count, ROUTERS_TRIED_MAX);
+    tc_err err = TC_EUNAVAILABLE;
+    for (size_t i = 0; i < tries && err == TC_EUNAVAILABLE && !s->stopping; i++) {
+        http_reset(&s->http, &s->call.http);
+        tc_buf_append_slice(&s->call.http.body, tc_buf_slice(&s->request));
+        api_start(s->context, &s->http, &s->call, operation);
+        while (!s->call.http.done && !s->stopping)
+            http_poll(&s->http, READ_TIMEOUT_MS);
+        if (s->call.http.done)
+            err = api_result(s->context, &s->call);
+    }
+    tc_buf_clear(&s->request);
+    return err;
+}

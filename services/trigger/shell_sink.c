@@ -1,0 +1,122 @@
+#include "shell_sink.h"
+
+#include "base/assert.h"
+#include "env/posix/posix.h"
+#include "sigv4/sigv4.h"
+
+#include <inttypes.h>
+#include <openssl/hmac.h>
+
+#define KINESIS_CONTENT_TYPE "application/x-amz-json-1.1"
+#define KINESIS_TARGET       "Kinesis_20131202.PutRecords"
+
+enum {
+    RESPONSE_BYTES_MAX = 1 << 20, /* enough to name every record of the largest batch as failed */
+};
+
+static void open_call(struct http_call *call, const Tercet__Pb__TriggerRecord *d, const char *url) {
+    http_open(call, (struct client_connection){.target.endpoint = url,
+                                               .response_bytes_max = RESPONSE_BYTES_MAX,
+                                               .timeout_ms = d->timeout_ms});
+    if (d->ca_pem[0]) {
+        struct curl_blob ca = {d->ca_pem, strlen(d->ca_pem), CURL_BLOB_COPY};
+        curl_easy_setopt(call->connection.curl, CURLOPT_CAINFO_BLOB, &ca);
+        curl_easy_setopt(call->connection.curl, CURLOPT_CAPATH, NULL);
+    }
+    http_add_header(call, "User-Agent", "tercet-trigger");
+    http_add_header(call, "Expect", ""); /* do not wait for "100 Continue" */
+}
+
+/* The signature covers the time, so that a receiver can reject replays of old requests. */
+static void sign_webhook(struct http_call *call, const char *secret) {
+    char timestamp[24], hex[2 * EVP_MAX_MD_SIZE + 1] = "";
+    uint8_t mac[EVP_MAX_MD_SIZE];
+    unsigned mac_len = 0;
+    struct tc_buf text = {0};
+    snprintf(timestamp, sizeof timestamp, "%" PRIu64, posix_wall_ms() / 1000);
+    tc_buf_printf(&text, "%s.", timestamp);
+    tc_buf_append_slice(&text, tc_buf_slice(&call->body));
+    const uint8_t *result =
+        HMAC(EVP_sha256(), secret, (int)strlen(secret), text.data, text.len, mac, &mac_len);
+    TC_ASSERT(result != NULL);
+    tc_buf_deinit(&text);
+    for (size_t i = 0; i < mac_len; i++)
+        snprintf(hex + 2 * i, 3, "%02x", mac[i]);
+    http_add_header(call, "X-Tercet-Timestamp", timestamp);
+    http_add_header(call, "X-Tercet-Signature", hex);
+}
+
+void sink_start_webhook(struct http *h, struct http_call *call, const Tercet__Pb__TriggerRecord *d,
+                        const char *url) {
+    open_call(call, d, url);
+    http_add_header(call, "Content-Type", "application/json");
+    if (d->signing_secret[0])
+        sign_webhook(call, d->signing_secret);
+    http_start(h, call);
+}
+
+void sink_start_kinesis(struct http *h, struct http_call *call, const Tercet__Pb__TriggerRecord *d,
+                        struct tc_slice region) {
+    const char *authority = strchr(d->endpoint, '/') + 2;
+    char host[512];
+    snprintf(host, sizeof host, "%.*s", (int)strcspn(authority, "/"), authority);
+    const struct sigv4_header headers[] = {
+        {TC_SLICE_LIT("host"), tc_slice_str(host)},
+        {TC_SLICE_LIT("content-type"), TC_SLICE_LIT(KINESIS_CONTENT_TYPE)},
+        {TC_SLICE_LIT("x-amz-target"), TC_SLICE_LIT(KINESIS_TARGET)},
+    };
+    const struct sigv4_request request = {.method = TC_SLICE_LIT("POST"),
+                                          .path = TC_SLICE_LIT("/"),
+                                          .headers = headers,
+                                          .header_count = sizeof headers / sizeof *headers,
+                                          .body = tc_buf_slice(&call->body)};
+    const struct sigv4_sign_params params = {
+        .request = &request,
+        .credentials = {tc_slice_str(d->kinesis_key_id), tc_slice_str(d->kinesis_secret)},
+        .region = region,
+        .service = TC_SLICE_LIT("kinesis"),
+        .now_s = posix_wall_ms() / 1000};
+    struct sigv4_signature signature = {0};
+    /* The server rejects a request that could not be signed, which counts as a failed delivery. */
+    TC_IGNORE(sigv4_sign(h->signer, &params, &signature));
+    open_call(call, d, d->endpoint);
+    http_add_header(call, "Host", host);
+    http_add_header(call, "Content-Type", KINESIS_CONTENT_TYPE);
+    http_add_header(call, "X-Amz-Target", KINESIS_TARGET);
+    http_add_header(call, "X-Amz-Date", signature.amz_date);
+    http_add_header(call, "Authorization", signature.authorization);
+    http_start(h, call);
+}
+
+static struct sink_outcome failed_request(const struct http_call *call) {
+    curl_off_t sent = 0;
+    curl_easy_getinfo(call->connection.curl, CURLINFO_SIZE_UPLOAD_T, &sent);
+    return (struct sink_outcome){.unreachable = (call->status == 0 && sent == 0) ||
+                                                call->status == 429 || call->status == 503,
+                                 .problem = http_problem(call)};
+}
+
+struct sink_outcome sink_webhook_outcome(const struct http_call *call, struct trigger_batch batch) {
+    struct curl_header *header;
+    if (call->status / 100 != 2)
+        return failed_request(call);
+    if (curl_easy_header(call->connection.curl, "X-Amz-Function-Error", 0, CURLH_HEADER, -1,
+                         &header) == CURLHE_OK)
+        return (struct sink_outcome){.problem = {"the response has X-Amz-Function-Error"}};
+    return (struct sink_outcome){
+        .acknowledged = trigger_webhook_acknowledged(tc_buf_slice(&call->response), batch),
+        .problem = {"the response has batchItemFailures, or is malformed JSON"}};
+}
+
+struct sink_outcome sink_kinesis_outcome(const struct http_call *call, struct trigger_batch batch) {
+    if (call->status != 200)
+        return failed_request(call);
+    /* Single records fail only because of throttling or internal errors. */
+    struct sink_outcome o = {.unreachable = true, .problem = {"the response is malformed"}};
+    struct tc_slice code;
+    o.acknowledged = trigger_kinesis_acknowledged(tc_buf_slice(&call->response), batch, &code);
+    if (code.len > 2)
+        snprintf(o.problem.text, sizeof o.problem.text, "%.*s", (int)code.len - 2,
+                 (const char *)code.data + 1);
+    return o;
+}

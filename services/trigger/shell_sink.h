@@ -1,0 +1,26 @@
+/* The sinks that use HTTP: webhooks, the failure destination, and Kinesis. */
+#ifndef TC_SERVICES_TRIGGER_SHELL_SINK_H
+#define TC_SERVICES_TRIGGER_SHELL_SINK_H
+
+#include "shell_http.h"
+#include "trigger/definition.h"
+#include "trigger/event.h"
+
+/* The first two fields are the arguments of trigger_task_delivered. */
+struct sink_outcome {
+    size_t acknowledged;
+    bool unreachable;
+    struct http_problem problem;
+};
+
+/* Send call->body, signed with the trigger's secret if it has one. */
+void sink_start_webhook(struct http *h, struct http_call *call, const Tercet__Pb__TriggerRecord *d,
+                        const char *url);
+/* Send call->body as a PutRecords request. */
+void sink_start_kinesis(struct http *h, struct http_call *call, const Tercet__Pb__TriggerRecord *d,
+                        struct tc_slice region);
+
+struct sink_outcome sink_webhook_outcome(const struct http_call *call, struct trigger_batch batch);
+struct sink_outcome sink_kinesis_outcome(const struct http_call *call, struct trigger_batch batch);
+
+#endif

@@ -1,0 +1,156 @@
+#include "shell_sources.h"
+
+#include "schema/capture.h"
+#include "trigger/plan.h"
+
+#include <stdlib.h>
+
+tc_err sources_init(struct sources *s, struct api_session *api, struct rpc *rpc) {
+    const struct daemon_addrs *seeds = &api->context->options.storage;
+    *s = (struct sources){.api = api};
+    catalog_stores_init(&s->stores, rpc, seeds->items, seeds->count);
+    tc_err err = catalog_init(&s->catalog, rpc, s->stores.addrs, s->stores.count);
+    if (err != TC_OK)
+        catalog_stores_deinit(&s->stores);
+    return err;
+}
+
+void sources_deinit(struct sources *s) {
+    catalog_deinit(&s->catalog);
+    catalog_stores_deinit(&s->stores);
+    tc_arena_deinit(&s->arena);
+}
+
+/* ---- the catalog */
+
+static void *allocate(void *arena, size_t size) {
+    void *memory = tc_arena_alloc(arena, size + 1);
+    TC_ASSERT(memory != NULL);
+    return memory;
+}
+
+static void keep(void *arena, void *memory) {
+    (void)arena;
+    (void)memory;
+}
+
+static void *unpack(struct sources *s, const ProtobufCMessageDescriptor *type,
+                    struct tc_slice data) {
+    ProtobufCAllocator allocator = {allocate, keep, &s->arena};
+    return protobuf_c_message_unpack(type, &allocator, data.len, data.data);
+}
+
+static int compare_streams(const void *a, const void *b) {
+    const Tercet__Pb__StreamRecord *x = *(Tercet__Pb__StreamRecord *const *)a;
+    const Tercet__Pb__StreamRecord *y = *(Tercet__Pb__StreamRecord *const *)b;
+    int order = strcmp(x->table, y->table);
+    return order ? order : (x->capture->id > y->capture->id) - (x->capture->id < y->capture->id);
+}
+
+static tc_err read_streams(struct sources *s) {
+    struct catalog_records records = {0};
+    TC_TRY(catalog_read(&s->catalog, SYSTEM_KIND_STREAM, &s->arena, &records));
+    s->streams = allocate(&s->arena, records.count * sizeof *s->streams);
+    for (size_t i = 0; i < records.count; i++) {
+        s->streams[i] = unpack(s, &tercet__pb__stream_record__descriptor, records.at[i].data);
+        if (s->streams[i] == NULL || s->streams[i]->capture == NULL)
+            return TC_ECORRUPT;
+    }
+    s->stream_count = records.count;
+    qsort(s->streams, s->stream_count, sizeof *s->streams, compare_streams);
+    return TC_OK;
+}
+
+static tc_err read_catalog(struct sources *s) {
+    if (!s->stores_known && catalog_stores_find(&s->stores))
+        TC_TRY(catalog_move(&s->catalog, s->stores.addrs, s->stores.count));
+    struct catalog_records records = {0};
+    TC_TRY(catalog_read(&s->catalog, SYSTEM_KIND_TRIGGER, &s->arena, &records));
+    s->triggers = allocate(&s->arena, records.count * sizeof *s->triggers);
+    s->trigger_count = records.count;
+    for (size_t i = 0; i < records.count; i++) {
+        struct source_trigger *t = &s->triggers[i];
+        snprintf(t->name, sizeof t->name, "%.*s", TC_SLICE_ARGS(records.at[i].name));
+        t->version = records.at[i].version;
+        t->definition = unpack(s, &tercet__pb__trigger_record__descriptor, records.at[i].data);
+    }
+    return records.count > 0 ? read_streams(s) : TC_OK;
+}
+
+tc_err sources_read(struct sources *s) {
+    tc_arena_reset(&s->arena);
+    s->trigger_count = s->stream_count = 0;
+    tc_err err = read_catalog(s);
+    s->stores_known = err == TC_OK;
+    s->failures = err == TC_OK ? 0 : s->failures + 1;
+    if (s->failures > 1) /* one failure is normal while the cluster starts */
+        DAEMON_WARN(s->api->context->log, "cannot read the triggers from the storage nodes: err=%s",
+                    tc_err_name(err));
+    return err;
+}
+
+/* UpdateKinesisStreamingDestination changes the precision in the table's record. */
+static tc_err read_precision(struct sources *s, Tercet__Pb__StreamRecord *stream) {
+    struct system_record r;
+    tc_err err =
+        catalog_get(&s->catalog, SYSTEM_KIND_TABLE, tc_slice_str(stream->table), &s->arena, &r);
+    if (err != TC_OK) {
+        DAEMON_WARN(s->api->context->log, "cannot read a table's record: table=%s err=%s",
+                    stream->table, tc_err_name(err));
+        return err;
+    }
+    const Tercet__Pb__TableDescriptor *table =
+        unpack(s, &tercet__pb__table_descriptor__descriptor, r.data);
+    const Tercet__Pb__Capture *c = table ? schema_find_capture(table, stream->capture->id) : NULL;
+    if (c)
+        stream->capture->microseconds = c->microseconds;
+    return TC_OK;
+}
+
+/* ---- shards */
+
+static tc_err list_stream(struct api_session *api, struct trigger_shard shard,
+                          struct tc_buf *shards, bool *ret_ended) {
+    char arn[TRIGGER_ARN_BYTES];
+    struct trigger_listing page = {0};
+    trigger_stream_arn(api->context->options.region, shard.key.table, shard.key.capture_id, arn);
+    *ret_ended = true;
+    do {
+        trigger_put_describe(&api->request, arn, page.after, /* parent= */ "");
+        tc_err err = api_request(api, "DescribeStream");
+        if (err != TC_OK)
+            return err == TC_ENOTFOUND ? TC_OK : err; /* the whole stream has expired */
+        err = trigger_parse_listing(tc_buf_slice(&api->call.http.response), &page);
+        TC_TRY(api_check_parsed(api->context, &api->call, err));
+        *ret_ended &= page.disabled;
+        for (size_t i = 0; i < page.count; i++) {
+            memcpy(shard.key.shard_id, page.shards[i].id, sizeof shard.key.shard_id);
+            memcpy(shard.parent, page.shards[i].parent, sizeof shard.parent);
+            shard.last = page.shards[i].last;
+            tc_buf_append(shards, &shard, sizeof shard);
+        }
+    } while (page.after[0]);
+    return TC_OK;
+}
+
+tc_err sources_list_shards(struct sources *s, const struct source_trigger *t,
+                           struct tc_buf *shards) {
+    const char *open_table = ""; /* its later streams must wait */
+    for (size_t i = 0; i < s->stream_count; i++) {
+        Tercet__Pb__StreamRecord *stream = s->streams[i];
+        if (!trigger_definition_reads(t->name, t->definition, stream) ||
+            strcmp(stream->table, open_table) == 0)
+            continue;
+        if (stream->capture->kind == TERCET__PB__CAPTURE_KIND__CAPTURE_KINESIS)
+            TC_TRY(read_precision(s, stream));
+        struct trigger_shard shard = {
+            .key = {.trigger_id = t->definition->id, .capture_id = stream->capture->id},
+            .microseconds = stream->capture->microseconds};
+        snprintf(shard.key.table, sizeof shard.key.table, "%s", stream->table);
+        bool ended;
+        TC_TRY(list_stream(s->api, shard, shards, &ended));
+        if (!ended)
+            open_table = stream->table;
+    }
+    return TC_OK;
+}
