@@ -19,10 +19,11 @@ slow=(test_{disaster,deploy,backup_retention,status_faults,rollback,survival,arc
   test_{recover_unfinished,upgrade,backup_api,archivers,hot,scrub,archive,memds,status,operator}.py)
 mapfile -t others < <(basename -a -- */test_*.py | grep -vxF "$(printf '%s\n' "${api[@]}" "${slow[@]}")")
 
-if [[ $* != --api && ! -d $TERCET_JS/node_modules/@aws-sdk/client-dynamodb ]]; then
+if [[ $* != --api ]] && ! cmp -s js/package-lock.json "$TERCET_JS/installed.json"; then
   mkdir -p "$TERCET_JS"
   cp js/package{,-lock}.json "$TERCET_JS"
   (cd "$TERCET_JS" && npm ci --loglevel=error --no-audit --no-fund --ignore-scripts >/dev/null)
+  cp js/package-lock.json "$TERCET_JS/installed.json"
 fi
 
 # A test file can be named without its subdirectory: test_items.py or test_items.py::test_name.
