@@ -77,6 +77,11 @@ struct stream_group *stream_cache_group(struct stream_cache *c, uint64_t id, uin
     return g;
 }
 
+void stream_cache_set_partition(struct stream_group *g, Tercet__Pb__Partition *p) {
+    tercet__pb__partition__free_unpacked(g->partition, NULL);
+    g->partition = p;
+}
+
 void stream_cache_forget_log(struct stream_cache *c, struct stream_group *g) {
     while (!tc_list_empty(&g->pages))
         drop_page(c, TC_CONTAINER(g->pages.next, struct stream_page, group_link));

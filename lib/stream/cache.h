@@ -22,6 +22,7 @@ struct stream_head {
     bool settled;
     struct capture_row row;
     /* only from the archive */
+    bool doubtful; /* an unreadable bundle may hold later entries */
     uint64_t base_index;
     uint64_t base_chain;
 };
@@ -48,8 +49,10 @@ struct stream_group {
     size_t segment_count;
 
     struct stream_head head;
-    uint64_t head_ms;      /* when `head` was requested */
-    uint64_t fetching;     /* the index that a task is fetching; 0: none */
+    uint64_t head_ms;       /* when `head` was requested */
+    uint64_t fetching;      /* the index that a task is fetching; 0: none */
+    uint64_t failing_index; /* no source has served this index; readers of it fail at once */
+    uint64_t failing_until_ms;
     uint64_t end_check_ms; /* readers do not try to publish a shard's end before this time */
 
     struct tc_list pages; /* private; most recently used first */
@@ -69,6 +72,8 @@ void stream_cache_deinit(struct stream_cache *c);
 struct stream_group *stream_cache_group(struct stream_cache *c, uint64_t id, uint64_t now_ms);
 /* Drop the groups that have no users and were last used before this time. */
 void stream_cache_sweep(struct stream_cache *c, uint64_t before_ms);
+/* Replace the group's members, taking over `p`, which may be NULL. */
+void stream_cache_set_partition(struct stream_group *g, Tercet__Pb__Partition *p);
 /* Drop the group's pages, segments and head, because its log may have been rewound. */
 void stream_cache_forget_log(struct stream_cache *c, struct stream_group *g);
 

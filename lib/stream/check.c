@@ -6,8 +6,9 @@ struct check {
     struct stream_task *task;
     struct stream *stream;
     struct stream_table table;
-    uint64_t now_ms;
-    bool damaged; /* the end of a shard cannot be found */
+    uint64_t cluster_ms;
+    uint64_t now_ms; /* the earlier of two clocks, so that one wrong clock expires nothing */
+    bool damaged;    /* the end of a shard cannot be found */
 };
 
 /* ---- the stream record */
@@ -20,19 +21,33 @@ static Tercet__Pb__CaptureState next_state(const struct check *c) {
     return state == STREAM_ENABLING && s->state.rooted ? STREAM_ENABLED : state;
 }
 
-/* Parents close before their children, so they also expire first. */
+/* Return the last journal record up to which all closed shards have been closed for this long.
+ * Parents close before their children, so they also expire first. */
+static uint64_t closed_through(const struct check *c, uint64_t age_ms) {
+    const struct stream_state *state = &c->stream->state;
+    uint64_t newest_old = 0, oldest_young = UINT64_MAX;
+    for (size_t i = 0; i < state->count; i++) {
+        const struct stream_shard *shard = &state->shards[i];
+        if (shard->closed_by != 0 && c->now_ms < shard->closed_ms + age_ms)
+            oldest_young = min_u64(oldest_young, shard->closed_by);
+        else
+            newest_old = max_u64(newest_old, shard->closed_by);
+    }
+    return min_u64(newest_old, oldest_young - 1);
+}
+
 static void apply_retention(const struct check *c, Tercet__Pb__StreamRecord *r) {
     const struct stream_state *state = &c->stream->state;
     const uint64_t retention_ms = c->task->service->options.retention_ms;
+    const uint64_t forgotten_through = closed_through(c, 2 * retention_ms);
     uint64_t keep_from_ms = UINT64_MAX, deletable = state->last_record;
+    r->expired_through = max_u64(r->expired_through, closed_through(c, retention_ms));
     for (size_t i = 0; i < state->count; i++) {
         const struct stream_shard *shard = &state->shards[i];
-        const bool open = shard->closed_by == 0;
-        if (open || c->now_ms < shard->closed_ms + retention_ms)
+        const uint64_t closed_by = shard->closed_by != 0 ? shard->closed_by : UINT64_MAX;
+        if (closed_by > r->expired_through)
             keep_from_ms = min_u64(keep_from_ms, shard->period_ms);
-        else
-            r->expired_through = max_u64(r->expired_through, shard->closed_by);
-        if (open || c->now_ms < shard->closed_ms + 2 * retention_ms)
+        if (closed_by > forgotten_through)
             deletable = min_u64(deletable, shard->opened_by - 1);
     }
     r->keep_from_ms = keep_from_ms == UINT64_MAX ? 0 : keep_from_ms;
@@ -53,7 +68,7 @@ static tc_err update_record(struct check *c) {
     if (c->table.descriptor) /* a new table gets its id when it is placed */
         r->table_id = max_u64(r->table_id, c->table.descriptor->table_id);
     if (!c->table.wanted && r->disabled_ms == 0)
-        r->disabled_ms = c->now_ms;
+        r->disabled_ms = c->cluster_ms;
     if (r->capture->state != STREAM_ENABLING)
         apply_retention(c, r);
     if (!records_differ(r, s->record))
@@ -67,6 +82,9 @@ static tc_err update_record(struct check *c) {
 static tc_err check_shard(struct check *c, const struct stream_shard *shard) {
     const struct stream *s = c->stream;
     tc_err err = stream__publish_end(c->task, c->stream, shard);
+    struct stream_shard *cached = stream_state_find(&s->state, shard->number);
+    if (err == TC_OK && cached)
+        cached->checked_ms = stream__mono_ms(c->task);
     if (err != TC_ECORRUPT && err != TC_ENOTFOUND)
         return err;
     c->damaged = true;
@@ -75,6 +93,15 @@ static tc_err check_shard(struct check *c, const struct stream_shard *shard) {
         c->now_ms >= s->record->disabled_ms + c->task->service->options.retention_ms)
         return stream__publish_cut(c->task, c->stream, shard, 0);
     return TC_ECORRUPT;
+}
+
+/* The retries for one failing shard do not check all the others again. */
+static bool needs_check(const struct check *c, const struct stream_shard *shard) {
+    const bool is_retry =
+        c->table.wanted && c->stream->unfinished_ms != 0 && shard->checked_ms != 0;
+    return shard->closed_by == 0 &&
+           (!is_retry || stream__mono_ms(c->task) >=
+                             shard->checked_ms + c->task->service->options.check_interval_ms);
 }
 
 /* The loop also reaches the children that it publishes. One failing shard does not stop it. */
@@ -88,7 +115,7 @@ static tc_err check_shards(struct check *c) {
         struct stream_shard shard;
         tc_err err = TC_OK;
         c->task = &step; /* with its own arena, because a table may have thousands of shards */
-        if (stream__copy_shard(&step, c->stream, n, &shard) && shard.closed_by == 0)
+        if (stream__copy_shard(&step, c->stream, n, &shard) && needs_check(c, &shard))
             err = check_shard(c, &shard);
         c->task = t;
         tc_arena_deinit(&step.arena);
@@ -157,7 +184,8 @@ tc_err stream__check(struct stream_task *t, struct stream *stream) {
     }
     TC_TRY(err);
     TC_TRY(stream__read_table(t, stream, &c.table));
-    TC_TRY(t->env->cluster_ms(t->user, &c.now_ms));
+    TC_TRY(t->env->cluster_ms(t->user, &c.cluster_ms));
+    c.now_ms = min_u64(c.cluster_ms, t->env->wall_ms(t->user));
     if (c.table.wanted && c.table.capture->state == STREAM_ENABLING && !stream->state.rooted) {
         TC_TRY(stream__refresh(t, stream));
         TC_TRY(update_record(&c)); /* the scrubber must know the table's id before a shard exists */

@@ -1,6 +1,7 @@
 /* The I/O and clocks that the stream service uses (stream/service.h).
  *
- * Every function except mono_ms and wake may block, and may let other tasks run meanwhile. */
+ * Every function except wall_ms, mono_ms and wake may block, and may let other tasks run meanwhile.
+ */
 #ifndef TC_STREAM_ENV_H
 #define TC_STREAM_ENV_H
 
@@ -25,13 +26,15 @@ struct stream_env {
     /* Call ReadLog, and append the response even after an error. */
     tc_err (*read_log)(void *user, const Tercet__Pb__Member *member,
                        const Tercet__Pb__ReadLogRequest *request, struct tc_buf *ret_reply);
-    /* As archive_log_load. */
-    tc_err (*load_manifest)(void *user, uint64_t group_id, struct archive_manifest *ret_manifest);
+    /* As archive_log_load. Set *ret_doubtful if an unreadable bundle may hold later entries. */
+    tc_err (*load_manifest)(void *user, uint64_t group_id, struct archive_manifest *ret_manifest,
+                            bool *ret_doubtful);
     /* Read and verify a segment, and append its encoded entries. */
     tc_err (*read_segment)(void *user, uint64_t group_id, const struct archive_segment_ref *ref,
                            struct tc_buf *ret_entries);
 
     tc_err (*cluster_ms)(void *user, uint64_t *ret_ms);
+    uint64_t (*wall_ms)(void *user); /* of this machine */
     uint64_t (*mono_ms)(void *user);
     void (*pause)(void *user, uint64_t ms);
     /* stream_maintain has work earlier than it announced. */

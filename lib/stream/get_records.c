@@ -8,6 +8,7 @@ enum {
     SCAN_BYTES_MAX = 4 << 20,
     SCAN_MS_MAX = 500,
     END_CHECK_PAUSE_MS = 100,
+    FAILURE_PAUSE_MS = 500,
 };
 
 struct reader {
@@ -124,9 +125,19 @@ static tc_err explain_stop(struct reader *r, Tercet__Pb__GetRecordsReply *reply)
 
 /* Records that were read before a failure are returned. The next call then meets the failure. */
 static tc_err read_shard(struct reader *r, Tercet__Pb__GetRecordsReply *reply) {
+    struct stream_task *t = r->task;
+    struct stream_group *g = stream__log_group(t, &r->shard);
+    if (!is_finished(r) && g->failing_index == r->iterator.next.index &&
+        g->used_ms < g->failing_until_ms)
+        return STREAM_FAIL(t, TC_EUNAVAILABLE, "cannot read the log of group %" PRIu64, g->id);
     tc_err err = read_log(r);
     if (reply->n_records > 0 || (err == TC_OK && !r->saw_end))
         return TC_OK;
+    if (err == TC_EUNAVAILABLE) {
+        g = stream__log_group(t, &r->shard);
+        g->failing_index = r->iterator.next.index;
+        g->failing_until_ms = g->used_ms + FAILURE_PAUSE_MS;
+    }
     TC_TRY(explain_stop(r, reply));
     return is_finished(r) || reply->fault != TERCET__PB__STREAM_FAULT__FAULT_NONE ? TC_OK : err;
 }

@@ -21,7 +21,7 @@ static tc_err fetch_from_any(struct stream_task *t, struct stream_fetch *f) {
     if (err == TC_ENOTFOUND)
         return TC_ECORRUPT; /* every shard starts at an archived position */
     if (err == TC_OK && f->first != 0 && f->page.entries.len == 0)
-        return replica_err == TC_ESTALE ? TC_ECORRUPT : TC_EUNAVAILABLE;
+        return replica_err == TC_ESTALE || f->head.doubtful ? TC_ECORRUPT : TC_EUNAVAILABLE;
     return err;
 }
 

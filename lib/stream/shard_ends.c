@@ -46,6 +46,7 @@ bool stream__head_is_inside(const struct stream_shard *shard, const struct strea
 struct ending {
     struct stream_task *task;
     const struct stream_shard *shard;
+    struct stream_head head;
     struct archive_entry entry;
     Tercet__Pb__JournalRecord record;
     Tercet__Pb__ShardStart children[2], *list[2];
@@ -142,30 +143,57 @@ static tc_err start_at_bases(struct ending *e, bool table_exists) {
     return TC_OK;
 }
 
+static enum stream_side side_of_first_write(const void *user, const struct archive_entry *e) {
+    (void)user;
+    return e->type == PAXOS_WRITE ? STREAM_AFTER : STREAM_UNKNOWN;
+}
+
+/* A generation's first entry has no time, so take that of its first write, or else the present. */
+static tc_err find_recovery_time(const struct ending *e, uint64_t *ret_ms) {
+    struct stream_task *t = e->task;
+    struct stream_shard rest = *e->shard;
+    struct archive_entry first;
+    struct entry_write w;
+    rest.after_index = e->entry.index;
+    tc_err err = stream__log_search(t, &rest, e->head.last, side_of_first_write, NULL, &first);
+    if (err != TC_OK)
+        return err == TC_EEND ? t->env->cluster_ms(t->user, ret_ms) : err;
+    TC_TRY(entry_write_decode(first.body, &w));
+    *ret_ms = w.hlc_ns / STREAM_MS_NS;
+    return TC_OK;
+}
+
 static tc_err derive_children(struct ending *e, const struct stream *stream,
                               const struct stream_table *table) {
     struct stream_task *t = e->task;
     if (is_newer_generation(e->shard, stream__generation(e->entry.ballot))) {
-        uint64_t now_ms;
-        TC_TRY(t->env->cluster_ms(t->user, &now_ms));
+        uint64_t end_ms = 0;
+        TC_TRY(find_recovery_time(e, &end_ms));
         if (table->capture == NULL || !table->capture->rewound)
-            add_child(e, e->shard->group_id, now_ms);
+            add_child(e, e->shard->group_id, end_ms);
         return TC_OK;
     }
     if (follow_entry(e, stream->capture_id) != TC_OK)
         return STREAM_FAIL(t, TC_ECORRUPT,
                            "entry %" PRIu64 " of group %" PRIu64 " does not continue %s",
                            e->entry.index, e->shard->group_id, e->shard->id);
+    if (e->entry.type == PAXOS_WRITE && e->record.n_opened == 0 && table->wanted)
+        return STREAM_FAIL(t, TC_ECORRUPT, "group %" PRIu64 " has ended a stream that is enabled",
+                           e->shard->group_id);
     return paxos_entry_seals(e->entry.type) ? start_at_bases(e, table->descriptor != NULL) : TC_OK;
 }
 
 /* ---- publishing */
 
 /* A replica may never learn that its last entries were archived, so ask the archive too. */
-static tc_err require_archived(struct ending *e, struct stream_head head) {
+static tc_err require_archived(struct ending *e) {
+    struct stream_head head = e->head;
     if (head.archived < e->entry.index)
         TC_TRY(stream__log_head(e->task, e->shard, STREAM_HEAD_ARCHIVE, &head));
-    if (head.archived >= e->entry.index && head.generation >= stream__generation(e->entry.ballot))
+    if (head.generation > e->head.generation) /* the entry may be from an abandoned replica */
+        stream_cache_set_partition(stream__log_group(e->task, e->shard), NULL);
+    else if (head.archived >= e->entry.index &&
+             head.generation >= stream__generation(e->entry.ballot))
         return TC_OK;
     return STREAM_FAIL(e->task, TC_EPENDING, "the end of %s is not archived yet", e->shard->id);
 }
@@ -190,6 +218,9 @@ tc_err stream__publish_end(struct stream_task *t, struct stream *stream,
     if (table.descriptor == NULL) /* the archive is complete only from this time on */
         TC_TRY(stream__log_head(t, shard, STREAM_HEAD_ARCHIVE, &head));
     tc_err err = stream__log_search(t, shard, head.last, side_of_end, shard, &e.entry);
+    if (err == TC_EEND && head.doubtful)
+        return STREAM_FAIL(t, TC_ECORRUPT, "the end of %s may be in an unreadable bundle",
+                           shard->id);
     if (err == TC_EEND && table.descriptor == NULL) /* the group had lost its quorum */
         return stream__publish_cut(t, stream, shard, head.last + 1);
     if (err == TC_EEND)
@@ -200,7 +231,8 @@ tc_err stream__publish_end(struct stream_task *t, struct stream *stream,
     e.record.closed = shard->number;
     e.record.last_index = e.entry.index;
     e.record.opened = e.list;
-    TC_TRY(require_archived(&e, head));
+    e.head = head;
+    TC_TRY(require_archived(&e));
     TC_TRY(derive_children(&e, stream, &table));
     return stream__publish(t, stream, &e.record);
 }

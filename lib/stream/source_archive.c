@@ -71,8 +71,10 @@ tc_err stream__fetch_from_archive(struct stream_task *t, struct stream_fetch *f)
             return err;
     }
     struct archive_manifest m = {0};
-    TC_TRY(t->env->load_manifest(t->user, g->id, &m));
+    bool doubtful = false;
+    TC_TRY(t->env->load_manifest(t->user, g->id, &m, &doubtful));
     tc_err err = read_by_manifest(t, f, &m);
+    f->head.doubtful = doubtful;
     archive_manifest_deinit(&m);
     return err;
 }

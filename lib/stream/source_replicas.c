@@ -12,11 +12,6 @@ static uint64_t bit_of(const Tercet__Pb__Member *m) {
     return UINT64_C(1) << (m->replica_id % 64);
 }
 
-static void set_partition(struct stream_group *g, Tercet__Pb__Partition *p) {
-    tercet__pb__partition__free_unpacked(g->partition, NULL);
-    g->partition = p;
-}
-
 static tc_err read_placement(struct stream_task *t, uint64_t group_id,
                              Tercet__Pb__Partition **ret_partition) {
     struct system_record record;
@@ -34,7 +29,7 @@ static tc_err locate_group(struct stream_task *t, const struct stream_fetch *f) 
     TC_TRY(read_placement(t, f->group->id, &p));
     if (p == NULL && f->shard->parent_group_id != 0 && f->shard->parent_group_id != f->group->id)
         TC_TRY(read_placement(t, f->shard->parent_group_id, &p));
-    set_partition(f->group, p);
+    stream_cache_set_partition(f->group, p);
     return TC_OK;
 }
 
@@ -114,7 +109,7 @@ static tc_err ask_member(struct stream_task *t, struct stream_fetch *f,
         return TC_ECORRUPT;
     if (reply->partition && (g->partition == NULL || g->partition->group_id != g->id ||
                              reply->partition->epoch >= g->partition->epoch)) {
-        set_partition(g, reply->partition);
+        stream_cache_set_partition(g, reply->partition);
         reply->partition = NULL;
     }
     if (err == TC_OK)

@@ -37,6 +37,7 @@ struct stream_shard {
     uint64_t closed_by; /* 0 while the shard is open, like the next two fields */
     uint64_t closed_ms;
     uint64_t last_index; /* the entry that ends the shard; it has no records */
+    uint64_t checked_ms; /* not from the journal: when a check last found the shard open */
 };
 
 struct stream_state {

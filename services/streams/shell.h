@@ -37,14 +37,16 @@ struct shell_cluster {
     uint64_t failed_ms;      /* when the catalog last failed */
     bool store_unreachable;  /* since the stores were last discovered */
     struct tc_map addresses; /* by store uuid */
-    const char *leader;      /* the store that last served the catalog, or NULL */
+    struct tc_map hung; /* by address: the time (uint64_t) until which a store gets no requests */
+    const char *leader; /* the store that last served the catalog, or NULL */
     uint64_t time_ms, time_mono_ms;
 };
 
 struct shell_archive {
     struct posix_fs fs;
     struct posix_clock clock;
-    pthread_mutex_t lock; /* guards the next two fields; never taken while shell.lock is held */
+    pthread_mutex_t lock; /* guards the next three fields; never taken while shell.lock is held */
+    uint64_t loaded_ms;
     struct objstore *store;
     struct archive_tails *tails;
 
@@ -116,9 +118,12 @@ tc_err shell_cluster_ms(void *thread, uint64_t *ret_ms);
 void shell_disconnect(struct shell *s);
 
 TC_MUST_USE tc_err shell_open_archive(struct shell *s, struct objstore **ret_store);
-tc_err shell_load_manifest(void *thread, uint64_t group_id, struct archive_manifest *ret_manifest);
+tc_err shell_load_manifest(void *thread, uint64_t group_id, struct archive_manifest *ret_manifest,
+                           bool *ret_doubtful);
 tc_err shell_read_segment(void *thread, uint64_t group_id, const struct archive_segment_ref *ref,
                           struct tc_buf *ret_entries);
+/* Forget the bundles if they are unused, or if one was damaged and may have been repaired. */
+void shell_drop_bundles(struct shell *s);
 /* Errors, described in t->problem: TC_ENOTFOUND if no cluster has written to the archive, and
  * TC_EUNAVAILABLE if it is unreadable or belongs to another cluster. */
 TC_MUST_USE tc_err shell_check_archive(struct stream_task *t);

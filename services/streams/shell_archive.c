@@ -11,6 +11,7 @@
 enum {
     TURN_MS = 1000, /* threads wait for their turn only if reads end at least this often */
     TURN_PAUSE_MS = 5,
+    BUNDLES_UNUSED_MS = 600000,
 };
 
 tc_err shell_open_archive(struct shell *s, struct objstore **ret_store) {
@@ -98,16 +99,29 @@ static tc_err require_own_archive(struct shell_thread *thread) {
     return err == TC_OK ? TC_OK : TC_EUNAVAILABLE;
 }
 
-tc_err shell_load_manifest(void *user, uint64_t group_id, struct archive_manifest *ret_manifest) {
+tc_err shell_load_manifest(void *user, uint64_t group_id, struct archive_manifest *ret_manifest,
+                           bool *ret_doubtful) {
     struct shell_thread *thread = user;
     struct shell_archive *a = &thread->shell->archive;
     TC_TRY(require_own_archive(thread));
     TC_TRY(enter_archive(thread));
     pthread_mutex_lock(&a->lock);
     tc_err err = archive_log_load(a->store, a->tails, group_id, ret_manifest);
+    *ret_doubtful = a->tails->damaged != 0;
+    a->loaded_ms = shell_now_ms();
     pthread_mutex_unlock(&a->lock);
     leave_archive(thread->shell);
     return err;
+}
+
+void shell_drop_bundles(struct shell *s) {
+    struct shell_archive *a = &s->archive;
+    pthread_mutex_unlock(&s->lock);
+    pthread_mutex_lock(&a->lock);
+    if (a->tails->damaged != 0 || shell_now_ms() >= a->loaded_ms + BUNDLES_UNUSED_MS)
+        archive_tails_clear(a->tails);
+    pthread_mutex_unlock(&a->lock);
+    pthread_mutex_lock(&s->lock);
 }
 
 tc_err shell_read_segment(void *user, uint64_t group_id, const struct archive_segment_ref *ref,

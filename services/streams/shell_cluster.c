@@ -3,6 +3,8 @@
 
 #include "proto/bytes.h"
 
+#include <stdlib.h>
+
 enum {
     FIND_MS = 50000,
     FIND_AFTER_FAILURE_MS = 2000,
@@ -100,18 +102,39 @@ tc_err shell_delete_record(void *thread, const char *kind, struct tc_slice name,
 
 /* ---- ReadLog */
 
+/* A store that has let a request time out gets one at a time, or it would occupy all workers. */
+static bool may_call(struct shell_cluster *c, const char *addr) {
+    uint64_t *until_ms = tc_map_get(&c->hung, tc_slice_str(addr));
+    if (until_ms && shell_now_ms() < *until_ms)
+        return false;
+    if (until_ms)
+        *until_ms = shell_now_ms() + READ_LOG_MS;
+    return true;
+}
+
+static void note_call(struct shell_cluster *c, const char *addr, bool timed_out) {
+    const struct tc_slice key = tc_slice_str(addr);
+    if (!timed_out)
+        free(tc_map_del(&c->hung, key));
+    else if (tc_map_get(&c->hung, key) == NULL)
+        tc_map_put(&c->hung, key, calloc(1, sizeof(uint64_t)));
+}
+
 static tc_err call_read_log(struct shell_thread *thread, const char *addr,
                             const Tercet__Pb__ReadLogRequest *request, struct tc_buf *ret_reply) {
     struct shell *s = thread->shell;
     struct tc_buf packed = {0};
-    if (s->stopping)
-        return TC_ECLOSED;
+    const uint64_t began_ms = shell_now_ms();
+    if (s->stopping || !may_call(&s->cluster, addr))
+        return TC_EUNAVAILABLE;
     pthread_mutex_unlock(&s->lock);
     proto_append(&packed, &request->base);
     tc_err err = stop_token_call(thread->stop_token, s->rpc, addr, "/tercet.Storage/ReadLog",
                                  tc_buf_slice(&packed), READ_LOG_MS, ret_reply);
     tc_buf_deinit(&packed);
     pthread_mutex_lock(&s->lock);
+    note_call(&s->cluster, addr,
+              ret_reply->len == 0 && shell_now_ms() >= began_ms + READ_LOG_MS / 2);
     if (ret_reply->len == 0)
         s->cluster.store_unreachable = true;
     return err;
@@ -126,7 +149,6 @@ tc_err shell_read_log(void *user, const Tercet__Pb__Member *member,
     return call_read_log(thread, addr ? addr : member->addr, request, ret_reply);
 }
 
-/* This machine's clock must not decide when records expire, because it may be wrong. */
 tc_err shell_cluster_ms(void *user, uint64_t *ret_ms) {
     struct shell_thread *thread = user;
     struct shell_cluster *c = &thread->shell->cluster;

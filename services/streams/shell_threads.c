@@ -16,6 +16,11 @@ enum {
 
 /* ---- tasks */
 
+static uint64_t read_wall_ms(void *thread) {
+    (void)thread;
+    return posix_wall_ms();
+}
+
 static uint64_t read_mono_ms(void *thread) {
     (void)thread;
     return shell_now_ms();
@@ -42,6 +47,7 @@ struct stream_task shell_task(struct shell_thread *thread) {
                                           .load_manifest = shell_load_manifest,
                                           .read_segment = shell_read_segment,
                                           .cluster_ms = shell_cluster_ms,
+                                          .wall_ms = read_wall_ms,
                                           .mono_ms = read_mono_ms,
                                           .pause = shell_pause,
                                           .wake = wake_checker};
@@ -83,6 +89,7 @@ static void *run_checker(void *user) {
 /* The archive of a new cluster is still empty, which matters only once there are streams. */
 static tc_err discover(struct shell *s, struct stream_task *t) {
     TC_TRY(stream_discover(t));
+    shell_drop_bundles(s);
     tc_err err = shell_check_archive(t);
     if (stream_service_stats(s->service, shell_now_ms()).streams > 0)
         return err;
@@ -191,6 +198,11 @@ void shell_stop(struct shell *s) {
 }
 
 void shell_deinit(struct shell *s) {
+    struct tc_slice addr;
+    void *until_ms;
+    for (size_t at = 0; tc_map_next(&s->cluster.hung, &at, &addr, &until_ms);)
+        free(until_ms);
+    tc_map_deinit(&s->cluster.hung);
     free(s->threads);
     tc_map_deinit(&s->cluster.addresses);
     catalog_stores_deinit(&s->cluster.stores);

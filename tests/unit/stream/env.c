@@ -125,10 +125,12 @@ static tc_err read_log(void *user, const Tercet__Pb__Member *member,
     return yield();
 }
 
-static tc_err load_manifest(void *user, uint64_t group_id, struct archive_manifest *m) {
+static tc_err load_manifest(void *user, uint64_t group_id, struct archive_manifest *m,
+                            bool *ret_doubtful) {
     const struct group *g = &world.groups[group_id - 1];
     (void)user;
     TC_TRY(yield());
+    *ret_doubtful = world.bundle_damaged;
     *m = (struct archive_manifest){.base_index = g->base.index, .base_chain = g->base.chain};
     for (uint64_t at = g->base.index; at < g->archived; at += SEGMENT_ENTRIES) {
         const struct log_entry *last = group_entry(g, min_u64(at + SEGMENT_ENTRIES, g->archived));
@@ -161,7 +163,7 @@ static uint64_t mono_ms(void *user) {
 }
 
 static tc_err cluster_ms(void *user, uint64_t *ret_ms) {
-    *ret_ms = mono_ms(user);
+    *ret_ms = mono_ms(user) + world.cluster_ahead_ms;
     return yield();
 }
 
@@ -186,7 +188,7 @@ void daemon_restart(struct daemon *d) {
 struct stream_task task_begin(struct daemon *d) {
     static const struct stream_env env = {read_records,  write_record, delete_record, read_log,
                                           load_manifest, read_segment, cluster_ms,    mono_ms,
-                                          pause_ms,      wake};
+                                          mono_ms,       pause_ms,     wake};
     d->busy = true;
     return (struct stream_task){.service = d->service, .env = &env, .user = d};
 }

@@ -140,6 +140,9 @@ static void a_shard_expires_a_day_after_its_end(void **state) {
     group_rotate(group);
     world_catch_up();
     pass_hours(0);
+    world.cluster_ahead_ms = 100 * HOUR_MS;
+    pass_hours(0);
+    world.cluster_ahead_ms = 0;
     pass_hours(23);
     assert_int_equal(consumer_read(&consumer, root, first, 1).fault, FAULT(ITERATOR_EXPIRED));
     assert_int_equal(consumer_seek(root, first, FROM(TRIM_HORIZON), 0).fault, FAULT(NONE));
@@ -196,6 +199,10 @@ static void an_outage_is_not_the_end_of_a_shard(void **state) {
     group->deleted = true;
     assert_int_equal(consumer_read(&consumer, root, first, 1).err, TC_EUNAVAILABLE);
     record_delete(record_find(SYSTEM_KIND_TABLE, tc_slice_str(table_name)));
+    world.now_ms += 1000;
+    world.bundle_damaged = true;
+    assert_int_equal(consumer_read(&consumer, root, first, 1).err, TC_ECORRUPT);
+    world.bundle_damaged = false;
     assert_int_equal(consumer_read(&consumer, root, first, 1).err, TC_OK);
     assert_true(root->finished);
 }
@@ -211,6 +218,16 @@ static void a_rewound_stream_ends_at_the_new_generation(void **state) {
     assert_int_equal(consumer.count, 1);
     assert_int_equal(consumer.records, restored);
     assert_int_equal(table_state(), STATE(DISABLED));
+}
+
+/* A recovery of the system group has lost the request to disable the stream. */
+static void an_enabled_stream_never_ends_silently(void **state) {
+    (void)state;
+    table_update(STATE(DISABLING), /* rewound= */ false);
+    world_catch_up();
+    table_update(STATE(ENABLED), /* rewound= */ false);
+    assert_int_equal(daemon_check(first), TC_ECORRUPT);
+    assert_int_equal(consumer_read(&consumer, root, first, 1).err, TC_ECORRUPT);
 }
 
 static void searches_read_few_segments(void **state) {
@@ -251,6 +268,7 @@ int main(void) {
         DIRECTED(a_damaged_stream_can_be_disabled),
         DIRECTED(an_outage_is_not_the_end_of_a_shard),
         DIRECTED(a_rewound_stream_ends_at_the_new_generation),
+        DIRECTED(an_enabled_stream_never_ends_silently),
         DIRECTED(searches_read_few_segments),
         DIRECTED(polls_share_one_request_to_a_follower),
     };
