@@ -16,9 +16,9 @@
 #define GATE_HOLDER TC_SLICE_LIT("(per-job leases)")
 
 enum {
-    RENEW_MS = PLAN_LEASE_RENEW_NS / 1000000,
+    RENEW_MS = 1000,
     /* Ends before another worker may take over. */
-    VALID_MS = (PLAN_LEASE_NS - PLAN_LEASE_RENEW_NS) / 1000000,
+    VALID_MS = PLAN_LEASE_NS / 1000000 - RENEW_MS,
     SWEEP_MS = 30000, /* a lease that is unchanged for this long is deleted */
 };
 
