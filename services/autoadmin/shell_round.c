@@ -51,6 +51,12 @@ static void update_lease(struct autoadmin *a, bool catalog_available) {
 
 static void report_result(struct autoadmin *a, const struct plan_action *action, tc_err err) {
     const char *name = shell_action_name(action->type);
+    if (action->type == PLAN_MERGE && err == TC_ELIMIT) {
+        DAEMON_INFO(a->daemon.log,
+                    "not merging idle groups that have too many stream shards: gid=%llu",
+                    (unsigned long long)action->group_id);
+        return;
+    }
     daemon_metric_add(
         daemon_metric_with(err == TC_OK ? a->metrics.actions_total : a->metrics.failures_total,
                            name, NULL),

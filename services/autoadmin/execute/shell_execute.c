@@ -1,5 +1,6 @@
 #include "shell_execute.h"
 
+#include "../reshape/shell_shards.h"
 #include "base/assert.h"
 #include "catalog/reshape.h"
 #include "proto/bytes.h"
@@ -80,7 +81,8 @@ static tc_err delete_replica(struct catalog *system, const struct plan_action *a
 
 /* The group may have received another operation meanwhile. That is not an error: the table is
  * planned again afterwards. */
-static tc_err request_split(struct catalog *system, const struct plan_action *a) {
+static tc_err request_split(struct catalog *system, const struct shell_view *v,
+                            const struct plan_action *a) {
     Tercet__Pb__ReshapeOrder order = TERCET__PB__RESHAPE_ORDER__INIT;
     uint64_t parent = a->group_id;
     uint8_t key[8];
@@ -89,16 +91,19 @@ static tc_err request_split(struct catalog *system, const struct plan_action *a)
     order.kind = TERCET__PB__RESHAPE_KIND__RESHAPE_SPLIT;
     order.parents = &parent;
     order.n_parents = 1;
-    order.key = a->key.len ? (ProtobufCBinaryData){a->key.len, (uint8_t *)(uintptr_t)a->key.data}
-                           : (ProtobufCBinaryData){sizeof key, key};
+    struct tc_slice at = a->key.len ? a->key : tc_slice(key, sizeof key);
+    TC_TRY(shell_shards_align_split(system, v, parent, &at));
+    order.key = proto_bytes(at);
     order.table_id = a->table_id;
     tc_err err = catalog_reshape_submit(system, &order);
     return err == TC_EBUSY ? TC_OK : err;
 }
 
-static tc_err request_merge(struct catalog *system, const struct plan_action *a) {
+static tc_err request_merge(struct catalog *system, const struct shell_view *v,
+                            const struct plan_action *a) {
     Tercet__Pb__ReshapeOrder order = TERCET__PB__RESHAPE_ORDER__INIT;
     uint64_t parents[2] = {a->group_id, a->right_group_id};
+    TC_TRY(shell_shards_check_merge(system, v, parents[0], parents[1]));
     order.kind = TERCET__PB__RESHAPE_KIND__RESHAPE_MERGE;
     order.parents = parents;
     order.n_parents = 2;
@@ -145,9 +150,9 @@ tc_err shell_execute(struct catalog *system, const struct shell_view *v,
     case PLAN_SET_SCHEMA:
         return shell_set_schema(system, v, a);
     case PLAN_SPLIT:
-        return request_split(system, a);
+        return request_split(system, v, a);
     case PLAN_MERGE:
-        return request_merge(system, a);
+        return request_merge(system, v, a);
     case PLAN_GIVE_UP:
         return shell_abandon_table(system, v, a);
     case PLAN_UNPLACE:

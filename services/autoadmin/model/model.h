@@ -80,6 +80,13 @@ struct model_owner {
     struct tc_list link; /* in model.strays, or alone */
 };
 
+/* What reshape/shell_shards.h has learned about a table's stream since its record last changed. */
+struct model_shards {
+    struct tc_buf starts;      /* struct tc_slice: the boundaries between the open shards */
+    struct tc_arena keys;      /* their bytes */
+    struct tc_buf unmergeable; /* uint64_t, as in plan_table */
+};
+
 struct model_table {
     const struct system_record *record;
     uint64_t *ids; /* its id, if it is placed, and those of its placed global indexes */
@@ -94,8 +101,7 @@ struct model_table {
     bool urgent;          /* `link` is in model.urgent */
     struct tc_list link;  /* in model.urgent or model.watched, or alone */
     struct tc_list order; /* in model.tables */
-    /* As in plan_table (uint64_t). It is cleared when the record changes. */
-    struct tc_buf unmergeable;
+    struct model_shards shards;
 };
 
 struct model_node {

@@ -64,6 +64,12 @@ static bool is_unsettled(const Tercet__Pb__TableDescriptor *d) {
     return d->status != ACTIVE && !(placed && (filling || is_enabling(d)));
 }
 
+static void forget_shards(struct model_shards *s) {
+    tc_buf_deinit(&s->starts);
+    tc_arena_deinit(&s->keys);
+    tc_buf_deinit(&s->unmergeable);
+}
+
 static void describe_table(struct model *m, struct model_table *t,
                            const Tercet__Pb__TableDescriptor *d) {
     release_ids(m, t);
@@ -73,7 +79,7 @@ static void describe_table(struct model *m, struct model_table *t,
     t->schema = (uint8_t)d->schema_version;
     t->unsettled = is_unsettled(d);
     t->enabling = is_enabling(d);
-    tc_buf_deinit(&t->unmergeable);
+    forget_shards(&t->shards);
     t->pending = d->status != ACTIVE || t->enabling || d->partitions_wanted > d->n_group_ids;
     claim_id(m, t, d->table_id);
     for (size_t i = 0; i < d->n_indexes; i++) {
@@ -107,6 +113,6 @@ void model__delete_table(struct model *m, struct model_table *t) {
     release_ids(m, t);
     tc_list_remove(&t->link);
     tc_list_remove(&t->order);
-    tc_buf_deinit(&t->unmergeable);
+    forget_shards(&t->shards);
     free(t);
 }

@@ -82,8 +82,8 @@ void shell_view_add_tables(struct shell_view *v) {
             model_unpack(&v->arena, &tercet__pb__table_descriptor__descriptor, r->data);
         tables[i] = table_of(v, r->name, v->descriptors[i]);
         tables[i].enabling = t->enabling;
-        tables[i].unmergeable = (const void *)t->unmergeable.data;
-        tables[i].unmergeable_count = (uint32_t)(t->unmergeable.len / sizeof(uint64_t));
+        tables[i].unmergeable = (const void *)t->shards.unmergeable.data;
+        tables[i].unmergeable_count = (uint32_t)(t->shards.unmergeable.len / sizeof(uint64_t));
         tables[i].partial = !v->focus.tables[i].whole;
     }
     v->snapshot.tables = tables;

@@ -1,6 +1,7 @@
 #include "shell_orders.h"
 
 #include "shell_orders_private.h"
+#include "shell_shards.h"
 
 enum {
     ACTIONS_PER_ROUND_MAX = 16,
@@ -124,7 +125,14 @@ static void log_action(const struct shell_order *o, struct daemon_log *log,
                      tc_err_name(err));
 }
 
-/* The leader refused the operation permanently, before anything was created. */
+/* Return why the action's error ends the operation, or NULL. */
+static const char *refusal_of(enum reshape_action_type type, tc_err err) {
+    if (type == RESHAPE_RESERVE && err == TC_ELIMIT)
+        return SHELL_SHARDS_REFUSAL;
+    return type == RESHAPE_ASK || type == RESHAPE_SEAL ? reshape_refusal(err) : NULL;
+}
+
+/* The operation was refused permanently, before anything was created. */
 static void end_refused(struct shell_order *o, struct catalog *c, const struct shell_view *v,
                         const char *why) {
     struct reshape_action a = {.type = RESHAPE_ENTER, .step = RESHAPE_REFUSED, .waits = why};
@@ -137,8 +145,7 @@ static void advance_order(struct shell_order *o, struct catalog *c, const struct
     for (int i = 0; i < ACTIONS_PER_ROUND_MAX; i++) {
         struct reshape_action a = reshape_next(&seen);
         tc_err err = a.type == RESHAPE_WAIT ? TC_OK : shell_order_act(o, c, v, &a);
-        bool asked = a.type == RESHAPE_ASK || a.type == RESHAPE_SEAL;
-        const char *refusal = asked ? reshape_refusal(err) : NULL;
+        const char *refusal = refusal_of(a.type, err);
         if (a.type != RESHAPE_WAIT)
             log_action(o, log, &a, err);
         if (refusal)

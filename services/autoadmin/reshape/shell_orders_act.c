@@ -6,6 +6,7 @@
 #include "catalog/reshape.h"
 #include "env/posix/posix.h"
 #include "shell_orders_private.h"
+#include "shell_shards.h"
 
 tc_err shell_order_write(struct shell_order *o, struct catalog *c) {
     tc_err err = shell_write_record(c, SYSTEM_KIND_RESHAPE, o->name, o->version + 1, o->version,
@@ -184,6 +185,8 @@ tc_err shell_order_act(struct shell_order *o, struct catalog *c, const struct sh
     case RESHAPE_WAIT:
         return TC_OK;
     case RESHAPE_RESERVE:
+        if (o->message.kind == TERCET__PB__RESHAPE_KIND__RESHAPE_MERGE)
+            TC_TRY(shell_shards_check_merge(c, v, o->message.parents[0], o->message.parents[1]));
         return reserve_child_ids(o, c, v);
     case RESHAPE_ENTER:
         return enter_step(o, c, a);

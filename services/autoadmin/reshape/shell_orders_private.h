@@ -20,7 +20,8 @@ TC_MUST_USE tc_err shell_order_move(const struct shell_order *o, struct catalog 
 TC_MUST_USE tc_err shell_order_transfer(const struct shell_order *o, struct catalog *c,
                                         const struct shell_view *v);
 /* Perform one action.
- * Errors: those of the storage node or the catalog. A later round retries all of them. */
+ * Errors: those of the storage node or the catalog. A later round retries all of them, except
+ * TC_ELIMIT from RESHAPE_RESERVE, which means that a merge has too many stream shards. */
 TC_MUST_USE tc_err shell_order_act(struct shell_order *o, struct catalog *c,
                                    const struct shell_view *v, const struct reshape_action *a);
 
