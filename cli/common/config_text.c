@@ -84,8 +84,8 @@ struct merge {
 };
 
 static bool is_address_list(const char *name) {
-    static const char *const lists[] = {"memds",   "peers",    "gac",     "storage",
-                                        "routers", "scrubber", "archiver"};
+    static const char *const lists[] = {"memds",   "peers",    "gac",      "storage",
+                                        "routers", "scrubber", "archiver", "streams"};
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
         if (strcmp(name, lists[i]) == 0)
             return true;

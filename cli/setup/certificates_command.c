@@ -88,8 +88,8 @@ static void print_commands(const struct selection *s, const struct step *step) {
         const char *host = s->plan.machines[i].host;
         plan_print_install(&s->plan, i);
         printf("  ssh root@%s systemctl try-reload-or-restart tercet@router\n"
-               "  ssh root@%s systemctl try-restart tercet@canary\n",
-               host, host);
+               "  ssh root@%s systemctl try-restart tercet@canary%s\n",
+               host, host, plan_runs(&s->plan, i, "trigger") ? " tercet@trigger" : "");
     }
     fputs(step->afterwards, stdout);
 }

@@ -20,7 +20,7 @@ struct arguments {
     const char *directory, *remove, *cluster, *archive, *s3_credentials, *buckets, *allowed_buckets;
     char *const *machines;
     size_t machine_count;
-    bool separate_roles;
+    bool separate_roles, streams;
 };
 
 static struct arguments options;
@@ -116,6 +116,7 @@ static bool change_plan(const struct arguments *a, struct plan *p) {
     if (a->archive)
         snprintf(p->archive, sizeof p->archive, "%s", a->archive);
     set_buckets(a, is_new_cluster, p);
+    p->has_streams |= a->streams || is_new_cluster;
     return check_or_report(!a->allowed_buckets || p->buckets[0],
                            "--allowed-buckets needs --buckets") &&
            check_or_report(
@@ -222,6 +223,10 @@ static const struct command_option init_option_table[] = {
      .help = "Give routers and canaries certificates and keys with restricted permissions. New "
              "clusters have these by default. Daemons of release 3817545 cannot start with these "
              "certificates and keys."},
+    {"--streams", .flag = &options.streams,
+     .help = "Add tercet-streams and tercet-trigger to a cluster that an earlier release set up. "
+             "New clusters have them by default. Run `tercet upgrade finalize` first, because "
+             "earlier releases cannot start with their settings."},
     {0},
 };
 

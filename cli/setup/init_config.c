@@ -12,8 +12,9 @@ static const struct daemon_port {
     const char *daemon;
     unsigned rpc;
 } ports[] = {
-    {"storage", 7110},   {"router", 7103},   {"canary", 7107},   {"memds", 7101},  {"gac", 7102},
-    {"autoadmin", 7106}, {"archiver", 7104}, {"scrubber", 7105}, {"backup", 7108},
+    {"storage", 7110}, {"router", 7103},    {"canary", 7107},   {"memds", 7101},
+    {"gac", 7102},     {"autoadmin", 7106}, {"archiver", 7104}, {"scrubber", 7105},
+    {"backup", 7108},  {"streams", 7109},   {"trigger", 7100},
 };
 
 static const struct daemon_port *const ports_end = ports + sizeof ports / sizeof ports[0];
@@ -80,6 +81,8 @@ static void append_head(const struct plan *p, size_t at, struct tc_buf *text) {
     append_list_from(p, at - at % LIST_ADDRESSES_MAX, "routers", "router", INIT_PORT_HTTP, text);
     append_list(p, "scrubber", "scrubber", rpc_port_of("scrubber"), text);
     append_list(p, "archiver", "archiver", rpc_port_of("archiver"), text);
+    if (p->has_streams)
+        append_list(p, "streams", "streams", rpc_port_of("streams"), text);
     append_url(p, "archive", p->archive, text);
     if (p->buckets[0]) {
         append_url(p, "buckets", p->buckets, text);
@@ -138,6 +141,9 @@ static void append_section(const struct plan *p, size_t at, const struct daemon_
         append_router(p, text);
     } else if (strcmp(daemon, "canary") == 0) {
         append_canary(p, text);
+    } else if (strcmp(daemon, "trigger") == 0) {
+        tc_buf_append_str(text, "https = true\nhttps-ca = /etc/tercet/ca.crt\n"
+                                "credentials-file = /etc/tercet/credentials\n");
     }
 }
 

@@ -10,17 +10,17 @@ static void print_warnings(const struct plan *p) {
                              (plan_is_s3(p->buckets) && !strstr(p->buckets, "credentials="));
     if (needs_credentials && !p->has_s3_credentials)
         fprintf(stderr,
-                "tercet init: warning: there are no S3 credentials, so the archiver, scrubber and "
-                "backup daemons\ncannot start. Run this command again with --s3-credentials FILE, "
+                "tercet init: warning: there are no S3 credentials, so the daemons that use the "
+                "archive\ncannot start. Run this command again with --s3-credentials FILE, "
                 "unless you set TERCET_S3_KEY_ID\nand TERCET_S3_SECRET for those services.\n\n");
     if (!plan_is_s3(p->archive))
-        fprintf(
-            stderr,
-            "tercet init: warning: the archive is a directory on %s. Archiving, scrubbing and "
-            "backups stop\nwhile that machine is down. If its disk is lost, so are all backups, "
-            "and large tables must be copied\nto new ones. For production, create the cluster "
-            "with --archive s3://BUCKET/PREFIX?endpoint=URL.\n\n",
-            first);
+        fprintf(stderr,
+                "tercet init: warning: the archive is a directory on %s. Archiving, scrubbing, "
+                "backups and streams\nstop while that machine is down. If its disk is lost, so are "
+                "all backups, "
+                "and large tables must be copied\nto new ones. For production, create the cluster "
+                "with --archive s3://BUCKET/PREFIX?endpoint=URL.\n\n",
+                first);
     else if (p->buckets[0] == '\0')
         fprintf(stderr,
                 "tercet init: warning: only %s archives, scrubs and runs backups. After\n`tercet "
@@ -32,6 +32,10 @@ static void print_warnings(const struct plan *p) {
                 "tercet init: warning: only %s runs backups and restores, because --buckets is a "
                 "directory.\n\n",
                 first);
+    if (!p->has_streams)
+        fprintf(stderr,
+                "tercet init: warning: this cluster has no daemons for streams and triggers. To "
+                "add them, run this\ncommand with --streams after `tercet upgrade finalize`.\n\n");
 }
 
 static bool is_different(const struct config_text *a, const struct config_text *b,
@@ -115,7 +119,8 @@ static void print_restarts(const struct plan *p, const struct init_machine *mach
     const char *title = "Then restart the daemons whose settings have changed, in this order:\n\n";
     /* Every router must know the canaries' key before a canary uses it. */
     for (size_t i = 0; i < p->count; i++) {
-        if (!gets_canary_key(&machines[i]))
+        bool gets_streams = has_changed(&machines[i], "streams") && !needs_restart(&machines[i]);
+        if (!gets_canary_key(&machines[i]) && !gets_streams)
             continue;
         printf("%s  ssh root@%s systemctl try-restart tercet@router\n", title, p->machines[i].host);
         title = "";
@@ -133,7 +138,8 @@ static void print_restarts(const struct plan *p, const struct init_machine *mach
             print_units(&machines[i].after);
             printf("\n");
         } else {
-            printf("  ssh root@%s systemctl try-restart tercet@canary\n", host);
+            printf("  ssh root@%s systemctl try-restart tercet@canary%s\n", host,
+                   plan_runs(p, i, "trigger") ? " tercet@trigger" : "");
         }
     }
     fputs(title[0] ? "" : "\n", stdout);

@@ -12,6 +12,7 @@
 
 enum {
     ARCHIVE_COPIES = 2, /* of each daemon that uses the archive, if every machine can reach it */
+    TRIGGER_COPIES = 2,
 };
 
 /* ---- machines */
@@ -151,8 +152,13 @@ bool plan_is_s3(const char *url) {
 /* In how many zones the daemon runs. A directory is assumed to be local to the first machine. */
 static size_t zones_of(const struct plan *p, const char *daemon) {
     bool shares_archive = plan_is_s3(p->archive) && p->buckets[0];
+    size_t archive_zones = shares_archive ? ARCHIVE_COPIES : 1;
     if (strcmp(daemon, "archiver") == 0 || strcmp(daemon, "scrubber") == 0)
-        return shares_archive ? ARCHIVE_COPIES : 1;
+        return archive_zones;
+    if (strcmp(daemon, "streams") == 0)
+        return p->has_streams ? archive_zones : 0;
+    if (strcmp(daemon, "trigger") == 0)
+        return p->has_streams ? TRIGGER_COPIES : 0;
     if (strcmp(daemon, "backup") != 0)
         return PLAN_ZONES_MIN;
     return shares_archive && plan_is_s3(p->buckets) ? ARCHIVE_COPIES : p->buckets[0] != '\0';
@@ -218,6 +224,8 @@ bool plan_load(const char *directory, struct plan *ret_plan) {
     load_text(&c, "access-key", p->access_key, sizeof p->access_key);
     load_text(&c, "secret-key", p->secret_key, sizeof p->secret_key);
     load_text(&c, "canary-secret-key", p->canary_secret_key, sizeof p->canary_secret_key);
+    const char *streams = config_text_value(&c, "", "streams");
+    p->has_streams = streams && strcmp(streams, "true") == 0;
     p->has_s3_credentials = files_exists(directory, "s3-credentials");
     for (size_t i = 0; i < c.count && loaded; i++)
         if (strcmp(c.entries[i].line.name, "machine") == 0 ||
@@ -248,6 +256,8 @@ bool plan_save(const struct plan *p) {
     if (p->buckets[0])
         tc_buf_printf(&text, "buckets = %s\nallowed-buckets = %s\n", p->buckets,
                       p->allowed_buckets);
+    if (p->has_streams)
+        tc_buf_append_str(&text, "streams = true\n");
     save_machines("retired", p->retired, p->retired_count, &text);
     save_machines("machine", p->machines, p->count, &text);
     tc_err err = files_replace(p->directory, "cluster.conf", tc_buf_slice(&text), NULL);

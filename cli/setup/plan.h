@@ -36,6 +36,8 @@ struct plan {
     char buckets[PLAN_URL_BYTES];
     char allowed_buckets[PLAN_URL_BYTES];
     bool has_s3_credentials;
+    /* Whether tercet-streams and tercet-trigger run. Older releases reject their settings. */
+    bool has_streams;
     char access_key[32];
     char secret_key[64];
     /* Empty if routers and canaries use the machine's certificate and the clients' access key. */

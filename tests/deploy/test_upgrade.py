@@ -65,7 +65,8 @@ def test_permanent_upgrade(datacenter, ledger):
     execute(datacenter, blocks(GUIDE, "Install three machines")[1])
     execute_with_printed(datacenter, f"tercet init cluster --buckets 's3:?endpoint=https://{S3_HOST}' --s3-credentials s3-credentials")
     follow(datacenter, CERTIFICATES, "Roles")
+    execute_with_printed(datacenter, "tercet init cluster --streams")
     roles = [d["role"] for d in assert_healthy(datacenter)["daemons"]]
-    assert len(set(roles)) == 9 and all(roles.count(role) >= 2 for role in roles)
+    assert len(set(roles)) == 11 and all(roles.count(role) >= 2 for role in roles)
     ledger.check_backup(A)
     ledger.check(A)

@@ -66,7 +66,7 @@ def test_every_role_has_two_instances_after_the_first_machine_is_replaced(work):
     assert on_s3()[1] == ""
     assert "private" not in (work / "cluster/10.0.0.1/s3-credentials").read_text()
     printed, _ = init("--remove", "10.0.0.1", "a=10.0.0.4")
-    for role in ("archiver", "scrubber", "backup"):
+    for role in ("archiver", "scrubber", "backup", "streams", "trigger"):
         assert hosts_of(work, role) == ["10.0.0.2", "10.0.0.3"]
         assert re.search(rf"root@10.0.0.3 systemctl enable --now .*tercet@{role}", printed)
     assert "archiver = 10.0.0.2:7104,10.0.0.3:7104\n" in config(work, "10.0.0.2").read_text()
@@ -76,7 +76,7 @@ def test_every_role_has_two_instances_after_the_first_machine_is_replaced(work):
 
 def test_a_setup_without_failover_or_credentials_is_reported(work):
     assert "archive is a directory on 10.0.0.1" in init(*MACHINES)[1]
-    assert hosts_of(work, "archiver") == ["10.0.0.1"]
+    assert hosts_of(work, "archiver") == hosts_of(work, "streams") == ["10.0.0.1"]
     assert "cannot be removed" in init("--remove", "10.0.0.1", "a=10.0.0.4", code=2)[1]
     assert "--s3-credentials FILE" in init("--archive", ARCHIVE)[1]
     assert "endpoint=URL" in init("--archive", "s3://bucket", code=2)[1]
@@ -202,6 +202,10 @@ def test_an_older_cluster_gets_new_options_only_when_asked(work):
     restarts = re.findall(r"try-restart tercet@(\w+)", init("--separate-roles")[0])
     assert restarts == ["router"] * 4 + ["canary"] * 4
     assert "SECRET" not in config(work, "10.0.0.1").read_text() and (work / "cluster/10.0.0.1/node.crt").read_text() == node_certificate
+    assert "--streams" in init()[1] and not re.search("streams|trigger", config(work, "10.0.0.1").read_text())
+    assert re.findall(r"restart tercet@(\w+)", init("--streams")[0]) == ["router"] * 4
+    assert "--streams" not in init()[1] and hosts_of(work, "streams") == hosts_of(work, "trigger") == ["10.0.0.1", "10.0.0.2"]
+    assert "streams = 10.0.0.1:7109,10.0.0.2:7109\n" in config(work, "10.0.0.4").read_text()
     assert_edited(config(work, "10.0.0.1"))
 
 
