@@ -101,6 +101,16 @@ services:
       TERCET_BUCKETS: ${TERCET_BUCKETS:-dir:/buckets}
     volumes: [*tls, *etc, archive:/archive, buckets:/buckets]
 
+  streams-a:
+    <<: *daemon
+    command: [sh, /etc/tercet/start.sh, streams-a, a]
+    environment: *archive
+    volumes: [*tls, *etc, archive:/archive]
+
+  trigger-a:
+    <<: *daemon
+    command: [sh, /etc/tercet/start.sh, trigger-a, a]
+
   memds-a:
     <<: *daemon
     command: [sh, /etc/tercet/start.sh, memds-a, a]

@@ -10,7 +10,7 @@ from commands import ROOT, attempt, run
 from testbed import CHART
 
 REQUIRED = {"image": {"repository": "registry.example.org/tercet"}, "s3": {"archive": "s3://archive/prod?endpoint=https://s3.example.org"}}
-COMPONENTS = {"storage", "router", "canary", "memds", "gac", "autoadmin", "archiver", "scrubber", "backup"}
+COMPONENTS = {"storage", "router", "canary", "memds", "gac", "autoadmin", "archiver", "scrubber", "backup", "streams", "trigger"}
 MONITORING = {"serviceMonitor": {"enabled": True}, "prometheusRule": {"enabled": True}}
 
 

@@ -40,7 +40,7 @@ def install(cluster):
     assert command.startswith("helm install")
     cluster.shell("\n".join(preparation))
     run("kubectl", "label", "namespace", "tercet", "pod-security.kubernetes.io/enforce=restricted")
-    # One machine runs all 22 daemons, so the periodic work is slowed down.
+    # One machine runs all 26 daemons, so the periodic work is slowed down.
     return f"{command} --set canary.options.interval-ms=10s,scrubber.options.moment-interval-ms=10s,memds.options.sync-interval-ms=5s"
 
 

@@ -71,6 +71,12 @@ scrubber:
 backup:
   replicas: 2
   resources: {requests: {cpu: 100m, memory: 256Mi}}
+streams:
+  replicas: 2
+  resources: {requests: {cpu: 100m, memory: 512Mi}}
+trigger:
+  replicas: 2
+  resources: {requests: {cpu: 50m, memory: 128Mi}}
 
 # The Jobs that drain storage pods, replace outdated pods, and wait until all pods are ready.
 hooks:

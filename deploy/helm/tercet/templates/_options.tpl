@@ -3,9 +3,10 @@
 {{- $root := .root }}
 {{- $values := $root.Values }}
 {{- $at := dict }}
-{{- range list "storage" "memds" "gac" "archiver" "scrubber" }}
+{{- range list "storage" "memds" "gac" "archiver" "scrubber" "streams" }}
   {{- $_ := set $at . (include "tercet.addresses" (dict "root" $root "component" .)) }}
 {{- end }}
+{{- $routers := include "tercet.addresses" (dict "root" $root "component" "router" "port" 8000) }}
 {{- $archive := $values.s3.archive }}
 
 {{- $options := dict
@@ -18,10 +19,11 @@
     "memds" $at.memds "archiver" $at.archiver "heal-dead-ms" $values.storage.replaceAfter)
   "router" (dict
     "http-listen" "0.0.0.0:8000" "https-cert" "/tls/tls.crt" "https-key" "/tls/tls.key"
-    "auth" "strict" "credentials-file" "/run/tercet/credentials" "memds" $at.memds "gac" $at.gac "scrubber" $at.scrubber)
-  "canary" (dict
-    "routers" (include "tercet.addresses" (dict "root" $root "component" "router" "port" 8000)) "https" "true" "https-ca" "/tls/ca.crt"
-    "scrubber" $at.scrubber)
+    "auth" "strict" "credentials-file" "/run/tercet/credentials" "memds" $at.memds "gac" $at.gac "scrubber" $at.scrubber
+    "streams" $at.streams)
+  "canary" (dict "routers" $routers "https" "true" "https-ca" "/tls/ca.crt" "scrubber" $at.scrubber)
+  "trigger" (dict "storage" $at.storage "routers" $routers "https" "true" "https-ca" "/tls/ca.crt" "credentials-file" "/credentials/credentials")
+  "streams" (dict "storage" $at.storage "archive" $archive)
   "memds" (dict "peers" $at.memds)
   "gac" (dict)
   "autoadmin" (dict "storage" $at.storage "heal-dead-ms" $values.storage.replaceAfter)

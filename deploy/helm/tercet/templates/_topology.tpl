@@ -1,7 +1,7 @@
 {{/* Which pods exist, and their names, labels and addresses. Templates that need more than the root context take a dict with `root`. */}}
 
 {{- define "tercet.components" -}}
-storage router canary memds gac autoadmin archiver scrubber backup
+storage router canary memds gac autoadmin archiver scrubber backup streams trigger
 {{- end }}
 
 {{- define "tercet.name" -}}

@@ -2,7 +2,8 @@
 {{- range $set := include "tercet.sets" (dict "root" $ "component" $component) | fromJsonArray }}
 {{- $values := get $.Values $component }}
 {{- $context := dict "root" $ "component" $component "zone" $set.zone "values" $values }}
-{{- $usesS3 := has $component (list "archiver" "scrubber" "backup") }}
+{{- $usesS3 := has $component (list "archiver" "scrubber" "backup" "streams") }}
+{{- $usesKeys := has $component (list "router" "trigger") }}
 {{- $usesScratch := has $component (list "scrubber" "backup") }}
 ---
 apiVersion: apps/v1
@@ -101,8 +102,10 @@ spec:
             {{- if $usesS3 }}
             - {name: s3, mountPath: /s3, readOnly: true}
             {{- end }}
-            {{- if eq $component "router" }}
+            {{- if $usesKeys }}
             - {name: credentials, mountPath: /credentials, readOnly: true}
+            {{- end }}
+            {{- if eq $component "router" }}
             - {name: run, mountPath: /run/tercet}
             {{- end }}
       volumes:
@@ -114,12 +117,14 @@ spec:
         - name: s3
           secret: {secretName: {{ quote $.Values.s3.secretName }}, defaultMode: 0440}
         {{- end }}
-        {{- if eq $component "router" }}
+        {{- if $usesKeys }}
         - name: credentials
           secret:
             secretName: {{ quote $.Values.credentials.secretName }}
             defaultMode: 0440
             items: [{key: credentials, path: credentials}]
+        {{- end }}
+        {{- if eq $component "router" }}
         - {name: run, emptyDir: {medium: Memory}}
         {{- end }}
   {{- if eq $component "storage" }}
