@@ -7,8 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-const char *const status_roles[] = {"storage",  "router", "memds",     "gac",    "archiver",
-                                    "scrubber", "backup", "autoadmin", "canary", NULL};
+const char *const status_roles[] = {"storage",  "router",   "memds",   "gac",
+                                    "archiver", "scrubber", "backup",  "autoadmin",
+                                    "canary",   "streams",  "trigger", NULL};
 
 void status_add(struct status *s, bool is_problem, const struct status_advice *advice,
                 const char *format, ...) {
@@ -103,7 +104,8 @@ static void check_responds(struct status *s, const struct status_daemon *d) {
 
 /* A cluster can do without these, and the scrubber may run the jobs. */
 static bool is_optional(const char *role) {
-    return strcmp(role, "gac") == 0 || strcmp(role, "canary") == 0 || strcmp(role, "backup") == 0;
+    return strcmp(role, "gac") == 0 || strcmp(role, "canary") == 0 || strcmp(role, "backup") == 0 ||
+           strcmp(role, "streams") == 0 || strcmp(role, "trigger") == 0;
 }
 
 static void check_roles(struct status *s) {

@@ -8,6 +8,7 @@
 
 enum {
     FINDINGS_SHOWN_MAX = 12, /* as text, so that the output fits on a screen */
+    ROLES_PER_LINE = 6,
 };
 
 /* The figures of the summary. NAN: no daemon that knows the figure has responded. */
@@ -16,6 +17,7 @@ struct summary {
     double restore_point_age_s, scrub_age_s, verification_age_s;
     double fullest_disk_percent, largest_clock_offset_s, certificate_days;
     double jobs_running, jobs_waiting;
+    double streams, iterator_age_s, trigger_iterator_age_s;
     const char *fullest_node;
 };
 
@@ -44,7 +46,10 @@ static struct summary summarize(const struct status *s) {
                         clock = status_range(s, "tercet_storage_clock_offset_seconds"),
                         running = status_range(s, "tercet_backup_jobs_running"),
                         waiting = status_range(s, "tercet_backup_jobs_waiting"),
-                        fallback = status_range(s, "tercet_scrubber_job_running");
+                        fallback = status_range(s, "tercet_scrubber_job_running"),
+                        streams = status_range(s, "tercet_streams_streams"),
+                        consumers = status_range(s, "tercet_streams_iterator_age_seconds"),
+                        triggers = status_range(s, "tercet_trigger_iterator_age_seconds");
     /* Each daemon counts the jobs that others run as waiting. */
     double unfinished = waiting.count ? (waiting.sum + running.sum) / (double)waiting.count : 0;
     return (struct summary){
@@ -61,6 +66,9 @@ static struct summary summarize(const struct status *s) {
         .certificate_days = certificate_days(s),
         .jobs_running = running.count + fallback.count ? running.sum + fallback.sum : NAN,
         .jobs_waiting = fmax(round(unfinished - running.sum), 0),
+        .streams = if_known(streams, streams.max),
+        .iterator_age_s = if_known(consumers, consumers.max),
+        .trigger_iterator_age_s = if_known(triggers, triggers.max),
     };
 }
 
@@ -118,9 +126,10 @@ static void print_daemons(const struct status *s) {
     printf(" storage nodes are ready");
     for (size_t i = 0; s->is_complete && status_roles[i]; i++) {
         struct status_count count = status_count(s, status_roles[i], NULL);
-        if (i % 5 == 0)
+        if (i % ROLES_PER_LINE == 0)
             print_label(i == 0 ? "ready daemons" : "");
-        printf("%s%s %zu/%zu", i % 5 ? ", " : "", status_roles[i], count.ready, count.expected);
+        printf("%s%s %zu/%zu", i % ROLES_PER_LINE ? ", " : "", status_roles[i], count.ready,
+               count.expected);
     }
 }
 
@@ -141,6 +150,10 @@ static void print_summary(const struct status *s, const struct summary *m) {
         printf("the first one expires in %.0f days", m->certificate_days);
     if (begin_line("jobs", m->jobs_running, "unknown"))
         printf("%.0f running, %.0f waiting", m->jobs_running, m->jobs_waiting);
+    if (begin_line("streams", m->streams, "unknown"))
+        printf("%.0f; the greatest iterator age is %.0f s", m->streams, m->iterator_age_s);
+    if (!isnan(m->trigger_iterator_age_s))
+        printf("; triggers are at most %.0f s behind", m->trigger_iterator_age_s);
     print_label("versions");
     for (size_t i = 0, count = 0; i < s->daemon_count; i++)
         if (is_first_of_version(s, i))
@@ -213,6 +226,9 @@ static void print_json(const struct status *s, const struct summary *m) {
     emit_rounded("certificate_days", m->certificate_days);
     emit_rounded("jobs_running", m->jobs_running);
     emit_rounded("jobs_waiting", isnan(m->jobs_running) ? NAN : m->jobs_waiting);
+    emit_rounded("streams", m->streams);
+    emit_rounded("iterator_age_s", m->iterator_age_s);
+    emit_rounded("trigger_iterator_age_s", m->trigger_iterator_age_s);
     print_json_findings(s, "problems", /* is_problem= */ true);
     print_json_findings(s, "warnings", /* is_problem= */ false);
     emit_array("daemons");

@@ -13,6 +13,7 @@ enum {
     ARCHIVE_LAG_MAX_S = 30, /* the alerts wait for minutes; a healthy archive lags by seconds */
     CERTIFICATE_DAYS_MIN = 14,
     DAY_S = 86400,
+    ITERATOR_AGE_MAX_S = 3600,
     BAD_REQUESTS_MIN = 3, /* fewer say nothing about a rate */
 };
 
@@ -167,6 +168,20 @@ static const struct rule rules[] = {
      "# restores have failed in the last hour", READ_JOB_LOG("TercetRestoreFailed")},
     {"tercet_scrubber_restores_failed_total", HOUR_INCREASE, 0,
      "# restores have failed in the last hour", READ_JOB_LOG("TercetRestoreFailed")},
+    {"tercet_streams_damaged_reads_total", HOUR_INCREASE, 0,
+     "# reads of a stream found a damaged or missing log in the last hour",
+     FOLLOW("TercetStreamDamaged", "streams")},
+    {"tercet_streams_stalled_streams", GAUGE, 0, "the shards of # streams cannot be updated",
+     FOLLOW("TercetStreamStalled", "streams")},
+    {"tercet_trigger_batches_dropped_total", HOUR_INCREASE, 0,
+     "triggers have dropped # batches in the last hour", FOLLOW("TercetTriggerDropped", "streams")},
+    {"tercet_trigger_shards_lost_total", HOUR_INCREASE, 0,
+     "# shards have expired undelivered in the last hour",
+     FOLLOW("TercetTriggerDropped", "streams")},
+    {"tercet_trigger_delivery_failures_total", RECENT_INCREASE, 0, "# deliveries have just failed",
+     FOLLOW("TercetTriggerFails", "streams")},
+    {"tercet_trigger_iterator_age_seconds", GAUGE, ITERATOR_AGE_MAX_S, "a trigger is # s behind",
+     FOLLOW("TercetIteratorAgeHigh", "streams")},
     {"tercet_router_table_failing_ppm", GAUGE, 100,
      "# of a million requests have failed in this five-minute window",
      FOLLOW("TercetTableUnavailable", "failing-requests")},
@@ -313,6 +328,15 @@ static void warn_of_drains(struct status *s, const struct status_daemon *d) {
                    TC_SLICE_ARGS(one.labels));
 }
 
+/* Only a warning, because any new consumer that starts at the oldest record has a high age. */
+static void warn_of_slow_consumers(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice behind = FOLLOW("TercetIteratorAgeHigh", "streams");
+    double age_s = samples_value(d->report->metrics, "tercet_streams_iterator_age_seconds");
+    if (age_s > ITERATOR_AGE_MAX_S)
+        status_add(s, false, &behind, "%s: a consumer is reading records that are %.0f s old",
+                   d->node, age_s);
+}
+
 static void check_each(struct status *s,
                        void (*check)(struct status *s, const struct status_daemon *d)) {
     for (size_t i = 0; i < s->daemon_count; i++)
@@ -329,4 +353,5 @@ void status_check_reports(struct status *s) {
     check_each(s, check_requests);
     check_each(s, check_unscrubbed);
     check_each(s, warn_of_drains);
+    check_each(s, warn_of_slow_consumers);
 }

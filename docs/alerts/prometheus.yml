@@ -19,6 +19,10 @@ scrape_configs:
     static_configs: [{targets: ["127.0.0.1:8210"]}]
   - job_name: tercet-backup
     static_configs: [{targets: ["127.0.0.1:8227"]}]
+  - job_name: tercet-streams
+    static_configs: [{targets: ["127.0.0.1:8228"]}]
+  - job_name: tercet-trigger
+    static_configs: [{targets: ["127.0.0.1:8229"]}]
   - job_name: tercet-autoadmin
     static_configs: [{targets: ["127.0.0.1:8211"]}]
   - job_name: tercet-canary

@@ -331,3 +331,38 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found that two copies of a log differ, or that an archived object is damaged"
           runbook: docs/runbooks/corrupt-log.md
+  - name: tercet-streams
+    rules:
+      - alert: TercetIteratorAgeHigh
+        expr: max(tercet_streams_iterator_age_seconds) > 3600 or max by (trigger) (tercet_trigger_iterator_age_seconds) > 3600
+        for: 15m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ with $labels.trigger }}Trigger {{ . }}{{ else }}A stream consumer{{ end }} is {{ $value | humanizeDuration }} behind; records expire after 24 hours"
+          runbook: docs/runbooks/streams.md
+      - alert: TercetStreamStalled
+        expr: max(tercet_streams_stalled_streams) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The shards of {{ $value }} streams cannot be updated, so consumers may be waiting and the archive grows"
+          runbook: docs/runbooks/streams.md
+      - alert: TercetStreamDamaged
+        expr: increase(tercet_streams_damaged_reads_total[1h]) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} found a stream's log damaged or missing; consumers cannot read past that point"
+          runbook: docs/runbooks/streams.md
+      - alert: TercetTriggerFails
+        expr: sum by (trigger) (increase(tercet_trigger_delivery_failures_total[5m])) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Deliveries of trigger {{ $labels.trigger }} keep failing"
+          runbook: docs/runbooks/streams.md
+      - alert: TercetTriggerDropped
+        expr: sum by (trigger) (increase(tercet_trigger_batches_dropped_total[1h])) > 0 or sum by (trigger) (increase(tercet_trigger_shards_lost_total[1h])) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Trigger {{ $labels.trigger }} has dropped records without delivering them"
+          runbook: docs/runbooks/streams.md

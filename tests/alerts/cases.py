@@ -9,7 +9,7 @@ MINUTES = 60
 DAEMONS = {
     "storage": ["storage-a", "storage-b", "storage-c"], "router": ["router-a", "router-b"], "memds": ["memds-a", "memds-b"],
     "gac": ["gac-a", "gac-b"], "archiver": ["archiver-a"], "scrubber": ["scrubber-a"], "autoadmin": ["autoadmin-a"],
-    "canary": ["canary-a"], "backup": ["backup-a"],
+    "canary": ["canary-a"], "backup": ["backup-a"], "streams": ["streams-a"], "trigger": ["trigger-a"],
 }
 GAUGES = {
     "storage": {
@@ -22,6 +22,7 @@ GAUGES = {
     "scrubber": {"jobs_enabled": 0, "job_stalled_seconds": 0, "groups_damaged": 0, "groups_not_run": 0, "moment_seconds": 6,
                  "test_restore_overdue_seconds": 0, "deep_overdue_seconds": 0},
     "backup": {"job_stalled_seconds": 0},
+    "streams": {"iterator_age_seconds": 1, "stalled_streams": 0},
     "autoadmin": {"holder": 1, "halted": 0, "heal_halted": 0, "groups_blocked": 0},
 }
 COUNTERS = {
@@ -29,6 +30,7 @@ COUNTERS = {
     "archiver": ["listings_refused_total", "replicas_differ_total", "archive_damaged_total"],
     "router": ["failed_total"],
     "backup": ["restores_failed_total"],
+    "streams": ["damaged_reads_total"],
 }
 
 
@@ -69,6 +71,8 @@ def healthy():
         all_series[metric("canary-a", "inconsistent_total", router=node)] = "0"
     all_series[metric("scrubber-a", "backup_damaged", table="t", backup="b")] = "0"
     all_series[metric("scrubber-a", "window_damaged", table="t")] = "0"
+    for name in ("iterator_age_seconds", "delivery_failures_total", "batches_dropped_total", "shards_lost_total"):
+        all_series[metric("trigger-a", name, trigger="t")] = "0"
     return all_series
 
 
@@ -156,6 +160,14 @@ CASES = {
     "tercet-backup was removed": ({process("backup-a", "up"): None, process("backup-a", "process_ready"): None}, {2: "", 12: "TercetNoJobRunner"}),
     "the scrubber runs the jobs": (
         {process("backup-a", "up"): None, process("backup-a", "process_ready"): None, metric("scrubber-a", "jobs_enabled"): "1"}, {12: ""}),
+    "a consumer is behind": ({metric("streams-a", "iterator_age_seconds"): "4000"}, {10: "", 16: "TercetIteratorAgeHigh"}),
+    "a trigger is behind": ({metric("trigger-a", "iterator_age_seconds", trigger="t"): "4000"}, {10: "", 16: "TercetIteratorAgeHigh"}),
+    "a stream is stalled": ({metric("streams-a", "stalled_streams"): "1"}, {5: "", 11: "TercetStreamStalled"}),
+    "a stream's log is damaged": ({metric("streams-a", "damaged_reads_total"): "1"}, {1: "TercetStreamDamaged"}),
+    "one delivery fails": ({metric("trigger-a", "delivery_failures_total", trigger="t"): "1"}, {2: "", 12: ""}),
+    "deliveries keep failing": ({metric("trigger-a", "delivery_failures_total", trigger="t"): "0+2"}, {5: "", 12: "TercetTriggerFails"}),
+    "a batch is dropped": ({metric("trigger-a", "batches_dropped_total", trigger="t"): "1"}, {1: "TercetTriggerDropped"}),
+    "a shard expires undelivered": ({metric("trigger-a", "shards_lost_total", trigger="t"): "1"}, {1: "TercetTriggerDropped"}),
     "a transaction is stuck": (storage("transaction_age_seconds", "0+60"), {2: "", 4: "TercetTransactionStuck"}),
     "a wrong clock": (storage("clock_wrong", "1"), {0: "TercetClockWrong"}),
     "the object store fails": ({metric("archiver-a", "late_seconds"): "0+60"}, {3: "", 7: "TercetArchiveFails"}),

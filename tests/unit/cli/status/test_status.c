@@ -77,6 +77,11 @@ static const struct fault {
     {"TercetArchiveFails", "archiver", "tercet_archiver_late_groups 1"},
     {"TercetArchiveDoubted", "archiver", "tercet_archiver_listings_refused_total 1"},
     {"TercetArchiveDiffers", "archiver", "tercet_archiver_replicas_differ_total 1"},
+    {"TercetIteratorAgeHigh", "trigger", "tercet_trigger_iterator_age_seconds{trigger=\"t\"} 3601"},
+    {"TercetStreamStalled", "streams", "tercet_streams_stalled_streams 1"},
+    {"TercetStreamDamaged", "streams", "tercet_streams_damaged_reads_total 1"},
+    {"TercetTriggerFails", "trigger", "tercet_trigger_delivery_failures_total{trigger=\"t\"} 1"},
+    {"TercetTriggerDropped", "trigger", "tercet_trigger_batches_dropped_total{trigger=\"t\"} 1"},
 };
 
 static struct status status;
@@ -162,6 +167,13 @@ static void an_interrupted_scrub_is_a_warning_after_the_problems(void **state) {
     assert_string_equal(status.findings[1].advice.alert, "TercetScrubNotRun");
 }
 
+static void a_slow_consumer_is_a_warning(void **state) {
+    (void)state;
+    check("streams", "tercet_streams_iterator_age_seconds 3601", "");
+    assert_int_equal(status.finding_count, 1);
+    assert_int_equal(status_problem_count(&status), 0);
+}
+
 static void archives_must_be_the_same(void **state) {
     (void)state;
     check("", "", "");
@@ -186,6 +198,7 @@ int main(void) {
         cmocka_unit_test(every_alert_is_a_problem),
         cmocka_unit_test(a_healthy_cluster_has_no_findings),
         cmocka_unit_test(an_interrupted_scrub_is_a_warning_after_the_problems),
+        cmocka_unit_test(a_slow_consumer_is_a_warning),
         cmocka_unit_test(archives_must_be_the_same),
         cmocka_unit_test(a_damaged_backup_is_named_in_plain_text),
     };
