@@ -12,6 +12,7 @@
 #   traffic            admission control, and how tables adapt to their load
 #   transactions       the cost of transactions compared with PutItem and GetItem
 #   restore            imports, exports and restores, and their effect on other tables
+#   streams [OLD]      the delay of records, the CPU cost of a stream and its consumers, and catching up from the archive
 #   cold-reads [OLD]   a cached table beside tables that are read from a slow disk
 #   growth             bytes written, disk space and latency while a table outgrows the cache; draws a plot
 #   scrub              the cost of deep scrubs per stored and per written byte
@@ -35,7 +36,7 @@ case $what in
   traffic) exec /usr/bin/python3 bench/macro/traffic.py build/release "${@:2}" ;;
   transactions) exec /usr/bin/python3 bench/macro/transactions.py build/release "${@:2}" ;;
   restore) exec /usr/bin/python3 bench/macro/restore.py build/release "${@:2}" ;;
-  cold-reads | growth | scrub | low-load | control-plane | large-cluster | scale)
+  cold-reads | growth | scrub | low-load | control-plane | large-cluster | scale | streams)
     exec /usr/bin/python3 "bench/macro/${what//-/_}.py" build/release "${@:2}" ;;
   peers) exec /usr/bin/python3 bench/peers/main.py build/release "${@:2}" ;;
   micro) for b in build/release/bench/micro_*; do echo "== ${b##*/micro_}"; "$b"; done ;;

@@ -1,0 +1,128 @@
+"""The cluster and the clients of streams.py. Records are counted without parsing them, because boto3 would be the bottleneck."""
+import collections
+import contextlib
+import http.client
+import itertools
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.request
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from botocore.auth import SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
+
+SIGNER = SigV4Auth(Credentials("tercet", "tercet-local-secret"), "dynamodb", "us-east-1")
+
+
+def wait_for(what: str, holds: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + 300
+    while not holds():
+        if time.monotonic() > deadline:
+            sys.exit(f"timed out waiting for {what}")
+        time.sleep(0.1)
+
+
+class Client:
+    def __init__(self, port: int, service: str = "DynamoDB") -> None:
+        self.service, self.connection = service, http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+
+    def send(self, operation: str, **parameters: object) -> bytes:
+        headers = {"X-Amz-Target": f"{self.service}_20120810.{operation}", "Content-Type": "application/x-amz-json-1.0"}
+        request = AWSRequest("POST", f"http://127.0.0.1:{self.connection.port}/", headers, json.dumps(parameters).encode())
+        SIGNER.add_auth(request)
+        self.connection.request("POST", "/", request.data, dict(request.headers))
+        response = self.connection.getresponse()
+        body = response.read()
+        if response.status != http.HTTPStatus.OK:
+            sys.exit(f"{operation} failed: {body.decode()}")
+        return body
+
+    def call(self, operation: str, **parameters: object) -> dict[str, Any]:
+        return dict(json.loads(self.send(operation, **parameters)))
+
+
+class Reader:
+    """A consumer of one open shard."""
+
+    def __init__(self, port: int, arn: str, shard: str, start: str) -> None:
+        self.client, self.records = Client(port, "DynamoDBStreams"), 0
+        self.iterator = self.client.call("GetShardIterator", StreamArn=arn, ShardId=shard, ShardIteratorType=start)["ShardIterator"]
+
+    def read(self) -> bytes:
+        body = self.client.send("GetRecords", ShardIterator=self.iterator)
+        found = re.search(rb'"NextShardIterator":("[^"]*")', body)
+        if not found:
+            sys.exit("a shard has ended, so its partition was split during the benchmark")
+        self.iterator = json.loads(found[1])
+        self.records += body.count(b'"eventID"')
+        return body
+
+
+class Cluster:
+    def __init__(self, build: pathlib.Path, load: pathlib.Path, port: int, data: str) -> None:
+        self.build, self.load, self.port, self.data = build, load, port, data
+        self.daemons: dict[str, dict[str, Any]] = {}
+        self.item_bytes = itertools.cycle(range(880, 920))
+
+    def tercet(self, *args: str) -> str:
+        # Without a limit, partitions are neither throttled nor split for their load.
+        done = subprocess.run([self.build / "bin/tercet", "local", *args, "--data", self.data], capture_output=True, text=True, check=False,
+                              env=os.environ | {"TERCET_PARTITION_WRITE_UNITS": "0"})
+        if done.returncode:
+            sys.exit(f"tercet local {args[0]}: {done.stderr}")
+        return done.stdout
+
+    def admin_page(self, node: str, path: str) -> str:
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.daemons[node]['admin_port']}{path}", timeout=30) as response:
+            return str(response.read().decode())
+
+    def replicas(self, table: str) -> list[tuple[str, dict[str, Any]]]:
+        return [(node, replica) for node in self.daemons if node.startswith("storage")
+                for replica in json.loads(self.admin_page(node, "/status"))["replicas"] if replica["table"] == table]
+
+    def pages_by_source(self) -> collections.Counter[str]:
+        found = re.findall(r'^tercet_streams_pages_total\{source="(\w+)"\} (\d+)', self.admin_page("streams-a", "/metrics"), re.M)
+        return collections.Counter({source: int(count) for source, count in found})
+
+    def cpu_us(self, node: str | None = None) -> float:
+        """Returns the CPU time of one daemon or of all, including threads that have exited."""
+        pids = [daemon["pid"] for name, daemon in self.daemons.items() if node in (None, name)]
+        return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids) * 1e6  # the clock of clock_getcpuclockid(3)
+
+    def create_table(self, name: str, write_units: int, stream: bool) -> None:
+        client = Client(self.port)
+        options = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}} if stream else {}
+        client.call("CreateTable", TableName=name, KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
+                    AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}],
+                    ProvisionedThroughput={"ReadCapacityUnits": 1, "WriteCapacityUnits": write_units}, **options)
+        wait_for(f"the table {name}", lambda: bool(client.call("DescribeTable", TableName=name)["Table"]["TableStatus"] == "ACTIVE"))
+
+    def write_command(self, table: str, items: int) -> list[str]:
+        """Returns a command that writes each item once, with a different size than the previous command."""
+        return [str(self.load), "--host", f"127.0.0.1:{self.port},127.0.0.1:{self.port + 1}", "--table", table, "--op", "put", "--sequential",
+                "--keys", str(items), "--bytes", str(next(self.item_bytes)), "--seconds", "600"]
+
+    def readers(self, table: str, start: str) -> list[Reader]:
+        arn = Client(self.port).call("DescribeTable", TableName=table)["Table"]["LatestStreamArn"]
+        shards = Client(self.port, "DynamoDBStreams").call("DescribeStream", StreamArn=arn)["StreamDescription"]["Shards"]
+        return [Reader(self.port, arn, shard["ShardId"], start) for shard in shards]
+
+
+@contextlib.contextmanager
+def running_cluster(build: pathlib.Path, load: pathlib.Path, port: int) -> Iterator[Cluster]:
+    with tempfile.TemporaryDirectory(prefix="tercet-bench-", dir=os.environ.get("TERCET_BENCH_DIR", "/var/tmp")) as data:
+        cluster = Cluster(build, load, port, data)
+        try:
+            cluster.tercet("up", "--port", str(port))
+            cluster.daemons = {daemon["node"]: daemon for daemon in json.loads(cluster.tercet("ps", "--json"))}
+            yield cluster
+        finally:
+            cluster.tercet("down")
