@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# ./dev test clients: runs more clients against a local cluster: the Go and Java SDKs, PynamoDB, aiodynamo, Flask-Session,
+# ./dev test clients: runs more clients against a local cluster: the Go and Java SDKs, the Kinesis Client Library, PynamoDB, aiodynamo, Flask-Session,
 # ElectroDB, onetable, toolbox, the aws command, Terraform where it is installed, dynamodb-admin and a page with the SDK in a headless browser.
 # Usage: tests/clients/run.sh BUILD_DIR [pytest options]; packages, programs and screenshots in BUILD_DIR/clients.
 set -euo pipefail
@@ -21,7 +21,10 @@ has=$(go env GOVERSION 2>/dev/null | sed 's/^go//' || true)
 if [[ $(printf '%s\n' "$wants" "${has:-0}" | sort -V | head -1) == "$wants" ]]; then
   (cd "$here/go" && go build -o "$TERCET_CLIENTS/go-client" .)
 fi
-mvn -q -B -f "$here/java/pom.xml" -Dout="$TERCET_CLIENTS/java" compile dependency:copy-dependencies -DoutputDirectory="$TERCET_CLIENTS/java/lib"
+for project in java kcl1 kcl3; do
+  mvn -q -B -f "$here/$project/pom.xml" -Dout="$TERCET_CLIENTS/$project" compile dependency:copy-dependencies \
+    -DoutputDirectory="$TERCET_CLIENTS/$project/lib"
+done
 rm -rf "$TERCET_CLIENTS/screens"
 cd "$here"
 exec "$TERCET_CLIENTS/venv/bin/python" -m pytest -q -x -p no:cacheprovider "$@"

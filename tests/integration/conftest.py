@@ -166,10 +166,10 @@ class Cluster:
         """Return the age of the latest restore point in seconds, or None if it is unknown."""
         return json.loads(self.tercet("status", "--json", "--data", self.data, check=False).stdout)["restore_point_age_s"]
 
-    def client(self, router=0, **config):
+    def client(self, router=0, service="dynamodb", **config):
         options = {"retries": {"mode": "standard", "max_attempts": 10}, "read_timeout": 15, "connect_timeout": 3}
         options.update(config)
-        return boto3.client("dynamodb", endpoint_url=self.endpoints[router], region_name=REGION, aws_access_key_id=KEY,
+        return boto3.client(service, endpoint_url=self.endpoints[router], region_name=REGION, aws_access_key_id=KEY,
                             aws_secret_access_key=SECRET, config=botocore.config.Config(**options))
 
     def logs(self, lines=15):
