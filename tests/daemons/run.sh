@@ -24,7 +24,7 @@ done
 open() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 free() { # checks the routers' ports and both listeners of every daemon
   local p
-  for p in "$1" $(($1 + 1)) $(seq $(($1 + 100)) $(($1 + 120))) $(seq $(($1 + 200)) $(($1 + 220))); do
+  for p in "$1" $(($1 + 1)) $(seq $(($1 + 100)) $(($1 + 129))) $(seq $(($1 + 200)) $(($1 + 229))); do
     open "$p" && return 1
   done
   return 0

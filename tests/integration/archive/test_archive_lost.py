@@ -5,7 +5,7 @@ import subprocess
 from conftest import BIN, make_table, start, wait_for
 from test_archive_owner import QUICK, keys_of, write
 
-ARCHIVE_USERS = ("archiver-a", "scrubber-a", "backup-a")
+ARCHIVE_USERS = ("archiver-a", "scrubber-a", "backup-a", "streams-a")
 
 
 def test_a_trimmed_group_is_backed_up_again(request):

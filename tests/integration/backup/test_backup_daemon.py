@@ -169,7 +169,7 @@ def test_the_scrubber_runs_jobs_until_the_daemon_is_added(tmp_path):
     (tmp_path / "log").mkdir(exist_ok=True)
     try:
         for daemon in cluster.ps():
-            if daemon["node"] != "backup-a":
+            if daemon["node"] not in ("backup-a", "streams-a", "trigger-a"):
                 cluster.one("start", daemon["node"])
         wait_for("the scrubber runs jobs", 60, lambda: "no tercet-backup has registered" in (tmp_path / "log/scrubber-a.log").read_text())
         db = cluster.client()
@@ -178,8 +178,9 @@ def test_the_scrubber_runs_jobs_until_the_daemon_is_added(tmp_path):
         metrics = cluster.metrics("scrubber-a")
         assert metrics["tercet_scrubber_jobs_enabled"] == 1 and metrics['tercet_scrubber_jobs_total{kind="export"}'] >= 1
 
-        upgraded = cluster.tercet("upgrade", "run", "--data", tmp_path, "--only", "backup", "--watch", "1", check=False)
+        upgraded = cluster.tercet("upgrade", "run", "--data", tmp_path, "--only", "backup,streams,trigger", "--watch", "1", check=False)
         assert upgraded.returncode == 0, upgraded.stdout + upgraded.stderr
+        assert all(daemon["running"] for daemon in cluster.ps())
         wait_for("the scrubber leaves the jobs", 30, lambda: cluster.metrics("scrubber-a")["tercet_scrubber_jobs_enabled"] == 0)
         arn = db.import_table(S3BucketSource={"S3Bucket": BUCKET, "S3KeyPrefix": done["ExportManifest"].rsplit("/", 1)[0] + "/data/"},
                               InputFormat="DYNAMODB_JSON", InputCompressionType="GZIP",

@@ -242,7 +242,7 @@ def test_two_concurrent_starts(tmp_path):
         assert any("waiting for process" in err for _, err in outs), outs
         pids = {d["pid"] for d in cluster.ps() if d["running"]}
         named = [int(p) for p in os.listdir("/proc") if p.isdigit() and str(tmp_path) in command(p) and "/tercet-" in command(p)]
-        assert pids == set(named) and len(pids) == 16
+        assert pids == set(named) and len(pids) == len(cluster.ps())
     finally:
         cluster.down()
 

@@ -13,7 +13,7 @@ import pytest
 from conftest import BIN, http_get, wait_for
 from workload import Load
 
-DAEMONS = ["archiver", "autoadmin", "backup", "canary", "gac", "memds", "router", "scrubber", "storage"]
+DAEMONS = ["archiver", "autoadmin", "backup", "canary", "gac", "memds", "router", "scrubber", "storage", "streams", "trigger"]
 
 
 def run(*args, **kwargs):
@@ -88,7 +88,8 @@ def test_check_config(name, tmp_path):
     config = tmp_path / "good.conf"
     config.write_text("zone = a\nrpc-listen = 127.0.0.1:7999\nlog-level = warn\ndata = /tmp\n")
     needed = {"archiver": ["--archive", f"dir:{tmp_path}"], "scrubber": ["--storage", "127.0.0.1:7100"],
-              "backup": ["--storage", "127.0.0.1:7100", "--archive", f"dir:{tmp_path}"]}
+              "backup": ["--storage", "127.0.0.1:7100", "--archive", f"dir:{tmp_path}"],
+              "streams": ["--storage", "127.0.0.1:7100", "--archive", f"dir:{tmp_path}"], "trigger": ["--storage", "127.0.0.1:7100"]}
     good = run(daemon, "--check-config", "--config", config, *needed.get(name, []))
     assert good.returncode == 0 and "fine" in good.stdout, good
     config.write_text("zone = a\nspeed = 11\n")
@@ -156,7 +157,7 @@ def test_down_leaves_no_process(own_cluster):
     pids = [d["pid"] for d in own_cluster.ps()]
     started = time.time()
     done = own_cluster.tercet("local", "down", "--data", own_cluster.data)
-    print(f"16 daemons down in {time.time() - started:.2f} s")
+    print(f"{len(pids)} daemons down in {time.time() - started:.2f} s")
     assert "killed" not in done.stderr, done.stderr
     assert not [p for p in pids if pathlib.Path(f"/proc/{p}/exe").exists()]
     assert not processes_of(own_cluster) and not any(d["running"] for d in own_cluster.ps())
