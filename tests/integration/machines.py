@@ -5,6 +5,7 @@ when it exits.
 
 Usage: unshare --net --mount --pid --fork --kill-child --mount-proc machines.py BIN FOLDER change|upgrade|lose|roles
 """
+import http.server
 import json
 import pathlib
 import re
@@ -23,7 +24,7 @@ from botocore.exceptions import ClientError
 import waiting
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "chaos"))
-from net import Host, make_hub  # noqa: E402
+from net import HUB, Host, make_hub  # noqa: E402
 
 BIN, WORK = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2])
 DEPLOY = WORK / "cluster"
@@ -210,6 +211,26 @@ def lose():
     print("every item is there")
 
 
+def check_trigger(machine):
+    """A change reaches a webhook with the certificates and keys that `tercet init` has set up."""
+    db, keys = machine.client(), []
+
+    class Receiver(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            keys.extend(r["dynamodb"]["Keys"] for r in json.loads(self.rfile.read(int(self.headers["Content-Length"])))["Records"])
+            self.send_response(204)
+            self.end_headers()
+
+    server = http.server.ThreadingHTTPServer((HUB, 0), Receiver)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    db.update_table(TableName="things", StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
+    wait_for("the stream is enabled", 60, lambda: db.describe_table(TableName="things")["Table"]["TableStatus"] == "ACTIVE")
+    created = machine.tercet("trigger", "create", "notify", "--table", "things", "--webhook", f"http://{HUB}:{server.server_port}/")
+    assert created.returncode == 0, created.stderr
+    db.put_item(TableName="things", Item={"pk": {"S": "1"}, "changed": {"BOOL": True}})
+    wait_for("the webhook receives the change", 90, lambda: {"pk": {"S": "1"}} in keys)
+
+
 def roles():
     a, b, c = three_machines()
     for holder in ("router", "monitor"):
@@ -231,6 +252,7 @@ def roles():
                       lambda: canary.delete_table(TableName="tercet-canary-a"), canary.list_tables):
         with pytest.raises(ClientError, match="AccessDeniedException.*tercet-canary is not authorized"):
             forbidden()
+    check_trigger(c)
     assert count(c.client()) == ITEMS
     for m in (a, b, c):
         m.stop()
