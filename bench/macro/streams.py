@@ -32,7 +32,7 @@ from interleave import run_interleaved
 from streams_cluster import Client, Cluster, Reader, running_cluster, wait_for
 
 PORT, PORTS_APART = int(os.environ.get("TERCET_BENCH_PORT", "18000")), 300
-PARTITION_WRITES_PER_S, STEADY_WRITES_PER_S = 1000, 500
+PARTITION_WRITES_PER_S, STEADY_WRITES_PER_S, STEADY_CONNECTIONS = 1000, 500, 16
 CONSUMERS, CONSUMER_POLL_S, DELAY_POLL_S = 10, 0.05, 0.005
 LONE_PAUSE_S = (0.2, 0.4)  # longer than a heartbeat interval
 
@@ -74,7 +74,7 @@ def measure_writes(clusters: dict[str, Cluster], rounds: int, items: int) -> Non
 
 
 def steady_writes(cluster: Cluster, seconds: int) -> list[str]:
-    return [*cluster.write_command("live", seconds * STEADY_WRITES_PER_S), "--rate", str(STEADY_WRITES_PER_S)]
+    return [*cluster.write_command("live", seconds * STEADY_WRITES_PER_S), "--rate", str(STEADY_WRITES_PER_S), "--connections", str(STEADY_CONNECTIONS)]
 
 
 def measure_delay(cluster: Cluster, name: str, samples: int, pause_s: tuple[float, float]) -> None:
@@ -121,7 +121,7 @@ def consuming(readers: list[Reader]) -> Iterator[None]:
             yield
         finally:
             stopped.set()
-        list(results)
+            list(results)
 
 
 def leader_cost_us(cluster: Cluster, consumers: int) -> float:
@@ -131,7 +131,8 @@ def leader_cost_us(cluster: Cluster, consumers: int) -> float:
         before = cluster.cpu_us(leader)
         writes = count_writes(subprocess.run(steady_writes(cluster, 1), capture_output=True, text=True, check=False))
         cost_us = (cluster.cpu_us(leader) - before) / writes
-        wait_for("every consumer to read every record", lambda: all(reader.records >= writes for reader in readers))
+        # The last request of each connection may rewrite an item without changing it.
+        wait_for("the consumers to catch up", lambda: all(reader.records >= writes - STEADY_CONNECTIONS for reader in readers))
     return cost_us
 
 

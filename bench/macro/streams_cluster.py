@@ -23,7 +23,7 @@ SIGNER = SigV4Auth(Credentials("tercet", "tercet-local-secret"), "dynamodb", "us
 
 
 def wait_for(what: str, holds: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + 300
+    deadline = time.monotonic() + 120
     while not holds():
         if time.monotonic() > deadline:
             sys.exit(f"timed out waiting for {what}")
