@@ -225,8 +225,11 @@ struct trigger_batch trigger_task_batch(const struct trigger_task *t) {
 }
 
 uint64_t trigger_task_age_ms(const struct trigger_task *t, const struct trigger_conditions *c) {
-    return t->queue.len > 0 ? record_age_ms(queued(t), c->wall_ms)
-                            : c->now_ms - min_u64(c->now_ms, t->read_ms);
+    if (t->queue.len > 0)
+        return record_age_ms(queued(t), c->wall_ms);
+    if (t->page_wall_ms > 0)
+        return c->wall_ms - min_u64(c->wall_ms, t->page_wall_ms);
+    return c->now_ms - min_u64(c->now_ms, t->read_ms);
 }
 
 /* ---- results */
@@ -274,6 +277,7 @@ void trigger_task_read(struct trigger_task *t, tc_err err, const struct trigger_
     t->at_end = page->next[0] == '\0';
     t->read_failures = 0;
     t->read_ms = now_ms;
+    t->page_wall_ms = page->count ? page->records[page->count - 1].time_us / 1000 : 0;
     if (page->count == 0) { /* idle shards poll together, which saves wake-ups */
         t->read_due_ms = (now_ms / t->config.poll_ms + 1) * t->config.poll_ms;
         return;

@@ -69,6 +69,7 @@ struct trigger_task {
     bool at_end, alarm;
     uint32_t read_failures;
     uint64_t read_ms, read_due_ms;
+    uint64_t page_wall_ms; /* time of the last page's last record; 0: the page was empty */
 
     struct tc_buf queue; /* of struct trigger_record */
     size_t queued_bytes;
@@ -92,8 +93,7 @@ enum trigger_action trigger_task_next(struct trigger_task *t, const struct trigg
 uint64_t trigger_task_due_ms(const struct trigger_task *t, uint64_t now_ms);
 /* The records stay valid until the result of the action is passed in. */
 struct trigger_batch trigger_task_batch(const struct trigger_task *t);
-/* Return the age of the oldest record that awaits delivery, or else the time since the last read.
- */
+/* Return how far delivery is behind the table. After an empty page, that is the time since then. */
 uint64_t trigger_task_age_ms(const struct trigger_task *t, const struct trigger_conditions *c);
 
 /* TC_ECONDITION means that the row has changed. After any other error the write is repeated. */

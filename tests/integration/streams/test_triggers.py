@@ -196,7 +196,7 @@ def test_webhook_options(cluster, db, closing, key_file, tmp_path):
     tls.load_cert_chain(pem, key)
     released, elsewhere, reports, old_reports = threading.Event(), closing(Webhook()), closing(Webhook()), closing(Webhook())
     errors = iter([(307, {"Location": elsewhere.url}, ""), (200, {"X-Amz-Function-Error": "Unhandled"}, ""), (200, {}, "{")])
-    whole = ("--batch-size", "8", "--batch-window-ms", "300000")
+    whole = ("--batch-size", "8", "--batch-window-ms", "1000")
 
     hanging = create("hanging", Webhook(lambda event: released.wait() and None), "--timeout", "900")
     failing = create("failing", Webhook(lambda event: next(errors, None)))

@@ -1,0 +1,1 @@
+tc_fuzz(trigger_filter LINK trigger)

@@ -1,0 +1,1 @@
+tc_fuzz(trigger_response LINK trigger)

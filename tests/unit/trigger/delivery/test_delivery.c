@@ -1,0 +1,50 @@
+/* Runs the simulation of world.h. Usage: test_trigger_delivery [FIRST_SEED COUNT] */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "base/mutant.h"
+#include "world.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+static uint64_t first_seed = 1, seed_count = 100;
+
+static bool finds_violation(const char *mutant) {
+    tc_mutant = mutant;
+    for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
+        const char *violation = world_run(seed);
+        if (violation) {
+            print_message("%s, seed %" PRIu64 ": %s\n", mutant ? mutant : "no mutant", seed,
+                          violation);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void guarantees_hold(void **state) {
+    (void)state;
+    assert_false(finds_violation(NULL));
+}
+
+static void mutants_are_caught(void **state) {
+    (void)state;
+    assert_true(finds_violation("trigger-checkpoints-before-ack"));
+    assert_true(finds_violation("trigger-starts-child-early"));
+    assert_true(finds_violation("trigger-starts-stream-early"));
+    assert_true(finds_violation("trigger-steals-lease"));
+}
+
+int main(int argc, char **argv) {
+    const struct CMUnitTest tests[] = {cmocka_unit_test(guarantees_hold),
+                                       cmocka_unit_test(mutants_are_caught)};
+    if (argc == 3) {
+        first_seed = strtoull(argv[1], NULL, 10);
+        seed_count = strtoull(argv[2], NULL, 10);
+    }
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

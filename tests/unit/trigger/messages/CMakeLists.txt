@@ -1,0 +1,1 @@
+tc_test(trigger_messages LINK trigger)
