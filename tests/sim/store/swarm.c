@@ -223,6 +223,8 @@ static void draw_captures(uint64_t seed, struct world_swarm *s) {
     s->captures = (s->derived_rows || s->indexed) && tc_prng_chance(&p, 2, 3);
     if (tc_prng_chance(&p, 2, 3))
         s->store.shard_age_ms = tc_prng_between(&p, 1000, 8000);
+    if (s->captures && tc_prng_chance(&p, 1, 2))
+        s->store.wal_cache_bytes = 0;
 }
 
 struct world_swarm world_swarm_draw(uint64_t seed) {

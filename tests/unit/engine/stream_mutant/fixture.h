@@ -36,5 +36,6 @@ const char *new_changes(void);
 int change_tests(void);
 int period_tests(void);
 int read_log_tests(void);
+int reshape_tests(void);
 
 #endif

@@ -75,35 +75,12 @@ static void a_hanging_disk_delays_only_a_bounded_number_of_reads(void **state) {
         assert_true(wait_for_page(tokens[i]) == TC_OK && page->entries.len > 0);
 }
 
-static void a_split_parent_is_readable_and_its_children_have_the_row(void **state) {
-    (void)state;
-    Tercet__Pb__SplitRequest split = TERCET__PB__SPLIT_REQUEST__INIT;
-    Tercet__Pb__ReadLogRequest req = log_request(1);
-    const int leader = leader_node(), follower = (leader + 1) % NODES;
-    struct tc_buf out = {0};
-    split.group_id = GID;
-    split.left_group_id = LEFT;
-    split.right_group_id = RIGHT;
-    split.key = proto_bytes(tc_buf_slice(&keys[X]));
-    cluster.nodes[follower].saves_hang = true; /* it cannot finish applying the SPLIT */
-    for (int i = 0; i < 50; i++) {
-        TC_IGNORE(store_split(cluster.nodes[leader].store, &split, &out));
-        run_for(STEP_MS);
-    }
-    for (int n = 0; n < NODES; n++)
-        assert_true(read_log(n, req) == TC_OK && page->sealed && page->current);
-    for (req.group_id = LEFT; req.group_id <= RIGHT; req.group_id++)
-        assert_true(read_log(leader, req) == TC_ESTALE && page->capture_row.len > 0);
-    tc_buf_deinit(&out);
-}
-
 int read_log_tests(void) {
     const struct CMUnitTest tests[] = {
         STREAM_TEST(errors_describe_the_replica),
         STREAM_TEST(a_trimmed_entry_is_stale),
         STREAM_TEST(a_page_has_one_entry_or_at_most_a_mebibyte),
         STREAM_TEST(a_hanging_disk_delays_only_a_bounded_number_of_reads),
-        STREAM_TEST(a_split_parent_is_readable_and_its_children_have_the_row),
     };
     return cmocka_run_group_tests_name("ReadLog", tests, NULL, NULL);
 }
