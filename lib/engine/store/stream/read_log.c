@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
+#include "engine/store/cluster/clock.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
 #include "engine/store/group/staleness.h"
@@ -21,7 +22,7 @@ struct response {
 
 static void response_init(struct response *a, const struct store *s, struct replica *r) {
     *a = (struct response){.reply = TERCET__PB__READ_LOG_REPLY__INIT};
-    a->reply.now_ms = store__wall_ns(s) / STORE_MS_NS;
+    a->reply.now_ms = store__clock_known(s) ? store__wall_ns(s) / STORE_MS_NS : 0;
     if (r == NULL)
         return;
     a->partition = *store__group_partition(r);

@@ -82,7 +82,6 @@ tc_err wait_for_page(uint64_t token) {
     tercet__pb__read_log_reply__free_unpacked(page, NULL);
     page = tercet__pb__read_log_reply__unpack(NULL, r->payload.len, r->payload.data);
     assert_non_null(page);
-    assert_true(page->now_ms > 0);
     return r->err;
 }
 

@@ -12,6 +12,7 @@ static void errors_describe_the_replica(void **state) {
     assert_null(page->partition);
     assert_int_equal(read_log(follower, req), TC_ENOTLEADER);
     assert_int_equal(page->partition->leader_replica_id, leader + 1);
+    assert_true(page->now_ms > 0);
     assert_int_equal(page->partition->schema.len, 0);
     assert_int_equal(read_log(leader, req), TC_OK);
     assert_true(page->current && !page->sealed && page->entries.len == 0);
@@ -22,6 +23,17 @@ static void errors_describe_the_replica(void **state) {
     assert_int_equal(read_log(leader, req), TC_ENOTLEADER);
     assert_int_equal(read_log(leader, log_request(1)), TC_OK);
     assert_false(page->current);
+}
+
+static void a_restarted_store_reports_no_time_until_it_hears_a_peer(void **state) {
+    (void)state;
+    cluster_stop(&cluster, 0, /* power_loss= */ false);
+    cluster_start(&cluster, 0);
+    assert_int_equal(read_log(0, log_request(0)), TC_OK);
+    assert_int_equal(page->now_ms, 0);
+    run_for(3000);
+    assert_int_equal(read_log(0, log_request(0)), TC_OK);
+    assert_true(page->now_ms > 0);
 }
 
 static void a_trimmed_entry_is_stale(void **state) {
@@ -78,6 +90,7 @@ static void a_hanging_disk_delays_only_a_bounded_number_of_reads(void **state) {
 int read_log_tests(void) {
     const struct CMUnitTest tests[] = {
         STREAM_TEST(errors_describe_the_replica),
+        STREAM_TEST(a_restarted_store_reports_no_time_until_it_hears_a_peer),
         STREAM_TEST(a_trimmed_entry_is_stale),
         STREAM_TEST(a_page_has_one_entry_or_at_most_a_mebibyte),
         STREAM_TEST(a_hanging_disk_delays_only_a_bounded_number_of_reads),
