@@ -21,6 +21,7 @@ usage: ./dev sim [--seeds N] [--seed FIRST] [--core | --store | --suite] [--trac
                      stores       random faults, with two stores in each storage process
                      bank         random faults, with transactions
                      restore      random faults, with point-in-time restores
+                     streams      random faults, with consumers of streams
                      lifetime     400 days of tables, backups, restores and disasters
                      admission    gacs and up to 1,000 routers; each seed is one load pattern
                      gac-outage   idle routers get traffic while all gacs are down

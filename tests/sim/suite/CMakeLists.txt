@@ -8,7 +8,8 @@ if(TERCET_FUZZ OR TERCET_SANITIZE MATCHES thread)
 endif()
 
 find_package(CURL REQUIRED) # for the canary
-set(suite_kinds storage 6 memds 2 gac 3 router 2 archiver 2 scrubber 2 autoadmin 2 canary 1 backup 2)
+set(suite_kinds storage 6 memds 2 gac 3 router 2 archiver 2 scrubber 2 autoadmin 2 canary 1 backup 2
+    streams 2)
 set(suite_objects)
 set(suite_externs "")
 set(suite_rows "")
@@ -53,7 +54,7 @@ function(suite_shell kind)
     target_link_libraries(suite_${kind}_shell_usage INTERFACE ${links})
     add_library(suite_${kind}_shell OBJECT ${sources})
     target_compile_definitions(suite_${kind}_shell PRIVATE _GNU_SOURCE)
-    if(kind MATCHES "^(archiver|scrubber|backup)$") # tc_mutant is always 0 in tercet-sim-suite
+    if(kind MATCHES "^(archiver|scrubber|backup|autoadmin|streams)$") # tc_mutant is always 0 in tercet-sim-suite
         target_compile_definitions(suite_${kind}_shell PRIVATE TC_MUTANTS)
     endif()
     target_compile_options(suite_${kind}_shell PRIVATE ${TC_WARNINGS})
@@ -133,7 +134,8 @@ target_link_libraries(suite_router_mutants PUBLIC router_api router_admit engine
 file(GLOB suite_archive_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/scrub/*/*.c
     ${PROJECT_SOURCE_DIR}/lib/restore/*/*.c ${PROJECT_SOURCE_DIR}/services/scrubber/*/*.c
     ${PROJECT_SOURCE_DIR}/services/backup/*/*.c ${PROJECT_SOURCE_DIR}/lib/engine/archive/*.c
-    ${PROJECT_SOURCE_DIR}/services/archiver/intake/*.c)
+    ${PROJECT_SOURCE_DIR}/services/archiver/intake/*.c ${PROJECT_SOURCE_DIR}/lib/stream/*.c
+    ${PROJECT_SOURCE_DIR}/lib/core/stream/*.c)
 add_library(suite_archive_mutants OBJECT ${suite_archive_sources})
 target_compile_options(suite_archive_mutants PRIVATE ${TC_WARNINGS})
 target_compile_definitions(suite_archive_mutants PRIVATE _GNU_SOURCE TC_MUTANTS)
@@ -177,5 +179,6 @@ suite_test(sim_suite_hanging_disk --scenario hanging-disk --seeds 1)
 suite_test(sim_suite_slow_reads --scenario slow-reads --seeds 1)
 suite_test(sim_suite_bank --scenario bank --seeds 2)
 suite_test(sim_suite_restore --scenario restore --seeds 1)
+suite_test(sim_suite_streams --scenario streams --seeds 1 --lasts 10)
 suite_test(sim_suite_gac_outage --scenario gac-outage --seeds 1)
 suite_test(sim_suite_lifetime --scenario lifetime --seeds 1)

@@ -226,13 +226,16 @@ void suite_check(struct suite *s) {
         suite_bank_check(s);
     if (!s->failed && s->scenario == SCENARIO_RESTORE)
         suite_restore_check(s);
-    if (s->scenario == SCENARIO_OVERLOAD)
-        return; /* looking at each group's records and copies is the other runs' job */
+    if (s->scenario != SCENARIO_OVERLOAD) /* it has too many groups to inspect each */
+        suite_check_cluster(s);
+}
+
+void suite_check_cluster(struct suite *s) {
     if (!s->failed)
         suite_reshape_check(s);
     if (!s->failed)
         check_healing(s);
-    if (!s->failed)
+    if (!s->failed && s->swarm.indexed)
         suite_index_check(s);
     if (!s->failed)
         check_scrub(s);

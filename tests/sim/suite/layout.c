@@ -139,6 +139,24 @@ static void add_lifetime_args(struct suite_proc *p) {
     }
 }
 
+/* In the streams scenario, shards rotate within seconds and the cache holds little. The lifetime
+ * scenario runs for only seconds between its idle periods, and needs a check in each. */
+static void add_stream_args(struct suite_proc *p) {
+    struct tc_prng prng = sim_stream(p->suite->seed, "stream options", 0);
+    bool lifetime = p->suite->scenario == SCENARIO_LIFETIME;
+    if (suite_proc_is(p, "router"))
+        add_address_list(p, "--streams", "streams", /* http= */ false);
+    if (suite_proc_is(p, "storage") && !lifetime)
+        suite_proc_arg(p, "--shard-age-ms=%us", 5U << tc_prng_below(&prng, 4));
+    if (!suite_proc_is(p, "streams"))
+        return;
+    add_address_list(p, "--storage", "storage", /* http= */ false);
+    suite_proc_arg(p, "--archive=dir:archive");
+    suite_proc_arg(p, "--check-interval-ms=%s", lifetime ? "2s" : "7s");
+    if (!lifetime)
+        suite_proc_arg(p, "--cache-bytes=%s", p->suite->seed % 3 ? "64K" : "1M");
+}
+
 static void add_args(struct suite_proc *p) {
     static const struct {
         const char *kind, *option, *of;
@@ -166,6 +184,8 @@ static void add_args(struct suite_proc *p) {
     }
     if (strcmp(p->kind, "archiver") == 0 || strcmp(p->kind, "scrubber") == 0)
         suite_proc_arg(p, "--archive=dir:archive");
+    if (p->suite->swarm.streams)
+        add_stream_args(p);
     if (p->suite->scenario == SCENARIO_LIFETIME)
         add_lifetime_args(p);
     else if (strcmp(p->kind, "scrubber") == 0)
@@ -204,6 +224,7 @@ void suite_layout(struct suite *s) {
     /* The timed scenarios are those that use jobs. Without a backup daemon the scrubber runs them.
      */
     add_procs(s, "backup", s->swarm.timed ? (uint32_t)((s->seed + 1) % 3) : 0);
+    add_procs(s, "streams", s->swarm.streams ? 2 : 0);
     s->archive_fs = suite_disk_new(s, "archive");
     tc_err err = tc_fs_mkdir(sim_fs_fs(s->archive_fs), "archive");
     TC_ASSERT(err == TC_OK);

@@ -5,6 +5,7 @@
 #include "sim/suite/scenario/bank.h"
 #include "sim/suite/scenario/restore.h"
 #include "sim/suite/scenario/scenario.h"
+#include "sim/suite/stream/scenario.h"
 
 #include "base/assert.h"
 #include "daemon/log.h"
@@ -152,6 +153,8 @@ struct suite_result suite_run(uint64_t seed, enum suite_scenario scenario, bool 
         suite_admission_run(&s);
     else if (scenario == SCENARIO_LIFETIME)
         suite_lifetime_run(&s);
+    else if (scenario == SCENARIO_STREAMS)
+        suite_streams_run(&s);
     else
         run_cluster(&s);
     struct suite_result r = {.ok = !s.failed,

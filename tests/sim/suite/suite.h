@@ -15,6 +15,7 @@
  *   index/     the workload and the checks for secondary indexes
  *   scenario/  runs with a particular workload or a single kind of fault
  *   lifetime/  400 days of tables, backups and restores
+ *   stream/    consumers of streams, their checks, and the streams scenario
  *   tool/      the command line
  *
  * Randomness: each component draws from its own stream (sim/kit/stream.h).
@@ -119,10 +120,11 @@ struct suite_proc {
     uint64_t slow_until_ns;
     uint64_t hangs_until_ns; /* until then, each sync of its disk takes a second */
     uint64_t reads_hang_until_ns;
-    uint32_t cpu_slowness; /* factor on charged CPU time; 0: code takes no time */
-    uint64_t cpu_free_ns;  /* its CPU is busy until then */
-    struct tc_prng prng;   /* for getrandom */
-    uint64_t origin_ns;    /* of its monotonic clock */
+    uint64_t archive_opens; /* files of the object store that it has opened */
+    uint32_t cpu_slowness;  /* factor on charged CPU time; 0: code takes no time */
+    uint64_t cpu_free_ns;   /* its CPU is busy until then */
+    struct tc_prng prng;    /* for getrandom */
+    uint64_t origin_ns;     /* of its monotonic clock */
     int32_t drift_ppm;
     int64_t wall_skew_ns;
     struct tc_list fibers;
@@ -213,6 +215,7 @@ enum suite_scenario {
     SCENARIO_ADMISSION,  /* only gacs and routers; see scenario/admission.h */
     SCENARIO_GAC_OUTAGE, /* the same, with one fixed load pattern */
     SCENARIO_LIFETIME,   /* 400 days with every feature; see lifetime/lifetime.h */
+    SCENARIO_STREAMS,    /* random faults and consumers of streams; see stream/scenario.h */
 };
 
 /* The parameters of a run. Each seed draws its own sizes, timers and enabled faults. */
@@ -231,6 +234,7 @@ struct suite_swarm {
     bool indexed;                /* the table has a local and a global index */
     bool index_cycles;           /* a second global index is repeatedly created and dropped */
     bool canary;                 /* the cluster has a canary */
+    bool streams;                /* the cluster has two tercet-streams */
     bool timed;      /* storage nodes have correct wall clocks, so log timestamps are true */
     uint32_t stores; /* in each storage process */
     uint32_t local_projection, global_projection; /* 0: ALL, 1: INCLUDE, 2: KEYS_ONLY */
@@ -304,6 +308,8 @@ void suite_clients_begin(struct suite *s);
 bool suite_clients_stop(struct suite *s);
 /* check.c: check that the histories are linearizable and that the cluster has recovered. */
 void suite_check(struct suite *s);
+/* The part of suite_check that needs no clients: the catalog, the replicas and a scrub. */
+void suite_check_cluster(struct suite *s);
 /* admin/reshape.c, admin/reshape_check.c */
 void suite_reshape_begin(struct suite *s);
 /* Check that all splits and merges have finished and that the catalog matches the replicas. */

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "sigv4/sigv4.h"
+#include "sim/suite/client/json.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -19,9 +20,15 @@ struct call {
 
 static struct sigv4 *signer;
 
+static bool is_streams_operation(const char *operation) {
+    return strcmp(operation, "ListStreams") == 0 || strcmp(operation, "DescribeStream") == 0 ||
+           strcmp(operation, "GetShardIterator") == 0 || strcmp(operation, "GetRecords") == 0;
+}
+
 static void sign_request(struct call *c, const char *operation) {
     struct tc_buf target = {0};
-    tc_buf_printf(&target, "DynamoDB_20120810.%s", operation);
+    tc_buf_printf(&target, "DynamoDB%s_20120810.%s",
+                  is_streams_operation(operation) ? "Streams" : "", operation);
     const struct sigv4_header headers[] = {
         {TC_SLICE_LIT("host"), TC_SLICE_LIT("router")},
         {TC_SLICE_LIT("content-type"), TC_SLICE_LIT("application/x-amz-json-1.0")},
@@ -158,11 +165,22 @@ void suite_call_with_timeout(struct suite *s, uint64_t timeout_ns, const char *o
     struct call *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
     *c = (struct call){.suite = s, .done = done, .user = user};
-    c->may_be_rejected = is_table_operation(operation) || s->scenario == SCENARIO_LIFETIME;
+    c->may_be_rejected = is_table_operation(operation) || s->scenario == SCENARIO_LIFETIME ||
+                         s->scenario == SCENARIO_STREAMS;
     tc_buf_append_slice(&c->body, body);
     sign_request(c, operation);
     suite_after(s, suite_net_delay_ns(s), send_to_router, c);
     suite_after(s, timeout_ns, on_timeout, c);
+}
+
+void suite_call_json(const char *operation, suite_call_fn done, void *user, const char *fmt, ...) {
+    struct tc_buf body = {0};
+    va_list args;
+    va_start(args, fmt);
+    suite_json_vappend(&body, fmt, args);
+    va_end(args);
+    suite_call(suite_current, operation, tc_buf_slice(&body), done, user);
+    tc_buf_deinit(&body);
 }
 
 void suite_call(struct suite *s, const char *operation, struct tc_slice body, suite_call_fn done,

@@ -22,6 +22,9 @@ void suite_call(struct suite *s, const char *operation, struct tc_slice body, su
 /* Like suite_call, with another timeout. The router may still be working when it expires. */
 void suite_call_with_timeout(struct suite *s, uint64_t timeout_ns, const char *operation,
                              struct tc_slice body, suite_call_fn done, void *user);
+/* Like suite_call, with a format of json.h. */
+void suite_call_json(const char *operation, suite_call_fn done, void *user, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
 
 bool suite_contains(struct tc_slice body, const char *text);
 /* Return the absolute value of a numeric attribute in a JSON item, or 0 if it is missing. */

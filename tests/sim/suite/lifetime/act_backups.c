@@ -33,8 +33,8 @@ static struct tc_slice list_backups(struct life_call *c) {
 /* A retried CreateBackup may have made several with this name; this is the first. */
 static struct tc_slice find_summary(struct tc_slice list, const struct life_backup *b) {
     struct tc_slice summary;
-    for (size_t i = 0; (summary = life_json_at(list, i)).len > 0; i++)
-        if (life_json_is(summary, "BackupName", b->name))
+    for (size_t i = 0; (summary = suite_json_at(list, i)).len > 0; i++)
+        if (suite_json_is(summary, "BackupName", b->name))
             break;
     return summary;
 }
@@ -48,17 +48,17 @@ static struct tc_slice await_backup(const struct life_backup *b, struct life_cal
         if (summary.len == 0)
             suite_fail(life.suite, "backup %s is not listed", b->name);
     } while (
-        !life_json_is(summary, "BackupStatus", "AVAILABLE") &&
+        !suite_json_is(summary, "BackupStatus", "AVAILABLE") &&
         life_poll(since_ns, "backup %s is not AVAILABLE: %.*s", b->name, TC_SLICE_ARGS(summary)));
-    return life_json_get(summary, "BackupArn");
+    return suite_json_get(summary, "BackupArn");
 }
 
 /* The first listed backup that the model does not have; empty if there is none. */
 static struct tc_slice find_unexpected(struct tc_slice list) {
     struct tc_slice summary;
-    for (size_t i = 0; (summary = life_json_at(list, i)).len > 0; i++) {
+    for (size_t i = 0; (summary = suite_json_at(list, i)).len > 0; i++) {
         size_t k = 0;
-        while (k < life.backup_count && !life_json_is(summary, "BackupName", life.backups[k].name))
+        while (k < life.backup_count && !suite_json_is(summary, "BackupName", life.backups[k].name))
             k++;
         if (k == life.backup_count)
             break;

@@ -54,6 +54,7 @@ void life_act_recover(void) {
     size_t first = life_below(3);
     wait_until_healthy();
     life_sleep_ms(QUIET_MS);
+    uint64_t lost_ms = life_now_ms();
     lose_disk(storage_node(first));
     lose_disk(storage_node(first + 1));
     snprintf(command, sizeof command, "recover --lost %s --lost %s %s", storage_node(first)->name,
@@ -64,12 +65,13 @@ void life_act_recover(void) {
         life_sleep_ms(QUIET_MS);
         (void)life_tool(&out, "%s --json", command);
         snprintf(plan, sizeof plan, "0%.*s",
-                 TC_SLICE_ARGS(life_json_get(tc_buf_slice(&out), "plan")));
+                 TC_SLICE_ARGS(suite_json_get(tc_buf_slice(&out), "plan")));
     } while (life_tool(&out, "%s --apply=%s", command, plan + 1) != 0 &&
              life_poll(since_ns, "tercet recover fails: %.*s", TC_SLICE_ARGS(tc_buf_slice(&out))));
     life_heal();
     await_healing();
     check_tables();
+    life_streams_recovered(lost_ms);
     tc_buf_deinit(&out);
 }
 
@@ -113,5 +115,6 @@ void life_act_restore_cluster(void) {
     life_heal();
     await_healing();
     check_tables();
+    life_streams_restored(safe_ms);
     tc_buf_deinit(&out);
 }

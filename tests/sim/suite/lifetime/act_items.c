@@ -30,12 +30,12 @@ static struct write draw_write(struct life_table *t, uint32_t key, uint32_t stam
 
 /* The members of a PutItem or DeleteItem request. */
 static void append_write(struct tc_buf *b, const struct write *w) {
-    life_json_append(b, "{'TableName':'%s','%s':", w->table->name, w->item.stamp ? "Item" : "Key");
+    suite_json_append(b, "{'TableName':'%s','%s':", w->table->name, w->item.stamp ? "Item" : "Key");
     if (w->item.stamp)
         life_item_write(b, w->key, &w->item);
     else
         life_key_write(b, w->key);
-    life_json_append(b, "}");
+    suite_json_append(b, "}");
 }
 
 static const struct write *find_forbidden(const struct write *writes, size_t count) {
@@ -140,9 +140,9 @@ bool life_transact(struct life_table *t, int wrong) {
     struct tc_buf b = {0};
     size_t count = draw_transaction(t, wrong, writes);
     for (size_t i = 0; i < count; i++) {
-        life_json_append(&b, "%s{'%s':", i ? "," : "", writes[i].item.stamp ? "Put" : "Delete");
+        suite_json_append(&b, "%s{'%s':", i ? "," : "", writes[i].item.stamp ? "Put" : "Delete");
         append_write(&b, &writes[i]);
-        life_json_append(&b, "}");
+        suite_json_append(&b, "}");
     }
     life_call_start(&c, "TransactWriteItems",
                     "{'ClientRequestToken':'token-%u','TransactItems':[%.*s]}", life.stamps,

@@ -51,7 +51,7 @@ static struct life_span read_window(const struct life_table *t) {
         (void)life_call_require(&c, NULL);
         struct tc_slice d =
             life_call_get(&c, "ContinuousBackupsDescription.PointInTimeRecoveryDescription");
-        window = (struct life_span){life_json_ms(d, "EarliestRestorableDateTime"),
+        window = (struct life_span){suite_json_ms(d, "EarliestRestorableDateTime"),
                                     c.span.from_ms - LIFE_CLOCK_ERROR_MS};
     } while (window.from_ms > window.until_ms &&
              life_poll(since_ns, "the PITR window of %s stays empty", t->name));
@@ -131,11 +131,11 @@ static void await_job(struct life_call *c, const char *kind, const char *descrip
     snprintf(arn, sizeof arn, "%sArn", kind);
     snprintf(status, sizeof status, "%sStatus", kind);
     while (life_call_require(c, NULL) &&
-           life_json_is(life_call_get(c, description), status, "IN_PROGRESS") &&
+           suite_json_is(life_call_get(c, description), status, "IN_PROGRESS") &&
            life_poll(since_ns, "%s does not finish", kind))
         life_call_start(c, operation, "{'%s':'%.*s'}", arn,
-                        TC_SLICE_ARGS(life_json_get(life_call_get(c, description), arn)));
-    if (!life_json_is(life_call_get(c, description), status, "COMPLETED"))
+                        TC_SLICE_ARGS(suite_json_get(life_call_get(c, description), arn)));
+    if (!suite_json_is(life_call_get(c, description), status, "COMPLETED"))
         suite_fail(life.suite, "%s failed: %.*s", kind, TC_SLICE_ARGS(tc_buf_slice(&c->response)));
 }
 

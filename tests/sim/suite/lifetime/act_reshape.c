@@ -25,14 +25,14 @@ void life_groups_refresh(void) {
     struct tc_slice row;
     (void)life_tool(&out, "partitions --json %s", life_tool_cluster());
     group_count = 0;
-    for (size_t i = 0; (row = life_json_at(tc_buf_slice(&out), i)).len > 0; i++) {
-        if (!life_json_is(row, "role", "leader") || !life_json_is(row, "state", "ok") ||
+    for (size_t i = 0; (row = suite_json_at(tc_buf_slice(&out), i)).len > 0; i++) {
+        if (!suite_json_is(row, "role", "leader") || !suite_json_is(row, "state", "ok") ||
             group_count == GROUPS_MAX)
             continue;
         struct group *g = &groups[group_count++];
-        g->id = life_json_u64(row, "gid");
-        g->table_id = life_json_u64(row, "table_id");
-        snprintf(g->table, sizeof g->table, "%.*s", TC_SLICE_ARGS(life_json_get(row, "table")));
+        g->id = suite_json_u64(row, "gid");
+        g->table_id = suite_json_u64(row, "table_id");
+        snprintf(g->table, sizeof g->table, "%.*s", TC_SLICE_ARGS(suite_json_get(row, "table")));
     }
     tc_buf_deinit(&out);
 }

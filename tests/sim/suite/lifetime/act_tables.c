@@ -27,37 +27,37 @@ struct life_table *life_add_table(const char *name, unsigned indexes) {
 
 static void append_index(struct tc_buf *b, unsigned index) {
     const char *name = life_attribute_names[index];
-    life_json_append(b, "{'IndexName':'by-%s','Projection':{'ProjectionType':'ALL'},", name);
+    suite_json_append(b, "{'IndexName':'by-%s','Projection':{'ProjectionType':'ALL'},", name);
     if (index == LIFE_LOCAL)
-        life_json_append(b,
-                         "'KeySchema':[{'AttributeName':'pk','KeyType':'HASH'},"
-                         "{'AttributeName':'%s','KeyType':'RANGE'}]}",
-                         name);
+        suite_json_append(b,
+                          "'KeySchema':[{'AttributeName':'pk','KeyType':'HASH'},"
+                          "{'AttributeName':'%s','KeyType':'RANGE'}]}",
+                          name);
     else
-        life_json_append(b, "'KeySchema':[{'AttributeName':'%s','KeyType':'HASH'}]," THROUGHPUT "}",
-                         name);
+        suite_json_append(
+            b, "'KeySchema':[{'AttributeName':'%s','KeyType':'HASH'}]," THROUGHPUT "}", name);
 }
 
 void life_table_definition(struct tc_buf *b, const char *name, unsigned indexes) {
-    life_json_append(b,
-                     "{'TableName':'%s'," THROUGHPUT ",'KeySchema':["
-                     "{'AttributeName':'pk','KeyType':'HASH'},"
-                     "{'AttributeName':'sk','KeyType':'RANGE'}],'AttributeDefinitions':["
-                     "{'AttributeName':'pk','AttributeType':'S'},"
-                     "{'AttributeName':'sk','AttributeType':'N'}",
-                     name);
+    suite_json_append(b,
+                      "{'TableName':'%s'," THROUGHPUT ",'KeySchema':["
+                      "{'AttributeName':'pk','KeyType':'HASH'},"
+                      "{'AttributeName':'sk','KeyType':'RANGE'}],'AttributeDefinitions':["
+                      "{'AttributeName':'pk','AttributeType':'S'},"
+                      "{'AttributeName':'sk','AttributeType':'N'}",
+                      name);
     for (unsigned i = 0; i < LIFE_INDEXES; i++)
         if (indexes >> i & 1)
-            life_json_append(b, ",{'AttributeName':'%s','AttributeType':'S'}",
-                             life_attribute_names[i]);
-    life_json_append(b, "]");
+            suite_json_append(b, ",{'AttributeName':'%s','AttributeType':'S'}",
+                              life_attribute_names[i]);
+    suite_json_append(b, "]");
     for (unsigned i = 0; i <= LIFE_LOCAL + 1; i++)
         if (indexes >> i & 1) {
-            life_json_append(b, ",'%sSecondaryIndexes':[", i == LIFE_LOCAL ? "Local" : "Global");
+            suite_json_append(b, ",'%sSecondaryIndexes':[", i == LIFE_LOCAL ? "Local" : "Global");
             append_index(b, i);
-            life_json_append(b, "]");
+            suite_json_append(b, "]");
         }
-    life_json_append(b, "}");
+    suite_json_append(b, "}");
 }
 
 void life_act_create_table(void) {
@@ -76,6 +76,8 @@ void life_act_create_table(void) {
     struct life_table *t = life_add_table(name, indexes);
     if (life_action_is_enabled(life_act_switch_pitr) && life_one_in(2))
         life_switch_pitr(t, true);
+    if (life.suite->swarm.streams && !life_one_in(3))
+        life_enable_stream(t);
     if (!life_one_in(8))
         life_write_many(t, LIFE_KEYS);
     tc_buf_deinit(&b);
@@ -97,6 +99,7 @@ void life_delete_table(struct life_table *t) {
         life_sleep_ms(LOCKS_RESOLVED_MS);
     }
     life_check_table(t);
+    life_end_stream(t);
     struct life_backup b = {
         .table = t, .indexes = t->indexes, .span = life_drop_table(t->name), .system = true};
     snprintf(b.name, sizeof b.name, "%s$DeletedTableBackup", t->name);

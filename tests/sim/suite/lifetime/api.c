@@ -1,83 +1,12 @@
 #include "sim/suite/lifetime/api.h"
 
-#include "base/assert.h"
-#include "core/json/json.h"
 #include "sim/suite/client/client.h"
 #include "sim/suite/lifetime/world.h"
 
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define RETRY_NS (150 * SUITE_MS)
-
-/* ---- JSON */
-
-__attribute__((format(printf, 2, 0))) static void append_json(struct tc_buf *b, const char *fmt,
-                                                              va_list args) {
-    char *text = NULL;
-    int len = vasprintf(&text, fmt, args);
-    TC_ASSERT(len >= 0);
-    for (int i = 0; i < len; i++)
-        tc_buf_append_u8(b, text[i] == '\'' ? '"' : (uint8_t)text[i]);
-    free(text);
-}
-
-void life_json_append(struct tc_buf *b, const char *fmt, ...) {
-    va_list args;
-    va_start(args, fmt);
-    append_json(b, fmt, args);
-    va_end(args);
-}
-
-static struct tc_slice find_member(struct tc_slice object, struct tc_slice name) {
-    struct tc_arena arena = {0};
-    struct json_reader r = json_reader(object, &arena, JSON_DEPTH_MAX);
-    struct tc_slice key, value, found = TC_SLICE_EMPTY;
-    bool more = object.len > 0 && json_object_begin(&r) == TC_OK;
-    while (more && found.len == 0 && json_object_next(&r, &more, &key) == TC_OK && more &&
-           json_raw(&r, &value) == TC_OK)
-        if (tc_slice_eq(key, name))
-            found = value;
-    tc_arena_deinit(&arena);
-    return found;
-}
-
-struct tc_slice life_json_get(struct tc_slice json, const char *path) {
-    while (*path) {
-        size_t len = strcspn(path, ".");
-        json = find_member(json, tc_slice(path, len));
-        path += len + (path[len] == '.');
-    }
-    return json.len >= 2 && json.data[0] == '"' ? tc_slice(json.data + 1, json.len - 2) : json;
-}
-
-bool life_json_is(struct tc_slice json, const char *path, const char *text) {
-    return tc_slice_eq(life_json_get(json, path), tc_slice_str(text));
-}
-
-uint64_t life_json_ms(struct tc_slice json, const char *path) {
-    char text[40];
-    snprintf(text, sizeof text, "0%.*s", TC_SLICE_ARGS(life_json_get(json, path)));
-    return (uint64_t)(strtod(text, NULL) * 1000 + 0.5);
-}
-
-uint64_t life_json_u64(struct tc_slice json, const char *path) {
-    return life_json_ms(json, path) / 1000;
-}
-
-struct tc_slice life_json_at(struct tc_slice array, size_t i) {
-    struct tc_arena arena = {0};
-    struct json_reader r = json_reader(array, &arena, JSON_DEPTH_MAX);
-    struct tc_slice value = TC_SLICE_EMPTY;
-    bool more = array.len > 0 && json_array_begin(&r) == TC_OK;
-    for (size_t k = 0; more && k <= i; k++)
-        more = json_array_next(&r, &more) == TC_OK && more && json_raw(&r, &value) == TC_OK;
-    tc_arena_deinit(&arena);
-    return more ? value : TC_SLICE_EMPTY;
-}
-
-/* ---- requests */
 
 bool life_call_contains(const struct life_call *c, const char *text) {
     for (size_t len; *text && c->response.len > 0; text += len + (text[len] == '|')) {
@@ -89,7 +18,7 @@ bool life_call_contains(const struct life_call *c, const char *text) {
 }
 
 struct tc_slice life_call_get(const struct life_call *c, const char *path) {
-    return life_json_get(tc_buf_slice(&c->response), path);
+    return suite_json_get(tc_buf_slice(&c->response), path);
 }
 
 static bool is_transient(const struct life_call *c) {
@@ -124,7 +53,7 @@ void life_call_start(struct life_call *c, const char *operation, const char *fmt
     va_list args;
     struct tc_buf request = {0}; /* the arguments may point into the previous response */
     va_start(args, fmt);
-    append_json(&request, fmt, args);
+    suite_json_vappend(&request, fmt, args);
     va_end(args);
     life_call_deinit(c);
     *c = (struct life_call){

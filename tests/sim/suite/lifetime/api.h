@@ -1,4 +1,4 @@
-/* api: a client of the DynamoDB API that retries as an SDK does, and the JSON that it needs.
+/* api: a client of the DynamoDB API that retries as an SDK does.
  *
  * Functions that wait run the simulation in the meantime. They return at once after the run has
  * failed. JSON formats use ' in place of ", to be readable in C strings.
@@ -6,6 +6,7 @@
 #ifndef TC_SIM_SUITE_LIFETIME_API_H
 #define TC_SIM_SUITE_LIFETIME_API_H
 
+#include "sim/suite/client/json.h"
 #include "sim/suite/lifetime/model.h"
 #include "sim/suite/suite.h"
 
@@ -19,16 +20,6 @@ struct life_call {
     bool ok;
     bool retried; /* an earlier attempt may have taken effect */
 };
-
-void life_json_append(struct tc_buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* The value at a path such as "Table.TableStatus"; strings lose their quotes. Empty if missing. */
-struct tc_slice life_json_get(struct tc_slice json, const char *path);
-bool life_json_is(struct tc_slice json, const char *path, const char *text);
-/* A number of seconds at that path, in milliseconds. */
-uint64_t life_json_ms(struct tc_slice json, const char *path);
-uint64_t life_json_u64(struct tc_slice json, const char *path);
-/* Element i of an array; empty beyond the end. */
-struct tc_slice life_json_at(struct tc_slice array, size_t i);
 
 /* Start a request. It is retried in the background until it succeeds or is permanently rejected. */
 void life_call_start(struct life_call *c, const char *operation, const char *fmt, ...)

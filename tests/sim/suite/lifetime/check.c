@@ -7,12 +7,12 @@
 static bool read_indexes(struct tc_slice list, unsigned *bits) {
     struct tc_slice index;
     bool active = true;
-    for (size_t i = 0; (index = life_json_at(list, i)).len > 0; i++) {
-        struct tc_slice status = life_json_get(index, "IndexStatus"); /* local ones have none */
+    for (size_t i = 0; (index = suite_json_at(list, i)).len > 0; i++) {
+        struct tc_slice status = suite_json_get(index, "IndexStatus"); /* local ones have none */
         active &= status.len == 0 || tc_slice_eq(status, TC_SLICE_LIT("ACTIVE"));
         for (unsigned k = 0; k < LIFE_INDEXES; k++)
-            if (life_json_is(life_json_at(life_json_get(index, "KeySchema"), k == LIFE_LOCAL),
-                             "AttributeName", life_attribute_names[k]))
+            if (suite_json_is(suite_json_at(suite_json_get(index, "KeySchema"), k == LIFE_LOCAL),
+                              "AttributeName", life_attribute_names[k]))
                 *bits |= 1U << k;
     }
     return active;
@@ -28,7 +28,7 @@ unsigned life_await_table(const char *name, const char *origin) {
             suite_fail(life.suite, "table %s (%s) has disappeared; last warning: %s", name, origin,
                        life.warning);
         indexes = 0;
-        active = life_json_is(tc_buf_slice(&c.response), "Table.TableStatus", "ACTIVE") &&
+        active = suite_json_is(tc_buf_slice(&c.response), "Table.TableStatus", "ACTIVE") &&
                  read_indexes(life_call_get(&c, "Table.LocalSecondaryIndexes"), &indexes) &&
                  read_indexes(life_call_get(&c, "Table.GlobalSecondaryIndexes"), &indexes);
     } while (!active &&

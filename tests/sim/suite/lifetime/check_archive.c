@@ -6,6 +6,8 @@
 #include "engine/archive/manifest.h"
 #include "engine/system/system.h"
 #include "objstore/url.h"
+#include "proto/stream.pb-c.h"
+#include "sim/suite/admin/task.h"
 #include "sim/suite/lifetime/world.h"
 
 #include <inttypes.h>
@@ -13,6 +15,8 @@
 
 /* Any table may keep this much log, for example for the transactions of another table. */
 #define RECENT_MS ((LIFE_RETENTION_DAYS + 6) * LIFE_DAY_MS)
+/* A shard stays open for one daily round, and expires in the next. Either may be a round late. */
+#define STREAM_MS (5 * LIFE_DAY_MS)
 
 enum {
     NOTED_GROUPS_MAX = 4096,
@@ -156,7 +160,50 @@ static void check_old_log(struct walk *w, const char *key) {
     archive_manifest_deinit(&m);
 }
 
+/* ---- log that streams retain */
+
+static void inspect_stream(struct suite_task *e, const struct system_record *record) {
+    Tercet__Pb__StreamRecord *r =
+        tercet__pb__stream_record__unpack(NULL, record->data.len, record->data.data);
+    TC_ASSERT(r != NULL);
+    if (r->keep_from_ms != 0 && r->keep_from_ms + STREAM_MS < life_now_ms())
+        snprintf(e->text, sizeof e->text, "a stream of %s retains %" PRIu64 " days of log",
+                 r->table, (life_now_ms() - r->keep_from_ms) / LIFE_DAY_MS);
+    tercet__pb__stream_record__free_unpacked(r, NULL);
+}
+
+static void inspect_streams(struct suite_task *e, struct catalog *c) {
+    struct tc_arena arena = {0};
+    struct catalog_records streams = {0}, journal = {0};
+    if (catalog_read(c, SYSTEM_KIND_STREAM, &arena, &streams) != TC_OK ||
+        catalog_read(c, SYSTEM_KIND_SHARD, &arena, &journal) != TC_OK)
+        snprintf(e->text, sizeof e->text, "the catalog cannot be read");
+    for (size_t i = 0; i < streams.count; i++)
+        inspect_stream(e, &streams.at[i]);
+    if (life.table_count == 0 && streams.count + journal.count > 0)
+        snprintf(
+            e->text, sizeof e->text,
+            "the catalog keeps %zu streams and %zu journal records, weeks after the last table",
+            streams.count, journal.count);
+    tc_arena_deinit(&arena);
+}
+
+/* Streams must retain much less than RECENT_MS, so check_old_log makes no exception for them. */
+static void check_stream_retention(void) {
+    struct suite *s = life.suite;
+    uint64_t since_ns = s->now_ns;
+    struct suite_task *e = suite_task_new(s, suite_proc_find(s, "router-a"), inspect_streams);
+    while (!e->done)
+        if (!life_poll(since_ns, "reading the catalog timed out"))
+            return;
+    if (e->text[0])
+        suite_fail(s, "%s", e->text);
+    suite_task_free(e);
+}
+
 void life_check_archive_is_trimmed(void) {
+    if (life.suite->swarm.streams)
+        check_stream_retention();
     life_groups_refresh();
     walk_archive(check_old_log);
 }

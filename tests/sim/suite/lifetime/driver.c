@@ -54,6 +54,8 @@ static void run_lifetime(void) {
         life_check_backup_list();
         if (idle_ms < LIFE_RETENTION_DAYS * LIFE_DAY_MS) /* the last writes may be restorable */
             life_act_restore_point();
+        if (idle_ms < LIFE_DAY_MS)
+            life_act_read_streams();
         run_actions();
     }
 }
@@ -69,8 +71,10 @@ static void let_scrubber_clean_up(void) {
 
 static void check_everything(void) {
     suite_trace(life.suite, "---- final checks");
+    life_act_read_streams();
     let_scrubber_clean_up();
     life_check_archive_is_trimmed();
+    life_act_read_streams();
     for (size_t i = life.table_count; i-- > 0;) {
         life_check_table(life.tables[i]);
         if (life.tables[i]->pitr_since_ms)
@@ -100,10 +104,11 @@ void suite_lifetime_run(struct suite *s) {
     s->swarm.timed = true;
     s->net.delay_max_ns = tc_prng_between(&life.prng, 200, 3000) * 1000;
     s->net.window_ns = 0;
+    life_actions_choose();
+    s->swarm.streams = life_action_is_enabled(life_act_switch_stream);
     suite_layout(s);
     life_tool_init();
     life_faults_init();
-    life_actions_choose();
     run_lifetime();
     if (life_ok())
         check_everything();

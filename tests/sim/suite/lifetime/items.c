@@ -6,35 +6,35 @@
 const char *const life_attribute_names[LIFE_INDEXES] = {"l", "g", "h"};
 
 static void write_key_attributes(struct tc_buf *b, uint32_t key) {
-    life_json_append(b, "'pk':{'S':'p%u'},'sk':{'N':'%u'}", key % LIFE_PARTITION_KEYS, key);
+    suite_json_append(b, "'pk':{'S':'p%u'},'sk':{'N':'%u'}", key % LIFE_PARTITION_KEYS, key);
 }
 
 void life_key_write(struct tc_buf *b, uint32_t key) {
-    life_json_append(b, "{");
+    suite_json_append(b, "{");
     write_key_attributes(b, key);
-    life_json_append(b, "}");
+    suite_json_append(b, "}");
 }
 
 void life_item_write(struct tc_buf *b, uint32_t key, const struct life_item *item) {
-    life_json_append(b, "{");
+    suite_json_append(b, "{");
     write_key_attributes(b, key);
-    life_json_append(b, ",'stamp':{'N':'%u'}", item->stamp);
+    suite_json_append(b, ",'stamp':{'N':'%u'}", item->stamp);
     for (unsigned i = 0; i < LIFE_INDEXES; i++)
         if (item->attributes[i] != LIFE_ABSENT)
-            life_json_append(b, ",'%s':{'%s':'%u'}", life_attribute_names[i],
-                             item->attributes[i] == LIFE_NUMBER ? "N" : "S", item->attributes[i]);
+            suite_json_append(b, ",'%s':{'%s':'%u'}", life_attribute_names[i],
+                              item->attributes[i] == LIFE_NUMBER ? "N" : "S", item->attributes[i]);
     if (item->expires_s)
-        life_json_append(b, ",'expires':{'N':'%" PRIu64 "'}", item->expires_s);
-    life_json_append(b, "}");
+        suite_json_append(b, ",'expires':{'N':'%" PRIu64 "'}", item->expires_s);
+    suite_json_append(b, "}");
 }
 
 static struct life_item read_item(struct tc_slice json) {
-    struct life_item item = {.stamp = (uint32_t)life_json_u64(json, "stamp.N"),
-                             .expires_s = life_json_u64(json, "expires.N")};
+    struct life_item item = {.stamp = (uint32_t)suite_json_u64(json, "stamp.N"),
+                             .expires_s = suite_json_u64(json, "expires.N")};
     for (unsigned i = 0; i < LIFE_INDEXES; i++) {
-        struct tc_slice value = life_json_get(json, life_attribute_names[i]);
+        struct tc_slice value = suite_json_get(json, life_attribute_names[i]);
         item.attributes[i] =
-            life_json_get(value, "N").len ? LIFE_NUMBER : (uint8_t)life_json_u64(value, "S");
+            suite_json_get(value, "N").len ? LIFE_NUMBER : (uint8_t)suite_json_u64(value, "S");
     }
     return item;
 }
@@ -43,8 +43,8 @@ void life_items_read(const struct life_call *c, struct life_content *ret_content
     struct tc_slice items = life_call_get(c, "Items"), json;
     struct tc_buf again = {0};
     *ret_content = (struct life_content){0};
-    for (size_t i = 0; (json = life_json_at(items, i)).len > 0; i++) {
-        uint32_t key = (uint32_t)life_json_u64(json, "sk.N");
+    for (size_t i = 0; (json = suite_json_at(items, i)).len > 0; i++) {
+        uint32_t key = (uint32_t)suite_json_u64(json, "sk.N");
         struct life_item item = read_item(json);
         tc_buf_clear(&again); /* the same length proves that there is no other attribute */
         life_item_write(&again, key, &item);

@@ -153,6 +153,19 @@ void life_switch_pitr(struct life_table *t, bool enable);
 /* Restore a table that has point-in-time recovery to random times, and check the results. */
 void life_restore_points(struct life_table *t);
 
+/* ---- act_streams.c */
+
+void life_act_switch_stream(void);
+void life_act_read_streams(void);
+void life_act_expire_record(void);
+void life_enable_stream(struct life_table *t);
+/* Call before a request that ends the table's stream, if it has one. */
+void life_end_stream(const struct life_table *t);
+/* Check the streams after `tercet recover`. The disks were lost at lost_ms. */
+void life_streams_recovered(uint64_t lost_ms);
+/* Check the streams after `tercet restore`, which kept at least the writes up to safe_ms. */
+void life_streams_restored(uint64_t safe_ms);
+
 /* ---- act_reshape.c */
 
 void life_act_split(void);

@@ -122,6 +122,7 @@ static tc_err disk_open(struct tc_fs *fs, const char *path, unsigned flags,
     struct sim_fs *sim = fs_of_path(path);
     struct tc_file *inner = NULL;
     TC_TRY(tc_fs_open(sim_fs_fs(sim), path, flags, &inner));
+    suite_proc_self()->archive_opens += sim == suite_current->archive_fs;
     struct disk_file *d = calloc(1, sizeof *d);
     TC_ASSERT(d != NULL);
     *d = (struct disk_file){{&file_ops}, inner, sim, flags & TC_FS_DSYNC};

@@ -43,6 +43,7 @@ static const struct {
     [SCENARIO_ADMISSION] = {"admission", UINT64_MAX, NULL},
     [SCENARIO_GAC_OUTAGE] = {"gac-outage", UINT64_MAX, NULL},
     [SCENARIO_LIFETIME] = {"lifetime", UINT64_MAX, NULL},
+    [SCENARIO_STREAMS] = {"streams", UINT64_MAX, NULL},
 };
 
 bool suite_scenario_find(const char *name, enum suite_scenario *ret) {
@@ -62,7 +63,8 @@ const char *suite_scenario_name(enum suite_scenario scenario) {
 
 bool suite_scenario_has_random_faults(const struct suite *s) {
     return s->scenario == SCENARIO_NONE || s->scenario == SCENARIO_STORES ||
-           s->scenario == SCENARIO_BANK || s->scenario == SCENARIO_RESTORE;
+           s->scenario == SCENARIO_BANK || s->scenario == SCENARIO_RESTORE ||
+           s->scenario == SCENARIO_STREAMS;
 }
 
 void suite_scenario_swarm(struct suite *s) {

@@ -51,6 +51,7 @@ static int print_usage(FILE *to, int code) {
             "                   stores: random faults, with two stores in each storage process\n"
             "                   bank: random faults, with transactions\n"
             "                   restore: random faults, with point-in-time restores\n"
+            "                   streams: random faults, with consumers of streams\n"
             "                   admission: gacs and up to 1,000 routers; each seed is one load "
             "pattern\n"
             "                   gac-outage: idle routers get traffic while all gacs are down\n"

@@ -1,0 +1,25 @@
+/* json: writes requests and reads responses. Formats use ' in place of ", to be readable in C. */
+#ifndef TC_SIM_SUITE_JSON_H
+#define TC_SIM_SUITE_JSON_H
+
+#include "base/buf.h"
+
+#include <stdarg.h>
+
+void suite_json_vappend(struct tc_buf *b, const char *fmt, va_list args)
+    __attribute__((format(printf, 2, 0)));
+void suite_json_append(struct tc_buf *b, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+/* The value at a path such as "Table.TableStatus"; strings lose their quotes. Empty if missing. */
+struct tc_slice suite_json_get(struct tc_slice json, const char *path);
+bool suite_json_is(struct tc_slice json, const char *path, const char *text);
+/* A number of seconds at that path, in milliseconds. */
+uint64_t suite_json_ms(struct tc_slice json, const char *path);
+uint64_t suite_json_u64(struct tc_slice json, const char *path);
+/* Element i of an array; empty beyond the end. */
+struct tc_slice suite_json_at(struct tc_slice array, size_t i);
+/* Take the next element of an array without white space; empty at the end. *rest starts as the
+ * whole array. */
+struct tc_slice suite_json_next(struct tc_slice *rest);
+
+#endif
