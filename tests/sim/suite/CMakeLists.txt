@@ -54,7 +54,7 @@ function(suite_shell kind)
     target_link_libraries(suite_${kind}_shell_usage INTERFACE ${links})
     add_library(suite_${kind}_shell OBJECT ${sources})
     target_compile_definitions(suite_${kind}_shell PRIVATE _GNU_SOURCE)
-    if(kind MATCHES "^(archiver|scrubber|backup|autoadmin|streams)$") # tc_mutant is always 0 in tercet-sim-suite
+    if(kind MATCHES "^(archiver|scrubber|backup|streams)$") # tc_mutant is always 0 in tercet-sim-suite
         target_compile_definitions(suite_${kind}_shell PRIVATE TC_MUTANTS)
     endif()
     target_compile_options(suite_${kind}_shell PRIVATE ${TC_WARNINGS})
@@ -135,7 +135,7 @@ file(GLOB suite_archive_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/scru
     ${PROJECT_SOURCE_DIR}/lib/restore/*/*.c ${PROJECT_SOURCE_DIR}/services/scrubber/*/*.c
     ${PROJECT_SOURCE_DIR}/services/backup/*/*.c ${PROJECT_SOURCE_DIR}/lib/engine/archive/*.c
     ${PROJECT_SOURCE_DIR}/services/archiver/intake/*.c ${PROJECT_SOURCE_DIR}/lib/stream/*.c
-    ${PROJECT_SOURCE_DIR}/lib/core/stream/*.c)
+    ${PROJECT_SOURCE_DIR}/lib/core/stream/*.c ${PROJECT_SOURCE_DIR}/lib/core/plan/plan_drop.c)
 add_library(suite_archive_mutants OBJECT ${suite_archive_sources})
 target_compile_options(suite_archive_mutants PRIVATE ${TC_WARNINGS})
 target_compile_definitions(suite_archive_mutants PRIVATE _GNU_SOURCE TC_MUTANTS)

@@ -235,7 +235,7 @@ void suite_check_cluster(struct suite *s) {
         suite_reshape_check(s);
     if (!s->failed)
         check_healing(s);
-    if (!s->failed && s->swarm.indexed)
+    if (!s->failed)
         suite_index_check(s);
     if (!s->failed)
         check_scrub(s);
