@@ -86,6 +86,8 @@ void __wrap_daemon_log_write(struct daemon_log *log, enum daemon_log_level level
         suite_fail(p->suite, "%s logged this after the faults ended: %s", p->name, text);
     else if (canary && level == DAEMON_LOG_ERROR)
         suite_fail(p->suite, "%s logged an error: %s", p->name, text);
+    else if (suite_proc_is(p, "streams") && level == DAEMON_LOG_ERROR && strstr(text, "damage"))
+        suite_fail(p->suite, "%s reports: %s", p->name, text); /* no fault damages the archive */
 }
 
 void __wrap_daemon_log_text(struct daemon_log *log, enum daemon_log_level level, const char *what,
