@@ -73,6 +73,11 @@ static void describe_stream(struct stream_task *t, struct stream *stream,
     const struct stream_state *state = &stream->state;
     const char *parent_id = request->parent_shard_id;
     reply->stream = stream__copy(t, &stream->record->base);
+    /* The stream record lags behind the journal, and consumers fail if an ENABLED stream has a
+     * closed shard without a child. */
+    if (state->ending && reply->stream->capture->state != STREAM_DISABLED &&
+        !TC_MUTANT("stream-enabled-after-end"))
+        reply->stream->capture->state = STREAM_DISABLING;
     reply->shards = stream__alloc(t, LIMIT_MAX, sizeof *reply->shards);
     for (size_t i = stream_state_after_id(state, request->after_shard_id); i < state->count; i++) {
         const struct stream_shard *shard = &state->shards[i];

@@ -134,6 +134,7 @@ tc_err stream_state_apply(struct stream_state *s, const Tercet__Pb__JournalRecor
     }
     for (size_t i = 0; i < r->n_opened; i++)
         open_shard(s, r->opened[i], parent_group_id);
+    s->ending = s->ending || r->n_opened == 0;
     if (r->closed == 0) {
         s->rooted_end = s->shards[s->count - 1].end;
         s->rooted = s->rooted_end.len == 0;

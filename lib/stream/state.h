@@ -47,6 +47,7 @@ struct stream_state {
     struct stream_shard *shards; /* by number, which is also the order of their ids */
     size_t count, cap;
     size_t open_count;
+    bool ending; /* a shard was closed without children */
     /* The root shards cover the keys below rooted_end, or all keys if `rooted` is set. Both fields
      * are meaningful only while deleted_through is 0. */
     struct tc_slice rooted_end;
