@@ -28,8 +28,9 @@ static void await_healing(void) {
         life_sleep_ms(QUIET_MS);
 }
 
-static void wait_until_healthy(void) {
+static void prepare_disaster(void) {
     life_heal();
+    (void)life_streamed_table();
     await_healing();
     if (life.disturbed) /* the archive catches up, and locks of dead coordinators are resolved */
         life_sleep_ms(2 * ARCHIVE_LAG_MS);
@@ -52,7 +53,7 @@ void life_act_recover(void) {
     struct tc_buf out = {0};
     char command[200], plan[20];
     size_t first = life_below(3);
-    wait_until_healthy();
+    prepare_disaster();
     life_sleep_ms(QUIET_MS);
     uint64_t lost_ms = life_now_ms();
     lose_disk(storage_node(first));
@@ -91,7 +92,7 @@ static void roll_back(struct life_table *t, uint64_t since_ms) {
 void life_act_restore_cluster(void) {
     struct suite *s = life.suite;
     struct tc_buf out = {0};
-    wait_until_healthy();
+    prepare_disaster();
     life_sleep_ms(ARCHIVE_LAG_MS);
     for (uint32_t n = life_below(4); n > 0; n--) {
         life_act_write();

@@ -138,6 +138,15 @@ void life_enable_stream(struct life_table *t) {
     life_call_deinit(&c);
 }
 
+struct life_table *life_streamed_table(void) {
+    if (!life.suite->swarm.streams)
+        return NULL;
+    struct life_table *t = life_any_table();
+    if (find_enabled(t) == NULL)
+        life_enable_stream(t);
+    return t;
+}
+
 void life_end_stream(const struct life_table *t) {
     struct stream *s = find_enabled(t);
     if (s)
@@ -213,7 +222,7 @@ static uint64_t restart_readers(void) {
 
 /* Follow one record through its life, without faults that would delay the end of its shard. */
 void life_act_expire_record(void) {
-    const struct stream *s = find_enabled(life_any_table());
+    const struct stream *s = find_enabled(life_streamed_table());
     const struct feed_record *r = s ? write_record(s) : NULL;
     struct life_call c = {0};
     if (r == NULL)

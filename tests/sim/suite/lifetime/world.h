@@ -159,6 +159,8 @@ void life_act_switch_stream(void);
 void life_act_read_streams(void);
 void life_act_expire_record(void);
 void life_enable_stream(struct life_table *t);
+/* Return a random table, after enabling its stream. NULL if this seed has no streams. */
+struct life_table *life_streamed_table(void);
 /* Call before a request that ends the table's stream, if it has one. */
 void life_end_stream(const struct life_table *t);
 /* Check the streams after `tercet recover`. The disks were lost at lost_ms. */

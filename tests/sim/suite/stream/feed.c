@@ -116,13 +116,18 @@ static bool has_status(struct tc_slice body, const char *status) {
     return suite_json_is(body, "StreamDescription.StreamStatus", status);
 }
 
+/* A shard may lack children only if the owner has ended the stream, and the status shows that. */
+static bool needs_children(const struct feed *f, struct tc_slice body) {
+    return f->stream.until_ns == FEED_NEVER || has_status(body, "ENABLED");
+}
+
 static void finish_listing(struct feed *f, const struct feed_listing *l, struct tc_slice body) {
     if (l->next < l->known && f->may_expire)
         f->expired = true;
     else if (l->next < l->known)
         feed_fail(f, "%s is no longer listed", f->shards[l->next]->id);
     f->disabled |= has_status(body, "DISABLED");
-    if (!has_status(body, "ENABLED"))
+    if (!needs_children(f, body))
         return;
     for (size_t i = 0; i < l->next; i++)
         if (f->shards[i]->closed_ns < l->sent_ns && f->shards[i]->child_count == 0)
@@ -162,7 +167,7 @@ void feed_add_children(struct feed *f, struct feed_shard *shard, struct tc_slice
             feed_fail(f, "%.*s is not a child of %s", TC_SLICE_ARGS(json), shard->id);
     if (count < shard->child_count && f->may_expire)
         f->expired = true;
-    else if (count < shard->child_count || (count == 0 && has_status(body, "ENABLED")))
+    else if (count < shard->child_count || (count == 0 && needs_children(f, body)))
         feed_fail(f, "invariants 3 and 5: %s has ended, but %u children are listed", shard->id,
                   count);
     shard->children_at_end = count;
