@@ -25,6 +25,7 @@ static const char *const fixed_properties[][2] = {
     {"partitioner", "murmur2_random"},    /* as in Kafka's Java client */
     {"message.max.bytes", "33554432"},    /* the topic's own limit applies */
     {"queue.buffering.max.messages", "1000000"}, /* --trigger-buffer-bytes is the real bound */
+    {"reconnect.backoff.max.ms", "1000"},        /* messages do not time out during this pause */
     {"linger.ms", "2"},
     {"log_level", "4"},
 };

@@ -11,9 +11,9 @@ import threading
 
 import pytest
 from aws_lambda_powertools.utilities.batch import BatchProcessor, EventType, process_partial_response
-from trigger_receivers import SIGNING_SECRET, Kafka, Kinesis, Webhook
 
 from conftest import BIN, KEY, SECRET, make_table, start
+from trigger_receivers import SIGNING_SECRET, Kafka, Kinesis, Webhook
 from waiting import wait_for
 
 STREAM = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
@@ -24,7 +24,7 @@ PATIENCE = 120
 
 @pytest.fixture(scope="module")
 def cluster(request):
-    yield from start(request, env={"TERCET_SHARD_LEASE_MS": "2400", "TERCET_SHARD_POLL_MS": "100",
+    yield from start(request, env={"TERCET_SHARD_LEASE_MS": "2400",
                                    "AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET, "no_proxy": "127.0.0.1"})
 
 
@@ -261,6 +261,7 @@ def test_tail_ends_with_its_stream_and_a_trigger_follows_the_next(cluster, db, c
 
 def test_two_daemons_share_the_shards(cluster, db, closing, tmp_path):
     table = make_table(db, "shared", StreamSpecification=STREAM, WarmThroughput={"WriteUnitsPerSecond": 8000})
+    assert len(cluster.replicas(table)) >= 16, "with few shards, one daemon could get them all"
     webhooks, writer = [closing(Webhook()) for _ in range(3)], Writer(db, table, items=25)
     for i, webhook in enumerate(webhooks):
         trigger(cluster, "create", f"shared-{i}", "--table", table, "--webhook", webhook.url, *FROM_START)
