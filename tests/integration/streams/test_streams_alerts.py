@@ -5,9 +5,9 @@ import socket
 
 import pytest
 from botocore.exceptions import ClientError
-from test_status_faults import HOUR_NS, take_control
 
 from conftest import make_table, start, wait_for
+from test_status_faults import HOUR_NS, take_control
 
 STREAM = {"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"}
 
@@ -18,6 +18,7 @@ def cluster(request):
 
 
 def test_a_receiver_that_is_down(cluster, db):
+    trigger = take_control(cluster, "trigger-a")
     make_table(db, "watched", StreamSpecification=STREAM)
     db.put_item(TableName="watched", Item={"pk": {"S": "1"}})
     with socket.socket() as not_listening:
@@ -25,8 +26,6 @@ def test_a_receiver_that_is_down(cluster, db):
         for name, *options in (["patient"], ["hasty", "--maximum-retry-attempts", "0"]):
             cluster.tercet("trigger", "create", name, "--table", "watched", "--webhook", f"http://127.0.0.1:{not_listening.getsockname()[1]}/",
                            "--starting-position", "TRIM_HORIZON", *options, "--data", cluster.data)
-        trigger = take_control(cluster, "trigger-a")
-        db.put_item(TableName="watched", Item={"pk": {"S": "2"}})
         cluster.expect_alerts("TercetTriggerFails", "TercetTriggerDropped", seconds=120)
         failures = 'tercet_trigger_delivery_failures_total{trigger="patient"}'
         wait_for("the patient trigger holds a record", 120, lambda: cluster.metrics("trigger-a").get(failures))
@@ -43,11 +42,11 @@ def test_a_lost_segment_fails_reads_until_it_is_restored(cluster, db):
                ProvisionedThroughput={"ReadCapacityUnits": 1, "WriteCapacityUnits": 900})
     arn = db.describe_table(TableName="gone")["Table"]["LatestStreamArn"]
     directory = cluster.data / f"archive/groups/{cluster.replicas('gone')[0][1]['gid']:016x}/log"
-    for n in range(10):
-        db.put_item(TableName="gone", Item={"pk": {"S": str(n)}, "v": {"B": os.urandom(100_000)}})
+    # An entry of more than 1 MiB is archived as a segment, and not in a bundle.
+    db.transact_write_items(TransactItems=[{"Put": {"TableName": "gone", "Item": {"pk": {"S": key}, "v": {"B": os.urandom(380_000)}}}} for key in "abc"])
     db.delete_table(TableName="gone")
     wait_for("the replicas are deleted", 120, lambda: not cluster.replicas("gone"))
-    segment = max(wait_for("a segment is stored", 120, lambda: list(directory.glob("*"))), key=lambda path: path.stat().st_size)
+    segment = max(directory.glob("*"), key=lambda path: path.stat().st_size)
     [shard] = streams.describe_stream(StreamArn=arn)["StreamDescription"]["Shards"]
 
     def count_records():
@@ -74,7 +73,7 @@ def test_a_lost_segment_fails_reads_until_it_is_restored(cluster, db):
     wait_for("a read meets the damage", 120, meets_damage)
     cluster.expect_alerts("TercetStreamDamaged")
     saved.rename(segment)
-    wait_for("all records are readable", 120, lambda: outcome() == 10)
+    wait_for("all records are readable", 120, lambda: outcome() == 3)
 
 
 def test_a_stream_stalls_without_an_archiver(cluster, db):
