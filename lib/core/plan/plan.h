@@ -152,7 +152,7 @@ struct plan_table {
     uint64_t rcu;
     uint64_t wcu;
     bool restorable;   /* it can be restored after deletion, so deletion waits for the archive */
-    bool has_captures; /* it has or had a stream or a Kinesis destination */
+    bool has_captures; /* a stream or Kinesis destination is not DISABLED */
     bool enabling;     /* a capture is ENABLING, so a new table stays CREATING */
     uint32_t partitions_wanted; /* 0: derive the count from its throughput at creation */
     const uint64_t *group_ids;
