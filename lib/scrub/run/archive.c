@@ -192,10 +192,28 @@ void scrub__begin_reference(struct scrub_run *p, const struct archive_manifest *
     }
     (void)snprintf(path, sizeof path, "%s/reference-%" PRIu64, p->env->dir, p->group_id);
     tc_err err = reference_new(p->env->fs, path, &opts, &p->reference);
-    if (err == TC_OK)
-        reference_keep_hashes(p->reference, p->compares);
-    else
+    if (err != TC_OK) {
         scrub__abandon_for_scratch_file(p, err);
+        return;
+    }
+    reference_keep_hashes(p->reference, p->compares);
+    if (p->compares)
+        reference_check_changes(p->reference);
+}
+
+/* The items are correct even if this check fails, so it stops neither snapshots nor trimming. */
+static tc_err check_changes(struct scrub_run *p) {
+    struct reference_span wrong;
+    TC_TRY(reference_wrong_changes(p->reference, &wrong));
+    if (wrong.first == 0)
+        return TC_OK;
+    scrub__add_finding(p, "changes", "log",
+                       "entries %" PRIu64 " to %" PRIu64 " of group %" PRIu64
+                       " have a missing or wrong stream record; resynchronize the table's "
+                       "consumers and report this bug",
+                       wrong.first, wrong.last, wrong.group_id);
+    scrub__set_check(p, "changes", DAMAGED, "the stream records do not match the items");
+    return TC_OK;
 }
 
 void scrub__finish_reference(struct scrub_run *p) {
@@ -207,6 +225,8 @@ void scrub__finish_reference(struct scrub_run *p) {
     }
     struct reference_totals totals;
     tc_err err = reference_totals(p->reference, &totals);
+    if (err == TC_OK)
+        err = check_changes(p);
     if (err != TC_OK) {
         scrub__abandon_for_scratch_file(p, err);
         return;

@@ -47,7 +47,10 @@ static tc_err new_reference(const struct ancestry *l, uint64_t group_id, struct 
     struct reference_opts opts = l->opts;
     opts.group_id = group_id;
     scratch_path(l, group_id, path);
-    return reference_new(l->p->env->fs, path, &opts, ret);
+    TC_TRY(reference_new(l->p->env->fs, path, &opts, ret));
+    if (l->p->compares)
+        reference_check_changes(*ret);
+    return TC_OK;
 }
 
 /* ---- finding the ancestors */

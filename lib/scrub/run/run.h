@@ -6,6 +6,7 @@
  *   reference  a replica rebuilt from the archive alone has the same checksums
  *   pages      every live page of every replica is intact
  *   archive    the manifest, snapshots and segments are intact and have no gap
+ *   changes    the stream records in the replayed log match the items; listed only if it fails
  *
  * One more check runs for each global index of a table:
  *   index      the index holds exactly the rows that the table's items imply

@@ -251,7 +251,7 @@ void cluster_deinit(struct cluster *c) {
 static void log_put(struct cluster *c, struct tc_slice key, struct tc_slice value) {
     uint64_t index = ++c->index;
     assert_true(index <= CLUSTER_ENTRIES_MAX);
-    struct entry_write w = {.hlc_ns = (CLUSTER_BEGAN_MS + index) * 1000000};
+    struct entry_write w = {.hlc_ns = (CLUSTER_BEGAN_MS + index) * 1000000, .period = c->period};
     struct entry_mutation m = {.op = ENTRY_PUT, .key = key, .item = value};
     entry_write_encode(&w, &m, 1, &c->bodies[index]);
     struct tc_slice body = tc_buf_slice(&c->bodies[index]);

@@ -340,8 +340,24 @@ static void a_stream_retains_the_log_from_its_millisecond(void **state) {
     cluster_deinit(&r.c);
 }
 
+static void a_missing_stream_record_is_reported_and_stops_no_snapshot(void **state) {
+    (void)state;
+    struct rig r;
+    setup(&r);
+    r.c.period = 1;
+    write_and_archive(&r, 1);
+    Tercet__Pb__ScrubGroup *g = cluster_scrub(&r.c);
+    assert_int_equal(g->n_findings, 1);
+    assert_string_equal(g->findings[0]->check, "changes");
+    assert_int_equal(scrub_group_state(g), TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED);
+    assert_true(g->archive->written_bytes > 0);
+    tercet__pb__scrub_group__free_unpacked(g, NULL);
+    cluster_deinit(&r.c);
+}
+
 int trim_tests(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_missing_stream_record_is_reported_and_stops_no_snapshot),
         cmocka_unit_test(a_stream_retains_the_log_from_its_millisecond),
         cmocka_unit_test(unneeded_log_is_deleted),
         cmocka_unit_test(the_backlog_predicts_what_a_run_changes),
