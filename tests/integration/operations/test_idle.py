@@ -31,3 +31,14 @@ def test_restore_recognizes_an_idle_cluster_without_its_scrubber(cluster, tmp_pa
     cluster.kill("scrubber-a")
     for _ in range(4):  # the first attempts may still see the writes of the cluster's start
         wait_for("the restore to detect the running cluster", 60, is_recognized)
+
+
+def test_restore_recognizes_a_cluster_whose_system_group_is_silent(cluster, tmp_path):
+    """Only the bundles with the canaries' writes then show that the cluster is running."""
+    cluster.settle()
+    cluster.kill("scrubber-a", "autoadmin-a", "backup-a")
+    cluster.wait_until_archived()
+    cluster.metrics("canary-a")  # a watched canary writes at its full rate
+    tried = cluster.tercet("restore", "--data", tmp_path / "beside", "--archive", f"dir:{cluster.data}/archive",
+                           "--port", str(cluster.port + 400), check=False)
+    assert "a running cluster is writing to" in tried.stderr
