@@ -1,6 +1,6 @@
 """Every daemon of a three-zone cluster as a process, each storage node and router on a host of its own.
 
-  hub          memds a b, gac a b, archiver, scrubber, autoadmin, a canary, backup a b, and the clients
+  hub          memds a b, gac a b, archiver, scrubber, autoadmin, a canary, backup a b, streams, and the clients
   storage-*    a host, a disk and a shim each;  router-a, router-b: a host each
 """
 import json
@@ -25,7 +25,7 @@ OPTIONS = {
     "scrubber": ["--quick-interval-ms", "1h", "--deep-interval-ms", "10h"],
 }
 GROWN_WITH = {"storage": ("memds", "archiver"), "router": ("memds", "gac"), "scrubber": ("storage",), "autoadmin": ("storage",),
-              "backup": ("storage",), "memds": ("memds",), "canary": ("router",)}
+              "backup": ("storage",), "streams": ("storage",), "memds": ("memds",), "canary": ("router",)}
 FLAG = {("memds", "memds"): "--peers", ("canary", "router"): "--routers"}
 
 
@@ -65,7 +65,7 @@ class Cluster:
             for i in range(nodes_per_zone):
                 self.add_storage(zone, f"storage-{zone}{i + 1 if nodes_per_zone > 1 else ''}")
         for kind, zones in (("memds", "ab"), ("gac", "ab"), ("router", "ab"), ("archiver", "a"), ("scrubber", "a"), ("autoadmin", "a"), ("canary", "a"),
-                            ("backup", "ab")):
+                            ("backup", "ab"), ("streams", "a")):
             for zone in zones:
                 node = f"{kind}-{zone}"
                 self.add(kind, zone, node, Host(node, 10 + len(self.daemons)) if kind == "router" else None)
@@ -99,7 +99,9 @@ class Cluster:
             args += ["--runs-from-bytes", "64K"]
         if d.kind == "router":
             args += ["--http-listen", f"{d.ip}:{d.http}"]
-        if d.kind in ("archiver", "scrubber", "backup"):
+        if d.kind == "router" and self.of("streams") and (self.builds.get(d.node, self.build) / "bin/tercet-streams").exists():
+            args += ["--streams", ",".join(o.address("streams") for o in self.of("streams"))]
+        if d.kind in ("archiver", "scrubber", "backup", "streams"):
             args += ["--archive", f"dir:{self.work}/data/archive/store"]
         if d.kind == "backup":
             args += ["--buckets", f"dir:{self.work}/data/buckets"]
@@ -159,7 +161,7 @@ class Cluster:
         self.start(*self.daemons)
 
     def down(self):
-        for kinds in (("canary", "autoadmin", "scrubber", "backup"), ("router",), ("storage", "memds", "gac", "archiver")):
+        for kinds in (("canary", "autoadmin", "scrubber", "backup", "streams"), ("router",), ("storage", "memds", "gac", "archiver")):
             some = [d for d in self.daemons if d.kind in kinds]
             for d in some:
                 d.wanted = False

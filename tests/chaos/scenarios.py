@@ -11,6 +11,7 @@ from load.restores import Restores
 from reshape import Reshape
 from scenario import Scenario
 from starved import Starved
+from streams import Streams
 from upgrade import Upgrade
 from wrong_clock import WrongClock
 
@@ -191,4 +192,5 @@ class LyingDisks(Random):
 
 
 ALL = {"random": Random, "leader-kill": LeaderKill, "drain": Drain, "power": Power, "one-way": OneWay, "node-lost": NodeLost, "smoke": Smoke,
-       "lying-disks": LyingDisks, "reshape": Reshape, "growth": Growth, "clock": WrongClock, "upgrade": Upgrade, "starved": Starved}
+       "lying-disks": LyingDisks, "reshape": Reshape, "growth": Growth, "clock": WrongClock, "upgrade": Upgrade, "starved": Starved,
+       "streams": Streams}

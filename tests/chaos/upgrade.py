@@ -9,7 +9,8 @@ import schedule
 from clients import make_table
 from scenario import Scenario
 
-ORDER = ("memds", "gac", "storage", "archiver", "scrubber", "backup", "autoadmin", "router", "canary")  # the order that `tercet upgrade run` uses
+ORDER = ("memds", "gac", "storage", "archiver", "scrubber", "backup", "streams", "autoadmin", "router", "canary")  # as in `tercet upgrade run`
+STREAMS_LEVEL, STREAM_TABLE = 3, "register-0"
 
 
 class Upgrade(Scenario):
@@ -84,6 +85,8 @@ class Upgrade(Scenario):
     def finalize(self, runner):
         """Only `tercet upgrade finalize` raises the format level. The clients keep running while the new formats come into use."""
         before, readable = self.levels(runner.cluster)
+        if before < STREAMS_LEVEL and "finalize" not in str(answer := self.enable_stream(runner)):
+            runner.problems.append(f"enabling a stream at format level {before} did not ask for `tercet upgrade finalize`: {answer}")
         done = runner.cluster.tercet("upgrade", "finalize")
         after, _ = self.levels(runner.cluster)
         if done.returncode != 0 or after != readable:
@@ -91,6 +94,27 @@ class Upgrade(Scenario):
         runner.say(f"{runner.load.seconds():7.1f} s  format level {before} finalized to {after}")
         runner.pause(2.0)
         self.use_new_table(runner, "finalized")
+        self.use_stream(runner)
+
+    @staticmethod
+    def enable_stream(runner):
+        """The released version created this table, and the clients are writing to it."""
+        with contextlib.closing(runner.load.client(0)) as client:
+            wanted = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
+            return client.call("UpdateTable", {"TableName": STREAM_TABLE, "StreamSpecification": wanted})[1]
+
+    def use_stream(self, runner):
+        answer, until = self.enable_stream(runner), time.monotonic() + 90
+        stream = {"StreamArn": answer.get("TableDescription", {}).get("LatestStreamArn")}
+        with contextlib.closing(runner.load.client(0)) as client:
+            while stream["StreamArn"] and time.monotonic() < until:
+                _, answer = client.call("DescribeStream", stream)
+                for shard in answer.get("StreamDescription", {}).get("Shards", []):
+                    _, iterator = client.call("GetShardIterator", {**stream, "ShardId": shard["ShardId"], "ShardIteratorType": "TRIM_HORIZON"})
+                    if client.call("GetRecords", iterator)[1].get("Records"):
+                        return
+                time.sleep(0.1)
+        runner.problems.append(f"a stream that was enabled after the upgrade has no records: {answer}")
 
     @staticmethod
     def use_new_table(runner, name):

@@ -6,7 +6,7 @@ import sys
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from check import append, bank, history, ledger, register  # noqa: E402
+from check import append, bank, changes, history, ledger, register  # noqa: E402
 from load import wide  # noqa: E402
 
 
@@ -323,6 +323,30 @@ class Ledgers(unittest.TestCase):
     def test_a_partial_or_changed_copy_is_wrong(self):
         for copy in ({"a": "1", "b": "2"}, {"a": "0"}, {"a": "1", "b": "2", "c": "3", "d": "4"}):
             self.assertIn("no state of the ledger", ledger.check(self.STEPS, copy, 0, 9))
+
+
+class StreamRecords(unittest.TestCase):
+    @staticmethod
+    def problems(*steps, key="k", acknowledged="", rejected=""):
+        """Each step is (sequence number, old write, new write)."""
+        checker = changes.Changes()
+        for sequence, old, new in steps:
+            images = {name: {"write": {"S": write}} for name, write in (("OldImage", old), ("NewImage", new)) if write}
+            checker.add({"eventName": changes.EVENTS[bool(old), bool(new)],
+                         "dynamodb": {"Keys": {"pk": {"S": key}}, "SequenceNumber": str(sequence), **images}})
+        checker.compare({(key, w) for w in acknowledged}, {(key, w) for w in rejected})
+        return " ".join(checker.problems)
+
+    def test_a_chain_of_images_is_valid(self):
+        self.assertEqual(self.problems((1, "", "a"), (2, "a", "b"), (3, "b", ""), acknowledged="a", rejected="c"), "")
+
+    def test_each_anomaly_is_found(self):
+        self.assertIn("old image", self.problems((1, "", "a"), (3, "b", "c")))
+        self.assertIn("follows", self.problems((2, "", "a"), (1, "a", "b")))
+        self.assertIn("repeats", self.problems((1, "", "a"), (2, "a", ""), (3, "", "a")))
+        self.assertIn("identity", self.problems((1, "", "a"), (2, "a", ""), key=changes.EXPIRING))
+        self.assertIn("no record", self.problems(acknowledged="a"))
+        self.assertIn("rejected", self.problems((1, "", "a"), rejected="a"))
 
 
 if __name__ == "__main__":

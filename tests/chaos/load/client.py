@@ -7,6 +7,7 @@ import socket
 
 OK, CONDITION, FAILED, UNKNOWN = "ok", "cond", "fail", "unknown"
 KEY, SECRET, REGION = "tercet", "tercet-local-secret", "us-east-1"
+STREAM_OPERATIONS = ("ListStreams", "DescribeStream", "GetShardIterator", "GetRecords")
 SIGNED = "content-type;host;x-amz-date;x-amz-target"
 
 
@@ -57,7 +58,8 @@ class Client:
 
     def head(self, operation, payload):
         now = datetime.datetime.utcnow().strftime("%Y%m%dT%H%M%SZ")
-        target, host, kind = f"DynamoDB_20120810.{operation}", f"{self.host}:{self.port}", "application/x-amz-json-1.0"
+        service = "DynamoDBStreams" if operation in STREAM_OPERATIONS else "DynamoDB"
+        target, host, kind = f"{service}_20120810.{operation}", f"{self.host}:{self.port}", "application/x-amz-json-1.0"
         canonical = (f"POST\n/\n\ncontent-type:{kind}\nhost:{host}\nx-amz-date:{now}\nx-amz-target:{target}\n\n{SIGNED}\n"
                      + hashlib.sha256(payload).hexdigest())
         scope = f"{now[:8]}/{REGION}/dynamodb/aws4_request"
@@ -98,12 +100,12 @@ class Client:
         return part
 
 
-def make_table(client, name, partitions=1):
+def make_table(client, name, partitions=1, **settings):
     """One partition by default, so that one table is one replication group. Waits until it is ACTIVE."""
     import time
     body = {"TableName": name, "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
             "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}], "BillingMode": "PROVISIONED",
-            "ProvisionedThroughput": {"ReadCapacityUnits": 3000 * partitions, "WriteCapacityUnits": 1000 * partitions}}
+            "ProvisionedThroughput": {"ReadCapacityUnits": 3000 * partitions, "WriteCapacityUnits": 1000 * partitions}, **settings}
     until, created = time.monotonic() + 60, False
     while time.monotonic() < until:
         if not created:
