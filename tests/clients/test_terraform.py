@@ -58,11 +58,13 @@ def test_made_changed_imported_destroyed(cluster, terraform):
     assert [i["IndexName"] for i in orders["LocalSecondaryIndexes"] + orders["GlobalSecondaryIndexes"]] == ["by-total", "by-state"]
     assert db.describe_time_to_live(TableName="tf-orders")["TimeToLiveDescription"]["AttributeName"] == "until"
     assert tags(db, orders) == {"team": "sales", "stage": "test"}
+    assert orders["StreamSpecification"] == {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
     terraform.apply(2)
     changed = db.describe_table(TableName="tf-orders")["Table"]
     assert changed["TableId"] == orders["TableId"], "the table was made anew"
     assert {i["IndexName"] for i in changed["GlobalSecondaryIndexes"]} == {"by-state", "by-total-of-all"} and changed["DeletionProtectionEnabled"]
     assert tags(db, orders) == {"team": "billing", "owner": "ann"}
+    assert changed["StreamSpecification"]["StreamViewType"] == "KEYS_ONLY" and changed["LatestStreamArn"] != orders["LatestStreamArn"]
     recovery = db.describe_continuous_backups(TableName="tf-orders")["ContinuousBackupsDescription"]["PointInTimeRecoveryDescription"]
     assert recovery["PointInTimeRecoveryStatus"] == "ENABLED"
     assert db.describe_table(TableName="tf-meters")["Table"]["BillingModeSummary"]["BillingMode"] == "PAY_PER_REQUEST"

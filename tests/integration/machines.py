@@ -248,6 +248,7 @@ def roles():
     for forbidden in (lambda: canary.get_item(TableName="things", Key=key), lambda: canary.put_item(TableName="things", Item=key),
                       lambda: canary.get_item(TableName="arn:aws:dynamodb:us-east-1:000000000000:table/things", Key=key),
                       lambda: canary.put_item(TableName="tercet-canary-txn.tokens", Item=key),
+                      lambda: canary.put_item(TableName="tercet-canary-trigger.checkpoints", Item=key),
                       lambda: canary.batch_get_item(RequestItems={"things": {"Keys": [key]}}),
                       lambda: canary.delete_table(TableName="tercet-canary-a"), canary.list_tables):
         with pytest.raises(ClientError, match="AccessDeniedException.*tercet-canary is not authorized"):

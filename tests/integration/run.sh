@@ -14,7 +14,7 @@ export TERCET_SEGMENT_AGE_MS=3000 TERCET_BUNDLE_WAIT_MS=100 TERCET_COUNT_INTERVA
 ./venv.sh "$build/venv" requirements.txt
 
 # The slowest files come first in both lists, so that none of them is left running alone at the end.
-api=(test_{indexes,released,restore,tables,transact,bad_input,items,batch,reads,limits,legacy,recorded,model,http,collections,units}.py)
+api=(test_{indexes,released,restore,streams,tables,transact,bad_input,items,batch,reads,limits,legacy,recorded,model,http,collections,units}.py)
 slow=(test_{disaster,deploy,backup_retention,status_faults,rollback,survival,archive_size,heal,recover,split,archive_owner}.py
   test_{recover_unfinished,upgrade,backup_api,archivers,hot,scrub,archive,memds,status,operator}.py)
 mapfile -t others < <(basename -a -- */test_*.py | grep -vxF "$(printf '%s\n' "${api[@]}" "${slow[@]}")")

@@ -4,7 +4,7 @@
 Usage: conformance.py nubo --source URL-or-folder-of-its-git-repository [--endpoint URL] [--keep]
        conformance.py electrodb|moto --source ...
 
-  nubo        nubo-db/dynamodb-conformance without its areas partiql and streams
+  nubo        nubo-db/dynamodb-conformance without its area partiql
   electrodb   the live tests of ElectroDB
   moto        of moto's tests those that its authors ran on the service itself (moto_suite.py)
   --source    whatever `git clone` takes; the clone lies in build/suites/SUITE and is never committed
@@ -33,7 +33,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 SUITES = ROOT / "build" / "suites"
 TERCET = pathlib.Path(os.environ.get("TERCET_BIN", ROOT / "build" / "release" / "bin")) / "tercet"
 PORT = 14000
-WITHOUT = ("partiql", "streams")
+WITHOUT = ("partiql",)
 
 UNORDERED = "expects the attributes of an item in the order of another implementation's hash table; members of a JSON object have none"
 OTHER_TEXT = "expects another implementation's text for Limit 0; the nubo suite has the service's, which is given"

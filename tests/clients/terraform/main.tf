@@ -24,13 +24,15 @@ provider "aws" {
   }
 }
 
-# An on-demand table with both kinds of index, TTL and tags, and without point-in-time recovery.
+# An on-demand table with both kinds of index, a stream, TTL and tags, and without point-in-time recovery.
 resource "aws_dynamodb_table" "orders" {
   name                        = "tf-orders"
   billing_mode                = "PAY_PER_REQUEST"
   hash_key                    = "customer"
   range_key                   = "placed"
   deletion_protection_enabled = var.step == 2
+  stream_enabled              = true
+  stream_view_type            = var.step == 1 ? "NEW_AND_OLD_IMAGES" : "KEYS_ONLY"
 
   attribute {
     name = "customer"

@@ -41,14 +41,10 @@ static void on_record_stored(struct route_call *c, tc_err err, const ProtobufCMe
     TC_ASSERT(err == TC_OK);
 }
 
-/* d is freed, because the stored record replaces it. */
-static void store_record(const Tercet__Pb__TableDescriptor *d) {
-    struct tc_buf data = {0}, key = {0}, item = {0};
-    proto_append(&data, &d->base);
-    struct system_record r = {tc_slice_str(SYSTEM_KIND_TABLE), tc_slice_str(d->name), d->version,
-                              tc_buf_slice(&data)};
-    system_key(&key, SYSTEM_KIND_TABLE, r.name);
-    system_item(&item, &r);
+static void store_system_record(const struct system_record *r) {
+    struct tc_buf key = {0}, item = {0};
+    system_key(&key, (const char *)r->kind.data, r->name);
+    system_item(&item, r);
     struct route_call c = {
         .kind = ROUTE_ITEM, .table_id = SYSTEM_TABLE_ID, .done = on_record_stored};
     tercet__pb__item_request__init(&c.request.item);
@@ -57,9 +53,25 @@ static void store_record(const Tercet__Pb__TableDescriptor *d) {
     c.request.item.item = proto_bytes(tc_buf_slice(&item));
     node_call(&c, 0);
     node_run();
-    tc_buf_deinit(&data);
     tc_buf_deinit(&key);
     tc_buf_deinit(&item);
+}
+
+/* d is freed, because the stored record replaces it. */
+static void store_record(const Tercet__Pb__TableDescriptor *d) {
+    struct tc_buf data = {0};
+    proto_append(&data, &d->base);
+    store_system_record(&(struct system_record){
+        tc_slice_str(SYSTEM_KIND_TABLE), tc_slice_str(d->name), d->version, tc_buf_slice(&data)});
+    tc_buf_deinit(&data);
+}
+
+void catalog_allow_captures(const char *kinesis_arn) {
+    store_system_record(&(struct system_record){tc_slice_str(SYSTEM_KIND_LEVEL),
+                                                TC_SLICE_LIT("formats"), SYSTEM_FORMAT_LEVEL,
+                                                TC_SLICE_EMPTY});
+    store_system_record(&(struct system_record){tc_slice_str(SYSTEM_KIND_TRIGGER),
+                                                tc_slice_str(kinesis_arn), 1, TC_SLICE_EMPTY});
 }
 
 /* Every table that the router has accepted must have a schema that storage accepts. */
@@ -74,6 +86,8 @@ static uint64_t create_group(const Tercet__Pb__TableDescriptor *d, bool index) {
 }
 
 static void activate_table(Tercet__Pb__TableDescriptor *d) {
+    for (size_t i = 0; i < d->n_captures; i++)
+        d->captures[i]->state = TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLED;
     for (size_t i = 0; i < d->n_indexes; i++) {
         d->indexes[i]->status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
         if (d->indexes[i]->global)

@@ -37,6 +37,7 @@ enum {
 static const char *const setup[][2] = {
     {"CreateTable", TABLE("plain", "", "")},
     {"CreateTable", TABLE("indexed", "," ATTRIBUTE("g", "S") "," ATTRIBUTE("n", "N"),
+        ",\"StreamSpecification\":{\"StreamEnabled\":true,\"StreamViewType\":\"OLD_IMAGE\"}"
         ",\"LocalSecondaryIndexes\":[" INDEX("local", KEY("pk", "HASH") "," KEY("g", "RANGE")) "]"
         ",\"GlobalSecondaryIndexes\":[" INDEX("global", KEY("g", "HASH")) ","
         INDEX("composite", KEY("g", "HASH") "," KEY("sk", "RANGE") "," KEY("n", "RANGE")) "]")},
@@ -176,11 +177,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     struct daemon_metrics *registry = daemon_metrics_new();
     daemon_metrics_add(registry, router_metrics_table(), &metrics);
     struct exec exec = {.metrics = &metrics, .endpoint = "a", .limits = {40000, 80000, 2500, 1000}};
+    exec.streams = (struct streams_client *)&exec; /* streams.c only needs it to be set */
     struct api_config config = {.region = "us-east-1",
                                 .loop_count = 1,
                                 .executor = {.execute = exec_execute, .user = &exec}};
     struct api *api = api_new(&config);
     node_open();
+    catalog_allow_captures(GEN_KINESIS_ARN);
     serve_all(api, tc_slice(data, len));
     catalog_clear();
     node_close();

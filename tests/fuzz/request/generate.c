@@ -6,6 +6,8 @@
 
 #include <stdio.h>
 
+#define STREAM_ARN                                                                                 \
+    "arn:aws:dynamodb:us-east-1:000000000000:table/indexed/stream/2024-11-18T14:36:44.149"
 #define COUNT_OF(array) (sizeof(array) / sizeof *(array))
 
 static void write_structure(struct generator *g, const void *shape);
@@ -54,6 +56,12 @@ static void write_string(struct generator *g, const struct api_field *f) {
     static const char *const keys[] = {"pk", "sk"};
     if (strstr(f->name, "Expression"))
         gen_expression(g, f->name);
+    else if (strstr(f->name, "StreamArn"))
+        gen_string(g, strstr(g->op, "Kinesis") ? GEN_KINESIS_ARN : STREAM_ARN, /* unique= */ false);
+    else if (is_named(f, "ShardIterator"))
+        gen_string(g, STREAM_ARN "|1|00ff", /* unique= */ false);
+    else if (strstr(f->name, "ShardId") || is_named(f, "SequenceNumber"))
+        gen_string(g, "100000000010000000000000000000", /* unique= */ false);
     else if (strstr(f->name, "Arn"))
         write_arn(g, f->name);
     else if (is_named(f, "TargetTableName"))

@@ -10,6 +10,8 @@
 #include "base/buf.h"
 #include "router/api/api_op.h"
 
+#define GEN_KINESIS_ARN "arn:aws:kinesis:us-east-1:000000000000:stream/changes"
+
 struct generator {
     struct tc_slice input;
     size_t at;             /* in input */

@@ -15,6 +15,8 @@ void node_run(void);
 void node_create_group(uint64_t table_id, struct tc_slice schema);
 void node_call(struct route_call *c, uint64_t delay_ns);
 
+/* Store the records that streams and this Kinesis destination require. */
+void catalog_allow_captures(const char *kinesis_arn);
 /* An item was stored in the system table. */
 void catalog_observe(struct tc_slice item);
 /* Create the groups of new tables and make them ACTIVE. Not from a callback. */

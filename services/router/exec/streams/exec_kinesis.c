@@ -26,8 +26,8 @@ static enum api_error apply_change(struct exec_op *op, Tercet__Pb__TableDescript
 static void fail_unmapped(struct exec_op *op) {
     const struct api_kinesis *in = op->req->input;
     exec__fail(op, API_VALIDATION,
-               "No endpoint is configured for the Kinesis data stream %.*s; an operator must add "
-               "one with `tercet trigger create ARN --kinesis URL --credentials-file FILE`",
+               "The Kinesis data stream has no endpoint; an operator must add one with `tercet "
+               "trigger create %.*s --kinesis URL --credentials-file FILE`",
                TC_SLICE_ARGS(in->arn));
 }
 

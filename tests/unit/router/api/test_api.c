@@ -68,8 +68,6 @@ static void operations_are_known_unbuilt_or_unknown(void **state) {
         f, 400,
         "com.amazonaws.dynamodb.v20120810#GlobalTableNotFoundException\",\"message\":\"Global "
         "table not found: Global table with name: 'tab' does not exist.\"");
-    call_api(f, (struct call){"DynamoDBStreams_20120810.ListStreams", "{}", .key_id = NULL});
-    expect_response(f, 200, "{\"Streams\":[]}");
     call_api(f, (struct call){T "MakeCoffee", "{}", .key_id = NULL});
     expect_response(f, 400, "com.amazon.coral.service#UnknownOperationException");
 }

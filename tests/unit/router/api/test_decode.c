@@ -345,10 +345,9 @@ static const struct refusal refusals[] = {
     {"CreateTable",
      "{\"TableName\":\"tab\",\"BillingMode\":\"PAY_PER_REQUEST\",\"AttributeDefinitions\":[{"
      "\"AttributeName\":\"h\",\"AttributeType\":\"S\"}],\"KeySchema\":[{\"AttributeName\":\"h\","
-     "\"KeyType\":\"HASH\"}],\"StreamSpecification\":{\"StreamEnabled\":true,"
-     "\"StreamViewType\":\"KEYS_ONLY\"}}",
+     "\"KeyType\":\"HASH\"}],\"StreamSpecification\":{\"StreamEnabled\":true}}",
      API_VALIDATION,
-     "One or more parameter values were invalid: StreamSpecification is not supported"},
+     "One or more parameter values were invalid: Table is being created with a stream enabled"},
     {"UpdateTable", "{\"TableName\":\"tab\"}", API_VALIDATION, "At least one of"},
 };
 

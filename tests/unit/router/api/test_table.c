@@ -130,8 +130,11 @@ static const struct expected update[] = {
      INVALID "Table is already encrypted by default"},
     {"UpdateTable", UPDATE "\"SSESpecification\":{\"SSEType\":\"KMS\"}}",
      INVALID "SSESpecification is not supported by this version of Tercet"},
-    {"UpdateTable", UPDATE "\"StreamSpecification\":{\"StreamEnabled\":false}}",
-     "Table has no stream to disable: TableName: tab"},
+    {"UpdateTable", UPDATE "\"StreamSpecification\":{\"StreamEnabled\":false}}", NULL},
+    {"UpdateTable",
+     UPDATE "\"StreamSpecification\":{\"StreamEnabled\":false},"
+            "\"GlobalSecondaryIndexUpdates\":[{\"Delete\":{\"IndexName\":\"old\"}}]}",
+     INVALID "You cannot create or delete index while changing stream status"},
     {"UpdateTable", UPDATE "\"StreamSpecification\":{\"StreamEnabled\":false}," UNITS "}",
      INVALID "You cannot modify stream status while updating table IOPS"},
 };

@@ -1,0 +1,1 @@
+tc_test(router_streams LINK router_exec)
