@@ -76,6 +76,9 @@ def test_released_data_opens_intact(commit, tmp_path):
             for name, expected in tables.items():
                 wait_for(f"{name} has the expected content", 20, lambda d=db, n=name, e=expected: content(d, n) == e)
             check_backups(db, backups, phase)
+            if phase == "opened":
+                with pytest.raises(db.exceptions.ClientError, match=r"ValidationException.*tercet upgrade finalize"):
+                    db.update_table(TableName="orders", StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
             db.put_item(TableName="orders", Item={**key, "state": {"S": "new"}, "day": {"S": "2027-01-01"}})
             db.delete_item(TableName="orders", Key=key)
             cluster.tercet("upgrade", "finalize", "--data", tmp_path)
