@@ -12,7 +12,7 @@
 /* Ordered from the most rights to the fewest. */
 enum rpc_role {
     RPC_ROLE_UNRESTRICTED,
-    RPC_ROLE_ROUTER,  /* "router": a monitor's rights, plus items, route lookups and capacity */
+    RPC_ROLE_ROUTER,  /* "router": a monitor's rights, plus items, streams, routes and capacity */
     RPC_ROLE_MONITOR, /* "monitor", or an unknown name: read health, report availability */
 };
 

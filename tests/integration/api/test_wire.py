@@ -155,11 +155,11 @@ LATER_ON = {
     "global tables": ["GlobalTableAlreadyExistsException", "IndexNotFoundException", "ReplicaAlreadyExistsException",
                       "ReplicaNotFoundException", "ReplicatedWriteConflictException"],
     "PartiQL": ["DuplicateItemException"],
-    "streams": ["ExpiredIteratorException", "TrimmedDataAccessException"],
 }
 ELSEWHERE = {"TransactionConflictException",  # test_transact.py: it takes a router that dies
              "TransactionInProgressException",  # tests/sim/suite/client/call.c: it takes a leader that changes meanwhile
              "RequestLimitExceeded",  # test_capacity.py: it takes an option
+             "ExpiredIteratorException", "TrimmedDataAccessException",  # tests/unit/router/streams
              "BackupInUseException", "InvalidRestoreTimeException", "TableAlreadyExistsException", "TableInUseException",  # test_backup_api.py
              "ExportConflictException", "ImportConflictException", "InvalidExportTimeException"}
 

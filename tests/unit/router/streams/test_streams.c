@@ -1,4 +1,4 @@
-/* The pure parts of the router's streams: ARNs, captures in a table record, and responses. */
+/* The router's streams without a network: ARNs, captures in a table record, and responses. */
 #include "core/entry/change.h"
 #include "router/api/decode/api_decode.h"
 #include "router/exec/streams/exec_capture.h"
@@ -171,13 +171,73 @@ static void records_are_written_and_checked(void **state) {
     tc_arena_deinit(&arena);
 }
 
+/* ---- GetRecords, with the daemon, the clock and the HTTP response replaced by the linker */
+
+static tc_err daemon_err;
+static Tercet__Pb__StreamFault daemon_fault;
+static enum api_error client_error;
+
+void __wrap_streams_client_call(struct streams_client *client, const struct streams_call *call) {
+    Tercet__Pb__GetRecordsReply reply = TERCET__PB__GET_RECORDS_REPLY__INIT;
+    struct tc_buf bytes = {0};
+    (void)client;
+    reply.fault = daemon_fault;
+    reply.issued_ms = NOW_MS - 3600000;
+    proto_append(&bytes, &reply.base);
+    call->done(call->user, daemon_err, tc_buf_slice(&bytes));
+    tc_buf_deinit(&bytes);
+}
+
+uint64_t __wrap_route_wall_ms(struct route *r) {
+    (void)r;
+    return NOW_MS;
+}
+
+void __wrap_api_fail(struct api_request *req, enum api_error error, const char *fmt, ...) {
+    va_list args;
+    (void)req;
+    assert_string_equal(fmt, "%s");
+    client_error = error;
+    tc_buf_clear(&text);
+    va_start(args, fmt);
+    tc_buf_append_str(&text, va_arg(args, const char *));
+    va_end(args);
+}
+
+static enum api_error error_after(tc_err err, Tercet__Pb__StreamFault fault) {
+    static struct exec exec = {.streams = (struct streams_client *)&exec};
+    struct tc_arena arena = {0};
+    const struct api_get_records in = {.iterator = TC_SLICE_LIT(ARN "|1|00ff")};
+    struct api_request req = {.input = &in, .arena = &arena};
+    daemon_err = err;
+    daemon_fault = fault;
+    client_error = API_OK;
+    exec__get_records(exec__op_new(&exec, &req));
+    tc_arena_deinit(&arena);
+    return client_error;
+}
+
+#define FAULT(name) TERCET__PB__STREAM_FAULT__FAULT_##name
+
+static void only_known_faults_are_client_errors(void **state) {
+    (void)state;
+    assert_int_equal(error_after(TC_OK, FAULT(ITERATOR_EXPIRED)), API_EXPIRED_ITERATOR);
+    expect_text("Iterator expired. The iterator was created at time Mon Nov 18 13:36:44 UTC 2024 "
+                "while right now it is Mon Nov 18 14:36:44 UTC 2024 which is further in the "
+                "future than the tolerated delay of 900000 milliseconds.");
+    assert_int_equal(error_after(TC_OK, FAULT(TRIMMED)), API_TRIMMED_DATA_ACCESS);
+    assert_int_equal(error_after(TC_OK, FAULT(NO_SHARD)), API_RESOURCE_NOT_FOUND);
+    assert_int_equal(error_after(TC_ENOTFOUND, FAULT(NO_SHARD)), API_INTERNAL_SERVER_ERROR);
+    assert_int_equal(error_after(TC_OK, (Tercet__Pb__StreamFault)99), API_INTERNAL_SERVER_ERROR);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, new_table, free_table)
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(arns_and_iterators_are_parsed),      TEST(stream_is_enabled_and_disabled),
         TEST(rewound_stream_is_ignored_and_kept), TEST(old_destinations_are_pruned),
-        TEST(records_are_written_and_checked),
+        TEST(records_are_written_and_checked),    TEST(only_known_faults_are_client_errors),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
