@@ -32,7 +32,7 @@ bool api_check_get_iterator(struct api_decoder *d, const void *input) {
     if ((in->type == API_ITERATOR_AT_TIMESTAMP) != (in->timestamp.data != NULL))
         return api_invalid(d, "A Timestamp must be specified with AT_TIMESTAMP, and with no other "
                               "ShardIteratorType");
-    if (!is_within(in->sequence, '0', '9'))
+    if (in->sequence.data && !is_within(in->sequence, '0', '9'))
         return api_invalid(d, "Invalid SequenceNumber: it must be a decimal number");
     return check_shard_id(d, in->shard_id);
 }
