@@ -20,9 +20,10 @@ static tc_err fetch_from_any(struct stream_task *t, struct stream_fetch *f) {
     tc_err err = stream__fetch_from_archive(t, f);
     if (err == TC_ENOTFOUND)
         return TC_ECORRUPT; /* every shard starts at an archived position */
-    if (err == TC_OK && f->first != 0 && f->page.entries.len == 0)
-        return replica_err == TC_ESTALE || f->head.doubtful ? TC_ECORRUPT : TC_EUNAVAILABLE;
-    return err;
+    if (err != TC_OK || f->first == 0 || f->page.entries.len > 0)
+        return err;
+    const bool was_archived = replica_err == TC_ESTALE || f->shard->closed_by != 0;
+    return was_archived || f->head.doubtful ? TC_ECORRUPT : TC_EUNAVAILABLE;
 }
 
 static tc_err fetch(struct stream_task *t, struct stream_fetch *f, enum stream_head_source source) {

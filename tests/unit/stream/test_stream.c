@@ -173,6 +173,19 @@ static void a_missing_segment_is_never_skipped(void **state) {
     assert_int_equal(consumer.records, world.version_count);
 }
 
+static void a_closed_shard_beyond_the_archive_is_damage(void **state) {
+    (void)state;
+    const uint64_t start = group->last;
+    write_and_trim(3);
+    group_rotate(group);
+    world_catch_up();
+    assert_int_equal(daemon_check(first), TC_OK);
+    group->archived = start;
+    group->deleted = true;
+    daemon_restart(first);
+    assert_int_equal(consumer_read(&consumer, root, first, 1).err, TC_ECORRUPT);
+}
+
 static void a_damaged_stream_can_be_disabled(void **state) {
     (void)state;
     table_update(STATE(DISABLING), /* rewound= */ false);
@@ -265,6 +278,7 @@ int main(void) {
         cmocka_unit_test(every_mutant_is_caught),
         DIRECTED(a_shard_expires_a_day_after_its_end),
         DIRECTED(a_missing_segment_is_never_skipped),
+        DIRECTED(a_closed_shard_beyond_the_archive_is_damage),
         DIRECTED(a_damaged_stream_can_be_disabled),
         DIRECTED(an_outage_is_not_the_end_of_a_shard),
         DIRECTED(a_rewound_stream_ends_at_the_new_generation),
