@@ -82,19 +82,25 @@ static const Tercet__Pb__Partition *routing_hint_of(const ProtobufCMessage *repl
 
 /* ---- choosing the next node */
 
-/* Remember the members. Return true after switching to a leader other than the current node. */
+/* Remember the members. Return true if the hint names a leader to try next: another node, or the
+ * current one with another epoch. Moving on from that leader could lead to an obsolete replica,
+ * which would send the request back with the old epoch for ever. */
 static bool follow_hint(struct catalog *s, const Tercet__Pb__Partition *moved) {
     const size_t asked = s->leader_index;
+    const bool new_epoch = moved->epoch != s->epoch;
+    bool found = false;
     s->epoch = moved->epoch;
     s->member_count = 0;
     for (size_t i = 0; i < moved->n_members; i++) {
         const size_t index = catalog__index_of(s, moved->members[i]->addr);
         if (index < s->addr_count && s->member_count < CATALOG_MEMBERS_MAX)
             s->members[s->member_count++] = index;
-        if (index < s->addr_count && moved->members[i]->replica_id == moved->leader_replica_id)
+        if (index < s->addr_count && moved->members[i]->replica_id == moved->leader_replica_id) {
             s->leader_index = index;
+            found = index != asked || new_epoch;
+        }
     }
-    return s->leader_index != asked;
+    return found;
 }
 
 /* Ask the nodes from `first` on whether they have a replica of group 1, and switch to the first

@@ -25,6 +25,7 @@ static char names[CLUSTER_STORES_MAX][16];
 static struct {
     size_t members[REPLICAS]; /* the first one leads */
     size_t down;
+    uint64_t leader_epoch; /* the other members have epoch 0 */
     size_t open_count, request_count;
 } world;
 
@@ -55,6 +56,7 @@ tc_err rpc_peer_request_message(struct rpc_peer *peer, uint32_t kind,
     Tercet__Pb__Member members[REPLICAS], *list[REPLICAS];
     struct tc_buf packed = {0};
     tc_err err = TC_EMOVED;
+    moved.epoch = peer->node == world.members[0] ? world.leader_epoch : 0;
     const bool epoch_matches = ((const Tercet__Pb__RangeRequest *)message)->epoch == moved.epoch;
     (void)kind, (void)deadline_ms;
     world.request_count++;
@@ -154,11 +156,29 @@ static void new_catalogs_search_from_different_stores(void **state) {
     assert_true(fewest <= last / 2);
 }
 
+/* The node after the leader is isolated, and has not heard of the change of membership. */
+static void the_leader_is_asked_again_with_its_new_epoch(void **state) {
+    const char *addrs[REPLICAS];
+    struct catalog c;
+    (void)state;
+    for (size_t i = 0; i < REPLICAS; i++) {
+        snprintf(names[i], sizeof names[i], "n:%zu", i);
+        addrs[i] = names[i];
+    }
+    world.down = SIZE_MAX;
+    world.leader_epoch = 2;
+    assert_int_equal(catalog_init(&c, NULL, addrs, REPLICAS), TC_OK);
+    assert_int_equal(read_from(&c, 0, 1, 2), 2);
+    world.leader_epoch = 0;
+    catalog_deinit(&c);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_leader_is_found_among_all_stores),
         cmocka_unit_test(a_search_that_meets_the_leader_first_learns_the_members),
         cmocka_unit_test(new_catalogs_search_from_different_stores),
+        cmocka_unit_test(the_leader_is_asked_again_with_its_new_epoch),
     };
     return cmocka_run_group_tests_name("catalog leader", tests, NULL, NULL);
 }
