@@ -97,6 +97,8 @@ static const char *pending_items(const struct flow_stream *w) {
 }
 
 static const char *pending_listing(const struct flow_stream *w) {
+    if (w->feed->shard_count == 0) /* the table was deleted while this stream was ENABLING */
+        return NULL;
     bool listed =
         suite_contains(call_and_wait("ListStreams", w->table->name, ""), w->feed->stream.arn);
     return listed ? NULL : "ListStreams to show the stream";
