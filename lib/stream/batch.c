@@ -60,7 +60,8 @@ static tc_err make_record(struct stream_batch *b, const struct entry_change *cha
     (void)snprintf(record->event_id, EVENT_ID_BYTES, "%016" PRIx64 "%016" PRIx64, id.hi, id.lo);
     if (schema_view_has_new(b->reply->view) && change->kind != ENTRY_REMOVE)
         TC_TRY(add_item(b, change->mutation.item, &record->new_image));
-    if (schema_view_has_old(b->reply->view) && change->kind != ENTRY_INSERT)
+    /* Besides an insert, a FINISH may lack the old image (docs/internals/formats/entry.md). */
+    if (schema_view_has_old(b->reply->view) && change->old_image.len > 0)
         TC_TRY(add_item(b, change->old_image, &record->old_image));
     return add_keys(b, change->mutation.key, &record->keys);
 }

@@ -59,6 +59,16 @@ bool store__capture_is_pending(const struct replica *r) {
     return find_pending(r, &hit);
 }
 
+bool store__capture_awaits_old_images(const struct replica *r) {
+    const struct capture_row *row = r->request.capture.row;
+    for (size_t i = 0; r->data.schema && i < r->data.schema->capture_count; i++) {
+        const struct index_capture *c = &r->data.schema->captures[i];
+        if (c->old_images && (row == NULL || !capture_row_has(row, c->id)))
+            return true;
+    }
+    return false;
+}
+
 /* ---- the changes of one entry */
 
 static void use_row(struct store_change_list *list, const struct capture_row *row) {

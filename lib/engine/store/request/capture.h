@@ -24,6 +24,8 @@ void store__capture_set(struct replica *r, struct tc_slice value);
 void store__capture_forget(struct replica *r);
 /* Return true if the leader has proposed a write or deletion of the row that is not applied yet. */
 bool store__capture_is_pending(const struct replica *r);
+/* Return true if the schema has a capture with old images that the applied row lacks. */
+bool store__capture_awaits_old_images(const struct replica *r);
 
 /* ---- the changes of one entry */
 

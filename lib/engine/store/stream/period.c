@@ -11,6 +11,7 @@
 #include "engine/store/replica/reading.h"
 #include "engine/store/request/capture.h"
 #include "engine/store/request/leader_write.h"
+#include "engine/store/txn/txn.h"
 
 #include <inttypes.h>
 
@@ -49,6 +50,8 @@ static bool is_write_due(const struct replica *r) {
     const struct capture_row *row = r->request.capture.row;
     if (r->data.schema_unknown || r->status.seal_index != 0 || store__capture_is_pending(r))
         return false;
+    if (store__capture_awaits_old_images(r) && store__txn_may_have_large_lock(r))
+        return false; /* PREPARE adds no further ones */
     if (row)
         return !matches_schema(r) || has_aged(r, row);
     return wanted_count(r) > 0 && (store__directory_level(r->store) >= CAPTURE_FORMAT_LEVEL ||

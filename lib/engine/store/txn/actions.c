@@ -15,6 +15,7 @@ enum {
     /* Room in a FINISH entry for its framing, the lock's key, and the outbox keys of indexes that
      * are created while the item is locked. */
     FINISH_RESERVE_BYTES = 64 * 1024,
+    FINISH_FRAMING_BYTES = 256, /* for the framing alone */
 };
 
 /* ---- one action */
@@ -131,6 +132,10 @@ static void respond_rejected(struct txn_op *op) {
 
 /* ---- PREPARE */
 
+static bool has_room_for_old_image(const struct txn_entry *e) {
+    return e->item_bytes + e->old_bytes <= PAXOS_BODY_BYTES_MAX - FINISH_RESERVE_BYTES;
+}
+
 static tc_err add_lock(struct txn_op *op, size_t i, struct tc_slice item,
                        Tercet__Pb__TxnPart *part) {
     const Tercet__Pb__ItemRequest *a = op->req->actions[i];
@@ -150,11 +155,19 @@ static tc_err add_lock(struct txn_op *op, size_t i, struct tc_slice item,
     part->lock = lock.lock;
     if (err == TC_OK)
         store__txn_lock(op->r, proto_slice(a->key)); /* harmless if the entry is not proposed */
+    if (err == TC_OK && lock.writes && !has_room_for_old_image(&op->entry))
+        store__txn_note_large_lock(op->r);
     return err;
 }
 
-/* Check now everything that could reject the write, because the commit cannot fail. The FINISH
- * must have room for an old image, since a stream may be enabled before it. */
+/* Return true if the FINISH of the entry's last item will fit in one entry. */
+static bool finish_fits(const struct txn_entry *e, size_t key_bytes) {
+    if (e->changes.old_images || store__capture_awaits_old_images(e->r))
+        return has_room_for_old_image(e);
+    return e->item_bytes + key_bytes + FINISH_FRAMING_BYTES <= PAXOS_BODY_BYTES_MAX;
+}
+
+/* Check now everything that could reject the write, because the commit cannot fail. */
 static tc_err try_write(struct txn_op *op, size_t i, struct tc_slice item) {
     const Tercet__Pb__ItemRequest *a = op->req->actions[i];
     size_t at = op->entry.count;
@@ -166,7 +179,7 @@ static tc_err try_write(struct txn_op *op, size_t i, struct tc_slice item) {
                                        a->op == TERCET__PB__ITEM_OP__ITEM_UPDATE,
                                        /* forced= */ false, &message);
     op->entry.count = at;
-    if (err == TC_OK && op->entry.item_bytes > PAXOS_BODY_BYTES_MAX - FINISH_RESERVE_BYTES) {
+    if (err == TC_OK && !finish_fits(&op->entry, a->key.len)) {
         tc_buf_append_str(&message, "Item size has exceeded the maximum allowed size");
         err = TC_ELIMIT;
     }

@@ -78,7 +78,8 @@ static tc_err add_change(struct txn_entry *e, size_t at, struct tc_slice old) {
         return TC_ELIMIT;
     if (!e->omits_changes)
         store__capture_change(&e->changes, change);
-    e->item_bytes = old.len;
+    e->old_bytes = old.len;
+    e->item_bytes = 0;
     for (size_t i = at; i < e->count; i++)
         e->item_bytes += e->m[i].key.len + e->m[i].item.len;
     return TC_OK;

@@ -24,6 +24,19 @@ static tc_err put_item(struct txn_entry *e, struct tc_slice key, struct tc_slice
     return err;
 }
 
+/* A large lock delays a capture with old images, but a merge can bring one in from the other
+ * parent. The commit cannot fail, so its change then goes without the old image. */
+static tc_err propose_finish(struct txn_entry *e, uint64_t *ret_index) {
+    tc_err err = store__txn_entry_propose(e, ret_index);
+    if (err != TC_ELIMIT || e->changes.bytes->len == 0 || e->old_bytes == 0)
+        return err;
+    const struct entry_change change = {
+        .kind = e->m[0].op == ENTRY_DELETE ? ENTRY_REMOVE : ENTRY_MODIFY, .cause = ENTRY_BY_CLIENT};
+    tc_buf_clear(e->changes.bytes);
+    entry_change_encode(&change, e->changes.bytes);
+    return store__txn_entry_propose(e, ret_index);
+}
+
 tc_err store__txn_finish(struct replica *r, const uint8_t txid[TXN_ID_BYTES],
                          const struct txn_part *part, bool commit, uint64_t *ret_index) {
     struct txn_entry e;
@@ -48,5 +61,5 @@ tc_err store__txn_finish(struct replica *r, const uint8_t txid[TXN_ID_BYTES],
     index_lock_key(part->key, &row);
     err = store__txn_entry_row(&e, ENTRY_DELETE, &row, NULL);
     tc_buf_deinit(&row);
-    return err == TC_OK ? store__txn_entry_propose(&e, ret_index) : err;
+    return err == TC_OK ? propose_finish(&e, ret_index) : err;
 }

@@ -22,6 +22,23 @@ void store__txn_lock(struct replica *r, struct tc_slice key) {
     free(tc_map_put(&r->txn.leader->locks, key, note));
 }
 
+void store__txn_note_large_lock(struct replica *r) {
+    r->txn.leader->large_before_ns = store__now_ns(r->store) + 1;
+}
+
+bool store__txn_may_have_large_lock(const struct replica *r) {
+    const struct store_txn *t = r->txn.leader;
+    size_t at = 0;
+    struct tc_slice key;
+    void *note;
+    if (t == NULL || t->term != r->group.term_ballot)
+        return r->data.aux.count > 0 && r->txn.scanned_term != r->group.term_ballot;
+    while (tc_map_next(&t->locks, &at, &key, &note))
+        if (((const struct txn_recovery_lock *)note)->since_ns < t->large_before_ns)
+            return true;
+    return !t->locks_known;
+}
+
 /* Load all lock rows. The B-tree suffices, because a leader serves only after applying all
  * earlier entries. */
 static bool load_locks(struct replica *r) {
@@ -32,6 +49,7 @@ static bool load_locks(struct replica *r) {
     tc_err err = lsm_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
     while (err == TC_OK && tc_slice_cmp(tc_buf_slice(&c.key), tc_buf_slice(&to)) < 0) {
         store__txn_lock(r, index_key_owner(tc_buf_slice(&c.key)));
+        store__txn_note_large_lock(r); /* the row does not tell */
         err = lsm_cursor_next(&c);
     }
     lsm_cursor_deinit(&c);

@@ -26,8 +26,9 @@ enum {
 struct store_txn {
     uint64_t term;
     struct txn_fencing passes;
-    struct tc_map locks; /* item key -> struct txn_recovery_lock; may list resolved locks */
-    bool locks_known;    /* false: the rows could not be read, so any key may be locked */
+    struct tc_map locks;      /* item key -> struct txn_recovery_lock; may list resolved locks */
+    bool locks_known;         /* false: the rows could not be read, so any key may be locked */
+    uint64_t large_before_ns; /* only locks that were noted before this time can be large */
     struct txn_watch {
         bool on;
         uint64_t floor; /* changes up to this index were not tracked */
@@ -43,6 +44,10 @@ struct store_txn *store__txn_state(struct replica *r);
 void store__txn_free(struct replica *r);
 /* Record that the key is locked, or that a lock on it was proposed. */
 void store__txn_lock(struct replica *r, struct tc_slice key);
+/* Record that the latest lock may be large: its FINISH may have no room for an old image. */
+void store__txn_note_large_lock(struct replica *r);
+/* Return false if the leader certainly has no large lock. Reads nothing. */
+bool store__txn_may_have_large_lock(const struct replica *r);
 /* Read the latest lock of an item. ret_index is as for store__read_latest.
  *   Errors   TC_ENOTFOUND (not locked), TC_EUNAVAILABLE (the lock cannot be read) */
 TC_MUST_USE tc_err store__txn_find(struct replica *r, struct tc_slice key,
@@ -81,7 +86,8 @@ struct txn_entry {
     bool allow_violations;
     bool omits_changes; /* the items that are added make no stream records */
     struct store_change_list changes;
-    size_t item_bytes; /* of the last item: its mutations and its old image, wanted or not */
+    size_t item_bytes; /* of the last item's mutations */
+    size_t old_bytes;  /* of its old image, wanted or not */
 };
 
 /* Reset the store's scratch arena and start an entry in it.

@@ -24,6 +24,7 @@ int stream_teardown(void **state) {
     (void)state;
     cluster_deinit(&cluster);
     tc_mutant = NULL;
+    injected_error = TC_OK;
     return 0;
 }
 

@@ -138,46 +138,6 @@ static void old_images_count_toward_a_decide_but_not_a_prepare(void **state) {
         tc_buf_deinit(&item_keys[i]);
 }
 
-static Tercet__Pb__TxnOutcome prepare_json(const char *json) {
-    struct attempt a = begin_attempt(1, 1);
-    Tercet__Pb__TxnRequest req = step_of(&a, TERCET__PB__TXN_STEP__TXN_PREPARE);
-    Tercet__Pb__ItemRequest action = TERCET__PB__ITEM_REQUEST__INIT, *list = &action;
-    action.op = TERCET__PB__ITEM_OP__ITEM_PUT;
-    action.request_id = req.txid;
-    action.item = proto_bytes(index_item_of(json));
-    action.key = proto_bytes(index_key_of(proto_slice(action.item)));
-    req.actions = &list;
-    req.n_actions = 1;
-    return call_leader(&req);
-}
-
-static void a_prepare_needs_room_for_an_old_image_even_without_a_capture(void **state) {
-    (void)state;
-    struct index_schema s = index_schema_at(next_schema().version);
-    struct tc_buf json[2] = {0};
-    s.defs[0].projection = INDEX_ALL;
-    for (s.def_count = 1; s.def_count < INDEX_LOCAL_MAX; s.def_count++) {
-        s.defs[s.def_count] = s.defs[0];
-        s.defs[s.def_count].id = (uint8_t)(s.def_count + 1);
-        s.defs[s.def_count].name = tc_slice("locals", s.def_count + 2);
-    }
-    install_schema(&s);
-    for (int i = 0; i < 2; i++) {
-        tc_buf_printf(&json[i], ITEM("p", "s", "%d", ",\"a\":{\"L\":[{\"N\":\"1\""), i);
-        for (int k = 0; k < 60000; k++) /* each counts as 3 bytes but needs 5 */
-            tc_buf_append_str(&json[i], ",{\"N\":\"1\"}");
-        tc_buf_append_str(&json[i], "]}}");
-        tc_buf_append_u8(&json[i], 0);
-    }
-    index_put(&cluster, GID, (char *)json[0].data);
-    assert_int_equal(prepare_json((char *)json[1].data), TERCET__PB__TXN_OUTCOME__TXN_REFUSED);
-    assert_int_equal(last->reasons[0]->err, TC_ELIMIT);
-    index_delete(&cluster, GID, (char *)json[0].data);
-    assert_int_equal(prepare_json((char *)json[1].data), TERCET__PB__TXN_OUTCOME__TXN_DONE);
-    tc_buf_deinit(&json[0]);
-    tc_buf_deinit(&json[1]);
-}
-
 int change_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_rule_holds_and_its_mutant_breaks_it),
@@ -185,7 +145,6 @@ int change_tests(void) {
         STREAM_TEST(a_returned_old_item_is_logged_once_even_after_a_retry),
         STREAM_TEST(a_bulk_load_has_no_changes),
         STREAM_TEST(old_images_count_toward_a_decide_but_not_a_prepare),
-        STREAM_TEST(a_prepare_needs_room_for_an_old_image_even_without_a_capture),
     };
     return cmocka_run_group_tests_name("changes", tests, NULL, NULL);
 }
