@@ -79,6 +79,8 @@ void __wrap_daemon_log_write(struct daemon_log *log, enum daemon_log_level level
     suite_trace(p->suite, "%s  %s: %s", p->name, daemon_log_level_name(level), text);
     if (p->suite->scenario == SCENARIO_LIFETIME)
         suite_lifetime_log(p, level, text);
+    if (suite_proc_is(p, "archiver"))
+        suite_streams_archiver_log(text);
     bool canary = strcmp(p->kind, "canary") == 0;
     if (is_expected_clock_warning(p->suite, text))
         return;

@@ -162,6 +162,20 @@ static void run_faults(struct suite *s) {
     suite_faults_end(s);
 }
 
+static bool archiver_is_late;
+
+void suite_streams_archiver_log(const char *text) {
+    if (strstr(text, "logs are not archived"))
+        archiver_is_late = true;
+    else if (strstr(text, "archiving has recovered") || strstr(text, "started:"))
+        archiver_is_late = false;
+}
+
+static bool archiver_has_recovered(struct suite *s) {
+    (void)s;
+    return !archiver_is_late;
+}
+
 static void stop_consumers(void) {
     for (struct flow_stream *w = flow.streams; w < flow.streams + flow.stream_count; w++) {
         if (w->prompt)
@@ -232,6 +246,9 @@ void suite_streams_run(struct suite *s) {
     check_streams(s);
     if (s->now_ns < recovered_ns)
         suite_run_for(s, recovered_ns - s->now_ns);
+    /* A group that was deleted after a failed upload counts as late for two more minutes. */
+    if (!s->failed && !suite_run_until(s, TIMEOUT_NS, archiver_has_recovered))
+        suite_fail(s, "the archiver did not recover after the faults ended");
     s->checking = true;
     suite_check_cluster(s);
     if (!s->failed)

@@ -13,5 +13,7 @@
 
 /* Start a cluster, and run the whole scenario. */
 void suite_streams_run(struct suite *s);
+/* Called with each line that the archiver logs. */
+void suite_streams_archiver_log(const char *text);
 
 #endif
