@@ -17,7 +17,8 @@
  *
  * A stream with traffic in both directions sends no heartbeats. Heartbeats queue behind the message
  * that is being written. A payload that takes longer than silence_ms to transmit therefore ends the
- * stream, so send bulk data in pieces.
+ * stream, so send bulk data in pieces. With the default timers, heartbeat_ms and silence_ms are a
+ * second longer while the stream is unused.
  *
  * If rpc_peer_request returns TC_OK, its callback runs exactly once, with one of these results:
  *   from_peer is true   the server responded; err and payload are the server's

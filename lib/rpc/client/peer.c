@@ -102,6 +102,22 @@ static bool has_recent_traffic(const struct rpc_peer *p, uint64_t now_ns) {
     return now_ns < min_u64(s->last_sent_ns, s->last_received_ns) + recent_ns;
 }
 
+static void schedule_heartbeat(struct rpc_peer *p, uint64_t now_ns) {
+    const uint32_t extra_ms = p->used || p->window.count > 0 ? 0 : p->unused_extra_ms;
+    p->used = false;
+    p->heartbeat_ns = period_next_ns(now_ns, p->config.heartbeat_ms + extra_ms);
+    if (extra_ms > 0)
+        p->lengthened_until_ns = p->heartbeat_ns;
+}
+
+/* The heartbeat after a longer interval gets the usual time for its response. */
+static uint64_t silence_deadline_ns(const struct rpc_peer *p) {
+    const uint64_t received_ns = p->session->stream.last_received_ns;
+    const bool lengthened = p->state == RPC_PEER_UP && received_ns < p->lengthened_until_ns;
+    return received_ns +
+           (p->config.silence_ms + (lengthened ? p->unused_extra_ms : 0)) * UINT64_C(1000000);
+}
+
 /* Send a heartbeat if one is due, and enforce the receive and connect timeouts. Returns the time of
  * the next check. */
 static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
@@ -111,7 +127,7 @@ static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
         pthread_mutex_unlock(&p->lock);
         return UINT64_MAX;
     }
-    uint64_t silent_ns = s->stream.last_received_ns + (uint64_t)p->config.silence_ms * 1000000U;
+    uint64_t silent_ns = silence_deadline_ns(p);
     uint64_t connect_ns = s->started_ns + (uint64_t)p->config.connect_ms * 1000000U;
     bool unconnected =
         p->state != RPC_PEER_UP && now_ns >= connect_ns && rpc__session_connecting(s);
@@ -128,7 +144,7 @@ static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
     }
     bool beat = now_ns >= p->heartbeat_ns;
     if (beat)
-        p->heartbeat_ns = period_next_ns(now_ns, p->config.heartbeat_ms);
+        schedule_heartbeat(p, now_ns);
     uint64_t next_ns = p->heartbeat_ns;
     if (beat && !has_recent_traffic(p, now_ns))
         send_heartbeat_unlock(p, now_ns);
@@ -182,6 +198,7 @@ static struct rpc_peer *create_peer(struct rpc *rpc, const struct rpc_peer_confi
     uint32_t extra_ms = c->is_background ? 3000 : 0;
     p->config.heartbeat_ms = c->heartbeat_ms ? c->heartbeat_ms : 1000 + extra_ms;
     p->config.silence_ms = c->silence_ms ? c->silence_ms : 3000 + extra_ms;
+    p->unused_extra_ms = c->heartbeat_ms || c->silence_ms || c->is_background ? 0 : 1000;
     p->config.connect_ms = c->connect_ms ? c->connect_ms : 1000;
     snprintf(p->target, sizeof p->target, "%s", c->target);
     snprintf(p->node, sizeof p->node, "%s", c->node ? c->node : "");

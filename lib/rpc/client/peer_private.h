@@ -47,6 +47,9 @@ struct rpc_peer {
     struct rpc__window window;
     struct rpc__timer timer;
     uint64_t retry_ns, heartbeat_ns; /* times of the next reconnect and heartbeat */
+    bool used;                       /* a frame was sent since a heartbeat was last due */
+    uint32_t unused_extra_ms; /* by how much an unused stream lengthens its heartbeat interval */
+    uint64_t lengthened_until_ns; /* the end of the latest such interval */
     uint64_t rtt_us;
     char problem[128], logged[128];
     bool was_up;

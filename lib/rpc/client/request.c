@@ -39,6 +39,7 @@ static tc_err queue_request(struct rpc_peer *p, struct rpc_frame head,
     slot->done = done;
     slot->user = user;
     slot->session = p->session->number;
+    p->used = true;
     p->session->unanswered_count++;
     slot->seq = rpc__outbox_push(&p->session->stream.outbox, &head, payload, 0);
     rpc__stream_flush_unlock(&p->session->stream);
@@ -58,6 +59,7 @@ static tc_err queue_one_way(struct rpc_peer *p, struct rpc_frame head,
         pthread_mutex_unlock(&p->lock);
         return err;
     }
+    p->used = true;
     p->window.bytes += bytes;
     rpc__outbox_push(&p->session->stream.outbox, &head, payload, bytes);
     rpc__stream_flush_unlock(&p->session->stream);

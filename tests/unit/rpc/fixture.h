@@ -94,6 +94,7 @@ void test_slow_handshake_of_a_peer(void **state);
 
 /* test_heartbeat.c */
 void test_idle_stream_is_closed(void **state);
+void test_unused_stream(void **state);
 void test_background_stream(void **state);
 
 /* test_pause.c */

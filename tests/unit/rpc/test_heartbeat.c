@@ -3,6 +3,8 @@
 
 #include "rpc/client/peer_private.h"
 
+#include <time.h>
+
 static const struct node_options server_a = {.node = "server-a"};
 static const struct node_options client_a = {.node = "client-a"};
 
@@ -46,6 +48,32 @@ void test_background_stream(void **state) {
     const struct rpc_peer_config *n = &normal->config, *b = &background->config;
     assert_int_equal(b->heartbeat_ms, 4 * n->heartbeat_ms);
     assert_int_equal(b->silence_ms - b->heartbeat_ms, n->silence_ms - n->heartbeat_ms);
+    node_stop(c);
+    node_stop(s);
+}
+
+/* Wait until the next heartbeat is scheduled with a longer interval, or with the usual one. */
+static bool await_interval(struct rpc_peer *p, bool lengthened) {
+    bool found = false;
+    for (int i = 0; i < 6000 && !found; i++) {
+        nanosleep(&(struct timespec){.tv_nsec = 10000000}, NULL);
+        pthread_mutex_lock(&p->lock);
+        found = p->heartbeat_ns != 0 && (p->heartbeat_ns == p->lengthened_until_ns) == lengthened;
+        pthread_mutex_unlock(&p->lock);
+    }
+    return found;
+}
+
+void test_unused_stream(void **state) {
+    (void)state;
+    struct node *s = node_start(&server_a), *c = node_start(&client_a);
+    struct rpc_peer *p = NULL;
+    node_serve(s, NULL, 0);
+    assert_int_equal(rpc_peer_open(c->rpc, &(struct rpc_peer_config){.target = s->target}, &p),
+                     TC_OK);
+    assert_true(await_interval(p, /* lengthened= */ true));
+    assert_int_equal(rpc_peer_send(p, KIND_NOTE, TC_SLICE_EMPTY), TC_OK);
+    assert_true(await_interval(p, /* lengthened= */ false));
     node_stop(c);
     node_stop(s);
 }

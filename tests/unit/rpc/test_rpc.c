@@ -440,6 +440,7 @@ int main(void) {
         cmocka_unit_test(test_hello_mismatch),
         PAIR_TEST(test_wrong_node),
         cmocka_unit_test(test_idle_stream_is_closed),
+        cmocka_unit_test(test_unused_stream),
         cmocka_unit_test(test_background_stream),
         cmocka_unit_test(test_unanswered_traffic_keeps_the_heartbeats),
         PAIR_TEST(test_hold),
