@@ -2,6 +2,9 @@
 #include "fixture.h"
 
 #include "base/mutant.h"
+#include "base/prng.h"
+
+#include <stdlib.h>
 
 static void write_singly(void) {
     cluster_put(&cluster, X, "a");
@@ -26,14 +29,19 @@ static void commit_and_cancel(void) {
     assert_int_equal(call_leader(&cancel), TERCET__PB__TXN_OUTCOME__TXN_DONE);
 }
 
-static void finish_under_a_newer_index(void) {
-    struct attempt a = begin_attempt(1, 1);
+/* The index makes every value that these tests write invalid. */
+static void add_number_index(void) {
     struct index_schema s = next_schema();
-    prepare_write(&a, X, "not a number");
-    assert_true(decide_attempt(&a));
     s.defs[s.def_count++] = index_schema_at(1).defs[1];
     s.defs[0].hash[0] = (struct index_attr){TC_SLICE_LIT("a"), ITEM_N};
     install_schema(&s);
+}
+
+static void finish_under_a_newer_index(void) {
+    struct attempt a = begin_attempt(1, 1);
+    prepare_write(&a, X, "not a number");
+    assert_true(decide_attempt(&a));
+    add_number_index();
     finish_attempt(&a);
 }
 
@@ -57,6 +65,82 @@ static void each_rule_holds_and_its_mutant_breaks_it(void **state) {
             assert_string_equal(new_changes(), rules[i / 2].changes);
         stream_teardown(state);
     }
+}
+
+/* Item X, and the transaction that may have locked it. */
+struct model {
+    const char *value, *prepared; /* "": no item; NULL: no lock */
+    struct attempt attempt;
+    bool decided, indexed, has_home;
+    struct tc_buf changes;
+};
+
+static void set_value(struct model *m, const char *value) {
+    const char *kind = !m->value[0] ? "I" : !value[0] ? "R" : "M";
+    if (strcmp(m->value, value) != 0)
+        tc_buf_printf(&m->changes, "%s(%s>%s) ", kind, m->value, value);
+    m->value = value;
+}
+
+static void take_random_step(struct model *m, struct tc_prng *p, uint8_t number) {
+    const char *value = (const char *[]){"a", "b", "c"}[tc_prng_below(p, 3)];
+    const uint64_t choice = tc_prng_below(p, 4);
+    if (choice == 0 && !m->indexed) {
+        add_number_index();
+        m->indexed = true;
+    } else if (m->decided) {
+        finish_attempt(&m->attempt);
+        set_value(m, m->prepared);
+        m->prepared = NULL;
+        m->decided = false;
+    } else if (m->indexed) {
+        const struct index_schema s = next_schema();
+        install_schema(&s);
+        m->indexed = false;
+    } else if (m->prepared) {
+        m->decided = decide_attempt(&m->attempt);
+        tc_buf_append_str(&m->changes, m->has_home ? "" : "I(>h) ");
+        m->has_home = true;
+    } else if (choice > 1) {
+        m->attempt = begin_attempt(number, number);
+        prepare_write(&m->attempt, X, m->prepared = value);
+    } else if (tc_prng_chance(p, 1, 3)) {
+        remove_item(X);
+        set_value(m, "");
+    } else {
+        cluster_put(&cluster, X, value);
+        set_value(m, value);
+    }
+}
+
+static bool matches_model(void **state, uint64_t seed) {
+    struct tc_prng p = tc_prng(seed);
+    struct model m = {.value = ""};
+    bool same = true;
+    stream_setup(state);
+    for (uint8_t step = 1; step <= 40 && same; step++) {
+        tc_buf_clear(&m.changes);
+        take_random_step(&m, &p, step);
+        same = tc_slice_eq(tc_slice_str(new_changes()), tc_buf_slice(&m.changes));
+    }
+    tc_buf_deinit(&m.changes);
+    stream_teardown(state);
+    return same;
+}
+
+/* STREAM_FIRST_SEED=N chooses other seeds. */
+static void random_writes_and_index_changes_match_a_model(void **state) {
+    const char *text = getenv("STREAM_FIRST_SEED");
+    const uint64_t first = text ? strtoull(text, NULL, 10) : 1;
+    bool caught = false;
+    for (uint64_t seed = first; seed < first + 10 && !caught; seed++) {
+        tc_mutant = NULL;
+        assert_true(matches_model(state, seed));
+        tc_mutant = "stream-omits-violating-item";
+        caught = !matches_model(state, seed);
+    }
+    tc_mutant = NULL;
+    assert_true(caught);
 }
 
 static void old_images_are_logged_only_if_wanted(void **state) {
@@ -141,6 +225,7 @@ static void old_images_count_toward_a_decide_but_not_a_prepare(void **state) {
 int change_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_rule_holds_and_its_mutant_breaks_it),
+        cmocka_unit_test(random_writes_and_index_changes_match_a_model),
         STREAM_TEST(old_images_are_logged_only_if_wanted),
         STREAM_TEST(a_returned_old_item_is_logged_once_even_after_a_retry),
         STREAM_TEST(a_bulk_load_has_no_changes),
