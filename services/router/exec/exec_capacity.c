@@ -1,5 +1,6 @@
 /* Capacity accounting in milli-units: what a request costs by DynamoDB's rules, which table or
  * index is charged, and the response when a request is throttled. */
+#include "core/json/json.h"
 #include "router/exec/exec_private.h"
 
 #include <stdio.h>
@@ -131,15 +132,17 @@ void exec__respond_throttled(struct exec_op *op, const struct exec_throttle *t) 
                                : is_by_account(op->exec, d, t) ? API_REQUEST_LIMIT_EXCEEDED
                                                                : API_THROTTLING;
     char reason[REASON_BYTES_MAX];
-    struct tc_buf more = {0};
+    struct tc_buf more = {0}, arn = {0};
     write_reason(op->exec, d, t, reason);
     /* ThrottlingException starts this member's name in lower case, the others in upper case. */
-    tc_buf_printf(&more, ",\"%chrottlingReasons\":[{\"reason\":\"%s\",\"resource\":\"",
+    tc_buf_printf(&more, ",\"%chrottlingReasons\":[{\"reason\":\"%s\",\"resource\":",
                   exception == API_THROTTLING ? 't' : 'T', reason);
-    api_write_table_arn(&more, op->req->region, tc_slice_str(d->name));
+    api_write_table_arn(&arn, op->req->region, tc_slice_str(d->name));
     if (t->index)
-        tc_buf_printf(&more, "/index/%s", t->index->name);
-    tc_buf_append_str(&more, "\"}]");
+        tc_buf_printf(&arn, "/index/%s", t->index->name);
+    json_put_string(&more, tc_buf_slice(&arn));
+    tc_buf_deinit(&arn);
+    tc_buf_append_str(&more, "}]");
     struct tc_slice text = tc_slice_str(exec__throttle_text(op->exec, d, t));
     exec__op_deinit(op);
     api_fail_with(op->req, exception, text, tc_buf_slice(&more));

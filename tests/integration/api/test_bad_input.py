@@ -10,11 +10,11 @@ from botocore.credentials import Credentials
 from conftest import KEY, REGION, SECRET, make_table
 
 
-def signed_head(cluster, target, body, secret=SECRET, key=KEY, tamper=None):
+def signed_head(cluster, target, body, secret=SECRET, key=KEY, tamper=None, region=REGION):
     request = AWSRequest("POST", cluster.endpoints[0] + "/", data=body, headers={
         "Host": f"127.0.0.1:{cluster.port}", "X-Amz-Target": f"DynamoDB_20120810.{target}",
         "Content-Type": "application/x-amz-json-1.0"})
-    SigV4Auth(Credentials(key, secret), "dynamodb", REGION).add_auth(request)
+    SigV4Auth(Credentials(key, secret), "dynamodb", region).add_auth(request)
     headers = dict(request.headers.items())
     if tamper:
         tamper(headers)
@@ -42,6 +42,17 @@ def raw(cluster, head, body=b"", timeout=15):
 
 def error_type(body):
     return json.loads(body)["__type"].split("#")[1]
+
+
+def test_a_quoted_region_is_escaped_in_arns(cluster):
+    """An env file passes AWS_REGION="us-east-1" on with its quotes."""
+    keys = [{"AttributeName": "pk", "KeyType": "HASH"}]
+    request = {"TableName": "quoted", "BillingMode": "PAY_PER_REQUEST", "KeySchema": keys,
+               "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
+               "GlobalSecondaryIndexes": [{"IndexName": "all", "KeySchema": keys, "Projection": {"ProjectionType": "ALL"}}]}
+    table = json.loads(signed(cluster, "CreateTable", json.dumps(request).encode(), region='"us-east-1"')[1])["TableDescription"]
+    assert table["TableArn"] == 'arn:aws:dynamodb:"us-east-1":000000000000:table/quoted'
+    assert table["GlobalSecondaryIndexes"][0]["IndexArn"] == table["TableArn"] + "/index/all"
 
 
 def test_malformed_json(cluster):

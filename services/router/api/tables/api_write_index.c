@@ -73,12 +73,7 @@ static void put_warm(struct tc_buf *out, const struct api_index_description *x) 
 
 static void put_arn(struct tc_buf *out, const struct api_table_description *t,
                     const struct api_index_description *x) {
-    api__member(out, "IndexArn");
-    tc_buf_append_u8(out, '"');
-    api_write_table_arn(out, t->region, t->name);
-    tc_buf_append_str(out, "/index/");
-    tc_buf_append_slice(out, x->name); /* a valid name needs no escaping */
-    tc_buf_append_u8(out, '"');
+    api__member_arn(out, "IndexArn", (struct api_arn){t->region, t->name, "index", x->name});
 }
 
 static void put_global(struct tc_buf *out, const struct api_index_description *x) {

@@ -8,10 +8,10 @@ void api_write_table_arn(struct tc_buf *out, struct tc_slice region, struct tc_s
 }
 
 void api__member_arn(struct tc_buf *out, const char *name, struct api_arn arn) {
-    api__member(out, name);
-    tc_buf_append_u8(out, '"');
-    api_arn_write(out, arn);
-    tc_buf_append_u8(out, '"');
+    struct tc_buf text = {0};
+    api_arn_write(&text, arn);
+    api__member_string(out, name, tc_buf_slice(&text)); /* the client chooses the region */
+    tc_buf_deinit(&text);
 }
 
 struct tc_slice api__table_status(enum api_table_status status) {
