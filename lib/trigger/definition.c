@@ -31,7 +31,9 @@ static bool is_url(const char *url, bool may_have_path) {
     if (path == host || host[0] == ':' ||
         !consists_of(url, NAME_CHARACTERS "~:/?[]@!$&'()*+,;=%", ENDPOINT_BYTES_MAX))
         return false;
-    return path[0] == '\0' || (path[0] == '/' && (may_have_path || path[1] == '\0'));
+    if (may_have_path && (path[0] == '/' || path[0] == '?'))
+        return true;
+    return path[0] == '\0' || strcmp(path, "/") == 0;
 }
 
 struct trigger_kinesis_arn trigger_kinesis_arn(const char *arn) {
@@ -107,6 +109,8 @@ bool trigger_definition_check(const char *name, const Tercet__Pb__TriggerRecord 
     const char *problem = check_fields(name, d);
     for (size_t i = 0; problem == NULL && i < d->n_filters; i++) {
         problem = trigger_filter_check(tc_slice_str(d->filters[i]));
+        if (problem == NULL)
+            problem = trigger_filter_check_fields(tc_slice_str(d->filters[i]));
         if (problem)
             tc_buf_printf(ret_problem, "--filter number %zu is invalid: ", i + 1);
     }

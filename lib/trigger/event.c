@@ -60,6 +60,9 @@ static size_t position_of(struct tc_slice identifier, struct trigger_batch batch
 }
 
 size_t trigger_webhook_acknowledged(struct tc_slice response, struct trigger_batch batch) {
+    const struct tc_slice byte_order_mark = TC_SLICE_LIT("\xef\xbb\xbf");
+    if (tc_slice_has_prefix(response, byte_order_mark))
+        response = tc_slice_from(response, byte_order_mark.len);
     if (trigger_json_type(response) != JSON_OBJECT)
         return batch.count;
     if (trigger_json_document(response).len == 0)

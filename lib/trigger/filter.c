@@ -206,6 +206,47 @@ const char *trigger_filter_check(struct tc_slice pattern) {
     return w.problem;
 }
 
+#define RECORD_FIELDS                                                                              \
+    "awsRegion, dynamodb, eventID, eventName, eventSource, eventVersion, userIdentity"
+#define CHANGE_FIELDS                                                                              \
+    "ApproximateCreationDateTime, Keys, NewImage, OldImage, SequenceNumber, SizeBytes, "           \
+    "StreamViewType"
+#define IDENTITY_FIELDS "principalId, type"
+
+static bool is_listed(struct tc_slice name, const char *list) {
+    for (struct tc_slice rest = tc_slice_str(list); rest.len > 0; (void)tc_slice_cut(&rest, ' '))
+        if (tc_slice_eq(tc_slice_cut(&rest, ','), name))
+            return true;
+    return false;
+}
+
+static void check_fields(struct walk *w, struct tc_slice pattern, const char *fields,
+                         const char *problem) {
+    struct trigger_json_cursor c = trigger_json_open(pattern, &w->arena);
+    while (c.is_object && trigger_json_next(&c)) {
+        if (is(c.name, "$or")) {
+            struct trigger_json_cursor list = trigger_json_open(c.value, &w->arena);
+            while (trigger_json_next(&list))
+                check_fields(w, list.value, fields, problem);
+        } else if (!is_listed(c.name, fields)) {
+            (void)reject(w, problem);
+        } else if (is(c.name, "dynamodb")) {
+            check_fields(w, c.value, CHANGE_FIELDS,
+                         "the fields under dynamodb must be among " CHANGE_FIELDS);
+        } else if (is(c.name, "userIdentity")) {
+            check_fields(w, c.value, IDENTITY_FIELDS,
+                         "the fields under userIdentity must be among " IDENTITY_FIELDS);
+        }
+    }
+}
+
+const char *trigger_filter_check_fields(struct tc_slice pattern) {
+    struct walk w = {0};
+    check_fields(&w, pattern, RECORD_FIELDS, "the top-level fields must be among " RECORD_FIELDS);
+    tc_arena_deinit(&w.arena);
+    return w.problem;
+}
+
 bool trigger_filter_matches(struct tc_slice pattern, struct tc_slice record) {
     struct walk w = {0};
     bool matches = match_object(&w, pattern, record);

@@ -76,6 +76,22 @@ static void invalid_patterns_are_rejected(void **state) {
             fail_msg("%s", rows[i]);
 }
 
+static void patterns_name_only_fields_of_records(void **state) {
+    (void)state;
+    static const char *const rows[][2] = {
+        /* a valid pattern, and a similar one that could never match */
+        {"{'dynamodb':{'NewImage':{'a':{'N':[1]}}}}", "{'NewImage':{'a':{'N':[1]}}}"},
+        {"{'dynamodb':{'$or':[{'SizeBytes':[1]}]}}", "{'dynamodb':{'$or':[{'sizeBytes':[1]}]}}"},
+        {"{'userIdentity':{'type':['Service']}}", "{'userIdentity':{'Type':['Service']}}"},
+        {"{'userIdentity':[{'exists':false}]}", "{'':[1]}"},
+        {"{'$or':[{'eventSource':['x']}]}", "{'$or':[{'eventSourceARN':['x']}]}"},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
+        if (trigger_filter_check_fields(json(rows[i][0])) ||
+            !trigger_filter_check_fields(json(rows[i][1])))
+            fail_msg("%s", rows[i][0]);
+}
+
 static void responses_acknowledge_a_prefix(void **state) {
     (void)state;
     static const struct trigger_record records[] = {
@@ -93,6 +109,7 @@ static void responses_acknowledge_a_prefix(void **state) {
         {"{'batchItemFailures':[{'itemIdentifier':'14'},{'itemIdentifier':'12'}]}", 1, 0},
         {"{'batchItemFailures':[{'itemIdentifier':'14'},{'itemIdentifier':'13'}]}", 0, 0},
         {"{'batchItemFailures':[{'id':'14'}]}", 0, 0},
+        {"\xef\xbb\xbf{'batchItemFailures':[{'itemIdentifier':'12'}]}", 1, 0},
         {"{'Records':[{'SequenceNumber':'1'},{'ErrorCode':'x'},{'SequenceNumber':'2'}]}", 3, 1},
     };
     const struct trigger_batch batch = {records, 3};
@@ -128,6 +145,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(patterns_match),
         cmocka_unit_test(invalid_patterns_are_rejected),
+        cmocka_unit_test(patterns_name_only_fields_of_records),
         cmocka_unit_test(responses_acknowledge_a_prefix),
         cmocka_unit_test(a_malformed_page_does_not_end_the_shard),
         cmocka_unit_test(ttl_deletions_have_lambdas_spelling),
