@@ -8,6 +8,9 @@
 #include <errno.h>
 #include <sys/random.h>
 
+#define SPACES          " \t\r\n"
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+
 enum {
     FILE_BYTES_MAX = 32 << 10,
     SECRET_BYTES_MIN = 16,
@@ -126,7 +129,19 @@ static const char *check_options(void) {
     return NULL;
 }
 
-/* Read a text file without its final line break. A NULL path leaves the text empty. */
+/* Remove the white space around the text, in place. */
+static char *trim(char *text) {
+    const char *start = text + strspn(text, SPACES);
+    size_t len = strlen(start);
+    while (len > 0 && strchr(SPACES, start[len - 1]))
+        len--;
+    memmove(text, start, len);
+    text[len] = '\0';
+    return text;
+}
+
+/* Read a text file without its byte order mark and the white space around it. A NULL path leaves
+ * the text empty. */
 static bool read_file(const char *path, char ret_text[FILE_BYTES_MAX]) {
     if (path == NULL)
         return true;
@@ -136,14 +151,15 @@ static bool read_file(const char *path, char ret_text[FILE_BYTES_MAX]) {
     if (f)
         (void)fclose(f);
     if (len == FILE_BYTES_MAX || memchr(ret_text, 0, len))
-        problem = "it must be a text file of less than 32 KiB";
+        problem = "it must be a UTF-8 text file of less than 32 KiB";
     if (problem) {
         fprintf(stderr, "tercet trigger: cannot read %s: %s\n", path, problem);
         return false;
     }
-    while (len > 0 && strchr("\r\n", ret_text[len - 1]))
-        len--;
     ret_text[len] = '\0';
+    if (tc_slice_has_prefix(tc_slice_str(ret_text), TC_SLICE_LIT(BYTE_ORDER_MARK)))
+        memset(ret_text, ' ', strlen(BYTE_ORDER_MARK));
+    (void)trim(ret_text);
     return true;
 }
 
@@ -155,11 +171,11 @@ static const char *apply_files(Tercet__Pb__TriggerRecord *d) {
     d->signing_secret = files.secret;
     d->ca_pem = files.ca;
     char *rest = files.credentials;
-    d->kinesis_key_id = strsep(&rest, ":");
-    d->kinesis_secret = or_empty(rest && !strchr(rest, '\n') ? rest : NULL);
+    d->kinesis_key_id = trim(strsep(&rest, ":"));
+    d->kinesis_secret = or_empty(rest && !strpbrk(rest, "\r\n") ? trim(rest) : NULL);
     d->kafka_properties = files.properties;
     for (rest = files.kafka; rest;) {
-        char *line = strsep(&rest, "\r\n");
+        char *line = trim(strsep(&rest, "\r\n"));
         if (line[0] == '\0' || line[0] == '#')
             continue;
         if (d->n_kafka_properties == KAFKA_PROPERTIES_MAX)

@@ -37,7 +37,8 @@ def closing():
 
 @pytest.fixture
 def key_file(tmp_path):
-    (tmp_path / "webhook.key").write_text(SIGNING_SECRET + "\n")
+    """A key as a Windows editor saves it."""
+    (tmp_path / "webhook.key").write_text(SIGNING_SECRET + " \r\n", "utf-8-sig")
     return tmp_path / "webhook.key"
 
 
@@ -102,8 +103,8 @@ def test_sinks_lose_nothing_across_outages_and_crashes(cluster, db, closing, key
     table = make_table(db, "sinks", StreamSpecification=STREAM)
     db.put_item(TableName=table, Item={"pk": {"S": "before the triggers"}, "n": {"N": "0"}})
     receivers = webhook, kafka, kinesis = closing(Webhook()), closing(Kafka()), closing(Kinesis(cluster.port + 390))
-    (tmp_path / "kinesis.key").write_text(f"id:{SIGNING_SECRET}\n")
-    (tmp_path / "kafka.conf").write_text(f"# A comment\ncompression.type=gzip\nsasl.password={SIGNING_SECRET}\n")
+    (tmp_path / "kinesis.key").write_text(f"id : {SIGNING_SECRET} \r\n", "utf-8-sig")
+    (tmp_path / "kafka.conf").write_text(f"# A comment\ncompression.type=gzip \r\n \n  sasl.password={SIGNING_SECRET}\n", "utf-8-sig")
     destination = {"TableName": table, "StreamArn": kinesis.arn}
 
     def wait_for_destination(status):
@@ -228,7 +229,7 @@ def test_webhook_options(cluster, db, closing, key_file, tmp_path):
     port, output = cluster.port + 391, tmp_path / "output"
     code = re.search(r"```python\n(.*?)```", guide, re.DOTALL)[1]
     with output.open("w") as file, running(sys.executable, "-c", code, str(port), cwd=tmp_path, stdout=file):
-        trigger(cluster, "create", "untrusted", "--replace", "--table", table, "--webhook", f"http://127.0.0.1:{port}/",
+        trigger(cluster, "create", "untrusted", "--replace", "--table", table, "--webhook", f"http://127.0.0.1:{port}?token=x",
                 "--secret-file", key_file)
         wait_for("the guide's receiver", PATIENCE, lambda: metric(cluster, "records_delivered_total", "untrusted") >= 8)
     assert output.read_text().startswith("INSERT {'pk': {'S': 'item-0'}}\n")
@@ -304,6 +305,7 @@ def test_mistakes_are_explained_and_deleting_cleans_up(cluster, db, closing, tmp
         (("create", "x", "--table", table), 2, "exactly one of"),
         (("create", "x", *usual, "--webhook", webhook.url.replace("//", "//me:password@")), 2, "without a user name"),
         (("create", "x", *usual, "--filter", '{"eventName": "INSERT"}'), 2, "expected a list"),
+        (("create", "x", *usual, "--filter", '{"EventName": ["INSERT"]}'), 2, "top-level fields"),
         (("create", "x", *usual, "--topic", "t"), 2, "need --kafka"),
         (("create", "x", *usual, "--maximum-retry-attempts", "many"), 2, "from 0 to 10000"),
         (("create", "x", "--table", table, "--kafka", webhook.url.split("/")[2], "--topic", "t", "--kafka-config", tmp_path / "short"),
