@@ -135,6 +135,12 @@ static void errors_move_the_call_and_keep_their_cause(void **state) {
     assert_int_equal(call(1, PATIENT_MS, TC_EUNAVAILABLE), -1);
 }
 
+/* gRPC resolves names with c-ares, and version 1.18.1 leaks a copy of the name "localhost"
+ * (https://github.com/c-ares/c-ares/issues/439). */
+const char *__lsan_default_suppressions(void) {
+    return "leak:libcares.so";
+}
+
 static void names_work_from_the_first_call(void **state) {
     (void)state;
     streams_client_free(client);
