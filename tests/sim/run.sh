@@ -14,6 +14,7 @@ usage: ./dev sim [--seeds N] [--seed FIRST] [--core | --store | --suite] [--trac
   --seed S         start at seed S; without --seeds, run only that seed
   --core, --store, --suite   run only this simulator
   --trace          print the trace of each run
+  --lasts S        with --suite, inject faults for S seconds of simulated time
   --probes         list the rare branches that were reached
   --scenario NAME  with --core or --store, run a scenario from that simulator's scenario.c;
                    otherwise run whole clusters in one of these:
@@ -40,6 +41,7 @@ while (($#)); do
     --store) which=store ;;
     --suite) which=suite ;;
     --scenario) flags+=("$1" "${2:?--scenario needs a name}") && shift && { [[ $which != both ]] || which=suite; } ;;
+    --lasts) flags+=("$1" "${2:?--lasts needs a number}") && shift ;;
     --trace | --probes) flags+=("$1") ;;
     *) usage ;;
   esac

@@ -18,6 +18,7 @@
 
 struct options {
     uint64_t from, seeds;
+    const char *lasts; /* NULL: the scenario chooses */
     bool trace;
     const char *mutant;
     enum suite_scenario scenario;
@@ -127,9 +128,10 @@ static void run_seed(const struct options *o, uint64_t seed, struct totals *t) {
     if (r.ok)
         return;
     t->failures++;
-    printf("FAIL seed %lu: %s\n  replay: ./dev sim --suite%s%s --seed %lu --trace\n",
+    printf("FAIL seed %lu: %s\n  replay: ./dev sim --suite%s%s --seed %lu%s%s --trace\n",
            (unsigned long)seed, r.failure, o->scenario ? " --scenario " : "",
-           o->scenario ? suite_scenario_name(o->scenario) : "", (unsigned long)seed);
+           o->scenario ? suite_scenario_name(o->scenario) : "", (unsigned long)seed,
+           o->lasts ? " --lasts " : "", o->lasts ? o->lasts : "");
 }
 
 /* Return false if this program was built without mutants and one is requested. */
@@ -163,7 +165,7 @@ int main(int argc, char **argv) {
         else if (c == 'm')
             o.mutant = optarg;
         else if (c == 'l')
-            suite_scenario_set_duration(strtoull(optarg, NULL, 10) * SUITE_S);
+            o.lasts = optarg;
         else if (c == '2')
             o.twice = true;
         else if (c == 'p')
@@ -173,6 +175,8 @@ int main(int argc, char **argv) {
         else
             return print_usage(c == 'h' ? stdout : stderr, c == 'h' ? 0 : 2);
     }
+    if (o.lasts)
+        suite_scenario_set_duration(strtoull(o.lasts, NULL, 10) * SUITE_S);
     if (!set_mutant(o.mutant)) {
         fprintf(stderr,
                 "tercet-sim-suite: this build has no mutants; use tercet-sim-suite_mutant\n");
