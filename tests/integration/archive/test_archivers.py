@@ -19,8 +19,8 @@ class Archivers:
     def __init__(self, cluster, stack):
         self.cluster, self.stack = cluster, stack
         first = next(d for d in cluster.ps() if d["node"] == "archiver-a")
-        self.admin_ports = [first["admin_port"], cluster.port + 228, cluster.port + 229]
-        self.addresses = [f"127.0.0.1:{port}" for port in (first["rpc_port"], cluster.port + 128, cluster.port + 129)]
+        self.admin_ports = [first["admin_port"], cluster.port + 225, cluster.port + 226]
+        self.addresses = [f"127.0.0.1:{port}" for port in (first["rpc_port"], cluster.port + 125, cluster.port + 126)]
         self.added = []
 
     def command_of(self, node, options):

@@ -22,8 +22,8 @@ class Scrubbers:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         first = next(d for d in cluster.ps() if d["daemon"] == "tercet-scrubber")
-        self.admin_ports = [first["admin_port"], cluster.port + 229]
-        self.second_address = f"127.0.0.1:{cluster.port + 129}"
+        self.admin_ports = [first["admin_port"], cluster.port + 226]
+        self.second_address = f"127.0.0.1:{cluster.port + 126}"
         command = pathlib.Path(f"/proc/{first['pid']}/cmdline").read_text().split("\0")[:-1]
         own = {"--node": "scrubber-b", "--data": str(cluster.data / "scrubber-b"), "--rpc-listen": self.second_address,
                "--admin-listen": f"127.0.0.1:{self.admin_ports[1]}"}
