@@ -5,11 +5,11 @@
 /* Write a prepared item. An index that was added since the item was prepared cannot reject it. */
 static tc_err put_item(struct txn_entry *e, struct tc_slice key, struct tc_slice item) {
     struct tc_buf message = {0};
-    e->allow_violations =
-        !TC_MUTANT("violating-item-skips-indexes") && !TC_MUTANT("stream-omits-violating-item");
+    const bool omits_change = TC_MUTANT("stream-omits-violating-item");
+    e->allow_violations = !TC_MUTANT("violating-item-skips-indexes") && !omits_change;
     tc_err err =
         store__txn_entry_item(e, key, item, /* updated= */ true, /* forced= */ true, &message);
-    if (err == TC_EINVAL && TC_MUTANT("stream-omits-violating-item")) {
+    if (err == TC_EINVAL && omits_change) {
         e->allow_violations = e->omits_changes = true;
         err =
             store__txn_entry_item(e, key, item, /* updated= */ true, /* forced= */ true, &message);
