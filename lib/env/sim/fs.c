@@ -132,13 +132,8 @@ static char *child_name(struct tc_slice path, struct tc_slice dir) {
     return text;
 }
 
-static tc_err list_dir(struct tc_fs *fs, const char *dir, tc_fs_visit *visit, void *user) {
-    struct sim_fs *s = sim_fs_of(fs);
-    if (s->down)
-        return TC_EIO;
-    const struct sim_node *d = sim__names_get(&s->names, dir);
-    if (d == NULL || !d->is_dir)
-        return TC_ENOTFOUND;
+static void build_listing(struct sim_fs *s, struct tc_slice dir, struct tc_buf *listing) {
+    tc_buf_clear(listing);
     char **found = calloc(s->names.count + 1, sizeof *found);
     TC_ASSERT(found != NULL);
     size_t count = 0;
@@ -146,15 +141,32 @@ static tc_err list_dir(struct tc_fs *fs, const char *dir, tc_fs_visit *visit, vo
     struct tc_slice key;
     void *node;
     while (tc_map_next(&s->names, &at, &key, &node)) {
-        found[count] = child_name(key, tc_slice_str(dir));
+        found[count] = child_name(key, dir);
         count += found[count] != NULL;
     }
     qsort(found, count, sizeof *found, by_name);
     for (size_t i = 0; i < count; i++) {
-        visit(user, found[i]);
+        tc_buf_append(listing, found[i], strlen(found[i]) + 1);
         free(found[i]);
     }
     free(found);
+}
+
+static tc_err list_dir(struct tc_fs *fs, const char *dir, tc_fs_visit *visit, void *user) {
+    struct sim_fs *s = sim_fs_of(fs);
+    if (s->down)
+        return TC_EIO;
+    struct sim_node *d = sim__names_get(&s->names, dir);
+    if (d == NULL || !d->is_dir)
+        return TC_ENOTFOUND;
+    if (!d->is_listed)
+        build_listing(s, tc_slice_str(dir), &d->listing);
+    d->is_listed = true;
+    struct tc_buf names = {0}; /* the visitor may change the directory */
+    tc_buf_append_slice(&names, tc_buf_slice(&d->listing));
+    for (size_t at = 0; at < names.len; at += strlen((const char *)names.data + at) + 1)
+        visit(user, (const char *)names.data + at);
+    tc_buf_deinit(&names);
     return TC_OK;
 }
 

@@ -49,6 +49,15 @@ static bool top_level(const char *path) {
     return path == NULL || strchr(path, '/') == NULL;
 }
 
+static void outdate_listing(struct sim_fs *s, const char *path) {
+    if (top_level(path))
+        return;
+    struct sim_node *dir =
+        tc_map_get(&s->names, tc_slice(path, (size_t)(strrchr(path, '/') - path)));
+    if (dir)
+        dir->is_listed = false;
+}
+
 void sim__names_change(struct sim_fs *s, const char *remove, const char *add, struct sim_node *n) {
     if (s->pending_count == s->pending_cap) {
         s->pending_cap = s->pending_cap ? s->pending_cap * 2 : 16;
@@ -60,6 +69,8 @@ void sim__names_change(struct sim_fs *s, const char *remove, const char *add, st
     if (c.node)
         c.node->refs++;
     apply_change(s, &s->names, &c);
+    outdate_listing(s, remove);
+    outdate_listing(s, add);
     if (top_level(remove) && top_level(add)) {
         apply_change(s, &s->durable, &c);
         change_free(s, &c);
@@ -105,6 +116,7 @@ static void reset_to_durable_names(struct sim_fs *s) {
     void *node;
     while (tc_map_next(&s->durable, &at, &key, &node)) {
         ((struct sim_node *)node)->refs++;
+        ((struct sim_node *)node)->is_listed = false;
         tc_map_put(&s->names, key, node);
     }
 }

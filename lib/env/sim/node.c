@@ -29,6 +29,7 @@ void sim__node_unref(struct sim_fs *s, struct sim_node *n) {
         page_free(n->pages[i]);
     free(n->pages);
     free(n->dirty);
+    tc_buf_deinit(&n->listing);
     free(n);
 }
 
@@ -70,10 +71,7 @@ static void note_dirty(struct sim_node *n, size_t index) {
 }
 
 static bool all_zero(const uint8_t *from, size_t len) {
-    for (size_t i = 0; i < len; i++)
-        if (from[i] != 0)
-            return false;
-    return true;
+    return len == 0 || (from[0] == 0 && memcmp(from, from + 1, len - 1) == 0);
 }
 
 void sim__node_write(struct sim_node *n, uint64_t offset, const uint8_t *from, size_t len) {

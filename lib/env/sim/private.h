@@ -4,6 +4,7 @@
 #ifndef TC_ENV_SIM_PRIVATE_H
 #define TC_ENV_SIM_PRIVATE_H
 
+#include "base/buf.h"
 #include "base/map.h"
 #include "env/sim/sim.h"
 
@@ -31,6 +32,8 @@ struct sim_node {
     uint32_t *dirty; /* page numbers with dirty sectors, each once */
     size_t dirty_count;
     size_t dirty_cap;
+    bool is_listed;        /* `listing` is current */
+    struct tc_buf listing; /* a directory's sorted names, each ended by a NUL */
 };
 
 /* A directory change that has not been synced. A crash keeps or loses it atomically. */
