@@ -227,9 +227,9 @@ static tc_err process_entries(struct intake *in, struct intake_group *g,
     uint64_t chain = 0;
     uint64_t last = intake__archived_end(in, g, &chain);
     if (s->first != last + 1) {
-        /* The reply tells the leader where to continue. */
+        /* The reply tells the leader where to continue. A recovered log is expected to differ. */
         in->counters.holes_refused++;
-        return s->last <= last ? intake__compare(in, g, o) : TC_OK;
+        return s->last <= last && o->forced_index == 0 ? intake__compare(in, g, o) : TC_OK;
     }
     if (s->chain_before != chain) {
         in->counters.replicas_differ++;

@@ -4,6 +4,8 @@
  * timelines diverge. The objects remain in the store, but are no longer listed. */
 #include "archiver/intake/intake_private.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* Report whether the archive is on an abandoned timeline: one that differs from the offer's and
@@ -20,8 +22,8 @@ static tc_err check_diverged(struct intake *in, const struct intake_group *g,
         return TC_OK;
     if (o->forced_index <= last) {
         TC_TRY(intake__chain_at(in, g, o->forced_index, &chain));
-        if (chain == o->forced_chain)
-            return TC_OK;
+        *ret_diverged = chain != o->forced_chain; /* the offer may end before the two differ */
+        return TC_OK;
     }
     uint64_t common = last < s->last ? last : s->last;
     TC_TRY(intake__chain_at(in, g, common, &chain));
@@ -52,10 +54,20 @@ static tc_err truncate_segment(struct intake *in, struct intake_group *g,
     return err == TC_ENOTFOUND ? TC_ECORRUPT : err;
 }
 
+/* A trimmed log can be read only from a snapshot that contains the trimmed entries. */
+static bool is_readable_at(const struct archive_manifest *m, uint64_t index) {
+    if (m->cut_count == 0)
+        return true;
+    for (size_t i = 0; i < m->snapshot_count && m->snapshots[i].index <= index; i++)
+        if (m->snapshots[i].index >= m->cuts[m->cut_count - 1].last)
+            return true;
+    return false;
+}
+
 static tc_err rewind_manifest(struct intake *in, struct intake_group *g, uint64_t index) {
     struct archive_manifest *m = &g->manifest;
-    if (m->cut_count > 0 && m->cuts[m->cut_count - 1].last > index)
-        return TC_ENOTFOUND; /* entries after the point of divergence were trimmed */
+    if (!is_readable_at(m, index))
+        return TC_ENOTFOUND;
     while (m->segment_count > 0 && m->segments[m->segment_count - 1].first > index)
         m->segment_count--;
     if (m->segment_count > 0 && m->segments[m->segment_count - 1].last > index)
@@ -65,13 +77,23 @@ static tc_err rewind_manifest(struct intake *in, struct intake_group *g, uint64_
     return archive_manifest_store(in->store, m);
 }
 
+static tc_err explain_if_trimmed(struct intake *in, const struct intake_offer *o, tc_err err) {
+    if (err == TC_ENOTFOUND)
+        (void)snprintf(in->why, sizeof in->why,
+                       "the recovered log of group %" PRIu64
+                       " cannot continue the archive at index %" PRIu64
+                       ", which was trimmed: if this persists, see docs/reference/known-issues.md",
+                       o->segment.group_id, o->segment.first);
+    return err;
+}
+
 tc_err intake__follow_fork(struct intake *in, struct intake_group *g,
                            const struct intake_offer *o) {
     bool diverged = false;
     if (o->forced_index == 0 || g->manifest.version == 0)
         return TC_OK;
     TC_TRY(intake__compact_tail(in, g)); /* bundles cannot be rewound */
-    TC_TRY(check_diverged(in, g, o, &diverged));
+    TC_TRY(explain_if_trimmed(in, o, check_diverged(in, g, o, &diverged)));
     if (!diverged)
         return TC_OK;
     memset(g->replicas, 0, sizeof g->replicas);   /* they verified the old timeline */
@@ -79,7 +101,7 @@ tc_err intake__follow_fork(struct intake *in, struct intake_group *g,
     tc_err err = rewind_manifest(in, g, o->segment.first - 1);
     if (err != TC_OK) {
         intake__drop_manifest(g);
-        return err == TC_EEXISTS ? TC_ESTALE : err;
+        return err == TC_EEXISTS ? TC_ESTALE : explain_if_trimmed(in, o, err);
     }
     g->known = o->segment.first - 1;
     in->counters.lines_given_up++;

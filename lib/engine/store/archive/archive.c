@@ -2,7 +2,9 @@
 #include "engine/store/archive/archive.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "base/probe.h"
+#include "engine/store/archive/fork_point.h"
 #include "engine/store/archive/offer.h"
 #include "engine/store/archive/restore.h"
 #include "engine/store/cluster/directory.h"
@@ -14,7 +16,7 @@
 #include <stdio.h>
 
 /* If the archive's end is not in this log because of a forced recovery, make the next offer
- * start at the last shared index and flag it as a new timeline. */
+ * start at an earlier index and flag it as a new timeline. */
 static void detect_abandoned_timeline(struct replica *r, const Tercet__Pb__SegmentReply *reply);
 enum {
     OFFER_PAUSE_MS = 200, /* minimum interval between a group's offers */
@@ -289,7 +291,14 @@ static void detect_abandoned_timeline(struct replica *r, const Tercet__Pb__Segme
         reply->archived < r->status.archived || store__group_may_read(r) != TC_OK)
         return;
     TC_PROBE("store: the archive is of a line that was given up");
-    r->archive.archived = r->status.archived;
+    /* The timelines part at the LEAD entry before the forced configuration, or earlier if the
+     * survivor had entries that were never chosen. */
+    const uint64_t differing = min_u64(forced.index - 1, reply->archived);
+    const uint64_t tried = r->archive.archived;
+    r->archive.archived =
+        store__next_fork_point(r->status.archived, differing > 0 ? differing - 1 : 0, tried);
+    if (r->archive.archived < tried)
+        r->archive.next_ns = store__now_ns(r->store) + (uint64_t)OFFER_PAUSE_MS * STORE_MS_NS;
     r->archive.end_known = true;
     r->archive.forks = true;
 }

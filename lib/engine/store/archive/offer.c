@@ -2,6 +2,7 @@
 #include "engine/store/archive/offer.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "base/mutant.h"
 #include "engine/store/archive/restore.h"
 #include "engine/store/cluster/directory.h"
@@ -90,15 +91,18 @@ static void segment_add(struct segment *g, const struct paxos_entry *e, struct t
 }
 
 static void segment_read(struct replica *r, struct segment *g) {
-    g->entries = calloc(OFFER_ENTRIES_MAX, sizeof *g->entries);
-    g->pointers = calloc(OFFER_ENTRIES_MAX, sizeof(Tercet__Pb__LogEntry *));
-    g->bodies = calloc(OFFER_ENTRIES_MAX, sizeof(struct tc_blob *));
+    if (r->group.committed <= r->archive.archived)
+        return;
+    const size_t cap = min_u64(r->group.committed - r->archive.archived, OFFER_ENTRIES_MAX);
+    g->entries = calloc(cap, sizeof *g->entries);
+    g->pointers = calloc(cap, sizeof(Tercet__Pb__LogEntry *));
+    g->bodies = calloc(cap, sizeof(struct tc_blob *));
     TC_ASSERT(g->entries && g->pointers && g->bodies);
     uint64_t limit_bytes = r->store->options.segment_offer_bytes;
     for (uint64_t at = r->archive.archived + 1; at <= r->group.committed; at++) {
         const struct paxos_entry *e = paxos_entry_at(r->paxos, at);
         struct tc_blob *body = NULL;
-        if (e == NULL || g->count == OFFER_ENTRIES_MAX || g->bytes >= limit_bytes)
+        if (e == NULL || g->count == cap || g->bytes >= limit_bytes)
             return;
         bool at_hand = store__log_has_body(r, e);
         if (!at_hand && g->count == 0)

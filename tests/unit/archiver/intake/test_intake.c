@@ -393,7 +393,9 @@ static void follow_fork(uint32_t level) {
     r.known = 15;
     OK(send_offer(&r, &l, 2, 23, 35, true, &reply)); /* does not start in the common prefix */
     assert_int_equal(reply.archived, 40);
-    OK(send_offer(&r, &l, 2, 16, 35, true, &reply));
+    OK(send_offer(&r, &l, 2, 16, 20, true, &reply)); /* ends in the common prefix */
+    assert_int_equal(reply.archived, 20);
+    OK(send_offer(&r, &l, 2, 21, 35, true, &reply));
     assert_true(reply.archived == 35 && reply.archived_chain == l.chain[35]);
     assert_int_equal(intake_counters(r.in)->lines_given_up, 1);
     r.forced = 0;

@@ -274,6 +274,8 @@ int main(void) {
         cmocka_unit_test(test_interleaved),
         cmocka_unit_test(test_requests),
         cmocka_unit_test(test_forks),
+        cmocka_unit_test(test_search_for_the_fork_point),
+        cmocka_unit_test(test_fork_of_a_trimmed_log),
         cmocka_unit_test(test_overtaken_bundle_is_kept),
         cmocka_unit_test(test_archivers_take_turns),
         cmocka_unit_test(test_reads_what_another_archived),

@@ -4,6 +4,8 @@
 
 #include "base/crc32c.h"
 #include "core/paxos/paxos.h"
+#include "engine/archive/trim.h"
+#include "engine/store/archive/fork_point.h"
 
 enum {
     GROUP = 1,
@@ -68,4 +70,46 @@ void test_forks(void **state) {
     for (uint64_t seed = 1; seed <= 5; seed++)
         for (uint64_t kill_after = 0; kill_after < KILLS; kill_after++)
             run_restore(seed, kill_after);
+}
+
+/* Entries 1 to 50 are trimmed, and the only snapshot is at index 60. */
+void test_fork_of_a_trimmed_log(void **state) {
+    struct world *w = world_new(1);
+    struct archive_manifest m = {0};
+    struct intake_reply reply;
+    bool waits;
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        OK(world_offer(w, 0, GROUP, 50, &waits));
+        OK(world_flush(w, 0));
+    }
+    OK(fork_at(w, 90, &reply)); /* this also moves the bundled entries into the manifest */
+    OK(archive_manifest_load(w->honest, GROUP, &m));
+    OK(archive_manifest_add_snapshot(
+        &m, &(struct archive_snapshot_ref){
+                .index = 60, .chain = w->logs[GROUP].chain[60], .wall_ms = 1, .part_count = 1}));
+    assert_true(archive_trim(&m, &(struct archive_restore_points){.since_ms = 2}, UINT64_MAX, 2));
+    OK(archive_manifest_store(w->honest, &m));
+    archive_manifest_deinit(&m);
+    world_restart(w, 0);
+    for (uint64_t at = 49; at < 60; at++) {
+        assert_int_equal(fork_at(w, at, &reply), TC_ENOTFOUND);
+        assert_non_null(strstr(intake_error_text(w->in[0], TC_ENOTFOUND), "trimmed"));
+    }
+    OK(fork_at(w, 60, &reply));
+    world_free(w);
+}
+
+/* The survivor's last entries were never chosen, and the archive keeps few entries before them. */
+void test_search_for_the_fork_point(void **state) {
+    const uint64_t shared = 10, highest = 10000;
+    (void)state;
+    for (uint64_t unchosen = 0; unchosen <= highest - shared; unchosen++) {
+        uint64_t at = store__next_fork_point(shared, highest, shared);
+        for (int tries = 1; at > highest - unchosen; tries++) {
+            assert_true(tries < 50);
+            at = store__next_fork_point(shared, highest, at);
+        }
+        assert_true(at >= shared && at + unchosen / 4 >= highest - unchosen);
+    }
 }

@@ -76,7 +76,11 @@ void world_check(struct world *w, uint64_t group_id);
 
 void test_requests(void **state);    /* test_requests.c */
 void test_interleaved(void **state); /* test_interleaved.c */
-void test_forks(void **state);       /* test_forks.c */
+
+/* test_forks.c */
+void test_forks(void **state);
+void test_fork_of_a_trimmed_log(void **state);
+void test_search_for_the_fork_point(void **state);
 
 /* test_sharing.c */
 void test_overtaken_bundle_is_kept(void **state);
