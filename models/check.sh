@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Exhaustively check the Spin models and their mutants. Every mutant must be refuted.
 # Usage: models/check.sh [--large] [MODEL...]
-#   MODEL    election_lease, log_replica, split or transaction; default: all
+#   MODEL    election_lease, log_replica, split, transaction, global_members or global_epochs; default: all
 #   --large  use larger bounds than ./dev test models, as ./dev models does; takes minutes and gigabytes
 # Requires spin and gcc. Prints one row per search, and exits 1 if any result is unexpected.
 set -euo pipefail
@@ -105,15 +105,35 @@ transaction() {
   mutants "${scope[@]}" -- 80 81 82 83 84 85 86
 }
 
+global_members() {
+  local scope=(-DCONFIGS=3 -DREMOVALS=2)
+  if ((large)); then
+    search clean "4 regions, 4 configurations, 3 forced removals" -DCONFIGS=4 -DREMOVALS=3
+    return
+  fi
+  search clean "4 regions, 3 configurations, 2 forced removals" "${scope[@]}"
+  mutants "${scope[@]}" -- 90 91 92 97
+}
+
+global_epochs() {
+  local scope=(-DWRITES=1 -DFAULTS=2)
+  if ((large)); then
+    search clean "2 writes, 2 faults" -DWRITES=2 -DFAULTS=2
+    return
+  fi
+  search clean "1 write, 2 faults" "${scope[@]}"
+  mutants "${scope[@]}" -- 93 94 95 96
+}
+
 names=()
 for a in "$@"; do
   case $a in
     --large) large=1 ;;
-    election_lease | log_replica | split | transaction) names+=("$a") ;;
+    election_lease | log_replica | split | transaction | global_members | global_epochs) names+=("$a") ;;
     *) sed -n '2,6p' "$here/check.sh" >&2; exit 2 ;;
   esac
 done
-((${#names[@]})) || names=(election_lease log_replica split transaction)
+((${#names[@]})) || names=(election_lease log_replica split transaction global_members global_epochs)
 for model in "${names[@]}"; do
   kind=safety
   "$model"
