@@ -38,7 +38,7 @@ static bool take_change(struct entry_change_iter *it, struct entry_change *c) {
     const uint8_t cause = tc_reader_u8(&it->rest);
     const uint8_t image = tc_reader_u8(&it->rest);
     if (kind < ENTRY_INSERT || kind > ENTRY_REMOVE || cause < ENTRY_BY_CLIENT ||
-        cause > ENTRY_BY_TTL)
+        cause > ENTRY_BY_REPLICATION)
         return false;
     *c = (struct entry_change){.number = (uint32_t)number,
                                .kind = (enum entry_change_kind)kind,

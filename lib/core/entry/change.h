@@ -19,6 +19,7 @@ enum entry_change_kind {
 enum entry_change_cause {
     ENTRY_BY_CLIENT = 1,
     ENTRY_BY_TTL = 2,
+    ENTRY_BY_REPLICATION = 3, /* a write from another region */
 };
 
 struct entry_change {

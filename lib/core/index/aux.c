@@ -23,7 +23,7 @@ enum index_kind index_key_kind(struct tc_slice key) {
     if (!index_key_is_auxiliary(key))
         return INDEX_KIND_ITEM;
     const uint8_t kind = key.data[INDEX__HASH_BYTES];
-    return kind <= INDEX_KIND_CAPTURE ? (enum index_kind)kind : INDEX_KIND_OTHER;
+    return kind <= INDEX_KIND_REPLICATION ? (enum index_kind)kind : INDEX_KIND_OTHER;
 }
 
 static bool at_zero(struct tc_slice key) {
@@ -34,7 +34,7 @@ struct tc_slice index_key_owner(struct tc_slice key) {
     const enum index_kind kind = index_key_kind(key);
     if (!at_zero(key) || kind < INDEX_KIND_OUTBOX)
         return key;
-    if (kind == INDEX_KIND_OUTBOX || kind == INDEX_KIND_LOCK)
+    if (kind == INDEX_KIND_OUTBOX || kind == INDEX_KIND_LOCK || kind == INDEX_KIND_VERSION)
         return tc_slice_from(key, HEAD_BYTES);
     if (kind == INDEX_KIND_EXPIRY && key.len >= HEAD_BYTES + SECONDS_BYTES)
         return tc_slice_from(key, HEAD_BYTES + SECONDS_BYTES);
@@ -87,7 +87,7 @@ void index_expiry_key(uint64_t seconds, struct tc_slice base_key, struct tc_buf 
 }
 
 void index_kind_range(enum index_kind kind, struct tc_buf *start, struct tc_buf *end) {
-    TC_ASSERT(kind >= INDEX_KIND_OUTBOX && kind <= INDEX_KIND_OUTCOME);
+    TC_ASSERT(kind >= INDEX_KIND_OUTBOX && kind <= INDEX_KIND_VERSION);
     append_head(kind, start);
     append_head(kind, end);
     end->data[end->len - 1]++;

@@ -8,6 +8,8 @@
  *    0x15 lock        8 zero bytes | 0x15 | base key                 see core/txn
  *    0x16 outcome     8 zero bytes | 0x16 | 16 bytes | base key      see core/txn
  *    0x17 capture     8 zero bytes | 0x17                            see core/stream
+ *    0x18 version     8 zero bytes | 0x18 | base key                 see core/global
+ *    0x19 replication 8 zero bytes | 0x19                            see core/global
  *
  * Values are never empty, because an empty value in a WRITE entry means a delete. Keys and values
  * are read from disk, so the decoders validate everything. The module does no I/O.
@@ -35,6 +37,8 @@ enum index_kind {
     INDEX_KIND_LOCK = 0x15,
     INDEX_KIND_OUTCOME = 0x16,
     INDEX_KIND_CAPTURE = 0x17,
+    INDEX_KIND_VERSION = 0x18,
+    INDEX_KIND_REPLICATION = 0x19,
     INDEX_KIND_OTHER = 0xff, /* an auxiliary row of an unknown kind */
 };
 
@@ -44,8 +48,8 @@ static inline bool index_key_is_auxiliary(struct tc_slice key) {
     return key.len > 8 && key.data[8] >= 0x10;
 }
 /* Return the key that decides which child group gets this row in a split. That is the key of the
- * item to which the row belongs. An empty result (backfill and capture rows) means that every child
- * gets the row. */
+ * item to which the row belongs. An empty result (backfill, capture and replication rows) means
+ * that every child gets the row. */
 struct tc_slice index_key_owner(struct tc_slice key);
 /* Return a key that sorts after all rows stored under hash zero, whose keys start with 8 zero
  * bytes. Only for those rows does index_key_owner differ from the row's own key. */
@@ -60,7 +64,7 @@ void index_outcome_key(const uint8_t token[INDEX_TOKEN_BYTES], struct tc_slice b
                        struct tc_buf *out);
 void index_expiry_key(uint64_t seconds, struct tc_slice base_key, struct tc_buf *out);
 /* Append the range [start, end) that holds all keys of `kind`. The kind must be one whose keys
- * start with 8 zero bytes: INDEX_KIND_OUTBOX through INDEX_KIND_OUTCOME. */
+ * start with 8 zero bytes: INDEX_KIND_OUTBOX through INDEX_KIND_VERSION. */
 void index_kind_range(enum index_kind kind, struct tc_buf *start, struct tc_buf *end);
 
 /* All decoders return TC_ECORRUPT for invalid input. Their results point into the input. */

@@ -186,7 +186,7 @@ static void invalid_change_lists_are_rejected(void **state) {
         TC_SLICE_LIT("\0\3\1\0"),            /* a put as a REMOVE */
         TC_SLICE_LIT("\1\2\1\0"),            /* a delete as a MODIFY */
         TC_SLICE_LIT("\0\4\1\0"),            /* unknown kind */
-        TC_SLICE_LIT("\0\2\3\0"),            /* unknown cause */
+        TC_SLICE_LIT("\0\2\4\0"),            /* unknown cause */
         TC_SLICE_LIT("\0\2\1\3"),            /* unknown form of the image */
         TC_SLICE_LIT("\0\1\1\1\1x"),         /* an INSERT with an old image */
         TC_SLICE_LIT("\0\2\1\2"),            /* the entry has no old item to share */

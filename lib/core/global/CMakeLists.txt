@@ -1,0 +1,1 @@
+tc_library(core_global LINK core_index base)

@@ -1,0 +1,1 @@
+tc_test(core_global LINK core_global)
