@@ -34,6 +34,10 @@
  *   "stream"     hash/id      StreamRecord (stream.proto)
  *   "shard"      hash/id/n    JournalRecord (stream.proto)
  *   "trigger"    name         an operator's definition of a trigger (trigger.proto)
+ *   "region"     region name  RegionRecord (region.proto): another region that this one trusts
+ *   "replicator" node name    ReplicatorRecord; the daemon keeps incrementing v
+ *   "global"     table name   GlobalProgress
+ *   "link"       id/member    LinkCheckpoint
  *
  * Every write is conditional on the version that the writer read, so concurrent writers cannot
  * overwrite each other's changes. The functions are pure, except that they allocate buffers.
@@ -59,29 +63,33 @@ enum {
 /* Holds the claims of ClientRequestTokens (docs/internals/protocols/transactions.md). */
 #define SYSTEM_TOKEN_TABLE SYSTEM_TABLE_PREFIX "txn.tokens"
 
-#define SYSTEM_KIND_TABLE     "table"
-#define SYSTEM_KIND_PARTITION "partition"
-#define SYSTEM_KIND_COUNTER   "counter"
-#define SYSTEM_KIND_LEASE     "lease"
-#define SYSTEM_KIND_NODE      "node"
-#define SYSTEM_KIND_MOVE      "move"
-#define SYSTEM_KIND_RESHAPE   "reshape"
-#define SYSTEM_KIND_DROPPED   "dropped"
-#define SYSTEM_KIND_DIRECTORY "directory"
-#define SYSTEM_KIND_COUNT     "count"
-#define SYSTEM_KIND_LEVEL     "level"
-#define SYSTEM_KIND_BACKUP    "backup"
-#define SYSTEM_KIND_WINDOW    "window"
-#define SYSTEM_KIND_EXPORT    "export"
-#define SYSTEM_KIND_IMPORT    "import"
-#define SYSTEM_KIND_BULK      "bulk"
-#define SYSTEM_KIND_JOB       "job"
-#define SYSTEM_KIND_WORKER    "worker"
-#define SYSTEM_KIND_SERVICE   "service"
-#define SYSTEM_KIND_SCRUBBER  "scrubber"
-#define SYSTEM_KIND_STREAM    "stream"
-#define SYSTEM_KIND_SHARD     "shard"
-#define SYSTEM_KIND_TRIGGER   "trigger"
+#define SYSTEM_KIND_TABLE      "table"
+#define SYSTEM_KIND_PARTITION  "partition"
+#define SYSTEM_KIND_COUNTER    "counter"
+#define SYSTEM_KIND_LEASE      "lease"
+#define SYSTEM_KIND_NODE       "node"
+#define SYSTEM_KIND_MOVE       "move"
+#define SYSTEM_KIND_RESHAPE    "reshape"
+#define SYSTEM_KIND_DROPPED    "dropped"
+#define SYSTEM_KIND_DIRECTORY  "directory"
+#define SYSTEM_KIND_COUNT      "count"
+#define SYSTEM_KIND_LEVEL      "level"
+#define SYSTEM_KIND_BACKUP     "backup"
+#define SYSTEM_KIND_WINDOW     "window"
+#define SYSTEM_KIND_REGION     "region"
+#define SYSTEM_KIND_REPLICATOR "replicator"
+#define SYSTEM_KIND_GLOBAL     "global"
+#define SYSTEM_KIND_LINK       "link"
+#define SYSTEM_KIND_EXPORT     "export"
+#define SYSTEM_KIND_IMPORT     "import"
+#define SYSTEM_KIND_BULK       "bulk"
+#define SYSTEM_KIND_JOB        "job"
+#define SYSTEM_KIND_WORKER     "worker"
+#define SYSTEM_KIND_SERVICE    "service"
+#define SYSTEM_KIND_SCRUBBER   "scrubber"
+#define SYSTEM_KIND_STREAM     "stream"
+#define SYSTEM_KIND_SHARD      "shard"
+#define SYSTEM_KIND_TRIGGER    "trigger"
 
 struct system_record {
     struct tc_slice kind;
