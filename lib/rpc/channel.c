@@ -1,3 +1,4 @@
+#include "rpc/region.h"
 #include "rpc/rpc_private.h"
 
 #include <grpc/grpc_security.h>
@@ -24,13 +25,15 @@
  * every message. The "minimal stack" option is not used, because it also removes the filter that
  * limits received messages. The bandwidth probe stays enabled: its pings become rare while the
  * bandwidth is stable, and without it a stream between distant zones carries only 64 KB per round
- * trip. Loopback connections have no delay to make up for, so they do without the probe.
+ * trip. Loopback connections have no delay to make up for, so they do without the probe, except
+ * between regions, where a loopback address is usually one end of a tunnel.
  */
 
 enum {
     ARGS_MAX = 16,
     UNACKNOWLEDGED_MS = 3000, /* the default silence_ms of a peer */
     KEEPALIVE_MS = 3600 * 1000,
+    REGION_IDLE_MS = 60000, /* closes the connections that a cut link has left half open */
 };
 
 struct args {
@@ -55,8 +58,8 @@ static bool is_ipv4(const char *address) {
     return address[strspn(address, "0123456789.")] == ':';
 }
 
-static void add_common(struct args *a, const char *address) {
-    if (is_ipv4(address) && strncmp(address, "127.", 4) == 0)
+static void add_common(struct args *a, const struct rpc *rpc, const char *address) {
+    if (rpc->region[0] == '\0' && is_ipv4(address) && strncmp(address, "127.", 4) == 0)
         add_int(a, GRPC_ARG_HTTP2_BDP_PROBE, 0);
     add_int(a, GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, RPC_MESSAGE_BYTES_MAX);
     add_int(a, GRPC_ARG_MAX_SEND_MESSAGE_LENGTH, RPC_MESSAGE_BYTES_MAX);
@@ -80,9 +83,11 @@ static void format_target(const char *target, char *to, size_t to_bytes) {
     snprintf(to, to_bytes, "%s%s", is_ipv4(target) ? "ipv4:" : "dns:///", target);
 }
 
-grpc_channel *rpc__channel_new(struct rpc *rpc, const char *target) {
+/* Takes ownership of `creds`. */
+static grpc_channel *create_channel(const struct rpc *rpc, const char *target,
+                                    const char *server_name, grpc_channel_credentials *creds) {
     struct args a = {0};
-    add_common(&a, target);
+    add_common(&a, rpc, target);
     /* Despite its name, gRPC uses this argument as the timeout of a connection attempt. */
     add_int(&a, GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, RPC__HANDSHAKE_TIMEOUT_MS);
     add_int(&a, GRPC_ARG_KEEPALIVE_TIME_MS, KEEPALIVE_MS);
@@ -90,26 +95,40 @@ grpc_channel *rpc__channel_new(struct rpc *rpc, const char *target) {
     add_int(&a, GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     add_int(&a, GRPC_ARG_ENABLE_RETRIES, 0);
     add_int(&a, GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-    if (rpc->server_name[0] != '\0')
-        add_text(&a, GRPC_SSL_TARGET_NAME_OVERRIDE_ARG, rpc->server_name);
+    if (server_name[0] != '\0')
+        add_text(&a, GRPC_SSL_TARGET_NAME_OVERRIDE_ARG, server_name);
     char full[RPC_NAME_BYTES_MAX + 16];
     format_target(target, full, sizeof full);
     grpc_channel_args args = {.num_args = a.count, .args = a.items};
-    grpc_channel_credentials *creds = rpc__client_creds(rpc);
     grpc_channel *channel = grpc_channel_create(full, creds, &args);
     grpc_channel_credentials_release(creds);
     TC_ASSERT(channel != NULL);
     return channel;
 }
 
-grpc_server *rpc__server_new(const char *listen, uint32_t streams_max) {
+grpc_channel *rpc__channel_new(struct rpc *rpc, const char *target) {
+    return create_channel(rpc, target, rpc->server_name, rpc__client_creds(rpc));
+}
+
+grpc_channel *rpc__region_channel_new(struct rpc *rpc, const char *region, const char *target) {
+    char server_name[RPC_NAME_BYTES_MAX + sizeof RPC_REGION_DNS_SUFFIX];
+    grpc_channel_credentials *creds = rpc__region_creds(rpc, region);
+    snprintf(server_name, sizeof server_name, "%s" RPC_REGION_DNS_SUFFIX, region);
+    return creds ? create_channel(rpc, target, server_name, creds) : NULL;
+}
+
+grpc_server *rpc__server_new(const struct rpc *rpc, const char *listen, uint32_t streams_max) {
     struct args a = {0};
-    add_common(&a, listen);
+    add_common(&a, rpc, listen);
     add_int(&a, GRPC_ARG_ALLOW_REUSEPORT, 0);
     add_int(&a, GRPC_ARG_MAX_CONCURRENT_STREAMS, (int)streams_max);
     add_int(&a, GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 100);
     add_int(&a, GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
     add_int(&a, GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
+    if (rpc->region[0] != '\0') {
+        add_int(&a, GRPC_ARG_MAX_CONNECTION_IDLE_MS, REGION_IDLE_MS);
+        add_int(&a, GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, RPC__HANDSHAKE_TIMEOUT_MS);
+    }
     grpc_channel_args args = {.num_args = a.count, .args = a.items};
     return grpc_server_create(&args, NULL);
 }

@@ -1,4 +1,4 @@
-#include "rpc/peer.h"
+#include "rpc/region.h"
 #include "rpc/server/server_private.h"
 
 #include <dlfcn.h>
@@ -91,14 +91,15 @@ static void start_threads(struct rpc *rpc, uint32_t count) {
     rpc__timers_start(&rpc->timers);
 }
 
-tc_err rpc_start(const struct rpc_config *config, struct rpc **ret_rpc) {
+static tc_err start_instance(const struct rpc_config *config, const char *region,
+                             struct rpc **ret_rpc) {
     if (config->thread_count > RPC_THREAD_COUNT_MAX)
         return TC_EINVAL;
     struct rpc *rpc = calloc(1, sizeof *rpc);
     TC_ASSERT(rpc != NULL);
     rpc->log = config->log;
     rpc->log_user = config->log_user;
-    rpc->any_cluster = config->any_cluster;
+    rpc->any_cluster = config->any_cluster || region != NULL;
     rpc->connect_wait_ms = config->connect_wait_ms ? config->connect_wait_ms : RPC__CONNECT_WAIT_MS;
     pthread_mutex_init(&rpc->lock, NULL);
     pthread_mutex_init(&rpc->tls.lock, NULL);
@@ -107,7 +108,8 @@ tc_err rpc_start(const struct rpc_config *config, struct rpc **ret_rpc) {
     tc_list_init(&rpc->peers);
     tc_list_init(&rpc->unary_calls);
     tc_list_init(&rpc->unary_targets);
-    tc_err err = set_identity(rpc, &config->self);
+    tc_err err = set_name(rpc->region, region, region != NULL) ? set_identity(rpc, &config->self)
+                                                               : TC_EINVAL;
     if (err == TC_OK)
         err = rpc__tls_load(rpc, &config->tls);
     if (err != TC_OK) {
@@ -117,6 +119,15 @@ tc_err rpc_start(const struct rpc_config *config, struct rpc **ret_rpc) {
     start_threads(rpc, config->thread_count ? config->thread_count : 1);
     *ret_rpc = rpc;
     return TC_OK;
+}
+
+tc_err rpc_start(const struct rpc_config *config, struct rpc **ret_rpc) {
+    return start_instance(config, /* region= */ NULL, ret_rpc);
+}
+
+tc_err rpc_region_start(const struct rpc_config *config, const char *region, struct rpc **ret_rpc) {
+    TC_ASSERT(region != NULL);
+    return start_instance(config, region, ret_rpc);
 }
 
 static void stop_servers(struct rpc *rpc) {

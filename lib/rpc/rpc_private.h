@@ -68,12 +68,21 @@ enum {
     RPC__TLS_FILES = 3, /* certificate, key, CA */
 };
 
+/* Empty unless the instance talks to other regions. All strings are on the heap. */
+struct rpc__trust {
+    char *own_ca;
+    struct tc_map cas;      /* PEM, by region */
+    struct tc_map verified; /* region, by the PEM of a client's certificates */
+    uint64_t verified_until_ns;
+};
+
 struct rpc__tls {
     char *paths[RPC__TLS_FILES];              /* NULL without TLS */
     pthread_mutex_t lock;                     /* guards the fields below */
     struct tc_buf texts[RPC__TLS_FILES];      /* PEM, NUL-terminated */
     struct rpc__stamp stamps[RPC__TLS_FILES]; /* of the files at the last load attempt */
-    uint32_t version;                         /* atomic; incremented when `texts` change */
+    uint32_t version;                         /* atomic; incremented when `texts` or CAs change */
+    struct rpc__trust trust;
 };
 
 /* poll.c: tracks which threads poll for events. Either the queue threads poll, or they are parked
@@ -107,7 +116,8 @@ struct rpc {
     void *log_user;
     struct rpc__tls tls;
     char server_name[RPC_NAME_BYTES_MAX];
-    struct tc_buf hello; /* the batch that opens each stream */
+    char region[RPC_NAME_BYTES_MAX]; /* "" unless rpc_region_start created the instance */
+    struct tc_buf hello;             /* the batch that opens each stream */
     grpc_completion_queue *cq;
     pthread_t threads[RPC_THREAD_COUNT_MAX];
     uint32_t thread_count;
@@ -167,6 +177,8 @@ void rpc__tls_deinit(struct rpc__tls *t);
 /* Return a number that increases whenever new files take effect. Does no file I/O. */
 uint32_t rpc__tls_version(const struct rpc *rpc);
 grpc_channel_credentials *rpc__client_creds(struct rpc *rpc);
+/* Return NULL if the region is not trusted. */
+grpc_channel_credentials *rpc__region_creds(struct rpc *rpc, const char *region);
 /* The version of the TLS files that a server's handshakes use. This struct must live as long as the
  * server. */
 struct rpc__tls_served {
@@ -174,6 +186,16 @@ struct rpc__tls_served {
     uint32_t version;
 };
 grpc_server_credentials *rpc__server_creds(struct rpc__tls_served *served);
+
+/* trust.c. A returned string is the reason for a rejection, and NULL means success. */
+void rpc__trust_deinit(struct rpc__trust *t);
+/* Check this region's own files. For these two functions, the caller holds rpc->tls.lock. */
+const char *rpc__trust_adopt_files(struct rpc *rpc, struct tc_slice cert, struct tc_slice ca);
+void rpc__trust_append_cas(const struct rpc__trust *t, struct tc_buf *ret_pem);
+const char *rpc__trust_check_client(struct rpc *rpc, grpc_call *call,
+                                    char ret_region[RPC_NAME_BYTES_MAX]);
+/* A verify_peer_callback, which gRPC calls after it has verified the chain and the host name. */
+int rpc__trust_check_server(const char *host, const char *pem, void *user);
 
 /* channel.c */
 enum {
@@ -184,7 +206,9 @@ enum {
 bool rpc__target_ok(const char *target);
 /* Create a channel that has its own connection. */
 grpc_channel *rpc__channel_new(struct rpc *rpc, const char *target);
-grpc_server *rpc__server_new(const char *listen, uint32_t streams_max);
+/* The same for another region. Returns NULL if the region is not trusted. */
+grpc_channel *rpc__region_channel_new(struct rpc *rpc, const char *region, const char *target);
+grpc_server *rpc__server_new(const struct rpc *rpc, const char *listen, uint32_t streams_max);
 /* Returns the bound port, or 0 on failure. */
 int rpc__server_bind(struct rpc__tls_served *served, grpc_server *server, const char *listen);
 

@@ -84,5 +84,7 @@ void rpc_call_reply(struct rpc_call *call, tc_err err, struct tc_slice payload);
 /* Return how much time remained until the client's deadline when the call arrived, or 0 if the call
  * has no deadline. */
 uint32_t rpc_call_deadline_ms(const struct rpc_call *call);
+/* Return the role in the client's certificate. */
+enum rpc_role rpc_call_role(const struct rpc_call *call);
 
 #endif

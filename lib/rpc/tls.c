@@ -5,6 +5,7 @@
  * handshake, and each stream has its own channel, whose credentials are created when it opens. The
  * files are therefore checked whenever a connection is made, and no thread watches them.
  */
+#include "rpc/region.h"
 #include "rpc/rpc_private.h"
 
 #include <grpc/grpc_security.h>
@@ -100,11 +101,23 @@ static tc_err read_files(struct rpc *rpc, struct tc_buf ret_texts[RPC__TLS_FILES
     return TC_OK;
 }
 
+static tc_err adopt_region_files(struct rpc *rpc, const struct tc_buf texts[RPC__TLS_FILES]) {
+    const char *problem =
+        rpc__trust_adopt_files(rpc, tc_buf_slice(&texts[CERT]), tc_buf_slice(&texts[CA]));
+    if (problem)
+        rpc__log(rpc, TC_EINVAL,
+                 "TLS files do not identify this region: region=%s why=\"%s\" cert=%s ca=%s",
+                 rpc->region, problem, rpc->tls.paths[CERT], rpc->tls.paths[CA]);
+    return problem ? TC_EINVAL : TC_OK;
+}
+
 /* The caller holds the lock. */
 static tc_err reload_files(struct rpc *rpc) {
     struct rpc__tls *t = &rpc->tls;
     struct tc_buf texts[RPC__TLS_FILES] = {{0}};
     tc_err err = read_files(rpc, texts);
+    if (err == TC_OK && is_set(rpc->region))
+        err = adopt_region_files(rpc, texts);
     for (size_t i = 0; i < RPC__TLS_FILES; i++) {
         struct tc_buf old = t->texts[i];
         if (err == TC_OK)
@@ -142,7 +155,7 @@ static bool keep_paths(struct rpc__tls *t, const struct rpc_tls *tls) {
 tc_err rpc__tls_load(struct rpc *rpc, const struct rpc_tls *tls) {
     struct rpc__tls *t = &rpc->tls;
     if (!is_set(tls->cert_path) && !is_set(tls->key_path) && !is_set(tls->ca_path))
-        return TC_OK;
+        return is_set(rpc->region) ? TC_EINVAL : TC_OK;
     if (!keep_paths(t, tls)) {
         rpc__log(
             rpc, TC_EINVAL,
@@ -162,11 +175,20 @@ void rpc__tls_deinit(struct rpc__tls *t) {
         free(t->paths[i]);
         tc_buf_deinit(&t->texts[i]);
     }
+    rpc__trust_deinit(&t->trust);
     pthread_mutex_destroy(&t->lock);
 }
 
 uint32_t rpc__tls_version(const struct rpc *rpc) {
     return __atomic_load_n(&rpc->tls.version, __ATOMIC_ACQUIRE);
+}
+
+void rpc_region_own_ca(struct rpc *rpc, struct tc_buf *ret_pem) {
+    TC_ASSERT(is_set(rpc->region));
+    pthread_mutex_lock(&rpc->tls.lock);
+    reload_if_changed(rpc);
+    tc_buf_append_str(ret_pem, rpc->tls.trust.own_ca);
+    pthread_mutex_unlock(&rpc->tls.lock);
 }
 
 /* ---- credentials */
@@ -189,6 +211,31 @@ grpc_channel_credentials *rpc__client_creds(struct rpc *rpc) {
     return creds;
 }
 
+grpc_channel_credentials *rpc__region_creds(struct rpc *rpc, const char *region) {
+    const grpc_ssl_verify_peer_options verify = {.verify_peer_callback = rpc__trust_check_server};
+    struct rpc__tls *t = &rpc->tls;
+    pthread_mutex_lock(&t->lock);
+    reload_if_changed(rpc);
+    const char *ca = tc_map_get(&t->trust.cas, tc_slice_str(region));
+    grpc_ssl_pem_key_cert_pair pair = pair_of(t);
+    grpc_channel_credentials *creds =
+        ca ? grpc_ssl_credentials_create_ex(ca, &pair, &verify, NULL) : NULL;
+    pthread_mutex_unlock(&t->lock);
+    return creds;
+}
+
+/* A region's own CA grants no access (trust.c), but gRPC rejects an empty list of CAs. */
+static grpc_ssl_server_certificate_config *server_certificates(const struct rpc__tls *t) {
+    const grpc_ssl_pem_key_cert_pair pair = pair_of(t);
+    struct tc_buf cas = {0};
+    rpc__trust_append_cas(&t->trust, &cas);
+    tc_buf_append_slice(&cas, tc_buf_slice(&t->texts[CA]));
+    grpc_ssl_server_certificate_config *config =
+        grpc_ssl_server_certificate_config_create((const char *)cas.data, &pair, 1);
+    tc_buf_deinit(&cas);
+    return config;
+}
+
 /* gRPC calls this on one of its threads when the server starts and before each handshake. */
 static grpc_ssl_certificate_config_reload_status
 fetch_server_certificates(void *user, grpc_ssl_server_certificate_config **ret_config) {
@@ -198,10 +245,8 @@ fetch_server_certificates(void *user, grpc_ssl_server_certificate_config **ret_c
     reload_if_changed(served->rpc);
     bool changed = served->version != t->version;
     served->version = t->version;
-    grpc_ssl_pem_key_cert_pair pair = pair_of(t);
     if (changed)
-        *ret_config =
-            grpc_ssl_server_certificate_config_create((const char *)t->texts[CA].data, &pair, 1);
+        *ret_config = server_certificates(t);
     pthread_mutex_unlock(&t->lock);
     return changed ? GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW
                    : GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;

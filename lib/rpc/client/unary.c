@@ -1,4 +1,5 @@
 #include "rpc/unary.h"
+#include "rpc/region.h"
 #include "rpc/rpc_private.h"
 
 #include <grpc/byte_buffer.h>
@@ -14,8 +15,9 @@ enum {
 
 /* The connection to a target. Calls hold references, so a broken one can be replaced while they
  * finish. */
-struct shared_channel {
+struct rpc_channel {
     int refs; /* atomic */
+    struct rpc *rpc;
     grpc_channel *channel;
     bool connected;       /* atomic; it has been connected at least once */
     uint32_t tls_version; /* version of the TLS files that it uses, or an older one */
@@ -26,14 +28,14 @@ struct rpc__unary_target {
     struct tc_list link; /* rpc->unary_targets */
     uint64_t used_ns;
     char name[RPC_NAME_BYTES_MAX];
-    struct shared_channel *shared;
+    struct rpc_channel *shared;
 };
 
 /* One call. It waits for the connection (the `watched` tag) and then runs one batch (`done`). */
 struct unary {
     struct tc_list link; /* rpc->unary_calls */
     struct rpc *rpc;
-    struct shared_channel *shared;
+    struct rpc_channel *shared;
     char method[RPC_NAME_BYTES_MAX];
     struct rpc__tag watched, done;
     gpr_timespec deadline;
@@ -47,18 +49,19 @@ struct unary {
     void *user;
 };
 
-static void shared_unref(struct shared_channel *s) {
+static void shared_unref(struct rpc_channel *s) {
     if (__atomic_fetch_sub(&s->refs, 1, __ATOMIC_ACQ_REL) > 1)
         return;
     grpc_channel_destroy(s->channel);
     free(s);
 }
 
-static struct shared_channel *shared_new(struct rpc *rpc, const char *target) {
-    struct shared_channel *s = calloc(1, sizeof *s);
+static struct rpc_channel *shared_new(struct rpc *rpc, grpc_channel *channel) {
+    struct rpc_channel *s = calloc(1, sizeof *s);
     TC_ASSERT(s != NULL);
     s->refs = 1;
-    s->channel = rpc__channel_new(rpc, target);
+    s->rpc = rpc;
+    s->channel = channel;
     s->tls_version = rpc__tls_version(rpc);
     s->created_ns = rpc__now_ns();
     return s;
@@ -99,7 +102,7 @@ static struct rpc__unary_target *find_target(struct rpc *rpc, const char *name) 
         t = calloc(1, sizeof *t);
         TC_ASSERT(t != NULL);
         snprintf(t->name, sizeof t->name, "%s", name);
-        t->shared = shared_new(rpc, name);
+        t->shared = shared_new(rpc, rpc__channel_new(rpc, name));
         (void)tc_map_put(&rpc->unary_targets_by_name, tc_slice_str(t->name), t);
     }
     t->used_ns = now_ns;
@@ -107,7 +110,7 @@ static struct rpc__unary_target *find_target(struct rpc *rpc, const char *name) 
     return t;
 }
 
-static bool is_older(const struct shared_channel *s, uint32_t ms) {
+static bool is_older(const struct rpc_channel *s, uint32_t ms) {
     return rpc__now_ns() - s->created_ns >= (uint64_t)ms * 1000000U;
 }
 
@@ -115,7 +118,7 @@ static bool is_older(const struct shared_channel *s, uint32_t ms) {
  * state. A failed channel keeps failing until its own backoff ends, and a disconnected one
  * reconnects to its cached address, which may now belong to another node. The caller holds
  * rpc->lock. */
-static struct shared_channel *take_channel(struct rpc *rpc, const char *target) {
+static struct rpc_channel *find_channel(struct rpc *rpc, const char *target) {
     struct rpc__unary_target *t = find_target(rpc, target);
     grpc_connectivity_state state = grpc_channel_check_connectivity_state(t->shared->channel, 0);
     bool failed = state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN;
@@ -125,9 +128,8 @@ static struct shared_channel *take_channel(struct rpc *rpc, const char *target) 
     bool stuck = state == GRPC_CHANNEL_CONNECTING && is_older(t->shared, RPC__HANDSHAKE_TIMEOUT_MS);
     if (failed || lost || lost_unused || stuck || t->shared->tls_version != rpc__tls_version(rpc)) {
         shared_unref(t->shared);
-        t->shared = shared_new(rpc, target);
+        t->shared = shared_new(rpc, rpc__channel_new(rpc, target));
     }
-    __atomic_fetch_add(&t->shared->refs, 1, __ATOMIC_RELAXED);
     return t->shared;
 }
 
@@ -276,13 +278,15 @@ static void set_request(struct unary *u, struct tc_slice payload) {
     grpc_slice_unref(bytes);
 }
 
-static tc_err register_call(struct unary *u, const char *target) {
+static tc_err register_call(struct unary *u, struct rpc_channel *channel, const char *target) {
     struct rpc *rpc = u->rpc;
     pthread_mutex_lock(&rpc->lock);
-    bool room = rpc->unary_call_count < RPC_UNARY_CALLS_MAX;
+    const size_t calls_max = channel ? (size_t)RPC_REGION_CALLS_MAX : RPC_UNARY_CALLS_MAX;
+    bool room = rpc->unary_call_count < calls_max;
     tc_err err = rpc->stopping ? TC_ECLOSED : room ? TC_OK : TC_EBUSY;
     if (err == TC_OK) {
-        u->shared = take_channel(rpc, target);
+        u->shared = channel ? channel : find_channel(rpc, target);
+        __atomic_fetch_add(&u->shared->refs, 1, __ATOMIC_RELAXED);
         rpc->unary_call_count++;
         tc_list_push_back(&rpc->unary_calls, &u->link);
     }
@@ -291,10 +295,11 @@ static tc_err register_call(struct unary *u, const char *target) {
 }
 
 /* Even the first connectivity check completes on a queue thread, so that done never runs inside
- * this function. */
-tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct tc_slice payload,
-                 uint32_t deadline_ms, rpc_reply_fn done, void *user) {
-    if (!rpc__target_ok(target) || deadline_ms == 0 || method == NULL || method[0] != '/' ||
+ * this function. Without a channel, the cached one for `target` is used. */
+static tc_err begin_call(struct rpc *rpc, struct rpc_channel *channel, const char *target,
+                         const char *method, struct tc_slice payload, uint32_t deadline_ms,
+                         rpc_reply_fn done, void *user) {
+    if (deadline_ms == 0 || method == NULL || method[0] != '/' ||
         strlen(method) >= RPC_NAME_BYTES_MAX)
         return TC_EINVAL;
     if (payload.len > RPC_PAYLOAD_BYTES_MAX)
@@ -306,7 +311,7 @@ tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct
     u->user = user;
     u->watched.fn = on_watched;
     u->done.fn = on_done;
-    tc_err err = register_call(u, target);
+    tc_err err = register_call(u, channel, target);
     if (err != TC_OK) {
         free(u);
         return err;
@@ -327,6 +332,39 @@ tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct
     gpr_timespec soon = gpr_time_from_millis(1, GPR_TIMESPAN);
     watch_connectivity(u, GRPC_CHANNEL_IDLE, gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), soon));
     return TC_OK;
+}
+
+tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct tc_slice payload,
+                 uint32_t deadline_ms, rpc_reply_fn done, void *user) {
+    if (!rpc__target_ok(target))
+        return TC_EINVAL;
+    return begin_call(rpc, /* channel= */ NULL, target, method, payload, deadline_ms, done, user);
+}
+
+tc_err rpc_channel_open(struct rpc *rpc, const char *region, const char *target,
+                        struct rpc_channel **ret_channel) {
+    TC_ASSERT(rpc->region[0] != '\0');
+    if (!rpc__target_ok(target))
+        return TC_EINVAL;
+    grpc_channel *channel = rpc__region_channel_new(rpc, region, target);
+    if (channel == NULL)
+        return TC_EAUTH;
+    *ret_channel = shared_new(rpc, channel);
+    return TC_OK;
+}
+
+tc_err rpc_channel_call(struct rpc_channel *channel, const char *method, struct tc_slice payload,
+                        uint32_t deadline_ms, rpc_reply_fn done, void *user) {
+    if (__atomic_load_n(&channel->connected, __ATOMIC_RELAXED) &&
+        grpc_channel_check_connectivity_state(channel->channel, 0) != GRPC_CHANNEL_READY)
+        return TC_EUNAVAILABLE;
+    return begin_call(channel->rpc, channel, /* target= */ "", method, payload, deadline_ms, done,
+                      user);
+}
+
+void rpc_channel_close(struct rpc_channel *channel) {
+    if (channel)
+        shared_unref(channel);
 }
 
 struct waiter {

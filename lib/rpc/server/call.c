@@ -1,4 +1,5 @@
 #include "rpc/message.h"
+#include "rpc/region.h"
 #include "rpc/server/server_private.h"
 
 #include <grpc/byte_buffer.h>
@@ -23,6 +24,7 @@ struct rpc_call {
     grpc_metadata trailing;
     int cancelled;
     uint32_t deadline_ms;
+    struct rpc__caller caller;
 };
 
 static void unref_call(struct rpc_call *c) {
@@ -161,9 +163,10 @@ static uint32_t left_ms(gpr_timespec deadline) {
 }
 
 void rpc__call_accept(struct rpc_server *server, grpc_call *call, const struct rpc_method *method,
-                      gpr_timespec deadline) {
+                      const struct rpc__caller *caller, gpr_timespec deadline) {
     struct rpc_call *c = create_call(server, call);
     c->method = method;
+    c->caller = *caller;
     c->deadline_ms = left_ms(deadline);
     c->ops = 2;
     watch_close(c);
@@ -201,4 +204,12 @@ void rpc_call_reply_message(struct rpc_call *call, tc_err err, const ProtobufCMe
 
 uint32_t rpc_call_deadline_ms(const struct rpc_call *call) {
     return call->deadline_ms;
+}
+
+enum rpc_role rpc_call_role(const struct rpc_call *call) {
+    return call->caller.role;
+}
+
+const char *rpc_call_region(const struct rpc_call *call) {
+    return call->caller.region[0] ? call->caller.region : NULL;
 }

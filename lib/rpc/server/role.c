@@ -34,6 +34,7 @@ static bool is_router_method(const char *method) {
 bool rpc__role_may_call(enum rpc_role role, const char *method) {
     return role == RPC_ROLE_UNRESTRICTED || strcmp(method, "/tercet.Daemon/Health") == 0 ||
            strcmp(method, "/tercet.Scrubber/ReportAvailability") == 0 ||
+           strcmp(method, "/tercet.Replicator/Call") == 0 || /* its handler checks the role */
            (role == RPC_ROLE_ROUTER && is_router_method(method));
 }
 

@@ -56,7 +56,7 @@ static void reject_call(struct rpc_server *s, grpc_call *call, grpc_status_code 
 }
 
 static void dispatch_call(struct rpc_server *s, grpc_call *call, const char *name,
-                          gpr_timespec deadline) {
+                          const struct rpc__caller *caller, gpr_timespec deadline) {
     bool stream = strcmp(name, RPC__STREAM_METHOD) == 0 && s->config.on_frames != NULL;
     const struct rpc_method *method = find_method(s, name);
     if (!stream && method == NULL)
@@ -64,7 +64,7 @@ static void dispatch_call(struct rpc_server *s, grpc_call *call, const char *nam
     else if (stream && admit_call(s, &s->conn_count, s->config.conns_max))
         rpc__conn_accept(s, call);
     else if (!stream && admit_call(s, &s->call_count, s->config.calls_max))
-        rpc__call_accept(s, call, method, deadline);
+        rpc__call_accept(s, call, method, caller, deadline);
     else if (stream)
         reject_call(s, call, GRPC_STATUS_UNAVAILABLE, TC_OK, "too many streams");
     else
@@ -85,13 +85,27 @@ static void reject_other_cluster(struct rpc_server *s, grpc_call *call, const ch
     reject_call(s, call, GRPC_STATUS_OK, TC_EAUTH, "");
 }
 
-static void reject_role(struct rpc_server *s, grpc_call *call, const char *method) {
-    const char *why = "the role in the client's certificate does not allow this call";
+static void reject_caller(struct rpc_server *s, grpc_call *call, const char *method,
+                          const char *why) {
     bool stream = strcmp(method, RPC__STREAM_METHOD) == 0;
     RPC__COUNT(s->rpc, hello_refused, 1);
     rpc__log(s->rpc, TC_EAUTH, "call refused: method=%s why=\"%s\"", method, why);
     reject_call(s, call, stream ? GRPC_STATUS_FAILED_PRECONDITION : GRPC_STATUS_OK, TC_EAUTH,
                 stream ? why : "");
+}
+
+static void authorize_call(struct rpc_server *s, grpc_call *call, const char *method,
+                           gpr_timespec deadline) {
+    struct rpc__caller caller = {.role = rpc__role_of(call)};
+    const char *why = NULL;
+    if (!rpc__role_may_call(caller.role, method))
+        why = "the role in the client's certificate does not allow this call";
+    else if (s->rpc->region[0] != '\0')
+        why = rpc__trust_check_client(s->rpc, call, caller.region);
+    if (why)
+        reject_caller(s, call, method, why);
+    else
+        dispatch_call(s, call, method, &caller, deadline);
 }
 
 static void on_accept(struct rpc__tag *tag, bool ok) {
@@ -109,10 +123,8 @@ static void on_accept(struct rpc__tag *tag, bool ok) {
     pthread_mutex_unlock(&s->lock);
     if (ok && !ours)
         reject_other_cluster(s, call, name);
-    else if (ok && !rpc__role_may_call(rpc__role_of(call), name))
-        reject_role(s, call, name);
     else if (ok)
-        dispatch_call(s, call, name, deadline);
+        authorize_call(s, call, name, deadline);
     if (again) { /* gRPC fails the accept if the server has been shut down */
         post_accept(a);
         return;
@@ -193,7 +205,7 @@ tc_err rpc_server_start(struct rpc *rpc, const struct rpc_server_config *config,
     if (!is_valid_config(config))
         return TC_EINVAL;
     struct rpc_server *s = create_server(rpc, config);
-    s->server = rpc__server_new(config->listen, s->config.calls_max + s->config.conns_max);
+    s->server = rpc__server_new(rpc, config->listen, s->config.calls_max + s->config.conns_max);
     grpc_server_register_completion_queue(s->server, rpc->cq, NULL);
     s->served.rpc = rpc;
     s->port = rpc__server_bind(&s->served, s->server, config->listen);

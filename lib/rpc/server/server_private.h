@@ -20,6 +20,12 @@ struct rpc_server {
     bool stopping, shut_done;
 };
 
+/* What a client's certificate says. */
+struct rpc__caller {
+    enum rpc_role role;
+    char region[RPC_NAME_BYTES_MAX]; /* "" within a cluster */
+};
+
 /* role.c: determines what a client's role may do. */
 bool rpc__role_may_call(enum rpc_role role, const char *method);
 bool rpc__role_may_send(enum rpc_role role, uint32_t kind);
@@ -33,7 +39,7 @@ bool rpc__conn_idle(struct tc_list *link);
 void rpc__conn_cut(struct tc_list *link);
 /* Accept a unary call that the server has already counted in call_count. */
 void rpc__call_accept(struct rpc_server *server, grpc_call *call, const struct rpc_method *method,
-                      gpr_timespec deadline);
+                      const struct rpc__caller *caller, gpr_timespec deadline);
 /* Respond to a call without running a handler. The response is either a gRPC status alone, or
  * status OK together with `err`. The call must be counted in call_count. */
 void rpc__call_refuse(struct rpc_server *server, grpc_call *call, grpc_status_code status,

@@ -233,3 +233,10 @@ struct rpc_peer *peer_to(struct node *client, const struct node *server, struct 
     assert_int_equal(rpc_peer_open(client->rpc, &c, &p), TC_OK);
     return p;
 }
+
+int shell(const char *folder, const char *script) {
+    char command[4096];
+    snprintf(command, sizeof command, "cd '%s' && (%s) >/dev/null 2>&1", folder, script);
+    FILE *f = popen(command, "r");
+    return f ? pclose(f) : -1;
+}

@@ -81,6 +81,12 @@ void gate_wait_state(struct tally *t, enum rpc_peer_state state);
 struct rpc_peer *peer_to(struct node *client, const struct node *server, struct tally *t,
                          uint32_t frames_max);
 
+/* Run a script in the folder, and return its wait status. */
+int shell(const char *folder, const char *script);
+
+/* test_region.c: runs a group of its own, and returns the number of failures. */
+int run_region_tests(void);
+
 /* test_control.c: unary calls, addresses, TLS. */
 void test_unary(void **state);
 void test_bind(void **state);

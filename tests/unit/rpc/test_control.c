@@ -64,13 +64,6 @@ void test_bind(void **state) {
     node_stop(s);
 }
 
-static int shell(const char *folder, const char *script) {
-    char command[4096];
-    snprintf(command, sizeof command, "cd '%s' && (%s) >/dev/null 2>&1", folder, script);
-    FILE *f = popen(command, "r");
-    return f ? pclose(f) : -1;
-}
-
 static const char make_certificates[] =
     "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 "
     " -keyout ca.key -out ca.pem -subj /CN=test-ca && "

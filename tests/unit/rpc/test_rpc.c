@@ -462,5 +462,6 @@ int main(void) {
         cmocka_unit_test(test_a_poller_that_wakes_itself_receives),
         cmocka_unit_test(test_a_paused_peer_notices_the_end),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const int failures = run_region_tests();
+    return failures + cmocka_run_group_tests(tests, NULL, NULL);
 }
