@@ -1,5 +1,7 @@
 #include "schema/capture.h"
 
+#include "base/minmax.h"
+
 bool schema_wants_capture(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__Capture *c) {
     return d->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING &&
            (c->state == TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLING ||
@@ -16,6 +18,23 @@ Tercet__Pb__Capture *schema_find_capture(const Tercet__Pb__TableDescriptor *d, u
         if (d->captures[i]->id == id)
             return d->captures[i];
     return NULL;
+}
+
+Tercet__Pb__Capture *schema_newest_capture(const Tercet__Pb__TableDescriptor *d,
+                                           Tercet__Pb__CaptureKind kind) {
+    for (size_t i = d->n_captures; i-- > 0;)
+        if (d->captures[i]->kind == kind)
+            return d->captures[i];
+    return NULL;
+}
+
+uint64_t schema_next_capture_id(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms) {
+    return max_u64(now_ms, d->n_captures ? d->captures[d->n_captures - 1]->id + 1 : 1);
+}
+
+void schema_disable_capture(Tercet__Pb__TableDescriptor *d, Tercet__Pb__Capture *c) {
+    c->state = TERCET__PB__CAPTURE_STATE__CAPTURE_DISABLING;
+    d->schema_version++;
 }
 
 bool schema_view_has_old(Tercet__Pb__CaptureView view) {

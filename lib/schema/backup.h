@@ -1,0 +1,25 @@
+/* Builds backup records. The functions are pure, and their results belong to the arena. */
+#ifndef TC_SCHEMA_BACKUP_H
+#define TC_SCHEMA_BACKUP_H
+
+#include "proto/arena.h"
+#include "proto/recovery.pb-c.h"
+
+enum {
+    SCHEMA_CLOCK_SKEW_MS = 100, /* how far ahead the timestamp of an acknowledged write may be */
+    SCHEMA_SYSTEM_BACKUP_DAYS = 35,
+};
+
+/* Return the id of a backup, export or import: "<created_ms>-<8 hex digits>". The suffix 0 is
+ * reserved for system backups. If an id is in use, try the next millisecond. */
+char *schema_record_id(uint64_t created_ms, uint32_t suffix, struct tc_arena *arena);
+/* Return the record for a backup of the table's current state, without counts. A backup of a
+ * replica describes a regional table. */
+Tercet__Pb__BackupRecord *schema_backup(const Tercet__Pb__TableDescriptor *d, struct tc_slice name,
+                                        uint64_t now_ms, struct tc_arena *arena);
+/* The same for the system backup of a table with point-in-time recovery. Store it before the table
+ * becomes DELETING, or autoadmin may drop the unarchived log. */
+Tercet__Pb__BackupRecord *schema_system_backup(const Tercet__Pb__TableDescriptor *d,
+                                               uint64_t now_ms, struct tc_arena *arena);
+
+#endif

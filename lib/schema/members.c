@@ -1,0 +1,43 @@
+#include "schema/members.h"
+
+#include <string.h>
+
+bool schema_member_is_removed(const Tercet__Pb__GlobalState *g, uint32_t number) {
+    for (size_t i = 0; i < g->n_removed; i++)
+        if (g->removed[i] == number)
+            return true;
+    return false;
+}
+
+Tercet__Pb__GlobalMember *schema_member(const Tercet__Pb__GlobalState *g, uint32_t number) {
+    for (size_t i = 0; g && g->config && i < g->config->n_members; i++)
+        if (g->config->members[i]->number == number && !schema_member_is_removed(g, number))
+            return g->config->members[i];
+    return NULL;
+}
+
+Tercet__Pb__GlobalMember *schema_member_in(const Tercet__Pb__GlobalState *g, const char *region) {
+    for (size_t i = 0; g && g->config && i < g->config->n_members; i++)
+        if (strcmp(g->config->members[i]->region, region) == 0)
+            return schema_member(g, g->config->members[i]->number);
+    return NULL;
+}
+
+Tercet__Pb__GlobalPeer *schema_peer(const Tercet__Pb__GlobalState *g, uint32_t number) {
+    for (size_t i = 0; i < g->n_peers; i++)
+        if (g->peers[i]->member == number)
+            return g->peers[i];
+    return NULL;
+}
+
+bool schema_replica_is_creating(const Tercet__Pb__TableDescriptor *d) {
+    return d->global && (d->global->stage == TERCET__PB__GLOBAL_STAGE__STAGE_FILLING ||
+                         d->global->stage == TERCET__PB__GLOBAL_STAGE__STAGE_STARTING);
+}
+
+bool schema_has_had_peer(const Tercet__Pb__TableDescriptor *d, struct tc_slice region) {
+    for (size_t i = 0; i < d->n_peer_regions; i++)
+        if (tc_slice_eq(tc_slice_str(d->peer_regions[i]), region))
+            return true;
+    return false;
+}

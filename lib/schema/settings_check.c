@@ -1,0 +1,107 @@
+/* Validates the settings and overrides that another region sent. */
+#include "schema/settings.h"
+
+#include "base/utf8.h"
+#include "schema/change.h"
+#include "schema/schema.h"
+
+#define UNITS_MAX   (UINT64_C(1) << 40)
+#define TIME_MS_MAX (UINT64_C(1) << 47)
+
+enum {
+    SETTINGS_BYTES_MAX = 2 * INDEX_SCHEMA_BYTES_MAX,
+    CHANGE_TIMES_MAX = 16,
+};
+
+/* For a table or an index, which have these fields under the same names. */
+#define THROUGHPUT_IS_VALID(x, provisioned)                                                        \
+    (((x)->rcu != 0) == (provisioned) && ((x)->wcu != 0) == (provisioned) &&                       \
+     ((x)->rcu | (x)->wcu | (x)->max_read_units | (x)->max_write_units | (x)->warm_read_units |    \
+      (x)->warm_write_units) < UNITS_MAX &&                                                        \
+     ((x)->last_increase_ms | (x)->last_decrease_ms) < TIME_MS_MAX)
+
+static bool is_attribute_name(const char *name) {
+    return *name && strlen(name) <= API_NAME_BYTES_MAX && tc_utf8_valid(tc_slice_str(name));
+}
+
+static bool is_index_name(const char *name) {
+    size_t n = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-");
+    return name[n] == '\0' && n > 0 && n <= API_NAME_BYTES_MAX;
+}
+
+static bool is_class(const char *name) {
+    return !*name || !strcmp(name, "STANDARD") || !strcmp(name, "STANDARD_INFREQUENT_ACCESS");
+}
+
+static bool keys_are_valid(Tercet__Pb__KeyAttribute *const *keys, size_t count) {
+    for (size_t i = 0; i < count; i++)
+        if (!is_attribute_name(keys[i]->name) || strlen(keys[i]->type) != 1)
+            return false;
+    return true;
+}
+
+static bool index_is_valid(const Tercet__Pb__TableDescriptor *s,
+                           const Tercet__Pb__IndexDescriptor *x) {
+    bool provisioned = x->global && s->billing == TERCET__PB__BILLING_MODE__BILLING_PROVISIONED;
+    for (size_t i = 0; i < x->n_attributes; i++)
+        if (!is_attribute_name(x->attributes[i]))
+            return false;
+    return is_index_name(x->name) && schema_find_index(s, tc_slice_str(x->name)) == x &&
+           (unsigned)x->projection <= TERCET__PB__PROJECTION__PROJECTION_INCLUDE &&
+           keys_are_valid(x->hash_keys, x->n_hash_keys) &&
+           keys_are_valid(x->range_keys, x->n_range_keys) && THROUGHPUT_IS_VALID(x, provisioned);
+}
+
+/* Give the indexes and the stream ids, and check that a group would accept the resulting schema. */
+static bool has_valid_schema(Tercet__Pb__TableDescriptor *s) {
+    for (size_t i = 0; i < s->n_indexes; i++) {
+        if (!index_is_valid(s, s->indexes[i]))
+            return false;
+        s->indexes[i]->table_id = s->indexes[i]->id = (uint32_t)i + 1;
+        s->indexes[i]->status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
+    }
+    s->captures[0]->id = 1;
+    struct tc_buf encoded = {0};
+    tc_err err = schema_append_table(s, &encoded);
+    tc_buf_deinit(&encoded);
+    return err == TC_OK;
+}
+
+static bool table_is_valid(Tercet__Pb__TableDescriptor *s) {
+    bool provisioned = s->billing == TERCET__PB__BILLING_MODE__BILLING_PROVISIONED;
+    if (!provisioned && s->billing != TERCET__PB__BILLING_MODE__BILLING_ON_DEMAND)
+        return false;
+    if (s->n_captures != 1 || s->captures[0]->kind != TERCET__PB__CAPTURE_KIND__CAPTURE_STREAM ||
+        (unsigned)s->captures[0]->view > TERCET__PB__CAPTURE_VIEW__VIEW_NEW_AND_OLD_IMAGES)
+        return false;
+    if (s->n_keys == 2 && strcmp(s->keys[0]->name, s->keys[1]->name) == 0)
+        return false;
+    return keys_are_valid(s->keys, s->n_keys) && THROUGHPUT_IS_VALID(s, provisioned) &&
+           is_class(s->table_class) && s->n_class_changes_ms <= CHANGE_TIMES_MAX &&
+           s->n_on_demand_switches_ms <= CHANGE_TIMES_MAX &&
+           (s->ttl_enabled ? is_attribute_name(s->ttl_attribute) : !*s->ttl_attribute) &&
+           s->n_indexes <= INDEX_DEFS_MAX && has_valid_schema(s);
+}
+
+/* An override for an index that does not exist has no effect. */
+static bool overrides_are_valid(const Tercet__Pb__ReplicaOverrides *o) {
+    for (size_t i = 0; i < o->n_indexes; i++)
+        if (!is_index_name(o->indexes[i]->name) ||
+            (o->indexes[i]->rcu | o->indexes[i]->max_read_units) >= UNITS_MAX)
+            return false;
+    return o->n_indexes <= INDEX_GLOBAL_MAX && (o->rcu | o->max_read_units) < UNITS_MAX &&
+           is_class(o->table_class);
+}
+
+bool schema_settings_are_valid(struct tc_slice settings,
+                               const Tercet__Pb__ReplicaOverrides *overrides) {
+    if (settings.len > SETTINGS_BYTES_MAX || (overrides && !overrides_are_valid(overrides)))
+        return false;
+    Tercet__Pb__TableDescriptor *s =
+        tercet__pb__table_descriptor__unpack(NULL, settings.len, settings.data);
+    if (s == NULL)
+        return false;
+    bool valid = table_is_valid(s);
+    tercet__pb__table_descriptor__free_unpacked(s, NULL);
+    return valid;
+}
