@@ -6,7 +6,8 @@
 #ifndef TC_SERVICES_STREAMS_SHELL_H
 #define TC_SERVICES_STREAMS_SHELL_H
 
-#include "catalog/stores.h"
+#include "catalog/shared.h"
+#include "daemon/queue.h"
 #include "daemon/rpc/daemon_rpc.h"
 #include "daemon/rpc/stop_token.h"
 #include "engine/archive/identity.h"
@@ -29,16 +30,9 @@ struct shell_thread {
 };
 
 struct shell_cluster {
-    pthread_mutex_t lock; /* guards the next three fields; never taken while shell.lock is held */
-    struct catalog_stores stores;
-    struct catalog catalog;
-    uint64_t found_ms;
-
-    uint64_t failed_ms;      /* when the catalog last failed */
-    bool store_unreachable;  /* since the stores were last discovered */
-    struct tc_map addresses; /* by store uuid */
+    struct catalog_shared catalog; /* never called while shell.lock is held */
+    struct tc_map addresses;       /* by store uuid */
     struct tc_map hung; /* by address: the time (uint64_t) until which a store gets no requests */
-    const char *leader; /* the store that last served the catalog, or NULL */
     uint64_t time_ms, time_mono_ms;
 };
 
@@ -68,11 +62,7 @@ struct shell {
         size_t number;
     } methods[SHELL_METHODS];
 
-    pthread_mutex_t
-        queue_lock; /* guards the next two fields, so that RPC threads never wait long */
-    struct tc_list calls;
-    bool closed;
-    pthread_cond_t call_queued;
+    struct daemon_queue calls; /* has its own lock, so that RPC threads never wait long */
 
     pthread_mutex_t lock;
     pthread_cond_t check_due;
@@ -107,6 +97,7 @@ void *shell_run_worker(void *thread);
 
 /* ---- shell_cluster.c and shell_archive.c, mostly the functions of stream_env */
 
+void shell_open_catalog(struct shell *s);
 tc_err shell_read_records(void *thread, const char *kind, const char *first, const char *last,
                           struct tc_arena *arena, struct stream_records *ret_records);
 tc_err shell_write_record(void *thread, const struct system_record *record);

@@ -98,11 +98,7 @@ static tc_err serve_call(struct shell_thread *thread, const struct queued_call *
 
 /* Return NULL once the queue is closed and empty. */
 static struct queued_call *next_call(struct shell *s) {
-    pthread_mutex_lock(&s->queue_lock);
-    while (tc_list_empty(&s->calls) && !s->closed)
-        pthread_cond_wait(&s->call_queued, &s->queue_lock);
-    struct tc_list *link = tc_list_pop_front(&s->calls);
-    pthread_mutex_unlock(&s->queue_lock);
+    struct tc_list *link = daemon_queue_pop(&s->calls, UINT64_MAX);
     return link ? TC_CONTAINER(link, struct queued_call, link) : NULL;
 }
 
@@ -127,21 +123,16 @@ static void queue_call(void *user, struct rpc_call *call, struct tc_slice payloa
     struct shell *s = method->shell;
     const uint32_t left_ms = rpc_call_deadline_ms(call);
     daemon_metric_add(s->metrics.requests_total, 1);
-    pthread_mutex_lock(&s->queue_lock);
-    const bool closed = s->closed;
-    if (!closed) {
-        struct queued_call *c = malloc(sizeof *c);
-        TC_ASSERT(c != NULL);
-        *c = (struct queued_call){.call = call,
-                                  .payload = payload,
-                                  .method = method->number,
-                                  .deadline_ms = left_ms ? shell_now_ms() + left_ms : UINT64_MAX};
-        tc_list_push_back(&s->calls, &c->link);
-        pthread_cond_signal(&s->call_queued);
-    }
-    pthread_mutex_unlock(&s->queue_lock);
-    if (closed)
-        rpc_call_reply(call, TC_EUNAVAILABLE, TC_SLICE_LIT("tercet-streams is shutting down"));
+    struct queued_call *c = malloc(sizeof *c);
+    TC_ASSERT(c != NULL);
+    *c = (struct queued_call){.call = call,
+                              .payload = payload,
+                              .method = method->number,
+                              .deadline_ms = left_ms ? shell_now_ms() + left_ms : UINT64_MAX};
+    if (daemon_queue_push(&s->calls, &c->link))
+        return;
+    free(c);
+    rpc_call_reply(call, TC_EUNAVAILABLE, TC_SLICE_LIT("tercet-streams is shutting down"));
 }
 
 void shell_methods(struct shell *s, struct rpc_method ret_methods[SHELL_METHODS]) {

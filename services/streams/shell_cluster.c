@@ -6,69 +6,34 @@
 #include <stdlib.h>
 
 enum {
-    FIND_MS = 50000,
-    FIND_AFTER_FAILURE_MS = 2000,
     READ_LOG_MS = 1000,
     TIME_FRESH_MS = 1000,
 };
 
-/* ---- the catalog, which the threads use in turn */
+/* ---- the catalog */
 
-static void find_stores(struct shell *s) {
-    struct shell_cluster *c = &s->cluster;
-    if (catalog_stores_find(&c->stores))
-        catalog_deinit(&c->catalog);
-    c->found_ms = shell_now_ms();
+static void note_addresses(void *shell, const struct catalog_stores *stores) {
+    struct shell *s = shell;
     pthread_mutex_lock(&s->lock);
-    c->store_unreachable = false;
-    tc_map_deinit(&c->addresses);
-    for (size_t i = 0; i < c->stores.count; i++) {
-        const struct catalog_store *store = &c->stores.at[i];
-        tc_map_put(&c->addresses, tc_slice(store->id, sizeof store->id),
+    tc_map_deinit(&s->cluster.addresses);
+    for (size_t i = 0; i < stores->count; i++) {
+        const struct catalog_store *store = &stores->at[i];
+        tc_map_put(&s->cluster.addresses, tc_slice(store->id, sizeof store->id),
                    (void *)(uintptr_t)store->addr);
     }
     pthread_mutex_unlock(&s->lock);
 }
 
-/* Exchange shell.lock for the catalog's lock, whatever the result. A thread that has waited for
- * another one's failure fails too, so that an outage does not occupy the workers for long. */
-static tc_err enter_catalog(struct shell *s) {
-    struct shell_cluster *c = &s->cluster;
-    const uint64_t failed_ms = c->failed_ms;
-    pthread_mutex_unlock(&s->lock);
-    pthread_mutex_lock(&c->lock);
-    pthread_mutex_lock(&s->lock);
-    const bool hopeless = s->stopping || c->failed_ms != failed_ms;
-    const uint64_t pause_ms = c->store_unreachable ? FIND_AFTER_FAILURE_MS : FIND_MS;
-    pthread_mutex_unlock(&s->lock);
-    if (hopeless)
-        return TC_EPENDING;
-    if (c->found_ms == 0 || shell_now_ms() >= c->found_ms + pause_ms)
-        find_stores(s);
-    if (c->catalog.addr_count == 0)
-        TC_TRY(catalog_init(&c->catalog, s->rpc, c->stores.addrs, c->stores.count));
-    return TC_OK;
-}
-
-static tc_err leave_catalog(struct shell *s, tc_err err) {
-    struct shell_cluster *c = &s->cluster;
-    const bool served = err == TC_OK || err == TC_ESTALE;
-    pthread_mutex_lock(&s->lock);
-    if (served) {
-        c->leader = c->catalog.addrs[c->catalog.leader_index];
-    } else if (err != TC_EPENDING) {
-        c->failed_ms = shell_now_ms();
-        c->store_unreachable = true;
-    }
-    pthread_mutex_unlock(&c->lock);
-    return served ? err : TC_EUNAVAILABLE;
+void shell_open_catalog(struct shell *s) {
+    struct catalog_shared *c = &s->cluster.catalog;
+    catalog_shared_init(c, s->rpc, s->options.storage.items, s->options.storage.count);
+    c->on_stores = note_addresses;
+    c->user = s;
 }
 
 void shell_disconnect(struct shell *s) {
     pthread_mutex_unlock(&s->lock);
-    pthread_mutex_lock(&s->cluster.lock);
-    catalog_deinit(&s->cluster.catalog);
-    pthread_mutex_unlock(&s->cluster.lock);
+    catalog_shared_disconnect(&s->cluster.catalog);
     pthread_mutex_lock(&s->lock);
 }
 
@@ -76,28 +41,27 @@ tc_err shell_read_records(void *thread, const char *kind, const char *first, con
                           struct tc_arena *arena, struct stream_records *ret_records) {
     struct shell *s = ((struct shell_thread *)thread)->shell;
     struct catalog_records found = {0};
-    tc_err err = enter_catalog(s);
-    if (err == TC_OK)
-        err = catalog_read_between(&s->cluster.catalog, kind, tc_slice_str(first),
-                                   tc_slice_str(last), arena, &found);
+    pthread_mutex_unlock(&s->lock);
+    tc_err err = catalog_shared_read(&s->cluster.catalog, kind, first, last, arena, &found);
+    pthread_mutex_lock(&s->lock);
     *ret_records = (struct stream_records){found.at, found.count};
-    return leave_catalog(s, err);
+    return err;
 }
 
 tc_err shell_write_record(void *thread, const struct system_record *record) {
     struct shell *s = ((struct shell_thread *)thread)->shell;
-    tc_err err = enter_catalog(s);
-    if (err == TC_OK)
-        err = catalog_write(&s->cluster.catalog, record, record->version - 1);
-    return leave_catalog(s, err);
+    pthread_mutex_unlock(&s->lock);
+    tc_err err = catalog_shared_write(&s->cluster.catalog, record, record->version - 1);
+    pthread_mutex_lock(&s->lock);
+    return err;
 }
 
 tc_err shell_delete_record(void *thread, const char *kind, struct tc_slice name, uint64_t version) {
     struct shell *s = ((struct shell_thread *)thread)->shell;
-    tc_err err = enter_catalog(s);
-    if (err == TC_OK)
-        err = catalog_delete(&s->cluster.catalog, kind, name, version);
-    return leave_catalog(s, err);
+    pthread_mutex_unlock(&s->lock);
+    tc_err err = catalog_shared_delete(&s->cluster.catalog, kind, name, version);
+    pthread_mutex_lock(&s->lock);
+    return err;
 }
 
 /* ---- ReadLog */
@@ -136,7 +100,7 @@ static tc_err call_read_log(struct shell_thread *thread, const char *addr,
     note_call(&s->cluster, addr,
               ret_reply->len == 0 && shell_now_ms() >= began_ms + READ_LOG_MS / 2);
     if (ret_reply->len == 0)
-        s->cluster.store_unreachable = true;
+        s->cluster.catalog.store_unreachable = true;
     return err;
 }
 
@@ -152,11 +116,12 @@ tc_err shell_read_log(void *user, const Tercet__Pb__Member *member,
 tc_err shell_cluster_ms(void *user, uint64_t *ret_ms) {
     struct shell_thread *thread = user;
     struct shell_cluster *c = &thread->shell->cluster;
-    if (c->leader && (c->time_ms == 0 || shell_now_ms() >= c->time_mono_ms + TIME_FRESH_MS)) {
+    const char *leader = c->catalog.leader;
+    if (leader && (c->time_ms == 0 || shell_now_ms() >= c->time_mono_ms + TIME_FRESH_MS)) {
         Tercet__Pb__ReadLogRequest request = TERCET__PB__READ_LOG_REQUEST__INIT;
         struct tc_buf packed = {0};
         request.group_id = SYSTEM_GID;
-        TC_IGNORE(call_read_log(thread, c->leader, &request, &packed)); /* errors have a time too */
+        TC_IGNORE(call_read_log(thread, leader, &request, &packed)); /* errors have a time too */
         Tercet__Pb__ReadLogReply *reply =
             tercet__pb__read_log_reply__unpack(NULL, packed.len, packed.data);
         c->time_ms = reply ? reply->now_ms : 0;

@@ -89,9 +89,8 @@ static void *run_checker(void *user) {
         uint64_t next_ms = 0;
         shell_task_end(&t, stream_maintain(&t, &next_ms));
         next_ms = min_u64(next_ms, shell_now_ms() + s->options.check_interval_ms);
-        const struct timespec until = {(time_t)(next_ms / 1000), (long)(next_ms % 1000) * 1000000};
-        if (next_ms > shell_now_ms() && !s->stopping)
-            pthread_cond_timedwait(&s->check_due, &s->lock, &until);
+        if (!s->stopping)
+            (void)daemon_cond_wait(&s->check_due, &s->lock, next_ms);
     }
     pthread_mutex_unlock(&s->lock);
     return NULL;
@@ -132,18 +131,11 @@ static void *run_discovery(void *user) {
 /* ---- life cycle */
 
 void shell_init(struct shell *s, struct daemon *d) {
-    pthread_condattr_t monotonic;
     s->daemon = d;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&s->check_due, &monotonic);
-    pthread_cond_init(&s->call_queued, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    daemon_cond_init(&s->check_due);
+    daemon_queue_init(&s->calls);
     pthread_mutex_init(&s->lock, NULL);
-    pthread_mutex_init(&s->queue_lock, NULL);
-    pthread_mutex_init(&s->cluster.lock, NULL);
     pthread_mutex_init(&s->archive.lock, NULL);
-    tc_list_init(&s->calls);
     posix_fs_init(&s->archive.fs);
     posix_clock_init(&s->archive.clock);
     (void)snprintf(s->not_ready, sizeof s->not_ready, "the system tables have not been read yet");
@@ -180,8 +172,7 @@ tc_err shell_start(struct shell *s, struct rpc *rpc) {
         return err;
     }
     s->archive.tails = archive_tails_new(s->archive.store);
-    catalog_stores_init(&s->cluster.stores, rpc, s->options.storage.items,
-                        s->options.storage.count);
+    shell_open_catalog(s);
     s->threads = calloc(s->options.workers + CHECKERS + 1, sizeof *s->threads);
     TC_ASSERT(s->threads != NULL);
     TC_TRY(start_threads(s, s->options.workers, shell_run_worker, "worker"));
@@ -190,12 +181,10 @@ tc_err shell_start(struct shell *s, struct rpc *rpc) {
 }
 
 void shell_stop(struct shell *s) {
-    pthread_mutex_lock(&s->queue_lock);
-    s->closed = true;
-    pthread_cond_broadcast(&s->call_queued);
-    pthread_mutex_unlock(&s->queue_lock);
+    daemon_queue_close(&s->calls);
     pthread_mutex_lock(&s->lock);
     s->stopping = true;
+    s->cluster.catalog.closed = true;
     pthread_cond_broadcast(&s->check_due);
     pthread_mutex_unlock(&s->lock);
     for (size_t i = 0; i < s->thread_count; i++)
@@ -205,7 +194,7 @@ void shell_stop(struct shell *s) {
         stop_token_unref(s->threads[i].stop_token);
         objstore_free(s->threads[i].archive);
     }
-    catalog_deinit(&s->cluster.catalog);
+    catalog_shared_deinit(&s->cluster.catalog);
 }
 
 void shell_deinit(struct shell *s) {
@@ -216,7 +205,6 @@ void shell_deinit(struct shell *s) {
     tc_map_deinit(&s->cluster.hung);
     free(s->threads);
     tc_map_deinit(&s->cluster.addresses);
-    catalog_stores_deinit(&s->cluster.stores);
     archive_tails_free(s->archive.tails);
     objstore_free(s->archive.store);
     stream_service_free(s->service);
