@@ -94,6 +94,17 @@
     X(COUNTER, index_refused_total, "", "",                                                        \
       "batches of index rows that were partly or fully rejected because the index was throttled "  \
       "or unavailable")                                                                            \
+    X(COUNTER, global_rows_sent_total, "", "", "rows of global tables read for other regions")     \
+    X(COUNTER, global_rows_taken_total, "", "",                                                    \
+      "rows from other regions written by this node as leader")                                    \
+    X(COUNTER, global_rows_ignored_total, "", "",                                                  \
+      "rows from other regions that were not newer than the stored item")                          \
+    X(COUNTER, global_rows_deferred_total, "", "",                                                 \
+      "rows from other regions that had to be sent again")                                         \
+    X(COUNTER, global_versions_deleted_total, "", "",                                              \
+      "version rows of global tables deleted as obsolete")                                         \
+    X(COUNTER, global_items_purged_total, "", "",                                                  \
+      "items deleted before a replica of a global table was filled")                               \
     X(COUNTER, outbox_paid_total, "", "", "writes whose global index updates have all completed")  \
     X(GAUGE, transaction_locks, "", "", "items locked by transactions")                            \
     X(GAUGE, transaction_age_seconds, "seconds", "", "age of the oldest transaction lock")         \

@@ -13,6 +13,7 @@ GOLDEN = ROOT / "tests/compat"
 # Constants that look like a format's version and name no bytes that outlive a process.
 EXCEPTIONS = {
     "RPC_PROTOCOL_VERSION": "the wire; docs/internals/protocols",
+    "INDEX_KIND_VERSION": "the kind of row that GLOBAL_STAMP_VERSION describes",
     "RECORD_MAGIC": "part of WAL_FORMAT_VERSION",
     "MARK_MAGIC": "part of WAL_FORMAT_VERSION",
     "BTREE_PAGE_MAGIC": "part of BTREE_SUPER_VERSION",

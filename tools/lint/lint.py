@@ -34,6 +34,7 @@ LAYERS = {
     "recovery": ["admin", "restore", "scrub", "schema", "daemon", "rpc", "engine", "objstore", "env", "core", "base",
                  "proto"],
     "stream": ["schema", "engine", "objstore", "core", "base", "proto"],
+    "global": ["schema", "engine", "core", "base", "proto"],
     "trigger": ["engine", "core", "base", "proto"],
     "route": ["daemon", "rpc", "engine", "core", "base", "proto"],
 }

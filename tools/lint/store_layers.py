@@ -11,7 +11,7 @@ from collections.abc import Iterator
 STORE = pathlib.Path(__file__).resolve().parents[2] / "lib/engine/store"
 TOP_LEVEL = "."  # the public headers and store_private.h
 LAYERS = [TOP_LEVEL, "runtime", "cluster", "schedule", "replica", "group", "snapshot", "heal", "rollback", "archive", "reshape",
-          "request", "txn", "index", "serve", "stream", "scrub", "report", "lifecycle", "node"]
+          "request", "txn", "index", "serve", "stream", "global", "scrub", "report", "lifecycle", "node"]
 # store_private.h embeds the state of every layer. The headers that it includes for this must not declare functions.
 AGGREGATE = "store_private.h"
 DATA_HEADERS = ("state.h", "hooks.h")

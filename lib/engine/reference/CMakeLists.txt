@@ -1,1 +1,1 @@
-tc_library(engine_reference LINK engine_rowset engine_btree core_stream core_entry core_index core_key core_paxos base)
+tc_library(engine_reference LINK engine_rowset engine_btree core_global core_stream core_entry core_index core_key core_paxos base)

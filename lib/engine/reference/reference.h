@@ -55,8 +55,9 @@ struct reference *reference_new_shared(struct reference *other, uint64_t group_i
 void reference_free(struct reference *r);
 
 /* Choose whether rows that are added from now on are stored as hashes instead of values. Hashes
- * suffice for reference_totals and reference_bucket, and need about 20 bytes besides the key. The
- * only other call that may then read rows is reference_rows_completed. */
+ * suffice for reference_totals, reference_bucket and reference_hashes, and need about 20 bytes
+ * besides the key. The only other call that may then read them is reference_rows_completed. Version
+ * rows and the replication row always keep their values. */
 void reference_keep_hashes(struct reference *r, bool only_hashes);
 
 /* Load a snapshot, before any entry is applied. Add every item in ascending key order, then call
@@ -149,6 +150,12 @@ typedef void reference_visit_hash(void *user, struct tc_slice key,
                                   const struct btree_item_hash *hash);
 TC_MUST_USE tc_err reference_bucket(struct reference *r, uint32_t bucket,
                                     reference_visit_hash *visit, void *user);
+/* Like reference_rows, but visit the hashes. TC_EEND from the callback ends either call with
+ * TC_OK. */
+typedef tc_err reference_take_hash(void *user, struct tc_slice key,
+                                   const struct btree_item_hash *hash);
+TC_MUST_USE tc_err reference_hashes(struct reference *r, struct tc_slice from, struct tc_slice to,
+                                    reference_take_hash *visit, void *user);
 /* Look up a key. Returns TC_ENOTFOUND if it is absent. The value is valid until the next call. */
 TC_MUST_USE tc_err reference_get(struct reference *r, struct tc_slice key,
                                  struct tc_slice *ret_value);

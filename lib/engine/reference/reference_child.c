@@ -1,4 +1,5 @@
 /* Follows a group through a SPLIT into its children, or through a MERGE into the merged group. */
+#include "core/global/group.h"
 #include "core/index/index_aux.h"
 #include "core/stream/capture.h"
 #include "engine/reference/reference_private.h"
@@ -88,21 +89,22 @@ static tc_err merge_backfills(struct reference *left, struct reference *right) {
     return err;
 }
 
-static tc_err get_capture_row(struct reference *r, struct tc_slice *ret_value) {
+static tc_err get_group_row(struct reference *r, struct tc_slice key, struct tc_slice *ret_value) {
     *ret_value = TC_SLICE_EMPTY;
-    tc_err err = reference_get(r, capture_row_key(), ret_value);
+    tc_err err = reference_get(r, key, ret_value);
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
-static tc_err merge_captures(struct reference *left, struct reference *right) {
+static tc_err merge_group_row(struct reference *left, struct reference *right, struct tc_slice key,
+                              void (*merge)(struct tc_slice, struct tc_slice, struct tc_buf *)) {
     struct tc_slice ours, theirs;
     struct tc_buf merged = {0};
-    TC_TRY(get_capture_row(left, &ours));
-    TC_TRY(get_capture_row(right, &theirs));
-    capture_row_merge(ours, theirs, &merged);
+    TC_TRY(get_group_row(left, key, &ours));
+    TC_TRY(get_group_row(right, key, &theirs));
+    merge(ours, theirs, &merged);
     tc_err err = TC_OK;
     if (merged.len > 0)
-        err = reference__put(left, capture_row_key(), tc_buf_slice(&merged), /* hash= */ NULL);
+        err = reference__put(left, key, tc_buf_slice(&merged), /* hash= */ NULL);
     tc_buf_deinit(&merged);
     return err;
 }
@@ -130,7 +132,8 @@ tc_err reference_merge(struct reference *left, struct reference *right, uint64_t
     if (!parents_match(left, right, group_id))
         return TC_EINVAL;
     TC_TRY(merge_backfills(left, right));
-    TC_TRY(merge_captures(left, right));
+    TC_TRY(merge_group_row(left, right, capture_row_key(), capture_row_merge));
+    TC_TRY(merge_group_row(left, right, global_group_key(), global_group_merge_rows));
     TC_TRY(reference__copy_rows(left, right, /* group_rows= */ false));
     if (right->times.write_ms > left->times.write_ms)
         left->times.write_ms = right->times.write_ms;

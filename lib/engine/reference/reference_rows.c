@@ -24,6 +24,12 @@ static bool is_valid_key(struct tc_slice key) {
     return key.len > 0 && key.len <= BTREE_KEY_BYTES_MAX;
 }
 
+/* The comparison of regions reads these rows. */
+static bool keeps_value(struct tc_slice key) {
+    const enum index_kind kind = index_key_kind(key);
+    return kind == INDEX_KIND_VERSION || kind == INDEX_KIND_REPLICATION;
+}
+
 void reference_keep_hashes(struct reference *r, bool only_hashes) {
     r->only_hashes = only_hashes;
 }
@@ -35,7 +41,7 @@ tc_err reference__put(struct reference *r, struct tc_slice key, struct tc_slice 
         return TC_ELIMIT;
     if (!reference__is_wanted(r, key))
         return TC_OK;
-    if (r->only_hashes && value.len > HASH_BYTES) {
+    if (r->only_hashes && value.len > HASH_BYTES && !keeps_value(key)) {
         const struct btree_item_hash h = hash ? *hash : btree_item_hash(key, value);
         tc_buf_clear(&r->encoded_hash);
         tc_buf_append_u64(&r->encoded_hash, h.lo);
@@ -152,6 +158,22 @@ tc_err reference_bucket(struct reference *r, uint32_t bucket, reference_visit_ha
                         void *user) {
     struct bucket_walk w = {.bucket = bucket, .visit = visit, .user = user};
     return walk_all(r, visit_if_in_bucket, &w);
+}
+
+struct hash_walk {
+    reference_take_hash *visit;
+    void *user;
+};
+
+static tc_err visit_hash(void *user, const struct rowset_row *row) {
+    const struct hash_walk *w = user;
+    const struct btree_item_hash hash = hash_of(row);
+    return w->visit(w->user, row->key, &hash);
+}
+
+tc_err reference_hashes(struct reference *r, struct tc_slice from, struct tc_slice to,
+                        reference_take_hash *visit, void *user) {
+    return walk(r, from, to, visit_hash, &(struct hash_walk){visit, user});
 }
 
 /* ---- values */

@@ -56,6 +56,12 @@ struct store;
     X(index_rows_taken, "global index rows written by this node as leader")                        \
     X(index_refused, "batches of global index rows in which at least one row was rejected")        \
     X(outbox_paid, "outbox rows deleted after their index rows were committed")                    \
+    X(global_rows_sent, "rows of global tables read for other regions")                            \
+    X(global_rows_taken, "rows from other regions written by this node as leader")                 \
+    X(global_rows_ignored, "rows from other regions that were not newer than the stored item")     \
+    X(global_rows_deferred, "rows from other regions that had to be sent again")                   \
+    X(global_versions_deleted, "version rows of global tables deleted as obsolete")                \
+    X(global_items_purged, "items deleted before a replica of a global table was filled")          \
     X(elections, "elections started by this node because no leader was heard")                     \
     X(elections_by_choice, "elections started by this node for a leadership transfer or a split")
 

@@ -20,6 +20,7 @@ struct store_import {
     const char *table;
     struct paxos_mark at; /* the log position that the rows correspond to */
     uint64_t hlc_ns;      /* new entries get a later hybrid time */
+    uint64_t applied_ns;  /* time of the last entry up to `at`, at most hlc_ns; 0: unknown */
     /* Returns the next row in key order, valid until the next call, or TC_EEND after the last
      * row. */
     tc_err (*next)(void *user, struct tc_slice *ret_key, struct tc_slice *ret_value);

@@ -12,6 +12,7 @@
 #include "engine/lsm/lsm.h"
 #include "engine/store/archive/state.h"
 #include "engine/store/cluster/state.h"
+#include "engine/store/global/state.h"
 #include "engine/store/group/state.h"
 #include "engine/store/heal/state.h"
 #include "engine/store/index/state.h"
@@ -93,6 +94,8 @@ struct replica {
     struct replica_txn txn;
     struct replica_index index;
     struct replica_serve serve;
+    struct replica_global global;
+    struct replica_tails tails;
     struct replica_scrub scrub;
     struct replica_report report;
     struct replica_lifecycle lifecycle;
@@ -134,6 +137,7 @@ struct store {
     struct store_index index;
     struct store_serve serve;
     struct store_log_pages log_pages;
+    struct store_tails tails;
     struct store_report report;
     struct store_lifecycle lifecycle;
     struct store_controls control;

@@ -35,6 +35,7 @@ int history_formats(void);
 int index_formats(void);
 int lsm_formats(void);
 int capture_formats(void);
+int global_formats(void);
 int stream_formats(void);
 int partiql_formats(void);
 int txn_formats(void);

@@ -1,1 +1,1 @@
-tc_fuzz(index LINK core_stream core_index)
+tc_fuzz(index LINK core_global core_stream core_index)

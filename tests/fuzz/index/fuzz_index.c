@@ -1,5 +1,6 @@
 /* Any index schema or auxiliary row that decodes must encode to the same bytes. */
 #include "base/assert.h"
+#include "core/global/group.h"
 #include "core/index/index.h"
 #include "core/index/index_aux.h"
 #include "core/index/index_derive.h"
@@ -59,13 +60,33 @@ static void fuzz_capture_row(struct tc_slice bytes) {
     tc_buf_deinit(&out);
 }
 
+static void fuzz_global_rows(struct tc_slice bytes) {
+    const struct tc_slice left = tc_slice(bytes.data, bytes.len / 2);
+    const struct tc_slice right = tc_slice_from(bytes, left.len);
+    struct global_group a, b, merged;
+    struct global_version version;
+    struct tc_buf out = {0};
+    if (bytes.len > 0 && global_version_decode(bytes, &version) == TC_OK)
+        global_version_encode(version, &out);
+    if (global_group_decode(bytes, &a) == TC_OK)
+        global_group_merge_rows(bytes, bytes, &out);
+    TC_ASSERT(out.len == 0 || tc_slice_eq(tc_buf_slice(&out), bytes));
+    tc_buf_clear(&out);
+    global_group_merge_rows(left, right, &out);
+    if (global_group_decode(tc_buf_slice(&out), &merged) == TC_OK) {
+        TC_ASSERT(global_group_decode(left, &a) == TC_OK && merged.floor_ns >= a.floor_ns);
+        TC_ASSERT(global_group_decode(right, &b) == TC_OK && merged.floor_ns >= b.floor_ns);
+    }
+    tc_buf_deinit(&out);
+}
+
 static void fuzz_keys(struct tc_slice bytes) {
     struct tc_slice base;
     uint64_t seconds = 0;
     uint8_t id = 0;
     const struct tc_slice home = index_key_owner(bytes);
     TC_ASSERT(home.len <= bytes.len);
-    if (index_outbox_key_decode(bytes, &base) == TC_OK)
+    if (index_outbox_key_decode(bytes, &base) == TC_OK || global_version_item_key(bytes, &base))
         TC_ASSERT(tc_slice_eq(base, home));
     if (index_expiry_key_decode(bytes, &seconds, &base) == TC_OK)
         TC_ASSERT(tc_slice_eq(base, home));
@@ -95,6 +116,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     fuzz_outbox(bytes);
     fuzz_backfill(bytes);
     fuzz_capture_row(bytes);
+    fuzz_global_rows(bytes);
     fuzz_keys(bytes);
     fuzz_answer(bytes);
     TC_IGNORE(index_collection_decode(bytes, &ignored)); /* checks only for out-of-bounds reads */

@@ -110,6 +110,9 @@ static void send_to_store(const struct pending *p) {
         c->request.txn.group_id = c->table_id;
         store_txn_request(node.store, p->token, &c->request.txn);
         break;
+    case ROUTE_GLOBAL:
+        TC_ASSERT(!"only replicators send such requests");
+        break;
     }
 }
 

@@ -1,5 +1,8 @@
 /* Evaluates an arbitrary item request, both without an existing item and with the request's own
- * item. Also decodes the input as the small state records that recovery reads. */
+ * item. Also sends the input to a group of a global table, and decodes it as the small state
+ * records that recovery reads. */
+#include "group_request.h"
+
 #include "base/assert.h"
 #include "core/item/item.h"
 #include "engine/store/group/log.h"
@@ -37,6 +40,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct quorum_config config;
     struct store_aux aux;
     fuzz_request(data, size);
+    fuzz_group_request(data, size);
     if (store__log_base_decode(tc_slice(data, size), &base) == TC_OK)
         TC_ASSERT(quorum_valid(&base.config));
     if (store__replica_blob_decode(tc_slice(data, size), &mark, &config, &aux) == TC_OK)

@@ -20,6 +20,8 @@ enum {
     BACKFILL = 0x13,
     EXPIRY = 0x14,
     CAPTURE = 0x17,
+    VERSION = 0x18,
+    REPLICATION = 0x19,
 };
 
 void index_rows_add(struct index_rows *r, struct tc_slice key, struct tc_slice value) {
@@ -199,11 +201,13 @@ static bool is_in_range(const struct index_rows *r, struct tc_slice key) {
 static bool is_row_allowed(struct index_rows *r, const struct index_row *row) {
     struct tc_slice key = tc_buf_slice(&row->key);
     switch (kind_of(row)) {
+    case VERSION:
     case OUTBOX:
         return is_in_range(r, tc_slice_from(key, HASH + 1)) ||
                report_problem(r, "not of this group", key);
     case BACKFILL:
     case CAPTURE:
+    case REPLICATION:
         return true;
     case EXPIRY:
         if (!is_in_range(r, tc_slice_from(key, HASH + 1 + 8)))

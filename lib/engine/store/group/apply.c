@@ -95,7 +95,10 @@ static tc_err apply_atomically(struct replica *r, const struct entry_write *w) {
 static tc_err apply_write(struct replica *r, const struct paxos_entry *e, struct tc_slice body) {
     struct entry_write w;
     TC_TRY(entry_write_decode(body, &w));
-    TC_TRY(apply_atomically(r, &w));
+    const tc_err err = apply_atomically(r, &w);
+    if (err != TC_OK && err != TC_EPENDING)
+        r->data.torn_index = e->index;
+    TC_TRY(err);
     struct entry_mutation m;
     for (struct entry_iter it = entry_iter(&w); entry_next(&it, &m);)
         store_overlay_applied(&r->data.overlay, m.key, e->index);

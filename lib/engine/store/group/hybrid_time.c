@@ -5,6 +5,7 @@
 #include "base/reader.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/cluster/directory.h"
+#include "engine/store/group/replication.h"
 #include "engine/store/replica/descriptor.h"
 
 #include <inttypes.h>
@@ -53,6 +54,8 @@ static bool knows_time(const struct replica *r) {
 }
 
 bool store__hybrid_time_allows(const struct replica *r, uint16_t type) {
+    if (!store__replication_is_absent(r) && has_time(type) && store__replication_holds_log(r))
+        return false;
     if (!has_time(type) || knows_time(r) || TC_MUTANT("propose-without-cluster-time"))
         return true;
     TC_PROBE("store: an entry waits for the cluster's time");

@@ -20,7 +20,7 @@
 /* Return the time of an entry, or 0 if its type has none or its body is too short. */
 uint64_t store__hybrid_time_of(uint16_t type, struct tc_slice body);
 /* Return true if the leader may propose an entry of this type now. An entry with a time must wait
- * until the store knows the cluster's time. */
+ * until the store knows the cluster's time, and until a recovery is logged (replication.h). */
 bool store__hybrid_time_allows(const struct replica *r, uint16_t type);
 /* Return the cluster's time for a new entry (store__hybrid_time_next), or 0 while it is unknown. */
 uint64_t store__hybrid_time_now(const struct replica *r);

@@ -1,6 +1,7 @@
 #include "engine/store/group/seal.h"
 
 #include "base/mutant.h"
+#include "engine/store/group/replication.h"
 #include "engine/store/replica/dedup.h"
 
 uint16_t store__seal_type(const struct replica *r) {
@@ -22,10 +23,54 @@ static bool lineage_unknown(const struct replica *r) {
            r->status.archived <= r->desc->base_index;
 }
 
+static bool starts_before_end(const Tercet__Pb__Partition *a, const Tercet__Pb__Partition *b) {
+    return b->end.len == 0 || tc_slice_cmp(proto_slice(a->start), proto_slice(b->end)) < 0;
+}
+
+/* Ranges identify the ancestors, because a parent may be deleted before a grandparent. */
+static bool is_unarchived_ancestor(const struct replica *r, const struct replica *other) {
+    const Tercet__Pb__Partition *a = r->desc->partition, *b = other->desc->partition;
+    uint64_t last = other->group.seal ? other->group.seal->at.index : other->status.seal_index;
+    if (other->group_id == r->desc->right_group_id)
+        last = r->desc->right_index; /* the SEAL may not have arrived here */
+    return other != r && other->paxos && other->fence == FENCE_NONE &&
+           other->status.archived < last && a->table_id == b->table_id && starts_before_end(a, b) &&
+           starts_before_end(b, a);
+}
+
+bool store__seal_check_ancestors(struct replica *r) {
+    const struct store *s = r->store;
+    if (r->group.replication.ancestors_archived)
+        return true;
+    if (lineage_unknown(r))
+        return false;
+    for (size_t i = 0; s->options.archive_required && i < s->replica_count; i++)
+        if (is_unarchived_ancestor(r, s->replicas[i]))
+            return false;
+    r->group.replication.ancestors_archived = true;
+    return true;
+}
+
+static bool watches_ancestors(const struct replica *r) {
+    const struct replica_replication *c = &r->group.replication;
+    const bool may_be_global = !store__replication_is_loaded(r) || c->row.phase != GLOBAL_REGIONAL;
+    return may_be_global && !c->ancestors_archived;
+}
+
+/* With fewer original members, the ancestors have no quorum and cannot be archived. */
+bool store__seal_delays_snapshots(const struct replica *r) {
+    const struct quorum_set *set = &paxos_config(r->paxos)->sets[0];
+    uint32_t storage_count = 0;
+    for (uint32_t i = 0; i < set->count; i++)
+        storage_count += set->members[i].role == QUORUM_STORAGE;
+    return watches_ancestors(r) && r->status.config_settled && 2 * storage_count > set->count;
+}
+
 bool store__seal_keeps_members(const struct replica *r) {
     bool inherited = r->desc->parent_group_id != 0 &&
                      store_dedup_oldest_index(&r->data.dedup) <= r->desc->base_index;
-    return r->status.seal_index != 0 || inherited || lineage_unknown(r);
+    return r->status.seal_index != 0 || inherited || lineage_unknown(r) ||
+           (watches_ancestors(r) && !r->group.degraded);
 }
 
 /* The right group of a merge serves no requests, because the merged group may already accept

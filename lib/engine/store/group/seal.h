@@ -34,6 +34,12 @@ bool store__seal_done(const struct replica *r);
  * a retry may still need request ids from the parent's log. A new member would not have those
  * ids. */
 bool store__seal_keeps_members(const struct replica *r);
+/* Return true if the logs of the group's ancestors are archived. A store keeps a sealed replica
+ * until then, and a global table's group moves to other stores earlier only to replace a member. */
+bool store__seal_check_ancestors(struct replica *r);
+/* Return true if a replacement must still remain a log replica. As leader, it would find no
+ * ancestors on its store and report them as archived. */
+bool store__seal_delays_snapshots(const struct replica *r);
 /* Check that the group is not sealed.
  *   Errors   TC_EMOVED  its children serve the requests
  *            TC_EBUSY   it is being sealed, and its successor is not known here yet */

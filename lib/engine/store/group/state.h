@@ -4,6 +4,7 @@
 
 #include "base/buf.h"
 #include "base/list.h"
+#include "core/global/group.h"
 #include "core/paxos/paxos.h"
 #include "engine/store/runtime/hooks.h"
 #include "proto/storage.pb-c.h"
@@ -67,6 +68,15 @@ struct replica_staleness {
     uint64_t lag_ns;
 };
 
+/* See replication.h. */
+struct replica_replication {
+    bool loaded;
+    bool proposing;          /* the entry that is being proposed writes the row */
+    bool ancestors_archived; /* see store__seal_check_ancestors */
+    uint64_t proposed_index; /* of this replica's latest proposal to change the row */
+    struct global_group row; /* as of the applied index; zero: none, or not loaded */
+};
+
 struct replica_group {
     uint64_t committed;       /* highest index that is committed and locally durable */
     uint64_t reported;        /* the applied index that was reported to Paxos */
@@ -84,6 +94,7 @@ struct replica_group {
     struct replica_log log;
     struct replica_time time;
     struct replica_staleness staleness;
+    struct replica_replication replication;
 
     struct store_members members;
     bool degraded;            /* leader only: members are missing */

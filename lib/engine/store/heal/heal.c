@@ -175,6 +175,8 @@ void store__heal_tick(struct replica *r, uint64_t now_ns) {
     if (store__seal_keeps_members(r))
         return;
     struct heal_action a = heal_next(&in);
+    if (a.type == HEAL_SHIP && store__seal_delays_snapshots(r))
+        return;
     if (a.type != HEAL_NOTHING)
         TC_TRACE(&r->store->env.trace, "g%llu heal: %s (%u)", (unsigned long long)r->group_id,
                  a.why, a.replica_id);

@@ -5,6 +5,7 @@
 #include "engine/store/cluster/clock.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
+#include "engine/store/group/replication.h"
 #include "engine/store/index/rows.h"
 #include "engine/store/replica/overlay.h"
 #include "engine/store/replica/read.h"
@@ -25,9 +26,9 @@ static tc_err propose_deletes(struct replica *r, const struct entry_mutation *m,
 }
 
 /* Delete the item and all its derived rows, including the expiry row. */
-static tc_err delete_item(struct replica *r, struct store_derivation *d, struct tc_slice key,
-                          struct tc_slice item) {
-    struct entry_mutation m[1 + INDEX_MUTATIONS_MAX];
+static tc_err delete_item(struct replica *r, struct store_derivation *d, struct store_versioning *v,
+                          struct tc_slice key, struct tc_slice item) {
+    struct entry_mutation m[2 + INDEX_MUTATIONS_MAX];
     struct tc_buf message = {0};
     uint64_t hlc_ns = store__hybrid_time_next(r);
     tc_err err = store__derive(r, d, /* updated= */ false, item, TC_SLICE_EMPTY, hlc_ns, &message);
@@ -35,6 +36,8 @@ static tc_err delete_item(struct replica *r, struct store_derivation *d, struct 
     TC_TRY(err);
     m[0] = (struct entry_mutation){.op = ENTRY_DELETE, .key = key};
     memcpy(&m[1], d->derived.mutations, d->derived.count * sizeof m[0]);
+    TC_TRY(store__versioning_decide(r, &m[0], item, hlc_ns, v));
+    m[1 + d->derived.count] = v->mutation;
     const struct store_change_list changes = store__capture_begin(r);
     const struct entry_change change = {
         .cause = TC_MUTANT("stream-ttl-without-cause") ? ENTRY_BY_CLIENT : ENTRY_BY_TTL,
@@ -42,7 +45,8 @@ static tc_err delete_item(struct replica *r, struct store_derivation *d, struct 
         .mutation = m[0]};
     uint64_t index = 0;
     store__capture_change(&changes, change);
-    TC_TRY(store__leader_write_changes(r, m, 1 + d->derived.count, &changes, hlc_ns, &index));
+    TC_TRY(store__leader_write_changes(r, m, 1 + d->derived.count + v->count, &changes, hlc_ns,
+                                       &index));
     r->store->counters.expired++;
     return TC_OK;
 }
@@ -62,8 +66,10 @@ static tc_err drop_tombstone(struct replica *r, struct tc_slice row_key, struct 
     return propose_deletes(r, m, same ? 2 : 1, store__hybrid_time_next(r));
 }
 
+/* With `keeps`, return TC_EEND instead of deleting the item. */
 static tc_err expire_item(struct replica *r, struct tc_slice row_key, struct tc_slice key,
-                          uint64_t seconds) {
+                          uint64_t seconds, bool keeps) {
+    struct store_versioning versioning = {0};
     struct store_derivation *d = NULL;
     struct tc_slice item = TC_SLICE_EMPTY;
     uint64_t at_s = 0, pending = 0;
@@ -71,11 +77,12 @@ static tc_err expire_item(struct replica *r, struct tc_slice row_key, struct tc_
     if (store__txn_is_locked(r, key))
         return TC_OK; /* a later batch retries */
     TC_TRY(store__capture_load(r));
+    TC_TRY(store__versioning_read(r, key, &versioning));
     TC_TRY(store__derive_read(r, key, &d));
     TC_TRY(store__read_latest(r, key, &item, &pending));
     bool due = index_expiry_of(r->data.schema, item, &at_s) && at_s == seconds;
     if (d && due)
-        return delete_item(r, d, key, item);
+        return keeps ? TC_EEND : delete_item(r, d, &versioning, key, item);
     struct entry_mutation m = {.op = ENTRY_DELETE, .key = row_key};
     return propose_deletes(r, &m, 1, store__hybrid_time_next(r));
 }
@@ -93,11 +100,13 @@ static void pause_expiry(struct replica *r, uint64_t now_ns, tc_err err) {
 struct batch {
     struct replica *r;
     uint64_t now_s;
-    uint64_t next_s; /* time of the first row that is not due; UINT64_MAX: none */
+    uint64_t limit_s; /* later rows are not due; in a global table, it lags behind now_s */
+    uint64_t next_s;  /* time of the first row that is not due; UINT64_MAX: none */
     size_t looked;
     bool more; /* rows remain, or their deletion is pending */
     bool proposed;
-    bool gone; /* drop tombstones instead of items */
+    bool gone;  /* drop tombstones instead of items */
+    bool keeps; /* end at the first expired item, and keep it */
 };
 
 /* Process the row under the cursor. Returns TC_EEND at the end of the batch. */
@@ -108,7 +117,7 @@ static tc_err expire_row(struct batch *b, const struct lsm_cursor *c) {
         return TC_EEND;
     if (index_expiry_key_decode(row_key, &seconds, &key) != TC_OK)
         return TC_OK; /* unknown layout: keep the row */
-    if (seconds > b->now_s) {
+    if (seconds > b->limit_s) {
         b->next_s = seconds;
         return TC_EEND;
     }
@@ -117,19 +126,16 @@ static tc_err expire_row(struct batch *b, const struct lsm_cursor *c) {
         return TC_EEND;
     if (store_overlay_deletes(&b->r->data.overlay, row_key))
         return TC_OK; /* its deletion is already pending */
-    tc_err err =
-        b->gone ? drop_tombstone(b->r, row_key, key) : expire_item(b->r, row_key, key, seconds);
+    tc_err err = b->gone ? drop_tombstone(b->r, row_key, key)
+                         : expire_item(b->r, row_key, key, seconds, b->keeps);
     b->proposed = b->proposed || store_overlay_deletes(&b->r->data.overlay, row_key);
     return err == TC_EPENDING ? TC_OK : err; /* go on, so that the reads run side by side */
 }
 
-static tc_err expire_batch(struct batch *b) {
+static tc_err visit_rows(struct batch *b) {
     struct lsm_cursor c;
     struct tc_buf from = {0};
     uint64_t from_s = b->now_s > STORE_EXPIRE_PAST_S ? b->now_s - STORE_EXPIRE_PAST_S : 0;
-    if (store__task_waits(b->r, STORE_TASK_EXPIRE))
-        return TC_EPENDING;
-    struct store_attempt attempt = store__task_begin(b->r, STORE_TASK_EXPIRE);
     index_expiry_key(from_s, TC_SLICE_EMPTY, &from);
     lsm_cursor_init(&c, b->r->tree);
     tc_err err = lsm_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
@@ -140,10 +146,26 @@ static tc_err expire_batch(struct batch *b) {
     }
     lsm_cursor_deinit(&c);
     tc_buf_deinit(&from);
+    return err == TC_EEND ? TC_OK : err;
+}
+
+static tc_err expire_batch(struct batch *b) {
+    if (store__task_waits(b->r, STORE_TASK_EXPIRE))
+        return TC_EPENDING;
+    struct store_attempt attempt = store__task_begin(b->r, STORE_TASK_EXPIRE);
+    tc_err err = visit_rows(b);
     if (b->proposed)
         store__task_progress(&attempt);
     (void)store__task_end(&attempt);
-    return err == TC_EEND ? TC_OK : err;
+    return err;
+}
+
+tc_err store__expire_find_due(struct replica *r, bool *ret_due) {
+    const uint64_t now_s = store__wall_ns(r->store) / STORE_SECOND_NS;
+    struct batch b = {.r = r, .now_s = now_s, .limit_s = now_s, .keeps = true};
+    tc_err err = store__derives(r) && r->data.schema->ttl.len > 0 ? visit_rows(&b) : TC_OK;
+    *ret_due = b.more;
+    return err;
 }
 
 /* ---- deleting expiry rows after TTL was disabled */
@@ -214,10 +236,20 @@ static void tick_sweep(struct replica *r, uint64_t now_ns) {
 
 /* ---- scheduling */
 
+/* Return the second up to which the leader deletes items, or 0 if it deletes none. */
+static uint64_t expiry_limit_s(const struct replica *r) {
+    if (!store__replication_is_loaded(r))
+        return 0;
+    const struct global_group row = store__replication_newest(r);
+    return global_expiry_limit_ns(&row, store__wall_ns(r->store)) / STORE_SECOND_NS;
+}
+
 static bool may_expire(struct replica *r, uint64_t now_ns) {
-    return store__derives(r) && r->data.schema->ttl.len > 0 && now_ns >= r->index.expire.retry_ns &&
-           r->index.expire.next_s <= store__wall_ns(r->store) / STORE_SECOND_NS &&
-           store__clock_known(r->store) && store__group_leads(r);
+    if (!store__derives(r) || r->data.schema->ttl.len == 0 || now_ns < r->index.expire.retry_ns ||
+        !store__clock_known(r->store) || !store__group_leads(r))
+        return false;
+    const uint64_t limit_s = expiry_limit_s(r);
+    return limit_s > 0 && r->index.expire.next_s <= limit_s;
 }
 
 static void set_mark(struct replica *r, uint64_t now_ns) {
@@ -245,7 +277,7 @@ static void tick_tombstones(struct replica *r, uint64_t now_ns) {
     /* If the group had no writes when it was marked, there are no tombstones from before. */
     bool any = r->data.aux.count > 0 && r->index.expire.mark_s > 0;
     if (any)
-        b.now_s = r->index.expire.mark_s - 1;
+        b.now_s = b.limit_s = r->index.expire.mark_s - 1;
     tc_err err = any ? store__admit_write(r, /* deletes= */ true) : TC_OK;
     if (err == TC_OK && any)
         err = expire_batch(&b);
@@ -257,8 +289,10 @@ static void tick_tombstones(struct replica *r, uint64_t now_ns) {
 }
 
 static void tick_items(struct replica *r, uint64_t now_ns) {
-    struct batch b = {
-        .r = r, .now_s = store__wall_ns(r->store) / STORE_SECOND_NS, .next_s = UINT64_MAX};
+    struct batch b = {.r = r,
+                      .now_s = store__wall_ns(r->store) / STORE_SECOND_NS,
+                      .limit_s = expiry_limit_s(r),
+                      .next_s = UINT64_MAX};
     tc_err err = store__admit_write(r, /* deletes= */ true);
     if (err == TC_OK)
         err = expire_batch(&b);

@@ -30,6 +30,11 @@ enum {
 
 /* Process one batch if any is due. Cheap otherwise. */
 void store__expire_tick(struct replica *r, uint64_t now_ns);
+/* Find out whether items may be due by the clock, although a global table deletes them only below
+ * its floor, and in one region. Expiry rows that match no item are deleted on the way, because no
+ * other region would do that. Call it in a request handler of the leader.
+ *   Errors   those of store__read_latest and store__group_propose */
+TC_MUST_USE tc_err store__expire_find_due(struct replica *r, bool *ret_due);
 /* Force a rescan, because proposed deletions may have been lost or the schema has changed. */
 static inline void store__expire_reset(struct replica *r) {
     r->index.expire.next_s = 0;

@@ -5,6 +5,7 @@
 #include "engine/store/replica/descriptor.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
+#include "engine/store/reshape/presplit.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/runtime/disk.h"
 #include "engine/store/snapshot/learner.h"
@@ -159,6 +160,7 @@ tc_err store__replica_create(struct store *s, const Tercet__Pb__CreateReplicaReq
     TC_TRY(store__disk_admit_replica(s));
     if (req->replica_id <= store__desc_deleted_id(s, req->partition->group_id))
         return TC_EEXISTS; /* it must not be recreated without its promises */
+    TC_TRY(store__presplit_release(s, req->partition->group_id));
     struct replica *r =
         store__replica_new(s, (Tercet__Pb__CreateReplicaRequest *)proto_dup(&req->base));
     r->state = req->learner ? REPLICA_LOG : REPLICA_OK;

@@ -4,6 +4,7 @@
 #include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/replica/descriptor.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/reshape/presplit.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/serve/complete.h"
 
@@ -35,6 +36,8 @@ static tc_err discard_replica(struct replica *r) {
     tc_err err = wal_forget(s->wal, r->group_id, &lsn);
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err;
+    const bool owns_files =
+        r->state != REPLICA_BUILDING || store__presplit_release(s, r->group_id) == TC_OK;
     push_removed(r);
     store__complete_term_ended(r);
     char path[TC_FS_PATH_MAX];
@@ -44,7 +47,7 @@ static tc_err discard_replica(struct replica *r) {
     unregister_replica(s, r);
     lsm_mark_obsolete(r->tree);
     store__replica_free(r);
-    if (lsm_remove(s->env.fs, path) != TC_OK)
+    if (owns_files && lsm_remove(s->env.fs, path) != TC_OK)
         TC_TRACE(&s->env.trace, "cannot delete the tree of a deleted replica: %s", path);
     return TC_OK;
 }

@@ -28,12 +28,15 @@ static uint64_t next_generation(const struct store_import *in) {
 /* ---- the B-tree */
 
 static tc_err load_rows(struct lsm_load *load, const struct store_import *in, bool global,
-                        struct store_aux *aux) {
+                        struct store_aux *aux, uint64_t *ret_time_ns) {
     struct tc_slice key, value;
     for (;;) {
         tc_err err = in->next(in->user, &key, &value);
         if (err != TC_OK)
             return err == TC_EEND ? TC_OK : err;
+        /* A global table needs the time in the stamp, and proves the format level for it. */
+        if (tc_slice_eq(key, global_group_key()))
+            *ret_time_ns = in->applied_ns;
         store__aux_add(aux, global, key, value);
         TC_TRY(lsm_load_add(load, key, value));
     }
@@ -46,14 +49,15 @@ static tc_err make_tree(struct replica *r, const struct store_import *in,
     struct lsm_load *load = NULL;
     struct store_aux aux = {0};
     struct tc_buf blob = {0};
+    uint64_t time_ns = 0;
     store__replica_tree_path(r->store, r->group_id, path, sizeof path);
     TC_TRY(lsm_load_begin(r->store->env.fs, path, &opts, &load));
-    tc_err err = load_rows(load, in, store__aux_is_global(r), &aux);
+    tc_err err = load_rows(load, in, store__aux_is_global(r), &aux, &time_ns);
     if (err != TC_OK) {
         lsm_load_abort(load);
         return err;
     }
-    store__replica_blob(&blob, &in->at, config, &aux, /* time_ns= */ 0);
+    store__replica_blob(&blob, &in->at, config, &aux, time_ns);
     struct btree_stamp stamp = {.index = in->at.index,
                                 .ballot = in->at.ballot,
                                 .chain = in->at.chain,

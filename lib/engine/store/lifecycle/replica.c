@@ -1,5 +1,7 @@
 /* Allocates and frees a replica, including the state that each submodule keeps in it. */
 #include "base/assert.h"
+#include "engine/store/global/sweep.h"
+#include "engine/store/global/tail.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log_fetch.h"
 #include "engine/store/group/members.h"
@@ -41,6 +43,7 @@ struct replica *store__replica_new(struct store *s, Tercet__Pb__CreateReplicaReq
     tc_list_init(&r->schedule.active_link);
     tc_list_init(&r->schedule.election_link);
     tc_list_init(&r->archive.link);
+    tc_list_init(&r->tails.waiting);
     store_waits_init(&r->data.waits);
     store__admit_init(r);
     store__members_init(r);
@@ -54,6 +57,7 @@ void store__replica_free(struct replica *r) {
         return;
     TC_ASSERT(r->jobs_out == 0 && r->data.waits.count == 0);
     store__parked_free(r);
+    store__tails_reset(r);
     store__tasks_free(r);
     store__postponed_free(r);
     store__log_fetches_free(r);
@@ -63,6 +67,7 @@ void store__replica_free(struct replica *r) {
     store__heal_free(r);
     store__outbox_free(r);
     store__capture_forget(r);
+    store__sweep_reset(r);
     store__load_free(r);
     store__overload_free(r);
     store__insights_free(r);

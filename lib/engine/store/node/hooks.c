@@ -1,7 +1,11 @@
 /* Routes the events of the lower layers (runtime/hooks.h) to the higher ones. */
 #include "engine/store/archive/archive.h"
 #include "engine/store/archive/restore.h"
+#include "engine/store/global/row.h"
+#include "engine/store/global/sweep.h"
+#include "engine/store/global/tail.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/replication.h"
 #include "engine/store/group/send.h"
 #include "engine/store/group/tables.h"
 #include "engine/store/heal/heal.h"
@@ -28,7 +32,9 @@
 static void on_tree_invalidated(struct replica *r) {
     store__presplit_drop(r);
     store__views_lose(r);
+    store__tails_reset(r);
     store__capture_forget(r);
+    store__replication_forget(r);
 }
 
 /* A task that is not continued here runs in the replica's next tick. */
@@ -38,6 +44,8 @@ static void on_task_ready(struct replica *r, enum store_task task) {
         store__group_continue(r);
     else if (task == STORE_TASK_CAPTURE)
         store__period_tick(r);
+    else if (task == STORE_TASK_GLOBAL)
+        store__global_row_tick(r);
     else if (task == STORE_TASK_TABLES)
         store__tables_push(r, 0);
     else if (task == STORE_TASK_OUTBOX_SEND || task == STORE_TASK_BACKFILL)
@@ -68,16 +76,26 @@ static void on_log_gap_found(struct replica *r, const struct paxos_out *out) {
 static void on_term_changing(struct replica *r) {
     if (r->group.term_ballot != 0)
         store__complete_term_ended(r);
+    store__tails_reset(r);
     store__heal_reset(r);
     store__expire_reset(r);
+    store__sweep_reset(r);
     r->archive.end_known = false;
     r->archive.offered = false;
+}
+
+static void on_proposals_rejected(struct replica *r, uint64_t first) {
+    store__complete_rejected(r, first);
+    store__sweep_reset(r);
 }
 
 static void on_mutation_applied(struct replica *r, const struct entry_mutation *m) {
     if (store__aux_concerns(r, m->key)) {
         store__expire_applied(r, m);
         store__period_applied(r, m);
+        store__sweep_applied(r, m);
+        if (tc_slice_eq(m->key, global_group_key()))
+            store__replication_set(r, m->item);
     }
     if (r->reshape.presplit)
         store__presplit_applied(r, m);
@@ -90,6 +108,8 @@ static void on_write_applied(struct replica *r, const struct entry_write *w, uin
             store__txn_applied(r, &m, index);
     if (r->index.outbox)
         store__outbox_applied(r);
+    if (r->tails.news_index != 0)
+        store__tails_written(r, w, index);
     store__changes_written(r, w, index);
 }
 
@@ -108,7 +128,10 @@ static tc_err apply_scrub(struct replica *r, const struct paxos_entry *e, struct
 
 static tc_err apply_control_entry(struct replica *r, const struct paxos_entry *e,
                                   struct tc_slice body) {
-    return e->type == PAXOS_SCRUB ? apply_scrub(r, e, body) : store__seal_apply(r, e, body);
+    if (e->type == PAXOS_SCRUB)
+        return apply_scrub(r, e, body);
+    store__tails_reset(r);
+    return store__seal_apply(r, e, body);
 }
 
 static void on_descriptor_saved(struct replica *r) {
@@ -140,7 +163,7 @@ const struct store_hooks *store__hooks(void) {
         .before_step = store__rollback_before_step,
         .log_gap_found = on_log_gap_found,
         .term_changing = on_term_changing,
-        .proposals_rejected = store__complete_rejected,
+        .proposals_rejected = on_proposals_rejected,
         .task_ready = on_task_ready,
         .log_fetched = on_log_fetched,
         .mutation_coming = store__presplit_coming,

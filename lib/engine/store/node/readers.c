@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "engine/btree/pool.h"
+#include "engine/store/global/tail.h"
 #include "engine/store/group/log_fetch.h"
 #include "engine/store/replica/reading.h"
 #include "engine/store/request/park.h"
@@ -28,11 +29,13 @@ void store__readers_init(struct store *s) {
     tc_list_init(&s->group.fetches.queued);
     tc_list_init(&s->group.fetches.ended);
     tc_list_init(&s->log_pages.queued);
+    store__tails_init(s);
 }
 
 void store__readers_deinit(struct store *s) {
     store__log_fetches_deinit(s);
     store__log_pages_deinit(s);
+    store__tails_deinit(s);
     free(s->reading.spare);
     free(s->request.spare);
 }

@@ -3,6 +3,7 @@
 #include "base/mutant.h"
 #include "engine/store/cluster/addresses.h"
 #include "engine/store/cluster/directory.h"
+#include "engine/store/global/tail.h"
 #include "engine/store/group/group.h"
 #include "engine/store/heal/heal.h"
 #include "engine/store/index/outbox.h"
@@ -58,6 +59,7 @@ void store_tick(struct store *s) {
     store__peer_history_tick(s, now_ns);
     store__heartbeat_send(s, now_ns);
     store__overload_tick(s, now_ns);
+    store__tails_run(s);
     store__upkeep(s, now_ns);
 }
 
@@ -66,12 +68,14 @@ void store_end_round(struct store *s) {
     if (s->index.outbox_ns != UINT64_MAX)
         store__outbox_tick(s, store__now_ns(s));
     store__flush(s);
+    store__tails_run(s);
 }
 
 uint64_t store_deadline_ns(const struct store *s) {
     uint64_t at = store__min_ns(store__upkeep_deadline_ns(s), store__heartbeat_deadline_ns(s));
     at = store__min_ns(at, store__addresses_deadline_ns(s));
     at = store__min_ns(at, s->index.outbox_ns);
+    at = store__min_ns(at, store__tails_deadline_ns(s));
     return store__min_ns(at, store__schedule_deadline_ns(s));
 }
 

@@ -14,6 +14,7 @@
 #include "engine/store/schedule/election.h"
 #include "engine/store/schedule/schedule.h"
 #include "engine/store/snapshot/snapshot.h"
+#include "engine/store/txn/close.h"
 #include "engine/store/txn/txn.h"
 
 /* Return true if the replica has no work in progress that another tick could advance. */
@@ -23,7 +24,8 @@ static bool is_settled(const struct replica *r) {
            r->group.log.unreadable_index == 0 && !r->group.log.hand_over && r->jobs_out == 0 &&
            r->snapshot.incoming == NULL && r->snapshot.sends == NULL &&
            r->group.log.trim.index == 0 && store__heal_is_idle(r) && r->reshape.presplit == NULL &&
-           (r->group.seal == NULL || r->group.seal->done) && !store__txn_has_locks(r);
+           (r->group.seal == NULL || r->group.seal->done) && !store__txn_has_locks(r) &&
+           !store__txn_close_has_work(r);
 }
 
 static void tick_replica(struct replica *r, uint64_t now_ns) {
@@ -42,6 +44,7 @@ static void tick_replica(struct replica *r, uint64_t now_ns) {
     store__snapshot_tick(r, now_ns);
     store__presplit_tick(r, now_ns);
     store__seal_tick(r, now_ns);
+    store__txn_close_tick(r, now_ns);
     store__archive_schedule(r, now_ns);
 }
 

@@ -4,6 +4,8 @@
 #include "base/minmax.h"
 #include "base/mutant.h"
 #include "base/period.h"
+#include "engine/store/global/row.h"
+#include "engine/store/global/sweep.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
 #include "engine/store/group/log_fetch.h"
@@ -85,6 +87,8 @@ void store__upkeep_replica(struct replica *r, uint64_t now_ns) {
     trim_log(r);
     store__heal_tick(r, now_ns);
     store__period_tick(r);
+    store__global_row_tick(r);
+    store__sweep_tick(r, now_ns);
     store__expire_tick(r, now_ns);
     store__outbox_upkeep(r);
     store__txn_tick(r, now_ns);

@@ -79,6 +79,7 @@ struct replica_data {
     struct replica_descriptor descriptor;
     struct paxos_mark applied; /* last entry applied to the B-tree */
     struct store_aux aux;      /* as of applied.index */
+    uint64_t torn_index; /* if above applied.index, the B-tree may hold a part of this entry */
     struct replica_checkpoint checkpoint;
     struct store_overlay overlay;
     struct store_dedup dedup;

@@ -18,11 +18,12 @@
 #include "core/entry/entry.h"
 
 enum store_wait_kind {
-    STORE_WAIT_WRITE, /* the response is built from the entry's body */
-    STORE_WAIT_READ,  /* the response is already packed */
-    STORE_WAIT_INDEX, /* responds with the index of a scrub marker */
-    STORE_WAIT_ROWS,  /* responds with the index of a batch of global index rows */
-    STORE_WAIT_AGAIN, /* a deferred read that runs again */
+    STORE_WAIT_WRITE,  /* the response is built from the entry's body */
+    STORE_WAIT_READ,   /* the response is already packed */
+    STORE_WAIT_INDEX,  /* responds with the index of a scrub marker */
+    STORE_WAIT_ROWS,   /* responds with the index of a batch of global index rows */
+    STORE_WAIT_AGAIN,  /* a deferred read that runs again */
+    STORE_WAIT_GLOBAL, /* a GroupReply whose result is already packed */
 };
 
 struct store_wait {
@@ -34,7 +35,7 @@ struct store_wait {
     struct tc_blob *body; /* WRITE: the entry's body */
     uint8_t id[ENTRY_REQUEST_ID_BYTES];
     tc_err err;           /* READ */
-    struct tc_buf answer; /* READ: packed reply */
+    struct tc_buf answer; /* READ, GLOBAL: packed reply */
     bool proposed;        /* READ: the request proposed an entry, which may still be committed */
     void *again;          /* AGAIN: the deferred read (struct txn_query); owned */
     bool is_range;        /* AGAIN */

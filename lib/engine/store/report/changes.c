@@ -95,6 +95,10 @@ static bool has_every_write(const struct replica *r) {
 /* Return the journal, complete up to the applied entry. */
 static struct replica_journal *journal_of(struct replica *r) {
     const struct system_position applied = {r->data.applied.index, r->data.applied.chain};
+    /* Index 0 means that a reader has no position, so it could never follow an empty journal that
+     * begins there. */
+    if (r->report.journal && r->report.journal->end.index == 0)
+        free_journal(r);
     if (r->report.journal && !has_every_write(r)) {
         TC_PROBE("store: the journal of the system group starts over");
         free_journal(r);

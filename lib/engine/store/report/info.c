@@ -17,11 +17,16 @@
 #include "engine/store/reshape/split.h"
 #include "engine/store/schedule/schedule.h"
 #include "engine/store/stream/period.h"
+#include "engine/store/txn/close.h"
 #include "engine/store/txn/txn.h"
 #include "engine/system/system.h"
 #include "env/fs.h"
 
 #include <stdlib.h>
+
+enum {
+    COLD_AUX_BYTES_MAX = 32 << 20,
+};
 
 /* Backing memory for the fields that only a leader reports. */
 struct leader_info {
@@ -144,6 +149,15 @@ static ProtobufCBinaryData to_binary_data(struct tc_slice s) {
     return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
 }
 
+/* A merge stops both groups while it copies their rows, and the planner knows only the size of the
+ * items. Version rows can far exceed it while a region is away. */
+static bool has_many_versions(const struct replica *r) {
+    uint64_t bytes = r->data.aux.bytes;
+    for (size_t i = 0; i < r->data.aux.local_count; i++)
+        bytes -= r->data.aux.locals[i].bytes;
+    return r->group.replication.row.epoch != 0 && bytes > COLD_AUX_BYTES_MAX;
+}
+
 static void fill_load(const struct replica *r, Tercet__Pb__ReplicaInfo *info) {
     struct heat_point point = store__load_point(r), top = store__load_top(r);
     info->load_permille = store__load_now(r);
@@ -166,7 +180,7 @@ static void fill_load(const struct replica *r, Tercet__Pb__ReplicaInfo *info) {
     uint64_t warm_ns =
         r->request.demand.warm_ns > r->group.term_ns ? r->request.demand.warm_ns : r->group.term_ns;
     info->term_ms = 1 + (now_ns - r->group.term_ns) / STORE_MS_NS;
-    info->cold_ms = (now_ns - warm_ns) / STORE_MS_NS;
+    info->cold_ms = has_many_versions(r) ? 0 : (now_ns - warm_ns) / STORE_MS_NS;
 }
 
 static void fill_replica(struct replica *r, Tercet__Pb__ReplicaInfo *info,
@@ -224,6 +238,7 @@ static void pack_replica(struct replica *r, bool tells_keys, struct tc_buf *out)
             fill_outbox(r, &info, leader);
         store__txn_fill(r, &leader->txn, &info);
     }
+    store__txn_close_fill(r, &info);
     tc_buf_append_varint(out, REPLICAS_TAG);
     tc_buf_append_varint(out, protobuf_c_message_get_packed_size(&info.base));
     proto_append(out, &info.base);

@@ -4,6 +4,7 @@
 #include "core/item/capacity.h"
 #include "core/key/key.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/replication.h"
 #include "engine/store/group/seal.h"
 #include "engine/store/group/staleness.h"
 #include "engine/store/replica/dedup.h"
@@ -143,6 +144,18 @@ tc_err store__admit_room(struct replica *r, bool deletes) {
 tc_err store__admit_write(struct replica *r, bool deletes) {
     TC_TRY(store__admit_room(r, deletes));
     return check_bucket(r, r->request.limits_writes, &r->request.writes);
+}
+
+tc_err store__admit_client(struct replica *r, bool writes) {
+    if (store__replication_is_absent(r))
+        return TC_OK;
+    if (store__replication_load(r) != TC_OK)
+        return TC_EUNAVAILABLE;
+    const struct global_group row =
+        writes ? store__replication_newest(r) : store__replication_applied(r);
+    if (!global_group_is_incomplete(&row) && !(writes && row.closed))
+        return TC_OK;
+    return store__group_leads(r) ? TC_EEND : TC_ENOTLEADER;
 }
 
 void store__admit_note(struct replica *r, const Tercet__Pb__ItemRequest *req, bool write,

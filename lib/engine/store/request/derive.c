@@ -4,8 +4,18 @@
 #include "core/index/index_aux.h"
 #include "core/item/capacity.h"
 #include "core/key/key.h"
+#include "engine/store/group/replication.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/replica/schema.h"
+
+enum {
+    /* Room for the keys of one write, including an outbox row that names every global index. */
+    KEYS_RESERVE_BYTES = 192 << 10,
+    REPLICATED_BYTES_MAX = PAXOS_BODY_BYTES_MAX - KEYS_RESERVE_BYTES,
+};
+_Static_assert((2 + INDEX_MUTATIONS_MAX + INDEX_GLOBAL_MAX + 1) * BTREE_KEY_BYTES_MAX <=
+                   KEYS_RESERVE_BYTES,
+               "the reserve must cover the keys and the framing");
 
 static tc_err read_collection(struct replica *r, struct tc_slice key, struct store_derivation *d) {
     struct tc_buf at = {0};
@@ -55,6 +65,11 @@ tc_err store__derive_read(struct replica *r, struct tc_slice key, struct store_d
 void store__derive_prefetch(struct replica *r, struct tc_slice key) {
     struct tc_buf at = {0};
     store__read_prefetch(r, key);
+    if (r->group.replication.row.phase != GLOBAL_REGIONAL) {
+        global_version_key(key, &at);
+        store__read_prefetch(r, tc_buf_slice(&at));
+        tc_buf_deinit(&at);
+    }
     if (!store__derives(r) || key_check(key, NULL) != TC_OK)
         return;
     if (index_schema_has_local(r->data.schema)) {
@@ -77,6 +92,27 @@ static void describe_error(const struct store_derivation *d, tc_err err, struct 
         tc_buf_append_str(message, INDEX_COLLECTION_FULL_TEXT);
 }
 
+/* Another region may replace a different item. It then writes the rows of all local indexes, even
+ * if this write changes none of them. */
+static bool fits_in_other_regions(const struct replica *r, const struct index_write *w) {
+    const struct index_schema *s = r->data.schema;
+    struct tc_buf key = {0}, row = {0};
+    size_t bytes = w->new_item.len;
+    if ((1 + INDEX_LOCAL_MAX) * bytes <= REPLICATED_BYTES_MAX ||
+        store__replication_newest(r).phase == GLOBAL_REGIONAL)
+        return true;
+    for (size_t i = 0; i < s->def_count; i++) {
+        tc_buf_clear(&key);
+        tc_buf_clear(&row);
+        if (!s->defs[i].global && index_row_key(&s->defs[i], w->new_item, w->key, &key))
+            index_row_item(s, &s->defs[i], w->new_item, &row);
+        bytes += row.len;
+    }
+    tc_buf_deinit(&key);
+    tc_buf_deinit(&row);
+    return bytes <= REPLICATED_BYTES_MAX;
+}
+
 tc_err store__derive(struct replica *r, struct store_derivation *d, bool updated,
                      struct tc_slice old_item, struct tc_slice new_item, uint64_t hlc_ns,
                      struct tc_buf *message) {
@@ -87,6 +123,11 @@ tc_err store__derive(struct replica *r, struct store_derivation *d, bool updated
     tc_err err = index_derive(r->data.schema, &d->write, &r->store->scratch, &d->derived);
     if (err != TC_OK)
         describe_error(d, err, message);
+    if (err == TC_OK && !d->write.allow_violations && !fits_in_other_regions(r, &d->write)) {
+        tc_buf_clear(message);
+        tc_buf_append_str(message, "Item size has exceeded the maximum allowed size");
+        return TC_ELIMIT;
+    }
     return err;
 }
 

@@ -28,7 +28,9 @@ TC_MUST_USE tc_err store__derive_read(struct replica *r, struct tc_slice key,
                                       struct store_derivation **ret);
 /* Like store__read_prefetch, for an item and the auxiliary rows that a write of it reads. */
 void store__derive_prefetch(struct replica *r, struct tc_slice key);
-/* Compute the derived mutations for a change of the item. hlc_ns is the time of the entry.
+/* Compute the derived mutations for a change of the item. hlc_ns is the time of the entry. The
+ * replication row must be loaded. In a global table, a client's item fails with TC_ELIMIT if it
+ * might not fit in an entry of another region.
  *   Errors   those of index_derive; for TC_EINVAL and TC_ELIMIT, `message` has DynamoDB's text */
 TC_MUST_USE tc_err store__derive(struct replica *r, struct store_derivation *d, bool updated,
                                  struct tc_slice old_item, struct tc_slice new_item,

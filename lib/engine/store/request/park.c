@@ -155,6 +155,13 @@ bool store__request_may_park(const struct store *s) {
     return s->options.readers > 0 && !s->request.running->waiter.base.prefetch;
 }
 
+bool store__request_is_overdue(const struct store *s) {
+    const struct store_parked *p = s->request.running;
+    const uint64_t rest_ns = (uint64_t)(STORE_PARKED_MS_MAX - STORE_OVERDUE_MS) * STORE_MS_NS;
+    return !store__request_may_park(s) ||
+           (is_parked(p) && store__now_ns(s) + rest_ns >= p->deadline_ns);
+}
+
 void store__request_continue_take(struct store *s, struct store_continuation next) {
     TC_ASSERT(store__request_may_park(s) && next.drop != NULL);
     s->request.running->next = next;

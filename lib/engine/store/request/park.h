@@ -17,6 +17,7 @@
 
 enum {
     STORE_PARKED_MS_MAX = 1500,
+    STORE_OVERDUE_MS = 50,
     STORE_PARKED_GROUP_MAX = 256,
     STORE_PARKED_MAX = 8192,
     STORE_PARKED_BYTES_MAX = 128 << 20, /* the requests and their pinned pages */
@@ -50,6 +51,9 @@ bool store__request_may_park(const struct store *s);
 static inline bool store__request_is_resumed(const struct store *s) {
     return s->request.resumed;
 }
+/* Return true if the request cannot be parked, or has been for STORE_OVERDUE_MS. A handler that
+ * may return a partial result should then do so. */
+bool store__request_is_overdue(const struct store *s);
 /* Park the request. `next` runs when its reads have ended, or in a later round if it has none. The
  * previous state is dropped unless `next` has the same. Requires store__request_may_park. */
 void store__request_continue_take(struct store *s, struct store_continuation next);

@@ -6,6 +6,7 @@
 #include "base/reader.h"
 #include "core/entry/entry.h"
 #include "core/index/index_aux.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/seal.h"
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/read.h"
@@ -65,6 +66,25 @@ void store__presplit_drop(struct replica *r) {
     end_when_idle(a);
 }
 
+static bool prepares_group(const struct store_presplit *a, uint64_t group_id) {
+    for (size_t i = 0; a && i < 2; i++)
+        if (a->halves[i].group_id == group_id && !a->halves[i].given)
+            return true;
+    return false;
+}
+
+tc_err store__presplit_release(struct store *s, uint64_t group_id) {
+    for (size_t i = 0; i < s->replica_count; i++) {
+        struct replica *r = s->replicas[i];
+        if (!prepares_group(r->reshape.presplit, group_id))
+            continue;
+        store__presplit_drop(r);
+        if (r->reshape.presplit)
+            return TC_EBUSY;
+    }
+    return TC_OK;
+}
+
 static void abandon_presplit(struct store_presplit *a, const char *why) {
     TC_PROBE("store: halves of a split were given up before it");
     TC_TRACE(&a->store->env.trace, "g%lu halves are dropped: %s", (unsigned long)a->r->group_id,
@@ -74,7 +94,7 @@ static void abandon_presplit(struct store_presplit *a, const char *why) {
 
 /* ---- mirroring changes */
 
-/* Rows with hash zero follow their item. Backfill and capture rows go to both halves. */
+/* Rows with hash zero follow their item. The rows of the group as a whole go to both halves. */
 static bool belongs_to_half(const struct store_presplit *a, size_t side, struct tc_slice key) {
     if (store__split_loses(key))
         return false;
@@ -282,7 +302,8 @@ static void checkpoint_half(struct store_presplit *a, size_t side, const struct 
         const struct paxos_mark base = child->status.base;
         const struct quorum_config *config = paxos_config_at(child->paxos, base.index);
         TC_ASSERT(config != NULL);
-        store__replica_blob(&blob, &none, config, &h->aux, /* time_ns= */ 0);
+        store__replica_blob(&blob, &none, config, &h->aux,
+                            store__hybrid_time_for_stamp(a->r->store, a->r->group.seal->hlc_ns));
         stamp = (struct btree_stamp){
             .index = base.index, .chain = base.chain, .blob = tc_buf_slice(&blob)};
     }

@@ -40,5 +40,9 @@ void store__presplit_tick(struct replica *r, uint64_t now_ns);
 bool store__presplit_is_ready(const struct replica *r);
 /* Discard the halves, for example because the parent's B-tree is replaced or deleted. */
 void store__presplit_drop(struct replica *r);
+/* Discard the halves of any split that is preparing this group. Call this before a replica of the
+ * group is deleted or is created in another way, because it has the same files as the half.
+ *   Errors   TC_EBUSY  a job still uses the files; they are deleted when it ends */
+TC_MUST_USE tc_err store__presplit_release(struct store *s, uint64_t group_id);
 
 #endif

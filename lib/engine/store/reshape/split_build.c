@@ -101,6 +101,7 @@ void store__split_build(struct replica *child, struct replica *left, struct repl
                                .global = store__aux_is_global(child),
                                .base = &base,
                                .config = config};
+    to.time_ns = store__hybrid_time_for_stamp(child->store, left->group.seal->hlc_ns);
     struct split_rows *b = store__split_rows_new(child->store, &to, left, right);
     if (b == NULL)
         return;

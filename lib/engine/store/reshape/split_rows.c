@@ -24,7 +24,7 @@ static void finish_copy(struct split_rows *b) {
     struct paxos_mark none = {0};
     struct btree_stamp stamp = {.index = b->base.index, .chain = b->base.chain};
     if (b->base.index > 0) {
-        store__replica_blob(&blob, &none, &b->config, &b->aux, /* time_ns= */ 0);
+        store__replica_blob(&blob, &none, &b->config, &b->aux, b->time_ns);
         stamp.blob = tc_buf_slice(&blob);
     }
     b->err = lsm_load_finish(b->load, &stamp);
@@ -64,6 +64,16 @@ static struct split_source *lowest_source(struct split_rows *b) {
     return found;
 }
 
+/* A parent without a replication row is regional, which the merged row has to reflect. */
+static tc_err merge_replication_rows(struct split_rows *b, struct split_source *from, bool both) {
+    struct split_source *right = &b->sources[1];
+    tc_buf_clear(&b->united);
+    global_group_merge_rows(from == right ? TC_SLICE_EMPTY : from->value,
+                            from == right || both ? right->value : TC_SLICE_EMPTY, &b->united);
+    TC_TRY(add_row(b, from->key, tc_buf_slice(&b->united)));
+    return both ? advance_source(right) : TC_OK;
+}
+
 /* Copy a row of the group as a whole. Both children of a split inherit it. A merged group gets the
  * captures of either parent, but only the backfill progress that both have made. */
 static tc_err load_group_row(struct split_rows *b, struct split_source *from) {
@@ -74,6 +84,8 @@ static tc_err load_group_row(struct split_rows *b, struct split_source *from) {
     const bool captures = tc_slice_eq(from->key, capture_row_key());
     if (b->source_count == 1 || (captures && !both))
         return add_row(b, from->key, from->value);
+    if (tc_slice_eq(from->key, global_group_key()))
+        return merge_replication_rows(b, from, both);
     if (!both)
         return TC_OK; /* one parent has not started the backfill */
     tc_buf_clear(&b->united);
@@ -190,6 +202,7 @@ struct split_rows *store__split_rows_new(struct store *s, const struct split_row
     if (to->base) {
         b->base = *to->base;
         b->config = *to->config;
+        b->time_ns = to->time_ns;
     }
     store__replica_tree_path(s, to->group_id, b->path, sizeof b->path);
     tc_buf_append_slice(&b->start, to->start);

@@ -36,6 +36,7 @@ struct split_rows {
     struct tc_buf end;
     struct paxos_mark base;
     struct quorum_config config;
+    uint64_t time_ns;
     void *user; /* the presplit that owns this copy; NULL when building a child */
     size_t side;
     bool ended; /* the copy has finished; `err` has the result */
@@ -50,6 +51,7 @@ struct split_rows_to {
     bool global;
     const struct paxos_mark *base; /* position for the stamp; NULL: index 0 */
     const struct quorum_config *config;
+    uint64_t time_ns; /* for the stamp */
 };
 
 /* Create a copy operation, which pins the parents' checkpoints until it is freed. `right` is NULL

@@ -7,6 +7,7 @@
 #include "engine/store/replica/overlay.h"
 #include "engine/store/replica/wait.h"
 #include "engine/store/request/respond.h"
+#include "engine/store/request/respond_global.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/serve/locked_read.h"
 #include "engine/store/txn/query.h"
@@ -32,6 +33,9 @@ static void complete_wait(struct replica *r, const struct store_wait *wait) {
         rows.hlc_ns = r->group.time.last_write_ns;
         store__reply(s, wait->token, TC_OK, &rows.base);
         break;
+    case STORE_WAIT_GLOBAL:
+        store__respond_global(r, wait->token, TC_OK, tc_buf_slice(&wait->answer));
+        break;
     case STORE_WAIT_AGAIN:
         store__txn_read_again(s, wait->again);
         break;
@@ -51,7 +55,10 @@ void store__complete_applied(struct replica *r) {
 void store__complete_rejected(struct replica *r, uint64_t first) {
     struct store_wait *wait;
     while ((wait = store_waits_pop_last(&r->data.waits, first)) != NULL) {
-        store__respond_redirect(r->store, wait->token, TC_EBUSY, r, wait->is_range);
+        if (wait->kind == STORE_WAIT_GLOBAL)
+            store__respond_global_redirect(r->store, wait->token, TC_EBUSY, r);
+        else
+            store__respond_redirect(r->store, wait->token, TC_EBUSY, r, wait->is_range);
         store__txn_query_free(wait->again);
         store_wait_free(wait);
     }

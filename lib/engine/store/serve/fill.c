@@ -5,6 +5,7 @@
 #include "core/item/item.h"
 #include "core/key/key.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/replication.h"
 #include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/span.h"
@@ -76,6 +77,8 @@ static tc_err admit_fill(struct replica *r, const Tercet__Pb__FillRequest *req) 
 static tc_err add_items(struct txn_entry *e, const Tercet__Pb__FillRequest *req) {
     struct tc_buf message = {0};
     tc_err err = TC_OK;
+    if (store__replication_newest(e->r).phase != GLOBAL_REGIONAL)
+        return TC_EINVAL; /* a late request must not overwrite items in every region */
     e->omits_changes = true;
     e->allow_violations = !TC_MUTANT("restore-drops-violating-items");
     for (size_t i = 0; i < req->n_keys && err == TC_OK; i++) {

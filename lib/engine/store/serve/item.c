@@ -6,6 +6,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log_fetch.h"
+#include "engine/store/group/replication.h"
 #include "engine/store/group/seal.h"
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/dedup.h"
@@ -34,6 +35,7 @@ struct write_op {
     uint64_t seen_index; /* pending entry that `old` comes from; 0: none */
     struct store_decision decision;
     struct store_derivation *derivation; /* in scratch; NULL: no derived rows */
+    struct store_versioning versioning;
     uint64_t hlc_ns;
 };
 
@@ -67,8 +69,11 @@ static void get_item(struct store *s, struct replica *r, uint64_t token,
                      const Tercet__Pb__ItemRequest *req) {
     tc_err err = store__admit_read(r, req->consistent);
     store__admit_note(r, req, /* write= */ false, err);
+    if (err == TC_OK)
+        err = store__admit_client(r, /* writes= */ false);
     if (err != TC_OK) {
-        store__respond_redirect(s, token, err, r, /* is_range= */ false);
+        if (!store__request_parks(s))
+            store__respond_redirect(s, token, err, r, /* is_range= */ false);
         return;
     }
     if (req->consistent && store__txn_may_have_locks(r) && store__txn_defers_item(r, token, req))
@@ -108,6 +113,8 @@ static bool handle_retry(struct write_op *op) {
 static tc_err find_old(struct write_op *op) {
     struct tc_slice key = proto_slice(op->req->key);
     TC_TRY(store__capture_load(op->r));
+    TC_TRY(store__admit_client(op->r, /* writes= */ true));
+    TC_TRY(store__versioning_read(op->r, key, &op->versioning));
     if (store__derives(op->r))
         TC_TRY(store__derive_read(op->r, key, &op->derivation));
     if (op->derivation) {
@@ -143,18 +150,19 @@ static struct tc_blob *encode_with(struct store *s, const struct entry_write *w,
     return tc_blob_dup(tc_buf_slice(&s->serve.body));
 }
 
-/* Encode the item's own mutation followed by the derived ones. */
+/* Encode the item's own mutation followed by the derived ones and the version row. */
 static struct tc_blob *encode_derived(const struct write_op *op, struct entry_write *w,
                                       const struct entry_mutation *own) {
     const struct index_derived *d = &op->derivation->derived;
-    struct entry_mutation m[1 + INDEX_MUTATIONS_MAX];
+    struct entry_mutation m[2 + INDEX_MUTATIONS_MAX];
     struct tc_buf answer = {0};
     m[0] = *own;
     memcpy(&m[1], d->mutations, d->count * sizeof m[0]);
+    m[1 + d->count] = op->versioning.mutation;
     if (d->unit_count > 0 || index_schema_has_local(op->r->data.schema))
         index_write_result_encode(d, &answer);
     w->answer = tc_buf_slice(&answer);
-    struct tc_blob *blob = encode_with(op->s, w, m, 1 + d->count);
+    struct tc_blob *blob = encode_with(op->s, w, m, 1 + d->count + op->versioning.count);
     tc_buf_deinit(&answer);
     return blob;
 }
@@ -172,16 +180,21 @@ static void add_change(const struct write_op *op, const struct entry_mutation *o
     store__capture_finish(&changes, w);
 }
 
+static struct entry_mutation own_mutation(const struct write_op *op) {
+    return (struct entry_mutation){op->decision.op, proto_slice(op->req->key),
+                                   op->decision.new_item};
+}
+
 static struct tc_blob *encode_write(const struct write_op *op) {
     struct entry_write w = {.hlc_ns = op->hlc_ns};
     memcpy(w.request_id, op->req->request_id.data, sizeof w.request_id);
     w.old_bytes = op->old.len ? item_size_bytes(op->old) : 0;
     w.has_old = op->old.len > 0 && (op->req->want & TERCET__PB__ITEM_WANT__WANT_OLD);
     w.old_item = op->old;
-    struct entry_mutation m = {
-        .op = op->decision.op, .key = proto_slice(op->req->key), .item = op->decision.new_item};
-    add_change(op, &m, &w);
-    return op->derivation ? encode_derived(op, &w, &m) : encode_with(op->s, &w, &m, 1);
+    const struct entry_mutation m[2] = {own_mutation(op), op->versioning.mutation};
+    add_change(op, m, &w);
+    return op->derivation ? encode_derived(op, &w, m)
+                          : encode_with(op->s, &w, m, 1 + op->versioning.count);
 }
 
 /* A write is charged for the larger of the old and the new item. */
@@ -221,7 +234,9 @@ static void propose_write(struct write_op *op) {
 }
 
 static tc_err derive_rows(struct write_op *op) {
+    const struct entry_mutation own = own_mutation(op);
     op->hlc_ns = store__hybrid_time_next(op->r);
+    TC_TRY(store__versioning_decide(op->r, &own, op->old, op->hlc_ns, &op->versioning));
     if (op->derivation == NULL)
         return TC_OK;
     bool updated = op->req->op == TERCET__PB__ITEM_OP__ITEM_UPDATE;
@@ -260,7 +275,7 @@ static void write_op_run(struct write_op *op) {
         return;
     }
     if (err != TC_OK) {
-        tc_err why = err == TC_EINVAL || err == TC_ENOMEM ? err : TC_EUNAVAILABLE;
+        tc_err why = err == TC_EINVAL || err == TC_ENOMEM || err == TC_EEND ? err : TC_EUNAVAILABLE;
         store__respond_redirect(op->s, op->token, why, op->r, /* is_range= */ false);
         return;
     }

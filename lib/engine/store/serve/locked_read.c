@@ -31,10 +31,6 @@ static bool is_ignored(struct replica *r, struct tc_slice key, const struct txn_
     return false;
 }
 
-static uint64_t last_proposed_index(const struct replica *r) {
-    return r->status.last.index + (r->group.proposals ? r->group.proposals->count : 0);
-}
-
 /* The lock that a read encountered. */
 struct visibility {
     enum txn_visibility visibility;
@@ -55,7 +51,7 @@ static struct txn_query *keep_read(struct replica *r, uint64_t token, const Prot
     }
     a->token = token;
     a->is_range = is_range;
-    a->seen_index = before ? before->seen_index : last_proposed_index(r);
+    a->seen_index = before ? before->seen_index : store__txn_last_proposed(r);
     a->until_ns = before ? before->until_ns : store__now_ns(s) + READ_MS * (uint64_t)STORE_MS_NS;
     proto_append(&a->request, req);
     if (before) {
@@ -91,7 +87,7 @@ static void defer_read(struct replica *r, const struct visibility *met, uint64_t
 static bool wait_for_pending_entries(struct replica *r, uint64_t token,
                                      const Tercet__Pb__RangeRequest *req) {
     const struct txn_query *before = r->store->serve.retried_read;
-    uint64_t index = last_proposed_index(r);
+    uint64_t index = store__txn_last_proposed(r);
     if (before == NULL || before->settled || index <= r->data.applied.index ||
         TC_MUTANT("page-waits-for-one-lock"))
         return false;

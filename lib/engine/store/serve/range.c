@@ -184,6 +184,10 @@ void store__serve_range(struct store *s, uint64_t token, void *request) {
     const Tercet__Pb__RangeRequest *req = request;
     struct replica *r = store__find(s, req->group_id);
     tc_err err = admit_range(r, req);
+    if (err == TC_OK)
+        err = store__admit_client(r, /* writes= */ false);
+    if (err != TC_OK && store__request_parks(s))
+        return;
     if (err != TC_OK)
         store__respond_redirect(s, token, err, store__seal_target(r, first_key(req), req->reverse),
                                 /* is_range= */ true);

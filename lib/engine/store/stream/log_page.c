@@ -26,20 +26,19 @@ struct log_page {
     struct store_job job;
     uint64_t token;
     uint64_t group_id;
-    uint64_t chain_before;
     struct wal_fetch *bodies;
-    struct tc_buf reply; /* packed */
-    size_t read_count;
+    struct store_page_builder *builder;
+    tc_err err;
+    bool unreadable;
     size_t count;
     struct paxos_entry entries[]; /* without their bodies */
 };
 
-static struct page_size measure_page(const struct replica *r, const Tercet__Pb__ReadLogRequest *req,
-                                     uint64_t last) {
-    const uint64_t bytes_max = min_u64(req->max_bytes, STORE_LOG_PAGE_BYTES_MAX);
+static struct page_size measure_page(const struct replica *r, struct store_log_range range) {
+    const uint64_t bytes_max = min_u64(range.bytes_max, STORE_LOG_PAGE_BYTES_MAX);
     struct page_size size = {0};
-    for (uint64_t at = req->first;
-         at <= last && size.count < ENTRIES_MAX && size.uncached_count < UNCACHED_ENTRIES_MAX;
+    for (uint64_t at = range.first;
+         at <= range.last && size.count < ENTRIES_MAX && size.uncached_count < UNCACHED_ENTRIES_MAX;
          at++) {
         const struct paxos_entry *e = paxos_entry_at(r->paxos, at);
         struct wal_entry logged;
@@ -56,52 +55,40 @@ static struct page_size measure_page(const struct replica *r, const Tercet__Pb__
     return size;
 }
 
-static bool append_entry(const struct log_page *page, const struct paxos_entry *e,
-                         struct tc_buf *out) {
-    struct tc_blob *body = NULL;
-    if (!wal_fetch_find(page->bodies, e->index, e->chain, &body) ||
-        tc_blob_slice(body).len != e->body_len)
-        return false;
-    archive_entry_encode(&(struct archive_entry){.index = e->index,
-                                                 .ballot = e->ballot,
-                                                 .chain = e->chain,
-                                                 .body_crc = e->body_crc,
-                                                 .type = e->type,
-                                                 .body = tc_blob_slice(body)},
-                         out);
-    return true;
-}
-
-/* Two packed messages in a row decode as one message with the fields of both. */
 static void read_page(struct store_job *j) {
     struct log_page *page = TC_CONTAINER(j, struct log_page, job);
-    Tercet__Pb__ReadLogReply rest = TERCET__PB__READ_LOG_REPLY__INIT;
-    struct tc_buf entries = {0};
+    size_t added = 0;
     wal_fetch_run(page->bodies);
-    while (page->read_count < page->count &&
-           append_entry(page, &page->entries[page->read_count], &entries))
-        page->read_count++;
-    rest.entries = proto_bytes(tc_buf_slice(&entries));
-    rest.chain_before = page->chain_before;
-    if (page->read_count > 0)
-        proto_append(&page->reply, &rest.base);
-    tc_buf_deinit(&entries);
+    for (bool more = true; more && added < page->count; added++) {
+        const struct paxos_entry *e = &page->entries[added];
+        struct tc_blob *body = NULL;
+        page->unreadable = !wal_fetch_find(page->bodies, e->index, e->chain, &body) ||
+                           tc_blob_slice(body).len != e->body_len;
+        if (page->unreadable)
+            break;
+        more = page->builder->add(page->builder, e, tc_blob_slice(body));
+    }
+    page->err = added > 0 ? page->builder->finish(page->builder) : TC_EUNAVAILABLE;
 }
 
-static void page_free(struct log_page *page) {
+static void drop_builder(struct store *s, struct store_page_builder *b) {
+    tc_buf_deinit(&b->reply);
+    b->drop(s, b);
+}
+
+static void page_free(struct store *s, struct log_page *page) {
     wal_fetch_free(page->bodies);
-    tc_buf_deinit(&page->reply);
+    drop_builder(s, page->builder);
     free(page);
 }
 
 static void send_page_take(struct store *s, struct log_page *page) {
     struct replica *r = store__find(s, page->group_id);
     wal_fetch_done(s->wal, page->bodies);
-    if (r && page->read_count < page->count)
+    if (r && page->unreadable)
         store__log_find_unreadable(r);
-    store__reply_packed(s, page->token, page->read_count > 0 ? TC_OK : TC_EUNAVAILABLE,
-                        tc_buf_slice(&page->reply));
-    page_free(page);
+    store__reply_packed(s, page->token, page->err, tc_buf_slice(&page->builder->reply));
+    page_free(s, page);
 }
 
 static void end_job(struct store *s, struct store_job *j) {
@@ -123,25 +110,22 @@ static struct log_page *page_new(const struct replica *r, uint64_t first, size_t
         page->entries[i] = *paxos_entry_at(r->paxos, first + i);
         page->entries[i].body = NULL;
     }
-    const bool found = store__log_chain_at(r, first - 1, &page->chain_before);
-    TC_ASSERT(found);
     return page;
 }
 
-tc_err store__log_page_respond(struct replica *r, uint64_t token,
-                               const Tercet__Pb__ReadLogRequest *req, uint64_t last,
-                               const Tercet__Pb__ReadLogReply *reply) {
+tc_err store__log_page_respond_take(struct replica *r, uint64_t token, struct store_log_range range,
+                                    struct store_page_builder *builder) {
     struct store *s = r->store;
-    const struct page_size size = measure_page(r, req, last);
+    const struct page_size size = measure_page(r, range);
     const bool immediate =
         s->options.readers == 0 || (size.uncached_count == 0 && size.bytes <= IMMEDIATE_BYTES_MAX);
-    if (size.count == 0)
-        return TC_EUNAVAILABLE;
-    if (!immediate && s->log_pages.count == STORE_LOG_PAGES_MAX)
-        return TC_EBUSY;
-    struct log_page *page = page_new(r, req->first, size.count);
+    if (size.count == 0 || (!immediate && s->log_pages.count == STORE_LOG_PAGES_MAX)) {
+        drop_builder(s, builder);
+        return size.count == 0 ? TC_EUNAVAILABLE : TC_EBUSY;
+    }
+    struct log_page *page = page_new(r, range.first, size.count);
     page->token = token;
-    proto_append(&page->reply, &reply->base);
+    page->builder = builder;
     if (immediate) {
         read_page(&page->job);
         send_page_take(s, page);
@@ -163,5 +147,5 @@ struct store_job *store__log_page_take(struct store *s) {
 void store__log_pages_deinit(struct store *s) {
     struct tc_list *link;
     while ((link = tc_list_pop_front(&s->log_pages.queued)) != NULL)
-        page_free(TC_CONTAINER(link, struct log_page, job.link));
+        page_free(s, TC_CONTAINER(link, struct log_page, job.link));
 }

@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
+#include "engine/archive/segment.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
@@ -12,6 +13,8 @@
 #include "engine/store/store_stream.h"
 #include "engine/store/stream/log_page.h"
 #include "engine/store/stream/period.h"
+
+#include <stdlib.h>
 
 /* A reply, and the memory that it points to. */
 struct response {
@@ -66,6 +69,60 @@ static uint64_t last_in_log(const struct replica *r, const Tercet__Pb__ReadLogRe
     return min_u64(reply->last, r->group.committed);
 }
 
+/* ---- the entries */
+
+struct entry_page {
+    struct store_page_builder builder;
+    uint64_t chain_before;
+    struct tc_buf entries;
+};
+
+static bool add_entry(struct store_page_builder *b, const struct paxos_entry *e,
+                      struct tc_slice body) {
+    archive_entry_encode(&(struct archive_entry){.index = e->index,
+                                                 .ballot = e->ballot,
+                                                 .chain = e->chain,
+                                                 .body_crc = e->body_crc,
+                                                 .type = e->type,
+                                                 .body = body},
+                         &TC_CONTAINER(b, struct entry_page, builder)->entries);
+    return true;
+}
+
+/* Two packed messages in a row decode as one message with the fields of both. */
+static tc_err finish_page(struct store_page_builder *b) {
+    struct entry_page *page = TC_CONTAINER(b, struct entry_page, builder);
+    Tercet__Pb__ReadLogReply rest = TERCET__PB__READ_LOG_REPLY__INIT;
+    rest.entries = proto_bytes(tc_buf_slice(&page->entries));
+    rest.chain_before = page->chain_before;
+    proto_append(&b->reply, &rest.base);
+    tc_buf_deinit(&page->entries);
+    return TC_OK;
+}
+
+static void drop_page(struct store *s, struct store_page_builder *b) {
+    (void)s;
+    free(TC_CONTAINER(b, struct entry_page, builder));
+}
+
+static tc_err respond_with_entries(struct replica *r, uint64_t token,
+                                   const Tercet__Pb__ReadLogRequest *req,
+                                   const Tercet__Pb__ReadLogReply *reply) {
+    const struct store_log_range range = {req->first, last_in_log(r, reply), req->max_bytes};
+    uint64_t chain_before = 0;
+    if (!store__log_chain_at(r, req->first - 1, &chain_before))
+        return TC_EUNAVAILABLE;
+    struct entry_page *page = malloc(sizeof *page);
+    TC_ASSERT(page != NULL);
+    *page =
+        (struct entry_page){.builder = {.add = add_entry, .finish = finish_page, .drop = drop_page},
+                            .chain_before = chain_before};
+    proto_append(&page->builder.reply, &reply->base);
+    return store__log_page_respond_take(r, token, range, &page->builder);
+}
+
+/* ---- the request */
+
 /* Returns TC_EPENDING if the request was parked. */
 static tc_err admit_read(struct replica *r, const Tercet__Pb__ReadLogRequest *req) {
     if (req->leader_only && store__group_may_read(r) != TC_OK)
@@ -84,7 +141,7 @@ static tc_err read_log(struct replica *r, uint64_t token, const Tercet__Pb__Read
         return TC_OK;
     if (req->first <= r->status.base.index)
         return TC_ESTALE;
-    TC_TRY(store__log_page_respond(r, token, req, last_in_log(r, &a->reply), &a->reply));
+    TC_TRY(respond_with_entries(r, token, req, &a->reply));
     return TC_EPENDING;
 }
 

@@ -4,7 +4,7 @@
 
 #include "base/list.h"
 
-/* The pages of ReadLog that need a reader thread; see log_page.h. */
+/* The pages of the log that need a reader thread; see log_page.h. */
 struct store_log_pages {
     struct tc_list queued;
     size_t count; /* queued or running */

@@ -3,10 +3,12 @@
 #include "base/mutant.h"
 #include "core/expr/expr.h"
 #include "core/item/item.h"
+#include "engine/store/group/replication.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/request/decide.h"
 #include "engine/store/request/derive.h"
+#include "engine/store/txn/close.h"
 #include "engine/store/txn/step.h"
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
@@ -139,7 +141,9 @@ static bool has_room_for_old_image(const struct txn_entry *e) {
 static tc_err add_lock(struct txn_op *op, size_t i, struct tc_slice item,
                        Tercet__Pb__TxnPart *part) {
     const Tercet__Pb__ItemRequest *a = op->req->actions[i];
-    struct txn_lock lock = {.lock = 1 | op->r->store->env.random(op->r->store->env.user),
+    const struct global_group group = store__replication_newest(op->r);
+    const uint64_t random = op->r->store->env.random(op->r->store->env.user);
+    struct txn_lock lock = {.lock = global_lock_number(&group, random),
                             .home_table_id = op->req->home_table_id,
                             .home_key = proto_slice(op->req->home_key),
                             .writes = a->op != TERCET__PB__ITEM_OP__ITEM_GET,
@@ -279,6 +283,12 @@ void store__txn_decide(struct txn_op *op) {
         store__txn_respond(op, TERCET__PB__TXN_OUTCOME__TXN_FENCED, 0);
         return;
     }
+    if (err == TC_OK)
+        err = store__admit_client(op->r, /* writes= */ true);
+    if (err == TC_OK && store__txn_close_rejects(op->r, op->req))
+        err = TC_EEND;
+    if (err == TC_EEND) /* the coordinator cancels, so no duplicate may commit */
+        txn_fencing_fence(passes, op->req->token.data);
     for (size_t i = 0; i < op->req->n_actions && err == TC_OK; i++)
         err = write_one(op, i);
     if (err == TC_OK && !op->refused)

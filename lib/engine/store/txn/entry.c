@@ -1,6 +1,7 @@
 /* Builds one log entry with several items and their derived rows. */
 #include "core/item/item.h"
 #include "engine/store/group/hybrid_time.h"
+#include "engine/store/group/replication.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/request/derive.h"
 #include "engine/store/request/leader_write.h"
@@ -9,7 +10,10 @@
 tc_err store__txn_entry(struct replica *r, struct txn_entry *ret_entry) {
     tc_arena_reset(&r->store->scratch);
     *ret_entry = (struct txn_entry){.r = r, .hlc_ns = store__hybrid_time_next(r)};
+    ret_entry->cause = ENTRY_BY_CLIENT;
+    ret_entry->version_ns = ret_entry->hlc_ns;
     TC_TRY(store__capture_load(r));
+    TC_TRY(store__replication_load(r));
     ret_entry->changes = store__capture_begin(r);
     ret_entry->m = tc_arena_calloc(&r->store->scratch, ENTRY_MUTATIONS_MAX, sizeof *ret_entry->m);
     return ret_entry->m ? TC_OK : TC_ENOMEM;
@@ -35,6 +39,19 @@ tc_err store__txn_entry_row(struct txn_entry *e, enum entry_op op, struct tc_buf
     if (k.data == NULL || (op == ENTRY_PUT && v.data == NULL))
         return TC_ENOMEM;
     return add_mutation(e, op, k, v);
+}
+
+tc_err store__txn_entry_version(struct txn_entry *e, struct tc_slice key,
+                                struct global_version version) {
+    struct entry_mutation m;
+    TC_TRY(store__replication_put_version(e->r, key, version, &m));
+    return add_mutation(e, m.op, m.key, m.item);
+}
+
+static tc_err add_local_version(struct txn_entry *e, const struct entry_mutation *write,
+                                struct tc_slice old, struct store_versioning *v) {
+    TC_TRY(store__versioning_decide(e->r, write, old, e->version_ns, v));
+    return v->count ? add_mutation(e, ENTRY_PUT, v->mutation.key, v->mutation.item) : TC_OK;
 }
 
 /* An earlier item of this entry may have changed the size of the same item collection. */
@@ -73,7 +90,7 @@ static tc_err derive_rows(struct txn_entry *e, struct store_derivation *d, struc
  * images, so their total is checked here and not only when the entry is proposed. */
 static tc_err add_change(struct txn_entry *e, size_t at, struct tc_slice old) {
     const struct entry_change change = {
-        .number = (uint32_t)at, .cause = ENTRY_BY_CLIENT, .old_image = old, .mutation = e->m[at]};
+        .number = (uint32_t)at, .cause = e->cause, .old_image = old, .mutation = e->m[at]};
     if (e->changes.bytes->len > PAXOS_BODY_BYTES_MAX)
         return TC_ELIMIT;
     if (!e->omits_changes)
@@ -89,7 +106,11 @@ tc_err store__txn_entry_item(struct txn_entry *e, struct tc_slice key, struct tc
                              bool updated, bool forced, struct tc_buf *message) {
     struct store_derivation *d = NULL;
     struct tc_slice old = TC_SLICE_EMPTY;
+    struct store_versioning versioning = {0};
+    const bool local = e->cause != ENTRY_BY_REPLICATION;
     e->derivation = NULL;
+    if (local)
+        TC_TRY(store__versioning_read(e->r, key, &versioning));
     if (store__derives(e->r))
         TC_TRY(store__derive_read(e->r, key, &d));
     if (d && !forced)
@@ -100,6 +121,8 @@ tc_err store__txn_entry_item(struct txn_entry *e, struct tc_slice key, struct tc
     size_t at = e->count;
     TC_TRY(add_mutation(e, item.len ? ENTRY_PUT : ENTRY_DELETE, key, item));
     tc_err err = d ? derive_rows(e, d, key, old, item, updated, forced, message) : TC_OK;
+    if (err == TC_OK && local)
+        err = add_local_version(e, &e->m[at], old, &versioning);
     if (err == TC_OK)
         err = add_change(e, at, old);
     if (err != TC_OK)
@@ -110,4 +133,15 @@ tc_err store__txn_entry_item(struct txn_entry *e, struct tc_slice key, struct tc
 
 tc_err store__txn_entry_propose(struct txn_entry *e, uint64_t *ret_index) {
     return store__leader_write_changes(e->r, e->m, e->count, &e->changes, e->hlc_ns, ret_index);
+}
+
+tc_err store__txn_entry_propose_forced(struct txn_entry *e, uint64_t *ret_index) {
+    tc_err err = store__txn_entry_propose(e, ret_index);
+    if (err != TC_ELIMIT || e->changes.bytes->len == 0 || e->old_bytes == 0)
+        return err;
+    const struct entry_change change = {
+        .kind = e->m[0].op == ENTRY_DELETE ? ENTRY_REMOVE : ENTRY_MODIFY, .cause = e->cause};
+    tc_buf_clear(e->changes.bytes);
+    entry_change_encode(&change, e->changes.bytes);
+    return store__txn_entry_propose(e, ret_index);
 }

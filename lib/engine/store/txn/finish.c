@@ -1,5 +1,8 @@
 #include "base/mutant.h"
 #include "core/txn/txn.h"
+#include "engine/store/group/hybrid_time.h"
+#include "engine/store/group/replication.h"
+#include "engine/store/request/leader_write.h"
 #include "engine/store/txn/txn.h"
 
 /* Write a prepared item. An index that was added since the item was prepared cannot reject it. */
@@ -24,17 +27,17 @@ static tc_err put_item(struct txn_entry *e, struct tc_slice key, struct tc_slice
     return err;
 }
 
-/* A large lock delays a capture with old images, but a merge can bring one in from the other
- * parent. The commit cannot fail, so its change then goes without the old image. */
+/* PREPARE leaves no room for an old image that a merge comes to require, or for a version row if
+ * the table becomes global afterwards. That row then takes the place of the last mutation, which
+ * deletes the lock. If the second entry is lost, the lock commits the same item again. */
 static tc_err propose_finish(struct txn_entry *e, uint64_t *ret_index) {
-    tc_err err = store__txn_entry_propose(e, ret_index);
-    if (err != TC_ELIMIT || e->changes.bytes->len == 0 || e->old_bytes == 0)
+    const tc_err err = store__txn_entry_propose_forced(e, ret_index);
+    if (err != TC_ELIMIT)
         return err;
-    const struct entry_change change = {
-        .kind = e->m[0].op == ENTRY_DELETE ? ENTRY_REMOVE : ENTRY_MODIFY, .cause = ENTRY_BY_CLIENT};
-    tc_buf_clear(e->changes.bytes);
-    entry_change_encode(&change, e->changes.bytes);
-    return store__txn_entry_propose(e, ret_index);
+    e->count--;
+    TC_TRY(store__txn_entry_propose(e, ret_index));
+    return store__leader_write(e->r, &e->m[e->count], 1, store__hybrid_time_next(e->r),
+                               /* if_room= */ false, ret_index);
 }
 
 tc_err store__txn_finish(struct replica *r, const uint8_t txid[TXN_ID_BYTES],
@@ -56,6 +59,9 @@ tc_err store__txn_finish(struct replica *r, const uint8_t txid[TXN_ID_BYTES],
     struct tc_slice item = tc_arena_dup(&r->store->scratch, lock.item);
     if (lock.item.len > 0 && item.data == NULL)
         return TC_ENOMEM;
+    const struct global_group group = store__replication_newest(r);
+    if (global_lock_predates_recovery(&group, lock.lock))
+        e.version_ns = group.recovered_ns + 1;
     if (commit && lock.writes)
         TC_TRY(put_item(&e, part->key, item));
     index_lock_key(part->key, &row);

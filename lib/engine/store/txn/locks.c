@@ -2,6 +2,7 @@
 #include "base/mutant.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/txn/close.h"
 #include "engine/store/txn/txn.h"
 
 #include <stdlib.h>
@@ -70,6 +71,8 @@ static void begin_term(struct replica *r) {
     clear_locks(t);
     t->term = r->group.term_ballot;
     t->watch.on = false;
+    t->outcome_index = r->data.applied.index;
+    store__txn_close_free(t);
     (void)txn_recovery_step(&t->recovery,
                             &(struct txn_recovery_event){.type = TXN_RECOVERY_EV_TERM});
     txn_fencing_begin_term(&t->passes, r->group_id, t->term, r->group.term_ns);
@@ -88,6 +91,7 @@ void store__txn_free(struct replica *r) {
     if (r->txn.leader == NULL)
         return;
     clear_locks(r->txn.leader);
+    store__txn_close_free(r->txn.leader);
     txn_fencing_deinit(&r->txn.leader->passes);
     txn_recovery_deinit(&r->txn.leader->recovery);
     free(r->txn.leader);
@@ -148,7 +152,10 @@ void store__txn_applied(struct replica *r, const struct entry_mutation *m, uint6
         else if (m->op == ENTRY_DELETE && !store_overlay_get(&r->data.overlay, m->key, &pending))
             free(tc_map_del(&t->locks, key));
     }
-    if (t->watch.on && m->key.len >= 8 &&
+    if (index_key_kind(m->key) == INDEX_KIND_OUTCOME && m->op == ENTRY_PUT)
+        t->outcome_index = index;
+    /* Version rows have hash zero, so every write would invalidate the reads of that bucket. */
+    if (t->watch.on && m->key.len >= 8 && !index_key_is_auxiliary(m->key) &&
         (m->op == ENTRY_PUT || !TC_MUTANT("validation-ignores-deletes")))
         t->watch.last[m->key.data[7]] = index;
 }

@@ -72,6 +72,23 @@ void store__txn_query_primary(struct replica *r, struct txn_query *a, const stru
     store__txn_send(r->store, a->id, lock->home_table_id, &req);
 }
 
+void store__txn_query_finish(struct replica *r, const struct txn_query *a, struct tc_slice row_key,
+                             const struct txn_outcome *o, size_t part_index) {
+    Tercet__Pb__TxnRequest req = TERCET__PB__TXN_REQUEST__INIT;
+    Tercet__Pb__TxnPart part = TERCET__PB__TXN_PART__INIT, *list = &part;
+    req.step = TERCET__PB__TXN_STEP__TXN_FINISH;
+    req.commit = true;
+    req.hlc_ns = o->hlc_ns;
+    req.txid = req.token = (ProtobufCBinaryData){TXN_ID_BYTES, (uint8_t *)(uintptr_t)o->txid};
+    req.home_key = proto_bytes(index_key_owner(row_key));
+    part.table_id = o->parts[part_index].table_id;
+    part.key = proto_bytes(o->parts[part_index].key);
+    part.lock = o->parts[part_index].lock;
+    req.parts = &list;
+    req.n_parts = 1;
+    store__txn_send(r->store, a->id, part.table_id, &req);
+}
+
 tc_err store__txn_query_resolve(struct replica *r, const struct txn_query *a, bool commit,
                                 uint64_t *ret_index) {
     const struct txn_part part = {r->desc->partition->table_id, tc_buf_slice(&a->key), a->lock};

@@ -15,6 +15,7 @@ enum txn_query_kind {
     TXN_QUERY_LOCK,    /* recovery: fence the transaction of an old lock and get its outcome */
     TXN_QUERY_READ,    /* get the outcome for a strongly consistent read that met a lock */
     TXN_QUERY_OUTCOME, /* recovery: finish all parts of an expired outcome */
+    TXN_QUERY_CLOSE,   /* finish one part of an outcome before the table is deleted */
 };
 
 struct txn_query {
@@ -27,6 +28,7 @@ struct txn_query {
     struct tc_buf key; /* of the locked item, or of the outcome row */
     uint64_t lock;
     struct txn_recovery_parts parts; /* TXN_QUERY_OUTCOME only */
+    uint64_t table_id;               /* TXN_QUERY_CLOSE only: the table of the part */
 
     /* The remaining fields are for TXN_QUERY_READ only. */
     uint64_t token;
@@ -54,6 +56,9 @@ void store__txn_queries_deinit(struct store *s);
  * STATUS step. */
 void store__txn_query_primary(struct replica *r, struct txn_query *a, const struct txn_lock *lock,
                               Tercet__Pb__TxnStep step);
+/* Send FINISH for one part of the outcome that is stored under row_key. */
+void store__txn_query_finish(struct replica *r, const struct txn_query *a, struct tc_slice row_key,
+                             const struct txn_outcome *o, size_t part_index);
 /* Resolve the lock that the query is about; see store__txn_finish. */
 TC_MUST_USE tc_err store__txn_query_resolve(struct replica *r, const struct txn_query *a,
                                             bool commit, uint64_t *ret_index);

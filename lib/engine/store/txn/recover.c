@@ -8,8 +8,10 @@
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/replica/reading.h"
+#include "engine/store/replica/replica.h"
 #include "engine/store/request/leader_write.h"
 #include "engine/store/runtime/runtime.h"
+#include "engine/store/txn/close.h"
 #include "engine/store/txn/query.h"
 #include "engine/store/txn/txn.h"
 
@@ -91,54 +93,57 @@ static void finish_parts(struct replica *r, struct tc_slice row_key, const struc
         return;
     tc_buf_append_slice(&a->key, row_key);
     a->parts.left = o->part_count;
-    for (size_t i = 0; i < o->part_count; i++) {
-        Tercet__Pb__TxnRequest req = TERCET__PB__TXN_REQUEST__INIT;
-        Tercet__Pb__TxnPart part = TERCET__PB__TXN_PART__INIT, *list = &part;
-        req.step = TERCET__PB__TXN_STEP__TXN_FINISH;
-        req.commit = true;
-        req.txid = req.token = (ProtobufCBinaryData){TXN_ID_BYTES, (uint8_t *)(uintptr_t)o->txid};
-        req.home_key = proto_bytes(index_key_owner(row_key));
-        part.table_id = o->parts[i].table_id;
-        part.key = proto_bytes(o->parts[i].key);
-        part.lock = o->parts[i].lock;
-        req.parts = &list;
-        req.n_parts = 1;
-        store__txn_send(r->store, a->id, part.table_id, &req);
-    }
+    for (size_t i = 0; i < o->part_count; i++)
+        store__txn_query_finish(r, a, row_key, o, i);
 }
 
-/* Returns the number of rows that were scanned. After a miss it returns the maximum, so that the
- * next tick continues the scan. */
-static size_t scan_outcomes(struct replica *r) {
+tc_err store__txn_visit_outcomes(struct replica *r, const struct tc_buf *cursor,
+                                 txn_visit_outcome *visit, void *user) {
     static _Thread_local struct txn_outcome o;
-    const struct tc_buf *cursor = &r->txn.leader->recovery.cursor;
     struct lsm_cursor c;
     struct tc_buf from = {0}, to = {0};
     struct tc_slice value;
-    size_t count = 0;
     struct store_attempt attempt = store__task_begin(r, STORE_TASK_OUTCOME_SCAN);
     index_kind_range(INDEX_KIND_OUTCOME, &from, &to);
     lsm_cursor_init(&c, r->tree);
     tc_err err = lsm_cursor_seek(&c, cursor->len ? BTREE_GT : BTREE_GE,
                                  tc_buf_slice(cursor->len ? cursor : &from));
-    for (; err == TC_OK && count < TXN_RECOVERY_SCAN_ROWS &&
-           tc_slice_cmp(tc_buf_slice(&c.key), tc_buf_slice(&to)) < 0;
-         count++) {
-        if ((err = lsm_cursor_value(&c, &value)) == TC_EPENDING)
+    for (; err == TC_OK; err = lsm_cursor_next(&c)) {
+        bool in_range = tc_slice_cmp(tc_buf_slice(&c.key), tc_buf_slice(&to)) < 0;
+        if ((err = in_range ? lsm_cursor_value(&c, &value) : TC_EEND) != TC_OK)
             break;
         store__task_progress(&attempt);
-        bool readable = err == TC_OK && txn_outcome_decode(value, &o) == TC_OK;
-        struct txn_recovery_event ev = {.type = TXN_RECOVERY_EV_ROW,
-                                        .key = tc_buf_slice(&c.key),
-                                        .outcome = readable ? &o : NULL};
-        if (step_recovery(r, ev) == TXN_RECOVERY_FINISH_PARTS)
-            finish_parts(r, ev.key, &o);
-        err = lsm_cursor_next(&c);
+        if (!visit(user, tc_buf_slice(&c.key), txn_outcome_decode(value, &o) == TC_OK ? &o : NULL))
+            break;
     }
     lsm_cursor_deinit(&c);
     tc_buf_deinit(&from);
     tc_buf_deinit(&to);
-    return store__task_end(&attempt) ? TXN_RECOVERY_SCAN_ROWS : count;
+    if (store__task_end(&attempt))
+        return TC_EPENDING;
+    store__replica_note_read(r, err);
+    return err;
+}
+
+struct expiry_scan {
+    struct replica *r;
+    size_t count;
+};
+
+static bool check_expiry(void *user, struct tc_slice key, const struct txn_outcome *o) {
+    struct expiry_scan *scan = user;
+    const struct txn_recovery_event ev = {.type = TXN_RECOVERY_EV_ROW, .key = key, .outcome = o};
+    if (step_recovery(scan->r, ev) == TXN_RECOVERY_FINISH_PARTS)
+        finish_parts(scan->r, key, o);
+    return ++scan->count < TXN_RECOVERY_SCAN_ROWS;
+}
+
+/* Returns the number of rows that were scanned. After a miss it returns the maximum, so that the
+ * next tick continues the scan. */
+static size_t scan_outcomes(struct replica *r) {
+    struct expiry_scan scan = {.r = r};
+    tc_err err = store__txn_visit_outcomes(r, &r->txn.leader->recovery.cursor, check_expiry, &scan);
+    return err == TC_EPENDING ? TXN_RECOVERY_SCAN_ROWS : scan.count;
 }
 
 /* One entry deletes all rows. If it is rejected, the next scan finds them again. Returns false
@@ -241,6 +246,8 @@ void store__txn_recovery_response(struct store *s, struct replica *r, struct txn
                                     .err = err};
     if (a->kind == TXN_QUERY_LOCK && r)
         on_lock_response(r, a, err, reply);
+    else if (a->kind == TXN_QUERY_CLOSE && r)
+        store__txn_close_response(r, a->table_id, err);
     else if (a->kind == TXN_QUERY_OUTCOME && r)
         (void)step_recovery(r, ev);
     else if (a->kind == TXN_QUERY_OUTCOME)

@@ -161,6 +161,13 @@ static tc_err admit_step(struct replica *r, const Tercet__Pb__TxnRequest *req) {
     return err;
 }
 
+/* DECIDE checks for itself, because a retry must find the outcome in any phase. */
+static tc_err admit_client_step(struct replica *r, Tercet__Pb__TxnStep step) {
+    bool reads = step == TERCET__PB__TXN_STEP__TXN_READ || step == TERCET__PB__TXN_STEP__TXN_SAME;
+    bool writes = step == TERCET__PB__TXN_STEP__TXN_PREPARE;
+    return reads || writes ? store__admit_client(r, writes) : TC_OK;
+}
+
 static void run_step(struct txn_op *op) {
     switch (op->req->step) {
     case TERCET__PB__TXN_STEP__TXN_PREPARE:
@@ -213,8 +220,11 @@ static void serve_step(struct store *s, uint64_t token, void *request) {
         r = store__seal_target(r, key, /* before= */ false);
     if (err == TC_OK)
         err = admit_step(r, req);
+    if (err == TC_OK)
+        err = admit_client_step(r, req->step);
     if (err != TC_OK) {
-        store__respond_redirect(s, token, err, r, /* is_range= */ false);
+        if (!store__request_parks(s))
+            store__respond_redirect(s, token, err, r, /* is_range= */ false);
         return;
     }
     struct txn_op op = {.r = r, .token = token, .req = req};

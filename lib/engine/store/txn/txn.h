@@ -35,6 +35,8 @@ struct store_txn {
         uint64_t last[STORE_TXN_BUCKETS];
     } watch;
     struct txn_recovery recovery;
+    uint64_t outcome_index;      /* no applied entry after this one has written an outcome */
+    struct txn_closing *closing; /* NULL unless the table is being deleted; see close.h */
 };
 
 /* ---- locks.c */
@@ -55,6 +57,10 @@ TC_MUST_USE tc_err store__txn_find(struct replica *r, struct tc_slice key,
 /* Return false if the group certainly has no locks. Cheap enough for every request. */
 static inline bool store__txn_may_have_locks(const struct replica *r) {
     return __builtin_expect(r->txn.leader != NULL || r->data.aux.count > 0, 0);
+}
+/* Return the index of the last entry that the leader has proposed or queued. */
+static inline uint64_t store__txn_last_proposed(const struct replica *r) {
+    return r->status.last.index + (r->group.proposals ? r->group.proposals->count : 0);
 }
 bool store__txn_is_locked(struct replica *r, struct tc_slice key);
 /* How an item's lock affects a strongly consistent read. */
@@ -85,13 +91,17 @@ struct txn_entry {
      * this flag before adding items. */
     bool allow_violations;
     bool omits_changes; /* the items that are added make no stream records */
+    /* ENTRY_BY_CLIENT unless the caller changes it. With ENTRY_BY_REPLICATION, the items get no
+     * local version. */
+    enum entry_change_cause cause;
+    uint64_t version_ns; /* the time for local versions; hlc_ns unless the caller changes it */
     struct store_change_list changes;
     size_t item_bytes; /* of the last item's mutations */
     size_t old_bytes;  /* of its old image, wanted or not */
 };
 
 /* Reset the store's scratch arena and start an entry in it.
- *   Errors   TC_ENOMEM, those of store__capture_load */
+ *   Errors   TC_ENOMEM, those of store__capture_load and store__replication_load */
 TC_MUST_USE tc_err store__txn_entry(struct replica *r, struct txn_entry *ret_entry);
 TC_MUST_USE tc_err store__txn_entry_row(struct txn_entry *e, enum entry_op op, struct tc_buf *key,
                                         struct tc_buf *value);
@@ -100,8 +110,14 @@ TC_MUST_USE tc_err store__txn_entry_row(struct txn_entry *e, enum entry_op op, s
 TC_MUST_USE tc_err store__txn_entry_item(struct txn_entry *e, struct tc_slice key,
                                          struct tc_slice item, bool updated, bool forced,
                                          struct tc_buf *message);
+/* Add the version row of the last item. The version zero deletes the row. */
+TC_MUST_USE tc_err store__txn_entry_version(struct txn_entry *e, struct tc_slice key,
+                                            struct global_version version);
 /* Propose the entry. Fails with TC_ELIMIT if it is too large. */
 TC_MUST_USE tc_err store__txn_entry_propose(struct txn_entry *e, uint64_t *ret_index);
+/* Propose a write that must not be rejected. An entry that is too large must have only one item,
+ * whose change then goes without the old image. */
+TC_MUST_USE tc_err store__txn_entry_propose_forced(struct txn_entry *e, uint64_t *ret_index);
 
 /* ---- reserve.c */
 
@@ -136,6 +152,12 @@ void store__txn_fill(const struct replica *r, struct txn_report *report,
 /* ---- recover.c: the driver of the recovery state machine (core/txn/recovery.h) */
 
 struct txn_query;
+/* Visit the outcome rows after the key in `cursor`, or all if it is empty, until `visit` returns
+ * false. `o` is NULL if the row is damaged. `visit` may change the cursor.
+ *   Errors   TC_EEND (no row is left), TC_EPENDING (a read was deferred), those of the B-tree */
+typedef bool txn_visit_outcome(void *user, struct tc_slice key, const struct txn_outcome *o);
+TC_MUST_USE tc_err store__txn_visit_outcomes(struct replica *r, const struct tc_buf *cursor,
+                                             txn_visit_outcome *visit, void *user);
 /* If the replica leads, query the outcome of transactions with old locks, and delete expired
  * outcomes. */
 void store__txn_tick(struct replica *r, uint64_t now_ns);

@@ -189,6 +189,7 @@ void index_check_rows(struct cluster *c, uint64_t group_id, uint64_t items) {
                                   .ttl_strict = true,
                                   .start = proto_slice(r->desc->partition->start),
                                   .end = proto_slice(r->desc->partition->end)};
+        const uint64_t blocking = store_reads(r->store).blocking;
         lsm_cursor_init(&cursor, r->tree);
         tc_err err = lsm_cursor_seek(&cursor, BTREE_GE, TC_SLICE_EMPTY);
         for (; err == TC_OK; err = lsm_cursor_next(&cursor)) {
@@ -196,6 +197,7 @@ void index_check_rows(struct cluster *c, uint64_t group_id, uint64_t items) {
             index_rows_add(&rows, tc_buf_slice(&cursor.key), value);
         }
         lsm_cursor_deinit(&cursor);
+        r->store->reading.excused_reads += store_reads(r->store).blocking - blocking;
         if (!index_rows_check(&rows))
             fail_msg("node %d group %d: %s", n, (int)group_id, rows.problem);
         assert_int_equal(rows.items, items);

@@ -87,6 +87,26 @@ static void a_damaged_directory_is_discarded(void **state) {
     assert_int_equal(store_set_directory(c->nodes[0].store, &d), TC_OK);
 }
 
+/* Autoadmin writes nothing, not even the directory, until it can follow the system group. */
+static void a_system_group_without_writes_can_be_followed(void **state) {
+    struct cluster *c = *state;
+    Tercet__Pb__SystemChangesRequest since = TERCET__PB__SYSTEM_CHANGES_REQUEST__INIT;
+    cluster_create_group_as(c, SYSTEM_GID);
+    cluster_run(c, 5000);
+    for (int read = 0; read < 2; read++) {
+        struct tc_buf out = {0};
+        for (int n = 0; store_system_changes(c->nodes[n].store, &since, &out) != TC_OK; n++)
+            assert_true(n + 1 < NODES);
+        Tercet__Pb__SystemChangesReply *reply =
+            tercet__pb__system_changes_reply__unpack(NULL, out.len, out.data);
+        assert_int_equal(reply->lost, read == 0);
+        since.index = reply->index;
+        since.chain = reply->chain;
+        tercet__pb__system_changes_reply__free_unpacked(reply, NULL);
+        tc_buf_deinit(&out);
+    }
+}
+
 int directory_tests(void);
 
 int directory_tests(void) {
@@ -95,6 +115,7 @@ int directory_tests(void) {
         T(the_newest_directory_is_kept),
         T(a_newer_format_level_prevents_opening),
         T(a_damaged_directory_is_discarded),
+        T(a_system_group_without_writes_can_be_followed),
     };
     return cmocka_run_group_tests_name("directory", tests, NULL, NULL);
 }

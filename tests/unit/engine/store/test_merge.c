@@ -200,6 +200,33 @@ static void a_snapshot_discards_the_prepared_halves(void **state) {
         assert_int_equal(items_of(c, n, LEFT) + items_of(c, n, RIGHT), MANY_KEYS);
 }
 
+/* Healing may create a child on a store that has not applied the SPLIT yet. */
+static void abandoned_halves_do_not_take_the_files_of_a_new_replica(void **state) {
+    struct cluster *c = *state;
+    for (int i = 0; i < PATIENCE && request_split(c, 0, /* ahead= */ true) != TC_OK; i++)
+        cluster_run(c, STEP_MS);
+    cluster_create_group_as(c, LEFT);
+    cluster_run(c, 40000);
+    cluster_stop(c, 0, /* power_loss= */ false);
+    cluster_start(c, 0);
+    assert_true(state_is(c, 0, LEFT, "ok"));
+}
+
+static void a_child_may_be_deleted_while_it_waits_for_its_half(void **state) {
+    struct cluster *c = *state;
+    const int n = cluster_leader(c);
+    c->disk_max_ms = 40;
+    for (int i = 0; i < PATIENCE && request_split(c, n, /* ahead= */ false) != TC_OK; i++)
+        cluster_run(c, STEP_MS);
+    for (int i = 0; i < PATIENCE && !state_is(c, n, RIGHT, "building"); i++)
+        cluster_run(c, 1);
+    assert_true(state_is(c, n, LEFT, "building"));
+    assert_int_equal(store_delete_replica(c->nodes[n].store, LEFT), TC_OK);
+    wait_state(c, n, RIGHT, "ok");
+    cluster_run(c, 1000);
+    assert_int_equal(items_of(c, n, RIGHT), items_of(c, (n + 1) % NODES, RIGHT));
+}
+
 /* ---- rejected requests */
 
 static void invalid_seals_and_merges_are_rejected(void **state) {
@@ -329,6 +356,10 @@ int merge_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_snapshot_discards_the_prepared_halves, setup_unsplit,
                                         teardown),
+        cmocka_unit_test_setup_teardown(abandoned_halves_do_not_take_the_files_of_a_new_replica,
+                                        setup_unsplit, teardown),
+        cmocka_unit_test_setup_teardown(a_child_may_be_deleted_while_it_waits_for_its_half,
+                                        setup_unsplit, teardown),
         cmocka_unit_test_setup_teardown(invalid_seals_and_merges_are_rejected, setup, teardown),
         cmocka_unit_test_setup_teardown(a_seal_permits_only_its_own_merge, setup, teardown),
         cmocka_unit_test_setup_teardown(parents_are_kept_until_request_ids_expire, setup, teardown),

@@ -8,35 +8,6 @@ enum {
     TRIES = 50,
 };
 
-static void split_group(int leader) {
-    Tercet__Pb__SplitRequest split = TERCET__PB__SPLIT_REQUEST__INIT;
-    struct tc_buf out = {0};
-    split.group_id = GID;
-    split.left_group_id = LEFT;
-    split.right_group_id = RIGHT;
-    split.key = proto_bytes(tc_slice(keys[X].data, 8)); /* a hash, as local indexes require */
-    for (int i = 0; i < TRIES; i++) {
-        TC_IGNORE(store_split(cluster.nodes[leader].store, &split, &out));
-        run_for(STEP_MS);
-    }
-    tc_buf_deinit(&out);
-}
-
-static void merge_children(int leader) {
-    Tercet__Pb__SealRequest seal = TERCET__PB__SEAL_REQUEST__INIT;
-    Tercet__Pb__MergeRequest merge = TERCET__PB__MERGE_REQUEST__INIT;
-    struct tc_buf out = {0};
-    seal.left_group_id = merge.group_id = LEFT;
-    seal.group_id = merge.right_group_id = RIGHT;
-    seal.merged_group_id = merge.merged_group_id = MERGED;
-    for (int i = 0; i < TRIES; i++) {
-        TC_IGNORE(store_seal(cluster.nodes[leader].store, &seal, &out));
-        TC_IGNORE(store_merge(cluster.nodes[leader].store, &merge, &out));
-        run_for(STEP_MS);
-    }
-    tc_buf_deinit(&out);
-}
-
 /* Give one group a new schema with this capture, or with none if `id` is 0. */
 static void set_capture(int leader, uint64_t group_id, uint64_t id) {
     struct index_schema s = next_schema();

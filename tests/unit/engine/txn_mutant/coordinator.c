@@ -4,6 +4,10 @@
 #include "base/mutant.h"
 #include "core/expr/expr.h"
 
+enum {
+    RESHAPE_TRIES = 50,
+};
+
 struct cluster cluster;
 struct tc_buf keys[KEYS];
 Tercet__Pb__TxnReply *last;
@@ -157,6 +161,28 @@ void prepare_write(struct attempt *a, int key, const char *value) {
     a->lock.lock = last->parts[0]->lock;
 }
 
+struct attempt prepare_item(Tercet__Pb__ItemOp op, const char *json, struct tc_arena *memory) {
+    static uint8_t id;
+    id++;
+    struct attempt a = begin_attempt(id, id);
+    Tercet__Pb__TxnRequest req = step_of(&a, TERCET__PB__TXN_STEP__TXN_PREPARE);
+    Tercet__Pb__ItemRequest action = TERCET__PB__ITEM_REQUEST__INIT, *list = &action;
+    struct tc_slice item = index_item_of(json);
+    action.op = op;
+    action.request_id = req.txid;
+    action.key = proto_bytes(tc_arena_dup(memory, index_key_of(item)));
+    if (op == TERCET__PB__ITEM_OP__ITEM_PUT)
+        action.item = proto_bytes(item);
+    req.actions = &list;
+    req.n_actions = 1;
+    assert_int_equal(call_leader(&req), TERCET__PB__TXN_OUTCOME__TXN_DONE);
+    tercet__pb__txn_part__init(&a.lock);
+    a.lock.table_id = last->parts[0]->table_id;
+    a.lock.key = action.key;
+    a.lock.lock = last->parts[0]->lock;
+    return a;
+}
+
 bool decide_attempt(struct attempt *a) {
     return write_item(a, TERCET__PB__TXN_STEP__TXN_DECIDE, HOME, "home") ==
            TERCET__PB__TXN_OUTCOME__TXN_COMMITTED;
@@ -205,4 +231,33 @@ void start_cluster(const char *mutant) {
     cluster_create_group(&cluster);
     cluster_report_directory(&cluster, 1);
     (void)cluster_wait_leader(&cluster);
+}
+
+void split_group(int leader) {
+    Tercet__Pb__SplitRequest split = TERCET__PB__SPLIT_REQUEST__INIT;
+    struct tc_buf out = {0};
+    split.group_id = GID;
+    split.left_group_id = LEFT;
+    split.right_group_id = RIGHT;
+    split.key = proto_bytes(tc_slice(keys[X].data, 8)); /* a hash, as local indexes require */
+    for (int i = 0; i < RESHAPE_TRIES; i++) {
+        TC_IGNORE(store_split(cluster.nodes[leader].store, &split, &out));
+        run_for(STEP_MS);
+    }
+    tc_buf_deinit(&out);
+}
+
+void merge_children(int leader) {
+    Tercet__Pb__SealRequest seal = TERCET__PB__SEAL_REQUEST__INIT;
+    Tercet__Pb__MergeRequest merge = TERCET__PB__MERGE_REQUEST__INIT;
+    struct tc_buf out = {0};
+    seal.left_group_id = merge.group_id = LEFT;
+    seal.group_id = merge.right_group_id = RIGHT;
+    seal.merged_group_id = merge.merged_group_id = MERGED;
+    for (int i = 0; i < RESHAPE_TRIES; i++) {
+        TC_IGNORE(store_seal(cluster.nodes[leader].store, &seal, &out));
+        TC_IGNORE(store_merge(cluster.nodes[leader].store, &merge, &out));
+        run_for(STEP_MS);
+    }
+    tc_buf_deinit(&out);
 }

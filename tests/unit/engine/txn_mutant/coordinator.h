@@ -30,6 +30,9 @@ extern void (*on_status)(const Tercet__Pb__TxnRequest *request);
 void start_cluster(const char *mutant);
 int leader_node(void);
 void run_for(uint64_t ms);
+/* Split the group at item X into LEFT and RIGHT, or merge those into MERGED. */
+void split_group(int leader);
+void merge_children(int leader);
 uint64_t send_request(Tercet__Pb__TxnRequest *req);
 const struct reply *wait_for(uint64_t token);
 /* Send a request and wait for its response, which must not be an error. */
@@ -48,6 +51,8 @@ Tercet__Pb__TxnRequest step_of(struct attempt *a, Tercet__Pb__TxnStep step);
 Tercet__Pb__TxnOutcome write_item(struct attempt *a, Tercet__Pb__TxnStep step, int key,
                                   const char *value);
 void prepare_write(struct attempt *a, int key, const char *value);
+/* Lock one item of the indexed table. The attempt's lock key is allocated from `memory`. */
+struct attempt prepare_item(Tercet__Pb__ItemOp op, const char *json, struct tc_arena *memory);
 /* Send DECIDE, and return true if the transaction committed. */
 bool decide_attempt(struct attempt *a);
 Tercet__Pb__TxnRequest finish_of(struct attempt *a, Tercet__Pb__TxnPart **list);
@@ -70,6 +75,9 @@ bool claim_is_renewed_by_a_retry(void);
 bool claim_outlasts_the_idempotency_window(void);
 void a_claim_binds_one_request(void **state);
 void claims_begin_with_format_level_3(void **state);
+/* deletion.c */
+bool commit_outlives_its_primary(void);
+bool closed_group_decides_only_after_reopening(void);
 /* indexes.c */
 bool local_index_reads_see_commits(void);
 bool violating_item_keeps_other_indexes(void);

@@ -5,30 +5,6 @@
 #include "core/index/index_range.h"
 #include "engine/store/replica/read.h"
 
-/* Lock one item of the indexed table. The attempt's lock key is allocated from `memory`. */
-static struct attempt prepare_item(Tercet__Pb__ItemOp op, const char *json,
-                                   struct tc_arena *memory) {
-    static uint8_t id;
-    id++;
-    struct attempt a = begin_attempt(id, id);
-    Tercet__Pb__TxnRequest req = step_of(&a, TERCET__PB__TXN_STEP__TXN_PREPARE);
-    Tercet__Pb__ItemRequest action = TERCET__PB__ITEM_REQUEST__INIT, *list = &action;
-    struct tc_slice item = index_item_of(json);
-    action.op = op;
-    action.request_id = req.txid;
-    action.key = proto_bytes(tc_arena_dup(memory, index_key_of(item)));
-    if (op == TERCET__PB__ITEM_OP__ITEM_PUT)
-        action.item = proto_bytes(item);
-    req.actions = &list;
-    req.n_actions = 1;
-    assert_int_equal(call_leader(&req), TERCET__PB__TXN_OUTCOME__TXN_DONE);
-    tercet__pb__txn_part__init(&a.lock);
-    a.lock.table_id = last->parts[0]->table_id;
-    a.lock.key = action.key;
-    a.lock.lock = last->parts[0]->lock;
-    return a;
-}
-
 /* Commit at the primary partition, which has no item of its own. The lock remains. */
 static void commit_attempt(struct attempt *a) {
     Tercet__Pb__TxnRequest req = step_of(a, TERCET__PB__TXN_STEP__TXN_DECIDE);

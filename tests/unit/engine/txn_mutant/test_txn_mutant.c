@@ -209,6 +209,8 @@ static const struct rule {
     {"reject-without-fence", rejected_attempt_never_commits, NULL},
     {"lock-query-without-fence", queried_attempt_never_commits, NULL},
     {"outcome-forgotten-early", outcome_waits_for_locks, NULL},
+    {"delete-forgets-outcomes", commit_outlives_its_primary, NULL},
+    {"closed-group-decides", closed_group_decides_only_after_reopening, NULL},
     {"token-never-expires", late_decision_is_rejected, NULL},
     {"replayed-outcome-not-fenced", replayed_retry_never_commits, NULL},
     {"txn-reports-uncommitted", rejection_waits_for_its_cause, NULL},

@@ -6,6 +6,7 @@
 #include "proto/bytes.h"
 #include "route/route_private.h"
 #include "shell.h"
+#include "shell_rights.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -291,7 +292,16 @@ static void shipments_come_back_once(void **state) {
         assert_true(node.arrived[(uint8_t)c] >= SHIPMENTS - 1);
 }
 
+static void restricted_roles_may_not_replicate(void **state) {
+    (void)state;
+    const Tercet__Pb__GroupRequest request = TERCET__PB__GROUP_REQUEST__INIT;
+    assert_true(shell_rights_allow(RPC_ROLE_UNRESTRICTED, &request.base));
+    assert_false(shell_rights_allow(RPC_ROLE_ROUTER, &request.base));
+    assert_false(shell_rights_allow(RPC_ROLE_MONITOR, &request.base));
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(shipments_come_back_once)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(shipments_come_back_once),
+                                       cmocka_unit_test(restricted_roles_may_not_replicate)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

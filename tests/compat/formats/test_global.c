@@ -1,0 +1,59 @@
+/* What a global table adds to a group: version rows and the replication row. */
+#include "golden.h"
+
+#include "core/global/group.h"
+
+static void test_version_row(void **state) {
+    (void)state;
+    struct global_version version;
+    struct tc_buf key = {0}, value = {0};
+    global_version_key(TC_SLICE_LIT("item key"), &key);
+    global_version_encode((struct global_version){UINT64_C(1700000000123456789), 3}, &value);
+    golden_same("index/version-row-key-v1", tc_buf_slice(&key));
+    golden_same("index/version-row-v1", tc_buf_slice(&value));
+    OK(global_version_decode(tc_buf_slice(&value), &version));
+    assert_true(version.time_ns == UINT64_C(1700000000123456789) && version.member == 3);
+    for (size_t len = 1; len < value.len; len++)
+        assert_int_equal(global_version_decode(tc_slice(value.data, len), &version), TC_ECORRUPT);
+    tc_buf_deinit(&key);
+    tc_buf_deinit(&value);
+}
+
+/* Replicas of different versions must compute the same row for a merged group. */
+static void test_replication_row(void **state) {
+    (void)state;
+    const struct global_group left = {.phase = GLOBAL_SERVING,
+                                      .suspect = true,
+                                      .member = 3,
+                                      .epoch = 5,
+                                      .floor_ns = 200,
+                                      .group_id = 7,
+                                      .generation = 1,
+                                      .recovered_ns = 300};
+    const struct global_group right = {.phase = GLOBAL_SERVING,
+                                       .closed = true,
+                                       .member = 3,
+                                       .epoch = 6,
+                                       .floor_ns = 100,
+                                       .group_id = 8,
+                                       .generation = 2};
+    struct global_group g = global_group_merge(left, right);
+    struct tc_buf value = {0};
+    global_group_encode(&g, &value);
+    golden_same("index/replication-row-key-v1", global_group_key());
+    golden_same("index/replication-row-v1", tc_buf_slice(&value));
+    OK(global_group_decode(tc_buf_slice(&value), &g));
+    assert_true(g.phase == GLOBAL_SERVING && g.suspect && g.closed && !g.expires && g.member == 3);
+    assert_true(g.epoch == 6 && g.floor_ns == 200 && g.generation == 1 && g.recovered_ns == 300);
+    for (size_t len = 1; len < value.len; len++)
+        assert_int_equal(global_group_decode(tc_slice(value.data, len), &g), TC_ECORRUPT);
+    tc_buf_deinit(&value);
+}
+
+int global_formats(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_version_row),
+        cmocka_unit_test(test_replication_row),
+    };
+    return cmocka_run_group_tests_name("global table formats", tests, NULL, NULL);
+}

@@ -1,0 +1,1 @@
+tc_fuzz(global_rows LINK global_link)
