@@ -41,7 +41,8 @@ static void add_set_schema(const struct plan_group *g, uint32_t table, struct pl
 
 /* Send the schema to every group that has an older one, including split children that are not in
  * the catalog yet. Return true if a group has different contents under the catalog's version, so
- * that the catalog needs a new version. */
+ * that the catalog needs a new version. That includes a group that still has the final schema after
+ * a recovery has undone its table's deletion. */
 static bool distribute_schema(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
     bool outdated = false;
@@ -58,9 +59,7 @@ static bool distribute_schema(const struct plan_snapshot *s, uint32_t table, str
 }
 
 bool plan__sync_schema(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
-    const struct plan_table *t = &s->tables[table];
-    bool has_schema = t->schema.len > 0 || t->schema_version > 0;
-    if (!has_schema || !distribute_schema(s, table, out))
+    if (!distribute_schema(s, table, out))
         return true;
     struct plan_action *a = plan__add(out, PLAN_RAISE_SCHEMA);
     if (a)

@@ -93,7 +93,9 @@ struct plan_replica {
     uint64_t group_id;
     uint64_t table_id;
     uint64_t epoch;
-    uint64_t first_hash; /* hash of the first key in its range */
+    uint64_t first_hash;      /* hash of the first key in its range */
+    uint64_t parent_group_id; /* the group that it was split or merged from; 0: none */
+    uint64_t right_group_id;  /* the second parent of a merged group */
     bool leader;
     bool has_items;
     bool partial;     /* the snapshot may lack other groups with its table ID */
@@ -153,7 +155,9 @@ struct plan_table {
     uint64_t wcu;
     bool restorable;   /* it can be restored after deletion, so deletion waits for the archive */
     bool has_captures; /* a stream or Kinesis destination is not DISABLED */
-    bool enabling;     /* a capture is ENABLING, so a new table stays CREATING */
+    bool closing;      /* DELETING: its transactions need its groups (core/plan/close.h) */
+    uint64_t stuck_group_id;    /* the group that has kept it closing for a long time; 0: none */
+    bool enabling;              /* a capture is ENABLING, so a new table stays CREATING */
     uint32_t partitions_wanted; /* 0: derive the count from its throughput at creation */
     const uint64_t *group_ids;
     uint32_t group_id_count;
@@ -204,6 +208,8 @@ struct plan_group {
     uint32_t member_count;
     bool retired;           /* sealed by a split or merge, and awaiting deletion */
     bool capturing;         /* it has a capture row; a retired group keeps its row */
+    bool txn_unfinished;    /* it is closed, but a table that stays may still need its outcomes */
+    bool txn_unarchived;    /* it is closed, but the archive may lack such an outcome */
     uint32_t load;          /* over the last minute, in permille of one partition's limit */
     uint64_t term_ms;       /* how long its leader has led; 0 if unknown */
     bool changing;          /* a membership change or snapshot transfer is in progress */

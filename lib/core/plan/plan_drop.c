@@ -90,6 +90,15 @@ static bool end_captures(const struct plan_snapshot *s, uint32_t table, struct p
     return true;
 }
 
+static void close_groups(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
+    (void)plan__sync_schema(s, table, out);
+    if (s->tables[table].stuck_group_id == 0 || out->blocked)
+        return;
+    out->blocked = "its table is not deleted until its transactions with other tables are "
+                   "finished: recover the groups that have no leader, or delete their tables";
+    out->blocked_group_id = s->tables[table].stuck_group_id;
+}
+
 /* Delete every replica of the table and its indexes, whether or not the catalog lists it, because a
  * replica may have moved since its record was written. The table's records are removed only after
  * every node that they name has confirmed, so an unreachable node's replicas are deleted when it
@@ -97,6 +106,10 @@ static bool end_captures(const struct plan_snapshot *s, uint32_t table, struct p
  * until it returns. */
 void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
+    if (t->closing) {
+        close_groups(s, table, out);
+        return;
+    }
     if (!end_captures(s, table, out) || awaits_archive(s, t))
         return;
     bool gone = plan__delete_replicas(s, t->table_id, out);

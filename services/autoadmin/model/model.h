@@ -17,6 +17,7 @@
 #include "base/arena.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "core/plan/close.h"
 #include "core/plan/plan.h"
 #include "engine/system/census.h"
 #include "engine/system/system.h"
@@ -102,6 +103,9 @@ struct model_table {
     struct tc_list link;  /* in model.urgent or model.watched, or alone */
     struct tc_list order; /* in model.tables */
     struct model_shards shards;
+    bool deleting;
+    struct plan_close close;
+    uint64_t source_id; /* the table from which it is being restored to a point in time; 0: none */
 };
 
 struct model_node {

@@ -64,6 +64,12 @@ static bool is_unsettled(const Tercet__Pb__TableDescriptor *d) {
     return d->status != ACTIVE && !(placed && (filling || is_enabling(d)));
 }
 
+static uint64_t restore_source_of(const Tercet__Pb__TableDescriptor *d) {
+    bool restoring = d->source && d->source->state == TERCET__PB__SOURCE_STATE__SOURCE_FILLING &&
+                     d->source->kind == TERCET__PB__SOURCE_KIND__SOURCE_POINT_IN_TIME;
+    return restoring ? d->source->table_id : 0;
+}
+
 static void forget_shards(struct model_shards *s) {
     tc_buf_deinit(&s->starts);
     tc_arena_deinit(&s->keys);
@@ -75,6 +81,10 @@ static void describe_table(struct model *m, struct model_table *t,
     release_ids(m, t);
     t->ids = calloc(1 + d->n_indexes, sizeof *t->ids);
     TC_ASSERT(t->ids != NULL);
+    t->deleting = d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING;
+    if (!t->deleting || t->table_id != d->table_id)
+        t->close = (struct plan_close){0};
+    t->source_id = restore_source_of(d);
     t->table_id = d->table_id;
     t->schema = (uint8_t)d->schema_version;
     t->unsettled = is_unsettled(d);

@@ -65,6 +65,8 @@ static struct plan_replica replica_of(size_t node, const Tercet__Pb__ReplicaInfo
         .table_id = p->table_id,
         .epoch = p->epoch,
         .first_hash = shell_view_hash(p->start),
+        .parent_group_id = r->parent_group_id,
+        .right_group_id = r->right_group_id,
         .leader = r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER,
         .has_items = r->item_count > 0,
         .over_rate = r->over_rate,
@@ -149,6 +151,17 @@ static uint32_t rounded_load(const Tercet__Pb__ReplicaInfo *leader) {
     return (uint32_t)census_state_of(leader).load * CENSUS_LOAD_STEP;
 }
 
+/* Tables that are being deleted do not wait for each other. */
+static bool has_unfinished_transactions(const struct shell_view *v,
+                                        const Tercet__Pb__ReplicaInfo *leader) {
+    for (size_t i = 0; i < leader->n_txn_unfinished_tables; i++) {
+        const struct model_table *t = model_table(v->model, leader->txn_unfinished_tables[i]);
+        if (t && !t->deleting)
+            return true;
+    }
+    return leader->txn_scanning;
+}
+
 static void add_group(struct shell_view *v, const struct reports *all, size_t first, size_t end,
                       struct plan_group *groups) {
     const struct reported *leader = find_leader(all, first, end);
@@ -167,6 +180,8 @@ static void add_group(struct shell_view *v, const struct reports *all, size_t fi
                              .leader_node = leader->node,
                              .retired = census_is_retired(r),
                              .capturing = r->capturing,
+                             .txn_unfinished = has_unfinished_transactions(v, r),
+                             .txn_unarchived = r->txn_unarchived,
                              .changing = census_is_changing(r),
                              .change_node = PLAN_NODE_NONE};
     add_schema(v, r, g);

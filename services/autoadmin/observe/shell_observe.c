@@ -105,10 +105,7 @@ void shell_view_init(struct shell_view *v, struct shell_observer *o,
  * backup may be pending. */
 static bool is_backup_pending(struct shell_view *v, struct catalog *c) {
     struct catalog_records backups = {0};
-    bool deleting = false;
-    for (uint32_t i = 0; i < v->snapshot.table_count; i++)
-        deleting |= v->snapshot.tables[i].status == PLAN_DELETING;
-    if (deleting && catalog_read(c, SYSTEM_KIND_BACKUP, &v->arena, &backups) != TC_OK)
+    if (catalog_read(c, SYSTEM_KIND_BACKUP, &v->arena, &backups) != TC_OK)
         return true;
     for (size_t i = 0; i < backups.count; i++) {
         const Tercet__Pb__BackupRecord *b =
@@ -117,6 +114,50 @@ static bool is_backup_pending(struct shell_view *v, struct catalog *c) {
             return true;
     }
     return false;
+}
+
+static void mark_source(struct shell_view *v, uint64_t table_id) {
+    const struct model_table *t = table_id ? model_table(v->model, table_id) : NULL;
+    if (t && t->focus_at != 0)
+        v->tables[t->focus_at - 1].restorable = true;
+}
+
+/* A restore or export needs the end of its source's log, even if point-in-time recovery has been
+ * disabled since it began. Returns false if the exports cannot be read. */
+static bool mark_sources(struct shell_view *v, struct catalog *c) {
+    struct catalog_records exports = {0};
+    for (struct tc_list *at = v->model->tables.next; at != &v->model->tables; at = at->next)
+        mark_source(v, TC_CONTAINER(at, struct model_table, order)->source_id);
+    if (catalog_read(c, SYSTEM_KIND_EXPORT, &v->arena, &exports) != TC_OK)
+        return false;
+    for (size_t i = 0; i < exports.count; i++) {
+        const Tercet__Pb__ExportRecord *e =
+            model_unpack(&v->arena, &tercet__pb__export_record__descriptor, exports.at[i].data);
+        if (e && e->table && e->state != TERCET__PB__JOB_STATE__JOB_DONE &&
+            e->state != TERCET__PB__JOB_STATE__JOB_FAILED)
+            mark_source(v, e->table->table_id);
+    }
+    return true;
+}
+
+/* Returns true if a DELETING table no longer waits for its transactions. */
+static bool close_deleted_tables(struct shell_view *v, const struct shell_observer *o,
+                                 uint64_t now_ns) {
+    bool any = false;
+    for (uint32_t i = 0; i < v->snapshot.table_count; i++) {
+        struct plan_table *t = &v->tables[i];
+        if (t->status != PLAN_DELETING || t->partial)
+            continue;
+        uint64_t group_id =
+            plan_close_step(&v->focus.tables[i].table->close, &v->snapshot, t, now_ns);
+        if (group_id != 0)
+            DAEMON_WARN(o->log,
+                        "deleting a table whose transactions may not be finished or archived; run "
+                        "tercet transactions to see the affected items: table=%.*s gid=%llu",
+                        TC_SLICE_ARGS(t->name), (unsigned long long)group_id);
+        any = any || !t->closing;
+    }
+    return any;
 }
 
 void shell_view_focus(struct shell_view *v, struct shell_observer *o,
@@ -132,10 +173,11 @@ void shell_view_focus(struct shell_view *v, struct shell_observer *o,
     if (v->snapshot.tables_read) {
         shell_view_add_tables(v);
         shell_view_add_partitions(v);
-        v->snapshot.backup_pending = is_backup_pending(v, o->system);
     }
     shell_groups_fill(v, limits);
     shell_view_add_system(v);
+    if (close_deleted_tables(v, o, request->now_ns))
+        v->snapshot.backup_pending = is_backup_pending(v, o->system) || !mark_sources(v, o->system);
 }
 
 void shell_view_deinit(struct shell_view *v) {

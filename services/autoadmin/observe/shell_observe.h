@@ -40,6 +40,7 @@ struct shell_view {
     struct model_focus focus;
     struct plan_snapshot snapshot;
     struct plan_node *nodes;             /* snapshot.nodes */
+    struct plan_table *tables;           /* snapshot.tables */
     const struct plan_node **by_name;    /* the same, sorted */
     Tercet__Pb__NodeInfoReply **reports; /* for each node; NULL if it is unreachable */
     const Tercet__Pb__ReplicaInfo **infos;

@@ -2,6 +2,7 @@
 #include "proto/bytes.h"
 
 #include "base/minmax.h"
+#include "core/index/final.h"
 #include "schema/schema.h"
 #include "shell_observe_private.h"
 
@@ -88,13 +89,16 @@ void shell_view_add_tables(struct shell_view *v) {
         v->table_records.at[i] = *r;
         v->descriptors[i] =
             model_unpack(&v->arena, &tercet__pb__table_descriptor__descriptor, r->data);
+        if (t->deleting)
+            v->descriptors[i]->schema_version =
+                index_final_version(v->descriptors[i]->schema_version);
         tables[i] = table_of(v, r->name, v->descriptors[i]);
         tables[i].enabling = t->enabling;
         tables[i].unmergeable = (const void *)t->shards.unmergeable.data;
         tables[i].unmergeable_count = (uint32_t)(t->shards.unmergeable.len / sizeof(uint64_t));
         tables[i].partial = !v->focus.tables[i].whole;
     }
-    v->snapshot.tables = tables;
+    v->snapshot.tables = v->tables = tables;
     v->snapshot.table_count = (uint32_t)count;
 }
 

@@ -1,4 +1,5 @@
-/* Creating and deleting a table that has a stream. */
+/* Creating and deleting a table that has a stream or unfinished transactions. */
+#include "core/plan/close.h"
 #include "core/plan/heal.h"
 #include "core/plan/index.h"
 
@@ -150,6 +151,85 @@ static void deletion_waits_only_for_a_possible_leader(void **state) {
     expect_plan(1, PLAN_DROP_TABLE);
 }
 
+/* ---- transactions */
+
+static struct plan_close closing;
+
+static void begin_deletion(void) {
+    setup(PLAN_DELETING);
+    table.has_captures = false;
+    closing = (struct plan_close){0};
+}
+
+static uint64_t close_at(uint64_t periods) {
+    return plan_close_step(&closing, &s, &table, periods * PLAN_CLOSE_PATIENCE_MS * 1000000);
+}
+
+static void deletion_waits_for_transactions_and_says_so(void **state) {
+    static struct plan_out out;
+    (void)state;
+    begin_deletion();
+    table.schema_version++;
+    assert_int_equal(close_at(0), 0);
+    expect_plan(1, PLAN_SET_SCHEMA);
+    group.schema_version++;
+    group.txn_unfinished = group.txn_unarchived = true;
+    assert_int_equal(close_at(100), 0);
+    plan_step(&s, &out);
+    assert_true(out.count == 0 && out.blocked && out.blocked_group_id == GROUP);
+    group.txn_unfinished = false;
+    assert_true(close_at(100) == 0 && table.closing);
+    group.txn_unarchived = false;
+    assert_int_equal(close_at(100), 0);
+    expect_plan(3, PLAN_DELETE_REPLICA);
+    lose_leader(2);
+    assert_int_equal(close_at(100), 0);
+    expect_plan(2, PLAN_DELETE_REPLICA);
+}
+
+static void a_group_that_elects_no_leader_is_given_up(void **state) {
+    (void)state;
+    begin_deletion();
+    lose_leader(0);
+    nodes[0].alive = nodes[1].alive = false;
+    assert_true(close_at(0) == 0 && close_at(100) == 0 && table.closing);
+    nodes[0].alive = nodes[1].alive = true;
+    lose_leader(2);
+    assert_true(close_at(100) == 0 && table.closing);
+    assert_int_equal(close_at(101), GROUP);
+    expect_plan(2, PLAN_DELETE_REPLICA);
+}
+
+static void deletion_waits_for_the_children_of_a_split(void **state) {
+    (void)state;
+    begin_deletion();
+    group.retired = true;
+    assert_true(close_at(0) == 0 && table.closing);
+    for (uint32_t i = 1; i < 3; i++) {
+        replicas[i].group_id = GROUP + i;
+        replicas[i].parent_group_id = GROUP;
+    }
+    assert_true(close_at(0) == 0 && table.closing);
+    struct plan_group led[] = {group, group, group};
+    for (uint32_t i = 1; i < 3; i++) {
+        led[i].group_id = GROUP + i;
+        led[i].retired = false;
+    }
+    s.groups = led;
+    s.group_count = 3;
+    assert_true(close_at(0) == 0 && !table.closing);
+    s.groups = NULL;
+}
+
+static void an_undone_deletion_replaces_the_final_schema(void **state) {
+    (void)state;
+    setup(PLAN_ACTIVE);
+    table.schema = TC_SLICE_EMPTY;
+    table.schema_version = 0;
+    group.schema_version = UINT32_MAX;
+    expect_plan(1, PLAN_RAISE_SCHEMA);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_table_waits_for_its_stream),
@@ -158,6 +238,10 @@ int main(void) {
         cmocka_unit_test(deletion_waits_for_the_end_of_the_shards),
         cmocka_unit_test(a_retired_parent_only_needs_to_be_archived),
         cmocka_unit_test(deletion_waits_only_for_a_possible_leader),
+        cmocka_unit_test(deletion_waits_for_transactions_and_says_so),
+        cmocka_unit_test(a_group_that_elects_no_leader_is_given_up),
+        cmocka_unit_test(deletion_waits_for_the_children_of_a_split),
+        cmocka_unit_test(an_undone_deletion_replaces_the_final_schema),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
