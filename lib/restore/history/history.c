@@ -225,6 +225,12 @@ tc_err restore_history_items(struct restore_history *p, uint64_t table_id,
         tc_buf_append_str(ret_why, "the table did not exist at the restore point");
         return TC_ENOTFOUND;
     }
+    if (d->global && d->global->incomplete) {
+        tc_buf_append_str(ret_why,
+                          "the replica was being filled from another region at the restore "
+                          "point; choose another time or region");
+        return TC_EINVAL;
+    }
     struct walk w = {.history = p, .visit = visit, .user = user};
     struct lineage *m = NULL;
     p->totals = (struct restore_history_totals){0};

@@ -88,7 +88,9 @@ void restore_history_watch_alternatives(struct restore_history *p,
 /* Visit every item of the table once. Within each family of groups (lineage.h), items are visited
  * in key order. Items that were locked at the restore point are an exception and come last.
  *
- * Errors  TC_ENOTFOUND  the table did not exist; those of restore_history_open and of `visit`
+ * Errors  TC_ENOTFOUND  the table did not exist
+ *         TC_EINVAL     it was a replica in the middle of a fill, which is not damage
+ *         those of restore_history_open and of `visit`
  */
 TC_MUST_USE tc_err restore_history_items(struct restore_history *p, uint64_t table_id,
                                          restore_history_visit *visit, void *user,

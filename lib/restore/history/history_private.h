@@ -46,6 +46,7 @@ struct restore_history_lock {
     struct txn_lock decoded; /* the decoded lock row */
     bool decided;            /* the transaction's outcome is known */
     bool orphaned;           /* the archive lacks the history of the primary partition */
+    bool primary_deleted;    /* it lacks at most the end, which was deleted with the table */
     bool committed;       /* committed by the restore point, so the lock's item replaces `before` */
     struct tc_buf before; /* the item stored under the lock; empty: none */
 };
@@ -59,7 +60,8 @@ TC_MUST_USE tc_err restore_history__locks_decide(struct tc_map *locks, uint64_t 
                                                  uint64_t home_table_id, const struct lineage *m,
                                                  struct reference *rows);
 /* Determine the transaction outcome for all remaining locks by reading their primary partitions. A
- * lock whose primary partition is missing or damaged in the archive is marked as orphaned. */
+ * lock whose primary partition is missing, incomplete or damaged in the archive is marked as
+ * orphaned. */
 TC_MUST_USE tc_err restore_history__locks_decide_all(struct restore_history *p,
                                                      struct tc_map *locks, uint64_t table_id,
                                                      struct tc_buf *ret_why);

@@ -67,12 +67,10 @@ static tc_err decide_lock(struct reference *primary, struct restore_history_lock
     index_outcome_key(l->decoded.token, l->decoded.home_key, &at);
     tc_err err = reference_get(primary, tc_buf_slice(&at), &value);
     tc_buf_deinit(&at);
-    l->decided = err == TC_ENOTFOUND || TC_MUTANT("restore-ignores-lock-outcome");
-    if (l->decided)
+    if (err == TC_ENOTFOUND || TC_MUTANT("restore-ignores-lock-outcome"))
         return TC_OK;
     TC_TRY(err);
     TC_TRY(txn_outcome_decode(value, &o));
-    l->decided = true;
     l->committed = memcmp(o.txid, l->decoded.txid, TXN_ID_BYTES) == 0 &&
                    txn_outcome_covers_lock(&o, table_id, key, l->decoded.lock);
     return TC_OK;
@@ -90,6 +88,8 @@ tc_err restore_history__locks_decide(struct tc_map *locks, uint64_t table_id,
             !lineage_covers(m, l->decoded.home_key))
             continue;
         TC_TRY(decide_lock(rows, l, table_id, key));
+        l->decided = l->committed || home_table_id == table_id ||
+                     lineage_is_complete_for(m, l->decoded.home_key);
     }
     return TC_OK;
 }
@@ -129,7 +129,8 @@ static tc_err read_primaries(struct restore_history *p, struct primaries *h, uin
     return err == TC_EEND ? TC_OK : err;
 }
 
-/* A table or group that did not exist at the restore point had committed nothing. */
+/* A lock that stays undecided without an error has its primary partition in a deleted table. If
+ * that table was gone by the restore point, it had finished all its committed transactions. */
 static tc_err decide_in_table(struct restore_history *p, struct primaries *h, uint64_t table_id,
                               struct tc_buf *ret_why) {
     size_t at = 0;
@@ -145,7 +146,8 @@ static tc_err decide_in_table(struct restore_history *p, struct primaries *h, ui
         if (l->decided || l->decoded.home_table_id != h->table_id)
             continue;
         l->decided = true;
-        l->orphaned = err != TC_OK;
+        l->orphaned = err != TC_OK || restore_history_table(p, h->table_id) != NULL;
+        l->primary_deleted = err == TC_OK;
     }
     return TC_OK;
 }

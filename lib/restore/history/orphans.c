@@ -1,4 +1,4 @@
-/* Locks whose transaction was decided by a table of which the archive has no history.
+/* Locks whose transaction was decided by a table whose archive is missing or incomplete.
  *
  * The table's own log shows how each lock ended: the entry that commits a lock also writes its
  * item. It does not show when the transaction was decided. A committed transaction is included if
@@ -16,7 +16,9 @@ enum {
 };
 
 struct transaction {
-    bool began_late; /* it committed a lock that was placed after the restore point */
+    bool primary_deleted; /* as in restore_history_lock */
+    bool committed;       /* the log shows the commit of one of its locks */
+    bool began_late;      /* it committed a lock that was placed after the restore point */
 };
 
 /* A lock of such a transaction, tracked until the log shows its release. */
@@ -67,6 +69,7 @@ static void begin_search(struct search *s, const struct tc_map *locks) {
             TC_ASSERT(t != NULL);
             tc_map_put(&s->transactions, txid_of(&l->decoded), t);
         }
+        t->primary_deleted = l->primary_deleted;
         l->committed = false;
         track_lock(s, key,
                    (struct open_lock){.transaction = t, .number = l->decoded.lock, .orphan = l});
@@ -87,6 +90,7 @@ static void handle_unlock(struct search *s, const struct entry_write *w, struct 
     struct open_lock *lock = tc_map_del(&s->open, key);
     if (lock && writes_item(w, key)) {
         uint64_t at_ms = w->hlc_ns / NS_PER_MS;
+        lock->transaction->committed = true;
         if (lock->orphan) {
             lock->orphan->committed = true;
             s->committed_ms = at_ms > s->committed_ms ? at_ms : s->committed_ms;
@@ -138,6 +142,20 @@ static void leave_out_late(const struct search *s, struct tc_map *locks) {
     }
 }
 
+/* Call this at the end of the log. A lock whose primary partition is gone will never be committed.
+ */
+static void discard_abandoned(struct search *s) {
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (tc_map_next(&s->open, &at, &key, &value)) {
+        const struct transaction *t = ((const struct open_lock *)value)->transaction;
+        if (!t->primary_deleted || t->committed)
+            return;
+    }
+    free_values(&s->open);
+}
+
 /* Search another table for late locks of the same transactions. A table that cannot be restored to
  * this point need not agree. */
 static tc_err search_other(const struct restore_history *p, const Tercet__Pb__TableDescriptor *d,
@@ -182,6 +200,8 @@ static tc_err search_until(const struct restore_history *p, uint64_t table_id, s
     begin_search(&s, locks);
     if (s.open.count > 0)
         err = lineage_follow(m, until_ms, handle_write, &s, &complete_ms, ret_why);
+    if (complete_ms == UINT64_MAX) /* a gap in the log could hide a commit */
+        discard_abandoned(&s);
     if (err == TC_OK && (s.open.count > 0 || s.committed_ms > complete_ms))
         err = TC_EEND;
     if (err == TC_OK && s.committed_ms != 0)

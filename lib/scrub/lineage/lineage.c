@@ -344,12 +344,24 @@ tc_err lineage_next(struct lineage *m, struct reference **ret_rows, struct tc_bu
     return TC_OK;
 }
 
-bool lineage_covers(const struct lineage *m, struct tc_slice key) {
+static const struct lineage__group *holder_of(const struct lineage *m, struct tc_slice key) {
     for (size_t i = 0; i < m->count; i++) {
         const struct lineage__group *g = m->groups[i];
         if (g->in_family && g->holds &&
             key_in_range(key, tc_buf_slice(&g->m.start), tc_buf_slice(&g->m.end)))
-            return true;
+            return g;
     }
-    return false;
+    return NULL;
+}
+
+bool lineage_covers(const struct lineage *m, struct tc_slice key) {
+    return holder_of(m, key) != NULL;
+}
+
+bool lineage_is_complete_for(const struct lineage *m, struct tc_slice key) {
+    const struct lineage__group *g = holder_of(m, key);
+    /* A sealed group's keys are not written until its left neighbor has logged the merge. */
+    if (g && g->left_group_id != 0)
+        g = lineage__find_group(m, g->left_group_id);
+    return g && g->continues_later;
 }

@@ -85,6 +85,10 @@ TC_MUST_USE tc_err lineage_next(struct lineage *m, struct reference **ret_rows,
                                 struct tc_buf *ret_why);
 /* Return true if the key is in the key range of the current family. */
 bool lineage_covers(const struct lineage *m, struct tc_slice key);
+/* Return true if the key is in the current family and its archived log continues after the restore
+ * point. Otherwise the key's last writes may be missing, because a table is deleted without waiting
+ * for the archive unless it can be restored itself. */
+bool lineage_is_complete_for(const struct lineage *m, struct tc_slice key);
 
 /* Visit the table's writes after the restore point, up to until_ms, following later splits and
  * merges. Writes to one key are visited in order. An error from `visit` stops the walk and is

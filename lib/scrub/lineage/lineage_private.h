@@ -34,7 +34,7 @@ struct lineage {
     const struct scrub_nodes *nodes; /* NULL if as_archived */
     uint64_t table_id;
     uint64_t lagging_group_id;    /* a group whose archived log may be incomplete; 0: none */
-    struct tc_buf deleted_groups; /* uint64_t[]: groups deleted from all nodes, so fully archived */
+    struct tc_buf deleted_groups; /* uint64_t[]: groups that were deleted from all nodes */
     size_t count;
     struct lineage__group **groups;
     struct tc_map by_id; /* group_id -> struct lineage__group */

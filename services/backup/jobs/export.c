@@ -142,7 +142,10 @@ static tc_err write_items(struct export_job *x) {
 static tc_err write_data(struct export_job *x) {
     Tercet__Pb__ExportRecord *e = x->e;
     TC_TRY(classify_bucket_error(x, transfer_export_begin(x->out)));
-    TC_TRY(e->from_ms ? write_changes(x) : write_items(x));
+    const tc_err err = e->from_ms ? write_changes(x) : write_items(x);
+    if (err == TC_EINVAL && x->code[0] == 0) /* see restore_history_items */
+        x->code = "InvalidExportTime";
+    TC_TRY(err);
     if (!jobs__may_continue(x->jobs))
         return TC_ECLOSED;
     TC_TRY(classify_bucket_error(x, transfer_export_flush(x->out)));

@@ -12,6 +12,7 @@ void record_table(struct rig *r, uint64_t table_id, uint64_t group_id) {
     char name[8];
     snprintf(name, sizeof name, "t%u", (unsigned)table_id);
     d.name = name;
+    d.global = r->global;
     d.recovery = table_id != OTHER;
     d.table_id = table_id;
     d.group_ids = &group_id;

@@ -12,6 +12,7 @@ enum {
 struct rig {
     struct fake_archive archive;
     struct fake_archive_log *system, *group, *other;
+    Tercet__Pb__GlobalState *global; /* for record_table */
     struct tc_buf why;
     char seen[200]; /* "key=item " of every item */
 };

@@ -232,6 +232,51 @@ static void an_outcome_that_no_log_shows_is_not_guessed(void **state) {
     assert_non_null(memmem(r->why.data, r->why.len, "transaction", 11));
 }
 
+/* A table without point-in-time recovery is deleted without waiting for the archive. */
+static void an_outcome_that_was_deleted_unarchived_still_counts(void **state) {
+    struct rig *r = *state;
+    put(r, r->other, 'h', "1");
+    fake_archive_archive(&r->archive, r->other);
+    lock(r, 'a', "2", 5);
+    lock(r, 'b', "2", 5);
+    decide(r, "ab", 5);
+    release_lock(r, r->group, 'a', "2");
+    uint64_t at_ms = r->archive.now_ms++;
+    release_lock(r, r->group, 'b', "2");
+    r->other->held = false;
+    expect(r, at_ms, TABLE, "a=2 b=2 ");
+}
+
+static void a_lock_that_outlives_its_primary_does_not_prevent_a_restore(void **state) {
+    struct rig *r = *state;
+    put(r, r->other, 'h', "1");
+    fake_archive_archive(&r->archive, r->other);
+    put(r, r->group, 'a', "1");
+    lock(r, 'a', "2", 5);
+    r->other->held = false;
+    expect(r, r->archive.now_ms, TABLE, "a=1 ");
+}
+
+/* The primary's log ends before the restore point, but only because it waits for a merge. */
+static void a_sealed_primary_is_not_taken_for_a_deleted_one(void **state) {
+    struct rig *r = *state;
+    struct fake_archive_log *halves[2];
+    fake_archive_split(&r->archive, r->other, key_of('b'), halves);
+    tc_buf_append_slice(&halves[0]->manifest.end, key_of('b'));
+    tc_buf_append_slice(&halves[1]->manifest.start, key_of('b'));
+    fake_archive_archive(&r->archive, r->other);
+    put(r, r->group, 'a', "1");
+    lock(r, 'a', "2", 5);
+    fake_archive_seal(&r->archive, halves[0], halves[1]);
+    uint64_t at_ms = r->archive.now_ms++;
+    r->other = fake_archive_merge(&r->archive, halves[0], halves[1]);
+    fake_archive_archive(&r->archive, halves[0]);
+    fake_archive_archive(&r->archive, halves[1]);
+    decide(r, "a", 5);
+    release_lock(r, r->group, 'a', "2");
+    expect(r, at_ms, TABLE, "a=1 ");
+}
+
 int backup_tests(void) {
     const struct CMUnitTest tests[] = {
         BOTH(a_planned_backup_needs_no_other_table_manifest_or_node),
@@ -242,6 +287,9 @@ int backup_tests(void) {
         BOTH(a_transaction_that_was_still_locking_is_left_out),
         BOTH(tables_that_are_restored_to_one_point_agree),
         BOTH(a_write_that_is_assumed_is_reported_with_the_item_before),
+        BOTH(an_outcome_that_was_deleted_unarchived_still_counts),
+        BOTH(a_lock_that_outlives_its_primary_does_not_prevent_a_restore),
+        BOTH(a_sealed_primary_is_not_taken_for_a_deleted_one),
         BOTH(an_outcome_that_no_log_shows_is_not_guessed),
     };
     return cmocka_run_group_tests_name("backups", tests, NULL, NULL);

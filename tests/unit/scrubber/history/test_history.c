@@ -15,6 +15,24 @@ static void a_restore_point_includes_its_whole_millisecond(void **state) {
     assert_int_equal(read_at(r, 999, TABLE), TC_ENOTFOUND); /* before the table was created */
 }
 
+/* A fill first deletes the replica's items. */
+static void a_replica_has_no_restore_points_during_a_fill(void **state) {
+    struct rig *r = *state;
+    Tercet__Pb__GlobalState global = TERCET__PB__GLOBAL_STATE__INIT;
+    const uint64_t before_ms = put(r, r->group, 'a', "1");
+    r->global = &global;
+    global.incomplete = true;
+    record_table(r, TABLE, 7);
+    const uint64_t purged_ms = put(r, r->group, 'a', "");
+    global.incomplete = false;
+    record_table(r, TABLE, 7);
+    r->global = NULL;
+    const uint64_t after_ms = put(r, r->group, 'a', "2");
+    expect(r, before_ms, TABLE, "a=1 ");
+    expect(r, after_ms, TABLE, "a=2 ");
+    assert_int_equal(read_at(r, purged_ms, TABLE), TC_EINVAL);
+}
+
 /* No scrub marker is needed if the archive already extends beyond the restore point. */
 static void markers_are_logged_only_if_the_archive_ends_earlier(void **state) {
     struct rig *r = *state;
@@ -166,6 +184,7 @@ static void an_abandoned_transaction_is_never_visible(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         BOTH(a_restore_point_includes_its_whole_millisecond),
+        BOTH(a_replica_has_no_restore_points_during_a_fill),
         BOTH(markers_are_logged_only_if_the_archive_ends_earlier),
         BOTH(a_lagging_archive_times_out),
         BOTH(the_end_of_a_split_group_is_waited_for),
