@@ -1,0 +1,1 @@
+tc_fuzz(global_settings LINK schema)
