@@ -1,0 +1,1 @@
+tc_fuzz(region_forward LINK replicator_rules)

@@ -1,0 +1,1 @@
+tc_test(replicator LINK replicator_rules)
