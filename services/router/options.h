@@ -29,7 +29,7 @@
       "addresses of the tercet-streams nodes, which streams and Kinesis destinations require; "    \
       "dns+NAME means every address of NAME")                                                      \
     X(STRING, region, "us-east-1", 1, 64, "name",                                                  \
-      "region name shown by GET /; signatures for any region are accepted")                        \
+      "name of this cluster's region; regional tables accept signatures for any region")           \
     X(U64, table_units_max, "40000", 1, 1000000000, "units",                                       \
       "maximum read or write capacity units of one table; the limit applies to its provisioned "   \
       "throughput, its on-demand maximum and its warm throughput")                                 \

@@ -75,6 +75,19 @@ static void wake_worker(struct admit *a) {
     TC_ASSERT(err == TC_OK); /* `woken` ensures at most one outstanding post */
 }
 
+Tercet__Pb__TableDescriptor admit_index_as_table(const Tercet__Pb__TableDescriptor *d,
+                                                 const Tercet__Pb__IndexDescriptor *x) {
+    Tercet__Pb__TableDescriptor t = TERCET__PB__TABLE_DESCRIPTOR__INIT;
+    t.table_id = x->table_id;
+    t.version = d->version;
+    t.billing = d->billing;
+    t.rcu = x->rcu;
+    t.wcu = x->wcu;
+    t.max_read_units = x->max_read_units;
+    t.max_write_units = x->max_write_units;
+    return t;
+}
+
 bool admit_open(struct admit *a, const Tercet__Pb__TableDescriptor *table, bool write) {
     if (limit_of(a, table, write) == 0)
         return true;

@@ -37,6 +37,10 @@ TC_MUST_USE tc_err admit_new(const struct admit_config *config, struct admit **r
 /* Call before rpc_stop. NULL is a no-op. Blocks. */
 void admit_free(struct admit *a);
 
+/* Return the descriptor by which a global index is admitted. It counts as a separate table with its
+ * base table's billing mode. */
+Tercet__Pb__TableDescriptor admit_index_as_table(const Tercet__Pb__TableDescriptor *d,
+                                                 const Tercet__Pb__IndexDescriptor *x);
 /* Return true if a request may be sent now. Its exact cost is charged later. A throttled request
  * counts as demand, so that the router's share grows. */
 bool admit_open(struct admit *a, const Tercet__Pb__TableDescriptor *table, bool write);

@@ -69,9 +69,16 @@ static void compress_response(struct http_request *r) {
     tc_buf_deinit(&packed);
 }
 
+bool api_is_forwarded(const struct http_request *r) {
+    struct tc_slice origin;
+    return http_head_get(r->head, TC_SLICE_LIT("x-tercet-forwarded"), &origin);
+}
+
+/* The response to a forwarded request loses its headers, so only the first router compresses it. */
 void api__respond(struct http_request *r, unsigned status, const char *type,
                   const char *request_id) {
-    if (r->answer.len >= API__GZIP_BYTES_MIN && http_gzip_is_accepted(r->head))
+    if (r->answer.len >= API__GZIP_BYTES_MIN && http_gzip_is_accepted(r->head) &&
+        !api_is_forwarded(r))
         compress_response(r);
     uint32_t crc = (uint32_t)crc32_z(0, r->answer.data, r->answer.len);
     r->status = status;
@@ -121,6 +128,23 @@ void api_complete(struct api_request *req) {
     }
     notify_observer(req, API_OK);
     api__respond(req->http, 200, req->content_type, req->request_id);
+}
+
+/* Recognize the exception in an error response, for the metrics. */
+static enum api_error relayed_error(unsigned status, struct tc_slice body) {
+    (void)tc_slice_cut(&body, '#');
+    struct tc_slice name = tc_slice_cut(&body, '"');
+    for (enum api_error error = API_OK + 1; error < API_ERROR_COUNT; error++)
+        if (tc_slice_eq(name, tc_slice_str(api_error_name(error))))
+            return error;
+    return status < 500 ? API_VALIDATION : API_INTERNAL_SERVER_ERROR;
+}
+
+void api_relay(struct api_request *req, unsigned status, struct tc_slice body) {
+    tc_buf_clear(req->out);
+    tc_buf_append_slice(req->out, body);
+    notify_observer(req, status == 200 ? API_OK : relayed_error(status, body));
+    api__respond(req->http, status, req->content_type, req->request_id);
 }
 
 void api_fail_with(struct api_request *req, enum api_error error, struct tc_slice text,
@@ -201,6 +225,7 @@ static void decode_and_execute(struct api_request *req) {
             api_fail_request(req, d->error, tc_buf_slice(&d->text));
         return;
     }
+    req->table_arns = d->table_arns;
     if (!api__authorize(req))
         return;
     req->http->expected_bytes = expected_bytes(req->op);

@@ -31,12 +31,14 @@ struct api_request {
     const struct api_op_info *op;
     const void *input; /* the operation's struct from api_types.h */
     struct tc_arena *arena;
-    struct tc_buf *out;       /* the response body; initially empty */
-    struct tc_slice key_id;   /* the access key that signed the request */
-    bool is_canary;           /* key_id is the canary_key_id */
-    struct tc_slice region;   /* from the signature; used in ARNs */
-    const char *content_type; /* of the request, and also of the response */
-    struct tc_slice host;     /* Host header; for DescribeEndpoints */
+    struct tc_buf *out;     /* the response body; initially empty */
+    struct tc_slice key_id; /* the access key that signed the request */
+    bool is_canary;         /* key_id is the canary_key_id */
+    struct tc_slice signed_region;
+    struct tc_slice region;       /* for ARNs: signed_region, or a global table's own */
+    struct api_slices table_arns; /* the parameters that name a table by its ARN */
+    const char *content_type;     /* of the request, and also of the response */
+    struct tc_slice host;         /* Host header; for DescribeEndpoints */
     unsigned loop_index;
     char request_id[API_REQUEST_ID_CHARS + 1];
     uint64_t started_ns; /* monotonic */
@@ -114,6 +116,10 @@ bool api_reserve_output(struct api_request *req);
  * a read result or an exception is replaced by ServiceUnavailable. The result of a write is never
  * replaced. */
 void api_complete(struct api_request *req);
+/* Respond with what another region's router responded, and free req. */
+void api_relay(struct api_request *req, unsigned status, struct tc_slice body);
+/* Return true if another region has forwarded the request. */
+bool api_is_forwarded(const struct http_request *r);
 /* Respond with an exception, discarding the contents of req->out. */
 void api_fail(struct api_request *req, enum api_error error, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));

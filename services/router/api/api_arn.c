@@ -46,6 +46,15 @@ bool api_arn_table(struct tc_slice arn, struct tc_slice *ret_name) {
     return api_is_name(*ret_name);
 }
 
+bool api_arn_region(struct tc_slice arn, struct tc_slice *ret_region) {
+    struct tc_slice name;
+    struct arn a;
+    if (!api_arn_table(arn, &name) || !parse_arn(arn, &a))
+        return false;
+    *ret_region = a.region;
+    return true;
+}
+
 struct tc_slice api_arn_name(struct tc_slice arn) {
     const struct tc_slice table = TC_SLICE_LIT("table/");
     struct arn a;

@@ -25,6 +25,8 @@ bool api_arn_table(struct tc_slice arn, struct tc_slice *ret_name);
 /* Return the table name in the ARN of a table or one of its resources. Other text is returned
  * unchanged. */
 struct tc_slice api_arn_name(struct tc_slice arn);
+/* Extract the region from a table ARN. For anything else, returns false and sets nothing. */
+bool api_arn_region(struct tc_slice arn, struct tc_slice *ret_region);
 /* Return true if the ARN belongs to another service or account. */
 bool api_arn_foreign(struct tc_slice arn);
 

@@ -97,7 +97,7 @@ enum api_error api__authenticate(struct api_request *req) {
     req->key_id = who.key_id;
     req->is_canary =
         who.key_id.len > 0 && tc_slice_eq(who.key_id, lookup.credentials->canary_key_id);
-    req->region = who.region;
+    req->region = req->signed_region = who.region;
     if (verdict != SIGV4_OK) {
         tc_buf_clear(&loop->decoder.text);
         sigv4_explain(loop->sigv4, &params, verdict, &loop->decoder.text);

@@ -53,7 +53,7 @@ struct api_field {
     unsigned flags;
     size_t offset;
     const struct api_shape *shape;
-    const char *enum_names; /* "A, B, C" */
+    const char *enum_names; /* "A, B, C"; for API_KIND_REFUSED, advice or NULL */
     int64_t min, max;       /* length, count or value; a `max` of 0 means no upper limit */
 };
 

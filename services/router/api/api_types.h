@@ -228,7 +228,10 @@ struct api_update_table {
     unsigned deletion_protection;
     struct api_on_demand *on_demand;
     struct api_warm *warm;
-    struct api_list index_updates; /* api_index_update */
+    struct api_list index_updates;   /* api_index_update */
+    struct api_list replica_updates; /* api_replica_update */
+    unsigned consistency;
+    unsigned disassociation_protection;
 };
 
 struct api_ttl_specification {

@@ -8,11 +8,16 @@
 #include "router/api/api_model.inc"
 
 #define UNSUPPORTED NULL
-#define NO_GLOBAL   "Global table not found: Global table with name: '$' does not exist."
+#define NO_2017                                                                                    \
+    "DynamoDB global tables version 2017.11.29 is not supported. Use version 2019.11.21: "         \
+    "UpdateTable with ReplicaUpdates, and DescribeTable."
+#define NO_GLOBAL "Global table not found: Global table with name: '$' does not exist. " NO_2017
+#define NO_SCALING                                                                                 \
+    "Auto scaling is not supported by this version of Tercet. Use BillingMode PAY_PER_REQUEST, "   \
+    "or set the capacity of the table and its replicas with UpdateTable."
 
 static const struct api_unbuilt rows[] = {
-    {"CreateGlobalTable", API_TABLE_NOT_FOUND, API_UNKNOWN_OPERATION, UNSUPPORTED,
-     &model_CreateGlobalTableInput},
+    {"CreateGlobalTable", API_OK, API_VALIDATION, NO_2017, &model_CreateGlobalTableInput},
     {"DeleteResourcePolicy", API_RESOURCE_NOT_FOUND, API_POLICY_NOT_FOUND,
      "Resource-based policy not found for the provided ResourceArn: @",
      &model_DeleteResourcePolicyInput},
@@ -20,7 +25,7 @@ static const struct api_unbuilt rows[] = {
      &model_DescribeGlobalTableInput},
     {"DescribeGlobalTableSettings", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
      &model_DescribeGlobalTableSettingsInput},
-    {"DescribeTableReplicaAutoScaling", API_RESOURCE_NOT_FOUND, API_UNKNOWN_OPERATION, UNSUPPORTED,
+    {"DescribeTableReplicaAutoScaling", API_RESOURCE_NOT_FOUND, API_UNKNOWN_OPERATION, NO_SCALING,
      &model_DescribeTableReplicaAutoScalingInput},
     {"GetResourcePolicy", API_RESOURCE_NOT_FOUND, API_POLICY_NOT_FOUND,
      "Resource-based policy not found for the provided ResourceArn: @",
@@ -34,7 +39,7 @@ static const struct api_unbuilt rows[] = {
      &model_UpdateGlobalTableInput},
     {"UpdateGlobalTableSettings", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
      &model_UpdateGlobalTableSettingsInput},
-    {"UpdateTableReplicaAutoScaling", API_RESOURCE_NOT_FOUND, API_UNKNOWN_OPERATION, UNSUPPORTED,
+    {"UpdateTableReplicaAutoScaling", API_RESOURCE_NOT_FOUND, API_UNKNOWN_OPERATION, NO_SCALING,
      &model_UpdateTableReplicaAutoScalingInput},
 };
 
@@ -102,10 +107,7 @@ static bool is_noop_delete(const struct api_unbuilt *u, const struct api_unbuilt
 
 static void respond_for_existing_table(struct api_request *req, const struct api_unbuilt *u) {
     const struct api_unbuilt_input *in = req->input;
-    if (u->no_table == API_TABLE_NOT_FOUND && in->resource.len == 0)
-        fail_with_template(req, API_VALIDATION,
-                           "One of SourceTableArn and SourceTableName must be given");
-    else if (is_noop_delete(u, in))
+    if (is_noop_delete(u, in))
         complete_with_template(req, "{}");
     else if (u->text == NULL)
         api_fail(req, u->error, "The operation %s is not supported by this version of Tercet.",
@@ -119,9 +121,7 @@ static void respond_for_existing_table(struct api_request *req, const struct api
 void api_unbuilt_respond(struct api_request *req, bool table_exists) {
     const struct api_unbuilt *u = api_unbuilt_find(req->op->name);
     TC_ASSERT(u != NULL);
-    if (u->no_table == API_TABLE_NOT_FOUND && !table_exists)
-        fail_with_template(req, u->no_table, "Table not found: $");
-    else if (u->no_table != API_OK && !table_exists)
+    if (u->no_table != API_OK && !table_exists)
         fail_with_template(req, u->no_table, "Requested resource not found: Table: $ not found");
     else
         respond_for_existing_table(req, u);

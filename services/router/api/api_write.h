@@ -147,10 +147,13 @@ struct api_table_description {
     bool warm_growing; /* partitions are being added to reach a higher value */
     uint64_t item_count, size_bytes;
     bool deletion_protection;
-    struct tc_slice table_class; /* empty: STANDARD, not shown */
-    uint64_t class_changed_ms;   /* 0: never */
-    uint64_t stream_id;          /* of the latest stream; 0: none */
-    const char *stream_view;     /* NULL unless the stream is enabled */
+    struct tc_slice table_class;                    /* empty: STANDARD, not shown */
+    uint64_t class_changed_ms;                      /* 0: never */
+    uint64_t stream_id;                             /* of the latest stream; 0: none */
+    const char *stream_view;                        /* NULL unless the stream is enabled */
+    const struct api_replica_description *replicas; /* in the other regions */
+    size_t replica_count;
+    bool disassociation_protection;
     /* For a table that is being restored: the source table, the backup if any, and the restore
      * point. */
     struct tc_slice restored_table, restored_backup;

@@ -39,6 +39,8 @@ void api__member_stream_specification(struct tc_buf *out, const char *name,
                                       const struct api_table_description *t);
 /* Write LatestStreamLabel and LatestStreamArn, if the table has ever had a stream. */
 void api__member_latest_stream(struct tc_buf *out, const struct api_table_description *t);
+/* Write Replicas and the related members, if the table has replicas. */
+void api__member_replicas(struct tc_buf *out, const struct api_table_description *t);
 struct tc_slice api__table_status(enum api_table_status status);
 
 #endif

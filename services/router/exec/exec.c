@@ -4,6 +4,8 @@
 #include "daemon/worker.h"
 #include "env/posix/posix.h"
 #include "router/exec/bulk/exec_bulk.h"
+#include "router/exec/replicas/exec_forward.h"
+#include "router/exec/replicas/exec_replica_view.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -81,7 +83,7 @@ void exec__complete(struct exec_op *op) {
 }
 
 bool exec__has_data(const struct route_table *t) {
-    Tercet__Pb__TableStatus status = t->descriptor->status;
+    Tercet__Pb__TableStatus status = exec__local_status(t->descriptor);
     return status != TERCET__PB__TABLE_STATUS__TABLE_CREATING &&
            status != TERCET__PB__TABLE_STATUS__TABLE_DELETING;
 }
@@ -98,6 +100,9 @@ static void table_found(struct route_find *f, tc_err err, struct route_table *ta
     op->table = table;
     if (err == TC_OK)
         name_table(op->req, table->descriptor->name);
+    if (err == TC_OK && table->descriptor->global &&
+        !exec__is_for_this_replica(op, table->descriptor))
+        return;
     if (err == TC_OK && exec__has_data(table)) {
         op->found(op);
         return;
@@ -109,11 +114,28 @@ static void table_found(struct route_find *f, tc_err err, struct route_table *ta
                    "The table metadata is temporarily unavailable; retry the request");
 }
 
+/* If the record cannot be read, for example because of the rate limit, the cached state stands. */
+static void replica_confirmed(struct route_find *f, tc_err err, struct route_table *table) {
+    table_found(f, err == TC_OK ? TC_OK : TC_ENOTFOUND, table);
+}
+
+/* A client can learn that a new replica is ACTIVE before this router's cache does. */
+static void cached_table_found(struct route_find *f, tc_err err, struct route_table *table) {
+    const struct exec_op *op = f->user;
+    if (err != TC_OK || table->descriptor->global == NULL || exec__has_data(table)) {
+        table_found(f, err, table);
+        return;
+    }
+    route_table_unref(table);
+    f->done = replica_confirmed;
+    route_find_newest(op->exec->route, f);
+}
+
 void exec__find_table(struct exec_op *op, struct tc_slice table_name,
                       void (*found)(struct exec_op *op)) {
     op->found = found;
     op->find = (struct route_find){
-        .name = table_name, .deadline_ns = op->deadline_ns, .done = table_found, .user = op};
+        .name = table_name, .deadline_ns = op->deadline_ns, .done = cached_table_found, .user = op};
     route_find(op->exec->route, &op->find);
 }
 
@@ -146,6 +168,8 @@ void exec__storage_error(struct exec_op *op, tc_err err, const char *message) {
         daemon_metric_add_in(op->exec->metrics->transaction_conflicts_total,
                              op->table->descriptor->name, "", 1);
         exec__fail(op, API_TRANSACTION_CONFLICT, "Transaction is ongoing for the item");
+    } else if (err == TC_EEND) { /* the cache does not show that the replica has stopped serving */
+        exec__fail(op, API_RESOURCE_NOT_FOUND, "Requested resource not found");
     } else if (err == TC_ECONDITION) {
         exec__fail(op, API_CONDITIONAL_CHECK_FAILED, "The conditional request failed");
     } else if (err == TC_ELIMIT && message && strcmp(message, INDEX_COLLECTION_FULL_TEXT) == 0) {
@@ -224,7 +248,7 @@ void exec_execute(void *user, struct api_request *req) {
         [API_OP_UNBUILT] = exec__unbuilt,
     };
     TC_ASSERT(req->op->op < sizeof run / sizeof run[0] && run[req->op->op] != NULL);
-    run[req->op->op](exec__op_new(user, req));
+    exec__run_in_region(exec__op_new(user, req), run[req->op->op]);
 }
 
 /* ---- expressions */

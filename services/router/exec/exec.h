@@ -46,6 +46,8 @@ struct exec {
     struct route *route;
     struct admit *admit;
     struct streams_client *streams; /* NULL without --streams */
+    struct exec_replicators *replicators;
+    const char *region;
     const struct router_metrics *metrics;
     const char *endpoint; /* for DescribeEndpoints, if the request has no Host header */
     struct exec_limits limits;

@@ -29,26 +29,11 @@ struct api_consumed exec__consumed(struct exec_op *op, unsigned detail, uint64_t
 
 /* ---- admission */
 
-/* Admission control treats a global index as a separate table with its base table's billing
- * mode. */
-static Tercet__Pb__TableDescriptor as_table(const Tercet__Pb__TableDescriptor *d,
-                                            const Tercet__Pb__IndexDescriptor *x) {
-    Tercet__Pb__TableDescriptor t = TERCET__PB__TABLE_DESCRIPTOR__INIT;
-    t.table_id = x->table_id;
-    t.version = d->version;
-    t.billing = d->billing;
-    t.rcu = x->rcu;
-    t.wcu = x->wcu;
-    t.max_read_units = x->max_read_units;
-    t.max_write_units = x->max_write_units;
-    return t;
-}
-
 bool exec__admit(struct exec *e, const Tercet__Pb__TableDescriptor *d,
                  const Tercet__Pb__IndexDescriptor *index, bool write) {
     if (index == NULL || !index->global)
         return admit_open(e->admit, d, write);
-    Tercet__Pb__TableDescriptor own = as_table(d, index);
+    Tercet__Pb__TableDescriptor own = admit_index_as_table(d, index);
     return admit_open(e->admit, &own, write);
 }
 
@@ -70,7 +55,7 @@ void exec__charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,
         write ? e->metrics->consumed_write_units_total : e->metrics->consumed_read_units_total;
     daemon_metric_add_in(units, d->name, own ? index->name : "", mu);
     if (own) {
-        Tercet__Pb__TableDescriptor t = as_table(d, index);
+        Tercet__Pb__TableDescriptor t = admit_index_as_table(d, index);
         admit_charge(e->admit, &t, write, mu);
     } else {
         admit_charge(e->admit, d, write, mu);
@@ -85,7 +70,7 @@ static bool is_provisioned(const Tercet__Pb__TableDescriptor *d) {
 
 static bool is_by_account(const struct exec *e, const Tercet__Pb__TableDescriptor *d,
                           const struct exec_throttle *t) {
-    Tercet__Pb__TableDescriptor held = t->index ? as_table(d, t->index) : *d;
+    Tercet__Pb__TableDescriptor held = t->index ? admit_index_as_table(d, t->index) : *d;
     return !t->partition && admit_is_held_by_account(e->admit, &held, t->write);
 }
 

@@ -198,6 +198,7 @@ void exec__create_table(struct exec_op *op);
 void exec__describe_table(struct exec_op *op);
 void exec__list_tables(struct exec_op *op);
 void exec__update_table(struct exec_op *op);
+void exec__update_replicas(struct exec_op *op); /* UpdateTable with ReplicaUpdates */
 void exec__delete_table(struct exec_op *op);
 void exec__tag_resource(struct exec_op *op);
 void exec__untag_resource(struct exec_op *op);

@@ -43,8 +43,7 @@ def active(db, name):
     def described():
         table = db.describe_table(TableName=name)["Table"]
         return table["TableStatus"] == "ACTIVE" and table
-    wait_for(f"{name} to be ACTIVE", 120, described, interval=0.05)
-    return described()
+    return wait_for(f"{name} to be ACTIVE", 120, described, interval=0.05)
 
 
 def events(records):

@@ -435,3 +435,8 @@ def test_waiters_return_at_once(db):
     db.delete_table(TableName="waited-for")
     db.get_waiter("table_not_exists").wait(TableName="waited-for")
     assert time.monotonic() - started < 19
+
+
+def test_a_replica_needs_regions(db, table):
+    with pytest.raises(db.exceptions.ClientError, match=r"ValidationException.*tercet region add"):
+        db.update_table(TableName=table, ReplicaUpdates=[{"Create": {"RegionName": "eu-west-1"}}])

@@ -106,7 +106,8 @@ PROVOKED = {
                                         lambda c: ask(c, "PutItem", {**PUT, "ConditionExpression": "attribute_exists(nothing)"})),
     "ExportNotFoundException": (DDB, 400, "Export not found: Export not found: ", "message",
                                 lambda c: ask(c, "DescribeExport", {"ExportArn": LATER.replace("backup", "export")})),
-    "GlobalTableNotFoundException": (DDB, 400, "Global table not found: Global table with name: 'wire' does not exist.", "message",
+    "GlobalTableNotFoundException": (DDB, 400, "Global table not found: Global table with name: 'wire' does not exist. DynamoDB global tables version "
+                                     "2017.11.29 is not supported. Use version 2019.11.21: UpdateTable with ReplicaUpdates, and DescribeTable.", "message",
                                      lambda c: ask(c, "DescribeGlobalTable", {"GlobalTableName": "wire"})),
     "ImportNotFoundException": (DDB, 400, "Import not found: ", "message",
                                 lambda c: ask(c, "DescribeImport", {"ImportArn": LATER.replace("backup", "import")})),
@@ -154,8 +155,9 @@ PROVOKED = {
 # Exceptions of the model that nothing answers yet, by what would.
 LATER_ON = {
     "backups that a new table has to wait for": ["ContinuousBackupsUnavailableException"],
-    "global tables": ["GlobalTableAlreadyExistsException", "IndexNotFoundException", "ReplicaAlreadyExistsException",
-                      "ReplicaNotFoundException", "ReplicatedWriteConflictException"],
+    "global tables of version 2017.11.29": ["GlobalTableAlreadyExistsException", "IndexNotFoundException", "ReplicaAlreadyExistsException",
+                                            "ReplicaNotFoundException"],
+    "multi-region strong consistency": ["ReplicatedWriteConflictException"],
 }
 ELSEWHERE = {"TransactionConflictException",  # test_transact.py: it takes a router that dies
              "TransactionInProgressException",  # tests/sim/suite/client/call.c: it takes a leader that changes meanwhile

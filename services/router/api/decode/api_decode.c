@@ -1,6 +1,7 @@
 #include "router/api/decode/api_decode.h"
 
 #include "base/assert.h"
+#include "router/api/api_arn.h"
 #include "router/api/decode/api_decode_private.h"
 
 enum {
@@ -28,6 +29,9 @@ tc_err api__read_text(struct api_decoder *d, struct tc_slice *ret_text) {
 
 static tc_err read_string(struct api_decoder *d, const struct api_field *f, struct tc_slice *at) {
     TC_TRY(api__read_text(d, at));
+    if (f->kind == API_KIND_TABLE ||
+        (tc_slice_has_prefix(*at, TC_SLICE_LIT("arn:")) && strstr(f->name, "Arn")))
+        TC_TRY(api__note_table_arn(d, *at));
     if (f->kind == API_KIND_TABLE)
         *at = api__table_name(*at);
     else
@@ -92,7 +96,7 @@ static tc_err read_refused(struct api_decoder *d, const struct api_field *f) {
         return api__json_fail(d, err, "");
     /* "[]" and "{}" */
     if (raw.len > 2 && d->refused == NULL)
-        d->refused = f->name;
+        d->refused = f;
     return TC_OK;
 }
 
@@ -210,8 +214,9 @@ static bool report_collected_errors(struct api_decoder *d, const struct api_op_i
     if (d->refused != NULL)
         return api_invalid(d,
                            "One or more parameter values were invalid: %s is not supported by "
-                           "this version of Tercet",
-                           d->refused);
+                           "this version of Tercet%s%s",
+                           d->refused->name, d->refused->enum_names ? "; " : "",
+                           d->refused->enum_names ? d->refused->enum_names : "");
     return true;
 }
 
@@ -229,7 +234,10 @@ static void reset_decoder(struct api_decoder *d, struct tc_slice body, struct tc
     d->path_depth = 0;
     d->item_fault.kind = d->placeholder_fault.kind = d->diag.kind = JSON_DIAG_NONE;
     d->in_placeholders = false;
-    d->refused = d->missing = d->arn_fault = NULL;
+    d->refused = NULL;
+    d->table_arns = (struct api_slices){0};
+    d->table_arn_cap = 0;
+    d->missing = d->arn_fault = NULL;
     d->is_final_text = false;
     d->error = API_OK;
     d->arena = arena;

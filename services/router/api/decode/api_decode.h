@@ -42,9 +42,11 @@ struct api_decoder {
     struct json_diag placeholder_fault; /* the first such error in ExpressionAttributeValues */
     enum api_op op;
     bool in_placeholders;
-    const char *missing;   /* the absent parameter that has API_MISSING_PLAINLY, if any */
-    const char *arn_fault; /* the message for a malformed ARN, if any */
-    const char *refused;   /* first parameter that is not supported yet */
+    const char *missing;             /* the absent parameter that has API_MISSING_PLAINLY, if any */
+    const char *arn_fault;           /* the message for a malformed ARN, if any */
+    const struct api_field *refused; /* first parameter that is not supported */
+    struct api_slices table_arns;    /* the parameters that name a table by its ARN */
+    size_t table_arn_cap;
     struct api_path_step path[API_PATH_DEPTH_MAX];
     unsigned path_depth;
     struct json_reader reader;

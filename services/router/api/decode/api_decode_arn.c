@@ -20,6 +20,18 @@ struct tc_slice api__table_name(struct tc_slice s) {
     return tc_slice_has_prefix(s, TC_SLICE_LIT("arn:")) && api_arn_table(s, &name) ? name : s;
 }
 
+tc_err api__note_table_arn(struct api_decoder *d, struct tc_slice s) {
+    struct api_slices *arns = &d->table_arns;
+    if (api__table_name(s).len == s.len)
+        return TC_OK;
+    struct tc_slice *items = api__grow(d, arns->items, arns->count, &d->table_arn_cap, sizeof s);
+    if (items == NULL)
+        return TC_ENOMEM;
+    arns->items = items;
+    arns->items[arns->count++] = s;
+    return TC_OK;
+}
+
 static bool refers_to(struct tc_slice s, const char *kind) {
     struct api_arn arn;
     return kind ? api_arn_read(s, kind, &arn) : api_is_name(api__table_name(s));

@@ -37,6 +37,14 @@ extern const struct api_shape api__shape_throughput, api__shape_definition, api_
     { name, API_KIND_STRUCT_LIST, 0, AT(type, member), shape, NULL, 0, 0 }
 #define REFUSED_ROW(name)                                                                          \
     { name, API_KIND_REFUSED, 0, 0, NULL, NULL, 0, 0 }
+/* A refused parameter whose error message says what to do instead. */
+#define ADVISED_ROW(name, advice)                                                                  \
+    { name, API_KIND_REFUSED, 0, 0, NULL, advice, 0, 0 }
+#define INDEX_NAME_ROW(type)                                                                       \
+    {                                                                                              \
+        "IndexName", API_KIND_STRING, API_REQUIRED | API_NAME_PATTERN, AT(type, name), NULL, NULL, \
+            API_NAME_BYTES_MIN, API_NAME_BYTES_MAX                                                 \
+    }
 #define CAPACITY_ROW(type)                                                                         \
     ENUM_ROW("ReturnConsumedCapacity", type, return_capacity, "INDEXES, TOTAL, NONE")
 #define METRICS_ROW(type)                                                                          \

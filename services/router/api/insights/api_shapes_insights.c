@@ -3,7 +3,7 @@
 #include "router/api/decode/api_decode.h"
 #include "router/api/decode/api_shapes_private.h"
 
-#define INDEX_NAME_ROW                                                                             \
+#define OPTIONAL_INDEX_ROW                                                                         \
     {                                                                                              \
         "IndexName", API_KIND_STRING, API_NAME_PATTERN, AT(api_insights, index_name), NULL, NULL,  \
             API_NAME_BYTES_MIN, API_NAME_BYTES_MAX                                                 \
@@ -11,13 +11,13 @@
 
 static const struct api_field describe_rows[] = {
     TABLE_ROW(api_insights, API_REQUIRED),
-    INDEX_NAME_ROW,
+    OPTIONAL_INDEX_ROW,
 };
 SHAPE(api_shape_describe_insights, describe_rows, api_insights);
 
 static const struct api_field update_rows[] = {
     TABLE_ROW(api_insights, API_REQUIRED),
-    INDEX_NAME_ROW,
+    OPTIONAL_INDEX_ROW,
     {"ContributorInsightsAction", API_KIND_ENUM, API_REQUIRED, AT(api_insights, action), NULL,
      "ENABLE, DISABLE", 0, 0},
     ENUM_ROW("ContributorInsightsMode", api_insights, mode,

@@ -1,6 +1,7 @@
 /* Validation rules that involve several parameters of a table operation. The executor checks
  * everything that depends on the table's current state. */
 #include "router/api/decode/api_check_private.h"
+#include "router/api/replicas/api_replicas.h"
 #include "router/api/tables/api_check_index.h"
 #include "router/api/tables/api_check_units.h"
 
@@ -149,6 +150,8 @@ enum {
     GIVEN_MAXIMA = 64,
     GIVEN_WARM = 128,
     GIVEN_INDEXES = 256,
+    GIVEN_REPLICAS = 512,
+    GIVEN_DISASSOCIATION = 1024,
 };
 
 /* Structures without members count as absent. */
@@ -159,6 +162,8 @@ static unsigned given_changes(const struct api_update_table *in) {
            (in->stream ? GIVEN_STREAM : 0u) | (in->sse ? GIVEN_ENCRYPTION : 0u) |
            (in->table_class ? GIVEN_CLASS : 0u) | (in->index_updates.count ? GIVEN_INDEXES : 0u) |
            (in->deletion_protection != API_UNSET ? GIVEN_PROTECTION : 0u) |
+           (in->replica_updates.count ? GIVEN_REPLICAS : 0u) |
+           (in->disassociation_protection != API_UNSET ? GIVEN_DISASSOCIATION : 0u) |
            (m && (m->max_read_units.set || m->max_write_units.set) ? GIVEN_MAXIMA : 0u) |
            (w && (w->read_units.set || w->write_units.set) ? GIVEN_WARM : 0u);
 }
@@ -168,6 +173,8 @@ static bool check_alone(struct api_decoder *d, unsigned set) {
         unsigned bit;
         const char *name;
     } alone[] = {
+        {GIVEN_REPLICAS, "Replica modification"},
+        {GIVEN_DISASSOCIATION, "DisassociationProtection modification"},
         {GIVEN_ENCRYPTION, "Server-Side Encryption modification"},
         {GIVEN_CLASS, "TableClass modification"},
         {GIVEN_PROTECTION, "DeletionProtection modification"},
@@ -208,7 +215,8 @@ bool api_check_update_table(struct api_decoder *d, const void *input) {
     if ((set & GIVEN_STREAM) && creates_or_deletes_index(in))
         return api_invalid(d, INVALID_VALUES
                            "You cannot create or delete index while changing stream status");
-    return check_alone(d, set) && api_check_index_updates(d, in) &&
+    return check_alone(d, set) && api_check_replica_updates(d, in) &&
+           api_check_index_updates(d, in) &&
            api_check_billing(d, in->billing_mode, in->throughput, /* creating= */ false) &&
            check_stream(d, in->stream, /* creating= */ false) &&
            api__check_encryption(d, in->sse, /* creating= */ false);

@@ -1,5 +1,6 @@
 /* The parameters of the operations on tables, row by row, as in the public service model. */
 #include "router/api/decode/api_shapes_private.h"
+#include "router/api/replicas/api_replicas.h"
 
 static const struct api_field throughput_rows[] = {
     {"ReadCapacityUnits", API_KIND_LONG, API_REQUIRED, AT(api_throughput, read_units), NULL, NULL,
@@ -60,11 +61,6 @@ static const struct api_field projection_rows[] = {
 };
 LOCAL_SHAPE(projection_shape, projection_rows, api_projection, "Projection");
 
-#define INDEX_NAME_ROW(type)                                                                       \
-    {                                                                                              \
-        "IndexName", API_KIND_STRING, API_REQUIRED | API_NAME_PATTERN, AT(type, name), NULL, NULL, \
-            API_NAME_BYTES_MIN, API_NAME_BYTES_MAX                                                 \
-    }
 /* api_check_keys.c limits the number of keys. */
 #define INDEX_ROWS                                                                                 \
     INDEX_NAME_ROW(api_index),                                                                     \
@@ -149,11 +145,12 @@ static const struct api_field update_table_rows[] = {
      &api__shape_definition, NULL, 0, 1000},
     TABLE_SETTING_ROWS(api_update_table),
     LIST_ROW("GlobalSecondaryIndexUpdates", api_update_table, index_updates, &index_update_shape),
-    REFUSED_ROW("ReplicaUpdates"),
-    REFUSED_ROW("MultiRegionConsistency"),
-    REFUSED_ROW("GlobalTableWitnessUpdates"),
+    {"ReplicaUpdates", API_KIND_STRUCT_LIST, 0, AT(api_update_table, replica_updates),
+     &api_shape_replica_update, NULL, 1, 0},
+    ENUM_ROW("MultiRegionConsistency", api_update_table, consistency, "EVENTUAL, STRONG"),
+    ADVISED_ROW("GlobalTableWitnessUpdates", API_STRETCHED_CLUSTER_TEXT),
     REFUSED_ROW("VectorIndexUpdates"),
-    REFUSED_ROW("DisassociationProtectionEnabled"),
+    BOOL_ROW("DisassociationProtectionEnabled", api_update_table, disassociation_protection),
     REFUSED_ROW("GlobalTableSettingsReplicationMode"),
 };
 SHAPE(api_shape_update_table, update_table_rows, api_update_table);

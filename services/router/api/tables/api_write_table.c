@@ -177,6 +177,7 @@ void api_write_table(struct tc_buf *out, const char *member,
     }
     api__member_stream_specification(out, "StreamSpecification", t);
     api__member_latest_stream(out, t);
+    api__member_replicas(out, t);
     if (t->restored_table.len)
         write_restore(out, t);
     api__member(out, "DeletionProtectionEnabled");

@@ -2,11 +2,8 @@
  * archive. */
 #include "router/exec/backups/exec_recovery.h"
 
-#define DAY_MS UINT64_C(86400000)
-
 struct backup_creation {
     struct exec_backup backup;
-    Tercet__Pb__TableDescriptor table; /* a shallow copy of the caller's descriptor */
     Tercet__Pb__BackupRecord record;
     uint64_t created_ms;
     struct tc_slice id;
@@ -33,7 +30,7 @@ static void on_backup_withdrawn(struct route_call *call, tc_err err, const Proto
     else if (err != TC_OK || t->failure != TC_OK)
         exec__storage_error(op, err != TC_OK ? err : t->failure, NULL);
     else
-        exec__fail(op, API_TABLE_NOT_FOUND, "Table not found: %s", t->table.name);
+        exec__fail(op, API_TABLE_NOT_FOUND, "Table not found: %s", t->record.table->name);
 }
 
 static void backup_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
@@ -63,7 +60,7 @@ static void table_read(struct route_call *call, tc_err err, const ProtobufCMessa
     (void)partition;
     t->failure = exec__record_decode(err, reply, &record, &found);
     Tercet__Pb__TableDescriptor *d = found ? route_table_unpack(record.data) : NULL;
-    bool exists = d && d->table_id == t->table.table_id &&
+    bool exists = d && d->table_id == t->record.table->table_id &&
                   d->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING;
     if (d)
         tercet__pb__table_descriptor__free_unpacked(d, NULL);
@@ -92,7 +89,7 @@ static void on_backup_written(struct route_call *call, tc_err err, const Protobu
     } else if (t->backup.system) { /* DeleteTable marks the table DELETING only after this */
         t->backup.then(op, &t->record, t->id);
     } else {
-        exec__table_read(op, tc_slice_str(t->table.name), table_read);
+        exec__table_read(op, tc_slice_str(t->record.table->name), table_read);
     }
 }
 
@@ -125,17 +122,9 @@ void exec__backup_create(struct exec_op *op, const Tercet__Pb__TableDescriptor *
     struct backup_creation *t = tc_arena_calloc(op->req->arena, 1, sizeof *t);
     TC_ASSERT(t != NULL);
     t->backup = *backup;
-    t->table = *d;
-    t->table.status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
     t->created_ms = exec_wall_ms(op->exec);
-    tercet__pb__backup_record__init(&t->record);
-    t->record.name = tc_arena_calloc(op->req->arena, backup->name.len + 1, 1);
-    TC_ASSERT(t->record.name != NULL);
-    memcpy(t->record.name, backup->name.data, backup->name.len);
-    t->record.system = backup->system;
-    t->record.at_ms = t->created_ms + EXEC_CLOCK_SKEW_MS;
-    t->record.expires_ms = backup->system ? t->created_ms + EXEC_SYSTEM_BACKUP_DAYS * DAY_MS : 0;
-    t->record.table = &t->table;
+    t->record = backup->system ? *schema_system_backup(d, t->created_ms, op->req->arena)
+                               : *schema_backup(d, backup->name, t->created_ms, op->req->arena);
     op->substep = t;
     exec__count_read(op, d->table_id, on_count_read);
 }

@@ -14,7 +14,7 @@ enum {
 };
 
 uint64_t exec__delay_past_ns(const struct exec *exec, uint64_t at_ms) {
-    uint64_t now_ms = exec_wall_ms(exec), until_ms = at_ms + EXEC_CLOCK_SKEW_MS;
+    uint64_t now_ms = exec_wall_ms(exec), until_ms = at_ms + SCHEMA_CLOCK_SKEW_MS;
     return until_ms > now_ms ? (until_ms - now_ms) * UINT64_C(1000000) : 0;
 }
 

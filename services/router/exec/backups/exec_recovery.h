@@ -8,13 +8,11 @@
 
 #include "router/exec/tables/exec_table.h"
 
-#include "proto/recovery.pb-c.h"
 #include "router/api/backups/api_types_recovery.h"
+#include "schema/backup.h"
 
 enum {
     EXEC_ARCHIVE_LAG_MS = 5000, /* maximum lag of the archive behind writes */
-    EXEC_CLOCK_SKEW_MS = 100,   /* how far ahead the timestamp of an acknowledged write may be */
-    EXEC_SYSTEM_BACKUP_DAYS = 35,
 };
 
 /* The range of times to which a table can be restored. earliest_ms is rounded up to a whole second,
@@ -64,10 +62,10 @@ void exec__set_source(const struct exec_settings *c, Tercet__Pb__SourceKind kind
                       uint64_t at_ms, Tercet__Pb__TableDescriptor *d);
 
 /* exec_backup_create.c: record a backup of the table's current state and call `then`, or respond
- * with an error. `d` must remain valid until `then` has returned. */
+ * with an error. */
 struct exec_backup {
-    struct tc_slice name;
-    bool system; /* a system backup, made when a table is deleted */
+    struct tc_slice name; /* unless `system` is set */
+    bool system;          /* a system backup, made when a table is deleted */
     void (*then)(struct exec_op *op, const Tercet__Pb__BackupRecord *r, struct tc_slice id);
 };
 void exec__backup_create(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,

@@ -153,6 +153,11 @@ static enum api_error check_table(const char *name, const Tercet__Pb__TableDescr
     if (d == NULL || d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
         return exec__reject(diag, API_RESOURCE_NOT_FOUND,
                             "Requested resource not found: Table: %s not found", name);
+    if (d->global)
+        return exec__reject(diag, API_VALIDATION,
+                            "Bulk operations are not supported on global table %s; use "
+                            "BatchWriteItem, or load the table before adding replicas",
+                            name);
     bool is_creating = d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING;
     for (size_t i = 0; i < d->n_indexes; i++)
         is_creating |= d->indexes[i]->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING;

@@ -74,23 +74,6 @@ static void set_projection(Tercet__Pb__IndexDescriptor *x, const struct api_proj
     }
 }
 
-static bool is_used(const Tercet__Pb__TableDescriptor *d, uint32_t id) {
-    for (size_t i = 0; i < d->n_indexes; i++)
-        if (d->indexes[i]->id == id)
-            return true;
-    return false;
-}
-
-/* Rows store the index id in one byte. Ids are assigned round-robin, so that the rows of a deleted
- * index are long gone before its id is reused. */
-static uint32_t next_id(Tercet__Pb__TableDescriptor *d) {
-    uint32_t id = d->next_index_id ? d->next_index_id : 1;
-    while (id > UINT8_MAX || is_used(d, id))
-        id = id >= UINT8_MAX ? 1 : id + 1;
-    d->next_index_id = id == UINT8_MAX ? 1 : id + 1;
-    return id;
-}
-
 static void append_index(Tercet__Pb__TableDescriptor *d, Tercet__Pb__IndexDescriptor *x) {
     d->indexes = realloc(d->indexes, (d->n_indexes + 1) * sizeof *d->indexes);
     TC_ASSERT(d->indexes != NULL);
@@ -102,7 +85,7 @@ enum api_error exec__index_add(const struct exec_settings *c, const struct api_i
                                Tercet__Pb__TableDescriptor *d) {
     Tercet__Pb__IndexDescriptor *x = alloc_zeroed(1, sizeof *x);
     tercet__pb__index_descriptor__init(x);
-    x->id = next_id(d);
+    x->id = schema_take_index_id(d);
     x->global = global;
     x->status = TERCET__PB__TABLE_STATUS__TABLE_CREATING;
     x->created_ms = c->now_ms;

@@ -4,14 +4,6 @@
 
 #include <inttypes.h>
 
-static Tercet__Pb__IndexDescriptor *find_index(const Tercet__Pb__TableDescriptor *d,
-                                               struct tc_slice name) {
-    for (size_t i = 0; i < d->n_indexes; i++)
-        if (tc_slice_eq(tc_slice_str(d->indexes[i]->name), name))
-            return d->indexes[i];
-    return NULL;
-}
-
 static enum api_error check_room(const struct exec_settings *c, const struct api_index *requested,
                                  const Tercet__Pb__TableDescriptor *d) {
     size_t globals = 0, projected = requested->projection->attributes.count;
@@ -50,7 +42,7 @@ static enum api_error check_mode(const struct exec_settings *c, const struct api
 static enum api_error create_index(const struct exec_settings *c, const struct api_update_table *in,
                                    const struct api_index *requested,
                                    Tercet__Pb__TableDescriptor *d) {
-    if (find_index(d, requested->name))
+    if (schema_find_index(d, requested->name))
         return exec__reject(c->diag, API_VALIDATION,
                             "Attempting to create an index which already exists");
     enum api_error error = check_mode(c, requested, exec__is_on_demand(d));
@@ -67,18 +59,13 @@ static enum api_error refuse_absent(const struct exec_settings *c, struct tc_sli
                         TC_SLICE_ARGS(name), d->name);
 }
 
-/* Autoadmin first removes the index from the schema of the table's groups, then drops the index's
- * groups. */
 static enum api_error delete_index(const struct exec_settings *c, struct tc_slice name,
                                    Tercet__Pb__TableDescriptor *d) {
-    Tercet__Pb__IndexDescriptor *x = find_index(d, name);
+    Tercet__Pb__IndexDescriptor *x = schema_find_index(d, name);
     if (x == NULL || !x->global)
         return refuse_absent(c, name, d);
-    if (x->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING) {
-        d->schema_version += schema_has_index(d, x);
-        x->status = TERCET__PB__TABLE_STATUS__TABLE_DELETING;
-        x->backfilling = false;
-    }
+    if (x->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING)
+        schema_delete_index(d, x);
     return API_OK;
 }
 
@@ -113,7 +100,7 @@ static enum api_error change_units(const struct exec_settings *c,
 static enum api_error update_index(const struct exec_settings *c,
                                    const struct api_index_change *requested,
                                    Tercet__Pb__TableDescriptor *d) {
-    Tercet__Pb__IndexDescriptor *x = find_index(d, requested->name);
+    Tercet__Pb__IndexDescriptor *x = schema_find_index(d, requested->name);
     enum api_error error = API_OK;
     if (x == NULL || !x->global || x->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
         return refuse_absent(c, requested->name, d);
@@ -177,6 +164,6 @@ bool exec__deletes_new_index(const struct api_update_table *in,
     const struct api_index_update *u = in->index_updates.items;
     if (in->index_updates.count != 1 || u->del == NULL)
         return false;
-    const Tercet__Pb__IndexDescriptor *x = find_index(d, u->del->name);
+    const Tercet__Pb__IndexDescriptor *x = schema_find_index(d, u->del->name);
     return x && x->backfilling;
 }

@@ -1,12 +1,8 @@
 #include "router/exec/records/exec_record.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <sys/random.h>
+#include "schema/backup.h"
 
-enum {
-    RECORD_ID_BYTES = 32
-};
+#include <sys/random.h>
 
 static void call_system(struct exec_op *op, Tercet__Pb__ItemOp what, const char *kind,
                         struct tc_slice name, exec_call_done done, uint64_t delay_ns) {
@@ -88,10 +84,7 @@ uint32_t exec__record_random_suffix(void) {
 }
 
 struct tc_slice exec__record_id(struct exec_op *op, uint64_t created_ms, uint32_t digits) {
-    char *id = tc_arena_alloc(op->req->arena, RECORD_ID_BYTES);
-    TC_ASSERT(id != NULL);
-    (void)snprintf(id, RECORD_ID_BYTES, "%014" PRIu64 "-%08" PRIx32, created_ms, digits);
-    return tc_slice_str(id);
+    return tc_slice_str(schema_record_id(created_ms, digits, op->req->arena));
 }
 
 uint64_t exec__record_created_ms(struct tc_slice id) {

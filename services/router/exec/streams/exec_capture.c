@@ -1,15 +1,12 @@
 #include "router/exec/streams/exec_capture.h"
 
-#include "base/minmax.h"
-
 #include <stdlib.h>
 
-#define STREAM    TERCET__PB__CAPTURE_KIND__CAPTURE_STREAM
-#define KINESIS   TERCET__PB__CAPTURE_KIND__CAPTURE_KINESIS
-#define ENABLING  TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLING
-#define ENABLED   TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLED
-#define DISABLING TERCET__PB__CAPTURE_STATE__CAPTURE_DISABLING
-#define DISABLED  TERCET__PB__CAPTURE_STATE__CAPTURE_DISABLED
+#define STREAM   TERCET__PB__CAPTURE_KIND__CAPTURE_STREAM
+#define KINESIS  TERCET__PB__CAPTURE_KIND__CAPTURE_KINESIS
+#define ENABLING TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLING
+#define ENABLED  TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLED
+#define DISABLED TERCET__PB__CAPTURE_STATE__CAPTURE_DISABLED
 
 /* In the order of api_stream_specification.view. */
 static const struct {
@@ -29,14 +26,6 @@ const char *exec__view_name(Tercet__Pb__CaptureView view) {
     return NULL;
 }
 
-Tercet__Pb__Capture *exec__newest_capture(const Tercet__Pb__TableDescriptor *d,
-                                          Tercet__Pb__CaptureKind kind) {
-    for (size_t i = d->n_captures; i-- > 0;)
-        if (d->captures[i]->kind == kind)
-            return d->captures[i];
-    return NULL;
-}
-
 bool exec__has_changing_capture(const Tercet__Pb__TableDescriptor *d) {
     for (size_t i = 0; i < d->n_captures; i++)
         if (schema_capture_is_changing(d->captures[i]))
@@ -46,7 +35,7 @@ bool exec__has_changing_capture(const Tercet__Pb__TableDescriptor *d) {
 
 void exec__describe_table_stream(const Tercet__Pb__TableDescriptor *d,
                                  struct api_table_description *t) {
-    const Tercet__Pb__Capture *stream = exec__newest_capture(d, STREAM);
+    const Tercet__Pb__Capture *stream = schema_newest_capture(d, STREAM);
     if (stream == NULL)
         return;
     t->stream_id = stream->id;
@@ -77,7 +66,7 @@ static Tercet__Pb__Capture *add_capture(Tercet__Pb__TableDescriptor *d,
     Tercet__Pb__Capture *added = malloc(sizeof *added);
     TC_ASSERT(added != NULL);
     tercet__pb__capture__init(added);
-    added->id = max_u64(now_ms, d->n_captures ? d->captures[d->n_captures - 1]->id + 1 : 1);
+    added->id = schema_next_capture_id(d, now_ms);
     added->kind = kind;
     added->view = view;
     added->state = ENABLING;
@@ -90,27 +79,26 @@ static Tercet__Pb__Capture *add_capture(Tercet__Pb__TableDescriptor *d,
     return added;
 }
 
-static void disable_capture(Tercet__Pb__TableDescriptor *d, Tercet__Pb__Capture *capture) {
-    capture->state = DISABLING;
-    d->schema_version++;
-}
-
 enum api_error exec__set_stream(const struct exec_settings *c,
                                 const struct api_stream_specification *requested,
                                 Tercet__Pb__TableDescriptor *d) {
-    Tercet__Pb__Capture *stream = exec__newest_capture(d, STREAM);
+    Tercet__Pb__Capture *stream = schema_newest_capture(d, STREAM);
+    if (d->global && !exec__enables_stream(requested))
+        return exec__reject(c->diag, API_VALIDATION,
+                            "One or more parameter values were invalid: Disabling Stream is not "
+                            "allowed for a Global Table replica.");
     if (stream && schema_capture_is_changing(stream))
         return exec__reject(c->diag, API_RESOURCE_IN_USE,
                             "Attempt to change a resource which is still in use: The stream is "
                             "being %s. Table: %s",
                             stream->state == ENABLING ? "enabled" : "disabled", d->name);
-    bool enabled = stream && stream->state == ENABLED;
+    bool enabled = d->global || (stream && stream->state == ENABLED);
     if (enabled == exec__enables_stream(requested))
         return exec__reject(c->diag, API_VALIDATION, "Table %s: TableName: %s",
                             enabled ? "already has an enabled stream" : "has no stream to disable",
                             d->name);
     if (enabled) {
-        disable_capture(d, stream);
+        schema_disable_capture(d, stream);
         return API_OK;
     }
     TC_ASSERT(requested->view >= 1 && requested->view <= sizeof views / sizeof views[0]);
@@ -126,7 +114,7 @@ static bool wants_microseconds(const struct api_kinesis *in) {
 
 enum api_error exec__enable_destination(const struct exec_settings *c, const struct api_kinesis *in,
                                         Tercet__Pb__TableDescriptor *d) {
-    const Tercet__Pb__Capture *newest = exec__newest_capture(d, KINESIS);
+    const Tercet__Pb__Capture *newest = schema_newest_capture(d, KINESIS);
     if (newest && newest->state != DISABLED)
         return exec__reject(c->diag, API_VALIDATION,
                             "Table is not in a valid state to enable Kinesis Streaming "
@@ -141,7 +129,7 @@ enum api_error exec__enable_destination(const struct exec_settings *c, const str
 
 static Tercet__Pb__Capture *active_destination(const Tercet__Pb__TableDescriptor *d,
                                                struct tc_slice arn) {
-    Tercet__Pb__Capture *k = exec__newest_capture(d, KINESIS);
+    Tercet__Pb__Capture *k = schema_newest_capture(d, KINESIS);
     return k && k->state == ENABLED && tc_slice_eq(tc_slice_str(k->kinesis_arn), arn) ? k : NULL;
 }
 
@@ -159,7 +147,7 @@ enum api_error exec__disable_destination(const struct exec_settings *c,
     Tercet__Pb__Capture *k = active_destination(d, in->arn);
     if (k == NULL)
         return reject_inactive(c, "DISABLE");
-    disable_capture(d, k);
+    schema_disable_capture(d, k);
     return API_OK;
 }
 

@@ -12,10 +12,6 @@ enum {
     EXEC_OLD_DESTINATIONS_MAX = 8,
 };
 
-/* Return the newest capture of this kind, or NULL. After `tercet restore`, an older one may still
- * be DISABLING. */
-Tercet__Pb__Capture *exec__newest_capture(const Tercet__Pb__TableDescriptor *d,
-                                          Tercet__Pb__CaptureKind kind);
 bool exec__has_changing_capture(const Tercet__Pb__TableDescriptor *d);
 /* Return the StreamViewType, or NULL for an unknown view. */
 const char *exec__view_name(Tercet__Pb__CaptureView view);

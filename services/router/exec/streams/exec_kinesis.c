@@ -1,6 +1,7 @@
 /* The Kinesis streaming destination operations. A destination is a capture in the table record, and
  * tercet-trigger delivers its records to the endpoint that an operator has mapped its ARN to. */
 #include "router/api/streams/api_write_streams.h"
+#include "router/exec/replicas/exec_replica_view.h"
 #include "router/exec/streams/exec_settle.h"
 
 static struct api_kinesis_destination destination_of(const Tercet__Pb__Capture *c) {
@@ -14,7 +15,7 @@ static struct api_kinesis_destination destination_of(const Tercet__Pb__Capture *
 static enum api_error apply_change(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     struct exec_settings c = exec__settings(op);
     if (d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING ||
-        d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
+        exec__local_status(d) == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
         return exec__require_active(op, d);
     if (op->req->op->op == API_OP_ENABLE_KINESIS)
         return exec__enable_destination(&c, op->req->input, d);
@@ -59,7 +60,7 @@ static void require_mapping(struct exec_op *op, const Tercet__Pb__TableDescripto
 static void respond_changed(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     bool updated = op->req->op->op == API_OP_UPDATE_KINESIS;
     struct api_kinesis_destination k =
-        destination_of(exec__newest_capture(d, TERCET__PB__CAPTURE_KIND__CAPTURE_KINESIS));
+        destination_of(schema_newest_capture(d, TERCET__PB__CAPTURE_KIND__CAPTURE_KINESIS));
     if (updated)
         k.status = "UPDATING";
     api_write_kinesis_change(op->req->out, tc_slice_str(d->name), &k,

@@ -1,9 +1,15 @@
-/* Read-modify-write of a table record, conditional on its version. */
+/* Read-modify-write of a table record, conditional on its version. The members and the synchronized
+ * settings of a global table are changed by a replicator instead. */
+#include "daemon/worker.h"
+#include "router/exec/replicas/exec_forward.h"
+#include "router/exec/replicas/exec_replica_change.h"
+#include "router/exec/replicas/exec_replicator.h"
 #include "router/exec/streams/exec_settle.h"
 #include "router/exec/tables/exec_table.h"
 
 enum {
-    CHANGE_ATTEMPTS_MAX = 12
+    CHANGE_ATTEMPTS_MAX = 12,
+    REPLICATOR_RETRY_NS = 300000000,
 };
 
 /* The op's state during the change. */
@@ -12,6 +18,9 @@ struct changing {
     Tercet__Pb__TableDescriptor *descriptor; /* the new record */
     Tercet__Pb__TableDescriptor *previous;   /* the record that it replaces */
     Tercet__Pb__TableCount *count;           /* for the response; NULL if unknown */
+    bool uses_replicator;
+    Tercet__Pb__RegionChange for_replicator;
+    uint64_t retry_until_ns;
     unsigned attempts;
 };
 
@@ -24,6 +33,7 @@ static void free_change_state(void *state) {
     c->descriptor = c->previous = NULL;
     exec__count_free(c->count);
     c->count = NULL;
+    c->uses_replicator = false;
 }
 
 const Tercet__Pb__TableCount *exec__change_count(const struct exec_op *op) {
@@ -36,7 +46,7 @@ const Tercet__Pb__TableDescriptor *exec__change_previous(const struct exec_op *o
     return c->previous;
 }
 
-static void read_for_change(struct exec_op *op);
+static void read_for_change(struct exec_op *op, uint64_t delay_ns);
 
 static void respond_to_change(struct exec_op *op) {
     struct changing *c = op->state;
@@ -58,6 +68,14 @@ static void on_count_read(struct route_call *call, tc_err err, const ProtobufCMe
     respond_to_change(op);
 }
 
+static void count_and_respond(struct exec_op *op) {
+    const struct changing *c = op->state;
+    if (c->change.counted)
+        exec__count_read(op, c->descriptor->table_id, on_count_read);
+    else
+        respond_to_change(op);
+}
+
 static void on_change_written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
                               const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
@@ -66,7 +84,7 @@ static void on_change_written(struct route_call *call, tc_err err, const Protobu
     (void)partition;
     if (err == TC_ECONDITION && c->attempts < CHANGE_ATTEMPTS_MAX) {
         free_change_state(c);
-        read_for_change(op);
+        read_for_change(op, 0);
         return;
     }
     if (err == TC_ECONDITION) {
@@ -80,15 +98,85 @@ static void on_change_written(struct route_call *call, tc_err err, const Protobu
         return;
     }
     route_learn_table(op->exec->route, c->descriptor);
-    if (c->change.counted)
-        exec__count_read(op, c->descriptor->table_id, on_count_read);
-    else
-        respond_to_change(op);
+    count_and_respond(op);
 }
+
+/* ---- changes that a replicator makes */
+
+Tercet__Pb__RegionChange *exec__change_for_replicator(struct exec_op *op) {
+    struct changing *c = op->state;
+    c->uses_replicator = true;
+    tercet__pb__region_change__init(&c->for_replicator);
+    return &c->for_replicator;
+}
+
+enum api_error exec__change_synchronize(struct exec_op *op) {
+    const struct changing *c = op->state;
+    if (c->previous->global == NULL)
+        return API_OK;
+    struct exec_settings settings = exec__settings(op);
+    return exec__settings_change(&settings, c->previous, c->descriptor, op->req->arena,
+                                 exec__change_for_replicator(op));
+}
+
+/* The change has been made. If the result cannot be read, respond with the expected record. */
+static void on_result_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                           const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    struct changing *c = op->state;
+    struct system_record record;
+    bool found;
+    (void)partition;
+    TC_IGNORE(exec__record_decode(err, reply, &record, &found));
+    Tercet__Pb__TableDescriptor *d = found ? route_table_unpack(record.data) : NULL;
+    if (d) {
+        tercet__pb__table_descriptor__free_unpacked(c->descriptor, NULL);
+        c->descriptor = d;
+        route_learn_table(op->exec->route, d);
+    } else if (c->descriptor->status == TERCET__PB__TABLE_STATUS__TABLE_ACTIVE) {
+        c->descriptor->status = TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
+    }
+    count_and_respond(op);
+}
+
+/* A table can look ACTIVE here while the previous change is still reaching another region. */
+static bool should_retry(const struct changing *c, Tercet__Pb__RegionFault fault) {
+    return fault == TERCET__PB__REGION_FAULT__REGION_IN_USE && c->attempts < CHANGE_ATTEMPTS_MAX &&
+           daemon_now_ns() < c->retry_until_ns && !exec__members_are_changing(c->previous);
+}
+
+static void on_replicator_reply(struct exec_op *op, const Tercet__Pb__RegionReply *reply) {
+    struct changing *c = op->state;
+    if (reply->fault == TERCET__PB__REGION_FAULT__REGION_OK) {
+        exec__table_read(op, c->change.table_name, on_result_read);
+    } else if (should_retry(c, reply->fault)) {
+        free_change_state(c);
+        read_for_change(op, REPLICATOR_RETRY_NS);
+    } else {
+        enum api_error error = exec__reject_change(&op->diag, c->previous->name, &c->for_replicator,
+                                                   reply->fault, reply->problem);
+        exec__fail(op, error, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
+    }
+}
+
+static void send_to_replicator(struct exec_op *op) {
+    struct changing *c = op->state;
+    Tercet__Pb__RegionRequest request = TERCET__PB__REGION_REQUEST__INIT;
+    request.table = c->previous->name;
+    const Tercet__Pb__GlobalState *g = c->previous->global;
+    request.id = g && g->config ? g->config->id : 0;
+    request.change = &c->for_replicator;
+    exec__call_replicator(op, &request, on_replicator_reply);
+}
+
+/* ---- one attempt */
 
 void exec__change_write(struct exec_op *op) {
     struct changing *c = op->state;
-    exec__table_write(op, c->descriptor, c->previous->version, on_change_written);
+    if (c->uses_replicator)
+        send_to_replicator(op);
+    else
+        exec__table_write(op, c->descriptor, c->previous->version, on_change_written);
 }
 
 static void prepare_write(struct exec_op *op) {
@@ -114,7 +202,9 @@ static void read_done(struct route_call *call, tc_err err, const ProtobufCMessag
     if (d == NULL)
         return;
     c->descriptor = d;
-    enum api_error error = c->change.apply(op, c->descriptor);
+    enum api_error error = exec__reject_former_replica(op, d);
+    if (error == API_OK)
+        error = c->change.apply(op, d);
     if (error) {
         exec__fail(op, error, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
         return;
@@ -126,17 +216,18 @@ static void read_done(struct route_call *call, tc_err err, const ProtobufCMessag
         prepare_write(op);
 }
 
-static void read_for_change(struct exec_op *op) {
+static void read_for_change(struct exec_op *op, uint64_t delay_ns) {
     struct changing *c = op->state;
     c->attempts++;
-    exec__table_read(op, c->change.table_name, read_done);
+    exec__record_read(op, SYSTEM_KIND_TABLE, c->change.table_name, read_done, delay_ns);
 }
 
 void exec__table_change(struct exec_op *op, const struct exec_change *change) {
     struct changing *c = tc_arena_calloc(op->req->arena, 1, sizeof *c);
     TC_ASSERT(c != NULL);
     c->change = *change;
+    c->retry_until_ns = op->deadline_ns;
     op->state = c;
     op->free_state = free_change_state;
-    read_for_change(op);
+    read_for_change(op, 0);
 }

@@ -2,21 +2,15 @@
 #include "router/exec/indexes/exec_table_index.h"
 #include "router/exec/streams/exec_settle.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
 
 static void set_uuid(Tercet__Pb__TableDescriptor *d) {
     uint8_t b[16];
-    char text[40];
+    char text[SCHEMA_UUID_BYTES];
     if (getrandom(b, sizeof b, 0) != (ssize_t)sizeof b)
         TC_ASSERT(!"the system has no random bytes");
-    b[6] = (uint8_t)((b[6] & 0x0f) | 0x40);
-    b[8] = (uint8_t)((b[8] & 0x3f) | 0x80);
-    (void)snprintf(text, sizeof text,
-                   "%02x%02x%02x%02x-%02x%02x-%02x%02x-%02x%02x-%02x%02x%02x%02x%02x%02x", b[0],
-                   b[1], b[2], b[3], b[4], b[5], b[6], b[7], b[8], b[9], b[10], b[11], b[12], b[13],
-                   b[14], b[15]);
+    schema_format_uuid(b, text);
     exec__set_text(&d->uuid, tc_slice_str(text));
 }
 

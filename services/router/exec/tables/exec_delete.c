@@ -1,6 +1,8 @@
 /* DeleteTable. The router marks the record DELETING. Autoadmin then drops the partitions and
- * finally the record. A table with point-in-time recovery gets a system backup first. */
+ * finally the record. A table with point-in-time recovery gets a system backup first. For a
+ * replica, the replicator does both, once the other regions have its writes. */
 #include "router/exec/backups/exec_recovery.h"
+#include "router/exec/replicas/exec_replica_view.h"
 #include "router/exec/streams/exec_capture.h"
 
 /* Return true if an index of an existing table is being changed. The indexes of a table that is
@@ -16,7 +18,14 @@ static bool has_open_index(const Tercet__Pb__TableDescriptor *d) {
 /* A new table stays CREATING until its stream is enabled, which never happens while tercet-streams
  * is down. Such a table can be deleted. */
 static bool waits_for_stream(const Tercet__Pb__TableDescriptor *d) {
-    return d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING && exec__has_changing_capture(d);
+    return d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING && d->global == NULL &&
+           exec__has_changing_capture(d);
+}
+
+/* A replica that has lost all other regions before it had their items stays CREATING for good. */
+static bool is_stranded(const Tercet__Pb__TableDescriptor *d) {
+    return d->global && d->global->incomplete && schema_replica_is_creating(d) &&
+           exec__own_member(d) == NULL;
 }
 
 static enum api_error mark_deleting(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
@@ -29,7 +38,8 @@ static enum api_error mark_deleting(struct exec_op *op, Tercet__Pb__TableDescrip
                             "Attempt to change a resource which is still in use: Table: %s is in "
                             "the process of being updated.",
                             d->name);
-    enum api_error error = waits_for_stream(d) ? API_OK : exec__require_active(op, d);
+    enum api_error error =
+        waits_for_stream(d) || is_stranded(d) ? API_OK : exec__require_active(op, d);
     if (error)
         return error;
     if (d->deletion_protection)
@@ -37,9 +47,14 @@ static enum api_error mark_deleting(struct exec_op *op, Tercet__Pb__TableDescrip
             &op->diag, API_VALIDATION,
             "Resource cannot be deleted as it is currently protected against deletion. "
             "Disable deletion protection first.");
-    d->status = TERCET__PB__TABLE_STATUS__TABLE_DELETING;
-    if (d->n_captures > 0)
-        d->schema_version++; /* the captures leave the schema */
+    const Tercet__Pb__GlobalMember *self = exec__own_member(d);
+    if (d->global) {
+        Tercet__Pb__RegionChange *change = exec__change_for_replicator(op);
+        change->kind = TERCET__PB__REGION_CHANGE_KIND__REGION_DELETE;
+        change->region =
+            proto_arena_text(op->req->arena, tc_slice_str(self ? self->region : op->exec->region));
+    }
+    schema_delete_table(d);
     return API_OK;
 }
 
@@ -52,17 +67,13 @@ static void backed_up(struct exec_op *op, const Tercet__Pb__BackupRecord *r, str
 }
 
 /* Create the backup only once, even if the change of the table record is retried. */
-static void back_up(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
-    struct tc_buf name = {0};
-    if (!d->recovery || op->substep != NULL) {
+static void back_up(struct exec_op *op, const Tercet__Pb__TableDescriptor *deleting) {
+    const Tercet__Pb__TableDescriptor *d = exec__change_previous(op);
+    (void)deleting;
+    if (d->recovery && d->global == NULL && op->substep == NULL)
+        exec__backup_create(op, d, &(struct exec_backup){.system = true, .then = backed_up});
+    else
         exec__change_write(op);
-        return;
-    }
-    tc_buf_printf(&name, "%s$DeletedTableBackup", d->name);
-    exec__backup_create(
-        op, d,
-        &(struct exec_backup){.name = tc_buf_slice(&name), .system = true, .then = backed_up});
-    tc_buf_deinit(&name);
 }
 
 static void respond_deleting(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {

@@ -1,5 +1,6 @@
 /* DescribeTable, and the table description that other operations return. */
 #include "router/exec/indexes/exec_table_index.h"
+#include "router/exec/replicas/exec_replica_view.h"
 #include "router/exec/streams/exec_settle.h"
 
 static void add_keys(const Tercet__Pb__TableDescriptor *d, struct api_table_description *t) {
@@ -44,7 +45,7 @@ struct api_table_description exec__description(struct exec_op *op,
         .name = tc_slice_str(d->name),
         .region = op->req->region,
         .uuid = tc_slice_str(d->uuid),
-        .status = (enum api_table_status)d->status,
+        .status = (enum api_table_status)exec__local_status(d),
         .created_ms = d->created_ms,
         .deletion_protection = d->deletion_protection,
         .table_class = tc_slice_str(d->table_class),
@@ -58,6 +59,7 @@ struct api_table_description exec__description(struct exec_op *op,
     exec__describe_table_stream(d, &t);
     add_throughput(d, exec_wall_ms(op->exec), &t);
     exec__describe_indexes(op, d, count, &t);
+    exec__describe_replicas(d, op->req->arena, &t);
     return t;
 }
 

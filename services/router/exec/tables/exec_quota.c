@@ -5,7 +5,7 @@
 #include "router/exec/records/exec_record.h"
 
 #include "engine/system/system.h"
-#include "schema/recovery.h"
+#include "schema/usage.h"
 
 #include <inttypes.h>
 
@@ -18,35 +18,15 @@ struct quota {
     const Tercet__Pb__TableDescriptor *wanted;
     bool creating;
     void (*then)(struct exec_op *op);
-    uint64_t tables, read_units, write_units; /* totals of all other tables */
-    uint64_t filling;
+    struct schema_usage others; /* of all other tables */
     struct exec_walk walk;
 };
-
-static void add_units(const Tercet__Pb__TableDescriptor *d, uint64_t *reads, uint64_t *writes) {
-    if (d->billing != TERCET__PB__BILLING_MODE__BILLING_PROVISIONED)
-        return;
-    *reads += d->rcu;
-    *writes += d->wcu;
-    for (size_t i = 0; i < d->n_indexes; i++) {
-        *reads += d->indexes[i]->rcu;
-        *writes += d->indexes[i]->wcu;
-    }
-}
 
 static tc_err add_record(struct exec_walk *w, const struct system_record *r) {
     struct quota *q = w->user;
     if (tc_slice_eq(r->name, tc_slice_str(q->wanted->name)))
         return TC_OK;
-    Tercet__Pb__TableDescriptor *d =
-        tercet__pb__table_descriptor__unpack(NULL, r->data.len, r->data.data);
-    if (d == NULL)
-        return TC_ECORRUPT;
-    q->tables++;
-    q->filling += schema_is_filling(d);
-    add_units(d, &q->read_units, &q->write_units);
-    tercet__pb__table_descriptor__free_unpacked(d, NULL);
-    return TC_OK;
+    return schema_usage_add_record(&q->others, r->data);
 }
 
 static enum api_error check_units(const struct quota *q, uint64_t others, uint64_t wanted,
@@ -63,20 +43,23 @@ static enum api_error check_units(const struct quota *q, uint64_t others, uint64
 }
 
 static enum api_error check_quotas(const struct quota *q) {
-    uint64_t most = q->op->exec->limits.tables_max, reads = 0, writes = 0;
-    if (q->creating && q->tables >= most)
+    uint64_t most = q->op->exec->limits.tables_max;
+    struct schema_usage own = {0};
+    schema_usage_add(&own, q->wanted);
+    if (q->creating && q->others.tables >= most)
         return exec__reject(&q->op->diag, API_LIMIT_EXCEEDED,
                             "Subscriber limit exceeded: There is a limit of %" PRIu64
                             " tables per subscriber",
                             most);
-    if (q->creating && schema_is_filling(q->wanted) && q->filling >= FILLING_MAX)
+    if (q->creating && own.filling && q->others.filling >= FILLING_MAX)
         return exec__reject(&q->op->diag, API_LIMIT_EXCEEDED,
                             "Subscriber limit exceeded: There is a limit of %d tables that are "
                             "being restored or imported",
                             FILLING_MAX);
-    add_units(q->wanted, &reads, &writes);
-    enum api_error error = check_units(q, q->read_units, reads, "ReadCapacityUnits");
-    return error ? error : check_units(q, q->write_units, writes, "WriteCapacityUnits");
+    enum api_error error =
+        check_units(q, q->others.read_units, own.read_units, "ReadCapacityUnits");
+    return error ? error
+                 : check_units(q, q->others.write_units, own.write_units, "WriteCapacityUnits");
 }
 
 static void on_tables_summed(struct exec_walk *w) {

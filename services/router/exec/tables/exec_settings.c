@@ -1,7 +1,6 @@
 /* Warm throughput, on-demand maximums, table class and TTL. */
 #include "router/exec/tables/exec_table.h"
 
-#include "base/minmax.h"
 #include "core/plan/plan.h"
 
 #define HOUR_MS UINT64_C(3600000)
@@ -9,18 +8,11 @@
 
 /* ---- warm throughput: the highest throughput ever provisioned or requested */
 
-static uint64_t warm_read(const Tercet__Pb__TableDescriptor *d) {
-    return max_u64(d->warm_read_units, exec__is_on_demand(d) ? API_ON_DEMAND_READ_UNITS : d->rcu);
-}
-
-static uint64_t warm_write(const Tercet__Pb__TableDescriptor *d) {
-    return max_u64(d->warm_write_units, exec__is_on_demand(d) ? API_ON_DEMAND_WRITE_UNITS : d->wcu);
-}
-
 /* An on-demand table starts with fewer partitions than its warm throughput implies. Their burst
  * capacity covers the load until they have been split. */
 struct exec_warm exec__warm_now(const Tercet__Pb__TableDescriptor *d) {
-    struct exec_warm w = {warm_read(d), warm_write(d), d->n_group_ids < d->partitions_wanted};
+    struct exec_warm w = {schema_warm_read(d), schema_warm_write(d),
+                          d->n_group_ids < d->partitions_wanted};
     size_t least = exec__is_on_demand(d) ? PLAN_ON_DEMAND_PARTITIONS : 1;
     uint64_t partitions = d->n_group_ids > least ? d->n_group_ids : least;
     uint64_t reads = partitions * PLAN_RCU_PER_PARTITION;
@@ -30,16 +22,6 @@ struct exec_warm exec__warm_now(const Tercet__Pb__TableDescriptor *d) {
     if (d->n_group_ids > 0 && w.write_units > writes)
         w.write_units = writes;
     return w;
-}
-
-void exec__raise_warm(Tercet__Pb__TableDescriptor *d, uint64_t reads, uint64_t writes) {
-    bool raised = reads > warm_read(d) || writes > warm_write(d);
-    d->warm_read_units = max_u64(warm_read(d), reads);
-    d->warm_write_units = max_u64(warm_write(d), writes);
-    uint32_t wanted = plan_partitions_for(d->warm_read_units, d->warm_write_units);
-    /* Partitions that an operator has merged stay merged until the throughput is raised. */
-    if (d->partitions_wanted < wanted && (raised || d->n_group_ids == 0))
-        d->partitions_wanted = wanted;
 }
 
 static enum api_error check_above(const struct exec_settings *c,
@@ -67,8 +49,8 @@ enum api_error exec__start_warm(const struct exec_settings *c, const struct api_
     const struct api_warm none = {0}, *a = requested ? requested : &none;
     enum api_error error = check_warm_max(c, a);
     if (error == API_OK)
-        exec__raise_warm(d, a->read_units.set ? (uint64_t)a->read_units.value : 0,
-                         a->write_units.set ? (uint64_t)a->write_units.value : 0);
+        schema_raise_warm(d, a->read_units.set ? (uint64_t)a->read_units.value : 0,
+                          a->write_units.set ? (uint64_t)a->write_units.value : 0);
     return error;
 }
 
@@ -87,9 +69,10 @@ static enum api_error check_raised(const struct exec_settings *c,
 enum api_error exec__set_warm(const struct exec_settings *c, const struct api_warm *requested,
                               Tercet__Pb__TableDescriptor *d) {
     enum api_error error =
-        check_raised(c, &requested->read_units, warm_read(d), "ReadUnitsPerSecond");
+        check_raised(c, &requested->read_units, schema_warm_read(d), "ReadUnitsPerSecond");
     if (error == API_OK)
-        error = check_raised(c, &requested->write_units, warm_write(d), "WriteUnitsPerSecond");
+        error =
+            check_raised(c, &requested->write_units, schema_warm_write(d), "WriteUnitsPerSecond");
     return error ? error : exec__start_warm(c, requested, d);
 }
 

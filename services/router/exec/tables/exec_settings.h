@@ -7,6 +7,7 @@
 #define TC_ROUTER_EXEC_SETTINGS_H
 
 #include "router/exec/exec_private.h"
+#include "schema/change.h"
 
 enum {
     EXEC_FREE_DECREASES = 4,    /* throughput decreases per UTC day; after that, one per hour */
@@ -61,9 +62,6 @@ enum api_error exec__set_ttl(const struct exec_settings *c,
                              const struct api_ttl_specification *requested,
                              Tercet__Pb__TableDescriptor *d);
 
-/* Raise the warm throughput to at least these values. Call this before changing d's billing mode or
- * provisioned throughput. */
-void exec__raise_warm(Tercet__Pb__TableDescriptor *d, uint64_t reads, uint64_t writes);
 /* Append the current time to a list of change times. Returns API_LIMIT_EXCEEDED, with the message
  * `what`, if the list already has `max` changes within the last `window_ms`. */
 enum api_error exec__note_change(const struct exec_settings *c, uint64_t **at, size_t *count,

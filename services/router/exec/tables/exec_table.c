@@ -2,6 +2,8 @@
 #include "router/exec/tables/exec_table.h"
 
 #include "engine/system/system.h"
+#include "router/exec/replicas/exec_forward.h"
+#include "router/exec/replicas/exec_replica_view.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -32,6 +34,20 @@ static void refuse_missing(struct exec_op *op, enum exec_missing how, struct tc_
                    how == EXEC_MISSING_ARN ? "ResourceArn" : "Table", TC_SLICE_ARGS(name));
 }
 
+/* Return true if this replica serves the request. Otherwise the op has been taken over. */
+static bool accept_for_replica(struct exec_op *op, enum exec_missing how, struct tc_slice name,
+                               const Tercet__Pb__TableDescriptor *d) {
+    enum api_op what = op->req->op->op;
+    if (!exec__is_for_this_replica(op, d))
+        return false;
+    if (schema_replica_is_creating(d) && what != API_OP_DESCRIBE_TABLE &&
+        what != API_OP_DELETE_TABLE) {
+        refuse_missing(op, how, name);
+        return false;
+    }
+    return true;
+}
+
 Tercet__Pb__TableDescriptor *exec__table_decode(struct exec_op *op, enum exec_missing how,
                                                 struct tc_slice name, tc_err err,
                                                 const ProtobufCMessage *message) {
@@ -45,6 +61,10 @@ Tercet__Pb__TableDescriptor *exec__table_decode(struct exec_op *op, enum exec_mi
     Tercet__Pb__TableDescriptor *d = err == TC_OK ? route_table_unpack(r.data) : NULL;
     if (d == NULL)
         exec__storage_error(op, err == TC_OK ? TC_ECORRUPT : err, NULL);
+    if (d && d->global && !accept_for_replica(op, how, name, d)) {
+        tercet__pb__table_descriptor__free_unpacked(d, NULL);
+        return NULL;
+    }
     return d;
 }
 
@@ -157,11 +177,12 @@ enum api_error exec__reject(struct tc_buf *diag, enum api_error error, const cha
 
 enum api_error exec__require_active(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     static const char *const words[] = {"created", "", "updated", "deleted"};
-    if (d->status == TERCET__PB__TABLE_STATUS__TABLE_ACTIVE)
+    Tercet__Pb__TableStatus status = exec__local_status(d);
+    if (status == TERCET__PB__TABLE_STATUS__TABLE_ACTIVE)
         return API_OK;
     return exec__reject(&op->diag, API_RESOURCE_IN_USE,
                         "Attempt to change a resource which is still in use: Table is being %s: %s",
-                        words[d->status & 3], d->name);
+                        words[status & 3], d->name);
 }
 
 struct exec_settings exec__settings(struct exec_op *op) {

@@ -6,6 +6,7 @@
 #include "router/exec/records/exec_record.h"
 #include "router/exec/tables/exec_settings.h"
 
+#include "proto/region.pb-c.h"
 #include "proto/system.pb-c.h"
 
 /* Selects the error that is returned when the table does not exist. The message quotes the name or
@@ -20,7 +21,8 @@ enum exec_missing {
  * op. */
 void exec__table_read(struct exec_op *op, struct tc_slice name, exec_call_done done);
 /* Unpack the descriptor from the reply to a read. The caller frees the descriptor. On failure,
- * responds with the error and returns NULL. */
+ * responds with the error and returns NULL. It also returns NULL, and takes over the op, if the
+ * request is for another region's replica. */
 Tercet__Pb__TableDescriptor *exec__table_decode(struct exec_op *op, enum exec_missing how,
                                                 struct tc_slice name, tc_err err,
                                                 const ProtobufCMessage *reply);
@@ -64,9 +66,15 @@ struct exec_change {
 };
 void exec__table_change(struct exec_op *op, const struct exec_change *change);
 void exec__change_write(struct exec_op *op);
+/* For exec_change.apply: return a change to fill in. exec__change_write then sends it to a
+ * replicator instead of writing `d`, and the response shows the record that results. */
+Tercet__Pb__RegionChange *exec__change_for_replicator(struct exec_op *op);
+/* For exec_change.apply, after it has changed synchronized settings: if the table is global, make
+ * the change in all regions. */
+enum api_error exec__change_synchronize(struct exec_op *op);
 /* For exec_change.respond: return the table's counts, or NULL if they are unknown. */
 const Tercet__Pb__TableCount *exec__change_count(const struct exec_op *op);
-/* For exec_change.respond: return the record as it was before the change. */
+/* Return the record as it was before the change. */
 const Tercet__Pb__TableDescriptor *exec__change_previous(const struct exec_op *op);
 
 /* exec_create.c: initialize d as a CREATING table with a name, UUID, creation time and version. */

@@ -1,4 +1,5 @@
 /* TagResource, UntagResource, ListTagsOfResource. */
+#include "router/exec/replicas/exec_replica_view.h"
 #include "router/exec/tables/exec_settings.h"
 #include "router/exec/tables/exec_table.h"
 
@@ -72,8 +73,9 @@ static struct tc_slice table_of(struct tc_slice arn) {
 
 /* Tags can be changed unless the table is being created or deleted. */
 static enum api_error refuse_state(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
-    return d->status == TERCET__PB__TABLE_STATUS__TABLE_UPDATING ? API_OK
-                                                                 : exec__require_active(op, d);
+    return exec__local_status(d) == TERCET__PB__TABLE_STATUS__TABLE_UPDATING
+               ? API_OK
+               : exec__require_active(op, d);
 }
 
 static enum api_error apply_tag(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {

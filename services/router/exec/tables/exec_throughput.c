@@ -97,7 +97,7 @@ static enum api_error set_units(const struct exec_settings *c,
         return error;
     if (!switched && (rcu > d->rcu || wcu > d->wcu))
         d->last_increase_ms = c->now_ms;
-    exec__raise_warm(d, rcu, wcu);
+    schema_raise_warm(d, rcu, wcu);
     d->rcu = rcu;
     d->wcu = wcu;
     return API_OK;
@@ -128,7 +128,7 @@ static enum api_error to_on_demand(const struct exec_settings *c, Tercet__Pb__Ta
                           "Update to PayPerRequest mode are limited to 4 times in 1 day(s).");
     if (error)
         return error;
-    exec__raise_warm(d, API_ON_DEMAND_READ_UNITS, API_ON_DEMAND_WRITE_UNITS);
+    schema_raise_warm(d, API_ON_DEMAND_READ_UNITS, API_ON_DEMAND_WRITE_UNITS);
     d->billing = TERCET__PB__BILLING_MODE__BILLING_ON_DEMAND;
     d->on_demand_switch_ms = c->now_ms;
     d->rcu = d->wcu = 0;
@@ -144,7 +144,7 @@ enum api_error exec__set_billing(const struct exec_settings *c, const struct api
                             "One or more parameter values were invalid: Neither ReadCapacityUnits "
                             "nor WriteCapacityUnits can be specified when BillingMode is "
                             "PAY_PER_REQUEST");
-    exec__raise_warm(d, 0, 0); /* preserve the warm throughput of the old billing mode */
+    schema_raise_warm(d, 0, 0); /* preserve the warm throughput of the old billing mode */
     if (wanted)
         return on_demand ? API_OK : to_on_demand(c, d);
     if (in->throughput == NULL)

@@ -1,18 +1,21 @@
 /* UpdateTimeToLive and DescribeTimeToLive. The router changes only the table record. Groups receive
  * the setting with their schema (docs/internals/protocols/index.md) and delete expired items. */
+#include "router/exec/replicas/exec_replica_view.h"
 #include "router/exec/tables/exec_settings.h"
 #include "router/exec/tables/exec_table.h"
 
 static enum api_error apply_ttl_setting(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     const struct api_update_ttl *in = op->req->input;
     struct exec_settings c = exec__settings(op);
-    if (d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING ||
-        d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
+    Tercet__Pb__TableStatus status = exec__local_status(d);
+    if (status == TERCET__PB__TABLE_STATUS__TABLE_CREATING ||
+        status == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
         return exec__reject(
             &op->diag, API_RESOURCE_IN_USE,
             "Attempt to change a resource which is still in use: Table %s is being %s", d->name,
-            d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING ? "created" : "deleted");
-    return exec__set_ttl(&c, in->ttl, d);
+            status == TERCET__PB__TABLE_STATUS__TABLE_CREATING ? "created" : "deleted");
+    enum api_error error = exec__set_ttl(&c, in->ttl, d);
+    return error ? error : exec__change_synchronize(op);
 }
 
 static void respond_to_update(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {

@@ -1,5 +1,6 @@
 /* UpdateTable. */
 #include "router/exec/indexes/exec_table_index.h"
+#include "router/exec/replicas/exec_replica_view.h"
 #include "router/exec/streams/exec_settle.h"
 
 static bool is_either_set(const struct api_integer *a, const struct api_integer *b) {
@@ -26,7 +27,7 @@ static const char *index_updated(const Tercet__Pb__TableDescriptor *d) {
  * changed even while the table is UPDATING. */
 static enum api_error refuse_busy(struct exec_op *op, const struct api_update_table *in,
                                   const Tercet__Pb__TableDescriptor *d) {
-    bool updating = d->status == TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
+    bool updating = exec__local_status(d) == TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
     if (updating && (in->deletion_protection != API_UNSET || has_warm(in)))
         return API_OK;
     if (updating && exec__deletes_new_index(in, d))
@@ -64,17 +65,29 @@ static enum api_error apply_settings(const struct exec_settings *c,
     return error;
 }
 
+static enum api_error set_disassociation_protection(struct exec_op *op, bool enabled,
+                                                    Tercet__Pb__TableDescriptor *d) {
+    if (exec__own_member(d) == NULL)
+        return exec__reject(&op->diag, API_VALIDATION,
+                            EXEC_INVALID_VALUES "DisassociationProtectionEnabled can only be "
+                                                "specified for a replica of a global table");
+    d->global->may_disassociate = !enabled;
+    return API_OK;
+}
+
 static enum api_error apply_table_update(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     const struct api_update_table *in = op->req->input;
     struct exec_settings c = exec__settings(op);
     enum api_error error = refuse_busy(op, in, d);
+    if (error == API_OK && in->disassociation_protection != API_UNSET)
+        return set_disassociation_protection(op, in->disassociation_protection == API_TRUE, d);
     if (error == API_OK)
         error = apply_settings(&c, in, d);
     /* Only these changes need work by autoadmin. A stream has its own state. */
     if (error == API_OK &&
         (in->billing_mode || in->throughput || in->table_class || in->index_updates.count))
         d->status = TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
-    return error;
+    return error || in->deletion_protection != API_UNSET ? error : exec__change_synchronize(op);
 }
 
 static void show_old_index_throughput(const struct api_table_description *old,
@@ -135,6 +148,10 @@ static void check_and_write(struct exec_op *op, const Tercet__Pb__TableDescripto
 
 void exec__update_table(struct exec_op *op) {
     const struct api_update_table *in = op->req->input;
+    if (in->replica_updates.count > 0) {
+        exec__update_replicas(op);
+        return;
+    }
     exec__table_change(op, &(struct exec_change){.table_name = in->table_name,
                                                  .apply = apply_table_update,
                                                  .counts = affects_quota,

@@ -87,7 +87,7 @@ static enum api_error set_times(struct exec_op *op, Tercet__Pb__ExportRecord *r)
     struct tc_slice at = in->increment ? in->increment->to : in->at;
     r->asked_ms = now_ms;
     exec__set_text(&r->region, op->req->region);
-    r->at_ms = at.data ? exec__time_ms(at) : now_ms + EXEC_CLOCK_SKEW_MS;
+    r->at_ms = at.data ? exec__time_ms(at) : now_ms + SCHEMA_CLOCK_SKEW_MS;
     r->from_ms = in->increment ? exec__time_ms(in->increment->from) : 0;
     r->old_images = in->increment && in->increment->view != API_VIEW_NEW;
     if ((at.data && (r->at_ms < w.earliest_ms || r->at_ms > now_ms)) ||
@@ -182,6 +182,8 @@ static void source_read(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     Tercet__Pb__ExportRecord *r = malloc(sizeof *r);
     TC_ASSERT(r != NULL);
     tercet__pb__export_record__init(r);
+    tercet__pb__global_state__free_unpacked(d->global, NULL);
+    d->global = NULL;
     r->table = d;
     op->state = r;
     op->free_state = free_export;

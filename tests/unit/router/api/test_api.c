@@ -67,7 +67,9 @@ static void operations_are_known_unbuilt_or_unknown(void **state) {
     expect_response(
         f, 400,
         "com.amazonaws.dynamodb.v20120810#GlobalTableNotFoundException\",\"message\":\"Global "
-        "table not found: Global table with name: 'tab' does not exist.\"");
+        "table not found: Global table with name: 'tab' does not exist. DynamoDB global tables "
+        "version 2017.11.29 is not supported. Use version 2019.11.21: UpdateTable with "
+        "ReplicaUpdates, and DescribeTable.\"");
     call_api(f, (struct call){T "MakeCoffee", "{}", .key_id = NULL});
     expect_response(f, 400, "com.amazon.coral.service#UnknownOperationException");
 }

@@ -1,0 +1,190 @@
+#include "router/exec/replicas/exec_forward.h"
+
+#include "proto/arena.h"
+#include "router/api/backups/api_types_recovery.h"
+#include "router/api/streams/api_types_streams.h"
+#include "router/api/transfer/api_types_transfer.h"
+#include "router/exec/replicas/exec_replica_view.h"
+#include "router/exec/replicas/exec_replicator.h"
+#include "router/exec/tables/exec_table.h"
+
+/* The receiving replicator must be able to read the table's name in the body. */
+static bool can_forward(const struct api_request *req) {
+    static const enum api_op operations[] = {
+        API_OP_CREATE_BACKUP,    API_OP_DELETE_TABLE,      API_OP_DESCRIBE_INSIGHTS,
+        API_OP_DESCRIBE_KINESIS, API_OP_DESCRIBE_RECOVERY, API_OP_DESCRIBE_TABLE,
+        API_OP_DESCRIBE_TTL,     API_OP_DISABLE_KINESIS,   API_OP_ENABLE_KINESIS,
+        API_OP_LIST_INSIGHTS,    API_OP_LIST_TAGS,         API_OP_TAG_RESOURCE,
+        API_OP_UNTAG_RESOURCE,   API_OP_UPDATE_INSIGHTS,   API_OP_UPDATE_KINESIS,
+        API_OP_UPDATE_RECOVERY,  API_OP_UPDATE_TABLE,      API_OP_UPDATE_TTL,
+        API_OP_DELETE_BACKUP,    API_OP_DESCRIBE_BACKUP,   API_OP_LIST_BACKUPS,
+        API_OP_LIST_EXPORTS,     API_OP_LIST_IMPORTS,
+    };
+    for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++)
+        if (req->op->op == operations[i])
+            return !api_is_forwarded(req->http) && req->http->plain.len == 0;
+    return false;
+}
+
+static void on_forwarded(struct exec_op *op, const Tercet__Pb__RegionReply *reply) {
+    const Tercet__Pb__RegionForward *response = reply->forward;
+    if (response == NULL ||
+        (response->status != 200 && (response->status < 400 || response->status > 599))) {
+        exec__fail(op, API_INTERNAL_SERVER_ERROR, "Region %.*s sent no valid response: %s",
+                   TC_SLICE_ARGS(op->req->signed_region), reply->problem);
+    } else {
+        exec__op_deinit(op);
+        api_relay(op->req, response->status, proto_slice(response->body));
+    }
+}
+
+static void forward(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+                    const Tercet__Pb__GlobalMember *to) {
+    const struct http_head *head = op->req->http->head;
+    struct tc_arena *arena = op->req->arena;
+    Tercet__Pb__Tag *headers[HTTP_HEADER_COUNT_MAX];
+    for (size_t i = 0; i < head->header_count; i++) {
+        headers[i] = proto_arena_new(arena, &tercet__pb__tag__descriptor);
+        headers[i]->key = proto_arena_text(arena, head->headers[i].name);
+        headers[i]->value = proto_arena_text(arena, head->headers[i].value);
+    }
+    struct tc_buf target = {0};
+    tc_buf_append_slice(&target, head->path);
+    if (head->query.len > 0)
+        tc_buf_printf(&target, "?%.*s", TC_SLICE_ARGS(head->query));
+    Tercet__Pb__RegionForward message = TERCET__PB__REGION_FORWARD__INIT;
+    message.target = proto_arena_text(arena, tc_buf_slice(&target));
+    tc_buf_deinit(&target);
+    message.headers = headers;
+    message.n_headers = head->header_count;
+    message.body = proto_bytes(op->req->http->body);
+    Tercet__Pb__RegionRequest request = TERCET__PB__REGION_REQUEST__INIT;
+    request.table = d->name;
+    request.id = d->global->config->id;
+    request.region = to->region;
+    request.forward = &message;
+    exec__call_replicator(op, &request, on_forwarded);
+}
+
+/* ---- the regions that a request names */
+
+static bool has_other_replica(const Tercet__Pb__TableDescriptor *d, struct tc_slice region) {
+    const Tercet__Pb__GlobalMember *m = exec__member_in(d, region);
+    return m && m->number != d->global->self;
+}
+
+/* Return the first matching region in the signature or in an ARN of the table, or an empty slice.
+ */
+static struct tc_slice
+find_region(const struct api_request *req, const Tercet__Pb__TableDescriptor *d,
+            bool (*matches)(const Tercet__Pb__TableDescriptor *, struct tc_slice)) {
+    if (matches(d, req->signed_region))
+        return req->signed_region;
+    for (size_t i = 0; i < req->table_arns.count; i++) {
+        struct tc_slice arn = req->table_arns.items[i], region;
+        if (tc_slice_eq(api_arn_name(arn), tc_slice_str(d->name)) && api_arn_region(arn, &region) &&
+            matches(d, region))
+            return region;
+    }
+    return TC_SLICE_EMPTY;
+}
+
+bool exec__is_for_this_replica(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+    struct api_request *req = op->req;
+    const Tercet__Pb__GlobalMember *self = exec__own_member(d);
+    if (self == NULL)
+        return true;
+    struct tc_slice other = find_region(req, d, has_other_replica);
+    if (other.len == 0) {
+        if (!tc_slice_eq(req->region, tc_slice_str(self->region)))
+            req->region = tc_arena_dup(req->arena, tc_slice_str(self->region));
+        return true;
+    }
+    if (tc_slice_eq(other, req->signed_region) && can_forward(req))
+        forward(op, d, exec__member_in(d, other));
+    else
+        exec__fail(op, API_VALIDATION,
+                   "The request is for the replica of %s in %.*s, but this endpoint serves %s; use "
+                   "the endpoint and the name of the same region",
+                   d->name, TC_SLICE_ARGS(other), self->region);
+    return false;
+}
+
+/* The request must have passed exec__is_for_this_replica, so that it names no current peer. */
+static struct tc_slice find_former_region(const struct exec_op *op,
+                                          const Tercet__Pb__TableDescriptor *d) {
+    struct tc_slice region = find_region(op->req, d, schema_has_had_peer);
+    return tc_slice_eq(region, tc_slice_str(op->exec->region)) ? TC_SLICE_EMPTY : region;
+}
+
+enum api_error exec__reject_former_replica(struct exec_op *op,
+                                           const Tercet__Pb__TableDescriptor *d) {
+    struct tc_slice former = find_former_region(op, d);
+    if (former.len == 0)
+        return API_OK;
+    return exec__reject(&op->diag, API_VALIDATION,
+                        "Table %s no longer has a replica in %.*s; to change or delete it in %s, "
+                        "name that region in the request",
+                        d->name, TC_SLICE_ARGS(former), op->exec->region);
+}
+
+/* ---- operations that do not read their table */
+
+/* Return the name or ARN that restricts such an operation to one table, or an empty slice. */
+static struct tc_slice named_table(const struct api_request *req) {
+    enum api_op what = req->op->op;
+    if (what == API_OP_DESCRIBE_BACKUP || what == API_OP_DELETE_BACKUP)
+        return ((const struct api_arn_only *)req->input)->arn;
+    if (what == API_OP_RESTORE_BACKUP)
+        return ((const struct api_restore *)req->input)->backup_arn;
+    if (what == API_OP_LIST_BACKUPS)
+        return ((const struct api_list_backups *)req->input)->table_name;
+    if (what == API_OP_LIST_EXPORTS || what == API_OP_LIST_IMPORTS)
+        return ((const struct api_list_jobs *)req->input)->table_arn;
+    if (what == API_OP_LIST_STREAMS)
+        return ((const struct api_list_streams *)req->input)->table_name;
+    return TC_SLICE_EMPTY;
+}
+
+/* A job that prunes the backups of a replica that has left would delete the local ones instead. */
+static void run_locally(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+    const struct tc_slice former = d ? find_former_region(op, d) : TC_SLICE_EMPTY;
+    if (former.len > 0 && op->req->op->op == API_OP_DELETE_BACKUP)
+        exec__fail(op, API_VALIDATION,
+                   "Table %s no longer has a replica in %.*s, and this endpoint has the backups of "
+                   "%s; use the endpoint and the name of the backup's region",
+                   d->name, TC_SLICE_ARGS(former), op->exec->region);
+    else
+        op->found(op);
+}
+
+/* Backups and streams outlive their table, so a missing or damaged record is no error. */
+static void on_table_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                          const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    struct system_record record;
+    bool found;
+    (void)partition;
+    err = exec__record_decode(err, reply, &record, &found);
+    if (err != TC_OK) {
+        exec__storage_error(op, err, NULL);
+        return;
+    }
+    Tercet__Pb__TableDescriptor *d = found ? route_table_unpack(record.data) : NULL;
+    if (d == NULL || exec__is_for_this_replica(op, d))
+        run_locally(op, d);
+    tercet__pb__table_descriptor__free_unpacked(d, NULL);
+}
+
+void exec__run_in_region(struct exec_op *op, void (*run)(struct exec_op *op)) {
+    const struct api_request *req = op->req;
+    struct tc_slice table = named_table(req);
+    if (table.len == 0 || !api_is_name(api_arn_name(table)) ||
+        (req->table_arns.count == 0 &&
+         tc_slice_eq(req->signed_region, tc_slice_str(op->exec->region)))) {
+        run(op);
+        return;
+    }
+    op->found = run;
+    exec__table_read(op, api_arn_name(table), on_table_read);
+}

@@ -1,0 +1,165 @@
+#include "router/exec/replicas/exec_replicator.h"
+
+#include "base/utf8.h"
+#include "catalog/replicator.h"
+#include "daemon/worker.h"
+#include "proto/arena.h"
+#include "router/exec/records/exec_record.h"
+#include "rpc/unary.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+
+enum {
+    CHANGE_MS = 15000,
+    FORWARD_MS = 25000, /* the forwarded request may be a change */
+    DAEMONS_MAX = 16,   /* that one request tries */
+};
+
+struct exec_replicators {
+    struct rpc *rpc;
+    pthread_mutex_t lock; /* protects the fields below */
+    pthread_cond_t idle;
+    size_t call_count;
+    bool stopping;
+};
+
+/* One call, in the request's arena. */
+struct calling {
+    struct exec_walk walk;
+    struct tc_slice request;
+    uint32_t timeout_ms;
+    bool is_global; /* the table already has replicas */
+    void (*then)(struct exec_op *op, const Tercet__Pb__RegionReply *reply);
+    const char *addresses[DAEMONS_MAX];
+    size_t count, tried;
+    const char *problem;
+};
+
+struct exec_replicators *exec_replicators_new(struct rpc *rpc) {
+    struct exec_replicators *r = calloc(1, sizeof *r);
+    TC_ASSERT(r != NULL);
+    r->rpc = rpc;
+    pthread_mutex_init(&r->lock, NULL);
+    pthread_cond_init(&r->idle, NULL);
+    return r;
+}
+
+void exec_replicators_stop(struct exec_replicators *r) {
+    if (r == NULL)
+        return;
+    pthread_mutex_lock(&r->lock);
+    r->stopping = true;
+    while (r->call_count > 0)
+        pthread_cond_wait(&r->idle, &r->lock);
+    pthread_mutex_unlock(&r->lock);
+}
+
+void exec_replicators_free(struct exec_replicators *r) {
+    if (r == NULL)
+        return;
+    pthread_cond_destroy(&r->idle);
+    pthread_mutex_destroy(&r->lock);
+    free(r);
+}
+
+static bool begin_call(struct exec_replicators *r) {
+    pthread_mutex_lock(&r->lock);
+    bool admitted = !r->stopping;
+    r->call_count += admitted;
+    pthread_mutex_unlock(&r->lock);
+    return admitted;
+}
+
+static void end_call(struct exec_replicators *r) {
+    pthread_mutex_lock(&r->lock);
+    if (--r->call_count == 0)
+        pthread_cond_broadcast(&r->idle);
+    pthread_mutex_unlock(&r->lock);
+}
+
+static void try_next_daemon(struct calling *c);
+
+static void on_reply(void *user, const struct rpc_reply *result) {
+    struct calling *c = user;
+    struct exec_op *op = c->walk.op;
+    struct exec_replicators *r = op->exec->replicators;
+    Tercet__Pb__RegionReply *reply =
+        proto_arena_unpack(op->req->arena, &tercet__pb__region_reply__descriptor, result->payload);
+    if (reply && !tc_utf8_valid(tc_slice_str(reply->problem)))
+        reply->problem[0] = '\0';
+    tc_err err = result->err == TC_OK && reply == NULL ? TC_ECORRUPT : result->err;
+    c->problem = reply && *reply->problem ? reply->problem : tc_err_text(err);
+    if (err == TC_OK) {
+        op->deadline_ns = daemon_now_ns() + (uint64_t)EXEC_DEADLINE_MS * 1000000u;
+        c->then(op, reply);
+    } else if (err == TC_EUNAVAILABLE || err == TC_EBUSY) {
+        try_next_daemon(c);
+    } else if (err == TC_ENOTFOUND) {
+        exec__fail(op, API_RESOURCE_NOT_FOUND, "Requested resource not found: %s", c->problem);
+    } else if (err == TC_EINVAL) {
+        exec__fail(op, API_VALIDATION, "Invalid request for a global table: %s", c->problem);
+    } else {
+        exec__fail(op, API_INTERNAL_SERVER_ERROR,
+                   "The outcome of the request is unknown; check it with DescribeTable (%s)",
+                   c->problem);
+    }
+    end_call(r);
+}
+
+static void try_next_daemon(struct calling *c) {
+    struct exec_op *op = c->walk.op;
+    struct exec_replicators *r = op->exec->replicators;
+    while (c->tried < c->count && daemon_now_ns() < op->deadline_ns && begin_call(r)) {
+        tc_err err = rpc_unary(r->rpc, c->addresses[c->tried++], CATALOG_REPLICATOR_METHOD,
+                               c->request, c->timeout_ms, on_reply, c);
+        if (err == TC_OK)
+            return;
+        end_call(r);
+        c->problem = tc_err_text(err);
+    }
+    exec__fail(op, API_SERVICE_UNAVAILABLE,
+               "No tercet-replicator can serve the request now; retry the request (%s)",
+               c->problem);
+}
+
+static tc_err add_daemon(struct exec_walk *w, const struct system_record *record) {
+    struct calling *c = w->user;
+    const Tercet__Pb__ReplicatorRecord *lease = proto_arena_unpack(
+        w->op->req->arena, &tercet__pb__replicator_record__descriptor, record->data);
+    if (lease == NULL)
+        return TC_ECORRUPT;
+    c->addresses[c->count++] = lease->addr;
+    w->enough = c->count == DAEMONS_MAX;
+    return TC_OK;
+}
+
+static void on_daemons_found(struct exec_walk *w) {
+    struct calling *c = w->user;
+    if (c->count == 0 && !c->is_global)
+        exec__fail(w->op, API_VALIDATION,
+                   "Global tables are not set up in this cluster; an operator must run "
+                   "tercet-replicator and connect the regions with `tercet region add`. For a "
+                   "trial, run `tercet local up --regions us-east-1,eu-west-1`");
+    else
+        try_next_daemon(c);
+}
+
+void exec__call_replicator(struct exec_op *op, const Tercet__Pb__RegionRequest *request,
+                           void (*then)(struct exec_op *op, const Tercet__Pb__RegionReply *reply)) {
+    struct calling *c = tc_arena_alloc(op->req->arena, sizeof *c);
+    TC_ASSERT(c != NULL);
+    *c = (struct calling){
+        .walk = {.op = op,
+                 .kind = SYSTEM_KIND_REPLICATOR,
+                 .user = c,
+                 .visit = add_daemon,
+                 .end = on_daemons_found},
+        .request = proto_arena_pack(op->req->arena, &request->base),
+        .timeout_ms = request->forward ? FORWARD_MS : CHANGE_MS,
+        .is_global = request->id != 0,
+        .then = then,
+        .problem = "none is available",
+    };
+    exec__records_walk(&c->walk);
+}

@@ -1,0 +1,1 @@
+tc_test(router_replicas LINK router_exec)
