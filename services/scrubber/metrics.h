@@ -80,6 +80,16 @@
     X(GAUGE, groups_not_run, "", "",                                                               \
       "Groups whose latest scrub results show no damage but include a check that could not "       \
       "run.")                                                                                      \
+    X(GAUGE, regions_differing_groups, "", "",                                                     \
+      "Groups of global tables whose items differed from those of another region in their latest " \
+      "comparison.")                                                                               \
+    X(GAUGE, regions_not_compared_groups, "", "",                                                  \
+      "Groups of global tables that their latest deep scrub could not compare with every region.") \
+    X(GAUGE, regions_not_compared_seconds, "seconds", "",                                          \
+      "Time for which regions_not_compared_groups has been above 0 without interruption.")         \
+    X(COUNTER, region_keys_total, "", "result",                                                    \
+      "Keys of global tables that were compared with another region, or skipped because of a "     \
+      "recent write, by result (compared or skipped).")                                            \
     X(GAUGE, findings, "", "", "Damage findings in the latest results of this scrubber.")          \
     X(HISTOGRAM, pass_seconds, "seconds", "depth",                                                 \
       "Duration of a scrub run, by depth (quick or deep).")

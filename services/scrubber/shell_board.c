@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/map.h"
 #include "daemon/daemon.h"
+#include "daemon/worker.h"
 #include "proto/bytes.h"
 
 #include <stdio.h>
@@ -99,7 +100,28 @@ static void update_archive_gauges(struct board *b) {
     daemon_metric_set(b->metrics->archive_waste_objects, (int64_t)waste);
 }
 
+static void update_region_gauges(struct board *b) {
+    int64_t differing = 0, not_compared = 0;
+    for (size_t i = 0; i < b->count; i++) {
+        const Tercet__Pb__ScrubGroup *g = b->rows[i].last[SCRUB_DEEP];
+        differing += b->rows[i].regions_differ;
+        not_compared += g && scrub_regions_state(g) == TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN;
+    }
+    daemon_metric_set(b->metrics->regions_differing_groups, differing);
+    daemon_metric_set(b->metrics->regions_not_compared_groups, not_compared);
+    if (not_compared == 0)
+        b->not_compared_since_ns = 0;
+    else if (b->not_compared_since_ns == 0)
+        b->not_compared_since_ns = daemon_now_ns();
+}
+
+uint64_t board_not_compared_ns(struct board *b, uint64_t now_ns) {
+    const uint64_t since_ns = b->not_compared_since_ns;
+    return since_ns != 0 && since_ns < now_ns ? now_ns - since_ns : 0;
+}
+
 static void update_gauges(struct board *b) {
+    update_region_gauges(b);
     update_archive_gauges(b);
     int64_t count[3] = {0}, findings = 0;
     for (size_t i = 0; i < b->count; i++) {
@@ -135,6 +157,18 @@ static void count_checks(struct board *b, const Tercet__Pb__ScrubGroup *g) {
     daemon_metric_add(b->metrics->archive_entries_total, g->archive_entries);
 }
 
+static void record_regions(struct board *b, struct board_row *r, const Tercet__Pb__ScrubGroup *g) {
+    const Tercet__Pb__ScrubState state = scrub_regions_state(g);
+    struct daemon_metric *keys = b->metrics->region_keys_total;
+    /* A scrub that fails early has no check "regions", and must not clear a difference. */
+    if (state == TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED)
+        r->regions_differ = true;
+    else if (state == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN && scrub_group_state(g) == state)
+        r->regions_differ = false;
+    daemon_metric_add(daemon_metric_with(keys, "compared", ""), g->region_items_compared);
+    daemon_metric_add(daemon_metric_with(keys, "skipped", ""), g->region_keys_skipped);
+}
+
 static void add_recent_findings(struct board *b, const Tercet__Pb__ScrubGroup *g) {
     for (size_t i = 0; i < g->n_findings; i++) {
         struct board_recent *r = &b->recent[b->recent_count++ % BOARD_RECENT_COUNT_MAX];
@@ -156,6 +190,7 @@ void board_post_take(struct board *b, Tercet__Pb__ScrubGroup *g, enum scrub_dept
     if (depth == SCRUB_DEEP) { /* a deep result includes the quick check */
         free_result(r->last[SCRUB_QUICK]);
         r->last[SCRUB_QUICK] = NULL;
+        record_regions(b, r, g);
     }
     daemon_metric_add(daemon_metric_with(b->metrics->groups_total, board_depth_names[depth], ""),
                       1);

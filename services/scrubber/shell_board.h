@@ -31,6 +31,9 @@ void board_scrubbers(struct board *b, size_t count);
 /* Set how many groups are waiting for a deep scrub, and since when the first has been waiting. */
 void board_due(struct board *b, size_t count, uint64_t since_ms);
 uint64_t board_overdue_ms(struct board *b, uint64_t now_ms);
+/* Return how long there have been groups that could not be compared with other regions. `now_ns` is
+ * from daemon_now_ns. */
+uint64_t board_not_compared_ns(struct board *b, uint64_t now_ns);
 /* Set the problem that affects scrub runs as a whole. An empty text clears it. */
 void board_problem(struct board *b, struct tc_slice text);
 /* Start a run over all groups, and return a sequence number to pass to board_run_end. A sequence

@@ -26,6 +26,14 @@ static const char *state_name(Tercet__Pb__ScrubState s) {
                                                          : "not run";
 }
 
+static Tercet__Pb__ScrubState overall_state(const Tercet__Pb__ScrubGroup *g) {
+    const Tercet__Pb__ScrubState own = scrub_group_state(g), regions = scrub_regions_state(g);
+    return own == TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED ||
+                   regions == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN
+               ? own
+               : regions;
+}
+
 static void json_checks(struct tc_buf *out, const Tercet__Pb__ScrubGroup *g) {
     for (size_t i = 0; i < g->n_checks; i++) {
         tc_buf_printf(out, "%s{\"check\":\"%s\",\"state\":\"%s\",\"why\":", i ? "," : "",
@@ -40,6 +48,12 @@ static void json_finding(struct tc_buf *out, const Tercet__Pb__ScrubFinding *f) 
     json_text(out, f->copy);
     tc_buf_append_str(out, ",\"what\":");
     json_text(out, f->what);
+    if (f->table[0]) {
+        tc_buf_append_str(out, ",\"table\":");
+        json_text(out, f->table);
+        tc_buf_append_str(out, ",\"repair_from\":");
+        json_text(out, f->repair_from);
+    }
     tc_buf_append_str(out, ",\"key\":\"");
     for (size_t k = 0; k < f->key.len; k++)
         tc_buf_printf(out, "%02x", f->key.data[k]);
@@ -70,13 +84,13 @@ static void json_recent(struct tc_buf *out, const struct board *b) {
 }
 
 static void json_group(struct tc_buf *out, const Tercet__Pb__ScrubGroup *g, int depth) {
-    tc_buf_printf(
-        out,
-        "{\"gid\":%" PRIu64 ",\"table_id\":%" PRIu64
-        ",\"depth\":\"%s\",\"state\":\"%s\",\"index\":%" PRIu64 ",\"archive_index\":%" PRIu64
-        ",\"items\":%" PRIu64 ",\"pages\":%" PRIu64 ",\"ended_ms\":%" PRIu64 ",\"checks\":[",
-        g->group_id, g->table_id, board_depth_names[depth], state_name(scrub_group_state(g)),
-        g->index, g->archive_index, g->items, g->pages, g->ended_ms);
+    tc_buf_printf(out,
+                  "{\"gid\":%" PRIu64 ",\"table_id\":%" PRIu64
+                  ",\"depth\":\"%s\",\"state\":\"%s\",\"index\":%" PRIu64
+                  ",\"archive_index\":%" PRIu64 ",\"items\":%" PRIu64 ",\"pages\":%" PRIu64
+                  ",\"ended_ms\":%" PRIu64 ",\"checks\":[",
+                  g->group_id, g->table_id, board_depth_names[depth], state_name(overall_state(g)),
+                  g->index, g->archive_index, g->items, g->pages, g->ended_ms);
     json_checks(out, g);
     tc_buf_append_str(out, "],\"findings\":[");
     json_findings(out, g);
@@ -113,7 +127,7 @@ void board_json(struct board *b, struct tc_buf *ret_json) {
             if (g == NULL)
                 continue;
             if (printed >= CLEAN_RESULTS_MAX &&
-                scrub_group_state(g) == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN) {
+                overall_state(g) == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN) {
                 omitted++;
                 continue;
             }

@@ -25,6 +25,7 @@ struct board_row {
     uint64_t group_id;
     uint64_t posted; /* sequence number at which the row was last updated or kept; 0: released */
     Tercet__Pb__ScrubGroup *last[BOARD_DEPTHS]; /* by enum scrub_depth; NULL: none yet */
+    bool regions_differ;                        /* stays set until a comparison is clean */
 };
 
 struct board_job {
@@ -45,6 +46,7 @@ struct board {
     size_t scrubbers;
     size_t due_count;
     uint64_t due_since_ms;
+    _Atomic uint64_t not_compared_since_ns; /* monotonic; 0: every comparison has run */
     uint64_t passes[BOARD_DEPTHS];
     size_t posts; /* results since the gauges were last recomputed */
     struct scrubber_metrics *metrics;

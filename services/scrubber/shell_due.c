@@ -5,6 +5,7 @@
 
 enum {
     ROUTINE_SLICE_MIN_MS = 600000,
+    REGIONS_RETRY_RUNS = 6,
 };
 
 /* ---- subjects */
@@ -83,10 +84,24 @@ static enum scrub_outcome outcome_of(const struct work *w, const Tercet__Pb__Scr
         bool needs_archive = strcmp(c->name, "archive") == 0 || strcmp(c->name, "reference") == 0;
         if (c->state == TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED)
             return SCRUB_OUTCOME_DAMAGED;
+        if (strcmp(c->name, SCRUB_CHECK_REGIONS) == 0 &&
+            !scrub_schedule_is_damaged(w->schedule, g->group_id))
+            continue; /* see regions_verified_ms */
         if (c->state != TERCET__PB__SCRUB_STATE__SCRUB_CLEAN && (w->store || !needs_archive))
             outcome = SCRUB_OUTCOME_NOT_RUN;
     }
     return outcome;
+}
+
+/* A region may be away for days, and every run would then read all global tables. A result without
+ * the comparison is therefore dated back, so that it becomes too old after a few runs. */
+static uint64_t regions_verified_ms(const struct work *w, const Tercet__Pb__ScrubGroup *g) {
+    const struct scrubber_options *o = w->config.options;
+    const uint64_t retry_ms =
+        min_u64(REGIONS_RETRY_RUNS * o->deep_interval_ms, o->idle_interval_ms);
+    if (scrub_regions_state(g) != TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN)
+        return UINT64_MAX;
+    return g->ended_ms - min_u64(g->ended_ms, o->idle_interval_ms - retry_ms);
 }
 
 void due_record(struct work *w, const struct scrub_nodes *nodes, const Tercet__Pb__ScrubGroup *g,
@@ -94,8 +109,9 @@ void due_record(struct work *w, const struct scrub_nodes *nodes, const Tercet__P
     uint64_t position = which ? index_subject(w, nodes, which).position : g->index;
     /* Most deep scrubs skip the older objects of the archive, which must be read in time too. */
     uint64_t verified_ms = scrub_verified_since_ms(w->verified, g->group_id);
-    scrub_schedule_record(w->schedule, g->group_id, position, outcome_of(w, g),
-                          verified_ms != 0 ? verified_ms : g->ended_ms);
+    scrub_schedule_record(
+        w->schedule, g->group_id, position, outcome_of(w, g),
+        min_u64(verified_ms != 0 ? verified_ms : g->ended_ms, regions_verified_ms(w, g)));
 }
 
 /* ---- the run */

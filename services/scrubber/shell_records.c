@@ -1,12 +1,44 @@
 #include "scrubber/shell_records.h"
 
+#include "base/assert.h"
 #include "catalog/reshape.h"
 #include "daemon/worker.h"
 #include "proto/common.pb-c.h"
 #include "proto/system.pb-c.h"
 #include "proto/table.pb-c.h"
 
+#include <stdlib.h>
+
+static void forget_global_tables(struct records *r) {
+    struct tc_slice key;
+    void *name;
+    for (size_t at = 0; tc_map_next(&r->global_tables, &at, &key, &name);)
+        free(name);
+    tc_map_deinit(&r->global_tables);
+    r->global_tables = (struct tc_map){0};
+}
+
+static void list_global_tables(struct records *r, const struct catalog_records *tables) {
+    forget_global_tables(r);
+    for (size_t i = 0; i < tables->count; i++) {
+        const struct tc_slice data = tables->at[i].data;
+        Tercet__Pb__TableDescriptor *d =
+            tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
+        if (d && d->global) {
+            char *name = strdup(d->name);
+            TC_ASSERT(name != NULL);
+            free(tc_map_put(&r->global_tables, tc_map_u64_key(&d->table_id), name));
+        }
+        tercet__pb__table_descriptor__free_unpacked(d, NULL);
+    }
+}
+
+const char *records_global_table(const struct records *r, uint64_t table_id) {
+    return tc_map_get(&r->global_tables, tc_map_u64_key(&table_id));
+}
+
 void records_deinit(struct records *r) {
+    forget_global_tables(r);
     retention_deinit(&r->retention);
     pins_deinit(&r->pins);
     *r = (struct records){0};
@@ -23,6 +55,8 @@ static tc_err read_retention(struct records *r, struct catalog *c, struct tc_are
     for (const char *const *kind = retention_kinds; *kind; kind++) {
         struct catalog_records all = {0};
         TC_TRY(catalog_read(c, *kind, arena, &all));
+        if (strcmp(*kind, SYSTEM_KIND_TABLE) == 0)
+            list_global_tables(r, &all);
         for (size_t i = 0; i < all.count; i++)
             TC_TRY(retention_add_record(&r->retention, *kind, all.at[i].data));
     }

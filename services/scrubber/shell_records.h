@@ -1,5 +1,5 @@
-/* Reads from the system tables which archive formats may be written and which restore points must
- * be retained.
+/* Reads from the system tables which archive formats may be written, which restore points must be
+ * retained, and which tables are global.
  *
  * Threads: the scrub thread only. Calls block while they read from the leader of the system group
  * (group 1).
@@ -21,8 +21,9 @@ struct records {
     uint64_t level;   /* the format level (docs/internals/formats/README.md) */
     uint64_t read_ns; /* when the records were read; 0: they are not valid */
     struct retention retention;
-    struct objstore *store; /* the archive, set by the owner; NULL: there is none */
-    struct pins pins;       /* objects pinned by the restore plans in the archive */
+    struct tc_map global_tables; /* table ID -> name */
+    struct objstore *store;      /* the archive, set by the owner; NULL: there is none */
+    struct pins pins;            /* objects pinned by the restore plans in the archive */
 };
 
 /* Read the records. After an error, r has no valid records.
@@ -37,6 +38,8 @@ TC_MUST_USE tc_err records_groups(const struct catalog_stores *stores, struct tc
 /* Read the records again unless they were read within the last age_max_ms. */
 TC_MUST_USE tc_err records_renew(struct records *r, const struct catalog_stores *stores,
                                  uint64_t age_max_ms);
+/* Return the name of the table if it was global when the records were read, or else NULL. */
+const char *records_global_table(const struct records *r, uint64_t table_id);
 void records_deinit(struct records *r);
 
 #endif

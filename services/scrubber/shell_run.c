@@ -141,6 +141,10 @@ static int64_t read_overdue_ns(void *board) {
     return (int64_t)board_overdue_ms(board, posix_wall_ms()) * 1000000;
 }
 
+static int64_t read_not_compared_ns(void *board) {
+    return (int64_t)board_not_compared_ns(board, daemon_now_ns());
+}
+
 static void run_free(struct run *r) {
     verifier_stop(r->verifier);
     work_deinit(&r->work);
@@ -156,6 +160,8 @@ tc_err run_start(const struct run_config *config, struct run **ret_run) {
         return err;
     }
     daemon_metric_set_read(config->metrics->deep_overdue_seconds, read_overdue_ns, config->board);
+    daemon_metric_set_read(config->metrics->regions_not_compared_seconds, read_not_compared_ns,
+                           config->board);
     err = verifier_start(config, &r->verifier);
     if (err == TC_OK && pthread_create(&r->thread, NULL, run_scrub_thread, r) != 0)
         err = TC_EUNAVAILABLE;

@@ -47,9 +47,8 @@ static uint64_t choose_point(const struct subject *s, uint64_t now_ms) {
     return first_ms + tc_hash64(s->name, now_ms) % (last_ms - first_ms + 1);
 }
 
-static struct result run_test_restore(struct work *w, const struct subject *s) {
-    struct result out = {.at_ms =
-                             s->backup ? s->backup->at_ms : choose_point(s, w->env.wall_ms(w))};
+static struct result restore_at(struct work *w, const struct subject *s, uint64_t at_ms) {
+    struct result out = {.at_ms = at_ms};
     struct scrub_nodes nodes = {0};
     struct restore_history *history = NULL;
     if (s->backup == NULL || s->backup->plan[0] == 0)
@@ -70,6 +69,20 @@ static struct result run_test_restore(struct work *w, const struct subject *s) {
         tc_buf_append_str(&out.why, tc_err_text(out.err));
     tc_buf_append_u8(&out.why, 0);
     return out;
+}
+
+/* A replica of a global table has no restore points during a fill. If the chosen point is in one,
+ * the end of the window is tested instead. */
+static struct result run_test_restore(struct work *w, const struct subject *s) {
+    const uint64_t now_ms = w->env.wall_ms(w);
+    uint64_t first_ms = 0, last_ms = 0;
+    if (s->backup)
+        return restore_at(w, s, s->backup->at_ms);
+    struct result chosen = restore_at(w, s, choose_point(s, now_ms));
+    if (chosen.err != TC_EINVAL || !verify__window(s->table, now_ms, &first_ms, &last_ms))
+        return chosen;
+    tc_buf_deinit(&chosen.why);
+    return restore_at(w, s, last_ms);
 }
 
 /* ---- recording the result */

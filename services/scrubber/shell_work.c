@@ -40,6 +40,7 @@ static void ask_nodes(void *user, struct scrub_node *nodes, size_t count, uint32
  * last pause, up to REST_MAX_MS, to leave the archive, disks and CPU to clients. */
 static bool pause_ms(void *user, uint32_t ms) {
     struct work *w = user;
+    peers_renew(&w->peers);
     uint64_t worked_ms = (daemon_now_ns() - w->paused_ns) / 1000000;
     uint64_t rest_ms = worked_ms * 3 < REST_MAX_MS ? worked_ms * 3 : REST_MAX_MS;
     if (w->is_urgent)
@@ -59,8 +60,9 @@ static void on_wait(void *user, const char *what, uint32_t max_ms) {
     progress_waits(&w->progress, what, max_ms, daemon_now_ns());
 }
 
-static bool count_read_bytes(void *user, uint64_t bytes) {
-    const struct work *w = user;
+static bool on_read(void *user, uint64_t bytes) {
+    struct work *w = user;
+    peers_renew(&w->peers);
     daemon_metric_add(w->config.metrics->archive_read_bytes_total, bytes);
     return true;
 }
@@ -82,11 +84,22 @@ bool work_is_stopping(struct work *w) {
     return !stop_token_sleep(w->stop_token, 0);
 }
 
+static void log_finding(const struct work *w, uint64_t group_id,
+                        const Tercet__Pb__ScrubFinding *f) {
+    struct tc_buf item = {0};
+    if (f->table[0])
+        tc_buf_printf(&item, " table=%s %s=", f->table, f->is_range ? "start" : "key");
+    for (size_t i = 0; f->table[0] && i < f->key.len; i++)
+        tc_buf_printf(&item, "%02x", f->key.data[i]);
+    tc_buf_append_u8(&item, 0);
+    DAEMON_ERROR(w->config.log, "damage found: gid=%" PRIu64 " check=%s copy=\"%s\" what=\"%s\"%s",
+                 group_id, f->check, f->copy, f->what, (const char *)item.data);
+    tc_buf_deinit(&item);
+}
+
 static void log_group(const struct work *w, const Tercet__Pb__ScrubGroup *g) {
     for (size_t i = 0; i < g->n_findings; i++)
-        DAEMON_ERROR(w->config.log,
-                     "damage found: gid=%" PRIu64 " check=%s copy=\"%s\" what=\"%s\"", g->group_id,
-                     g->findings[i]->check, g->findings[i]->copy, g->findings[i]->what);
+        log_finding(w, g->group_id, g->findings[i]);
     for (size_t i = 0; i < g->n_checks; i++)
         if (g->checks[i]->state == TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN)
             DAEMON_WARN(w->config.log, "check not run: gid=%" PRIu64 " check=%s why=\"%s\"",
@@ -153,9 +166,9 @@ void work_scrub_group(struct work *w, struct scrub_nodes *nodes, uint64_t group_
                       const struct work_request *what) {
     if (what->depth == SCRUB_DEEP)
         owner_follow_restore(w);
-    Tercet__Pb__ScrubGroup *g =
-        what->group_id ? scrub_check_group(&w->env, nodes, group_id, what->depth)
-                       : scrub_check_group_refreshing(&w->env, nodes, group_id, what->depth);
+    Tercet__Pb__ScrubGroup *g = scrub_check_group_refreshing(&w->env, nodes, group_id, what->depth);
+    if (g == NULL && what->group_id != 0)
+        g = scrub_check_group(&w->env, nodes, group_id, what->depth);
     if (g == NULL)
         return;
     log_group(w, g);
@@ -287,6 +300,7 @@ static void run_deep(struct work *w, struct scrub_nodes *nodes, const struct wor
     const struct pass pass = begin_pass(w, nodes);
     bool is_finished = true;
     w->scratch_failed = false;
+    w->peers.waited_in_vain = false;
     w->env.archive_wait_ms = (uint32_t)w->config.options->archive_wait_ms;
     owner_follow_restore(w);
     bool runs = owner_check(w, nodes), covers_all = runs && what->group_id == 0;
@@ -352,8 +366,9 @@ tc_err work_init(struct work *w, const struct run_config *config) {
                                 .pause = pause_ms,
                                 .wall_ms = wall_ms,
                                 .on_wait = on_wait,
-                                .on_read = count_read_bytes,
+                                .on_read = on_read,
                                 .on_scratch_error = on_scratch_error,
+                                .hold_floors = peers_hold_floors,
                                 .user = w,
                                 .fs = &w->fs.fs,
                                 .dir = config->dir,
@@ -372,6 +387,7 @@ void work_deinit(struct work *w) {
     objstore_free(w->store);
     scrub_verified_free(w->verified);
     scrub_schedule_free(w->schedule);
+    peers_deinit(&w->peers);
     records_deinit(&w->records);
     stop_token_unref(w->stop_token);
     progress_deinit(&w->progress);

@@ -10,6 +10,7 @@
 #include "daemon/rpc/stop_token.h"
 #include "engine/archive/timeline.h"
 #include "env/posix/posix.h"
+#include "scrubber/shell_peers.h"
 #include "scrubber/shell_progress.h"
 #include "scrubber/shell_records.h"
 #include "scrubber/shell_run.h"
@@ -33,6 +34,7 @@ struct work {
     uint64_t paused_ns;           /* when the last pause ended */
     bool is_urgent;               /* a client is waiting for this run, so it is not throttled */
     struct catalog_stores stores; /* rediscovered at the start of each run */
+    struct peers peers;
     struct progress progress;
     struct scrub_schedule *schedule;
     struct tc_map planned_indexes; /* during a deep run: table ID -> struct scrub_global_index */

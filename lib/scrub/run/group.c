@@ -1,6 +1,8 @@
 #include "scrub/run/run_private.h"
 
 #include "base/mutant.h"
+#include "scrub/run/archive_private.h"
+#include "scrub/run/timeline.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,18 +65,29 @@ bool scrub__collect_replicas(struct scrub_run *p, const struct scrub_nodes *node
     const Tercet__Pb__Partition *d = newest_partition(nodes, p->group_id);
     if (d == NULL)
         return false;
+    p->partition = d;
     p->out->table_id = d->table_id;
     add_storage_replicas(p, nodes, d);
     return true;
 }
 
-static void run_checks(struct scrub_run *p, enum scrub_depth depth) {
+static void run_checks(struct scrub_run *p, const struct scrub_nodes *nodes,
+                       enum scrub_depth depth) {
+    /* The holds precede the scrub marker, so that the reference has everything below the floor. */
+    if (depth == SCRUB_DEEP && p->env->hold_floors)
+        p->regions = p->env->hold_floors(p->env->user, p->out->table_id);
     scrub__fetch_vectors(p);
     if (depth == SCRUB_DEEP)
         scrub__check_archive(p);
+    p->logs_differed = scrub__logs_differ(p);
+    if (p->logs_differed && p->reference && scrub__reference_precedes_recovery(p, nodes))
+        scrub__abandon_reference(p,
+                                 "the archive still has the log from before the group's recovery");
     scrub__compare_vectors(p);
     if (depth == SCRUB_QUICK)
         return;
+    if (p->env->hold_floors)
+        scrub__check_regions(p);
     if (!p->was_overtaken) {
         scrub__write_snapshot(p);
         scrub__trim_archive(p);
@@ -86,6 +99,7 @@ struct attempt {
     Tercet__Pb__ScrubGroup *result;
     bool stale; /* a check did not run, possibly because the nodes' reports are out of date */
     bool was_overtaken;
+    bool logs_differed;
 };
 
 static struct attempt check_once(const struct scrub_env *env, const struct scrub_nodes *nodes,
@@ -93,28 +107,50 @@ static struct attempt check_once(const struct scrub_env *env, const struct scrub
     struct scrub_run *p = scrub__run_new(env, group_id);
     p->out->group_id = group_id;
     p->compares = true;
-    if (scrub__collect_replicas(p, nodes))
-        run_checks(p, depth);
-    else
+    if (!scrub__collect_replicas(p, nodes))
         scrub__set_check(p, "vectors", TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN,
                          "no reachable storage node holds the group");
+    else if (scrub__has_ended(nodes, group_id))
+        scrub__set_check(p, "vectors", TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN,
+                         "the group has been split or merged; scrub its successors instead");
+    else
+        run_checks(p, nodes, depth);
     p->out->ended_ms = env->wall_ms(env->user);
     const struct attempt a = {.result = p->out,
                               .stale = p->out->index == 0 ||
                                        (p->replica_moved && p->out->n_findings == 0),
-                              .was_overtaken = p->was_overtaken};
+                              .was_overtaken = p->was_overtaken,
+                              .logs_differed = p->logs_differed};
     p->out = NULL;
     reference_free(scrub__run_end(p));
+    return a;
+}
+
+/* Logs that really differ also do so at a new scrub marker, unlike those that were read before and
+ * after a recovery. A recovery also outdates the members, the verified objects and the retention.
+ */
+static struct attempt check_new_timeline(const struct scrub_env *env,
+                                         const struct scrub_nodes *known, uint64_t group_id,
+                                         enum scrub_depth depth) {
+    struct scrub_env without_trimming = *env;
+    struct scrub_nodes nodes;
+    without_trimming.retention = NULL;
+    if (env->verified)
+        scrub_verified_forget(env->verified, group_id);
+    scrub__nodes_query_again(env, known, &nodes);
+    const struct attempt a = check_once(&without_trimming, &nodes, group_id, depth);
+    scrub_nodes_deinit(&nodes);
     return a;
 }
 
 static struct attempt check_group(const struct scrub_env *env, const struct scrub_nodes *nodes,
                                   uint64_t group_id, enum scrub_depth depth) {
     const struct attempt first = check_once(env, nodes, group_id, depth);
-    if (!first.was_overtaken)
+    if (!first.was_overtaken && !first.logs_differed)
         return first;
     tercet__pb__scrub_group__free_unpacked(first.result, NULL);
-    return check_once(env, nodes, group_id, depth);
+    return first.logs_differed ? check_new_timeline(env, nodes, group_id, depth)
+                               : check_once(env, nodes, group_id, depth);
 }
 
 Tercet__Pb__ScrubGroup *scrub_check_group(const struct scrub_env *env,

@@ -3,6 +3,7 @@
 #include "engine/archive/identity.h"
 #include "engine/archive/tails.h"
 #include "engine/system/system.h"
+#include "scrub/run/timeline.h"
 
 enum {
     IDENTITY_LEVEL = 3, /* builds that read this format level report an identity */
@@ -36,34 +37,11 @@ static struct evidence collect_evidence(const struct scrub_nodes *nodes) {
     return e;
 }
 
-static tc_err chain_in_segment(struct objstore *store, const struct archive_manifest *m,
-                               const struct archive_segment_ref *ref, uint64_t index,
-                               uint64_t *ret_chain) {
-    char key[ARCHIVE_OBJECT_KEY_BYTES];
-    struct tc_buf object = {0}, scratch = {0};
-    struct archive_segment s = {0};
-    struct archive_entry e = {0};
-    tc_err err = TC_OK;
-    if (!archive_tail_segment(m, ref, &s)) {
-        archive_segment_key(m->group_id, ref->first, ref->last, ref->chain_after, key);
-        err = objstore_get(store, key, &object);
-        if (err == TC_OK)
-            err = archive_segment_decode(tc_buf_slice(&object), &scratch, &s);
-    }
-    while (err == TC_OK && e.index < index)
-        err = archive_entry_next(&s.entries, &e) ? TC_OK : TC_ECORRUPT;
-    *ret_chain = e.chain;
-    tc_buf_deinit(&object);
-    tc_buf_deinit(&scratch);
-    return err;
-}
-
 /* Get the chain hash of a system group entry. Return TC_ENOTFOUND if it is not archived. */
 static tc_err system_chain_at(const struct scrub_env *env, uint64_t index, uint64_t *ret_chain) {
     struct archive_manifest m = {0};
     TC_TRY(archive_log_load(env->store, env->tails, SYSTEM_GID, &m));
-    const struct archive_segment_ref *ref = archive_manifest_find(&m, index);
-    tc_err err = ref ? chain_in_segment(env->store, &m, ref, index, ret_chain) : TC_ENOTFOUND;
+    tc_err err = scrub__archived_chain_at(env->store, &m, index, ret_chain);
     archive_manifest_deinit(&m);
     return err;
 }

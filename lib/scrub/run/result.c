@@ -19,7 +19,7 @@ static char *format_text(const char *fmt, va_list args) {
     return copy;
 }
 
-static char *dup_text(const char *text) {
+char *scrub__dup_text(const char *text) {
     char *copy = strdup(text);
     TC_ASSERT(copy != NULL);
     return copy;
@@ -38,7 +38,7 @@ static Tercet__Pb__ScrubCheck *new_check(Tercet__Pb__ScrubGroup *g, const char *
     Tercet__Pb__ScrubCheck *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL && g->checks != NULL && g->n_checks < CHECKS_MAX);
     tercet__pb__scrub_check__init(c);
-    c->name = dup_text(name);
+    c->name = scrub__dup_text(name);
     c->why = NULL;
     g->checks[g->n_checks++] = c;
     return c;
@@ -70,8 +70,8 @@ Tercet__Pb__ScrubFinding *scrub__add_finding(struct scrub_run *p, const char *ch
     Tercet__Pb__ScrubFinding *f = calloc(1, sizeof *f);
     TC_ASSERT(f != NULL && g->findings != NULL);
     tercet__pb__scrub_finding__init(f);
-    f->check = dup_text(check);
-    f->copy = dup_text(copy);
+    f->check = scrub__dup_text(check);
+    f->copy = scrub__dup_text(copy);
     va_list args;
     va_start(args, fmt);
     f->what = format_text(fmt, args);
@@ -83,6 +83,11 @@ Tercet__Pb__ScrubFinding *scrub__add_finding(struct scrub_run *p, const char *ch
 bool scrub__is_clean(const struct scrub_run *p, const char *name) {
     const Tercet__Pb__ScrubCheck *c = find_check(p->out, name);
     return c && c->state == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
+}
+
+const char *scrub__check_reason(const struct scrub_run *p, const char *name) {
+    const Tercet__Pb__ScrubCheck *c = find_check(p->out, name);
+    return c ? c->why : "no result";
 }
 
 void scrub__report_wait(const struct scrub_run *p, uint32_t max_ms, const char *fmt, ...) {
@@ -121,10 +126,17 @@ Tercet__Pb__ScrubState scrub_group_state(const Tercet__Pb__ScrubGroup *g) {
     Tercet__Pb__ScrubState worst =
         g->n_checks ? TERCET__PB__SCRUB_STATE__SCRUB_CLEAN : TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN;
     for (size_t i = 0; i < g->n_checks; i++) {
+        if (strcmp(g->checks[i]->name, SCRUB_CHECK_REGIONS) == 0)
+            continue;
         if (g->checks[i]->state == TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED)
             return TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED;
         if (g->checks[i]->state != TERCET__PB__SCRUB_STATE__SCRUB_CLEAN)
             worst = TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN;
     }
     return worst;
+}
+
+Tercet__Pb__ScrubState scrub_regions_state(const Tercet__Pb__ScrubGroup *g) {
+    const Tercet__Pb__ScrubCheck *c = find_check(g, SCRUB_CHECK_REGIONS);
+    return c ? c->state : TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
 }

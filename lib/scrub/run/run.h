@@ -7,6 +7,7 @@
  *   pages      every live page of every replica is intact
  *   archive    the manifest, snapshots and segments are intact and have no gap
  *   changes    the stream records in the replayed log match the items; listed only if it fails
+ *   regions    the other regions have the same items at the floor; listed only for a global table
  *
  * One more check runs for each global index of a table:
  *   index      the index holds exactly the rows that the table's items imply
@@ -36,6 +37,8 @@ enum {
     SCRUB_FINDINGS_MAX = 200,
 };
 
+#define SCRUB_CHECK_REGIONS "regions"
+
 struct archive_extent;
 
 /* What trimming must retain in a group's archive. */
@@ -53,6 +56,7 @@ struct scrub_retention {
 
 struct archive_tails;
 struct objstore;
+struct regions_session;
 struct tc_fs;
 struct scrub_verified;
 
@@ -74,6 +78,10 @@ struct scrub_env {
     bool (*on_read)(void *user, uint64_t bytes);
     /* Called when a scratch file cannot be created, written or read. May be NULL. */
     void (*on_scratch_error)(void *user, tc_err err);
+    /* If the table is global, return a session of at least two members on which regions_hold was
+     * called, and otherwise NULL. The environment renews the holds while the run reads the archive,
+     * and the run releases them. May be NULL. */
+    struct regions_session *(*hold_floors)(void *user, uint64_t table_id);
     void *user;
     struct tc_fs *fs;       /* for the scratch file of the reference replica */
     const char *dir;        /* directory of the scratch file; must exist */
@@ -209,7 +217,10 @@ TC_MUST_USE tc_err scrub_collect_ended(const struct scrub_env *env, const struct
                                        const struct scrub_ended_rules *rules,
                                        struct scrub_ended_counts *ret_counts);
 
-/* Return the worst state among a group's checks: damaged, then not run, then clean. */
+/* Return the worst state among a group's checks: damaged, then not run, then clean. The check
+ * "regions" does not count, because it does not describe this cluster's copies. */
 Tercet__Pb__ScrubState scrub_group_state(const Tercet__Pb__ScrubGroup *g);
+/* Return the state of the check "regions", or clean if the group has none. */
+Tercet__Pb__ScrubState scrub_regions_state(const Tercet__Pb__ScrubGroup *g);
 
 #endif

@@ -33,6 +33,8 @@ struct scrub_run {
     const struct scrub_env *env;
     uint64_t group_id;
     Tercet__Pb__ScrubGroup *out;
+    const Tercet__Pb__Partition *partition; /* borrowed from the nodes' reports */
+    struct regions_session *regions;        /* NULL: the table is not known to be global */
     struct scrub_run_replica replica[SCRUB_REPLICAS_MAX];
     size_t replica_count;
     bool replica_moved;          /* a node no longer has a replica that it reported */
@@ -46,6 +48,7 @@ struct scrub_run {
     bool snapshot_is_due;
     struct archive_snapshot_ref base;   /* the group's snapshot that was loaded; index 0: none */
     bool was_overtaken;                 /* another scrubber changed the archive while it was read */
+    bool logs_differed;                 /* see scrub__logs_differ */
     struct scrub_verified_prefix known; /* archive objects that need not be read again */
     struct tc_buf damaged;   /* struct archive_garbage[]: damaged segments and snapshots */
     size_t archive_findings; /* including those beyond SCRUB_FINDINGS_MAX */
@@ -69,9 +72,12 @@ void scrub__set_check(struct scrub_run *p, const char *name, Tercet__Pb__ScrubSt
 Tercet__Pb__ScrubFinding *scrub__add_finding(struct scrub_run *p, const char *check,
                                              const char *copy, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
+char *scrub__dup_text(const char *text);
 ProtobufCBinaryData scrub__dup_bytes(struct tc_slice s);
 /* Return true if the check ran and found no damage. */
 bool scrub__is_clean(const struct scrub_run *p, const char *name);
+/* Return the reason that the check has recorded, or "no result". */
+const char *scrub__check_reason(const struct scrub_run *p, const char *name);
 /* Return the number of findings that the check has so far. */
 size_t scrub__count_findings(const struct scrub_run *p, const char *check);
 
@@ -116,6 +122,10 @@ void scrub__compare_vectors(struct scrub_run *p);
 
 /* Add findings for the individual keys in the buckets in which the copies differ. */
 void scrub__find_differing_keys(struct scrub_run *p, const struct compare_result *v);
+
+/* Compare the reference with the other regions, release their floors, and set the "regions" check.
+ */
+void scrub__check_regions(struct scrub_run *p);
 
 /* Have every replica verify its live pages, and set the "pages" check. */
 void scrub__check_pages(struct scrub_run *p);

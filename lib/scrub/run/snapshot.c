@@ -13,6 +13,7 @@
 #include "base/probe.h"
 #include "engine/archive/trim.h"
 #include "scrub/run/archive_private.h"
+#include "scrub/run/timeline.h"
 
 #include <stdio.h>
 
@@ -173,6 +174,15 @@ static tc_err put_objects(struct scrub_run *p, const struct archive_manifest *m,
 
 /* ---- updating the manifest */
 
+/* A recovery may have replaced the log since the scrub marker. The manifest itself detects that
+ * only at the end of a segment. */
+static tc_err check_timeline(const struct scrub_run *p, const struct archive_snapshot_ref *ref,
+                             const struct archive_manifest *m) {
+    uint64_t chain = 0;
+    TC_TRY(scrub__archived_chain_at(p->env->store, m, ref->index, &chain));
+    return chain == ref->chain ? TC_OK : TC_ESTALE;
+}
+
 /* Add the snapshot to the manifest, retrying if the archiver updates the manifest concurrently. On
  * return, m is the newest manifest. */
 static tc_err add_to_manifest(struct scrub_run *p, const struct archive_snapshot_ref *ref,
@@ -184,6 +194,7 @@ static tc_err add_to_manifest(struct scrub_run *p, const struct archive_snapshot
         if (archive_trim_is_garbage(m, &(struct archive_garbage){.first = ref->index, .parts = 1}))
             return TC_ESTALE; /* another scrubber has marked the unfinished snapshot as garbage */
         TC_TRY(archive_manifest_add_snapshot(m, ref));
+        TC_TRY(check_timeline(p, ref, m));
         TC_TRY(archive_tail_store_segment(p->env->store, m, /* compress= */ true));
         err = archive_manifest_store(p->env->store, m);
     }

@@ -79,6 +79,39 @@ static bool json_has(struct board *b, const char *text) {
     return found;
 }
 
+static void only_a_clean_scrub_clears_a_difference_between_regions(void **state) {
+    struct world *w = *state;
+    Tercet__Pb__ScrubGroup *differs = make_result(5, 100, true),
+                           *failed = make_result(5, 200, false);
+    free(differs->checks[0]->name);
+    differs->checks[0]->name = strdup(SCRUB_CHECK_REGIONS);
+    failed->checks[0]->state = TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN;
+    board_post_take(w->board, differs, SCRUB_DEEP);
+    board_post_take(w->board, failed, SCRUB_DEEP);
+    assert_int_equal(daemon_metric_value(w->metrics.regions_differing_groups), 1);
+    board_post_take(w->board, make_result(5, 300, false), SCRUB_DEEP);
+    assert_int_equal(daemon_metric_value(w->metrics.regions_differing_groups), 0);
+}
+
+static void miss_comparison(struct board *b) {
+    Tercet__Pb__ScrubGroup *g = make_result(5, 100, false);
+    free(g->checks[0]->name);
+    g->checks[0]->name = strdup(SCRUB_CHECK_REGIONS);
+    g->checks[0]->state = TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN;
+    board_post_take(b, g, SCRUB_DEEP);
+}
+
+static void missed_comparisons_are_timed_from_the_first(void **state) {
+    struct world *w = *state;
+    miss_comparison(w->board);
+    const uint64_t age_ns = board_not_compared_ns(w->board, UINT64_MAX);
+    assert_true(age_ns > 0);
+    miss_comparison(w->board);
+    assert_int_equal(board_not_compared_ns(w->board, UINT64_MAX), age_ns);
+    board_post_take(w->board, make_result(5, 300, false), SCRUB_DEEP);
+    assert_int_equal(board_not_compared_ns(w->board, UINT64_MAX), 0);
+}
+
 static void a_quick_result_does_not_hide_a_deep_one(void **state) {
     struct world *w = *state;
     board_post_take(w->board, make_result(5, 100, true), SCRUB_DEEP);
@@ -268,6 +301,10 @@ static void progress_is_reported(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_quick_result_does_not_hide_a_deep_one, setup, teardown),
+        cmocka_unit_test_setup_teardown(only_a_clean_scrub_clears_a_difference_between_regions,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(missed_comparisons_are_timed_from_the_first, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(the_job_in_progress_is_shown, setup, teardown),
         cmocka_unit_test_setup_teardown(json_is_escaped, setup, teardown),
         cmocka_unit_test_setup_teardown(groups_are_dropped_only_after_a_complete_run, setup,

@@ -34,6 +34,7 @@ static void node_info(struct cluster *c, const struct cluster_node *n, struct tc
     p.group_id = CLUSTER_GID;
     p.table_id = 3;
     p.epoch = 1;
+    p.leader_round = c->leader_round;
     p.n_members = CLUSTER_NODES + 1;
     p.members = list;
     Tercet__Pb__ReplicaInfo r = TERCET__PB__REPLICA_INFO__INIT, *replicas[] = {&r};

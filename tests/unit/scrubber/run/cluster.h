@@ -49,6 +49,7 @@ struct cluster {
     struct objstore *store;
     struct cluster_node node[CLUSTER_NODES];
     uint64_t index;
+    uint64_t leader_round;
     uint64_t period; /* of new entries, whose change lists stay empty */
     const char *addrs[CLUSTER_NODES];
     struct scrub_env env;

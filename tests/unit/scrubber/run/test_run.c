@@ -364,6 +364,7 @@ int index_tests(void);    /* test_index.c */
 int snapshot_tests(void); /* test_snapshot.c */
 int trim_tests(void);     /* test_trim.c */
 int ended_tests(void);    /* test_ended.c */
+int timeline_tests(void); /* test_timeline.c */
 int nodes_tests(void);    /* test_nodes.c */
 
 int main(void) {
@@ -390,5 +391,5 @@ int main(void) {
         cmocka_unit_test(a_corrupt_manifest_is_damage),
     };
     return cmocka_run_group_tests_name("run", tests, NULL, NULL) + index_tests() +
-           snapshot_tests() + trim_tests() + ended_tests() + nodes_tests();
+           snapshot_tests() + trim_tests() + ended_tests() + nodes_tests() + timeline_tests();
 }
