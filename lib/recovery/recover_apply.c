@@ -138,6 +138,14 @@ bool recover_apply(struct recovery *r, bool *ret_complete) {
     size_t done = recover_range(r, 0, first);
     bool ids_are_safe =
         done == 0 || recover_skip_ids(r->cluster, &r->groups, r->options.reporter) != 0;
+    *ret_complete = false;
+    /* A global table must be marked before its groups serve without their archived entries. */
+    if (r->options.without_archive && possible > 0 &&
+        (done < first || !recover_refill(r->cluster, &r->groups, &r->plan, r->options.reporter,
+                                         /* ret_count= */ NULL))) {
+        report_failures(r);
+        return false;
+    }
     if (done == first)
         done += recover_range(r, first, possible);
     report_failures(r);

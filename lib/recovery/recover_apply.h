@@ -18,6 +18,7 @@ struct recovery {
 
 /* Recover the groups of r->plan, starting with the system group. Then recover the child groups,
  * which are created by splits and merges in the recovered logs. Replaces r->groups and r->plan.
+ * Without the archive, no other group is recovered until recover_refill has succeeded.
  * Failures go to r->options.reporter.
  *
  * Returns false if some child groups remain unrecovered, or if no node responds any more.

@@ -65,6 +65,12 @@ void recover_keep_children(const struct cluster *c, const struct tc_buf *recover
 uint64_t recover_skip_ids(struct cluster *c, const struct groups *g,
                           const struct recovery_reporter *reporter);
 
+/* Make the other regions fill this region's global tables again (refill.h): those that the plan's
+ * recoverable groups affect, or all if `plan` is NULL. The call is safe to repeat. Returns false
+ * after reporting an error. ret_count, which may be NULL, receives the number of tables. */
+bool recover_refill(struct cluster *c, const struct groups *g, const struct recover_plan *plan,
+                    const struct recovery_reporter *reporter, size_t *ret_count);
+
 /* ---- recover_call.c */
 
 /* Request the state of the group's replica on that node. Unless `apply` is NULL, also make the

@@ -6,6 +6,7 @@
 #include "engine/archive/timeline.h"
 #include "engine/reference/reference.h"
 #include "engine/system/system.h"
+#include "recovery/refill.h"
 #include "recovery/reporter.h"
 #include "recovery/restore_point.h"
 #include "recovery/restore_time.h"
@@ -47,6 +48,7 @@ static tc_err make_system_records(struct cluster_restore *j, struct reference *f
     const struct restore_reset reset = {
         .table_ids = tc_buf_slice(&j->reset_ids),
         .version = j->groups.end_ms,
+        .random = offline_node_random(NULL),
         .used_capture_id =
             max_u64(posix_wall_ms(), max_u64(j->groups.end_ms, j->state.sum.newest_ms))};
     tc_err err = scrub_archived_groups(j->node.archive, &ids);
@@ -350,8 +352,13 @@ bool cluster_restore_run(struct cluster_restore *j) {
                                "to retry, or add --allow-partial to continue without them");
     if (!rewind_archive(j))
         return fail_restore(j, "the archive could not be written; run the command again to resume");
-    for (size_t i = 0; i < restore_groups_table_count(&j->groups); i++)
-        report_new_captures(j, restore_groups_table(&j->groups, i));
+    for (size_t i = 0; i < restore_groups_table_count(&j->groups); i++) {
+        const Tercet__Pb__TableDescriptor *d = restore_groups_table(&j->groups, i);
+        if (refill_applies_to(d))
+            refill_report(j->node.reporter, d->name);
+        else
+            report_new_captures(j, d);
+    }
     offline_node_close_store(&j->node);
     return true;
 }

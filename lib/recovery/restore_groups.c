@@ -121,6 +121,7 @@ static tc_err import_group(struct restore_groups *r, const Tercet__Pb__Partition
                               .table = t->table,
                               .at = reference_mark(from),
                               .hlc_ns = time_floor_ns(r, from),
+                              .applied_ns = reference_times(from).newest_ns,
                               .next = next_row,
                               .user = &rows};
     if (err == TC_OK)

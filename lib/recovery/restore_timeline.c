@@ -9,6 +9,7 @@
 #include "engine/system/system.h"
 #include "proto/bytes.h"
 #include "proto/table.pb-c.h"
+#include "recovery/refill.h"
 #include "recovery/restore_captures.h"
 
 #include <inttypes.h>
@@ -141,9 +142,11 @@ static tc_err add_change(struct restore_records *r, enum entry_op op, struct tc_
     return m.key.data && (item.len == 0 || m.item.data) ? TC_OK : TC_ENOMEM;
 }
 
-static bool is_operation_request(const struct system_record *s) {
+static bool is_work_in_progress(const struct system_record *s) {
     return tc_slice_eq(s->kind, TC_SLICE_LIT(SYSTEM_KIND_RESHAPE)) ||
-           tc_slice_eq(s->kind, TC_SLICE_LIT(SYSTEM_KIND_MOVE));
+           tc_slice_eq(s->kind, TC_SLICE_LIT(SYSTEM_KIND_MOVE)) ||
+           tc_slice_eq(s->kind, TC_SLICE_LIT(SYSTEM_KIND_REPLICATOR)) ||
+           tc_slice_eq(s->kind, TC_SLICE_LIT(SYSTEM_KIND_LINK));
 }
 
 static tc_err put_record(struct restore_records *r, const char *kind, const char *name,
@@ -191,7 +194,10 @@ static tc_err reset_table(struct restore_records *r, Tercet__Pb__TableDescriptor
 static tc_err rewrite_table(struct restore_records *r, const struct system_record *s,
                             Tercet__Pb__TableDescriptor d, struct restore_reset reset) {
     struct tc_buf data = {0};
-    TC_TRY(restore_captures_replace(&d, reset.used_capture_id, &r->arena));
+    if (refill_applies_to(&d))
+        TC_TRY(refill_mark(&d, reset.random, reset.used_capture_id, &r->arena));
+    else
+        TC_TRY(restore_captures_replace(&d, reset.used_capture_id, &r->arena));
     if (is_reset(reset, d.table_id))
         TC_TRY(reset_table(r, &d));
     d.version = reset.version > s->version ? reset.version : s->version + 1;
@@ -205,7 +211,8 @@ static tc_err update_table(struct restore_records *r, const struct system_record
                            struct restore_reset reset) {
     Tercet__Pb__TableDescriptor *d =
         tercet__pb__table_descriptor__unpack(NULL, s->data.len, s->data.data);
-    bool changes = d && (is_reset(reset, d->table_id) || restore_captures_any_open(d));
+    bool changes =
+        d && (is_reset(reset, d->table_id) || restore_captures_any_open(d) || refill_applies_to(d));
     tc_err err = changes ? rewrite_table(r, s, *d, reset) : TC_OK;
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
     return err;
@@ -246,7 +253,7 @@ tc_err restore_records_make(struct reference *system, uint64_t first_free,
     while (err == TC_OK && (err = reference_next(system, &key, &item)) == TC_OK) {
         if (system_decode(item, &s) != TC_OK)
             continue;
-        if (is_operation_request(&s) || is_reset_partition(&s, reset))
+        if (is_work_in_progress(&s) || is_reset_partition(&s, reset))
             err = add_change(ret, ENTRY_DELETE, tc_buf_slice(&key), TC_SLICE_EMPTY);
         if (tc_slice_eq(s.kind, TC_SLICE_LIT(SYSTEM_KIND_TABLE)))
             err = update_table(ret, &s, reset);

@@ -1,4 +1,5 @@
 /* What a cluster restore does to a table's captures. */
+#include "recovery/refill.h"
 #include "recovery/restore_captures.h"
 
 #include <setjmp.h>
@@ -50,7 +51,35 @@ static void wanted_captures_are_replaced(void **state) {
     tc_arena_deinit(&arena);
 }
 
+static void a_global_table_defers_its_new_captures(void **state) {
+    (void)state;
+    struct tc_arena arena = {0};
+    Tercet__Pb__Capture stream = {.id = 20, .state = STATE(ENABLED)}, *list[] = {&stream};
+    Tercet__Pb__GlobalState old = {.stage = TERCET__PB__GLOBAL_STAGE__STAGE_SERVING,
+                                   .incarnation = 7,
+                                   .accepts_epoch = 3,
+                                   .donor = 2};
+    Tercet__Pb__TableDescriptor d = {.captures = list, .n_captures = 1};
+    assert_false(refill_applies_to(&d));
+    d.global = &old;
+    for (uint64_t random = 0; random <= 2; random += 2) { /* the second one interrupts the fill */
+        const uint64_t before = d.global->incarnation;
+        assert_int_equal(refill_mark(&d, random, 100, &arena), TC_OK);
+        const Tercet__Pb__GlobalState *g = d.global;
+        assert_true(g->incarnation != 0 && g->incarnation != before && old.incarnation == 7);
+        assert_int_equal(g->stage, TERCET__PB__GLOBAL_STAGE__STAGE_FILLING);
+        assert_true(g->accepts_epoch == 0 && g->donor == 0);
+        assert_true(d.n_captures == 1 && g->n_deferred_captures == 1);
+        expect_capture(d.captures[0], 20, STATE(DISABLING), true);
+        expect_capture(g->deferred_captures[0], 101, STATE(ENABLING), false);
+    }
+    d.global->stage = TERCET__PB__GLOBAL_STAGE__STAGE_DISSOLVING;
+    assert_false(refill_applies_to(&d));
+    tc_arena_deinit(&arena);
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(wanted_captures_are_replaced)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(wanted_captures_are_replaced),
+                                       cmocka_unit_test(a_global_table_defers_its_new_captures)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
