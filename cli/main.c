@@ -19,7 +19,8 @@ static const struct section {
     const struct command *commands[SECTION_COMMANDS_MAX + 1]; /* NULL ends the list */
 } sections[] = {
     {"Set up and upgrade",
-     {&local_command, &init_command, &install_command, &certificates_command, &upgrade_command}},
+     {&local_command, &init_command, &install_command, &certificates_command, &region_command,
+      &upgrade_command}},
     {"Monitor",
      {&status_command, &health_command, &availability_command, &nodes_command, &tables_command,
       &partitions_command, &top_command, &hot_command, &transactions_command, &heal_command}},
@@ -69,6 +70,11 @@ static int run_command(const struct command *command, int argc, char **argv) {
     }
     if (!command_parse(command, connection, argc, argv, &call))
         return COMMAND_EXIT_USAGE;
+    if (connect_options.region &&
+        (connect_options.config || connect_options.storage || connect_options.scrubber))
+        return command_usage_error(&call, "--region applies only to a local cluster");
+    if (!connect_select_region(connect_options.region, &connect_options.data))
+        return 1;
     call.json = connect_options.json;
     if (command->access == COMMAND_NO_CLUSTER || command->access == COMMAND_CONNECTS_ITSELF)
         return command->run(&call);

@@ -35,6 +35,14 @@ static void print_finding(const Tercet__Pb__ScrubFinding *f) {
         printf("]");
     }
     printf("\n");
+    if (f->table[0] == '\0' || f->is_range)
+        return;
+    printf("            item:   %s\n", f->item);
+    printf("            copies: tercet region compare %s ", f->table);
+    print_hex(f->key);
+    printf("\n            repair: tercet region repair %s ", f->table);
+    print_hex(f->key);
+    printf(" --from %s\n", f->repair_from[0] ? f->repair_from : "REGION");
 }
 
 static void print_group(const Tercet__Pb__ScrubGroup *g) {
@@ -59,6 +67,11 @@ static void print_json_finding(const Tercet__Pb__ScrubFinding *f) {
     emit_bool("is_range", f->is_range);
     emit_hex("key", proto_slice(f->key));
     emit_hex("end", proto_slice(f->end));
+    if (f->table[0]) {
+        emit_text("table", f->table);
+        emit_text("item", f->item);
+        emit_text("repair_from", f->repair_from);
+    }
     emit_end();
 }
 
@@ -70,6 +83,8 @@ static void print_json(const Tercet__Pb__ScrubGroup *g) {
     emit_uint("archive_index", g->archive_index);
     emit_uint("items", g->items);
     emit_uint("pages", g->pages);
+    emit_uint("region_items_compared", g->region_items_compared);
+    emit_uint("region_keys_skipped", g->region_keys_skipped);
     emit_array("checks");
     for (size_t i = 0; i < g->n_checks; i++) {
         emit_object(NULL);
@@ -213,7 +228,8 @@ const struct command scrub_command = {
     .summary = "Check all replicas, the archive and the backups for damage.",
     .usage = "scrub [--group GROUP] [options]",
     .description =
-        "Compare the replicas of every group with each other and with the archive, and "
+        "Compare the replicas of every group with each other and with the archive, compare global "
+        "tables with their other regions, and "
         "test-restore every backup and recovery window. Progress is printed on standard error.",
     .exit_status = "  0\tAll checks are clean.\n"
                    "  1\tDamage was found, or a check could not run.",

@@ -41,17 +41,29 @@ void scrub_report(struct scrub_reporter *t, const Tercet__Pb__ScrubProgressReply
 
 /* ---- final advice */
 
-/* Count the groups that have a check in this state. archive selects the two checks that read the
- * archive, or else all others. *ret_why is the reason of the first match. */
+enum subject {
+    REPLICAS,
+    ARCHIVE,
+    REGIONS,
+};
+
+static enum subject subject_of(const Tercet__Pb__ScrubCheck *c) {
+    if (strcmp(c->name, "regions") == 0)
+        return REGIONS;
+    return strcmp(c->name, "archive") == 0 || strcmp(c->name, "reference") == 0 ? ARCHIVE
+                                                                                : REPLICAS;
+}
+
+/* Count the groups that have a check of this subject in this state. *ret_why is the reason of the
+ * first match. */
 static size_t count_groups(const Tercet__Pb__ScrubRunReply *r, Tercet__Pb__ScrubState state,
-                           bool archive, const char **ret_why) {
+                           enum subject subject, const char **ret_why) {
     size_t groups = 0;
     for (size_t i = 0; i < r->n_groups; i++) {
         bool any = false;
         for (size_t k = 0; k < r->groups[i]->n_checks; k++) {
             const Tercet__Pb__ScrubCheck *c = r->groups[i]->checks[k];
-            bool reads = strcmp(c->name, "archive") == 0 || strcmp(c->name, "reference") == 0;
-            if (c->state != state || reads != archive)
+            if (c->state != state || subject_of(c) != subject)
                 continue;
             *ret_why = groups == 0 && !any ? c->why : *ret_why;
             any = true;
@@ -63,30 +75,42 @@ static size_t count_groups(const Tercet__Pb__ScrubRunReply *r, Tercet__Pb__Scrub
 
 void scrub_advice(const Tercet__Pb__ScrubRunReply *r, struct tc_buf *out) {
     const char *why = "";
-    size_t groups = count_groups(r, DAMAGED, false, &why);
+    size_t groups = count_groups(r, DAMAGED, REPLICAS, &why);
     if (groups > 0)
         tc_buf_printf(out,
                       "tercet: found damage in %zu of %zu groups; docs/runbooks/damaged-page.md "
                       "explains what is repaired automatically\n",
                       groups, r->n_groups);
-    groups = count_groups(r, DAMAGED, true, &why);
+    groups = count_groups(r, DAMAGED, ARCHIVE, &why);
     if (groups > 0)
         tc_buf_printf(out,
                       "tercet: the archive of %zu of %zu groups is damaged or differs from the "
                       "replicas; restore the named object from another copy\n",
                       groups, r->n_groups);
-    groups = count_groups(r, NOT_RUN, true, &why);
+    groups = count_groups(r, NOT_RUN, ARCHIVE, &why);
     if (groups > 0)
         tc_buf_printf(out,
                       "tercet: %zu of %zu groups were not compared with the archive (%s). Check "
                       "that the archivers are running and can reach the object store "
                       "(docs/runbooks/archive-down.md), then scrub again\n",
                       groups, r->n_groups, why);
-    groups = count_groups(r, NOT_RUN, false, &why);
+    groups = count_groups(r, NOT_RUN, REPLICAS, &why);
     if (groups > 0)
         tc_buf_printf(out,
                       "tercet: checks of %zu of %zu groups did not run (%s). Start the unreachable "
                       "nodes (`tercet nodes`), check that each group has a leader (`tercet "
                       "partitions`), then scrub again\n",
+                      groups, r->n_groups, why);
+    groups = count_groups(r, DAMAGED, REGIONS, &why);
+    if (groups > 0)
+        tc_buf_printf(out,
+                      "tercet: %zu of %zu groups differ from another region; follow "
+                      "docs/runbooks/regions-differ.md\n",
+                      groups, r->n_groups);
+    groups = count_groups(r, NOT_RUN, REGIONS, &why);
+    if (groups > 0)
+        tc_buf_printf(out,
+                      "tercet: %zu of %zu groups were not compared with every region (%s). Check "
+                      "the regions with `tercet status`, then scrub again\n",
                       groups, r->n_groups, why);
 }

@@ -17,6 +17,8 @@ const struct command_option connect_option_table[] = {
     {"--data", .value = "DIR", .text = &connect_options.data, .form = COMMAND_BOTH_FORMS,
      .help = "Use the local cluster in this directory. Default: $TERCET_LOCAL_DIR, or "
              "~/.local/share/tercet."},
+    {"--region", .value = "NAME", .text = &connect_options.region, .form = COMMAND_BOTH_FORMS,
+     .help = "Use this region of `tercet local up --regions`. Default: the first one."},
     {"--config", .value = "FILE", .text = &connect_options.config,
      .help = "Use the cluster in this configuration file. Default, if there is no local "
              "cluster: " CLUSTER_MACHINE_CONFIG "."},
@@ -105,15 +107,38 @@ static void report_no_cluster(const char *directory, bool was_named) {
                           : " To set up a cluster of several machines, see `tercet init --help`.");
 }
 
+static bool load_local(const char *data, struct layout *l) {
+    if (data)
+        snprintf(l->data, sizeof l->data, "%s", data);
+    bool found = data ? layout_load(l) == TC_OK : connect_find_local(l);
+    if (!found)
+        report_no_cluster(l->data, data != NULL);
+    return found;
+}
+
+bool connect_select_region(const char *region, const char **data) {
+    static char directory[LAYOUT_PATH_BYTES_MAX];
+    struct layout l = {0};
+    if (region == NULL)
+        return true;
+    if (!load_local(*data, &l))
+        return false;
+    size_t index = layout_find_region(&l.regions, region);
+    if (index == SIZE_MAX || (l.region != 0 && index != l.region)) {
+        fprintf(stderr, "tercet: there is no region '%s' in %s; `tercet local ps` lists them\n",
+                region, l.data);
+        return false;
+    }
+    layout_region_directory(&l, index, directory);
+    *data = directory;
+    return true;
+}
+
 /* Add the addresses in the local cluster's layout. Sets *ret_more if discovery can find others. */
 static bool add_local(struct cluster *c, const char *data, bool *ret_more) {
     struct layout l = {0};
-    if (data)
-        snprintf(l.data, sizeof l.data, "%s", data);
-    if (data ? layout_load(&l) != TC_OK : !connect_find_local(&l)) {
-        report_no_cluster(l.data, data != NULL);
+    if (!load_local(data, &l))
         return false;
-    }
     memcpy(c->local_directory, l.data, sizeof c->local_directory);
     for (size_t i = 0; i < l.count; i++) {
         const struct layout_daemon *d = &l.daemons[i];

@@ -12,6 +12,7 @@
 /* NULL means that the option was not given. */
 struct cluster_options {
     const char *data;
+    const char *region;
     const char *config;
     const char *storage;
     const char *scrubber;
@@ -34,5 +35,8 @@ int connect_and_run(const struct command_call *call, enum command_access access,
  * machine has no configuration file, the cluster of the tercet-local service. Returns false if no
  * cluster is found. */
 bool connect_find_local(struct layout *ret_layout);
+/* Unless `region` is NULL, replace *data, which is the directory of a local cluster or NULL for the
+ * default one, with the directory of that region. It is valid until the next call. */
+bool connect_select_region(const char *region, const char **data);
 
 #endif

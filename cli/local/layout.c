@@ -1,6 +1,7 @@
 #include "layout.h"
 
 #include "base/assert.h"
+#include "cli/region/region_name.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,7 +17,9 @@ static const struct {
 };
 
 /* Daemons that later releases added, all in zone a. The position determines the ports. */
-static const char *const additions[] = {"backup", "streams", "trigger"};
+static const char *const additions[] = {"backup", "streams", "trigger", "replicator"};
+
+const struct layout_daemon layout_relay = {.kind = "relay", .zone = 'a', .node = "links"};
 
 enum {
     ADDITIONS_SLOT = 27, /* after the slots of the largest cluster, so that no other port moves */
@@ -77,7 +80,8 @@ tc_err layout_init(struct layout *l) {
             add_daemon(l, rows[0].kind, *z, number, l->count);
     TC_ASSERT(l->count <= ADDITIONS_SLOT);
     for (size_t i = 0; i < sizeof additions / sizeof additions[0]; i++)
-        add_daemon(l, additions[i], 'a', 1, ADDITIONS_SLOT + i);
+        if (l->regions.count > 0 || strcmp(additions[i], "replicator") != 0)
+            add_daemon(l, additions[i], 'a', 1, ADDITIONS_SLOT + i);
     if (l->store_threads > 1)
         assign_store_ports(l);
     return TC_OK;
@@ -96,6 +100,10 @@ tc_err layout_save(const struct layout *l) {
             l->port, l->archive, l->nodes_per_zone, l->store_threads);
     if (l->listen[0])
         fprintf(f, "listen = %s\n", l->listen);
+    for (size_t i = 0; i < l->regions.count; i++)
+        fprintf(f, "%s%s", i ? "," : "regions = ", l->regions.names[i]);
+    if (l->regions.count > 0)
+        fprintf(f, "\nregion = %s\n", l->regions.names[l->region]);
     int failed = fflush(f) != 0 || fsync(fileno(f)) != 0;
     if (fclose(f) != 0 || failed || rename(fresh, path) != 0)
         return TC_EIO;
@@ -115,6 +123,7 @@ tc_err layout_load(struct layout *l) {
     FILE *f = fopen(path, "r");
     if (f == NULL)
         return TC_ENOTFOUND;
+    bool valid = true;
     while (fgets(line, sizeof line, f)) {
         line[strcspn(line, "\r\n")] = '\0';
         if (strncmp(line, "port = ", 7) == 0)
@@ -127,9 +136,13 @@ tc_err layout_load(struct layout *l) {
             snprintf(l->listen, sizeof l->listen, "%.*s", (int)sizeof l->listen - 1, line + 9);
         if (strncmp(line, "archive = ", 10) == 0)
             snprintf(l->archive, sizeof l->archive, "%.*s", LAYOUT_PATH_BYTES_MAX - 1, line + 10);
+        if (strncmp(line, "regions = ", 10) == 0)
+            valid &= layout_parse_regions(line + 10, &l->regions);
+        if (strncmp(line, "region = ", 9) == 0)
+            l->region = layout_find_region(&l->regions, line + 9);
     }
     fclose(f);
-    return layout_init(l);
+    return valid && l->region != SIZE_MAX ? layout_init(l) : TC_ECORRUPT;
 }
 
 __attribute__((format(printf, 2, 3))) static void append_arg(struct layout_args *a, const char *fmt,
@@ -186,7 +199,48 @@ static void append_common_args(const struct layout *l, const struct layout_daemo
     append_arg(a, "127.0.0.1:%u", d->admin_port);
 }
 
-void layout_args(const struct layout *l, const struct layout_daemon *d, struct layout_args *out) {
+/* Flags override the environment, so a default is passed only if the user has not set one. */
+static bool is_unset(const char *variable) {
+    const char *value = getenv(variable);
+    return value == NULL || value[0] == '\0';
+}
+
+static void append_replicator_args(const struct layout *l, struct layout_args *a) {
+    append_address_list(a, l, "--storage", "storage");
+    append_address_list(a, l, "--memds", "memds");
+    append_address_list(a, l, "--gac", "gac");
+    append_arg(a, "--endpoint");
+    append_arg(a, "http://%s:%u", layout_router_host(l), l->port);
+    if (is_unset("TERCET_REGION_LISTEN")) {
+        append_arg(a, "--region-listen");
+        append_arg(a, "127.0.0.1:%u", layout_region_port(l, l->region));
+    }
+    append_arg(a, "--region-cert");
+    append_arg(a, "%s/replicator-a/region.crt", l->data);
+    append_arg(a, "--region-key");
+    append_arg(a, "%s/replicator-a/region.key", l->data);
+    append_arg(a, "--region-ca");
+    append_arg(a, "%s/replicator-a/ca.crt", l->data);
+    if (is_unset("TERCET_FLOOR_INTERVAL_MS")) {
+        append_arg(a, "--floor-interval-ms");
+        append_arg(a, "2s");
+    }
+}
+
+static void append_region_args(const struct layout *l, const struct layout_daemon *d,
+                               struct layout_args *a) {
+    bool replicator = strcmp(d->kind, "replicator") == 0;
+    if (replicator || strcmp(d->kind, "router") == 0 || strcmp(d->kind, "trigger") == 0 ||
+        strcmp(d->kind, "canary") == 0) {
+        append_arg(a, "--region");
+        append_arg(a, "%s", l->regions.names[l->region]);
+    }
+    if (replicator)
+        append_replicator_args(l, a);
+}
+
+static void append_daemon_args(const struct layout *l, const struct layout_daemon *d,
+                               struct layout_args *out) {
     static const struct {
         const char *kind;
         const char *option;
@@ -208,8 +262,7 @@ void layout_args(const struct layout *l, const struct layout_daemon *d, struct l
         append_arg(out, "%u", l->store_threads);
     }
     /* The default assumes that a node has its cgroup to itself. */
-    const char *cache = getenv("TERCET_CACHE_BYTES");
-    if (strcmp(d->kind, "storage") == 0 && (cache == NULL || cache[0] == '\0')) {
+    if (strcmp(d->kind, "storage") == 0 && is_unset("TERCET_CACHE_BYTES")) {
         append_arg(out, "--cache-bytes");
         append_arg(out, "256M");
     }
@@ -224,11 +277,25 @@ void layout_args(const struct layout *l, const struct layout_daemon *d, struct l
         append_arg(out, "%s", l->archive);
     }
     /* Share the scrubber's default, where older clusters have their exports and import sources. */
-    const char *buckets = getenv("TERCET_BUCKETS");
-    if (backup && (buckets == NULL || buckets[0] == '\0')) {
+    if (backup && is_unset("TERCET_BUCKETS")) {
         append_arg(out, "--buckets");
         append_arg(out, "dir:%s/scrubber-a/buckets", l->data);
     }
+}
+
+void layout_args(const struct layout *l, const struct layout_daemon *d, struct layout_args *out) {
+    if (d == &layout_relay) {
+        append_arg(out, "%s/tercet", l->bin);
+        append_arg(out, "local");
+        append_arg(out, "relay");
+        append_arg(out, "%s/%s", l->data, d->node);
+        append_arg(out, "--data");
+        append_arg(out, "%s", l->data);
+        return;
+    }
+    append_daemon_args(l, d, out);
+    if (l->regions.count > 0)
+        append_region_args(l, d, out);
 }
 
 void layout_args_deinit(struct layout_args *args) {
@@ -246,4 +313,43 @@ const struct layout_daemon *layout_find(const struct layout *l, const char *node
         if (strcmp(l->daemons[i].node, node) == 0)
             return &l->daemons[i];
     return NULL;
+}
+
+bool layout_parse_regions(const char *list, struct layout_regions *ret_regions) {
+    _Static_assert(LAYOUT_REGION_BYTES == SCHEMA_REGION_BYTES_MAX + 1, "a name and its NUL");
+    struct layout_regions r = {0};
+    for (struct tc_slice rest = tc_slice_str(list); rest.len > 0; r.count++) {
+        struct tc_slice name = tc_slice_cut(&rest, ',');
+        if (r.count == LAYOUT_REGIONS_MAX || !region_name_is_valid(name))
+            return false;
+        memcpy(r.names[r.count], name.data, name.len);
+        if (layout_find_region(&r, r.names[r.count]) != SIZE_MAX)
+            return false;
+    }
+    *ret_regions = r;
+    return r.count > 0;
+}
+
+size_t layout_find_region(const struct layout_regions *regions, const char *name) {
+    for (size_t i = 0; i < regions->count; i++)
+        if (strcmp(regions->names[i], name) == 0)
+            return i;
+    return SIZE_MAX;
+}
+
+uint16_t layout_region_port(const struct layout *l, size_t region) {
+    return (uint16_t)(l->port + ((int)region - (int)l->region) * LAYOUT_REGION_PORTS + 2);
+}
+
+uint16_t layout_relay_port(const struct layout *l, size_t to) {
+    return (uint16_t)(l->port + 10U + to);
+}
+
+void layout_region_directory(const struct layout *first, size_t region,
+                             char ret_path[LAYOUT_PATH_BYTES_MAX]) {
+    if (region == first->region)
+        memcpy(ret_path, first->data, LAYOUT_PATH_BYTES_MAX);
+    else
+        snprintf(ret_path, LAYOUT_PATH_BYTES_MAX, "%.*s/regions/%.32s", LAYOUT_PATH_BYTES_MAX - 64,
+                 first->data, first->regions.names[region]);
 }

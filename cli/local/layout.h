@@ -1,8 +1,8 @@
 /* The daemons of a local cluster, with the address, directory and arguments of each.
  *
- * The layout depends only on the port, listen address, data directory, archive, nodes per zone
- * and stores per node. Nothing else is stored, so after a reboot `tercet local up` starts the
- * same daemons as before.
+ * The layout depends only on the port, listen address, data directory, archive, nodes per zone,
+ * stores per node and regions. Nothing else is stored, so after a reboot `tercet local up` starts
+ * the same daemons as before.
  *
  * Each daemon has a slot number, which determines its ports. Additional storage nodes (storage-a2,
  * storage-b2, ...) come after the other daemons, so that a growing cluster keeps its ports.
@@ -11,7 +11,13 @@
  *   HTTP   port, port + 1            routers a and b
  *   RPC    port + 100 + slot         every daemon
  *   admin  port + 200 + slot         /livez /readyz /metrics /status
- *   RPC    from port + 300 on        storage nodes with several stores, one port per store */
+ *   RPC    from port + 300 on        storage nodes with several stores, one port per store
+ *
+ * Each region is a cluster of its own, with ports 400 above those of the previous one. The first is
+ * in DIR, and the others are in DIR/regions/NAME.
+ *
+ *   TLS    port + 2                  the replicator's region port
+ *   relay  port + 10 + n             leads to the region port of region n (relay.h) */
 #ifndef TC_CLI_LOCAL_LAYOUT_H
 #define TC_CLI_LOCAL_LAYOUT_H
 
@@ -25,6 +31,14 @@ enum {
     LAYOUT_PATH_BYTES_MAX = DIRECTORY_PATH_BYTES_MAX,
     LAYOUT_NODES_PER_ZONE_MAX = 5,
     LAYOUT_STORE_THREADS_MAX = 6,
+    LAYOUT_REGIONS_MAX = 5,
+    LAYOUT_REGION_BYTES = 33,
+    LAYOUT_REGION_PORTS = 400,
+};
+
+struct layout_regions {
+    char names[LAYOUT_REGIONS_MAX][LAYOUT_REGION_BYTES];
+    size_t count; /* 0: the cluster is not a region */
 };
 
 struct layout_daemon {
@@ -47,7 +61,12 @@ struct layout {
     char bin[LAYOUT_PATH_BYTES_MAX];     /* directory of the Tercet programs */
     struct layout_daemon daemons[LAYOUT_DAEMONS_MAX];
     size_t count;
+    struct layout_regions regions;
+    size_t region; /* this cluster's index in `regions` */
 };
+
+/* A region's relay. It is started and stopped like a daemon, but is not part of the cluster. */
+extern const struct layout_daemon layout_relay;
 
 /* The arguments of one daemon. `text` owns the strings. */
 struct layout_args {
@@ -65,7 +84,7 @@ TC_MUST_USE tc_err layout_init(struct layout *l);
 /* Write DIR/cluster.conf, atomically. */
 TC_MUST_USE tc_err layout_save(const struct layout *l);
 /* Read DIR/cluster.conf. Errors: TC_ENOTFOUND if there is none, TC_EINVAL if it has no usable
- * port. */
+ * port, TC_ECORRUPT if its regions are invalid. */
 TC_MUST_USE tc_err layout_load(struct layout *l);
 
 void layout_args(const struct layout *l, const struct layout_daemon *d, struct layout_args *out);
@@ -75,5 +94,17 @@ const char *layout_arg(const struct layout_args *args, size_t i);
 /* The address of the routers for programs on this machine. */
 const char *layout_router_host(const struct layout *l);
 const struct layout_daemon *layout_find(const struct layout *l, const char *node);
+
+/* Parse a comma-separated list. Returns false if it is too long, or if a name is invalid or
+ * repeated. */
+bool layout_parse_regions(const char *list, struct layout_regions *ret_regions);
+/* Return the index of a region, or SIZE_MAX. */
+size_t layout_find_region(const struct layout_regions *regions, const char *name);
+uint16_t layout_region_port(const struct layout *l, size_t region);
+/* Return the port through which this region reaches another. */
+uint16_t layout_relay_port(const struct layout *l, size_t to);
+/* Get the directory of a region. `first` is the layout of the first one. */
+void layout_region_directory(const struct layout *first, size_t region,
+                             char ret_path[LAYOUT_PATH_BYTES_MAX]);
 
 #endif

@@ -10,6 +10,36 @@ enum {
     DRAIN_TIMEOUT_MS = 10000,
 };
 
+/* NULL means that the option was not given. */
+struct local_options {
+    const char *data;
+    const char *port;
+    const char *archive;
+    const char *nodes_per_zone;
+    const char *store_threads;
+    const char *listen;
+    const char *regions;
+    const char *region;
+    bool foreground;
+    bool fresh;
+    bool json;
+};
+
+/* The clusters that a command applies to: one, or all regions in their order. */
+struct local_clusters {
+    struct layout at[LAYOUT_REGIONS_MAX];
+    size_t count;
+};
+
+/* Set l->data and l->bin, and create the directory `wanted` (NULL: the default directory). */
+bool local_set_paths(struct layout *l, const char *wanted);
+/* Load the stored layout or create a new one. Options override it, unless the cluster is
+ * running. */
+bool local_load_layout(struct layout *l, const struct local_options *o);
+/* A foreground process holds the directory's lock, and would restart any daemon that is stopped.
+ * If there is one, stop it for "down" and reject other verbs. Returns true if the command is
+ * finished. */
+bool local_defer_to_foreground(const struct layout *l, const char *verb, int *ret_code);
 /* Resolve a path like realpath. Returns false if it does not exist or is too long. */
 bool local_resolve(const char *path, char ret[LAYOUT_PATH_BYTES_MAX]);
 /* Load the existing cluster in `data` (NULL: the default directory), and lock it until this process
@@ -21,9 +51,9 @@ bool local_open_locked(struct layout *l, const char *data);
 bool local_open_or_create(struct layout *l, const char *data, const char *port,
                           const char *archive);
 
-/* Start every daemon that is not running, and wait until the cluster is ready. If `fresh` is set,
- * delete its data first. Returns the exit status. */
-int local_up(const struct layout *l, bool fresh);
+/* Start every daemon that is not running, and wait until the clusters are ready. Returns the exit
+ * status. */
+int local_up(const struct local_clusters *all, const struct local_options *o);
 /* Create the directories and write cluster.conf. */
 bool local_prepare(const struct layout *l);
 /* Start the given daemons, skipping any that are already running. Returns the exit status. */
@@ -31,6 +61,7 @@ int local_start(const struct layout *l, const struct layout_daemon *daemons, siz
 
 /* Stop all daemons. Returns the exit status, which is 0 if none is left running. */
 int local_stop_all(const struct layout *l);
+int local_stop_clusters(const struct local_clusters *all);
 /* Return the daemon's stage in the shutdown order. Lower stages are stopped first. Stage 0 holds
  * the daemons that are not needed to serve requests. */
 int local_stop_stage(const struct layout_daemon *d);
@@ -44,7 +75,7 @@ void local_foreground_begin(void);
 bool local_foreground_is_stopping(void);
 /* Supervise the daemons, restarting any that exit. When SIGTERM or SIGINT arrives, stop them all.
  * Returns the exit status. */
-int local_foreground_run(const struct layout *l);
+int local_foreground_run(const struct local_clusters *all);
 /* Return the id of the process that runs this cluster in the foreground, or 0. */
 long local_foreground_pid(const struct layout *l);
 

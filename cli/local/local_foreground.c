@@ -71,11 +71,11 @@ static void reap_children(void) {
 }
 
 /* Restart the daemons that have exited. Returns false if one has to wait for RESTART_MS. */
-static bool restart_exited(const struct layout *l, uint64_t started_ms[LAYOUT_DAEMONS_MAX]) {
+static bool restart_exited(const struct layout *l, uint64_t started_ms[LAYOUT_DAEMONS_MAX + 1]) {
     uint64_t now_ms = admin_now_ms();
     bool all = true;
-    for (size_t i = 0; i < l->count; i++) {
-        const struct layout_daemon *d = &l->daemons[i];
+    for (size_t i = 0; i < l->count + (l->regions.count > 0); i++) {
+        const struct layout_daemon *d = i < l->count ? &l->daemons[i] : &layout_relay;
         if (process_find(l, d) != 0)
             continue;
         all = all && now_ms >= started_ms[i] + RESTART_MS;
@@ -90,23 +90,29 @@ static bool restart_exited(const struct layout *l, uint64_t started_ms[LAYOUT_DA
     return all;
 }
 
-int local_foreground_run(const struct layout *l) {
-    uint64_t started_ms[LAYOUT_DAEMONS_MAX] = {0};
+int local_foreground_run(const struct local_clusters *all) {
+    uint64_t started_ms[LAYOUT_REGIONS_MAX][LAYOUT_DAEMONS_MAX + 1] = {{0}};
     sigset_t set;
     fill_signal_set(&set);
-    write_pid_file(l);
+    for (size_t i = 0; i < all->count; i++)
+        write_pid_file(&all->at[i]);
     (void)fflush(stdout); /* make the greeting appear in a container's log */
     for (int sig = 0; sig != SIGTERM && sig != SIGINT;) {
         reap_children();
-        const struct timespec wait = {.tv_sec = restart_exited(l, started_ms) ? POLL_S : 1};
+        bool restarted = true;
+        for (size_t i = 0; i < all->count; i++)
+            restarted &= restart_exited(&all->at[i], started_ms[i]);
+        const struct timespec wait = {.tv_sec = restarted ? POLL_S : 1};
         sig = sigtimedwait(&set, NULL, &wait);
     }
-    printf("Stopping gracefully; the data is kept in %s\n", l->data);
+    printf("Stopping gracefully; the data is kept in %s\n", all->at[0].data);
     (void)fflush(stdout);
-    int code = local_stop_all(l);
+    int code = local_stop_clusters(all);
     reap_children();
     char path[LAYOUT_PATH_BYTES_MAX + 32];
-    pid_path(l, path);
-    (void)unlink(path);
+    for (size_t i = 0; i < all->count; i++) {
+        pid_path(&all->at[i], path);
+        (void)unlink(path);
+    }
     return code;
 }

@@ -15,7 +15,8 @@ enum {
 /* Stop clients before their servers. A router finishes its requests immediately while the
  * storage nodes are up, but retries for ten seconds once they are gone. */
 int local_stop_stage(const struct layout_daemon *d) {
-    static const char *const early[] = {"canary", "autoadmin", "scrubber", "backup", "trigger"};
+    static const char *const early[] = {"canary", "autoadmin", "scrubber",
+                                        "backup", "trigger",   "replicator"};
     for (size_t i = 0; i < sizeof early / sizeof early[0]; i++)
         if (strcmp(d->kind, early[i]) == 0)
             return 0;
@@ -24,12 +25,15 @@ int local_stop_stage(const struct layout_daemon *d) {
     return strcmp(d->kind, "streams") == 0 ? 2 : STAGES - 1;
 }
 
-/* Return the number of daemons that are still running afterwards. */
-static int stop_stage(const struct layout *l, int stage) {
-    int left = 0;
+static void signal_stage(const struct layout *l, int stage) {
     for (size_t i = l->count; i-- > 0;)
         if (local_stop_stage(&l->daemons[i]) == stage)
             TC_IGNORE(process_signal(l, &l->daemons[i], SIGTERM)); /* not running is fine */
+}
+
+/* Return the number of daemons that are still running afterwards. */
+static int wait_for_stage(const struct layout *l, int stage) {
+    int left = 0;
     for (size_t i = 0; i < l->count; i++)
         if (local_stop_stage(&l->daemons[i]) == stage &&
             process_wait_gone(l, &l->daemons[i], DRAIN_TIMEOUT_MS) != TC_OK) {
@@ -42,11 +46,27 @@ static int stop_stage(const struct layout *l, int stage) {
     return left;
 }
 
-int local_stop_all(const struct layout *l) {
+static int stop_together(const struct layout *clusters, size_t count) {
     int left = 0;
-    for (int stage = 0; stage < STAGES; stage++)
-        left += stop_stage(l, stage);
+    for (size_t i = 0; i < count; i++) {
+        TC_IGNORE(process_signal(&clusters[i], &layout_relay, SIGKILL)); /* only regions have one */
+        left += process_wait_gone(&clusters[i], &layout_relay, DRAIN_TIMEOUT_MS) != TC_OK;
+    }
+    for (int stage = 0; stage < STAGES; stage++) {
+        for (size_t i = 0; i < count; i++)
+            signal_stage(&clusters[i], stage);
+        for (size_t i = 0; i < count; i++)
+            left += wait_for_stage(&clusters[i], stage);
+    }
     return left == 0 ? 0 : 1;
+}
+
+int local_stop_all(const struct layout *l) {
+    return stop_together(l, 1);
+}
+
+int local_stop_clusters(const struct local_clusters *all) {
+    return stop_together(all->at, all->count);
 }
 
 /* Delete only the cluster's own files: the daemons' directories, the logs and the archive. */
@@ -60,6 +80,10 @@ static void delete_cluster_files(const struct layout *l) {
     for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
         snprintf(path, sizeof path, "%s/%s", l->data, own[i]);
         directory_remove_tree(path);
+    }
+    if (l->regions.count > 0) {
+        snprintf(path, sizeof path, "%s/%s", l->data, layout_relay.node);
+        (void)unlink(path);
     }
 }
 

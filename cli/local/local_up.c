@@ -2,7 +2,9 @@
 #include "admin/clock.h"
 #include "admin/directory.h"
 #include "local.h"
+#include "local_link.h"
 #include "local_lock.h"
+#include "local_regions.h"
 #include "process.h"
 
 #include <signal.h>
@@ -12,12 +14,15 @@
 enum {
     READY_TIMEOUT_MS = 300000, /* thousands of tables can load slowly on a busy machine */
     READY_CHECK_MS = 5000,
+    REPLICATOR_TIMEOUT_MS = 30000,
 };
 
 static bool ports_free(const struct layout *l) {
     for (size_t i = 0; i < l->count; i++) {
         const struct layout_daemon *d = &l->daemons[i];
-        const uint16_t ports[] = {d->rpc_port, d->admin_port, d->http_port};
+        bool replicator = strcmp(d->kind, "replicator") == 0;
+        const uint16_t ports[] = {d->rpc_port, d->admin_port,
+                                  replicator ? layout_region_port(l, l->region) : d->http_port};
         for (int k = 0; k < 3; k++)
             if (ports[k] != 0 && process_find(l, d) == 0 && process_port_taken(ports[k])) {
                 fprintf(stderr,
@@ -53,7 +58,7 @@ bool local_prepare(const struct layout *l) {
         if (!directory_create_all(path))
             return false;
     }
-    return layout_save(l) == TC_OK;
+    return (l->regions.count == 0 || local_regions_prepare(l)) && layout_save(l) == TC_OK;
 }
 
 struct start {
@@ -105,6 +110,21 @@ static bool is_starting(const struct layout *l, const struct layout_daemon *d) {
     return strcmp(d->kind, "router") == 0 && !process_http_ok(d->admin_port, "/readyz");
 }
 
+/* Only a warning, because the region serves its clients without the replicator. */
+static void wait_for_replicator(const struct layout *l) {
+    const struct layout_daemon *d = layout_find(l, "replicator-a");
+    uint64_t until_ms = admin_now_ms() + REPLICATOR_TIMEOUT_MS;
+    char reason[PROCESS_REASON_BYTES];
+    while (d && !local_foreground_is_stopping() && !process_ready(d->admin_port, reason)) {
+        if (process_find(l, d) == 0 || admin_now_ms() > until_ms) {
+            fprintf(stderr, "tercet local: warning: %s is not ready: %s; see %s/log/%s.log\n",
+                    d->node, reason, l->data, d->node);
+            return;
+        }
+        admin_sleep_ms(20);
+    }
+}
+
 static bool wait_ready(const struct layout *l) {
     uint64_t began_ms = admin_now_ms(), check_ms = began_ms + READY_CHECK_MS;
     for (size_t i = 0; i < l->count && !local_foreground_is_stopping();) {
@@ -128,23 +148,29 @@ static bool wait_ready(const struct layout *l) {
         }
         admin_sleep_ms(20);
     }
+    wait_for_replicator(l);
     return true;
 }
 
-static void print_greeting(const struct layout *l, uint64_t took_ms) {
+static void print_greeting(const struct local_clusters *all, uint64_t took_ms) {
+    const struct layout *l = &all->at[0];
+    const char *region = l->regions.count > 0 ? l->regions.names[l->region] : "us-east-1";
     printf("Tercet is up after %llu ms: %zu daemons in three zones, data in %s\n\n",
            (unsigned long long)took_ms, l->count, l->data);
     const char *host = layout_router_host(l);
     printf("  endpoint     http://%s:%u   (second router: http://%s:%u)\n", host, l->port, host,
            l->port + 1);
-    printf(
-        "  access key   tercet\n  secret key   tercet-local-secret\n  region       us-east-1\n\n");
+    printf("  access key   tercet\n  secret key   tercet-local-secret\n  region       %s\n\n",
+           region);
+    for (size_t i = 1; i < all->count; i++)
+        printf("The region %s is at http://%s:%u, with the same keys.\n%s", l->regions.names[i],
+               layout_router_host(&all->at[i]), all->at[i].port, i + 1 == all->count ? "\n" : "");
     printf("A first command:\n\n"
            "  export AWS_ACCESS_KEY_ID=tercet AWS_SECRET_ACCESS_KEY=tercet-local-secret "
-           "AWS_DEFAULT_REGION=us-east-1\n"
+           "AWS_DEFAULT_REGION=%s\n"
            "  aws dynamodb list-tables --endpoint-url http://%s:%u\n\n"
            "Daemons: %s/tercet local ps%s\nStop:    %s/tercet local down%s\n",
-           host, l->port, l->bin, local_data_option(l), l->bin, local_data_option(l));
+           region, host, l->port, l->bin, local_data_option(l), l->bin, local_data_option(l));
     if (l->listen[0] && strncmp(l->listen, "127.", 4) != 0 && getenv("TERCET_AUTH") == NULL)
         printf("\n"
                "Anyone who can reach %s:%u can read and write, because the secret above is public. "
@@ -178,20 +204,39 @@ static void wait_for_exiting(const struct layout *l) {
             TC_IGNORE(process_wait_gone(l, &l->daemons[i], DRAIN_TIMEOUT_MS));
 }
 
-int local_up(const struct layout *l, bool fresh) {
-    uint64_t started_ms = admin_now_ms();
-    if (fresh && !local_delete_cluster(l))
-        return 1;
+static bool prepare_start(const struct layout *l) {
     wait_for_exiting(l);
     if (!ports_free(l))
-        return 1;
+        return false;
     if (!local_prepare(l)) {
         fprintf(stderr, "tercet local: cannot write in %s\n", l->data);
-        return 1;
+        return false;
     }
     stop_outdated(l);
-    if (local_start(l, l->daemons, l->count) != 0 || !wait_ready(l))
+    return true;
+}
+
+static bool start_daemons(const struct layout *l) {
+    return (l->regions.count == 0 || local_link_start(l)) &&
+           local_start(l, l->daemons, l->count) == 0;
+}
+
+static bool for_each(const struct local_clusters *all, bool (*step)(const struct layout *l)) {
+    for (size_t i = 0; i < all->count; i++)
+        if (!step(&all->at[i]))
+            return false;
+    return true;
+}
+
+int local_up(const struct local_clusters *all, const struct local_options *o) {
+    uint64_t started_ms = admin_now_ms();
+    if ((o->fresh && !for_each(all, local_delete_cluster)) || !for_each(all, prepare_start) ||
+        !for_each(all, start_daemons) || !for_each(all, wait_ready))
         return 1;
-    print_greeting(l, admin_now_ms() - started_ms);
+    /* A plain restart must not undo `tercet region remove`. */
+    if (all->count > 1 && (o->regions || o->fresh) && !local_foreground_is_stopping() &&
+        !local_regions_introduce(all))
+        return 1;
+    print_greeting(all, admin_now_ms() - started_ms);
     return 0;
 }

@@ -258,12 +258,13 @@ tc_err process_wait_gone(const struct layout *l, const struct layout_daemon *d,
     return TC_OK;
 }
 
-static int connect_to_port(uint16_t port) {
+int process_connect(uint16_t port) {
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return -1;
     struct timeval timeout = {.tv_sec = 1};
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(port)};
     at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     if (connect(fd, (struct sockaddr *)&at, sizeof at) != 0) {
@@ -274,7 +275,7 @@ static int connect_to_port(uint16_t port) {
 }
 
 bool process_port_taken(uint16_t port) {
-    int fd = connect_to_port(port);
+    int fd = process_connect(port);
     if (fd >= 0)
         close(fd);
     return fd >= 0;
@@ -282,7 +283,7 @@ bool process_port_taken(uint16_t port) {
 
 bool process_http_get(uint16_t port, const char *path, struct tc_buf *body) {
     char request[256];
-    int fd = connect_to_port(port);
+    int fd = process_connect(port);
     tc_buf_clear(body);
     if (fd < 0)
         return false;

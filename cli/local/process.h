@@ -49,6 +49,8 @@ enum {
     PROCESS_REASON_BYTES = 300,
 };
 bool process_ready(uint16_t port, char ret_reason[PROCESS_REASON_BYTES]);
+/* Return a socket that is connected to 127.0.0.1:port, or -1. */
+int process_connect(uint16_t port);
 /* True if something listens on the port. */
 bool process_port_taken(uint16_t port);
 

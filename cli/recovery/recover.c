@@ -23,7 +23,7 @@ enum {
 static struct {
     struct command_list lost, groups;
     const char *apply, *accept_rollback;
-    bool without_archive, skip_ids;
+    bool without_archive, skip_ids, refill;
     struct recover_into_options into;
 } options;
 
@@ -127,6 +127,9 @@ static void print_text(const struct job *j) {
         printf(": in the worst case, all writes after %s.\n", time_text(oldest, text));
     else
         printf(". Where that time is unknown, any write may be lost.\n");
+    if (j->recovery.options.without_archive)
+        printf("Any global table that is affected will be unavailable here until another region "
+               "has filled it again.\n");
     printf("Nothing was changed. ");
     if (!recover_plan_possible(&j->recovery.plan)) {
         printf("The plan cannot be applied in full, for the reasons given above.\n");
@@ -233,8 +236,27 @@ static int skip_ids(struct job *j) {
     return 0;
 }
 
+static bool refill_all(struct job *j, size_t *ret_count) {
+    return recover_refill(j->recovery.cluster, &j->recovery.groups, /* plan= */ NULL, &reporter,
+                          ret_count);
+}
+
+static int refill(struct job *j) {
+    size_t count = 0;
+    if (!refill_all(j, &count))
+        return 1;
+    if (j->json) {
+        emit_object(NULL);
+        emit_uint("global_tables", count);
+        emit_end();
+    } else {
+        printf("Global tables that will be filled again: %zu\n", count);
+    }
+    return 0;
+}
+
 /* The cluster allocates ids as soon as the system group has a leader, for example in splits. */
-static int skip_ids_after_rollback(struct job *j, size_t fenced) {
+static int update_catalog_after_rollback(struct job *j, size_t fenced) {
     bool responds = cluster_request_reports(j->recovery.cluster) > 0;
     groups_of(j->recovery.cluster, &j->recovery.groups);
     const struct group *system = groups_find(&j->recovery.groups, SYSTEM_GID);
@@ -242,9 +264,12 @@ static int skip_ids_after_rollback(struct job *j, size_t fenced) {
                  recover_has_quorum(j->recovery.cluster, SYSTEM_GID, system->members);
     uint64_t next_id =
         skips ? recover_skip_ids(j->recovery.cluster, &j->recovery.groups, &reporter) : 0;
+    /* A rollback starts no new generation, so a global table's groups cannot detect their loss. */
+    bool is_marked = !skips || refill_all(j, /* ret_count= */ NULL);
     if (!responds)
-        recovery_error(&reporter, "no storage node responds any more; run `tercet recover "
-                                  "--skip-ids` when the nodes are back");
+        recovery_error(&reporter,
+                       "no storage node responds any more; run `tercet recover "
+                       "--skip-ids` and `tercet recover --refill` when the nodes are back");
     if (j->json) {
         emit_object(NULL);
         emit_uint("accepted", fenced);
@@ -257,7 +282,7 @@ static int skip_ids_after_rollback(struct job *j, size_t fenced) {
         printf("No ids were skipped, because the system group has no quorum yet: continue with "
                "docs/runbooks/rolled-back.md\n");
     }
-    return responds && (!skips || next_id != 0) ? 0 : 1;
+    return responds && is_marked && (!skips || next_id != 0) ? 0 : 1;
 }
 
 static int accept_rollback(struct job *j, const char *name) {
@@ -275,7 +300,7 @@ static int accept_rollback(struct job *j, const char *name) {
     }
     if (!j->json)
         printf("%s had %zu fenced replicas; all of its replicas vote now\n", name, fenced);
-    return skip_ids_after_rollback(j, fenced);
+    return update_catalog_after_rollback(j, fenced);
 }
 
 static int plan_and_apply(struct job *j) {
@@ -289,6 +314,8 @@ static int plan_and_apply(struct job *j) {
     groups_of(j->recovery.cluster, &j->recovery.groups);
     if (options.skip_ids)
         return skip_ids(j);
+    if (options.refill)
+        return refill(j);
     j->gone_count = recover_find_missing(j->recovery.cluster, &j->recovery.groups, &j->gone);
     if (!recover_plan_make(j->recovery.cluster, &j->recovery.groups, &j->recovery.options,
                            &j->recovery.plan))
@@ -336,9 +363,9 @@ static int run_recover(const struct command_call *call) {
     if (options.into.node)
         return recover_from_archive(call);
     bool plans = options.apply != NULL || options.lost.count > 0;
-    if (plans + (options.accept_rollback != NULL) + options.skip_ids > 1)
-        return command_usage_error(call, "--accept-rollback and --skip-ids cannot be combined with "
-                                         "each other, or with --lost or --apply");
+    if (plans + (options.accept_rollback != NULL) + options.skip_ids + options.refill > 1)
+        return command_usage_error(call, "--accept-rollback, --skip-ids and --refill cannot be "
+                                         "combined with each other, or with --lost or --apply");
     return connect_and_run(call, COMMAND_CHANGES_CLUSTER, recover_quorums);
 }
 
@@ -359,6 +386,10 @@ static const struct command_option recover_options[] = {
          "Skip ahead when assigning table and group ids, so that an id is not reused if the write "
          "that allocated it was lost. --apply does this "
          "automatically, and so does --accept-rollback when it gives the system group a quorum."},
+    {"--refill", .flag = &options.refill,
+     .help = "Make the other regions fill this region's replicas of all global tables again. The "
+             "replicas are unavailable meanwhile. --without-archive and --accept-rollback do this "
+             "automatically."},
     {"--into", .value = "NODE", .text = &options.into.node, .form = COMMAND_SECOND_FORM,
      .help = "Restore groups from the archive into this stopped storage node."},
     {"--group", .value = "GROUP", .list = &options.groups, .max = COMMAND_LIST_MAX,
@@ -382,6 +413,7 @@ const struct command recover_command = {
     .usage = "recover [--lost NODE|DISK]... [--without-archive] [--apply PLAN] [options]\n"
              "recover --accept-rollback NODE [options]\n"
              "recover --skip-ids [options]\n"
+             "recover --refill [options]\n"
              "recover --into NODE [--group GROUP]... [--data DIR]\n"
              "recover --into NODE --archive URL --directory DIR --zone ZONE --address HOST:PORT",
     .description =

@@ -4,6 +4,7 @@
 #include "base/reader.h"
 #include "catalog/reshape.h"
 #include "cli/commands.h"
+#include "cli/common/hex.h"
 #include "cli/common/view.h"
 #include "operations.h"
 
@@ -25,18 +26,6 @@ struct job {
     uint64_t group_id;
     struct tc_buf key;
 };
-
-static bool parse_hex(const char *text, struct tc_buf *out) {
-    size_t len = strlen(text);
-    for (size_t i = 0; i + 1 < len; i += 2) {
-        char pair[3] = {text[i], text[i + 1], 0}, *end;
-        unsigned long byte = strtoul(pair, &end, 16);
-        if (*end != 0)
-            return false;
-        tc_buf_append_u8(out, (uint8_t)byte);
-    }
-    return len > 0 && len % 2 == 0;
-}
 
 static uint64_t hash_of(ProtobufCBinaryData key, uint64_t none) {
     uint64_t hash = 0;
@@ -67,7 +56,7 @@ static int request_split(struct job *j, struct cluster *c, const char *hex) {
         fprintf(stderr, "tercet split: the system group cannot be split\n");
         return 2;
     }
-    if (hex ? !parse_hex(hex, &j->key) : !find_middle_key(g->leader->partition, &j->key)) {
+    if (hex ? !hex_parse(hex, &j->key) : !find_middle_key(g->leader->partition, &j->key)) {
         fprintf(stderr, "tercet split: %s\n",
                 hex ? "--key takes an even number of hexadecimal digits"
                     : "the group's hash range cannot be halved; give --key");

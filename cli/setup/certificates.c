@@ -1,6 +1,7 @@
 #include "certificates.h"
 
 #include "cli/common/files.h"
+#include "rpc/region.h"
 #include "rpc/role.h"
 
 #include <arpa/inet.h>
@@ -162,6 +163,7 @@ static const struct holder {
     [CERTIFICATES_NODE] = {"node.key", "node.crt", ""},
     [CERTIFICATES_ROUTER] = {"router.key", "router.crt", ",URI:" RPC_ROLE_PREFIX "router"},
     [CERTIFICATES_MONITOR] = {"monitor.key", "monitor.crt", ",URI:" RPC_ROLE_PREFIX "monitor"},
+    [CERTIFICATES_REGION] = {"region.key", "region.crt", ""},
 };
 
 bool certificates_exist(const char *machine, enum certificates_holder holder) {
@@ -177,8 +179,12 @@ tc_err certificates_issue(const char *directory, const char *to, const char *hos
     char names[512], subject[SUBJECT_BYTES];
     bool is_address =
         inet_pton(AF_INET, host, &address) == 1 || inet_pton(AF_INET6, host, &address) == 1;
-    snprintf(names, sizeof names, "%s:%s,DNS:localhost,IP:127.0.0.1,IP:::1%s",
-             is_address ? "IP" : "DNS", host, h->role_name);
+    if (holder == CERTIFICATES_REGION)
+        snprintf(names, sizeof names,
+                 "DNS:%s" RPC_REGION_DNS_SUFFIX ",URI:" RPC_REGION_URI_PREFIX "%s", host, host);
+    else
+        snprintf(names, sizeof names, "%s:%s,DNS:localhost,IP:127.0.0.1,IP:::1%s",
+                 is_address ? "IP" : "DNS", host, h->role_name);
     snprintf(subject, sizeof subject, "%.64s", host);
     tc_err err = load_authority(directory, "ca.key", &authority);
     if (err == TC_OK)

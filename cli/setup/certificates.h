@@ -24,12 +24,14 @@ enum certificates_holder {
     CERTIFICATES_NODE, /* unrestricted */
     CERTIFICATES_ROUTER,
     CERTIFICATES_MONITOR,
+    CERTIFICATES_REGION, /* presented to other regions */
     CERTIFICATES_HOLDERS,
 };
 
 TC_MUST_USE tc_err certificates_create_authority(const char *directory, const char *cluster);
 /* Write a new key and certificate into the directory `to`. The certificate is valid for localhost
- * and for `host`, which is an address or a name. */
+ * and for `host`, which is an address or a name. For CERTIFICATES_REGION, `host` is the name of the
+ * region, and the certificate is valid for nothing else. */
 TC_MUST_USE tc_err certificates_issue(const char *directory, const char *to, const char *host,
                                       enum certificates_holder holder);
 bool certificates_exist(const char *machine, enum certificates_holder holder);

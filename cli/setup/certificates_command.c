@@ -16,8 +16,11 @@ static tc_err renew_certificates(const struct selection *s) {
     char machine[PLAN_PATH_BYTES];
     for (size_t i = s->first; i < s->end; i++) {
         plan_machine_directory(&s->plan, i, machine);
-        for (enum certificates_holder h = 0; h < plan_certificate_count(&s->plan); h++)
-            TC_TRY(certificates_issue(s->plan.directory, machine, s->plan.machines[i].host, h));
+        for (enum certificates_holder h = 0; h < CERTIFICATES_HOLDERS; h++) {
+            const char *name = plan_certificate_name(&s->plan, i, h);
+            if (name)
+                TC_TRY(certificates_issue(s->plan.directory, machine, name, h));
+        }
     }
     return TC_OK;
 }
@@ -60,8 +63,9 @@ static tc_err remove_old_ca(const struct selection *s) {
         return wrong_order("switch-ca");
     for (size_t i = s->first; i < s->end; i++) {
         plan_machine_directory(&s->plan, i, machine);
-        for (enum certificates_holder h = 0; h < plan_certificate_count(&s->plan); h++)
-            if (!certificates_is_current(s->plan.directory, machine, h))
+        for (enum certificates_holder h = 0; h < CERTIFICATES_HOLDERS; h++)
+            if (plan_certificate_name(&s->plan, i, h) &&
+                !certificates_is_current(s->plan.directory, machine, h))
                 return wrong_order("switch-ca");
     }
     TC_TRY(certificates_drop_old_authorities(s->plan.directory));
@@ -88,9 +92,13 @@ static void print_commands(const struct selection *s, const struct step *step) {
         const char *host = s->plan.machines[i].host;
         plan_print_install(&s->plan, i);
         printf("  ssh root@%s systemctl try-reload-or-restart tercet@router\n"
-               "  ssh root@%s systemctl try-restart tercet@canary%s\n",
-               host, host, plan_runs(&s->plan, i, "trigger") ? " tercet@trigger" : "");
+               "  ssh root@%s systemctl try-restart tercet@canary%s%s\n",
+               host, host, plan_runs(&s->plan, i, "trigger") ? " tercet@trigger" : "",
+               plan_runs(&s->plan, i, "replicator") ? " tercet@replicator" : "");
     }
+    if (s->plan.region[0] && (step->run == add_ca || step->run == remove_old_ca))
+        printf(
+            "\nThen run `tercet region export`, and `tercet region add` in every other region.\n");
     fputs(step->afterwards, stdout);
 }
 

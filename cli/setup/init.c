@@ -2,6 +2,7 @@
 #include "admin/directory.h"
 #include "cli/commands.h"
 #include "cli/common/files.h"
+#include "cli/region/region_name.h"
 #include "init_steps.h"
 #include "objstore/credentials.h"
 #include "transfer/io/bucket_list.h"
@@ -18,6 +19,7 @@ enum {
 
 struct arguments {
     const char *directory, *remove, *cluster, *archive, *s3_credentials, *buckets, *allowed_buckets;
+    const char *region;
     char *const *machines;
     size_t machine_count;
     bool separate_roles, streams;
@@ -46,6 +48,8 @@ static bool is_url(const char *url, const char *s3_start) {
 static bool check_options(const struct arguments *a) {
     return check_or_report(!a->cluster || plan_is_name(a->cluster, PLAN_NAME_BYTES - 1),
                            "--cluster takes letters, digits and - . _") &&
+           check_or_report(!a->region || region_name_is_valid(tc_slice_str(a->region)),
+                           "--region takes " REGION_NAME_RULE) &&
            check_or_report(!a->archive || is_url(a->archive, "s3://"),
                            "--archive must be s3://BUCKET/PREFIX?endpoint=URL or dir:PATH") &&
            check_or_report(!a->buckets || is_url(a->buckets, "s3:?"),
@@ -100,8 +104,23 @@ static void set_buckets(const struct arguments *a, bool is_new_cluster, struct p
         snprintf(p->allowed_buckets, sizeof p->allowed_buckets, plan_is_s3(p->buckets) ? "" : "*");
 }
 
+static bool set_region(const char *region, struct plan *p) {
+    if (p->region[0] && strcmp(p->region, region) != 0) {
+        fprintf(stderr,
+                "tercet init: this cluster is the region %s, and cannot be renamed because global "
+                "tables identify their replicas by that name\n",
+                p->region);
+        return false;
+    }
+    snprintf(p->region, sizeof p->region, "%s", region);
+    p->has_streams = true; /* every replica has a stream */
+    return true;
+}
+
 static bool change_plan(const struct arguments *a, struct plan *p) {
     bool is_new_cluster = p->count == 0;
+    if (a->region && !set_region(a->region, p))
+        return false;
     if (a->remove && !plan_remove(p, a->remove))
         return false;
     for (size_t i = 0; i < a->machine_count; i++)
@@ -207,6 +226,11 @@ static const struct command_option init_option_table[] = {
      .help = "Remove one machine that is lost or has been drained with `tercet drain`."},
     {"--cluster", .value = "NAME", .text = &options.cluster,
      .help = "Name of the cluster. Daemons of other clusters are rejected. Default: tercet."},
+    {"--region", .value = "NAME", .text = &options.region,
+     .help =
+         "Make the cluster a region for global tables, and add tercet-replicator. Use an AWS name "
+         "such as eu-west-1, because some clients reject others. The name cannot be changed. "
+         "Implies --streams; in an upgraded cluster, run `tercet upgrade finalize` first."},
     {"--archive", .value = "URL", .text = &options.archive,
      .help = "Location of the archive: s3://BUCKET/PREFIX?endpoint=URL, or dir:PATH on the first "
              "machine. Default: dir:/var/lib/tercet/archive."},

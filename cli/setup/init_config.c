@@ -14,7 +14,7 @@ static const struct daemon_port {
 } ports[] = {
     {"storage", 7110}, {"router", 7103},    {"canary", 7107},   {"memds", 7101},
     {"gac", 7102},     {"autoadmin", 7106}, {"archiver", 7104}, {"scrubber", 7105},
-    {"backup", 7108},  {"streams", 7109},   {"trigger", 7100},
+    {"backup", 7108},  {"streams", 7109},   {"trigger", 7100},  {"replicator", 7099},
 };
 
 static const struct daemon_port *const ports_end = ports + sizeof ports / sizeof ports[0];
@@ -72,6 +72,8 @@ static void append_head(const struct plan *p, size_t at, struct tc_buf *text) {
                   "tls-cert = /etc/tercet/node.crt\ntls-key = /etc/tercet/node.key\n"
                   "tls-ca = /etc/tercet/ca.crt\n\n",
                   p->cluster, m->zone);
+    if (p->region[0])
+        tc_buf_printf(text, "region = %s\n", p->region);
     append_list(p, "memds", "memds", rpc_port_of("memds"), text);
     append_list(p, "peers", "memds", rpc_port_of("memds"), text);
     append_list(p, "gac", "gac", rpc_port_of("gac"), text);
@@ -90,14 +92,25 @@ static void append_head(const struct plan *p, size_t at, struct tc_buf *text) {
     }
 }
 
+static void append_address(const char *option, const char *host, unsigned port,
+                           struct tc_buf *text) {
+    tc_buf_printf(text, "%s = ", option);
+    init_config_address(host, port, text);
+    tc_buf_append_str(text, "\n");
+}
+
+static const char *listen_host(const struct plan_machine *m) {
+    bool is_address = strspn(m->host, "0123456789.") == strlen(m->host) || strchr(m->host, ':');
+    return is_address ? m->host : "0.0.0.0";
+}
+
 static void append_section_head(const struct plan_machine *m, const struct daemon_port *row,
                                 struct tc_buf *text) {
-    bool is_address = strspn(m->host, "0123456789.") == strlen(m->host) || strchr(m->host, ':');
     tc_buf_printf(text, "\n[%s]\nnode = %s-%s", row->daemon, row->daemon, m->zone);
     if (m->number > 1)
         tc_buf_printf(text, "%u", m->number);
     tc_buf_append_str(text, "\nrpc-listen = ");
-    init_config_address(is_address ? m->host : "0.0.0.0", row->rpc, text);
+    init_config_address(listen_host(m), row->rpc, text);
     tc_buf_printf(text, "\nadmin-listen = 127.0.0.1:%u\n", row->rpc + ADMIN_PORT_OFFSET);
 }
 
@@ -126,6 +139,17 @@ static void append_canary(const struct plan *p, struct tc_buf *text) {
             text, "tls-cert = /etc/tercet/monitor.crt\ntls-key = /etc/tercet/monitor.key\n");
 }
 
+static void append_replicator(const struct plan_machine *m, struct tc_buf *text) {
+    append_address("rpc-advertise", m->host, rpc_port_of("replicator"), text);
+    append_address("region-listen", listen_host(m), INIT_PORT_REGION, text);
+    append_address("region-advertise", m->host, INIT_PORT_REGION, text);
+    tc_buf_printf(text,
+                  "region-cert = /etc/tercet/region.crt\nregion-key = /etc/tercet/region.key\n"
+                  "region-ca = /etc/tercet/ca.crt\n"
+                  "endpoint = https://127.0.0.1:%d\nhttps-ca = /etc/tercet/ca.crt\n",
+                  INIT_PORT_HTTP);
+}
+
 static void append_section(const struct plan *p, size_t at, const struct daemon_port *row,
                            struct tc_buf *text) {
     const char *daemon = row->daemon;
@@ -134,9 +158,9 @@ static void append_section(const struct plan *p, size_t at, const struct daemon_
         strcmp(daemon, "backup") == 0)
         tc_buf_printf(text, "data = /var/lib/tercet/%s\n", daemon);
     if (strcmp(daemon, "storage") == 0) {
-        tc_buf_append_str(text, "rpc-advertise = ");
-        init_config_address(p->machines[at].host, row->rpc, text);
-        tc_buf_append_str(text, "\n");
+        append_address("rpc-advertise", p->machines[at].host, row->rpc, text);
+    } else if (strcmp(daemon, "replicator") == 0) {
+        append_replicator(&p->machines[at], text);
     } else if (strcmp(daemon, "router") == 0) {
         append_router(p, text);
     } else if (strcmp(daemon, "canary") == 0) {

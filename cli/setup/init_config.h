@@ -6,6 +6,7 @@
 
 enum {
     INIT_PORT_HTTP = 8000,
+    INIT_PORT_REGION = 7400,
 };
 
 /* Append the tercet.conf of the machine at index `at`. */

@@ -83,9 +83,12 @@ static tc_err write_machine(const struct plan *previous, const struct plan *p, s
     plan_machine_directory(p, at, directory);
     ret->is_new = plan_find(previous, p->machines[at].host) == SIZE_MAX;
     TC_TRY(make_directory(directory));
-    for (enum certificates_holder h = 0; h < plan_certificate_count(p); h++)
-        if (ret->is_new || !certificates_exist(directory, h))
-            TC_TRY(certificates_issue(p->directory, directory, p->machines[at].host, h));
+    for (enum certificates_holder h = 0; h < CERTIFICATES_HOLDERS; h++) {
+        const char *name = plan_certificate_name(p, at, h);
+        bool is_new = ret->is_new || (h == CERTIFICATES_REGION && previous->region[0] == '\0');
+        if (name && (is_new || !certificates_exist(directory, h)))
+            TC_TRY(certificates_issue(p->directory, directory, name, h));
+    }
     if (ret->is_new || !files_exists(directory, "ca.crt"))
         TC_TRY(files_copy(p->directory, directory, "ca.crt"));
     if (ret->is_new || !files_exists(directory, "credentials"))

@@ -119,8 +119,10 @@ static void print_restarts(const struct plan *p, const struct init_machine *mach
     const char *title = "Then restart the daemons whose settings have changed, in this order:\n\n";
     /* Every router must know the canaries' key before a canary uses it. */
     for (size_t i = 0; i < p->count; i++) {
-        bool gets_streams = has_changed(&machines[i], "streams") && !needs_restart(&machines[i]);
-        if (!gets_canary_key(&machines[i]) && !gets_streams)
+        bool gets_service =
+            (has_changed(&machines[i], "streams") || has_changed(&machines[i], "region")) &&
+            !needs_restart(&machines[i]);
+        if (!gets_canary_key(&machines[i]) && !gets_service)
             continue;
         printf("%s  ssh root@%s systemctl try-restart tercet@router\n", title, p->machines[i].host);
         title = "";
@@ -128,7 +130,7 @@ static void print_restarts(const struct plan *p, const struct init_machine *mach
     for (size_t i = 0; i < p->count; i++) {
         const char *host = p->machines[i].host;
         if (!needs_restart(&machines[i]) && !has_changed(&machines[i], "routers") &&
-            !gets_canary_key(&machines[i]))
+            !has_changed(&machines[i], "region") && !gets_canary_key(&machines[i]))
             continue;
         fputs(title, stdout);
         title = "";
@@ -152,11 +154,33 @@ static void print_first_use(const struct plan *p) {
            "Clients connect like this, to any of the machines:\n\n  export AWS_CA_BUNDLE=%s",
            p->machines[0].host, p->directory[0] == '/' ? "" : "\"$PWD\"/");
     plan_print_word(p->directory);
-    printf("/ca.crt AWS_DEFAULT_REGION=us-east-1\n"
+    printf("/ca.crt AWS_DEFAULT_REGION=%s\n"
            "  export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s\n"
            "  aws dynamodb list-tables --endpoint-url https://%.*s\n",
-           p->access_key, p->secret_key, TC_SLICE_ARGS(tc_buf_slice(&address)));
+           p->region[0] ? p->region : "us-east-1", p->access_key, p->secret_key,
+           TC_SLICE_ARGS(tc_buf_slice(&address)));
     tc_buf_deinit(&address);
+}
+
+static bool has_replicator(const struct config_text *config) {
+    return config_text_value(config, "replicator", "node") != NULL;
+}
+
+static void print_region_steps(const struct plan *p, const struct init_machine *machines) {
+    bool was_region = false, has_new_replicator = false;
+    for (size_t i = 0; i < p->count; i++) {
+        const struct init_machine *m = &machines[i];
+        was_region |= !m->is_new && !has_changed(m, "region");
+        has_new_replicator |=
+            has_replicator(&m->after) && (m->is_new || !has_replicator(&m->before));
+    }
+    if (!has_new_replicator)
+        return;
+    printf("\nOther regions must reach port %d of the machines that run tercet@replicator.\n%s\n",
+           INIT_PORT_REGION,
+           was_region ? "A replicator has moved, so run `tercet region export`, and `tercet region "
+                        "add` in every other region."
+                      : "To connect them, see `tercet region --help`.");
 }
 
 void init_steps_print(const struct plan *p, const struct init_machine *machines) {
@@ -167,4 +191,5 @@ void init_steps_print(const struct plan *p, const struct init_machine *machines)
     print_installs(p, machines, /* is_new= */ false, "Update the existing machines:\n\n");
     print_restarts(p, machines);
     print_first_use(p);
+    print_region_steps(p, machines);
 }

@@ -1,6 +1,5 @@
 #include "plan.h"
 
-#include "certificates.h"
 #include "cli/common/config_text.h"
 #include "cli/common/files.h"
 
@@ -13,6 +12,7 @@
 enum {
     ARCHIVE_COPIES = 2, /* of each daemon that uses the archive, if every machine can reach it */
     TRIGGER_COPIES = 2,
+    REPLICATOR_COPIES = 2,
 };
 
 /* ---- machines */
@@ -141,8 +141,11 @@ bool plan_has_roles(const struct plan *p) {
     return p->canary_secret_key[0] != '\0';
 }
 
-unsigned plan_certificate_count(const struct plan *p) {
-    return plan_has_roles(p) ? CERTIFICATES_HOLDERS : CERTIFICATES_NODE + 1;
+const char *plan_certificate_name(const struct plan *p, size_t at,
+                                  enum certificates_holder holder) {
+    if (holder == CERTIFICATES_REGION)
+        return plan_runs(p, at, "replicator") ? p->region : NULL;
+    return holder == CERTIFICATES_NODE || plan_has_roles(p) ? p->machines[at].host : NULL;
 }
 
 bool plan_is_s3(const char *url) {
@@ -159,6 +162,8 @@ static size_t zones_of(const struct plan *p, const char *daemon) {
         return p->has_streams ? archive_zones : 0;
     if (strcmp(daemon, "trigger") == 0)
         return p->has_streams ? TRIGGER_COPIES : 0;
+    if (strcmp(daemon, "replicator") == 0)
+        return p->region[0] ? REPLICATOR_COPIES : 0;
     if (strcmp(daemon, "backup") != 0)
         return PLAN_ZONES_MIN;
     return shares_archive && plan_is_s3(p->buckets) ? ARCHIVE_COPIES : p->buckets[0] != '\0';
@@ -218,6 +223,7 @@ bool plan_load(const char *directory, struct plan *ret_plan) {
     bool loaded = err == TC_OK || err == TC_ENOTFOUND;
     config_text_parse(files_text(&text), &c);
     load_text(&c, "cluster", p->cluster, sizeof p->cluster);
+    load_text(&c, "region", p->region, sizeof p->region);
     load_text(&c, "archive", p->archive, sizeof p->archive);
     load_text(&c, "buckets", p->buckets, sizeof p->buckets);
     load_text(&c, "allowed-buckets", p->allowed_buckets, sizeof p->allowed_buckets);
@@ -258,6 +264,8 @@ bool plan_save(const struct plan *p) {
                       p->allowed_buckets);
     if (p->has_streams)
         tc_buf_append_str(&text, "streams = true\n");
+    if (p->region[0])
+        tc_buf_printf(&text, "region = %s\n", p->region);
     save_machines("retired", p->retired, p->retired_count, &text);
     save_machines("machine", p->machines, p->count, &text);
     tc_err err = files_replace(p->directory, "cluster.conf", tc_buf_slice(&text), NULL);

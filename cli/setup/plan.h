@@ -9,6 +9,7 @@
 #define TC_CLI_SETUP_PLAN_H
 
 #include "base/buf.h"
+#include "certificates.h"
 
 enum {
     PLAN_MACHINES_MAX = 1024, /* each may run several stores */
@@ -38,6 +39,7 @@ struct plan {
     bool has_s3_credentials;
     /* Whether tercet-streams and tercet-trigger run. Older releases reject their settings. */
     bool has_streams;
+    char region[PLAN_NAME_BYTES]; /* if it is empty, no replicator runs */
     char access_key[32];
     char secret_key[64];
     /* Empty if routers and canaries use the machine's certificate and the clients' access key. */
@@ -70,9 +72,8 @@ size_t plan_zone_count(const struct plan *p);
 void plan_machine_directory(const struct plan *p, size_t at, char ret_path[PLAN_PATH_BYTES]);
 
 bool plan_has_roles(const struct plan *p);
-/* Return the number of certificates per machine. A result of N means that each machine has a
- * certificate for the first N values of enum certificates_holder. */
-unsigned plan_certificate_count(const struct plan *p);
+/* Return the name for which the machine has a certificate of this kind, or NULL if it has none. */
+const char *plan_certificate_name(const struct plan *p, size_t at, enum certificates_holder holder);
 
 bool plan_is_s3(const char *url);
 /* Return true if the machine at index `at` runs `daemon`, which is a name such as "archiver". */

@@ -7,8 +7,10 @@
 #ifndef TC_CLI_STATUS_STATUS_H
 #define TC_CLI_STATUS_STATUS_H
 
+#include "base/arena.h"
 #include "base/err.h"
 #include "proto/health.pb-c.h"
+#include "proto/region.pb-c.h"
 
 #include <stdbool.h>
 
@@ -46,6 +48,8 @@ struct status {
     double now_s;     /* Unix time */
     struct status_daemon *daemons;
     size_t daemon_count;
+    Tercet__Pb__ReplicatorStatus *replication; /* in `arena`; NULL if no replicator responded */
+    struct tc_arena arena;
     /* Problems come first, with likely root causes at the front. Warnings follow. */
     struct status_finding *findings;
     size_t finding_count;

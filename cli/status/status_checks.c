@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-const char *const status_roles[] = {"storage",  "router",   "memds",   "gac",
-                                    "archiver", "scrubber", "backup",  "autoadmin",
-                                    "canary",   "streams",  "trigger", NULL};
+const char *const status_roles[] = {"storage",  "router",     "memds",     "gac",    "archiver",
+                                    "scrubber", "backup",     "autoadmin", "canary", "streams",
+                                    "trigger",  "replicator", NULL};
 
 void status_add(struct status *s, bool is_problem, const struct status_advice *advice,
                 const char *format, ...) {
@@ -41,6 +41,8 @@ void status_deinit(struct status *s) {
             tercet__pb__health_reply__free_unpacked(s->daemons[i].report, NULL);
     free(s->daemons);
     free(s->findings);
+    tc_arena_deinit(&s->arena);
+    s->replication = NULL;
     s->daemons = NULL;
     s->findings = NULL;
     s->daemon_count = s->finding_count = 0;
@@ -105,7 +107,8 @@ static void check_responds(struct status *s, const struct status_daemon *d) {
 /* A cluster can do without these, and the scrubber may run the jobs. */
 static bool is_optional(const char *role) {
     return strcmp(role, "gac") == 0 || strcmp(role, "canary") == 0 || strcmp(role, "backup") == 0 ||
-           strcmp(role, "streams") == 0 || strcmp(role, "trigger") == 0;
+           strcmp(role, "streams") == 0 || strcmp(role, "trigger") == 0 ||
+           strcmp(role, "replicator") == 0;
 }
 
 static void check_roles(struct status *s) {

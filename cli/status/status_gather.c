@@ -5,6 +5,7 @@
 #include "catalog/fan.h"
 #include "cli/common/files.h"
 #include "cli/local/layout.h"
+#include "cli/region/region_health.h"
 #include "daemon/config/config_line.h"
 #include "daemon/discovery.h"
 #include "daemon/rpc/health.h"
@@ -153,6 +154,19 @@ static void name_and_deduplicate(struct status *s) {
     s->daemon_count = kept;
 }
 
+static void request_replication(struct rpc *rpc, struct status *s) {
+    static const struct status_advice unknown = {"", "Check that daemon's log for the cause.",
+                                                 "docs/runbooks/replication-lag.md"};
+    for (size_t i = 0; i < s->daemon_count; i++) {
+        const struct status_daemon *d = &s->daemons[i];
+        if (d->report == NULL || strcmp(d->role, "replicator") != 0)
+            continue;
+        const char *problem = region_health_request(rpc, d->address, &s->arena, &s->replication);
+        if (problem)
+            status_add(s, false, &unknown, "%s did not report its tables: %s", d->node, problem);
+    }
+}
+
 bool status_gather(const struct cluster *c, struct status *ret_status) {
     struct status *s = ret_status;
     s->cluster = c->name;
@@ -163,6 +177,7 @@ bool status_gather(const struct cluster *c, struct status *ret_status) {
     add_discovered(s, c);
     request_reports(c->rpc, s);
     name_and_deduplicate(s);
+    request_replication(c->rpc, s);
     s->now_s = (double)posix_wall_ms() / 1000;
     return true;
 }

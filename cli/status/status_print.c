@@ -2,12 +2,14 @@
 
 #include "cli/common/json.h"
 #include "cli/common/samples.h"
+#include "cli/region/region_health.h"
 
 #include <math.h>
 #include <stdio.h>
 
 enum {
     FINDINGS_SHOWN_MAX = 12, /* as text, so that the output fits on a screen */
+    GLOBAL_TABLES_SHOWN_MAX = 4,
     ROLES_PER_LINE = 6,
 };
 
@@ -126,6 +128,8 @@ static void print_daemons(const struct status *s) {
     printf(" storage nodes are ready");
     for (size_t i = 0; s->is_complete && status_roles[i]; i++) {
         struct status_count count = status_count(s, status_roles[i], NULL);
+        if (count.expected == 0 && strcmp(status_roles[i], "replicator") == 0)
+            continue; /* the cluster is not a region */
         if (i % ROLES_PER_LINE == 0)
             print_label(i == 0 ? "ready daemons" : "");
         printf("%s%s %zu/%zu", i % ROLES_PER_LINE ? ", " : "", status_roles[i], count.ready,
@@ -169,6 +173,10 @@ static void print_text(const struct status *s, const struct summary *m) {
         printf("The cluster '%s' has %zu problem%s.\n", s->cluster, problems,
                problems == 1 ? "" : "s");
     print_summary(s, m);
+    if (s->replication) {
+        printf("\n");
+        region_health_print(s->replication, GLOBAL_TABLES_SHOWN_MAX);
+    }
     for (size_t i = 0; i < s->finding_count && i < FINDINGS_SHOWN_MAX; i++)
         printf("%s%s: %s\n", i ? "" : "\n", s->findings[i].is_problem ? "Problem" : "Warning",
                s->findings[i].text);
@@ -229,6 +237,7 @@ static void print_json(const struct status *s, const struct summary *m) {
     emit_rounded("streams", m->streams);
     emit_rounded("iterator_age_s", m->iterator_age_s);
     emit_rounded("trigger_iterator_age_s", m->trigger_iterator_age_s);
+    region_health_emit(s->replication);
     print_json_findings(s, "problems", /* is_problem= */ true);
     print_json_findings(s, "warnings", /* is_problem= */ false);
     emit_array("daemons");

@@ -14,7 +14,8 @@ enum {
     CERTIFICATE_DAYS_MIN = 14,
     DAY_S = 86400,
     ITERATOR_AGE_MAX_S = 3600,
-    BAD_REQUESTS_MIN = 3, /* fewer say nothing about a rate */
+    NOT_COMPARED_MAX_S = 75 * 60, /* the scrubber retries after an hour */
+    BAD_REQUESTS_MIN = 3,         /* fewer say nothing about a rate */
 };
 
 enum measure {
@@ -182,6 +183,19 @@ static const struct rule rules[] = {
      FOLLOW("TercetTriggerFails", "streams")},
     {"tercet_trigger_iterator_age_seconds", GAUGE, ITERATOR_AGE_MAX_S, "a trigger is # s behind",
      FOLLOW("TercetIteratorAgeHigh", "streams")},
+    {"tercet_scrubber_regions_differing_groups", GAUGE, 0, "# groups differ from another region",
+     FOLLOW("TercetRegionsDiffer", "regions-differ")},
+    {"tercet_replicator_peer_clock_offset_seconds", GAUGE, 2,
+     "the clock of another region differs by # s",
+     FOLLOW("TercetRegionClocksDiffer", "replication-lag")},
+    {"tercet_replicator_backlog_age_seconds", GAUGE, 60,
+     "writes have been waiting for another region for # s",
+     FOLLOW("TercetReplicationBacklog", "replication-lag")},
+    {"tercet_replicator_stalled_tables", GAUGE, 0, "# global tables make no progress",
+     FOLLOW("TercetGlobalTableStalled", "replication-lag")},
+    {"tercet_replicator_floor_age_seconds", GAUGE, 3600,
+     "the floor of a global table has not risen for # s",
+     FOLLOW("TercetFloorOld", "replication-lag")},
     {"tercet_router_table_failing_ppm", GAUGE, 100,
      "# of a million requests have failed in this five-minute window",
      FOLLOW("TercetTableUnavailable", "failing-requests")},
@@ -235,10 +249,16 @@ static void check_share(struct status *s, const struct status_daemon *d, const c
 }
 
 double status_certificate_end_s(const struct status_daemon *d) {
-    const char *text = d->report ? d->report->metrics : "";
-    double rpc_s = samples_value(text, "tercet_rpc_certificate_end_seconds");
-    double https_s = samples_value(text, "tercet_router_https_certificate_end_seconds");
-    return rpc_s == 0 || (https_s != 0 && https_s < rpc_s) ? https_s : rpc_s;
+    static const char *const metrics[] = {"tercet_rpc_certificate_end_seconds",
+                                          "tercet_router_https_certificate_end_seconds",
+                                          "tercet_replicator_certificate_end_seconds"};
+    double first_s = 0;
+    for (size_t i = 0; d->report && i < sizeof metrics / sizeof metrics[0]; i++) {
+        double end_s = samples_value(d->report->metrics, metrics[i]);
+        if (end_s != 0 && (first_s == 0 || end_s < first_s))
+            first_s = end_s;
+    }
+    return first_s;
 }
 
 static void check_resources(struct status *s, const struct status_daemon *d) {
@@ -337,6 +357,38 @@ static void warn_of_slow_consumers(struct status *s, const struct status_daemon 
                    d->node, age_s);
 }
 
+static void check_peers(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice unreachable =
+        FOLLOW("TercetRegionUnreachable", "lost-region");
+    const char *text = d->report->metrics;
+    for (struct sample one; samples_next(&text, "tercet_replicator_peer_reachable", &one);)
+        if (one.value == 0)
+            status_add(s, true, &unreachable, "%s: another region is unreachable: %.*s", d->node,
+                       TC_SLICE_ARGS(one.labels));
+}
+
+static void check_replication_latency(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice slow = FOLLOW("TercetReplicationSlow", "replication-lag");
+    const char *metric = "tercet_replicator_replication_latency_seconds_bucket";
+    double all = counter_increase(d, RECENT_INCREASE, metric, "le=\"+Inf\"", "");
+    double fast = counter_increase(d, RECENT_INCREASE, metric, "le=\"4.294967296\"", "");
+    check_rate(s, d, all - fast, all, 0.01, "batches took longer than 4 s to replicate", &slow);
+}
+
+/* At first only a warning, because a new replica or a short outage also prevents a comparison. */
+static void check_uncompared(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice not_run =
+        FOLLOW("TercetRegionsNotCompared", "regions-differ");
+    double groups =
+        samples_value(d->report->metrics, "tercet_scrubber_regions_not_compared_groups");
+    bool has_lasted =
+        samples_value(d->report->metrics, "tercet_scrubber_regions_not_compared_seconds") >
+        NOT_COMPARED_MAX_S;
+    if (groups > 0)
+        status_add(s, has_lasted, &not_run,
+                   "%s: %.0f groups could not be compared with other regions", d->node, groups);
+}
+
 static void check_each(struct status *s,
                        void (*check)(struct status *s, const struct status_daemon *d)) {
     for (size_t i = 0; i < s->daemon_count; i++)
@@ -345,13 +397,16 @@ static void check_each(struct status *s,
 }
 
 void status_check_reports(struct status *s) {
+    check_each(s, check_peers);
     for (size_t r = 0; r < sizeof rules / sizeof rules[0]; r++)
         for (size_t i = 0; i < s->daemon_count; i++)
             if (s->daemons[i].report)
                 apply_rule(s, &s->daemons[i], &rules[r]);
     check_each(s, check_resources);
     check_each(s, check_requests);
+    check_each(s, check_replication_latency);
     check_each(s, check_unscrubbed);
+    check_each(s, check_uncompared);
     check_each(s, warn_of_drains);
     check_each(s, warn_of_slow_consumers);
 }

@@ -160,6 +160,10 @@ static int upgrade_local_cluster(const char *data, const char *to,
     }
     if (!has_programs(l.bin) || (o->back && !has_programs(o->back)))
         return 2;
+    if (l.regions.count > 1)
+        fprintf(stderr,
+                "tercet upgrade: upgrading only %s; select each other region with --region\n",
+                l.regions.names[l.region]);
     return upgrade_local(&l, o);
 }
 

@@ -82,6 +82,18 @@ static const struct fault {
     {"TercetStreamDamaged", "streams", "tercet_streams_damaged_reads_total 1"},
     {"TercetTriggerFails", "trigger", "tercet_trigger_delivery_failures_total{trigger=\"t\"} 1"},
     {"TercetTriggerDropped", "trigger", "tercet_trigger_batches_dropped_total{trigger=\"t\"} 1"},
+    {"TercetRegionUnreachable", "replicator", "tercet_replicator_peer_reachable{peer=\"r\"} 0"},
+    {"TercetReplicationSlow", "replicator",
+     "tercet_replicator_replication_latency_seconds_bucket{le=\"4.294967296\"} 90\n"
+     "tercet_replicator_replication_latency_seconds_bucket{le=\"+Inf\"} 99"},
+    {"TercetReplicationBacklog", "replicator", "tercet_replicator_backlog_age_seconds 61"},
+    {"TercetFloorOld", "replicator", "tercet_replicator_floor_age_seconds 3601"},
+    {"TercetRegionClocksDiffer", "replicator", "tercet_replicator_peer_clock_offset_seconds 2.1"},
+    {"TercetGlobalTableStalled", "replicator", "tercet_replicator_stalled_tables 1"},
+    {"TercetRegionsDiffer", "scrubber", "tercet_scrubber_regions_differing_groups 1"},
+    {"TercetRegionsNotCompared", "scrubber",
+     "tercet_scrubber_regions_not_compared_groups 1\n"
+     "tercet_scrubber_regions_not_compared_seconds 4501"},
 };
 
 static struct status status;
@@ -140,7 +152,7 @@ static void every_alert_is_a_problem(void **state) {
         for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++)
             if (strcmp(faults[i].alert, alert) == 0)
                 check(faults[i].role, faults[i].metrics,
-                      "tercet_scrubber_not_run_total{check=\"pages\"} 1");
+                      "tercet_scrubber_not_run_total{check=\"regions\"} 1");
         if (!has_problem(alert))
             fail_msg("`tercet status` does not report %s", alert);
         found++;
@@ -165,6 +177,16 @@ static void an_interrupted_scrub_is_a_warning_after_the_problems(void **state) {
     assert_true(status.findings[0].is_problem);
     assert_false(status.findings[1].is_problem);
     assert_string_equal(status.findings[1].advice.alert, "TercetScrubNotRun");
+}
+
+static void a_missed_comparison_is_a_warning_despite_earlier_ones(void **state) {
+    (void)state;
+    check("scrubber",
+          "tercet_scrubber_regions_not_compared_groups 1\n"
+          "tercet_scrubber_regions_not_compared_seconds 4499",
+          "tercet_scrubber_not_run_total{check=\"regions\"} 1");
+    assert_int_equal(status.finding_count, 1);
+    assert_int_equal(status_problem_count(&status), 0);
 }
 
 static void a_slow_consumer_is_a_warning(void **state) {
@@ -198,6 +220,7 @@ int main(void) {
         cmocka_unit_test(every_alert_is_a_problem),
         cmocka_unit_test(a_healthy_cluster_has_no_findings),
         cmocka_unit_test(an_interrupted_scrub_is_a_warning_after_the_problems),
+        cmocka_unit_test(a_missed_comparison_is_a_warning_despite_earlier_ones),
         cmocka_unit_test(a_slow_consumer_is_a_warning),
         cmocka_unit_test(archives_must_be_the_same),
         cmocka_unit_test(a_damaged_backup_is_named_in_plain_text),

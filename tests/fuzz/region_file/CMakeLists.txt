@@ -1,0 +1,4 @@
+tc_fuzz(region_file LINK proto base crypto)
+target_sources(fuzz_region_file PRIVATE ${PROJECT_SOURCE_DIR}/lib/daemon/config/config_line.c
+    ${PROJECT_SOURCE_DIR}/cli/region/region_file.c)
+target_include_directories(fuzz_region_file PRIVATE ${PROJECT_SOURCE_DIR})
