@@ -2,6 +2,7 @@
 # Runs Compose on the cluster of this directory: docker/compose.sh up -d
 # COMPOSE_PROJECT_NAME names the project (default: tercet). TERCET_COMPOSE names the Compose program
 # (default: `docker compose` if it is installed, otherwise `docker-compose`).
+# TERCET_COMPOSE_FILE names another file of this directory, such as regions.yml.
 set -euo pipefail
 if [[ -n ${TERCET_COMPOSE:-} ]]; then
   compose=("$TERCET_COMPOSE")
@@ -10,4 +11,4 @@ elif docker compose version >/dev/null 2>&1; then
 else
   compose=(docker-compose)
 fi
-exec "${compose[@]}" -f "$(dirname "$0")/docker-compose.yml" -p "${COMPOSE_PROJECT_NAME:-tercet}" "$@"
+exec "${compose[@]}" -f "$(dirname "$0")/${TERCET_COMPOSE_FILE:-docker-compose.yml}" -p "${COMPOSE_PROJECT_NAME:-tercet}" "$@"

@@ -72,9 +72,9 @@ def metric(container, name):
     return sum(float(value) for value in re.findall(rf"^{name}(?:{{.*}})? (\S+)$", text, re.M))
 
 
-def client(port):
+def client(port, region="us-east-1"):
     """A client with the SDK's default retries."""
-    return boto3.client("dynamodb", endpoint_url=f"http://127.0.0.1:{port}", region_name="us-east-1", aws_access_key_id="tercet",
+    return boto3.client("dynamodb", endpoint_url=f"http://127.0.0.1:{port}", region_name=region, aws_access_key_id="tercet",
                         aws_secret_access_key="tercet-local-secret")
 
 

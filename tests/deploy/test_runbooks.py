@@ -13,9 +13,10 @@ sys.path.append(str(ROOT / "tests/integration"))
 import damage  # noqa: E402
 
 DATA = "/var/lib/tercet/storage"
+RUN_ELSEWHERE = {"certificates", "failover", "lost-region", "replication-lag", "regions-differ"}  # by test_guide.py and tests/integration/regions
 NOT_RUN = {(page.stem, command.split("  #")[0].split(" # ")[0].strip()) for page in (ROOT / "docs/runbooks").glob("*.md")
            for command in re.findall(r"^ {4,}((?:tercet|systemctl|journalctl|curl|du|tail|grep) .*)$", page.read_text(), re.M)
-           if page.stem != "certificates" and not command.startswith("tercet local")}
+           if page.stem not in RUN_ELSEWHERE and not command.startswith("tercet local")}
 COMMANDS = frozenset(NOT_RUN)
 
 

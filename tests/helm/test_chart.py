@@ -10,7 +10,8 @@ from commands import ROOT, attempt, run
 from testbed import CHART
 
 REQUIRED = {"image": {"repository": "registry.example.org/tercet"}, "s3": {"archive": "s3://archive/prod?endpoint=https://s3.example.org"}}
-COMPONENTS = {"storage", "router", "canary", "memds", "gac", "autoadmin", "archiver", "scrubber", "backup", "streams", "trigger"}
+COMPONENTS = {"storage", "router", "canary", "memds", "gac", "autoadmin", "archiver", "scrubber", "backup", "streams", "trigger", "replicator"}
+REGION = {"region": {"name": "eu-west-1", "address": "west.example.org:7400"}}
 MONITORING = {"serviceMonitor": {"enabled": True}, "prometheusRule": {"enabled": True}}
 
 
@@ -38,14 +39,24 @@ def pod_specs(objects):
 
 def test_lint():
     run("helm", "lint", "--strict", CHART)
-    run("helm", "lint", "--strict", CHART, "-f", "-", input=json.dumps(REQUIRED | MONITORING))
+    run("helm", "lint", "--strict", CHART, "-f", "-", input=json.dumps(REQUIRED | MONITORING | REGION))
 
 
 def test_every_daemon_runs_in_at_least_two_zones():
-    sets = render({})["StatefulSet"].values()
+    sets = render(REGION)["StatefulSet"].values()
     counts = collections.Counter(s["metadata"]["labels"]["app.kubernetes.io/component"] for s in sets if s["spec"]["replicas"] > 0)
     assert set(counts) == COMPONENTS == {path.parent.name for path in ROOT.glob("services/*/main.c")}
     assert min(counts.values()) >= 2
+
+
+def test_only_a_region_has_replicators():
+    assert "replicator" not in json.dumps(render({}))
+    objects = render(REGION)
+    args = {name.split("-")[1]: spec["containers"][0]["args"] for name, spec in pod_specs(objects).items()}
+    assert {name for name in args if "--region=eu-west-1" in args[name]} == {"router", "canary", "trigger", "replicator"}
+    known = {"--" + line.split("\t")[0] for line in run(f"{os.environ['TERCET_BIN']}/tercet-replicator", "--list-options").splitlines()}
+    assert {arg.split("=")[0] for arg in args["replicator"]} <= known
+    assert objects["Service"]["tercet-region"]["spec"]["ports"] == [{"name": "region", "port": 7400, "targetPort": "region"}]
 
 
 def test_pods_are_distributed_over_the_zones():
@@ -64,7 +75,7 @@ def test_the_packaged_alert_rules_are_those_of_the_documentation(tmp_path):
 
 
 def test_the_scrape_jobs_are_those_that_the_alert_rules_expect():
-    objects = render(MONITORING)
+    objects = render(MONITORING | REGION)
     label = objects["ServiceMonitor"]["tercet"]["spec"]["jobLabel"]
     jobs = {service["metadata"]["labels"].get(label) for service in objects["Service"].values()} - {None}
     assert jobs == {job["job_name"] for job in yaml.safe_load((ROOT / "docs/alerts/prometheus.yml").read_text())["scrape_configs"]}
@@ -97,6 +108,7 @@ def test_every_setting_reaches_a_manifest():
         "tls": {"secretName": "marker-tls"}, "credentials": {"secretName": "marker-keys"}, "service": {"annotations": {"note": "marker-service"}},
         "serviceMonitor": {"enabled": True, "labels": {"by": "marker-monitor"}}, "prometheusRule": {"enabled": True, "labels": {"by": "marker-rule"}},
         "clusterDomain": "marker-domain", "priorityClassName": "marker-priority", "podSecurityContext": {"seLinuxOptions": {"level": "marker-level"}}}
+    values["region"] = {"name": "marker-region", "address": "marker-address:1", "secretName": "marker-trust", "service": {"annotations": {"a": "marker-wan"}}}
     values["storage"]["storageClassName"] = "marker-class"
     rendered = json.dumps(render(values))
     assert set(re.findall(r"marker-[-\w]+", json.dumps(values))) <= set(re.findall(r"marker-[-\w]+", rendered))
@@ -106,6 +118,7 @@ def test_every_setting_reaches_a_manifest():
     ({"image": {}}, "image.repository is required"),
     ({"s3": {}}, "s3.archive is required"),
     ({"s3": {"archive": "dir:/archive"}}, "archive"),
+    ({"region": {"name": "eu-west-1"}}, "must be set together"),
     ({"routers": {"replicas": 4}}, "routers"),
     ({"storage": {"replicas": 4}}, "replicas"),
     ({"archiver": {"replicas": 1}}, "replicas"),

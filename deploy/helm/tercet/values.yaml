@@ -30,6 +30,16 @@ service:
   port: 8000
   annotations: {}
 
+# For global tables. The replicators run only if `name` is set.
+region:
+  name: "" # such as eu-west-1; it must not change later
+  address: "" # HOST:PORT at which other regions reach the Service below
+  secretName: tercet-region # keys: tls.crt, tls.key and ca.crt
+  service: # it must pass TLS through
+    type: ClusterIP
+    port: 7400
+    annotations: {}
+
 # Every component below also accepts:
 #   tlsSecretName    a Secret of its own instead of tls.secretName
 #   options          options of its daemon, such as {cache-bytes: 1G}; `tercet-storage --help` lists them
@@ -77,6 +87,9 @@ streams:
 trigger:
   replicas: 2
   resources: {requests: {cpu: 50m, memory: 128Mi}}
+replicator:
+  replicas: 2
+  resources: {requests: {cpu: 100m, memory: 512Mi}}
 
 # The Jobs that drain storage pods, replace outdated pods, and wait until all pods are ready.
 hooks:

@@ -24,6 +24,12 @@
   "canary" (dict "routers" $routers "https" "true" "https-ca" "/tls/ca.crt" "scrubber" $at.scrubber)
   "trigger" (dict "storage" $at.storage "routers" $routers "https" "true" "https-ca" "/tls/ca.crt" "credentials-file" "/credentials/credentials")
   "streams" (dict "storage" $at.storage "archive" $archive)
+  "replicator" (dict
+    "rpc-advertise" (printf "$(POD_NAME).%s:7100" (include "tercet.domain" .))
+    "storage" $at.storage "memds" $at.memds "gac" $at.gac "streams" $at.streams
+    "region-listen" "0.0.0.0:7400" "region-advertise" $values.region.address
+    "region-cert" "/region/tls.crt" "region-key" "/region/tls.key" "region-ca" "/region/ca.crt" "https-ca" "/tls/ca.crt"
+    "endpoint" (printf "https://%s.%s.svc.%s:%d" (include "tercet.name" $root) $root.Release.Namespace $values.clusterDomain (int $values.service.port)))
   "memds" (dict "peers" $at.memds)
   "gac" (dict)
   "autoadmin" (dict "storage" $at.storage "heal-dead-ms" $values.storage.replaceAfter)
@@ -35,6 +41,9 @@
   ) .component }}
 {{- range $name, $value := $own }}
   {{- $_ := set $options $name $value }}
+{{- end }}
+{{- if and $values.region.name (has .component (list "router" "canary" "trigger" "replicator")) }}
+  {{- $_ := set $options "region" $values.region.name }}
 {{- end }}
 
 {{- range $name, $value := (get $values .component).options }}

@@ -30,3 +30,19 @@ spec:
     - {name: admin, port: 7001, targetPort: admin}
     - {name: rpc, port: 7100, targetPort: rpc}
 {{- end }}
+{{- if .Values.region.name }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "tercet.name" . }}-region
+  labels: {{- include "tercet.labels" (dict "root" .) | nindent 4 }}
+  {{- with .Values.region.service.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+spec:
+  type: {{ .Values.region.service.type }}
+  selector: {{- include "tercet.selector" (dict "root" . "component" "replicator") | nindent 4 }}
+  ports:
+    - {name: region, port: {{ .Values.region.service.port }}, targetPort: region}
+{{- end }}

@@ -65,6 +65,8 @@ spec:
             - {name: rpc, containerPort: 7100}
             {{- if eq $component "router" }}
             - {name: https, containerPort: 8000}
+            {{- else if eq $component "replicator" }}
+            - {name: region, containerPort: 7400}
             {{- end }}
           # A storage node verifies its log before it listens, which can take minutes.
           startupProbe:
@@ -107,6 +109,8 @@ spec:
             {{- end }}
             {{- if eq $component "router" }}
             - {name: run, mountPath: /run/tercet}
+            {{- else if eq $component "replicator" }}
+            - {name: region, mountPath: /region, readOnly: true}
             {{- end }}
       volumes:
         {{- include "tercet.volumes" $context | nindent 8 }}
@@ -126,6 +130,9 @@ spec:
         {{- end }}
         {{- if eq $component "router" }}
         - {name: run, emptyDir: {medium: Memory}}
+        {{- else if eq $component "replicator" }}
+        - name: region
+          secret: {secretName: {{ quote $.Values.region.secretName }}, defaultMode: 0440}
         {{- end }}
   {{- if eq $component "storage" }}
   volumeClaimTemplates:

@@ -1,6 +1,9 @@
 {{- /* Checks of the values in addition to values.schema.json. This file renders nothing. */}}
 {{- $_ := required "image.repository is required: where you have pushed the image of docker/Dockerfile" .Values.image.repository }}
 {{- $_ := required "s3.archive is required, such as s3://BUCKET/PREFIX?endpoint=URL" .Values.s3.archive }}
+{{- if ne (empty .Values.region.name) (empty .Values.region.address) }}
+  {{- fail "region.name and region.address must be set together" }}
+{{- end }}
 
 {{- $name := include "tercet.name" . }}
 {{- if not (regexMatch "^[a-z][-a-z0-9]*$" $name) }}
