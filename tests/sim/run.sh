@@ -7,22 +7,26 @@ bin=${TERCET_BIN:-build/release/bin}
 
 usage() {
   cat >&2 <<'TEXT'
-usage: ./dev sim [--seeds N] [--seed FIRST] [--core | --store | --suite] [--trace] [--probes] [--mutant NAME] [--scenario NAME]
+usage: ./dev sim [--seeds N] [--seed FIRST] [--core | --store | --suite | --global] [--trace] [--probes] [--mutant NAME] [--scenario NAME]
 
   --seeds N        run N seeds of storage nodes, 4 N of the replication core and N / 4 of whole
                    clusters (default 200); if only clusters are run, N seeds of them
   --seed S         start at seed S; without --seeds, run only that seed
   --core, --store, --suite   run only this simulator
+  --global         run only the protocol simulator of global tables, which gets N seeds;
+                   --scenario global-protocol does the same
   --trace          print the trace of each run
   --lasts S        with --suite, inject faults for S seconds of simulated time
   --probes         list the rare branches that were reached
   --scenario NAME  with --core or --store, run a scenario from that simulator's scenario.c;
+                   with --global, one from tests/sim/global/faults.c or scripts.c;
                    otherwise run whole clusters in one of these:
                      one-way, rolling, hanging-disk, slow-reads, overload   one kind of fault
                      stores       random faults, with two stores in each storage process
                      bank         random faults, with transactions
                      restore      random faults, with point-in-time restores
                      streams      random faults, with consumers of streams
+                     global       a global table in two or three regions
                      lifetime     400 days of tables, backups, restores and disasters
                      admission    gacs and up to 1,000 routers; each seed is one load pattern
                      gac-outage   idle routers get traffic while all gacs are down
@@ -40,7 +44,12 @@ while (($#)); do
     --core) which=core ;;
     --store) which=store ;;
     --suite) which=suite ;;
-    --scenario) flags+=("$1" "${2:?--scenario needs a name}") && shift && { [[ $which != both ]] || which=suite; } ;;
+    --global) which=global ;;
+    --scenario)
+      if [[ ${2:?--scenario needs a name} == global-protocol ]]; then which=global; else flags+=("$1" "$2"); fi
+      [[ $which != both ]] || which=suite
+      shift
+      ;;
     --lasts) flags+=("$1" "${2:?--lasts needs a number}") && shift ;;
     --trace | --probes) flags+=("$1") ;;
     *) usage ;;
@@ -51,12 +60,13 @@ done
 first=${seed:-1}
 
 if [[ -n $mutant ]]; then
-  list=$(grep -l "^$mutant |" tests/sim/{core,store,suite}/mutants.txt | head -1) ||
+  list=$(grep -l "^$mutant |" tests/sim/{core,store,suite,global}/mutants.txt | head -1) ||
     { echo "./dev sim: these simulators have no mutant '$mutant'; ./dev mutants --list shows all names" >&2; exit 2; }
   [[ $which != both ]] || which=$(basename "$(dirname "$list")")
   program=tercet-sim
   [[ $which != store ]] || program=tercet-sim-store_mutant
   [[ $which != suite ]] || program=tercet-sim-suite_mutant
+  [[ $which != global ]] || program=tercet-sim-global
   if "$bin/$program" --mutant "$mutant" --seed "$first" --seeds "$seeds" ${flags[@]+"${flags[@]}"}; then
     echo "mutant $mutant survives $seeds seeds" >&2
     exit 1
@@ -96,6 +106,7 @@ run() { # name, description, count, program
 run core "replication core" $core tercet-sim
 run store "storage nodes" $store tercet-sim-store
 run suite "whole clusters" $suite tercet-sim-suite
+run global "the protocol of global tables" "$seeds" tercet-sim-global
 if [[ $which == both ]]; then
   echo "admission by many routers, 1 seed from $first:"
   "$bin/tercet-sim-quota" --seed "$first" || failed=1

@@ -108,7 +108,7 @@ simulate() {
     tests/sim/run.sh --scenario hanging-disk --seeds 4 && tests/sim/run.sh --scenario stores --seeds 10 &&
     tests/sim/run.sh --scenario restore --seeds 6 && tests/sim/run.sh --scenario overload --seeds 1 &&
     tests/sim/run.sh --scenario admission --seeds 22 && tests/sim/run.sh --scenario lifetime --seeds 6 &&
-    tests/sim/run.sh --scenario streams --seeds 4
+    tests/sim/run.sh --scenario streams --seeds 4 && tests/sim/run.sh --scenario global --seeds 6
 }
 
 # The commands of the steps that may run in the background.

@@ -8,91 +8,67 @@ if(TERCET_FUZZ OR TERCET_SANITIZE MATCHES thread)
 endif()
 
 find_package(CURL REQUIRED) # for the canary
-set(suite_kinds storage 6 memds 2 gac 3 router 2 archiver 2 scrubber 2 autoadmin 2 canary 1 backup 2
-    streams 2)
+set(suite_kinds storage 9 memds 3 gac 3 router 4 archiver 3 scrubber 3 autoadmin 3 canary 1 backup 2
+    streams 4 replicator 6)
 set(suite_objects)
 set(suite_externs "")
 set(suite_rows "")
 
-function(suite_image kind slot)
-    set(name suite_${kind}_${slot})
-    add_library(${name}_main OBJECT ${PROJECT_SOURCE_DIR}/services/${kind}/main.c)
-    target_compile_definitions(${name}_main PRIVATE _GNU_SOURCE main=${name})
-    target_compile_options(${name}_main PRIVATE ${TC_WARNINGS} -Wno-missing-prototypes)
-    target_include_directories(${name}_main PRIVATE ${PROJECT_SOURCE_DIR}/services
-        ${PROJECT_BINARY_DIR}/proto ${PROJECT_BINARY_DIR})
-    target_link_libraries(${name}_main PRIVATE suite_${kind}_shell_usage)
-    set(out ${CMAKE_CURRENT_BINARY_DIR}/${name}.o)
-    add_custom_command(
-        OUTPUT ${out}
-        COMMAND ${CMAKE_LINKER} -r -o ${out}.all $<TARGET_OBJECTS:${name}_main>
-            $<TARGET_OBJECTS:suite_${kind}_shell>
-        COMMAND ${CMAKE_OBJCOPY} --keep-global-symbol=${name}
-            --set-section-flags .bss=alloc,load,contents,data
-            --rename-section .bss=${name}_bss,alloc,load,contents,data ${out}.all ${out}
-        DEPENDS ${name}_main suite_${kind}_shell $<TARGET_OBJECTS:${name}_main>
-            $<TARGET_OBJECTS:suite_${kind}_shell>
-        COMMAND_EXPAND_LISTS VERBATIM)
-    set(suite_objects ${suite_objects} ${out} PARENT_SCOPE)
-    string(APPEND suite_externs "int ${name}(int argc, char **argv);\n"
-        "extern uint8_t __start_${name}_bss[], __stop_${name}_bss[];\n")
+# Link a program's objects once, and make `count` copies that differ only in two names.
+function(suite_images kind count target objects)
+    set(whole ${CMAKE_CURRENT_BINARY_DIR}/suite_${kind}.all)
+    add_custom_command(OUTPUT ${whole} COMMAND ${CMAKE_LINKER} -r -o ${whole} ${objects}
+        DEPENDS ${target} ${objects} COMMAND_EXPAND_LISTS VERBATIM)
+    foreach(slot RANGE 1 ${count})
+        set(name suite_${kind}_${slot})
+        set(out ${CMAKE_CURRENT_BINARY_DIR}/${name}.o)
+        add_custom_command(
+            OUTPUT ${out}
+            COMMAND ${CMAKE_OBJCOPY} --redefine-sym main=${name} --keep-global-symbol=${name}
+                --set-section-flags .bss=alloc,load,contents,data
+                --rename-section .bss=${name}_bss,alloc,load,contents,data ${whole} ${out}
+            DEPENDS ${whole} VERBATIM)
+        list(APPEND suite_objects ${out})
+        string(APPEND suite_externs "int ${name}(int argc, char **argv);\n"
+            "extern uint8_t __start_${name}_bss[], __stop_${name}_bss[];\n")
+        string(APPEND suite_rows
+            "    {\"${kind}\", ${name}, __start_${name}_bss, __stop_${name}_bss},\n")
+    endforeach()
+    set(suite_objects ${suite_objects} PARENT_SCOPE)
     set(suite_externs "${suite_externs}" PARENT_SCOPE)
-    string(APPEND suite_rows
-        "    {\"${kind}\", ${name}, __start_${name}_bss, __stop_${name}_bss},\n")
     set(suite_rows "${suite_rows}" PARENT_SCOPE)
 endfunction()
 
-function(suite_shell kind)
+# Compile a daemon again, with its mutants. tc_mutant is always 0 in tercet-sim-suite.
+function(suite_shell kind links)
     file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/services/${kind}/*.c)
-    list(FILTER sources EXCLUDE REGEX "/main\\.c$")
-    get_target_property(links tercet-${kind} LINK_LIBRARIES)
-    if(kind STREQUAL autoadmin) # its subdirectories are part of the executable, not libraries
-        file(GLOB parts CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/services/${kind}/*/*.c)
-        list(APPEND sources ${parts})
-    endif()
-    add_library(suite_${kind}_shell_usage INTERFACE)
-    target_link_libraries(suite_${kind}_shell_usage INTERFACE ${links})
     add_library(suite_${kind}_shell OBJECT ${sources})
-    target_compile_definitions(suite_${kind}_shell PRIVATE _GNU_SOURCE)
-    if(kind MATCHES "^(archiver|scrubber|backup|streams)$") # tc_mutant is always 0 in tercet-sim-suite
-        target_compile_definitions(suite_${kind}_shell PRIVATE TC_MUTANTS)
-    endif()
+    target_compile_definitions(suite_${kind}_shell PRIVATE _GNU_SOURCE TC_MUTANTS)
     target_compile_options(suite_${kind}_shell PRIVATE ${TC_WARNINGS})
     target_include_directories(suite_${kind}_shell PRIVATE ${PROJECT_SOURCE_DIR}/services)
-    target_link_libraries(suite_${kind}_shell PRIVATE suite_${kind}_shell_usage)
+    target_link_libraries(suite_${kind}_shell PRIVATE ${links})
 endfunction()
 
 set(rest ${suite_kinds})
 set(suite_links)
 while(rest)
     list(POP_FRONT rest kind count)
-    suite_shell(${kind})
-    get_target_property(links tercet-${kind} LINK_LIBRARIES)
+    set(target tercet-${kind})
+    get_target_property(links ${target} LINK_LIBRARIES)
     list(APPEND suite_links ${links})
-    foreach(slot RANGE 1 ${count})
-        suite_image(${kind} ${slot})
-    endforeach()
+    if(kind MATCHES "^(archiver|scrubber|backup|streams)$")
+        suite_shell(${kind} "${links}")
+        set(target suite_${kind}_shell)
+    endif()
+    suite_images(${kind} ${count} ${target} $<TARGET_OBJECTS:${target}>)
 endwhile()
 # The simulated archiver checks its invariants after every step, in every preset.
 target_compile_definitions(suite_archiver_shell PRIVATE TC_VERIFY=1)
 
-# The tercet command, for the lifetime scenario. The two files that use the real file system are
-# replaced by lifetime/tool_restore.c.
-set(tool_objects "$<FILTER:$<TARGET_OBJECTS:tercet>,EXCLUDE,/restore_(place|state)[.]c[.]o$>")
-set(tool_out ${CMAKE_CURRENT_BINARY_DIR}/suite_tool.o)
-add_custom_command(
-    OUTPUT ${tool_out}
-    COMMAND ${CMAKE_LINKER} -r -o ${tool_out}.all ${tool_objects}
-    COMMAND ${CMAKE_OBJCOPY} --redefine-sym main=suite_tool --keep-global-symbol=suite_tool
-        --set-section-flags .bss=alloc,load,contents,data
-        --rename-section .bss=suite_tool_bss,alloc,load,contents,data ${tool_out}.all ${tool_out}
-    DEPENDS tercet ${tool_objects}
-    COMMAND_EXPAND_LISTS VERBATIM)
-list(APPEND suite_objects ${tool_out})
-string(APPEND suite_externs "int suite_tool(int argc, char **argv);\n"
-    "extern uint8_t __start_suite_tool_bss[], __stop_suite_tool_bss[];\n")
-string(APPEND suite_rows
-    "    {\"tool\", suite_tool, __start_suite_tool_bss, __stop_suite_tool_bss},\n")
+# The tercet command. The two files that use the real file system are replaced by
+# lifetime/tool_restore.c.
+suite_images(tool 1 tercet
+    "$<FILTER:$<TARGET_OBJECTS:tercet>,EXCLUDE,/restore_(place|state)[.]c[.]o$>")
 get_target_property(links tercet LINK_LIBRARIES)
 list(APPEND suite_links ${links})
 list(REMOVE_DUPLICATES suite_links)
@@ -135,7 +111,8 @@ file(GLOB suite_archive_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/scru
     ${PROJECT_SOURCE_DIR}/lib/restore/*/*.c ${PROJECT_SOURCE_DIR}/services/scrubber/*/*.c
     ${PROJECT_SOURCE_DIR}/services/backup/*/*.c ${PROJECT_SOURCE_DIR}/lib/engine/archive/*.c
     ${PROJECT_SOURCE_DIR}/services/archiver/intake/*.c ${PROJECT_SOURCE_DIR}/lib/stream/*.c
-    ${PROJECT_SOURCE_DIR}/lib/core/stream/*.c ${PROJECT_SOURCE_DIR}/lib/core/plan/plan_drop.c)
+    ${PROJECT_SOURCE_DIR}/lib/core/stream/*.c ${PROJECT_SOURCE_DIR}/lib/core/plan/plan_drop.c
+    ${PROJECT_SOURCE_DIR}/lib/core/global/*.c)
 add_library(suite_archive_mutants OBJECT ${suite_archive_sources})
 target_compile_options(suite_archive_mutants PRIVATE ${TC_WARNINGS})
 target_compile_definitions(suite_archive_mutants PRIVATE _GNU_SOURCE TC_MUTANTS)
@@ -145,17 +122,24 @@ target_link_libraries(suite_archive_mutants PUBLIC scrub_compare engine_referenc
 get_target_property(suite_jobs_links backup_jobs LINK_LIBRARIES)
 target_link_libraries(suite_archive_mutants PUBLIC ${suite_jobs_links})
 
+# Both programs share everything but the command line.
+list(FILTER suite_sources EXCLUDE REGEX "/tool/main[.]c$")
+add_library(suite_world OBJECT ${suite_sources})
+target_compile_options(suite_world PUBLIC ${TC_WARNINGS})
+target_compile_definitions(suite_world PUBLIC _GNU_SOURCE)
+if(TERCET_SANITIZE)
+    target_compile_definitions(suite_world PRIVATE SUITE_SANITIZED)
+endif()
+target_include_directories(suite_world PUBLIC ${CMAKE_CURRENT_BINARY_DIR}
+    ${PROJECT_SOURCE_DIR}/services ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR})
+target_link_libraries(suite_world PUBLIC ${suite_links} sim_kit sim_load env_sim sigv4 proto base)
+
 set(suite_faults_mutant suite_router_mutants suite_archive_mutants engine_mutants core_paxos_mutants)
 foreach(flavor "" "_mutant")
     set(target tercet-sim-suite${flavor})
-    add_executable(${target} ${suite_sources} ${suite_objects})
-    target_compile_options(${target} PRIVATE ${TC_WARNINGS})
-    target_compile_definitions(${target} PRIVATE _GNU_SOURCE)
-    target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}
-        ${PROJECT_SOURCE_DIR}/services ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR})
+    add_executable(${target} tool/main.c ${suite_objects})
     target_link_options(${target} PRIVATE ${suite_wraps})
-    target_link_libraries(${target} PRIVATE ${suite_faults${flavor}} ${suite_links} sim_kit sim_load env_sim
-        sigv4 proto base)
+    target_link_libraries(${target} PRIVATE ${suite_faults${flavor}} suite_world)
     set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 endforeach()
 set_source_files_properties(${suite_objects} PROPERTIES EXTERNAL_OBJECT ON GENERATED ON)
@@ -181,4 +165,5 @@ suite_test(sim_suite_bank --scenario bank --seeds 2)
 suite_test(sim_suite_restore --scenario restore --seeds 1)
 suite_test(sim_suite_streams --scenario streams --seeds 1 --lasts 10)
 suite_test(sim_suite_gac_outage --scenario gac-outage --seeds 1)
+suite_test(sim_suite_global --scenario global --seeds 1 --lasts 10)
 suite_test(sim_suite_lifetime --scenario lifetime --seeds 1)

@@ -168,7 +168,8 @@ static uint32_t count_broken_at(struct suite *s, const char *process, uint32_t s
 static uint32_t count_broken(struct suite *s) {
     uint32_t broken = 0;
     for (uint32_t i = 0; i < s->proc_count && !s->failed; i++)
-        for (uint32_t k = 0; strcmp(s->procs[i].kind, "storage") == 0 && k < s->swarm.stores; k++)
+        for (uint32_t k = 0; suite_proc_is_local(&s->procs[i], "storage") && k < s->swarm.stores;
+             k++)
             broken += count_broken_at(s, s->procs[i].name, k);
     return broken;
 }
@@ -194,7 +195,8 @@ static void check_scrubbed_group(struct suite *s, const Tercet__Pb__ScrubGroup *
                    g->findings[i]->copy, g->findings[i]->what);
 }
 
-static void check_scrub(struct suite *s) {
+uint32_t suite_check_scrub(struct suite *s) {
+    uint32_t compared = 0;
     Tercet__Pb__ScrubRunRequest all = TERCET__PB__SCRUB_RUN_REQUEST__INIT;
     struct suite_query q = {.caller = "autoadmin-a", .deadline_ms = 120000};
     (void)tercet__pb__scrub_run_request__pack(
@@ -205,11 +207,15 @@ static void check_scrub(struct suite *s) {
         tercet__pb__scrub_run_reply__unpack(NULL, q.reply.len, q.reply.data);
     if (r == NULL || r->n_groups == 0 || r->problem[0])
         suite_fail(s, "the scrub is incomplete: %s", r ? r->problem : "no reply");
-    for (size_t i = 0; r && i < r->n_groups; i++)
+    for (size_t i = 0; r && i < r->n_groups; i++) {
         check_scrubbed_group(s, r->groups[i]);
+        for (size_t k = 0; k < r->groups[i]->n_checks; k++)
+            compared += strcmp(r->groups[i]->checks[k]->name, "regions") == 0;
+    }
     if (r)
         tercet__pb__scrub_run_reply__free_unpacked(r, NULL);
     suite_query_deinit(&q);
+    return compared;
 }
 
 void suite_check(struct suite *s) {
@@ -238,5 +244,5 @@ void suite_check_cluster(struct suite *s) {
     if (!s->failed)
         suite_index_check(s);
     if (!s->failed)
-        check_scrub(s);
+        (void)suite_check_scrub(s);
 }

@@ -72,7 +72,7 @@ static void add_address_list(struct suite_proc *p, const char *option, const cha
                              bool http) {
     struct tc_buf list = {0};
     for (uint32_t i = 0; i < p->suite->proc_count; i++)
-        if (strcmp(p->suite->procs[i].kind, kind) == 0)
+        if (suite_proc_is_local(&p->suite->procs[i], kind))
             tc_buf_printf(&list, "%s127.0.0.1:%u", list.len ? "," : "",
                           http ? HTTP_PORT_BASE + i : wire_port(p->suite, i, 0));
     suite_proc_arg(p, "%s", option);
@@ -143,7 +143,7 @@ static void add_lifetime_args(struct suite_proc *p) {
  * scenario runs for only seconds between its idle periods, and needs a check in each. */
 static void add_stream_args(struct suite_proc *p) {
     struct tc_prng prng = sim_stream(p->suite->seed, "stream options", 0);
-    bool lifetime = p->suite->scenario == SCENARIO_LIFETIME;
+    bool lifetime = suite_is_scripted(p->suite);
     if (suite_proc_is(p, "router"))
         add_address_list(p, "--streams", "streams", /* http= */ false);
     if (suite_proc_is(p, "storage") && !lifetime)
@@ -155,6 +155,28 @@ static void add_stream_args(struct suite_proc *p) {
     suite_proc_arg(p, "--check-interval-ms=%s", lifetime ? "2s" : "7s");
     if (!lifetime)
         suite_proc_arg(p, "--cache-bytes=%s", p->suite->seed % 3 ? "64K" : "1M");
+}
+
+/* In half of the global scenario's seeds, the scrubbers compare the regions during the faults. */
+static void add_region_args(struct suite_proc *p) {
+    struct suite *s = p->suite;
+    if (suite_proc_is(p, "router") || suite_proc_is(p, "replicator"))
+        suite_proc_arg(p, "--region=%s", suite_here()->name);
+    if (suite_proc_is(p, "scrubber") && s->scenario == SCENARIO_GLOBAL && s->seed % 4 < 2)
+        suite_proc_arg(p, "--deep-interval-ms=20s");
+    if (!suite_proc_is(p, "replicator"))
+        return;
+    add_address_list(p, "--storage", "storage", /* http= */ false);
+    add_address_list(p, "--memds", "memds", /* http= */ false);
+    add_address_list(p, "--gac", "gac", /* http= */ false);
+    add_address_list(p, "--streams", "streams", /* http= */ false);
+    suite_proc_arg(p, "--region-listen=127.0.0.1:%u", REGION_PORT_BASE + p->id);
+    suite_proc_arg(p, "--region-cert=simulated");
+    suite_proc_arg(p, "--region-key=simulated");
+    suite_proc_arg(p, "--region-ca=simulated");
+    suite_proc_arg(p, "--endpoint=http://127.0.0.1:%u",
+                   HTTP_PORT_BASE + suite_proc_find(s, "router-a")->id);
+    suite_proc_arg(p, "--floor-interval-ms=%s", s->scenario == SCENARIO_GLOBAL ? "500ms" : "2s");
 }
 
 static void add_args(struct suite_proc *p) {
@@ -186,7 +208,9 @@ static void add_args(struct suite_proc *p) {
         suite_proc_arg(p, "--archive=dir:archive");
     if (p->suite->swarm.streams)
         add_stream_args(p);
-    if (p->suite->scenario == SCENARIO_LIFETIME)
+    if (p->suite->swarm.replicators > 0)
+        add_region_args(p);
+    if (suite_is_scripted(p->suite))
         add_lifetime_args(p);
     else if (strcmp(p->kind, "scrubber") == 0)
         add_scrubber_args(p);
@@ -194,6 +218,8 @@ static void add_args(struct suite_proc *p) {
 
 static void start_all(struct suite *s) {
     for (uint32_t i = 0; i < s->proc_count; i++) {
+        if (s->procs[i].region != s->region)
+            continue;
         add_args(&s->procs[i]);
         suite_proc_start(&s->procs[i]);
     }
@@ -211,22 +237,31 @@ static uint32_t count_scrubbers(const struct suite *s) {
 }
 
 void suite_layout(struct suite *s) {
-    /* Most runs of the lifetime scenario save the CPU time of redundant daemons. */
-    uint32_t copies = s->scenario == SCENARIO_LIFETIME && s->seed % 5 != 0 ? 1 : 2;
+    static const char *const names[SUITE_REGIONS_MAX] = {"us-east-1", "eu-west-1", "ap-south-1"};
+    TC_ASSERT(s->region_count < SUITE_REGIONS_MAX);
+    s->region = s->region_count++;
+    suite_here()->name = names[s->region];
+    const bool is_first = s->region == 0;
+    /* Several regions, and most runs of the lifetime scenario, save the CPU time of redundant
+     * daemons. */
+    uint32_t copies =
+        s->swarm.replicators > 0 || (s->scenario == SCENARIO_LIFETIME && s->seed % 5 != 0) ? 1 : 2;
     add_procs(s, "storage", s->swarm.storage_count);
     add_procs(s, "memds", copies);
     add_procs(s, "gac", copies);
-    add_procs(s, "router", 2);
+    add_procs(s, "router", is_first ? 2 : 1);
     add_procs(s, "archiver", s->scenario == SCENARIO_LIFETIME ? copies : 1);
     add_procs(s, "scrubber", count_scrubbers(s));
     add_procs(s, "autoadmin", copies);
     add_procs(s, "canary", s->swarm.canary);
     /* The timed scenarios are those that use jobs. Without a backup daemon the scrubber runs them.
      */
-    add_procs(s, "backup", s->swarm.timed ? (uint32_t)((s->seed + 1) % 3) : 0);
-    add_procs(s, "streams", s->swarm.streams ? 2 : 0);
-    s->archive_fs = suite_disk_new(s, "archive");
-    tc_err err = tc_fs_mkdir(sim_fs_fs(s->archive_fs), "archive");
+    add_procs(s, "backup", s->swarm.timed && is_first ? (uint32_t)((s->seed + 1) % 3) : 0);
+    add_procs(s, "streams", !s->swarm.streams ? 0 : is_first ? 2 : 1);
+    add_procs(s, "replicator", s->swarm.replicators);
+    suite_here()->archive_fs = suite_disk_new(s, "archive");
+    tc_err err = tc_fs_mkdir(sim_fs_fs(suite_here()->archive_fs), "archive");
     TC_ASSERT(err == TC_OK);
     start_all(s);
+    s->region = 0;
 }

@@ -1,5 +1,6 @@
 /* One run: start a cluster, inject faults, let the cluster recover, and check it. */
 #include "sim/suite/client/client.h"
+#include "sim/suite/global/scenario.h"
 #include "sim/suite/lifetime/lifetime.h"
 #include "sim/suite/scenario/admission.h"
 #include "sim/suite/scenario/bank.h"
@@ -8,6 +9,7 @@
 #include "sim/suite/stream/scenario.h"
 
 #include "base/assert.h"
+#include "base/hash.h"
 #include "daemon/log.h"
 
 #include <stdarg.h>
@@ -16,9 +18,7 @@
 #include <string.h>
 
 void suite_hash(struct suite *s, const void *bytes, size_t len) {
-    const uint8_t *at = bytes;
-    for (size_t i = 0; i < len; i++)
-        s->hash = (s->hash ^ at[i]) * UINT64_C(0x100000001b3);
+    s->hash = tc_hash64(tc_slice(bytes, len), s->hash);
 }
 
 void suite_fail(struct suite *s, const char *fmt, ...) {
@@ -76,8 +76,10 @@ void __wrap_daemon_log_write(struct daemon_log *log, enum daemon_log_level level
     va_end(args);
     if (level > daemon_log_level(log))
         return;
-    suite_trace(p->suite, "%s  %s: %s", p->name, daemon_log_level_name(level), text);
-    if (p->suite->scenario == SCENARIO_LIFETIME)
+    suite_trace(p->suite, "%s  %s: %s", p->label, daemon_log_level_name(level), text);
+    if (p->suite->scenario == SCENARIO_GLOBAL)
+        suite_global_log(p, level, text);
+    if (suite_is_scripted(p->suite))
         suite_lifetime_log(p, level, text);
     if (suite_proc_is(p, "archiver"))
         suite_streams_archiver_log(text);
@@ -85,11 +87,11 @@ void __wrap_daemon_log_write(struct daemon_log *log, enum daemon_log_level level
     if (is_expected_clock_warning(p->suite, text))
         return;
     if (p->suite->checking && (level == DAEMON_LOG_ERROR || (canary && level == DAEMON_LOG_WARN)))
-        suite_fail(p->suite, "%s logged this after the faults ended: %s", p->name, text);
+        suite_fail(p->suite, "%s logged this after the faults ended: %s", p->label, text);
     else if (canary && level == DAEMON_LOG_ERROR)
-        suite_fail(p->suite, "%s logged an error: %s", p->name, text);
+        suite_fail(p->suite, "%s logged an error: %s", p->label, text);
     else if (suite_proc_is(p, "streams") && level == DAEMON_LOG_ERROR && strstr(text, "damage"))
-        suite_fail(p->suite, "%s reports: %s", p->name, text); /* no fault damages the archive */
+        suite_fail(p->suite, "%s reports: %s", p->label, text); /* no fault damages the archive */
 }
 
 void __wrap_daemon_log_text(struct daemon_log *log, enum daemon_log_level level, const char *what,
@@ -157,6 +159,8 @@ struct suite_result suite_run(uint64_t seed, enum suite_scenario scenario, bool 
         suite_admission_run(&s);
     else if (scenario == SCENARIO_LIFETIME)
         suite_lifetime_run(&s);
+    else if (scenario == SCENARIO_GLOBAL)
+        suite_global_run(&s);
     else if (scenario == SCENARIO_STREAMS)
         suite_streams_run(&s);
     else

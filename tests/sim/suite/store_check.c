@@ -34,7 +34,7 @@ tc_err __wrap_store_open(const struct store_env *env, const char *dir,
                          struct store **ret_store);
 
 static bool is_cold(const struct suite *s) {
-    bool may_be = suite_scenario_has_random_faults(s) || s->scenario == SCENARIO_LIFETIME;
+    bool may_be = suite_scenario_has_random_faults(s) || suite_is_scripted(s);
     return s->scenario == SCENARIO_SLOW_READS || (may_be && s->seed % 3 == 1);
 }
 

@@ -1,4 +1,5 @@
-/* suite: simulates every daemon of a cluster in one thread, in virtual time, from one seed.
+/* suite: simulates every daemon of one or more clusters in one thread, in virtual time, from one
+ * seed.
  *
  * Each simulated process runs the daemon's real main(), with its own options, shells, workers
  * and locks. Only the environment is simulated. A process can be killed between any two steps,
@@ -16,8 +17,12 @@
  *   scenario/  runs with a particular workload or a single kind of fault
  *   lifetime/  400 days of tables, backups and restores
  *   stream/    consumers of streams, their checks, and the streams scenario
+ *   global/    regions and their replicas, and the global scenario
  *   tool/      the command line
  *
+ * Regions: each cluster is a region, and all use the same node names. Requests, commands and
+ * lookups go to the current region (suite.region). A fiber runs in its process's region, and an
+ * event in the region that scheduled it.
  * Randomness: each component draws from its own stream (sim/kit/stream.h).
  * Threads: one. An OS process can hold only one suite, so each seed runs in a child process.
  * Memory: the memory of a killed daemon is leaked until that child process exits.
@@ -35,7 +40,8 @@
 #include <stdio.h>
 
 enum {
-    SUITE_PROCS_MAX = 24,
+    SUITE_PROCS_MAX = 48,
+    SUITE_REGIONS_MAX = 3,
     SUITE_ARGS_MAX = 48,
     SUITE_CLIENTS_MAX = 8,
     SUITE_KEYS_MAX = 8,
@@ -106,6 +112,8 @@ struct suite_proc {
     uint32_t id;
     const char *kind;
     char name[32];
+    char label[48]; /* the name, after that of any region but the first */
+    uint32_t region;
     char zone[2];
     struct suite_image image;
     struct tc_buf args; /* NUL-terminated strings */
@@ -145,6 +153,8 @@ void suite_proc_kill(struct suite_proc *p, bool power);
 void suite_proc_stop(struct suite_proc *p);
 void suite_proc_pause(struct suite_proc *p, uint64_t ns);
 struct suite_proc *suite_proc_find(struct suite *s, const char *name);
+/* Return true if the process has this kind and is in the current region. */
+bool suite_proc_is_local(const struct suite_proc *p, const char *kind);
 bool suite_proc_is(const struct suite_proc *p, const char *kind);
 /* Return a random live process, or NULL if a few draws find none. */
 struct suite_proc *suite_proc_pick_alive(struct suite *s, struct tc_prng *prng);
@@ -167,6 +177,9 @@ struct suite_net {
     /* When one direction of a link is cut, the other one stalls after this time, because the
      * sender gets no acknowledgments and its window fills. 0: the directions are independent. */
     uint64_t window_ns;
+    uint64_t region_delay_ns; /* added to each message between regions */
+    uint32_t late_ppm;        /* share of requests between regions that arrive many seconds late */
+    uint64_t replicated_rows; /* sent between regions so far */
 };
 
 bool suite_net_open(const struct suite *s, uint32_t from, uint32_t to);
@@ -216,6 +229,7 @@ enum suite_scenario {
     SCENARIO_GAC_OUTAGE, /* the same, with one fixed load pattern */
     SCENARIO_LIFETIME,   /* 400 days with every feature; see lifetime/lifetime.h */
     SCENARIO_STREAMS,    /* random faults and consumers of streams; see stream/scenario.h */
+    SCENARIO_GLOBAL,     /* a global table in two or three regions; see global/scenario.h */
 };
 
 /* The parameters of a run. Each seed draws its own sizes, timers and enabled faults. */
@@ -235,9 +249,18 @@ struct suite_swarm {
     bool index_cycles;           /* a second global index is repeatedly created and dropped */
     bool canary;                 /* the cluster has a canary */
     bool streams;                /* the cluster has two tercet-streams */
+    uint32_t replicators;        /* in each region */
     bool timed;      /* storage nodes have correct wall clocks, so log timestamps are true */
     uint32_t stores; /* in each storage process */
     uint32_t local_projection, global_projection; /* 0: ALL, 1: INCLUDE, 2: KEYS_ONLY */
+};
+
+struct suite_region {
+    const char *name;
+    struct sim_fs *archive_fs;      /* the object store's disk, which node faults do not affect */
+    uint64_t archive_down_until_ns; /* until then every request to the object store fails */
+    int64_t skew_ns;                /* of all its wall clocks, including those of its clients */
+    uint64_t cut_until_ns[SUITE_REGIONS_MAX]; /* until then, its messages to a region are lost */
 };
 
 struct suite_clients;
@@ -258,8 +281,9 @@ struct suite {
     struct suite_net net;
     struct suite_proc procs[SUITE_PROCS_MAX];
     uint32_t proc_count;
-    struct sim_fs *archive_fs;      /* the object store's disk, which node faults do not affect */
-    uint64_t archive_down_until_ns; /* until then every request to the object store fails */
+    struct suite_region regions[SUITE_REGIONS_MAX];
+    uint32_t region_count;
+    uint32_t region; /* the current one */
     struct suite_clients *clients;
     uint64_t hash; /* of all events and messages */
     uint64_t event_count;
@@ -288,6 +312,15 @@ struct suite {
 
 extern struct suite *suite_current;
 
+static inline struct suite_region *suite_here(void) {
+    return &suite_current->regions[suite_current->region];
+}
+
+/* Return true in the scenarios that use the sequential steps of lifetime/world.h. */
+static inline bool suite_is_scripted(const struct suite *s) {
+    return s->scenario == SCENARIO_LIFETIME || s->scenario == SCENARIO_GLOBAL;
+}
+
 void suite_fail(struct suite *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void suite_trace(struct suite *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void suite_hash(struct suite *s, const void *bytes, size_t len);
@@ -296,6 +329,7 @@ struct sim_fs *suite_disk_new(const struct suite *s, const char *owner);
 
 /* layout.c */
 struct suite_swarm suite_swarm_draw(uint64_t seed);
+/* Start a cluster as a further region. */
 void suite_layout(struct suite *s);
 /* Instead of suite_layout: start `count` gacs and nothing else. */
 void suite_layout_gacs(struct suite *s, uint32_t count);
@@ -310,8 +344,12 @@ bool suite_clients_stop(struct suite *s);
 void suite_check(struct suite *s);
 /* The part of suite_check that needs no clients: the catalog, the replicas and a scrub. */
 void suite_check_cluster(struct suite *s);
+/* Check that a scrub is clean. Return how many groups it compared with other regions. */
+uint32_t suite_check_scrub(struct suite *s);
 /* admin/reshape.c, admin/reshape_check.c */
 void suite_reshape_begin(struct suite *s);
+/* After suite_reshape_begin: request one split or merge now. */
+void suite_reshape_once(struct suite *s);
 /* Check that all splits and merges have finished and that the catalog matches the replicas. */
 void suite_reshape_check(struct suite *s);
 /* run.c */

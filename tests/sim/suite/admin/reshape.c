@@ -146,7 +146,7 @@ static void request_growth(struct suite_task *e, struct catalog *c) {
 }
 
 static bool tables_grow(const struct suite *s) {
-    return s->seed % 4 == 1;
+    return s->seed % 4 == 1 && s->region_count == 1;
 }
 
 /* Transfer the leadership of a random group to a random member. */
@@ -206,6 +206,12 @@ static void next_operation(struct suite *s, void *arg) {
         before = suite_task_new(s, host, run_operation);
     suite_after(s, s->swarm.operation_every_ns + tc_prng_below(&prng, s->swarm.operation_every_ns),
                 next_operation, before);
+}
+
+void suite_reshape_once(struct suite *s) {
+    struct suite_proc *host = suite_proc_find(s, "gac-a");
+    if (host->alive)
+        (void)suite_task_new(s, host, run_operation);
 }
 
 void suite_reshape_begin(struct suite *s) {

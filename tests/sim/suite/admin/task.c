@@ -39,7 +39,8 @@ struct suite_task *suite_task_new(struct suite *s, struct suite_proc *host,
     e->suite = s;
     e->run = run;
     for (uint32_t i = 0; i < s->proc_count; i++)
-        for (uint32_t k = 0; strcmp(s->procs[i].kind, "storage") == 0 && k < s->swarm.stores; k++)
+        for (uint32_t k = 0; suite_proc_is_local(&s->procs[i], "storage") && k < s->swarm.stores;
+             k++)
             snprintf(e->addrs[e->storage_count++], sizeof e->addrs[0], "127.0.0.1:%u",
                      wire_port(s, i, k));
     (void)suite_fiber_new(host, "task", task_main, e);

@@ -21,6 +21,7 @@ struct suite_task {
     tc_err err;
     char text[SUITE_FAILURE_BYTES]; /* set by run: a description of the result */
     uint64_t at_ms;                 /* input for run: a restore point */
+    void *user;                     /* any other input */
 };
 
 /* Start a task on `host`, which must be alive. */

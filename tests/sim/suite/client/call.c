@@ -42,9 +42,9 @@ static void sign_request(struct call *c, const char *operation) {
     const struct sigv4_sign_params params = {
         .request = &request,
         .credentials = {TC_SLICE_LIT("tercet"), TC_SLICE_LIT("tercet-local-secret")},
-        .region = TC_SLICE_LIT("us-east-1"),
+        .region = tc_slice_str(suite_here()->name),
         .service = TC_SLICE_LIT("dynamodb"),
-        .now_s = suite_true_ns(c->suite) / SUITE_S};
+        .now_s = (suite_true_ns(c->suite) + (uint64_t)suite_here()->skew_ns) / SUITE_S};
     struct sigv4_signature signature;
     signer = signer ? signer : sigv4_new();
     tc_err err = sigv4_sign(signer, &params, &signature);
@@ -118,7 +118,7 @@ static void finish_call(struct call *c, enum suite_outcome outcome, struct tc_sl
         return;
     c->finished = true;
     if (outcome != OUTCOME_OK)
-        suite_trace(c->suite, "client  request %.*s, response %.*s",
+        suite_trace(c->suite, "client  request to %s %.*s, response %.*s", suite_here()->name,
                     TC_SLICE_ARGS(tc_buf_slice(&c->body)), TC_SLICE_ARGS(body));
     c->done(c->user, outcome, body);
     tc_buf_deinit(&c->head);
@@ -142,7 +142,7 @@ static void send_to_router(struct suite *s, void *arg) {
     uint64_t first = tc_prng_below(&s->balancer_prng, s->proc_count);
     for (uint32_t i = 0; i < s->proc_count && !c->finished; i++) {
         struct suite_proc *p = &s->procs[(first + i) % s->proc_count];
-        if (strcmp(p->kind, "router") == 0 &&
+        if (suite_proc_is_local(p, "router") &&
             suite_http_request(p, tc_buf_slice(&c->head), tc_buf_slice(&c->body), &c->finished,
                                on_response, c))
             return;
@@ -165,8 +165,8 @@ void suite_call_with_timeout(struct suite *s, uint64_t timeout_ns, const char *o
     struct call *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
     *c = (struct call){.suite = s, .done = done, .user = user};
-    c->may_be_rejected = is_table_operation(operation) || s->scenario == SCENARIO_LIFETIME ||
-                         s->scenario == SCENARIO_STREAMS;
+    c->may_be_rejected =
+        is_table_operation(operation) || suite_is_scripted(s) || s->scenario == SCENARIO_STREAMS;
     tc_buf_append_slice(&c->body, body);
     sign_request(c, operation);
     suite_after(s, suite_net_delay_ns(s), send_to_router, c);

@@ -47,6 +47,8 @@ void life_act_bulk_put(void) {
     struct life_content content;
     struct life_call c = {0};
     char name[LIFE_NAME_BYTES];
+    if (t->is_global) /* it rejects bulk operations */
+        return;
     life_new_name(name, "bulk");
     write_input(name, &content);
     (void)life_await_table(t->name, "before a bulk operation");

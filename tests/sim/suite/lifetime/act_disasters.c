@@ -1,7 +1,8 @@
 /* Lost disks, handled as docs/runbooks/lost-quorum.md and lost-everything.md describe. */
+#include "base/probe.h"
 #include "sim/suite/lifetime/world.h"
 
-#include <string.h>
+#include <inttypes.h>
 
 enum {
     ARCHIVE_LAG_MS = 4000, /* with the options of layout.c, older writes survive a restore */
@@ -10,7 +11,7 @@ enum {
 
 static const char *const nodes[] = {"storage-a", "storage-b", "storage-c"};
 
-static struct suite_proc *storage_node(size_t i) {
+struct suite_proc *life_storage_node(size_t i) {
     return suite_proc_find(life.suite, nodes[i % 3]);
 }
 
@@ -22,7 +23,7 @@ static bool is_healed(void) {
     return healed;
 }
 
-static void await_healing(void) {
+void life_await_healing(void) {
     uint64_t since_ns = life.suite->now_ns;
     while (!is_healed() && life_poll(since_ns, "groups do not get three replicas again"))
         life_sleep_ms(QUIET_MS);
@@ -31,7 +32,7 @@ static void await_healing(void) {
 static void prepare_disaster(void) {
     life_heal();
     (void)life_streamed_table();
-    await_healing();
+    life_await_healing();
     if (life.disturbed) /* the archive catches up, and locks of dead coordinators are resolved */
         life_sleep_ms(2 * ARCHIVE_LAG_MS);
 }
@@ -48,18 +49,17 @@ static void check_tables(void) {
     life_check_backup_list();
 }
 
-/* The cluster is idle when the disks are lost, so the remaining one has every write. */
-void life_act_recover(void) {
+void life_lose_other_disks(size_t survivor) {
+    lose_disk(life_storage_node(survivor + 1));
+    lose_disk(life_storage_node(survivor + 2));
+}
+
+void life_recover_from(size_t survivor, const char *options) {
     struct tc_buf out = {0};
-    char command[200], plan[20];
-    size_t first = life_below(3);
-    prepare_disaster();
-    life_sleep_ms(QUIET_MS);
-    uint64_t lost_ms = life_now_ms();
-    lose_disk(storage_node(first));
-    lose_disk(storage_node(first + 1));
-    snprintf(command, sizeof command, "recover --lost %s --lost %s %s", storage_node(first)->name,
-             storage_node(first + 1)->name, life_tool_cluster());
+    char command[240], plan[20];
+    snprintf(command, sizeof command, "recover --lost %s --lost %s %s%s",
+             life_storage_node(survivor + 1)->name, life_storage_node(survivor + 2)->name, options,
+             life_tool_cluster());
     life_sleep_ms(ARCHIVE_LAG_MS);
     uint64_t since_ns = life.suite->now_ns;
     do { /* the plan changes until the remaining node has given up its leaderships */
@@ -69,11 +69,21 @@ void life_act_recover(void) {
                  TC_SLICE_ARGS(suite_json_get(tc_buf_slice(&out), "plan")));
     } while (life_tool(&out, "%s --apply=%s", command, plan + 1) != 0 &&
              life_poll(since_ns, "tercet recover fails: %.*s", TC_SLICE_ARGS(tc_buf_slice(&out))));
+    tc_buf_deinit(&out);
+}
+
+/* The cluster is idle when the disks are lost, so the remaining one has every write. */
+void life_act_recover(void) {
+    size_t survivor = life_below(3);
+    prepare_disaster();
+    life_sleep_ms(QUIET_MS);
+    uint64_t lost_ms = life_now_ms();
+    life_lose_other_disks(survivor);
+    life_recover_from(survivor, "");
     life_heal();
-    await_healing();
+    life_await_healing();
     check_tables();
     life_streams_recovered(lost_ms);
-    tc_buf_deinit(&out);
 }
 
 static void roll_back(struct life_table *t, uint64_t since_ms) {
@@ -88,10 +98,40 @@ static void roll_back(struct life_table *t, uint64_t since_ms) {
         life_model_roll_back(t, span, &content);
 }
 
-/* Only the storage nodes and autoadmin are stopped; the archiver and all others keep running. */
-void life_act_restore_cluster(void) {
-    struct suite *s = life.suite;
+/* The other region has every write, so the model stays. Times between the restore point and the end
+ * of the fill show an older table or cannot be restored, so the recovery window starts again. */
+static void await_fill(struct life_table *t) {
+    (void)life_await_table(t->name, "filled after tercet restore");
+    TC_PROBE("lifetime: a global table is filled after tercet restore");
+    if (t->pitr_since_ms == 0)
+        return;
+    life_switch_pitr(t, false);
+    life_switch_pitr(t, true);
+}
+
+void life_lose_all_disks(void) {
+    for (size_t i = 0; i < 3; i++)
+        lose_disk(life_storage_node(i));
+    life_stop_kind("autoadmin");
+    life_stop_kind("replicator");
+}
+
+void life_restore_cluster(uint64_t until_ms) {
     struct tc_buf out = {0};
+    char until[48] = "";
+    if (until_ms != 0)
+        snprintf(until, sizeof until, " --until %" PRIu64 ".%03" PRIu64, until_ms / 1000,
+                 until_ms % 1000);
+    if (life_tool(&out, "restore%s", until) != 0)
+        suite_fail(life.suite, "tercet restore fails: %.*s", TC_SLICE_ARGS(tc_buf_slice(&out)));
+    life_start(life_storage_node(0));
+    life_start(suite_proc_find(life.suite, "autoadmin-a"));
+    tc_buf_deinit(&out);
+}
+
+/* Only the storage nodes, replicators and autoadmin are stopped; the archiver and all others keep
+ * running. */
+void life_act_restore_cluster(void) {
     prepare_disaster();
     life_sleep_ms(ARCHIVE_LAG_MS);
     for (uint32_t n = life_below(4); n > 0; n--) {
@@ -99,23 +139,22 @@ void life_act_restore_cluster(void) {
         life_act_transact();
         life_sleep_ms(life_below(QUIET_MS));
     }
+    for (size_t i = 0; i < life.table_count; i++)
+        if (life.tables[i]->is_global)
+            life_check_table(life.tables[i]);
     uint64_t safe_ms = life_now_ms() - ARCHIVE_LAG_MS;
-    for (size_t i = 0; i < 3; i++)
-        lose_disk(storage_node(i));
-    for (uint32_t i = 0; i < s->proc_count; i++)
-        if (strcmp(s->procs[i].kind, "autoadmin") == 0)
-            life_stop(&s->procs[i]);
+    life_lose_all_disks();
     life_sleep_ms(QUIET_MS);
     life_skip(LIFE_HOUR_MS / 4);
-    if (life_tool(&out, "restore") != 0)
-        suite_fail(s, "tercet restore fails: %.*s", TC_SLICE_ARGS(tc_buf_slice(&out)));
-    life_start(storage_node(0));
-    life_start(suite_proc_find(s, "autoadmin-a"));
+    life_restore_cluster(0);
     for (size_t i = 0; i < life.table_count; i++)
-        roll_back(life.tables[i], safe_ms);
+        if (!life.tables[i]->is_global)
+            roll_back(life.tables[i], safe_ms);
     life_heal();
-    await_healing();
+    life_await_healing();
+    for (size_t i = 0; i < life.table_count; i++)
+        if (life.tables[i]->is_global)
+            await_fill(life.tables[i]);
     check_tables();
     life_streams_restored(safe_ms);
-    tc_buf_deinit(&out);
 }

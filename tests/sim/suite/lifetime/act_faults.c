@@ -24,6 +24,10 @@ static bool is_daemon(const struct suite_proc *p) {
     return strcmp(p->kind, "tool") != 0;
 }
 
+static bool is_local_daemon(const struct suite_proc *p) {
+    return is_daemon(p) && p->region == life.suite->region;
+}
+
 static void restart_dead_daemons(struct suite *s, void *arg) {
     (void)arg;
     for (uint32_t i = 0; i < s->proc_count; i++)
@@ -42,6 +46,20 @@ void life_stop(struct suite_proc *p) {
     suite_proc_kill(p, /* power= */ draw_below(2) == 0);
 }
 
+void life_stop_kind(const char *kind) {
+    for (struct suite_proc *p = life.suite->procs; p < life.suite->procs + life.suite->proc_count;
+         p++)
+        if (is_local_daemon(p) && (kind == NULL || suite_proc_is(p, kind)))
+            life_stop(p);
+}
+
+void life_stop_for(struct suite_proc *p, uint64_t ms) {
+    if (!p->alive)
+        return;
+    life_stop(p);
+    down_until_ns[p->id] = life.suite->now_ns + ms * SUITE_MS;
+}
+
 void life_start(struct suite_proc *p) {
     down_until_ns[p->id] = 0;
     suite_proc_start(p);
@@ -51,16 +69,16 @@ void life_stop_some(void) {
     struct suite *s = life.suite;
     uint32_t percent = draw_below(5) == 0 ? 100 : 10 + draw_below(50);
     for (uint32_t i = 0; i < s->proc_count; i++)
-        if (is_daemon(&s->procs[i]) && draw_below(100) < percent)
+        if (is_local_daemon(&s->procs[i]) && draw_below(100) < percent)
             life_stop(&s->procs[i]);
 }
 
 void life_heal(void) {
     struct suite *s = life.suite;
     generation++;
-    s->archive_down_until_ns = 0;
+    suite_here()->archive_down_until_ns = 0;
     for (uint32_t i = 0; i < s->proc_count; i++)
-        if (is_daemon(&s->procs[i]))
+        if (is_local_daemon(&s->procs[i]))
             life_start(&s->procs[i]);
 }
 
@@ -79,7 +97,7 @@ static void begin_outage(struct suite *s, void *arg) {
         return;
     s->fault_count++;
     uint32_t ms = draw_below(OUTAGE_MAX_MS);
-    s->archive_down_until_ns = s->now_ns + ms * SUITE_MS;
+    suite_here()->archive_down_until_ns = s->now_ns + ms * SUITE_MS;
     suite_trace(s, "the object store is down for %u ms", ms);
 }
 

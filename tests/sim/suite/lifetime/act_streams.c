@@ -138,12 +138,16 @@ void life_enable_stream(struct life_table *t) {
     life_call_deinit(&c);
 }
 
+void life_require_stream(struct life_table *t) {
+    if (find_enabled(t) == NULL)
+        life_enable_stream(t);
+}
+
 struct life_table *life_streamed_table(void) {
     if (!life.suite->swarm.streams)
         return NULL;
     struct life_table *t = life_any_table();
-    if (find_enabled(t) == NULL)
-        life_enable_stream(t);
+    life_require_stream(t);
     return t;
 }
 
@@ -156,6 +160,8 @@ void life_end_stream(const struct life_table *t) {
 void life_act_switch_stream(void) {
     struct life_table *t = life_any_table();
     struct life_call c = {0};
+    if (t->is_global) /* its stream is fixed */
+        return;
     if (find_enabled(t)) {
         life_end_stream(t);
         life_call_start(&c, "UpdateTable",
@@ -172,13 +178,15 @@ void life_act_switch_stream(void) {
 
 /* ---- retention */
 
-/* Write every key, and return the record of one of these puts. */
+/* Write every key, and return the record of one of these puts. An index may reject a put, and the
+ * key's newest record is then an old one. */
 static const struct feed_record *write_record(const struct stream *s) {
+    const uint32_t last_stamp = life.stamps;
     while (life_ok()) {
         life_write_many(s->table, LIFE_KEYS);
         const struct feed *f = read_stream(s);
         for (uint32_t key = 0; key < LIFE_KEYS && life_ok(); key++)
-            if (f->newest[key] && f->newest[key]->new_stamp)
+            if (f->newest[key] && f->newest[key]->new_stamp > last_stamp)
                 return f->newest[key];
     }
     return NULL;
@@ -212,7 +220,7 @@ static uint64_t restart_readers(void) {
     uint64_t opens = 0;
     for (struct suite_proc *p = life.suite->procs; p < life.suite->procs + life.suite->proc_count;
          p++)
-        if (suite_proc_is(p, "streams")) {
+        if (suite_proc_is_local(p, "streams")) {
             suite_proc_kill(p, /* power= */ false);
             life_start(p);
             opens += p->archive_opens;

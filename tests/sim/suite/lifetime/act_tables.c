@@ -8,8 +8,7 @@
 #define THROUGHPUT "'ProvisionedThroughput':{'ReadCapacityUnits':600,'WriteCapacityUnits':700}"
 
 enum {
-    RACE_MAX = 150,           /* transactions that race with the creation of an index */
-    LOCKS_RESOLVED_MS = 5000, /* after the coordinator of a transaction has died */
+    RACE_MAX = 150, /* transactions that race with the creation of an index */
 };
 
 void life_new_name(char ret_name[LIFE_NAME_BYTES], const char *prefix) {
@@ -60,19 +59,25 @@ void life_table_definition(struct tc_buf *b, const char *name, unsigned indexes)
     suite_json_append(b, "}");
 }
 
-void life_act_create_table(void) {
-    char name[LIFE_NAME_BYTES];
+void life_create_table(const char *name, unsigned indexes) {
     struct life_call c = {0};
     struct tc_buf b = {0};
+    life_table_definition(&b, name, indexes);
+    life_call_start(&c, "CreateTable", "%.*s", TC_SLICE_ARGS(tc_buf_slice(&b)));
+    (void)life_call_require(&c, "ResourceInUse");
+    (void)life_await_table(name, "created");
+    tc_buf_deinit(&b);
+    life_call_deinit(&c);
+}
+
+void life_act_create_table(void) {
+    char name[LIFE_NAME_BYTES];
     if (life.table_count == LIFE_TABLES_MAX)
         return;
     unsigned indexes = life_one_in(3) ? 0 : 1U << LIFE_LOCAL;
     indexes |= life_one_in(5) ? 1U << (LIFE_LOCAL + 1) : 0;
     life_new_name(name, "table");
-    life_table_definition(&b, name, indexes);
-    life_call_start(&c, "CreateTable", "%.*s", TC_SLICE_ARGS(tc_buf_slice(&b)));
-    (void)life_call_require(&c, "ResourceInUse");
-    (void)life_await_table(name, "created");
+    life_create_table(name, indexes);
     struct life_table *t = life_add_table(name, indexes);
     if (life_action_is_enabled(life_act_switch_pitr) && life_one_in(2))
         life_switch_pitr(t, true);
@@ -80,8 +85,8 @@ void life_act_create_table(void) {
         life_enable_stream(t);
     if (!life_one_in(8))
         life_write_many(t, LIFE_KEYS);
-    tc_buf_deinit(&b);
-    life_call_deinit(&c);
+    if (life.suite->region_count > 1 && !life_one_in(3))
+        life_add_replica(t);
 }
 
 struct life_span life_drop_table(const char *name) {
@@ -94,11 +99,8 @@ struct life_span life_drop_table(const char *name) {
 
 void life_delete_table(struct life_table *t) {
     size_t i = 0;
-    if (life.disturbed) { /* a transaction whose first table is deleted may lose its other items */
-        life_heal();
-        life_sleep_ms(LOCKS_RESOLVED_MS);
-    }
     life_check_table(t);
+    life_delete_replica(t);
     life_end_stream(t);
     struct life_backup b = {
         .table = t, .indexes = t->indexes, .span = life_drop_table(t->name), .system = true};
@@ -120,34 +122,31 @@ void life_act_delete_table(void) {
     life_retire_table(life_any_table());
 }
 
-static void add_index(struct life_table *t, unsigned index, struct life_call *c) {
+void life_request_index(struct life_call *c, const char *name, unsigned index, bool adds) {
     struct tc_buf b = {0};
     append_index(&b, index);
-    t->indexes |= 1U << index;
-    life_call_start(c, "UpdateTable",
-                    "{'TableName':'%s','AttributeDefinitions':[{'AttributeName':'%s',"
-                    "'AttributeType':'S'}],'GlobalSecondaryIndexUpdates':[{'Create':%.*s}]}",
-                    t->name, life_attribute_names[index], TC_SLICE_ARGS(tc_buf_slice(&b)));
+    if (adds)
+        life_call_start(c, "UpdateTable",
+                        "{'TableName':'%s','AttributeDefinitions':[{'AttributeName':'%s',"
+                        "'AttributeType':'S'}],'GlobalSecondaryIndexUpdates':[{'Create':%.*s}]}",
+                        name, life_attribute_names[index], TC_SLICE_ARGS(tc_buf_slice(&b)));
+    else
+        life_call_start(c, "UpdateTable",
+                        "{'TableName':'%s','GlobalSecondaryIndexUpdates':"
+                        "[{'Delete':{'IndexName':'by-%s'}}]}",
+                        name, life_attribute_names[index]);
     tc_buf_deinit(&b);
-    if (life_one_in(4))
-        return;
-    for (int n = 0; n < RACE_MAX && life_transact(t, life.wrong_types ? (int)index : -1); n++) {
-    }
 }
 
 void life_act_change_index(void) {
     struct life_table *t = life_any_table();
     struct life_call c = {0};
     unsigned index = LIFE_LOCAL + 1 + life_below(LIFE_INDEXES - 1);
-    if (t->indexes >> index & 1) {
-        t->indexes &= ~(1U << index);
-        life_call_start(&c, "UpdateTable",
-                        "{'TableName':'%s','GlobalSecondaryIndexUpdates':"
-                        "[{'Delete':{'IndexName':'by-%s'}}]}",
-                        t->name, life_attribute_names[index]);
-    } else {
-        add_index(t, index, &c);
-    }
+    t->indexes ^= 1U << index;
+    life_request_index(&c, t->name, index, t->indexes >> index & 1);
+    bool races = t->indexes >> index & 1 && !life_one_in(4);
+    for (int n = 0; races && n < RACE_MAX; n++)
+        races = life_transact(t, life.wrong_types ? (int)index : -1);
     (void)life_call_require(&c, "Exception");
     if (life_await_table(t->name, "an index was added or dropped") != t->indexes)
         suite_fail(life.suite, "UpdateTable did not change the indexes of %s", t->name);
@@ -155,18 +154,22 @@ void life_act_change_index(void) {
     life_call_deinit(&c);
 }
 
-void life_act_enable_ttl(void) {
-    struct life_table *t = life_any_table();
+void life_enable_ttl(const char *name) {
     struct life_call c = {0};
-    if (t->ttl_since_ms)
-        return;
-    t->ttl_since_ms = life_now_ms();
     life_call_start(&c, "UpdateTimeToLive",
                     "{'TableName':'%s','TimeToLiveSpecification':"
                     "{'Enabled':true,'AttributeName':'expires'}}",
-                    t->name);
+                    name);
     (void)life_call_require(&c, "Validation");
     life_call_deinit(&c);
+}
+
+void life_act_enable_ttl(void) {
+    struct life_table *t = life_any_table();
+    if (t->ttl_since_ms)
+        return;
+    t->ttl_since_ms = life_now_ms();
+    life_enable_ttl(t->name);
 }
 
 void life_act_check_table(void) {

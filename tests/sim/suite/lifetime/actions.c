@@ -34,6 +34,12 @@ static const struct action {
     {"object store outage", 2, 45, life_act_outage},
     {"recover", 1, 30, life_act_recover},
     {"restore the cluster", 2, 30, life_act_restore_cluster},
+    /* The remaining actions need a second region. */
+    {"add or delete a replica", 4, 100, life_act_switch_replica},
+    {"write in the second region", 5, 100, life_act_write_remotely},
+    {"fault in the second region", 3, 60, life_act_restart_remotely},
+    {"the second region stays away", 2, 70, life_act_stay_away},
+    {"restore the second region", 1, 50, life_act_restore_remotely},
 };
 
 enum {
@@ -47,11 +53,14 @@ static uint32_t weight_of(size_t i) {
 }
 
 void life_actions_choose(void) {
-    for (size_t i = 0; i < ACTIONS; i++)
+    for (size_t i = 0; i < ACTIONS; i++) {
+        if (actions[i].run == life_act_switch_replica && life.suite->swarm.replicators == 0)
+            return;
         if (life_below(100) < actions[i].seeds_percent) {
             life.enabled |= UINT64_C(1) << i;
             suite_trace(life.suite, "---- enabled: %s", actions[i].name);
         }
+    }
 }
 
 bool life_action_is_enabled(void (*run)(void)) {

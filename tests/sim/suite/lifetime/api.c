@@ -22,8 +22,9 @@ struct tc_slice life_call_get(const struct life_call *c, const char *path) {
 }
 
 static bool is_transient(const struct life_call *c) {
-    return life_call_contains(c, "Throttling|ProvisionedThroughputExceeded|RequestLimitExceeded|"
-                                 "TransactionConflict");
+    return life_call_contains(
+        c, "Throttling|ProvisionedThroughputExceeded|RequestLimitExceeded|"
+           "TransactionConflict|is unreachable|the previous change|has just been changed");
 }
 
 static void send_attempt(struct suite *s, void *arg);

@@ -42,9 +42,10 @@ extern const char *const life_attribute_names[LIFE_INDEXES];
 
 void life_key_write(struct tc_buf *b, uint32_t key);
 void life_item_write(struct tc_buf *b, uint32_t key, const struct life_item *item);
-/* Read the Items of a Scan or Query response. Fails the run on an item that no client wrote.
- * An item that occurs twice, as it may in a global index that lags, gets the stamp UINT32_MAX. */
-void life_items_read(const struct life_call *c, struct life_content *ret_content);
+/* Read the Items of a Scan or Query response and of its later pages. Fails the run on an item that
+ * no client wrote. An item that occurs twice, as it may in a global index that lags, gets the stamp
+ * UINT32_MAX. */
+void life_items_read(struct life_call *c, struct life_content *ret_content);
 /* Scan a table, or with index >= 0 one of its indexes. Strongly consistent where the API allows. */
 bool life_scan(const char *table, int index, struct life_content *ret_content);
 

@@ -19,7 +19,7 @@ static struct object *objects;
 
 static tc_err simulate_request(struct transfer_place *p) {
     suite_sleep(REQUEST_NS);
-    p->transient = suite_current->now_ns < suite_current->archive_down_until_ns;
+    p->transient = suite_current->now_ns < suite_here()->archive_down_until_ns;
     return p->transient ? TC_EUNAVAILABLE : TC_OK;
 }
 

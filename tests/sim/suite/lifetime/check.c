@@ -1,4 +1,5 @@
 /* Compare tables with the model, through the API alone. */
+#include "global/service.h"
 #include "sim/suite/lifetime/world.h"
 
 #include <string.h>
@@ -38,6 +39,14 @@ unsigned life_await_table(const char *name, const char *origin) {
     return indexes;
 }
 
+void life_await_indexes(const char *name, unsigned indexes) {
+    uint64_t since_ns = life.suite->now_ns;
+    while (life_await_table(name, "a replica") != indexes &&
+           life_poll(since_ns, "%s does not get the indexes %#x in %s", name, indexes,
+                     suite_here()->name)) {
+    }
+}
+
 /* The first key whose row in the index differs from the table, or -1. */
 static int index_difference(const struct life_content *table, const struct life_content *rows,
                             unsigned index) {
@@ -66,7 +75,7 @@ static void check_index(const char *name, unsigned index, bool has_ttl) {
     }
 }
 
-static void check_indexes(const char *name, unsigned indexes, bool has_ttl) {
+void life_check_indexes(const char *name, unsigned indexes, bool has_ttl) {
     for (unsigned i = 0; i < LIFE_INDEXES; i++)
         if (indexes >> i & 1)
             check_index(name, i, has_ttl);
@@ -89,7 +98,8 @@ static bool record_expiry(struct life_table *t, const struct life_content *conte
 void life_check_table(struct life_table *t) {
     struct life_content content;
     char why[LIFE_WHY_BYTES];
-    uint64_t since_ns = life.suite->now_ns;
+    /* TTL waits for the floor, which a scrubber may have held before it was killed. */
+    uint64_t since_ns = life.suite->now_ns + (t->is_global ? GLOBAL_HOLD_MS * SUITE_MS : 0);
     life_sleep_ms(LIFE_CLOCK_ERROR_MS + 1); /* from now on only the newest write is correct */
     do {
         struct life_span span = {.from_ms = life_now_ms()};
@@ -100,7 +110,9 @@ void life_check_table(struct life_table *t) {
             suite_fail(life.suite, "table %s is wrong: %s", t->name, why);
     } while (!record_expiry(t, &content) &&
              life_poll(since_ns, "TTL does not delete the expired items of %s", t->name));
-    check_indexes(t->name, t->indexes, t->ttl_since_ms != 0);
+    life_check_indexes(t->name, t->indexes, t->ttl_since_ms != 0);
+    if (t->is_global)
+        life_check_replica(t);
 }
 
 void life_check_copy(const char *name, const char *origin, const struct life_table *source,
@@ -115,7 +127,7 @@ void life_check_copy(const char *name, const char *origin, const struct life_tab
                    found, indexes);
     if (!life_model_allows(source, span, &content, why))
         suite_fail(life.suite, "table %s (%s) is wrong: %s", name, origin, why);
-    check_indexes(name, indexes, /* has_ttl= */ false);
+    life_check_indexes(name, indexes, /* has_ttl= */ false);
     if (life.table_count == LIFE_TABLES_MAX || life_one_in(2)) {
         (void)life_drop_table(name);
         return;

@@ -40,7 +40,7 @@ static void walk_archive(void (*check)(struct walk *w, const char *key)) {
     char after[OBJSTORE_KEY_BYTES_MAX + 1] = "";
     sim_clock_init(&clock, 0, suite_true_ns(life.suite));
     const struct objstore_url_env env = {
-        .fs = sim_fs_fs(life.suite->archive_fs), .clock = &clock.clock, .shared = true};
+        .fs = sim_fs_fs(suite_here()->archive_fs), .clock = &clock.clock, .shared = true};
     tc_err err = objstore_url_open("dir:archive", &env, &w.store);
     for (bool more = true; err == TC_OK && more && life_ok();) {
         tc_buf_clear(&w.keys);

@@ -1,5 +1,6 @@
 /* The course of one run: 400 days of actions and idle periods, then the final checks. */
 #include "sim/suite/client/client.h"
+#include "sim/suite/global/regions.h"
 #include "sim/suite/lifetime/lifetime.h"
 #include "sim/suite/lifetime/world.h"
 
@@ -19,7 +20,7 @@ void suite_lifetime_log(struct suite_proc *p, enum daemon_log_level level, const
         snprintf(life.warning, sizeof life.warning, "%s", text);
     /* No fault of this scenario damages data. */
     if (level == DAEMON_LOG_ERROR && strstr(text, "damage"))
-        suite_fail(p->suite, "%s reports: %s", p->name, text);
+        suite_fail(p->suite, "%s reports: %s", p->label, text);
 }
 
 /* Hours, days or months: each is longer than another retention period. */
@@ -94,7 +95,7 @@ static void delete_everything(void) {
     life_check_archive_is_empty();
 }
 
-void suite_lifetime_run(struct suite *s) {
+void life_init(struct suite *s) {
     static struct suite_clients counters;
     s->clients = &counters;
     life = (struct life){.suite = s, .prng = sim_stream(s->seed, "lifetime", 0)};
@@ -104,11 +105,20 @@ void suite_lifetime_run(struct suite *s) {
     s->swarm.timed = true;
     s->net.delay_max_ns = tc_prng_between(&life.prng, 200, 3000) * 1000;
     s->net.window_ns = 0;
+}
+
+void suite_lifetime_run(struct suite *s) {
+    life_init(s);
+    s->swarm.replicators = s->seed % 5 != 2 ? 0 : s->seed % 3 == 0 ? 2 : 1;
     life_actions_choose();
-    s->swarm.streams = life_action_is_enabled(life_act_switch_stream);
+    s->swarm.streams = s->swarm.replicators > 0 || life_action_is_enabled(life_act_switch_stream);
     suite_layout(s);
+    if (s->swarm.replicators > 0)
+        suite_layout(s);
     life_tool_init();
     life_faults_init();
+    if (s->swarm.replicators > 0)
+        regions_introduce();
     run_lifetime();
     if (life_ok())
         check_everything();

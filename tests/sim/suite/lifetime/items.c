@@ -3,6 +3,10 @@
 
 #include <inttypes.h>
 
+enum {
+    PAGE_TIME_LIMIT_MS = 4000, /* after this time, the router reads no further partition */
+};
+
 const char *const life_attribute_names[LIFE_INDEXES] = {"l", "g", "h"};
 
 static void write_key_attributes(struct tc_buf *b, uint32_t key) {
@@ -39,11 +43,10 @@ static struct life_item read_item(struct tc_slice json) {
     return item;
 }
 
-void life_items_read(const struct life_call *c, struct life_content *ret_content) {
+static void read_page(const struct life_call *c, struct life_content *ret_content) {
     struct tc_slice items = life_call_get(c, "Items"), json;
     struct tc_buf again = {0};
-    *ret_content = (struct life_content){0};
-    for (size_t i = 0; (json = suite_json_at(items, i)).len > 0; i++) {
+    while ((json = suite_json_next(&items)).len > 0) {
         uint32_t key = (uint32_t)suite_json_u64(json, "sk.N");
         struct life_item item = read_item(json);
         tc_buf_clear(&again); /* the same length proves that there is no other attribute */
@@ -56,10 +59,35 @@ void life_items_read(const struct life_call *c, struct life_content *ret_content
         else
             ret_content->items[key] = item;
     }
-    if (life_call_get(c, "LastEvaluatedKey").len > 0)
+    tc_buf_deinit(&again);
+}
+
+/* Return false after the last page. The items fit in one page, so only a slow page may end early.
+ * `common_bytes` is the length of the first request without its closing brace. */
+static bool request_next_page(struct life_call *c, size_t common_bytes) {
+    const struct tc_slice common = tc_slice(c->request.data, common_bytes);
+    const struct tc_slice token = life_call_get(c, "NextToken");
+    const struct tc_slice key = life_call_get(c, "LastEvaluatedKey");
+    if (token.len == 0 && key.len == 0)
+        return false;
+    if (c->span.until_ms - c->span.from_ms < PAGE_TIME_LIMIT_MS)
         suite_fail(suite_current, "%s of at most %d items has a second page", c->operation,
                    LIFE_KEYS);
-    tc_buf_deinit(&again);
+    else if (token.len > 0)
+        life_call_start(c, c->operation, "%.*s,'NextToken':'%.*s'}", TC_SLICE_ARGS(common),
+                        TC_SLICE_ARGS(token));
+    else
+        life_call_start(c, c->operation, "%.*s,'ExclusiveStartKey':%.*s}", TC_SLICE_ARGS(common),
+                        TC_SLICE_ARGS(key));
+    return life_call_require(c, NULL);
+}
+
+void life_items_read(struct life_call *c, struct life_content *ret_content) {
+    const size_t common_bytes = c->request.len - 1;
+    *ret_content = (struct life_content){0};
+    do {
+        read_page(c, ret_content);
+    } while (request_next_page(c, common_bytes));
 }
 
 bool life_scan(const char *table, int index, struct life_content *ret_content) {

@@ -18,7 +18,7 @@ void life_sleep_ms(uint64_t ms) {
 }
 
 bool life_poll(uint64_t since_ns, const char *fmt, ...) {
-    if (life.suite->now_ns - since_ns > LIFE_TIMEOUT_NS) {
+    if ((int64_t)(life.suite->now_ns - since_ns) > (int64_t)LIFE_TIMEOUT_NS) {
         char text[SUITE_FAILURE_BYTES];
         va_list args;
         va_start(args, fmt);
@@ -68,7 +68,7 @@ static bool is_busy(const struct suite_proc *scrubber) {
 static bool scrubber_is_busy(void) {
     const struct suite *s = life.suite;
     for (uint32_t i = 0; i < s->proc_count; i++)
-        if (strcmp(s->procs[i].kind, "scrubber") == 0 && is_busy(&s->procs[i]))
+        if (suite_proc_is_local(&s->procs[i], "scrubber") && is_busy(&s->procs[i]))
             return true;
     return false;
 }

@@ -11,16 +11,16 @@ static struct suite_proc *tool;
 
 void life_tool_init(void) {
     tool = suite_proc_add(life.suite, "tool", "tercet", 'a');
-    tool->fs = suite_proc_find(life.suite, "storage-a")->fs;
 }
 
 const char *life_tool_cluster(void) {
     static char options[80];
+    const uint32_t first = suite_proc_find(life.suite, "storage-a")->id;
     snprintf(options, sizeof options, "--cluster sim --storage 127.0.0.1:%u",
-             wire_port(life.suite, suite_proc_find(life.suite, "storage-a")->id, 0));
+             wire_port(life.suite, first, 0));
     for (uint32_t i = 1; i < life.suite->swarm.storage_count; i++)
         snprintf(options + strlen(options), sizeof options - strlen(options), ",127.0.0.1:%u",
-                 wire_port(life.suite, i, 0));
+                 wire_port(life.suite, first + i, 0));
     return options;
 }
 
@@ -38,6 +38,8 @@ static void set_arguments(const char *line) {
 static void run_command(const char *line) {
     struct suite *s = life.suite;
     uint64_t until_ns = s->now_ns + 2 * LIFE_TIMEOUT_NS;
+    tool->region = s->region;
+    tool->fs = suite_proc_find(s, "storage-a")->fs;
     set_arguments(line);
     suite_proc_start(tool);
     while (tool->alive && suite_step(s, until_ns)) {

@@ -1,7 +1,8 @@
 /* world: the state and functions that the files of the lifetime scenario share.
  *
  * The scenario is sequential code on the scheduler's stack. A function that waits runs the
- * simulation in the meantime, and returns at once after the run has failed.
+ * simulation in the meantime, and returns at once after the run has failed. Requests, commands and
+ * faults go to the current region. The global scenario uses the steps that need no model.
  */
 #ifndef TC_SIM_SUITE_LIFETIME_WORLD_H
 #define TC_SIM_SUITE_LIFETIME_WORLD_H
@@ -56,6 +57,11 @@ static inline struct life_table *life_any_table(void) {
     return life.tables[life_below(life.table_count)];
 }
 
+/* ---- driver.c */
+
+/* Initialize `life` and the parameters of the clusters. */
+void life_init(struct suite *s);
+
 /* ---- actions.c */
 
 /* Choose the actions of this seed. */
@@ -90,6 +96,10 @@ const char *life_tool_cluster(void);
 
 /* Wait until the table and all its indexes are ACTIVE, and return the bits of the indexes. */
 unsigned life_await_table(const char *name, const char *origin);
+/* Wait until it has exactly these indexes. */
+void life_await_indexes(const char *name, unsigned indexes);
+/* Wait until the indexes match the table. */
+void life_check_indexes(const char *name, unsigned indexes, bool has_ttl);
 /* Check a table's items and indexes, and wait for TTL to delete what is due. */
 void life_check_table(struct life_table *t);
 /* Wait for a restored or imported table. Check that it has these indexes and what `source` held
@@ -122,6 +132,10 @@ void life_act_delete_table(void);
 void life_act_change_index(void);
 void life_act_enable_ttl(void);
 void life_act_check_table(void);
+/* These three leave the model unchanged. The last one does not wait for the response. */
+void life_create_table(const char *name, unsigned indexes);
+void life_enable_ttl(const char *name);
+void life_request_index(struct life_call *c, const char *name, unsigned index, bool adds);
 /* Delete a table of the model. */
 void life_delete_table(struct life_table *t);
 /* The same, but create another table if it was the last one. */
@@ -168,6 +182,8 @@ void life_act_switch_stream(void);
 void life_act_read_streams(void);
 void life_act_expire_record(void);
 void life_enable_stream(struct life_table *t);
+/* Enable the stream unless it is enabled. */
+void life_require_stream(struct life_table *t);
 /* Return a random table, after enabling its stream. NULL if this seed has no streams. */
 struct life_table *life_streamed_table(void);
 /* Call before a request that ends the table's stream, if it has one. */
@@ -195,6 +211,10 @@ void life_act_restart(void);
 void life_act_outage(void);
 /* Kill a daemon. The supervisor leaves it alone until life_start or life_heal. */
 void life_stop(struct suite_proc *p);
+/* Stop all daemons of a kind; NULL means every kind. */
+void life_stop_kind(const char *kind);
+/* Kill a daemon that is running, and restart it after ms. */
+void life_stop_for(struct suite_proc *p, uint64_t ms);
 void life_start(struct suite_proc *p);
 /* Stop a random subset of the daemons. */
 void life_stop_some(void);
@@ -205,5 +225,30 @@ void life_heal(void);
 
 void life_act_recover(void);
 void life_act_restore_cluster(void);
+/* Wait until every group has three replicas. */
+void life_await_healing(void);
+struct suite_proc *life_storage_node(size_t i);
+void life_lose_other_disks(size_t survivor);
+/* Run `tercet recover` after that. `options` is empty or ends with a space. */
+void life_recover_from(size_t survivor, const char *options);
+/* Also stops autoadmin and the replicators. */
+void life_lose_all_disks(void);
+/* Run `tercet restore` after that, and start the first node. until_ms 0 means the latest point. */
+void life_restore_cluster(uint64_t until_ms);
+
+/* ---- act_regions.c */
+
+void life_act_switch_replica(void);
+void life_act_write_remotely(void);
+void life_act_restart_remotely(void);
+void life_act_stay_away(void);
+void life_act_restore_remotely(void);
+/* These two do nothing if there is no second region, or nothing to change. */
+void life_add_replica(struct life_table *t);
+void life_delete_replica(struct life_table *t);
+/* Wait until both regions have the same items. */
+void life_await_replica(const struct life_table *t);
+/* Also check the replica's status and indexes. */
+void life_check_replica(const struct life_table *t);
 
 #endif

@@ -96,6 +96,7 @@ static void set_option(struct easy *e, CURLoption option, va_list args) {
         e->body.len = (size_t)va_arg(args, long);
         break;
     case CURLOPT_PROXY: /* irrelevant in the simulation */
+    case CURLOPT_ACCEPT_ENCODING:
     case CURLOPT_NOSIGNAL:
     case CURLOPT_PROTOCOLS_STR:
         break;

@@ -172,6 +172,8 @@ static uint32_t port_of(const char *target) {
 }
 
 uint32_t wire_proc_of(const char *target) {
+    if (port_of(target) >= REGION_PORT_BASE)
+        return port_of(target) - REGION_PORT_BASE;
     return (port_of(target) - WIRE_PORT_BASE) / suite_current->swarm.stores;
 }
 

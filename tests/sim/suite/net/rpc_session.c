@@ -14,7 +14,8 @@ static struct tc_list sessions = {&sessions, &sessions};
 /* ---- the network */
 
 bool suite_net_open(const struct suite *s, uint32_t from, uint32_t to) {
-    return !s->net.cut[from][to];
+    return !s->net.cut[from][to] &&
+           s->now_ns >= s->regions[s->procs[from].region].cut_until_ns[s->procs[to].region];
 }
 
 void suite_net_cut(struct suite *s, uint32_t from, uint32_t to) {

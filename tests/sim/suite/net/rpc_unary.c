@@ -2,19 +2,23 @@
 #include "sim/suite/net/wire.h"
 
 #include "base/assert.h"
+#include "rpc/region.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define CALL_CPU_NS UINT64_C(50000)
+#define LATE_NS_MAX (20 * SUITE_S)
 
-/* Both sides of one call. It is never freed. */
+/* Both sides of one call. Only its payloads are freed. */
 struct rpc_call {
     struct tc_list link;     /* in its client's list, while outstanding */
     struct tc_list all_link; /* in all outstanding calls */
     struct rpc *rpc;
     uint32_t client, server;
+    uint32_t region; /* of the client */
+    enum rpc_role role;
     uint64_t client_incarnation;
     char target[128];
     char method[RPC_NAME_BYTES_MAX];
@@ -36,6 +40,22 @@ static bool is_client_waiting(const struct rpc_call *c) {
     return !c->finished && p->alive && p->incarnation == c->client_incarnation;
 }
 
+static bool crosses_regions(const struct rpc_call *c) {
+    return c->region != suite_current->procs[c->server].region;
+}
+
+static uint64_t draw_delay_ns(const struct rpc_call *c) {
+    struct suite *s = suite_current;
+    return suite_net_delay_ns(s) + (crosses_regions(c) ? s->net.region_delay_ns : 0);
+}
+
+/* A request to another region may arrive after its retry, or after its sender has died. */
+static uint64_t draw_lateness_ns(const struct rpc_call *c) {
+    struct suite *s = suite_current;
+    bool late = crosses_regions(c) && tc_prng_chance(&s->network_prng, s->net.late_ppm, 1000000);
+    return late ? tc_prng_below(&s->network_prng, LATE_NS_MAX) : 0;
+}
+
 /* ---- completion, on the client's fiber */
 
 static void finish_call(void *arg) {
@@ -48,6 +68,7 @@ static void finish_call(void *arg) {
     struct rpc_reply reply = {
         .err = c->err, .from_peer = c->responded, .payload = tc_buf_slice(&c->response)};
     c->done(c->user, &reply);
+    tc_buf_deinit(&c->response);
 }
 
 static void end_call(struct rpc_call *c, tc_err err, bool responded) {
@@ -62,7 +83,7 @@ static void on_deadline(struct suite *s, void *arg) {
     struct rpc_call *c = arg;
     (void)s;
     if (is_client_waiting(c) && !c->responded)
-        end_call(c, c->sent ? TC_ETIMEOUT : TC_EUNAVAILABLE, false);
+        end_call(c, c->sent || crosses_regions(c) ? TC_ETIMEOUT : TC_EUNAVAILABLE, false);
 }
 
 /* ---- at the server */
@@ -75,11 +96,15 @@ static void serve_call(void *arg) {
 
 static void request_arrives(struct suite *s, void *arg) {
     struct rpc_call *c = arg;
-    if (!is_client_waiting(c) || !suite_net_open(s, c->client, c->server))
+    if ((!is_client_waiting(c) && !crosses_regions(c)) || !suite_net_open(s, c->client, c->server))
         return; /* the call will time out */
     struct rpc_server *server = wire_listener(s, c->target);
     if (server == NULL) {
         end_call(c, TC_EUNAVAILABLE, false);
+        return;
+    }
+    if (crosses_regions(c) && !server->rpc->trusts[c->region]) {
+        end_call(c, TC_EAUTH, false);
         return;
     }
     c->sent = true;
@@ -105,8 +130,9 @@ void rpc_call_reply(struct rpc_call *call, tc_err err, struct tc_slice payload) 
         return;
     suite_cpu_charge(CALL_CPU_NS);
     tc_buf_append_slice(&call->response, payload);
+    tc_buf_deinit(&call->request);
     call->err = err;
-    suite_after(suite_current, suite_net_delay_ns(suite_current), response_arrives, call);
+    suite_after(suite_current, draw_delay_ns(call), response_arrives, call);
 }
 
 void rpc_call_reply_message(struct rpc_call *call, tc_err err, const ProtobufCMessage *message) {
@@ -122,6 +148,14 @@ uint32_t rpc_call_deadline_ms(const struct rpc_call *call) {
     return call->deadline_ms;
 }
 
+enum rpc_role rpc_call_role(const struct rpc_call *call) {
+    return call->role;
+}
+
+const char *rpc_call_region(const struct rpc_call *call) {
+    return crosses_regions(call) ? suite_current->regions[call->region].name : NULL;
+}
+
 /* ---- at the client */
 
 tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct tc_slice payload,
@@ -130,6 +164,9 @@ tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct
     TC_ASSERT(c != NULL && deadline_ms > 0);
     *c = (struct rpc_call){.rpc = rpc,
                            .client = rpc->proc->id,
+                           .region = rpc->proc->region,
+                           .role = strcmp(rpc->daemon, "router") == 0 ? RPC_ROLE_ROUTER
+                                                                      : RPC_ROLE_UNRESTRICTED,
                            .client_incarnation = rpc->incarnation,
                            .server = wire_proc_of(target),
                            .deadline_ms = deadline_ms,
@@ -140,7 +177,7 @@ tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct
     tc_buf_append_slice(&c->request, payload);
     tc_list_push_back(&rpc->calls, &c->link);
     tc_list_push_back(&all, &c->all_link);
-    suite_after(suite_current, suite_net_delay_ns(suite_current), request_arrives, c);
+    suite_after(suite_current, draw_delay_ns(c) + draw_lateness_ns(c), request_arrives, c);
     suite_after(suite_current, deadline_ms * SUITE_MS, on_deadline, c);
     return TC_OK;
 }

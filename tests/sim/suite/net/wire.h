@@ -17,7 +17,8 @@
 
 enum {
     WIRE_PORT_BASE = 7000,
-    HTTP_PORT_BASE = 8000, /* a router listens for HTTP on this port plus its process ID */
+    REGION_PORT_BASE = 7500, /* plus a replicator's process ID */
+    HTTP_PORT_BASE = 8000,   /* a router listens for HTTP on this port plus its process ID */
     WIRE_METHODS_MAX = RPC_METHODS_MAX,
 };
 
@@ -75,6 +76,7 @@ struct rpc {
     struct tc_list servers;
     struct tc_list calls; /* unary, outstanding */
     struct rpc_stats stats;
+    bool trusts[SUITE_REGIONS_MAX];
 };
 
 struct wire_slot {

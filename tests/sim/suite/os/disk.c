@@ -19,12 +19,12 @@ struct disk_file {
 
 static struct sim_fs *fs_of_path(const char *path) {
     struct suite_proc *p = suite_proc_self();
-    return strncmp(path, "archive", 7) == 0 ? p->suite->archive_fs : p->fs;
+    return strncmp(path, "archive", 7) == 0 ? suite_here()->archive_fs : p->fs;
 }
 
 static bool is_in_outage(const char *path) {
-    return fs_of_path(path) == suite_current->archive_fs &&
-           suite_current->now_ns < suite_current->archive_down_until_ns;
+    return fs_of_path(path) == suite_here()->archive_fs &&
+           suite_current->now_ns < suite_here()->archive_down_until_ns;
 }
 
 /* Sleep for the duration of the last call, or 16 times as long on a slow disk. Return err. */
@@ -122,7 +122,7 @@ static tc_err disk_open(struct tc_fs *fs, const char *path, unsigned flags,
     struct sim_fs *sim = fs_of_path(path);
     struct tc_file *inner = NULL;
     TC_TRY(tc_fs_open(sim_fs_fs(sim), path, flags, &inner));
-    suite_proc_self()->archive_opens += sim == suite_current->archive_fs;
+    suite_proc_self()->archive_opens += sim == suite_here()->archive_fs;
     struct disk_file *d = calloc(1, sizeof *d);
     TC_ASSERT(d != NULL);
     *d = (struct disk_file){{&file_ops}, inner, sim, flags & TC_FS_DSYNC};
@@ -148,7 +148,15 @@ static tc_err disk_unlink(struct tc_fs *fs, const char *path) {
     (void)fs;
     if (is_in_outage(path))
         return TC_EIO;
-    return tc_fs_unlink(sim_fs_fs(fs_of_path(path)), path);
+    struct sim_fs *sim = fs_of_path(path);
+    TC_TRY(tc_fs_unlink(sim_fs_fs(sim), path));
+    const char *slash = strrchr(path, '/');
+    if (sim != suite_here()->archive_fs || slash == NULL)
+        return TC_OK;
+    /* The object store never loses power, and its unsynced deletions would slow down every sync. */
+    char dir[TC_FS_PATH_MAX];
+    snprintf(dir, sizeof dir, "%.*s", (int)(slash - path), path);
+    return tc_fs_sync_dir(sim_fs_fs(sim), dir);
 }
 
 static tc_err disk_mkdir(struct tc_fs *fs, const char *path) {

@@ -2,19 +2,13 @@
 #include "sim/suite/suite.h"
 
 #include "base/assert.h"
+#include "sim/kit/context.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <ucontext.h>
-
-#ifdef __SANITIZE_ADDRESS__
-#include <sanitizer/asan_interface.h>
-#endif
 
 enum {
-    STACK_BYTES = 1 << 20,
     QUEUE_BITS = 12,
 };
 
@@ -25,21 +19,13 @@ enum fiber_state {
     FIBER_ENDED,
 };
 
-struct context {
-    ucontext_t start;
-    void *jump[5]; /* of __builtin_setjmp */
-    bool started;
-};
-
 struct suite_fiber {
     struct tc_list link;   /* in its process */
     struct tc_list queued; /* while it is parked, in the queue of what it waits for */
     struct suite_proc *proc;
     char name[SUITE_FIBER_NAME_BYTES];
     enum fiber_state state;
-    struct context context;
-    uint8_t *stack;
-    void *fake_stack; /* the sanitizer's */
+    struct sim_context context;
     void *(*fn)(void *arg);
     void *arg;
     void *result;
@@ -50,10 +36,6 @@ struct suite_fiber {
 };
 
 static struct {
-    struct context scheduler;
-    void *fake_stack;
-    const void *stack_bottom;
-    size_t stack_bytes;
     struct suite_fiber *self;
     uint64_t parkings;
     int tids;
@@ -79,52 +61,13 @@ uint64_t suite_fiber_starved_ns(const struct suite_proc *p, int tid) {
     return 0;
 }
 
-/* ---- switching; the sanitizer must know which stack is in use */
-
-static void before_switch(void **fake_stack, const void *bottom, size_t bytes) {
-#ifdef __SANITIZE_ADDRESS__
-    __sanitizer_start_switch_fiber(fake_stack, bottom, bytes);
-#else
-    (void)fake_stack, (void)bottom, (void)bytes;
-#endif
-}
-
-static void after_switch(void *fake_stack, const void **bottom, size_t *bytes) {
-#ifdef __SANITIZE_ADDRESS__
-    __sanitizer_finish_switch_fiber(fake_stack, bottom, bytes);
-#else
-    (void)fake_stack, (void)bottom, (void)bytes;
-#endif
-}
-
-#ifdef __SANITIZE_ADDRESS__
-static void switch_context(struct context *from, struct context *to) {
-    swapcontext(&from->start, &to->start);
-}
-#else
-__attribute__((noinline)) static void resume_context(struct context *to) {
-    if (to->started)
-        __builtin_longjmp(to->jump, 1);
-    setcontext(&to->start);
-}
-
-/* swapcontext makes a system call for the signal mask, which would take a sixth of a run's time. */
-__attribute__((noinline)) static void switch_context(struct context *from, struct context *to) {
-    from->started = true;
-    if (__builtin_setjmp(from->jump) == 0)
-        resume_context(to);
-}
-#endif
+/* ---- switching */
 
 static void to_scheduler(struct suite_fiber *f) {
-    before_switch(f->state == FIBER_ENDED ? NULL : &f->fake_stack, fibers.stack_bottom,
-                  fibers.stack_bytes);
-    switch_context(&f->context, &fibers.scheduler);
-    after_switch(f->fake_stack, &fibers.stack_bottom, &fibers.stack_bytes);
+    sim_context_leave(&f->context, f->state == FIBER_ENDED);
 }
 
 static void fiber_main(void) {
-    after_switch(NULL, &fibers.stack_bottom, &fibers.stack_bytes);
     struct suite_fiber *f = fibers.self;
     f->result = f->fn(f->arg);
     f->state = FIBER_ENDED;
@@ -136,10 +79,9 @@ static void fiber_main(void) {
 static void run_fiber(struct suite *s, struct suite_fiber *f) {
     f->state = FIBER_RUNNING;
     fibers.self = f;
+    s->region = f->proc->region;
     s->switch_count++;
-    before_switch(&fibers.fake_stack, f->stack, STACK_BYTES);
-    switch_context(&fibers.scheduler, &f->context);
-    after_switch(fibers.fake_stack, NULL, NULL);
+    sim_context_enter(&f->context);
     fibers.self = NULL;
 }
 
@@ -162,17 +104,7 @@ struct suite_fiber *suite_fiber_new(struct suite_proc *proc, const char *name,
     f->arg = arg;
     f->cpu.tid = ++fibers.tids;
     snprintf(f->name, sizeof f->name, "%s", name);
-    f->stack = mmap(NULL, STACK_BYTES, PROT_READ | PROT_WRITE,
-                    MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    TC_ASSERT(f->stack != MAP_FAILED);
-#ifdef __SANITIZE_ADDRESS__
-    __asan_unpoison_memory_region(f->stack, STACK_BYTES); /* clear the marks of an earlier stack */
-#endif
-    int err = getcontext(&f->context.start);
-    TC_ASSERT(err == 0);
-    f->context.start.uc_stack.ss_sp = f->stack;
-    f->context.start.uc_stack.ss_size = STACK_BYTES;
-    makecontext(&f->context.start, fiber_main, 0);
+    sim_context_init(&f->context, fiber_main);
     tc_list_push_back(&proc->fibers, &f->link);
     make_ready(f);
     return f;
@@ -181,7 +113,7 @@ struct suite_fiber *suite_fiber_new(struct suite_proc *proc, const char *name,
 /* The struct is not freed, because a pending alarm may still point to it. */
 static void release_fiber(struct suite_fiber *f) {
     tc_list_remove(&f->link);
-    munmap(f->stack, STACK_BYTES);
+    sim_context_deinit(&f->context);
 }
 
 void *suite_fiber_join(struct suite_fiber *f) {
@@ -208,7 +140,7 @@ void suite_fibers_drop(struct suite_proc *proc) {
         f->state = FIBER_ENDED;
         tc_list_remove(&f->queued);
         if (f != fibers.self)
-            munmap(f->stack, STACK_BYTES);
+            sim_context_deinit(&f->context);
     }
 }
 
@@ -295,7 +227,7 @@ static struct suite_fiber *pick_ready_fiber(struct suite *s) {
     return NULL;
 }
 
-bool suite_step(struct suite *s, uint64_t until_ns) {
+static bool run_step(struct suite *s, uint64_t until_ns) {
     struct suite_fiber *f;
     while (!s->failed && (f = pick_ready_fiber(s)) != NULL)
         run_fiber(s, f);
@@ -311,9 +243,17 @@ bool suite_step(struct suite *s, uint64_t until_ns) {
     if (ev.at_ns > s->now_ns)
         s->now_ns = ev.at_ns;
     s->event_count++;
-    suite_hash(s, &ev.at_ns, sizeof ev.at_ns);
+    s->hash = (s->hash ^ ev.at_ns) * UINT64_C(0x100000001b3);
+    s->region = ev.node;
     ((suite_fn)(uintptr_t)ev.arg)(s, ev.data);
     return true;
+}
+
+bool suite_step(struct suite *s, uint64_t until_ns) {
+    const uint32_t region = s->region;
+    const bool stepped = run_step(s, until_ns);
+    s->region = region;
+    return stepped;
 }
 
 bool suite_run_until(struct suite *s, uint64_t ns, bool (*holds)(struct suite *s)) {
@@ -335,7 +275,9 @@ void suite_skip(struct suite *s, uint64_t ns) {
 }
 
 void suite_after(struct suite *s, uint64_t delay_ns, suite_fn fn, void *arg) {
-    struct sim_event ev = {
-        .at_ns = s->now_ns + delay_ns, .arg = (uint64_t)(uintptr_t)fn, .data = arg};
+    struct sim_event ev = {.at_ns = s->now_ns + delay_ns,
+                           .node = s->region,
+                           .arg = (uint64_t)(uintptr_t)fn,
+                           .data = arg};
     sim_heap_push(&s->heap, ev);
 }

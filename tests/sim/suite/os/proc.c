@@ -28,7 +28,8 @@ uint64_t suite_proc_mono_ns(const struct suite_proc *p) {
 
 uint64_t suite_proc_wall_ns(const struct suite_proc *p) {
     uint64_t passed_ns = p->suite->swarm.timed ? p->suite->now_ns : elapsed_ns(p);
-    return WALL_START_NS + passed_ns + (uint64_t)p->wall_skew_ns;
+    return WALL_START_NS + passed_ns +
+           (uint64_t)(p->wall_skew_ns + p->suite->regions[p->region].skew_ns);
 }
 
 uint64_t suite_true_ns(const struct suite *s) {
@@ -72,13 +73,16 @@ struct suite_proc *suite_proc_add_program(struct suite *s, struct suite_image im
     p->kind = image.kind;
     p->image = image;
     snprintf(p->name, sizeof p->name, "%s", name);
+    snprintf(p->label, sizeof p->label, "%s%s%s", s->region ? suite_here()->name : "",
+             s->region ? "/" : "", name);
+    p->region = s->region;
     p->zone[0] = zone;
-    p->fs = suite_disk_new(s, name);
-    p->prng = stream_of(s, name, "getrandom");
-    struct tc_prng clock = stream_of(s, name, "clock");
+    p->fs = suite_disk_new(s, p->label);
+    p->prng = stream_of(s, p->label, "getrandom");
+    struct tc_prng clock = stream_of(s, p->label, "clock");
     p->origin_ns = tc_prng_between(&clock, 1, 1000) * SUITE_S;
     p->drift_ppm = (int32_t)tc_prng_below(&clock, 8001) - 4000;
-    if (s->scenario == SCENARIO_LIFETIME) /* over months, NTP corrects the rate of both clocks */
+    if (suite_is_scripted(s)) /* over months, NTP corrects the rate of both clocks */
         p->drift_ppm = 0;
     tc_list_init(&p->fibers);
     tc_list_init(&p->rpcs);
@@ -98,8 +102,12 @@ void suite_proc_arg(struct suite_proc *p, const char *fmt, ...) {
 /* Zero the static variables, as the kernel does before main(). memset would touch the redzones
  * that AddressSanitizer puts between them. */
 __attribute__((no_sanitize("address"))) static void zero_statics(struct suite_proc *p) {
+#ifdef SUITE_SANITIZED
     for (volatile uint8_t *at = p->image.bss; at < p->image.bss_end; at++)
         *at = 0;
+#else
+    memset(p->image.bss, 0, (size_t)(p->image.bss_end - p->image.bss));
+#endif
 }
 
 static void *process_main(void *arg) {
@@ -110,10 +118,10 @@ static void *process_main(void *arg) {
         argv[i] = at;
     argv[p->arg_count] = NULL;
     int code = p->image.main((int)p->arg_count, argv);
-    suite_trace(p->suite, "%s  exits with %d", p->name, code);
+    suite_trace(p->suite, "%s  exits with %d", p->label, code);
     p->exit_code = code;
     if (code != 0 && !p->stop_requested && p->suite->faults_ended)
-        suite_fail(p->suite, "%s failed to start: exit code %d", p->name, code);
+        suite_fail(p->suite, "%s failed to start: exit code %d", p->label, code);
     p->alive = false;
     p->incarnation++;
     if (sim_fs_is_down(p->fs)) {
@@ -135,14 +143,14 @@ void suite_proc_start(struct suite_proc *p) {
     p->cpu_free_ns = 0;
     p->incarnation++;
     tc_list_init(&p->fibers);
-    suite_trace(p->suite, "%s  starts", p->name);
+    suite_trace(p->suite, "%s  starts", p->label);
     (void)suite_fiber_new(p, "main", process_main, p);
 }
 
 void suite_proc_kill(struct suite_proc *p, bool power) {
     if (!p->alive)
         return;
-    suite_trace(p->suite, "%s  dies (%s)", p->name, power ? "power" : "process");
+    suite_trace(p->suite, "%s  dies (%s)", p->label, power ? "power" : "process");
     p->alive = false;
     p->incarnation++;
     p->suite->kill_count++;
@@ -166,20 +174,24 @@ static void end_pause(struct suite *s, void *arg) {
 }
 
 void suite_proc_pause(struct suite_proc *p, uint64_t ns) {
-    suite_trace(p->suite, "%s  is paused for %lu ms", p->name, (unsigned long)(ns / SUITE_MS));
+    suite_trace(p->suite, "%s  is paused for %lu ms", p->label, (unsigned long)(ns / SUITE_MS));
     p->paused_until_ns = p->suite->now_ns + ns;
     suite_after(p->suite, ns, end_pause, NULL);
 }
 
 struct suite_proc *suite_proc_find(struct suite *s, const char *name) {
     for (uint32_t i = 0; i < s->proc_count; i++)
-        if (strcmp(s->procs[i].name, name) == 0)
+        if (s->procs[i].region == s->region && strcmp(s->procs[i].name, name) == 0)
             return &s->procs[i];
     return NULL;
 }
 
 bool suite_proc_is(const struct suite_proc *p, const char *kind) {
     return strcmp(p->kind, kind) == 0;
+}
+
+bool suite_proc_is_local(const struct suite_proc *p, const char *kind) {
+    return p->region == p->suite->region && suite_proc_is(p, kind);
 }
 
 struct suite_proc *suite_proc_pick_alive(struct suite *s, struct tc_prng *prng) {

@@ -64,7 +64,7 @@ int __wrap_sched_yield(void) {
 /* A daemon calls _exit when it can no longer trust its log. The supervisor restarts it. */
 void __wrap__exit(int code) {
     struct suite_proc *p = suite_proc_self();
-    suite_trace(p->suite, "%s  calls _exit with %d", p->name, code);
+    suite_trace(p->suite, "%s  calls _exit with %d", p->label, code);
     p->stop_requested = true;
     suite_proc_kill(p, /* power= */ sim_fs_is_down(p->fs));
     for (;;)

@@ -44,6 +44,7 @@ static const struct {
     [SCENARIO_GAC_OUTAGE] = {"gac-outage", UINT64_MAX, NULL},
     [SCENARIO_LIFETIME] = {"lifetime", UINT64_MAX, NULL},
     [SCENARIO_STREAMS] = {"streams", UINT64_MAX, NULL},
+    [SCENARIO_GLOBAL] = {"global", UINT64_MAX, NULL},
 };
 
 bool suite_scenario_find(const char *name, enum suite_scenario *ret) {
@@ -79,9 +80,11 @@ void suite_scenario_swarm(struct suite *s) {
         s->swarm.transfers = true;
     }
     s->swarm.timed = s->scenario == SCENARIO_RESTORE;
+    if (s->scenario == SCENARIO_GLOBAL)
+        s->swarm.faults_ns = 150 * SUITE_S;
     if (duration_ns)
         s->swarm.faults_ns = duration_ns;
-    if (suite_scenario_has_random_faults(s))
+    if (suite_scenario_has_random_faults(s) || s->scenario == SCENARIO_GLOBAL)
         return;
     s->swarm.clients = SUITE_CLIENTS_MAX;
     s->swarm.keys = SUITE_KEYS_MAX;

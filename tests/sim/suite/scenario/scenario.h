@@ -18,7 +18,8 @@
  * applies to reads only.
  *
  * The stores scenario has random faults and two stores in each storage process. For the others,
- * see bank.h, restore.h, overload.h, admission.h, stream/scenario.h and lifetime/lifetime.h.
+ * see bank.h, restore.h, overload.h, admission.h, stream/scenario.h, global/scenario.h and
+ * lifetime/lifetime.h.
  */
 #ifndef TC_SIM_SUITE_SCENARIO_H
 #define TC_SIM_SUITE_SCENARIO_H

@@ -144,7 +144,7 @@ static void disturb_readers(struct suite *s, void *arg) {
         suite_proc_pause(p, ms * SUITE_MS);
     } else {
         suite_trace(s, "the object store is down for %lu ms", (unsigned long)ms);
-        s->archive_down_until_ns = s->now_ns + ms * SUITE_MS;
+        suite_here()->archive_down_until_ns = s->now_ns + ms * SUITE_MS;
     }
     suite_after(s, tc_prng_below(&prng, 15 * SUITE_S), disturb_readers, arg);
 }
@@ -158,7 +158,7 @@ static void run_faults(struct suite *s) {
     suite_faults_begin(s);
     disturb_readers(s, NULL);
     suite_run_for(s, s->swarm.faults_ns);
-    s->archive_down_until_ns = 0;
+    suite_here()->archive_down_until_ns = 0;
     suite_faults_end(s);
 }
 

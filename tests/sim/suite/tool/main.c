@@ -53,6 +53,7 @@ static int print_usage(FILE *to, int code) {
             "                   bank: random faults, with transactions\n"
             "                   restore: random faults, with point-in-time restores\n"
             "                   streams: random faults, with consumers of streams\n"
+            "                   global: a global table in two or three regions\n"
             "                   admission: gacs and up to 1,000 routers; each seed is one load "
             "pattern\n"
             "                   gac-outage: idle routers get traffic while all gacs are down\n"
@@ -211,6 +212,6 @@ int main(int argc, char **argv) {
                suite_scenario_name(o.scenario), (unsigned long)s->faults,
                (unsigned long)s->timeout_elections, (unsigned long)s->transfer_elections,
                (unsigned long)s->stall_ms);
-    bool reached = !o.probes || probes_report();
+    bool reached = !o.probes || probes_report(o.scenario);
     return t.failures || !reached ? 1 : 0;
 }

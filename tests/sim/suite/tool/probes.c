@@ -36,6 +36,26 @@ static const char *const required[] = {
     "index: a start found rows that are pending in its checkpoint",
     "index: a child of a split has rows that are pending",
     "storage: an acknowledgment returns on its sender's stream",
+    NULL,
+};
+
+static const char *const required_of_regions[] = {
+    "regions: a replica joins",
+    "regions: a replica is deleted",
+    "regions: a replica is disassociated",
+    "regions: a member is removed by force",
+    "regions: an index is added or dropped",
+    "regions: a region is away for 30 hours",
+    "global: a link finds its log trimmed",
+    "regions: a disaster overlaps a departure",
+    "regions: a region is restored",
+    "regions: a region recovers from a lost quorum",
+    "regions: a region recovers without its archive",
+    "regions: two events overlap",
+    "regions: a fault is aimed at a step of a change",
+    "regions: a read finds that TTL deleted an item",
+    "regions: a stream record is checked",
+    NULL,
 };
 
 static void write_one(void *user, const struct tc_probe *p) {
@@ -76,10 +96,11 @@ void probes_read(int fd) {
     }
 }
 
-bool probes_report(void) {
+bool probes_report(enum suite_scenario scenario) {
+    const char *const *names = scenario == SCENARIO_GLOBAL ? required_of_regions : required;
     bool all = true;
-    for (size_t i = 0; i < sizeof required / sizeof required[0]; i++)
-        add_count(required[i], 0);
+    for (size_t i = 0; names[i]; i++)
+        add_count(names[i], 0);
     for (size_t i = 0; i < sum_count; i++) {
         printf("  probe %10" PRIu64 "  %s%s\n", sums[i].count, sums[i].name,
                sums[i].count ? "" : "  NOT REACHED");
