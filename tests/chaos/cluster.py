@@ -56,11 +56,11 @@ class Cluster:
         for folder in ("log", "data", "disk", "control"):
             (self.work / folder).mkdir(parents=True, exist_ok=True)
         self.certificates = Certificates(self.work / "tls", [f"10.77.0.{n}" for n in range(1, 64)])
-        make_hub()
         self.place(nodes_per_zone)
-        self.archive_disk = Disk(self.work / "disk/archive.img", self.work / "data/archive", ARCHIVE_BYTES)
 
     def place(self, nodes_per_zone):
+        make_hub()
+        self.archive_disk = Disk(self.work / "disk/archive.img", self.work / "data/archive", ARCHIVE_BYTES)
         for zone in "abc":
             for i in range(nodes_per_zone):
                 self.add_storage(zone, f"storage-{zone}{i + 1 if nodes_per_zone > 1 else ''}")

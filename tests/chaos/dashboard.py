@@ -139,6 +139,8 @@ def make_tables(port: int) -> None:
             if outcome == OK and answer["Table"]["TableStatus"] == "ACTIVE":
                 break
             time.sleep(0.2)
+    outcome, answer = client.call("UpdateTable", {"TableName": "sessions", "ReplicaUpdates": [{"Create": {"RegionName": "eu-west-1"}}]})
+    assert outcome == OK, answer
 
 
 def main() -> int:
@@ -151,10 +153,10 @@ def main() -> int:
     args = p.parse_args()
     shutil.rmtree(args.data, ignore_errors=True)
     cluster = args.data / "cluster"
-    tercet(args, cluster, "up", "--port", str(args.port))
-    daemons = json.loads(tercet(args, cluster, "ps", "--json"))
-    targets = {k: [f"127.0.0.1:{d['admin_port']}" for d in daemons if d["daemon"] == f"tercet-{k}"] for k in KINDS}
-    watch = Watch(args.data / "prometheus", args.port + 400, INTERVAL_S, targets)
+    tercet(args, cluster, "up", "--regions", "us-east-1,eu-west-1", "--port", str(args.port))
+    daemons = json.loads(tercet(args, cluster, "ps", "--json", "--region", "us-east-1"))
+    targets = {k: [f"127.0.0.1:{d['admin_port']}" for d in daemons if d["daemon"] == f"tercet-{k}"] for k in (*KINDS, "replicator")}
+    watch = Watch(args.data / "prometheus", args.port + 800, INTERVAL_S, targets)
     began, end = time.time(), time.monotonic() + args.seconds
     try:
         make_tables(args.port)

@@ -18,6 +18,7 @@ import scenarios  # noqa: E402
 from check import history  # noqa: E402
 from clients import Load  # noqa: E402
 from cluster import OPTIONS, Cluster  # noqa: E402
+from regions import Regions  # noqa: E402
 from runner import Runner  # noqa: E402
 
 SCRUB_TRIES, SCRUB_REST_S, SCRUB_S = 6, 10, 400
@@ -29,10 +30,11 @@ def options():
     p.add_argument("--minutes", type=float, default=2.0, help="how long faults go on (default 2)")
     p.add_argument("--seed", type=int, default=None, help="which plan of faults (default: a new one)")
     p.add_argument("--faults", default="", help="only these, comma separated")
-    p.add_argument("--scenario", default="random", choices=sorted(scenarios.ALL), help="instead of random faults")
+    p.add_argument("--scenario", default="random", choices=sorted([*scenarios.ALL, "regions"]), help="instead of random faults")
     p.add_argument("--count", type=int, default=None, help="episodes of a scenario")
     p.add_argument("--nodes-per-zone", type=int, default=None, help="storage nodes per zone (default 1)")
     p.add_argument("--rate", type=float, default=None, help="operations per second of all clients together")
+    p.add_argument("--round-trip-ms", type=int, help="scenario stretched: the round trip between two sites")
     p.add_argument("--released", help="scenario upgrade: a folder with bin/ of the released version (tests/chaos/released.sh)")
     p.add_argument("--debug", action="store_true", help="storage nodes log what their replication groups decide")
     p.add_argument("--build", default="build/release", help=argparse.SUPPRESS)
@@ -42,6 +44,10 @@ def options():
     unknown = [n for n in filter(None, o.faults.split(",")) if n not in faults.ALL]
     if unknown:
         p.error(f"no fault {unknown[0]}; there are: {', '.join(faults.ALL)}")
+    if (o.scenario == "stretched") != ((o.round_trip_ms or 0) > 0):
+        p.error("--scenario stretched needs a positive --round-trip-ms, and no other scenario takes one")
+    if o.scenario == "regions" and (o.faults or o.count or o.nodes_per_zone):
+        p.error("--faults, --count and --nodes-per-zone do not apply to the scenario regions")
     return o
 
 
@@ -51,7 +57,7 @@ def repeat_command(o):
         parts.append(f"--minutes {o.minutes:g}")
     else:
         parts.append(f"--scenario {o.scenario}" + (f" --count {o.count}" if o.count else f" --minutes {o.minutes:g}"))
-    parts += [f"--{name.replace('_', '-')} {getattr(o, name)}" for name in ("faults", "nodes_per_zone", "rate") if getattr(o, name)]
+    parts += [f"--{name.replace('_', '-')} {getattr(o, name)}" for name in ("faults", "nodes_per_zone", "rate", "round_trip_ms") if getattr(o, name)]
     return " ".join(parts)
 
 
@@ -97,9 +103,12 @@ def frozen_build(build, to):
 
 def perform(run, o, out, say):
     """The whole run; whatever happens, what was seen is in run."""
-    scenario = scenarios.ALL[o.scenario](o)
     if o.debug:
         OPTIONS["storage"] += ["--log-level", "debug"]
+    if o.scenario == "regions":
+        perform_in_regions(run, o, out, say)
+        return
+    scenario = scenarios.ALL[o.scenario](o)
     cluster = Cluster(frozen_build(pathlib.Path(o.build), out / "work/build"), out / "work", o.nodes_per_zone or scenario.NODES_PER_ZONE)
     load = Load(cluster, out / "work", o.seed, rate=o.rate or scenario.RATE, slots=scenario.SLOTS, wide=scenario.WIDE, tellers=scenario.TELLERS,
                 wave_s=scenario.WAVE_S)
@@ -128,6 +137,19 @@ def perform(run, o, out, say):
     run.extra.update(scenario.figures(runner, run))
     run.problems += scenario.problems(run)
     scenario.conclude(run)
+
+
+def perform_in_regions(run, o, out, say):
+    regions = Regions(run, o, frozen_build(pathlib.Path(o.build), out / "work/build"), out / "work", say)
+    try:
+        regions.perform()
+    finally:
+        for region in regions.all:
+            keep_evidence(region, region.work / "said")
+    found = [f"{region.name}: {problem}" for region in regions.all for problem in scrub(region, say)[1] + states(region)]
+    run.scrub = "scrub not clean" if found else "scrub of each region clean"
+    run.problems += found
+    regions.stop()
 
 
 def finish(run, runner, load, cluster, say):

@@ -12,6 +12,7 @@ from reshape import Reshape
 from scenario import Scenario
 from starved import Starved
 from streams import Streams
+from stretched import Stretched
 from upgrade import Upgrade
 from wrong_clock import WrongClock
 
@@ -193,4 +194,4 @@ class LyingDisks(Random):
 
 ALL = {"random": Random, "leader-kill": LeaderKill, "drain": Drain, "power": Power, "one-way": OneWay, "node-lost": NodeLost, "smoke": Smoke,
        "lying-disks": LyingDisks, "reshape": Reshape, "growth": Growth, "clock": WrongClock, "upgrade": Upgrade, "starved": Starved,
-       "streams": Streams}
+       "streams": Streams, "stretched": Stretched}

@@ -28,8 +28,13 @@ class Certificates:
                 names.append(x509.UniformResourceIdentifier(f"urn:tercet:role:{holder}"))
             self.write(holder, ec.generate_private_key(ec.SECP256R1()), x509.SubjectAlternativeName(names))
 
+    def issue_region(self, name: str) -> None:
+        names = [x509.UniformResourceIdentifier(f"urn:tercet:region:{name}"), x509.DNSName(f"{name}.region.tercet")]
+        self.write("region", ec.generate_private_key(ec.SECP256R1()), x509.SubjectAlternativeName(names))
+
     def write(self, holder: str, key: ec.EllipticCurvePrivateKey, extension: x509.ExtensionType) -> None:
-        builder = x509.CertificateBuilder(common_name("ca"), common_name(holder), key.public_key(), x509.random_serial_number(),
+        issuer = common_name(f"ca of {self.directory.parent.name}")  # the CAs of different regions need different names
+        builder = x509.CertificateBuilder(issuer, issuer if holder == "ca" else common_name(holder), key.public_key(), x509.random_serial_number(),
                                           datetime.datetime(2000, 1, 1), datetime.datetime(2100, 1, 1))
         certificate = builder.add_extension(extension, critical=False).sign(self.authority_key, hashes.SHA256())
         pem = serialization.Encoding.PEM

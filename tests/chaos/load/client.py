@@ -18,7 +18,8 @@ def hmac256(key, text):
 class Client:
     """Not repeated by itself: the history must know what each attempt did. One thread at a time."""
 
-    def __init__(self, host, port, timeout_s=15.0):
+    def __init__(self, host, port, timeout_s=15.0, region=REGION, clock_ahead_s=0.0):
+        self.region, self.clock_ahead = region, datetime.timedelta(seconds=clock_ahead_s)
         self.host, self.port, self.timeout_s = host, port, timeout_s
         self.socket, self.day, self.signing_key = None, None, None
 
@@ -57,15 +58,15 @@ class Client:
         return (CONDITION if condition else FAILED), answer
 
     def head(self, operation, payload):
-        now = datetime.datetime.utcnow().strftime("%Y%m%dT%H%M%SZ")
+        now = (datetime.datetime.utcnow() + self.clock_ahead).strftime("%Y%m%dT%H%M%SZ")
         service = "DynamoDBStreams" if operation in STREAM_OPERATIONS else "DynamoDB"
         target, host, kind = f"{service}_20120810.{operation}", f"{self.host}:{self.port}", "application/x-amz-json-1.0"
         canonical = (f"POST\n/\n\ncontent-type:{kind}\nhost:{host}\nx-amz-date:{now}\nx-amz-target:{target}\n\n{SIGNED}\n"
                      + hashlib.sha256(payload).hexdigest())
-        scope = f"{now[:8]}/{REGION}/dynamodb/aws4_request"
+        scope = f"{now[:8]}/{self.region}/dynamodb/aws4_request"
         if self.day != now[:8]:
             key = f"AWS4{SECRET}".encode()
-            for part in (now[:8], REGION, "dynamodb", "aws4_request"):
+            for part in (now[:8], self.region, "dynamodb", "aws4_request"):
                 key = hmac256(key, part)
             self.day, self.signing_key = now[:8], key
         to_sign = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"
