@@ -27,3 +27,5 @@ scrape_configs:
     static_configs: [{targets: ["127.0.0.1:8211"]}]
   - job_name: tercet-canary
     static_configs: [{targets: ["127.0.0.1:8212", "127.0.0.1:8213", "127.0.0.1:8214"]}]
+  - job_name: tercet-replicator
+    static_configs: [{targets: []}] # only in a region; a local one has "127.0.0.1:8230"

@@ -106,13 +106,13 @@ groups:
           summary: "{{ $labels.instance }} is using {{ $value | humanizePercentage }} of its open file limit (LimitNOFILE)"
           runbook: docs/runbooks/daemon-down.md
       - alert: TercetCertificateEnds
-        expr: (tercet_rpc_certificate_end_seconds > 0) - time() < 14 * 86400 or (tercet_router_https_certificate_end_seconds > 0) - time() < 14 * 86400
+        expr: (tercet_rpc_certificate_end_seconds > 0) - time() < 14 * 86400 or (tercet_router_https_certificate_end_seconds > 0) - time() < 14 * 86400 or (tercet_replicator_certificate_end_seconds > 0) - time() < 14 * 86400
         labels: {severity: ticket}
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           runbook: docs/runbooks/certificates.md
       - alert: TercetCertificateEnded
-        expr: (tercet_rpc_certificate_end_seconds > 0) - time() < 86400 or (tercet_router_https_certificate_end_seconds > 0) - time() < 86400
+        expr: (tercet_rpc_certificate_end_seconds > 0) - time() < 86400 or (tercet_router_https_certificate_end_seconds > 0) - time() < 86400 or (tercet_replicator_certificate_end_seconds > 0) - time() < 86400
         labels: {severity: page}
         annotations:
           summary: "A certificate of {{ $labels.instance }} has expired or expires within a day; new connections fail after it expires"
@@ -366,3 +366,60 @@ groups:
         annotations:
           summary: "Trigger {{ $labels.trigger }} has dropped records without delivering them"
           runbook: docs/runbooks/streams.md
+  - name: tercet-regions
+    rules:
+      - alert: TercetRegionUnreachable
+        expr: min by (peer) (tercet_replicator_peer_reachable) == 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "The region {{ $labels.peer }} is unreachable, so writes are not replicated to it"
+          runbook: docs/runbooks/lost-region.md
+      - alert: TercetReplicationSlow
+        expr: histogram_quantile(0.99, sum by (peer, le) (rate(tercet_replicator_replication_latency_seconds_bucket[5m]))) > 4.3
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The p99 latency of replication to {{ $labels.peer }} is {{ $value | humanizeDuration }}"
+          runbook: docs/runbooks/replication-lag.md
+      - alert: TercetReplicationBacklog
+        expr: max by (peer) (tercet_replicator_backlog_age_seconds) > 60
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "Writes have been waiting for {{ $labels.peer }} for {{ $value | humanizeDuration }}, and would be lost with this region"
+          runbook: docs/runbooks/replication-lag.md
+      - alert: TercetFloorOld
+        expr: max(tercet_replicator_floor_age_seconds) > 3600
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The floor of a global table has not risen for {{ $value | humanizeDuration }}, so tombstones and expired items accumulate"
+          runbook: docs/runbooks/replication-lag.md
+      - alert: TercetRegionClocksDiffer
+        expr: max by (peer) (tercet_replicator_peer_clock_offset_seconds) > 2
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The clock of {{ $labels.peer }} differs by {{ $value | humanizeDuration }}, so an earlier write can win a conflict"
+          runbook: docs/runbooks/replication-lag.md
+      - alert: TercetGlobalTableStalled
+        expr: max(tercet_replicator_stalled_tables) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} global tables make no progress"
+          runbook: docs/runbooks/replication-lag.md
+      - alert: TercetRegionsDiffer
+        expr: tercet_scrubber_regions_differing_groups > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value }} groups have items that differ from those in another region"
+          runbook: docs/runbooks/regions-differ.md
+      - alert: TercetRegionsNotCompared
+        expr: tercet_scrubber_regions_not_compared_groups > 0
+        for: 75m # the scrubber retries after an hour
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} groups could not be compared with other regions"
+          runbook: docs/runbooks/regions-differ.md

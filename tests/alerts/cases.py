@@ -9,7 +9,7 @@ MINUTES = 60
 DAEMONS = {
     "storage": ["storage-a", "storage-b", "storage-c"], "router": ["router-a", "router-b"], "memds": ["memds-a", "memds-b"],
     "gac": ["gac-a", "gac-b"], "archiver": ["archiver-a"], "scrubber": ["scrubber-a"], "autoadmin": ["autoadmin-a"],
-    "canary": ["canary-a"], "backup": ["backup-a"], "streams": ["streams-a"], "trigger": ["trigger-a"],
+    "canary": ["canary-a"], "backup": ["backup-a"], "streams": ["streams-a"], "trigger": ["trigger-a"], "replicator": ["replicator-a"],
 }
 GAUGES = {
     "storage": {
@@ -20,7 +20,9 @@ GAUGES = {
     "router": {"serving": 1, "https_certificate_end_seconds": 0},
     "archiver": {"late_seconds": 0},
     "scrubber": {"jobs_enabled": 0, "job_stalled_seconds": 0, "groups_damaged": 0, "groups_not_run": 0, "moment_seconds": 6,
-                 "test_restore_overdue_seconds": 0, "deep_overdue_seconds": 0},
+                 "test_restore_overdue_seconds": 0, "deep_overdue_seconds": 0, "regions_differing_groups": 0,
+                 "regions_not_compared_groups": 0},
+    "replicator": {"floor_age_seconds": 40, "stalled_tables": 0, "certificate_end_seconds": 9000000},
     "backup": {"job_stalled_seconds": 0},
     "streams": {"iterator_age_seconds": 1, "stalled_streams": 0},
     "autoadmin": {"holder": 1, "halted": 0, "heal_halted": 0, "groups_blocked": 0},
@@ -49,6 +51,10 @@ def process(node, name):
     return series(name, node.split("-")[0], node)
 
 
+def peer(name, value, **labels):
+    return {metric("replicator-a", name, peer="eu-west-1", **labels): value}
+
+
 def healthy():
     all_series = {}
     for job, nodes in DAEMONS.items():
@@ -73,6 +79,9 @@ def healthy():
     all_series[metric("scrubber-a", "window_damaged", table="t")] = "0"
     for name in ("iterator_age_seconds", "delivery_failures_total", "batches_dropped_total", "shards_lost_total"):
         all_series[metric("trigger-a", name, trigger="t")] = "0"
+    all_series |= peer("peer_reachable", "1") | peer("backlog_age_seconds", "1") | peer("peer_clock_offset_seconds", "1")
+    for le in ("4.294967296", "17.179869184", "+Inf"):
+        all_series |= peer("replication_latency_seconds_bucket", "0+600", le=le)
     return all_series
 
 
@@ -168,6 +177,16 @@ CASES = {
     "deliveries keep failing": ({metric("trigger-a", "delivery_failures_total", trigger="t"): "0+2"}, {5: "", 12: "TercetTriggerFails"}),
     "a batch is dropped": ({metric("trigger-a", "batches_dropped_total", trigger="t"): "1"}, {1: "TercetTriggerDropped"}),
     "a shard expires undelivered": ({metric("trigger-a", "shards_lost_total", trigger="t"): "1"}, {1: "TercetTriggerDropped"}),
+    "a region is unreachable": (peer("peer_reachable", "0"), {3: "", 6: "TercetRegionUnreachable"}),
+    "replication is slow": (peer("replication_latency_seconds_bucket", "6000+300", le="4.294967296"), {5: "", 16: "TercetReplicationSlow"}),
+    "a backlog grows": (peer("backlog_age_seconds", "0+60"), {8: "", 14: "TercetReplicationBacklog"}),
+    "a region's clock is wrong": (peer("peer_clock_offset_seconds", "3"), {3: "", 6: "TercetRegionClocksDiffer"}),
+    "the floor stands still": ({metric("replicator-a", "floor_age_seconds"): "3700+60"}, {10: "", 16: "TercetFloorOld"}),
+    "a global table is stalled": ({metric("replicator-a", "stalled_tables"): "1"}, {10: "", 16: "TercetGlobalTableStalled"}),
+    "regions differ": ({metric("scrubber-a", "regions_differing_groups"): "1"}, {0: "TercetRegionsDiffer"}),
+    "regions are not compared": ({metric("scrubber-a", "regions_not_compared_groups"): "1"}, {70: "", 76: "TercetRegionsNotCompared"}),
+    "the region's certificate has expired": (
+        {metric("replicator-a", "certificate_end_seconds"): "60"}, {1: "TercetCertificateEnds TercetCertificateEnded"}),
     "a transaction is stuck": (storage("transaction_age_seconds", "0+60"), {2: "", 4: "TercetTransactionStuck"}),
     "a wrong clock": (storage("clock_wrong", "1"), {0: "TercetClockWrong"}),
     "the object store fails": ({metric("archiver-a", "late_seconds"): "0+60"}, {3: "", 7: "TercetArchiveFails"}),

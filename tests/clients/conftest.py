@@ -10,3 +10,6 @@ integration = importlib.util.module_from_spec(spec)
 sys.modules["integration"] = integration
 spec.loader.exec_module(integration)
 cluster = integration.cluster
+three_regions = integration.three_regions
+# local_regions.py imports these from whichever module is named conftest.
+Cluster, free_base, make_table = integration.Cluster, integration.free_base, integration.make_table

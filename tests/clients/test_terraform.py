@@ -18,9 +18,9 @@ PLUGINS = pathlib.Path(os.environ.get("TERCET_TERRAFORM_PLUGINS", "/opt/tf-plugi
 
 
 class Terraform:
-    def __init__(self, folder, endpoint):
+    def __init__(self, folder, endpoint, source="main.tf"):
         self.folder, self.endpoint = folder, endpoint
-        shutil.copy(HERE / "terraform" / "main.tf", folder)
+        shutil.copy(HERE / "terraform" / source, folder)
         settings = folder / "settings.tfrc"  # none of the person's own
         settings.write_text("")
         self.env = dict(os.environ, AWS_ACCESS_KEY_ID=KEY, AWS_SECRET_ACCESS_KEY=SECRET, AWS_REGION=REGION, TF_IN_AUTOMATION="1",

@@ -23,14 +23,14 @@ BIN = pathlib.Path(os.environ["TERCET_BIN"])
 KEY, SECRET, REGION = "tercet", "tercet-local-secret", "us-east-1"
 
 
-def free_base():
+def free_base(clusters=1):
     """A first port whose whole range of a local cluster is free; runs side by side begin their search at different places.
     TERCET_TEST_PORTS=FIRST-LAST: within these."""
     first, last = (int(p) for p in os.environ.get("TERCET_TEST_PORTS", "10000-29999").split("-"))
-    slots = (last + 1 - first) // 400
+    slots = (last + 1 - first) // 400 - (clusters - 1)
     for i in range(slots):
         base = first + (os.getpid() + i) % slots * 400
-        ports = [base, base + 1] + [base + 100 + i for i in range(30)] + [base + 200 + i for i in range(30)]
+        ports = [base + 400 * n + block + i for n in range(clusters) for block in (0, 100, 200) for i in range(31)]
         if all(connectable(p) is False for p in ports):
             return base
     raise RuntimeError("no free port range")
@@ -43,6 +43,8 @@ def connectable(port):
 
 
 class Cluster:
+    name = REGION
+
     def __init__(self, data, port, env=None):
         self.data, self.port, self.env = pathlib.Path(data), port, {**os.environ, **(env or {})}
         self.endpoints = [f"http://127.0.0.1:{port}", f"http://127.0.0.1:{port + 1}"]
@@ -73,7 +75,7 @@ class Cluster:
         pids = [d["pid"] for d in self.ps() if d["node"] in nodes and d["running"]]
         for pid in pids:
             os.kill(pid, signal.SIGKILL)
-        poll(10, lambda: not any(d["running"] for d in self.ps() if d["node"] in nodes), interval=0.02)
+        wait_for("the daemons to exit", 60, lambda: not any(d["running"] and d["pid"] in pids for d in self.ps()), interval=0.02)
 
     def pid(self, node):
         return next(d["pid"] for d in self.ps() if d["node"] == node)
@@ -169,7 +171,7 @@ class Cluster:
     def client(self, router=0, service="dynamodb", **config):
         options = {"retries": {"mode": "standard", "max_attempts": 10}, "read_timeout": 15, "connect_timeout": 3}
         options.update(config)
-        return boto3.client(service, endpoint_url=self.endpoints[router], region_name=REGION, aws_access_key_id=KEY,
+        return boto3.client(service, endpoint_url=self.endpoints[router], region_name=self.name, aws_access_key_id=KEY,
                             aws_secret_access_key=SECRET, config=botocore.config.Config(**options))
 
     def logs(self, lines=15):
@@ -182,7 +184,7 @@ class Cluster:
 
 def count_rows(db, table, index=None):
     """Count the rows with a new paginator. One that is iterated again starts at its last page."""
-    pages = db.get_paginator("scan").paginate(TableName=table, Select="COUNT", **({"IndexName": index} if index else {}))
+    pages = db.get_paginator("scan").paginate(TableName=table, Select="COUNT", **({"IndexName": index} if index else {"ConsistentRead": True}))
     return sum(page["Count"] for page in pages)
 
 
@@ -255,6 +257,34 @@ def own_cluster(request):
 def six_nodes(request):
     """Two storage nodes per zone: groups can heal."""
     yield from start(request, "--nodes-per-zone", "2")
+
+
+def start_regions(*args):
+    import local_regions  # it imports this module
+    return local_regions.start_regions(*args)
+
+
+@pytest.fixture(scope="module")
+def shared_regions(request):
+    yield from start_regions(request, 2)
+
+
+@pytest.fixture
+def regions(shared_regions):
+    """Two regions that the tests of a file share. The previous test may have just restored a link or started a replicator."""
+    shared_regions.wait_connected()
+    yield shared_regions
+    shared_regions.link("restore")
+
+
+@pytest.fixture
+def own_regions(request):
+    yield from start_regions(request, 2)
+
+
+@pytest.fixture
+def three_regions(request):
+    yield from start_regions(request, 3)
 
 
 @pytest.fixture

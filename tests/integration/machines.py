@@ -3,10 +3,11 @@
 Each machine is a network namespace with its own /etc/tercet and /var/lib/tercet. test_deploy.py runs this script in namespaces that are destroyed
 when it exits.
 
-Usage: unshare --net --mount --pid --fork --kill-child --mount-proc machines.py BIN FOLDER change|upgrade|lose|roles
+Usage: unshare --net --mount --pid --fork --kill-child --mount-proc machines.py BIN FOLDER change|upgrade|lose|roles|region
 """
 import http.server
 import json
+import os
 import pathlib
 import re
 import shlex
@@ -293,4 +294,37 @@ def upgrade():
     print("every item is there")
 
 
-{"change": change, "upgrade": upgrade, "lose": lose, "roles": roles}[sys.argv[3]]()
+def local_region(*args):
+    """Run a command for the region eu-west-1, which is a local cluster that the machines can reach."""
+    env = {**os.environ, "TERCET_LOCAL_DIR": str(WORK / "west"), "TERCET_REGION_LISTEN": f"{HUB}:7400"}
+    return subprocess.run([BIN / "tercet", *args], stdout=subprocess.PIPE, text=True, env=env).stdout
+
+
+def region():
+    a, *_ = machines = three_machines()
+    local_region("local", "up", "--regions", "eu-west-1")
+    init("--region", "us-east-1")
+    for m in machines:
+        router = m.daemons.pop("router")
+        router.terminate()
+        router.wait(30)
+        m.install()
+    wait_for("two replicators", 60, lambda: a.tercet("region", "export").stdout.count(":7400") == 2 and local_region("region", "export"))
+    (WORK / "east.region").write_text(a.tercet("region", "export").stdout)
+    (WORK / "west.region").write_text(local_region("region", "export"))
+    assert "Added" in a.tercet("region", "add", WORK / "west.region").stdout and "Added" in local_region("region", "add", WORK / "east.region")
+    wait_for("a connection", 60, lambda: "round trip" in a.tercet("status").stdout and "round trip" in local_region("region", "list"))
+    east = a.client()
+    west, forwarded = (
+        boto3.client("dynamodb", endpoint_url="http://127.0.0.1:8000", region_name=name, aws_access_key_id="tercet",
+                     aws_secret_access_key="tercet-local-secret") for name in ("eu-west-1", "us-east-1"))
+    east.update_table(TableName="things", ReplicaUpdates=[{"Create": {"RegionName": "eu-west-1"}}])
+    west.get_waiter("table_exists").wait(TableName="things", WaiterConfig={"Delay": 1, "MaxAttempts": 120})
+    with pytest.raises(ClientError, match="UnrecognizedClient"):  # from a machine's router, which does not know this key
+        forwarded.describe_table(TableName="things")
+    put(west, ITEMS)
+    wait_for("both regions have all items", 60, lambda: count(east) == count(west) == 2 * ITEMS)
+    print("every item is there")
+
+
+{"change": change, "upgrade": upgrade, "lose": lose, "roles": roles, "region": region}[sys.argv[3]]()

@@ -16,7 +16,7 @@ PIP_NO_DEPS=1 ./venv.sh "$build/venv" requirements.txt
 
 # The slowest files come first in both lists, so that none of them is left running alone at the end.
 api=(test_{indexes,released,restore,streams,tables,transact,bad_input,items,batch,reads,limits,legacy,recorded,model,http,collections,units}.py)
-slow=(test_{disaster,deploy,backup_retention,status_faults,rollback,survival,archive_size,heal,recover,split,archive_owner}.py
+slow=(test_{disaster,deploy,region_runbooks,backup_retention,status_faults,rollback,survival,archive_size,heal,recover,split,archive_owner}.py
   test_{recover_unfinished,upgrade,backup_api,archivers,hot,scrub,archive,memds,status,operator}.py)
 mapfile -t others < <(basename -a -- */test_*.py | grep -vxF "$(printf '%s\n' "${api[@]}" "${slow[@]}")")
 

@@ -2,7 +2,7 @@
 import shutil
 import subprocess
 
-from conftest import BIN, make_table, start, wait_for
+from conftest import BIN, connectable, make_table, start, wait_for
 from test_archive_owner import QUICK, keys_of, write
 
 ARCHIVE_USERS = ("archiver-a", "scrubber-a", "backup-a", "streams-a")
@@ -20,6 +20,8 @@ def test_a_trimmed_group_is_backed_up_again(request):
         for node in ARCHIVE_USERS:
             subprocess.run([BIN / "tercet", "local", "start", node, "--data", cluster.data], env=cluster.env | {"TERCET_BEGIN_ANEW": "true"}, check=True)
         write(db, "things", ["later"])
+        wait_for("the archiver and the scrubber to listen", 60,
+                 lambda c=cluster: all(connectable(d["rpc_port"]) for d in c.ps() if d["node"] in ("archiver-a", "scrubber-a")))
         cluster.scrub()  # stores the snapshots
         assert cluster.scrub()[0] == 0
 

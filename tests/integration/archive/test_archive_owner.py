@@ -47,7 +47,7 @@ def wait_for_restore_point(archive):
 
 
 def archived_index(cluster, table):
-    return min(r["archived"] for _, r in cluster.replicas(table) if r["role"] == "leader")
+    return min((r["archived"] for _, r in cluster.replicas(table) if r["role"] == "leader"), default=0)
 
 
 def lose_disks_and_restore(cluster, folder):
@@ -137,6 +137,8 @@ def test_a_second_cluster_is_rejected(request, tmp_path):
         del before[archive / "identity" / "owner"]
         for node in ("archiver-a", leader, *others):
             second.one("start", node)
+        for node in ("archiver-a", leader, *others):
+            second.wait_until_listening(node)
         wait_for("the new archiver to reject the archive", 40, lambda: FOREIGN in why_not_ready(second, "archiver-a"))
         wait_for("a leader of every group", 40, lambda: all_groups_are_led(second, [leader, *others]))
     finally:

@@ -137,7 +137,8 @@ def test_a_damaged_source_leaves_no_table(bucket, db):
 @pytest.mark.parametrize("changed", [False, True])
 def test_a_restarted_import_is_checked_against_its_source(cluster, bucket, db, changed):
     """The first attempt writes items and is killed. If the source has changed since, the table holds items that the source lacks."""
-    name, items = f"restarted-{changed}", numbered(range(500))
+    # Each partition gets several batches, so its first one is acknowledged before the second file is requested.
+    name, items = f"restarted-{changed}", numbered(range(2000))
     bucket.objects.update({f"{name}/a": (lines(items), ""), f"{name}/b": (lines(items[:1]), "")})
     bucket.plan.reject("G", after=1, count=1000)
     arn = begin_import(db, f"{name}/", name)
@@ -149,7 +150,7 @@ def test_a_restarted_import_is_checked_against_its_source(cluster, bucket, db, c
     cluster.one("start", "backup-a")
     done = end_of_import(db, arn)
     if changed:
-        assert done["ImportStatus"] == "FAILED" and "but the source has 491 items" in done["FailureMessage"], done
+        assert done["ImportStatus"] == "FAILED" and "but the source has 1991 items" in done["FailureMessage"], done
         assert name not in db.list_tables()["TableNames"]
     else:
         assert done["ImportStatus"] == "COMPLETED" and scan(db, name) == by_key(items)

@@ -55,9 +55,14 @@ def load(db, prefix, table):
     return ended(db.describe_import, "ImportTableDescription", ImportArn=started["ImportArn"])
 
 
+def contents(store):
+    with store.lock:  # an export deletes its draft after it has completed
+        return {key: content for key, (content, _) in store.objects.items()}
+
+
 def changes(store, description):
     """Return {key: line} for the data files in the manifest, and the export's summary."""
-    objects = {key: content for key, (content, _) in store.objects.items()}
+    objects = contents(store)
     summary = json.loads(objects[description["ExportManifest"]])
     files = [json.loads(line) for line in objects[summary["manifestFilesS3Key"]].splitlines()]
     lines = [json.loads(line) for f in files for line in gzip.decompress(objects[f["dataFileS3Key"]]).splitlines()]
@@ -122,7 +127,7 @@ def test_what_changed_is_exported(cluster, db, store, tmp_path):
 
 def items_of(store, description):
     """Return the items of a full export."""
-    objects = {key: content for key, (content, _) in store.objects.items()}
+    objects = contents(store)
     folder = description["ExportManifest"].rsplit("/", 1)[0]
     files = [json.loads(line)["dataFileS3Key"] for line in objects[f"{folder}/manifest-files.json"].splitlines()]
     items = [json.loads(line)["Item"] for file in files for line in gzip.decompress(objects[file]).splitlines()]

@@ -4,6 +4,7 @@ import datetime
 import pytest
 
 from conftest import make_table, wait_for
+from test_archive_owner import paused
 from test_backup_api import creation, recovery, refused, switch
 from test_split import leaves, merge, settled, split
 from waiting import wait_past_next_second
@@ -93,7 +94,7 @@ def test_an_export_is_imported(cluster, db):
     done = ended(db.describe_import, "ImportTableDescription", ImportArn=started["ImportArn"])
     assert (done["ImportStatus"], done["ImportedItemCount"], done["ErrorCount"]) == ("COMPLETED", 100, 0), done
     for router in (0, 1):  # the table must be usable immediately through either router
-        assert {int(i["sk"]["N"]): i for i in cluster.client(router).scan(TableName="imported")["Items"]} == items
+        assert {int(i["sk"]["N"]): i for i in cluster.client(router).scan(TableName="imported", ConsistentRead=True)["Items"]} == items
 
 
 def test_a_finished_import_is_not_repeated(cluster, db):
@@ -130,16 +131,18 @@ def available(db, arn):
     wait_for(f"{arn} is available", 40, lambda: db.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
 
 
-def test_a_backup_is_restored_to_one_table_at_a_time(db, table):
-    arn = db.create_backup(TableName=table, BackupName="busy")["BackupDetails"]["BackupArn"]
+def test_a_backup_is_restored_to_one_table_at_a_time(cluster, db, table):
     restore = db.restore_table_from_backup
-    refused(restore, "BackupInUseException", "Backup is being created: ", BackupArn=arn, TargetTableName=f"{table}-1")
+    with paused(cluster.pid("backup-a")):  # so that the job cannot end before the next request
+        arn = db.create_backup(TableName=table, BackupName="busy")["BackupDetails"]["BackupArn"]
+        refused(restore, "BackupInUseException", "Backup is being created: ", BackupArn=arn, TargetTableName=f"{table}-1")
     available(db, arn)
-    made = restore(BackupArn=arn, TargetTableName=f"{table}-1", BillingModeOverride="PROVISIONED",
-                   ProvisionedThroughputOverride={"ReadCapacityUnits": 2, "WriteCapacityUnits": 3})["TableDescription"]
-    assert made["RestoreSummary"]["SourceBackupArn"] == arn and made["ProvisionedThroughput"]["WriteCapacityUnits"] == 3
-    refused(restore, "BackupInUseException", f"Backup is being restored to table {table}-1: ", BackupArn=arn, TargetTableName=f"{table}-2")
-    refused(db.delete_backup, "BackupInUseException", f"Backup is being restored to table {table}-1: ", BackupArn=arn)
+    with paused(cluster.pid("backup-a")):
+        made = restore(BackupArn=arn, TargetTableName=f"{table}-1", BillingModeOverride="PROVISIONED",
+                       ProvisionedThroughputOverride={"ReadCapacityUnits": 2, "WriteCapacityUnits": 3})["TableDescription"]
+        assert made["RestoreSummary"]["SourceBackupArn"] == arn and made["ProvisionedThroughput"]["WriteCapacityUnits"] == 3
+        refused(restore, "BackupInUseException", f"Backup is being restored to table {table}-1: ", BackupArn=arn, TargetTableName=f"{table}-2")
+        refused(db.delete_backup, "BackupInUseException", f"Backup is being restored to table {table}-1: ", BackupArn=arn)
     restored(db, f"{table}-1")
     again = db.describe_table(TableName=f"{table}-1")["Table"]
     assert "RestoreSummary" not in again and recovery(db, f"{table}-1") == {"PointInTimeRecoveryStatus": "DISABLED"}

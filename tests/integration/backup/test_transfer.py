@@ -93,7 +93,7 @@ def test_bad_rows_are_reported_and_good_rows_imported(db, run, tmp_path):
         bad = list(csv.DictReader(f))
     assert [(b["file"], b["line"]) for b in bad] == [("list.csv", "4"), ("list.csv", "5"), ("list.csv", "6")]
     assert '"x" is not a valid number' in bad[0]["cause"] and "Missing the key id" in bad[1]["cause"] and "2 cells" in bad[2]["cause"]
-    got = db.scan(TableName="t-bad-rows")["Items"]
+    got = db.scan(TableName="t-bad-rows", ConsistentRead=True)["Items"]
     assert {(i["id"]["S"], i["count"]["N"], i["where"]["S"]) for i in got} == {("a", "1", "Köln"), ("c", "4", "last"), ("c", "5", "wins")}
     # Only the server detects this error: it rejects a batch because one item's index key is too long.
     key = {"KeySchema": [{"AttributeName": "city", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
@@ -105,7 +105,7 @@ def test_bad_rows_are_reported_and_good_rows_imported(db, run, tmp_path):
     said = run("import", "-", "--table", "t-indexed", status=1, input="\n".join(lines).encode())
     assert "29 rows" in said and "bad rows: 1, see" in said
     assert '"standard input",8,' in (tmp_path / "t-indexed.bad-rows.csv").read_text()
-    assert db.scan(TableName="t-indexed", Select="COUNT")["Count"] == 29
+    assert db.scan(TableName="t-indexed", Select="COUNT", ConsistentRead=True)["Count"] == 29
 
 
 def write_dump(folder, incremental=False):

@@ -53,7 +53,7 @@ def scrub_clean(cluster):
 
     def clean():
         code, groups = cluster.scrub()
-        found[:] = [(g["gid"], c["name"], c["state"], c["why"]) for g in groups for c in g["checks"] if c["state"] != "clean"]
+        found[:] = [(g["gid"], c["check"], c["state"], c["why"]) for g in groups for c in g["checks"] if c["state"] != "clean"]
         return code == 0
     try:
         wait_for("a clean scrub", 90, clean)

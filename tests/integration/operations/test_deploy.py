@@ -12,7 +12,7 @@ from conftest import BIN
 SPACES = ("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
 
 
-@pytest.mark.parametrize("what", ["change", "upgrade", "lose", "roles"])
+@pytest.mark.parametrize("what", ["change", "upgrade", "lose", "roles", "region"])
 def test_machines(what):
     """Run one scenario of machines.py.
 
@@ -20,6 +20,7 @@ def test_machines(what):
     upgrade: each machine gets a new package, and is rolled back if the package is broken.
     lose: all disks are lost at the same time.
     roles: restricted certificates and the canary's key are rejected outside their roles.
+    region: a running cluster becomes a region and shares its table.
     """
     if os.getuid() != 0 or subprocess.run([*SPACES, "true"], capture_output=True).returncode != 0:
         pytest.skip("network namespaces are not permitted here")

@@ -45,6 +45,6 @@ def test_daemons_are_restarted_and_stop_with_the_command(foreground):
     assert "gac-a has exited and is being restarted" in first.stdout.read()
 
     second = start()
-    assert cluster.client().get_item(TableName="kept", Key={"pk": {"S": "a"}})["Item"] == {"pk": {"S": "a"}}
+    assert cluster.client().get_item(TableName="kept", Key={"pk": {"S": "a"}}, ConsistentRead=True)["Item"] == {"pk": {"S": "a"}}
     second.send_signal(signal.SIGTERM)
     assert second.wait(30) == 0 and not any(d["running"] for d in cluster.ps())

@@ -243,3 +243,22 @@ def test_a_large_cluster_probes_every_router_and_has_a_limit(work):
     probed = [re.search("routers = (.*)", config(work, m[2:]).read_text())[1].split(",") for m in machines[:70]]
     assert max(map(len, probed)) == 16 and len({router for routers in probed for router in routers}) == 70
     assert "1024 machines at most" in init(*machines[70:], code=2)[1]
+
+
+def test_a_region_keeps_its_name_and_two_replicators(work):
+    on_s3()
+    assert hosts_of(work, "replicator") == [] and "region" not in config(work, "10.0.0.1").read_text()
+    assert "lowercase" in init("--region", "EU West", code=2)[1]
+    printed = init("--region", "eu-west-1")[0]
+    assert re.findall(r"restart tercet@(\w+)", printed) == ["router"] * 3 + ["canary"] * 3 and "AWS_DEFAULT_REGION=eu-west-1" in printed
+    assert "cannot be renamed" in init("--region", "us-east-1", code=2)[1]
+    certificate = work / "cluster/10.0.0.3/region.crt"
+    assert not certificate.exists()
+    assert "region export" not in printed + init()[0]
+    assert "region export" in init("--remove", "10.0.0.1", "a=10.0.0.4")[0]
+    assert hosts_of(work, "replicator") == ["10.0.0.2", "10.0.0.3"]
+    for step in ("add-ca", "switch-ca", "remove-old-ca"):
+        assert ("tercet region export" in tercet("certificates", step, "cluster")[0]) == (step != "switch-ca")
+    slow_clock = str(int(certificate.stat().st_mtime) - 23 * 3600)
+    subprocess.run(["openssl", "verify", "-CAfile", "cluster/ca.crt", "-attime", slow_clock, "-verify_hostname", "eu-west-1.region.tercet", certificate],
+                   check=True)

@@ -71,7 +71,7 @@ def test_help_of_every_command(command):
     assert done.returncode == 0 and "usage:" in done.stdout and not done.stderr, done
 
 
-@pytest.mark.parametrize("name", DAEMONS)
+@pytest.mark.parametrize("name", [*DAEMONS, "replicator"])
 def test_help_and_lists_of_every_daemon(name):
     daemon = BIN / f"tercet-{name}"
     done = run(daemon, "--help")

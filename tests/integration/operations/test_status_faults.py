@@ -57,6 +57,15 @@ def take_control(cluster, node, **variables):
     return control
 
 
+def age_counters(cluster, node, control):
+    """Let more than an hour pass for the daemon's history of its counters."""
+    pid = cluster.pid(node)
+    for _ in range(600):  # the daemon samples its counters every ten seconds and keeps 70 minutes of samples
+        control.step("monotonic", 10 * 10**9)
+        os.kill(pid, signal.SIGHUP)  # wakes the daemon so that it reads its clock
+        time.sleep(0.01)
+
+
 def kill_all(cluster):
     """Kill all daemons, because storage nodes take a long time to stop gracefully without their peers."""
     cluster.kill(*(d["node"] for d in cluster.ps()))
@@ -169,6 +178,7 @@ def test_halted_placement_is_explained_once(own_cluster):
 def test_a_stopped_archive(cluster):
     db = cluster.client(retries={"total_max_attempts": 1}, read_timeout=30)
     backup = take_control(cluster, "backup-a")
+    cluster.wait_until_listening("backup-a")
     cluster.kill("archiver-a")
     put(db, 0)
     db.create_backup(TableName="things", BackupName="waits")
@@ -212,11 +222,7 @@ def test_verification_that_fails_or_falls_behind(cluster):
 
     cluster.kill("storage-c")
     wait_for("a check has not run", 60, lambda: cluster.metrics("scrubber-a")["tercet_scrubber_groups_not_run"] > 0)
-    pid = cluster.pid("scrubber-a")
-    for _ in range(600):  # the daemon samples its counters every ten seconds and keeps 70 minutes of samples
-        scrubber.step("monotonic", 10 * 10**9)
-        os.kill(pid, signal.SIGHUP)  # wakes the daemon so that it reads its clock
-        time.sleep(0.01)
+    age_counters(cluster, "scrubber-a", scrubber)
     cluster.expect_alerts("TercetScrubNotRun")
 
 

@@ -49,4 +49,6 @@ def test_stores_share_a_process(two_stores):
     assert refused.returncode == 1 and "cannot shrink" in refused.stderr
     cluster.up()
     assert keys(cluster.client(), table) == written
-    assert all(sum(replicas(cluster, n)) > 0 for n in cluster.nodes("storage"))
+    for node in cluster.nodes("storage"):
+        cluster.wait_until_listening(node)  # two nodes are enough for the cluster to be up
+        assert sum(replicas(cluster, node)) > 0

@@ -156,6 +156,7 @@ def test_all_disks_lost(archiving):
 
 def test_archiving_resumes_after_a_recovery_without_the_archive(archiving):
     make_table(archiving.client(), TABLE)
+    archiving.settle()
     written = lose_two_disks(archiving, archiver=False)
     wait_for_stable_plan(archiving, *LOST, "--without-archive")
     plan = recover(archiving, *LOST)[1]

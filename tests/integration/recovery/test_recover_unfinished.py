@@ -123,8 +123,9 @@ def test_a_group_that_only_the_lost_disks_had_is_reported(archiving):
     group = archiving.replicas("later")[0][1]["gid"]
 
     def system_leader():
-        return [r for node in archiving.nodes("storage") for r in archiving.status(node)["replicas"]
-                if r["gid"] == 1 and r["role"] == "leader"][0]
+        """There is none while the leadership moves back to the restarted node."""
+        return wait_for("a leader of the system group", 30, lambda: [
+            r for node in archiving.nodes("storage") for r in archiving.status(node)["replicas"] if r["gid"] == 1 and r["serving"]])[0]
     commit = system_leader()["commit"]
     wait_for("the archive has the table's record", 60, lambda: system_leader()["archived"] >= commit)
     archiving.kill("storage-a", "storage-b", "storage-c")

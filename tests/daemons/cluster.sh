@@ -1,0 +1,45 @@
+# Starts and stops a local cluster of the build in $1, and collects its sanitizer reports. The tests source this file.
+build=${1:?usage: $0 BUILD_DIR}
+dir=$(mktemp -d)
+tercet() { timeout 120 "$build/bin/tercet" "$@"; }
+finish() {
+  tercet local down --data "$dir/data" >/dev/null 2>&1 || true
+  rm -rf "$dir"
+}
+trap finish EXIT
+fail() {
+  echo "daemons: $1" >&2
+  head -n 60 "$dir"/report.* >&2 2>/dev/null || true
+  tail -n 5 "$dir"/data/log/* "$dir"/data/*/log/* >&2 2>/dev/null || true
+  exit 1
+}
+for options in ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS; do
+  export "$options=${!options:-}:log_path=$dir/report"
+done
+
+open() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
+free() { # checks the routers' ports and both listeners of every daemon
+  local p
+  for p in "$1" $(($1 + 1)) $(seq $(($1 + 100)) $(($1 + 129))) $(seq $(($1 + 200)) $(($1 + 229))); do
+    open "$p" && return 1
+  done
+  return 0
+}
+# Stay below the range of ephemeral ports. A second region starts 400 ports higher.
+port=$((10000 + RANDOM % 70 * 300))
+until free "$port" && free $((port + 400)); do port=$((10000 + RANDOM % 70 * 300)); done
+
+start_cluster() {
+  tercet local up --port "$port" --data "$dir/data" --fresh "$@" >"$dir/up" 2>&1 ||
+    { cat "$dir/up" >&2; fail "the cluster did not start"; }
+}
+
+stop_cluster() {
+  tercet local down --data "$dir/data" >/dev/null
+  local reports=("$dir"/report.*)
+  if [[ -e ${reports[0]} ]]; then
+    head -n 40 "${reports[@]}" >&2
+    fail "sanitizer reports: ${#reports[@]}"
+  fi
+  echo "daemons: no reports"
+}

@@ -1,0 +1,318 @@
+"""The API of global tables in two regions, and the commands of docs/using/global-tables.md."""
+import contextlib
+import pathlib
+import re
+import subprocess
+import time
+
+import boto3
+import pytest
+
+from conftest import KEY, SECRET, count_rows, make_table
+from local_regions import start_regions
+from test_backup_api import recovery
+from test_bulk_puts import Load, lines
+from test_streams import Stream, active, enabled, events, fails, item
+from trigger_receivers import Webhook
+from waiting import wait_for
+
+GUIDE = pathlib.Path(__file__).resolve().parents[3] / "docs/using/global-tables.md"
+INVALID, IN_USE, NOT_FOUND = "ValidationException", "ResourceInUseException", "ResourceNotFoundException"
+
+
+@pytest.fixture(scope="module")
+def buckets(tmp_path_factory):
+    return tmp_path_factory.mktemp("buckets")
+
+
+@pytest.fixture(scope="module")
+def shared_regions(request, buckets):
+    yield from start_regions(request, 2, env={"TERCET_BUCKETS": f"dir:{buckets}", "no_proxy": "127.0.0.1", "TERCET_ACCOUNT_UNITS_MAX": "1000"})
+
+
+@pytest.fixture(scope="module")
+def shared_table(shared_regions):
+    return shared_regions.make_global("shared")
+
+
+def action(table, verb, region, **more):
+    return {"TableName": table, "ReplicaUpdates": [{verb: {"RegionName": str(region), **more}}]}
+
+
+def signed_for(region, at, service="dynamodb"):
+    return boto3.client(service, endpoint_url=at.endpoints[1], region_name=str(region), aws_access_key_id=KEY, aws_secret_access_key=SECRET)
+
+
+def units(reads, writes):
+    return {"ProvisionedThroughput": {"ReadCapacityUnits": reads, "WriteCapacityUnits": writes}}
+
+
+def units_of(description):
+    return tuple(description["ProvisionedThroughput"][f"{kind}CapacityUnits"] for kind in ("Read", "Write"))
+
+
+def new_index(attribute, **more):
+    index = {"IndexName": "by-x", "KeySchema": [{"AttributeName": attribute, "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
+    return {"AttributeDefinitions": [{"AttributeName": attribute, "AttributeType": "S"}], "GlobalSecondaryIndexUpdates": [{"Create": index | more}]}
+
+
+def retry_in_use(db, operation, **request):
+    def attempt():
+        with contextlib.suppress(db.exceptions.ResourceInUseException):
+            return getattr(db, operation)(**request)
+    wait_for(f"{operation} to be accepted", 60, attempt)
+
+
+@contextlib.contextmanager
+def stopped(region, daemon):
+    nodes = region.nodes(daemon)
+    region.kill(*nodes)
+    try:
+        yield
+    finally:
+        for node in nodes:
+            region.one("start", node)
+
+
+def test_the_guide(regions):
+    script, expected = ("".join(re.findall(rf"```{language}\n(.*?)```", GUIDE.read_text(), re.S)) for language in ("sh", "text"))
+    script = script.replace("http://127.0.0.1:8000", regions[0].endpoints[0]).replace("http://127.0.0.1:8400", regions[1].endpoints[0])
+    done = subprocess.run(["bash", "-ec", script], capture_output=True, text=True, timeout=400)
+    assert (done.returncode, done.stdout) == (0, expected), done.stderr
+
+
+def test_description(regions, shared_table):
+    for here, there in (regions, reversed(regions)):
+        table = signed_for("anywhere", at=here).describe_table(TableName=shared_table)["Table"]
+        assert table["Replicas"] == [{"RegionName": there.name, "ReplicaStatus": "ACTIVE"}]
+        assert table["GlobalTableVersion"] == "2019.11.21" and table["DisassociationProtectionEnabled"]
+        assert table["StreamSpecification"] == enabled()
+        assert table["TableArn"].split(":")[3] == table["LatestStreamArn"].split(":")[3] == here.name
+        streams = signed_for("anywhere", here, "dynamodbstreams").list_streams(TableName=shared_table)["Streams"]
+        assert [s["StreamArn"] for s in streams] == [table["LatestStreamArn"]]
+
+
+def test_rejected_changes(regions, shared_table, buckets):
+    us, eu = regions
+    update = us.db.update_table
+    fails(INVALID, "already existed as tables", update, **action(shared_table, "Create", eu))
+    fails(INVALID, "tercet region add", update, **action(shared_table, "Create", "us-fake-1"))
+    fails(INVALID, "Disabling Stream is not allowed", eu.db.update_table, TableName=shared_table, StreamSpecification={"StreamEnabled": False})
+    fails(INVALID, "already has an enabled stream", update, TableName=shared_table, StreamSpecification=enabled("KEYS_ONLY"))
+    fails(INVALID, "ReplicaUpdates", us.db.create_global_table, GlobalTableName=shared_table, ReplicationGroup=[])
+    fails("UnknownOperationException", "PAY_PER_REQUEST", us.db.describe_table_replica_auto_scaling, TableName=shared_table)
+    fails(INVALID, "use BatchWriteItem", Load(us.db, buckets, shared_table, {}).start)
+    for region in regions:
+        make_table(region.db, "twice")
+    fails(INVALID, "already existed as tables", update, **action("twice", "Create", eu))
+    fails(INVALID, "only be specified for a replica", update, TableName="twice", DisassociationProtectionEnabled=False)
+    assert not {"Replicas", "GlobalTableVersion", "StreamSpecification"} & us.describe("twice").keys()
+
+
+def test_requests_signed_for_the_other_region(regions, shared_table):
+    us, eu = regions
+    db, arn = signed_for(eu, at=us), eu.describe(shared_table)["TableArn"]
+    assert db.describe_table(TableName=shared_table)["Table"]["TableId"] == eu.describe(shared_table)["TableId"]
+    tags = [{"Key": f"key-{n:02}", "Value": "v" * 250} for n in range(10)]
+    db.tag_resource(ResourceArn=arn, Tags=tags)
+    assert db.list_tags_of_resource(ResourceArn=arn)["Tags"] == eu.db.list_tags_of_resource(ResourceArn=arn)["Tags"] == tags
+    assert us.db.list_tags_of_resource(ResourceArn=us.describe(shared_table)["TableArn"])["Tags"] == []
+    fails(INVALID, "already disabled", db.update_time_to_live, TableName=shared_table, TimeToLiveSpecification={"Enabled": False, "AttributeName": "t"})
+    wrong = (INVALID, "this endpoint serves us-east-1")
+    fails(*wrong, db.put_item, TableName=shared_table, Item=item("a"))
+    fails(*wrong, db.batch_get_item, RequestItems={shared_table: {"Keys": [item("a")]}})
+    fails(*wrong, db.transact_write_items, TransactItems=[{"Put": {"TableName": shared_table, "Item": item("a")}}])
+    fails(*wrong, db.execute_statement, Statement=f'SELECT * FROM "{shared_table}"')
+    fails(*wrong, us.db.delete_table, TableName=arn)
+    fails(*wrong, us.db.batch_write_item, RequestItems={arn: [{"PutRequest": {"Item": item("a")}}]})
+    fails(*wrong, us.db.transact_write_items, TransactItems=[
+        {"Put": {"TableName": r.describe(shared_table)["TableArn"], "Item": item(r.name)}} for r in (eu, us)])
+    fails(*wrong, signed_for(eu, us, "dynamodbstreams").list_streams, TableName=shared_table)
+    fails(*wrong, us.db.list_exports, TableArn=arn)
+    assert us.items(shared_table) == db.list_exports(TableArn=arn)["ExportSummaries"] == []
+
+
+def test_backups_belong_to_the_signed_region(regions, shared_table):
+    us, eu = regions
+    local, remote = clients = signed_for("anywhere", at=us), signed_for(eu, at=us)
+    arns = [db.create_backup(TableName=shared_table, BackupName="nightly")["BackupDetails"]["BackupArn"] for db in clients]
+    assert [arn.split(":")[3] for arn in arns] == [us.name, eu.name]
+    for db, arn in zip(clients, arns):
+        assert [b["BackupArn"] for b in db.list_backups(TableName=shared_table)["BackupSummaries"]] == [arn]
+        assert db.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupArn"] == arn
+    fails(INVALID, "this endpoint serves", remote.restore_table_from_backup, TargetTableName="restored", BackupArn=arns[1])
+    remote.delete_backup(BackupArn=arns[1])
+    assert [len(db.list_backups(TableName=shared_table)["BackupSummaries"]) for db in (local, eu.db)] == [1, 0]
+
+
+def test_a_regional_table_accepts_a_signature_for_a_peer(regions, shared_table):
+    us, eu = regions
+    db = signed_for(eu, at=us)
+    table = make_table(db, "regional", StreamSpecification=enabled())
+    arn = db.describe_table(TableName=table)["Table"]["TableArn"]
+    assert arn.split(":")[3] == eu.name and table in db.list_tables()["TableNames"]
+    db.put_item(TableName=arn, Item=item("a"))
+    found = us.db.transact_get_items(TransactItems=[{"Get": {"TableName": name, "Key": item("a")}} for name in (shared_table, arn)])
+    assert found["Responses"] == [{}, {"Item": item("a")}]
+    assert db.delete_table(TableName=table)["TableDescription"]["TableStatus"] == "DELETING"
+
+
+def test_settings_overrides_and_indexes(regions):
+    us, eu = regions
+    table = regions.make_global("settings", BillingMode="PROVISIONED", **units(50, 50))
+    us.db.put_item(TableName=table, Item=item("a", color="red"))
+    eu.db.put_item(TableName=table, Item=item("b", color="blue", shape="round"))
+
+    def change(region, **request):
+        region.db.update_table(**{"TableName": table, **request})
+        regions.wait_active(table)
+        return [r.describe(table) for r in regions]
+
+    def create_index(region, attribute, rows):
+        change(region, **new_index(attribute, **units(30, 30)))
+        wait_for("the index rows", 60, lambda: [count_rows(r.db, table, "by-x") for r in regions] == [rows, rows])
+
+    make_table(eu.db, "large", BillingMode="PROVISIONED", **units(700, 700))
+    make_table(us.db, "too-large", BillingMode="PROVISIONED", **units(1, 251))
+    for request in (action("too-large", "Create", eu), {"TableName": table, **units(50, 301)},
+                    action(table, "Update", eu, ProvisionedThroughputOverride={"ReadCapacityUnits": 301})):
+        fails("LimitExceededException", f"{eu} has a limit of 1000", us.client(retries={"max_attempts": 0}).update_table, **request)
+
+    create_index(eu, "color", rows=2)
+    override = {"ProvisionedThroughputOverride": {"ReadCapacityUnits": 70}}
+    overrides = {**override, "GlobalSecondaryIndexes": [{"IndexName": "by-x", **override}]}
+    tables = change(us, **action(table, "Update", eu, **overrides))
+    assert tables[0]["Replicas"] == [{"RegionName": eu.name, "ReplicaStatus": "ACTIVE", **overrides}]
+    assert [units_of(t["GlobalSecondaryIndexes"][0]) for t in tables] == [(30, 30), (70, 30)]
+    assert [units_of(t) for t in change(eu, **units(70, 60))] == [(50, 60), (70, 60)]
+    assert [units_of(t) for t in change(us, **units(80, 60))] == [(80, 60), (80, 60)]
+    assert not any("GlobalSecondaryIndexes" in t for t in change(us, GlobalSecondaryIndexUpdates=[{"Delete": {"IndexName": "by-x"}}]))
+    create_index(us, "shape", rows=1)
+    assert units_of(eu.describe(table)["GlobalSecondaryIndexes"][0]) == (30, 30)
+    assert {t["BillingModeSummary"]["BillingMode"] for t in change(eu, BillingMode="PAY_PER_REQUEST")} == {"PAY_PER_REQUEST"}
+
+
+def test_streams_triggers_transactions_and_ttl(regions, request):
+    us, eu = regions
+    table = regions.make_global("changes", StreamSpecification=enabled("KEYS_ONLY"))
+    streams = [Stream(r.db, r.client(service="dynamodbstreams"), table) for r in regions]
+    webhook = Webhook()
+    request.addfinalizer(webhook.close)
+    for region in regions:
+        region.run("trigger", "create", "hook", "--table", table, "--webhook", webhook.url, "--starting-position", "TRIM_HORIZON")
+    expired = item("old") | {"until": {"N": str(int(time.time()) - 60)}}
+    eu.db.transact_write_items(TransactItems=[{"Put": {"TableName": table, "Item": i}} for i in (expired, item("kept"))])
+    assert len(regions.wait_equal(table)) == 2
+    eu.db.update_time_to_live(TableName=table, TimeToLiveSpecification={"Enabled": True, "AttributeName": "until"})
+    for region, stream in zip(regions, streams):
+        records = stream.read(3)
+        assert sorted(events(records)) == [("INSERT", "kept"), ("INSERT", "old"), ("REMOVE", "old")]
+        assert ["userIdentity" in r for r in records] == [False, False, region is us]
+        assert {(r["awsRegion"], r["dynamodb"]["StreamViewType"]) for r in records} == {(region.name, "KEYS_ONLY")}
+    assert regions.wait_equal(table) == [item("kept")]
+
+    def removals():
+        return {(r["awsRegion"], r["eventSourceARN"].split(":")[3]): r.get("userIdentity", {}).get("type")
+                for r in webhook.records() if r["eventName"] == "REMOVE"}
+    wait_for("both triggers", 60, lambda: len(removals()) == 2)
+    assert removals() == {(us.name, us.name): "Service", (eu.name, eu.name): None}
+
+
+def test_a_replica_is_cancelled_and_changes_while_it_is_created_again(regions, buckets):
+    us, eu = regions
+    table = make_table(us.db, "joining")
+    us.db.put_item(TableName=table, Item=item("old", color="red"))
+    with stopped(eu, "autoadmin"):  # the table can be neither placed nor dropped
+        us.db.update_table(**action(table, "Create", eu))
+        wait_for("the new table", 60, lambda: eu.describe(table))
+        retry_in_use(us.db, "update_table", **action(table, "Delete", eu))
+        assert "Replicas" not in active(us.db, table)
+        wait_for("the deletion to begin", 60, lambda: eu.describe(table)["TableStatus"] == "DELETING")
+        fails(IN_USE, "still being deleted", us.db.update_table, **action(table, "Create", eu))
+    wait_for("the replica to be gone", 60, lambda: not eu.describe(table))
+
+    with stopped(us, "backup"):
+        load = Load(us.db, buckets, table, {"a": lines({"Item": item("loaded", color="blue")})}).start()
+        with stopped(us, "archiver"):  # the fill waits for it
+            us.db.update_table(**action(table, "Create", eu))
+            retry_in_use(us.db, "update_time_to_live", TableName=table, TimeToLiveSpecification={"Enabled": True, "AttributeName": "until"})
+            retry_in_use(us.db, "update_table", TableName=table, **new_index("color"))
+            assert us.peers(table) == {eu.name: "CREATING"}
+        regions.wait_active(table)
+    assert load.result() == ("COMPLETED", 1, 0)
+    wait_for("the index rows", 60, lambda: count_rows(eu.db, table, "by-x") == 2)
+    assert eu.db.describe_time_to_live(TableName=table)["TimeToLiveDescription"]["AttributeName"] == "until"
+
+
+def test_a_creating_replica_and_disassociation(regions):
+    us, eu = regions
+    table = make_table(us.db, "leaving")
+    us.db.put_item(TableName=table, Item=item("both"))
+    other_router = eu.client(router=1)
+    with stopped(eu, "streams"):  # the replica stays CREATING until its stream is enabled
+        us.db.update_table(**action(table, "Create", eu))
+        wait_for("the fill to end", 120, lambda: "LatestStreamArn" in eu.describe(table))
+        assert (eu.describe(table)["TableStatus"], us.peers(table)) == ("CREATING", {eu.name: "CREATING"})
+        fails(NOT_FOUND, "not found", other_router.get_item, TableName=table, Key=item("both"))
+        fails(NOT_FOUND, "not found", eu.db.describe_time_to_live, TableName=table)
+        fails("TableNotFoundException", "not found", eu.db.describe_continuous_backups, TableName=table)
+        fails(IN_USE, "being created", eu.db.delete_table, TableName=table)
+    active(us.db, table)
+    assert other_router.get_item(TableName=table, Key=item("both"), ConsistentRead=True)["Item"] == item("both")
+
+    leave = action(table, "Disassociate", eu, DisassociationMode="WAIT_FOR_REPLICATION")
+    fails(INVALID, "protected against disassociation", eu.db.update_table, **leave)
+    eu.db.update_table(TableName=table, DisassociationProtectionEnabled=False)
+    assert [r.describe(table)["DisassociationProtectionEnabled"] for r in regions] == [True, False]
+    eu.db.put_item(TableName=table, Item=item("last"))
+    eu.db.tag_resource(ResourceArn=eu.db.update_table(**leave)["TableDescription"]["TableArn"], Tags=[{"Key": "copy", "Value": "yes"}])
+    for region in regions:
+        assert "Replicas" not in active(region.db, table)
+        region.db.put_item(TableName=table, Item=item(region.name))
+        region.db.update_table(TableName=table, StreamSpecification={"StreamEnabled": False})
+    for region in regions:
+        assert {i["pk"]["S"] for i in region.items(table)} == {"both", "last", region.name}
+
+
+@pytest.mark.parametrize("operation", ["UpdateTable", "DeleteTable"])
+def test_a_deleted_replica_leaves_a_system_backup(regions, operation):
+    us, eu = regions
+    table = regions.make_global(f"deleted-by-{operation}")
+
+    def delete():
+        if operation == "UpdateTable":
+            eu.db.update_table(**action(table, "Delete", us))
+        else:
+            assert signed_for(us, at=eu).delete_table(TableName=table)["TableDescription"]["TableStatus"] == "DELETING"
+    us.db.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+    us.db.update_table(TableName=table, DeletionProtectionEnabled=True)
+    fails(INVALID, "protected against deletion", delete)
+    assert not eu.describe(table)["DeletionProtectionEnabled"] and recovery(eu.db, table)["PointInTimeRecoveryStatus"] == "DISABLED"
+    us.db.update_table(TableName=table, DeletionProtectionEnabled=False)
+    us.db.put_item(TableName=table, Item=item("last"))
+    delete()
+    wait_for("the replica to be gone", 120, lambda: not us.describe(table))
+    assert "Replicas" not in active(eu.db, table)
+    fails(INVALID, us.name, delete)  # a repeated request must not delete the remaining table
+    fails(INVALID, "no longer has a replica", eu.db.delete_table, TableName=eu.describe(table)["TableArn"].replace(eu.name, us.name))
+    fails(INVALID, "no longer has a replica", signed_for(us, at=eu).update_table, TableName=table, DeletionProtectionEnabled=True)
+    assert signed_for(us, at=eu).get_item(TableName=table, Key=item("last"), ConsistentRead=True)["Item"] == item("last")
+    assert eu.items(table) == [item("last")]
+    assert "Replicas" not in signed_for(us, at=eu).describe_table(TableName=table)["Table"]
+    kept = eu.db.create_backup(TableName=table, BackupName="kept")["BackupDetails"]["BackupArn"]
+    fails(INVALID, "no longer has a replica", signed_for(us, at=eu).delete_backup, BackupArn=kept.replace(eu.name, us.name))
+    eu.db.delete_backup(BackupArn=kept)
+    [backup] = us.db.list_backups(TableName=table, BackupType="SYSTEM")["BackupSummaries"]
+    if operation == "UpdateTable":
+        arn = backup["BackupArn"]
+        wait_for("the backup", 120, lambda: us.db.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
+        us.db.restore_table_from_backup(TargetTableName=table, BackupArn=arn)
+        assert "Replicas" not in active(us.db, table) and us.items(table) == [item("last")]
+
+
+def test_only_shared_settings_need_the_other_region(regions, shared_table):
+    regions.link("cut")
+    for region in regions:
+        fails(IN_USE, "unreachable", region.db.update_table, TableName=shared_table, OnDemandThroughput={"MaxWriteRequestUnits": 9})
+        table = region.db.update_table(TableName=shared_table, DeletionProtectionEnabled=True)["TableDescription"]
+        assert table["DeletionProtectionEnabled"] and "OnDemandThroughput" not in table
