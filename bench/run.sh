@@ -14,6 +14,7 @@
 #   partiql            the CPU cost of a key lookup through PartiQL compared with GetItem
 #   restore            imports, exports and restores, and their effect on other tables
 #   streams [OLD]      the delay of records, the CPU cost of a stream and its consumers, and catching up from the archive
+#   regions            global tables: replication latency, a link at the full write rate, and a backfill under writes
 #   cold-reads [OLD]   a cached table beside tables that are read from a slow disk
 #   growth             bytes written, disk space and latency while a table outgrows the cache; draws a plot
 #   scrub              the cost of deep scrubs per stored and per written byte
@@ -37,7 +38,7 @@ case $what in
   traffic) exec /usr/bin/python3 bench/macro/traffic.py build/release "${@:2}" ;;
   transactions) exec /usr/bin/python3 bench/macro/transactions.py build/release "${@:2}" ;;
   restore) exec /usr/bin/python3 bench/macro/restore.py build/release "${@:2}" ;;
-  cold-reads | growth | scrub | low-load | control-plane | large-cluster | scale | streams | partiql)
+  cold-reads | growth | scrub | low-load | control-plane | large-cluster | scale | streams | regions | partiql)
     exec /usr/bin/python3 "bench/macro/${what//-/_}.py" build/release "${@:2}" ;;
   peers) exec /usr/bin/python3 bench/peers/main.py build/release "${@:2}" ;;
   micro) for b in build/release/bench/micro_*; do echo "== ${b##*/micro_}"; "$b"; done ;;

@@ -105,7 +105,7 @@ def compare(sides, rounds, seconds, connections):
                 for r in range(rounds)]
         old, new = ([pair[i]["cpu_us_per_op"] for pair in rows] for i in (0, 1))
         ratios = [b / a for a, b in zip(old, new)]
-        print(f"{name:<24} {spread(old, 0):>24} {spread(new, 0):>24} {spread(ratios, 2):>24}", flush=True)
+        print(f"{name:<24} {spread(old, 0):>24} {spread(new, 0):>24} {spread(ratios, 3):>24}", flush=True)
         out[name] = {"rounds": rows, "ratio": statistics.median(ratios)}
     return out
 

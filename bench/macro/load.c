@@ -137,7 +137,9 @@ static void send_next(struct connection *c, struct sigv4 *signer, struct tc_prng
         opt.hosts[c->host],           opt.table, opt.bytes, opt.ranged, opt.actions, opt.keys,
         opt.tokens ? next_token() : 0};
     if (!c->again) {
-        uint64_t key = opt.sequential ? next_key++ % opt.keys : tc_prng_below(p, opt.keys);
+        if (opt.sequential && next_key == opt.keys)
+            return;
+        uint64_t key = opt.sequential ? next_key++ : tc_prng_below(p, opt.keys);
         c->key = opt.first + (stored ? stored[key] : key);
     }
     request_append(&out, signer, &shape, pick_op(p), c->key, (uint64_t)time(NULL));

@@ -1,4 +1,4 @@
-"""The cluster and the clients of streams.py. Records are counted without parsing them, because boto3 would be the bottleneck."""
+"""The cluster and the clients of streams.py and regions.py. Records are counted without parsing them, because boto3 would be the bottleneck."""
 import collections
 import contextlib
 import http.client
@@ -19,7 +19,7 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-SIGNER = SigV4Auth(Credentials("tercet", "tercet-local-secret"), "dynamodb", "us-east-1")
+CREDENTIALS = Credentials("tercet", "tercet-local-secret")
 
 
 def wait_for(what: str, holds: Callable[[], bool]) -> None:
@@ -31,13 +31,14 @@ def wait_for(what: str, holds: Callable[[], bool]) -> None:
 
 
 class Client:
-    def __init__(self, port: int, service: str = "DynamoDB") -> None:
+    def __init__(self, port: int, service: str = "DynamoDB", region: str = "us-east-1") -> None:
+        self.signer = SigV4Auth(CREDENTIALS, "dynamodb", region)
         self.service, self.connection = service, http.client.HTTPConnection("127.0.0.1", port, timeout=60)
 
     def send(self, operation: str, **parameters: object) -> bytes:
         headers = {"X-Amz-Target": f"{self.service}_20120810.{operation}", "Content-Type": "application/x-amz-json-1.0"}
         request = AWSRequest("POST", f"http://127.0.0.1:{self.connection.port}/", headers, json.dumps(parameters).encode())
-        SIGNER.add_auth(request)
+        self.signer.add_auth(request)
         self.connection.request("POST", "/", request.data, dict(request.headers))
         response = self.connection.getresponse()
         body = response.read()
@@ -72,10 +73,10 @@ class Cluster:
         self.daemons: dict[str, dict[str, Any]] = {}
         self.item_bytes = itertools.cycle(range(880, 920))
 
-    def tercet(self, *args: str) -> str:
+    def tercet(self, *args: str, limited: bool = False) -> str:
         # Without a limit, partitions are neither throttled nor split for their load.
         done = subprocess.run([self.build / "bin/tercet", "local", *args, "--data", self.data], capture_output=True, text=True, check=False,
-                              env=os.environ | {"TERCET_PARTITION_WRITE_UNITS": "0"})
+                              env=os.environ | ({} if limited else {"TERCET_PARTITION_WRITE_UNITS": "0"}))
         if done.returncode:
             sys.exit(f"tercet local {args[0]}: {done.stderr}")
         return done.stdout
@@ -97,12 +98,12 @@ class Cluster:
         pids = [daemon["pid"] for name, daemon in self.daemons.items() if node in (None, name)]
         return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids) * 1e6  # the clock of clock_getcpuclockid(3)
 
-    def create_table(self, name: str, write_units: int, stream: bool) -> None:
+    def create_table(self, name: str, write_units: int, stream: bool, read_units: int = 1) -> None:
         client = Client(self.port)
         options = {"StreamSpecification": {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}} if stream else {}
         client.call("CreateTable", TableName=name, KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
                     AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}],
-                    ProvisionedThroughput={"ReadCapacityUnits": 1, "WriteCapacityUnits": write_units}, **options)
+                    ProvisionedThroughput={"ReadCapacityUnits": read_units, "WriteCapacityUnits": write_units}, **options)
         wait_for(f"the table {name}", lambda: bool(client.call("DescribeTable", TableName=name)["Table"]["TableStatus"] == "ACTIVE"))
 
     def write_command(self, table: str, items: int) -> list[str]:
@@ -117,11 +118,11 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def running_cluster(build: pathlib.Path, load: pathlib.Path, port: int) -> Iterator[Cluster]:
+def running_cluster(build: pathlib.Path, load: pathlib.Path, port: int, *up_args: str, limited: bool = False) -> Iterator[Cluster]:
     with tempfile.TemporaryDirectory(prefix="tercet-bench-", dir=os.environ.get("TERCET_BENCH_DIR", "/var/tmp")) as data:
         cluster = Cluster(build, load, port, data)
         try:
-            cluster.tercet("up", "--port", str(port))
+            cluster.tercet("up", "--port", str(port), *up_args, limited=limited)
             cluster.daemons = {daemon["node"]: daemon for daemon in json.loads(cluster.tercet("ps", "--json"))}
             yield cluster
         finally:
