@@ -182,8 +182,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     struct daemon_metrics *registry = daemon_metrics_new();
     daemon_metrics_add(registry, router_metrics_table(), &metrics);
     struct exec exec = {.metrics = &metrics, .endpoint = "a", .limits = {40000, 80000, 2500, 1000}};
+    exec.region = "us-east-1";
     exec.streams = (struct streams_client *)&exec; /* streams.c only needs it to be set */
-    struct api_config config = {.region = "us-east-1",
+    struct api_config config = {.region = exec.region,
                                 .loop_count = 1,
                                 .executor = {.execute = exec_execute, .user = &exec}};
     struct api *api = api_new(&config);
