@@ -30,6 +30,7 @@ struct archived_group {
     uint64_t parents[2]; /* 0: none */
     uint64_t newest_ms;  /* time of the newest write; 0: not known */
     uint64_t last_chain;
+    bool has_tail; /* the end of its log is still in bundles */
     bool needs_parents;
     bool ended;
     bool stays;
@@ -130,6 +131,7 @@ static tc_err read_groups(struct collection *r) {
         e->parents[1] = m.right_group_id;
         e->newest_ms = newest_ms(&m);
         (void)archive_manifest_last(&m, &e->last_chain);
+        e->has_tail = m.tail.len > 0;
         e->needs_parents = needs_parents(r, &m);
         log_ms = e->newest_ms > log_ms ? e->newest_ms : log_ms;
         archive_manifest_deinit(&m);
@@ -280,7 +282,9 @@ static tc_err delete_due(struct collection *r, struct scrub_ended_counts *counts
         if (pinned && e->table_id != 0)
             TC_TRY(backdate_marker(r, e));
         counts->deleted += !pinned;
-        e->ended = pinned; /* otherwise its marker is deleted too */
+        /* An archiver that is compacting the tail stores a manifest again. The marker stays until
+         * the next run, which can then delete that manifest without another wait. */
+        e->ended = pinned || e->has_tail;
     }
     return TC_OK;
 }

@@ -1,6 +1,7 @@
 /* Tests which ended groups are deleted from the archive, and when. */
 #include "flaky.h"
 
+#include "engine/archive/tails.h"
 #include "engine/archive/trim.h"
 #include "proto/bytes.h"
 #include "scrub/run/unused.h"
@@ -416,6 +417,43 @@ static void a_stream_retains_groups_with_and_without_writes(void **state) {
     expect_archives(&r, line, 2, "--");
 }
 
+static void append_tail(struct rig *r, uint64_t group_id) {
+    struct tc_buf entries = {0}, pieces = {0};
+    archive_entry_encode(&(struct archive_entry){.index = 21, .chain = 6}, &entries);
+    const struct archive_segment piece = {.group_id = group_id,
+                                          .first = 21,
+                                          .last = 21,
+                                          .chain_before = 5,
+                                          .chain_after = 6,
+                                          .entries = tc_buf_slice(&entries)};
+    archive_piece_encode(&piece, &pieces);
+    const struct archive_bundle bundle = {
+        .number = 1, .floor = 1, .piece_count = 1, .pieces = tc_buf_slice(&pieces)};
+    archive_tails_apply(r->env.tails, &bundle);
+    tc_buf_deinit(&entries);
+    tc_buf_deinit(&pieces);
+}
+
+static void a_manifest_from_a_concurrent_compaction_is_deleted(void **state) {
+    (void)state;
+    struct rig r;
+    struct archive_manifest compacted = {0};
+    setup(&r);
+    r.env.tails = archive_tails_new(r.store);
+    archive_group(&r, &(struct group){.group_id = 2, .age_days = 36});
+    append_tail(&r, 2);
+    (void)run_and_wait(&r);
+    assert_int_equal(archive_log_load(r.store, r.env.tails, 2, &compacted), TC_OK);
+    assert_int_equal(run_only(&r).deleted, 1);
+    tc_buf_clear(&compacted.tail);
+    assert_int_equal(archive_manifest_store_appended(r.store, &compacted), TC_OK);
+    assert_int_equal(run_only(&r).deleted, 1);
+    assert_int_equal(count_objects(&r, 2), 0);
+    archive_manifest_deinit(&compacted);
+    archive_tails_free(r.env.tails);
+    teardown(&r);
+}
+
 int ended_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_stream_retains_groups_with_and_without_writes),
@@ -427,6 +465,7 @@ int ended_tests(void) {
         cmocka_unit_test(parents_stay_as_long_as_children_need_them),
         cmocka_unit_test(an_unreadable_manifest_prevents_all_deletion),
         cmocka_unit_test(an_abandoned_collection_deletes_nothing),
+        cmocka_unit_test(a_manifest_from_a_concurrent_compaction_is_deleted),
         cmocka_unit_test(deletion_resumes_after_a_crash),
     };
     return cmocka_run_group_tests_name("ended", tests, NULL, NULL);
