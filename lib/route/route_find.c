@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "core/item/item.h"
+#include "schema/members.h"
 
 #include <stdlib.h>
 
@@ -16,8 +17,7 @@ static void finish_find(struct route *r, struct route_find *f, tc_err err,
 
 /* A table that is being deleted may already have been replaced by one with the same name. */
 bool route__table_is_changing(const struct route_table *t) {
-    return t->descriptor->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING ||
-           t->descriptor->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING;
+    return !schema_table_serves(t->descriptor);
 }
 
 /* Return a reference to the cached record if it is usable, or NULL if the find must wait for memds.

@@ -35,6 +35,23 @@ bool schema_replica_is_creating(const Tercet__Pb__TableDescriptor *d) {
                          d->global->stage == TERCET__PB__GLOBAL_STAGE__STAGE_STARTING);
 }
 
+/* A member that is leaving may already count as removed. */
+Tercet__Pb__GlobalDeparture schema_own_departure(const Tercet__Pb__GlobalState *g) {
+    bool dissolving = g->stage == TERCET__PB__GLOBAL_STAGE__STAGE_DISSOLVING;
+    for (size_t i = 0; !dissolving && g->config && i < g->config->n_members; i++)
+        if (g->config->members[i]->number == g->self)
+            return g->config->members[i]->departure;
+    return TERCET__PB__GLOBAL_DEPARTURE__DEPARTURE_NONE;
+}
+
+bool schema_table_serves(const Tercet__Pb__TableDescriptor *d) {
+    if (d->global &&
+        schema_own_departure(d->global) == TERCET__PB__GLOBAL_DEPARTURE__DEPARTURE_DELETE)
+        return false;
+    return d->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING &&
+           d->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING && !schema_replica_is_creating(d);
+}
+
 bool schema_has_had_peer(const Tercet__Pb__TableDescriptor *d, struct tc_slice region) {
     for (size_t i = 0; i < d->n_peer_regions; i++)
         if (tc_slice_eq(tc_slice_str(d->peer_regions[i]), region))

@@ -20,6 +20,10 @@ Tercet__Pb__GlobalMember *schema_member_in(const Tercet__Pb__GlobalState *g, con
 Tercet__Pb__GlobalPeer *schema_peer(const Tercet__Pb__GlobalState *g, uint32_t number);
 /* Return true if the table is a replica that does not serve clients yet. */
 bool schema_replica_is_creating(const Tercet__Pb__TableDescriptor *d);
+/* Return how this region is leaving the table. */
+Tercet__Pb__GlobalDeparture schema_own_departure(const Tercet__Pb__GlobalState *g);
+/* Return false while a table, or this region's replica of it, is being created or deleted. */
+bool schema_table_serves(const Tercet__Pb__TableDescriptor *d);
 /* Return true if this other region has a replica of the table, or had one earlier. */
 bool schema_has_had_peer(const Tercet__Pb__TableDescriptor *d, struct tc_slice region);
 

@@ -36,7 +36,7 @@ LAYERS = {
     "stream": ["schema", "engine", "objstore", "core", "base", "proto"],
     "global": ["schema", "engine", "core", "base", "proto"],
     "trigger": ["engine", "core", "base", "proto"],
-    "route": ["daemon", "rpc", "engine", "core", "base", "proto"],
+    "route": ["schema", "daemon", "rpc", "engine", "core", "base", "proto"],
 }
 # Names a pure folder must not mention at all (lib/core).
 IMPURE_HEADERS = {"stdio.h", "stdlib.h", "time.h", "unistd.h", "pthread.h", "errno.h", "fcntl.h", "math.h", "signal.h"}

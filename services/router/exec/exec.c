@@ -5,7 +5,7 @@
 #include "env/posix/posix.h"
 #include "router/exec/bulk/exec_bulk.h"
 #include "router/exec/replicas/exec_forward.h"
-#include "router/exec/replicas/exec_replica_view.h"
+#include "schema/members.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -83,9 +83,7 @@ void exec__complete(struct exec_op *op) {
 }
 
 bool exec__has_data(const struct route_table *t) {
-    Tercet__Pb__TableStatus status = exec__local_status(t->descriptor);
-    return status != TERCET__PB__TABLE_STATUS__TABLE_CREATING &&
-           status != TERCET__PB__TABLE_STATUS__TABLE_DELETING;
+    return schema_table_serves(t->descriptor);
 }
 
 /* Copy the table name for the metrics, because the table record may be freed before they are
@@ -114,28 +112,11 @@ static void table_found(struct route_find *f, tc_err err, struct route_table *ta
                    "The table metadata is temporarily unavailable; retry the request");
 }
 
-/* If the record cannot be read, for example because of the rate limit, the cached state stands. */
-static void replica_confirmed(struct route_find *f, tc_err err, struct route_table *table) {
-    table_found(f, err == TC_OK ? TC_OK : TC_ENOTFOUND, table);
-}
-
-/* A client can learn that a new replica is ACTIVE before this router's cache does. */
-static void cached_table_found(struct route_find *f, tc_err err, struct route_table *table) {
-    const struct exec_op *op = f->user;
-    if (err != TC_OK || table->descriptor->global == NULL || exec__has_data(table)) {
-        table_found(f, err, table);
-        return;
-    }
-    route_table_unref(table);
-    f->done = replica_confirmed;
-    route_find_newest(op->exec->route, f);
-}
-
 void exec__find_table(struct exec_op *op, struct tc_slice table_name,
                       void (*found)(struct exec_op *op)) {
     op->found = found;
     op->find = (struct route_find){
-        .name = table_name, .deadline_ns = op->deadline_ns, .done = cached_table_found, .user = op};
+        .name = table_name, .deadline_ns = op->deadline_ns, .done = table_found, .user = op};
     route_find(op->exec->route, &op->find);
 }
 

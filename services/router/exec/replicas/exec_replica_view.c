@@ -39,19 +39,10 @@ const Tercet__Pb__GlobalMember *exec__member_in(const Tercet__Pb__TableDescripto
     return NULL;
 }
 
-/* A member that is leaving may already count as removed. */
-static Tercet__Pb__GlobalDeparture own_departure(const Tercet__Pb__GlobalState *g) {
-    bool dissolving = g->stage == TERCET__PB__GLOBAL_STAGE__STAGE_DISSOLVING;
-    for (size_t i = 0; !dissolving && g->config && i < g->config->n_members; i++)
-        if (g->config->members[i]->number == g->self)
-            return g->config->members[i]->departure;
-    return TERCET__PB__GLOBAL_DEPARTURE__DEPARTURE_NONE;
-}
-
 Tercet__Pb__TableStatus exec__local_status(const Tercet__Pb__TableDescriptor *d) {
     if (d->global == NULL || d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
         return d->status;
-    Tercet__Pb__GlobalDeparture departure = own_departure(d->global);
+    Tercet__Pb__GlobalDeparture departure = schema_own_departure(d->global);
     if (departure == TERCET__PB__GLOBAL_DEPARTURE__DEPARTURE_DELETE)
         return TERCET__PB__TABLE_STATUS__TABLE_DELETING;
     if (schema_replica_is_creating(d) || d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING)
