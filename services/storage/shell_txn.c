@@ -29,10 +29,22 @@ void shell_txn_free(struct shell_txn *t) {
     free(t);
 }
 
+/* A table is deleted only after it has finished the transactions that it committed. */
+static bool is_fenced_by_deletion(const struct shell_txn *t, tc_err err) {
+    return err == TC_ENOTFOUND && t->request->step == TERCET__PB__TXN_STEP__TXN_FENCE &&
+           route_confirm_deleted(t->shell->route, t->call.table_id);
+}
+
 static void on_txn_response(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
                             const Tercet__Pb__Partition *partition) {
     struct shell_txn *t = call->user;
+    Tercet__Pb__TxnReply fenced = TERCET__PB__TXN_REPLY__INIT;
     (void)partition;
+    if (is_fenced_by_deletion(t, err)) {
+        fenced.outcome = TERCET__PB__TXN_OUTCOME__TXN_FENCED;
+        reply = &fenced.base;
+        err = TC_OK;
+    }
     t->err = err;
     t->answered = reply != NULL;
     if (reply)

@@ -321,6 +321,40 @@ def test_a_transaction_whose_primary_partition_has_no_leader(six_nodes):
     kill_all(cluster)
 
 
+def test_a_transaction_whose_primary_table_is_deleted(cluster):
+    db, doomed = cluster.client(0), cluster.client(1, retries={"total_max_attempts": 1}, max_pool_connections=32)
+    home = make_table(db, "home")
+    controls = [take_control(cluster, node) for node in cluster.nodes("storage")]
+    cluster.settle()
+    db.transact_write_items(TransactItems=[{"Put": {"TableName": t, "Item": {"pk": {"S": "first"}}}} for t in ("things", home)])
+    keys, cancelled, router = [{"pk": {"S": str(n)}} for n in range(32)], [], cluster.pid("router-b")
+
+    def fail_until_disconnected(key):  # a commit would delay the deletion until the locks are resolved
+        while True:
+            time.sleep(random.uniform(0, 0.2))
+            with contextlib.suppress(ClientError):
+                doomed.transact_write_items(TransactItems=[
+                    {"Put": {"TableName": home, "Item": key, "ConditionExpression": "attribute_exists(pk)"}},
+                    {"Put": {"TableName": "things", "Item": key}}])
+            cancelled.append(key)
+    with ThreadPoolExecutor(32) as pool:
+        for control in controls:
+            control.slow(50, 1)
+        pool.map(fail_until_disconnected, keys)
+        try:
+            wait_for("transactions are in progress", 30, lambda: len(cancelled) > 64)
+        finally:
+            os.kill(router, signal.SIGKILL)
+    for control in controls:
+        control.heal_disk()
+    db.delete_table(TableName=home)
+
+    def all_are_writable():
+        with contextlib.suppress(db.exceptions.TransactionConflictException):
+            return all(db.delete_item(TableName="things", Key=key, ConditionExpression="attribute_not_exists(pk)") for key in keys)
+    wait_for("the locks are released", 60, all_are_writable)
+
+
 def test_a_damaged_manifest(cluster):
     db = cluster.client()
     for n in range(20):

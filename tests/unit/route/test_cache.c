@@ -298,15 +298,31 @@ static void the_partition_count_is_limited(void **state) {
     assert_int_equal(r.partition_count, 0);
 }
 
+/* The fill may have ended, so the cached record must not cause ResourceNotFoundException. */
+static void a_filling_replica_is_looked_up_again(void **state) {
+    Tercet__Pb__TableDescriptor d = TERCET__PB__TABLE_DESCRIPTOR__INIT;
+    Tercet__Pb__GlobalState global = TERCET__PB__GLOBAL_STATE__INIT;
+    const struct route_table table = {.descriptor = &d};
+    (void)state;
+    d.status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
+    d.global = &global;
+    global.stage = TERCET__PB__GLOBAL_STAGE__STAGE_FILLING;
+    assert_true(route__table_is_changing(&table));
+    global.stage = TERCET__PB__GLOBAL_STAGE__STAGE_SERVING;
+    assert_false(route__table_is_changing(&table));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(partitions_follow_the_model),
         cmocka_unit_test(leaders_of_one_group),
         cmocka_unit_test(newer_table_wins),
+        cmocka_unit_test(a_filling_replica_is_looked_up_again),
         cmocka_unit_test(a_record_without_valid_keys_is_rejected),
         cmocka_unit_test(a_full_cache_still_returns_tables),
         cmocka_unit_test(partitions_are_evicted_with_their_table),
         cmocka_unit_test(the_partition_count_is_limited),
+        cmocka_unit_test(only_readable_records_confirm_a_deletion),
         cmocka_unit_test(calls_while_route_stops),
         cmocka_unit_test(own_writes_are_remembered_briefly),
         cmocka_unit_test(rows_that_span_partitions_fail_with_emoved),

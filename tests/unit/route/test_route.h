@@ -6,6 +6,8 @@
 void calls_while_route_stops(void **state);
 /* test_recent.c */
 void own_writes_are_remembered_briefly(void **state);
+/* test_deleted.c */
+void only_readable_records_confirm_a_deletion(void **state);
 /* test_index.c */
 void rows_that_span_partitions_fail_with_emoved(void **state);
 void partition_end_is_reported(void **state);
