@@ -37,13 +37,22 @@ struct stream_page {
     struct tc_list group_link, cache_link;
 };
 
+enum {
+    STREAM_REPLICAS_MAX = 16, /* the members of an outdated and of the current configuration */
+};
+
+struct stream_replicas {
+    uint32_t ids[STREAM_REPLICAS_MAX];
+    size_t count;
+};
+
 struct stream_group {
     uint64_t id;
     size_t users;
     uint64_t used_ms;
 
     Tercet__Pb__Partition *partition; /* NULL: no replica is known */
-    uint64_t avoided; /* bit (replica id % 64): it recently failed to serve a read */
+    struct stream_replicas avoided;   /* these recently failed to serve a read */
     uint64_t avoided_until_ms;
     struct archive_segment_ref *segments; /* part of the manifest */
     size_t segment_count;

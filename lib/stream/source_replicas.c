@@ -8,8 +8,19 @@ enum {
     AVOID_MS = 10000,
 };
 
-static uint64_t bit_of(const Tercet__Pb__Member *m) {
-    return UINT64_C(1) << (m->replica_id % 64);
+static bool contains(const struct stream_replicas *set, const Tercet__Pb__Member *m) {
+    for (size_t i = 0; i < set->count; i++)
+        if (set->ids[i] == m->replica_id)
+            return true;
+    return false;
+}
+
+/* Returns false if the set is full or already has the member. */
+static bool insert(struct stream_replicas *set, const Tercet__Pb__Member *m) {
+    if (set->count == STREAM_REPLICAS_MAX || contains(set, m))
+        return false;
+    set->ids[set->count++] = m->replica_id;
+    return true;
 }
 
 static tc_err read_placement(struct stream_task *t, uint64_t group_id,
@@ -36,19 +47,20 @@ static tc_err locate_group(struct stream_task *t, const struct stream_fetch *f) 
 /* Lower is better. */
 static int rank_of(const struct stream_task *t, const struct stream_fetch *f,
                    const Tercet__Pb__Member *m) {
-    const bool avoided = (f->group->avoided & bit_of(m)) != 0;
+    const bool avoided = contains(&f->group->avoided, m);
     const bool leads = m->replica_id == f->group->partition->leader_replica_id;
     const bool remote = strcmp(m->zone, t->service->options.zone) != 0;
     return 4 * avoided + 2 * (leads != f->leader_only) + remote;
 }
 
 static const Tercet__Pb__Member *choose_member(const struct stream_task *t,
-                                               const struct stream_fetch *f, uint64_t tried) {
+                                               const struct stream_fetch *f,
+                                               const struct stream_replicas *tried) {
     const Tercet__Pb__Partition *p = f->group->partition;
     const Tercet__Pb__Member *best = NULL;
     for (size_t i = 0; p && i < p->n_members; i++) {
         const Tercet__Pb__Member *m = p->members[i];
-        if (!(tried & bit_of(m)) && (best == NULL || rank_of(t, f, m) < rank_of(t, f, best)))
+        if (!contains(tried, m) && (best == NULL || rank_of(t, f, m) < rank_of(t, f, best)))
             best = m;
     }
     return best;
@@ -119,19 +131,19 @@ static tc_err ask_member(struct stream_task *t, struct stream_fetch *f,
 }
 
 /* Ask the members that are not in *tried, and add them to it. */
-static tc_err ask_members(struct stream_task *t, struct stream_fetch *f, uint64_t *tried) {
+static tc_err ask_members(struct stream_task *t, struct stream_fetch *f,
+                          struct stream_replicas *tried) {
     struct stream_group *g = f->group;
     tc_err result = TC_EUNAVAILABLE;
-    for (const Tercet__Pb__Member *m; (m = choose_member(t, f, *tried)) != NULL;) {
+    for (const Tercet__Pb__Member *m; (m = choose_member(t, f, tried)) && insert(tried, m);) {
         m = stream__copy(t, &m->base);
-        *tried |= bit_of(m);
         tc_err err = ask_member(t, f, m);
         if (err == TC_OK)
             return TC_OK;
         if (err == TC_ESTALE) {
             result = err;
         } else if (err != TC_ENOTLEADER && err != TC_EBUSY) {
-            g->avoided |= bit_of(m);
+            (void)insert(&g->avoided, m);
             g->avoided_until_ms = stream__mono_ms(t) + AVOID_MS;
         }
     }
@@ -139,9 +151,9 @@ static tc_err ask_members(struct stream_task *t, struct stream_fetch *f, uint64_
 }
 
 tc_err stream__fetch_from_replicas(struct stream_task *t, struct stream_fetch *f) {
-    uint64_t tried = 0;
+    struct stream_replicas tried = {0};
     if (stream__mono_ms(t) >= f->group->avoided_until_ms)
-        f->group->avoided = 0;
+        f->group->avoided.count = 0;
     tc_err err = ask_members(t, f, &tried);
     if (err != TC_EUNAVAILABLE)
         return err;

@@ -95,12 +95,13 @@ static tc_err read_log(void *user, const Tercet__Pb__Member *member,
     const uint64_t first = request->first;
     struct tc_buf entries = {0}, row = {0};
     (void)user;
-    world.reads[member->replica_id]++;
+    const uint32_t replica = member->replica_id / WORLD_REPLICA_ID_STEP;
+    world.reads[replica]++;
     if (g->deleted)
         return TC_ENOTFOUND;
-    if (request->leader_only && (member->replica_id != 3 || g->sealed))
+    if (request->leader_only && (replica != 3 || g->sealed))
         return TC_ENOTLEADER;
-    reply.current = member->replica_id != 1 || g->isolated_at == 0;
+    reply.current = replica != 1 || g->isolated_at == 0;
     reply.last = reply.current ? g->last : g->isolated_at;
     if (first != 0 && first <= min_u64(g->trimmed, reply.last))
         return TC_ESTALE;

@@ -104,13 +104,14 @@ Tercet__Pb__Partition *group_partition(const struct group *g) {
     tercet__pb__partition__init(&p);
     for (uint32_t i = 0; i < 3; i++) {
         tercet__pb__member__init(list[i] = &members[i]);
-        members[i].replica_id = i + 1;
+        members[i].replica_id = (i + 1) * WORLD_REPLICA_ID_STEP;
     }
     p.group_id = g->id;
     p.start = proto_bytes(bound(g->low));
     p.end = proto_bytes(bound(g->high));
     p.members = list;
-    p.n_members = p.leader_replica_id = 3;
+    p.n_members = 3;
+    p.leader_replica_id = members[2].replica_id;
     return &p;
 }
 

@@ -10,6 +10,7 @@
 #include "stream/state.h"
 
 enum {
+    WORLD_REPLICA_ID_STEP = 256, /* after a recovery, ids may be equal in their low bits */
     KEYS = 48,
     GROUPS_MAX = 128,
     VERSIONS_MAX = 60000,
