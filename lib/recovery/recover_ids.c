@@ -1,11 +1,7 @@
-/* Raises the counter of table and group ids after the system group may have lost writes.
- *
- * The archive may hold groups whose ids the lost writes had allocated, and a new group with such an
- * id could never be archived. The archive may be unreachable, so the counter skips far more ids
- * than a cluster allocates. The new value also depends on the Unix time in seconds, so that two
- * recoveries from the same old copy continue at different ids. */
+/* Raises the counter of table and group ids in a running cluster (lost_ids.h). */
 #include "admin/clock.h"
 #include "admin/records.h"
+#include "recovery/lost_ids.h"
 #include "recovery/recover_plan.h"
 #include "recovery/reporter.h"
 
@@ -14,7 +10,6 @@
 #include <time.h>
 
 enum {
-    SKIPPED_IDS = 1 << 20,
     RAISE_PATIENCE_MS = 30000,
     RAISE_PAUSE_MS = 100,
 };
@@ -23,8 +18,7 @@ static tc_err raise_counter(struct records *r, uint64_t *ret_next_id) {
     struct catalog_records counters = {0};
     TC_TRY(catalog_read(&r->catalog, SYSTEM_KIND_COUNTER, &r->arena, &counters));
     uint64_t old = counters.count ? counters.at[0].version : 0;
-    uint64_t now_s = (uint64_t)time(NULL);
-    *ret_next_id = (old > now_s ? old + now_s % SKIPPED_IDS : now_s) + SKIPPED_IDS;
+    *ret_next_id = lost_ids_skip(old, (uint64_t)time(NULL));
     const struct system_record fresh = {.kind = TC_SLICE_LIT(SYSTEM_KIND_COUNTER),
                                         .name = TC_SLICE_LIT("id"),
                                         .version = *ret_next_id};

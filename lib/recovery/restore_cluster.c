@@ -48,6 +48,7 @@ static tc_err make_system_records(struct cluster_restore *j, struct reference *f
     const struct restore_reset reset = {
         .table_ids = tc_buf_slice(&j->reset_ids),
         .version = j->groups.end_ms,
+        .now_s = posix_wall_ms() / 1000,
         .random = offline_node_random(NULL),
         .used_capture_id =
             max_u64(posix_wall_ms(), max_u64(j->groups.end_ms, j->state.sum.newest_ms))};

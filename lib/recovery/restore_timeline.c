@@ -9,6 +9,7 @@
 #include "engine/system/system.h"
 #include "proto/bytes.h"
 #include "proto/table.pb-c.h"
+#include "recovery/lost_ids.h"
 #include "recovery/refill.h"
 #include "recovery/restore_captures.h"
 
@@ -265,7 +266,8 @@ tc_err restore_records_make(struct reference *system, uint64_t first_free,
     tc_buf_deinit(&key);
     if (err != TC_EEND)
         return err;
-    return put_record(ret, SYSTEM_KIND_COUNTER, "id", first_free, TC_SLICE_EMPTY);
+    return put_record(ret, SYSTEM_KIND_COUNTER, "id", lost_ids_skip(first_free, reset.now_s),
+                      TC_SLICE_EMPTY);
 }
 
 void restore_records_free(struct restore_records *r) {

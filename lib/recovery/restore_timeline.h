@@ -47,12 +47,14 @@ struct restore_reset {
     uint64_t version; /* changed records get at least this version, to replace cached ones */
     uint64_t used_capture_id; /* the highest that the discarded period may have used */
     uint64_t random;          /* for the new incarnations of global tables */
+    uint64_t now_s;           /* Unix time */
 };
 
 /* Changes to the system records: pending split, merge and move requests are deleted, and so are
  * the leases and checkpoints of replicators. Global tables are marked for a fill (refill.h),
  * captures are replaced (restore_captures.h), unfinished bulk operations fail, and the id counter
- * is raised to at least first_free. The caller calls restore_records_free. */
+ * skips far beyond both first_free and its own value (lost_ids.h). The caller calls
+ * restore_records_free. */
 struct restore_records {
     struct entry_mutation *mutations;
     size_t count;

@@ -2,6 +2,7 @@
 #include "cli/recovery/restore_intake.h"
 #include "engine/system/bulk.h"
 #include "proto/bytes.h"
+#include "recovery/lost_ids.h"
 #include "recovery/restore_time.h"
 #include "recovery/restore_timeline.h"
 
@@ -318,7 +319,7 @@ static void test_records(void **state) {
     OK(restore_timeline_create(&line, r, &object));
     restore_records_free(&records);
     assert_int_equal(count_items(r), 2);
-    assert_int_equal(next_id(r), 300);
+    assert_int_equal(next_id(r), 300 + LOST_IDS_SKIPPED);
 
     OK(restore_records_make(r, 200, (struct restore_reset){0}, &records));
     assert_int_equal(records.count, 1);
@@ -326,7 +327,7 @@ static void test_records(void **state) {
     line.mutation_count = records.count;
     OK(restore_timeline_create(&line, r, &object));
     restore_records_free(&records);
-    assert_int_equal(next_id(r), 300); /* the counter never decreases */
+    assert_int_equal(next_id(r), 300 + 2 * LOST_IDS_SKIPPED); /* the counter never decreases */
     check_bulk_operations(r, &line);
     reference_free(r);
     tc_buf_deinit(&object);
