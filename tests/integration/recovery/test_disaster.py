@@ -155,7 +155,8 @@ def check_restored(cluster, shop, until):
     kept = wait_for("the table is readable", 30, lambda: stored(db, "orders", ConsistentRead=True))
     debits, credits = stored(db, "debits", ConsistentRead=True), stored(db, "credits", ConsistentRead=True)
     assert debits == credits, f"partially restored transactions: {sorted(debits ^ credits)[:5]}"
-    assert stored(db, "orders", IndexName="by-state") == kept == stored(db, "orders", IndexName="by-time", ConsistentRead=True)
+    assert kept == stored(db, "orders", IndexName="by-time", ConsistentRead=True)
+    wait_for("the global index equals the table", 10, lambda: stored(db, "orders", IndexName="by-state") == kept)
     return check_loss(kept, shop.written, until) | check_loss(debits, shop.transfers, until)
 
 

@@ -84,7 +84,7 @@ def test_a_table_and_an_index_are_created_on_the_new_disks(archiving):
     assert "action=unplace " in (archiving.data / "log" / "autoadmin-a.log").read_text()
     db.put_item(TableName="created", Item={"pk": {"S": "first"}})
     wait_for("the index is complete", 60, lambda: index_status(db, "indexed") == "ACTIVE")
-    assert db.scan(TableName="indexed", IndexName="by-owner")["Count"] == 20
+    wait_for("every item is in the index", 10, lambda: db.scan(TableName="indexed", IndexName="by-owner")["Count"] == 20)
     wait_for("three copies of every group", 90, lambda: all(c == [3, 3] for c in archiving.copies().values()))
 
 
