@@ -90,14 +90,17 @@ static tc_err make_merged(struct replica *r, const struct paxos_entry *e,
     return TC_OK;
 }
 
+static bool is_sealed_for(const struct replica *right, const struct replica *left) {
+    return right->group.seal && right->group.seal->type == PAXOS_SEAL &&
+           right->group.seal->at.index == left->group.seal->right_index &&
+           right->group.seal->at.chain == left->group.seal->right_chain;
+}
+
 /* Return the local replica of the right group if its checkpoint has everything up to its SEAL. */
 static struct replica *right_ready(const struct replica *r) {
     struct replica *right = store__find(r->store, r->group.seal->right_group_id);
     if (right == NULL || right->state != REPLICA_OK || !store__seal_done(right) ||
-        right->group.seal->type != PAXOS_SEAL ||
-        right->group.seal->at.index != r->group.seal->right_index ||
-        right->group.seal->at.chain != r->group.seal->right_chain ||
-        !is_saved(right, r->group.seal->right_index))
+        !is_sealed_for(right, r) || !is_saved(right, r->group.seal->right_index))
         return NULL;
     return right;
 }
@@ -128,6 +131,14 @@ tc_err store__merge_apply(struct replica *r, const struct paxos_entry *e, struct
     return TC_OK;
 }
 
+/* Some store must build the merged group, however slow its disk is. A right replica that has not
+ * reached its SEAL may never get there, so it counts only until a leader could send a snapshot. */
+static bool should_build_here(const struct replica *left, const struct replica *merged) {
+    const struct replica *right = store__find(left->store, left->group.seal->right_group_id);
+    return right && right->state == REPLICA_OK &&
+           (is_sealed_for(right, left) || merged->status.leader == 0);
+}
+
 /* Without the right group's log, its request ids are unknown here. Once they are too old to be
  * retried, a snapshot from another replica is as good as a local build. */
 void store__merge_tick(struct replica *left, uint64_t now_ns) {
@@ -135,7 +146,7 @@ void store__merge_tick(struct replica *left, uint64_t now_ns) {
                                  ? store__find(left->store, left->group.seal->group_ids[0])
                                  : NULL;
     if (merged == NULL || merged->state != REPLICA_BUILDING || merged->reshape.building ||
-        now_ns < merged->data.opened_ns + STORE_DEDUP_KEEP_NS)
+        now_ns < merged->data.opened_ns + STORE_DEDUP_KEEP_NS || should_build_here(left, merged))
         return;
     TC_PROBE("store: a merged group's replica without the right side takes a copy");
     store__replica_request_snapshot(merged,

@@ -55,6 +55,7 @@ struct cluster {
     uint64_t pushes;
     struct tc_prng prng;
     uint32_t disk_max_ms; /* maximum random latency of batches and jobs; 0 for none */
+    bool jobs_hang;       /* the disk threads make no progress */
     /* Called when a store sends rows to a global index. If NULL, the rows are rejected. */
     void (*on_rows)(struct cluster *c, struct node *from, const struct store_effect *e);
     /* Called when a store sends a transaction request to another group. If NULL, the request is

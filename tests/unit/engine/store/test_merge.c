@@ -330,6 +330,32 @@ static void a_leader_without_the_right_side_does_not_merge(void **state) {
     assert_merged(c);
 }
 
+static bool all_are_building(struct cluster *c) {
+    for (int n = 0; n < NODES; n++)
+        if (!state_is(c, n, MERGED, "building"))
+            return false;
+    return true;
+}
+
+/* If every store gave up its own build, none of them could send a snapshot. */
+static void a_merge_outlasts_slow_checkpoints_on_all_nodes(void **state) {
+    struct cluster *c = *state;
+    wait_sealed(c);
+    cluster_run(c, 1000);
+    const int l = leader_of(c, LEFT);
+    assert_int_equal(cluster_enable_ttl(c, l, LEFT), TC_EBUSY); /* an entry to checkpoint */
+    for (int i = 0; i < PATIENCE && !all_are_building(c); i++) {
+        if (request_merge(c, l, RIGHT, MERGED, NULL) == TC_OK)
+            c->jobs_hang = true;
+        cluster_run(c, STEP_MS);
+    }
+    assert_true(all_are_building(c));
+    cluster_run(c, 35000);
+    c->jobs_hang = false;
+    cluster_run(c, 2000);
+    assert_merged(c);
+}
+
 /* Both have the same start key, and memds keeps the partition with the higher epoch. */
 static void the_merged_epoch_exceeds_one_that_was_being_saved(void **state) {
     struct cluster *c = *state;
@@ -364,6 +390,8 @@ int merge_tests(void) {
         cmocka_unit_test_setup_teardown(a_seal_permits_only_its_own_merge, setup, teardown),
         cmocka_unit_test_setup_teardown(parents_are_kept_until_request_ids_expire, setup, teardown),
         cmocka_unit_test_setup_teardown(a_seal_survives_power_loss_on_all_nodes, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_merge_outlasts_slow_checkpoints_on_all_nodes, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(the_merged_epoch_exceeds_one_that_was_being_saved, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_leader_without_the_right_side_does_not_merge, setup,
