@@ -36,6 +36,7 @@ struct exec_throttle_sample {
     bool taken;
     uint32_t requests;
     uint64_t table_id;
+    uint64_t until_ns; /* after this, another table may take the slot */
     struct tc_prng prng;
     size_t key_bytes;
     uint8_t key[EXEC_SAMPLE_KEY_BYTES_MAX];

@@ -5,6 +5,9 @@
 
 #include "daemon/worker.h"
 
+/* A table that is idle or deleted never reports its sample. */
+#define SLOT_HOLD_NS UINT64_C(10000000000)
+
 static bool is_global(const Tercet__Pb__IndexDescriptor *x) {
     return x && x->global;
 }
@@ -33,8 +36,10 @@ static void unlock_slot(struct exec_throttle_sample *s) {
 /* Reservoir sampling: every request throttled since the last report is equally likely to be
  * kept. */
 static void sample_key(struct exec_throttle_sample *s, uint64_t table_id, struct tc_slice key) {
-    if (s->requests == 0) {
+    if (s->requests == 0 || (s->table_id != table_id && daemon_now_ns() >= s->until_ns)) {
+        __atomic_store_n(&s->requests, 0, __ATOMIC_RELAXED);
         s->table_id = table_id;
+        s->until_ns = daemon_now_ns() + SLOT_HOLD_NS;
         s->prng = tc_prng(daemon_now_ns());
     }
     if (s->table_id != table_id || s->requests == UINT32_MAX)

@@ -1,0 +1,1 @@
+tc_test(router_insights LINK router_exec)
