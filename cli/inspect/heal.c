@@ -137,7 +137,7 @@ static void print_text(const struct line *l, const struct records *r) {
     char eta[32] = "";
     if (l->eta_s != UINT64_MAX)
         snprintf(eta, sizeof eta, "%" PRIu64 " s", l->eta_s);
-    printf("%6" PRIu64 " %-20s %-11s %4" PRIu32 " %-14s %10" PRIu64 " %10" PRIu64
+    printf("%10" PRIu64 " %-20s %-11s %4" PRIu32 " %-14s %10" PRIu64 " %10" PRIu64
            " %6s  %u of %d\n",
            l->group->group_id, records_table_name(r, l->group->table_id), l->state, l->replica_id,
            l->node, l->done, l->total, eta, l->group->storage_count, GROUPS_REPLICAS);
@@ -178,7 +178,7 @@ static void print_lines(const struct cluster *c, struct watch *w, const struct g
         printf("%zu of %zu groups have three storage replicas that respond\n", g->count - degraded,
                g->count);
     if (!options.json && degraded)
-        printf("%6s %-20s %-11s %4s %-14s %10s %10s %6s  %s\n", "GROUP", "TABLE", "STATE", "RID",
+        printf("%10s %-20s %-11s %4s %-14s %10s %10s %6s  %s\n", "GROUP", "TABLE", "STATE", "RID",
                "NODE", "DONE", "TOTAL", "ETA", "STORAGE");
 
     for (size_t i = 0; i < g->count; i++) {

@@ -34,7 +34,7 @@ static void print_row(const struct records *records, const Tercet__Pb__ReplicaIn
     if (r->top_key.len)
         groups_key_text(proto_slice(r->top_key), key);
     if (!json) {
-        printf("%-24s %7" PRIu64 " %5.0f%% %9" PRIu64 "  %3.0f%% %-32s %s\n", name,
+        printf("%-24s %10" PRIu64 " %5.0f%% %9" PRIu64 "  %3.0f%% %-32s %s\n", name,
                r->partition->group_id, r->load_permille / 10.0, r->throttled,
                r->top_permille / 10.0, key, action_text(r));
         return;
@@ -67,7 +67,7 @@ static void print_hot_partitions(const struct groups *g, const struct records *r
     if (json)
         emit_array(NULL);
     else
-        printf("%-24s %7s %6s %9s  %-37s %s\n", "TABLE", "GROUP", "LOAD", "THROTTLED", "TOP KEY",
+        printf("%-24s %10s %6s %9s  %-37s %s\n", "TABLE", "GROUP", "LOAD", "THROTTLED", "TOP KEY",
                "ACTION");
     for (size_t i = 0; i < count; i++)
         print_row(records, hot[i], json);

@@ -48,7 +48,7 @@ static const char *name_of(const struct records *records, uint64_t table_id) {
 static void print_replica(const struct row *r, const struct records *records,
                           const char *last_contact) {
     const Tercet__Pb__ReplicaInfo *i = r->replica;
-    printf("%6" PRIu64 " %8" PRIu64 " %4" PRIu32 " %-14s %-9s %-8s %6s %5" PRIu64 " %9" PRIu64
+    printf("%10" PRIu64 " %10" PRIu64 " %4" PRIu32 " %-14s %-9s %-8s %6s %5" PRIu64 " %9" PRIu64
            " %9" PRIu64 " %9" PRIu64 " %9" PRIu64 " %9" PRIu64 " %9" PRIu64 " %12" PRIu64
            " %-8s %s\n",
            i->partition->group_id, i->partition->table_id, i->replica_id, r->node->node,
@@ -85,7 +85,7 @@ static void print_replica_json(const struct row *r, const struct view *v) {
 }
 
 static void print_rows(const struct view *v, const struct row *rows, size_t count) {
-    printf("%6s %8s %4s %-14s %-9s %-8s %6s %5s %9s %9s %9s %9s %9s %9s %12s %-8s %s\n", "GROUP",
+    printf("%10s %10s %4s %-14s %-9s %-8s %6s %5s %9s %9s %9s %9s %9s %9s %12s %-8s %s\n", "GROUP",
            "TABLE", "RID", "NODE", "ROLE", "KIND", "HEARD", "EPOCH", "LAST", "COMMIT", "APPLIED",
            "ARCHIVED", "CHECKPT", "ITEMS", "BYTES", "STATE", "NAME");
     for (size_t i = 0; i < count; i++) {

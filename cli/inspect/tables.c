@@ -120,15 +120,15 @@ static void print_index(const struct groups *g, const Tercet__Pb__TableDescripto
     if (x->backfilling)
         (void)snprintf(done, sizeof done, "%zu", count_backfilled(g, d->table_id, x->id));
     if (x->global)
-        printf("%-32s %8" PRIu64 " %-9s %6zu %6zu %9" PRIu64 " %12" PRIu64 " %6s %6s\n", name,
+        printf("%-32s %10" PRIu64 " %-9s %6zu %6zu %9" PRIu64 " %12" PRIu64 " %6s %6s\n", name,
                x->table_id, status_name(x->status), h.groups, h.led, h.items, h.bytes, "", done);
     else
-        printf("%-32s %8s %-9s\n", name, "", status_name(x->status));
+        printf("%-32s %10s %-9s\n", name, "", status_name(x->status));
 }
 
 static void print_table(const struct groups *g, const Tercet__Pb__TableDescriptor *d) {
     struct totals h = sum_groups(g, d->table_id, d->schema_version);
-    printf("%-32s %8" PRIu64 " %-9s %6zu %6zu %9" PRIu64 " %12" PRIu64 " %6zu %6s %8" PRIu64 "\n",
+    printf("%-32s %10" PRIu64 " %-9s %6zu %6zu %9" PRIu64 " %12" PRIu64 " %6zu %6s %8" PRIu64 "\n",
            d->name, d->table_id, status_name(d->status), h.groups, h.led, h.items, h.bytes,
            d->schema_version ? h.with_schema : h.led, "", h.outbox);
     for (size_t i = 0; i < d->n_indexes; i++)
@@ -143,7 +143,7 @@ static void print_tables(const struct records *r, const struct groups *g, bool j
     if (json)
         emit_array(NULL);
     else
-        printf("%-32s %8s %-9s %6s %6s %9s %12s %6s %6s %8s\n", "TABLE", "ID", "STATUS", "GROUPS",
+        printf("%-32s %10s %-9s %6s %6s %9s %12s %6s %6s %8s\n", "TABLE", "ID", "STATUS", "GROUPS",
                "LED", "ITEMS", "BYTES", "SCHEMA", "DONE", "OUTBOX");
     for (size_t i = 0; i < r->tables.count; i++) {
         struct tc_slice data = r->tables.at[i].data;

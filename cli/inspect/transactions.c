@@ -27,7 +27,7 @@ static void print_row(const struct records *records, const struct row *r, bool j
     char key[GROUPS_KEY_TEXT_BYTES];
     groups_key_text(proto_slice(r->lock->key), key);
     if (!json) {
-        printf("%-24s %7" PRIu64 " %9.3f s  %s\n", name, group_id, age_s, key);
+        printf("%-24s %10" PRIu64 " %9.3f s  %s\n", name, group_id, age_s, key);
         return;
     }
     emit_object(NULL);
@@ -55,7 +55,7 @@ static void print_locks(const struct groups *g, const struct records *records, b
     if (json)
         emit_array(NULL);
     else
-        printf("%-24s %7s %11s  %s\n", "TABLE", "GROUP", "AGE", "ITEM");
+        printf("%-24s %10s %11s  %s\n", "TABLE", "GROUP", "AGE", "ITEM");
     for (size_t i = 0; i < shown; i++)
         print_row(records, &rows[i], json);
     if (json)
