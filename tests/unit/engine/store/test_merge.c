@@ -3,6 +3,8 @@
  * clients see under faults. */
 #include "cluster.h"
 
+#include "engine/store/replica/replica.h"
+
 #include <stdlib.h>
 
 enum {
@@ -337,9 +339,7 @@ static bool all_are_building(struct cluster *c) {
     return true;
 }
 
-/* If every store gave up its own build, none of them could send a snapshot. */
-static void a_merge_outlasts_slow_checkpoints_on_all_nodes(void **state) {
-    struct cluster *c = *state;
+static void merge_while_checkpoints_hang(struct cluster *c) {
     wait_sealed(c);
     cluster_run(c, 1000);
     const int l = leader_of(c, LEFT);
@@ -350,6 +350,22 @@ static void a_merge_outlasts_slow_checkpoints_on_all_nodes(void **state) {
         cluster_run(c, STEP_MS);
     }
     assert_true(all_are_building(c));
+}
+
+static void a_merge_outlasts_damage_to_a_left_replica(void **state) {
+    struct cluster *c = *state;
+    merge_while_checkpoints_hang(c);
+    struct store *follower = c->nodes[(leader_of(c, LEFT) + 1) % NODES].store;
+    store__replica_damaged(store__find(follower, LEFT), "a page is unreadable");
+    c->jobs_hang = false;
+    cluster_run(c, 35000);
+    assert_merged(c);
+}
+
+/* If every store gave up its own build, none of them could send a snapshot. */
+static void a_merge_outlasts_slow_checkpoints_on_all_nodes(void **state) {
+    struct cluster *c = *state;
+    merge_while_checkpoints_hang(c);
     cluster_run(c, 35000);
     c->jobs_hang = false;
     cluster_run(c, 2000);
@@ -392,6 +408,7 @@ int merge_tests(void) {
         cmocka_unit_test_setup_teardown(a_seal_survives_power_loss_on_all_nodes, setup, teardown),
         cmocka_unit_test_setup_teardown(a_merge_outlasts_slow_checkpoints_on_all_nodes, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(a_merge_outlasts_damage_to_a_left_replica, setup, teardown),
         cmocka_unit_test_setup_teardown(the_merged_epoch_exceeds_one_that_was_being_saved, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_leader_without_the_right_side_does_not_merge, setup,
