@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/minmax.h"
 #include "core/paxos/paxos.h"
 #include "engine/archive/segment.h"
 #include "engine/reference/reference.h"
@@ -191,6 +192,18 @@ static tc_err reset_table(struct restore_records *r, Tercet__Pb__TableDescriptor
     return put_record(r, SYSTEM_KIND_DROPPED, id, 1, TC_SLICE_EMPTY);
 }
 
+enum {
+    LOST_VERSIONS = 1000, /* that a table may have had after the end of the archive */
+};
+
+/* Return true if autoadmin will assign ids, which differ from those that caches may still hold. */
+static bool awaits_placement(const Tercet__Pb__TableDescriptor *d) {
+    for (size_t i = 0; i < d->n_indexes; i++)
+        if (d->indexes[i]->global && d->indexes[i]->table_id == 0)
+            return true;
+    return d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING;
+}
+
 /* `d` is a shallow copy of the table in record `s`. */
 static tc_err rewrite_table(struct restore_records *r, const struct system_record *s,
                             Tercet__Pb__TableDescriptor d, struct restore_reset reset) {
@@ -201,7 +214,7 @@ static tc_err rewrite_table(struct restore_records *r, const struct system_recor
         TC_TRY(restore_captures_replace(&d, reset.used_capture_id, &r->arena));
     if (is_reset(reset, d.table_id))
         TC_TRY(reset_table(r, &d));
-    d.version = reset.version > s->version ? reset.version : s->version + 1;
+    d.version = max_u64(reset.version, s->version + LOST_VERSIONS);
     proto_append(&data, &d.base);
     tc_err err = put_record(r, SYSTEM_KIND_TABLE, d.name, d.version, tc_buf_slice(&data));
     tc_buf_deinit(&data);
@@ -212,8 +225,9 @@ static tc_err update_table(struct restore_records *r, const struct system_record
                            struct restore_reset reset) {
     Tercet__Pb__TableDescriptor *d =
         tercet__pb__table_descriptor__unpack(NULL, s->data.len, s->data.data);
-    bool changes =
-        d && (is_reset(reset, d->table_id) || restore_captures_any_open(d) || refill_applies_to(d));
+    bool changes = d && tc_slice_eq(tc_slice_str(d->name), s->name) &&
+                   (is_reset(reset, d->table_id) || awaits_placement(d) ||
+                    restore_captures_any_open(d) || refill_applies_to(d));
     tc_err err = changes ? rewrite_table(r, s, *d, reset) : TC_OK;
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
     return err;

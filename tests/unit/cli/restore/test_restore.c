@@ -2,6 +2,7 @@
 #include "cli/recovery/restore_intake.h"
 #include "engine/system/bulk.h"
 #include "proto/bytes.h"
+#include "proto/table.pb-c.h"
 #include "recovery/lost_ids.h"
 #include "recovery/restore_time.h"
 #include "recovery/restore_timeline.h"
@@ -283,6 +284,25 @@ static void check_bulk_operations(struct reference *r, struct restore_timeline *
     restore_records_free(&records);
 }
 
+/* The lost cluster went on to place and activate the table, and routers may have cached that. */
+static void check_unplaced_table(struct reference *r, struct restore_timeline *line) {
+    Tercet__Pb__TableDescriptor d = TERCET__PB__TABLE_DESCRIPTOR__INIT;
+    struct restore_records records;
+    struct system_record s = {0};
+    struct tc_buf data = {0};
+    char name[] = "new";
+    d.name = name;
+    d.status = TERCET__PB__TABLE_STATUS__TABLE_CREATING;
+    proto_append(&data, &d.base);
+    put_data(r, line, SYSTEM_KIND_TABLE, name, 50, tc_buf_slice(&data));
+    OK(restore_records_make(r, 0, (struct restore_reset){.version = 50}, &records));
+    for (size_t i = 0; i < records.count && !tc_slice_eq(s.name, tc_slice_str(name)); i++)
+        OK(system_decode(records.mutations[i].item, &s));
+    assert_true(tc_slice_eq(s.name, tc_slice_str(name)) && s.version > 52);
+    restore_records_free(&records);
+    tc_buf_deinit(&data);
+}
+
 static uint64_t next_id(struct reference *r) {
     struct tc_buf key = {0};
     struct tc_slice item;
@@ -329,6 +349,7 @@ static void test_records(void **state) {
     restore_records_free(&records);
     assert_int_equal(next_id(r), 300 + 2 * LOST_IDS_SKIPPED); /* the counter never decreases */
     check_bulk_operations(r, &line);
+    check_unplaced_table(r, &line);
     reference_free(r);
     tc_buf_deinit(&object);
     world_deinit(&w);
