@@ -138,13 +138,19 @@ static void reject_cluster(struct served_call *c, const char *region, uint64_t a
            region, actual, added_in, added);
 }
 
+/* The region was removed after the RPC layer had accepted its call. */
+static void reject_removed_region(struct served_call *c) {
+    c->shell->rejected_clusters++;
+    reject(c, TC_EAUTH, "region %s has not added region %s", c->shell->self.name, c->from);
+}
+
 /* A cluster that was set up again with the old certificates lacks the old one's tables. If it were
  * taken for that cluster, its responses would remove the region from them. */
 static void dispatch_from_region(struct shell *s, struct served_call *c) {
     const Tercet__Pb__RegionRecord *peer = shell_peer_record(s, c->from);
     const Tercet__Pb__RegionRequest *q = c->request;
     if (peer == NULL)
-        reject(c, TC_EAUTH, "region %s has not added region %s", s->self.name, c->from);
+        reject_removed_region(c);
     else if (q->from_cluster != peer->cluster_id)
         reject_cluster(c, c->from, q->from_cluster, peer->cluster_id, s->self.name);
     else if (q->to_cluster != s->self.cluster_id)
