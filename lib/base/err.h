@@ -38,7 +38,8 @@
     X(TC_EINTERNAL, -23, UNKNOWN, "internal error")                                                \
     X(TC_ENOTALIGNED, -24, RETRY, "the two groups are on different stores; move one first")        \
     X(TC_ECONFLICT, -25, RETRY, "the item is locked by a transaction in progress")                 \
-    X(TC_EPENDING, -26, RETRY, "the data must be read from disk first")
+    X(TC_EPENDING, -26, RETRY, "the data must be read from disk first")                            \
+    X(TC_EKEY, -27, RETRY, "the encryption key is missing or wrong")
 
 enum tc_err_class {
     TC_CLASS_NONE,
