@@ -215,6 +215,7 @@ struct api_create_table {
     struct api_warm *warm;
     struct api_list tags;                          /* api_tag */
     struct api_list local_indexes, global_indexes; /* api_index */
+    struct tc_slice resource_policy;
 };
 
 struct api_update_table {
@@ -254,6 +255,17 @@ struct api_untag_resource {
 struct api_list_tags {
     struct tc_slice arn;
     struct tc_slice next_token;
+};
+
+/* PutResourcePolicy, GetResourcePolicy and DeleteResourcePolicy. */
+struct api_resource_policy {
+    struct tc_slice arn;        /* validated as the ARN of a table or a stream */
+    struct tc_slice table_name; /* from the ARN */
+    bool is_stream;
+    uint64_t stream_id;
+    struct tc_slice policy;
+    struct tc_slice expected_revision;
+    unsigned confirms_lockout; /* ConfirmRemoveSelfResourceAccess */
 };
 
 enum api_insights_mode {
