@@ -66,6 +66,8 @@ static void print_help(const struct daemon *d) {
 static void add_metrics(const struct daemon *d, struct daemon_metrics *m) {
     daemon_metrics_add(m, d->spec.metrics, d->spec.metrics_values);
     daemon_metrics_add(m, d->spec.shared_metrics, d->spec.shared_metrics_values);
+    if (d->spec.extension)
+        daemon_metrics_add(m, d->spec.extension->metrics, d->spec.extension->metrics_values);
 }
 
 static void list_metrics(const struct daemon *d) {
@@ -127,6 +129,8 @@ static tc_err parse_options(struct daemon *d, int argc, char **argv) {
         snprintf(d->node, sizeof d->node, "%s", d->common.node);
     else
         snprintf(d->node, sizeof d->node, "%s-%s", d->spec.name, d->common.zone);
+    if (d->spec.extension)
+        TC_TRY(d->spec.extension->open(d->spec.extension, d, &d->options.problem));
     return d->spec.check ? d->spec.check(d->spec.user, &d->options.problem) : TC_OK;
 }
 
@@ -180,6 +184,11 @@ static tc_err check_machine(struct daemon *d) {
     return err;
 }
 
+static void close_extension(struct daemon *d) {
+    if (d->spec.extension)
+        d->spec.extension->close(d->spec.extension);
+}
+
 bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, char **argv,
                   int *ret_code) {
     *d = (struct daemon){.spec = *spec, .argc = argc, .argv = argv, .wake_fd = -1};
@@ -187,6 +196,8 @@ bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, ch
     daemon_options_add(&d->options, spec->options, spec->options_values);
     daemon_options_add(&d->options, daemon_common_options_table(), &d->common);
     daemon_options_add(&d->options, daemon_tls_options_table(), &d->tls);
+    if (spec->extension)
+        daemon_options_add(&d->options, spec->extension->options, spec->extension->options_values);
     const char *verb = find_verb(argc, argv);
     *ret_code = 0;
     if (verb && run_verb(d, verb)) {
@@ -206,6 +217,7 @@ bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, ch
                d->options.warnings.len ? "usable, but some lines have no effect" : "fine");
     }
     if (err != TC_OK || verb) {
+        close_extension(d);
         daemon_options_deinit(&d->options);
         return false;
     }
@@ -271,6 +283,8 @@ tc_err daemon_serve(struct daemon *d) {
                                     .status = report_status,
                                     .on_metrics_read = note_metrics_read,
                                     .user = d};
+    if (d->spec.extension)
+        TC_TRY(d->spec.extension->start(d->spec.extension));
     tc_err err = daemon_admin_start(&c, &d->admin);
     if (err != TC_OK) {
         DAEMON_ERROR(d->log, "cannot start the admin endpoint: address=%s err=%s", c.listen,
@@ -415,6 +429,7 @@ static void log_exit_reason(struct daemon *d) {
 
 int daemon_teardown(struct daemon *d) {
     daemon_serve_end(d);
+    close_extension(d);
     log_exit_reason(d);
     daemon_crashes_end();
     daemon_history_deinit(&d->history);

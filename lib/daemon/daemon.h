@@ -58,6 +58,20 @@
 DAEMON_OPTIONS(daemon_common_options, "Common", DAEMON_COMMON_OPTIONS)
 DAEMON_OPTIONS(daemon_tls_options, "TLS between daemons", DAEMON_TLS_OPTIONS)
 
+struct daemon;
+
+/* A component that only some daemons link, with its own options and metrics. */
+struct daemon_extension {
+    struct daemon_option_table options;
+    void *options_values;
+    struct daemon_metric_table metrics;
+    void *metrics_values;
+    /* Called by daemon_setup after parsing. On failure, append a line that says what to change. */
+    tc_err (*open)(struct daemon_extension *e, struct daemon *d, struct tc_buf *ret_problem);
+    tc_err (*start)(struct daemon_extension *e); /* called by daemon_serve */
+    void (*close)(struct daemon_extension *e);   /* also called if `open` failed or never ran */
+};
+
 struct daemon_spec {
     const char *name;                   /* "canary" for the binary tercet-canary */
     const char *summary;                /* one sentence for --help */
@@ -68,6 +82,7 @@ struct daemon_spec {
     void *metrics_values;
     struct daemon_metric_table shared_metrics; /* of a library such as daemon/rpc; may be empty */
     void *shared_metrics_values;
+    struct daemon_extension *extension; /* may be NULL */
     /* Validate rules that involve several options, after parsing. On failure, append one line that
      * says what to change. */
     tc_err (*check)(void *user, struct tc_buf *ret_problem);

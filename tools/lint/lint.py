@@ -27,7 +27,7 @@ LAYERS = {
     "engine": ["objstore", "env", "core", "crypto", "base", "proto"],
     "rpc": ["env", "core", "base", "proto"],
     "catalog": ["rpc", "engine", "env", "core", "base", "proto"],
-    "daemon": ["rpc", "env", "core", "base", "proto"],
+    "daemon": ["rootkey", "crypto", "rpc", "env", "core", "base", "proto"],
     "schema": ["core", "base", "proto"],
     "transfer": ["engine", "objstore", "env", "core", "base"],
     "scrub": ["engine", "objstore", "env", "core", "base", "proto"],
