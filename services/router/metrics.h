@@ -39,6 +39,13 @@
     X(GAUGE, serving, "", "",                                                                      \
       "1 if a storage leader has responded to this router recently; /readyz reports the same "     \
       "state")                                                                                     \
+    X(GAUGE, identity_age_seconds, "seconds", "",                                                  \
+      "time since the system tables confirmed this router's IAM identities; 0 if there are none")  \
+    X(GAUGE, identity_unavailable, "", "",                                                         \
+      "1 if the router cannot authenticate some or all IAM users and roles")                       \
+    X(GAUGE, identity_changes, "", "", "number of IAM changes that this router has seen")          \
+    X(COUNTER, identity_requests_total, "", "service,outcome",                                     \
+      "IAM and STS requests, by service and outcome (ok, or the error code)")                      \
     X(GAUGE, connections, "", "", "open client connections")                                       \
     X(GAUGE, requests_in_flight, "", "", "requests in progress")                                   \
     X(GAUGE, http_faults, "", "", "requests rejected by the HTTP server since the router started") \

@@ -53,6 +53,10 @@
       "file of access keys, one ID:SECRET per line; replaces --credentials")                       \
     X(STRING, canary_credentials, "", 0, 1024, "ID:SECRET",                                        \
       "additional access key that can use only the canaries' tables")                              \
+    X(DURATION, identity_max_age_ms, "24h", 3000, 2592000000, "ms",                                \
+      "how long IAM users and roles keep working while the router cannot refresh them")            \
+    X(STRING, oidc_key_sources, "", 0, 65536, "list",                                              \
+      "where to get the signing keys of OpenID Connect issuers that do not publish them openly")   \
     AVAILABILITY_OPTIONS(X)
 
 DAEMON_OPTIONS(router_options, "Router", ROUTER_OPTIONS)

@@ -7,7 +7,8 @@
 static bool is_api_record(struct tc_slice key) {
     return system_key_is_of(key, SYSTEM_KIND_TABLE) || system_key_is_of(key, SYSTEM_KIND_BACKUP) ||
            system_key_is_of(key, SYSTEM_KIND_EXPORT) || system_key_is_of(key, SYSTEM_KIND_IMPORT) ||
-           system_key_is_of(key, SYSTEM_KIND_BULK);
+           system_key_is_of(key, SYSTEM_KIND_BULK) || system_key_is_of(key, SYSTEM_KIND_IDENTITY) ||
+           system_key_is_of(key, SYSTEM_KIND_IAM);
 }
 
 bool shell_rights_allow(enum rpc_role role, const ProtobufCMessage *request) {

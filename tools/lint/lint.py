@@ -27,6 +27,7 @@ LAYERS = {
     "engine": ["objstore", "env", "core", "crypto", "base", "proto"],
     "rpc": ["env", "core", "base", "proto"],
     "catalog": ["rpc", "engine", "env", "core", "base", "proto"],
+    "identity": ["catalog", "iam", "engine", "core", "crypto", "base", "proto"],
     "daemon": ["rootkey", "crypto", "rpc", "env", "core", "base", "proto"],
     "schema": ["core", "base", "proto"],
     "transfer": ["engine", "objstore", "env", "core", "base"],

@@ -38,6 +38,8 @@
  *   "replicator" node name    ReplicatorRecord; the daemon keeps incrementing v
  *   "global"     table name   GlobalProgress
  *   "link"       id/member    LinkCheckpoint
+ *   "identity"   "head"       IdentityHead (identity.proto): the identity ring and the page ids
+ *   "iam"        page id      IdentityPage: users, groups, roles, policies and providers
  *
  * Every write is conditional on the version that the writer read, so concurrent writers cannot
  * overwrite each other's changes. The functions are pure, except that they allocate buffers.
@@ -90,6 +92,8 @@ enum {
 #define SYSTEM_KIND_STREAM     "stream"
 #define SYSTEM_KIND_SHARD      "shard"
 #define SYSTEM_KIND_TRIGGER    "trigger"
+#define SYSTEM_KIND_IDENTITY   "identity"
+#define SYSTEM_KIND_IAM        "iam"
 
 struct system_record {
     struct tc_slice kind;

@@ -28,6 +28,7 @@ enum rpc_role rpc__role_of(grpc_call *call) {
 
 static bool is_router_method(const char *method) {
     return strcmp(method, RPC__STREAM_METHOD) == 0 ||
+           strcmp(method, "/tercet.Identities/Exchange") == 0 ||
            tc_slice_has_prefix(tc_slice_str(method), TC_SLICE_LIT("/tercet.Streams/"));
 }
 

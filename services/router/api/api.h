@@ -26,14 +26,17 @@ enum {
 };
 
 struct api;
+struct api_identities;
+struct iam_caller;
 
 struct api_request {
     const struct api_op_info *op;
     const void *input; /* the operation's struct from api_types.h */
     struct tc_arena *arena;
-    struct tc_buf *out;     /* the response body; initially empty */
-    struct tc_slice key_id; /* the access key that signed the request */
-    bool is_canary;         /* key_id is the canary_key_id */
+    struct tc_buf *out;              /* the response body; initially empty */
+    struct tc_slice key_id;          /* the access key that signed the request */
+    bool is_canary;                  /* key_id is the canary_key_id */
+    const struct iam_caller *caller; /* NULL for a configured key, which is the root user */
     struct tc_slice signed_region;
     struct tc_slice region;       /* for ARNs: signed_region, or a global table's own */
     struct api_slices table_arns; /* the parameters that name a table by its ARN */
@@ -45,6 +48,7 @@ struct api_request {
     struct api *api;
     struct http_request *http;
     const char *table; /* set by the executor, for metrics; may be NULL */
+    void *caller_hold; /* keeps `caller` valid until completion; see api_identities.h */
     void *exec;        /* for the executor's use */
     /* Set by the executor of a PartiQL request, because the input does not show them. */
     struct api_slices statement_tables; /* for metrics; omits tables that do not exist */
@@ -87,7 +91,8 @@ struct api_config {
      * credential's secret or uses the key id itself as the secret. This is for local
      * development. */
     bool accept_unknown_keys;
-    const char *region; /* shown in the response to GET / */
+    const struct api_identities *identities; /* NULL: only the credentials above exist */
+    const char *region;                      /* shown in the response to GET / */
     unsigned loop_count;
     struct api_executor executor;
     struct api_observer observer; /* observer.done may be NULL */

@@ -50,6 +50,7 @@
     X(API_VALIDATION, VALIDATE, "ValidationException", 400, "message")                             \
     X(API_THROTTLING, AVAILABILITY, "ThrottlingException", 400, "message")                         \
     X(API_ACCESS_DENIED, SERVICE, "AccessDeniedException", 400, "Message")                         \
+    X(API_EXPIRED_TOKEN, SERVICE, "ExpiredTokenException", 400, "message")                         \
     X(API_INCOMPLETE_SIGNATURE, SERVICE, "IncompleteSignatureException", 400, "message")           \
     X(API_INVALID_SIGNATURE, SERVICE, "InvalidSignatureException", 400, "message")                 \
     X(API_MISSING_AUTHENTICATION_TOKEN, SERVICE, "MissingAuthenticationTokenException", 400,       \
