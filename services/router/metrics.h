@@ -32,6 +32,12 @@
       "item operations rejected because a transaction kept the item locked for too long")          \
     X(COUNTER, returned_items_total, "", "table,op", "items returned by Query and Scan")           \
     X(COUNTER, failed_total, "", "", "requests that failed with a 5xx status")                     \
+    X(COUNTER, denied_total, "", "op,reason",                                                      \
+      "DynamoDB requests that policies denied, by operation and reason (explicit or implicit)")    \
+    X(COUNTER, audit_records_total, "", "kind",                                                    \
+      "events for the audit log, by kind: change, read, denial or authentication")                 \
+    X(COUNTER, audit_lost_total, "", "kind",                                                       \
+      "audit records lost to the rate limit, a full queue or a write error, by kind")              \
     X(GAUGE, https_certificate_end_seconds, "seconds", "",                                         \
       "Unix time at which the HTTPS certificate expires; 0 without HTTPS")                         \
     X(GAUGE, public_secret, "", "",                                                                \

@@ -11,6 +11,14 @@
     X(STRING, https_cert, "", 0, 4096, "PEM file",                                                 \
       "server certificate for clients; set it together with --https-key to enable HTTPS")          \
     X(STRING, https_key, "", 0, 4096, "PEM file", "private key of --https-cert")                   \
+    X(STRING, trusted_proxies, "", 0, 4096, "CIDR,...",                                            \
+      "proxies whose X-Forwarded-For and X-Forwarded-Proto headers describe the client to "        \
+      "policies and the audit log")                                                                \
+    X(STRING, audit_log, "-", 1, 4096, "file",                                                     \
+      "file to which the audit log is appended; `-` means standard output")                        \
+    X(U64, audit_rate_max, "100", 1, 1000000, "records",                                           \
+      "audit records per second for each of denials, failed authentication and calls that "        \
+      "only read; calls that change something are not limited")                                    \
     X(U64, http_loops, "0", 0, 16, "threads",                                                      \
       "number of threads that serve clients, each paired with a thread that talks to other "       \
       "nodes; 0 means one pair per two CPUs")                                                      \

@@ -25,6 +25,7 @@ enum {
     API_ARENA_BYTES_MAX = 64 * 1024 * 1024, /* of one request */
 };
 
+struct access_request;
 struct api;
 struct api_identities;
 struct iam_caller;
@@ -47,9 +48,10 @@ struct api_request {
     uint64_t started_ns; /* monotonic */
     struct api *api;
     struct http_request *http;
-    const char *table; /* set by the executor, for metrics; may be NULL */
-    void *caller_hold; /* keeps `caller` valid until completion; see api_identities.h */
-    void *exec;        /* for the executor's use */
+    const char *table;             /* set by the executor, for metrics; may be NULL */
+    void *caller_hold;             /* keeps `caller` valid until completion; see api_identities.h */
+    void *exec;                    /* for the executor's use */
+    struct access_request *access; /* NULL until the request is being authorized */
     /* Set by the executor of a PartiQL request, because the input does not show them. */
     struct api_slices statement_tables; /* for metrics; omits tables that do not exist */
     bool is_select;

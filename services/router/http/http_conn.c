@@ -30,8 +30,9 @@ static struct http_conn *conn_new(struct http_loop *l, int fd) {
     return c;
 }
 
-void http__conn_open(struct http_loop *l, int fd) {
+void http__conn_open(struct http_loop *l, int fd, struct in6_addr peer) {
     struct http_conn *c = conn_new(l, fd);
+    c->peer = peer;
     int on = 1;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     if (l->server->options.cert_file != NULL) {

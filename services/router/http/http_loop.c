@@ -145,7 +145,9 @@ static void accept_enable(struct http_loop *l, bool on) {
 static void accept_some(struct http_loop *l) {
     struct http_server *s = l->server;
     for (int i = 0; i < HTTP__ACCEPT_BATCH && l->accepting; i++) {
-        int fd = accept4(s->listen_fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        union http__socket_address peer = {0};
+        socklen_t peer_bytes = sizeof peer;
+        int fd = accept4(s->listen_fd, &peer.any, &peer_bytes, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd < 0) {
             if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
                 /* The listener would stay ready and the loop would spin, so pause accepting. */
@@ -161,7 +163,7 @@ static void accept_some(struct http_loop *l) {
             (void)close(fd);
             continue;
         }
-        http__conn_open(l, fd);
+        http__conn_open(l, fd, http__address_of(&peer));
     }
 }
 

@@ -4,6 +4,7 @@
 
 #include "router/http/http_server.h"
 
+#include <netinet/in.h>
 #include <openssl/ssl.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -52,6 +53,7 @@ struct http_conn {
     enum http__timer timer_kind;
     enum http__state state;
     int fd;
+    struct in6_addr peer;
     SSL *ssl;         /* NULL: plain */
     struct tc_buf in; /* an incomplete head, or bytes buffered while the pipeline is full */
     bool held;        /* `in` holds unparsed requests rather than one incomplete head */
@@ -116,8 +118,16 @@ struct http_server {
     struct http_loop loops[HTTP_LOOP_COUNT_MAX];
 };
 
+/* http_peer.c */
+union http__socket_address {
+    struct sockaddr_in6 v6;
+    struct sockaddr_in v4;
+    struct sockaddr any;
+};
+struct in6_addr http__address_of(const union http__socket_address *socket);
+
 /* http_conn.c */
-void http__conn_open(struct http_loop *l, int fd);
+void http__conn_open(struct http_loop *l, int fd, struct in6_addr peer);
 /* Read, parse, dispatch and write as far as possible now; may free the connection. */
 void http__conn_pump(struct http_conn *c);
 /* Write a connection's only response, if that is all that the connection needs. Otherwise the

@@ -40,6 +40,7 @@ enum {
 struct http_server;
 struct http_conn;
 struct http_loop;
+struct http_proxies;
 
 struct http_request {
     /* For the handler to read. */
@@ -98,6 +99,7 @@ struct http_options {
     unsigned stall_ms_max; /* longest time to read one response while response memory is scarce */
     const char *cert_file; /* PEM; with key_file: TLS */
     const char *key_file;
+    const struct http_proxies *proxies; /* see http_peer.h; borrowed, and may be NULL */
     http_handler handler;
     void *user;
     /* Called on the loop's thread before and after the handler calls of one iteration. Set both or
