@@ -113,6 +113,9 @@ struct store {
     uint8_t uuid[STORE_UUID_BYTES];
     uint64_t boot; /* raised at every start */
     uint64_t opened_ns;
+    /* NULL until the store encrypts, and then constant. All its generations are durable. */
+    struct crypto_ring *ring;
+    struct store_keys *keys; /* see cluster/keys.h */
     struct wal *wal;
     struct btree_pool *trees;  /* page cache and open files of all B-trees */
     struct support *support;   /* heartbeats between stores (core/support) */

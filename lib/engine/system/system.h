@@ -22,6 +22,8 @@
  *   "count"      table id     TableCount (system.proto): item count and size
  *   "directory"  "nodes"      the last published Directory (storage.proto); v is its version
  *   "level"      "formats"    empty; v is the highest format level that may be written
+ *   "encryption" "generation" empty; v is the stores' key generation; absent: they do not encrypt
+ *   "encryption" "rewraps"    empty; v counts the requests to wrap the stores' key rings again
  *   "backup"     id           BackupRecord (recovery.proto)
  *   "window"     table id     WindowCheck: the last test restore from the recovery window
  *   "export"     id           ExportRecord
@@ -56,6 +58,7 @@ enum {
     SYSTEM_GID = 1,
     SYSTEM_TABLE_ID = 1,
     SYSTEM_NAME_BYTES_MAX = API_NAME_BYTES_MAX,
+    SYSTEM_ENCRYPTION_LEVEL = 3, /* the format level from which a cluster may encrypt */
     SYSTEM_FORMAT_LEVEL =
         3, /* newest format level that this build reads; see docs/internals/formats */
 };
@@ -76,6 +79,7 @@ enum {
 #define SYSTEM_KIND_DIRECTORY  "directory"
 #define SYSTEM_KIND_COUNT      "count"
 #define SYSTEM_KIND_LEVEL      "level"
+#define SYSTEM_KIND_ENCRYPTION "encryption"
 #define SYSTEM_KIND_BACKUP     "backup"
 #define SYSTEM_KIND_WINDOW     "window"
 #define SYSTEM_KIND_REGION     "region"
@@ -94,6 +98,9 @@ enum {
 #define SYSTEM_KIND_TRIGGER    "trigger"
 #define SYSTEM_KIND_IDENTITY   "identity"
 #define SYSTEM_KIND_IAM        "iam"
+
+#define SYSTEM_ENCRYPTION_GENERATION "generation"
+#define SYSTEM_ENCRYPTION_REWRAPS    "rewraps"
 
 struct system_record {
     struct tc_slice kind;

@@ -51,6 +51,8 @@
 #include "base/blob.h"
 #include "env/fs.h"
 
+struct crypto_random;
+struct crypto_ring;
 struct wal;
 struct wal_batch;
 struct wal_prepare;
@@ -89,6 +91,9 @@ struct wal_options {
      * many bytes must fit in a segment. The default is 8 MiB. */
     uint64_t queue_max_bytes;
     uint64_t cache_max_bytes; /* bodies kept for wal_read; default 64 MiB */
+    /* If this is not NULL, new records are encrypted. It must outlive the log and its fetches. */
+    const struct crypto_ring *ring;
+    struct crypto_random *random; /* used by wal_batch_write if there is a ring */
 };
 
 struct wal_record {
@@ -251,6 +256,15 @@ bool wal_trim_clears_oldest(const struct wal *w, uint64_t group_id, uint64_t idx
 /* List up to `max` groups that have live records in the oldest segment, in ascending order.
  * Returns the number of groups listed. */
 size_t wal_oldest_groups(const struct wal *w, uint64_t *group_ids, size_t max);
+
+/* Encrypt all later batches with the ring's newest generation. Call this when a plain log gets a
+ * ring, and when its ring gets a generation. */
+void wal_use_ring(struct wal *w, const struct crypto_ring *ring);
+/* Count the segment files that may hold plain records or an earlier key generation. They are never
+ * reused: once they are free, wal_prepare_take deletes them. */
+uint32_t wal_outdated_count(const struct wal *w);
+/* Return true if the oldest segment is such a file. wal_copy_forward then helps to remove it. */
+bool wal_oldest_is_outdated(const struct wal *w);
 
 struct wal_space {
     uint64_t used_bytes;  /* total size of the segments in use */
