@@ -28,7 +28,7 @@ LAYERS = {
     "rpc": ["env", "core", "base", "proto"],
     "catalog": ["rpc", "engine", "env", "core", "base", "proto"],
     "identity": ["catalog", "iam", "engine", "core", "crypto", "base", "proto"],
-    "daemon": ["rootkey", "crypto", "rpc", "env", "core", "base", "proto"],
+    "daemon": ["objstore", "rootkey", "crypto", "rpc", "env", "core", "base", "proto"],
     "schema": ["core", "base", "proto"],
     "transfer": ["engine", "objstore", "env", "core", "base"],
     "scrub": ["engine", "objstore", "env", "core", "base", "proto"],
