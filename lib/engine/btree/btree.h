@@ -26,6 +26,10 @@
  * verified when it is read from disk. A bad page is never served: the call returns TC_ECORRUPT,
  * and btree_last_damage describes the page. Keys on other pages remain readable.
  *
+ * Encryption: a file that is created with a key ring is encrypted, and a file never changes its
+ * form. Checksums cover the encrypted bytes. Any call that reads from the disk returns TC_EKEY for
+ * an intact page that does not decrypt, and does not record that as damage.
+ *
  * Invariants: a page is not reused while it belongs to the last durable checkpoint, a checkpoint in
  * progress or a pinned snapshot. The content sums, item count and item bytes always describe the
  * current version.
@@ -37,6 +41,8 @@
 #include "base/err.h"
 #include "base/slice.h"
 
+struct crypto_random;
+struct crypto_ring;
 struct tc_fs;
 struct btree;
 struct btree_checkpoint;
@@ -53,6 +59,12 @@ struct btree_pool;
 #define BTREE_SNAPSHOT_MAX    16u
 #define BTREE_BUCKET_COUNT    256u
 
+/* Both members must outlive the tree. They are used on every thread that reads or writes it. */
+struct btree_keys {
+    const struct crypto_ring *ring; /* NULL: new files are plain, and encrypted ones do not open */
+    struct crypto_random *random;
+};
+
 struct btree_opts {
     uint64_t group_id;       /* group the file belongs to; checked against every page */
     struct btree_pool *pool; /* must outlive the tree; NULL: use a private pool of cache_bytes */
@@ -60,6 +72,7 @@ struct btree_opts {
     size_t cache_bytes;      /* cache size if there is no pool; 0: 64 MiB */
     size_t dirty_bytes_max;  /* put returns TC_EBUSY at this limit; 0: 1 GiB */
     uint64_t file_bytes_max; /* put returns TC_EFULL at this limit; 0: BTREE_PAGE_COUNT_MAX pages */
+    struct btree_keys keys;
     bool scratch; /* temporary file: checkpoints only free memory and need not be durable */
     bool create;  /* create an empty, durable tree if the file does not exist */
 };
@@ -118,6 +131,7 @@ struct btree_damage {
  *   opts     copied
  *   Errors   TC_ENOTFOUND  the file does not exist and opts->create is false
  *            TC_ECORRUPT   there is no valid superblock for this group
+ *            TC_EKEY       an intact superblock does not decrypt; the file is unchanged
  *            TC_EIO        the disk failed
  */
 TC_MUST_USE tc_err btree_open(struct tc_fs *fs, const char *path, const struct btree_opts *opts,
@@ -149,6 +163,10 @@ TC_MUST_USE tc_err btree_reload(struct btree *t);
  * the next btree_checkpoint_end. */
 struct btree_stamp btree_durable_stamp(const struct btree *t);
 struct btree_stats btree_stats(const struct btree *t);
+/* Return the oldest key generation that any page of the file may use, or 0 for a plain file. */
+uint32_t btree_key_generation(const struct btree *t);
+/* Return true if the tree has changed since its last durable checkpoint began. */
+bool btree_has_changes(const struct btree *t);
 /* Return the last damaged page found by the owner thread, or NULL. Valid until the next call. */
 const struct btree_damage *btree_last_damage(const struct btree *t);
 

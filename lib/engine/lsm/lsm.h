@@ -48,7 +48,7 @@ enum {
 
 /* Open the tree whose base is at `path`. The names of its other files start with `path` and a dot.
  *   Errors   TC_ENOTFOUND  the base does not exist and opts->create is false
- *            TC_ECORRUPT, TC_EIO, TC_EUNAVAILABLE */
+ *            TC_ECORRUPT, TC_EKEY, TC_EIO, TC_EUNAVAILABLE */
 TC_MUST_USE tc_err lsm_open(struct tc_fs *fs, const char *path, const struct btree_opts *opts,
                             struct lsm **ret_tree);
 /* Like lsm_open for an existing tree, but on any thread, because opts->pool is not used yet. The
@@ -64,6 +64,9 @@ void lsm_mark_obsolete(struct lsm *t);
 /* Delete the files of a tree that is not open. A missing tree is not an error. A crash may leave
  * some of the files. */
 TC_MUST_USE tc_err lsm_remove(struct tc_fs *fs, const char *path);
+/* Delete all files but the base, which must be missing or mutable. This lists the directory, and so
+ * finds the files of a damaged tree that lsm_remove and lsm_load_finish would leave. */
+TC_MUST_USE tc_err lsm_remove_companions(struct tc_fs *fs, const char *path);
 /* Return true if the file whose name is the base's followed by `suffix` is part of the tree. Right
  * after lsm_open, any other such file was left by a crash. Sync the directory before deleting it,
  * because the rename that made it obsolete may not be durable yet. */
@@ -170,8 +173,27 @@ bool lsm_merge_continue(struct lsm *t, struct lsm_merge *m, bool abandon);
  *   Errors   TC_ECLOSED                  the merge was abandoned
  *            TC_EFULL, TC_EUNAVAILABLE   nothing has changed; try again later
  *            TC_ECORRUPT                 an input is unreadable, or does not match the sums
+ *            TC_EKEY                     an input does not decrypt
  *            TC_EIO                      a write failed; close the tree */
 tc_err lsm_merge_end(struct lsm *t, struct lsm_merge *m);
+
+/* ---- encryption
+ *
+ * A file is *outdated* if it is plain although the tree has keys, or was created under an older key
+ * generation. A rewrite is a merge that copies one such file. A small tree stays a single file,
+ * unless it is written during the copy or is never without changes. */
+
+/* Set the keys for new files. A tree that already has a ring must keep it. */
+void lsm_set_keys(struct lsm *t, const struct btree_keys *keys);
+/* As btree_key_generation, for all files, including replaced ones that a snapshot still reads. */
+uint32_t lsm_key_generation(const struct lsm *t);
+/* Start to rewrite an outdated file. Runs must be allowed. While a mutable base is copied,
+ * lsm_checkpoint_begin returns TC_EBUSY.
+ *   Errors   TC_EEND   no file is outdated, or a merge or checkpoint has to end first
+ *            TC_EBUSY  a checkpoint is needed, even if nothing has changed
+ *            those of lsm_merge_begin */
+TC_MUST_USE tc_err lsm_rewrite_begin(struct lsm *t, uint64_t room_bytes,
+                                     struct lsm_merge **ret_merge);
 
 /* ---- snapshots and verification; both keep the files of the last durable checkpoint open */
 

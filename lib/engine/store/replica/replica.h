@@ -21,7 +21,10 @@ TC_MUST_USE tc_err store__replica_first_config(const Tercet__Pb__CreateReplicaRe
 void store__replica_request_snapshot(struct replica *r, const char *why);
 /* Mark the B-tree as damaged. The replica stops serving and leading, and requests a snapshot. */
 void store__replica_damaged(struct replica *r, const char *why);
-/* Mark the replica as damaged if a read of its B-tree failed with TC_ECORRUPT or TC_EIO. */
+/* Like store__replica_damaged, for a read that failed with `err`. TC_EKEY is not damage and stops
+ * the store instead, so that the files stay as they are. */
+void store__replica_read_failed(struct replica *r, tc_err err, const char *why);
+/* Call store__replica_read_failed if a read returned TC_ECORRUPT, TC_EIO or TC_EKEY. */
 void store__replica_note_read(struct replica *r, tc_err err);
 /* Return a description of the replica's state for operators. */
 const char *store__replica_state_text(const struct replica *r);

@@ -94,7 +94,8 @@ struct replica_data {
     bool stalled;                /* applying waits for a checkpoint to free memory */
     char damage[128];            /* description of the damage, for operators */
     uint64_t opened_ns;          /* when this process created or opened the replica */
-    bool delete_pending; /* deletion waits for the replica's jobs, so they should end early */
+    bool has_stray_files; /* a tree was damaged or did not open, so its files are not all known */
+    bool delete_pending;  /* deletion waits for the replica's jobs, so they should end early */
 };
 
 #endif
