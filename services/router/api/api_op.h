@@ -72,6 +72,7 @@ enum api_op {
     API_OP_CREATE_TABLE,
     API_OP_DELETE_BACKUP,
     API_OP_DELETE_ITEM,
+    API_OP_DELETE_POLICY,
     API_OP_DELETE_TABLE,
     API_OP_DESCRIBE_BACKUP,
     API_OP_DESCRIBE_BULK,
@@ -90,6 +91,7 @@ enum api_op {
     API_OP_EXPORT,
     API_OP_GET_ITEM,
     API_OP_GET_ITERATOR,
+    API_OP_GET_POLICY,
     API_OP_GET_RECORDS,
     API_OP_IMPORT,
     API_OP_LIST_BACKUPS,
@@ -101,6 +103,7 @@ enum api_op {
     API_OP_LIST_TABLES,
     API_OP_LIST_TAGS,
     API_OP_PUT_ITEM,
+    API_OP_PUT_POLICY,
     API_OP_QUERY,
     API_OP_RESTORE_BACKUP, /* RestoreTableFromBackup */
     API_OP_RESTORE_POINT,  /* RestoreTableToPointInTime */
@@ -152,12 +155,14 @@ extern const struct api_shape api_shape_create_table, api_shape_update_table, ap
     api_shape_update_insights, api_shape_list_streams, api_shape_describe_stream,
     api_shape_get_iterator, api_shape_get_records, api_shape_kinesis, api_shape_update_kinesis;
 extern const struct api_shape api_shape_start_bulk, api_shape_bulk_only, api_shape_list_bulk;
+extern const struct api_shape api_shape_put_policy, api_shape_get_policy, api_shape_delete_policy;
 
 bool api_check_create_table(struct api_decoder *d, const void *input);
 bool api_check_update_table(struct api_decoder *d, const void *input);
 bool api_check_tag_resource(struct api_decoder *d, const void *input);
 bool api_check_untag_resource(struct api_decoder *d, const void *input);
 bool api_check_list_tags(struct api_decoder *d, const void *input);
+bool api_check_resource_policy(struct api_decoder *d, const void *input);
 bool api_check_list_insights(struct api_decoder *d, const void *input);
 bool api_check_tags(struct api_decoder *d, const struct api_list *tags); /* of api_tag */
 bool api_mix_write_item(struct api_decoder *d, const void *input);

@@ -259,10 +259,7 @@ struct api_list_tags {
 
 /* PutResourcePolicy, GetResourcePolicy and DeleteResourcePolicy. */
 struct api_resource_policy {
-    struct tc_slice arn;        /* validated as the ARN of a table or a stream */
-    struct tc_slice table_name; /* from the ARN */
-    bool is_stream;
-    uint64_t stream_id;
+    struct tc_slice arn; /* validated as the ARN of a table or a stream */
     struct tc_slice policy;
     struct tc_slice expected_revision;
     unsigned confirms_lockout; /* ConfirmRemoveSelfResourceAccess */
