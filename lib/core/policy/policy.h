@@ -105,6 +105,9 @@ struct policy_request {
     const struct policy_caller *caller;
     struct tc_slice action;   /* "dynamodb:GetItem" */
     struct tc_slice resource; /* an ARN, or "*" if the action has no resource */
+    /* `resource` ends in "*" and stands for all ARNs that begin that way. One pattern of an Allow
+     * must cover all of them, and a Deny applies if it may match any. */
+    bool is_prefix;
     policy_context_fn context;
     void *user;
 };

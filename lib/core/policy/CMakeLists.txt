@@ -1,0 +1,1 @@
+tc_library(core_policy LINK core_json core_number base)
