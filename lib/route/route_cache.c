@@ -10,6 +10,8 @@ void route_table_unref(struct route_table *t) {
     if (t == NULL || __atomic_sub_fetch(&t->refs, 1, __ATOMIC_ACQ_REL) > 0)
         return;
     tercet__pb__table_descriptor__free_unpacked(t->descriptor, NULL);
+    if (t->attachment)
+        t->attachment->free(t->attachment);
     tc_buf_deinit(&t->packed);
     free(t);
 }

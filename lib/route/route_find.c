@@ -1,6 +1,7 @@
 #include "route/route_private.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "core/item/item.h"
 #include "schema/members.h"
 
@@ -20,11 +21,22 @@ bool route__table_is_changing(const struct route_table *t) {
     return !schema_table_serves(t->descriptor);
 }
 
+/* While memds is unreachable, waiting for it would only delay requests. */
+bool route__table_satisfies(const struct route *r, const struct route_table *t,
+                            const struct route_find *f) {
+    if (route__table_is_changing(t))
+        return false;
+    if (!f->wants_recent && t->descriptor->policy == NULL)
+        return true;
+    return daemon_now_ns() <
+           max_u64(t->refreshed_ns, r->failed_ns) + ROUTE_RECORD_AGE_MS * UINT64_C(1000000);
+}
+
 /* Return a reference to the cached record if it is usable, or NULL if the find must wait for memds.
  * Requires route.lock. */
 static struct route_table *begin_find(struct route *r, struct route_find *f) {
     struct route_table *t = route__table_get(r, f->name), *unusable = NULL;
-    if (t && route__table_is_changing(t)) {
+    if (t && !route__table_satisfies(r, t, f)) {
         unusable = t;
         t = NULL;
     }

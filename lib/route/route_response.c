@@ -20,6 +20,10 @@ static void cache_result(struct route *r, const struct route_lookup *l,
     pthread_mutex_lock(&r->lock);
     if (l->table_id == 0 && result->table.len)
         table = route__table_learn(r, l->bytes, proto_slice(result->table));
+    else if (l->table_id == 0)
+        table = route__table_get(r, l->bytes);
+    if (table)
+        table->refreshed_ns = daemon_now_ns();
     if (l->table_id != 0 && result->partition.len)
         route__partition_learn(r, l, proto_slice(result->partition));
     pthread_mutex_unlock(&r->lock);
@@ -86,14 +90,14 @@ static struct route_call *take_resolved_calls(struct route *r, const struct rout
  */
 static bool try_resolve_find(struct route *r, struct route_find *f, const struct route_batch *b,
                              const Tercet__Pb__LookupReply *reply, tc_err err) {
-    if (f->asked != b) {
-        f->found = route__table_get(r, f->name);
-        f->answer = TC_OK;
-        if (f->found && !route__table_is_changing(f->found))
-            return true;
-        route_table_unref(f->found);
+    f->found = route__table_get(r, f->name);
+    f->answer = TC_OK;
+    if (f->found && (f->asked == b ? !route__table_is_changing(f->found)
+                                   : route__table_satisfies(r, f->found, f)))
+        return true;
+    route_table_unref(f->found);
+    if (f->asked != b)
         return false;
-    }
     const Tercet__Pb__LookupResult *result = result_of(reply, f->asked_at);
     f->found = result && result->table.len
                    ? route__table_learn(r, f->name, proto_slice(result->table))
@@ -126,6 +130,8 @@ void route__handle_lookup_response(struct route *r, const struct route_batch *b,
     if (reply)
         cache_results(r, b, reply);
     pthread_mutex_lock(&r->lock);
+    if (reply == NULL)
+        r->failed_ns = daemon_now_ns();
     struct route_call *calls = take_resolved_calls(r, b, reply, err);
     struct route_find *finds = take_resolved_finds(r, b, reply, err);
     pthread_mutex_unlock(&r->lock);
