@@ -26,17 +26,30 @@ tc_err expr__start(struct expr_parser *p, struct tc_slice text) {
     return TC_OK;
 }
 
+static tc_err parse_tree(struct expr_parser *p, struct tc_slice text, struct expr_node **ret_root) {
+    TC_TRY(expr__start(p, text));
+    if (p->kind == EXPR_UPDATE)
+        return expr__parse_update(p, ret_root);
+    if (p->kind == EXPR_PROJECTION)
+        return expr__parse_projection(p, ret_root);
+    return expr__parse_condition(p, ret_root);
+}
+
+static tc_err validate_tree(struct expr_parser *p, struct expr_node *root) {
+    if (p->kind == EXPR_UPDATE)
+        return expr__validate_update(p, root);
+    if (p->kind == EXPR_PROJECTION)
+        return expr__validate_projection(p, root);
+    return expr__validate_condition(p, root);
+}
+
 static tc_err compile_tree(struct expr_parser *p, struct expr_node *root, struct tc_buf *out) {
-    if (p->kind == EXPR_CONDITION || p->kind == EXPR_FILTER) {
-        TC_TRY(expr__validate_condition(p, root));
-        expr__emit_header(out, p->kind);
-        expr__emit_condition(out, root);
-        return TC_OK;
-    }
-    TC_TRY(p->kind == EXPR_UPDATE ? expr__validate_update(p, root)
-                                  : expr__validate_projection(p, root));
+    TC_TRY(validate_tree(p, root));
     expr__emit_header(out, p->kind);
-    expr__emit_actions(out, p->sorted, root->count);
+    if (p->kind == EXPR_CONDITION || p->kind == EXPR_FILTER)
+        expr__emit_condition(out, root);
+    else
+        expr__emit_actions(out, p->sorted, root->count);
     return TC_OK;
 }
 
@@ -45,14 +58,18 @@ tc_err expr_compile(enum expr_kind kind, struct tc_slice text, struct expr_ctx *
     TC_ASSERT(kind >= EXPR_CONDITION && kind <= EXPR_PROJECTION);
     struct expr_parser p = {.kind = kind, .ctx = ctx, .diag = diag};
     struct expr_node *root;
-    TC_TRY(expr__start(&p, text));
-    if (kind == EXPR_UPDATE)
-        TC_TRY(expr__parse_update(&p, &root));
-    else if (kind == EXPR_PROJECTION)
-        TC_TRY(expr__parse_projection(&p, &root));
-    else
-        TC_TRY(expr__parse_condition(&p, &root));
+    TC_TRY(parse_tree(&p, text, &root));
     return compile_tree(&p, root, out);
+}
+
+tc_err expr_tree_parse(enum expr_kind kind, struct tc_slice text, struct expr_ctx *ctx,
+                       const struct expr_node **ret_root, struct tc_buf *diag) {
+    struct expr_parser p = {.kind = kind, .ctx = ctx, .diag = diag};
+    struct expr_node *root;
+    TC_TRY(parse_tree(&p, text, &root));
+    TC_TRY(validate_tree(&p, root));
+    *ret_root = root;
+    return TC_OK;
 }
 
 tc_err expr_tree_check_condition(struct expr_node *root, struct tc_buf *diag) {

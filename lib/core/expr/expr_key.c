@@ -262,13 +262,7 @@ tc_err expr_match_key_condition(const struct expr_node *condition,
 
 tc_err expr_parse_key_condition(struct tc_slice text, struct expr_ctx *ctx,
                                 const struct expr_node **ret_condition, struct tc_buf *diag) {
-    struct expr_parser p = {.kind = EXPR_KEY_CONDITION, .ctx = ctx, .diag = diag};
-    struct expr_node *root;
-    TC_TRY(expr__start(&p, text));
-    TC_TRY(expr__parse_condition(&p, &root));
-    TC_TRY(expr__validate_condition(&p, root));
-    *ret_condition = root;
-    return TC_OK;
+    return expr_tree_parse(EXPR_KEY_CONDITION, text, ctx, ret_condition, diag);
 }
 
 tc_err expr_compile_key_condition(struct tc_slice text, const struct expr_key_schema *schema,

@@ -75,6 +75,10 @@ void expr_add_child(struct expr_node *parent, struct expr_node *child);
 /* Return true if both nodes are paths, and equal. */
 bool expr_path_eq(const struct expr_node *a, const struct expr_node *b);
 
+/* Parse and check an expression of any kind, and resolve its placeholders. This fails exactly if
+ * compiling it would. The tree is allocated in ctx->scratch. */
+TC_MUST_USE tc_err expr_tree_parse(enum expr_kind kind, struct tc_slice text, struct expr_ctx *ctx,
+                                   const struct expr_node **ret_root, struct tc_buf *diag);
 TC_MUST_USE tc_err expr_tree_check_condition(struct expr_node *root, struct tc_buf *diag);
 /* Check the tree and append its program. The root of an update or projection is an OP_NONE node
  * with at least one action. */

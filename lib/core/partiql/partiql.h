@@ -73,8 +73,9 @@ struct partiql_statement {
     bool has_or;
     struct partiql_order order[PARTIQL_KEY_ATTRS_MAX];
     size_t order_count;
-    struct tc_slice item;   /* INSERT */
-    struct tc_slice update; /* UPDATE: the program */
+    struct tc_slice item;            /* INSERT */
+    struct tc_slice update;          /* UPDATE: the program */
+    const struct expr_node *actions; /* UPDATE: the first of the program's actions */
     enum partiql_returning returning;
 };
 

@@ -156,6 +156,7 @@ static tc_err parse_changes(struct partiql_parser *p) {
     do
         TC_TRY(parse_change(p, &actions));
     while (partiql__is(p->token, "SET") || partiql__is(p->token, "REMOVE"));
+    p->statement->actions = actions.first;
     return partiql__compile(EXPR_UPDATE, &actions, p->arena, &p->statement->update, p->diag);
 }
 
