@@ -1,5 +1,6 @@
 #include "base/assert.h"
 #include "env/posix/posix.h"
+#include "router/http/http_peer.h"
 #include "router/http/http_private.h"
 
 #include <errno.h>
@@ -76,6 +77,11 @@ void http__loop_wake(struct http_loop *l) {
 }
 
 /* Poll the socket directly, because a newly accepted connection has had no epoll event yet. */
+struct http_peer http_request_peer(const struct http_request *r) {
+    const struct http_options *options = &r->loop->server->options;
+    return http_peer_of(options->proxies, r->head, r->conn->peer, options->cert_file != NULL);
+}
+
 bool http_request_hung_up(const struct http_request *r) {
     struct pollfd p = {.fd = r->conn->fd, .events = POLLRDHUP};
     return poll(&p, 1, 0) > 0;

@@ -121,8 +121,3 @@ struct http_peer http_peer_of(const struct http_proxies *proxies, const struct h
                     peer.address, sizeof peer.address);
     return peer;
 }
-
-struct http_peer http_request_peer(const struct http_request *r) {
-    const struct http_options *options = &r->loop->server->options;
-    return http_peer_of(options->proxies, r->head, r->conn->peer, options->cert_file != NULL);
-}

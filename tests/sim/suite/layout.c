@@ -198,8 +198,10 @@ static void add_args(struct suite_proc *p) {
         suite_proc_arg(p, "--archive=dir:archive");
     if (strcmp(p->kind, "canary") == 0)
         add_address_list(p, "--routers", "router", /* http= */ true);
-    if (strcmp(p->kind, "router") == 0)
+    if (strcmp(p->kind, "router") == 0) {
         suite_proc_arg(p, "--http-listen=127.0.0.1:%u", HTTP_PORT_BASE + p->id);
+        suite_proc_arg(p, "--audit-log=off");
+    }
     if (strcmp(p->kind, "router") == 0 && p->suite->scenario == SCENARIO_OVERLOAD) {
         suite_proc_arg(p, "--table-units-max=1000000");
         suite_proc_arg(p, "--account-units-max=1000000000");

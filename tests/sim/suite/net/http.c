@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "daemon/daemon.h"
+#include "router/http/http_peer.h"
 #include "router/http/http_server.h"
 
 #include <stdlib.h>
@@ -116,6 +117,10 @@ static void deliver_response(struct suite *s, void *arg) {
     tc_buf_deinit(&v->request.bytes);
     tc_arena_deinit(&v->request.arena);
     free(v);
+}
+
+struct http_peer http_request_peer(const struct http_request *r) {
+    return http_peer_of(NULL, r->head, in6addr_loopback, /* has_tls= */ false);
 }
 
 bool http_request_hung_up(const struct http_request *r) {
