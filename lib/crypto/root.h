@@ -23,11 +23,10 @@ enum {
 };
 
 /* On failure, both functions append the reason to ret_why.
- *   Errors   TC_EUNAVAILABLE  the key service gave no verdict; a retry may succeed
- *            TC_EKEY          the key is wrong, disabled or deleted, or access to it is denied */
+ *   Errors   TC_EUNAVAILABLE  the key service is unreachable or rejects the credentials
+ *            TC_EKEY          the key is wrong, disabled or deleted */
 struct crypto_root_key {
-    /* KIND:ID, in printable ASCII without spaces and commas. It is public, and is the same on every
-     * machine. */
+    /* KIND:ID. It is public, and is the same on every machine. */
     char name[CRYPTO_ROOT_NAME_BYTES];
     bool is_recovery;
     tc_err (*wrap)(const struct crypto_root_key *k, struct crypto_random *random,
@@ -48,6 +47,15 @@ struct crypto_root {
 struct crypto_root_key *crypto_root_key_new(const struct crypto_key *key);
 /* Create the development key, which is published and so protects nothing. */
 struct crypto_root_key *crypto_root_key_development(void);
+
+/* Name a key by its kind and the first 64 bits of the SHA-256 of `bytes`. */
+void crypto_root_key_set_name(struct crypto_root_key *k, const char *kind, struct tc_slice bytes);
+/* A name consists of printable ASCII without spaces, commas, double quotes and backslashes. */
+bool crypto_root_name_is_valid(struct tc_slice name);
+/* Check that `wrapped` unwraps to `expected`. This succeeds for a key that cannot unwrap at all. */
+TC_MUST_USE tc_err crypto_root_key_verify(const struct crypto_root_key *k, struct tc_slice wrapped,
+                                          const struct crypto_key *expected,
+                                          struct tc_buf *ret_why);
 
 /* Create a root that owns `first`. */
 struct crypto_root *crypto_root_new(struct crypto_root_key *first);

@@ -36,7 +36,7 @@ TC_MUST_USE tc_err crypto_ring_wrap(const struct crypto_ring *ring, const struct
 TC_MUST_USE tc_err crypto_ring_unwrap(struct tc_slice wrapped, enum crypto_ring_purpose purpose,
                                       const struct crypto_root *root, struct crypto_ring **ret_ring,
                                       struct tc_buf *ret_why);
-/* Errors: TC_ECORRUPT (bad checksum or structure), TC_EVERSION (written by a later release). */
+/* Errors: TC_ECORRUPT (bad checksum or structure), TC_EUNSUPPORTED (from a later release). */
 TC_MUST_USE tc_err crypto_ring_inspect(struct tc_slice wrapped, struct crypto_ring_info *ret_info);
 
 /* Return the root with which to wrap a successor of `wrapped`. That is `root`, except that a
