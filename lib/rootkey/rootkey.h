@@ -1,8 +1,8 @@
 /* Opens root keys by their URLs, as given in --root-key (docs/operating/encryption.md).
  *
  *   file:PATH
- *   aws-kms:KEY[?region=NAME][&endpoint=URL][&ca=FILE][&credentials=FILE[&profile=NAME]]
- *   vault:MOUNT/KEY?endpoint=URL[&token=FILE][&namespace=NAME][&ca=FILE]
+ *   aws-kms:ARN[?endpoint=URL][&ca=FILE][&credentials=FILE[&profile=NAME]]
+ *   vault:MOUNT/KEY?endpoint=URL[&token-file=FILE][&namespace=NAME][&ca=FILE]
  *   recovery:PATH       a public key, which also wraps every ring, or its private key
  *   development
  *
@@ -23,7 +23,13 @@
 TC_MUST_USE tc_err rootkey_open(const char *urls, struct crypto_root **ret_root,
                                 struct tc_buf *ret_why);
 
-/* Check that the key can wrap and unwrap. Errors: those of struct crypto_root_key. */
-TC_MUST_USE tc_err rootkey_probe(const struct crypto_root_key *key, struct tc_buf *ret_why);
+/* Check that the key can wrap and unwrap. `sample` is empty at first, and carries a wrapped value
+ * from one probe to the next, which reveals a key that was replaced under the same name.
+ * Errors: those of struct crypto_root_key. */
+TC_MUST_USE tc_err rootkey_probe(const struct crypto_root_key *key, struct tc_buf *sample,
+                                 struct tc_buf *ret_why);
+
+/* Append the text of a new key file. Free the buffer with crypto_wipe_buf. */
+void rootkey_generate(struct tc_buf *ret_text);
 
 #endif
