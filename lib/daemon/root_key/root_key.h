@@ -14,9 +14,9 @@
 
 #define DAEMON_ROOT_KEY_OPTIONS(X)                                                                 \
     X(STRING, root_key, "", 0, 4096, "URL,...",                                                    \
-      "root keys for encryption at rest: file:PATH, aws-kms:KEY, vault:MOUNT/KEY?endpoint=URL or " \
+      "root keys for encryption at rest: file:PATH, aws-kms:ARN, vault:MOUNT/KEY?endpoint=URL or " \
       "recovery:PATH; the first key and recovery keys wrap key rings, and any key unwraps them")   \
-    X(DURATION, root_key_probe_ms, "60s", 100, 86400000, "",                                       \
+    X(DURATION, root_key_probe_ms, "60s", 100, 86400000, "ms",                                     \
       "interval between checks that the root keys are still usable")
 
 #define DAEMON_ROOT_KEY_METRICS(X)                                                                 \
@@ -34,6 +34,8 @@ struct daemon_root_key {
     struct daemon_extension extension;
     struct daemon *daemon;
     struct daemon_worker *prober;
+    uint64_t probe_at_ns;                        /* used only by the prober */
+    struct tc_buf samples[CRYPTO_ROOT_KEYS_MAX]; /* for rootkey_probe */
 };
 
 struct daemon_extension *daemon_root_key_extension(struct daemon_root_key *k);
