@@ -9,6 +9,8 @@
 #include <stdlib.h>
 
 #define FOOTER_MAGIC 0x4a424f54u
+/* The directory of replacements in progress. Its name is not a valid key. */
+#define STAGING "~replacing"
 
 enum {
     FOOTER_BYTES = 16,
@@ -237,6 +239,93 @@ static void remove_empty_parents(struct objstore_dir *d, char *path) {
     }
 }
 
+/* ---- replacement and removal
+ *
+ * File systems have no conditional rename. A replacement is therefore staged in a file, checks the
+ * object only after that, and is then renamed into place. A removal unlinks the object, then the
+ * staged files, and then the object again. A replacement that has seen the object thus either loses
+ * its file, or is renamed before the second unlink. */
+
+struct staged {
+    char prefix[16]; /* of the names of one key's staged files */
+    struct tc_buf names;
+};
+
+static struct staged staged_for(const char *key) {
+    struct staged s = {0};
+    (void)snprintf(s.prefix, sizeof s.prefix, "%08" PRIx32 ".", tc_crc32c(0, key, strlen(key)));
+    return s;
+}
+
+static void note_staged(void *user, const char *name) {
+    struct staged *s = user;
+    if (strncmp(name, s->prefix, strlen(s->prefix)) != 0)
+        return;
+    tc_buf_printf(&s->names, STAGING "/%s", name);
+    tc_buf_append_u8(&s->names, 0);
+}
+
+static tc_err unlink_if_present(struct objstore_dir *d, const char *path) {
+    tc_err err = tc_fs_unlink(d->fs, path);
+    return err == TC_ENOTFOUND ? TC_OK : err;
+}
+
+/* Fails with TC_ENOTFOUND if no replacement has ever been staged in this store. */
+static tc_err cancel_replacements(struct objstore_dir *d, const char *key) {
+    char path[TC_FS_PATH_MAX];
+    struct staged s = staged_for(key);
+    dir__path(d, STAGING, path);
+    tc_err err = tc_fs_list(d->fs, path, note_staged, &s);
+    for (size_t at = 0; err == TC_OK && at < s.names.len;) {
+        const char *name = (const char *)s.names.data + at;
+        dir__path(d, name, path);
+        err = unlink_if_present(d, path);
+        at += strlen(name) + 1;
+    }
+    tc_buf_deinit(&s.names);
+    return err;
+}
+
+static tc_err stage_replacement(struct objstore_dir *d, const char *key, struct tc_slice bytes,
+                                char *ret_path) {
+    char name[80];
+    struct tc_file *f = NULL;
+    const struct staged s = staged_for(key);
+    (void)snprintf(name, sizeof name, STAGING "/%s%" PRIx64 ".%" PRIx64, s.prefix, d->seed,
+                   d->next_temporary++);
+    dir__path(d, name, ret_path);
+    TC_TRY(sync_parents(d, ret_path, /* create= */ true));
+    TC_TRY(cancel_replacements(d, key)); /* a killed process may have left one */
+    TC_TRY(tc_fs_open(d->fs, ret_path, TC_FS_CREATE | TC_FS_EXCLUSIVE, &f));
+    return write_file(f, bytes);
+}
+
+static tc_err expect_content(struct objstore *o, const char *key, struct tc_slice expected) {
+    tc_err err = objstore__compare_existing(o, key, expected);
+    return err == TC_EEXISTS || err == TC_EUNAVAILABLE ? TC_ESTALE : err;
+}
+
+static tc_err replace_object(struct objstore *o, const char *key, const struct tc_slice *expected,
+                             struct tc_slice bytes) {
+    struct objstore_dir *d = dir__self(o);
+    char path[TC_FS_PATH_MAX], staged[TC_FS_PATH_MAX];
+    if (!objstore_key_ok(key))
+        return TC_EINVAL;
+    if (bytes.len > OBJSTORE_OBJECT_BYTES_MAX)
+        return TC_ELIMIT;
+    dir__path(d, key, path);
+    tc_err err = stage_replacement(d, key, bytes, staged);
+    if (err == TC_OK && expected)
+        err = expect_content(o, key, *expected);
+    if (err == TC_OK)
+        err = tc_fs_rename(d->fs, staged, path);
+    if (err == TC_OK)
+        err = sync_object_dir(d, path);
+    else
+        TC_IGNORE(tc_fs_unlink(d->fs, staged)); /* else the next replacement or removal does it */
+    return err == TC_ENOTFOUND ? TC_ESTALE : err;
+}
+
 static tc_err remove_object(struct objstore *o, const char *key) {
     struct objstore_dir *d = dir__self(o);
     char path[TC_FS_PATH_MAX];
@@ -247,6 +336,11 @@ static tc_err remove_object(struct objstore *o, const char *key) {
     if (err == TC_ENOTFOUND)
         return TC_OK;
     TC_TRY(err);
+    err = cancel_replacements(d, key);
+    if (err != TC_ENOTFOUND) {
+        TC_TRY(err);
+        TC_TRY(unlink_if_present(d, path));
+    }
     TC_TRY(sync_object_dir(d, path));
     dir__path(d, key, path);
     remove_empty_parents(d, path);
@@ -280,6 +374,7 @@ static const struct objstore_ops DIR_OPS = {
     .remove = remove_object,
     .free = free_store,
     .sync = sync_object,
+    .replace = replace_object,
 };
 
 tc_err objstore_dir_open(struct tc_fs *fs, const char *dir, uint64_t seed,

@@ -1,8 +1,8 @@
 /* objstore: named immutable blobs, in a local directory or in an S3 bucket.
  *
- * Tercet never overwrites an object. Every key is written once, and if two writers race for a key,
- * put-if-absent lets only one succeed. The interface therefore has no update operation and needs no
- * locks.
+ * Tercet never changes an object's content. Every key is written once, and if two writers race for
+ * a key, put-if-absent lets only one succeed, so no locks are needed. Only encryption replaces the
+ * stored form of an object (encrypted/manage.h).
  *
  * Threads: a store may be used by one thread at a time. Calls block (for S3, up to the deadline).
  * Memory: results are appended to the caller's buffers.
@@ -48,6 +48,9 @@ struct objstore_ops {
     const char *(*why)(struct objstore *o);              /* may be NULL */
     tc_err (*sync)(struct objstore *o, const char *key); /* may be NULL */
     bool (*transient)(struct objstore *o);               /* may be NULL */
+    /* May be NULL. */
+    tc_err (*replace)(struct objstore *o, const char *key, const struct tc_slice *expected,
+                      struct tc_slice bytes);
 };
 
 /* Store an object. On TC_OK it is durable and verified by checksum. The call also succeeds if the
@@ -94,6 +97,16 @@ TC_MUST_USE static inline tc_err objstore_list(struct objstore *o, const char *p
 /* Remove an object. Succeeds if it does not exist. */
 TC_MUST_USE static inline tc_err objstore_remove(struct objstore *o, const char *key) {
     return o->ops->remove(o, key);
+}
+
+/* Store an object atomically and durably in place of an existing one. Unless `expected` is NULL,
+ * the object must have that content, so that a concurrent removal is never undone. Errors TC_ESTALE
+ * the object was removed or changed, possibly by this very call TC_EUNSUPPORTED  the store cannot
+ * replace objects, or not conditionally TC_ELIMIT        the object is too large */
+TC_MUST_USE static inline tc_err objstore_replace(struct objstore *o, const char *key,
+                                                  const struct tc_slice *expected,
+                                                  struct tc_slice bytes) {
+    return o->ops->replace ? o->ops->replace(o, key, expected, bytes) : TC_EUNSUPPORTED;
 }
 
 /* Ensure that an object stored by another process is durable. In a directory, an object is visible

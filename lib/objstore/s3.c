@@ -133,6 +133,64 @@ static tc_err remove_object(struct objstore *o, const char *key) {
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
+/* ---- replacement */
+
+static tc_err overwrite(struct objstore_s3 *s, const char *key, const char *if_match,
+                        struct tc_slice bytes) {
+    struct s3_request req = {.method = "PUT",
+                             .key = key,
+                             .query = "",
+                             .body = bytes,
+                             .if_match = if_match,
+                             .response_bytes_max = ERROR_BYTES_MAX};
+    struct s3_response response = {0};
+    tc_err err = request_object(s, &req, &response);
+    tc_buf_deinit(&response.body);
+    return err == TC_EEXISTS || err == TC_ENOTFOUND ? TC_ESTALE : err;
+}
+
+static tc_err expect_mismatch(struct objstore_s3 *s, const char *key) {
+    tc_err err = overwrite(s, key, "\"00000000000000000000000000000000\"", TC_SLICE_LIT("2"));
+    return err == TC_ESTALE ? TC_OK : err == TC_OK ? TC_EUNSUPPORTED : err;
+}
+
+/* A server may ignore If-Match altogether, or only for an object that does not exist. */
+static tc_err probe_if_match(struct objstore_s3 *s) {
+    static const char KEY[] = "probe/if-match";
+    if (s->honors_if_match)
+        return TC_OK;
+    TC_TRY(overwrite(s, KEY, /* if_match= */ NULL, TC_SLICE_LIT("1")));
+    TC_TRY(expect_mismatch(s, KEY));
+    TC_TRY(remove_object(&s->store, KEY));
+    TC_TRY(expect_mismatch(s, KEY));
+    s->honors_if_match = true;
+    return TC_OK;
+}
+
+static tc_err replace_object(struct objstore *o, const char *key, const struct tc_slice *expected,
+                             struct tc_slice bytes) {
+    struct objstore_s3 *s = s3__self(o);
+    if (bytes.len > OBJSTORE_OBJECT_BYTES_MAX)
+        return TC_ELIMIT;
+    if (expected == NULL)
+        return overwrite(s, key, /* if_match= */ NULL, bytes);
+    TC_TRY(probe_if_match(s));
+    struct s3_request req = {
+        .method = "GET", .key = key, .query = "", .response_bytes_max = OBJSTORE_OBJECT_BYTES_MAX};
+    struct s3_response current = {0};
+    tc_err err = request_object(s, &req, &current);
+    bool is_expected = tc_slice_eq(tc_buf_slice(&current.body), *expected);
+    tc_buf_deinit(&current.body);
+    if (err == TC_ENOTFOUND || (err == TC_OK && !is_expected))
+        return TC_ESTALE;
+    TC_TRY(err);
+    if (current.etag[0] == 0 || !is_header_value(current.etag))
+        return TC_EUNSUPPORTED;
+    return overwrite(s, key, current.etag, bytes);
+}
+
+/* ---- keys */
+
 bool s3__text_ok(const struct objstore_s3 *s, const char *text) {
     if (s->shared)
         return strlen(text) <= OBJSTORE_SHARED_KEY_BYTES_MAX && tc_utf8_valid(tc_slice_str(text));
@@ -175,6 +233,7 @@ static const struct objstore_ops S3_OPS = {
     .free = free_store,
     .why = s3_why,
     .transient = s3_is_transient,
+    .replace = replace_object,
 };
 
 bool objstore_require(struct objstore *o, const struct objstore_terms *terms) {

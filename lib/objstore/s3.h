@@ -34,6 +34,7 @@ struct s3_request {
     const char *query; /* encoded; "": none */
     struct tc_slice body;
     bool if_absent;
+    const char *if_match; /* an ETag; may be NULL */
     bool has_range;
     uint64_t range_first;
     uint64_t range_last; /* inclusive */
@@ -49,6 +50,7 @@ struct s3_response {
     char crc32c[16]; /* the object's checksum in base64, from the server; may be empty */
     bool composite;  /* the checksum covers the checksums of a multipart upload's parts */
     bool has_etag;   /* S3 sends an ETag for every object, unlike other servers that return 200 */
+    char etag[S3_NAME_BYTES_MAX];
     char location[S3_PATH_BYTES_MAX * 2];
     char bucket_region[S3_CODE_BYTES];
     char encryption[S3_CODE_BYTES]; /* the server-side encryption that was applied; may be empty */
@@ -70,6 +72,7 @@ struct objstore_s3 {
     const char *listed_etag; /* see objstore_listed_etag */
     bool virtual_host;
     bool shared;
+    bool honors_if_match; /* the server has passed that test */
     bool failing; /* the last call exhausted its retries, so the next makes only one attempt */
     uint32_t deadline_ms;
     uint32_t attempts_max;
@@ -145,7 +148,7 @@ enum s3_next {
 /* Classify a response by its status and its body, because S3 can report an error with status 200.
  * On failure s->why says what went wrong and what to do.
  *   Errors   TC_ENOTFOUND  the server reports that the object does not exist
- *            TC_EEXISTS  status 412; TC_EEND  status 416
+ *            TC_EEXISTS  a condition failed (status 412); TC_EEND  status 416
  *            TC_EAUTH  wrong credentials, permissions or clock
  *            TC_EUNAVAILABLE  any other failure, transient or not */
 TC_MUST_USE tc_err s3__classify_response(struct objstore_s3 *s, const struct s3_request *req,

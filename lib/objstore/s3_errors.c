@@ -195,8 +195,10 @@ tc_err s3__classify_response(struct objstore_s3 *s, const struct s3_request *req
     (void)s3_xml_error(tc_buf_slice(&a->body), &e);
     if (a->status == 404 && is_missing_object(req, &e))
         return TC_ENOTFOUND;
-    if (a->status == 412 && req->if_absent)
+    if (a->status == 412 && (req->if_absent || req->if_match))
         return TC_EEXISTS;
+    if (a->status == 501 && req->if_match)
+        return TC_EUNSUPPORTED;
     if (a->status == 416 && req->has_range)
         return TC_EEND;
     tc_err err = report_error(s, req, a, &e, ret_next);

@@ -79,8 +79,10 @@ static size_t receive_header(char *data, size_t size, size_t count, void *user) 
         copy_header_value(v, a->encryption, sizeof a->encryption);
     if (header_is(data, len, "location", &v))
         copy_header_value(v, a->location, sizeof a->location);
-    if (header_is(data, len, "etag", &v))
+    if (header_is(data, len, "etag", &v)) {
         a->has_etag = v.len > 0;
+        copy_header_value(v, a->etag, sizeof a->etag);
+    }
     if (header_is(data, len, "date", &v)) {
         char text[64];
         copy_header_value(v, text, sizeof text);
@@ -117,6 +119,8 @@ static void signed_headers(const struct s3_target *to, const struct archive_key 
         add_header(h, "x-amz-checksum-mode", "ENABLED");
     if (req->if_absent)
         add_header(h, "if-none-match", "*");
+    if (req->if_match)
+        add_header(h, "if-match", req->if_match);
     if (req->has_range) {
         snprintf(h->range, sizeof h->range, "bytes=%llu-%llu", (unsigned long long)req->range_first,
                  (unsigned long long)req->range_last);
