@@ -1,1 +1,2 @@
 tc_library(objstore LINK sigv4 base curl expat)
+add_subdirectory(encrypted)

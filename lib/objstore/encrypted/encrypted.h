@@ -52,4 +52,12 @@ enum objstore_encryption {
 /* Apply to later puts. Errors: TC_EKEY if encryption is needed and `o` is not such a wrapper. */
 TC_MUST_USE tc_err objstore_require_encryption(struct objstore *o, enum objstore_encryption need);
 
+/* Convert bytes to the form in which the wrapper `o` would store them under `name`, and back. This
+ * protects archived data that is kept in a local file. Both functions append to `out`.
+ *   Errors   those of objstore_put and objstore_get */
+TC_MUST_USE tc_err objstore_encrypt_bytes(struct objstore *o, const char *name,
+                                          struct tc_slice plain, struct tc_buf *out);
+TC_MUST_USE tc_err objstore_decrypt_bytes(struct objstore *o, const char *name,
+                                          struct tc_slice stored, struct tc_buf *out);
+
 #endif

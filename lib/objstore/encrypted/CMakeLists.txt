@@ -1,0 +1,1 @@
+tc_library(objstore_encrypted LINK objstore crypto base pthread)

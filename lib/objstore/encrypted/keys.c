@@ -1,0 +1,232 @@
+/* A process's copy of the archive's key ring, and how it follows the stored one.
+ *
+ * Each thread sends its own requests, so one that hangs does not hold up the others. Only the
+ * unwrapping of a new version is serialized. */
+#include "objstore/encrypted/encrypted_private.h"
+
+#include "base/assert.h"
+#include "base/minmax.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define MS_NS UINT64_C(1000000)
+#define RESTORE_IT                                                                                 \
+    "restore keys/ from a copy of the archive, and restart no daemon that still works"
+
+enum {
+    UNWRAP_RETRY_MS = 3000,
+};
+
+struct objstore_keys *objstore_keys_new(const struct crypto_root *root,
+                                        struct crypto_random *random, struct tc_clock *clock) {
+    struct objstore_keys *k = calloc(1, sizeof *k);
+    TC_ASSERT(k != NULL);
+    k->root = root;
+    k->random = random;
+    k->clock = clock;
+    pthread_mutex_init(&k->unwrapping, NULL);
+    pthread_mutex_init(&k->lock, NULL);
+    return k;
+}
+
+void objstore_keys_free(struct objstore_keys *k) {
+    if (k == NULL)
+        return;
+    while (k->held) {
+        struct held_ring *held = k->held;
+        k->held = held->previous;
+        crypto_ring_free(held->ring);
+        tc_buf_deinit(&held->stored);
+        free(held);
+    }
+    tc_buf_deinit(&k->failed.stored);
+    pthread_mutex_destroy(&k->unwrapping);
+    pthread_mutex_destroy(&k->lock);
+    free(k);
+}
+
+bool objstore_keys_usable(struct objstore_keys *k, struct tc_buf *ret_why) {
+    pthread_mutex_lock(&k->lock);
+    const bool is_usable = k->problem[0] == 0;
+    tc_buf_append_str(ret_why, k->problem);
+    pthread_mutex_unlock(&k->lock);
+    return is_usable;
+}
+
+static const struct held_ring *current_ring(struct objstore_keys *k) {
+    pthread_mutex_lock(&k->lock);
+    const struct held_ring *held = k->held;
+    pthread_mutex_unlock(&k->lock);
+    return held;
+}
+
+const struct crypto_root *objstore_keys_root(struct objstore_keys *k) {
+    const struct held_ring *held = current_ring(k);
+    return held ? crypto_root_for(k->root, held->record.wrapped) : NULL;
+}
+
+/* ---- unwrapping a new version */
+
+static bool is_same_ring(const struct held_ring *held, const struct stored_ring *s) {
+    return held && s->stored.len > 0 && held->record.ring_id == s->record.ring_id;
+}
+
+static bool keeps_all_keys(const struct crypto_ring *next, const struct crypto_ring *before) {
+    struct crypto_ring *both = crypto_ring_copy(before);
+    const bool agrees = crypto_ring_update(both, next) == TC_OK;
+    crypto_ring_free(both);
+    return agrees && crypto_ring_oldest(next) == crypto_ring_oldest(before) &&
+           crypto_ring_newest(next) >= crypto_ring_newest(before);
+}
+
+static void install_ring(struct objstore_keys *k, struct tc_slice stored,
+                         struct crypto_ring *ring) {
+    struct held_ring *held = calloc(1, sizeof *held);
+    TC_ASSERT(held != NULL);
+    held->ring = ring;
+    tc_buf_append_slice(&held->stored, stored);
+    tc_err err = ring_record_decode(tc_buf_slice(&held->stored), &held->record);
+    TC_ASSERT(err == TC_OK);
+    pthread_mutex_lock(&k->lock);
+    held->previous = k->held;
+    k->held = held;
+    pthread_mutex_unlock(&k->lock);
+}
+
+static bool unwrap_version(struct objstore_keys *k, const struct held_ring *held,
+                           const struct stored_ring *s, struct tc_buf *why) {
+    struct crypto_ring *ring = NULL;
+    if (crypto_ring_unwrap(s->record.wrapped, CRYPTO_RING_ARCHIVE, k->root, &ring, why) != TC_OK)
+        return false;
+    if (ring_record_is_authentic(tc_buf_slice(&s->stored), ring) &&
+        (!is_same_ring(held, s) || keeps_all_keys(ring, held->ring))) {
+        install_ring(k, tc_buf_slice(&s->stored), ring);
+        return true;
+    }
+    tc_buf_printf(why, "version %" PRIu64 " was altered or lacks keys; " RESTORE_IT, s->version);
+    crypto_ring_free(ring);
+    return false;
+}
+
+/* A thread that can continue with an older version leaves the retries to KEYS_NEWEST, so that an
+ * unresponsive key service does not stall it again and again. */
+static bool may_unwrap(struct objstore_keys *k, const struct stored_ring *s, bool has_fallback) {
+    return !tc_slice_eq(tc_buf_slice(&k->failed.stored), tc_buf_slice(&s->stored)) ||
+           (!has_fallback && tc_clock_mono_ns(k->clock) >= k->failed.retry_ns);
+}
+
+static tc_err adopt_version(struct encrypted_store *e, const struct stored_ring *s,
+                            bool has_fallback) {
+    struct objstore_keys *k = e->keys;
+    struct tc_buf why = {0};
+    pthread_mutex_lock(&k->unwrapping);
+    const struct held_ring *held = current_ring(k);
+    bool is_held = is_same_ring(held, s) &&
+                   (held->record.version > s->version ||
+                    tc_slice_eq(tc_buf_slice(&held->stored), tc_buf_slice(&s->stored)));
+    if (!is_held && may_unwrap(k, s, has_fallback)) {
+        is_held = unwrap_version(k, held, s, &why);
+        tc_buf_clear(&k->failed.stored);
+        tc_buf_append_slice(&k->failed.stored, is_held ? TC_SLICE_EMPTY : tc_buf_slice(&s->stored));
+        k->failed.retry_ns = tc_clock_mono_ns(k->clock) + UNWRAP_RETRY_MS * MS_NS;
+        (void)snprintf(k->failed.why, sizeof k->failed.why, "%.*s",
+                       TC_SLICE_ARGS(tc_buf_slice(&why)));
+    }
+    tc_err err = is_held
+                     ? TC_OK
+                     : encrypted__fail(e, TC_EKEY, "the archive is encrypted: %s", k->failed.why);
+    pthread_mutex_unlock(&k->unwrapping);
+    tc_buf_deinit(&why);
+    return err;
+}
+
+/* ---- reading the stored ring */
+
+/* Without this check, an archive that has lost its ring would pass for a plain one. */
+static tc_err check_ringless(struct encrypted_store *e, const struct held_ring *held,
+                             struct stored_ring *s) {
+    struct data_sample sample;
+    TC_TRY(walk__sample(e->inner, &sample));
+    if (sample.exists && sample.ring_id == 0 && held && held->record.is_complete)
+        return encrypted__fail(e, TC_EKEY,
+                               "the encrypted archive has been replaced by a plain one; check "
+                               "--archive, and restart this daemon if that is intended");
+    if (sample.ring_id == 0 || (held && sample.ring_id == held->record.ring_id))
+        return TC_OK;
+    TC_TRY(versions__find_newest(e->inner, s)); /* it may have just been created */
+    if (s->version != 0)
+        return TC_OK;
+    return encrypted__fail(e, TC_EKEY,
+                           "the archive is encrypted, but its key ring is missing; " RESTORE_IT);
+}
+
+tc_err keys__find_stored(struct encrypted_store *e, const struct held_ring *held,
+                         struct stored_ring *ret) {
+    tc_err err = versions__find_newest(e->inner, ret);
+    if (err == TC_OK && ret->version == 0)
+        err = check_ringless(e, held, ret);
+    if (err == TC_EUNSUPPORTED)
+        return encrypted__fail(e, TC_EKEY, "the archive's key ring needs a later release");
+    if (err == TC_OK && ret->stored.len == 0 && ret->version > (held ? held->record.version : 0))
+        return encrypted__fail(e, TC_EKEY,
+                               "the archive's key ring has no intact copy of version %" PRIu64
+                               "; " RESTORE_IT,
+                               ret->version);
+    return err;
+}
+
+static tc_err store_again(struct encrypted_store *e, const struct held_ring *held) {
+    uint32_t written = 0;
+    tc_err err =
+        versions__store(e->inner, held->record.version, tc_buf_slice(&held->stored), &written);
+    return err == TC_EEXISTS ? TC_EUNAVAILABLE : err; /* a retry reads the other writer's ring */
+}
+
+/* Set *ret_is_stored if the archive has the keys that the process holds afterwards. That can be so
+ * in spite of TC_EKEY, because later versions keep all keys. */
+static tc_err reload_ring(struct encrypted_store *e, const struct held_ring *held,
+                          enum keys_use use, bool *ret_is_stored) {
+    struct stored_ring s = {0};
+    tc_err err = keys__find_stored(e, held, &s);
+    const bool is_behind = is_same_ring(held, &s) && s.version < held->record.version;
+    const bool is_ahead = is_same_ring(held, &s) && s.version > held->record.version;
+    if (err == TC_OK && held && (s.stored.len == 0 || is_behind)) {
+        err = use == KEYS_WRITE ? store_again(e, held) : TC_OK;
+        *ret_is_stored = use == KEYS_WRITE && err == TC_OK;
+    } else if (err == TC_OK) {
+        err = s.version != 0 ? adopt_version(e, &s, is_ahead && use != KEYS_NEWEST) : TC_OK;
+        *ret_is_stored = err == TC_OK || is_ahead;
+    }
+    tc_buf_deinit(&s.stored);
+    return err;
+}
+
+tc_err keys__get(struct encrypted_store *e, enum keys_use use, const struct held_ring **ret_held) {
+    struct objstore_keys *k = e->keys;
+    const uint64_t began_ns = tc_clock_mono_ns(k->clock);
+    pthread_mutex_lock(&k->lock);
+    const struct held_ring *held = *ret_held = k->held;
+    const uint64_t lease_ns = use == KEYS_NEWEST ? 0 : k->lease_ns;
+    pthread_mutex_unlock(&k->lock);
+    if (began_ns < lease_ns)
+        return TC_OK;
+
+    tc_err err = lease_ns != 0 ? versions__confirm(e->inner, held) : TC_ESTALE;
+    bool is_stored = err == TC_OK;
+    if (err == TC_ESTALE)
+        err = reload_ring(e, held, use, &is_stored);
+    if (err != TC_OK && err != TC_EKEY)
+        return err;
+
+    pthread_mutex_lock(&k->lock);
+    *ret_held = k->held;
+    k->lease_ns = is_stored ? max_u64(k->lease_ns, began_ns + OBJSTORE_KEYS_LEASE_MS * MS_NS) : 0;
+    (void)snprintf(k->problem, sizeof k->problem, "%s", err == TC_EKEY ? e->why : "");
+    pthread_mutex_unlock(&k->lock);
+    if (err == TC_EKEY && (!is_stored || use == KEYS_NEWEST))
+        return err;
+    e->why[0] = 0;
+    return TC_OK;
+}
