@@ -1,19 +1,17 @@
 #include "archiver/options.h"
 #include "archiver/shell_offers.h"
+#include "daemon/archive/archive.h"
 #include "daemon/daemon.h"
 #include "daemon/process/directory_lock.h"
+#include "daemon/root_key/root_key.h"
 #include "daemon/rpc/daemon_rpc.h"
-#include "env/posix/posix.h"
-#include "objstore/url.h"
-
-#include <stdlib.h>
 
 struct archiver {
     struct daemon daemon;
+    struct daemon_root_key root_key;
+    struct daemon_archive archive;
     struct archiver_options options;
     struct archiver_metrics metrics;
-    struct posix_fs fs;
-    struct posix_clock clock;
     struct objstore *store;
     tc_err startup_err; /* result of the access check at startup */
     struct offers offers;
@@ -28,7 +26,7 @@ static void write_status(void *user, struct tc_buf *ret_json) {
 
 static bool is_ready(void *user, struct tc_buf *ret_why) {
     struct archiver *a = user;
-    return offers_ready(&a->offers, ret_why);
+    return daemon_archive_ready(&a->archive, ret_why) && offers_ready(&a->offers, ret_why);
 }
 
 static tc_err check_options(void *user, struct tc_buf *ret_problem) {
@@ -62,22 +60,16 @@ static tc_err report_bad_url(struct archiver *a, tc_err err) {
 static tc_err open_store(struct archiver *a) {
     if (a->options.lock_archive && strncmp(a->options.archive, "dir:", 4) == 0)
         TC_TRY(daemon_directory_lock(a->daemon.log, a->options.archive + 4));
-    struct objstore_url_env env = {
-        .fs = &a->fs.fs,
-        .clock = &a->clock.clock,
-        .key_id = getenv("TERCET_S3_KEY_ID"),
-        .secret = getenv("TERCET_S3_SECRET"),
-        .seed = tc_clock_mono_ns(&a->clock.clock),
-    };
+    daemon_archive_init(&a->archive, a->options.archive, a->root_key.root);
     bool more = false;
-    tc_err err = objstore_url_open(a->options.archive, &env, &a->store);
+    tc_err err = daemon_archive_open(&a->archive, &a->store);
     if (err != TC_OK)
         return report_bad_url(a, err);
     a->startup_err = err = objstore_list(a->store, "groups/", NULL, ignore_key, NULL, &more);
     if (err != TC_OK)
         DAEMON_ERROR(a->daemon.log, "the archive cannot be used yet: url=%s why=\"%s\"",
                      a->options.archive, objstore_error_text(a->store, err));
-    return TC_OK;
+    return daemon_archive_watch(&a->archive, a->daemon.log, DAEMON_ARCHIVE_REPAIRS_RING);
 }
 
 static tc_err start_serving(struct archiver *a) {
@@ -127,6 +119,7 @@ static int teardown(struct archiver *a) {
     offers_stop(&a->offers);
     daemon_rpc_stop(&a->rpc);
     objstore_free(a->store);
+    daemon_archive_deinit(&a->archive);
     return daemon_teardown(&a->daemon);
 }
 
@@ -143,6 +136,7 @@ int main(int argc, char **argv) {
         .metrics_values = &a.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &a.rpc.metrics,
+        .extension = daemon_root_key_extension(&a.root_key),
         .check = check_options,
         .ready = is_ready,
         .status = write_status,
@@ -151,8 +145,6 @@ int main(int argc, char **argv) {
     int code = 0;
     if (!daemon_setup(&a.daemon, &spec, argc, argv, &code))
         return code;
-    posix_fs_init(&a.fs);
-    posix_clock_init(&a.clock);
     tc_err err = run_archiver(&a);
     code = teardown(&a);
     return err == TC_OK ? code : 1;

@@ -27,6 +27,12 @@ static bool encode_entries(const Tercet__Pb__SegmentOffer *m, struct tc_buf *ent
     return true;
 }
 
+static enum objstore_encryption encryption_of(const Tercet__Pb__SegmentOffer *m) {
+    if (!m->encrypted)
+        return OBJSTORE_ENCRYPTION_OPTIONAL;
+    return m->development_key ? OBJSTORE_ENCRYPTION_DEVELOPMENT : OBJSTORE_ENCRYPTION_REQUIRED;
+}
+
 tc_err offers__submit(struct offers *o, const Tercet__Pb__SegmentOffer *m,
                       struct intake_reply *ret) {
     struct tc_buf entries = {0};
@@ -63,6 +69,7 @@ tc_err offers__submit(struct offers *o, const Tercet__Pb__SegmentOffer *m,
         .known_archived = m->known_archived,
         .format_level = m->format_level,
         .awaited = m->awaited,
+        .encryption = encryption_of(m),
     };
     tc_err err = intake_handle_offer(o->intake, &offer, ret);
     tc_buf_deinit(&entries);

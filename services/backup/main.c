@@ -1,12 +1,16 @@
 #include "backup/jobs/jobs.h"
 #include "backup/options.h"
 #include "backup/shell_metrics.h"
+#include "daemon/archive/archive.h"
 #include "daemon/daemon.h"
 #include "daemon/process/directory_lock.h"
+#include "daemon/root_key/root_key.h"
 #include "daemon/rpc/daemon_rpc.h"
 
 struct backup {
     struct daemon daemon;
+    struct daemon_root_key root_key;
+    struct daemon_archive archive;
     struct backup_options options;
     struct backup_metrics metrics;
     struct daemon_rpc rpc;
@@ -16,7 +20,7 @@ struct backup {
 
 static bool check_ready(void *user, struct tc_buf *ret_why) {
     struct backup *b = user;
-    return jobs_ready(b->runner, ret_why);
+    return daemon_archive_ready(&b->archive, ret_why) && jobs_ready(b->runner, ret_why);
 }
 
 static void write_status(void *user, struct tc_buf *ret_json) {
@@ -43,8 +47,10 @@ static tc_err start_backup_daemon(struct backup *b) {
     TC_TRY(daemon_directory_lock(d->log, d->common.data));
     TC_TRY(daemon_rpc_start(&b->rpc, d));
     daemon_health_listen(&b->rpc.health, b->rpc.rpc);
+    daemon_archive_init(&b->archive, b->options.archive, b->root_key.root);
+    TC_TRY(daemon_archive_watch(&b->archive, d->log, DAEMON_ARCHIVE_READS_RING));
     b->jobs_options = (struct jobs_options){.storage = &b->options.storage,
-                                            .archive = b->options.archive,
+                                            .archive = &b->archive,
                                             .buckets = b->options.buckets,
                                             .allowed_buckets = b->options.allowed_buckets,
                                             .workers = b->options.workers,
@@ -76,6 +82,7 @@ static int run_backup_daemon(struct backup *b) {
     daemon_rpc_stop(&b->rpc);
     daemon_serve_end(d);
     jobs_free(b->runner);
+    daemon_archive_deinit(&b->archive);
     return err == TC_OK ? 0 : 1;
 }
 
@@ -92,6 +99,7 @@ int main(int argc, char **argv) {
         .metrics_values = &b.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &b.rpc.metrics,
+        .extension = daemon_root_key_extension(&b.root_key),
         .check = check_options,
         .keeps_files = true,
         .ready = check_ready,

@@ -1,6 +1,8 @@
 #include "availability/tally/tally.h"
+#include "daemon/archive/archive.h"
 #include "daemon/daemon.h"
 #include "daemon/process/directory_lock.h"
+#include "daemon/root_key/root_key.h"
 #include "daemon/rpc/daemon_rpc.h"
 #include "scrubber/shell_archive.h"
 #include "scrubber/shell_availability.h"
@@ -11,6 +13,8 @@
 
 struct scrubber {
     struct daemon daemon;
+    struct daemon_root_key root_key;
+    struct daemon_archive archive;
     struct scrubber_options options;
     struct scrubber_metrics metrics;
     struct daemon_rpc rpc;
@@ -30,7 +34,7 @@ static void write_status(void *user, struct tc_buf *ret_json) {
 
 static bool check_ready(void *user, struct tc_buf *ret_why) {
     struct scrubber *s = user;
-    if (!owner_ready(&s->metrics, ret_why))
+    if (!daemon_archive_ready(&s->archive, ret_why) || !owner_ready(&s->metrics, ret_why))
         return false;
     bool failing = daemon_metric_value(s->metrics.scratch_failing) != 0;
     if (failing)
@@ -55,7 +59,10 @@ static tc_err start_scrubber(struct scrubber *s) {
     struct daemon *d = &s->daemon;
     TC_TRY(daemon_directory_lock(d->log, d->common.data));
     TC_TRY(daemon_rpc_start(&s->rpc, d));
+    daemon_archive_init(&s->archive, s->options.archive, s->root_key.root);
+    TC_TRY(daemon_archive_watch(&s->archive, d->log, DAEMON_ARCHIVE_REPAIRS_RING));
     struct run_config run = {.rpc = s->rpc.rpc,
+                             .archive = &s->archive,
                              .log = d->log,
                              .board = s->board,
                              .options = &s->options,
@@ -106,6 +113,8 @@ static int run_scrubber(struct scrubber *s) {
     share_stop(s->share);
     recorder_stop(s->recorder);
     daemon_rpc_stop(&s->rpc);
+    daemon_serve_end(d);
+    daemon_archive_deinit(&s->archive);
     return err == TC_OK ? 0 : 1;
 }
 
@@ -122,6 +131,7 @@ int main(int argc, char **argv) {
         .metrics_values = &s.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &s.rpc.metrics,
+        .extension = daemon_root_key_extension(&s.root_key),
         .check = check_options,
         .keeps_files = true,
         .ready = check_ready,
@@ -134,6 +144,6 @@ int main(int argc, char **argv) {
     code = run_scrubber(&s);
     int left = daemon_teardown(&s.daemon);
     jobs_free(s.fallback.runner);
-    board_free(s.board); /* the admin thread used it until daemon_teardown */
+    board_free(s.board);
     return code != 0 ? code : left;
 }

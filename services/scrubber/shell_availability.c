@@ -2,7 +2,6 @@
 
 #include "availability/archive/archive.h"
 #include "base/assert.h"
-#include "objstore/url.h"
 
 #include <stdlib.h>
 
@@ -102,14 +101,7 @@ tc_err availability_start(struct availability *a, const struct run_config *confi
         return TC_OK;
     a->log = config->log;
     a->recorder = recorder;
-    posix_fs_init(&a->fs);
-    posix_clock_init(&a->clock);
-    const struct objstore_url_env env = {.fs = &a->fs.fs,
-                                         .clock = &a->clock.clock,
-                                         .key_id = getenv("TERCET_S3_KEY_ID"),
-                                         .secret = getenv("TERCET_S3_SECRET"),
-                                         .seed = daemon_now_ns()};
-    TC_TRY(objstore_url_open(config->options->archive, &env, &a->store));
+    TC_TRY(daemon_archive_open(config->archive, &a->store));
     const struct daemon_worker_config worker = {
         .name = "availability", .count_max = CALLS_MAX, .run = serve_calls, .user = a};
     return daemon_worker_start(&worker, &a->worker);

@@ -14,8 +14,6 @@
 struct availability {
     struct daemon_log *log;
     const struct recorder *recorder; /* knows whether the archive belongs to this cluster */
-    struct posix_fs fs;
-    struct posix_clock clock;
     struct objstore *store;
     struct daemon_worker *worker; /* NULL: there is no archive */
     uint64_t closed_hour;         /* the hour in which daily totals were last written */

@@ -31,7 +31,7 @@ static int64_t read_stalled_ns(void *runner) {
 tc_err fallback_start(struct fallback *f, const struct run_config *config) {
     const struct scrubber_options *o = config->options;
     *f = (struct fallback){.options = {.storage = &o->storage,
-                                       .archive = o->archive,
+                                       .archive = config->archive,
                                        .buckets = o->buckets,
                                        .allowed_buckets = o->allowed_buckets,
                                        .workers = WORKERS,

@@ -6,7 +6,6 @@
 #include "daemon/worker.h"
 #include "engine/archive/tails.h"
 #include "env/posix/posix.h"
-#include "objstore/url.h"
 #include "proto/bytes.h"
 #include "proto/storage.pb-c.h"
 #include "restore/restore_points/restore_points.h"
@@ -29,8 +28,6 @@ enum {
 struct recorder {
     struct run_config config;
     struct stop_token *stop_token;
-    struct posix_fs fs;
-    struct posix_clock clock;
     struct objstore *store;
     struct archive_tails *tails; /* read only while the archive does not record the identity */
     uint64_t unchanged;          /* rounds since a bundle was last read */
@@ -188,12 +185,7 @@ static void recorder_free(struct recorder *m) {
 }
 
 static tc_err open_archive(struct recorder *m) {
-    const struct objstore_url_env env = {.fs = &m->fs.fs,
-                                         .clock = &m->clock.clock,
-                                         .key_id = getenv("TERCET_S3_KEY_ID"),
-                                         .secret = getenv("TERCET_S3_SECRET"),
-                                         .seed = daemon_now_ns()};
-    TC_TRY(objstore_url_open(m->config.options->archive, &env, &m->store));
+    TC_TRY(daemon_archive_open(m->config.archive, &m->store));
     m->tails = archive_tails_new(m->store);
     return TC_OK;
 }
@@ -208,8 +200,6 @@ tc_err recorder_start(const struct run_config *config, struct recorder **ret_rec
     m->config = *config;
     m->began_ms = posix_wall_ms();
     m->stop_token = stop_token_new();
-    posix_fs_init(&m->fs);
-    posix_clock_init(&m->clock);
     catalog_stores_init(&m->stores, config->rpc, config->options->storage.items,
                         config->options->storage.count);
     Tercet__Pb__NodeInfoRequest request = TERCET__PB__NODE_INFO_REQUEST__INIT;

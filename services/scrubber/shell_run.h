@@ -7,6 +7,7 @@
 #ifndef TC_SERVICES_SCRUBBER_SHELL_RUN_H
 #define TC_SERVICES_SCRUBBER_SHELL_RUN_H
 
+#include "daemon/archive/archive.h"
 #include "daemon/log.h"
 #include "rpc/server.h"
 #include "scrubber/options.h"
@@ -21,6 +22,7 @@ struct share;
 
 struct run_config {
     struct rpc *rpc;
+    struct daemon_archive *archive;
     struct daemon_log *log;
     struct board *board;
     const struct scrubber_options *options;

@@ -3,7 +3,6 @@
 #include "base/assert.h"
 #include "daemon/worker.h"
 #include "engine/archive/tails.h"
-#include "objstore/url.h"
 #include "scrubber/shell_archive.h"
 #include "scrubber/shell_due.h"
 #include "scrubber/shell_nodes.h"
@@ -336,23 +335,13 @@ bool work_run_scrub(struct work *w, const struct work_request *what) {
 
 /* ---- initialization */
 
-static tc_err open_archive(struct work *w, const char *url) {
-    const struct objstore_url_env env = {.fs = &w->fs.fs,
-                                         .clock = &w->clock.clock,
-                                         .key_id = getenv("TERCET_S3_KEY_ID"),
-                                         .secret = getenv("TERCET_S3_SECRET"),
-                                         .seed = daemon_now_ns()};
-    if (url[0] == 0)
-        return TC_OK; /* the archive checks will report that none is configured */
-    return objstore_url_open(url, &env, &w->store);
-}
-
 tc_err work_init(struct work *w, const struct run_config *config) {
     const struct scrubber_options *o = config->options;
     *w = (struct work){.config = *config};
     posix_fs_init(&w->fs);
     posix_clock_init(&w->clock);
-    TC_TRY(open_archive(w, o->archive));
+    if (o->archive[0]) /* otherwise the archive checks report that none is configured */
+        TC_TRY(daemon_archive_open(config->archive, &w->store));
     w->stop_token = stop_token_new();
     w->verified = scrub_verified_new(o->idle_interval_ms);
     w->schedule = due_schedule_new(w);

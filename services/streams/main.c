@@ -1,16 +1,21 @@
+#include "daemon/archive/archive.h"
 #include "daemon/daemon.h"
+#include "daemon/root_key/root_key.h"
 #include "shell.h"
 
 #include <curl/curl.h>
 
 struct streams {
     struct daemon daemon;
+    struct daemon_root_key root_key;
+    struct daemon_archive archive;
     struct daemon_rpc rpc;
     struct shell shell;
 };
 
 static bool check_ready(void *user, struct tc_buf *ret_why) {
-    return shell_ready(&((struct streams *)user)->shell, ret_why);
+    struct streams *s = user;
+    return daemon_archive_ready(&s->archive, ret_why) && shell_ready(&s->shell, ret_why);
 }
 
 static void write_status(void *user, struct tc_buf *ret_json) {
@@ -38,6 +43,7 @@ static tc_err start_streams(struct streams *s) {
     shell_methods(&s->shell, methods + 1);
     TC_TRY(daemon_rpc_start(&s->rpc, d));
     TC_TRY(shell_start(&s->shell, s->rpc.rpc));
+    TC_TRY(daemon_archive_watch(&s->archive, d->log, DAEMON_ARCHIVE_READS_RING));
     tc_err err = rpc_server_start(s->rpc.rpc, &config, &server);
     if (err != TC_OK)
         DAEMON_ERROR(d->log, "cannot listen: address=%s err=%s", config.listen, tc_err_name(err));
@@ -47,7 +53,8 @@ static tc_err start_streams(struct streams *s) {
 static int run_streams(struct streams *s) {
     struct daemon *d = &s->daemon;
     curl_global_init(CURL_GLOBAL_DEFAULT);
-    shell_init(&s->shell, d);
+    daemon_archive_init(&s->archive, s->shell.options.archive, s->root_key.root);
+    shell_init(&s->shell, d, &s->archive);
     tc_err err = start_streams(s);
     if (err == TC_OK && (err = daemon_serve(d)) == TC_OK)
         daemon_wait(d);
@@ -56,6 +63,7 @@ static int run_streams(struct streams *s) {
     daemon_rpc_stop(&s->rpc);
     daemon_serve_end(d);
     shell_deinit(&s->shell);
+    daemon_archive_deinit(&s->archive);
     curl_global_cleanup();
     return err == TC_OK ? 0 : 1;
 }
@@ -73,6 +81,7 @@ int main(int argc, char **argv) {
         .metrics_values = &s.shell.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &s.rpc.metrics,
+        .extension = daemon_root_key_extension(&s.root_key),
         .check = check_options,
         .ready = check_ready,
         .status = write_status,

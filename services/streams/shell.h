@@ -7,6 +7,7 @@
 #define TC_SERVICES_STREAMS_SHELL_H
 
 #include "catalog/shared.h"
+#include "daemon/archive/archive.h"
 #include "daemon/queue.h"
 #include "daemon/rpc/daemon_rpc.h"
 #include "daemon/rpc/stop_token.h"
@@ -37,8 +38,7 @@ struct shell_cluster {
 };
 
 struct shell_archive {
-    struct posix_fs fs;
-    struct posix_clock clock;
+    struct daemon_archive *access;
     pthread_mutex_t lock; /* guards the next three fields; never taken while shell.lock is held */
     uint64_t loaded_ms;
     struct objstore *store;
@@ -80,7 +80,7 @@ static inline uint64_t shell_now_ms(void) {
 
 /* ---- shell_threads.c; the first four functions are called without the lock */
 
-void shell_init(struct shell *s, struct daemon *d);
+void shell_init(struct shell *s, struct daemon *d, struct daemon_archive *archive);
 TC_MUST_USE tc_err shell_start(struct shell *s, struct rpc *rpc);
 /* Respond to all calls and end the threads. Call it before the RPC layer stops. */
 void shell_stop(struct shell *s);
@@ -108,7 +108,6 @@ tc_err shell_cluster_ms(void *thread, uint64_t *ret_ms);
 /* Close the catalog's connections until they are needed again, to save their heartbeats. */
 void shell_disconnect(struct shell *s);
 
-TC_MUST_USE tc_err shell_open_archive(struct shell *s, struct objstore **ret_store);
 tc_err shell_load_manifest(void *thread, uint64_t group_id, struct archive_manifest *ret_manifest,
                            bool *ret_doubtful);
 tc_err shell_read_segment(void *thread, uint64_t group_id, const struct archive_segment_ref *ref,

@@ -2,7 +2,6 @@
  * records are still served while the object store hangs. */
 #include "shell.h"
 
-#include "objstore/url.h"
 #include "proto/storage.pb-c.h"
 
 #include <stdio.h>
@@ -14,15 +13,6 @@ enum {
     BUNDLES_UNUSED_MS = 600000,
 };
 
-tc_err shell_open_archive(struct shell *s, struct objstore **ret_store) {
-    const struct objstore_url_env env = {.fs = &s->archive.fs.fs,
-                                         .clock = &s->archive.clock.clock,
-                                         .key_id = getenv("TERCET_S3_KEY_ID"),
-                                         .secret = getenv("TERCET_S3_SECRET"),
-                                         .seed = posix_mono_ns()};
-    return objstore_url_open(s->options.archive, &env, ret_store);
-}
-
 /* On success, shell.lock is released until leave_archive. */
 static tc_err enter_archive(struct shell_thread *thread) {
     struct shell *s = thread->shell;
@@ -32,7 +22,8 @@ static tc_err enter_archive(struct shell_thread *thread) {
             return TC_EUNAVAILABLE;
         shell_pause(thread, TURN_PAUSE_MS);
     }
-    if (s->stopping || (!thread->archive && shell_open_archive(s, &thread->archive) != TC_OK))
+    if (s->stopping ||
+        (!thread->archive && daemon_archive_open(a->access, &thread->archive) != TC_OK))
         return TC_EUNAVAILABLE;
     if (a->users++ == 0)
         a->used_ms = shell_now_ms();

@@ -130,14 +130,13 @@ static void *run_discovery(void *user) {
 
 /* ---- life cycle */
 
-void shell_init(struct shell *s, struct daemon *d) {
+void shell_init(struct shell *s, struct daemon *d, struct daemon_archive *archive) {
     s->daemon = d;
     daemon_cond_init(&s->check_due);
     daemon_queue_init(&s->calls);
     pthread_mutex_init(&s->lock, NULL);
     pthread_mutex_init(&s->archive.lock, NULL);
-    posix_fs_init(&s->archive.fs);
-    posix_clock_init(&s->archive.clock);
+    s->archive.access = archive;
     (void)snprintf(s->not_ready, sizeof s->not_ready, "the system tables have not been read yet");
     const struct stream_options options = {.zone = d->common.zone,
                                            .cache_bytes = s->options.cache_bytes,
@@ -164,7 +163,7 @@ static tc_err start_threads(struct shell *s, size_t count, void *(*run)(void *),
 
 tc_err shell_start(struct shell *s, struct rpc *rpc) {
     s->rpc = rpc;
-    tc_err err = shell_open_archive(s, &s->archive.store);
+    tc_err err = daemon_archive_open(s->archive.access, &s->archive.store);
     if (err != TC_OK) {
         DAEMON_ERROR(s->daemon->log, "cannot open the archive: archive=\"%s\" err=%s help=\"%s\"",
                      s->options.archive, tc_err_name(err),

@@ -360,6 +360,19 @@ static tc_err process_admitted(struct intake *in, const struct intake_offer *o,
     return TC_OK;
 }
 
+/* Admission may write the archive's first object, so the offer's demand applies to it. The demand
+ * lasts only if the upload is admitted: another cluster must not turn encryption on. */
+static tc_err admit_with_encryption(struct intake *in, const struct intake_offer *o,
+                                    struct intake_reply *reply) {
+    enum objstore_encryption need = o->encryption > in->encryption ? o->encryption : in->encryption;
+    TC_TRY(objstore_require_encryption(in->store, need));
+    tc_err err = intake__admit(in, o, reply);
+    if (err == TC_OK && reply->rejection[0] == 0 && o->segment.entries.len > 0)
+        in->encryption = need;
+    TC_TRY(objstore_require_encryption(in->store, in->encryption));
+    return err;
+}
+
 tc_err intake_handle_offer(struct intake *in, const struct intake_offer *o,
                            struct intake_reply *ret_reply) {
     struct intake_reply reply = {0};
@@ -367,7 +380,7 @@ tc_err intake_handle_offer(struct intake *in, const struct intake_offer *o,
         return TC_EINVAL;
     in->why[0] = 0;
     TC_TRY(intake__ensure_bundles(in));
-    TC_TRY(intake__admit(in, o, &reply));
+    TC_TRY(admit_with_encryption(in, o, &reply));
     if (reply.rejection[0] == 0)
         TC_TRY(process_admitted(in, o, &reply));
     reply.unproven = reply.archived > o->base_index && intake__may_be_foreign(in, o);

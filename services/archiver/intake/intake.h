@@ -27,6 +27,7 @@
 #define TC_ARCHIVER_INTAKE_H
 
 #include "engine/archive/manifest.h"
+#include "objstore/encrypted/encrypted.h"
 
 enum {
     INTAKE_SWEEP_MS = 30 * 60 * 1000, /* longer than the interval of a follower's queries */
@@ -70,6 +71,7 @@ struct intake_offer {
     uint64_t known_archived; /* highest index that the replica knows is archived, or 0 */
     uint32_t format_level;   /* the cluster's format level, as known to the replica */
     bool awaited;            /* a caller waits for these entries, or for the log's current end */
+    enum objstore_encryption encryption; /* what the node's own encryption demands of the archive */
 };
 
 struct intake_reply {

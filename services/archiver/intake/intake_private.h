@@ -56,6 +56,7 @@ struct intake {
     bool begins_anew;
     uint32_t format_level; /* the highest that an admitted offer has reported */
     bool requires_owner;
+    enum objstore_encryption encryption; /* the strictest demand of any admitted upload */
     struct intake_owner owner;
     bool found_archive;  /* the store has an archive of at least one group */
     bool missed_archive; /* the store lacks an archive that should exist */

@@ -118,7 +118,7 @@ tc_err jobs__open_bucket(struct jobs *j, const char *bucket, bool create,
     if (is_valid && !transfer_bucket_list_has(j->config.options->allowed_buckets, bucket))
         return deny_access(bucket, "the operator has not listed it in allowed-buckets", ret_code,
                            ret_why);
-    if (is_valid && !find_archive(j->config.options->archive, path, reserved))
+    if (is_valid && !find_archive(j->config.options->archive->url, path, reserved))
         return deny_access(bucket, "it is reserved for the cluster's archive", ret_code, ret_why);
     tc_err err = is_valid ? open_bucket(j, path, create, reserved, ret_place) : TC_EINVAL;
     /* Opening an S3 bucket sends no request, so it can fail only because of our own settings. */

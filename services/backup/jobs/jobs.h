@@ -13,6 +13,7 @@
 #ifndef TC_SERVICES_BACKUP_JOBS_H
 #define TC_SERVICES_BACKUP_JOBS_H
 
+#include "daemon/archive/archive.h"
 #include "daemon/log.h"
 #include "daemon/options.h"
 #include "rpc/rpc.h"
@@ -24,10 +25,10 @@ enum {
 
 struct jobs_options {
     const struct daemon_addrs *storage;
-    const char *archive;         /* URL; empty: none is configured */
-    const char *buckets;         /* URL; if empty, jobs_config.dir/buckets is used */
-    const char *allowed_buckets; /* names separated by commas, or "*" */
-    uint64_t workers;            /* for long jobs, 1 to JOBS_WORKERS_MAX */
+    struct daemon_archive *archive; /* its URL is empty if none is configured */
+    const char *buckets;            /* URL; if empty, jobs_config.dir/buckets is used */
+    const char *allowed_buckets;    /* names separated by commas, or "*" */
+    uint64_t workers;               /* for long jobs, 1 to JOBS_WORKERS_MAX */
     uint64_t apply_wait_ms;
     uint64_t archive_wait_ms;
 };

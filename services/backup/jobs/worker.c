@@ -4,7 +4,6 @@
 #include "base/assert.h"
 #include "daemon/process/scheduling.h"
 #include "engine/archive/tails.h"
-#include "objstore/url.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -213,14 +212,9 @@ static uint32_t wait_limit_ms(const struct jobs *j, uint64_t configured_ms) {
 
 static tc_err open_worker(struct jobs *j, size_t number) {
     const struct jobs_options *o = j->config.options;
-    const struct objstore_url_env env = {.fs = &j->fs.fs,
-                                         .clock = &j->clock.clock,
-                                         .key_id = getenv("TERCET_S3_KEY_ID"),
-                                         .secret = getenv("TERCET_S3_SECRET"),
-                                         .seed = daemon_now_ns() + number};
     TC_TRY(open_scratch(j, number));
-    if (o->archive[0])
-        TC_TRY(objstore_url_open(o->archive, &env, &j->store));
+    if (o->archive->url[0])
+        TC_TRY(daemon_archive_open(o->archive, &j->store));
     j->env = (struct scrub_env){.ask = call_node,
                                 .pause = pause_ms,
                                 .wall_ms = wall_ms,
