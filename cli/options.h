@@ -14,6 +14,7 @@
       "Address at which clients connect.")                                                         \
     X(STRING, auth, "local", 5, 6, "mode",                                                         \
       "Authentication mode; strict accepts only configured keys.")                                 \
+    X(STRING, root_key, "", 0, 4096, "URL,...", "Root keys for encryption at rest.")               \
     X(STRING, tls_cert, "", 0, 4096, "PEM file", "Certificate of this machine.")                   \
     X(STRING, tls_key, "", 0, 4096, "PEM file", "Private key of the certificate.")                 \
     X(STRING, tls_ca, "", 0, 4096, "PEM file", "Certificate authority of the cluster.")            \

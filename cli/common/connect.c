@@ -1,7 +1,6 @@
 #include "connect.h"
 
 #include "cli/local/process.h"
-#include "cli/options.h"
 #include "daemon/listen.h"
 #include "daemon/process/file_limit.h"
 
@@ -43,18 +42,25 @@ const struct command_option connect_option_table[] = {
     {0},
 };
 
+bool connect_read_config(const char *config, struct daemon_options *parser,
+                         struct ctl_options *ret_options) {
+    char program[] = "tercet", flag[] = "--config", path[4097];
+    char *argv[] = {program, flag, path, NULL};
+    snprintf(path, sizeof path, "%s", config);
+    daemon_options_add(parser, ctl_options_table(), ret_options);
+    if (daemon_options_parse(parser, 3, argv, NULL, NULL) != TC_OK) {
+        fprintf(stderr, "tercet: %.*s\n", TC_SLICE_ARGS(tc_buf_slice(&parser->problem)));
+        return false;
+    }
+    return true;
+}
+
 /* Take addresses, names and files from a configuration file. The strings are never freed. */
 static bool add_configured(struct cluster *c, struct cluster_options *o) {
     static struct daemon_options parser;
     static struct ctl_options found;
-    char program[] = "tercet", flag[] = "--config", path[4097];
-    char *argv[] = {program, flag, path, NULL};
-    snprintf(path, sizeof path, "%s", o->config);
-    daemon_options_add(&parser, ctl_options_table(), &found);
-    if (daemon_options_parse(&parser, 3, argv, NULL, NULL) != TC_OK) {
-        fprintf(stderr, "tercet: %.*s\n", TC_SLICE_ARGS(tc_buf_slice(&parser.problem)));
+    if (!connect_read_config(o->config, &parser, &found))
         return false;
-    }
     for (size_t i = 0; i < found.storage.count; i++)
         cluster_add_storage(c, found.storage.items[i]);
     for (size_t i = 0; i < found.scrubber.count; i++)

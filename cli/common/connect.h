@@ -5,6 +5,7 @@
 
 #include "admin/cluster.h"
 #include "cli/local/layout.h"
+#include "cli/options.h"
 #include "command.h"
 
 #define CLUSTER_MACHINE_CONFIG "/etc/tercet/tercet.conf"
@@ -31,6 +32,9 @@ bool connect_cluster(struct cluster *c, struct cluster_options options, enum com
 /* Connect according to connect_options, call `run` and disconnect. Returns the exit status. */
 int connect_and_run(const struct command_call *call, enum command_access access,
                     int (*run)(const struct command_call *call));
+/* Read a machine's configuration file. The strings belong to `parser`, which must be zeroed. */
+bool connect_read_config(const char *config, struct daemon_options *parser,
+                         struct ctl_options *ret_options);
 /* Find the local cluster that commands use by default. This is the user's own cluster or, if this
  * machine has no configuration file, the cluster of the tercet-local service. Returns false if no
  * cluster is found. */

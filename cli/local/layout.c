@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "cli/region/region_name.h"
+#include "crypto/root.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -98,6 +99,8 @@ tc_err layout_save(const struct layout *l) {
             "# A local Tercet cluster; written by `tercet local up`.\nport = %u\narchive = %s\n"
             "nodes-per-zone = %u\nstore-threads = %u\n",
             l->port, l->archive, l->nodes_per_zone, l->store_threads);
+    if (l->root_key[0])
+        fprintf(f, "root-key = %s\n", l->root_key);
     if (l->listen[0])
         fprintf(f, "listen = %s\n", l->listen);
     for (size_t i = 0; i < l->regions.count; i++)
@@ -136,6 +139,8 @@ tc_err layout_load(struct layout *l) {
             snprintf(l->listen, sizeof l->listen, "%.*s", (int)sizeof l->listen - 1, line + 9);
         if (strncmp(line, "archive = ", 10) == 0)
             snprintf(l->archive, sizeof l->archive, "%.*s", LAYOUT_PATH_BYTES_MAX - 1, line + 10);
+        if (strncmp(line, "root-key = ", 11) == 0)
+            snprintf(l->root_key, sizeof l->root_key, "%.*s", LAYOUT_PATH_BYTES_MAX - 1, line + 11);
         if (strncmp(line, "regions = ", 10) == 0)
             valid &= layout_parse_regions(line + 10, &l->regions);
         if (strncmp(line, "region = ", 9) == 0)
@@ -155,6 +160,12 @@ __attribute__((format(printf, 2, 3))) static void append_arg(struct layout_args 
     va_end(args);
     a->offsets[a->count++] = a->text.len;
     tc_buf_append(&a->text, text, strlen(text) + 1);
+}
+
+const char *layout_root_key(const struct layout *l) {
+    if (strcmp(l->root_key, LAYOUT_NO_ROOT_KEY) == 0)
+        return "";
+    return l->root_key[0] ? l->root_key : CRYPTO_DEVELOPMENT_KEY_NAME;
 }
 
 const char *layout_router_host(const struct layout *l) {

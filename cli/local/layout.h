@@ -1,8 +1,8 @@
 /* The daemons of a local cluster, with the address, directory and arguments of each.
  *
- * The layout depends only on the port, listen address, data directory, archive, nodes per zone,
- * stores per node and regions. Nothing else is stored, so after a reboot `tercet local up` starts
- * the same daemons as before.
+ * The layout depends only on the port, listen address, data directory, archive, root key, nodes per
+ * zone, stores per node and regions. Nothing else is stored, so after a reboot `tercet local up`
+ * starts the same daemons as before.
  *
  * Each daemon has a slot number, which determines its ports. Additional storage nodes (storage-a2,
  * storage-b2, ...) come after the other daemons, so that a growing cluster keeps its ports.
@@ -24,6 +24,8 @@
 #include "admin/directory.h"
 #include "base/buf.h"
 #include "base/err.h"
+
+#define LAYOUT_NO_ROOT_KEY "none"
 
 enum {
     LAYOUT_DAEMONS_MAX = 32,
@@ -53,12 +55,13 @@ struct layout_daemon {
 
 struct layout {
     uint16_t port;
-    uint16_t nodes_per_zone;             /* storage nodes; 0 counts as 1 */
-    uint16_t store_threads;              /* stores per storage node; 0 counts as 1 */
-    char data[LAYOUT_PATH_BYTES_MAX];    /* absolute */
-    char archive[LAYOUT_PATH_BYTES_MAX]; /* "dir:PATH" or "s3://bucket?endpoint=..." */
-    char listen[64];                     /* where clients reach the routers; empty: 127.0.0.1 */
-    char bin[LAYOUT_PATH_BYTES_MAX];     /* directory of the Tercet programs */
+    uint16_t nodes_per_zone;              /* storage nodes; 0 counts as 1 */
+    uint16_t store_threads;               /* stores per storage node; 0 counts as 1 */
+    char data[LAYOUT_PATH_BYTES_MAX];     /* absolute */
+    char archive[LAYOUT_PATH_BYTES_MAX];  /* "dir:PATH" or "s3://bucket?endpoint=..." */
+    char root_key[LAYOUT_PATH_BYTES_MAX]; /* URLs or LAYOUT_NO_ROOT_KEY; empty: the default */
+    char listen[64];                      /* where clients reach the routers; empty: 127.0.0.1 */
+    char bin[LAYOUT_PATH_BYTES_MAX];      /* directory of the Tercet programs */
     struct layout_daemon daemons[LAYOUT_DAEMONS_MAX];
     size_t count;
     struct layout_regions regions;
@@ -91,6 +94,8 @@ void layout_args(const struct layout *l, const struct layout_daemon *d, struct l
 void layout_args_deinit(struct layout_args *args);
 const char *layout_arg(const struct layout_args *args, size_t i);
 
+/* Return the value of the daemons' --root-key. */
+const char *layout_root_key(const struct layout *l);
 /* The address of the routers for programs on this machine. */
 const char *layout_router_host(const struct layout *l);
 const struct layout_daemon *layout_find(const struct layout *l, const char *node);

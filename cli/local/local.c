@@ -125,6 +125,11 @@ static bool check_usage(const struct command_call *call) {
                             call->args[1]);
     else if (options.regions && (!is_up || options.region))
         command_usage_error(call, "--regions applies only to up, and not together with --region");
+    else if (options.no_encryption && (!is_up || options.root_key))
+        command_usage_error(call,
+                            "--no-encryption applies only to up, and not together with --root-key");
+    else if (options.root_key && !is_up && strcmp(verb, "start") != 0)
+        command_usage_error(call, "--root-key applies only to up and start");
     else
         return command_check_form(call, is_link ? COMMAND_SECOND_FORM : COMMAND_FIRST_FORM);
     return false;
@@ -188,6 +193,13 @@ static const struct command_option local_option_table[] = {
     {"--region", .value = "NAME", .text = &options.region,
      .help = "Apply the command to this region only. Default: all regions for up, down and ps, and "
              "the first region for a NODE."},
+    {"--root-key", .value = "URLS", .text = &options.root_key,
+     .help = "Root keys for encryption at rest, as in the daemons' --root-key. The value is "
+             "remembered, and applies to each daemon when it next starts. Default: development, a "
+             "published key that protects nothing."},
+    {"--no-encryption", .flag = &options.no_encryption,
+     .help = "Create the cluster without a root key. It stores plain data, and cannot have IAM "
+             "users or roles."},
     {"--foreground", .flag = &options.foreground,
      .help = "Stay in the foreground, restart daemons that exit, and stop all of them on SIGTERM "
              "or SIGINT. Use this in containers and service managers."},

@@ -20,6 +20,8 @@ struct local_options {
     const char *listen;
     const char *regions;
     const char *region;
+    const char *root_key;
+    bool no_encryption;
     bool foreground;
     bool fresh;
     bool json;
@@ -45,11 +47,9 @@ bool local_resolve(const char *path, char ret[LAYOUT_PATH_BYTES_MAX]);
 /* Load the existing cluster in `data` (NULL: the default directory), and lock it until this process
  * exits. Returns false after printing an error. */
 bool local_open_locked(struct layout *l, const char *data);
-/* Like local_open_locked, but create the cluster if there is none. `port` and `archive` are the
- * options given to `tercet local up`, or NULL. They also apply to an existing cluster if it is
- * stopped. */
-bool local_open_or_create(struct layout *l, const char *data, const char *port,
-                          const char *archive);
+/* Like local_open_locked, but create the cluster if there is none. The options also apply to an
+ * existing cluster if it is stopped. */
+bool local_open_or_create(struct layout *l, const struct local_options *o);
 
 /* Start every daemon that is not running, and wait until the clusters are ready. Returns the exit
  * status. */

@@ -3,6 +3,7 @@
 #include "env/posix/posix.h"
 #include "local.h"
 #include "local_lock.h"
+#include "local_root_key.h"
 
 #include <arpa/inet.h>
 #include <signal.h>
@@ -110,7 +111,7 @@ bool local_load_layout(struct layout *l, const struct local_options *o) {
         return false;
     }
     struct layout now = *l;
-    if (!set_port(l, o) || !set_listen(l, o))
+    if (!set_port(l, o) || !set_listen(l, o) || !local_set_root_key(l, o))
         return false;
     if (l->regions.count > 1 && l->port != now.port && o->regions == NULL) {
         fprintf(stderr, "tercet local: the ports of all regions change together; give --port to "
@@ -171,10 +172,8 @@ bool local_open_locked(struct layout *l, const char *data) {
     return false;
 }
 
-bool local_open_or_create(struct layout *l, const char *data, const char *port,
-                          const char *archive) {
-    const struct local_options o = {.port = port, .archive = archive};
+bool local_open_or_create(struct layout *l, const struct local_options *o) {
     int code;
-    return local_set_paths(l, data) && !local_defer_to_foreground(l, "change", &code) &&
-           local_lock_cluster(l) && local_load_layout(l, &o) && local_prepare(l);
+    return local_set_paths(l, o->data) && !local_defer_to_foreground(l, "change", &code) &&
+           local_lock_cluster(l) && local_load_layout(l, o) && local_prepare(l);
 }

@@ -88,6 +88,7 @@ static bool open_region(const struct layout *first, size_t region, struct local_
     if (!files_exists(l->data,
                       "cluster.conf")) { /* a new region starts with the first one's settings */
         memcpy(l->listen, first->listen, sizeof l->listen);
+        memcpy(l->root_key, first->root_key, sizeof l->root_key);
         l->nodes_per_zone = first->nodes_per_zone;
         l->store_threads = first->store_threads;
         o.archive = has_default_archive(first) ? o.archive : first->archive;

@@ -5,6 +5,7 @@
 #include "local_link.h"
 #include "local_lock.h"
 #include "local_regions.h"
+#include "local_root_key.h"
 #include "process.h"
 
 #include <signal.h>
@@ -160,8 +161,9 @@ static void print_greeting(const struct local_clusters *all, uint64_t took_ms) {
     const char *host = layout_router_host(l);
     printf("  endpoint     http://%s:%u   (second router: http://%s:%u)\n", host, l->port, host,
            l->port + 1);
-    printf("  access key   tercet\n  secret key   tercet-local-secret\n  region       %s\n\n",
+    printf("  access key   tercet\n  secret key   tercet-local-secret\n  region       %s\n",
            region);
+    printf("  root key     %s\n\n", local_describe_root_key(l));
     for (size_t i = 1; i < all->count; i++)
         printf("The region %s is at http://%s:%u, with the same keys.\n%s", l->regions.names[i],
                layout_router_host(&all->at[i]), all->at[i].port, i + 1 == all->count ? "\n" : "");

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "cli/commands.h"
 #include "cli/common/connect.h"
+#include "cli/common/root_key.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -177,8 +178,8 @@ int process_run_in_session(int (*fn)(void *user), void *user, size_t sessions) {
     return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }
 
-struct address_variables {
-    char scrubber[VARIABLE_BYTES], streams[VARIABLE_BYTES];
+struct variables {
+    char scrubber[VARIABLE_BYTES], streams[VARIABLE_BYTES], root_key[PATH_BYTES];
 };
 
 static void append_address(const char *name, const struct layout_daemon *d, char *variable,
@@ -191,12 +192,12 @@ static void append_address(const char *name, const struct layout_daemon *d, char
 /* These settings are in the environment and not in flags, because an upgrade that is rolled back
  * starts programs that would reject the flags. The user's variables come later and override them.
  */
-static void make_environment(const struct layout *l, struct address_variables *v,
-                             struct tc_buf *ret_list) {
+static void make_environment(const struct layout *l, struct variables *v, struct tc_buf *ret_list) {
     append_address("TERCET_SCRUBBER", layout_find(l, "scrubber-a"), v->scrubber, ret_list);
     append_address("TERCET_STREAMS", layout_find(l, "streams-a"), v->streams, ret_list);
-    const char *slowdown = "TERCET_UNWATCHED_SLOWDOWN=10";
-    tc_buf_append(ret_list, (const void *)&slowdown, sizeof slowdown);
+    snprintf(v->root_key, sizeof v->root_key, CLI_ROOT_KEY_VARIABLE "=%s", layout_root_key(l));
+    const char *others[] = {v->root_key, "TERCET_UNWATCHED_SLOWDOWN=10"};
+    tc_buf_append(ret_list, (const void *)others, sizeof others);
     size_t count = 0;
     while (environ[count])
         count++;
@@ -229,7 +230,7 @@ tc_err process_start(const struct layout *l, const struct layout_daemon *d) {
     char log[PATH_BYTES];
     snprintf(log, sizeof log, "%s/log/%s.log", l->data, d->node);
     pid_t pid = 0;
-    struct address_variables variables;
+    struct variables variables;
     struct tc_buf environment = {0};
     make_environment(l, &variables, &environment);
     tc_err err = spawn_daemon(log, argv, (char *const *)(void *)environment.data, &pid);

@@ -74,7 +74,9 @@ static bool find_local(const struct restore_place_options *o, struct restore_pla
     struct layout l = {0};
     char archive[LAYOUT_PATH_BYTES_MAX + 4], directory[LAYOUT_PATH_BYTES_MAX + 64];
     const struct layout_daemon *to = NULL;
-    if (!local_open_or_create(&l, o->data, o->port, make_absolute(o->archive, archive)))
+    const struct local_options local = {
+        .data = o->data, .port = o->port, .archive = make_absolute(o->archive, archive)};
+    if (!local_open_or_create(&l, &local))
         return false;
     if (local_count_running(&l) > 0) {
         fprintf(stderr,
