@@ -1,1 +1,1 @@
-tc_library(engine_btree LINK base)
+tc_library(engine_btree LINK crypto base)

@@ -13,7 +13,7 @@
 #include "base/assert.h"
 #include "base/list.h"
 #include "base/map.h"
-#include "engine/btree/page.h"
+#include "engine/btree/codec.h"
 #include "engine/btree/pool.h"
 #include "engine/btree/reads.h"
 #include "env/fs.h"
@@ -95,14 +95,6 @@ struct btree_path {
     struct btree_level level[BTREE_DEPTH_MAX];
 };
 
-/* A tree page or a run to read, and what its parent says about it. */
-struct btree_target {
-    uint32_t page;
-    uint32_t crc;
-    uint32_t level;     /* of a tree page */
-    uint32_t run_bytes; /* the length of a large value; 0 for a tree page */
-};
-
 /* What a reload reads from the file. */
 struct btree_image {
     struct btree_super *copies; /* all BTREE_SUPER_COUNT superblocks */
@@ -148,7 +140,7 @@ struct btree {
     struct tc_list file_link;
     uint32_t file_users; /* checkpoints, snapshots and reads that need the file to stay open */
     char *path;          /* owned */
-    uint64_t group_id;
+    struct btree_form form;
     size_t dirty_bytes_max;
     bool scratch;
     bool immutable;
@@ -201,6 +193,7 @@ struct btree {
 
 struct btree_checkpoint {
     struct tc_file *file;
+    struct btree_codec codec;
     struct btree_entry **chunks; /* page table at begin; covers every page of the version */
     size_t frozen_bytes;
     void *retired[32]; /* replaced chunk arrays, which the writer may still be using */
@@ -225,12 +218,6 @@ static inline uint64_t btree__birth(const struct btree_frame *f) {
 }
 static inline struct btree_entry *btree__entry(struct btree_entry **chunks, uint32_t page) {
     return &chunks[page / BTREE_CHUNK_SLOTS][page % BTREE_CHUNK_SLOTS];
-}
-static inline uint32_t btree__run_pages(uint32_t payload_bytes) {
-    return (payload_bytes + BTREE_HEADER_BYTES + BTREE_PAGE_BYTES - 1) / BTREE_PAGE_BYTES;
-}
-static inline bool btree__needs_run(struct tc_slice key, struct tc_slice value) {
-    return 4 + key.len + value.len > BTREE_CELL_BYTES_MAX;
 }
 void btree__table_cover(struct btree *t, uint32_t page_count);
 void btree__table_deinit(struct btree_table *table);
@@ -299,21 +286,15 @@ TC_MUST_USE tc_err btree__file_hold(struct btree *t);
 void btree__file_release(struct btree *t);
 void btree__file_close(struct btree *t);
 
-/* read.c: page checks, which return NULL for a valid page and otherwise describe the damage. */
-const char *btree__check_tree_page(const uint8_t *data, uint32_t page, uint64_t group_id,
-                                   uint32_t level, uint32_t crc);
-const char *btree__check_run(const uint8_t *data, const struct btree_run_ref *ref,
-                             uint64_t group_id, uint32_t len);
-uint32_t btree__page_crc(const struct btree_page *p);
-/* Read pages from disk. Returns TC_ECORRUPT and sets *ret_what if the file is too short. */
-tc_err btree__read_pages(struct tc_file *file, uint32_t page, uint8_t *data, size_t len,
-                         const char **ret_what);
-/* Like btree__read_pages, but unless `wait` is set, return TC_EPENDING instead of blocking. */
+/* read.c */
+/* Read pages from disk. Returns TC_ECORRUPT and sets *ret_what if the file is too short. Unless
+ * `wait` is set, returns TC_EPENDING instead of blocking. */
 tc_err btree__try_pages(struct tc_file *file, uint32_t page, uint8_t *data, size_t len, bool wait,
                         const char **ret_what);
 /* Read a target as btree__try_pages does, and verify it. Uses no state of the tree. */
-tc_err btree__frame_read(struct tc_file *file, uint64_t group_id, const struct btree_target *target,
-                         uint8_t *data, bool wait, const char **ret_what);
+tc_err btree__frame_read(struct tc_file *file, const struct btree_form *form,
+                         const struct btree_target *target, uint8_t *data, bool wait,
+                         const char **ret_what);
 /* Record a damaged page, deriving its key range from the separator keys on the path to it. */
 void btree__damage_set(struct btree_damage *d, uint32_t page, const char *what,
                        const struct btree_page *const *pages, const uint32_t *ats, uint32_t depth);
@@ -367,30 +348,35 @@ void btree__rebalance(struct btree *t, struct btree_path *p);
 
 /* super.c */
 void btree__super_stamp(struct btree_super *s, const struct btree_stamp *stamp);
-void btree__super_seal(struct btree_super *s);
+void btree__super_seal(struct btree_super *s, const struct btree_form *form);
 const char *btree__super_check(const struct btree_super *s, uint64_t group_id);
 /* Read all BTREE_SUPER_COUNT superblocks into zeroed memory. `wait` is as for btree__try_pages. */
-tc_err btree__super_read(struct tc_file *file, bool wait, struct btree_super *copies);
+tc_err btree__super_read(struct tc_file *file, const struct btree_form *form, bool wait,
+                         struct btree_super *copies);
 /* Return the newest valid superblock, or NULL. */
 const struct btree_super *btree__super_newest(const struct btree_super *copies, uint64_t group_id);
-/* If a crash or corruption left the two copies of `s` different, rewrite them and set
+/* If a crash or corruption left the two copies of `s` different, rewrite the bad one and set
  * *ret_repaired. */
-tc_err btree__super_repair(struct tc_file *file, const struct btree_super *copies,
-                           const struct btree_super *s, bool *ret_repaired);
+tc_err btree__super_repair(struct tc_file *file, const struct btree_form *form,
+                           const struct btree_super *copies, const struct btree_super *s,
+                           bool *ret_repaired);
 /* Write both copies and sync. */
-tc_err btree__super_write(struct tc_file *file, const struct btree_super *s);
+tc_err btree__super_write(struct tc_file *file, const struct btree_form *form,
+                          const struct btree_super *s);
 struct btree_version *btree__version_new(struct btree *t);
 struct btree_version *btree__version_shrink(struct btree *t, struct btree_version *v);
 struct btree_version *btree__version_ref(struct btree_version *v);
 /* Drop one reference to the version. Dropping the last reference makes the version's pages
  * reusable. */
 void btree__version_unref(struct btree *t, struct btree_version *v);
-tc_err btree__create(struct tc_fs *fs, const char *path, uint64_t group_id);
+tc_err btree__create(struct tc_fs *fs, const char *path, const struct btree_form *form);
 tc_err btree__sync_parent(struct tc_fs *fs, const char *path);
 
 /* tree.c */
 /* Return the number of pages to which the options let a file grow. */
 uint32_t btree__page_max(const struct btree_opts *o);
+/* Apply the options that depend on neither the file nor the pool. */
+void btree__set_limits(struct btree *t, const struct btree_opts *o);
 /* Record damage that has no key range, such as a bad superblock or page map. */
 void btree__record_damage(struct btree *t, uint32_t page, const char *what);
 /* Free a closed tree, unless a running read still uses its file. */
@@ -398,7 +384,7 @@ void btree__free_if_unused(struct btree *t);
 
 /* unload.c */
 /* Read what a reload needs, using no state of the tree. Deinitialize the image even on failure. */
-tc_err btree__image_read(struct tc_file *file, uint64_t group_id, bool wait,
+tc_err btree__image_read(struct tc_file *file, const struct btree_form *form, bool wait,
                          struct btree_image *ret_image);
 /* Reload the tree from an image. The file must be open. */
 tc_err btree__image_load(struct btree *t, const struct btree_image *image);
@@ -414,8 +400,8 @@ void btree__keep_stamp(struct btree *t, const struct btree_version *v);
 
 /* map.c */
 /* Read and verify the page map of `s`. Damage is not an error; it is noted in the image. */
-tc_err btree__map_read(struct tc_file *file, const struct btree_super *s, bool wait,
-                       struct btree_image *image);
+tc_err btree__map_read(struct tc_file *file, const struct btree_form *form,
+                       const struct btree_super *s, bool wait, struct btree_image *image);
 /* Mark the durable version's pages as allocated. If the page map is damaged, mark all pages. */
 void btree__map_load(struct btree *t, const struct btree_image *image);
 static inline uint32_t btree__map_bytes(uint32_t page_count) {
@@ -442,7 +428,7 @@ struct btree_snapshot_level {
 };
 struct btree_snapshot {
     struct tc_file *file;
-    uint64_t group_id;
+    struct btree_codec codec;
     struct btree_version *version;
     struct btree_snapshot_level level[BTREE_DEPTH_MAX];
     uint32_t depth; /* levels loaded; 0: no position yet */

@@ -136,7 +136,8 @@ void btree__frame_make_clean(struct btree *t, struct btree_frame *f) {
 }
 
 struct btree_frame *btree__frame_for(struct btree *t, const struct btree_target *target) {
-    return frame_init(t, target->page, btree__run_pages(target->run_bytes), /* dirty= */ false);
+    return frame_init(t, target->page, btree__run_pages(&t->form, target->run_bytes),
+                      /* dirty= */ false);
 }
 
 void btree__frame_cache(struct btree *t, struct btree_frame *f) {
@@ -148,7 +149,8 @@ void btree__frame_cache(struct btree *t, struct btree_frame *f) {
 
 static bool is_in_file(const struct btree *t, const struct btree_target *target) {
     return target->page >= BTREE_SUPER_COUNT &&
-           (uint64_t)target->page + btree__run_pages(target->run_bytes) <= t->space.page_count;
+           (uint64_t)target->page + btree__run_pages(&t->form, target->run_bytes) <=
+               t->space.page_count;
 }
 
 /* Prefer the checksum that this process last wrote, because the parent's copy may be out of
@@ -171,8 +173,8 @@ static tc_err read_frame(struct btree *t, struct btree_target target,
         return btree__defer(t, &target, ret_what);
     TC_TRY(btree__file_open(t));
     struct btree_frame *f = btree__frame_for(t, &target);
-    tc_err err = btree__frame_read(t->file, t->group_id, &target, f->data,
-                                   btree__read_blocks(t->pool), ret_what);
+    tc_err err = btree__frame_read(t->file, &t->form, &target, f->data, btree__read_blocks(t->pool),
+                                   ret_what);
     if (err != TC_OK) {
         btree__frame_free(t, f);
         return err == TC_EPENDING ? btree__defer(t, &target, ret_what) : err;

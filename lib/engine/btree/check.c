@@ -9,8 +9,10 @@ static const char *check_header(const struct btree_page *p) {
         return "unknown page type";
     if ((p->type == BTREE_LEAF) != (p->level == 0) || p->level >= BTREE_DEPTH_MAX)
         return "page level out of range";
+    if (p->trailer != 0 && p->trailer != BTREE_TRAILER_BYTES)
+        return "unknown page trailer";
     uint32_t low = BTREE_HEADER_BYTES + BTREE_SLOT_BYTES * (uint32_t)p->count;
-    if (p->count == 0 || low > p->heap || p->heap > BTREE_PAGE_BYTES)
+    if (p->count == 0 || low > p->heap || p->heap > btree_page_end(p))
         return "cell count out of range";
     return NULL;
 }
@@ -20,15 +22,16 @@ static uint32_t cell_bytes_checked(const struct btree_page *p, uint32_t i) {
     const struct btree_slot *s = &btree_page_slots(p)[i];
     uint32_t fixed = btree_page_fixed_len(p);
     uint32_t end = (uint32_t)s->at + fixed + s->key_len;
-    if (s->at < p->heap || s->key_len > BTREE_KEY_BYTES_MAX || end > BTREE_PAGE_BYTES)
+    if (s->at < p->heap || s->key_len > BTREE_KEY_BYTES_MAX || end > btree_page_end(p))
         return 0;
     if (p->type == BTREE_INNER)
         return end - s->at;
     uint32_t len = btree_page_value_len(p, i);
-    if (s->key_len == 0 || len > BTREE_VALUE_BYTES_MAX)
+    if (s->key_len == 0 || len > BTREE_VALUE_BYTES_MAX ||
+        (len == 0 && btree_page_value_in_run(p, i)))
         return 0;
     end += btree_page_value_in_run(p, i) ? BTREE_REF_BYTES : len;
-    return end > BTREE_PAGE_BYTES ? 0 : end - s->at;
+    return end > btree_page_end(p) ? 0 : end - s->at;
 }
 
 static const char *check_cells(const struct btree_page *p) {
@@ -39,7 +42,7 @@ static const char *check_cells(const struct btree_page *p) {
             return "cell outside the page";
         used += bytes;
     }
-    if (used + p->hole + p->heap != BTREE_PAGE_BYTES)
+    if (used + p->hole + p->heap != btree_page_end(p))
         return "cell sizes do not match the page size";
     return NULL;
 }

@@ -15,7 +15,7 @@ static void move_list(struct tc_list *from, struct tc_list *to) {
 /* Allocate and fill a new page map. The map includes its own pages. */
 static tc_err allocate_page_map(struct btree *t, struct btree_checkpoint *c) {
     struct btree_space *s = &t->space;
-    uint32_t pages = btree__run_pages(btree__map_bytes(s->page_count + 1024));
+    uint32_t pages = btree__run_pages(&t->form, btree__map_bytes(s->page_count + 1024));
     TC_ASSERT(pages < 1024);
     uint32_t page = btree__space_allocate(s, pages);
     if (page == 0)
@@ -27,19 +27,20 @@ static tc_err allocate_page_map(struct btree *t, struct btree_checkpoint *c) {
     t->map_birth = t->gen;
     c->map_bytes = btree__map_bytes(s->page_count);
     c->map = calloc(pages, BTREE_PAGE_BYTES);
-    TC_ASSERT(c->map != NULL && btree__run_pages(c->map_bytes) <= pages);
+    TC_ASSERT(c->map != NULL && btree__run_pages(&t->form, c->map_bytes) <= pages);
     /* Release the pages that the map turned out not to need. */
-    for (uint32_t k = btree__run_pages(c->map_bytes); k < pages; k++) {
+    for (uint32_t k = btree__run_pages(&t->form, c->map_bytes); k < pages; k++) {
         btree__space_set(s->live, page + k, false);
         btree__space_set(s->busy, page + k, false);
         s->busy_count--;
         t->map_pages--;
     }
     *btree_page_of(c->map) = (struct btree_page){.magic = BTREE_PAGE_MAGIC,
-                                                 .group_id = t->group_id,
+                                                 .group_id = t->form.group_id,
                                                  .gen = t->gen,
                                                  .page = page,
                                                  .type = BTREE_RUN,
+                                                 .trailer = t->form.trailer,
                                                  .run_bytes = c->map_bytes};
     memcpy(c->map + BTREE_HEADER_BYTES, s->live, c->map_bytes);
     return TC_OK;
@@ -47,7 +48,6 @@ static tc_err allocate_page_map(struct btree *t, struct btree_checkpoint *c) {
 
 static void fill_superblock(const struct btree *t, const struct btree_stamp *stamp,
                             struct btree_super *s) {
-    s->group_id = t->group_id;
     s->gen = t->gen;
     s->slot = 1 - t->durable->super.slot;
     s->root = t->root;
@@ -89,6 +89,7 @@ tc_err btree_checkpoint_begin(struct btree *t, const struct btree_stamp *stamp,
         return err;
     }
     c->file = t->file;
+    c->codec.form = t->form;
     c->version = btree__version_new(t);
     fill_superblock(t, stamp, &c->version->super);
     t->slot_gens[c->version->super.slot] = t->gen;
@@ -151,6 +152,7 @@ tc_err btree_checkpoint_end(struct btree *t, struct btree_checkpoint *c, tc_err 
         t->failed = TC_EIO;
     }
     btree__version_unref(t, gone);
+    btree__codec_deinit(&c->codec);
     free(c->map);
     free(c);
     if (err == TC_OK && shrink_file(t) != TC_OK)

@@ -5,8 +5,8 @@ struct btree_frame *btree__page_new(struct btree *t, enum btree_page_type type, 
     TC_ASSERT(page != 0); /* put and delete check for space in advance */
     struct btree_frame *f = btree__frame_new(t, page, 1);
     struct btree_page *p = btree__page(f);
-    btree_page_init(p, type, level);
-    p->group_id = t->group_id;
+    btree_page_init(p, type, level, t->form.trailer);
+    p->group_id = t->form.group_id;
     p->gen = t->gen;
     p->page = page;
     return f;

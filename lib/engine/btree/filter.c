@@ -20,7 +20,7 @@ enum {
 };
 
 _Static_assert(4 + BTREE_KEY_BYTES_MAX + BTREE_FILTER_KEYS * BITS_PER_KEY / 8 + LINE_BYTES <=
-                   BTREE_CELL_BYTES_MAX,
+                   BTREE_CELL_BYTES_MAX(BTREE_TRAILER_BYTES),
                "a filter item stays in its leaf");
 
 uint64_t btree__filter_hash(struct tc_slice key) {

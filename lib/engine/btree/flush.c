@@ -75,19 +75,22 @@ static tc_err write_page(struct btree_checkpoint *c, const struct btree_frame *f
     memcpy(data, f->data, BTREE_PAGE_BYTES);
     struct btree_page *p = btree_page_of(data);
     fill_checksums(c, p);
-    p->crc = btree__page_crc(p);
     TC_DASSERT(btree_page_check(p) == NULL);
-    record_page_crc(c, f->page, p->crc);
+    record_page_crc(c, f->page, btree__page_encode(&c->codec, p));
     return TC_OK;
 }
 
-/* A run needs no copy: it is immutable, and only the checkpoint writer accesses its crc. */
+/* A plain run needs no copy: it is immutable, and only the checkpoint writer accesses its crc. */
 static tc_err write_run(struct btree_checkpoint *c, struct btree_frame *f) {
-    struct btree_page *p = btree__page(f);
-    p->crc = btree__page_crc(p);
-    record_page_crc(c, f->page, p->crc);
-    return tc_file_write_at(c->file, (uint64_t)f->page * BTREE_PAGE_BYTES, f->data,
-                            (size_t)f->pages * BTREE_PAGE_BYTES);
+    const size_t len = (size_t)f->pages * BTREE_PAGE_BYTES;
+    struct tc_buf copy = {0};
+    if (c->codec.form.key_generation > 0)
+        tc_buf_append(&copy, f->data, len);
+    uint8_t *data = copy.len > 0 ? copy.data : f->data;
+    record_page_crc(c, f->page, btree__page_encode(&c->codec, btree_page_of(data)));
+    tc_err err = tc_file_write_at(c->file, (uint64_t)f->page * BTREE_PAGE_BYTES, data, len);
+    tc_buf_deinit(&copy);
+    return err;
 }
 
 static tc_err write_frames(struct btree_checkpoint *c) {
@@ -104,10 +107,8 @@ static tc_err write_frames(struct btree_checkpoint *c) {
 
 static tc_err write_map(struct btree_checkpoint *c) {
     struct btree_super *s = &c->version->super;
-    struct btree_page *p = btree_page_of(c->map);
-    p->crc = btree__page_crc(p);
-    s->map_crc = p->crc;
-    size_t len = (size_t)btree__run_pages(c->map_bytes) * BTREE_PAGE_BYTES;
+    s->map_crc = btree__page_encode(&c->codec, btree_page_of(c->map));
+    size_t len = (size_t)btree__run_pages(&c->codec.form, c->map_bytes) * BTREE_PAGE_BYTES;
     return tc_file_write_at(c->file, (uint64_t)s->map_page * BTREE_PAGE_BYTES, c->map, len);
 }
 
@@ -118,13 +119,14 @@ static tc_err write_super(struct btree_checkpoint *c) {
         if (e->known)
             s->root_crc = e->crc;
     }
-    btree__super_seal(s);
-    return btree__super_write(c->file, s);
+    btree__super_seal(s, &c->codec.form);
+    return btree__super_write(c->file, &c->codec.form, s);
 }
 
 tc_err btree_checkpoint_write(struct btree_checkpoint *c) {
     c->buffer = malloc(BTREE_WRITE_BYTES);
     TC_ASSERT(c->buffer != NULL);
+    btree__codec_begin_write(&c->codec);
     tc_err err = write_frames(c);
     free(c->buffer);
     c->buffer = NULL;

@@ -18,7 +18,7 @@
  *   34 u16 hole       unused bytes within the heap
  *   36 u16 skip       length of the common prefix of the page's keys, not counting cell 0 of an
  *                     inner page
- *   38 u16 zero
+ *   38 u16 trailer    bytes after the cells or the payload: 36 if encrypted, and otherwise 0
  *   40 u32 run_bytes  for a run, the payload length
  *   44 u32 zero
  *
@@ -45,7 +45,7 @@
  *    8 u32 version, 1 or 2           56 u32 map crc          104 u32 filter root (0: none)
  *   12 u32 page bytes                60 u32 blob length      108 u32 filter root crc
  *   16 u64 group_id                  64 u64 index            112 u32 filter levels
- *   24 u64 gen                       72 u64 ballot           116 12 zero bytes
+ *   24 u64 gen                       72 u64 ballot           116 u32 key generation, 8 zero bytes
  *   32 u32 slot                      80 u64 chain            128 512 x u64 content sums
  *   36 u32 root (0: empty tree)                             4224 blob, then zeros
  *   40 u32 root crc
@@ -55,6 +55,11 @@
  * Version 2 marks an immutable tree (immutable.h), which may have a Bloom filter. The filter is a
  * second tree in the same file. Each of its items covers the keys from its own key up to that of
  * the next item, and its value is a sequence of 64-byte lines (filter.c).
+ *
+ * In an encrypted file, each page, run and superblock ends in a trailer that holds the cipher's
+ * stamp (crypto/cipher.h). Everything between the crc and the trailer is encrypted, and the crc
+ * covers the stored bytes. A superblock has the magic "TCBE" and keeps its first 36 bytes readable.
+ * Its key generation is the one under which the file was created, and is 0 in a plain file.
  */
 #ifndef TC_ENGINE_BTREE_FORMAT_H
 #define TC_ENGINE_BTREE_FORMAT_H
@@ -62,12 +67,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "crypto/cipher.h"
 #include "engine/btree/btree.h"
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "pages are used as they lie on disk");
 
 #define BTREE_PAGE_MAGIC        0x50424354u
 #define BTREE_SUPER_MAGIC       0x53424354u
+#define BTREE_ENCRYPTED_MAGIC   0x45424354u
 #define BTREE_SUPER_VERSION     1u
 #define BTREE_IMMUTABLE_VERSION 2u
 #define BTREE_SUPER_COUNT       4u
@@ -91,9 +98,9 @@ struct btree_page {
     uint16_t heap;
     uint16_t hole;
     uint16_t skip;
-    uint16_t zero1;
+    uint16_t trailer;
     uint32_t run_bytes;
-    uint32_t zero2;
+    uint32_t zero;
 };
 
 struct btree_slot {
@@ -133,19 +140,21 @@ struct btree_super {
     uint32_t filter_root;
     uint32_t filter_crc;
     uint32_t filter_levels;
-    uint8_t zero[12];
+    uint32_t key_generation;
+    uint8_t zero[8];
     uint64_t sums[2 * BTREE_BUCKET_COUNT];
     uint8_t blob[BTREE_PAGE_BYTES - 4224];
 };
 
-#define BTREE_HEADER_BYTES ((uint32_t)sizeof(struct btree_page))
-#define BTREE_SLOT_BYTES   ((uint32_t)sizeof(struct btree_slot))
-#define BTREE_REF_BYTES    ((uint32_t)sizeof(struct btree_run_ref))
+#define BTREE_HEADER_BYTES  ((uint32_t)sizeof(struct btree_page))
+#define BTREE_SLOT_BYTES    ((uint32_t)sizeof(struct btree_slot))
+#define BTREE_REF_BYTES     ((uint32_t)sizeof(struct btree_run_ref))
+#define BTREE_TRAILER_BYTES ((uint32_t)CRYPTO_STAMP_BYTES)
 /* Space in a page for slots and cells. */
-#define BTREE_ROOM_BYTES (BTREE_PAGE_BYTES - BTREE_HEADER_BYTES)
+#define BTREE_ROOM_BYTES(trailer) (BTREE_PAGE_BYTES - BTREE_HEADER_BYTES - (trailer))
 /* A leaf cell and its slot use at most half a page, so that a full page can always be split. */
-#define BTREE_CELL_BYTES_MAX (BTREE_ROOM_BYTES / 2 - BTREE_SLOT_BYTES)
-#define BTREE_DEPTH_MAX      32u
+#define BTREE_CELL_BYTES_MAX(trailer) (BTREE_ROOM_BYTES(trailer) / 2 - BTREE_SLOT_BYTES)
+#define BTREE_DEPTH_MAX               32u
 
 _Static_assert(sizeof(struct btree_page) == 48, "page header");
 _Static_assert(offsetof(struct btree_page, page) == 24, "page header");
@@ -157,9 +166,14 @@ _Static_assert(sizeof(struct btree_super) == BTREE_PAGE_BYTES, "superblock");
 _Static_assert(offsetof(struct btree_super, index) == 64, "superblock");
 _Static_assert(offsetof(struct btree_super, sums) == 128, "superblock");
 _Static_assert(offsetof(struct btree_super, blob) == 4224, "superblock");
-_Static_assert(sizeof(((struct btree_super *)0)->blob) >= BTREE_BLOB_BYTES_MAX, "blob fits");
-_Static_assert(BTREE_KEY_BYTES_MAX + 4 + BTREE_REF_BYTES <= BTREE_CELL_BYTES_MAX, "long keys fit");
-_Static_assert(3 * (BTREE_KEY_BYTES_MAX + 16) <= BTREE_ROOM_BYTES, "three children at least");
+_Static_assert(sizeof(((struct btree_super *)0)->blob) >=
+                   BTREE_BLOB_BYTES_MAX + BTREE_TRAILER_BYTES,
+               "blob fits");
+_Static_assert(BTREE_KEY_BYTES_MAX + 4 + BTREE_REF_BYTES <=
+                   BTREE_CELL_BYTES_MAX(BTREE_TRAILER_BYTES),
+               "long keys fit");
+_Static_assert(3 * (BTREE_KEY_BYTES_MAX + 16) <= BTREE_ROOM_BYTES(BTREE_TRAILER_BYTES),
+               "three children at least");
 _Static_assert(BTREE_PAGE_BYTES <= 32768, "offsets fit 16 bits");
 
 #endif

@@ -21,15 +21,17 @@ tc_err btree_sync_rename(struct tc_fs *fs, const char *path) {
     return err == TC_OK ? TC_OK : TC_EIO;
 }
 
-void btree_join_pool(struct btree *t, struct btree_pool *pool) {
+void btree_join_pool(struct btree *t, const struct btree_opts *opts) {
     TC_ASSERT(t->pool_owned && t->file != NULL && t->file_users == 0);
     tc_list_remove(&t->file_link);
     t->pool->open_files--;
     btree_pool_free(t->pool);
-    t->pool = pool;
+    t->pool = opts->pool;
+    t->user = opts->user;
+    btree__set_limits(t, opts);
     t->pool_owned = false;
     t->touched = true;
-    pool->open_files++;
+    t->pool->open_files++;
     t->file_users = 1;
     btree__file_release(t); /* applies the pool's limit on open files */
 }

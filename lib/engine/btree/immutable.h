@@ -24,8 +24,13 @@ void btree_checkpoint_make_last(struct btree_checkpoint *c);
 
 /* Like btree_load_begin, for an immutable tree. The temporary file has another name, so both kinds
  * of load can run for the same path. End the load with btree_load_publish or btree_load_abort. */
-TC_MUST_USE tc_err btree_load_begin_immutable(struct tc_fs *fs, const char *path, uint64_t group_id,
+TC_MUST_USE tc_err btree_load_begin_immutable(struct tc_fs *fs, const char *path,
+                                              const struct btree_opts *opts,
                                               struct btree_load **ret_load);
+/* The same for a copy of a mutable tree, which is mutable too. */
+TC_MUST_USE tc_err btree_load_begin_copy(struct tc_fs *fs, const char *path,
+                                         const struct btree_opts *opts,
+                                         struct btree_load **ret_load);
 /* Like btree_load_finish, and return the new tree, open and in a private pool. The tree reports
  * `totals` instead of those of its own items. A tree that is open at the same path must be pinned
  * by a snapshot from before this call until it is closed, so that it never reopens the path.
@@ -33,9 +38,9 @@ TC_MUST_USE tc_err btree_load_begin_immutable(struct tc_fs *fs, const char *path
  *            TC_EIO                     the path has the old or the new file */
 TC_MUST_USE tc_err btree_load_publish(struct btree_load *l, const struct btree_totals *totals,
                                       const struct btree_stamp *stamp, struct btree **ret_tree);
-/* Move a tree that btree_load_publish returned, and that was not used since, into a shared pool.
- * Call it on the pool's owner thread. It does no I/O. */
-void btree_join_pool(struct btree *t, struct btree_pool *pool);
+/* Move a tree that btree_load_publish returned, and that was not used since, into opts->pool,
+ * and give it the options' user and limits. Call it on the pool's owner thread. It does no I/O. */
+void btree_join_pool(struct btree *t, const struct btree_opts *opts);
 
 /* Make a rename to `path` durable. This needs a file descriptor, so close one just before. Every
  * failure is TC_EIO, because the rename cannot be taken back. */

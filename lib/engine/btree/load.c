@@ -13,8 +13,15 @@ enum {
     LOAD_GEN = 1,
 };
 
+enum load_kind {
+    LOAD_NEW,
+    LOAD_COPY,
+    LOAD_IMMUTABLE,
+};
+
 /* The right edge of a tree under construction; level 0 is the leaf. */
 struct edge {
+    uint16_t trailer;
     uint32_t levels;
     struct btree_page *pages[BTREE_DEPTH_MAX];
     struct tc_buf lower_bounds[BTREE_DEPTH_MAX];
@@ -25,7 +32,7 @@ struct btree_load {
     struct tc_file *file;
     char path[TC_FS_PATH_MAX];
     char temporary[TC_FS_PATH_MAX];
-    uint64_t group_id;
+    struct btree_codec codec;
     uint64_t page_max;
     bool immutable;
 
@@ -61,20 +68,23 @@ static tc_err write_pages(struct btree_load *l) {
 /* Append a page, or the pages of a large value, given as its header and the bytes after it. */
 static tc_err append_pages(struct btree_load *l, const struct btree_page *header,
                            struct tc_slice rest, struct btree_run_ref *ret_ref) {
-    uint32_t pages = btree__run_pages((uint32_t)rest.len);
+    uint32_t pages = btree__run_pages(&l->codec.form, header->run_bytes);
     if ((uint64_t)l->page_count + pages > l->page_max)
         return TC_EFULL;
+    if (l->unwritten.len == 0)
+        btree__codec_begin_write(&l->codec);
     size_t bytes = (size_t)pages * BTREE_PAGE_BYTES, used = BTREE_HEADER_BYTES + rest.len;
     uint8_t *data = tc_buf_extend(&l->unwritten, bytes);
     struct btree_page *p = btree_page_of(data);
     *p = *header;
     memcpy(data + BTREE_HEADER_BYTES, rest.data, rest.len);
     memset(data + used, 0, bytes - used);
-    p->group_id = l->group_id;
+    p->group_id = l->codec.form.group_id;
+    p->trailer = l->codec.form.trailer;
     p->gen = LOAD_GEN;
     p->page = l->page_count;
-    p->crc = btree__page_crc(p);
-    *ret_ref = (struct btree_run_ref){.page = p->page, .crc = p->crc, .gen = LOAD_GEN};
+    *ret_ref = (struct btree_run_ref){
+        .page = l->page_count, .crc = btree__page_encode(&l->codec, p), .gen = LOAD_GEN};
     l->page_count += pages;
     return l->unwritten.len >= WRITE_BYTES ? write_pages(l) : TC_OK;
 }
@@ -83,7 +93,7 @@ static tc_err append_tree_page(struct btree_load *l, struct btree_page *p,
                                struct btree_run_ref *ret_ref) {
     btree_page_rehead(p);
     TC_DASSERT(btree_page_check(p) == NULL);
-    return append_pages(l, p, tc_slice(p + 1, BTREE_ROOM_BYTES), ret_ref);
+    return append_pages(l, p, tc_slice(p + 1, btree_page_room(p)), ret_ref);
 }
 
 /* ---- the edge */
@@ -94,11 +104,12 @@ static void set_buf(struct tc_buf *b, struct tc_slice s) {
 }
 
 static bool has_room(const struct btree_page *p, size_t cell_bytes) {
-    return btree_page_used(p) + cell_bytes + BTREE_SLOT_BYTES <= BTREE_ROOM_BYTES;
+    return btree_page_used(p) + cell_bytes + BTREE_SLOT_BYTES <= btree_page_room(p);
 }
 
 static void init_page(struct edge *e, uint32_t level) {
-    btree_page_init(e->pages[level], level == 0 ? BTREE_LEAF : BTREE_INNER, (uint8_t)level);
+    btree_page_init(e->pages[level], level == 0 ? BTREE_LEAF : BTREE_INNER, (uint8_t)level,
+                    e->trailer);
 }
 
 /* Append a cell to the page of this level, which must have room. */
@@ -183,6 +194,7 @@ static tc_err add_to_filter(struct btree_load *l, struct tc_slice key) {
 
 static void load_free(struct btree_load *l) {
     tc_file_close(l->file);
+    btree__codec_deinit(&l->codec);
     edge_deinit(&l->items);
     edge_deinit(&l->filter);
     tc_buf_deinit(&l->unwritten);
@@ -192,17 +204,18 @@ static void load_free(struct btree_load *l) {
 }
 
 static tc_err load_new(struct tc_fs *fs, const char *path, const struct btree_opts *opts,
-                       bool immutable, struct btree_load **ret_load) {
+                       enum load_kind kind, struct btree_load **ret_load) {
     struct btree_load *l = calloc(1, sizeof *l);
     TC_ASSERT(l != NULL);
     l->fs = fs;
-    l->group_id = opts->group_id;
-    l->immutable = immutable;
+    l->codec.form = btree__form_new(opts);
+    l->items.trailer = l->filter.trailer = l->codec.form.trailer;
+    l->immutable = kind == LOAD_IMMUTABLE;
     l->page_count = BTREE_SUPER_COUNT;
     l->page_max = btree__page_max(opts);
     (void)snprintf(l->path, sizeof l->path, "%s", path);
-    int len =
-        snprintf(l->temporary, sizeof l->temporary, "%s.%s", path, immutable ? "part" : "load");
+    int len = snprintf(l->temporary, sizeof l->temporary, "%s.%s", path,
+                       kind == LOAD_NEW ? "load" : "part");
     tc_err err = path[0] != 0 && len < TC_FS_PATH_MAX ? TC_OK : TC_EINVAL;
     unsigned flags = TC_FS_CREATE | (opts->scratch ? TC_FS_SCRATCH : 0);
     if (err == TC_OK)
@@ -219,12 +232,17 @@ static tc_err load_new(struct tc_fs *fs, const char *path, const struct btree_op
 
 tc_err btree_load_begin(struct tc_fs *fs, const char *path, const struct btree_opts *opts,
                         struct btree_load **ret_load) {
-    return load_new(fs, path, opts, /* immutable= */ false, ret_load);
+    return load_new(fs, path, opts, LOAD_NEW, ret_load);
 }
 
-tc_err btree_load_begin_immutable(struct tc_fs *fs, const char *path, uint64_t group_id,
+tc_err btree_load_begin_immutable(struct tc_fs *fs, const char *path, const struct btree_opts *opts,
                                   struct btree_load **ret_load) {
-    return load_new(fs, path, &(struct btree_opts){.group_id = group_id}, true, ret_load);
+    return load_new(fs, path, opts, LOAD_IMMUTABLE, ret_load);
+}
+
+tc_err btree_load_begin_copy(struct tc_fs *fs, const char *path, const struct btree_opts *opts,
+                             struct btree_load **ret_load) {
+    return load_new(fs, path, opts, LOAD_COPY, ret_load);
 }
 
 /* Return the shortest prefix of `key` that sorts after `before`. */
@@ -245,7 +263,7 @@ tc_err btree_load_add(struct btree_load *l, struct tc_slice key, struct tc_slice
         hash = btree_item_hash(key, value);
     struct btree_run_ref ref;
     struct btree_cell c = btree_cell_leaf((uint32_t)value.len, key, value);
-    if (btree__needs_run(key, value)) {
+    if (btree__needs_run(&l->codec.form, key, value)) {
         const struct btree_page header = {
             .magic = BTREE_PAGE_MAGIC, .type = BTREE_RUN, .run_bytes = (uint32_t)value.len};
         TC_TRY(append_pages(l, &header, value, &ref));
@@ -284,7 +302,6 @@ static tc_err complete_file(struct btree_load *l, const struct btree_totals *tot
     struct btree_super *s = calloc(1, sizeof *s);
     TC_ASSERT(s != NULL);
     s->version = l->immutable ? BTREE_IMMUTABLE_VERSION : BTREE_SUPER_VERSION;
-    s->group_id = l->group_id;
     s->gen = LOAD_GEN;
     s->page_count = l->page_count;
     s->root = root.page;
@@ -297,8 +314,8 @@ static tc_err complete_file(struct btree_load *l, const struct btree_totals *tot
     s->item_bytes = totals->item_bytes;
     memcpy(s->sums, &totals->sums, sizeof s->sums);
     btree__super_stamp(s, stamp);
-    btree__super_seal(s);
-    tc_err err = btree__super_write(l->file, s);
+    btree__super_seal(s, &l->codec.form);
+    tc_err err = btree__super_write(l->file, &l->codec.form, s);
     free(s);
     return err;
 }
@@ -326,11 +343,11 @@ tc_err btree_load_finish(struct btree_load *l, const struct btree_stamp *stamp) 
 /* The tree is opened before the rename, so that a lack of file descriptors changes nothing. */
 tc_err btree_load_publish(struct btree_load *l, const struct btree_totals *totals,
                           const struct btree_stamp *stamp, struct btree **ret_tree) {
-    TC_ASSERT(l->immutable);
+    const struct btree_opts opts = {.group_id = l->codec.form.group_id, .keys = l->codec.form.keys};
     struct btree *t = NULL;
     tc_err err = complete_file(l, totals, stamp);
     if (err == TC_OK)
-        err = btree_open(l->fs, l->temporary, &(struct btree_opts){.group_id = l->group_id}, &t);
+        err = btree_open(l->fs, l->temporary, &opts, &t);
     if (err == TC_OK)
         t->path[strlen(l->path)] = 0; /* removes the suffix */
     err = rename_file(l, err);

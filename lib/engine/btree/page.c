@@ -62,13 +62,15 @@ struct btree_run_ref btree_page_ref(const struct btree_page *p, uint32_t i) {
     return ref;
 }
 
-void btree_page_init(struct btree_page *p, enum btree_page_type type, uint8_t level) {
+void btree_page_init(struct btree_page *p, enum btree_page_type type, uint8_t level,
+                     uint16_t trailer) {
     TC_ASSERT((type == BTREE_LEAF) == (level == 0));
     memset(p, 0, BTREE_PAGE_BYTES);
     p->magic = BTREE_PAGE_MAGIC;
     p->type = (uint8_t)type;
     p->level = level;
-    p->heap = BTREE_PAGE_BYTES;
+    p->trailer = trailer;
+    p->heap = (uint16_t)btree_page_end(p);
 }
 
 /* Compare key with the prefix that all searched keys in the page share. */
@@ -156,7 +158,7 @@ static void compact_page(struct btree_page *p, uint32_t count) {
     memcpy(copy, p, BTREE_PAGE_BYTES);
     p->count = 0;
     p->hole = 0;
-    p->heap = BTREE_PAGE_BYTES;
+    p->heap = (uint16_t)btree_page_end(p);
     for (uint32_t i = 0; i < count; i++) {
         struct btree_cell c = btree_page_cell(old, i);
         append_cell(p, &c);
@@ -179,7 +181,7 @@ static bool shares_skip(const struct btree_page *p, uint32_t i) {
 bool btree_page_add(struct btree_page *p, uint32_t i, const struct btree_cell *c) {
     TC_ASSERT(i <= p->count && c->fixed_len == btree_page_fixed_len(p));
     uint32_t bytes = btree_cell_bytes(c);
-    if (btree_page_used(p) + bytes + BTREE_SLOT_BYTES > BTREE_ROOM_BYTES)
+    if (btree_page_used(p) + bytes + BTREE_SLOT_BYTES > btree_page_room(p))
         return false;
     uint32_t low = BTREE_HEADER_BYTES + BTREE_SLOT_BYTES * (p->count + 1u);
     if (p->heap < low + bytes)
@@ -269,6 +271,6 @@ uint32_t btree_page_cut(const struct btree_page *p, uint32_t i, const struct btr
             best = k + 1;
         }
     }
-    TC_ASSERT(best > 0 && best_bytes <= BTREE_ROOM_BYTES);
+    TC_ASSERT(best > 0 && best_bytes <= btree_page_room(p));
     return best;
 }

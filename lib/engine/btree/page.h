@@ -66,9 +66,18 @@ static inline const uint8_t *btree_page_rest(const struct btree_page *p, uint32_
     return (const uint8_t *)p + s->at + 4 + s->key_len;
 }
 
+/* Return the offset at which the cells end. */
+static inline uint32_t btree_page_end(const struct btree_page *p) {
+    return BTREE_PAGE_BYTES - p->trailer;
+}
+
+static inline uint32_t btree_page_room(const struct btree_page *p) {
+    return BTREE_ROOM_BYTES(p->trailer);
+}
+
 /* Return the number of bytes that the slots and cells occupy. */
 static inline uint32_t btree_page_used(const struct btree_page *p) {
-    return BTREE_SLOT_BYTES * p->count + BTREE_PAGE_BYTES - p->heap - p->hole;
+    return BTREE_SLOT_BYTES * p->count + btree_page_end(p) - p->heap - p->hole;
 }
 
 static inline uint32_t btree_cell_bytes(const struct btree_cell *c) {
@@ -82,7 +91,8 @@ struct btree_cell btree_page_cell(const struct btree_page *p, uint32_t i);
 uint32_t btree_page_cell_bytes(const struct btree_page *p, uint32_t i);
 struct btree_run_ref btree_page_ref(const struct btree_page *p, uint32_t i);
 
-void btree_page_init(struct btree_page *p, enum btree_page_type type, uint8_t level);
+void btree_page_init(struct btree_page *p, enum btree_page_type type, uint8_t level,
+                     uint16_t trailer);
 /* Return the index of the first cell whose key is >= `key`, and set *ret_exact if the two keys
  * are equal. In an inner page, cell 0 sorts before every key, so the result is at least 1 unless
  * the page is empty. */

@@ -154,7 +154,7 @@ static struct btree_read *queue_read(struct btree *t, const struct btree_target 
     struct btree_read *r = malloc(sizeof *r);
     TC_ASSERT(r != NULL);
     *r = (struct btree_read){
-        .pool = t->pool, .tree = t, .target = *target, .listed = true, .group_id = t->group_id};
+        .pool = t->pool, .tree = t, .target = *target, .listed = true, .form = t->form};
     tc_list_init(&r->waits);
     (void)tc_map_put(&t->reads, page_key(&target->page), r);
     btree__queue_add(r, w->share, w->urgent);
@@ -239,10 +239,10 @@ struct btree_read *btree_read_take(struct btree_pool *p) {
 
 void btree_read_run(struct btree_read *r) {
     if (r->frame)
-        r->err = btree__frame_read(r->file, r->group_id, &r->target, r->frame->data,
+        r->err = btree__frame_read(r->file, &r->form, &r->target, r->frame->data,
                                    /* wait= */ true, &r->what);
     else
-        r->err = btree__image_read(r->file, r->group_id, /* wait= */ true, &r->image);
+        r->err = btree__image_read(r->file, &r->form, /* wait= */ true, &r->image);
 }
 
 static void adopt_page(struct btree_read *r) {

@@ -25,7 +25,7 @@ struct btree_read {
 
     /* While the read is running, these belong to the reader thread. */
     struct tc_file *file;
-    uint64_t group_id;
+    struct btree_form form;
     struct btree_frame *frame; /* afterwards the pinned page, or NULL */
     struct btree_image image;  /* for a reload */
     tc_err err;

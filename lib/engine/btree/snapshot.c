@@ -13,7 +13,7 @@ tc_err btree_snapshot_pin(struct btree *t, struct btree_snapshot **ret_snap) {
     struct btree_snapshot *s = calloc(1, sizeof *s);
     TC_ASSERT(s != NULL);
     s->file = t->file;
-    s->group_id = t->group_id;
+    s->codec.form = t->form;
     s->version = btree__version_ref(t->durable);
     t->snapshot_count++;
     *ret_snap = s;
@@ -31,6 +31,7 @@ void btree_snapshot_unpin(struct btree *t, struct btree_snapshot *s) {
         free(s->level[d].data);
     tc_buf_deinit(&s->damage.start);
     tc_buf_deinit(&s->damage.end);
+    btree__codec_deinit(&s->codec);
     free(s->run);
     free(s);
 }
@@ -63,68 +64,68 @@ static void note_damage(struct btree_snapshot *s, uint32_t page, const char *wha
     s->damaged = true;
 }
 
-/* Return the number, checksum and level of the page to load at the next depth. */
-static void next_page(const struct btree_snapshot *s, uint32_t *ret_page, uint32_t *ret_crc,
-                      uint32_t *ret_level) {
+/* Return the page to load at the next depth. */
+static struct btree_target next_page(const struct btree_snapshot *s) {
     const struct btree_super *super = &s->version->super;
-    if (s->depth == 0) {
-        *ret_page = s->in_filter ? super->filter_root : super->root;
-        *ret_crc = s->in_filter ? super->filter_crc : super->root_crc;
-        *ret_level = (s->in_filter ? super->filter_levels : super->levels) - 1;
-        return;
-    }
+    if (s->depth == 0 && s->in_filter)
+        return (struct btree_target){.page = super->filter_root,
+                                     .crc = super->filter_crc,
+                                     .level = super->filter_levels - 1};
+    if (s->depth == 0)
+        return (struct btree_target){
+            .page = super->root, .crc = super->root_crc, .level = super->levels - 1};
     const struct btree_page *p = btree__snapshot_page(s, s->depth - 1);
     uint32_t at = s->level[s->depth - 1].at;
     TC_ASSERT(p->type == BTREE_INNER && at < p->count);
-    *ret_page = btree_page_child(p, at);
-    *ret_crc = btree_page_child_crc(p, at);
-    *ret_level = p->level - 1u;
+    return (struct btree_target){.page = btree_page_child(p, at),
+                                 .crc = btree_page_child_crc(p, at),
+                                 .level = p->level - 1u};
+}
+
+static tc_err read_target(struct btree_snapshot *s, const struct btree_target *target,
+                          uint8_t *data, const char **ret_what) {
+    const size_t len = btree__stored_bytes(&s->codec.form, target->run_bytes);
+    const uint32_t pages = btree__run_pages(&s->codec.form, target->run_bytes);
+    if (target->page < BTREE_SUPER_COUNT ||
+        (uint64_t)target->page + pages > s->version->super.page_count) {
+        *ret_what = "page number is outside the file";
+        return TC_ECORRUPT;
+    }
+    TC_TRY(btree__try_pages(s->file, target->page, data, len, /* wait= */ true, ret_what));
+    TC_TRY(btree__page_decode(&s->codec, target, data, ret_what));
+    s->page_reads += pages;
+    return TC_OK;
 }
 
 tc_err btree__snapshot_push(struct btree_snapshot *s) {
-    uint32_t page = 0, crc = 0, level = 0;
-    next_page(s, &page, &crc, &level);
+    const struct btree_target target = next_page(s);
     TC_ASSERT(s->depth < BTREE_DEPTH_MAX);
     struct btree_snapshot_level *l = &s->level[s->depth];
     if (!l->data)
         l->data = malloc(BTREE_PAGE_BYTES);
     TC_ASSERT(l->data != NULL);
-    const char *what = "page number is outside the file";
-    tc_err err = TC_ECORRUPT;
-    if (page >= BTREE_SUPER_COUNT && page < s->version->super.page_count)
-        err = btree__read_pages(s->file, page, l->data, BTREE_PAGE_BYTES, &what);
-    if (err == TC_OK)
-        what = btree__check_tree_page(l->data, page, s->group_id, level, crc);
-    if (err == TC_OK && what != NULL)
-        err = TC_ECORRUPT;
+    const char *what = NULL;
+    tc_err err = read_target(s, &target, l->data, &what);
     if (err == TC_ECORRUPT)
-        note_damage(s, page, what);
+        note_damage(s, target.page, what);
     if (err != TC_OK)
         return err;
     l->at = 0;
     s->depth++;
-    s->page_reads++;
     return TC_OK;
 }
 
 tc_err btree__snapshot_run(struct btree_snapshot *s, const struct btree_run_ref *ref, uint32_t len,
                            const char **ret_what) {
-    size_t bytes = BTREE_HEADER_BYTES + (size_t)len;
-    if (ref->page < BTREE_SUPER_COUNT ||
-        (uint64_t)ref->page + btree__run_pages(len) > s->version->super.page_count) {
-        *ret_what = "page number is outside the file";
-        return TC_ECORRUPT;
-    }
+    const struct btree_target target = {.page = ref->page, .crc = ref->crc, .run_bytes = len};
+    const size_t bytes = btree__stored_bytes(&s->codec.form, len);
     if (s->run_bytes_max < bytes) {
         free(s->run);
         s->run_bytes_max = bytes * 2;
         s->run = malloc(s->run_bytes_max);
         TC_ASSERT(s->run != NULL);
     }
-    TC_TRY(btree__read_pages(s->file, ref->page, s->run, bytes, ret_what));
-    s->page_reads += btree__run_pages(len);
-    *ret_what = btree__check_run(s->run, ref, s->group_id, len);
-    return *ret_what ? TC_ECORRUPT : TC_OK;
+    return read_target(s, &target, s->run, ret_what);
 }
 
 tc_err btree__snapshot_value(struct btree_snapshot *s, struct tc_slice *ret_value) {

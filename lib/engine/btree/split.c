@@ -124,7 +124,7 @@ static bool merge_with_sibling(struct btree *t, struct btree_path *p, uint32_t d
     struct btree_frame *left = has_left ? other : p->level[d].frame;
     struct btree_frame *right = has_left ? p->level[d].frame : other;
     struct tc_slice key = btree_page_key(parent, right_at);
-    if (merged_bytes(btree__page(left), btree__page(right), key) > BTREE_ROOM_BYTES / 4 * 3)
+    if (merged_bytes(btree__page(left), btree__page(right), key) > btree_page_room(parent) / 4 * 3)
         return false;
     left = btree__make_child_writable(t, up->frame, right_at - 1, left);
     append_all(btree__page(left), btree__page(right), key);
@@ -156,7 +156,8 @@ void btree__rebalance(struct btree *t, struct btree_path *p) {
         if (page->count == 0) {
             btree__page_free(t, f);
             btree_page_remove(btree__page(p->level[d - 1].frame), p->level[d - 1].at);
-        } else if (btree_page_used(page) >= BTREE_ROOM_BYTES / 4 || !merge_with_sibling(t, p, d)) {
+        } else if (btree_page_used(page) >= btree_page_room(page) / 4 ||
+                   !merge_with_sibling(t, p, d)) {
             break;
         }
     }

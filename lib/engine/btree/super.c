@@ -1,6 +1,5 @@
 #include "engine/btree/btree_private.h"
 
-#include "base/crc32c.h"
 #include <stdlib.h>
 
 void btree__super_stamp(struct btree_super *s, const struct btree_stamp *stamp) {
@@ -12,16 +11,18 @@ void btree__super_stamp(struct btree_super *s, const struct btree_stamp *stamp) 
         memcpy(s->blob, stamp->blob.data, stamp->blob.len);
 }
 
-void btree__super_seal(struct btree_super *s) {
+void btree__super_seal(struct btree_super *s, const struct btree_form *form) {
+    s->group_id = form->group_id;
+    s->key_generation = form->key_generation;
     s->magic = BTREE_SUPER_MAGIC;
     if (s->version != BTREE_IMMUTABLE_VERSION)
         s->version = BTREE_SUPER_VERSION;
     s->page_bytes = BTREE_PAGE_BYTES;
-    s->crc = tc_crc32c(0, (const uint8_t *)s + 4, sizeof *s - 4);
+    s->crc = btree__super_crc(s);
 }
 
 const char *btree__super_check(const struct btree_super *s, uint64_t group_id) {
-    if (s->crc != tc_crc32c(0, (const uint8_t *)s + 4, sizeof *s - 4))
+    if (s->crc != btree__super_crc(s))
         return "superblock checksum mismatch";
     if (s->magic != BTREE_SUPER_MAGIC || s->page_bytes != BTREE_PAGE_BYTES ||
         (s->version != BTREE_SUPER_VERSION && s->version != BTREE_IMMUTABLE_VERSION))
@@ -41,13 +42,20 @@ const char *btree__super_check(const struct btree_super *s, uint64_t group_id) {
 }
 
 /* Copies beyond the end of the file are left zeroed, so they fail validation. */
-tc_err btree__super_read(struct tc_file *file, bool wait, struct btree_super *copies) {
+tc_err btree__super_read(struct tc_file *file, const struct btree_form *form, bool wait,
+                         struct btree_super *copies) {
     uint64_t size = 0;
     const uint64_t all = (uint64_t)BTREE_SUPER_COUNT * BTREE_PAGE_BYTES;
     const char *what = NULL;
     TC_TRY(tc_file_size(file, &size));
-    return btree__try_pages(file, 0, (uint8_t *)copies, (size_t)(size < all ? size : all), wait,
-                            &what);
+    TC_TRY(btree__try_pages(file, 0, (uint8_t *)copies, (size_t)(size < all ? size : all), wait,
+                            &what));
+    struct btree_codec codec = {.form = *form};
+    tc_err err = TC_OK;
+    for (uint32_t i = 0; i < BTREE_SUPER_COUNT && err == TC_OK; i++)
+        err = btree__super_decode(&codec, &copies[i]);
+    btree__codec_deinit(&codec);
+    return err;
 }
 
 const struct btree_super *btree__super_newest(const struct btree_super *copies, uint64_t group_id) {
@@ -61,22 +69,38 @@ const struct btree_super *btree__super_newest(const struct btree_super *copies, 
     return newest;
 }
 
-tc_err btree__super_repair(struct tc_file *file, const struct btree_super *copies,
-                           const struct btree_super *s, bool *ret_repaired) {
-    bool whole = true;
-    for (uint32_t i = s->slot; i < BTREE_SUPER_COUNT; i += 2)
-        whole = whole && memcmp(&copies[i], s, sizeof *s) == 0;
-    if (whole)
-        return TC_OK;
-    TC_TRY(btree__super_write(file, s));
-    *ret_repaired = true;
+/* Write the copies of `s` in the pages [from, to), and sync. */
+static tc_err write_copies(struct tc_file *file, const struct btree_form *form,
+                           const struct btree_super *s, uint32_t from, uint32_t to) {
+    struct btree_codec codec = {.form = *form};
+    struct btree_super *stored = malloc(sizeof *stored);
+    TC_ASSERT(stored != NULL);
+    *stored = *s;
+    btree__super_encode(&codec, stored);
+    btree__codec_deinit(&codec);
+    tc_err err = TC_OK;
+    for (uint32_t i = from; i < to && err == TC_OK; i += 2)
+        err = tc_file_write_at(file, (uint64_t)i * BTREE_PAGE_BYTES, stored, sizeof *stored);
+    free(stored);
+    return err == TC_OK ? tc_file_sync(file) : err;
+}
+
+/* The intact copy is left alone. A new salt changes all its bytes, so a crash could tear it. */
+tc_err btree__super_repair(struct tc_file *file, const struct btree_form *form,
+                           const struct btree_super *copies, const struct btree_super *s,
+                           bool *ret_repaired) {
+    for (uint32_t i = s->slot; i < BTREE_SUPER_COUNT; i += 2) {
+        if (memcmp(&copies[i], s, sizeof *s) == 0)
+            continue;
+        TC_TRY(write_copies(file, form, s, i, i + 1));
+        *ret_repaired = true;
+    }
     return TC_OK;
 }
 
-tc_err btree__super_write(struct tc_file *file, const struct btree_super *s) {
-    for (uint32_t i = s->slot; i < BTREE_SUPER_COUNT; i += 2)
-        TC_TRY(tc_file_write_at(file, (uint64_t)i * BTREE_PAGE_BYTES, s, sizeof *s));
-    return tc_file_sync(file);
+tc_err btree__super_write(struct tc_file *file, const struct btree_form *form,
+                          const struct btree_super *s) {
+    return write_copies(file, form, s, s->slot, BTREE_SUPER_COUNT);
 }
 
 struct btree_version *btree__version_new(struct btree *t) {
@@ -131,21 +155,20 @@ tc_err btree__sync_parent(struct tc_fs *fs, const char *path) {
     return tc_fs_sync_dir(fs, dir);
 }
 
-static tc_err write_empty(struct tc_file *file, uint64_t group_id) {
+static tc_err write_empty(struct tc_file *file, const struct btree_form *form) {
     struct btree_super *s = calloc(1, sizeof *s);
     TC_ASSERT(s != NULL);
-    s->group_id = group_id;
     s->gen = 1;
     s->page_count = BTREE_SUPER_COUNT;
-    btree__super_seal(s);
+    btree__super_seal(s, form);
     tc_err err = tc_file_truncate(file, 0);
     if (err == TC_OK)
-        err = btree__super_write(file, s);
+        err = btree__super_write(file, form, s);
     free(s);
     return err;
 }
 
-tc_err btree__create(struct tc_fs *fs, const char *path, uint64_t group_id) {
+tc_err btree__create(struct tc_fs *fs, const char *path, const struct btree_form *form) {
     static const char suffix[] = ".new";
     char temporary[TC_FS_PATH_MAX];
     size_t len = strlen(path);
@@ -155,7 +178,7 @@ tc_err btree__create(struct tc_fs *fs, const char *path, uint64_t group_id) {
     memcpy(temporary + len, suffix, sizeof suffix);
     struct tc_file *file = NULL;
     TC_TRY(tc_fs_open(fs, temporary, TC_FS_CREATE, &file));
-    tc_err err = write_empty(file, group_id);
+    tc_err err = write_empty(file, form);
     tc_file_close(file);
     if (err == TC_OK)
         err = tc_fs_rename(fs, temporary, path);

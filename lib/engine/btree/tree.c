@@ -10,22 +10,26 @@ uint32_t btree__page_max(const struct btree_opts *o) {
     return (uint32_t)pages;
 }
 
+void btree__set_limits(struct btree *t, const struct btree_opts *o) {
+    t->dirty_bytes_max = o->dirty_bytes_max ? o->dirty_bytes_max : (size_t)1 << 30;
+    t->space.page_max = btree__page_max(o);
+}
+
 static void set_options(struct btree *t, const struct btree_opts *o) {
-    t->group_id = o->group_id;
+    t->form = btree__form_new(o);
     t->user = o->user;
     t->pool_owned = o->pool == NULL;
     t->pool = o->pool ? o->pool
                       : btree_pool_new(&(struct btree_pool_opts){.memory_bytes = o->cache_bytes});
     t->scratch = o->scratch;
-    t->dirty_bytes_max = o->dirty_bytes_max ? o->dirty_bytes_max : (size_t)1 << 30;
-    t->space.page_max = btree__page_max(o);
+    btree__set_limits(t, o);
 }
 
 static tc_err open_file(struct btree *t, bool create) {
     tc_err err = btree__file_open(t);
     if (err != TC_ENOTFOUND || !create)
         return err;
-    TC_TRY(btree__create(t->fs, t->path, t->group_id));
+    TC_TRY(btree__create(t->fs, t->path, &t->form));
     return btree__file_open(t);
 }
 
@@ -135,6 +139,14 @@ struct btree_stats btree_stats(const struct btree *t) {
         .page_reads = t->page_reads,
         .depth = t->levels,
     };
+}
+
+uint32_t btree_key_generation(const struct btree *t) {
+    return t->form.key_generation;
+}
+
+bool btree_has_changes(const struct btree *t) {
+    return t->change != t->saved_change;
 }
 
 const struct btree_damage *btree_last_damage(const struct btree *t) {

@@ -26,10 +26,11 @@ static void drop_durable(struct btree *t) {
     t->version_count = 0;
 }
 
-static tc_err read_copies(struct tc_file *file, bool wait, struct btree_image *ret_image) {
+static tc_err read_copies(struct tc_file *file, const struct btree_form *form, bool wait,
+                          struct btree_image *ret_image) {
     *ret_image = (struct btree_image){.copies = calloc(BTREE_SUPER_COUNT, BTREE_PAGE_BYTES)};
     TC_ASSERT(ret_image->copies != NULL);
-    return btree__super_read(file, wait, ret_image->copies);
+    return btree__super_read(file, form, wait, ret_image->copies);
 }
 
 void btree__image_deinit(struct btree_image *image) {
@@ -39,13 +40,15 @@ void btree__image_deinit(struct btree_image *image) {
 }
 
 static tc_err set_durable(struct btree *t, const struct btree_image *image) {
-    const struct btree_super *newest = btree__super_newest(image->copies, t->group_id);
+    const struct btree_super *newest = btree__super_newest(image->copies, t->form.group_id);
     bool repaired = false;
     if (newest == NULL)
         return TC_ECORRUPT;
+    struct btree_form form = t->form;
+    btree__form_set_generation(&form, newest->key_generation);
     t->durable = btree__version_new(t);
     t->durable->super = *newest;
-    tc_err err = btree__super_repair(t->file, image->copies, newest, &repaired);
+    tc_err err = btree__super_repair(t->file, &form, image->copies, newest, &repaired);
     if (repaired)
         btree__record_damage(t, t->durable->super.slot,
                              "damaged superblock copy was repaired from the other");
@@ -56,12 +59,13 @@ static tc_err set_durable(struct btree *t, const struct btree_image *image) {
 
 tc_err btree__read_metadata(struct btree *t) {
     struct btree_image image;
-    tc_err err = read_copies(t->file, /* wait= */ true, &image);
+    tc_err err = read_copies(t->file, &t->form, /* wait= */ true, &image);
     if (err == TC_OK)
         err = set_durable(t, &image);
     btree__image_deinit(&image);
     TC_TRY(err);
     const struct btree_super *s = &t->durable->super;
+    btree__form_set_generation(&t->form, s->key_generation);
     t->gen = s->gen + 1;
     t->root = s->root;
     t->levels = s->levels;
@@ -75,11 +79,11 @@ tc_err btree__read_metadata(struct btree *t) {
 
 /* ---- reloading */
 
-tc_err btree__image_read(struct tc_file *file, uint64_t group_id, bool wait,
+tc_err btree__image_read(struct tc_file *file, const struct btree_form *form, bool wait,
                          struct btree_image *ret_image) {
-    TC_TRY(read_copies(file, wait, ret_image));
-    const struct btree_super *newest = btree__super_newest(ret_image->copies, group_id);
-    return newest ? btree__map_read(file, newest, wait, ret_image) : TC_ECORRUPT;
+    TC_TRY(read_copies(file, form, wait, ret_image));
+    const struct btree_super *newest = btree__super_newest(ret_image->copies, form->group_id);
+    return newest ? btree__map_read(file, form, newest, wait, ret_image) : TC_ECORRUPT;
 }
 
 tc_err btree__image_load(struct btree *t, const struct btree_image *image) {
@@ -111,7 +115,7 @@ static tc_err read_and_load(struct btree *t) {
     if (btree__is_deferred(t, BTREE_RELOAD_PAGE))
         return defer_reload(t);
     TC_TRY(btree__file_open(t));
-    tc_err err = btree__image_read(t->file, t->group_id, btree__read_blocks(t->pool), &image);
+    tc_err err = btree__image_read(t->file, &t->form, btree__read_blocks(t->pool), &image);
     if (err == TC_OK) {
         btree__cancel_read(t, BTREE_RELOAD_PAGE);
         err = btree__image_load(t, &image);
@@ -141,7 +145,7 @@ tc_err btree__begin_operation(struct btree *t) {
 /* A tree can be unloaded if all changes are checkpointed and its file is not in use. */
 static bool can_unload(const struct btree *t) {
     return t->sums && t->file_users == 0 && t->version_count == 1 && t->failed == TC_OK &&
-           t->dirty_bytes == 0 && t->change == t->saved_change && t->reads.count == 0 &&
+           t->dirty_bytes == 0 && !btree_has_changes(t) && t->reads.count == 0 &&
            tc_list_empty(&t->clean);
 }
 

@@ -26,8 +26,10 @@ static tc_err check_supers(struct btree_verify *v) {
     tc_err err = TC_OK;
     for (uint32_t i = pinned->slot; i < BTREE_SUPER_COUNT && err == TC_OK; i += 2) {
         err = tc_file_read_at(v->snap->file, (uint64_t)i * BTREE_PAGE_BYTES, s, sizeof *s);
+        if (err == TC_OK)
+            err = btree__super_decode(&v->snap->codec, s);
         v->super_bad[i] = *v->slot_gen <= pinned->gen &&
-                          (err != TC_OK || btree__super_check(s, v->snap->group_id) != NULL ||
+                          (err != TC_OK || btree__super_check(s, pinned->group_id) != NULL ||
                            s->gen != pinned->gen);
         if (err == TC_EEND)
             err = TC_OK;
@@ -84,7 +86,7 @@ static tc_err read_map(struct btree_verify *v) {
         err = TC_OK;
     }
     if (err == TC_OK)
-        count_pages(v, btree__run_pages(len));
+        count_pages(v, btree__run_pages(&v->snap->codec.form, len));
     return err;
 }
 
@@ -133,7 +135,7 @@ static tc_err verify_item(struct btree_verify *v) {
         v->item_count++;
     }
     if (btree_page_value_in_run(p, leaf->at))
-        count_pages(v, btree__run_pages(btree_page_value_len(p, leaf->at)));
+        count_pages(v, btree__run_pages(&v->snap->codec.form, btree_page_value_len(p, leaf->at)));
     leaf->at++;
     return TC_OK;
 }

@@ -27,21 +27,22 @@ static void subtract_old_item(struct btree *t, const struct btree_page *p, uint3
     struct btree_frame *f = btree__entry(t->table.chunks, ref.page)->frame;
     if (f)
         btree__frame_drop(t, f);
-    btree__space_drop(t, ref.page, btree__run_pages(len), ref.gen);
+    btree__space_drop(t, ref.page, btree__run_pages(&t->form, len), ref.gen);
 }
 
 static struct btree_run_ref write_run(struct btree *t, struct tc_slice value,
                                       const struct btree_item_hash *h) {
-    uint32_t pages = btree__run_pages((uint32_t)value.len);
+    uint32_t pages = btree__run_pages(&t->form, (uint32_t)value.len);
     uint32_t page = btree__space_allocate(&t->space, pages);
     TC_ASSERT(page != 0);
     struct btree_frame *f = btree__frame_new(t, page, pages);
     struct btree_page *p = btree__page(f);
     *p = (struct btree_page){.magic = BTREE_PAGE_MAGIC,
-                             .group_id = t->group_id,
+                             .group_id = t->form.group_id,
                              .gen = t->gen,
                              .page = page,
                              .type = BTREE_RUN,
+                             .trailer = t->form.trailer,
                              .run_bytes = (uint32_t)value.len};
     memcpy(f->data + BTREE_HEADER_BYTES, value.data, value.len);
     size_t used = BTREE_HEADER_BYTES + value.len;
@@ -68,7 +69,9 @@ static tc_err check_put(const struct btree *t, struct tc_slice key, struct tc_sl
         return TC_ELIMIT;
     if (t->dirty_bytes >= t->dirty_bytes_max)
         return TC_EBUSY;
-    uint32_t run = btree__needs_run(key, value) ? btree__run_pages((uint32_t)value.len) : 0;
+    uint32_t run = btree__needs_run(&t->form, key, value)
+                       ? btree__run_pages(&t->form, (uint32_t)value.len)
+                       : 0;
     return check_room(t, run, t->space.page_max);
 }
 
@@ -117,7 +120,7 @@ tc_err btree_put(struct btree *t, struct tc_slice key, struct tc_slice value) {
         subtract_old_item(t, btree__page(btree__leaf(&p)->frame), btree__leaf(&p)->at);
     struct btree_run_ref ref;
     struct btree_cell c = btree_cell_leaf((uint32_t)value.len, key, value);
-    if (btree__needs_run(key, value)) {
+    if (btree__needs_run(&t->form, key, value)) {
         ref = write_run(t, value, &h);
         c = btree_cell_leaf((uint32_t)value.len | BTREE_VALUE_IN_RUN, key,
                             tc_slice(&ref, sizeof ref));

@@ -1,1 +1,1 @@
-tc_library(engine_lsm LINK engine_btree base)
+tc_library(engine_lsm LINK engine_btree crypto base)

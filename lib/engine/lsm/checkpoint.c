@@ -15,6 +15,7 @@ struct lsm_checkpoint {
     struct lsm_span span;
     struct btree *run;
     struct tc_buf head; /* empty unless the tree is layered */
+    uint32_t head_generation;
 };
 
 static tc_err begin_base(struct lsm *t, const struct btree_stamp *stamp,
@@ -60,7 +61,7 @@ tc_err lsm_checkpoint_begin(struct lsm *t, const struct btree_stamp *stamp,
     struct btree_checkpoint *base = NULL;
     if (t->failed)
         return TC_EIO;
-    if (t->checkpointing || t->layer_count == LSM_LAYERS_MAX)
+    if (t->checkpointing || t->layer_count == LSM_LAYERS_MAX || lsm__is_copying_base(t))
         return TC_EBUSY;
     if (stamp->blob.len > BTREE_BLOB_BYTES_MAX)
         return TC_ELIMIT;
@@ -74,6 +75,7 @@ tc_err lsm_checkpoint_begin(struct lsm *t, const struct btree_stamp *stamp,
     if (t->layered)
         freeze_table(t, stamp, c);
     t->checkpointing = true;
+    t->rewrite_waits = false;
     *ret_ckpt = c;
     return TC_OK;
 }
@@ -82,7 +84,7 @@ tc_err lsm_checkpoint_begin(struct lsm *t, const struct btree_stamp *stamp,
 
 static tc_err write_run(struct lsm_checkpoint *c) {
     struct lsm_writer w;
-    tc_err err = lsm__writer_begin(&w, c->place, &c->span);
+    tc_err err = lsm__writer_begin(&w, c->place, &c->span, /* stamp= */ NULL);
     for (const struct memtable_node *n = memtable_first(c->table); n && err == TC_OK;
          n = memtable_next(n)) {
         struct lsm_entry e = memtable_entry(n);
@@ -100,7 +102,7 @@ tc_err lsm_checkpoint_write(struct lsm_checkpoint *c) {
     if (c->table)
         TC_TRY(write_run(c));
     if (c->head.len > 0)
-        TC_TRY(lsm__head_write(c->place, tc_buf_slice(&c->head)));
+        TC_TRY(lsm__head_write(c->place, tc_buf_slice(&c->head), &c->head_generation));
     return c->base ? btree_checkpoint_write(c->base) : TC_OK;
 }
 
@@ -113,7 +115,7 @@ static void commit_checkpoint(struct lsm *t, struct lsm_checkpoint *c) {
         t->layers[t->layer_count++] = lsm__layer_adopt(t, c->run, &c->span);
         c->run = NULL;
     }
-    lsm__keep_head(t, &c->head);
+    lsm__keep_head(t, &c->head, c->head_generation);
     memtable_free(t->frozen);
 }
 

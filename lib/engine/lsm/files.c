@@ -69,7 +69,7 @@ tc_err lsm__sync_files(const struct lsm_place *p) {
 
 /* ---- the head */
 
-tc_err lsm__head_read(const struct lsm_place *p, struct tc_buf *out, struct lsm_head *ret_head) {
+static tc_err read_head_file(const struct lsm_place *p, struct tc_buf *out) {
     char path[TC_FS_PATH_MAX];
     struct tc_file *f = NULL;
     uint64_t size = 0;
@@ -82,13 +82,24 @@ tc_err lsm__head_read(const struct lsm_place *p, struct tc_buf *out, struct lsm_
     if (err == TC_OK)
         err = tc_file_read_at(f, 0, tc_buf_extend(out, (size_t)size), (size_t)size);
     tc_file_close(f);
-    if (err != TC_OK)
-        return err == TC_ENOTFOUND || err == TC_EEND ? TC_ECORRUPT : err;
+    return err == TC_ENOTFOUND || err == TC_EEND ? TC_ECORRUPT : err;
+}
+
+/* The keys are fetched last, because a tree can get them while a verification runs. */
+tc_err lsm__head_read(const struct lsm_place *p, struct tc_buf *out, struct lsm_head *ret_head,
+                      uint32_t *ret_generation) {
+    struct tc_buf file = {0};
+    tc_err err = read_head_file(p, &file);
+    const struct btree_keys keys = lsm__keys(p);
+    if (err == TC_OK)
+        err = lsm_head_from_file(&keys, p->group_id, tc_buf_slice(&file), out, ret_generation);
+    tc_buf_deinit(&file);
+    TC_TRY(err);
     TC_TRY(lsm_head_decode(tc_buf_slice(out), ret_head));
     return ret_head->group_id == p->group_id ? TC_OK : TC_ECORRUPT;
 }
 
-tc_err lsm__head_write(const struct lsm_place *p, struct tc_slice head) {
+static tc_err write_head_file(const struct lsm_place *p, struct tc_slice head) {
     char path[TC_FS_PATH_MAX], temporary[TC_FS_PATH_MAX];
     struct tc_file *f = NULL;
     add_suffix(p->path, HEAD_SUFFIX, path);
@@ -103,6 +114,15 @@ tc_err lsm__head_write(const struct lsm_place *p, struct tc_slice head) {
     if (err == TC_OK)
         err = tc_fs_rename(p->fs, temporary, path);
     return err == TC_OK ? btree_sync_rename(p->fs, p->path) : err;
+}
+
+tc_err lsm__head_write(const struct lsm_place *p, struct tc_slice head, uint32_t *ret_generation) {
+    const struct btree_keys keys = lsm__keys(p);
+    struct tc_buf file = {0};
+    *ret_generation = lsm_head_to_file(&keys, p->group_id, head, &file);
+    tc_err err = write_head_file(p, tc_buf_slice(&file));
+    tc_buf_deinit(&file);
+    return err;
 }
 
 /* ---- removal */
@@ -123,13 +143,19 @@ static void note_companion(void *user, const char *name) {
 /* The directory is listed only if there was a head, because it may hold many thousands of small
  * trees. */
 tc_err lsm__remove_runs(struct tc_fs *fs, const char *path) {
-    char dir[TC_FS_PATH_MAX], file[TC_FS_PATH_MAX];
+    char file[TC_FS_PATH_MAX];
     add_suffix(path, HEAD_SUFFIX, file);
     tc_err err = tc_fs_unlink(fs, file);
     if (err != TC_OK)
         return err == TC_ENOTFOUND ? TC_OK : err;
+    return lsm_remove_companions(fs, path);
+}
+
+tc_err lsm_remove_companions(struct tc_fs *fs, const char *path) {
+    char dir[TC_FS_PATH_MAX], file[TC_FS_PATH_MAX];
+    TC_TRY(lsm__check_path(path));
     struct companions found = {.name = split_path(path, dir)};
-    err = tc_fs_list(fs, dir, note_companion, &found);
+    tc_err err = tc_fs_list(fs, dir, note_companion, &found);
     for (size_t at = 0; err == TC_OK && at < found.suffixes.len;) {
         const char *suffix = (const char *)found.suffixes.data + at;
         at += strlen(suffix) + 1;

@@ -4,6 +4,18 @@
 #include "base/hash.h"
 #include "base/reader.h"
 
+#define CIPHER_LABEL "tree head"
+
+static void fill_crc(struct tc_buf *out, size_t start) {
+    uint32_t crc = tc_crc32c(0, out->data + start + sizeof crc, out->len - start - sizeof crc);
+    memcpy(out->data + start, &crc, sizeof crc);
+}
+
+static bool read_crc(struct tc_reader *r) {
+    uint32_t crc = tc_reader_u32(r);
+    return tc_reader_ok(r) && crc == tc_crc32c(0, r->rest.data, r->rest.len);
+}
+
 void lsm_head_encode(const struct lsm_head *h, struct tc_buf *out) {
     size_t start = out->len;
     tc_buf_append_u32(out, 0);
@@ -13,15 +25,12 @@ void lsm_head_encode(const struct lsm_head *h, struct tc_buf *out) {
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++)
         tc_buf_append_u64(out, fields[i]);
     tc_buf_append_slice(out, h->stamp.blob);
-    uint32_t crc = tc_crc32c(0, out->data + start + sizeof crc, out->len - start - sizeof crc);
-    memcpy(out->data + start, &crc, sizeof crc);
+    fill_crc(out, start);
 }
 
 tc_err lsm_head_decode(struct tc_slice bytes, struct lsm_head *ret_head) {
     struct tc_reader r = tc_reader(bytes);
-    uint32_t crc = tc_reader_u32(&r);
-    if (!tc_reader_ok(&r) || crc != tc_crc32c(0, r.rest.data, r.rest.len) ||
-        tc_reader_u32(&r) != LSM_HEAD_MAGIC)
+    if (!read_crc(&r) || tc_reader_u32(&r) != LSM_HEAD_MAGIC)
         return TC_ECORRUPT;
     struct lsm_head h;
     h.group_id = tc_reader_u64(&r);
@@ -34,6 +43,42 @@ tc_err lsm_head_decode(struct tc_slice bytes, struct lsm_head *ret_head) {
     if (!tc_reader_ok(&r) || r.rest.len > BTREE_BLOB_BYTES_MAX)
         return TC_ECORRUPT;
     *ret_head = h;
+    return TC_OK;
+}
+
+uint32_t lsm_head_to_file(const struct btree_keys *keys, uint64_t group_id, struct tc_slice head,
+                          struct tc_buf *out) {
+    if (keys->ring == NULL) {
+        tc_buf_append_slice(out, head);
+        return 0;
+    }
+    const size_t start = out->len;
+    tc_buf_append_u32(out, 0);
+    tc_buf_append_u32(out, LSM_ENCRYPTED_HEAD_MAGIC);
+    tc_buf_append_u64(out, group_id);
+    crypto_blob_encrypt(keys->ring, CIPHER_LABEL, keys->random,
+                        tc_slice(&group_id, sizeof group_id), head, out);
+    fill_crc(out, start);
+    return crypto_stamp_generation(out->data + start + LSM_HEAD_READABLE_BYTES);
+}
+
+tc_err lsm_head_from_file(const struct btree_keys *keys, uint64_t group_id, struct tc_slice file,
+                          struct tc_buf *out, uint32_t *ret_generation) {
+    struct tc_reader r = tc_reader(file);
+    if (!read_crc(&r))
+        return TC_ECORRUPT;
+    if (tc_reader_u32(&r) != LSM_ENCRYPTED_HEAD_MAGIC) {
+        tc_buf_append_slice(out, file);
+        *ret_generation = 0;
+        return TC_OK;
+    }
+    if (tc_reader_u64(&r) != group_id || !tc_reader_ok(&r))
+        return TC_ECORRUPT;
+    if (keys->ring == NULL)
+        return TC_EKEY;
+    TC_TRY(crypto_blob_decrypt(keys->ring, CIPHER_LABEL, tc_slice(&group_id, sizeof group_id),
+                               r.rest, out));
+    *ret_generation = crypto_stamp_generation(r.rest.data);
     return TC_OK;
 }
 

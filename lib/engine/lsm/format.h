@@ -11,6 +11,10 @@
  *    8 u64 group_id                       40 u64 stamp ballot
  *   16 u64 last                           48 u64 stamp chain
  *
+ * An encrypted head wraps all of that in a blob (crypto/cipher.h):
+ *    0 u32 crc of the remaining bytes      8 u64 group_id
+ *    4 u32 magic "TCHE"                   16 the blob, with group_id as its context
+ *
  * A layer is an immutable B-tree: the base, or the run <base>.<last>. Its sums, item count and item
  * bytes are those of the whole tree at checkpoint `last`. The blob of its stamp is its span:
  *    0 u8  version 1                      17 u64 digest of the checkpoint before `first`
@@ -23,13 +27,16 @@
 #ifndef TC_ENGINE_LSM_FORMAT_H
 #define TC_ENGINE_LSM_FORMAT_H
 
+#include "crypto/cipher.h"
 #include "engine/btree/btree.h"
 
-#define LSM_HEAD_MAGIC   0x31484354u
-#define LSM_SPAN_VERSION 1u
+#define LSM_HEAD_MAGIC           0x31484354u
+#define LSM_ENCRYPTED_HEAD_MAGIC 0x45484354u
+#define LSM_SPAN_VERSION         1u
 
 enum {
-    LSM_HEAD_BYTES_MAX = 56 + BTREE_BLOB_BYTES_MAX,
+    LSM_HEAD_READABLE_BYTES = 16,
+    LSM_HEAD_BYTES_MAX = LSM_HEAD_READABLE_BYTES + CRYPTO_STAMP_BYTES + 56 + BTREE_BLOB_BYTES_MAX,
 };
 
 struct lsm_head {
@@ -63,5 +70,13 @@ TC_MUST_USE tc_err lsm_span_decode(struct tc_slice bytes, struct lsm_span *ret_s
 void lsm_entry_encode(const struct lsm_entry *e, struct tc_buf *out);
 struct lsm_entry lsm_entry_decode(struct tc_slice stored, bool in_run);
 uint64_t lsm_digest(const struct btree_sums *sums, uint64_t digest_before);
+
+/* Append the file for an encoded head, encrypted if there is a ring. Returns its key generation. */
+uint32_t lsm_head_to_file(const struct btree_keys *keys, uint64_t group_id, struct tc_slice head,
+                          struct tc_buf *out);
+/* Append the encoded head that a file of either form holds. Errors: TC_ECORRUPT, TC_EKEY. */
+TC_MUST_USE tc_err lsm_head_from_file(const struct btree_keys *keys, uint64_t group_id,
+                                      struct tc_slice file, struct tc_buf *out,
+                                      uint32_t *ret_generation);
 
 #endif

@@ -45,9 +45,16 @@ tc_err lsm_get(struct lsm *t, struct tc_slice key, struct tc_slice *ret_value) {
 
 /* ---- writes */
 
+/* A copy of the base would miss the write, so the tree becomes layered instead. */
+static bool writes_to_base(struct lsm *t) {
+    if (!t->layered && lsm__is_copying_base(t))
+        lsm__make_layered(t);
+    return !t->layered;
+}
+
 tc_err lsm_prepare(struct lsm *t, struct tc_slice key, bool deletes) {
     struct tc_slice old;
-    if (!t->layered)
+    if (writes_to_base(t))
         return lsm__checked(t, t->layers[0], btree_prepare(lsm__base(t), key, deletes));
     TC_TRY(lsm__load_sums(t));
     tc_err err = lsm_get(t, key, &old);
@@ -101,7 +108,7 @@ tc_err lsm_put(struct lsm *t, struct tc_slice key, struct tc_slice value) {
     if (key.len > BTREE_KEY_BYTES_MAX || value.len > LSM_VALUE_BYTES_MAX)
         return TC_ELIMIT;
     t->change++;
-    if (!t->layered)
+    if (writes_to_base(t))
         return lsm__checked(t, t->layers[0], btree_put(lsm__base(t), key, value));
     TC_TRY(check_room(t));
     return write_entry(t, key, (struct lsm_entry){.value = value});
@@ -109,7 +116,7 @@ tc_err lsm_put(struct lsm *t, struct tc_slice key, struct tc_slice value) {
 
 tc_err lsm_delete(struct lsm *t, struct tc_slice key) {
     t->change++;
-    if (!t->layered)
+    if (writes_to_base(t))
         return lsm__checked(t, t->layers[0], btree_delete(lsm__base(t), key));
     return write_entry(t, key, (struct lsm_entry){.deleted = true});
 }

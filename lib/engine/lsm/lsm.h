@@ -188,7 +188,8 @@ void lsm_set_keys(struct lsm *t, const struct btree_keys *keys);
 /* As btree_key_generation, for all files, including replaced ones that a snapshot still reads. */
 uint32_t lsm_key_generation(const struct lsm *t);
 /* Start to rewrite an outdated file. Runs must be allowed. While a mutable base is copied,
- * lsm_checkpoint_begin returns TC_EBUSY.
+ * lsm_checkpoint_begin returns TC_EBUSY. A process that is killed may leave the copy's rename
+ * unsynced, so the next one must sync the directory before it relies on a checkpoint.
  *   Errors   TC_EEND   no file is outdated, or a merge or checkpoint has to end first
  *            TC_EBUSY  a checkpoint is needed, even if nothing has changed
  *            those of lsm_merge_begin */

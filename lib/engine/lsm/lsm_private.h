@@ -3,10 +3,12 @@
 #define TC_ENGINE_LSM_LSM_PRIVATE_H
 
 #include "base/assert.h"
+#include "base/list.h"
 #include "engine/btree/immutable.h"
 #include "engine/lsm/gaps.h"
 #include "engine/lsm/lsm.h"
 #include "engine/lsm/memtable.h"
+#include "engine/lsm/policy.h"
 #include "env/fs.h"
 
 enum {
@@ -21,11 +23,13 @@ struct lsm_layer {
     bool merging;
 };
 
-/* Where a tree's files are. It never changes, so other threads may read it. */
+/* Where a tree's files are. Other threads may read it, so the keys are published atomically. */
 struct lsm_place {
     struct tc_fs *fs;
     char *path; /* of the base */
     uint64_t group_id;
+    struct crypto_random *random; /* set before `ring` */
+    const struct crypto_ring *_Atomic ring;
 };
 
 struct lsm {
@@ -50,6 +54,11 @@ struct lsm {
     struct lsm_gaps gaps;
     struct tc_buf head;       /* the durable head file; empty while the base is mutable */
     struct btree_stamp stamp; /* points into `head` */
+    uint32_t head_generation;
+
+    struct tc_list snapshots;
+    uint32_t rewrite_checkpoints; /* that a rewrite of the mutable base has requested */
+    bool rewrite_waits;           /* the last of them has not begun */
 
     bool checkpointing;
     bool failed; /* a write failed, so the state of the files is unknown */
@@ -66,11 +75,16 @@ static inline struct lsm_layer *lsm__newest(const struct lsm *t) {
 static inline bool lsm__is_run(const struct lsm_layer *l) {
     return l->span.first > 0;
 }
+static inline bool lsm__is_copying_base(const struct lsm *t) {
+    return t->layers[0]->merging && !btree_is_immutable(lsm__base(t));
+}
 
 /* tree.c */
 /* Make a layer of a tree that btree_load_publish returned. */
 struct lsm_layer *lsm__layer_adopt(struct lsm *t, struct btree *tree, const struct lsm_span *span);
 void lsm__layer_unref(struct lsm_layer *l);
+/* Stop writing to the base. */
+void lsm__make_layered(struct lsm *t);
 /* Stop writing to the base if runs are allowed and it is large enough. */
 void lsm__layer_if_large(struct lsm *t);
 /* Make sure that a layered tree has its `sums`. */
@@ -82,19 +96,27 @@ void lsm__note_damage(struct lsm *t, const struct btree_damage *bad);
 /* Return `err`, the result of a call on the layer, after noting any damage. */
 tc_err lsm__checked(struct lsm *t, const struct lsm_layer *l, tc_err err);
 /* Make `head`, which must be valid, the durable head. Takes over its memory. */
-void lsm__keep_head(struct lsm *t, struct tc_buf *head);
+void lsm__keep_head(struct lsm *t, struct tc_buf *head, uint32_t key_generation);
+
+/* merge.c */
+TC_MUST_USE tc_err lsm__merge_new(struct lsm *t, const struct lsm_choice *choice,
+                                  struct lsm_merge **ret_merge);
+
+/* keys.c */
+struct btree_keys lsm__keys(const struct lsm_place *p);
 
 /* files.c */
 /* Return TC_EINVAL if the path leaves no room for the suffixes of the other files. */
 TC_MUST_USE tc_err lsm__check_path(const char *path);
 void lsm__layer_path(const struct lsm_place *p, const struct lsm_span *span,
                      char path[TC_FS_PATH_MAX]);
-/* Append the content of the head file to `out`, and decode it.
- *   Errors   TC_ECORRUPT (also if it is missing), TC_EIO, TC_EUNAVAILABLE */
+/* Append the head from its file to `out`, and decode it.
+ *   Errors   TC_ECORRUPT (also if it is missing), TC_EKEY, TC_EIO, TC_EUNAVAILABLE */
 TC_MUST_USE tc_err lsm__head_read(const struct lsm_place *p, struct tc_buf *out,
-                                  struct lsm_head *ret_head);
+                                  struct lsm_head *ret_head, uint32_t *ret_generation);
 /* Durably replace the head file. After TC_EFULL or TC_EUNAVAILABLE it is unchanged. */
-TC_MUST_USE tc_err lsm__head_write(const struct lsm_place *p, struct tc_slice head);
+TC_MUST_USE tc_err lsm__head_write(const struct lsm_place *p, struct tc_slice head,
+                                   uint32_t *ret_generation);
 /* Make the base and the directory durable. */
 TC_MUST_USE tc_err lsm__sync_files(const struct lsm_place *p);
 /* Delete the files that accompanied a base that was replaced or deleted. */
@@ -105,9 +127,10 @@ struct lsm_writer {
     struct btree_load *load; /* NULL before begin and after publish */
     struct lsm_span span;
     struct tc_buf stored;
+    const struct btree_stamp *stamp; /* of a mutable base; NULL for an immutable layer */
 };
 TC_MUST_USE tc_err lsm__writer_begin(struct lsm_writer *w, const struct lsm_place *p,
-                                     const struct lsm_span *span);
+                                     const struct lsm_span *span, const struct btree_stamp *stamp);
 TC_MUST_USE tc_err lsm__writer_add(struct lsm_writer *w, struct tc_slice key,
                                    const struct lsm_entry *e);
 /* As btree_load_publish. */
@@ -125,6 +148,7 @@ struct lsm_input {
     bool consumed; /* `key` must be advanced */
 };
 struct lsm_snapshot {
+    struct tc_list link;                     /* in the tree's `snapshots` */
     struct lsm_input inputs[LSM_LAYERS_MAX]; /* oldest first */
     uint32_t input_count;
     uint64_t page_reads;

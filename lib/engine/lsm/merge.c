@@ -3,7 +3,6 @@
  * involved. */
 #include "base/probe.h"
 #include "engine/lsm/lsm_private.h"
-#include "engine/lsm/policy.h"
 
 #include <stdlib.h>
 
@@ -21,6 +20,8 @@ struct lsm_merge {
     uint64_t bytes;
     struct lsm_snapshot *inputs;
     struct lsm_span span;
+    bool is_mutable;            /* the only input is a mutable base, and so is the result */
+    struct btree_stamp stamp;   /* of that base */
     struct btree_totals totals; /* for a new base, those of the items copied so far */
     struct lsm_writer writer;
     struct btree *result;
@@ -48,15 +49,22 @@ static tc_err choose_merge(const struct lsm *t, const struct lsm_merge_limits *l
 tc_err lsm_merge_begin(struct lsm *t, const struct lsm_merge_limits *limits,
                        struct lsm_merge **ret_merge) {
     struct lsm_choice choice;
-    struct lsm_snapshot *inputs = NULL;
     TC_TRY(choose_merge(t, limits, &choice));
-    TC_TRY(lsm__snapshot_pin_layers(t, choice.from, choice.to, &inputs));
+    return lsm__merge_new(t, &choice, ret_merge);
+}
+
+tc_err lsm__merge_new(struct lsm *t, const struct lsm_choice *choice,
+                      struct lsm_merge **ret_merge) {
+    struct lsm_snapshot *inputs = NULL;
+    TC_TRY(lsm__snapshot_pin_layers(t, choice->from, choice->to, &inputs));
     struct lsm_merge *m = calloc(1, sizeof *m);
     TC_ASSERT(m != NULL);
-    const struct lsm_layer *oldest = t->layers[choice.from], *newest = t->layers[choice.to - 1];
+    const struct lsm_layer *oldest = t->layers[choice->from], *newest = t->layers[choice->to - 1];
     m->place = &t->place;
-    m->bytes = choice.bytes;
+    m->bytes = choice->bytes;
     m->inputs = inputs;
+    m->is_mutable = !btree_is_immutable(oldest->tree);
+    m->stamp = btree_snapshot_stamp(inputs->inputs[0].snap);
     m->span = (struct lsm_span){.first = oldest->span.first,
                                 .last = newest->span.last,
                                 .digest_before = oldest->span.digest_before,
@@ -66,7 +74,7 @@ tc_err lsm_merge_begin(struct lsm *t, const struct lsm_merge_limits *limits,
         m->totals =
             (struct btree_totals){*lsm_snapshot_sums(inputs), stats.item_count, stats.item_bytes};
     }
-    for (uint32_t i = choice.from; i < choice.to; i++)
+    for (uint32_t i = choice->from; i < choice->to; i++)
         t->layers[i]->merging = true;
     *ret_merge = m;
     return TC_OK;
@@ -85,13 +93,13 @@ bool lsm_merge_rewrites_base(const struct lsm_merge *m) {
 /* Returns TC_EEND after the last entry. */
 static tc_err copy_entries(struct lsm_merge *m, uint32_t pages_max) {
     if (m->writer.load == NULL)
-        TC_TRY(lsm__writer_begin(&m->writer, m->place, &m->span));
+        TC_TRY(lsm__writer_begin(&m->writer, m->place, &m->span, m->is_mutable ? &m->stamp : NULL));
     for (uint64_t until = m->inputs->page_reads + pages_max; m->inputs->page_reads < until;) {
         struct tc_slice key;
         struct lsm_entry e;
         tc_err err = lsm__snapshot_next_entry(m->inputs, &key, &e);
         if (err != TC_OK)
-            return err == TC_EEND ? TC_EEND : TC_ECORRUPT;
+            return err == TC_EEND || err == TC_EKEY ? err : TC_ECORRUPT;
         if (lsm_merge_rewrites_base(m) && !e.deleted)
             lsm__totals_add(&m->totals, key, e.value);
         TC_TRY(lsm__writer_add(&m->writer, key, &e));

@@ -11,6 +11,8 @@ tc_err lsm__snapshot_pin_layers(struct lsm *t, uint32_t from, uint32_t to,
     struct lsm_snapshot *s = calloc(1, sizeof *s);
     TC_ASSERT(s != NULL && from < to && to <= t->layer_count);
     s->has_base = from == 0;
+    tc_list_init(&s->link);
+    tc_list_push_back(&t->snapshots, &s->link);
     tc_err result = TC_OK;
     for (uint32_t i = from; i < to && (result == TC_OK || result == TC_EPENDING); i++) {
         struct lsm_input in = {.layer = t->layers[i], .consumed = true};
@@ -46,6 +48,7 @@ void lsm_snapshot_unpin(struct lsm *t, struct lsm_snapshot *s) {
         btree_snapshot_unpin(s->inputs[i].layer->tree, s->inputs[i].snap);
         lsm__layer_unref(s->inputs[i].layer);
     }
+    tc_list_remove(&s->link);
     tc_buf_deinit(&s->blob);
     free(s);
 }

@@ -18,8 +18,7 @@ static struct lsm_layer *layer_new(struct btree *tree) {
 }
 
 struct lsm_layer *lsm__layer_adopt(struct lsm *t, struct btree *tree, const struct lsm_span *span) {
-    btree_join_pool(tree, t->opts.pool);
-    btree_set_user(tree, t->opts.user);
+    btree_join_pool(tree, &t->opts);
     struct lsm_layer *l = layer_new(tree);
     l->span = *span;
     return l;
@@ -55,12 +54,13 @@ tc_err lsm__checked(struct lsm *t, const struct lsm_layer *l, tc_err err) {
     return err;
 }
 
-void lsm__keep_head(struct lsm *t, struct tc_buf *head) {
+void lsm__keep_head(struct lsm *t, struct tc_buf *head, uint32_t key_generation) {
     struct lsm_head decoded = {0};
     tc_err err = lsm_head_decode(tc_buf_slice(head), &decoded);
     TC_ASSERT(err == TC_OK);
     tc_buf_deinit(&t->head);
     t->head = *head;
+    t->head_generation = key_generation;
     t->stamp = decoded.stamp;
     *head = (struct tc_buf){0};
 }
@@ -111,10 +111,11 @@ static tc_err open_chain(struct lsm *t, const struct lsm_head *head) {
 static tc_err open_layers(struct lsm *t) {
     struct tc_buf bytes = {0};
     struct lsm_head head;
+    uint32_t generation = 0;
     TC_TRY(read_span(t->layers[0]));
-    tc_err err = lsm__head_read(&t->place, &bytes, &head);
+    tc_err err = lsm__head_read(&t->place, &bytes, &head, &generation);
     if (err == TC_OK)
-        lsm__keep_head(t, &bytes);
+        lsm__keep_head(t, &bytes, generation);
     tc_buf_deinit(&bytes);
     TC_TRY(err);
     TC_TRY(open_chain(t, &head));
@@ -134,6 +135,8 @@ tc_err lsm_open(struct tc_fs *fs, const char *path, const struct btree_opts *opt
     t->place = (struct lsm_place){.fs = fs, .path = strdup(path), .group_id = opts->group_id};
     TC_ASSERT(t->place.path != NULL);
     t->opts = *opts;
+    lsm_set_keys(t, &opts->keys);
+    tc_list_init(&t->snapshots);
     t->pool_owned = opts->pool == NULL;
     if (t->pool_owned)
         t->opts.pool = btree_pool_new(&(struct btree_pool_opts){.memory_bytes = opts->cache_bytes});
@@ -195,12 +198,9 @@ void lsm_mark_obsolete(struct lsm *t) {
         btree_mark_obsolete(t->layers[i]->tree);
 }
 
-void lsm__layer_if_large(struct lsm *t) {
-    if (t->layered || t->runs_from_bytes == 0)
-        return;
+void lsm__make_layered(struct lsm *t) {
     struct btree_stats base = btree_stats(lsm__base(t));
-    if (base.file_bytes < t->runs_from_bytes)
-        return;
+    TC_ASSERT(!t->layered && t->runs_from_bytes > 0);
     TC_PROBE("lsm: a tree becomes layered");
     t->layered = true;
     t->item_count = base.item_count;
@@ -208,6 +208,12 @@ void lsm__layer_if_large(struct lsm *t) {
     /* A mutable file is about two thirds full. If it is emptier, a merge returns the space. */
     t->layers[0]->span.bytes = max_u64(base.item_bytes, base.file_bytes / 3 * 2);
     t->shape++;
+}
+
+void lsm__layer_if_large(struct lsm *t) {
+    if (!t->layered && t->runs_from_bytes > 0 &&
+        btree_stats(lsm__base(t)).file_bytes >= t->runs_from_bytes)
+        lsm__make_layered(t);
 }
 
 void lsm_allow_runs(struct lsm *t, uint64_t from_bytes) {

@@ -50,7 +50,8 @@ static tc_err verify_head(struct lsm_verify *v,
                           void (*visit)(void *user, const struct btree_damage *bad), void *user) {
     struct tc_buf bytes = {0};
     struct lsm_head head;
-    tc_err err = lsm__head_read(v->place, &bytes, &head);
+    uint32_t generation = 0;
+    tc_err err = lsm__head_read(v->place, &bytes, &head, &generation);
     if (err == TC_OK && head.last < v->snap->inputs[v->snap->input_count - 1].layer->span.last)
         err = TC_ECORRUPT;
     tc_buf_deinit(&bytes);

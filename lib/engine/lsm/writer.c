@@ -8,12 +8,14 @@
 /* ---- layers */
 
 tc_err lsm__writer_begin(struct lsm_writer *w, const struct lsm_place *p,
-                         const struct lsm_span *span) {
+                         const struct lsm_span *span, const struct btree_stamp *stamp) {
+    const struct btree_opts opts = {.group_id = p->group_id, .keys = lsm__keys(p)};
     char path[TC_FS_PATH_MAX];
-    *w = (struct lsm_writer){.span = *span};
+    *w = (struct lsm_writer){.span = *span, .stamp = stamp};
     w->span.bytes = 0;
     lsm__layer_path(p, span, path);
-    return btree_load_begin_immutable(p->fs, path, p->group_id, &w->load);
+    return stamp ? btree_load_begin_copy(p->fs, path, &opts, &w->load)
+                 : btree_load_begin_immutable(p->fs, path, &opts, &w->load);
 }
 
 tc_err lsm__writer_add(struct lsm_writer *w, struct tc_slice key, const struct lsm_entry *e) {
@@ -34,7 +36,7 @@ tc_err lsm__writer_publish(struct lsm_writer *w, const struct btree_totals *tota
     tc_buf_clear(&w->stored);
     lsm_span_encode(&w->span, &w->stored);
     const struct btree_stamp stamp = {.blob = tc_buf_slice(&w->stored)};
-    return btree_load_publish(load, totals, &stamp, ret_tree);
+    return btree_load_publish(load, totals, w->stamp ? w->stamp : &stamp, ret_tree);
 }
 
 void lsm__writer_deinit(struct lsm_writer *w) {
