@@ -172,8 +172,9 @@ static void handle_apply_error(struct replica *r, tc_err err) {
         r->data.checkpoint.wanted = true;
         return;
     }
-    store__replica_damaged(r, err == TC_ECORRUPT ? "an entry or a page it needs is damaged"
-                                                 : "an entry could not be applied");
+    store__replica_read_failed(r, err,
+                               err == TC_ECORRUPT ? "an entry or a page it needs is damaged"
+                                                  : "an entry could not be applied");
 }
 
 /* Return true if the replica must not dirty more pages until a checkpoint has freed memory, or

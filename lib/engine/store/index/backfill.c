@@ -93,7 +93,7 @@ uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns) {
     if (err == TC_EPENDING || err == TC_EUNAVAILABLE)
         return again_ns;
     if (err != TC_OK) {
-        store__replica_damaged(o->r, "an item or its page is damaged");
+        store__replica_read_failed(o->r, err, "an item or its page is damaged");
         return UINT64_MAX;
     }
     if (b->out)

@@ -329,7 +329,8 @@ static void send_batch(struct store_outbox *o, uint64_t now_ns) {
     if (err != TC_OK) {
         store__delivery_free(d);
         if (err != TC_EPENDING && err != TC_EUNAVAILABLE)
-            store__replica_damaged(o->r, "an outbox row, an item or their page is damaged");
+            store__replica_read_failed(o->r, err,
+                                       "an outbox row, an item or their page is damaged");
         return;
     }
     if (d->owner_count == 0) { /* all remaining rows have pending deletions */

@@ -30,6 +30,11 @@ static void push_removed(struct replica *r) {
     store__push(r->store, &push);
 }
 
+static tc_err remove_files(struct store *s, const char *path, bool has_stray_files) {
+    TC_TRY(lsm_remove(s->env.fs, path));
+    return has_stray_files ? lsm_remove_companions(s->env.fs, path) : TC_OK;
+}
+
 static tc_err discard_replica(struct replica *r) {
     struct store *s = r->store;
     uint64_t lsn = 0;
@@ -38,6 +43,7 @@ static tc_err discard_replica(struct replica *r) {
         return err;
     const bool owns_files =
         r->state != REPLICA_BUILDING || store__presplit_release(s, r->group_id) == TC_OK;
+    const bool has_stray_files = r->data.has_stray_files;
     push_removed(r);
     store__complete_term_ended(r);
     char path[TC_FS_PATH_MAX];
@@ -47,7 +53,7 @@ static tc_err discard_replica(struct replica *r) {
     unregister_replica(s, r);
     lsm_mark_obsolete(r->tree);
     store__replica_free(r);
-    if (owns_files && lsm_remove(s->env.fs, path) != TC_OK)
+    if (owns_files && remove_files(s, path, has_stray_files) != TC_OK)
         TC_TRACE(&s->env.trace, "cannot delete the tree of a deleted replica: %s", path);
     return TC_OK;
 }

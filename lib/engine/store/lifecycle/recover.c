@@ -43,13 +43,13 @@ static bool is_unfinished(const struct replica *r) {
            lsm_durable_stamp(r->tree).index < r->desc->base_index;
 }
 
-/* A lack of file descriptors fails the start, because the tree may be intact. */
+/* A lack of file descriptors or a wrong key fails the start, because the tree may be intact. */
 static tc_err open_tree(struct replica *r) {
     char path[TC_FS_PATH_MAX];
     store__replica_tree_path(r->store, r->group_id, path, sizeof path);
     struct btree_opts opts = store__replica_tree_opts(r, /* create= */ false);
     tc_err err = lsm_open(r->store->env.fs, path, &opts, &r->tree);
-    if (err == TC_EUNAVAILABLE)
+    if (err == TC_EUNAVAILABLE || err == TC_EKEY)
         return err;
     if (err == TC_OK && is_unfinished(r)) {
         TC_PROBE("store: a start found half of a split that was not finished");
@@ -95,9 +95,13 @@ struct stray_files {
 };
 
 /* The files of a live replica whose tree could not be opened are kept, because the failure may be
- * temporary. */
-static bool is_stray(struct store *s, uint64_t group_id, const char *suffix) {
-    const struct replica *r = store__find(s, group_id);
+ * temporary. They may be plain or use any key. */
+static bool classify_as_stray(struct store *s, uint64_t group_id, const char *suffix) {
+    struct replica *r = store__find(s, group_id);
+    if (r && r->tree == NULL) {
+        r->data.has_stray_files = true;
+        r->snapshot.load_generation = 0;
+    }
     return r == NULL || (r->tree && !lsm_owns_file(r->tree, suffix));
 }
 
@@ -106,7 +110,7 @@ static void note_stray(void *user, const char *name) {
     uint64_t group_id = 0;
     int used = 0;
     if (sscanf(name, "replica-%16" SCNx64 ".tree%n", &group_id, &used) == 1 && used > 0 &&
-        is_stray(found->s, group_id, name + used))
+        classify_as_stray(found->s, group_id, name + used))
         tc_buf_append(&found->names, name, strlen(name) + 1);
 }
 

@@ -25,6 +25,7 @@
 #include "engine/store/reshape/split.h"
 #include "engine/store/schedule/schedule.h"
 #include "engine/store/scrub/scrub.h"
+#include "engine/store/snapshot/rewrite.h"
 #include "engine/store/snapshot/snapshot.h"
 #include "engine/store/txn/txn.h"
 
@@ -37,6 +38,7 @@ struct replica *store__replica_new(struct store *s, Tercet__Pb__CreateReplicaReq
     r->group_id = desc_take->partition->group_id;
     r->replica_id = desc_take->replica_id;
     r->desc = desc_take;
+    r->snapshot.load_generation = store__rewrite_generation(s);
     r->data.checkpoint.last_ns = r->data.opened_ns = store__now_ns(s);
     r->schedule.deadline_ns = UINT64_MAX;
     tc_list_init(&r->group.flush_link);

@@ -65,7 +65,7 @@ static bool log_holds(const struct replica *r, const struct paxos_mark *at) {
 
 static tc_err count_locals(struct replica *r) {
     tc_err err = r->tree && r->data.aux.uncounted ? store__aux_recount(r) : TC_OK;
-    if (err == TC_EUNAVAILABLE)
+    if (err == TC_EUNAVAILABLE || err == TC_EKEY)
         return err;
     if (err != TC_OK)
         store__replica_damaged(r, "a damaged page was found while counting local index rows");

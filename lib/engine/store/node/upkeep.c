@@ -19,6 +19,7 @@
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
 #include "engine/store/snapshot/checkpoint.h"
+#include "engine/store/snapshot/rewrite.h"
 #include "engine/store/snapshot/snapshot.h"
 #include "engine/store/stream/period.h"
 #include "engine/store/txn/txn.h"
@@ -267,12 +268,17 @@ uint64_t store__upkeep_next_ns(uint64_t now_ns) {
 /* Background work such as expiry takes one step per upkeep, and shows in the log or in jobs. */
 static bool is_idle(const struct store *s) {
     return s->upkeep.was_idle && s->upkeep.lsn == wal_last_lsn(s->wal) &&
-           s->runtime.job_count == 0 && tc_list_empty(&s->runtime.slow_jobs) &&
-           s->schedule.degraded_count == 0 && !wal_space(s->wal).pressure;
+           !store__rewrite_is_active(s) && s->runtime.job_count == 0 &&
+           tc_list_empty(&s->runtime.slow_jobs) && s->schedule.degraded_count == 0 &&
+           !wal_space(s->wal).pressure;
 }
 
 uint64_t store__upkeep_deadline_ns(const struct store *s) {
     return is_idle(s) ? period_next_ns(s->upkeep.next_ns - 1, UPKEEP_IDLE_MS) : s->upkeep.next_ns;
+}
+
+static bool is_presplitting(const struct replica *r) {
+    return r->reshape.presplit != NULL;
 }
 
 void store__upkeep(struct store *s, uint64_t now_ns) {
@@ -284,6 +290,7 @@ void store__upkeep(struct store *s, uint64_t now_ns) {
     release_some_idle_memory(s, now_ns);
     store__memory_tick(s, now_ns);
     prepare_segment(s);
+    store__rewrite_tick(s, now_ns, is_presplitting);
     store__jobs_tick(s);
     if (store__disk_tick(s, now_ns))
         store__drain_bad_disk(s, now_ns);

@@ -1,6 +1,7 @@
 /* A replica's state as reported to operators, and the handling of a damaged B-tree. */
 #include "engine/store/replica/replica.h"
 
+#include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
 
 #include <inttypes.h>
@@ -76,13 +77,28 @@ void store__replica_damaged(struct replica *r, const char *why) {
         return;
     const struct btree_damage *bad = r->tree ? lsm_last_damage(r->tree) : NULL;
     mark_needs_snapshot(r, why, bad);
+    r->data.has_stray_files = true;
     r->store->counters.damage_found++;
     store__replica_notice(r, why, bad);
 }
 
+void store__replica_read_failed(struct replica *r, tc_err err, const char *why) {
+    if (err != TC_EKEY) {
+        store__replica_damaged(r, why);
+        return;
+    }
+    char text[256];
+    (void)snprintf(text, sizeof text,
+                   "the tree of group %" PRIu64 " has valid checksums but does not decrypt: it was "
+                   "modified or belongs to another key ring; put back the original files or "
+                   "replace this store",
+                   r->group_id);
+    store__fail(r->store, text);
+}
+
 void store__replica_note_read(struct replica *r, tc_err err) {
-    if (err == TC_ECORRUPT)
-        store__replica_damaged(r, "a B-tree page failed its check");
+    if (err == TC_ECORRUPT || err == TC_EKEY)
+        store__replica_read_failed(r, err, "a B-tree page failed its check");
     else if (err == TC_EIO)
-        store__replica_damaged(r, "a B-tree page cannot be read");
+        store__replica_read_failed(r, err, "a B-tree page cannot be read");
 }

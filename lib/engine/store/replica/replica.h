@@ -45,6 +45,7 @@ TC_MUST_USE tc_err store__replica_blob_decode(struct tc_slice blob, struct paxos
                                               struct store_aux *ret_aux);
 void store__replica_tree_path(const struct store *s, uint64_t group_id, char *path, size_t cap);
 struct btree_opts store__replica_tree_opts(const struct replica *r, bool create);
+struct btree_keys store__tree_keys(const struct store *s);
 /* Replace a heap-allocated bytes field of a descriptor with a copy of `from`. */
 void store__set_bytes(ProtobufCBinaryData *to, struct tc_slice from);
 

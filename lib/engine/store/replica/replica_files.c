@@ -21,6 +21,10 @@ void store__replica_tree_path(const struct store *s, uint64_t group_id, char *pa
     (void)snprintf(path, cap, "%s/replica-%016" PRIx64 ".tree", s->dir, group_id);
 }
 
+struct btree_keys store__tree_keys(const struct store *s) {
+    return (struct btree_keys){.ring = s->ring, .random = s->env.key_random};
+}
+
 struct btree_opts store__replica_tree_opts(const struct replica *r, bool create) {
     const struct store_options *o = &r->store->options;
     uint64_t dirty_bytes = o->checkpoint_bytes * DIRTY_CHECKPOINTS;
@@ -29,6 +33,7 @@ struct btree_opts store__replica_tree_opts(const struct replica *r, bool create)
                                .user = (void *)(uintptr_t)r,
                                .dirty_bytes_max =
                                    dirty_bytes > DIRTY_BYTES_MIN ? dirty_bytes : DIRTY_BYTES_MIN,
+                               .keys = store__tree_keys(r->store),
                                .create = create};
 }
 

@@ -87,8 +87,8 @@ void store__respond_scan(struct store *s, uint64_t token, struct replica *r, tc_
                          const ProtobufCMessage *reply) {
     if (err == TC_EPENDING && store__request_parks(s))
         return;
-    if (err == TC_ECORRUPT || err == TC_EIO)
-        store__replica_damaged(r, "an item or its page is damaged");
+    if (err == TC_ECORRUPT || err == TC_EIO || err == TC_EKEY)
+        store__replica_read_failed(r, err, "an item or its page is damaged");
     store__reply(s, token, err, err == TC_OK ? reply : NULL);
 }
 

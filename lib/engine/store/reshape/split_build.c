@@ -49,6 +49,8 @@ static void handle_build_error(struct replica *c, struct replica *parent, tc_err
     if (err == TC_EIO) {
         store__fail_write(c->store,
                           "the B-tree of a group created by a split or merge could not be written");
+    } else if (err == TC_EKEY) {
+        store__replica_note_read(parent, err);
     } else if (err == TC_ECORRUPT) {
         store__replica_damaged(parent, "its checkpoint cannot be read for a split or merge");
         c->state = REPLICA_OK;

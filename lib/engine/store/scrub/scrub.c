@@ -207,8 +207,8 @@ static void pages_done(struct store *s, struct store_job *j) {
         err = TC_ECORRUPT;
     store__reply(s, p->token, err, &p->reply.base);
     notice_bad(j->r, &p->reply);
-    if (result.bad_count > 0 || err == TC_ECORRUPT)
-        store__replica_damaged(j->r, "the page scrub found damage");
+    if (result.bad_count > 0 || err == TC_ECORRUPT || err == TC_EKEY)
+        store__replica_read_failed(j->r, err, "the page scrub found damage");
     free_bad(&p->reply);
     free(p);
 }

@@ -73,6 +73,8 @@ static tc_err begin_checkpoint(struct replica *r, struct checkpoint_job *c) {
                                 .ballot = r->data.applied.ballot,
                                 .chain = r->data.applied.chain,
                                 .blob = tc_buf_slice(&blob)};
+    if (r->data.applied.index == r->data.checkpoint.durable)
+        stamp = lsm_durable_stamp(r->tree); /* it may still hold the base of a snapshot */
     c->index = r->data.applied.index;
     struct store_attempt attempt = store__task_begin(r, STORE_TASK_LOAD);
     tc_err err = lsm_checkpoint_begin(r->tree, &stamp, &c->checkpoint);
@@ -112,14 +114,13 @@ static void apply_again(struct replica *r, uint64_t now_ns) {
     (void)store__group_step(r, &tick);
 }
 
-void store__checkpoint_maybe(struct replica *r, uint64_t now_ns) {
+static bool can_start(const struct replica *r) {
+    return r->state == REPLICA_OK && !r->data.checkpoint.running &&
+           r->store->runtime.job_count < STORE_JOBS_COUNT_MAX;
+}
+
+static void start_checkpoint(struct replica *r, uint64_t now_ns) {
     struct store *s = r->store;
-    store__compaction_maybe(r, now_ns);
-    if (r->state == REPLICA_OK && !TC_MUTANT("no-apply-retry-after-full-disk"))
-        apply_again(r, now_ns);
-    if (r->state != REPLICA_OK || r->data.checkpoint.running ||
-        s->runtime.job_count >= STORE_JOBS_COUNT_MAX || !checkpoint_is_due(r, now_ns))
-        return;
     struct checkpoint_job *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
     c->job.run = write_checkpoint;
@@ -129,8 +130,8 @@ void store__checkpoint_maybe(struct replica *r, uint64_t now_ns) {
         free(c);
         if (err == TC_EIO)
             store__fail(s, "a checkpoint could not begin");
-        else if (err == TC_ECORRUPT)
-            store__replica_damaged(r, "its B-tree cannot be read for a checkpoint");
+        else if (err == TC_ECORRUPT || err == TC_EKEY)
+            store__replica_read_failed(r, err, "its B-tree cannot be read for a checkpoint");
         return;
     }
     r->data.checkpoint.running = true;
@@ -139,4 +140,18 @@ void store__checkpoint_maybe(struct replica *r, uint64_t now_ns) {
     r->data.checkpoint.log_bytes = 0;
     s->snapshot.small_checkpoint_ns = now_ns + (uint64_t)FEW_EVERY_MS * STORE_MS_NS;
     store__job_add(s, r, &c->job);
+}
+
+void store__checkpoint_maybe(struct replica *r, uint64_t now_ns) {
+    store__compaction_maybe(r, now_ns);
+    if (r->state == REPLICA_OK && !TC_MUTANT("no-apply-retry-after-full-disk"))
+        apply_again(r, now_ns);
+    if (can_start(r) && checkpoint_is_due(r, now_ns))
+        start_checkpoint(r, now_ns);
+}
+
+void store__checkpoint_force(struct replica *r, uint64_t now_ns) {
+    TC_ASSERT(r->group.seal == NULL);
+    if (can_start(r) && now_ns >= r->data.checkpoint.retry_ns)
+        start_checkpoint(r, now_ns);
 }

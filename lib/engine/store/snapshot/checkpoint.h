@@ -9,5 +9,7 @@
 void store__checkpoint_maybe(struct replica *r, uint64_t now_ns);
 /* Report the index of the durable checkpoint to Paxos. */
 void store__checkpoint_report(struct replica *r);
+/* Start a checkpoint if possible, even if nothing has changed. The replica must not be sealed. */
+void store__checkpoint_force(struct replica *r, uint64_t now_ns);
 
 #endif

@@ -7,6 +7,7 @@
 #include "engine/btree/reads.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
+#include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
@@ -21,6 +22,7 @@ enum {
     BASE_REWRITES_MAX = 2, /* they take long, and must leave turns for the runs */
     STEP_PAGES_MAX = 256,
     RETRY_MS = 1000,
+    SMALL_REWRITE_BYTES = 1 << 20,
     RESERVED_SHARE = 100, /* this fraction of the disk is left to the log and to checkpoints */
 };
 
@@ -28,6 +30,7 @@ struct compaction {
     struct store_job job;
     struct lsm_merge *merge;
     uint32_t step_pages;
+    bool is_rewrite; /* rewrites have their own limits, so that they never hold up other merges */
 };
 
 static uint64_t runs_from_bytes(const struct store *s) {
@@ -42,6 +45,10 @@ static bool is_congested(const struct replica *r) {
 static bool is_wanted(const struct replica *r) {
     return r->state == REPLICA_OK && !r->store->runtime.failed && r->group.seal == NULL &&
            (!r->data.delete_pending || is_congested(r));
+}
+
+static bool is_large_rewrite(const struct compaction *c) {
+    return c->is_rewrite && lsm_merge_bytes(c->merge) > SMALL_REWRITE_BYTES;
 }
 
 static void retry_later(struct replica *r) {
@@ -61,8 +68,13 @@ bool store_job_is_compaction(const struct store_job *j) {
 
 static tc_err end_compaction(struct replica *r, struct compaction *c) {
     struct store_compactions *all = &r->store->snapshot.compactions;
-    all->running--;
-    all->base_rewrites -= lsm_merge_rewrites_base(c->merge);
+    if (c->is_rewrite) {
+        r->snapshot.rewriting = false;
+        all->has_large_rewrite &= !is_large_rewrite(c);
+    } else {
+        all->running--;
+        all->base_rewrites -= lsm_merge_rewrites_base(c->merge);
+    }
     all->reserved_bytes -= lsm_merge_bytes(c->merge);
     tc_err err = lsm_merge_end(r->tree, c->merge);
     free(c);
@@ -77,7 +89,10 @@ static void step_done(struct store *s, struct store_job *j) {
         return;
     }
     if (lsm_merge_continue(r->tree, c->merge, /* abandon= */ !is_wanted(r))) {
-        store__job_add(s, r, j);
+        if (is_large_rewrite(c) && !is_congested(r))
+            store__job_add_slow(s, r, j);
+        else
+            store__job_add(s, r, j);
         return;
     }
     tc_err err = end_compaction(r, c);
@@ -87,8 +102,8 @@ static void step_done(struct store *s, struct store_job *j) {
         store__compaction_maybe(r, store__now_ns(s));
     } else if (err == TC_EIO) {
         store__fail_write(s, "the result of a compaction could not be written");
-    } else if (err == TC_ECORRUPT) {
-        store__replica_damaged(r, "a compaction found damage");
+    } else if (err == TC_ECORRUPT || err == TC_EKEY) {
+        store__replica_read_failed(r, err, "a compaction found damage");
     } else if (err == TC_ECLOSED) {
         TC_PROBE("store: a compaction is abandoned");
     } else {
@@ -125,7 +140,7 @@ static tc_err begin_merge(struct replica *r, struct lsm_merge **ret_merge) {
     return err;
 }
 
-static void start_compaction(struct replica *r, struct lsm_merge *merge) {
+static void start_compaction(struct replica *r, struct lsm_merge *merge, bool is_rewrite) {
     struct store *s = r->store;
     struct store_compactions *all = &s->snapshot.compactions;
     struct compaction *c = calloc(1, sizeof *c);
@@ -134,25 +149,39 @@ static void start_compaction(struct replica *r, struct lsm_merge *merge) {
     c->job.done = step_done;
     c->merge = merge;
     c->step_pages = (uint32_t)min_u64(runs_from_bytes(s) / BTREE_PAGE_BYTES + 1, STEP_PAGES_MAX);
-    all->running++;
-    all->base_rewrites += lsm_merge_rewrites_base(merge);
+    c->is_rewrite = is_rewrite;
+    if (is_rewrite) {
+        r->snapshot.rewriting = true;
+        all->has_large_rewrite |= is_large_rewrite(c);
+    } else {
+        all->running++;
+        all->base_rewrites += lsm_merge_rewrites_base(merge);
+    }
     all->reserved_bytes += lsm_merge_bytes(merge);
     store__job_add(s, r, &c->job);
+}
+
+/* The format level can rise, and encryption can be enabled, while the tree is open. */
+static void update_tree_options(struct replica *r) {
+    struct store *s = r->store;
+    const struct btree_keys keys = store__tree_keys(s);
+    lsm_set_keys(r->tree, &keys);
+    if (store__directory_level(s) >= RUNS_LEVEL || TC_MUTANT("runs-before-finalize"))
+        lsm_allow_runs(r->tree, runs_from_bytes(s));
 }
 
 void store__compaction_maybe(struct replica *r, uint64_t now_ns) {
     struct store *s = r->store;
     if (r->state != REPLICA_OK)
         return;
-    if (store__directory_level(s) >= RUNS_LEVEL || TC_MUTANT("runs-before-finalize"))
-        lsm_allow_runs(r->tree, runs_from_bytes(s));
+    update_tree_options(r);
     if (lsm_run_count(r->tree) == 0 || !is_wanted(r) || now_ns < r->snapshot.compaction_ns ||
         s->snapshot.compactions.running >= (is_congested(r) ? 2u : 1u) * RUNNING_MAX)
         return;
     struct lsm_merge *merge = NULL;
     tc_err err = begin_merge(r, &merge);
     if (err == TC_OK) {
-        start_compaction(r, merge);
+        start_compaction(r, merge, /* is_rewrite= */ false);
     } else if (err == TC_EFULL) {
         TC_PROBE("store: a compaction waits for disk space");
         s->counters.compactions_postponed++;
@@ -162,6 +191,25 @@ void store__compaction_maybe(struct replica *r, uint64_t now_ns) {
     } else {
         store__replica_note_read(r, err);
     }
+}
+
+tc_err store__compaction_rewrite(struct replica *r) {
+    struct store *s = r->store;
+    if (!is_wanted(r) || store__now_ns(s) < r->snapshot.compaction_ns)
+        return TC_ECLOSED;
+    update_tree_options(r);
+    const uint64_t bytes_max =
+        s->snapshot.compactions.has_large_rewrite ? SMALL_REWRITE_BYTES : UINT64_MAX;
+    struct lsm_merge *merge = NULL;
+    struct store_attempt attempt = store__task_begin(r, STORE_TASK_LOAD);
+    tc_err err = lsm_rewrite_begin(r->tree, min_u64(room_bytes(r), bytes_max), &merge);
+    (void)store__task_end(&attempt);
+    if (err == TC_OK)
+        start_compaction(r, merge, /* is_rewrite= */ true);
+    if (err == TC_EFULL && !s->snapshot.compactions.has_large_rewrite)
+        s->counters.compactions_postponed++;
+    store__replica_note_read(r, err);
+    return err;
 }
 
 /* ---- figures */

@@ -11,5 +11,10 @@
 
 /* Allow runs if the cluster's format level does, and start a compaction if one is due. */
 void store__compaction_maybe(struct replica *r, uint64_t now_ns);
+/* Start a compaction that rewrites one outdated file. Large files are rewritten one at a time, with
+ * one step per upkeep.
+ *   Errors   TC_ECLOSED  the replica takes no compactions
+ *            those of lsm_rewrite_begin */
+TC_MUST_USE tc_err store__compaction_rewrite(struct replica *r);
 
 #endif

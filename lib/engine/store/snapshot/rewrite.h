@@ -16,6 +16,10 @@ struct store_rewrite_progress {
     uint64_t bytes;             /* in all tree files of those replicas */
 };
 
+/* Return the key generation of new files, or 0 if the store does not encrypt. */
+uint32_t store__rewrite_generation(const struct store *s);
+/* Call this before r->tree is closed while its files remain. */
+void store__rewrite_note_close(struct replica *r);
 /* Visit all replicas, without I/O. */
 struct store_rewrite_progress store__rewrite_progress(const struct store *s);
 /* Continue the rewriting. `builds_trees` returns whether a higher layer has tree files for the

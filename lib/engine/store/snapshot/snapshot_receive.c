@@ -17,6 +17,7 @@
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/snapshot/checkpoint.h"
 #include "engine/store/snapshot/learner.h"
+#include "engine/store/snapshot/rewrite.h"
 #include "engine/store/snapshot/snapshot.h"
 #include "env/fs.h"
 
@@ -55,6 +56,7 @@ struct load_job {
     struct tc_fs *fs;
     char path[TC_FS_PATH_MAX];
     struct btree_opts opts;
+    bool has_stray_files;
     uint32_t seq;
     struct tc_buf data;
     bool last;
@@ -398,6 +400,7 @@ static void finish_install(struct replica *r) {
     free_incoming(r);
     r->state = REPLICA_OK;
     r->data.damage[0] = 0;
+    r->data.has_stray_files = false;
     r->data.stalled = false;
     r->data.applied = incoming.at;
     if (r->group.seal)
@@ -429,6 +432,8 @@ static void swap_run(struct store_job *j) {
                                 .blob = tc_buf_slice(&blob)};
     t->err = lsm_load_finish(t->incoming->load, &stamp);
     t->incoming->load = NULL; /* btree_load_finish always frees it */
+    if (t->err == TC_OK && t->has_stray_files)
+        t->err = lsm_remove_companions(t->fs, t->path);
     if (t->err == TC_OK)
         t->err = lsm_open_detached(t->fs, t->path, &t->opts, &t->tree);
     tc_buf_deinit(&blob);
@@ -471,10 +476,13 @@ static void swap_trees(struct replica *r) {
         abandon_incoming(r, "the descriptor could not be saved");
     if (err != TC_OK)
         return;
+    store__rewrite_note_close(r);
     lsm_close(r->tree);
     r->tree = NULL;
     struct load_job *t = load_job_new(r);
     t->job.run = swap_run;
+    t->has_stray_files = r->data.has_stray_files;
+    r->data.has_stray_files = true; /* until the swap has succeeded */
     t->job.done = swap_done;
     store__job_add(r->store, r, &t->job);
 }

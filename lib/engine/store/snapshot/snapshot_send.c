@@ -288,6 +288,8 @@ static void fill_done(struct store *s, struct store_job *j) {
     struct snapshot_send *send = f->send;
     (void)s;
     send->filling = false;
+    if (f->err == TC_EKEY)
+        store__replica_note_read(j->r, f->err);
     if (send->dropped) {
         sending_free(send);
     } else if (j->cancelled || f->err != TC_OK) {

@@ -59,7 +59,7 @@ bool store__txn_parks(const struct txn_op *op) {
 void store__txn_respond_error(struct txn_op *op, tc_err err) {
     if (store__txn_parks(op))
         return;
-    if (err == TC_ECORRUPT || err == TC_EIO || err == TC_EPENDING)
+    if (err == TC_ECORRUPT || err == TC_EIO || err == TC_EKEY || err == TC_EPENDING)
         err = TC_EUNAVAILABLE; /* local damage: the next leader can serve it */
     store__respond_redirect(op->r->store, op->token, err == TC_OK ? TC_EINTERNAL : err, op->r,
                             /* is_range= */ false);
