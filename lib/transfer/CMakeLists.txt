@@ -4,4 +4,4 @@ find_package(ZLIB REQUIRED)
 # directory combine them into imports and exports.
 file(GLOB transfer_sources CONFIGURE_DEPENDS io/*.c format/*.c ion/*.c)
 tc_library(transfer SOURCES ${transfer_sources}
-    LINK engine_archive engine_btree core_expr core_json core_item core_key base OpenSSL::Crypto ZLIB::ZLIB zstd)
+    LINK engine_archive engine_btree engine_rowset core_expr core_json core_item core_key base OpenSSL::Crypto ZLIB::ZLIB zstd)

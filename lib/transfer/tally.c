@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "engine/btree/btree.h"
+#include "engine/rowset/block.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,11 +21,13 @@ struct entry {
     struct tc_hash128 item;
 };
 
-/* The scratch files of one level. Within a file, later entries replace earlier ones. */
+/* The scratch files of one level, in the blocks of a row set. Within a file, later entries replace
+ * earlier ones. */
 struct spill {
     unsigned level;
     struct tc_file *files[FAN];
-    uint64_t counts[FAN];
+    uint64_t sizes[FAN];
+    struct crypto_scratch key;
     bool used;
 };
 
@@ -62,6 +65,7 @@ struct transfer_tally *transfer_tally_new(struct tc_fs *fs, const char *dir, siz
 static void close_files(struct spill *s) {
     for (size_t i = 0; i < FAN; i++)
         tc_file_close(s->files[i]);
+    crypto_scratch_deinit(&s->key);
 }
 
 void transfer_tally_free(struct transfer_tally *t) {
@@ -77,6 +81,11 @@ static void clear_table(struct transfer_tally *t) {
     t->count = 0;
 }
 
+/* The files of a level share a key, so a block's position includes its file. */
+static uint64_t block_position(size_t file, uint64_t offset) {
+    return offset * FAN + file;
+}
+
 static tc_err append_to_scratch_file(const struct transfer_tally *t, struct spill *s, size_t file,
                                      const struct entry *entries, size_t count) {
     char path[TC_FS_PATH_MAX];
@@ -88,9 +97,13 @@ static tc_err append_to_scratch_file(const struct transfer_tally *t, struct spil
         TC_TRY(tc_fs_open(t->fs, path, TC_FS_CREATE | TC_FS_SCRATCH, &s->files[file]));
         TC_TRY(tc_fs_unlink(t->fs, path));
     }
-    const uint64_t offset = s->counts[file] * sizeof *entries;
-    s->counts[file] += count;
-    return tc_file_write_at(s->files[file], offset, entries, count * sizeof *entries);
+    struct tc_buf block = {0};
+    rowset_block_encode(&s->key, block_position(file, s->sizes[file]),
+                        tc_slice(entries, count * sizeof *entries), &block);
+    tc_err err = tc_file_write_at(s->files[file], s->sizes[file], block.data, block.len);
+    s->sizes[file] += block.len;
+    tc_buf_deinit(&block);
+    return err;
 }
 
 /* Move the hash table's entries to the scratch files. */
@@ -150,20 +163,35 @@ tc_err transfer_tally_put_tag(struct transfer_tally *t, struct tc_slice key,
     return insert_entry(t, &t->top, &e);
 }
 
+static tc_err read_block(const struct spill *s, size_t file, uint64_t offset, struct tc_buf *block,
+                         struct tc_slice *ret_entries) {
+    uint8_t header[ROWSET_BLOCK_HEADER_BYTES];
+    TC_TRY(tc_file_read_at(s->files[file], offset, header, sizeof header));
+    const size_t len = rowset_block_bytes(tc_slice(header, sizeof header));
+    if (len == 0 || offset + len > s->sizes[file])
+        return TC_EIO;
+    tc_buf_clear(block);
+    TC_TRY(tc_file_read_at(s->files[file], offset, tc_buf_extend(block, len), len));
+    return rowset_block_decode(&s->key, block_position(file, offset), block, ret_entries) ? TC_OK
+                                                                                          : TC_EIO;
+}
+
 static tc_err load_file(struct transfer_tally *t, const struct spill *from, size_t file,
                         struct spill *to) {
-    struct entry chunk[CHUNK];
-    for (uint64_t at = 0; at < from->counts[file]; at += CHUNK) {
-        const uint64_t left = from->counts[file] - at;
-        const size_t count = left < CHUNK ? (size_t)left : CHUNK;
-        if (t->go_on && !t->go_on(t->user))
-            return TC_ECLOSED;
-        TC_TRY(
-            tc_file_read_at(from->files[file], at * sizeof *chunk, chunk, count * sizeof *chunk));
-        for (size_t i = 0; i < count; i++)
-            TC_TRY(insert_entry(t, to, &chunk[i]));
+    struct tc_buf block = {0};
+    tc_err err = TC_OK;
+    for (uint64_t offset = 0; offset < from->sizes[file] && err == TC_OK; offset += block.len) {
+        struct tc_slice entries = TC_SLICE_EMPTY;
+        err = t->go_on && !t->go_on(t->user) ? TC_ECLOSED
+                                             : read_block(from, file, offset, &block, &entries);
+        for (size_t at = 0; at < entries.len && err == TC_OK; at += sizeof(struct entry)) {
+            struct entry e;
+            memcpy(&e, entries.data + at, sizeof e);
+            err = insert_entry(t, to, &e);
+        }
     }
-    return TC_OK;
+    tc_buf_deinit(&block);
+    return err;
 }
 
 /* Add the entries in the hash table and in the level's files to the sum. Empties the hash table. */

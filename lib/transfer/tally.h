@@ -6,7 +6,7 @@
  *
  * Only one thread may use a tally. It needs 64 * keys_max bytes of memory, regardless of the number
  * of puts, and about 32 bytes of disk space for each put. Scratch files are unlinked as soon as
- * they are open.
+ * they are open, and are encrypted under a key that exists only in memory.
  */
 #ifndef TC_TRANSFER_TALLY_H
 #define TC_TRANSFER_TALLY_H

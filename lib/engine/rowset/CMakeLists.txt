@@ -1,1 +1,1 @@
-tc_library(engine_rowset LINK core_index core_key base)
+tc_library(engine_rowset LINK core_index core_key crypto base)

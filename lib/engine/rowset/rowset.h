@@ -9,8 +9,9 @@
  * for each run. A small set never creates its file. The file is unlinked as soon as it is created,
  * so a crash leaves nothing behind.
  *
- * Every block is checksummed. Damage to the file is reported as TC_EIO and never as TC_ECORRUPT, so
- * that callers cannot mistake it for damage to their source. After an error, all calls fail.
+ * The file is encrypted under a key that exists only in memory. Damage to the file is reported as
+ * TC_EIO and never as TC_ECORRUPT, so that callers cannot mistake it for damage to their source.
+ * After an error, all calls fail.
  *
  * Use a set from one thread only.
  */

@@ -17,6 +17,7 @@ struct rowset_file {
     uint64_t written;     /* bytes in the file */
     struct tc_buf tail;   /* the blocks after them */
     size_t tail_bytes_max;
+    struct crypto_scratch key;
 };
 
 /* The first key and the offset of a block. */

@@ -9,6 +9,7 @@
 void rowset__file_deinit(struct rowset_file *f) {
     tc_file_close(f->file);
     tc_buf_deinit(&f->tail);
+    crypto_scratch_deinit(&f->key);
 }
 
 static tc_err create_file(struct rowset_file *f) {
@@ -19,7 +20,7 @@ static tc_err create_file(struct rowset_file *f) {
 }
 
 static tc_err append_block(struct rowset_file *f, struct tc_slice rows) {
-    rowset_block_encode(rowset__file_bytes(f), rows, &f->tail);
+    rowset_block_encode(&f->key, rowset__file_bytes(f), rows, &f->tail);
     if (f->tail.len < f->tail_bytes_max)
         return TC_OK;
     if (f->file == NULL)
@@ -48,7 +49,7 @@ tc_err rowset__read_block(const struct rowset_file *f, uint64_t offset, struct t
         return TC_EIO;
     size_t len = rowset_block_bytes(tc_buf_slice(block));
     bool intact = len > 0 && read_bytes(f, offset + block->len, len - block->len, block) &&
-                  rowset_block_decode(offset, tc_buf_slice(block), ret_rows);
+                  rowset_block_decode(&f->key, offset, block, ret_rows);
     return intact ? TC_OK : TC_EIO;
 }
 

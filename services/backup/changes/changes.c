@@ -1,5 +1,6 @@
 #include "backup/changes/changes_private.h"
 
+#include "crypto/ring.h"
 #include "env/fs.h"
 
 #include <stdio.h>
@@ -61,8 +62,12 @@ tc_err changes__mark(struct changes *c, struct tc_slice key, const struct change
 
 static tc_err open_tree(struct changes *c) {
     const struct scrub_env *env = c->config.env;
-    const struct btree_opts opts = {
-        .group_id = 1, .dirty_bytes_max = DIRTY_BYTES, .scratch = true, .create = true};
+    c->ring = crypto_ring_new(CRYPTO_RING_SCRATCH, crypto_random_system());
+    const struct btree_opts opts = {.group_id = 1,
+                                    .dirty_bytes_max = DIRTY_BYTES,
+                                    .keys = {.ring = c->ring, .random = crypto_random_system()},
+                                    .scratch = true,
+                                    .create = true};
     char path[TC_FS_PATH_MAX];
     (void)snprintf(path, sizeof path, "%s/changes", env->dir);
     tc_err err = tc_fs_unlink(env->fs, path);
@@ -73,9 +78,11 @@ static tc_err open_tree(struct changes *c) {
 
 static void close_tree(struct changes *c) {
     char path[TC_FS_PATH_MAX];
-    if (c->tree == NULL)
-        return;
+    const bool has_file = c->tree != NULL;
     btree_close(c->tree);
+    crypto_ring_free(c->ring);
+    if (!has_file)
+        return;
     (void)snprintf(path, sizeof path, "%s/changes", c->config.env->dir);
     /* On failure, the next export replaces the file. */
     TC_IGNORE(tc_fs_unlink(c->config.env->fs, path));

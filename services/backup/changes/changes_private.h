@@ -16,6 +16,7 @@ struct changes {
     struct changes_config config;
     /* The key prefix selects the value: 'm' for the item's changes_mark, 'o' for the old item, and
      * 'a' for an alternative version of the old item. */
+    struct crypto_ring *ring; /* encrypts the tree, and is never stored */
     struct btree *tree;
     struct tc_buf key;
     struct tc_buf *why;

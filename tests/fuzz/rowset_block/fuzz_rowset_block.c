@@ -1,5 +1,5 @@
 /* Decodes arbitrary bytes as a block of a row set's scratch file, both as the entire block and as
- * the rows of a block with a valid checksum. Rows that decode must survive a round trip. */
+ * the rows of a block with a valid tag. Rows that decode must survive a round trip. */
 #include "base/assert.h"
 #include "engine/rowset/block.h"
 
@@ -16,25 +16,29 @@ static void check_round_trip(const struct rowset_row *row) {
     tc_buf_deinit(&encoded);
 }
 
-static bool decode_block(uint64_t offset, struct tc_slice block) {
+static bool decode_block(const struct crypto_scratch *key, uint64_t offset, struct tc_slice block) {
+    struct tc_buf copy = {0};
     struct tc_slice rows;
     struct rowset_row row;
     TC_ASSERT(rowset_block_bytes(block) <= ROWSET_BLOCK_BYTES_MAX);
-    if (!rowset_block_decode(offset, block, &rows))
-        return false;
-    while (rowset_row_next(&rows, &row))
+    tc_buf_append_slice(&copy, block);
+    const bool intact = rowset_block_decode(key, offset, &copy, &rows);
+    while (intact && rowset_row_next(&rows, &row))
         check_round_trip(&row);
-    return true;
+    tc_buf_deinit(&copy);
+    return intact;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+    struct crypto_scratch key = {0};
     struct tc_buf block = {0};
-    (void)decode_block(/* offset= */ 0, tc_slice(data, size));
     if (size == 0 || size > ROWSET_ROW_BYTES_MAX)
         return 0;
-    rowset_block_encode(/* offset= */ 1, tc_slice(data, size), &block);
-    TC_ASSERT(decode_block(/* offset= */ 1, tc_buf_slice(&block)));
-    TC_ASSERT(!decode_block(/* offset= */ 2, tc_buf_slice(&block)));
+    rowset_block_encode(&key, /* offset= */ 1, tc_slice(data, size), &block);
+    TC_ASSERT(decode_block(&key, /* offset= */ 1, tc_buf_slice(&block)));
+    TC_ASSERT(!decode_block(&key, /* offset= */ 2, tc_buf_slice(&block)));
+    TC_ASSERT(!decode_block(&key, /* offset= */ 1, tc_slice(data, size)));
     tc_buf_deinit(&block);
+    crypto_scratch_deinit(&key);
     return 0;
 }
