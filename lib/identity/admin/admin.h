@@ -3,6 +3,7 @@
  * The ring is created on first use, so there is nothing to enable. It has one stored copy, and
  * keeps all its generations. The functions block, and append the reason for a failure to ret_why.
  *   Errors   TC_ENOTFOUND  the cluster has no identity ring yet; nothing is appended
+ *            TC_ESTALE     another program changed the ring at the same time
  *            TC_EKEY, TC_EUNAVAILABLE, TC_EUNKNOWN, TC_ECORRUPT
  */
 #ifndef TC_IDENTITY_ADMIN_ADMIN_H

@@ -1,0 +1,1 @@
+tc_library(identity_admin LINK identity_registry catalog)
