@@ -6,6 +6,7 @@
 #include "daemon/rpc/peers.h"
 #include "daemon/worker.h"
 #include "env/posix/posix.h"
+#include "identity/mirror/mirror.h"
 #include "memds/map/map.h"
 #include "memds/shell.h"
 #include "rpc/message.h"
@@ -81,8 +82,9 @@ struct shell {
     struct daemon_metric *taken;
     struct daemon_metric *stale;
     struct daemon_metric *refused;
-    pthread_mutex_t lock; /* guards `addresses`, `view`, `rounds_off` and `pull_count` */
+    pthread_mutex_t lock; /* guards the fields below */
     struct addrbook addresses;
+    struct mirror identities;
     pthread_cond_t quiet;
     struct shell_view view;
     bool rounds_off;
@@ -102,6 +104,9 @@ void shell__serve(struct shell *s, struct rpc_frames *frames, struct map_time no
 void shell__addresses(void *user, struct rpc_call *call, struct tc_slice payload);
 /* Request the peer's address book and merge it into this one. */
 void shell__addresses_pull(struct shell *s, const char *target);
+
+/* shell_identities.c: the handler of MIRROR_METHOD. */
+void shell__identities(void *user, struct rpc_call *call, struct tc_slice payload);
 
 /* shell_peer.c */
 TC_MUST_USE tc_err shell__peers_open(struct shell *s);

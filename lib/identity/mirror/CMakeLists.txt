@@ -1,0 +1,1 @@
+tc_library(identity_mirror LINK proto base)

@@ -1,0 +1,68 @@
+#include "identity/mirror/mirror.h"
+
+#include "base/minmax.h"
+#include "proto/bytes.h"
+#include "proto/identity.pb-c.h"
+
+#define AGE_MS_MAX (UINT64_C(1) << 40) /* 35 years; keeps the arithmetic from overflowing */
+
+void mirror_deinit(struct mirror *m) {
+    tc_buf_deinit(&m->image);
+    *m = (struct mirror){0};
+}
+
+void mirror_describe(const struct mirror *m, bool with_image, uint64_t now_ms, struct tc_buf *out) {
+    Tercet__Pb__IdentityCopy copy = TERCET__PB__IDENTITY_COPY__INIT;
+    const int64_t age_ms = (int64_t)now_ms - m->stamp.confirmed_ms;
+    copy.exists = m->stamp.exists;
+    copy.version = m->stamp.version;
+    copy.age_ms = age_ms > 0 ? (uint64_t)age_ms : 0;
+    copy.has_image = with_image;
+    if (with_image)
+        copy.image = proto_bytes(tc_buf_slice(&m->image));
+    proto_append(out, &copy.base);
+}
+
+static bool is_same_version(struct mirror_stamp a, struct mirror_stamp b) {
+    return a.exists && b.exists && a.version == b.version;
+}
+
+static bool is_newer(struct mirror_stamp a, struct mirror_stamp b) {
+    if (!a.exists || !b.exists)
+        return a.exists;
+    const int64_t later_ms = a.confirmed_ms - b.confirmed_ms;
+    if (a.version == b.version)
+        return later_ms > 0;
+    return a.version > b.version ? later_ms >= -MIRROR_REWIND_MS : later_ms > MIRROR_REWIND_MS;
+}
+
+tc_err mirror_receive(struct mirror *m, struct tc_slice message, uint64_t as_of_ms, bool may_adopt,
+                      bool *ret_peer_is_behind) {
+    Tercet__Pb__IdentityCopy *copy =
+        tercet__pb__identity_copy__unpack(NULL, message.len, message.data);
+    if (copy == NULL)
+        return TC_EINVAL;
+    const struct mirror_stamp peer = {.exists = copy->exists,
+                                      .version = copy->version,
+                                      .confirmed_ms = (int64_t)as_of_ms -
+                                                      (int64_t)min_u64(copy->age_ms, AGE_MS_MAX)};
+    const bool same = is_same_version(peer, m->stamp);
+    *ret_peer_is_behind = !same && is_newer(m->stamp, peer);
+    if (may_adopt && is_newer(peer, m->stamp) && (same || copy->has_image)) {
+        m->stamp = peer;
+        if (!same) {
+            tc_buf_deinit(&m->image);
+            tc_buf_append_slice(&m->image, proto_slice(copy->image));
+        }
+    }
+    tercet__pb__identity_copy__free_unpacked(copy, NULL);
+    return TC_OK;
+}
+
+tc_err mirror_serve(struct mirror *m, struct tc_slice request, uint64_t now_ms,
+                    struct tc_buf *out) {
+    bool router_is_behind;
+    TC_TRY(mirror_receive(m, request, now_ms, /* may_adopt= */ true, &router_is_behind));
+    mirror_describe(m, router_is_behind, now_ms, out);
+    return TC_OK;
+}
