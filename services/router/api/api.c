@@ -91,6 +91,7 @@ static void notify_observer(const struct api_request *req, enum api_error error)
     const struct api_observer *o = &req->api->config.observer;
     if (o->done != NULL)
         o->done(o->user, req, error);
+    api__release_caller(req); /* the observer is its last user */
 }
 
 bool api_reserve_output(struct api_request *req) {
@@ -247,6 +248,16 @@ static struct api_request *request_new(struct api *a, struct http_request *r, co
     if (http_head_get(r->head, TC_SLICE_LIT("host"), &req->host) && !tc_utf8_valid(req->host))
         req->host = TC_SLICE_EMPTY;
     return req;
+}
+
+void api__query(struct api *a, struct http_request *r) {
+    const struct api_identities *identities = a->config.identities;
+    identities->serve_query(identities->user, request_new(a, r, "text/xml"));
+}
+
+void api_query_respond(struct api_request *req, unsigned status) {
+    api__release_caller(req);
+    api__respond(req->http, status, req->content_type, req->request_id);
 }
 
 enum {

@@ -19,8 +19,10 @@ static bool now_s(const struct api *a, uint64_t *ret_s) {
 
 struct lookup {
     const struct api_credentials *credentials;
-    bool accept_unknown_keys;
-    bool is_unknown_key; /* the key id is not in the list */
+    const struct api_request *req;
+    uint64_t now_s;
+    bool is_unknown_key; /* the key id is neither in the list nor issued by IAM or STS */
+    struct api_key issued;
 };
 
 static bool find_secret(void *user, struct tc_slice key_id, size_t index,
@@ -35,8 +37,16 @@ static bool find_secret(void *user, struct tc_slice key_id, size_t index,
         }
     if (found > 0)
         return false;
+    const struct api_config *config = &lookup->req->api->config;
+    if (config->identities != NULL && !lookup->issued.is_issued)
+        lookup->issued = config->identities->find_key(config->identities->user, lookup->req->http,
+                                                      key_id, lookup->now_s);
+    if (lookup->issued.is_issued) { /* such a key never falls back to the root user */
+        *ret_secret = lookup->issued.secret;
+        return index == 0 && lookup->issued.error == API_OK;
+    }
     lookup->is_unknown_key = true;
-    if (!lookup->accept_unknown_keys)
+    if (!config->accept_unknown_keys)
         return false;
     if (index == 0 && c->count > 0)
         *ret_secret = c->list[0].secret;
@@ -69,12 +79,18 @@ _Static_assert(sizeof(struct http_header) == sizeof(struct sigv4_header) &&
                    (int)SIGV4_HEADER_COUNT_MAX >= (int)HTTP_HEADER_COUNT_MAX,
                "headers are handed over in place");
 
-enum api_error api__authenticate(struct api_request *req) {
+static enum api_error reject(struct api__loop *loop, enum api_error error, const char *message) {
+    tc_buf_clear(&loop->decoder.text);
+    tc_buf_append_str(&loop->decoder.text, message);
+    return error;
+}
+
+static enum api_error authenticate(struct api_request *req, struct tc_slice service) {
     struct api *a = req->api;
     struct api__loop *loop = &a->loops[req->loop_index];
     const struct http_head *head = req->http->head;
     struct lookup lookup = {.credentials = __atomic_load_n(&a->credentials, __ATOMIC_ACQUIRE),
-                            .accept_unknown_keys = a->config.accept_unknown_keys};
+                            .req = req};
     struct sigv4_identity who;
     struct sigv4_request request = {
         .method = head->method,
@@ -86,11 +102,12 @@ enum api_error api__authenticate(struct api_request *req) {
     };
     struct sigv4_verify_params params = {
         .request = &request,
-        .service = TC_SLICE_LIT("dynamodb"),
+        .service = service,
         .secret = find_secret,
         .user = &lookup,
     };
     bool sure = now_s(a, &params.now_s);
+    lookup.now_s = params.now_s;
     enum sigv4_verdict verdict = sigv4_verify(loop->sigv4, &params, &who);
     if (verdict == SIGV4_MISMATCH && lookup.is_unknown_key)
         verdict = SIGV4_UNKNOWN_KEY; /* it matched no secret that unknown keys may use */
@@ -98,17 +115,40 @@ enum api_error api__authenticate(struct api_request *req) {
     req->is_canary =
         who.key_id.len > 0 && tc_slice_eq(who.key_id, lookup.credentials->canary_key_id);
     req->region = req->signed_region = who.region;
+    req->caller_hold = lookup.issued.hold;
+    req->caller = verdict == SIGV4_OK ? lookup.issued.caller : NULL;
+    if (lookup.issued.error != API_OK)
+        return reject(loop, lookup.issued.error, lookup.issued.message);
     if (verdict != SIGV4_OK) {
         tc_buf_clear(&loop->decoder.text);
         sigv4_explain(loop->sigv4, &params, verdict, &loop->decoder.text);
     }
-    if (!sure && (verdict == SIGV4_EXPIRED || verdict == SIGV4_NOT_YET)) {
-        tc_buf_clear(&loop->decoder.text);
-        tc_buf_append_str(&loop->decoder.text,
-                          "The router has not learned the cluster's time yet; retry the request");
-        return API_SERVICE_UNAVAILABLE;
-    }
+    /* Sessions and policies depend on the time too. */
+    if (!sure && (verdict == SIGV4_EXPIRED || verdict == SIGV4_NOT_YET || req->caller != NULL))
+        return reject(loop, API_SERVICE_UNAVAILABLE,
+                      "The router has not learned the cluster's time yet; retry the request");
     return error_of(verdict);
+}
+
+enum api_error api__authenticate(struct api_request *req) {
+    return authenticate(req, TC_SLICE_LIT("dynamodb"));
+}
+
+enum api_error api_query_authenticate(struct api_request *req, const char *service,
+                                      struct tc_slice *ret_message) {
+    const enum api_error error = authenticate(req, tc_slice_str(service));
+    *ret_message = tc_buf_slice(&req->api->loops[req->loop_index].decoder.text);
+    return error;
+}
+
+void api__release_caller(const struct api_request *req) {
+    if (req->caller_hold != NULL)
+        req->api->config.identities->release(req->caller_hold);
+}
+
+struct iam_account *api_account(const struct api_request *req) {
+    const struct api_identities *identities = req->api->config.identities;
+    return identities ? identities->account(identities->user) : NULL;
 }
 
 static struct tc_slice table_name(const struct api_request *req) {

@@ -53,16 +53,22 @@ static void handle_fault(struct api *a, struct http_request *r) {
     send_response(a, r, r->fault_status, "application/x-amz-json-1.0");
 }
 
+/* Return the Content-Type without its parameters, or an empty slice. */
+static struct tc_slice media_type(const struct http_head *head) {
+    struct tc_slice type;
+    if (!http_head_get(head, TC_SLICE_LIT("content-type"), &type))
+        return TC_SLICE_EMPTY;
+    for (size_t i = 0; i < type.len; i++)
+        if (type.data[i] == ';' || type.data[i] == ' ')
+            type.len = i;
+    return type;
+}
+
 /* Return the request's JSON media type as a static string, or NULL if it is not supported. */
 static const char *json_type(const struct http_head *head) {
     static const char *const types[] = {"application/x-amz-json-1.0", "application/x-amz-json-1.1",
                                         "application/json"};
-    struct tc_slice type;
-    if (!http_head_get(head, TC_SLICE_LIT("content-type"), &type))
-        return NULL;
-    for (size_t i = 0; i < type.len; i++)
-        if (type.data[i] == ';' || type.data[i] == ' ')
-            type.len = i;
+    const struct tc_slice type = media_type(head);
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
         if (http_name_eq(type, tc_slice_str(types[i])))
             return types[i];
@@ -110,6 +116,15 @@ static const char *call_type(const struct http_request *r) {
     return type == NULL && named && r->body.len == 0 ? "application/json" : type;
 }
 
+/* Return true for a posted form that names an action, as IAM and STS calls do. */
+static bool is_query(const struct http_request *r) {
+    if (!tc_slice_eq(r->head->method, TC_SLICE_LIT("POST")) ||
+        !http_name_eq(media_type(r->head), TC_SLICE_LIT("application/x-www-form-urlencoded")))
+        return false;
+    const struct tc_slice action = TC_SLICE_LIT("Action=");
+    return r->body.len > 0 && memmem(r->body.data, r->body.len, action.data, action.len) != NULL;
+}
+
 void api_handle(void *user, struct http_request *r) {
     struct api *a = user;
     TC_ASSERT(r->loop_index < a->config.loop_count);
@@ -121,6 +136,8 @@ void api_handle(void *user, struct http_request *r) {
     allow_origin(r);
     if (type != NULL)
         api__call(a, r, type);
+    else if (a->config.identities != NULL && is_query(r))
+        api__query(a, r);
     else if (tc_slice_eq(r->head->method, TC_SLICE_LIT("OPTIONS")))
         send_response(a, r, 200, "text/plain; charset=utf-8");
     else if (tc_slice_eq(r->head->method, TC_SLICE_LIT("GET")) ||

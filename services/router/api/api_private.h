@@ -5,6 +5,7 @@
 #include "router/api/api.h"
 
 #include "base/prng.h"
+#include "router/api/api_identities.h"
 #include "router/api/decode/api_decode.h"
 #include "sigv4/sigv4.h"
 
@@ -30,12 +31,16 @@ struct api {
 /* api_auth.c: verify the signature and record the key that signed. On failure, the message is in
  * the text buffer of the loop's decoder. */
 enum api_error api__authenticate(struct api_request *req);
+/* Drop the request's reference to its caller, if it has one. */
+void api__release_caller(const struct api_request *req);
 /* Check that the access key may make this request. If not, respond with an error and return
  * false. */
 bool api__authorize(struct api_request *req);
 
 /* api.c: serve an API call. `type` is the media type of both the request and the response. */
 void api__call(struct api *a, struct http_request *r, const char *type);
+/* Serve a call of the query protocol, which IAM and STS use. */
+void api__query(struct api *a, struct http_request *r);
 void api__request_id(struct tc_prng *ids, char ret_id[API_REQUEST_ID_CHARS + 1]);
 /* Add the standard headers and send the response. A large body is compressed if the client accepts
  * gzip. */
