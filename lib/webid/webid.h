@@ -93,8 +93,8 @@ enum {
 
 /* Check the token's issuer, audience, lifetime and signature, and return the audience that matched.
  *
- * The call loads the issuer's keys if they are older than WEBID_REFRESH_S or do not include the
- * token's key, but at most once in WEBID_RETRY_S for each issuer. Loading blocks, so do not call
+ * The call loads the issuer's keys if they are older than WEBID_REFRESH_S or do not verify the
+ * token, but at most once in WEBID_RETRY_S for each issuer. Loading blocks, so do not call
  * this on a thread that serves other requests. If loading fails, the cached keys remain in use. */
 TC_MUST_USE enum webid_result webid_verify(struct webid *webid, const struct webid_token *token,
                                            const struct webid_expected *expected,
