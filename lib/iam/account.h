@@ -3,7 +3,7 @@
  *
  * The module does no I/O. Any thread may read a snapshot and take or drop a reference. A changed
  * snapshot shares the unchanged entities with its predecessor, so applying a change compiles one
- * entity and copies three arrays of pointers. Lookups are binary searches. Their results are valid
+ * entity and copies the indexes. Lookups are binary searches. Their results are valid
  * for as long as the snapshot is.
  */
 #ifndef TC_IAM_ACCOUNT_H
@@ -27,13 +27,14 @@ struct iam_entities {
 /* Return a snapshot that has only the AWS-managed policies. */
 struct iam_account *iam_account_new(void);
 /* Create a snapshot of `base` with the records added, replaced or deleted. If a name is repeated,
- * the last record wins. `ring` may be NULL if the records have no access keys.
- *   Errors   TC_ECORRUPT  a record is invalid, or two entities have the same name or access key
- *            TC_EKEY      a secret cannot be decrypted */
+ * the last record wins. An access key that `ring` (may be NULL) cannot decrypt stays locked until
+ * its record is applied again, so an outage of the key service does not delay revocations.
+ *   Errors   TC_ECORRUPT  a record is invalid, or two entities have the same name or access key */
 TC_MUST_USE tc_err iam_account_apply(const struct iam_account *base,
                                      const struct iam_record *records, size_t count,
                                      const struct crypto_ring *ring,
                                      struct iam_account **ret_account);
+size_t iam_account_locked_keys(const struct iam_account *account);
 struct iam_account *iam_account_ref(struct iam_account *account);
 /* NULL is a no-op. */
 void iam_account_unref(struct iam_account *account);

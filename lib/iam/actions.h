@@ -17,9 +17,8 @@ struct iam_call {
     const struct iam_caller *caller; /* never NULL */
     const struct form *form;         /* including Action and Version */
     struct iam_origin origin;
-    /* Needed only by actions that write. */
     struct crypto_random *random;
-    const struct crypto_ring *ring; /* the identity ring */
+    const struct crypto_ring *ring; /* if NULL, CreateAccessKey fails with ServiceUnavailable */
 };
 
 struct iam_outcome {

@@ -61,6 +61,7 @@ struct iam_origin {
 struct iam_request {
     struct tc_slice action;   /* "dynamodb:GetItem" */
     struct tc_slice resource; /* an ARN, or "*" */
+    bool is_prefix;           /* as in struct policy_request */
     struct iam_origin origin;
     struct policy_list resource_policy;
     struct policy_list trust_policy;

@@ -37,7 +37,7 @@ enum iam_kind {
 /* An active access key. */
 struct iam_key {
     struct tc_slice id;
-    struct tc_slice secret;
+    struct tc_slice secret; /* empty if the key is locked: it could not be decrypted */
     const struct iam_entity *user;
 };
 

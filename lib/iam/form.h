@@ -38,6 +38,8 @@ const char *form_get(const struct form *form, const char *name);
 /* Return the value of LIST.member.N.FIELD, where N is index + 1, or NULL if it is absent. `field`
  * is NULL for a list of strings. */
 const char *form_member(const struct form *form, const char *list, size_t index, const char *field);
+/* Return true if the list has that member, as a string or with any field. */
+bool form_has_member(const struct form *form, const char *list, size_t index);
 /* Return the number of consecutive members of a list, starting from the first. */
 size_t form_count(const struct form *form, const char *list);
 /* Parse a decimal number in [min, max]. */

@@ -1,0 +1,1 @@
+tc_fuzz(query_form LINK iam)
