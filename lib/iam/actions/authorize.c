@@ -1,0 +1,62 @@
+/* Authorizes IAM actions, with IAM's own context keys. */
+#include "iam/actions/op.h"
+
+static bool skip_prefix(struct tc_slice *key, const char *prefix) {
+    if (!tc_slice_has_prefix(*key, tc_slice_str(prefix)))
+        return false;
+    *key = tc_slice_from(*key, strlen(prefix));
+    return true;
+}
+
+/* The boundary that the request sets, or else the one that the subject has. */
+static const char *boundary_arn(const struct iam__op *op) {
+    const struct iam_entity *current =
+        op->subject ? iam_find_id(op->account, tc_slice_str(op->subject->record->boundary_id))
+                    : NULL;
+    return iam__get_or(op, "PermissionsBoundary", current ? current->arn : NULL);
+}
+
+static const char *single_value(const struct iam__op *op, struct tc_slice key) {
+    if (tc_slice_eq(key, TC_SLICE_LIT("iam:permissionsboundary")))
+        return op->action->flags & IAM__BOUNDARY ? boundary_arn(op) : NULL;
+    if (tc_slice_eq(key, TC_SLICE_LIT("iam:policyarn")))
+        return op->kind != IAM_POLICY ? iam__get(op, "PolicyArn") : NULL;
+    if (skip_prefix(&key, "aws:resourcetag/") || skip_prefix(&key, "iam:resourcetag/"))
+        return op->subject ? iam_entity_tag(op->subject, key) : NULL;
+    if (skip_prefix(&key, "aws:requesttag/")) {
+        struct policy_values keys = iam__get_values(op, "Tags", "Key");
+        for (size_t i = 0; i < keys.count; i++)
+            if (policy_name_eq(keys.items[i], key))
+                return iam__get_member(op, "Tags", i, "Value");
+    }
+    return NULL;
+}
+
+static struct policy_values look_up(void *user, struct tc_slice key) {
+    const struct iam__op *op = user;
+    if (tc_slice_eq(key, TC_SLICE_LIT("aws:tagkeys")))
+        return iam__get_count(op, "Tags") > 0 ? iam__get_values(op, "Tags", "Key")
+                                              : iam__get_values(op, "TagKeys", NULL);
+    const char *value = single_value(op, key);
+    return value ? iam__single(op->arena, tc_slice_str(value)) : (struct policy_values){0};
+}
+
+bool iam__authorize(struct iam__op *op, const char *action, const char *arn, const char *shown) {
+    const struct iam_request request = {
+        .action = tc_slice_str(iam__format(op->arena, "iam:%s", action)),
+        .resource = tc_slice_str(arn),
+        .origin = op->call->origin,
+        .context = look_up,
+        .user = op,
+    };
+    struct policy_decision decision = iam_decide(op->call->caller, &request, NULL);
+    if (decision.verdict == POLICY_ALLOW)
+        return true;
+    const struct policy_request denied = {.caller = &op->call->caller->principal,
+                                          .action = request.action,
+                                          .resource = tc_slice_str(shown)};
+    op->reply->error = IAM_ACCESS_DENIED;
+    tc_buf_clear(&op->reply->text);
+    policy_append_denial(&op->reply->text, &denied, &decision);
+    return false;
+}
