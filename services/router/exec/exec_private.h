@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "core/item/capacity.h"
 #include "proto/bytes.h"
+#include "schema/keys.h"
 
 /* Compiled expressions. A buffer is empty if the request has no such expression. */
 struct exec_programs {
@@ -102,7 +103,6 @@ bool exec__item_has_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice it
 /* Append an item that contains only the key attributes of `item`. */
 void exec__project_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice item,
                        struct tc_buf *out);
-struct expr_key_schema exec__key_schema(const Tercet__Pb__TableDescriptor *d);
 /* Return false if the program uses a nested path inside a key attribute of the table or an
  * index. */
 bool exec__check_scalar_keys(const Tercet__Pb__TableDescriptor *d, struct tc_slice program,

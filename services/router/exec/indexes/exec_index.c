@@ -7,15 +7,6 @@ static const struct api_read_page *page_request(const struct exec_op *op) {
     return op->req->input;
 }
 
-static const Tercet__Pb__IndexDescriptor *find_index(const Tercet__Pb__TableDescriptor *d,
-                                                     struct tc_slice name) {
-    for (size_t i = 0; i < d->n_indexes; i++)
-        if (tc_slice_eq(tc_slice_str(d->indexes[i]->name), name) &&
-            d->indexes[i]->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING)
-            return d->indexes[i];
-    return NULL;
-}
-
 static bool refuse_read(struct exec_op *op, const char *text, struct tc_slice name,
                         const char *rest) {
     tc_buf_append_str(&op->diag, text);
@@ -129,14 +120,14 @@ static size_t key_names(const struct exec_index *x,
 
 bool exec__index_is_readable(const struct exec_op *op) {
     const Tercet__Pb__IndexDescriptor *x =
-        find_index(op->table->descriptor, page_request(op)->index_name);
+        schema_live_index(op->table->descriptor, page_request(op)->index_name);
     return x != NULL && x->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING;
 }
 
 bool exec__index_find(struct exec_op *op, bool query, struct exec_index **ret_index) {
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
     struct tc_slice name = page_request(op)->index_name;
-    const Tercet__Pb__IndexDescriptor *descriptor = find_index(d, name);
+    const Tercet__Pb__IndexDescriptor *descriptor = schema_live_index(d, name);
     if (descriptor == NULL)
         return refuse_read(op, "The table does not have the specified index: ", name, "");
     if (descriptor->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING)
@@ -155,20 +146,6 @@ bool exec__index_find(struct exec_op *op, bool query, struct exec_index **ret_in
 }
 
 /* ---- keys and ranges */
-
-static struct expr_key_attr key_attr(const struct index_attr *a) {
-    return (struct expr_key_attr){a->name, a->type};
-}
-
-struct expr_key_schema exec__index_key_schema(const struct exec_index *x) {
-    struct expr_key_schema s = {.hash_count = x->def->hash_count,
-                                .sort_count = x->def->range_count};
-    for (size_t i = 0; i < s.hash_count; i++)
-        s.hash[i] = key_attr(&x->def->hash[i]);
-    for (size_t i = 0; i < s.sort_count; i++)
-        s.sort[i] = key_attr(&x->def->range[i]);
-    return s;
-}
 
 static void take_values(const struct tc_slice *encoded, size_t count, struct item_value *ret) {
     for (size_t i = 0; i < count; i++)

@@ -24,7 +24,6 @@ bool exec__index_is_readable(const struct exec_op *op);
  * attributes. If `query` is set, the filter's attributes must be projected too. op->programs must
  * be compiled. On error, returns false and sets op->diag. */
 bool exec__index_find(struct exec_op *op, bool query, struct exec_index **ret_index);
-struct expr_key_schema exec__index_key_schema(const struct exec_index *x);
 /* Compute the range of storage keys [start, end) for a key condition. Both buffers must be
  * empty. */
 void exec__index_range(const struct exec_index *x, const struct expr_key_range *range,

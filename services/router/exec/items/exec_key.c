@@ -2,28 +2,6 @@
 
 #include "core/key/key.h"
 
-static enum item_type type_of(const Tercet__Pb__KeyAttribute *k) {
-    switch (k->type[0]) {
-    case 'N':
-        return ITEM_N;
-    case 'B':
-        return ITEM_B;
-    default:
-        return ITEM_S;
-    }
-}
-
-struct expr_key_schema exec__key_schema(const Tercet__Pb__TableDescriptor *d) {
-    struct expr_key_schema s = {0};
-    TC_ASSERT(d->n_keys >= 1 && d->n_keys <= 2);
-    s.hash[s.hash_count++] =
-        (struct expr_key_attr){tc_slice_str(d->keys[0]->name), type_of(d->keys[0])};
-    if (d->n_keys == 2)
-        s.sort[s.sort_count++] =
-            (struct expr_key_attr){tc_slice_str(d->keys[1]->name), type_of(d->keys[1])};
-    return s;
-}
-
 static const char *kind_name(enum item_type type) {
     return type == ITEM_B ? "binary" : "string";
 }
@@ -67,7 +45,7 @@ tc_err exec__key_of_item(const Tercet__Pb__TableDescriptor *d, struct tc_slice i
                 k->name);
             return TC_EINVAL;
         }
-        if (v.type != type_of(k)) {
+        if (v.type != schema_key_type(k)) {
             tc_buf_printf(diag,
                           "One or more parameter values were invalid: Type mismatch for key %s "
                           "expected: %s actual: %s",
@@ -87,7 +65,8 @@ static size_t attribute_count(struct tc_slice item) {
 bool exec__item_has_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice item) {
     struct item_value v;
     for (size_t i = 0; i < d->n_keys; i++)
-        if (!item_get(item, tc_slice_str(d->keys[i]->name), &v) || v.type != type_of(d->keys[i]))
+        if (!item_get(item, tc_slice_str(d->keys[i]->name), &v) ||
+            v.type != schema_key_type(d->keys[i]))
             return false;
     return true;
 }
@@ -98,7 +77,7 @@ tc_err exec__key_of_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice ke
     bool fits = attribute_count(key) == d->n_keys;
     for (size_t i = 0; i < d->n_keys && fits; i++)
         fits = item_get(key, tc_slice_str(d->keys[i]->name), &values[i]) &&
-               values[i].type == type_of(d->keys[i]);
+               values[i].type == schema_key_type(d->keys[i]);
     if (!fits) {
         tc_buf_append_str(diag, "The provided key element does not match the schema");
         return TC_EINVAL;

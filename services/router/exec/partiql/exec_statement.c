@@ -181,7 +181,7 @@ static bool find_index(struct statement *s) {
 
 static bool plan_statement(struct statement *s) {
     const struct api_op_info *client_op = s->all->op->req->op;
-    struct expr_key_schema schema = exec__key_schema(s->op.table->descriptor);
+    struct expr_key_schema schema = schema_table_key(s->op.table->descriptor);
     if (client_op->op != API_OP_STATEMENT && s->parsed.verb == PARTIQL_SELECT &&
         !partiql_selects_one_item(&s->parsed, &schema)) {
         tc_buf_printf(
@@ -193,7 +193,7 @@ static bool plan_statement(struct statement *s) {
     if (s->parsed.index.data != NULL) {
         if (!find_index(s))
             return false;
-        schema = exec__index_key_schema(s->index);
+        schema = schema_index_key(s->index->def);
     }
     if (partiql_plan(&s->parsed, &schema, s->req.arena, &s->plan, &s->op.diag) != TC_OK)
         return false;

@@ -58,9 +58,9 @@ static tc_err append_candidate(const struct expr_key_schema schemas[2], unsigned
 
 bool exec__key_between(const Tercet__Pb__TableDescriptor *d, const struct exec_index *index,
                        struct tc_slice after, struct tc_slice before, struct tc_buf *ret_key) {
-    struct expr_key_schema schemas[2] = {exec__key_schema(d)};
+    struct expr_key_schema schemas[2] = {schema_table_key(d)};
     if (index)
-        schemas[1] = exec__index_key_schema(index);
+        schemas[1] = schema_index_key(index->def);
     struct tc_buf key = {0}, stored = {0}, best = {0}, why = {0};
     tc_buf_append_slice(&best, after);
     tc_buf_clear(ret_key);
@@ -89,7 +89,7 @@ static tc_err decode_key(const Tercet__Pb__TableDescriptor *d, const struct exec
                          struct tc_slice stored, struct tc_buf *ret_key) {
     if (index)
         return index_position_decode(&index->schema, index->def, stored, ret_key);
-    const struct expr_key_schema k = exec__key_schema(d);
+    const struct expr_key_schema k = schema_table_key(d);
     const struct index_schema table = {.hash = {k.hash[0].name, k.hash[0].type},
                                        .range = {k.sort[0].name, k.sort[0].type},
                                        .has_range = k.sort_count > 0};

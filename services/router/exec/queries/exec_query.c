@@ -154,7 +154,7 @@ static bool prepare_query(struct exec_op *op) {
         !exec__index_find(op, /* query= */ true, &index))
         return false;
     struct expr_key_schema schema =
-        index ? exec__index_key_schema(index) : exec__key_schema(op->table->descriptor);
+        index ? schema_index_key(index->def) : schema_table_key(op->table->descriptor);
     struct exec_page *p = exec__page_new(op);
     p->index = index;
     p->reverse = page_request(op)->forward == API_FALSE;

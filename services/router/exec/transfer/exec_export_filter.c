@@ -26,7 +26,7 @@ bool exec__compile_export_filter(struct exec_op *op, struct api_read_page *in) {
 static bool fits_table(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     const struct tc_slice filter = tc_buf_slice(&op->programs.filter);
     if (op->key_condition) {
-        const struct expr_key_schema schema = exec__key_schema(d);
+        const struct expr_key_schema schema = schema_table_key(d);
         struct expr_key_range range;
         if (expr_match_key_condition(op->key_condition, &schema, &range, &op->diag) != TC_OK)
             return false;

@@ -118,7 +118,7 @@ void key_projected(void **state) {
     struct tc_buf item = item_of("a", "7", "y"), want = item_of("a", "7", NULL), got = {0};
     exec__project_key(&composite, tc_buf_slice(&item), &got);
     assert_true(tc_slice_eq(tc_buf_slice(&got), tc_buf_slice(&want)));
-    struct expr_key_schema s = exec__key_schema(&composite);
+    struct expr_key_schema s = schema_table_key(&composite);
     assert_true(tc_slice_eq(s.hash[0].name, TC_SLICE_LIT("id")) && s.hash[0].type == ITEM_S);
     assert_true(tc_slice_eq(s.sort[0].name, TC_SLICE_LIT("at")) && s.sort[0].type == ITEM_N);
     tc_buf_deinit(&item);
