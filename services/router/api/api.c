@@ -227,8 +227,6 @@ static void decode_and_execute(struct api_request *req) {
         return;
     }
     req->table_arns = d->table_arns;
-    if (!api__authorize(req))
-        return;
     req->http->expected_bytes = expected_bytes(req->op);
     req->api->config.executor.execute(req->api->config.executor.user, req);
 }
@@ -286,9 +284,12 @@ static void reject_request(struct api_request *req, enum api_error error, struct
 
 void api__call(struct api *a, struct http_request *r, const char *type) {
     struct api_request *req = request_new(a, r, type);
+    const struct tc_slice explain = TC_SLICE_LIT(API_EXPLAIN_NAME ".");
     struct tc_slice target;
-    if (http_head_get(r->head, TC_SLICE_LIT("x-amz-target"), &target))
-        req->op = api_op_find(target);
+    if (http_head_get(r->head, TC_SLICE_LIT("x-amz-target"), &target)) {
+        req->is_explain = tc_slice_has_prefix(target, explain);
+        req->op = api_op_find(tc_slice_from(target, req->is_explain ? explain.len : 0));
+    }
     if (req->op == NULL) {
         reject_request(req, API_UNKNOWN_OPERATION, TC_SLICE_EMPTY);
         return;

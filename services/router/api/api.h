@@ -25,6 +25,9 @@ enum {
     API_ARENA_BYTES_MAX = 64 * 1024 * 1024, /* of one request */
 };
 
+/* A prefix of X-Amz-Target that sets is_explain. */
+#define API_EXPLAIN_NAME "TercetExplain"
+
 struct access_request;
 struct api;
 struct api_identities;

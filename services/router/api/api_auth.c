@@ -1,8 +1,5 @@
 #include "router/api/api_private.h"
 
-#include "engine/system/system.h"
-#include "router/api/api_arn.h"
-
 #include <time.h>
 
 /* Get the Unix time. Returns false if the cluster's time is unknown and the local clock was
@@ -149,37 +146,4 @@ void api__release_caller(const struct api_request *req) {
 struct iam_account *api_account(const struct api_request *req) {
     const struct api_identities *identities = req->api->config.identities;
     return identities ? identities->account(identities->user) : NULL;
-}
-
-static struct tc_slice table_name(const struct api_request *req) {
-    const struct api_shape *shape = req->op->shape;
-    for (size_t i = 0; shape && i < shape->count; i++)
-        if (shape->fields[i].kind == API_KIND_TABLE)
-            return *(const struct tc_slice *)(const void *)((const char *)req->input +
-                                                            shape->fields[i].offset);
-    return TC_SLICE_EMPTY;
-}
-
-static bool is_probe(enum api_op op, struct tc_slice table) {
-    return (op == API_OP_CREATE_TABLE || op == API_OP_GET_ITEM || op == API_OP_PUT_ITEM) &&
-           tc_slice_has_prefix(table, TC_SLICE_LIT(SYSTEM_TABLE_PREFIX)) &&
-           !tc_slice_eq(table, TC_SLICE_LIT(SYSTEM_TOKEN_TABLE)) &&
-           !tc_slice_eq(table, TC_SLICE_LIT(SYSTEM_TABLE_PREFIX "trigger.checkpoints"));
-}
-
-bool api__authorize(struct api_request *req) {
-    if (!req->is_canary || is_probe(req->op->op, table_name(req)))
-        return true;
-    struct api_arn table = {.region = req->region, .table = table_name(req)};
-    struct tc_buf arn = {0};
-    table.table = table.table.len > 0 ? table.table : TC_SLICE_LIT("*");
-    api_arn_write(&arn, table);
-    api_fail(req, API_ACCESS_DENIED,
-             "User: arn:aws:iam::" API_ACCOUNT_ID ":user/%.*s is not authorized to perform: "
-             "dynamodb:%s on resource: %.*s because no identity-based policy allows the "
-             "dynamodb:%s action",
-             TC_SLICE_ARGS(req->key_id), req->op->name, TC_SLICE_ARGS(tc_buf_slice(&arn)),
-             req->op->name);
-    tc_buf_deinit(&arn);
-    return false;
 }

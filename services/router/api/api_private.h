@@ -33,9 +33,6 @@ struct api {
 enum api_error api__authenticate(struct api_request *req);
 /* Drop the request's reference to its caller, if it has one. */
 void api__release_caller(const struct api_request *req);
-/* Check that the access key may make this request. If not, respond with an error and return
- * false. */
-bool api__authorize(struct api_request *req);
 
 /* api.c: serve an API call. `type` is the media type of both the request and the response. */
 void api__call(struct api *a, struct http_request *r, const char *type);

@@ -3,8 +3,14 @@
 #include "base/utf8.h"
 #include "core/json/json.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <time.h>
+
+enum {
+    KEY_ID_CHARS_MAX = 20,
+    KEY_ID_SHOWN_CHARS = 4,
+};
 
 const char *audit__kind_name(enum audit_kind kind) {
     static const char *const names[AUDIT_KIND_COUNT] = {
@@ -45,6 +51,18 @@ static void put_text(struct tc_buf *out, const char *name, const char *value) {
         put_field(out, name, tc_slice_str(value));
 }
 
+/* A client that has swapped its key id and its secret sends the secret as the id. An unverified id
+ * is therefore cut short unless it has the form of those that IAM issues. */
+static struct tc_slice shown_key_id(const struct audit_record *r) {
+    struct tc_slice id = r->key_id;
+    bool is_plausible = id.len <= KEY_ID_CHARS_MAX;
+    for (size_t i = 0; is_plausible && i < id.len; i++)
+        is_plausible = isupper(id.data[i]) || isdigit(id.data[i]);
+    if (r->kind == AUDIT_AUTHENTICATION && !is_plausible && id.len > KEY_ID_SHOWN_CHARS)
+        id.len = KEY_ID_SHOWN_CHARS;
+    return id;
+}
+
 static void begin_line(struct tc_buf *out, const char *kind, const char *node, uint64_t wall_ms) {
     time_t seconds = (time_t)(wall_ms / 1000);
     struct tm tm = {0};
@@ -62,7 +80,7 @@ void audit__format(struct tc_buf *out, const char *node, uint64_t wall_ms,
     put_text(out, "service", r->service);
     put_field(out, "operation", r->operation);
     put_field(out, "principal", r->principal);
-    put_field(out, "key_id", r->key_id);
+    put_field(out, "key_id", shown_key_id(r));
     put_field(out, "resource", r->resource);
     put_field(out, "target", r->target);
     put_field(out, "action", r->action);

@@ -3,8 +3,10 @@
 #include "core/index/index_derive.h"
 #include "daemon/worker.h"
 #include "env/posix/posix.h"
+#include "router/exec/access/exec_access.h"
 #include "router/exec/bulk/exec_bulk.h"
 #include "router/exec/replicas/exec_forward.h"
+#include "router/exec/transactions/exec_transact.h"
 #include "schema/members.h"
 
 #include <stdarg.h>
@@ -25,7 +27,8 @@ struct exec_op *exec__op_new(struct exec *e, struct api_request *req) {
 
 void exec__op_deinit(struct exec_op *op) {
     route_table_unref(op->table);
-    op->table = NULL;
+    route_table_unref(op->authorized);
+    op->table = op->authorized = NULL;
     tc_buf_deinit(&op->programs.condition);
     tc_buf_deinit(&op->programs.update);
     tc_buf_deinit(&op->programs.projection);
@@ -101,6 +104,8 @@ static void table_found(struct route_find *f, tc_err err, struct route_table *ta
     if (err == TC_OK && table->descriptor->global &&
         !exec__is_for_this_replica(op, table->descriptor))
         return;
+    if (err == TC_OK && !exec__may_use(op, table->descriptor))
+        return;
     if (err == TC_OK && exec__has_data(table)) {
         op->found(op);
         return;
@@ -108,8 +113,7 @@ static void table_found(struct route_find *f, tc_err err, struct route_table *ta
     if (err == TC_OK || err == TC_ENOTFOUND)
         exec__fail(op, API_RESOURCE_NOT_FOUND, "Requested resource not found");
     else
-        exec__fail(op, API_SERVICE_UNAVAILABLE,
-                   "The table metadata is temporarily unavailable; retry the request");
+        exec__fail(op, API_SERVICE_UNAVAILABLE, EXEC_NO_METADATA_TEXT);
 }
 
 void exec__find_table(struct exec_op *op, struct tc_slice table_name,
@@ -117,7 +121,13 @@ void exec__find_table(struct exec_op *op, struct tc_slice table_name,
     op->found = found;
     op->find = (struct route_find){
         .name = table_name, .deadline_ns = op->deadline_ns, .done = table_found, .user = op};
-    route_find(op->exec->route, &op->find);
+    struct route_table *authorized = op->authorized;
+    if (authorized && tc_slice_eq(table_name, tc_slice_str(authorized->descriptor->name))) {
+        op->authorized = NULL;
+        table_found(&op->find, TC_OK, authorized);
+    } else {
+        route_find(op->exec->route, &op->find);
+    }
 }
 
 bool exec__is_retryable(tc_err err) {
@@ -171,7 +181,7 @@ uint64_t exec_wall_ms(const struct exec *exec) {
     return reported_ms != 0 ? reported_ms : posix_wall_ms();
 }
 
-void exec_execute(void *user, struct api_request *req) {
+static void run_operation(struct exec_op *op) {
     static void (*const run[])(struct exec_op * op) = {
         [API_OP_BATCH_GET_ITEM] = exec__batch_get,
         [API_OP_BATCH_WRITE_ITEM] = exec__batch_write,
@@ -228,8 +238,17 @@ void exec_execute(void *user, struct api_request *req) {
         [API_OP_TRANSACT] = exec__transact,
         [API_OP_UNBUILT] = exec__unbuilt,
     };
+    const struct api_request *req = op->req;
     TC_ASSERT(req->op->op < sizeof run / sizeof run[0] && run[req->op->op] != NULL);
-    exec__run_in_region(exec__op_new(user, req), run[req->op->op]);
+    exec__run_in_region(op, run[req->op->op]);
+}
+
+void exec_execute(void *user, struct api_request *req) {
+    struct exec_op *op = exec__op_new(user, req);
+    if (exec__transact_is_abandoned(req))
+        exec__transact_in_progress(op);
+    else
+        exec__authorize(op, run_operation);
 }
 
 /* ---- expressions */

@@ -17,7 +17,8 @@ struct exec_programs {
     struct tc_buf filter;
 };
 
-#define EXEC_DUPLICATE_TEXT "Duplicate primary key exists in table"
+#define EXEC_NO_METADATA_TEXT "The table metadata is temporarily unavailable; retry the request"
+#define EXEC_DUPLICATE_TEXT   "Duplicate primary key exists in table"
 
 struct exec_op;
 
@@ -43,6 +44,7 @@ struct exec_op {
     uint64_t deadline_ns;
     struct route_find find;
     struct route_table *table;
+    struct route_table *authorized; /* found by exec__authorize; saves a second lookup */
     struct exec_programs programs;
     size_t program_bytes; /* compiled so far, over all actions or tables of the request */
     const struct expr_node *key_condition; /* of a Query; not yet checked against the key schema */

@@ -7,8 +7,7 @@ static void table_known(struct route_find *f, tc_err err, struct route_table *ta
     struct exec_op *op = f->user;
     op->table = table;
     if (err != TC_OK && err != TC_ENOTFOUND) {
-        exec__fail(op, API_SERVICE_UNAVAILABLE,
-                   "The table metadata is temporarily unavailable; retry the request");
+        exec__fail(op, API_SERVICE_UNAVAILABLE, EXEC_NO_METADATA_TEXT);
         return;
     }
     exec__op_deinit(op);

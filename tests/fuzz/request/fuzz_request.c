@@ -10,7 +10,9 @@
 #include "base/assert.h"
 #include "core/json/json.h"
 #include "engine/system/system.h"
+#include "iam/caller.h"
 #include "router/exec/exec.h"
+#include "router/http/http_peer.h"
 #include "sigv4/sigv4.h"
 
 #include <stdio.h>
@@ -65,6 +67,10 @@ bool __wrap_http_request_hung_up(const struct http_request *r) {
     return false;
 }
 
+struct http_peer __wrap_http_request_peer(const struct http_request *r) {
+    return http_peer_of(NULL, r->head, in6addr_loopback, /* has_tls= */ false);
+}
+
 bool __wrap_http_request_charge(struct http_request *r, size_t len) {
     (void)r, (void)len;
     return true;
@@ -96,6 +102,40 @@ bool __wrap_admit_is_held_by_account(const struct admit *a,
 void __wrap_admit_charge(struct admit *a, const Tercet__Pb__TableDescriptor *table, bool write,
                          uint64_t cost_mu) {
     (void)a, (void)table, (void)write, (void)cost_mu;
+}
+
+/* ---- the caller */
+
+#define DENY_IF(key)                                                                               \
+    ",{\"Effect\":\"Deny\",\"Action\":\"*\",\"Resource\":\"*\",\"Condition\":{\"ForAnyValue:"      \
+    "StringEquals\":{\"" key "\":\"denied\"}}}"
+
+/* It allows nearly everything, but only after computing the condition keys. */
+/* clang-format off */
+static const char user_policy[] =
+    "{\"Statement\":[{\"Effect\":\"Allow\",\"Action\":\"*\",\"Resource\":\"*\"}"
+    DENY_IF("dynamodb:LeadingKeys") DENY_IF("dynamodb:Attributes") DENY_IF("dynamodb:Select")
+    DENY_IF("dynamodb:ReturnValues") DENY_IF("dynamodb:ReturnConsumedCapacity")
+    DENY_IF("aws:TagKeys") DENY_IF("aws:RequestTag/a") DENY_IF("aws:ResourceTag/a") "]}";
+/* clang-format on */
+
+static struct iam_caller *caller; /* NULL: the root user */
+
+static void become_user(void) {
+    static struct policy_ref ref = {.name = "fuzzer"};
+    struct iam_account *account = iam_account_new();
+    caller = iam_caller_new(account, NULL);
+    iam_account_unref(account);
+    tc_err err = policy_compile(TC_SLICE_LIT(user_policy), POLICY_IDENTITY, &caller->arena,
+                                &ref.policy, NULL);
+    TC_ASSERT(err == TC_OK);
+    caller->principal.type = POLICY_CALLER_USER;
+    caller->policies.identity = (struct policy_list){&ref, 1};
+}
+
+static void execute_as_caller(void *exec, struct api_request *req) {
+    req->caller = caller;
+    exec_execute(exec, req);
 }
 
 /* ---- one request */
@@ -164,6 +204,8 @@ static void serve_all(struct api *api, struct tc_slice input) {
         TC_ASSERT(status == 200);
     }
     tc_buf_clear(&with_arn);
+    if (input.len % 2 == 1)
+        become_user();
     for (int i = 0; i < REQUESTS_MAX && g.at < input.len; i++) {
         g.reply = tc_buf_slice(&with_arn);
         const struct api_op_info *op = generate_request(&g);
@@ -173,6 +215,8 @@ static void serve_all(struct api *api, struct tc_slice input) {
             break;
         g.budget_bytes -= g.out.len; /* of all requests together, so that an input stays quick */
     }
+    iam_caller_free(caller);
+    caller = NULL;
     generator_deinit(&g);
     tc_buf_deinit(&with_arn);
 }
@@ -186,7 +230,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     exec.streams = (struct streams_client *)&exec; /* streams.c only needs it to be set */
     struct api_config config = {.region = exec.region,
                                 .loop_count = 1,
-                                .executor = {.execute = exec_execute, .user = &exec}};
+                                .executor = {.execute = execute_as_caller, .user = &exec}};
     struct api *api = api_new(&config);
     node_open();
     catalog_allow_captures(GEN_KINESIS_ARN);

@@ -103,7 +103,7 @@ file(GLOB suite_mutant_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/route
 add_library(suite_router_mutants STATIC ${suite_mutant_sources})
 target_compile_options(suite_router_mutants PRIVATE ${TC_WARNINGS})
 target_compile_definitions(suite_router_mutants PRIVATE _GNU_SOURCE TC_MUTANTS)
-target_link_libraries(suite_router_mutants PUBLIC router_api router_admit engine_system core_expr
+target_link_libraries(suite_router_mutants PUBLIC router_access router_admit engine_system core_expr
     core_key core_item proto base)
 
 # An object library, so that the linker never prefers a file of the ordinary libraries.

@@ -3,6 +3,7 @@
 #ifndef TC_ROUTER_API_PARTIQL_H
 #define TC_ROUTER_API_PARTIQL_H
 
+#include "core/partiql/partiql.h"
 #include "router/api/api_error.h"
 #include "router/api/api_write.h"
 
@@ -23,6 +24,9 @@ struct api_statements {
     unsigned return_capacity;
     struct tc_slice token; /* ExecuteTransaction */
 };
+
+/* Return the ReturnValues that a RETURNING clause stands for. */
+enum api_return_values api_return_values_of(enum partiql_returning returning);
 
 /* ExecuteStatement: call api_write_page_begin, api_write_page_item for each row, and then this
  * function. An empty token or key is omitted. */

@@ -45,3 +45,14 @@ static const struct api_field transaction_rows[] = {
     CAPACITY_ROW(api_statements),
 };
 SHAPE(api_shape_statement_transact, transaction_rows, api_statements);
+
+enum api_return_values api_return_values_of(enum partiql_returning returning) {
+    static const enum api_return_values return_values[] = {
+        [PARTIQL_RETURN_NOTHING] = API_RETURN_NONE,
+        [PARTIQL_RETURN_ALL_OLD] = API_RETURN_ALL_OLD,
+        [PARTIQL_RETURN_MODIFIED_OLD] = API_RETURN_UPDATED_OLD,
+        [PARTIQL_RETURN_ALL_NEW] = API_RETURN_ALL_NEW,
+        [PARTIQL_RETURN_MODIFIED_NEW] = API_RETURN_UPDATED_NEW,
+    };
+    return return_values[returning];
+}

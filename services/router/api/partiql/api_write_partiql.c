@@ -15,6 +15,7 @@ void api_write_statement_end(struct tc_buf *out, struct tc_slice next_token,
 
 static const char *code_of(enum api_error error) {
     static const char *const codes[API_ERROR_COUNT] = {
+        [API_ACCESS_DENIED] = "AccessDenied",
         [API_CONDITIONAL_CHECK_FAILED] = "ConditionalCheckFailed",
         [API_DUPLICATE_ITEM] = "DuplicateItem",
         [API_ITEM_COLLECTION_SIZE_LIMIT] = "ItemCollectionSizeLimitExceeded",

@@ -102,8 +102,14 @@ void exec__describe_backup(struct exec_op *op) {
 
 static bool is_restored_from(struct exec_op *op, const struct system_record *table) {
     struct api_arn arn;
-    return api_arn_read(requested_arn(op), "backup", &arn) &&
-           schema_is_restoring_from(table->data, arn.id);
+    if (!api_arn_read(requested_arn(op), "backup", &arn) ||
+        !schema_is_restoring_from(table->data, arn.id))
+        return false;
+    /* The caller is only authorized for the backups of the table in the ARN. */
+    Tercet__Pb__TableDescriptor *d = route_table_unpack(table->data);
+    bool matches = d == NULL || tc_slice_eq(arn.table, tc_slice_str(d->source->table));
+    free_table(d);
+    return matches;
 }
 
 static void on_restore_search_done(struct exec_op *op, const struct system_record *table) {

@@ -1,6 +1,7 @@
 /* StartBulkPutItems: check the format level, read the table, check the existing operations, and
  * create the next record. */
 #include "router/api/bulk/api_write_bulk.h"
+#include "router/exec/access/exec_access.h"
 #include "router/exec/bulk/exec_bulk.h"
 #include "router/exec/records/exec_level.h"
 #include "router/exec/tables/exec_table.h"
@@ -179,6 +180,10 @@ static void on_table_read(struct route_call *call, tc_err err, const ProtobufCMe
     Tercet__Pb__TableDescriptor *d = found ? route_table_unpack(record.data) : NULL;
     if (err != TC_OK || (found && d == NULL)) {
         exec__storage_error(op, err != TC_OK ? err : TC_ECORRUPT, NULL);
+        return;
+    }
+    if (d && !exec__may_use(op, d)) {
+        tercet__pb__table_descriptor__free_unpacked(d, NULL);
         return;
     }
     s->table_error = check_table(s->request.table, d, &op->diag);

@@ -118,18 +118,11 @@ bool exec__statements_are_mixed(const struct statements *all) {
 /* ---- planning */
 
 static struct api_write_item write_request(const struct statement *s) {
-    static const enum api_return_values return_values[] = {
-        [PARTIQL_RETURN_NOTHING] = API_RETURN_NONE,
-        [PARTIQL_RETURN_ALL_OLD] = API_RETURN_ALL_OLD,
-        [PARTIQL_RETURN_MODIFIED_OLD] = API_RETURN_UPDATED_OLD,
-        [PARTIQL_RETURN_ALL_NEW] = API_RETURN_ALL_NEW,
-        [PARTIQL_RETURN_MODIFIED_NEW] = API_RETURN_UPDATED_NEW,
-    };
     bool is_put = s->plan.operation == PARTIQL_PUT_ITEM;
     return (struct api_write_item){.table_name = s->parsed.table,
                                    .item = is_put ? s->plan.item : TC_SLICE_EMPTY,
                                    .key = is_put ? TC_SLICE_EMPTY : s->plan.item,
-                                   .return_values = return_values[s->parsed.returning],
+                                   .return_values = api_return_values_of(s->parsed.returning),
                                    .return_on_condition_fail = s->in->return_on_condition_fail,
                                    .return_capacity = s->all->return_capacity};
 }

@@ -2,6 +2,8 @@
  * last one to finish writes the response. */
 #include "router/exec/partiql/exec_statement.h"
 
+#include "router/access/access.h"
+
 static bool have_same_table(const struct statement *a, const struct statement *b) {
     return tc_slice_eq(a->parsed.table, b->parsed.table);
 }
@@ -112,8 +114,18 @@ static bool has_duplicates(struct statements *all) {
     return false;
 }
 
+/* A denial replaces any other error, which might reveal the table or its schema. */
+static void apply_denials(struct statements *all) {
+    for (size_t i = 0; i < all->count; i++) {
+        struct tc_slice denial = access_statement_denial(all->op->req->access, i);
+        if (denial.len > 0)
+            exec__statement_set_error(&all->at[i], API_ACCESS_DENIED, denial);
+    }
+}
+
 static void run_batch(struct statements *all) {
     static const struct exec_sink sink = {.done = on_done, .failed = on_failed};
+    apply_denials(all);
     if (has_duplicates(all)) {
         exec__fail(all->op, API_VALIDATION, "Provided list of item keys contains duplicates");
         return;

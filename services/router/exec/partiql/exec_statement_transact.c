@@ -79,10 +79,6 @@ static void check_clauses(struct statement *s) {
 
 void exec__statement_transact(struct exec_op *op) {
     const struct api_statements *in = op->req->input;
-    if (exec__transact_is_abandoned(op, in->token)) {
-        exec__transact_in_progress(op);
-        return;
-    }
     struct statements *all =
         exec__statements_parse(op, in->statements.items, in->statements.count, in->return_capacity);
     for (size_t i = 0; i < all->count; i++)

@@ -1,5 +1,6 @@
 /* Validates a Query or Scan and translates it into a range of storage keys. */
 #include "core/key/key.h"
+#include "router/exec/access/exec_access.h"
 #include "router/exec/queries/exec_page.h"
 
 static const struct api_read_page *page_request(const struct exec_op *op) {
@@ -218,7 +219,8 @@ static void newest_found(struct route_find *f, tc_err err, struct route_table *t
         table = old;
     }
     route_table_unref(table);
-    op->found(op);
+    if (exec__may_use(op, op->table->descriptor))
+        op->found(op);
 }
 
 /* The cached record may lack an index that was created through another router. */

@@ -2,6 +2,7 @@
 #include "router/exec/tables/exec_table.h"
 
 #include "engine/system/system.h"
+#include "router/exec/access/exec_access.h"
 #include "router/exec/replicas/exec_forward.h"
 #include "router/exec/replicas/exec_replica_view.h"
 
@@ -61,7 +62,7 @@ Tercet__Pb__TableDescriptor *exec__table_decode(struct exec_op *op, enum exec_mi
     Tercet__Pb__TableDescriptor *d = err == TC_OK ? route_table_unpack(r.data) : NULL;
     if (d == NULL)
         exec__storage_error(op, err == TC_OK ? TC_ECORRUPT : err, NULL);
-    if (d && d->global && !accept_for_replica(op, how, name, d)) {
+    if (d && ((d->global && !accept_for_replica(op, how, name, d)) || !exec__may_use(op, d))) {
         tercet__pb__table_descriptor__free_unpacked(d, NULL);
         return NULL;
     }

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "core/expr/expr_size.h"
+#include "router/api/partiql/api_partiql.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -207,8 +208,12 @@ static void *alloc_array(struct exec_op *op, size_t count, size_t size) {
     return p;
 }
 
-bool exec__transact_is_abandoned(const struct exec_op *op, struct tc_slice token) {
-    return token.len > 0 && http_request_hung_up(op->req->http);
+bool exec__transact_is_abandoned(const struct api_request *req) {
+    const struct api_transact *classic = req->input;
+    const struct api_statements *partiql = req->input;
+    bool has_token = (req->op->op == API_OP_TRANSACT && classic->token.len > 0) ||
+                     (req->op->op == API_OP_STATEMENT_TRANSACT && partiql->token.len > 0);
+    return has_token && http_request_hung_up(req->http);
 }
 
 static struct transact *transact_new(struct exec_op *op, struct transact_action *actions,
@@ -244,10 +249,6 @@ void exec__transact_prepared(struct exec_op *op, struct transact_action *actions
 
 void exec__transact(struct exec_op *op) {
     const struct api_transact *in = op->req->input;
-    if (exec__transact_is_abandoned(op, in->token)) {
-        exec__transact_in_progress(op);
-        return;
-    }
     const struct api_transact_action *actions = in->actions.items;
     size_t n = in->actions.count;
     struct transact *t = transact_new(op, alloc_array(op, n, sizeof(struct transact_action)), n);

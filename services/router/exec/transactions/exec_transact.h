@@ -84,8 +84,8 @@ struct transact {
 /* exec_transact.c */
 /* Return true if the client disconnected while the request was queued here. Another router may have
  * reported the request as canceled since then, and the primary's fence would not stop an attempt
- * that begins now. */
-bool exec__transact_is_abandoned(const struct exec_op *op, struct tc_slice token);
+ * that begins now. Only transactions with a token qualify. Call this on the HTTP loop's thread. */
+bool exec__transact_is_abandoned(const struct api_request *req);
 /* Run actions that already have their tables and programs. An action without a table cancels the
  * transaction. The array must be in the request's arena. */
 void exec__transact_prepared(struct exec_op *op, struct transact_action *actions, size_t count);

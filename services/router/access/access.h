@@ -1,0 +1,71 @@
+/* access: decides whether policies allow a DynamoDB request (docs/reference/policies.md).
+ *
+ * The table in access_rules.c turns a request into a list of needs, each of which is an action on a
+ * resource. An operation without a row is denied. Most needs can only be decided with the record of
+ * their table, which has the key schema, the tags and the resource policy.
+ *
+ * The module does no I/O, so the executor supplies the records (exec/access/exec_access.h):
+ *
+ *    while (access_next_table(a, &name))
+ *        access_check_table(a, the record of that name);
+ *    if (access_denial(a).len == 0)
+ *        execute, and call access_check_table for every further record that is read;
+ *
+ * Threads: an access_request belongs to the thread that is executing its request.
+ * Memory: it lives in the request's arena, which must have no limit.
+ */
+#ifndef TC_ROUTER_ACCESS_H
+#define TC_ROUTER_ACCESS_H
+
+#include "core/policy/policy.h"
+#include "route/route.h"
+#include "router/api/api.h"
+
+struct access_env {
+    const char *region;
+    uint64_t (*wall_ms)(void *user);
+    void *user;
+};
+
+/* Set req->access. This does no other work. */
+void access_begin(struct api_request *req, const struct access_env *env);
+/* Return true if only a resource policy can deny the request. */
+bool access_is_root(const struct access_request *a);
+/* Return true if the table or one of its streams has a resource policy. */
+bool access_has_policy(const Tercet__Pb__TableDescriptor *d);
+
+/* Decide needs until one requires a table's record, and return the name of that table. Returns
+ * false once the request is allowed or denied. */
+bool access_next_table(struct access_request *a, struct tc_slice *ret_name);
+
+struct access_table {
+    struct tc_slice name;
+    const Tercet__Pb__TableDescriptor *descriptor; /* NULL: the table does not exist */
+    struct route_table *cached; /* owns the descriptor and keeps its compiled policies; or NULL */
+};
+/* Decide all needs on a table, unless they were decided with the same version of its record. */
+void access_check_table(struct access_request *a, const struct access_table *table);
+
+/* A stream outlives its entry in the table's record. Return the id of the request's stream if `d`,
+ * which may be NULL, does not list it, and otherwise 0. Before access_check_table, the policy must
+ * then be supplied from the stream's own record. It is copied, and may be NULL. */
+uint64_t access_unlisted_stream(struct access_request *a, const Tercet__Pb__TableDescriptor *d);
+void access_set_stream_policy(struct access_request *a, const Tercet__Pb__ResourcePolicy *policy);
+
+/* Return the message for the client, or an empty slice if the request has not been denied. The
+ * statements of BatchExecuteStatement are denied one by one instead. */
+struct tc_slice access_denial(const struct access_request *a);
+struct tc_slice access_statement_denial(const struct access_request *a, size_t statement);
+
+/* Return true if the caller could still call PutResourcePolicy on the request's table or stream if
+ * it had this policy. */
+bool access_keeps_control(struct access_request *a, const Tercet__Pb__TableDescriptor *d,
+                          const struct policy *policy);
+
+/* access_explain.c, for a request with is_explain. */
+/* Decide the request for the principal that its headers name. On error, appends a message. */
+enum api_error access_explain_begin(struct access_request *a, struct tc_buf *ret_message);
+/* Write the decisions to req->out, and release the principal. */
+void access_explain_end(struct access_request *a);
+
+#endif

@@ -1,0 +1,176 @@
+/* The needs of a request, and the functions shared by the files of access. */
+#ifndef TC_ROUTER_ACCESS_PRIVATE_H
+#define TC_ROUTER_ACCESS_PRIVATE_H
+
+#include "router/access/access.h"
+
+#include "base/assert.h"
+#include "core/partiql/partiql.h"
+#include "iam/caller.h"
+#include "router/api/api_arn.h"
+#include "router/http/http_peer.h"
+
+#define ACCESS_SERVICE "dynamodb"
+
+/* The part of a request that reads or writes items. Exactly one of the pointers is set. */
+struct access_items {
+    const struct api_get_item *get;
+    const struct api_write_item *write;
+    const struct api_read_page *page;
+    const struct api_batch_get_table *batch_get;
+    const struct api_batch_write_table *batch_write;
+    const struct partiql_statement *statement;
+    unsigned select;          /* enum api_select; 0 for a write */
+    unsigned return_values;   /* enum api_return_values; 0 if the action has no such key */
+    unsigned return_capacity; /* enum api_return_capacity */
+    bool is_transactional;
+};
+
+/* A permission that a request needs. */
+struct access_need {
+    struct access_need *next;
+    struct tc_slice action;
+    struct tc_slice resource; /* an ARN, or "*" */
+    bool is_prefix;           /* see policy_request */
+    struct tc_slice table;    /* in the ARN; may be empty */
+    struct tc_slice path;     /* the ARN from "table/" on */
+    bool uses_record;         /* the table's tags and resource policy apply */
+    struct tc_slice index;
+    bool is_stream;
+    uint64_t stream_id;
+    const struct access_items *items;
+    const struct api_list *new_tags; /* of api_tag */
+    const struct api_slices *removed_tags;
+    size_t statement; /* its position in a PartiQL request */
+
+    /* The decision, and the version of the record that it was made with. */
+    bool is_decided;
+    uint64_t version, created_ms;
+    bool is_explicit;
+    struct tc_slice denial; /* for the client; empty if the need is met */
+    struct tc_slice reason; /* for the audit log */
+};
+
+enum access_plane {
+    ACCESS_DATA,   /* reads or writes items or stream records; audited only if denied */
+    ACCESS_READ,   /* describes or lists */
+    ACCESS_CHANGE, /* anything else */
+};
+
+struct access_rule {
+    const char *operation;
+    enum access_plane plane;
+    void (*declare)(struct access_request *a); /* adds the needs of a->req */
+};
+
+struct access_request {
+    struct api_request *req;
+    struct access_env env;
+    const struct iam_caller *caller; /* the request's, or the one that is being explained */
+    bool is_declared;
+    struct access_need *needs, *last;
+    const struct access_need *denied;  /* the first need that was denied */
+    struct tc_slice stream_policy;     /* of an unlisted stream */
+    struct tc_slice invalid_statement; /* why a PartiQL statement has no needs */
+    struct tc_slice explained;         /* the principal that an explanation was requested for */
+    struct access_explaining *explaining;
+    bool has_origin;
+    struct iam_origin origin;
+};
+
+/* access_rules.c. Returns NULL if the operation has no row. */
+const struct access_rule *access__rule(const struct api_op_info *op);
+
+/* access_need.c */
+void *access__alloc(struct access_request *a, size_t bytes); /* zeroed */
+/* Concatenate slices in the request's arena. */
+#define ACCESS_JOIN(a, ...)                                                                        \
+    access__join(a, (const struct tc_slice[]){__VA_ARGS__},                                        \
+                 sizeof((const struct tc_slice[]){__VA_ARGS__}) / sizeof(struct tc_slice))
+struct tc_slice access__join(struct access_request *a, const struct tc_slice *parts, size_t count);
+struct tc_slice access__arn(struct access_request *a, struct tc_slice region, struct tc_slice path);
+/* Add a need. An action without a colon belongs to DynamoDB. */
+struct access_need *access__need(struct access_request *a, const char *action,
+                                 struct tc_slice resource);
+/* Add a need that ignores the table's record. An empty region means that of the cluster. */
+struct access_need *access__need_arn(struct access_request *a, const char *action,
+                                     struct api_arn arn);
+/* Add a need on a table, or on an index of it if index.data is set. */
+struct access_need *access__need_table(struct access_request *a, const char *action,
+                                       struct tc_slice table, struct tc_slice index);
+
+/* access_declare_items.c */
+void access__get_item(struct access_request *a);
+void access__write_item(struct access_request *a);
+void access__read_page(struct access_request *a);
+void access__batch_get(struct access_request *a);
+void access__batch_write(struct access_request *a);
+void access__transact(struct access_request *a);
+void access__statement(struct access_request *a);
+void access__statements(struct access_request *a);
+
+/* access_declare_tables.c */
+void access__account(struct access_request *a);
+void access__table(struct access_request *a); /* the one in the parameter TableName */
+void access__create_table(struct access_request *a);
+void access__update_table(struct access_request *a);
+void access__insights(struct access_request *a);
+void access__tag(struct access_request *a);
+void access__untag(struct access_request *a);
+void access__list_tags(struct access_request *a);
+void access__resource_policy(struct access_request *a);
+void access__enable_kinesis(struct access_request *a);
+void access__describe_stream(struct access_request *a);
+void access__get_iterator(struct access_request *a);
+void access__get_records(struct access_request *a);
+void access__global_table(struct access_request *a);
+void access__search_vectors(struct access_request *a);
+/* Add the needs for a table that will receive a copy of another table's items. */
+void access__need_copy(struct access_request *a, struct api_arn table);
+
+/* access_declare_jobs.c */
+void access__backup(struct access_request *a);
+void access__restore_backup(struct access_request *a);
+void access__restore_point(struct access_request *a);
+void access__export(struct access_request *a);
+void access__describe_export(struct access_request *a);
+void access__import(struct access_request *a);
+void access__describe_import(struct access_request *a);
+void access__list_jobs(struct access_request *a);
+void access__start_bulk(struct access_request *a);
+void access__bulk(struct access_request *a);
+
+/* access.c */
+struct access_need *access__needs(struct access_request *a);
+struct tc_slice access__principal(struct access_request *a, const struct iam_caller *caller);
+struct iam_origin *access__origin(struct access_request *a);
+
+/* access_policies.c: get the resource policy of a need's table or stream, or NULL if it has none.
+ *   Errors  TC_EINVAL  the stored document does not compile */
+TC_MUST_USE tc_err access__resource_policy_of(struct access_request *a,
+                                              const struct access_need *need,
+                                              const struct access_table *table,
+                                              const struct policy **ret_policy);
+
+/* access_context.c: the condition keys of one need. They are computed when a policy first looks
+ * them up. Each buffer is an array of struct tc_slice. */
+struct access_context {
+    struct access_request *a;
+    const struct access_need *need;
+    const Tercet__Pb__TableDescriptor *descriptor; /* may be NULL */
+    bool has_attributes, has_keys;
+    struct tc_buf attributes;
+    struct tc_buf keys[EXPR_KEY_PARTS_MAX];
+    const char *full_scan; /* set with `keys` */
+    struct tc_buf scratch;
+};
+/* Implements policy_context_fn. `user` is the struct access_context. */
+struct policy_values access__lookup(void *user, struct tc_slice key);
+void access__context_deinit(struct access_context *c);
+
+/* access_context_items.c. A part of a request that is invalid adds no values. That is safe, because
+ * the executor rejects the request for the same reason before it accesses an item. */
+void access__find_attributes(struct access_context *c);
+void access__find_keys(struct access_context *c);
+
+#endif

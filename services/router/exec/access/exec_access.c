@@ -1,0 +1,145 @@
+#include "router/exec/access/exec_access.h"
+
+#include "daemon/worker.h"
+#include "proto/arena.h"
+#include "proto/stream.pb-c.h"
+#include "router/exec/records/exec_record.h"
+#include "stream/state.h"
+
+/* How long the root user's stream requests wait for a record that they can do without. */
+#define ROOT_LOOKUP_NS UINT64_C(250000000)
+
+static void check_next_table(struct exec_op *op);
+
+static bool pass_or_deny(struct exec_op *op) {
+    struct tc_slice denial = access_denial(op->req->access);
+    if (denial.len > 0)
+        exec__fail_with(op, API_ACCESS_DENIED, denial, TC_SLICE_EMPTY);
+    return denial.len == 0;
+}
+
+bool exec__may_use(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+    if (op->req->caller == NULL && !access_has_policy(d))
+        return true;
+    struct route_table *cached = op->table && op->table->descriptor == d ? op->table : NULL;
+    access_check_table(op->req->access, &(struct access_table){tc_slice_str(d->name), d, cached});
+    return pass_or_deny(op);
+}
+
+static void fail_unavailable(struct exec_op *op) {
+    if (op->req->is_explain)
+        access_explain_end(op->req->access);
+    exec__fail(op, API_SERVICE_UNAVAILABLE, EXEC_NO_METADATA_TEXT);
+}
+
+static void check_table(struct exec_op *op) {
+    struct route_table *t = op->authorized;
+    access_check_table(op->req->access,
+                       &(struct access_table){op->find.name, t ? t->descriptor : NULL, t});
+    check_next_table(op);
+}
+
+static void on_stream_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                           const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    struct system_record record;
+    bool found;
+    (void)partition;
+    err = exec__record_decode(err, reply, &record, &found);
+    Tercet__Pb__StreamRecord *stream =
+        found ? tercet__pb__stream_record__unpack(NULL, record.data.len, record.data.data) : NULL;
+    if (err != TC_OK || (found && stream == NULL)) {
+        fail_unavailable(op);
+        return;
+    }
+    if (stream && stream->capture)
+        access_set_stream_policy(op->req->access, stream->capture->policy);
+    tercet__pb__stream_record__free_unpacked(stream, NULL);
+    check_table(op);
+}
+
+static void read_stream(struct exec_op *op, uint64_t id) {
+    struct stream_name name = stream_name(proto_arena_text(op->req->arena, op->find.name), id);
+    exec__record_read(op, SYSTEM_KIND_STREAM, tc_slice_str(name.text), on_stream_read, 0);
+}
+
+/* The root user could delete any policy, so an outage must not stop it for the sake of one. */
+static void on_table_found(struct route_find *f, tc_err err, struct route_table *table) {
+    struct exec_op *op = f->user;
+    struct access_request *access = op->req->access;
+    bool is_root = access_is_root(access);
+    uint64_t stream_id = access_unlisted_stream(access, table ? table->descriptor : NULL);
+    route_table_unref(op->authorized);
+    op->authorized = table;
+    if (!is_root && err != TC_OK && err != TC_ENOTFOUND)
+        fail_unavailable(op);
+    else if (!is_root && stream_id != 0)
+        read_stream(op, stream_id);
+    else
+        check_table(op);
+}
+
+static void respond_with_explanation(struct exec_op *op) {
+    access_explain_end(op->req->access);
+    if (api_reserve_output(op->req))
+        exec__complete(op);
+    else
+        exec__fail(op, API_SERVICE_UNAVAILABLE, API_NO_MEMORY_TEXT);
+}
+
+static void check_next_table(struct exec_op *op) {
+    struct access_request *access = op->req->access;
+    struct tc_slice name;
+    if (access_next_table(access, &name)) {
+        bool is_root = access_is_root(access);
+        op->find = (struct route_find){
+            .name = name,
+            .deadline_ns = is_root ? daemon_now_ns() + ROOT_LOOKUP_NS : op->deadline_ns,
+            .wants_recent = !is_root,
+            .done = on_table_found,
+            .user = op,
+        };
+        route_find(op->exec->route, &op->find);
+    } else if (op->req->is_explain) {
+        respond_with_explanation(op);
+    } else if (pass_or_deny(op)) {
+        op->found(op);
+    }
+}
+
+static void begin_explaining(struct exec_op *op) {
+    struct tc_buf message = {0};
+    enum api_error error = access_explain_begin(op->req->access, &message);
+    if (error == API_OK)
+        check_next_table(op);
+    else
+        exec__fail_with(op, error, tc_buf_slice(&message), TC_SLICE_EMPTY);
+    tc_buf_deinit(&message);
+}
+
+static uint64_t wall_ms(void *exec) {
+    return exec_wall_ms(exec);
+}
+
+/* Policies name the region in their ARNs, so a caller who could choose it could evade them. */
+static bool is_for_other_region(const struct exec_op *op) {
+    return op->req->caller && !access_is_root(op->req->access) &&
+           !tc_slice_eq(op->req->signed_region, tc_slice_str(op->exec->region));
+}
+
+void exec__authorize(struct exec_op *op, void (*then)(struct exec_op *op)) {
+    struct api_request *req = op->req;
+    access_begin(req, &(struct access_env){op->exec->region, wall_ms, op->exec});
+    op->found = then;
+    if (req->is_explain)
+        begin_explaining(op);
+    else if (is_for_other_region(op))
+        exec__fail(op, API_INVALID_SIGNATURE,
+                   "Credential should be scoped to a valid region. This endpoint serves %s; set "
+                   "that region in the client, or change the cluster's --region.",
+                   op->exec->region);
+    else if (access_is_root(req->access) && !req->op->streams) /* these read no table record */
+        then(op);
+    else
+        check_next_table(op);
+}
