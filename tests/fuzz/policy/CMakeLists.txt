@@ -1,0 +1,1 @@
+tc_fuzz(policy LINK core_policy)

@@ -1,0 +1,1 @@
+tc_fuzz(web_token LINK webid)

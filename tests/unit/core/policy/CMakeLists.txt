@@ -1,0 +1,1 @@
+tc_test(core_policy LINK core_policy)

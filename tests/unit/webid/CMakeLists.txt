@@ -1,0 +1,1 @@
+tc_test(webid LINK webid)
