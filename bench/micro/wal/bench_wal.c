@@ -71,7 +71,8 @@ static int run_wal(struct wal *w, struct posix_clock *clock, unsigned batch, uin
 
 static int run_raw(struct tc_fs *fs, const char *path, struct posix_clock *clock, unsigned batch,
                    uint64_t for_ns) {
-    size_t bytes = (size_t)wal__batch_bytes(batch, (uint64_t)batch * (BODY + WAL_HEADER_BYTES));
+    size_t bytes = (size_t)wal__batch_bytes(batch, (uint64_t)batch * (BODY + WAL_HEADER_BYTES),
+                                            /* encrypted= */ false);
     void *memory = NULL;
     struct tc_file *f = NULL;
     if (posix_memalign(&memory, TC_FS_BLOCK_BYTES, bytes) != 0)

@@ -1,1 +1,1 @@
-tc_library(engine_wal LINK base)
+tc_library(engine_wal LINK crypto base)

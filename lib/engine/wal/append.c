@@ -25,13 +25,14 @@ void wal__queue_clear(struct wal_queue *q) {
     q->bytes = 0;
 }
 
-void wal__queue_split(struct wal_queue *q, uint64_t batch_max_bytes, struct wal_queue *rest) {
+void wal__queue_split(struct wal_queue *q, uint64_t batch_max_bytes, bool encrypted,
+                      struct wal_queue *rest) {
     TC_ASSERT(rest->count == 0 && q->count > 0);
     size_t keep = 1;
     uint64_t bytes = record_bytes(q->records[0].body);
     for (; keep < q->count; keep++) {
         uint64_t more = record_bytes(q->records[keep].body);
-        if (wal__batch_bytes(keep + 1, bytes + more) > batch_max_bytes)
+        if (wal__batch_bytes(keep + 1, bytes + more, encrypted) > batch_max_bytes)
             break;
         bytes += more;
     }
@@ -69,8 +70,9 @@ static uint64_t segments_for(const struct wal *w, uint64_t bytes) {
 /* Check that there is segment space for the queue plus extra_bytes. Non-urgent records must leave
  * two segments unused, so that state records, trimming and copy-forward can always proceed. */
 static tc_err check_space(struct wal *w, uint64_t extra_bytes, bool urgent) {
-    uint64_t batch = wal__batch_bytes(w->queue.count + 1, w->queue.bytes + extra_bytes);
-    if (wal__batch_bytes(1, extra_bytes) > w->opts.segment_bytes - WAL_BLOCK_BYTES)
+    uint64_t batch =
+        wal__batch_bytes(w->queue.count + 1, w->queue.bytes + extra_bytes, w->encrypts);
+    if (wal__batch_bytes(1, extra_bytes, w->encrypts) > w->opts.segment_bytes - WAL_BLOCK_BYTES)
         return TC_EINVAL;
     bool one_batch = w->queue.count == 0 || batch <= w->opts.queue_max_bytes;
     uint32_t unused = wal__slots_unused(w);
@@ -133,6 +135,14 @@ tc_err wal_forget(struct wal *w, uint64_t group_id, uint64_t *ret_lsn) {
     TC_TRY(check_space(w, WAL_HEADER_BYTES, /* urgent= */ true));
     struct wal_record rec = {.group_id = group_id, .type = WAL_FORGET};
     return enqueue_record(w, &rec, NULL, ret_lsn);
+}
+
+/* No group has the id 0. */
+void wal__append_filler(struct wal *w) {
+    const struct wal_record rec = {.group_id = 0, .type = WAL_FORGET};
+    uint64_t lsn = 0;
+    tc_err err = enqueue_record(w, &rec, NULL, &lsn);
+    TC_ASSERT(err == TC_OK);
 }
 
 void wal_trim(struct wal *w, uint64_t group_id, uint64_t idx) {

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/minmax.h"
 #include "base/mutant.h"
 
 #include <stdlib.h>
@@ -17,6 +18,12 @@ static bool reserve_write_buffer(struct wal *w, uint64_t bytes) {
     b->memory = memory;
     b->memory_bytes = bytes;
     return true;
+}
+
+/* A reused file keeps leftovers of its earlier segments. */
+static uint32_t segment_key_generation(const struct wal *w, const struct wal_slot *s) {
+    uint32_t generation = w->encrypts ? w->key_generation : 0;
+    return s->file ? (uint32_t)min_u64(generation, s->key_generation) : generation;
 }
 
 /* Use the current segment if the batch fits, and otherwise start a new one. */
@@ -40,6 +47,7 @@ static tc_err choose_segment(struct wal *w, uint64_t batch_bytes) {
         .state = WAL_SLOT_LIVE,
         .file = s->file,
         .seq = ++w->last_seq,
+        .key_generation = segment_key_generation(w, s),
         .first_lsn = b->first_lsn,
         .size_bytes = s->file ? s->size_bytes : w->opts.segment_bytes,
         .append_offset = WAL_BLOCK_BYTES,
@@ -54,8 +62,7 @@ static void fill_batch_headers(struct wal *w, uint64_t batch_bytes) {
     struct wal_batch *b = &w->batch;
     struct wal_slot *s = &w->slots[b->slot];
     const struct wal_slot *oldest = &w->slots[w->order[0]];
-    uint64_t frame =
-        WAL_HEADER_BYTES + WAL_FRAME_FIXED_BYTES + (uint64_t)b->queue.count * WAL_FRAME_ITEM_BYTES;
+    b->cipher = w->encrypts ? w->write_cipher : NULL;
     b->gen = s->seq;
     b->file = s->file;
     b->frame = (struct wal_frame){
@@ -65,7 +72,8 @@ static void fill_batch_headers(struct wal *w, uint64_t batch_bytes) {
         .durable_lsn = w->durable_lsn,
         .oldest_lsn = oldest->first_lsn,
         .oldest_seq = oldest->seq,
-        .tail_offset = (uint32_t)wal__align(frame + b->queue.bytes, TC_FS_SECTOR_BYTES),
+        .tail_offset = (uint32_t)wal__tail_offset(b->queue.count, b->queue.bytes, w->encrypts),
+        .encrypted = w->encrypts,
     };
     b->header = (struct wal_segment_header){
         .seq = s->seq,
@@ -74,6 +82,7 @@ static void fill_batch_headers(struct wal *w, uint64_t batch_bytes) {
         .oldest_lsn = oldest->first_lsn,
         .durable_lsn = w->durable_lsn,
         .segment_bytes = s->size_bytes,
+        .key_generation = s->key_generation,
     };
     memcpy(b->header.store_uuid, w->opts.store_uuid, 16);
     memcpy(b->store_uuid, w->opts.store_uuid, 16);
@@ -86,15 +95,14 @@ static void fill_batch_headers(struct wal *w, uint64_t batch_bytes) {
 
 static void place_records(struct wal *w) {
     struct wal_batch *b = &w->batch;
-    uint64_t at =
-        WAL_HEADER_BYTES + WAL_FRAME_FIXED_BYTES + (uint64_t)b->queue.count * WAL_FRAME_ITEM_BYTES;
+    uint64_t at = wal__frame_bytes(b->queue.count, w->encrypts);
     for (size_t i = 0; i < b->queue.count; i++) {
         struct wal_queued *q = &b->queue.records[i];
         q->offset = (uint32_t)at;
         struct wal_place place = {.slot = b->slot,
                                   .offset = (uint32_t)(b->frame.batch_offset + at)};
-        wal__index_place(&w->index, &q->rec, q->lsn, place);
-        at += wal__align(WAL_HEADER_BYTES + (uint64_t)tc_blob_slice(q->body).len, 8);
+        wal__index_place(&w->index, &q->rec, q->lsn, place, w->encrypts);
+        at += wal__align(wal__body_offset(w->encrypts) + tc_blob_slice(q->body).len, 8);
     }
     TC_ASSERT(at <= b->frame.tail_offset);
 }
@@ -104,10 +112,10 @@ struct wal_batch *wal_batch_take(struct wal *w) {
         return NULL;
     struct wal_batch *b = &w->batch;
     struct wal_queue rest = b->queue;
-    wal__queue_split(&w->queue, w->opts.queue_max_bytes, &rest);
+    wal__queue_split(&w->queue, w->opts.queue_max_bytes, w->encrypts, &rest);
     b->queue = w->queue;
     w->queue = rest;
-    uint64_t bytes = wal__batch_bytes(b->queue.count, b->queue.bytes);
+    uint64_t bytes = wal__batch_bytes(b->queue.count, b->queue.bytes, w->encrypts);
     b->first_lsn = b->queue.records[0].lsn;
     b->last_lsn = b->queue.records[b->queue.count - 1].lsn;
     TC_ASSERT(b->first_lsn == w->durable_lsn + 1);
@@ -124,11 +132,24 @@ struct wal_batch *wal_batch_take(struct wal *w) {
     TC_ASSERT(w->slots[b->slot].append_offset <= w->slots[b->slot].size_bytes);
     place_records(w);
     w->batch_out = true;
+    wal__start_encrypting(w);
     return b;
 }
 
-static void encode_frame(struct wal_batch *b, uint8_t *to, uint16_t type) {
-    uint8_t *body = to + WAL_HEADER_BYTES;
+static uint8_t *body_at(const struct wal_batch *b, uint32_t offset) {
+    return b->memory + offset + wal__body_offset(b->frame.encrypted);
+}
+
+/* Complete the record at this offset in the batch, whose plain body is already in place. */
+static void finish_record(const struct wal_batch *b, uint32_t offset, const struct wal_header *h) {
+    if (b->cipher)
+        wal__record_encrypt(b->cipher, *h, b->memory + offset);
+    else
+        wal__header_encode(h, b->memory + offset);
+}
+
+static void encode_frame(struct wal_batch *b, uint32_t offset, uint16_t type) {
+    uint8_t *body = body_at(b, offset);
     wal__frame_encode(&b->frame, body);
     uint8_t *at = body + WAL_FRAME_FIXED_BYTES;
     for (size_t i = 0; i < b->queue.count; i++, at += WAL_FRAME_ITEM_BYTES) {
@@ -144,20 +165,21 @@ static void encode_frame(struct wal_batch *b, uint8_t *to, uint16_t type) {
         .body_len = len,
         .gen = b->gen,
     };
-    wal__header_encode(&h, to);
+    finish_record(b, offset, &h);
 }
 
 static tc_err encode_record(const struct wal_batch *b, const struct wal_queued *q) {
     struct tc_slice body = tc_blob_slice(q->body);
-    uint8_t *to = b->memory + q->offset;
+    uint8_t *to = body_at(b, q->offset);
     struct wal_header h = {
         .rec = q->rec, .lsn = q->lsn, .body_len = (uint32_t)body.len, .gen = b->gen};
-    wal__header_encode(&h, to);
     if (body.len > 0)
-        memcpy(to + WAL_HEADER_BYTES, body.data, body.len);
+        memcpy(to, body.data, body.len);
     /* Verify the copy that will be written, to catch memory corruption while it was queued. */
-    uint32_t crc = tc_crc32c(0, to + WAL_HEADER_BYTES, body.len);
-    return crc == q->rec.body_crc ? TC_OK : TC_ECORRUPT;
+    if (tc_crc32c(0, to, body.len) != q->rec.body_crc)
+        return TC_ECORRUPT;
+    finish_record(b, q->offset, &h);
+    return TC_OK;
 }
 
 static tc_err begin_segment(struct wal_batch *b) {
@@ -175,10 +197,12 @@ tc_err wal_batch_write(struct wal_batch *b) {
     if (b->begins_segment)
         TC_TRY(begin_segment(b));
     memset(b->memory, 0, b->frame.batch_bytes);
-    encode_frame(b, b->memory, WAL_FRAME_HEAD);
+    if (b->cipher)
+        (void)crypto_cipher_begin(b->cipher);
+    encode_frame(b, 0, WAL_FRAME_HEAD);
     for (size_t i = 0; i < b->queue.count; i++)
         TC_TRY(encode_record(b, &b->queue.records[i]));
-    encode_frame(b, b->memory + b->frame.tail_offset, WAL_FRAME_TAIL);
+    encode_frame(b, b->frame.tail_offset, WAL_FRAME_TAIL);
     tc_err err = tc_file_write_at(b->file, b->frame.batch_offset, b->memory, b->frame.batch_bytes);
     if (TC_MUTANT("retry-failed-sync") && err == TC_EIO)
         err = tc_file_sync(b->file); /* the retry succeeds although the data is lost */

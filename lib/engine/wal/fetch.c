@@ -21,6 +21,7 @@ struct fetched {
 
 struct wal_fetch {
     struct tc_fs *fs;
+    const struct crypto_ring *ring;
     char dir[TC_FS_PATH_MAX];
     size_t count;
     struct fetched entries[];
@@ -44,6 +45,7 @@ static struct wal_fetch *fetch_new(const struct wal *w, size_t count) {
     struct wal_fetch *f = calloc(1, sizeof *f + count * sizeof f->entries[0]);
     TC_ASSERT(f != NULL);
     f->fs = w->fs;
+    f->ring = w->opts.ring;
     memcpy(f->dir, w->dir, sizeof f->dir);
     f->count = count;
     return f;
@@ -125,55 +127,55 @@ static uint64_t record_start(const struct fetched *e) {
     return (uint64_t)e->item.place.offset / WAL_BLOCK_BYTES * WAL_BLOCK_BYTES;
 }
 
-static uint64_t record_end(const struct fetched *e) {
-    return wal__align((uint64_t)e->item.place.offset + WAL_HEADER_BYTES + e->item.entry.body_len,
-                      WAL_BLOCK_BYTES);
-}
-
 /* Return how many entries, of at most `count`, one read can cover. */
 static size_t span_count(const struct fetched *e, size_t count) {
     size_t n = 1;
     while (n < count && e[n].wanted && e[n].item.place.slot == e->item.place.slot &&
            e[n].item.place.offset > e[n - 1].item.place.offset &&
-           record_end(&e[n]) - record_start(e) <= SPAN_BYTES_MAX)
+           wal__item_end(&e[n].item) - record_start(e) <= SPAN_BYTES_MAX)
         n++;
     return n;
 }
 
-static bool read_span(struct tc_file *file, struct fetched *e, size_t count) {
+static bool read_span(struct tc_file *file, struct crypto_cipher *cipher, struct fetched *e,
+                      size_t count) {
     uint64_t from = record_start(e);
-    size_t len = (size_t)(record_end(&e[count - 1]) - from);
+    size_t len = (size_t)(wal__item_end(&e[count - 1].item) - from);
     void *memory = aligned_alloc(WAL_BLOCK_BYTES, len);
     TC_ASSERT(memory != NULL);
     bool read = tc_file_read_at(file, from, memory, len) == TC_OK;
+    const struct wal_extent extent = {e->seq, from, tc_slice(memory, len)};
     for (size_t i = 0; i < count; i++)
-        e[i].damaged =
-            !read || !wal__copy_verified_body(e[i].group_id, &e[i].item, e[i].seq,
-                                              tc_slice(memory, len), from, &e[i].item.body);
+        e[i].damaged = !read || wal__copy_verified_body(cipher, e[i].group_id, &e[i].item, extent,
+                                                        &e[i].item.body) == TC_ECORRUPT;
     free(memory);
     return read;
 }
 
-/* If the segment cannot be opened, its entries stay unread but do not count as damaged. */
-static void fetch_span(const struct wal_fetch *f, struct fetched *e, size_t count) {
+/* Entries that cannot be decrypted, or whose segment cannot be opened, stay unread but do not count
+ * as damaged. */
+static void fetch_span(const struct wal_fetch *f, struct crypto_cipher *cipher, struct fetched *e,
+                       size_t count) {
     char path[TC_FS_PATH_MAX];
     struct tc_file *file = NULL;
     wal__segment_path(f->dir, e->item.place.slot, path, sizeof path);
     if (tc_fs_open(f->fs, path, TC_FS_DIRECT | TC_FS_READ_ONLY, &file) != TC_OK)
         return;
-    if (!read_span(file, e, count)) /* the bad sector may belong to another record */
+    if (!read_span(file, cipher, e, count)) /* the bad sector may belong to another record */
         for (size_t i = 0; i < count; i++)
-            (void)read_span(file, &e[i], 1);
+            (void)read_span(file, cipher, &e[i], 1);
     tc_file_close(file);
 }
 
 void wal_fetch_run(struct wal_fetch *f) {
+    struct crypto_cipher *cipher = wal__cipher_new(f->ring, /* random= */ NULL);
     for (size_t i = 0, count; i < f->count; i += count) {
         struct fetched *e = &f->entries[i];
         count = e->wanted ? span_count(e, f->count - i) : 1;
         if (e->wanted)
-            fetch_span(f, e, count);
+            fetch_span(f, cipher, e, count);
     }
+    crypto_cipher_free(cipher);
 }
 
 /* ---- the result */

@@ -8,6 +8,10 @@
 #define SEGMENT_MAGIC 0x314c415743524554u
 #define MARK_MAGIC    0x4b524d54u
 
+enum {
+    FLAG_ENCRYPTED = 0x4000,
+};
+
 static uint8_t *put16(uint8_t *to, uint16_t v) {
     to[0] = (uint8_t)v;
     to[1] = (uint8_t)(v >> 8);
@@ -22,10 +26,18 @@ static uint8_t *put64(uint8_t *to, uint64_t v) {
     return put32(put32(to, (uint32_t)v), (uint32_t)(v >> 32));
 }
 
-uint64_t wal__batch_bytes(uint64_t count, uint64_t records_bytes) {
-    uint64_t frame = WAL_HEADER_BYTES + WAL_FRAME_FIXED_BYTES + count * WAL_FRAME_ITEM_BYTES;
-    uint64_t tail = wal__align(frame + records_bytes, TC_FS_SECTOR_BYTES);
-    return wal__align(tail + frame, WAL_BLOCK_BYTES);
+uint64_t wal__frame_bytes(uint64_t count, bool encrypted) {
+    return wal__body_offset(encrypted) + WAL_FRAME_FIXED_BYTES + count * WAL_FRAME_ITEM_BYTES;
+}
+
+uint64_t wal__tail_offset(uint64_t count, uint64_t records_bytes, bool encrypted) {
+    uint64_t stored_bytes = records_bytes + (encrypted ? count * WAL_ENCRYPTION_BYTES : 0);
+    return wal__align(wal__frame_bytes(count, encrypted) + stored_bytes, TC_FS_SECTOR_BYTES);
+}
+
+uint64_t wal__batch_bytes(uint64_t count, uint64_t records_bytes, bool encrypted) {
+    uint64_t tail = wal__tail_offset(count, records_bytes, encrypted);
+    return wal__align(tail + wal__frame_bytes(count, encrypted), WAL_BLOCK_BYTES);
 }
 
 void wal__header_encode(const struct wal_header *h, uint8_t to[WAL_HEADER_BYTES]) {
@@ -37,7 +49,7 @@ void wal__header_encode(const struct wal_header *h, uint8_t to[WAL_HEADER_BYTES]
     at = put64(at, h->rec.chain);
     at = put64(at, h->lsn);
     at = put16(at, h->rec.type);
-    at = put16(at, h->rec.flags);
+    at = put16(at, (uint16_t)(h->rec.flags | (h->encrypted ? FLAG_ENCRYPTED : 0)));
     at = put32(at, h->gen);
     TC_ASSERT(at == to + WAL_HEADER_BYTES);
     put32(to, RECORD_MAGIC);
@@ -59,7 +71,9 @@ bool wal__header_decode(const uint8_t from[WAL_HEADER_BYTES], struct wal_header 
     h.rec.chain = tc_reader_u64(&r);
     h.lsn = tc_reader_u64(&r);
     h.rec.type = tc_reader_u16(&r);
-    h.rec.flags = tc_reader_u16(&r);
+    uint16_t flags = tc_reader_u16(&r);
+    h.rec.flags = (uint16_t)(flags & ~FLAG_ENCRYPTED);
+    h.encrypted = (flags & FLAG_ENCRYPTED) != 0;
     h.gen = tc_reader_u32(&r);
     *ret_header = h;
     return true;
@@ -80,9 +94,17 @@ bool wal__record_decode(struct tc_slice bytes, struct wal_header *ret_header,
     return true;
 }
 
+void wal__hashes_encode(const struct wal_record *rec, uint8_t to[WAL_HASHES_BYTES]) {
+    put32(put64(to, rec->chain), rec->body_crc);
+}
+
+static uint32_t segment_version(const struct wal_segment_header *h) {
+    return h->key_generation ? WAL_ENCRYPTED_VERSION : WAL_FORMAT_VERSION;
+}
+
 void wal__segment_encode(const struct wal_segment_header *h, uint8_t to[WAL_SEGMENT_HEADER_BYTES]) {
     put64(to, SEGMENT_MAGIC);
-    uint8_t *at = put32(to + 12, WAL_FORMAT_VERSION);
+    uint8_t *at = put32(to + 12, segment_version(h));
     at = put32(at, h->seq);
     at = put32(at, h->oldest_seq);
     at = put64(at, h->first_lsn);
@@ -90,7 +112,7 @@ void wal__segment_encode(const struct wal_segment_header *h, uint8_t to[WAL_SEGM
     at = put64(at, h->durable_lsn);
     at = put64(at, h->segment_bytes);
     memcpy(at, h->store_uuid, 16);
-    at = put64(at + 16, 0);
+    at = put32(put32(at + 16, h->key_generation), 0);
     TC_ASSERT(at == to + WAL_SEGMENT_HEADER_BYTES);
     put32(to + 8, tc_crc32c(0, to + 12, WAL_SEGMENT_HEADER_BYTES - 12));
 }
@@ -102,8 +124,7 @@ bool wal__segment_decode(const uint8_t from[WAL_SEGMENT_HEADER_BYTES],
         return false;
     if (tc_reader_u32(&r) != tc_crc32c(0, from + 12, WAL_SEGMENT_HEADER_BYTES - 12))
         return false;
-    if (tc_reader_u32(&r) != WAL_FORMAT_VERSION)
-        return false;
+    uint32_t version = tc_reader_u32(&r);
     struct wal_segment_header h = {0};
     h.seq = tc_reader_u32(&r);
     h.oldest_seq = tc_reader_u32(&r);
@@ -112,6 +133,9 @@ bool wal__segment_decode(const uint8_t from[WAL_SEGMENT_HEADER_BYTES],
     h.durable_lsn = tc_reader_u64(&r);
     h.segment_bytes = tc_reader_u64(&r);
     memcpy(h.store_uuid, tc_reader_bytes(&r, 16).data, 16);
+    h.key_generation = tc_reader_u32(&r);
+    if (version != segment_version(&h))
+        return false;
     if (h.seq == 0 || h.oldest_seq > h.seq || h.first_lsn == 0 || h.first_lsn > WAL_FIRST_LSN_MAX ||
         h.oldest_lsn > h.first_lsn)
         return false;
@@ -161,19 +185,20 @@ struct wal_frame_item wal__frame_item(const struct wal_frame *f, uint32_t index)
 }
 
 static bool items_fit(const struct wal_frame *f) {
-    uint64_t at = WAL_HEADER_BYTES + WAL_FRAME_FIXED_BYTES + f->items.len;
+    uint64_t at = wal__frame_bytes(f->count, f->encrypted);
     for (uint32_t i = 0; i < f->count; i++) {
         struct wal_frame_item item = wal__frame_item(f, i);
         if (item.offset != at || item.body_len > WAL_BODY_BYTES_MAX)
             return false;
-        at += wal__align(WAL_HEADER_BYTES + (uint64_t)item.body_len, 8);
+        at += wal__align(wal__body_offset(f->encrypted) + item.body_len, 8);
     }
     return at <= f->tail_offset;
 }
 
-bool wal__frame_decode(struct tc_slice body, uint64_t segment_bytes, struct wal_frame *ret_frame) {
+bool wal__frame_decode(struct tc_slice body, bool encrypted, uint64_t segment_bytes,
+                       struct wal_frame *ret_frame) {
     struct tc_reader r = tc_reader(body);
-    struct wal_frame f = {0};
+    struct wal_frame f = {.encrypted = encrypted};
     f.batch_offset = tc_reader_u64(&r);
     f.batch_bytes = tc_reader_u32(&r);
     f.count = tc_reader_u32(&r);
@@ -192,7 +217,7 @@ bool wal__frame_decode(struct tc_slice body, uint64_t segment_bytes, struct wal_
         f.batch_bytes > segment_bytes - f.batch_offset)
         return false;
     if (f.tail_offset % TC_FS_SECTOR_BYTES != 0 ||
-        (uint64_t)f.tail_offset + WAL_HEADER_BYTES + body.len > f.batch_bytes)
+        f.tail_offset + wal__frame_bytes(f.count, encrypted) > f.batch_bytes)
         return false;
     if (!items_fit(&f))
         return false;

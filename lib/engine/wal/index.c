@@ -144,7 +144,8 @@ static struct wal_item item_of(const struct wal_new *n, struct tc_blob *body) {
                   .body_len = n->body_len,
                   .type = n->rec.type,
                   .flags = flags,
-                  .faulty = n->faulty},
+                  .faulty = n->faulty,
+                  .encrypted = n->encrypted},
         .place = n->place,
         .body = body ? tc_blob_ref(body) : NULL,
     };
@@ -228,7 +229,7 @@ tc_err wal__index_add(struct wal_index *x, const struct wal_new *n, struct tc_bl
 }
 
 void wal__index_place(struct wal_index *x, const struct wal_record *rec, uint64_t lsn,
-                      struct wal_place place) {
+                      struct wal_place place, bool encrypted) {
     struct wal_group_index *g = wal__index_group(x, rec->group_id);
     if (g == NULL || rec->type == WAL_FORGET)
         return;
@@ -240,6 +241,8 @@ void wal__index_place(struct wal_index *x, const struct wal_record *rec, uint64_
     } else {
         struct wal_item *item = wal__index_find(g, rec->idx);
         to = item && item->entry.lsn == lsn ? &item->place : NULL;
+        if (to)
+            item->entry.encrypted = encrypted;
     }
     if (to == NULL)
         return; /* superseded while it waited in the queue */

@@ -59,6 +59,7 @@ struct wal_new {
     struct wal_place place;
     uint32_t body_len;
     bool faulty;
+    bool encrypted;
     bool recovering; /* an in-place copy may appear without its original */
 };
 
@@ -70,9 +71,9 @@ struct wal_item *wal__index_find(struct wal_group_index *g, uint64_t idx);
  */
 TC_MUST_USE tc_err wal__index_add(struct wal_index *x, const struct wal_new *n,
                                   struct tc_blob *body);
-/* Record the disk location that was assigned to a queued record. */
+/* Record the disk location and the form that were assigned to a queued record. */
 void wal__index_place(struct wal_index *x, const struct wal_record *rec, uint64_t lsn,
-                      struct wal_place place);
+                      struct wal_place place, bool encrypted);
 void wal__index_forget(struct wal_index *x, uint64_t group_id);
 void wal__index_trim(struct wal_index *x, uint64_t group_id, uint64_t idx);
 void wal__index_uncache(struct wal_index *x, struct wal_item *item);

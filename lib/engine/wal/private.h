@@ -7,12 +7,13 @@
  *   read.c     reading entries and caching their bodies; ahead.c adds read-ahead
  *   fetch.c    reading entries on another thread
  *   space.c    reusing segments
+ *   rekey.c    replacing segments that are plain or use an earlier key
  *   recover.c  recovery, using the segment scanner in scan.c
  */
 #ifndef TC_ENGINE_WAL_PRIVATE_H
 #define TC_ENGINE_WAL_PRIVATE_H
 
-#include "engine/wal/format.h"
+#include "engine/wal/encrypt.h"
 #include "engine/wal/index.h"
 
 enum wal_slot_state {
@@ -21,11 +22,15 @@ enum wal_slot_state {
     WAL_SLOT_LIVE,
 };
 
+/* The key generation of a file that holds only zeros. */
+#define WAL_BLANK UINT32_MAX
+
 /* A slot is one segment file, seg-NNNN, which is reused for successive segments. */
 struct wal_slot {
     enum wal_slot_state state;
     struct tc_file *file; /* NULL: absent */
     uint32_t seq;
+    uint32_t key_generation; /* as in the segment header, or WAL_BLANK */
     uint64_t first_lsn;
     uint64_t size_bytes;
     uint64_t append_offset; /* where the next batch starts */
@@ -81,7 +86,8 @@ struct wal_batch {
     uint64_t first_lsn;
     uint64_t last_lsn;
     uint32_t slot;
-    struct tc_file *file; /* NULL: the writer creates it, and wal_batch_done adopts it */
+    struct tc_file *file;         /* NULL: the writer creates it, and wal_batch_done adopts it */
+    struct crypto_cipher *cipher; /* NULL for a plain batch */
     bool begins_segment;
     struct wal_segment_header header;
     char path[TC_FS_PATH_MAX];
@@ -123,6 +129,10 @@ struct wal {
     struct wal_prepare *prepare_out;
     struct tc_file *mark;
     uint64_t mark_turn;
+    struct crypto_cipher *read_cipher;  /* for the owner thread; NULL without a ring */
+    struct crypto_cipher *write_cipher; /* for the thread that writes a batch */
+    uint32_t key_generation;            /* the ring's newest, or 0 without a ring */
+    bool encrypts;                      /* the queued records will be encrypted */
     bool failed;
     bool any_faulty;  /* some group may have damaged entries */
     bool grow_failed; /* the last attempt to preallocate a segment failed */
@@ -135,7 +145,8 @@ struct wal_prepare {
     uint32_t slot;
     uint64_t segment_bytes;
     struct tc_file *file;
-    bool deletes; /* delete `file` instead of creating it */
+    bool deletes;            /* delete `file` instead of creating it */
+    uint32_t key_generation; /* of the file to delete */
     tc_err err;
 };
 
@@ -160,6 +171,17 @@ uint32_t wal__slot_next(struct wal *w);
 TC_MUST_USE tc_err wal__slot_reserve(struct wal *w);
 uint32_t wal__slots_unused(const struct wal *w);
 struct wal_slot *wal__current(struct wal *w);
+/* Return true if the queued records would still fit with one slot fewer. */
+bool wal__can_spare_slot(const struct wal *w);
+/* Return the position of a blank file in the free list, or WAL_NOWHERE. */
+uint32_t wal__free_blank(const struct wal *w);
+
+/* rekey.c */
+void wal__start_encrypting(struct wal *w);
+bool wal__is_outdated(const struct wal *w, const struct wal_slot *s);
+/* Return the position in the free list of the next file to delete because it, or a later one, is
+ * outdated. Returns WAL_NOWHERE if there is none. */
+uint32_t wal__free_to_retire(const struct wal *w);
 
 /* space.c */
 void wal__released(void *user, struct wal_place place, const struct wal_state_item *state);
@@ -174,10 +196,19 @@ struct wal_fetch;
 const struct wal_item *wal__fetched_item(const struct wal_fetch *f, const struct wal_item *item);
 
 /* read.c */
-/* Copy the item's body out of `bytes`, which starts at offset `from` of the segment with sequence
- * number `seq`. Returns false if the record there is invalid or is not the expected one. */
-bool wal__copy_verified_body(uint64_t group_id, const struct wal_item *item, uint32_t seq,
-                             struct tc_slice bytes, uint64_t from, struct tc_blob **ret_body);
+/* Bytes that were read from a segment. */
+struct wal_extent {
+    uint32_t seq;
+    uint64_t from;
+    struct tc_slice bytes;
+};
+/* Copy the item's plain body out of the extent.
+ *   Errors   TC_ECORRUPT (the record there is invalid or is not the expected one), TC_EKEY */
+TC_MUST_USE tc_err wal__copy_verified_body(struct crypto_cipher *cipher, uint64_t group_id,
+                                           const struct wal_item *item, struct wal_extent extent,
+                                           struct tc_blob **ret_body);
+/* Return the offset of the first block after the item's record. */
+uint64_t wal__item_end(const struct wal_item *item);
 void wal__cache_add(struct wal *w, const struct wal_record *rec, uint64_t lsn);
 void wal__cache_shrink(struct wal *w);
 void wal__cache_deinit(struct wal *w);
@@ -191,10 +222,13 @@ struct tc_slice wal__ahead_read(struct wal *w, uint32_t slot, uint64_t from, uin
 void wal__ahead_deinit(struct wal *w);
 
 /* append.c */
+/* Queue a record without effect, so that a batch is written. A slot must be unused. */
+void wal__append_filler(struct wal *w);
 void wal__queue_clear(struct wal_queue *q);
 /* Keep in `q` as many records as fit in batch_max_bytes, but at least one. Move the remaining
  * records to `rest`. */
-void wal__queue_split(struct wal_queue *q, uint64_t batch_max_bytes, struct wal_queue *rest);
+void wal__queue_split(struct wal_queue *q, uint64_t batch_max_bytes, bool encrypted,
+                      struct wal_queue *rest);
 void wal__queue_deinit(struct wal_queue *q);
 
 /* recover.c */

@@ -84,34 +84,46 @@ bool wal_state(const struct wal *w, uint64_t group_id, enum wal_type type,
     return true;
 }
 
-static bool is_expected(const struct wal_header *h, uint64_t group_id, const struct wal_entry *e,
-                        uint32_t gen) {
-    return h->gen == gen && h->lsn == e->lsn && h->rec.group_id == group_id &&
-           h->rec.idx == e->idx && h->rec.ballot == e->ballot && h->rec.chain == e->chain &&
-           h->body_len == e->body_len;
+static bool is_expected(const struct wal_header *h, uint64_t group_id, const struct wal_entry *e) {
+    return h->rec.group_id == group_id && h->rec.idx == e->idx && h->rec.ballot == e->ballot &&
+           h->rec.chain == e->chain && h->body_len == e->body_len;
 }
 
-bool wal__copy_verified_body(uint64_t group_id, const struct wal_item *item, uint32_t seq,
-                             struct tc_slice bytes, uint64_t from, struct tc_blob **ret_body) {
+tc_err wal__copy_verified_body(struct crypto_cipher *cipher, uint64_t group_id,
+                               const struct wal_item *item, struct wal_extent extent,
+                               struct tc_blob **ret_body) {
+    const size_t at = (size_t)(item->place.offset - extent.from);
     struct wal_header h;
     struct tc_slice body;
-    if (bytes.len == 0 ||
-        !wal__record_decode(tc_slice_from(bytes, (size_t)(item->place.offset - from)), &h, &body) ||
-        !is_expected(&h, group_id, &item->entry, seq))
-        return false;
-    *ret_body = tc_blob_dup(body);
-    return true;
+    /* A leftover or a misdirected write is damage, whether or not it could be decrypted. */
+    if (extent.bytes.len == 0 || !wal__record_decode(tc_slice_from(extent.bytes, at), &h, &body) ||
+        h.gen != extent.seq || h.lsn != item->entry.lsn)
+        return TC_ECORRUPT;
+    struct tc_buf scratch = {0};
+    tc_err err = wal__record_decrypt(cipher, &h, &body, &scratch);
+    if (err == TC_OK && !is_expected(&h, group_id, &item->entry))
+        err = TC_ECORRUPT;
+    if (err == TC_OK)
+        *ret_body = tc_blob_dup(body);
+    tc_buf_deinit(&scratch);
+    return err;
+}
+
+uint64_t wal__item_end(const struct wal_item *item) {
+    uint64_t bytes = wal__body_offset(item->entry.encrypted) + item->entry.body_len;
+    return wal__align(item->place.offset + bytes, WAL_BLOCK_BYTES);
 }
 
 static tc_err read_record_directly(struct wal *w, uint64_t group_id, const struct wal_item *item,
                                    uint64_t from, uint64_t bytes, struct tc_blob **ret_body) {
+    const struct wal_slot *s = &w->slots[item->place.slot];
     void *memory = NULL;
     if (posix_memalign(&memory, WAL_BLOCK_BYTES, (size_t)bytes) != 0)
         return TC_ENOMEM;
-    tc_err err = tc_file_read_at(w->slots[item->place.slot].file, from, memory, (size_t)bytes);
-    if (err == TC_OK && !wal__copy_verified_body(group_id, item, w->slots[item->place.slot].seq,
-                                                 tc_slice(memory, (size_t)bytes), from, ret_body))
-        err = TC_ECORRUPT;
+    tc_err err = tc_file_read_at(s->file, from, memory, (size_t)bytes);
+    const struct wal_extent extent = {s->seq, from, tc_slice(memory, (size_t)bytes)};
+    if (err == TC_OK)
+        err = wal__copy_verified_body(w->read_cipher, group_id, item, extent, ret_body);
     free(memory);
     return err == TC_EEND ? TC_ECORRUPT : err;
 }
@@ -122,11 +134,11 @@ static tc_err read_record(struct wal *w, uint64_t group_id, const struct wal_ite
                           struct tc_blob **ret_body) {
     uint32_t slot = item->place.slot;
     uint64_t from = item->place.offset / WAL_BLOCK_BYTES * WAL_BLOCK_BYTES;
-    uint64_t end = (uint64_t)item->place.offset + WAL_HEADER_BYTES + item->entry.body_len;
-    uint64_t bytes = wal__align(end, WAL_BLOCK_BYTES) - from;
+    uint64_t bytes = wal__item_end(item) - from;
     for (int fresh = 0; fresh <= 1; fresh++) {
-        struct tc_slice piece = wal__ahead_read(w, slot, from, bytes, fresh == 1);
-        if (wal__copy_verified_body(group_id, item, w->slots[slot].seq, piece, from, ret_body))
+        const struct wal_extent extent = {w->slots[slot].seq, from,
+                                          wal__ahead_read(w, slot, from, bytes, fresh == 1)};
+        if (wal__copy_verified_body(w->read_cipher, group_id, item, extent, ret_body) == TC_OK)
             return TC_OK;
     }
     return read_record_directly(w, group_id, item, from, bytes, ret_body);

@@ -68,6 +68,7 @@ static tc_err identify_segment(struct recovery *r, uint32_t slot) {
     if (good && memcmp(f.header.store_uuid, w->opts.store_uuid, 16) != 0)
         return TC_ECORRUPT;
     if (good && f.header.segment_bytes == s->size_bytes) {
+        s->key_generation = f.header.key_generation;
         f.seq = f.header.seq;
         f.first_lsn = f.header.first_lsn;
         add_found_segment(r, &f);
@@ -80,6 +81,7 @@ static tc_err identify_segment(struct recovery *r, uint32_t slot) {
          * number, its old batches could be mistaken for new ones. */
         wal__slot_discard(w, slot);
     } else {
+        s->key_generation = WAL_BLANK;
         wal__slot_free(w, slot);
     }
     return TC_OK;
@@ -151,6 +153,7 @@ static void replay_record(void *user, const struct wal_scanned *s) {
         .place = {.slot = r->scanning, .offset = s->offset},
         .body_len = s->body_len,
         .faulty = s->faulty,
+        .encrypted = s->encrypted,
         .recovering = true,
     };
     /* State records are few and always stay in memory. The newest entries are cached too, because
@@ -178,6 +181,7 @@ static tc_err scan_one(struct recovery *r, uint32_t at) {
     s->file = w->slots[f->slot].file;
     s->size_bytes = w->slots[f->slot].size_bytes;
     s->seq = f->seq;
+    s->cipher = w->read_cipher;
     s->proven_lsn = newest ? r->mark_lsn : end_lsn - 1;
     r->scanning = f->slot;
     r->keep = (uint64_t)(r->count - 1 - at) * w->opts.segment_bytes < w->opts.cache_max_bytes;

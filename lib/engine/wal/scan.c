@@ -21,6 +21,8 @@ tc_err wal__scan_init(struct wal_scan *s, uint64_t capacity_bytes) {
 void wal__scan_deinit(struct wal_scan *s) {
     free(s->bytes);
     s->bytes = NULL;
+    tc_buf_deinit(&s->frame);
+    tc_buf_deinit(&s->scratch);
 }
 
 /* If a chunk cannot be read in one call, read it block by block. Unreadable blocks are zeroed in
@@ -46,8 +48,16 @@ static void load_through(struct wal_scan *s, uint64_t end) {
     }
 }
 
-/* Return true if a valid frame of this segment starts at off. */
-static bool frame_at(struct wal_scan *s, uint64_t off, struct wal_found *ret_found) {
+static bool decrypt(struct wal_scan *s, struct wal_header *h, struct tc_slice *body,
+                    struct tc_buf *plain) {
+    tc_err err = wal__record_decrypt(s->cipher, h, body, plain);
+    s->key_failed = s->key_failed || err == TC_EKEY;
+    return err == TC_OK;
+}
+
+/* Return true if a valid frame of this segment starts at off. Its items may point into `plain`. */
+static bool frame_at(struct wal_scan *s, uint64_t off, struct tc_buf *plain,
+                     struct wal_found *ret_found) {
     if (off + WAL_HEADER_BYTES > s->size_bytes)
         return false;
     load_through(s, off + WAL_HEADER_BYTES);
@@ -64,7 +74,8 @@ static bool frame_at(struct wal_scan *s, uint64_t off, struct wal_found *ret_fou
     struct tc_slice body;
     if (!wal__record_decode(tc_slice(s->bytes + off, (size_t)(end - off)), &h, &body))
         return false;
-    if (!wal__frame_decode(body, s->size_bytes, &f.frame))
+    if (!decrypt(s, &h, &body, plain) ||
+        !wal__frame_decode(body, h.encrypted, s->size_bytes, &f.frame))
         return false;
     uint64_t where = f.frame.batch_offset;
     if (h.rec.type == WAL_FRAME_TAIL)
@@ -76,20 +87,23 @@ static bool frame_at(struct wal_scan *s, uint64_t off, struct wal_found *ret_fou
 }
 
 /* Find the next valid frame at or after off whose lsn is at least `lsn`. */
-static bool next_frame(struct wal_scan *s, uint64_t off, uint64_t lsn, struct wal_found *ret) {
+static bool next_frame(struct wal_scan *s, uint64_t off, uint64_t lsn, struct tc_buf *plain,
+                       struct wal_found *ret) {
     for (; off + WAL_HEADER_BYTES <= s->size_bytes; off += TC_FS_SECTOR_BYTES)
-        if (frame_at(s, off, ret) && ret->lsn >= lsn)
+        if (frame_at(s, off, plain, ret) && ret->lsn >= lsn)
             return true;
     return false;
 }
 
-static bool record_at(const struct wal_scan *s, const struct wal_found *f, uint32_t index,
+static bool record_at(struct wal_scan *s, const struct wal_found *f, uint32_t index,
                       struct wal_frame_item *ret_item, struct tc_slice *ret_body) {
     *ret_item = wal__frame_item(&f->frame, index);
     uint64_t at = f->frame.batch_offset + ret_item->offset;
     struct wal_header h;
-    struct tc_slice bytes = tc_slice(s->bytes + at, WAL_HEADER_BYTES + (size_t)ret_item->body_len);
+    struct tc_slice bytes =
+        tc_slice(s->bytes + at, (size_t)wal__body_offset(f->frame.encrypted) + ret_item->body_len);
     return wal__record_decode(bytes, &h, ret_body) && h.gen == s->seq && h.lsn == f->lsn + index &&
+           h.encrypted == f->frame.encrypted && decrypt(s, &h, ret_body, &s->scratch) &&
            h.body_len == ret_item->body_len && h.rec.group_id == ret_item->rec.group_id &&
            h.rec.idx == ret_item->rec.idx && h.rec.ballot == ret_item->rec.ballot &&
            h.rec.chain == ret_item->rec.chain && h.rec.type == ret_item->rec.type &&
@@ -97,7 +111,6 @@ static bool record_at(const struct wal_scan *s, const struct wal_found *f, uint3
 }
 
 static bool batch_is_complete(struct wal_scan *s, const struct wal_found *f) {
-    load_through(s, f->frame.batch_offset + f->frame.batch_bytes);
     for (uint32_t i = 0; i < f->frame.count; i++) {
         struct wal_frame_item item;
         struct tc_slice body;
@@ -107,15 +120,15 @@ static bool batch_is_complete(struct wal_scan *s, const struct wal_found *f) {
     return true;
 }
 
-/* Return true if the batch is known to have been acknowledged. Batches are written one at a time,
- * so any later write proves it. */
-static bool batch_was_acknowledged(struct wal_scan *s, const struct wal_found *f) {
+/* Return true if the batch is incomplete, and is not known to have been acknowledged. Batches are
+ * written one at a time, so any later write proves that it was. */
+static bool is_torn(struct wal_scan *s, const struct wal_found *f) {
     uint64_t last = f->lsn + f->frame.count - 1;
-    if (s->proven_lsn >= last)
-        return true;
+    if (s->proven_lsn >= last || batch_is_complete(s, f))
+        return false;
     struct wal_found later;
     uint64_t off = f->frame.batch_offset + f->frame.batch_bytes;
-    return next_frame(s, off, last + 1, &later) && later.frame.durable_lsn >= last;
+    return !next_frame(s, off, last + 1, &s->scratch, &later) || later.frame.durable_lsn < last;
 }
 
 static void visit_batch_records(struct wal_scan *s, const struct wal_found *f,
@@ -127,6 +140,7 @@ static void visit_batch_records(struct wal_scan *s, const struct wal_found *f,
         struct wal_frame_item item;
         r.faulty = !record_at(s, f, i, &item, &r.body);
         r.rec = item.rec;
+        r.encrypted = f->frame.encrypted;
         r.body_len = item.body_len;
         r.offset = (uint32_t)(f->frame.batch_offset + item.offset);
         if (r.faulty)
@@ -139,9 +153,9 @@ static void visit_batch_records(struct wal_scan *s, const struct wal_found *f,
  * segment's records. */
 static bool scan_batch(struct wal_scan *s, wal_scan_visit *visit, void *user) {
     struct wal_found f;
-    bool head = frame_at(s, s->offset, &f) && f.lsn == s->next_lsn;
+    bool head = frame_at(s, s->offset, &s->frame, &f) && f.lsn == s->next_lsn;
     if (!head) {
-        if (!next_frame(s, s->offset + TC_FS_SECTOR_BYTES, s->next_lsn, &f))
+        if (!next_frame(s, s->offset + TC_FS_SECTOR_BYTES, s->next_lsn, &s->frame, &f))
             return false;
         if (f.lsn == s->next_lsn && f.frame.batch_offset != s->offset)
             return false;
@@ -156,7 +170,8 @@ static bool scan_batch(struct wal_scan *s, wal_scan_visit *visit, void *user) {
         }
         TC_PROBE("wal recovery reads a batch by its tail frame");
     }
-    if (!batch_is_complete(s, &f) && !batch_was_acknowledged(s, &f)) {
+    load_through(s, f.frame.batch_offset + f.frame.batch_bytes);
+    if (is_torn(s, &f)) {
         TC_PROBE("wal recovery discards a torn batch");
         s->torn_bytes += f.frame.batch_bytes;
         return false;
@@ -174,8 +189,10 @@ tc_err wal__scan_segment(struct wal_scan *s, uint64_t end_lsn, wal_scan_visit *v
     /* Lsns are consecutive, so the segment's size limits the lsns that it can validly contain. */
     s->lsn_end = s->next_lsn + s->size_bytes / WAL_HEADER_BYTES;
     TC_ASSERT(s->size_bytes <= s->capacity_bytes);
-    while (s->next_lsn < end_lsn && scan_batch(s, visit, user)) {
+    while (s->next_lsn < end_lsn && !s->key_failed && scan_batch(s, visit, user)) {
     }
+    if (s->key_failed)
+        return TC_EKEY;
     if (s->next_lsn >= end_lsn)
         return TC_OK;
     /* Unreadable blocks after the apparent end of the log might hold acknowledged records, so

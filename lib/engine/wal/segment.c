@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "engine/wal/rekey.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -83,16 +84,28 @@ static uint32_t absent_slot(const struct wal *w) {
     return WAL_NOWHERE;
 }
 
-uint32_t wal__slot_next(struct wal *w) {
-    if (w->free_count == 0)
-        return absent_slot(w);
-    uint32_t slot = w->free[0];
-    memmove(w->free, w->free + 1, --w->free_count * sizeof *w->free);
+uint32_t wal__free_blank(const struct wal *w) {
+    for (uint32_t i = 0; i < w->free_count; i++)
+        if (w->slots[w->free[i]].key_generation == WAL_BLANK)
+            return i;
+    return WAL_NOWHERE;
+}
+
+static uint32_t take_free(struct wal *w, uint32_t at) {
+    uint32_t slot = w->free[at];
+    memmove(w->free + at, w->free + at + 1, (--w->free_count - at) * sizeof *w->free);
     if (w->free_count < w->free_count_min)
         w->free_count_min = w->free_count;
     if (w->surplus_count > 0)
         w->surplus_count--;
     return slot;
+}
+
+uint32_t wal__slot_next(struct wal *w) {
+    if (w->free_count == 0)
+        return absent_slot(w);
+    uint32_t blank = wal__is_outdated(w, &w->slots[w->free[0]]) ? wal__free_blank(w) : WAL_NOWHERE;
+    return take_free(w, blank == WAL_NOWHERE ? 0 : blank);
 }
 
 uint32_t wal__slots_unused(const struct wal *w) {
@@ -126,10 +139,20 @@ void wal_shrink(struct wal *w) {
     w->free_count_min = w->free_count;
 }
 
-/* The slot is unavailable while its file is deleted, so the log must be able to do without it. */
-static bool can_spare_a_segment(const struct wal *w) {
-    return w->surplus_count > 0 && !w->grow_failed && wal__slots_unused(w) > 2 &&
+bool wal__can_spare_slot(const struct wal *w) {
+    return !w->grow_failed && wal__slots_unused(w) > 2 &&
            w->queue.bytes <= w->opts.queue_max_bytes / 2;
+}
+
+/* The slot is unavailable while its file is deleted, so the log must be able to do without it. */
+static struct wal_prepare *deletion_new(struct wal *w, uint32_t free_at) {
+    TC_ASSERT(wal__can_spare_slot(w));
+    struct wal_prepare *p = prepare_new(w, take_free(w, free_at));
+    p->deletes = true;
+    p->file = w->slots[p->slot].file;
+    p->key_generation = w->slots[p->slot].key_generation;
+    w->slots[p->slot] = (struct wal_slot){.state = WAL_SLOT_ABSENT};
+    return p;
 }
 
 /* Recovery reports a missing segment as lost unless a segment header says that it is no longer
@@ -145,18 +168,27 @@ static struct wal_prepare *take_deletion(struct wal *w) {
         return NULL;
     }
     TC_PROBE("wal deletes a segment that it has not needed for a while");
-    struct wal_prepare *p = prepare_new(w, wal__slot_next(w));
-    p->deletes = true;
-    p->file = w->slots[p->slot].file;
-    w->slots[p->slot] = (struct wal_slot){.state = WAL_SLOT_ABSENT};
-    return p;
+    return deletion_new(w, 0);
+}
+
+/* Keep a blank file ready, so that no outdated one has to be reused, and delete those. */
+static struct wal_prepare *take_replacement(struct wal *w) {
+    uint32_t absent = absent_slot(w), at = wal__free_to_retire(w);
+    if (absent != WAL_NOWHERE && wal__free_blank(w) == WAL_NOWHERE)
+        return prepare_new(w, absent);
+    if (at == WAL_NOWHERE || w->slots[w->free[at]].seq >= w->recorded_oldest_seq)
+        return NULL;
+    TC_PROBE("wal deletes an outdated segment");
+    return deletion_new(w, at);
 }
 
 struct wal_prepare *wal_prepare_take(struct wal *w) {
     struct wal_slot *s = wal__current(w);
     if (w->failed || w->prepare_out)
         return NULL;
-    if (can_spare_a_segment(w))
+    if (wal__can_spare_slot(w) && wal_outdated_count(w) > 0)
+        return take_replacement(w);
+    if (wal__can_spare_slot(w) && w->surplus_count > 0)
         return take_deletion(w);
     /* After a failure, keep retrying, which is the only way to detect that space is available. */
     if (!w->grow_failed && (w->free_count > 0 || (s && s->append_offset < s->size_bytes / 2)))
@@ -188,6 +220,7 @@ tc_err wal_prepare_done(struct wal *w, struct wal_prepare *p) {
     if (p->err == TC_OK && p->file) {
         w->slots[p->slot].file = p->file;
         w->slots[p->slot].size_bytes = p->segment_bytes;
+        w->slots[p->slot].key_generation = WAL_BLANK;
         wal__slot_free(w, p->slot);
     }
     free(p);
@@ -210,6 +243,7 @@ tc_err wal__slot_reserve(struct wal *w) {
     if (err != TC_OK)
         return w->grow_failed ? TC_OK : err;
     w->slots[slot].size_bytes = w->opts.segment_bytes;
+    w->slots[slot].key_generation = WAL_BLANK;
     wal__slot_free(w, slot);
     return TC_OK;
 }

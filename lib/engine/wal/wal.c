@@ -1,6 +1,7 @@
 #include "engine/wal/private.h"
 
 #include "base/assert.h"
+#include "engine/wal/rekey.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -44,6 +45,8 @@ static void wal_free(struct wal *w) {
     wal__ahead_deinit(w);
     wal__slots_deinit(w);
     tc_file_close(w->mark);
+    crypto_cipher_free(w->read_cipher);
+    crypto_cipher_free(w->write_cipher);
     free(w->batch.memory);
     free(w);
 }
@@ -62,6 +65,8 @@ tc_err wal_open(struct tc_fs *fs, const char *dir, const struct wal_options *opt
     w->index.released = wal__released;
     w->index.occupied = wal__occupied;
     w->index.user = w;
+    if (opts->ring)
+        wal_use_ring(w, opts->ring);
     tc_err err = wal__slots_init(w);
     /* A crashed process may have left segments whose directory entries are not durable. Sync them
      * before relying on their contents. */

@@ -21,6 +21,8 @@
  *            records from leftovers in a recycled segment
  *   64       body, padded with zeros to a multiple of 8 bytes
  *
+ * encrypt.h describes the encrypted form of a record. A log may contain both forms.
+ *
  * Effect of a record on its group:
  *   - An entry replaces the entry with the same index and truncates all later entries.
  *   - An entry whose index is above last + 1 restarts the group's log at that index. This happens
@@ -116,7 +118,8 @@ struct wal_entry {
     uint32_t body_len;
     uint16_t type;
     uint16_t flags;
-    bool faulty; /* acknowledged but unreadable; repair it with WAL_IN_PLACE */
+    bool faulty;    /* acknowledged but unreadable; repair it with WAL_IN_PLACE */
+    bool encrypted; /* on disk; false while the entry is queued */
 };
 
 /* The result of recovery in wal_open. */
@@ -144,6 +147,7 @@ struct wal_options wal_options_default(void);
  * acknowledged records are kept and reported (see wal_report).
  *   Errors   TC_EINVAL    the options are invalid
  *            TC_ECORRUPT  dir contains another store's log
+ *            TC_EKEY      an intact record cannot be decrypted; the log was not truncated
  *            TC_EIO, TC_EFULL
  */
 TC_MUST_USE tc_err wal_open(struct tc_fs *fs, const char *dir, const struct wal_options *opts,
@@ -171,6 +175,7 @@ bool wal_state(const struct wal *w, uint64_t group_id, enum wal_type type,
  *   Errors   TC_ENOTFOUND
  *            TC_ECORRUPT  the entry is damaged or unreadable and has been marked faulty; the log
  *                         remains usable
+ *            TC_EKEY      the entry is intact, but cannot be decrypted; it is not marked faulty
  */
 TC_MUST_USE tc_err wal_read(struct wal *w, uint64_t group_id, uint64_t idx,
                             struct tc_blob **ret_body);
@@ -244,7 +249,7 @@ TC_MUST_USE tc_err wal_prepare_done(struct wal *w, struct wal_prepare *p);
 /* Copy the live records of the oldest segment to the end of the log, so that the segment can be
  * reused. Each call copies about copy_max_bytes. Call this while wal_space().pressure is set, but
  * first request a checkpoint and archiving for the groups that wal_oldest_groups returns.
- *   Errors   as wal_append; TC_ECORRUPT if unreadable entries had to be left in place
+ *   Errors   as wal_append; TC_ECORRUPT if unreadable entries had to be left in place; TC_EKEY
  */
 TC_MUST_USE tc_err wal_copy_forward(struct wal *w, uint64_t copy_max_bytes);
 /* Return true if the oldest segment is full, and only a few state records keep it from being
@@ -256,15 +261,6 @@ bool wal_trim_clears_oldest(const struct wal *w, uint64_t group_id, uint64_t idx
 /* List up to `max` groups that have live records in the oldest segment, in ascending order.
  * Returns the number of groups listed. */
 size_t wal_oldest_groups(const struct wal *w, uint64_t *group_ids, size_t max);
-
-/* Encrypt all later batches with the ring's newest generation. Call this when a plain log gets a
- * ring, and when its ring gets a generation. */
-void wal_use_ring(struct wal *w, const struct crypto_ring *ring);
-/* Count the segment files that may hold plain records or an earlier key generation. They are never
- * reused: once they are free, wal_prepare_take deletes them. */
-uint32_t wal_outdated_count(const struct wal *w);
-/* Return true if the oldest segment is such a file. wal_copy_forward then helps to remove it. */
-bool wal_oldest_is_outdated(const struct wal *w);
 
 struct wal_space {
     uint64_t used_bytes;  /* total size of the segments in use */
