@@ -27,6 +27,11 @@ struct store_import {
     void *user;
 };
 
+/* Give the store a key ring unless it has one, so that later imports are encrypted. Without a root
+ * key, the development key wraps the ring. This blocks, and appends any problem to `diag`.
+ *   Errors   TC_EKEY, TC_EUNAVAILABLE (the key service), TC_EFULL, TC_EIO */
+TC_MUST_USE tc_err store_encrypt(struct store *s, struct tc_buf *diag);
+
 /* Durably import the group. After a failure, a retry overwrites the partial result.
  *   Errors   TC_EEXISTS  the group is or was on this store
  *            TC_EINVAL   the partition is invalid

@@ -6,6 +6,7 @@
 #include "base/mutant.h"
 #include "engine/store/archive/restore.h"
 #include "engine/store/cluster/directory.h"
+#include "engine/store/cluster/keys.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
 #include "engine/store/group/log_fetch.h"

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "engine/store/cluster/addresses.h"
+#include "engine/store/cluster/keys.h"
 #include "engine/store/runtime/file.h"
 #include "engine/store/runtime/save.h"
 #include "engine/system/system.h"
@@ -25,7 +26,7 @@ static bool node_is_valid(const Tercet__Pb__DirectoryNode *n) {
 }
 
 static bool directory_is_valid(const Tercet__Pb__Directory *d) {
-    if (d->n_nodes > HEAL_STORES_MAX)
+    if (d->n_nodes > HEAL_STORES_MAX || !store__keys_target_valid(d->encryption))
         return false;
     for (size_t i = 0; i < d->n_nodes; i++)
         if (!node_is_valid(d->nodes[i]))
@@ -139,6 +140,8 @@ tc_err store__directory_load(struct store *s, struct tc_buf *diag) {
     else if (err == TC_ECORRUPT && s->env.notice)
         s->env.notice(s->env.user,
                       "what=\"the saved node directory is damaged; waiting for a new one\"");
+    if (err == TC_OK && (err = store__keys_follow(s, d->encryption)) != TC_OK)
+        tc_buf_append_str(diag, STORE_NO_ROOT_KEY_TEXT);
     return err == TC_ENOTFOUND || err == TC_ECORRUPT ? TC_OK : err;
 }
 
@@ -156,6 +159,9 @@ static void directory_saved(struct store *s, void *directory_take, tc_err err) {
         adopt_directory(s, directory_take);
     else
         tercet__pb__directory__free_unpacked(directory_take, NULL);
+    /* The saved directory also keeps the store from starting again without a key. */
+    if (err == TC_OK && store__keys_follow(s, s->cluster.directory->pb->encryption) != TC_OK)
+        store__fail_key(s, STORE_NO_ROOT_KEY_TEXT);
     s->hooks->file_saved(s, /* group_id= */ 0, err == TC_ELIMIT ? TC_EINVAL : err);
 }
 

@@ -19,6 +19,7 @@ struct store_directory {
 
 /* Load the saved directory, if there is one.
  *   Errors   TC_EIO
+ *            TC_EKEY          the cluster encrypts, and the store has no root key
  *            TC_EUNSUPPORTED  a newer release may have written this store; `diag` has the
  *              details */
 TC_MUST_USE tc_err store__directory_load(struct store *s, struct tc_buf *diag);

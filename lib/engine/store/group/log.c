@@ -213,6 +213,8 @@ static tc_err read_body(const struct replica *r, const struct paxos_entry *e,
 }
 
 static void note_unreadable(struct replica *r, const struct paxos_entry *e, tc_err err) {
+    if (err == TC_EKEY)
+        store__fail_key(r->store, STORE_LOG_KEY_TEXT);
     r->group.log.hand_over = true; /* another replica can read the entry */
     if (err == TC_ECORRUPT && !(e->flags & PAXOS_FAULTY))
         r->group.log.unreadable_index = e->index;

@@ -4,6 +4,10 @@
 
 #include "engine/store/store_private.h"
 
+#define STORE_LOG_KEY_TEXT                                                                         \
+    "an intact log record cannot be decrypted: the key ring is not the log's, or the log was "     \
+    "altered"
+
 /* Queue the log records of one Paxos step, which together are called a unit. If the log rejects
  * them, the store fails. */
 void store__log_unit(struct replica *r, const struct paxos_out *out);

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/probe.h"
 #include "engine/store/cluster/directory.h"
+#include "engine/store/cluster/keys.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/members.h"
 #include "engine/store/group/seal.h"
@@ -217,6 +218,7 @@ static tc_err request_learner(struct replica *r, const Tercet__Pb__DirectoryNode
     req.base_config = proto_bytes(tc_buf_slice(&encoded));
     req.archived = r->status.archived;
     req.config_version = store__members_version(r);
+    req.encryption = store__keys_target(r->store);
     struct store_call call = {
         .kind = STORE_CALL_CREATE, .group_id = r->group_id, .replica_id = replica_id};
     tc_err err = store__call(r->store, &call, node->addr, &req.base, &r->heal.work->create_call);

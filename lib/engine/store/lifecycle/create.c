@@ -1,6 +1,7 @@
 /* Creates replicas on behalf of the control plane, a leader, or a split or merge. A replica starts
  * to run once another thread has made its files durable. */
 #include "base/assert.h"
+#include "engine/store/cluster/keys.h"
 #include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/replica/descriptor.h"
 #include "engine/store/replica/replica.h"
@@ -74,7 +75,7 @@ static void begin_creation(struct replica *r, struct replica *parent) {
     store__replica_tree_path(s, r->group_id, c->tree_path, sizeof c->tree_path);
     c->tree_opts = store__replica_tree_opts(r, /* create= */ r->state == REPLICA_OK);
     c->tree_opts.pool = NULL;
-    struct store_save save = store__desc_encode(r->desc);
+    struct store_save save = store__desc_encode(s, r->desc);
     save.r = parent;
     save.low_priority = parent == NULL && !r->desc->learner;
     save.prepare = parent ? NULL : make_tree; /* a child's tree is built from its parents' */
@@ -160,9 +161,12 @@ tc_err store__replica_create(struct store *s, const Tercet__Pb__CreateReplicaReq
     TC_TRY(store__disk_admit_replica(s));
     if (req->replica_id <= store__desc_deleted_id(s, req->partition->group_id))
         return TC_EEXISTS; /* it must not be recreated without its promises */
+    TC_TRY(store__keys_admit_replica(s, req->partition->group_id, req->encryption));
     TC_TRY(store__presplit_release(s, req->partition->group_id));
+    Tercet__Pb__CreateReplicaRequest desc = *req;
+    desc.encryption = NULL;
     struct replica *r =
-        store__replica_new(s, (Tercet__Pb__CreateReplicaRequest *)proto_dup(&req->base));
+        store__replica_new(s, (Tercet__Pb__CreateReplicaRequest *)proto_dup(&desc.base));
     r->state = req->learner ? REPLICA_LOG : REPLICA_OK;
     begin_creation(r, /* parent= */ NULL);
     return TC_EPENDING;

@@ -4,6 +4,7 @@
 #include "base/probe.h"
 #include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/replica/descriptor.h"
+#include "engine/store/replica/descriptor_file.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/runtime/runtime.h"
@@ -29,11 +30,9 @@ static void group_id_list_add(struct group_id_list *list, uint64_t group_id) {
 
 static void visit_name(void *user, const char *name) {
     uint64_t group_id = 0;
-    int used = 0;
-    if (sscanf(name, "replica-%16" SCNx64 ".desc%n", &group_id, &used) != 1 || used == 0 ||
-        name[used] != 0)
-        return;
-    group_id_list_add(user, group_id);
+    const char *suffix = store__desc_parse_name(name, &group_id);
+    if (suffix && *suffix == 0)
+        group_id_list_add(user, group_id);
 }
 
 /* Return true if the B-tree is an unfinished half from a presplit, and not the child's final

@@ -1,15 +1,19 @@
 /* Opens and closes a store. */
 #include "base/assert.h"
 #include "core/index/index_derive.h"
+#include "crypto/random.h"
 #include "engine/btree/pool.h"
 #include "engine/store/cluster/addresses.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/cluster/directory.h"
+#include "engine/store/cluster/keys.h"
+#include "engine/store/group/log.h"
 #include "engine/store/index/delivery.h"
 #include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/node/heartbeat.h"
 #include "engine/store/node/node.h"
 #include "engine/store/node/readers.h"
+#include "engine/store/node/rekey.h"
 #include "engine/store/replica/descriptor.h"
 #include "engine/store/rollback/peer_history.h"
 #include "engine/store/rollback/rollback.h"
@@ -84,10 +88,15 @@ static tc_err open_log(struct store *s, const char *wal_dir, struct tc_buf *diag
     o.cache_max_bytes = s->options.wal_cache_bytes;
     o.queue_max_bytes = o.segment_bytes / 2;
     s->runtime.queue_max_bytes = o.queue_max_bytes / 4;
-    TC_TRY(wal_open(s->env.fs, wal_dir, &o, &s->wal));
+    o.ring = s->ring;
+    o.random = s->env.key_random;
+    tc_err err = wal_open(s->env.fs, wal_dir, &o, &s->wal);
+    if (err == TC_EKEY)
+        tc_buf_append_str(diag, STORE_LOG_KEY_TEXT);
+    TC_TRY(err);
     const struct wal_report *report = wal_report(s->wal);
     s->runtime.durable_lsn = report->durable_lsn;
-    if (report->identity_lost && diag)
+    if (report->identity_lost)
         tc_buf_append_str(
             diag, "the log is damaged, and the groups of the damaged records cannot be identified");
     return report->identity_lost ? TC_ECORRUPT : TC_OK;
@@ -109,6 +118,8 @@ static struct store *store_new(const struct store_env *env, const struct store_o
     struct store *s = calloc(1, sizeof *s);
     TC_ASSERT(s != NULL);
     s->env = *env;
+    if (s->env.key_random == NULL)
+        s->env.key_random = crypto_random_system();
     s->hooks = store__hooks();
     copy_options(s, o, dir);
     tc_list_init(&s->runtime.effects_ready);
@@ -148,10 +159,15 @@ static struct store *store_new(const struct store_env *env, const struct store_o
 
 static tc_err recover_store(struct store *s, struct tc_buf *diag) {
     char wal_dir[TC_FS_PATH_MAX];
-    int len = snprintf(wal_dir, sizeof wal_dir, "%s/wal", s->dir);
+    int len = snprintf(wal_dir, sizeof wal_dir, "%s/" STORE_WAL_DIRECTORY, s->dir);
     if (len < 0 || (size_t)len >= sizeof wal_dir)
         return TC_EINVAL;
-    TC_TRY(store__identity_load(s, wal_dir));
+    TC_TRY(store__keys_open(s, diag));
+    tc_err err = store__identity_load(s, wal_dir);
+    if (err == TC_EKEY)
+        tc_buf_append_str(diag, "the store is encrypted, but its files keys and keys.copy are "
+                                "missing; put one of them back, or replace the store");
+    TC_TRY(err);
     s->cluster.clock_id = s->options.clock_id ? s->options.clock_id : store__clock_id_of(s->uuid);
     TC_TRY(store__heartbeat_open(s));
     TC_TRY(store__addresses_open(s));
@@ -172,10 +188,12 @@ tc_err store_open(const struct store_env *env, const char *dir, const struct sto
         return TC_EINVAL;
     }
     struct store *s = store_new(env, options, dir);
-    tc_err err = recover_store(s, diag);
+    struct tc_buf why = {0};
+    tc_err err = recover_store(s, &why);
+    if (err != TC_OK && diag)
+        tc_buf_append_slice(diag, why.len ? tc_buf_slice(&why) : tc_slice_str(tc_err_text(err)));
+    tc_buf_deinit(&why);
     if (err != TC_OK) {
-        if (diag && diag->len == 0)
-            tc_buf_append_str(diag, tc_err_text(err));
         store_close(s);
         return err;
     }
@@ -219,6 +237,8 @@ void store_close(struct store *s) {
     store__directory_free(s);
     tc_arena_deinit(&s->scratch);
     wal_close(s->wal);
+    store__rekey_close(s);
+    store__keys_close(s);
     free(s->runtime.batch);
     free(s->group.wire_out);
     free(s->group.wire_in);

@@ -24,11 +24,12 @@ struct store_upkeep {
     bool was_idle;     /* nothing was logged between the previous two */
     size_t release_at; /* index of the replica that releases its idle memory at release_ns */
     uint64_t release_ns;
-    uint64_t reclaim_ns; /* earliest time to reclaim log space again */
-    uint64_t shrink_ns;  /* when the log next gives up the segments that it does not need */
-    uint64_t prepare_ns; /* earliest time to create a log segment */
-    bool fetching;       /* the live entries of the oldest segment are being read */
-    bool preparing;      /* a log segment is being created */
+    uint64_t reclaim_ns;       /* earliest time to reclaim log space again */
+    uint64_t shrink_ns;        /* when the log next gives up the segments that it does not need */
+    uint64_t prepare_ns;       /* earliest time to create a log segment */
+    bool fetching;             /* the live entries of the oldest segment are being read */
+    bool preparing;            /* a log segment is being created */
+    struct store_rekey *rekey; /* NULL while no file is outdated; see rekey.h */
 };
 
 #endif

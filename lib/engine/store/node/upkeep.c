@@ -14,6 +14,7 @@
 #include "engine/store/index/outbox.h"
 #include "engine/store/node/memory.h"
 #include "engine/store/node/node.h"
+#include "engine/store/node/rekey.h"
 #include "engine/store/replica/dedup.h"
 #include "engine/store/runtime/disk.h"
 #include "engine/store/runtime/runtime.h"
@@ -24,6 +25,7 @@
 #include "engine/store/stream/period.h"
 #include "engine/store/txn/txn.h"
 #include "engine/wal/fetch.h"
+#include "engine/wal/rekey.h"
 
 #include <stdlib.h>
 
@@ -161,6 +163,8 @@ static void handle_copy_result(struct store *s, tc_err err) {
         store__log_find_unreadable(s->replicas[i]);
     if (err == TC_EIO)
         store__fail(s, "live log entries could not be copied out of the oldest segment");
+    if (err == TC_EKEY)
+        store__fail_key(s, STORE_LOG_KEY_TEXT);
 }
 
 struct copy_job {
@@ -175,7 +179,8 @@ static void fetch_oldest(struct store_job *j) {
 static void copy_fetched(struct store *s, struct store_job *j) {
     struct copy_job *c = TC_CONTAINER(j, struct copy_job, job);
     s->upkeep.fetching = false;
-    if (!j->cancelled && !s->runtime.failed && wal_space(s->wal).pressure) {
+    bool is_needed = wal_space(s->wal).pressure || wal_rekey_needs_copy(s->wal);
+    if (!j->cancelled && !s->runtime.failed && is_needed) {
         wal_fetch_done(s->wal, c->entries);
         handle_copy_result(s, wal_copy_fetched(s->wal, c->entries, COPY_FORWARD_BYTES));
     }
@@ -216,6 +221,18 @@ static void relieve_pressure(struct store *s, uint64_t now_ns) {
         copy_forward(s);
 }
 
+/* The damaged state records of a lost replica cannot be copied, so they are replaced. */
+static void empty_outdated_segment(struct store *s) {
+    uint64_t group_ids[OLDEST_GROUPS_MAX];
+    size_t count = wal_oldest_groups(s->wal, group_ids, OLDEST_GROUPS_MAX);
+    for (size_t i = 0; i < count; i++) {
+        struct replica *r = store__find(s, group_ids[i]);
+        if (r && r->state == REPLICA_LOST)
+            store__log_release_lost(r);
+    }
+    copy_forward(s);
+}
+
 /* State records are rarely replaced. Unless they are moved, the log grows to its limit before it
  * reuses a segment. Its size then rises and falls with the checkpoints, so a segment that stays
  * free for one checkpoint interval is not needed. */
@@ -225,6 +242,8 @@ static void reclaim_log_space(struct store *s, uint64_t now_ns) {
     s->upkeep.reclaim_ns = now_ns + (uint64_t)RECLAIM_EVERY_MS * STORE_MS_NS;
     if (wal_space(s->wal).pressure)
         relieve_pressure(s, now_ns);
+    else if (wal_rekey_needs_copy(s->wal))
+        empty_outdated_segment(s);
     else if (wal_oldest_has_only_states(s->wal))
         copy_forward(s);
     if (now_ns >= s->upkeep.shrink_ns) {
@@ -291,6 +310,7 @@ void store__upkeep(struct store *s, uint64_t now_ns) {
     store__memory_tick(s, now_ns);
     prepare_segment(s);
     store__rewrite_tick(s, now_ns, is_presplitting);
+    store__rekey_tick(s, now_ns);
     store__jobs_tick(s);
     if (store__disk_tick(s, now_ns))
         store__drain_bad_disk(s, now_ns);

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "engine/store/cluster/addresses.h"
+#include "engine/store/replica/descriptor_file.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
 #include "engine/store/runtime/file.h"
@@ -18,10 +19,6 @@ enum {
 
 /* ---- reading and writing */
 
-static void desc_name(char *name, size_t cap, uint64_t group_id) {
-    (void)snprintf(name, cap, "replica-%016" PRIx64 ".desc", group_id);
-}
-
 bool store__desc_valid(const Tercet__Pb__CreateReplicaRequest *d, uint64_t group_id) {
     return d->partition && d->partition->group_id == group_id && group_id != 0 &&
            d->replica_id != 0 && d->partition->n_members > 0 &&
@@ -30,10 +27,12 @@ bool store__desc_valid(const Tercet__Pb__CreateReplicaRequest *d, uint64_t group
 
 tc_err store__desc_load(struct store *s, uint64_t group_id, bool *ret_live,
                         Tercet__Pb__CreateReplicaRequest **ret_desc) {
-    char name[64];
+    char name[STORE_DESC_NAME_BYTES];
     struct tc_buf b = {0};
-    desc_name(name, sizeof name, group_id);
+    store__desc_name(name, group_id);
     tc_err err = store__file_load(s->env.fs, s->dir, name, &b);
+    if (err == TC_OK)
+        err = store__desc_decrypt(s->ring, name, &b);
     if (err == TC_OK && (b.len < 1 || b.data[0] < FILE_LIVE || b.data[0] > FILE_DELETED))
         err = TC_ECORRUPT;
     Tercet__Pb__CreateReplicaRequest *desc = NULL;
@@ -51,20 +50,23 @@ tc_err store__desc_load(struct store *s, uint64_t group_id, bool *ret_live,
     return err;
 }
 
-static struct store_save encode(const Tercet__Pb__CreateReplicaRequest *desc, uint8_t state) {
+static struct store_save encode(const struct store *s, const Tercet__Pb__CreateReplicaRequest *desc,
+                                uint8_t state) {
     struct store_save save = {0};
-    desc_name(save.name, sizeof save.name, desc->partition->group_id);
+    store__desc_name(save.name, desc->partition->group_id);
     tc_buf_append_u8(&save.content, state);
     proto_append(&save.content, &desc->base);
+    store__desc_encrypt(s, save.name, &save.content);
     return save;
 }
 
-struct store_save store__desc_encode(const Tercet__Pb__CreateReplicaRequest *desc) {
-    return encode(desc, FILE_LIVE);
+struct store_save store__desc_encode(const struct store *s,
+                                     const Tercet__Pb__CreateReplicaRequest *desc) {
+    return encode(s, desc, FILE_LIVE);
 }
 
 tc_err store__desc_write(struct store *s, const Tercet__Pb__CreateReplicaRequest *desc) {
-    struct store_save save = encode(desc, FILE_LIVE);
+    struct store_save save = encode(s, desc, FILE_LIVE);
     tc_err err = save.content.len > STORE_FILE_BYTES_MAX
                      ? TC_ELIMIT
                      : store__file_save(s->env.fs, s->dir, save.name, tc_buf_slice(&save.content));
@@ -118,7 +120,7 @@ tc_err store__desc_may_change(const struct replica *r) {
 
 void store__desc_replace(struct replica *r, Tercet__Pb__CreateReplicaRequest *desc_take) {
     TC_ASSERT(r->data.descriptor.state == DESC_SAVED);
-    struct store_save save = encode(desc_take, FILE_LIVE);
+    struct store_save save = encode(r->store, desc_take, FILE_LIVE);
     save.user = save.r = r;
     save.done = replaced;
     r->data.descriptor.state = DESC_REPLACING;
@@ -137,7 +139,7 @@ static void marked_deleted(struct store *s, void *user, tc_err err) {
 
 void store__desc_mark_deleted(struct replica *r) {
     TC_ASSERT(r->data.descriptor.state == DESC_SAVED);
-    struct store_save save = encode(r->desc, FILE_DELETED);
+    struct store_save save = encode(r->store, r->desc, FILE_DELETED);
     save.user = save.r = r;
     save.low_priority = true;
     save.done = marked_deleted;

@@ -2,7 +2,7 @@
  *
  * It holds a u8 state (1 live, 2 deleted) followed by a packed CreateReplicaRequest. The descriptor
  * of a deleted replica is kept, because the replica's Paxos promises are gone and its replica id
- * must therefore never be used again.
+ * must therefore never be used again. descriptor_file.h describes the encrypted form.
  *
  * A change reaches the disk first, on another thread, and memory afterwards. The work that
  * needs it returns TC_EPENDING, and the hook `file_saved` reports the result. The work then runs
@@ -17,14 +17,15 @@
 
 bool store__desc_valid(const Tercet__Pb__CreateReplicaRequest *desc, uint64_t group_id);
 /* Load the descriptor of a live or deleted replica. This blocks.
- *   Errors   TC_ENOTFOUND, TC_ECORRUPT, TC_EIO */
+ *   Errors   TC_ENOTFOUND, TC_ECORRUPT, TC_EKEY, TC_EIO */
 TC_MUST_USE tc_err store__desc_load(struct store *s, uint64_t group_id, bool *ret_live,
                                     Tercet__Pb__CreateReplicaRequest **ret_desc);
 /* Write the first descriptor of a replica. This blocks.
  *   Errors   TC_EIO, TC_EFULL, TC_ELIMIT */
 TC_MUST_USE tc_err store__desc_write(struct store *s, const Tercet__Pb__CreateReplicaRequest *desc);
 /* Return a save with the file name and content for a live replica. */
-struct store_save store__desc_encode(const Tercet__Pb__CreateReplicaRequest *desc);
+struct store_save store__desc_encode(const struct store *s,
+                                     const Tercet__Pb__CreateReplicaRequest *desc);
 
 /* ---- changing the descriptor of a running replica */
 

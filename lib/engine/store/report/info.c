@@ -5,6 +5,7 @@
 #include "core/index/index.h"
 #include "engine/store/archive/archive.h"
 #include "engine/store/cluster/directory.h"
+#include "engine/store/cluster/keys.h"
 #include "engine/store/group/group.h"
 #include "engine/store/heal/heal.h"
 #include "engine/store/index/backfill.h"
@@ -292,6 +293,7 @@ static void fill_node(struct store *s, Tercet__Pb__NodeInfoReply *reply) {
     reply->directory_version = s->cluster.directory->pb ? s->cluster.directory->pb->version : 0;
     reply->format_level = SYSTEM_FORMAT_LEVEL;
     reply->format_level_in_force = store__directory_level(s);
+    reply->encryption = store__keys_report(s);
     store__archive_identify(s, reply);
     if (s->options.version)
         reply->version = (char *)(uintptr_t)s->options.version;

@@ -1,6 +1,7 @@
 /* Fatal errors of the store, and the space that is left in its log. */
 #include "engine/store/runtime/disk.h"
 #include "engine/store/runtime/runtime.h"
+#include "engine/store/store_encryption.h"
 
 void store__fail(struct store *s, const char *why) {
     TC_TRACE(&s->env.trace, "%s -> this store stops", why);
@@ -12,6 +13,15 @@ void store__fail(struct store *s, const char *why) {
 void store__fail_write(struct store *s, const char *why) {
     store__disk_failed(s, why);
     store__fail(s, why);
+}
+
+void store__fail_key(struct store *s, const char *why) {
+    s->runtime.failed_for_key = s->runtime.failed_for_key || !s->runtime.failed;
+    store__fail(s, why);
+}
+
+bool store_failed_for_key(const struct store *s) {
+    return s->runtime.failed_for_key;
 }
 
 bool store_failed(const struct store *s) {

@@ -35,7 +35,7 @@ tc_err store__file_save(struct tc_fs *fs, const char *dir, const char *name,
     TC_ASSERT(content.len <= STORE_FILE_BYTES_MAX);
     char path[TC_FS_PATH_MAX], beside[TC_FS_PATH_MAX];
     TC_TRY(join_path(path, sizeof path, dir, name, ""));
-    TC_TRY(join_path(beside, sizeof beside, dir, name, ".new"));
+    TC_TRY(join_path(beside, sizeof beside, dir, name, STORE_FILE_TEMPORARY));
     struct tc_buf b = {0};
     tc_buf_append_u32(&b, FILE_MAGIC);
     tc_buf_append_u32(&b, tc_crc32c(0, content.data, content.len));

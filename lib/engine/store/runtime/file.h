@@ -12,6 +12,8 @@
 
 struct tc_fs;
 
+#define STORE_FILE_TEMPORARY ".new" /* the suffix of a file that is being written */
+
 enum {
     STORE_FILE_BYTES_MAX = 4 << 20, /* fits the addresses or the histories of all stores */
 };

@@ -8,13 +8,14 @@
 
 enum {
     STORE_FILE_VERSION = 1,
+    STORE_FILE_VERSION_ENCRYPTED = 2,
 };
 
 #define STORE_FILE "store"
 
-static tc_err save_identity(struct store *s) {
+static tc_err save_identity(struct store *s, bool is_encrypted) {
     struct tc_buf b = {0};
-    tc_buf_append_u8(&b, STORE_FILE_VERSION);
+    tc_buf_append_u8(&b, is_encrypted ? STORE_FILE_VERSION_ENCRYPTED : STORE_FILE_VERSION);
     tc_buf_append(&b, s->uuid, sizeof s->uuid);
     tc_buf_append_u64(&b, s->boot);
     tc_err err = store__file_save(s->env.fs, s->dir, STORE_FILE, tc_buf_slice(&b));
@@ -22,9 +23,13 @@ static tc_err save_identity(struct store *s) {
     return err;
 }
 
+tc_err store__identity_mark_encrypted(struct store *s) {
+    return save_identity(s, /* is_encrypted= */ true);
+}
+
 tc_err store__raise_boot(struct store *s, uint64_t seen) {
     s->boot = (seen > s->boot ? seen : s->boot) + 1;
-    TC_TRY(save_identity(s));
+    TC_TRY(save_identity(s, s->ring != NULL));
     support_raise_boot(s->support, s->boot);
     return TC_OK;
 }
@@ -34,8 +39,11 @@ static tc_err decode_identity(struct store *s, struct tc_slice content) {
     uint8_t version = tc_reader_u8(&r);
     struct tc_slice uuid = tc_reader_bytes(&r, STORE_UUID_BYTES);
     s->boot = tc_reader_u64(&r);
-    if (!tc_reader_at_end(&r) || version != STORE_FILE_VERSION)
+    if (!tc_reader_at_end(&r) || version < STORE_FILE_VERSION ||
+        version > STORE_FILE_VERSION_ENCRYPTED)
         return TC_ECORRUPT;
+    if (version == STORE_FILE_VERSION_ENCRYPTED && s->ring == NULL)
+        return TC_EKEY;
     memcpy(s->uuid, uuid.data, sizeof s->uuid);
     return TC_OK;
 }
@@ -70,5 +78,5 @@ tc_err store__identity_load(struct store *s, const char *wal_dir) {
     TC_TRY(err);
     s->boot++;
     s->opened_ns = store__now_ns(s);
-    return save_identity(s);
+    return save_identity(s, s->ring != NULL);
 }

@@ -6,6 +6,8 @@
 #include "engine/store/store_private.h"
 #include "env/fs.h"
 
+#define STORE_WAL_DIRECTORY "wal"
+
 struct store_job {
     struct tc_list link;
     struct replica *r; /* NULL for a job of the store as a whole */
@@ -45,9 +47,14 @@ void store__jobs_cancel(struct store *s);
 /* ---- identity.c */
 
 /* Load the UUID and boot number, and record this start on disk before any message is sent. An empty
- * directory is formatted. Errors   TC_ECORRUPT  the file is damaged, or is missing although a log
- * exists TC_EIO, TC_EFULL */
+ * directory is formatted.
+ *   Errors   TC_ECORRUPT  the file is damaged, or is missing although a log exists
+ *            TC_EKEY      the store is encrypted, but s->ring is NULL
+ *            TC_EIO, TC_EFULL */
 TC_MUST_USE tc_err store__identity_load(struct store *s, const char *wal_dir);
+/* Durably record that the store has a key ring, which keeps older releases from opening it.
+ *   Errors   TC_EIO, TC_EFULL */
+TC_MUST_USE tc_err store__identity_mark_encrypted(struct store *s);
 /* Durably raise the boot number above both its current value and `seen`.
  *   Errors   TC_EIO, TC_EFULL */
 TC_MUST_USE tc_err store__raise_boot(struct store *s, uint64_t seen);
@@ -59,6 +66,8 @@ TC_MUST_USE tc_err store__raise_boot(struct store *s, uint64_t seen);
 void store__fail(struct store *s, const char *why);
 /* Like store__fail, after a failed disk write. The failure is also recorded for the next start. */
 void store__fail_write(struct store *s, const char *why);
+/* Like store__fail, because a key is missing or wrong. */
+void store__fail_key(struct store *s, const char *why);
 /* Return true if the log's queue and segments have room for entries from peers or the archive. */
 bool store__log_has_room(const struct store *s);
 /* Return the number of bytes that are proposed or queued but not yet written to the log. */

@@ -1,7 +1,7 @@
 /* Saves small files (runtime/file.h) on other threads, so that the store does not wait for a sync.
  *
- * Saves run concurrently and end in any order, so a caller must have at most one save per file in
- * progress. They have their own queue, so that they never wait for a checkpoint.
+ * Saves run concurrently and end in any order, except that two saves of one file never overlap.
+ * They have their own queue, so that they never wait for a checkpoint.
  */
 #ifndef TC_ENGINE_STORE_RUNTIME_SAVE_H
 #define TC_ENGINE_STORE_RUNTIME_SAVE_H
@@ -10,9 +10,10 @@
 
 struct store_save {
     char name[64];
-    struct tc_buf content;
-    struct replica *r; /* is not freed before the save has ended; may be NULL */
-    bool low_priority; /* neither a client request nor healing waits for this save */
+    struct tc_buf content; /* if empty, only `prepare` runs */
+    struct replica *r;     /* is not freed before the save has ended; may be NULL */
+    bool low_priority;     /* neither a client request nor healing waits for this save */
+    bool is_barrier;       /* with low_priority: start only after all earlier saves have ended */
     /* Runs first, on the saving thread. If it fails, the file is not saved. May be NULL. */
     tc_err (*prepare)(void *user);
     /* Runs on the store's thread. `err` is TC_ECLOSED if the store is being closed or has failed,

@@ -12,6 +12,7 @@ struct store_batch {
 
 struct store_runtime {
     bool failed; /* the store must not be used any more */
+    bool failed_for_key;
     struct store_batch *batch;
     uint64_t durable_lsn;
     uint64_t taken_lsn;       /* highest LSN of all batches handed to the shell */
@@ -28,6 +29,7 @@ struct store_runtime {
 
     struct tc_list saves; /* see save.h */
     struct tc_list low_priority_saves;
+    struct tc_list running_saves;
     size_t saves_running;
 
     struct tc_list calls; /* outstanding control calls */
