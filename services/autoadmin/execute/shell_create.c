@@ -32,11 +32,12 @@ static void on_create_response(void *user, const struct rpc_reply *reply) {
 }
 
 void shell_create_pack(const Tercet__Pb__Partition *p, uint32_t replica_id, const char *table,
-                       struct tc_buf *out) {
+                       Tercet__Pb__EncryptionTarget *encryption, struct tc_buf *out) {
     Tercet__Pb__CreateReplicaRequest request = TERCET__PB__CREATE_REPLICA_REQUEST__INIT;
     request.partition = (Tercet__Pb__Partition *)(uintptr_t)p;
     request.replica_id = replica_id;
     request.table_name = (char *)(uintptr_t)table;
+    request.encryption = encryption;
     proto_append(out, &request.base);
 }
 
@@ -67,7 +68,7 @@ static void start_create(const struct catalog *system, const struct shell_view *
     slot->wave->pending++;
     pthread_mutex_unlock(&slot->wave->lock);
     if (table) {
-        shell_create_pack(p, a->replica_id, table, &request);
+        shell_create_pack(p, a->replica_id, table, v->encryption, &request);
         err =
             rpc_unary(system->rpc, system->addrs[a->node_index], "/tercet.Storage/CreateReplica",
                       tc_buf_slice(&request), SHELL_CONTROL_DEADLINE_MS, on_create_response, slot);

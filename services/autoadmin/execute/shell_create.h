@@ -15,8 +15,8 @@ enum {
  * needed. */
 void shell_create_replicas(struct catalog *system, const struct shell_view *v,
                            const struct plan_action *actions, size_t count, tc_err *ret_errs);
-/* Pack a CreateReplica request. */
+/* Pack a CreateReplica request. `encryption` may be NULL. */
 void shell_create_pack(const Tercet__Pb__Partition *p, uint32_t replica_id, const char *table,
-                       struct tc_buf *out);
+                       Tercet__Pb__EncryptionTarget *encryption, struct tc_buf *out);
 
 #endif

@@ -1,5 +1,6 @@
 /* Places new groups: their ids, key ranges and members are written to the catalog before any
  * replica is created. */
+#include "../observe/shell_encryption.h"
 #include "base/assert.h"
 #include "core/plan/place.h"
 #include "proto/bytes.h"
@@ -9,9 +10,10 @@
 #include "shell_execute_private.h"
 
 static tc_err create_replica(struct catalog *system, uint32_t node, const Tercet__Pb__Partition *p,
-                             uint32_t replica_id, const char *table) {
+                             uint32_t replica_id, const char *table,
+                             Tercet__Pb__EncryptionTarget *encryption) {
     struct tc_buf request = {0}, answer = {0};
-    shell_create_pack(p, replica_id, table, &request);
+    shell_create_pack(p, replica_id, table, encryption, &request);
     tc_err err = rpc_unary_wait(system->rpc, system->addrs[node], "/tercet.Storage/CreateReplica",
                                 tc_buf_slice(&request), SHELL_CONTROL_DEADLINE_MS, &answer);
     tc_buf_deinit(&request);
@@ -53,8 +55,11 @@ tc_err shell_bootstrap(struct catalog *system, const struct shell_view *v,
     fill_partition(&p, members, list);
     p.group_id = SYSTEM_GID;
     p.table_id = SYSTEM_TABLE_ID;
+    Tercet__Pb__EncryptionTarget target;
+    const bool encrypts = shell_encryption_first_target(v, &target);
     for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++) {
-        tc_err err = create_replica(system, a->nodes[i], &p, i + 1, "system");
+        tc_err err =
+            create_replica(system, a->nodes[i], &p, i + 1, "system", encrypts ? &target : NULL);
         if (err == TC_EEXISTS && i == 0)
             /* Another autoadmin is bootstrapping; the next round continues with its group. */
             return TC_EBUSY;

@@ -34,6 +34,7 @@ enum model_kind {
     MODEL_DROPPED,
     MODEL_DIRECTORY,
     MODEL_LEVEL,
+    MODEL_ENCRYPTION,
     MODEL_COUNT,
     MODEL_KINDS,
 };

@@ -13,11 +13,17 @@ struct stored {
 
 const char *model_kind_name(enum model_kind kind) {
     static const char *const names[MODEL_KINDS] = {
-        [MODEL_RESHAPE] = SYSTEM_KIND_RESHAPE,     [MODEL_TABLE] = SYSTEM_KIND_TABLE,
-        [MODEL_LEASE] = SYSTEM_KIND_LEASE,         [MODEL_PARTITION] = SYSTEM_KIND_PARTITION,
-        [MODEL_COUNTER] = SYSTEM_KIND_COUNTER,     [MODEL_NODE] = SYSTEM_KIND_NODE,
-        [MODEL_MOVE] = SYSTEM_KIND_MOVE,           [MODEL_DROPPED] = SYSTEM_KIND_DROPPED,
-        [MODEL_DIRECTORY] = SYSTEM_KIND_DIRECTORY, [MODEL_LEVEL] = SYSTEM_KIND_LEVEL,
+        [MODEL_RESHAPE] = SYSTEM_KIND_RESHAPE,
+        [MODEL_TABLE] = SYSTEM_KIND_TABLE,
+        [MODEL_LEASE] = SYSTEM_KIND_LEASE,
+        [MODEL_PARTITION] = SYSTEM_KIND_PARTITION,
+        [MODEL_COUNTER] = SYSTEM_KIND_COUNTER,
+        [MODEL_NODE] = SYSTEM_KIND_NODE,
+        [MODEL_MOVE] = SYSTEM_KIND_MOVE,
+        [MODEL_DROPPED] = SYSTEM_KIND_DROPPED,
+        [MODEL_DIRECTORY] = SYSTEM_KIND_DIRECTORY,
+        [MODEL_LEVEL] = SYSTEM_KIND_LEVEL,
+        [MODEL_ENCRYPTION] = SYSTEM_KIND_ENCRYPTION,
         [MODEL_COUNT] = SYSTEM_KIND_COUNT,
     };
     return names[kind];
@@ -26,7 +32,7 @@ const char *model_kind_name(enum model_kind kind) {
 static void note_change(struct model *m, enum model_kind kind) {
     m->record_changes += kind != MODEL_LEASE;
     m->steered = m->steered || kind == MODEL_RESHAPE || kind == MODEL_NODE || kind == MODEL_MOVE ||
-                 kind == MODEL_DROPPED || kind == MODEL_LEVEL;
+                 kind == MODEL_DROPPED || kind == MODEL_LEVEL || kind == MODEL_ENCRYPTION;
     m->stirred = m->stirred || kind == MODEL_TABLE;
 }
 

@@ -1,6 +1,7 @@
 /* Builds one round's view. */
 #include "base/assert.h"
 #include "proto/recovery.pb-c.h"
+#include "shell_encryption.h"
 #include "shell_groups.h"
 #include "shell_observe_private.h"
 
@@ -55,6 +56,7 @@ static void add_control_records(struct shell_view *v) {
     v->order_records = list_kind(v, MODEL_MOVE);
     v->dropped_records = list_kind(v, MODEL_DROPPED);
     v->directory_records = list_kind(v, MODEL_DIRECTORY);
+    v->encryption_records = list_kind(v, MODEL_ENCRYPTION);
     v->snapshot.next_id = PLAN_FIRST_ID;
     for (size_t i = 0; i < v->counters.count; i++)
         if (v->counters.at[i].version > v->snapshot.next_id)
@@ -98,6 +100,7 @@ void shell_view_init(struct shell_view *v, struct shell_observer *o,
     add_nodes(v, o->system, limits);
     shell_view_add_orders(v);
     shell_view_add_dropped(v);
+    v->encryption = shell_encryption_target(v);
     model_settle(v->model, &v->snapshot, limits->partition_bytes);
 }
 

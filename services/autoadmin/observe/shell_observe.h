@@ -51,12 +51,14 @@ struct shell_view {
     struct catalog_records order_records;
     struct catalog_records dropped_records;
     struct catalog_records directory_records;
+    struct catalog_records encryption_records;
     Tercet__Pb__TableDescriptor **descriptors;
     Tercet__Pb__Partition **partitions;
     const Tercet__Pb__ReplicaInfo **leaders;
     Tercet__Pb__Directory *directory; /* from the catalog; NULL if there is none yet */
     uint64_t directory_version;       /* version of its record; 0 if there is none */
     uint32_t format_level; /* format level that the operator has enabled; 0 if never set */
+    Tercet__Pb__EncryptionTarget *encryption; /* NULL if the cluster does not encrypt */
 };
 
 /* Step 1. This never fails: anything that is unavailable is missing from the snapshot, and

@@ -1,5 +1,6 @@
 #include "shell_directory.h"
 
+#include "../observe/shell_encryption.h"
 #include "base/minmax.h"
 #include "catalog/fan.h"
 #include "env/posix/posix.h"
@@ -65,9 +66,18 @@ static bool same_node(const Tercet__Pb__DirectoryNode *a, const Tercet__Pb__Dire
            tc_slice_eq(proto_slice(a->store_uuid), proto_slice(b->store_uuid));
 }
 
+static bool same_encryption(const Tercet__Pb__EncryptionTarget *a,
+                            const Tercet__Pb__EncryptionTarget *b) {
+    if (a == NULL || b == NULL)
+        return a == b;
+    return a->generation == b->generation && a->rewraps == b->rewraps &&
+           a->development == b->development;
+}
+
 static bool same_nodes(const Tercet__Pb__Directory *a, const Tercet__Pb__Directory *b) {
     bool same = a->n_nodes == b->n_nodes && a->heals_per_node == b->heals_per_node &&
-                a->format_level == b->format_level && a->cluster_id == b->cluster_id;
+                a->format_level == b->format_level && a->cluster_id == b->cluster_id &&
+                same_encryption(a->encryption, b->encryption);
     for (size_t i = 0; same && i < a->n_nodes; i++)
         same = same_node(a->nodes[i], b->nodes[i]);
     return same;
@@ -185,8 +195,10 @@ tc_err shell_directory_publish(struct shell_directory *d, struct catalog *c, str
     struct draft draft = {0};
     uint32_t level = 0;
     TC_TRY(first_level(c, v, &level));
+    TC_TRY(shell_encryption_record(c, v));
     draft_fill(&draft, c, v, limits);
     draft.directory.format_level = level;
+    draft.directory.encryption = v->encryption;
     TC_TRY(cluster_id(c, v, &draft.directory.cluster_id));
     if (draft.directory.n_nodes == 0)
         return TC_OK;
