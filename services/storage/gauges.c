@@ -24,6 +24,7 @@ static const char *const not_summed[] = {
     "disk_draining",
     "clock_offset_seconds",
     "clock_wrong",
+    "key_generation",
     "busy_permille",
     "extra_refused_permille",
     "promises_refused_permille",

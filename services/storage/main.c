@@ -2,6 +2,7 @@
 #include "pings.h"
 #include "shell.h"
 
+#include "daemon/root_key/root_key.h"
 #include "daemon/rpc/daemon_rpc.h"
 
 #include <inttypes.h>
@@ -15,6 +16,7 @@ struct storage {
     uint32_t count;
     uint32_t begun; /* number of shells for which shell_begin was called */
     struct daemon_rpc rpc;
+    struct daemon_root_key root_key;
     uint64_t ready_at_ns; /* set before the admin endpoint starts, and constant afterwards */
 };
 
@@ -150,6 +152,7 @@ static tc_err place_shells(struct storage *st) {
         struct shell *s = &st->shells[i];
         s->daemon = &st->daemon;
         s->options = &st->options;
+        s->root_key = &st->root_key;
         s->metrics = count > 1 ? &st->gauges.of[i] : &st->metrics;
         s->share_count = count;
         if (place_of(&st->options, &st->daemon, i, &s->place) != TC_OK) {
@@ -220,6 +223,7 @@ int main(int argc, char **argv) {
         .metrics_values = &st.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &st.rpc.metrics,
+        .extension = daemon_root_key_extension(&st.root_key),
         .check = check_options,
         .keeps_files = true,
         .ready = is_ready,

@@ -154,6 +154,13 @@
     X(GAUGE, memory_dirty_bytes, "bytes", "",                                                      \
       "memory used by B-tree pages that a checkpoint has yet to write")                            \
     X(GAUGE, memory_log_bytes, "bytes", "", "memory used by log entries")                          \
+    X(GAUGE, key_generation, "", "",                                                               \
+      "generation of the key that encrypts new data, or 0 without encryption")                     \
+    X(GAUGE, plain_stores, "", "", "stores on this node that may hold unencrypted data")           \
+    X(GAUGE, rekey_pending, "", "",                                                                \
+      "log segments, descriptors and trees that have yet to be rewritten with the newest key")     \
+    X(GAUGE, key_rings_failing, "", "",                                                            \
+      "stores on this node whose last attempt to create or change their key ring failed")          \
     X(GAUGE, open_trees, "", "", "open B-tree files")                                              \
     X(GAUGE, mailbox_count, "", "", "batches waiting for the store thread")
 

@@ -1,5 +1,7 @@
 #include "shell.h"
 
+#include "engine/store/store_encryption.h"
+
 enum {
     CENSUS_NS_PER_REPLICA = 500000, /* every five seconds with 10,000 replicas */
 };
@@ -36,6 +38,16 @@ static void count_replicas(struct shell *s, uint64_t now_ns) {
     s->census_ns = now_ns + (uint64_t)all * CENSUS_NS_PER_REPLICA;
 }
 
+static void export_encryption(struct shell *s) {
+    struct storage_metrics *m = s->metrics;
+    struct store_encryption e = store_encryption(s->store);
+    daemon_metric_set(m->key_generation, e.generation);
+    daemon_metric_set(m->plain_stores, e.oldest_generation == 0);
+    daemon_metric_set(m->rekey_pending,
+                      (int64_t)(e.outdated.segments + e.outdated.descriptors + e.outdated.trees));
+    daemon_metric_set(m->key_rings_failing, e.is_failing);
+}
+
 /* The store uses plain counters. Add their increase since the last call to the metrics. */
 void shell_metrics(struct shell *s, uint64_t now_ns) {
     const struct store_counters *now = store_counters(s->store);
@@ -47,6 +59,7 @@ void shell_metrics(struct shell *s, uint64_t now_ns) {
 #undef EXPORT
     if (now_ns >= s->census_ns)
         count_replicas(s, now_ns);
+    export_encryption(s);
     struct store_disk disk = store_disk(s->store);
     daemon_metric_set(m->disk_used_permille, (int64_t)disk.used_permille);
     daemon_metric_set(m->disk_fill, (int64_t)disk.fill);

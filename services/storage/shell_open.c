@@ -4,6 +4,7 @@
 #include "daemon/metrics/process_metrics.h"
 #include "daemon/process/cgroup.h"
 #include "daemon/process/directory_lock.h"
+#include "daemon/root_key/root_key.h"
 #include "engine/store/store_import.h"
 #include "shell.h"
 
@@ -127,13 +128,16 @@ static bool is_being_restored(struct shell *s) {
     return true;
 }
 
-tc_err shell_open_store(struct shell *s) {
-    struct tc_buf diag = {0};
-    posix_fs_init(&s->fs);
-    posix_clock_init(&s->clock);
-    tc_list_init(&s->pendings);
-    pthread_mutex_init(&s->stop_lock, NULL);
-    pthread_cond_init(&s->stop_changed, NULL);
+struct opening {
+    struct shell *shell;
+    struct tc_buf diag;
+    tc_err err;
+};
+
+/* Only the key service is worth waiting for, so all other results are left in o->err. */
+static tc_err try_to_open(void *user, struct tc_buf *ret_why) {
+    struct opening *o = user;
+    struct shell *s = o->shell;
     struct store_env env = {.fs = &s->fs.fs,
                             .clock = &s->clock.clock,
                             .random = random_bits,
@@ -141,8 +145,25 @@ tc_err shell_open_store(struct shell *s) {
                             .trace = {.line = trace_line, .user = s},
                             .notice = log_notice,
                             .starved_ns = shell_starved_ns,
-                            .since_batch_written_ns = shell_since_batch_written_ns};
+                            .since_batch_written_ns = shell_since_batch_written_ns,
+                            .root_key = s->root_key->root};
     struct store_options options = store_options_of(s);
+    do {
+        tc_buf_clear(&o->diag);
+        o->err = store_open(&env, s->place.dir, &options, &o->diag, &s->store);
+    } while (o->err == TC_EFULL && wait_for_disk_space(s));
+    if (o->err != TC_EBUSY)
+        return TC_OK;
+    tc_buf_append_slice(ret_why, tc_buf_slice(&o->diag));
+    return TC_EUNAVAILABLE;
+}
+
+tc_err shell_open_store(struct shell *s) {
+    posix_fs_init(&s->fs);
+    posix_clock_init(&s->clock);
+    tc_list_init(&s->pendings);
+    pthread_mutex_init(&s->stop_lock, NULL);
+    pthread_cond_init(&s->stop_changed, NULL);
     const char *dir = s->place.dir;
     tc_err err;
     do
@@ -151,13 +172,12 @@ tc_err shell_open_store(struct shell *s) {
     TC_TRY(err);
     if (is_being_restored(s))
         return TC_EBUSY;
-    do {
-        tc_buf_clear(&diag);
-        err = store_open(&env, dir, &options, &diag, &s->store);
-    } while (err == TC_EFULL && wait_for_disk_space(s));
-    if (err != TC_OK)
-        DAEMON_ERROR(s->daemon->log, "cannot open the store: data=%s err=%s why=\"%.*s\"", dir,
-                     tc_err_name(err), (int)diag.len, (const char *)diag.data);
-    tc_buf_deinit(&diag);
-    return err;
+    struct opening o = {.shell = s};
+    err = daemon_root_key_wait(s->root_key, try_to_open, &o);
+    if (err == TC_OK && o.err != TC_OK)
+        DAEMON_ERROR(s->daemon->log, "cannot open the store%s: data=%s err=%s why=\"%.*s\"",
+                     o.err == TC_EKEY ? " because a key is missing or wrong" : "", dir,
+                     tc_err_name(o.err), (int)o.diag.len, (const char *)o.diag.data);
+    tc_buf_deinit(&o.diag);
+    return err == TC_OK ? o.err : err;
 }
