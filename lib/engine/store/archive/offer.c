@@ -27,6 +27,9 @@ static void fill_common(const struct replica *r, Tercet__Pb__SegmentOffer *o) {
     o->node = r->store->node;
     o->replica_id = r->replica_id;
     o->cluster_id = store__directory_cluster_id(r->store);
+    const Tercet__Pb__EncryptionTarget *encryption = store__keys_target(r->store);
+    o->encrypted = encryption != NULL;
+    o->development_key = encryption && encryption->development;
     o->start = r->desc->partition->start;
     o->end = r->desc->partition->end;
     /* Without an archive, applied entries merely count as archived. The base of a child's log
