@@ -1,17 +1,23 @@
 #include "rig.h"
 
-struct wal_options rig_options(void) {
+#include "engine/wal/rekey.h"
+
+bool rig_encrypts;
+
+struct wal_options rig_options(struct rig *r) {
     struct wal_options o = wal_options_default();
     o.segment_bytes = SEGMENT;
     o.max_bytes = 12 * SEGMENT;
     o.queue_max_bytes = 40 * 1024;
     o.cache_max_bytes = 20 * 1024;
     memcpy(o.store_uuid, "0123456789abcdef", 16);
+    o.ring = r->ring;
+    o.random = &r->random.random;
     return o;
 }
 
 void rig_reopen(struct rig *r) {
-    struct wal_options o = rig_options();
+    struct wal_options o = rig_options(r);
     OK(wal_open(sim_fs_fs(r->disk), "d", &o, &r->wal));
 }
 
@@ -20,12 +26,24 @@ struct rig *rig_new(uint64_t seed) {
     r->disk = sim_fs_new(seed);
     r->prng = tc_prng(seed + 77);
     OK(tc_fs_mkdir(sim_fs_fs(r->disk), "d"));
+    (void)crypto_random_seeded(&r->random, seed);
     rig_reopen(r);
+    if (rig_encrypts)
+        rig_rotate(r);
     return r;
+}
+
+void rig_rotate(struct rig *r) {
+    if (r->ring)
+        OK(crypto_ring_rotate(r->ring, &r->random.random));
+    else
+        r->ring = crypto_ring_new(CRYPTO_RING_STORE, &r->random.random);
+    wal_use_ring(r->wal, r->ring);
 }
 
 void rig_free(struct rig *r) {
     wal_close(r->wal);
+    crypto_ring_free(r->ring);
     sim_fs_free(r->disk);
     free(r);
 }
@@ -44,7 +62,7 @@ bool rig_write_batch(struct rig *r) {
     return true;
 }
 
-static void prepare_segment(struct rig *r) {
+void rig_prepare_segment(struct rig *r) {
     struct wal_prepare *p = wal_prepare_take(r->wal);
     if (p == NULL)
         return;
@@ -70,7 +88,7 @@ bool rig_run(struct rig *r, int steps) {
         if (i % 16 == 0)
             wal_shrink(r->wal);
         if (tc_prng_chance(&r->prng, 1, 4))
-            prepare_segment(r);
+            rig_prepare_segment(r);
         if (sim_fs_is_down(r->disk))
             return false; /* crashed while preparing a segment */
         bool due = err != TC_OK || tc_prng_chance(&r->prng, 1, 6);

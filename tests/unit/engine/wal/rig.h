@@ -1,9 +1,11 @@
 /* A test fixture with a WAL on a simulated disk and its model. Also declares the tests in
- * test_damage.c. */
+ * test_damage.c and test_encryption.c. */
 #ifndef TEST_WAL_RIG_H
 #define TEST_WAL_RIG_H
 
 #include "model.h"
+
+#include "crypto/ring.h"
 
 enum {
     SEGMENT = 64 * 1024,
@@ -15,14 +17,22 @@ struct rig {
     struct model model;
     struct tc_prng prng;
     uint64_t acked_lsn;
+    struct crypto_ring *ring; /* NULL for a plain log */
+    struct crypto_random_seeded random;
 };
 
-struct wal_options rig_options(void);
+/* Whether new rigs start with a ring. */
+extern bool rig_encrypts;
+
+struct wal_options rig_options(struct rig *r);
 struct rig *rig_new(uint64_t seed);
 void rig_free(struct rig *r);
 void rig_reopen(struct rig *r);
 /* Write one batch. Returns false if the write failed. */
 bool rig_write_batch(struct rig *r);
+void rig_prepare_segment(struct rig *r);
+/* Give the log a ring, or add a generation to its ring. */
+void rig_rotate(struct rig *r);
 /* Make room as a store would: trim everything durable, copy forward what is left. */
 void rig_free_space(struct rig *r);
 /* Run random operations. Returns false if the machine crashed or a write failed. */
@@ -43,5 +53,12 @@ void test_segment_header_may_rot(void **state);
 void test_lost_segment_is_reported(void **state);
 void test_ineffective_sync_is_detected(void **state);
 void test_segment_left_by_crashed_process(void **state);
+
+void test_bad_tag_never_cuts_the_log(void **state);
+void test_wrong_ring_changes_nothing(void **state);
+void test_misdirected_batch_is_damage(void **state);
+void test_idle_log_is_rekeyed(void **state);
+void test_log_with_all_files_is_rekeyed(void **state);
+void test_rekeying_survives_crashes(void **state);
 
 #endif

@@ -2,6 +2,8 @@
  * or be reported as damaged. */
 #include "rig.h"
 
+#include "engine/wal/format.h"
+
 #include <stdio.h>
 
 /* After any single bit flip, each acknowledged record is intact or reported as damaged, or the log
@@ -53,17 +55,17 @@ static void flip_and_reopen(struct rig *r, const uint64_t *offsets, size_t count
     rig_reopen(r);
 }
 
-enum {
-    FRAME = 64 + 40 + 48,
-    BODY = FRAME + 64 + 10,
-};
+/* The offset of a byte in the body of a batch's only record. */
+static uint64_t body_byte(void) {
+    return wal__frame_bytes(1, rig_encrypts) + wal__body_offset(rig_encrypts) + 10;
+}
 
 void test_damaged_body_is_reported_and_repaired(void **state) {
     (void)state;
     /* Damage a middle batch, and then the last one, whose acknowledgment only the mark records. */
     for (unsigned which = 2; which <= 5; which += 3) {
         struct rig *r = rig_with_batches(5);
-        uint64_t at = which * 4096 + BODY;
+        uint64_t at = which * 4096 + body_byte();
         flip_and_reopen(r, &at, 1);
         assert_int_equal(wal_report(r->wal)->faulty_count, 1);
         struct wal_group g;
@@ -104,7 +106,7 @@ void test_later_batch_proves_acknowledgment(void **state) {
     (void)state;
     for (unsigned which = 1; which <= 5; which++) {
         struct rig *r = rig_with_batches(5);
-        uint64_t at = which * 4096 + BODY;
+        uint64_t at = which * 4096 + body_byte();
         wal_close(r->wal);
         OK(tc_fs_unlink(sim_fs_fs(r->disk), "d/mark"));
         OK(sim_fs_flip(r->disk, "d/seg-0000", at, 3));
@@ -144,7 +146,7 @@ void test_remains_of_torn_batch_are_ignored(void **state) {
 void test_damaged_head_is_read_by_tail(void **state) {
     (void)state;
     struct rig *r = rig_with_batches(5);
-    uint64_t at[2] = {3 * 4096 + 20, 3 * 4096 + BODY};
+    uint64_t at[2] = {3 * 4096 + 20, 3 * 4096 + body_byte()};
     flip_and_reopen(r, at, 2);
     assert_int_equal(wal_report(r->wal)->faulty_count, 1);
     assert_false(wal_report(r->wal)->identity_lost);
@@ -171,7 +173,7 @@ void test_damaged_state_is_lost_until_newer(void **state) {
     op.type = WAL_HARDSTATE;
     OK(model_append(&r->model, r->wal, &op));
     OK(wal_flush(r->wal));
-    uint64_t at = 3 * 4096 + BODY;
+    uint64_t at = 3 * 4096 + body_byte();
     flip_and_reopen(r, &at, 1);
     assert_int_equal(wal_report(r->wal)->state_lost_count, 1);
     struct wal_group g;
@@ -202,7 +204,7 @@ void test_lost_segment_is_reported(void **state) {
     rig_reopen(r);
     assert_true(wal_report(r->wal)->identity_lost);
     wal_close(r->wal);
-    struct wal_options o = rig_options();
+    struct wal_options o = rig_options(r);
     o.store_uuid[0]++;
     struct wal *other = NULL;
     assert_int_equal(wal_open(sim_fs_fs(r->disk), "d", &o, &other), TC_ECORRUPT);

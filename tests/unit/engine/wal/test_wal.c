@@ -87,7 +87,7 @@ static void test_segment_size_may_grow_across_a_restart(void **state) {
     }
     wal_close(r->wal);
 
-    struct wal_options o = rig_options();
+    struct wal_options o = rig_options(r);
     o.segment_bytes *= 4;
     o.max_bytes *= 4;
     OK(wal_open(sim_fs_fs(r->disk), "d", &o, &r->wal));
@@ -255,7 +255,7 @@ static void test_memory_follows_what_is_live(void **state) {
     rec.group_id = 2;
     for (rec.idx = 1; rec.idx <= 3000; rec.idx++) {
         OK(wal_append(r->wal, &rec, body, true, &lsn));
-        if (rec.idx % 100 != 0)
+        if (rec.idx % 90 != 0) /* in either form, three such batches fit in a segment */
             continue;
         OK(wal_flush(r->wal));
         wal_trim(r->wal, 2, rec.idx);
@@ -291,6 +291,14 @@ int main(void) {
         cmocka_unit_test(test_a_full_log_takes_urgent_records_after_a_restart),
         cmocka_unit_test(test_runs_for_long_in_little_space),
         cmocka_unit_test(test_bit_rot_is_always_detected),
+        cmocka_unit_test(test_misdirected_batch_is_damage),
+        cmocka_unit_test(test_bad_tag_never_cuts_the_log),
+        cmocka_unit_test(test_wrong_ring_changes_nothing),
+        cmocka_unit_test(test_idle_log_is_rekeyed),
+        cmocka_unit_test(test_log_with_all_files_is_rekeyed),
+        cmocka_unit_test(test_rekeying_survives_crashes),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests_name("plain", tests, NULL, NULL);
+    rig_encrypts = true;
+    return failed + cmocka_run_group_tests_name("encrypted", tests, NULL, NULL);
 }
