@@ -93,7 +93,7 @@ void store__replica_read_failed(struct replica *r, tc_err err, const char *why) 
                    "modified or belongs to another key ring; put back the original files or "
                    "replace this store",
                    r->group_id);
-    store__fail(r->store, text);
+    store__fail_key(r->store, text);
 }
 
 void store__replica_note_read(struct replica *r, tc_err err) {
