@@ -1,0 +1,1 @@
+tc_library(identity_sts LINK iam core_json crypto base)
