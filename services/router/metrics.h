@@ -43,7 +43,7 @@
     X(GAUGE, public_secret, "", "",                                                                \
       "1 if clients on other machines can authenticate with a publicly known secret")              \
     X(GAUGE, serving, "", "",                                                                      \
-      "1 if a storage leader has responded to this router recently; /readyz reports the same "     \
+      "1 if a storage leader has responded to this router recently; /readyz requires this "        \
       "state")                                                                                     \
     X(GAUGE, identity_age_seconds, "seconds", "",                                                  \
       "time since the system tables confirmed this router's IAM identities; 0 if there are none")  \

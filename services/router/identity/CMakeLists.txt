@@ -1,0 +1,2 @@
+tc_library(router_identity LINK router_api router_audit route identity_registry identity_mirror
+    identity_sts iam webid daemon rpc)

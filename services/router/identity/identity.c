@@ -1,0 +1,183 @@
+/* Starts and stops the threads, and reports the module's health. */
+#include "router/identity/identity_private.h"
+
+#include "base/assert.h"
+#include "base/period.h"
+
+#include <stdlib.h>
+
+enum {
+    FIRST_LOAD_RETRY_MS = 50,
+};
+
+uint64_t identity__age_ms(const struct identity *id) {
+    const int64_t confirmed_ms = id->confirmed_ms; /* read it first, so that it is in the past */
+    return (uint64_t)((int64_t)identity__now_ms() - confirmed_ms);
+}
+
+static struct identity_view *current_view(struct identity *id) {
+    pthread_mutex_lock(&id->view_lock);
+    struct identity_view *view = id->view ? identity_view_ref(id->view) : NULL;
+    pthread_mutex_unlock(&id->view_lock);
+    return view;
+}
+
+struct identity_view *identity__usable_view(struct identity *id) {
+    return identity__age_ms(id) <= id->config.age_ms_max ? current_view(id) : NULL;
+}
+
+/* Return why no IAM user or role can be authenticated, or NULL. A router without a root key is
+ * assumed to belong to a cluster without identities until it learns otherwise. */
+static const char *problem_of(const struct identity *id, const struct identity_view *view) {
+    if (view == NULL)
+        return id->config.root ? "the IAM identities are not loaded yet" : NULL;
+    if (view->is_empty)
+        return NULL;
+    if (view->ring == NULL)
+        return "the identity ring cannot be unwrapped; check --root-key and the key service";
+    if (identity__age_ms(id) > id->config.age_ms_max)
+        return "the IAM identities are older than --identity-max-age-ms";
+    return NULL;
+}
+
+bool identity_ready(struct identity *id, struct tc_buf *ret_why) {
+    struct identity_view *view = current_view(id);
+    const char *problem = problem_of(id, view);
+    identity_view_unref(view);
+    if (problem)
+        tc_buf_append_str(ret_why, problem);
+    return problem == NULL;
+}
+
+static void update_metrics(struct identity *id) {
+    const struct router_metrics *m = id->config.metrics;
+    const struct identity_view *view = id->view;
+    const bool has_identities = view && !view->is_empty;
+    /* A router that is merely starting, or waiting for a new cluster, is not reported. */
+    const bool is_impaired = view ? problem_of(id, view) || (has_identities && view->lacks_ring)
+                                  : problem_of(id, view) && id->reported_outage;
+    daemon_metric_set(m->identity_age_seconds,
+                      has_identities ? (int64_t)identity__age_ms(id) * 1000000 : 0);
+    daemon_metric_set(m->identity_unavailable, is_impaired);
+    daemon_metric_set(m->identity_changes, view ? registry_change_count(view->version) : 0);
+}
+
+static struct identity__call *next_call(struct identity__queue *q, uint64_t until_ms) {
+    return (struct identity__call *)(void *)daemon_queue_pop(&q->calls, until_ms);
+}
+
+static void *run_identity_thread(void *user) {
+    struct identity *id = user;
+    pthread_setname_np(pthread_self(), "identity");
+    for (uint64_t due_ms = 0;;) {
+        struct identity__call *call = next_call(&id->iam_queue, due_ms);
+        if (call) {
+            identity__run_iam(call);
+            identity__respond(call);
+        } else if (identity__now_ms() < due_ms) {
+            return NULL; /* the wait ended early, so the queue is closed and empty */
+        }
+        if (identity__now_ms() >= due_ms) {
+            TC_IGNORE(identity__refresh(id)); /* it logs a lasting failure */
+            due_ms = period_next_ns(daemon_now_ns(),
+                                    id->view ? IDENTITY__REFRESH_MS : FIRST_LOAD_RETRY_MS) /
+                     1000000;
+        }
+        update_metrics(id);
+    }
+}
+
+static void *run_web_thread(void *user) {
+    struct identity *id = user;
+    pthread_setname_np(pthread_self(), "identity-web");
+    for (struct identity__call *call; (call = next_call(&id->web_queue, UINT64_MAX)) != NULL;) {
+        identity__run_web_identity(call);
+        identity__respond(call);
+    }
+    return NULL;
+}
+
+static tc_err start_threads(struct identity *id) {
+    const struct daemon_worker_config copier = {
+        .name = "identity-copy", .count_max = 1, .run = identity__exchange_copies, .user = id};
+    TC_TRY(identity_key_service_new(id->config.root, id->config.log, &id->key_service));
+    TC_TRY(daemon_worker_start(&copier, &id->copier));
+    for (size_t i = 0; i <= IDENTITY__WEB_THREADS; i++, id->thread_count++)
+        if (pthread_create(&id->threads[i], NULL, i == 0 ? run_identity_thread : run_web_thread,
+                           id) != 0)
+            return TC_ENOMEM;
+    return TC_OK;
+}
+
+static void release_credential(void *hold) {
+    identity_credential_unref(hold);
+}
+
+static struct iam_account *get_account(void *user) {
+    struct identity_view *view = identity__usable_view(user);
+    struct iam_account *account = view ? iam_account_ref(view->account) : NULL;
+    identity_view_unref(view);
+    return account;
+}
+
+tc_err identity_new(const struct identity_config *config, struct identity **ret_identity) {
+    struct identity *id = calloc(1, sizeof *id);
+    TC_ASSERT(id != NULL);
+    id->config = *config;
+    id->api = (struct api_identities){.find_key = identity__find_key,
+                                      .release = release_credential,
+                                      .serve_query = identity__serve_query,
+                                      .account = get_account,
+                                      .user = id};
+    id->caches = calloc(config->loop_count, sizeof *id->caches);
+    TC_ASSERT(id->caches != NULL);
+    id->confirmed_ms = (int64_t)identity__now_ms();
+    daemon_queue_init(&id->iam_queue.calls);
+    daemon_queue_init(&id->web_queue.calls);
+    pthread_mutex_init(&id->view_lock, NULL);
+    pthread_mutex_init(&id->mirror_lock, NULL);
+    registry_init(&id->registry, identity_route_init(&id->route, config->route),
+                  crypto_random_system());
+    const tc_err err = start_threads(id);
+    if (err != TC_OK) {
+        identity_stop(id);
+        identity_free(id);
+        return err;
+    }
+    *ret_identity = id;
+    return TC_OK;
+}
+
+const struct api_identities *identity_api(const struct identity *id) {
+    return &id->api;
+}
+
+void identity_stop(struct identity *id) {
+    if (id == NULL)
+        return;
+    daemon_queue_close(&id->web_queue.calls);
+    daemon_queue_close(&id->iam_queue.calls);
+    id->stopping = true;
+    for (size_t i = 0; i < id->thread_count; i++)
+        pthread_join(id->threads[i], NULL);
+    if (id->copier)
+        daemon_worker_stop(id->copier);
+    identity_key_service_free(id->key_service);
+}
+
+void identity_free(struct identity *id) {
+    if (id == NULL)
+        return;
+    TC_ASSERT(id->stopping);
+    for (unsigned i = 0; i < id->config.loop_count; i++)
+        identity__cache_clear(&id->caches[i]);
+    free(id->caches);
+    identity_view_unref(id->view);
+    identity_builder_deinit(&id->builder);
+    registry_deinit(&id->registry);
+    identity_route_deinit(&id->route);
+    mirror_deinit(&id->mirror);
+    pthread_mutex_destroy(&id->view_lock);
+    pthread_mutex_destroy(&id->mirror_lock);
+    free(id);
+}

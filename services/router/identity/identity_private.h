@@ -1,0 +1,113 @@
+/* The state and functions that the threads of the identity module share. */
+#ifndef TC_ROUTER_IDENTITY_IDENTITY_PRIVATE_H
+#define TC_ROUTER_IDENTITY_IDENTITY_PRIVATE_H
+
+#include "router/identity/identity.h"
+
+#include "daemon/queue.h"
+#include "daemon/worker.h"
+#include "identity/mirror/mirror.h"
+#include "identity/sts/sts.h"
+#include "router/identity/credential.h"
+#include "router/identity/key_service.h"
+#include "router/identity/tables.h"
+
+#define IDENTITY__INVALID_TEXT "The security token included in the request is invalid."
+#define IDENTITY__UNDECIDED_TEXT                                                                   \
+    "The router does not have the current IAM identities; retry the request"
+
+enum {
+    IDENTITY__REFRESH_MS = 1000,
+    IDENTITY__WEB_THREADS = 4,
+    IDENTITY__QUEUE_CALLS_MAX = 128, /* the root user may exceed this by as many again */
+    IDENTITY__CACHE_SLOTS = 1024,
+};
+
+/* The credentials that one HTTP loop has resolved against its view. */
+struct identity__cache {
+    struct identity_view *view;
+    struct identity_credential *slots[IDENTITY__CACHE_SLOTS];
+};
+
+struct identity__queue {
+    struct daemon_queue calls;
+    _Atomic size_t count; /* including the calls that are running */
+};
+
+struct identity {
+    struct identity_config config;
+    struct api_identities api;
+    struct identity__cache *caches; /* one for each loop */
+    struct identity__queue iam_queue, web_queue;
+    pthread_t threads[1 + IDENTITY__WEB_THREADS];
+    size_t thread_count;
+    struct daemon_worker *copier;
+    _Atomic bool stopping;
+
+    /* These fields belong to the identity thread. */
+    struct identity_route route;
+    struct registry registry;
+    struct identity_builder builder;
+    struct identity_key_service *key_service;
+    uint64_t failed_ns; /* when the last refresh ended, if it failed; otherwise 0 */
+    bool reported_outage;
+
+    /* Only the identity thread writes these fields. */
+    pthread_mutex_t view_lock;          /* held to replace `view` or to take a reference */
+    struct identity_view *_Atomic view; /* NULL until the identities are loaded */
+    _Atomic int64_t confirmed_ms;       /* when the view was last known to be current */
+    _Atomic bool reads_tables;          /* the last refresh succeeded */
+
+    pthread_mutex_t mirror_lock;
+    struct mirror mirror;
+};
+
+/* An IAM or STS call. It lives in the request's arena. */
+struct identity__call {
+    struct tc_list link; /* must be first */
+    struct identity *identity;
+    struct identity__queue *queue; /* that counts this call, or NULL */
+    struct api_request *req;
+    struct tc_arena arena;
+    struct form form;
+    enum iam_service service;
+    const char *action;
+    struct iam_origin origin;
+    struct iam_reply reply;
+    struct audit_record audit;
+    bool may_have_effect; /* it has tried to commit a change, or has issued credentials */
+};
+
+static inline uint64_t identity__now_ms(void) {
+    return daemon_now_ns() / 1000000;
+}
+
+/* identity.c: return a reference to the view, or NULL if there is none or it is too old to use. */
+struct identity_view *identity__usable_view(struct identity *id);
+uint64_t identity__age_ms(const struct identity *id);
+
+/* refresh.c, on the identity thread: read the system tables and publish the result. If they fail,
+ * fall back on the copy from memds, and return their error. */
+TC_MUST_USE tc_err identity__refresh(struct identity *id);
+/* Publish the registry, whose version was current at some time after since_ms. */
+TC_MUST_USE tc_err identity__confirm(struct identity *id, uint64_t since_ms);
+
+/* copies.c: the function of the worker that talks to memds. Any entry starts an exchange. */
+uint64_t identity__exchange_copies(void *user, void **entries, size_t count, uint64_t now_ns);
+
+/* lookup.c: implements api_identities.find_key. */
+struct api_key identity__find_key(void *user, const struct http_request *r, struct tc_slice key_id,
+                                  uint64_t now_s);
+void identity__cache_clear(struct identity__cache *cache);
+
+/* query.c: implements api_identities.serve_query. */
+void identity__serve_query(void *user, struct api_request *req);
+/* Send the call's reply, and free the call. */
+void identity__respond(struct identity__call *call);
+
+/* iam_call.c and sts_call.c: fill in the call's reply and audit record. */
+void identity__run_iam(struct identity__call *call);
+void identity__run_sts(struct identity__call *call);
+void identity__run_web_identity(struct identity__call *call);
+
+#endif
