@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "cli/common/connect.h"
 #include "cli/common/json.h"
+#include "cli/common/root_key.h"
 #include "trigger_store.h"
 
 #include <errno.h>
@@ -20,7 +21,7 @@ enum {
 
 static struct {
     const char *table, *webhook, *kafka, *topic, *kinesis, *position, *retries, *on_failure;
-    const char *secret_file, *credentials_file, *kafka_config, *ca_file;
+    const char *secret_file, *credentials_file, *kafka_config, *ca_file, *root_key;
     struct command_list filters;
     uint64_t batch_size, window_ms, timeout_s, record_age_s;
     bool bisect, replace;
@@ -82,6 +83,8 @@ const struct command_option trigger_create_option_table[] = {
      .help = "Split a failed batch in half, until the failing record is alone."},
     {"--on-failure", .value = "URL", .text = &options.on_failure, .form = COMMAND_SECOND_FORM,
      .help = "POST a report of each dropped batch to this URL."},
+    {"--root-key", .value = "URLS", .text = &options.root_key, .form = COMMAND_SECOND_FORM,
+     .help = CLI_ROOT_KEY_HELP " They protect the trigger's secrets."},
     {"--replace", .flag = &options.replace, .form = COMMAND_SECOND_FORM,
      .help = "Replace all settings of an existing trigger, and keep its position in the stream."},
     {0},
@@ -239,6 +242,7 @@ int trigger_create(const struct command_call *call) {
         !read_file(options.kafka_config, files.kafka) || !read_file(options.ca_file, files.ca))
         return 1;
     request = (struct trigger_request){.name = call->args[1],
+                                       .root_key = options.root_key,
                                        .latest = !options.kinesis && is_position("LATEST"),
                                        .replace = options.replace};
     apply_options(&request.definition);

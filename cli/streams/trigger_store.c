@@ -2,9 +2,12 @@
 
 #include "admin/clock.h"
 #include "base/minmax.h"
+#include "cli/common/root_key.h"
+#include "identity/admin/admin.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
 #include "schema/capture.h"
+#include "trigger/secrets.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -115,6 +118,31 @@ static bool keep_start(const struct system_record *record, struct trigger_reques
     return same_table || fail("--replace cannot change the table; create another trigger instead");
 }
 
+/* Without a root key, the secrets are stored like any other data. */
+static bool encrypt_secrets(struct view *v, struct trigger_request *r) {
+    struct crypto_root *root;
+    struct crypto_ring *ring = NULL;
+    struct tc_buf why = {0};
+    if (!cli_root_key_open(r->root_key, v->cluster->config, v->cluster->local_directory, &root))
+        return false;
+    tc_err err = root ? identity_admin_create(&v->records.catalog, root, &why) : TC_OK;
+    if (err == TC_OK)
+        err = identity_admin_open(&v->records.catalog, root, &ring, &why);
+    const bool stays_plain = root == NULL && err == TC_ENOTFOUND;
+    if (err == TC_OK)
+        trigger_secrets_encrypt(&r->definition, ring, crypto_random_system(), &v->records.arena);
+    else if (stays_plain)
+        fputs("tercet trigger: warning: without --root-key, anyone who can read the system tables "
+              "can read the trigger's secrets\n",
+              stderr);
+    else
+        (void)fail("cannot encrypt the trigger's secrets: %.*s", TC_SLICE_ARGS(tc_buf_slice(&why)));
+    tc_buf_deinit(&why);
+    crypto_ring_free(ring);
+    crypto_root_free(root);
+    return err == TC_OK || stays_plain;
+}
+
 bool trigger_store(struct view *v, struct trigger_request *r) {
     if (v->records.format_level < STREAMS_FORMAT_LEVEL)
         return fail("triggers need format level 3; run `tercet upgrade finalize` first");
@@ -132,6 +160,8 @@ bool trigger_store(struct view *v, struct trigger_request *r) {
     if (!old && all.count >= TRIGGER_COUNT_MAX)
         return fail("a cluster can have at most %d triggers; delete one first", TRIGGER_COUNT_MAX);
     if (!(old ? keep_start(old, r) : choose_start(v, r)))
+        return false;
+    if (trigger_has_secrets(&r->definition) && !encrypt_secrets(v, r))
         return false;
     struct tc_buf data = {0};
     proto_append(&data, &r->definition.base);

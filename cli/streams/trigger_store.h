@@ -8,6 +8,7 @@
 struct trigger_request {
     const char *name;
     Tercet__Pb__TriggerRecord definition;
+    const char *root_key; /* the value of --root-key, or NULL */
     bool latest;
     bool replace;
 };

@@ -1,2 +1,3 @@
 find_package(CURL REQUIRED)
-tc_daemon(tercet-trigger LINK trigger apiclient catalog schema daemon daemon_rpc sigv4 CURL::libcurl rdkafka base)
+tc_daemon(tercet-trigger LINK trigger apiclient catalog schema daemon daemon_rpc
+    daemon_root_key identity_admin sigv4 CURL::libcurl rdkafka base)

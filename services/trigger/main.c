@@ -52,6 +52,7 @@ int main(int argc, char **argv) {
         .metrics_values = &t.context.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &t.rpc.metrics,
+        .extension = daemon_root_key_extension(&t.context.root_key),
         .check = check_options,
         .status = write_status,
         .user = &t,

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "daemon/log.h"
+#include "daemon/root_key/root_key.h"
 #include "env/posix/posix.h"
 #include "metrics.h"
 #include "options.h"
@@ -20,6 +21,7 @@ struct access_key {
 struct context {
     struct trigger_options options;
     struct trigger_metrics metrics;
+    struct daemon_root_key root_key;
     struct daemon_log *log;
     uint64_t owner;       /* identifies this process in leases */
     atomic_size_t router; /* the router in use, modulo their number */

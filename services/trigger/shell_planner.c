@@ -21,6 +21,7 @@ struct entry {
     char name[SYSTEM_NAME_BYTES_MAX + 1];
     uint64_t id, version;
     struct runner *runner;     /* NULL if the definition is unusable */
+    bool is_decrypted;         /* the runner is started once this becomes true */
     bool retired;              /* the runner is stopping */
     uint64_t failing_since_ms; /* 0: the last round made a plan */
     struct entry *next;
@@ -80,6 +81,14 @@ static struct runner *start_runner(struct planner *p, const struct source_trigge
     return runner;
 }
 
+static struct entry *entry_new(const struct source_trigger *t) {
+    struct entry *e = malloc(sizeof *e);
+    TC_ASSERT(e != NULL);
+    *e = (struct entry){.id = id_of(t), .version = t->version};
+    memcpy(e->name, t->name, sizeof t->name);
+    return e;
+}
+
 static void remove_entry(struct entry **at) {
     struct entry *e = *at;
     *at = e->next;
@@ -107,12 +116,13 @@ static void update_entries(struct planner *p) {
         struct entry **at = &p->entries;
         while (*at && strcmp((*at)->name, t->name) != 0)
             at = &(*at)->next;
-        if (*at)
-            continue;
-        *at = malloc(sizeof **at);
-        TC_ASSERT(*at != NULL);
-        **at = (struct entry){.id = id_of(t), .version = t->version, .runner = start_runner(p, t)};
-        memcpy((*at)->name, t->name, sizeof t->name);
+        if (*at == NULL)
+            *at = entry_new(t);
+        struct entry *e = *at;
+        if (!e->is_decrypted && sources_decrypt(&p->sources, t)) {
+            e->is_decrypted = true;
+            e->runner = start_runner(p, t);
+        }
     }
 }
 

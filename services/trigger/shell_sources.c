@@ -1,9 +1,15 @@
 #include "shell_sources.h"
 
+#include "identity/admin/admin.h"
 #include "schema/capture.h"
 #include "trigger/plan.h"
+#include "trigger/secrets.h"
 
 #include <stdlib.h>
+
+enum {
+    RING_RETRY_MS = 15000, /* a key service that hangs delays the planner */
+};
 
 tc_err sources_init(struct sources *s, struct api_session *api, struct rpc *rpc) {
     const struct daemon_addrs *seeds = &api->context->options.storage;
@@ -18,6 +24,7 @@ tc_err sources_init(struct sources *s, struct api_session *api, struct rpc *rpc)
 void sources_deinit(struct sources *s) {
     catalog_deinit(&s->catalog);
     catalog_stores_deinit(&s->stores);
+    crypto_ring_free(s->ring);
     tc_arena_deinit(&s->arena);
 }
 
@@ -105,6 +112,38 @@ static tc_err read_precision(struct sources *s, Tercet__Pb__StreamRecord *stream
     if (c)
         stream->capture->microseconds = c->microseconds;
     return TC_OK;
+}
+
+/* ---- secrets */
+
+static tc_err reload_ring(struct sources *s, struct tc_buf *ret_why) {
+    struct crypto_ring *ring;
+    TC_TRY(identity_admin_open(&s->catalog, s->api->context->root_key.root, &ring, ret_why));
+    crypto_ring_free(s->ring);
+    s->ring = ring;
+    return TC_OK;
+}
+
+bool sources_decrypt(struct sources *s, const struct source_trigger *t) {
+    Tercet__Pb__TriggerRecord *d = t->definition;
+    struct tc_buf why = {0};
+    if (d == NULL || d->encrypted_secrets.len == 0 ||
+        (s->ring && trigger_secrets_decrypt(d, s->ring, &s->arena) == TC_OK))
+        return true;
+    if (context_now_ms() < s->ring_retry_ms)
+        return false;
+    tc_err err = reload_ring(s, &why);
+    if (err == TC_OK)
+        err = trigger_secrets_decrypt(d, s->ring, &s->arena);
+    if (err != TC_OK) {
+        s->ring_retry_ms = context_now_ms() + RING_RETRY_MS;
+        DAEMON_ERROR(s->api->context->log,
+                     "cannot decrypt the secrets of a trigger; check --root-key and the key "
+                     "service: trigger=%s err=%s why=\"%.*s\"",
+                     t->name, tc_err_name(err), TC_SLICE_ARGS(tc_buf_slice(&why)));
+    }
+    tc_buf_deinit(&why);
+    return err == TC_OK;
 }
 
 /* ---- shards */

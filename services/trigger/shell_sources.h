@@ -19,6 +19,8 @@ struct sources {
     struct catalog_stores stores;
     struct catalog catalog;
     bool stores_known;
+    struct crypto_ring *ring; /* the identity ring; NULL until a trigger needs it */
+    uint64_t ring_retry_ms;
     uint64_t failures;     /* consecutive */
     struct tc_arena arena; /* holds the arrays below; sources_read resets it */
     struct source_trigger *triggers;
@@ -31,6 +33,8 @@ TC_MUST_USE tc_err sources_init(struct sources *s, struct api_session *api, stru
 void sources_deinit(struct sources *s);
 /* Read the triggers. If there are none, this is a single request. */
 TC_MUST_USE tc_err sources_read(struct sources *s);
+/* Decrypt the secrets in a definition, if it has any. After a failure, call again later. */
+bool sources_decrypt(struct sources *s, const struct source_trigger *t);
 /* Append the shards that trigger_plan expects. */
 TC_MUST_USE tc_err sources_list_shards(struct sources *s, const struct source_trigger *t,
                                        struct tc_buf *shards);

@@ -40,7 +40,7 @@ LAYERS = {
                  "proto"],
     "stream": ["schema", "engine", "objstore", "core", "base", "proto"],
     "global": ["schema", "engine", "core", "base", "proto"],
-    "trigger": ["engine", "core", "base", "proto"],
+    "trigger": ["engine", "core", "crypto", "base", "proto"],
     "route": ["schema", "daemon", "rpc", "engine", "core", "base", "proto"],
 }
 # Names a pure folder must not mention at all (lib/core).
