@@ -103,12 +103,15 @@ static uint64_t last_ballot(const struct archive_manifest *m) {
 
 /* Use an older series if it is readable and its log is longer. Ballots increase along a log, so a
  * longer log that ends in a lower ballot was discarded by a restore and is ignored. */
-static void prefer_longer(struct objstore *o, uint64_t group_id, const struct version_series *l,
-                          struct archive_manifest *m) {
+static tc_err prefer_longer(struct objstore *o, uint64_t group_id, const struct version_series *l,
+                            struct archive_manifest *m) {
     for (size_t i = 0; i + 1 < l->count; i++) {
         struct archive_manifest other = {0};
         bool lacks_run = false;
-        if (read_version(o, group_id, l->ends[i], m, &other, &lacks_run) != TC_OK)
+        tc_err err = read_version(o, group_id, l->ends[i], m, &other, &lacks_run);
+        if (err == TC_EKEY) /* the series is intact, and may be the longer one */
+            return err;
+        if (err != TC_OK)
             continue;
         if (last_of(&other) > last_of(m) && last_ballot(&other) >= last_ballot(m) &&
             !extend_from(m, &other)) {
@@ -121,6 +124,7 @@ static void prefer_longer(struct objstore *o, uint64_t group_id, const struct ve
         }
         archive_manifest_deinit(&other);
     }
+    return TC_OK;
 }
 
 tc_err archive_manifest_reload(struct objstore *o, uint64_t group_id, struct archive_manifest *m) {
@@ -141,7 +145,11 @@ tc_err archive_manifest_reload(struct objstore *o, uint64_t group_id, struct arc
     }
     if (err != TC_OK)
         return err == TC_ENOTFOUND ? TC_EUNAVAILABLE : err;
-    prefer_longer(o, group_id, &l, &newest);
+    err = prefer_longer(o, group_id, &l, &newest);
+    if (err != TC_OK) {
+        archive_manifest_deinit(&newest);
+        return err;
+    }
     archive_manifest_deinit(m);
     *m = newest;
     return TC_OK;

@@ -12,11 +12,11 @@ static bool is_held(const struct scrub_nodes *nodes, uint64_t group_id) {
     return scrub_nodes_group(nodes, group_id).count > 0;
 }
 
-static bool is_archived(const struct lineage *m, uint64_t group_id) {
+static tc_err check_archived(const struct lineage *m, uint64_t group_id) {
     struct archive_manifest a = {0};
     tc_err err = scrub__load_manifest(m->p, group_id, &a);
     archive_manifest_deinit(&a);
-    return err == TC_OK;
+    return err;
 }
 
 /* Record the groups that no node holds any more. Their archived logs will not grow, and are
@@ -27,18 +27,17 @@ static tc_err find_deleted_groups(struct lineage *m, const struct lineage_config
     struct scrub_nodes nodes;
     struct tc_buf known = {0};
     uint64_t group_id;
-    bool archived = is_archived(m, m->lagging_group_id);
-    if (archived)
+    const tc_err archived = check_archived(m, m->lagging_group_id);
+    if (archived == TC_OK)
         tc_buf_append(&known, &m->lagging_group_id, sizeof m->lagging_group_id);
     for (size_t i = 0; i < config->group_count; i++)
-        if (config->group_ids[i] != m->lagging_group_id && is_archived(m, config->group_ids[i]))
+        if (config->group_ids[i] != m->lagging_group_id &&
+            check_archived(m, config->group_ids[i]) == TC_OK)
             tc_buf_append(&known, &config->group_ids[i], sizeof group_id);
     scrub__nodes_query_again(m->p->env, config->nodes, &nodes);
     tc_err err = TC_OK;
     if (!is_held(&nodes, m->lagging_group_id))
-        err = scrub_nodes_unreachable(&nodes, ret_why) > 0 ? TC_EUNAVAILABLE
-              : archived                                   ? TC_OK
-                                                           : TC_ENOTFOUND;
+        err = scrub_nodes_unreachable(&nodes, ret_why) > 0 ? TC_EUNAVAILABLE : archived;
     bool all_responded = scrub_nodes_unreachable(&nodes, NULL) == 0;
     for (size_t i = 0; all_responded && i < known.len; i += sizeof group_id) {
         memcpy(&group_id, known.data + i, sizeof group_id);
