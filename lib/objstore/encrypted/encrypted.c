@@ -24,7 +24,14 @@ tc_err encrypted__fail(struct encrypted_store *e, tc_err err, const char *format
     va_start(args, format);
     (void)vsnprintf(e->why, sizeof e->why, format, args);
     va_end(args);
+    if (err == TC_EKEY)
+        memcpy(e->key_failure, e->why, sizeof e->why);
     return err;
+}
+
+const char *objstore_key_failure(struct objstore *o) {
+    const struct encrypted_store *e = wrapper_of(o);
+    return e->key_failure[0] ? e->key_failure : NULL;
 }
 
 /* Probes test the inner store, and hold one constant byte. */

@@ -36,8 +36,8 @@ void objstore_keys_free(struct objstore_keys *keys);
 /* Return false, and append the reason, if the archive's newest ring was unusable when it was last
  * read. Does not block. */
 bool objstore_keys_usable(struct objstore_keys *keys, struct tc_buf *ret_why);
-/* Return the root that wraps new versions of the ring, or NULL if no ring has been read. */
-const struct crypto_root *objstore_keys_root(struct objstore_keys *keys);
+/* Return true if a ring has been read, which shows that the archive is encrypted. */
+bool objstore_keys_has_ring(struct objstore_keys *keys);
 
 /* Wrap a store. The result owns `inner`. */
 struct objstore *objstore_encrypted_new(struct objstore *inner, struct objstore_keys *keys);
@@ -51,6 +51,9 @@ enum objstore_encryption {
 
 /* Apply to later puts. Errors: TC_EKEY if encryption is needed and `o` is not such a wrapper. */
 TC_MUST_USE tc_err objstore_require_encryption(struct objstore *o, enum objstore_encryption need);
+
+/* Describe the latest TC_EKEY of any call on the wrapper `o`, or return NULL if there was none. */
+const char *objstore_key_failure(struct objstore *o);
 
 /* Convert bytes to the form in which the wrapper `o` would store them under `name`, and back. This
  * protects archived data that is kept in a local file. Both functions append to `out`.

@@ -62,9 +62,8 @@ static const struct held_ring *current_ring(struct objstore_keys *k) {
     return held;
 }
 
-const struct crypto_root *objstore_keys_root(struct objstore_keys *k) {
-    const struct held_ring *held = current_ring(k);
-    return held ? crypto_root_for(k->root, held->record.wrapped) : NULL;
+bool objstore_keys_has_ring(struct objstore_keys *k) {
+    return current_ring(k) != NULL;
 }
 
 /* ---- unwrapping a new version */

@@ -40,9 +40,17 @@ tc_err objstore_encryption_check(struct objstore *o) {
     return is_newest ? TC_OK : keys__get(e, KEYS_NEWEST, &held);
 }
 
-/* Older versions are erased only once this one has all its copies. */
-static tc_err repair_version(struct encrypted_store *e, const struct held_ring *held,
-                             uint32_t *ret_rewritten) {
+/* Older versions are erased only once the newest has all its copies. */
+static tc_err repair_newest(struct encrypted_store *e, uint32_t *ret_rewritten) {
+    const struct held_ring *held = NULL;
+    struct data_sample sample = {.exists = true};
+    TC_TRY(keys__get(e, KEYS_NEWEST, &held));
+    if (held == NULL)
+        return TC_OK;
+    if (versions__confirm(e->inner, held) != TC_OK)
+        TC_TRY(walk__sample(e->inner, &sample));
+    if (!sample.exists)
+        return TC_OK; /* an emptied archive stays empty, so that another cluster can use it */
     TC_TRY(versions__store(e->inner, held->record.version, tc_buf_slice(&held->stored),
                            ret_rewritten));
     return versions__erase_outdated(e->inner, held->record.first_kept);
@@ -50,16 +58,15 @@ static tc_err repair_version(struct encrypted_store *e, const struct held_ring *
 
 tc_err objstore_encryption_repair(struct objstore *o, uint32_t *ret_rewritten) {
     struct encrypted_store *e = encrypted__begin(o);
-    const struct held_ring *held = NULL;
-    struct data_sample sample = {.exists = true};
+    tc_err err = TC_EEXISTS;
     *ret_rewritten = 0;
-    TC_TRY(keys__get(e, KEYS_NEWEST, &held));
-    if (held == NULL)
-        return TC_OK;
-    /* An archive that was emptied stays empty, so that another cluster can use it. */
-    if (versions__confirm(e->inner, held) != TC_OK)
-        TC_TRY(walk__sample(e->inner, &sample));
-    return sample.exists ? repair_version(e, held, ret_rewritten) : TC_OK;
+    for (int races = 0; err == TC_EEXISTS && races < RACES_MAX; races++)
+        err = repair_newest(e, ret_rewritten);
+    if (err != TC_EEXISTS)
+        return err;
+    return encrypted__fail(e, err,
+                           "the newest objects under keys/ and keys-copy/ differ; check whether "
+                           "two archives were mixed");
 }
 
 /* ---- new versions */
@@ -141,8 +148,7 @@ static tc_err change_ring(struct encrypted_store *e, enum ring_change change) {
         err = is_done ? TC_OK : store_successor(e, held, change);
     }
     TC_TRY(err);
-    TC_TRY(manage__require_ring(e, &held));
-    return repair_version(e, held, &rewritten);
+    return objstore_encryption_repair(&e->store, &rewritten);
 }
 
 /* Even an empty archive needs a migration, because a plain put may be in progress. */

@@ -30,6 +30,7 @@ void golden_unpack_file(struct tc_fs *fs, const char *path, const char *name);
 
 int core_formats(void);
 int archive_formats(void);
+int encrypted_archive_formats(void);
 int store_formats(void);
 int history_formats(void);
 int index_formats(void);

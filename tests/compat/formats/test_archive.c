@@ -340,5 +340,5 @@ int archive_formats(void) {
         cmocka_unit_test(test_snapshot_part),    cmocka_unit_test(test_snapshot_index),
         cmocka_unit_test(test_directory_object),
     };
-    return cmocka_run_group_tests_name("archive", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("archive", tests, NULL, NULL) + encrypted_archive_formats();
 }

@@ -45,6 +45,7 @@ class Store:
         self.encryption: dict[str, tuple[str, str]] = {}  # key -> (algorithm, KMS key) of its last put
         self.cannot_encrypt: dict[str, int] = {}  # top-level folder -> 200 to ignore a request for encryption, or 501 to reject it
         self.used_without_owner: set[str] = set()  # the keys and prefixes of requests that named no expected owner
+        self.honors_if_match = True
         self.requests = 0
         self.lock = threading.Lock()
         self.ports: list[int] = []
@@ -166,6 +167,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         algorithm = "" if self.key.partition("/")[0] in store.cannot_encrypt else self.headers.get(SSE, "")
         with store.lock:
             taken = self.key in store.objects and self.headers.get("If-None-Match") == "*"
+            if "If-Match" in self.headers and store.honors_if_match:
+                taken = self.key not in store.objects or etag(store.objects[self.key][0]) != self.headers["If-Match"]
             if not taken:
                 store.objects[self.key] = (self.body, crc)
                 store.encryption[self.key] = (algorithm, self.headers.get(f"{SSE}-aws-kms-key-id", ""))

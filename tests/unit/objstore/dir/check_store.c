@@ -82,6 +82,25 @@ static void check_large(struct objstore *o) {
     OK(objstore_remove(o, "big"));
 }
 
+static void check_replace(struct objstore *o) {
+    const struct tc_slice first = TC_SLICE_LIT("first"), second = TC_SLICE_LIT("second");
+    uint64_t size = 0;
+    OK(objstore_put(o, "r/a", first));
+    OK(objstore_replace(o, "r/a", /* expected= */ NULL, second));
+    expect_content(o, "r/a", second);
+    tc_err err = objstore_replace(o, "r/a", &first, first);
+    expect_content(o, "r/a", second);
+    if (err != TC_EUNSUPPORTED) {
+        assert_int_equal(err, TC_ESTALE);
+        TC_IGNORE(objstore_replace(o, "r/a", &second, first)); /* stale if it is sent twice */
+        expect_content(o, "r/a", first);
+    }
+    OK(objstore_remove(o, "r/a"));
+    assert_int_equal(objstore_replace(o, "r/a", &first, second), err);
+    assert_int_equal(objstore_head(o, "r/a", &size), TC_ENOTFOUND);
+    OK(objstore_remove(o, "probe/if-match"));
+}
+
 void check_store(struct objstore *o) {
     check_keys(o);
     check_absent(o);
@@ -103,6 +122,7 @@ void check_store(struct objstore *o) {
     expect_list(o, "g/1", "g/1/a", "g/1/b=6,g/10/a=1,");
     expect_list(o, "x", NULL, "");
     check_large(o);
+    check_replace(o);
     static const char *const ALL[] = {"g/1-x", "g/1/a", "g/1/b", "g/10/a", "h"};
     for (size_t i = 0; i < sizeof ALL / sizeof *ALL; i++)
         OK(objstore_remove(o, ALL[i]));

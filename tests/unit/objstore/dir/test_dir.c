@@ -30,6 +30,9 @@ static void test_dir_store_on_disk(void **state) {
     OK(objstore_dir_new(&p.fs, dir, &o));
     check_store(o);
     objstore_free(o);
+    char staging[TC_FS_PATH_MAX];
+    snprintf(staging, sizeof staging, "%s/~replacing", dir);
+    assert_int_equal(rmdir(staging), 0);
     assert_int_equal(rmdir(dir), 0); /* empty directories were removed */
 }
 

@@ -1,0 +1,1 @@
+tc_fuzz(archive_encrypted LINK objstore_encrypted)

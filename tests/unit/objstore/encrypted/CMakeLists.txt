@@ -1,0 +1,1 @@
+tc_test(objstore_encrypted LINK objstore_encrypted env_sim env_posix LABELS unit daemon)
