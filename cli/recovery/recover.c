@@ -2,6 +2,7 @@
 #include "cli/commands.h"
 #include "cli/common/connect.h"
 #include "cli/common/json.h"
+#include "cli/common/root_key.h"
 #include "engine/system/system.h"
 #include "print_message.h"
 #include "recover_into.h"
@@ -398,6 +399,10 @@ static const struct command_option recover_options[] = {
              "be stopped, but the other nodes may keep running. May be repeated."},
     {"--archive", .value = "URL", .text = &options.into.archive, .form = COMMAND_SECOND_FORM,
      .help = "With --into: the archive to restore from."},
+    {"--root-key", .value = "URLS", .text = &options.into.root_key, .form = COMMAND_SECOND_FORM,
+     .help =
+         "With --into: root keys, as in the daemons' --root-key. Default: $" CLI_ROOT_KEY_VARIABLE
+         ", or the keys of the local cluster."},
     {"--directory", .alias = "--folder", .value = "DIR", .text = &options.into.directory,
      .form = COMMAND_SECOND_FORM, .help = "With --into: the node's data directory."},
     {"--zone", .value = "ZONE", .text = &options.into.zone, .form = COMMAND_SECOND_FORM,

@@ -1,5 +1,6 @@
 #include "recover_into.h"
 
+#include "cli/common/root_key.h"
 #include "cli/local/layout.h"
 #include "cli/local/process.h"
 #include "engine/archive/tails.h"
@@ -153,18 +154,24 @@ int recover_into(const struct recover_into_options *options,
     int code = is_explicit ? 0 : find_local(r);
     if (is_explicit)
         snprintf(r->directory, sizeof r->directory, "%s", r->to.directory);
+    struct crypto_root *root_key = NULL;
+    if (code == 0 &&
+        !cli_root_key_open(r->to.root_key, /* config= */ NULL, r->layout.data, &root_key))
+        code = 1;
     r->node = (struct offline_node){.archive_url = r->to.archive,
                                     .directory = r->directory,
                                     .name = r->to.node,
                                     .zone = r->to.zone,
                                     .address = r->to.address,
-                                    .reporter = reporter};
+                                    .reporter = reporter,
+                                    .root_key = root_key};
     if (code == 0)
         code = offline_node_open_archive(&r->node, /* is_shared= */ false) ? open_store(r) : 1;
     if (code == 0)
         code = restore_all_groups(r);
     restore_groups_deinit(&r->groups);
     offline_node_close(&r->node);
+    crypto_root_free(root_key);
     free(r);
     return code;
 }

@@ -14,6 +14,7 @@ struct recover_into_options {
     const char *directory;
     const char *zone;
     const char *address;
+    const char *root_key;
     uint64_t group_ids[COMMAND_LIST_MAX]; /* if any are given, only these are restored */
     size_t group_id_count;
 };

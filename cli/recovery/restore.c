@@ -3,6 +3,7 @@
 #include "archiver/intake/intake.h"
 #include "cli/commands.h"
 #include "cli/common/progress.h"
+#include "cli/common/root_key.h"
 #include "print_message.h"
 #include "recovery/restore_cluster.h"
 #include "recovery/restore_time.h"
@@ -82,7 +83,8 @@ static bool restore_and_report(struct job *j) {
     if (!restore_place_find(&options.place, &j->place))
         return false;
     j->restore.is_archive_private = j->place.is_archive_private;
-    if (!cluster_restore_run(&j->restore))
+    j->restore.node.root_key = j->place.root_key;
+    if (!cluster_restore_run(&j->restore) || !restore_place_remember_key(&options.place, &j->place))
         return false;
     /* A finished restore cannot be run again, so report what was lost before finishing. */
     print_summary(&j->restore, began_ms);
@@ -115,6 +117,7 @@ static int run_restore(const struct command_call *call) {
     if (j.intake)
         intake_free(j.intake);
     cluster_restore_deinit(&j.restore);
+    crypto_root_free(j.place.root_key);
     return is_done ? 0 : 1;
 }
 
@@ -122,6 +125,7 @@ static const struct command_option restore_options[] = {
     {"--archive", .value = "URL", .text = &options.place.archive,
      .help = "Archive to restore from: dir:PATH or s3://BUCKET/PREFIX?endpoint=URL. Default: the "
              "cluster's configured archive."},
+    {"--root-key", .value = "URLS", .text = &options.place.root_key, .help = CLI_ROOT_KEY_HELP},
     {"--until", .value = "TIME", .text = &options.until,
      .help = "Restore point in UTC, such as 2026-12-24T14:03:07. Default: the latest time up to "
              "which the archive is known to be complete."},
@@ -146,7 +150,8 @@ const struct command restore_command = {
     .description =
         "Restore all tables from the archive, as of one point in time, into the empty data "
         "directory of one storage node. Then start that node; the other nodes copy their replicas "
-        "from it. If the command is interrupted, run it again to resume.\n\n"
+        "from it. If the command is interrupted, run it again to resume. An encrypted archive "
+        "needs the root key, and the restored cluster is encrypted too.\n\n"
         "The restored cluster continues to use the same archive, and everything archived after the "
         "restore point is discarded. See docs/runbooks/lost-everything.md.",
     .exit_status =

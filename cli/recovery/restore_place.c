@@ -3,8 +3,10 @@
 #include "admin/cluster.h"
 #include "cli/common/connect.h"
 #include "cli/common/files.h"
+#include "cli/common/root_key.h"
 #include "cli/local/local.h"
 #include "cli/local/local_lock.h"
+#include "cli/local/local_root_key.h"
 #include "daemon/daemon.h"
 #include "engine/store/store_import.h"
 #include "env/posix/posix.h"
@@ -103,7 +105,24 @@ static bool find_local(const struct restore_place_options *o, struct restore_pla
     snprintf(ret->archive, sizeof ret->archive, "%s", l.archive);
     ret->is_archive_private = is_within(l.archive, l.data);
     snprintf(ret->next, sizeof ret->next, "    tercet local up%s", local_data_option(&l));
-    return true;
+    snprintf(ret->local, sizeof ret->local, "%s", l.data);
+    return cli_root_key_open(o->root_key, /* config= */ NULL, l.data, &ret->root_key);
+}
+
+bool restore_place_remember_key(const struct restore_place_options *o,
+                                const struct restore_place *place) {
+    const struct local_options local = {.root_key = o->root_key};
+    struct layout l = {0};
+    if (place->local[0] == 0 || o->root_key == NULL)
+        return true;
+    snprintf(l.data, sizeof l.data, "%s", place->local);
+    if (layout_load(&l) == TC_OK && local_set_root_key(&l, &local) && layout_save(&l) == TC_OK)
+        return true;
+    fprintf(stderr,
+            "tercet restore: cannot save --root-key in %s/cluster.conf; run the command again to "
+            "resume\n",
+            l.data);
+    return false;
 }
 
 /* ---- a machine of a multi-machine cluster */
@@ -185,9 +204,11 @@ static bool read_config(const char *config, struct restore_place *ret) {
     return read;
 }
 
-static bool find_machine(const char *config, const char *archive, struct restore_place *ret) {
-    if (!read_config(config, ret) || !same_archive(archive, ret->archive, config) ||
+static bool find_machine(const char *config, const struct restore_place_options *o,
+                         struct restore_place *ret) {
+    if (!read_config(config, ret) || !same_archive(o->archive, ret->archive, config) ||
         !is_cluster_stopped(config) || !is_empty_or_resumable(ret->directory, ret->node) ||
+        !cli_root_key_open(o->root_key, config, /* local_directory= */ NULL, &ret->root_key) ||
         !become_owner(ret->directory))
         return false;
     snprintf(ret->next, sizeof ret->next,
@@ -203,9 +224,9 @@ bool restore_place_find(const struct restore_place_options *o, struct restore_pl
     *ret = (struct restore_place){0};
     layout_default_directory(usual);
     if (o->config)
-        return find_machine(o->config, o->archive, ret);
+        return find_machine(o->config, o, ret);
     if (o->data == NULL && !files_exists(usual, "cluster.conf") &&
         access(CLUSTER_MACHINE_CONFIG, R_OK) == 0)
-        return find_machine(CLUSTER_MACHINE_CONFIG, o->archive, ret);
+        return find_machine(CLUSTER_MACHINE_CONFIG, o, ret);
     return find_local(o, ret);
 }

@@ -3,7 +3,8 @@
 #include "daemon/process/directory_lock.h"
 #include "engine/archive/tails.h"
 #include "engine/store/store.h"
-#include "objstore/url.h"
+#include "engine/store/store_import.h"
+#include "objstore/encrypted/manage.h"
 #include "recovery/reporter.h"
 
 #include <stdlib.h>
@@ -19,18 +20,23 @@ uint64_t offline_node_random(void *user) {
 bool offline_node_open_archive(struct offline_node *n, bool is_shared) {
     posix_fs_init(&n->fs);
     posix_clock_init(&n->clock);
-    struct objstore_url_env env = {.fs = &n->fs.fs,
-                                   .clock = &n->clock.clock,
-                                   .key_id = getenv("TERCET_S3_KEY_ID"),
-                                   .secret = getenv("TERCET_S3_SECRET"),
-                                   .seed = offline_node_random(NULL),
-                                   .shared = is_shared};
-    tc_err err = objstore_url_open(n->archive_url, &env, &n->archive);
-    if (err != TC_OK)
+    daemon_archive_init(&n->access, n->archive_url, n->root_key);
+    n->access.is_shared = is_shared;
+    tc_err err = daemon_archive_open(&n->access, &n->archive);
+    if (err != TC_OK) {
         recovery_error(n->reporter, "the archive %s cannot be opened: %s", n->archive_url,
                        tc_err_text(err));
-    else
-        n->tails = archive_tails_new(n->archive);
+        return false;
+    }
+    n->tails = archive_tails_new(n->archive);
+    err = objstore_encryption_check(n->archive);
+    if (err != TC_OK)
+        recovery_error(n->reporter, "the archive %s cannot be read: %s%s", n->archive_url,
+                       objstore_error_text(n->archive, err),
+                       err == TC_EKEY
+                           ? "\nNothing was restored. Give the cluster's root key or its "
+                             "recovery key in --root-key."
+                           : "");
     return err == TC_OK;
 }
 
@@ -43,14 +49,21 @@ bool offline_node_lock(const struct offline_node *n) {
 
 bool offline_node_open_store(struct offline_node *n) {
     struct tc_buf diag = {0};
-    struct store_env env = {
-        .fs = &n->fs.fs, .clock = &n->clock.clock, .random = offline_node_random, .user = n};
+    struct store_env env = {.fs = &n->fs.fs,
+                            .clock = &n->clock.clock,
+                            .random = offline_node_random,
+                            .user = n,
+                            .root_key = n->root_key};
     struct store_options options = store_options_default();
     options.node = n->name;
     options.zone = n->zone;
     options.addr = n->address;
     tc_err err = store_open(&env, n->directory, &options, &diag, &n->store);
-    if (err != TC_OK)
+    if (err == TC_OK && objstore_keys_has_ring(n->access.keys))
+        err = store_encrypt(n->store, &diag);
+    if (err == TC_EKEY || err == TC_EUNAVAILABLE)
+        recovery_error(n->reporter, "%s: %.*s", n->directory, TC_SLICE_ARGS(tc_buf_slice(&diag)));
+    else if (err != TC_OK)
         recovery_error(n->reporter, "%s cannot be written: %s", n->directory, tc_err_text(err));
     tc_buf_deinit(&diag);
     return err == TC_OK;
@@ -65,4 +78,5 @@ void offline_node_close(struct offline_node *n) {
     offline_node_close_store(n);
     archive_tails_free(n->tails);
     objstore_free(n->archive);
+    daemon_archive_deinit(&n->access);
 }

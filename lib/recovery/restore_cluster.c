@@ -19,6 +19,8 @@
 #include <stdlib.h>
 #include <sys/random.h>
 
+#define SAVED_TIMELINE "saved timeline" /* the name under which one is encrypted */
+
 enum {
     TRIES_MAX = 20,
     TOKEN_LIFETIME_MS = 600000, /* of a ClientRequestToken */
@@ -59,6 +61,28 @@ static tc_err make_system_records(struct cluster_restore *j, struct reference *f
     return err == TC_OK ? restore_records_make(from, highest + 1, reset, ret) : err;
 }
 
+/* A timeline has key ranges and system records, so it is saved in the archive's encrypted form. */
+static tc_err save_timeline(struct cluster_restore *j, uint64_t group_id, struct tc_slice object) {
+    struct tc_buf saved = {0};
+    tc_err err = objstore_encrypt_bytes(j->node.archive, SAVED_TIMELINE, object, &saved);
+    if (err == TC_OK && !restore_state_save_timeline(&j->state, group_id, tc_buf_slice(&saved)))
+        err = TC_EIO;
+    tc_buf_deinit(&saved);
+    return err;
+}
+
+/* ret_object stays empty if none was saved. */
+static tc_err load_timeline(struct cluster_restore *j, uint64_t group_id,
+                            struct tc_buf *ret_object) {
+    struct tc_buf saved = {0};
+    tc_err err = TC_OK;
+    if (restore_state_load_timeline(&j->state, group_id, &saved))
+        err = objstore_decrypt_bytes(j->node.archive, SAVED_TIMELINE, tc_buf_slice(&saved),
+                                     ret_object);
+    tc_buf_deinit(&saved);
+    return err;
+}
+
 static tc_err create_timeline(struct cluster_restore *j, const Tercet__Pb__Partition *p,
                               const char *table, struct reference *from, struct tc_buf *object) {
     struct restore_records records = {0};
@@ -68,8 +92,8 @@ static tc_err create_timeline(struct cluster_restore *j, const Tercet__Pb__Parti
     line.mutation_count = records.count;
     if (err == TC_OK)
         err = restore_timeline_create(&line, from, object);
-    if (err == TC_OK && !restore_state_save_timeline(&j->state, p->group_id, tc_buf_slice(object)))
-        err = TC_EIO;
+    if (err == TC_OK)
+        err = save_timeline(j, p->group_id, tc_buf_slice(object));
     restore_records_free(&records);
     return err;
 }
@@ -81,11 +105,11 @@ static tc_err apply_timeline(void *user, const Tercet__Pb__Partition *p, const c
     struct cluster_restore *j = user;
     struct tc_buf object = {0};
     bool always = p->group_id == SYSTEM_GID, beyond = false;
-    tc_err err = TC_OK;
+    tc_err err = load_timeline(j, p->group_id, &object);
     j->newest_ms = 0;
-    if (restore_state_load_timeline(&j->state, p->group_id, &object)) {
+    if (object.len > 0) {
         err = restore_timeline_apply(tc_buf_slice(&object), from);
-    } else {
+    } else if (err == TC_OK) {
         err = needs_new_timeline(j, p->group_id, from, &beyond);
         if (err == TC_OK && (always || beyond))
             err = create_timeline(j, p, table, from, &object);
@@ -184,6 +208,15 @@ static void restore_table(struct cluster_restore *j, const Tercet__Pb__TableDesc
         tc_buf_printf(&j->incomplete, "%s%s", j->incomplete.len > 0 ? ", " : "", d->name);
 }
 
+/* A group that cannot be decrypted is not lost, so it is neither skipped nor started empty. */
+static bool lacks_key(const struct cluster_restore *j) {
+    const char *why = objstore_key_failure(j->node.archive);
+    if (why == NULL || (j->lost_groups == 0 && j->reset_ids.len == 0))
+        return false;
+    recovery_error(j->node.reporter, "%s", why);
+    return true;
+}
+
 static bool restore_all_groups(struct cluster_restore *j) {
     tc_buf_clear(&j->reset_ids);
     tc_buf_clear(&j->incomplete);
@@ -207,12 +240,15 @@ static bool restore_all_groups(struct cluster_restore *j) {
         return false;
     }
     j->group_count = 0;
-    if (!restore_groups_system(&j->groups))
+    const bool has_system = restore_groups_system(&j->groups);
+    if (lacks_key(j) || !has_system)
         return false;
     j->group_count = count_groups(&j->groups);
     report_progress(j, j->group_count);
     for (size_t i = 0; i < restore_groups_table_count(&j->groups) && j->sealed_ms == 0; i++)
         restore_table(j, restore_groups_table(&j->groups, i));
+    if (lacks_key(j))
+        return false;
     j->system_is_due = j->sealed_ms == 0 && (j->lost_groups == 0 || j->allows_partial);
     bool done = j->system_is_due ? restore_groups_restore_system(&j->groups) : j->sealed_ms == 0;
     report_progress(j, /* total= */ 0);
@@ -272,8 +308,10 @@ static bool restore_with_retries(struct cluster_restore *j) {
 
 static bool rewind_group(struct cluster_restore *j, uint64_t group_id) {
     struct tc_buf object = {0}, why = {0};
-    tc_err err = TC_OK;
-    if (restore_state_load_timeline(&j->state, group_id, &object))
+    tc_err err = load_timeline(j, group_id, &object);
+    if (err != TC_OK)
+        tc_buf_append_str(&why, objstore_error_text(j->node.archive, err));
+    else if (object.len > 0)
         err = j->archive_segment(j->user, tc_buf_slice(&object), &why);
     if (err != TC_OK)
         recovery_error(j->node.reporter, "cannot rewind the archive of group %" PRIu64 ": %.*s",

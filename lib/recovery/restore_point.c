@@ -33,6 +33,10 @@ static void report_unreadable(const struct offline_node *n, tc_err err) {
 
 /* err is the result of loading the system group's log. */
 static void report_no_cluster(const struct offline_node *n, tc_err err) {
+    if (err == TC_EKEY) {
+        recovery_error(n->reporter, "%s", objstore_key_failure(n->archive));
+        return;
+    }
     recovery_error(n->reporter,
                    "there is no cluster in %s; check the bucket and the prefix, and that the "
                    "archive is complete (%s)",

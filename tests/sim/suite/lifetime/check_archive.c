@@ -5,6 +5,7 @@
 #include "base/probe.h"
 #include "engine/archive/manifest.h"
 #include "engine/system/system.h"
+#include "objstore/encrypted/encrypted.h"
 #include "objstore/url.h"
 #include "proto/stream.pb-c.h"
 #include "sim/suite/admin/task.h"
@@ -42,6 +43,10 @@ static void walk_archive(void (*check)(struct walk *w, const char *key)) {
     const struct objstore_url_env env = {
         .fs = sim_fs_fs(suite_here()->archive_fs), .clock = &clock.clock, .shared = true};
     tc_err err = objstore_url_open("dir:archive", &env, &w.store);
+    TC_ASSERT(err == TC_OK);
+    struct objstore_keys *keys =
+        objstore_keys_new(/* root= */ NULL, crypto_random_system(), &clock.clock);
+    w.store = objstore_encrypted_new(w.store, keys);
     for (bool more = true; err == TC_OK && more && life_ok();) {
         tc_buf_clear(&w.keys);
         err = objstore_list(w.store, "", after[0] ? after : NULL, add_key, &w, &more);
@@ -52,6 +57,7 @@ static void walk_archive(void (*check)(struct walk *w, const char *key)) {
     }
     TC_ASSERT(err == TC_OK);
     objstore_free(w.store);
+    objstore_keys_free(keys);
     tc_buf_deinit(&w.keys);
 }
 

@@ -1,9 +1,9 @@
 /* Reads random restore points from the archive while faults are injected. */
 #include "base/assert.h"
 #include "core/json/json_item.h"
+#include "daemon/archive/archive.h"
 #include "engine/archive/tails.h"
 #include "env/posix/posix.h"
-#include "objstore/url.h"
 #include "restore/history/history.h"
 #include "rpc/unary.h"
 #include "sim/suite/admin/query.h"
@@ -74,7 +74,7 @@ struct reading {
     struct suite *suite;
     struct rpc *rpc;
     struct posix_fs fs;
-    struct posix_clock clock;
+    struct daemon_archive archive;
     struct objstore *store;
     struct ledger_state state;
     uint32_t table;
@@ -137,12 +137,11 @@ static tc_err read_tables(struct reading *r, struct catalog *c, struct restore_h
 
 static tc_err open_archive(struct reading *r) {
     posix_fs_init(&r->fs);
-    posix_clock_init(&r->clock);
-    const struct objstore_url_env env = {.fs = &r->fs.fs, .clock = &r->clock.clock};
+    daemon_archive_init(&r->archive, "dir:archive", /* root= */ NULL);
     tc_err err = tc_fs_mkdir(&r->fs.fs, "past");
     if (err != TC_OK && err != TC_EEXISTS)
         return err;
-    return objstore_url_open("dir:archive", &env, &r->store);
+    return daemon_archive_open(&r->archive, &r->store);
 }
 
 static void read_point(struct suite_task *e, struct catalog *c) {
@@ -180,6 +179,7 @@ static void read_point(struct suite_task *e, struct catalog *c) {
     scrub_nodes_deinit(&nodes);
     archive_tails_free(env.tails);
     objstore_free(r.store);
+    daemon_archive_deinit(&r.archive);
     tc_buf_deinit(&r.text);
     tc_buf_deinit(&r.why);
 }
