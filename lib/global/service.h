@@ -23,6 +23,7 @@ struct global_options {
     uint64_t memory_bytes; /* for rows in flight */
     /* The account quotas, as the routers have them. If tables_max is 0, none is checked. */
     uint64_t tables_max, table_units_max, account_units_max;
+    const char *kms_key_names; /* see schema/kms_key.h; may be NULL */
 };
 
 /* The caller sets the first three fields, zeroes the rest, and frees the arena afterward. */

@@ -139,3 +139,15 @@ bool rootkey_url_next(struct tc_slice *list, struct rootkey_url *ret_url, struct
            fail(ret_why, "a root key is file:PATH, aws-kms:ARN, vault:MOUNT/KEY?endpoint=URL, "
                          "recovery:PATH or development");
 }
+
+void rootkey_url_kms_names(const char *urls, const char *declared,
+                           char ret_names[ROOTKEY_KMS_NAMES_BYTES]) {
+    struct tc_slice list = tc_slice_str(urls);
+    struct tc_buf why = {0};
+    struct rootkey_url first;
+    const char *own = "";
+    if (rootkey_url_next(&list, &first, &why))
+        own = first.kind == ROOTKEY_KMS ? first.key : first.kind == ROOTKEY_DEVELOPMENT ? "*" : "";
+    snprintf(ret_names, ROOTKEY_KMS_NAMES_BYTES, "%s,%s", own, declared);
+    tc_buf_deinit(&why);
+}

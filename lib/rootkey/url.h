@@ -8,6 +8,8 @@
 
 enum {
     ROOTKEY_PART_BYTES = 1024,
+    ROOTKEY_DECLARED_NAMES_BYTES_MAX = 4096,
+    ROOTKEY_KMS_NAMES_BYTES = ROOTKEY_DECLARED_NAMES_BYTES_MAX + 1 + ROOTKEY_PART_BYTES,
 };
 
 enum rootkey_kind {
@@ -34,5 +36,10 @@ struct rootkey_url {
 /* Parse the first URL of a comma-separated list, and advance *list past it. On failure, append what
  * to change. The message does not quote the URL, which may be a key that was pasted by mistake. */
 bool rootkey_url_next(struct tc_slice *list, struct rootkey_url *ret_url, struct tc_buf *ret_why);
+
+/* List the KMS keys that tables may name (schema/kms_key.h), given the values of --root-key and
+ * --kms-key-names. No key is opened. */
+void rootkey_url_kms_names(const char *urls, const char *declared,
+                           char ret_names[ROOTKEY_KMS_NAMES_BYTES]);
 
 #endif

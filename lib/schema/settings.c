@@ -47,6 +47,7 @@ static void copy_table_settings(Tercet__Pb__TableDescriptor *to,
     to->table_class = from->table_class;
     to->class_changes_ms = from->class_changes_ms;
     to->n_class_changes_ms = from->n_class_changes_ms;
+    to->kms_key_arn = from->kms_key_arn;
     to->ttl_enabled = from->ttl_enabled;
     to->ttl_attribute = from->ttl_attribute;
     to->ttl_changed_ms = from->ttl_changed_ms;
@@ -125,6 +126,8 @@ static void apply_overrides(Tercet__Pb__TableDescriptor *s, const Tercet__Pb__Re
         override_units(&s->max_read_units, o->max_read_units);
     else
         override_units(&s->rcu, o->rcu);
+    if (*o->kms_key_arn && *s->kms_key_arn)
+        s->kms_key_arn = o->kms_key_arn;
     if (*o->table_class)
         s->table_class = o->table_class;
     for (size_t i = 0; i < s->n_indexes; i++) {
@@ -158,6 +161,8 @@ static void drop_overrides(Tercet__Pb__ReplicaOverrides *o, const Tercet__Pb__Ta
         o->max_read_units = 0;
     if (strcmp(old->table_class, s->table_class) != 0)
         o->table_class = (char *)(uintptr_t)protobuf_c_empty_string;
+    if (!*s->kms_key_arn)
+        o->kms_key_arn = (char *)(uintptr_t)protobuf_c_empty_string;
     size_t kept = 0;
     for (size_t i = 0; i < o->n_indexes; i++) {
         struct tc_slice name = tc_slice_str(o->indexes[i]->name);

@@ -1,8 +1,8 @@
 /* The settings that all replicas of a global table share (docs/internals/protocols/global.md).
  *
  * Settings are a packed TableDescriptor with only the synchronized fields: keys, billing, capacity,
- * table class, indexes, TTL and the stream's view. The functions are pure. The descriptors that
- * they change or return belong to the arena (proto/arena.h). */
+ * table class, encryption, indexes, TTL and the stream's view. The functions are pure. The
+ * descriptors that they change or return belong to the arena (proto/arena.h). */
 #ifndef TC_SCHEMA_SETTINGS_H
 #define TC_SCHEMA_SETTINGS_H
 

@@ -3,6 +3,7 @@
 
 #include "base/utf8.h"
 #include "schema/change.h"
+#include "schema/kms_key.h"
 #include "schema/schema.h"
 
 #define UNITS_MAX   (UINT64_C(1) << 40)
@@ -77,7 +78,8 @@ static bool table_is_valid(Tercet__Pb__TableDescriptor *s) {
     if (s->n_keys == 2 && strcmp(s->keys[0]->name, s->keys[1]->name) == 0)
         return false;
     return keys_are_valid(s->keys, s->n_keys) && THROUGHPUT_IS_VALID(s, provisioned) &&
-           is_class(s->table_class) && s->n_class_changes_ms <= CHANGE_TIMES_MAX &&
+           schema_kms_key_is_valid(tc_slice_str(s->kms_key_arn)) && is_class(s->table_class) &&
+           s->n_class_changes_ms <= CHANGE_TIMES_MAX &&
            s->n_on_demand_switches_ms <= CHANGE_TIMES_MAX &&
            (s->ttl_enabled ? is_attribute_name(s->ttl_attribute) : !*s->ttl_attribute) &&
            s->n_indexes <= INDEX_DEFS_MAX && has_valid_schema(s);
@@ -90,7 +92,7 @@ static bool overrides_are_valid(const Tercet__Pb__ReplicaOverrides *o) {
             (o->indexes[i]->rcu | o->indexes[i]->max_read_units) >= UNITS_MAX)
             return false;
     return o->n_indexes <= INDEX_GLOBAL_MAX && (o->rcu | o->max_read_units) < UNITS_MAX &&
-           is_class(o->table_class);
+           is_class(o->table_class) && schema_kms_key_is_valid(tc_slice_str(o->kms_key_arn));
 }
 
 bool schema_settings_are_valid(struct tc_slice settings,

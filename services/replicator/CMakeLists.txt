@@ -1,3 +1,3 @@
 find_package(CURL REQUIRED)
 tc_daemon(tercet-replicator LINK replicator_rules global route router_admit router_streams catalog
-    apiclient env_posix daemon daemon_rpc rpc base CURL::libcurl)
+    rootkey apiclient env_posix daemon daemon_rpc rpc base CURL::libcurl)

@@ -42,6 +42,11 @@
       "maximum read or write capacity units of all provisioned tables, as given to the routers")   \
     X(U64, tables_max, "2500", 1, 1000000, "tables",                                               \
       "maximum number of tables, as given to the routers")                                         \
+    X(STRING, root_key, "", 0, 4096, "URL,...",                                                    \
+      "root keys, as given to the routers; the replicator only compares the name with "            \
+      "KMSMasterKeyId, and needs no access to the key")                                            \
+    X(STRING, kms_key_names, "", 0, 4096, "name,...",                                              \
+      "other names of the root key, as given to the routers")                                      \
     X(DURATION, floor_interval_ms, "20s", 100, 3600000, "ms",                                      \
       "interval between attempts to raise a global table's floor, below which tombstones and "     \
       "expired items are deleted")                                                                 \

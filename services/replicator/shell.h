@@ -16,6 +16,7 @@
 #include "metrics.h"
 #include "options.h"
 #include "proto/arena.h"
+#include "rootkey/url.h"
 #include "rpc/region.h"
 
 #define SHELL_REGION_METHOD "/tercet.Region/Call"
@@ -59,6 +60,7 @@ struct shell {
     /* constant until `stopping` is set */
     struct daemon *daemon;
     struct replicator_options options;
+    char kms_key_names[ROOTKEY_KMS_NAMES_BYTES];
     struct replicator_metrics metrics;
     struct rpc *region_rpc;
     struct route *route;

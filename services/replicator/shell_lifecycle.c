@@ -26,9 +26,11 @@ void shell_init(struct shell *s) {
     s->lease.region = &s->self;
 
     const struct global_env env = shell_env(s);
+    rootkey_url_kms_names(s->options.root_key, s->options.kms_key_names, s->kms_key_names);
     const struct global_options options = {.region = s->options.region,
                                            .node = s->daemon->node,
                                            .lease = &s->lease,
+                                           .kms_key_names = s->kms_key_names,
                                            .tables_max = s->options.tables_max,
                                            .table_units_max = s->options.table_units_max,
                                            .account_units_max = s->options.account_units_max,

@@ -38,6 +38,9 @@
       "dns+NAME means every address of NAME")                                                      \
     X(STRING, region, "us-east-1", 1, 64, "name",                                                  \
       "name of this cluster's region; regional tables accept signatures for any region")           \
+    X(STRING, kms_key_names, "", 0, 4096, "name,...",                                              \
+      "ARNs, aliases or ids that tables may give as KMSMasterKeyId to mean the root key, or * "    \
+      "for any; a root key in KMS can always be named")                                            \
     X(U64, table_units_max, "40000", 1, 1000000000, "units",                                       \
       "maximum read or write capacity units of one table; the limit applies to its provisioned "   \
       "throughput, its on-demand maximum and its warm throughput")                                 \

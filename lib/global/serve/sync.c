@@ -5,6 +5,7 @@
 #include "global/serve/quota.h"
 #include "global/shares.h"
 #include "global/table.h"
+#include "schema/kms_key.h"
 #include "schema/settings.h"
 
 static const Tercet__Pb__GlobalMember *find_region(const Tercet__Pb__GlobalConfig *c,
@@ -13,6 +14,31 @@ static const Tercet__Pb__GlobalMember *find_region(const Tercet__Pb__GlobalConfi
         if (strcmp(c->members[i]->region, region) == 0)
             return c->members[i];
     return NULL;
+}
+
+/* A table that claims to be encrypted must not be copied to a region that stores plain data. */
+static tc_err check_encryption(struct global_replica *r, const Tercet__Pb__GlobalConfig *config,
+                               const Tercet__Pb__GlobalMember *self,
+                               Tercet__Pb__RegionReply *reply) {
+    struct global_task *t = r->task;
+    const Tercet__Pb__TableDescriptor *settings = schema_settings_unpack(config, self, &t->arena);
+    const char *key = settings ? settings->kms_key_arn : "";
+    struct system_record generation;
+    if (!*key || (r->descriptor && strcmp(key, r->descriptor->kms_key_arn) == 0))
+        return TC_OK;
+    TC_TRY(
+        global__get_record(t, SYSTEM_KIND_ENCRYPTION, SYSTEM_ENCRYPTION_GENERATION, &generation));
+    if (generation.version == 0)
+        return global__reject(
+            t, reply, GLOBAL_FAULT(UNSUPPORTED),
+            "region %s does not encrypt data at rest; run `tercet encryption enable` there",
+            self->region);
+    if (schema_kms_key_resolve(t->service->options.kms_key_names, tc_slice_str(key)).len == 0)
+        return global__reject(
+            t, reply, GLOBAL_FAULT(UNSUPPORTED),
+            "%.200s is not the key that encrypts region %s; " SCHEMA_KMS_KEY_ADVICE, key,
+            self->region);
+    return TC_OK;
 }
 
 tc_err global__check_config(struct global_replica *r, const char *from,
@@ -44,7 +70,8 @@ tc_err global__check_config(struct global_replica *r, const char *from,
     if (self->incarnation == 0 && r->descriptor)
         return global__reject(t, reply, GLOBAL_FAULT(TABLE_EXISTS),
                               "a table named %s already exists in region %s", r->name, region);
-    return global__check_quotas(r, config, self, reply);
+    TC_TRY(check_encryption(r, config, self, reply));
+    return reply->fault == GLOBAL_FAULT(OK) ? global__check_quotas(r, config, self, reply) : TC_OK;
 }
 
 static tc_err accept_invitation(struct global_replica *r, const char *from,

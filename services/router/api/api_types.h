@@ -152,9 +152,14 @@ struct api_stream_specification {
     unsigned enabled;
     unsigned view;
 };
+enum api_sse_type {
+    API_SSE_AES256 = 1,
+    API_SSE_KMS,
+};
 struct api_sse_specification {
     unsigned enabled;
-    unsigned type;
+    unsigned type; /* enum api_sse_type */
+    struct tc_slice key;
 };
 
 struct api_on_demand {

@@ -147,6 +147,7 @@ struct api_table_description {
     bool warm_growing; /* partitions are being added to reach a higher value */
     uint64_t item_count, size_bytes;
     bool deletion_protection;
+    struct tc_slice kms_key;                        /* an ARN, alias or id; may be empty */
     struct tc_slice table_class;                    /* empty: STANDARD, not shown */
     uint64_t class_changed_ms;                      /* 0: never */
     uint64_t stream_id;                             /* of the latest stream; 0: none */

@@ -25,6 +25,7 @@ void api__member_definitions(struct tc_buf *out, const struct api_table_descript
 /* The next three functions write, respectively, KeySchema, OnDemandThroughput (if set), and
  * ProvisionedThroughput without the history of its changes. */
 void api__member_keys(struct tc_buf *out, const struct api_table_description *t);
+void api__member_encryption(struct tc_buf *out, const struct api_table_description *t);
 void api__member_maxima(struct tc_buf *out, const struct api_table_description *t);
 void api__member_units(struct tc_buf *out, bool on_demand, uint64_t read_units,
                        uint64_t write_units);

@@ -50,7 +50,8 @@ struct exec {
     struct exec_replicators *replicators;
     const char *region;
     const struct router_metrics *metrics;
-    const char *endpoint; /* for DescribeEndpoints, if the request has no Host header */
+    const char *endpoint;      /* for DescribeEndpoints, if the request has no Host header */
+    const char *kms_key_names; /* see schema/kms_key.h; may be NULL */
     struct exec_limits limits;
     /* Indexed by table id; tables may share a slot. */
     struct exec_throttle_sample refused[EXEC_THROTTLE_SAMPLES_MAX];

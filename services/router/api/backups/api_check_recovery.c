@@ -14,7 +14,7 @@ static bool check_overrides(struct api_decoder *d, const struct api_restore *in)
     for (size_t i = 0; i < in->global_indexes.count; i++)
         if (!api_check_units(d, x[i].throughput, &x[i].name))
             return false;
-    return api__check_encryption(d, in->sse, /* creating= */ true);
+    return api__check_encryption(d, in->sse);
 }
 
 static bool check_arn(struct api_decoder *d, struct tc_slice arn) {

@@ -66,6 +66,7 @@ static void member_features(struct tc_buf *out, const struct api_backup *b) {
     api__member_index_settings(out, "LocalSecondaryIndexes", b->table, /* global= */ false);
     api__member_index_settings(out, "GlobalSecondaryIndexes", b->table, /* global= */ true);
     api__member_stream_specification(out, "StreamDescription", b->table);
+    api__member_encryption(out, b->table);
     if (b->ttl_attribute.len) {
         api__member(out, "TimeToLiveDescription");
         tc_buf_append_u8(out, '{');

@@ -13,7 +13,7 @@ static bool has_override(const struct api_replica_action *a) {
     for (size_t i = 0; i < a->indexes.count; i++)
         if (has_reads(&indexes[i].reads))
             return true;
-    return a->table_class != 0 || has_reads(&a->reads);
+    return a->table_class != 0 || a->kms_key.data != NULL || has_reads(&a->reads);
 }
 
 static unsigned kinds_of(const struct api_replica_update *u) {
@@ -35,6 +35,9 @@ bool api_check_replica_updates(struct api_decoder *d, const struct api_update_ta
         if (kinds_of(&u[i]) == 0 || (u[i].update && !has_override(u[i].update)))
             return api_invalid(
                 d, "There are no actions specified in the Replica Update Action of the request.");
+        const struct api_replica_action *a = u[i].create ? u[i].create : u[i].update;
+        if (a && !api__check_table_key(d, a->kms_key))
+            return false;
         kinds |= kinds_of(&u[i]);
     }
     if (__builtin_popcount(kinds) > 1)

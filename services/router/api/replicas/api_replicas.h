@@ -24,6 +24,7 @@ struct api_replica_action {
     struct tc_slice region;
     struct api_read_override reads;
     struct api_list indexes; /* api_replica_index */
+    struct tc_slice kms_key;
     unsigned table_class;
     unsigned disassociation_mode; /* has only one value */
 };
@@ -43,6 +44,7 @@ struct api_replica_reads {
 struct api_replica_description {
     const char *region, *status;
     const char *failure, *table_class; /* omitted if empty */
+    const char *kms_key;               /* omitted if NULL */
     struct api_replica_reads reads;
     struct api_replica_reads *indexes;
     size_t index_count;

@@ -30,7 +30,7 @@ LOCAL_SHAPE(index_shape, index_rows, api_replica_index, "ReplicaGlobalSecondaryI
 
 static const struct api_field create_rows[] = {
     REGION_ROW,
-    ADVISED_ROW("KMSMasterKeyId", "omit it, and encrypt the disks and the archive of each region"),
+    STRING_ROW("KMSMasterKeyId", api_replica_action, kms_key),
     READ_ROWS(api_replica_action),
     {"GlobalSecondaryIndexes", API_KIND_STRUCT_LIST, 0, AT(api_replica_action, indexes),
      &index_shape, NULL, 1, 0},

@@ -37,6 +37,8 @@ static void write_replica(struct tc_buf *out, const struct api_replica_descripti
     api__member_string(out, "ReplicaStatus", tc_slice_str(r->status));
     if (*r->failure)
         api__member_string(out, "ReplicaStatusDescription", tc_slice_str(r->failure));
+    if (r->kms_key)
+        api__member_string(out, "KMSMasterKeyId", tc_slice_str(r->kms_key));
     write_reads(out, &r->reads);
     if (r->index_count > 0)
         write_indexes(out, r);

@@ -4,6 +4,7 @@
 #include "router/api/replicas/api_replicas.h"
 #include "router/api/tables/api_check_index.h"
 #include "router/api/tables/api_check_units.h"
+#include "schema/kms_key.h"
 
 static bool check_definitions(struct api_decoder *d, const struct api_list *definitions) {
     const struct api_attribute_definition *a = definitions->items;
@@ -43,22 +44,22 @@ static bool check_key_schema(struct api_decoder *d, const struct api_create_tabl
     return true;
 }
 
-static bool refuse_unsupported(struct api_decoder *d, const char *name) {
-    return api_invalid(d, INVALID_VALUES "%s is not supported by this version of Tercet", name);
+bool api__check_table_key(struct api_decoder *d, struct tc_slice key) {
+    return schema_kms_key_is_valid(key) ||
+           api_invalid(d, INVALID_VALUES "KMSMasterKeyId must be the id, alias or ARN of a key");
 }
 
-/* Tercet has no encryption at rest, so a request that enables it is rejected. */
-bool api__check_encryption(struct api_decoder *d, const struct api_sse_specification *sse,
-                           bool creating) {
+bool api__check_encryption(struct api_decoder *d, const struct api_sse_specification *sse) {
     if (sse == NULL)
         return true;
     if (sse->enabled == API_FALSE && sse->type != 0)
         return api_invalid(d, INVALID_VALUES "SSEType can not be specified if Enabled is false");
-    if (sse->enabled == API_TRUE || sse->type != 0)
-        return refuse_unsupported(d, "SSESpecification");
-    if (!creating)
-        return api_invalid(d, INVALID_VALUES "Table is already encrypted by default");
-    return true;
+    if (sse->type == API_SSE_AES256)
+        return api_invalid(d, INVALID_VALUES "SSEType AES256 is not supported");
+    if (sse->key.len > 0 && sse->type != API_SSE_KMS)
+        return api_invalid(d,
+                           INVALID_VALUES "SSEType KMS is required if KMSMasterKeyId is specified");
+    return api__check_table_key(d, sse->key);
 }
 
 static bool check_stream(struct api_decoder *d, const struct api_stream_specification *stream,
@@ -135,7 +136,7 @@ bool api_check_create_table(struct api_decoder *d, const void *input) {
            check_maximum(d, &maxima->max_read_units, "MaxReadRequestUnits", on_demand) &&
            check_maximum(d, &maxima->max_write_units, "MaxWriteRequestUnits", on_demand) &&
            check_warm(d, in) && check_stream(d, in->stream, /* creating= */ true) &&
-           api__check_encryption(d, in->sse, /* creating= */ true) && api_check_tags(d, &in->tags);
+           api__check_encryption(d, in->sse) && api_check_tags(d, &in->tags);
 }
 
 /* ---- UpdateTable: one change at a time ---- */
@@ -218,6 +219,5 @@ bool api_check_update_table(struct api_decoder *d, const void *input) {
     return check_alone(d, set) && api_check_replica_updates(d, in) &&
            api_check_index_updates(d, in) &&
            api_check_billing(d, in->billing_mode, in->throughput, /* creating= */ false) &&
-           check_stream(d, in->stream, /* creating= */ false) &&
-           api__check_encryption(d, in->sse, /* creating= */ false);
+           check_stream(d, in->stream, /* creating= */ false) && api__check_encryption(d, in->sse);
 }

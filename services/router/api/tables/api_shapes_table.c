@@ -37,7 +37,7 @@ LOCAL_SHAPE(stream_shape, stream_rows, api_stream_specification, "StreamSpecific
 static const struct api_field sse_rows[] = {
     BOOL_ROW("Enabled", api_sse_specification, enabled),
     ENUM_ROW("SSEType", api_sse_specification, type, "AES256, KMS"),
-    REFUSED_ROW("KMSMasterKeyId"),
+    STRING_ROW("KMSMasterKeyId", api_sse_specification, key),
 };
 SHARED_SHAPE(api__shape_sse, sse_rows, api_sse_specification, "SSESpecification");
 

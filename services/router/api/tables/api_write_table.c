@@ -122,9 +122,27 @@ static void write_warm(struct tc_buf *out, const struct api_table_description *t
     tc_buf_append_u8(out, '}');
 }
 
+void api__member_encryption(struct tc_buf *out, const struct api_table_description *t) {
+    struct tc_buf arn = {0};
+    if (t->kms_key.len == 0)
+        return;
+    if (!tc_slice_has_prefix(t->kms_key, TC_SLICE_LIT("arn:")))
+        tc_buf_printf(&arn, "arn:aws:kms:%.*s:" API_ACCOUNT_ID ":%s", TC_SLICE_ARGS(t->region),
+                      memchr(t->kms_key.data, '/', t->kms_key.len) ? "" : "key/");
+    tc_buf_append_slice(&arn, t->kms_key);
+    api__member(out, "SSEDescription");
+    tc_buf_append_u8(out, '{');
+    api__member_string(out, "Status", TC_SLICE_LIT("ENABLED"));
+    api__member_string(out, "SSEType", TC_SLICE_LIT("KMS"));
+    api__member_string(out, "KMSMasterKeyArn", tc_buf_slice(&arn));
+    tc_buf_append_u8(out, '}');
+    tc_buf_deinit(&arn);
+}
+
 static void write_identity(struct tc_buf *out, const struct api_table_description *t) {
     api__member_arn(out, "TableArn", (struct api_arn){.region = t->region, .table = t->name});
     api__member_string(out, "TableId", t->uuid);
+    api__member_encryption(out, t);
     if (t->table_class.len) {
         api__member(out, "TableClassSummary");
         tc_buf_append_u8(out, '{');

@@ -174,6 +174,12 @@ static void member_table(struct tc_buf *out, const struct api_table_description 
     if (!t->on_demand)
         api__member_units(out, t->on_demand, t->read_units, t->write_units);
     api__member_maxima(out, t);
+    if (t->kms_key.len) {
+        api__member(out, "SSESpecification");
+        tc_buf_append_str(out, "{\"Enabled\":true,\"SSEType\":\"KMS\"");
+        api__member_string(out, "KMSMasterKeyId", t->kms_key);
+        tc_buf_append_u8(out, '}');
+    }
     api__member_index_settings(out, "GlobalSecondaryIndexes", t, /* global= */ true);
     tc_buf_append_u8(out, '}');
 }

@@ -3,6 +3,7 @@
 #include "router/exec/backups/exec_recovery.h"
 
 #include "router/api/api_arn.h"
+#include "router/exec/tables/exec_encryption.h"
 
 #include <stdlib.h>
 
@@ -59,6 +60,10 @@ static void write_table(struct exec_op *op) {
     exec__table_write(op, op->state, 0, on_target_written);
 }
 
+static void check_quota(struct exec_op *op) {
+    exec__check_quota(op, op->state, /* creating= */ true, write_table);
+}
+
 /* The source of a restore. `record` is the backup's id, or empty. */
 struct origin {
     Tercet__Pb__SourceKind kind;
@@ -80,7 +85,7 @@ static void create_target_table(struct exec_op *op, Tercet__Pb__TableDescriptor 
     if (error)
         exec__fail(op, error, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
     else
-        exec__check_quota(op, d, /* creating= */ true, write_table);
+        exec__require_encryption(op, in->sse, check_quota);
 }
 
 /* ---- from a backup */

@@ -1,6 +1,7 @@
 /* Builds the record of a restored table from the source's settings and the request's overrides. */
 #include "router/exec/backups/exec_recovery.h"
 #include "router/exec/indexes/exec_table_index.h"
+#include "router/exec/tables/exec_encryption.h"
 
 #include <stdlib.h>
 
@@ -75,6 +76,10 @@ enum api_error exec__restore_table(const struct exec_settings *c, const struct a
     enum api_error error = set_throughput(c, in, from, d);
     if (error == API_OK)
         error = exec__restore_indexes(c, in, from, d);
+    if (error == API_OK)
+        error = exec__start_encryption(c, in->sse, d);
+    if (in->sse == NULL)
+        exec__inherit_encryption(c, from, d);
     d->keys = from->keys;
     d->n_keys = from->n_keys;
     from->keys = NULL;

@@ -1,6 +1,7 @@
 #include "router/exec/replicas/exec_replica_change.h"
 
 #include "router/exec/indexes/exec_table_index.h"
+#include "schema/kms_key.h"
 #include "schema/settings.h"
 
 #define FAULT(name) TERCET__PB__REGION_FAULT__REGION_##name
@@ -110,6 +111,21 @@ static enum api_error override_index(const struct exec_settings *c,
                                          &entry->rcu, &entry->max_read_units});
 }
 
+/* The shared settings may name the first region's key, so a new replica always gets its own. The
+ * replica's region checks the name. */
+static enum api_error override_key(const struct exec_settings *c, struct tc_slice key, bool is_new,
+                                   const Tercet__Pb__TableDescriptor *d, struct tc_arena *arena,
+                                   Tercet__Pb__ReplicaOverrides *o) {
+    if (key.len > 0 && !*d->kms_key_arn)
+        return exec__reject(c->diag, API_VALIDATION,
+                            EXEC_INVALID_VALUES
+                            "KMSMasterKeyId can only be specified for a replica if "
+                            "SSESpecification is enabled for the table");
+    if (*d->kms_key_arn && (is_new || key.data != NULL))
+        o->kms_key_arn = proto_arena_text(arena, schema_kms_key_resolve("*", key));
+    return API_OK;
+}
+
 static enum api_error set_overrides(const struct exec_settings *c,
                                     const struct api_replica_action *a,
                                     const Tercet__Pb__TableDescriptor *d, struct tc_arena *arena,
@@ -181,7 +197,9 @@ enum api_error exec__replica_change(const struct exec_settings *c,
         return API_OK;
     ret_change->number = member ? d->global->config->number : 0;
     ret_change->overrides = copy_overrides(member, arena);
-    return set_overrides(c, a, d, arena, ret_change->overrides);
+    enum api_error error =
+        override_key(c, a->kms_key, /* is_new= */ member == NULL, d, arena, ret_change->overrides);
+    return error ? error : set_overrides(c, a, d, arena, ret_change->overrides);
 }
 
 /* ---- synchronized settings
@@ -194,6 +212,16 @@ static void share_units(uint64_t *value, uint64_t before, uint64_t shared, uint6
         *value = shared;
     else
         *override = 0;
+}
+
+/* Enabling and disabling apply to all regions, but the name of a key only to this one. */
+static void share_key(Tercet__Pb__TableDescriptor *s, const Tercet__Pb__TableDescriptor *shared,
+                      struct tc_arena *arena, Tercet__Pb__ReplicaOverrides *o) {
+    o->kms_key_arn = s->kms_key_arn;
+    if (*s->kms_key_arn)
+        s->kms_key_arn = *shared->kms_key_arn
+                             ? shared->kms_key_arn
+                             : proto_arena_text(arena, TC_SLICE_LIT(SCHEMA_DEFAULT_KMS_KEY));
 }
 
 static void share_indexes(Tercet__Pb__TableDescriptor *s, const Tercet__Pb__TableDescriptor *before,
@@ -250,6 +278,7 @@ enum api_error exec__settings_change(const struct exec_settings *c,
         s->table_class = shared->table_class;
     else
         o->table_class = proto_arena_text(arena, TC_SLICE_EMPTY);
+    share_key(s, shared, arena, o);
     share_indexes(s, before, shared, o);
     ret_change->kind = KIND(UPDATE);
     ret_change->region = proto_arena_text(arena, tc_slice_str(self->region));

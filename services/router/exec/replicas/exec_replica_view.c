@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/utf8.h"
 #include "router/api/replicas/api_replicas.h"
+#include "schema/kms_key.h"
 #include "schema/settings.h"
 
 enum replica_status {
@@ -86,6 +87,8 @@ static void describe_overrides(const Tercet__Pb__TableDescriptor *theirs,
                                const Tercet__Pb__TableDescriptor *ours, struct tc_arena *arena,
                                struct api_replica_description *r) {
     r->table_class = theirs->table_class;
+    if (*theirs->kms_key_arn && strcmp(theirs->kms_key_arn, SCHEMA_DEFAULT_KMS_KEY) != 0)
+        r->kms_key = theirs->kms_key_arn;
     r->reads.read_units = if_different(theirs->rcu, ours->rcu);
     r->reads.max_read_units = if_different(theirs->max_read_units, ours->max_read_units);
     r->indexes = tc_arena_calloc(arena, theirs->n_indexes + 1, sizeof *r->indexes);

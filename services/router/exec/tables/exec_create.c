@@ -1,6 +1,7 @@
 /* CreateTable. The router writes the table record, and autoadmin then places the partitions. */
 #include "router/exec/indexes/exec_table_index.h"
 #include "router/exec/streams/exec_settle.h"
+#include "router/exec/tables/exec_encryption.h"
 
 #include <stdlib.h>
 #include <sys/random.h>
@@ -57,6 +58,8 @@ static enum api_error set_limited(const struct exec_settings *c, const struct ap
         error = exec__add_indexes(c, in, d);
     if (error == API_OK && exec__enables_stream(in->stream))
         error = exec__set_stream(c, in->stream, d);
+    if (error == API_OK)
+        error = exec__start_encryption(c, in->sse, d);
     return error ? error : exec__add_tags(c, &in->tags, d);
 }
 
@@ -115,7 +118,7 @@ static void check_quota(struct exec_op *op) {
     exec__check_quota(op, op->state, /* creating= */ true, write_table);
 }
 
-void exec__create_table(struct exec_op *op) {
+static void create_table(struct exec_op *op) {
     struct exec_settings c = exec__settings(op);
     Tercet__Pb__TableDescriptor *d = malloc(sizeof *d);
     TC_ASSERT(d != NULL);
@@ -128,4 +131,9 @@ void exec__create_table(struct exec_op *op) {
         exec__require_streams(op, check_quota);
     else
         check_quota(op);
+}
+
+void exec__create_table(struct exec_op *op) {
+    const struct api_create_table *in = op->req->input;
+    exec__require_encryption(op, in->sse, create_table);
 }

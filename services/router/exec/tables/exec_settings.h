@@ -24,6 +24,7 @@ struct exec_settings {
     uint64_t now_ms; /* wall clock */
     struct tc_slice region;
     const struct exec_limits *limits;
+    const char *kms_key_names;
 };
 
 static inline bool exec__is_on_demand(const Tercet__Pb__TableDescriptor *d) {

@@ -190,7 +190,8 @@ struct exec_settings exec__settings(struct exec_op *op) {
     return (struct exec_settings){.diag = &op->diag,
                                   .now_ms = exec_wall_ms(op->exec),
                                   .region = op->req->region,
-                                  .limits = &op->exec->limits};
+                                  .limits = &op->exec->limits,
+                                  .kms_key_names = op->exec->kms_key_names};
 }
 
 void exec__set_text(char **field, struct tc_slice text) {

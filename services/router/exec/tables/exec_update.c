@@ -2,6 +2,7 @@
 #include "router/exec/indexes/exec_table_index.h"
 #include "router/exec/replicas/exec_replica_view.h"
 #include "router/exec/streams/exec_settle.h"
+#include "router/exec/tables/exec_encryption.h"
 
 static bool is_either_set(const struct api_integer *a, const struct api_integer *b) {
     return a->set || b->set;
@@ -54,6 +55,8 @@ static enum api_error apply_settings(const struct exec_settings *c,
         error = exec__set_maxima(c, in->on_demand, d);
     if (error == API_OK && has_warm(in))
         error = exec__set_warm(c, in->warm, d);
+    if (error == API_OK && in->sse)
+        error = exec__change_encryption(c, in->sse, d);
     if (error == API_OK && in->table_class)
         error = exec__set_class(c, in->table_class, d);
     if (error == API_OK)
@@ -143,7 +146,7 @@ static void check_and_write(struct exec_op *op, const Tercet__Pb__TableDescripto
     if (exec__enables_stream(in->stream))
         exec__require_streams(op, exec__change_write);
     else
-        exec__change_write(op);
+        exec__require_encryption(op, in->sse, exec__change_write);
 }
 
 void exec__update_table(struct exec_op *op) {

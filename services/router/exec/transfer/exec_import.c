@@ -2,6 +2,7 @@
  * record of the new table. If it is interrupted in between, a retry with the same token finishes
  * it. */
 #include "router/exec/records/exec_level.h"
+#include "router/exec/tables/exec_encryption.h"
 #include "router/exec/transfer/exec_job.h"
 
 #include <stdlib.h>
@@ -258,12 +259,17 @@ static void prepare_import(struct exec_op *op) {
         exec__check_quota(op, d, /* creating= */ true, start_import);
 }
 
+static void check_encryption(struct exec_op *op) {
+    const struct api_import *in = op->req->input;
+    exec__require_encryption(op, in->table->sse, prepare_import);
+}
+
 void exec__import(struct exec_op *op) {
     const struct api_import *in = op->req->input;
     if (in->format == API_FORMAT_ION)
-        exec__require_level(op, EXEC_ION_AND_FILTER_LEVEL, "Ion imports", prepare_import);
+        exec__require_level(op, EXEC_ION_AND_FILTER_LEVEL, "Ion imports", check_encryption);
     else
-        prepare_import(op);
+        check_encryption(op);
 }
 
 /* ---- DescribeImport, ListImports */

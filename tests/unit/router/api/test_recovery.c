@@ -34,8 +34,7 @@ static const struct {
      INVALID "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified when BillingMode "
              "is PAY_PER_REQUEST"},
     {"RestoreTableToPointInTime", POINT ",\"BillingModeOverride\":\"PROVISIONED\"}", NULL},
-    {"RestoreTableToPointInTime", POINT ",\"SSESpecificationOverride\":{\"Enabled\":true}}",
-     INVALID "SSESpecification is not supported by this version of Tercet"},
+    {"RestoreTableToPointInTime", POINT ",\"SSESpecificationOverride\":{\"Enabled\":true}}", NULL},
     {"RestoreTableToPointInTime", POINT ",\"SSESpecificationOverride\":{\"Enabled\":false}}", NULL},
     {"RestoreTableToPointInTime", POINT ",\"GlobalSecondaryIndexOverride\":[]}", NULL},
     {"RestoreTableFromBackup", "{\"TargetTableName\":\"new\"," BACKUP "}", NULL},

@@ -150,7 +150,7 @@ static void invalid_requests_are_explained(void **state) {
          "to region eu"},
         {UPDATE("'GlobalSecondaryIndexes':[{'IndexName':'idx'}]"), "no actions specified"},
         {UPDATE("'GlobalSecondaryIndexes':[{'IndexName':'nope'," READS(1) "}]"), "index: nope"},
-        {UPDATE("'KMSMasterKeyId':'key'"), "encrypt the disks"},
+        {UPDATE("'KMSMasterKeyId':'a key'"), "the id, alias or ARN of a key"},
         {UPDATE("'OnDemandThroughputOverride':{'MaxReadRequestUnits':1}"), "is PROVISIONED"},
         {UPDATE(READS(40001)), "above the per table maximum"},
     };
