@@ -196,8 +196,25 @@ struct sim_fs *harness_fs(uint64_t seed) {
     return s;
 }
 
+static struct crypto_ring *ring;
+
+int harness_run_both_forms(int (*run)(void)) {
+    int failed = run();
+    print_message("with encryption:\n");
+    ring = crypto_ring_new(CRYPTO_RING_STORE, crypto_random_system());
+    failed += run();
+    crypto_ring_free(ring);
+    ring = NULL;
+    return failed;
+}
+
+struct btree_keys harness_keys(void) {
+    return (struct btree_keys){.ring = ring, .random = crypto_random_system()};
+}
+
 struct btree_opts harness_opts(size_t cache_bytes) {
-    return (struct btree_opts){.group_id = 7, .cache_bytes = cache_bytes, .create = true};
+    return (struct btree_opts){
+        .group_id = 7, .cache_bytes = cache_bytes, .keys = harness_keys(), .create = true};
 }
 
 struct btree *harness_open(struct sim_fs *s, size_t cache_bytes) {

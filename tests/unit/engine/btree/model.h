@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/prng.h"
+#include "crypto/ring.h"
 #include "engine/btree/btree.h"
 #include "env/sim/sim.h"
 
@@ -60,6 +61,11 @@ void model_sums(const struct model *m, struct btree_sums *ret_sums);
 /* Verify the last checkpoint and assert that it has no bad pages. */
 void model_assert_verified(struct btree *t);
 
+/* Run the tests with plain files and then with encrypted ones, and return the number of failures.
+ */
+int harness_run_both_forms(int (*run)(void));
+/* Return the keys of the form that is being tested. */
+struct btree_keys harness_keys(void);
 struct sim_fs *harness_fs(uint64_t seed);
 struct btree *harness_open(struct sim_fs *s, size_t cache_bytes);
 struct btree_opts harness_opts(size_t cache_bytes);

@@ -375,7 +375,7 @@ int threads_main(void);
 int pool_main(void);
 int reads_main(void);
 
-int main(void) {
+static int run_one_form(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(put_get_delete),
         cmocka_unit_test(oversized_input_is_rejected),
@@ -394,4 +394,8 @@ int main(void) {
     failed += pool_main();
     failed += reads_main();
     return failed + threads_main();
+}
+
+int main(void) {
+    return harness_run_both_forms(run_one_form);
 }

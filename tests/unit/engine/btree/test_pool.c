@@ -25,7 +25,8 @@ struct node {
 static void open_tree(struct node *n, int i) {
     char path[32];
     snprintf(path, sizeof path, "d/tree-%d", i);
-    struct btree_opts o = {.group_id = 100 + (uint64_t)i, .pool = n->pool, .create = true};
+    struct btree_opts o = {
+        .group_id = 100 + (uint64_t)i, .pool = n->pool, .keys = harness_keys(), .create = true};
     assert_int_equal(btree_open(sim_fs_fs(n->fs), path, &o, &n->trees[i]), TC_OK);
 }
 

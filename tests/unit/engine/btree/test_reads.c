@@ -28,7 +28,7 @@ struct rig {
 };
 
 static void open_tree(struct rig *g) {
-    struct btree_opts o = {.group_id = 7, .pool = g->pool, .create = true};
+    struct btree_opts o = {.group_id = 7, .pool = g->pool, .keys = harness_keys(), .create = true};
     assert_int_equal(btree_open(sim_fs_fs(g->fs), TREE_PATH, &o, &g->tree), TC_OK);
 }
 

@@ -18,13 +18,15 @@ void rig_init(struct rig *r, uint64_t seed, const struct btree_pool_opts *pool) 
 void rig_deinit(struct rig *r) {
     rig_close(r);
     btree_pool_free(r->pool);
+    crypto_ring_free(r->ring);
     model_deinit(&r->now);
     if (r->disk)
         sim_fs_free(r->disk);
 }
 
 tc_err rig_open(struct rig *r) {
-    struct btree_opts o = {.group_id = 7, .pool = r->pool, .user = r, .create = r->index == 0};
+    struct btree_opts o = {
+        .group_id = 7, .pool = r->pool, .user = r, .keys = rig_keys(r), .create = r->index == 0};
     TC_TRY(lsm_open(r->fs, r->path, &o, &r->tree));
     if (r->runs_from_bytes > 0)
         lsm_allow_runs(r->tree, r->runs_from_bytes);
@@ -34,6 +36,19 @@ tc_err rig_open(struct rig *r) {
 void rig_close(struct rig *r) {
     lsm_close(r->tree);
     r->tree = NULL;
+}
+
+struct btree_keys rig_keys(const struct rig *r) {
+    return r->ring ? (struct btree_keys){r->ring, crypto_random_system()} : harness_keys();
+}
+
+void rig_rotate(struct rig *r) {
+    if (r->ring)
+        OK(crypto_ring_rotate(r->ring, crypto_random_system()));
+    else
+        r->ring = crypto_ring_new(CRYPTO_RING_STORE, crypto_random_system());
+    const struct btree_keys keys = rig_keys(r);
+    lsm_set_keys(r->tree, &keys);
 }
 
 /* ---- writing */
@@ -85,6 +100,24 @@ tc_err rig_checkpoint(struct rig *r) {
 tc_err rig_merge(struct rig *r, const struct lsm_merge_limits *limits) {
     struct lsm_merge *m = NULL;
     TC_TRY(lsm_merge_begin(r->tree, limits, &m));
+    return rig_finish_merge(r, m);
+}
+
+tc_err rig_rewrite(struct rig *r) {
+    tc_err err = TC_OK;
+    while (err == TC_OK) {
+        const struct btree_stamp stamp = lsm_durable_stamp(r->tree);
+        struct lsm_merge *m = NULL;
+        err = lsm_rewrite_begin(r->tree, UINT64_MAX, &m);
+        if (err == TC_OK)
+            err = rig_finish_merge(r, m);
+        else if (err == TC_EBUSY)
+            err = lsm_checkpoint(r->tree, &stamp);
+    }
+    return err == TC_EEND ? TC_OK : err;
+}
+
+tc_err rig_finish_merge(struct rig *r, struct lsm_merge *m) {
     do
         lsm_merge_step(m, 4);
     while (lsm_merge_continue(r->tree, m, false));

@@ -14,6 +14,7 @@ struct rig {
     const char *path;
     struct btree_pool *pool;
     struct lsm *tree;
+    struct crypto_ring *ring; /* owned; NULL: use harness_keys */
     struct model now;
     struct model_mix mix;
     struct tc_prng rng;
@@ -28,6 +29,9 @@ void rig_init(struct rig *r, uint64_t seed, const struct btree_pool_opts *pool);
 void rig_deinit(struct rig *r);
 tc_err rig_open(struct rig *r);
 void rig_close(struct rig *r);
+struct btree_keys rig_keys(const struct rig *r);
+/* Add a key generation, or start to encrypt a plain tree. */
+void rig_rotate(struct rig *r);
 
 /* These change the tree and the model. */
 void rig_put(struct rig *r, struct tc_slice key, struct tc_slice value);
@@ -41,6 +45,9 @@ tc_err rig_checkpoint(struct rig *r);
 /* Run one merge to its end, or return the error of lsm_merge_begin. */
 tc_err rig_merge(struct rig *r, const struct lsm_merge_limits *limits);
 void rig_merge_all(struct rig *r);
+tc_err rig_finish_merge(struct rig *r, struct lsm_merge *m);
+/* Rewrite all outdated files. Any checkpoints repeat the durable stamp. */
+tc_err rig_rewrite(struct rig *r);
 /* Give the tree a base of `items` and then `runs` small runs. */
 void rig_build_layers(struct rig *r, uint32_t items, uint32_t runs);
 

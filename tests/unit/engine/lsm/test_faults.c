@@ -14,7 +14,8 @@ enum operation {
 static tc_err load_model(struct rig *r) {
     struct lsm_load *l = NULL;
     rig_close(r);
-    tc_err err = lsm_load_begin(r->fs, TREE_PATH, &(struct btree_opts){.group_id = 7}, &l);
+    tc_err err = lsm_load_begin(r->fs, TREE_PATH,
+                                &(struct btree_opts){.group_id = 7, .keys = rig_keys(r)}, &l);
     for (size_t i = 0; i < r->now.count && err == TC_OK; i++)
         err = lsm_load_add(l, tc_buf_slice(&r->now.items[i].key),
                            tc_buf_slice(&r->now.items[i].value));

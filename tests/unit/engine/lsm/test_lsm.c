@@ -304,7 +304,9 @@ static void mutants_are_caught(void **state) {
     ASSERT_CAUGHT("lsm-head-not-synced", crash_at_every_call);
 }
 
-int main(void) {
+int keys_tests(void);
+
+static int run_one_form(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(small_or_unupgraded_tree_stays_one_btree),
         cmocka_unit_test(largest_items_survive_runs_and_merges),
@@ -326,8 +328,13 @@ int main(void) {
         cmocka_unit_test(run_from_another_history_is_corruption),
         cmocka_unit_test(rot_in_any_page_is_found_and_never_served),
         cmocka_unit_test(merge_does_not_hide_damage),
-        cmocka_unit_test(mutants_are_caught),
         cmocka_unit_test(disk_work_runs_concurrently_with_owner),
     };
     return cmocka_run_group_tests_name("lsm", tests, NULL, NULL);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {cmocka_unit_test(mutants_are_caught)};
+    int failed = cmocka_run_group_tests_name("lsm mutants", tests, NULL, NULL);
+    return failed + harness_run_both_forms(run_one_form) + keys_tests();
 }

@@ -24,7 +24,8 @@ struct world {
     struct lsm_cursor cursor;
     bool positioned;
     uint32_t delete_percent;
-    bool broken; /* a disk call failed, so the process must end */
+    bool rotates; /* the tree starts plain, and gets and loses keys at random */
+    bool broken;  /* a disk call failed, so the process must end */
 };
 
 static uint64_t draw(struct world *w, uint64_t bound) {
@@ -63,7 +64,8 @@ static void advance_checkpoint(struct world *w) {
         struct btree_stamp stamp = {.index = w->rig.index + 1};
         tc_err err = lsm_checkpoint_begin(w->rig.tree, &stamp, &w->checkpoint);
         w->broken = err == TC_EIO; /* the disk was full when a superblock was written */
-        assert_true(err == TC_OK || w->broken || lsm_run_count(w->rig.tree) == LSM_RUNS_MAX);
+        assert_true(err == TC_OK || w->broken || lsm_run_count(w->rig.tree) == LSM_RUNS_MAX ||
+                    (err == TC_EBUSY && w->rotates && lsm_run_count(w->rig.tree) == 0));
         if (err != TC_OK)
             return;
         w->rig.index++;
@@ -85,6 +87,11 @@ static void advance_checkpoint(struct world *w) {
 
 static void advance_merge(struct world *w, struct lsm_merge **m) {
     struct lsm *t = w->rig.tree;
+    if (*m == NULL && w->rotates && draw(w, 2)) {
+        tc_err err = lsm_rewrite_begin(t, UINT64_MAX, m);
+        assert_true(err == TC_OK || err == TC_EEND || err == TC_EBUSY);
+        return;
+    }
     if (*m == NULL) {
         struct lsm_merge_limits limits = {.room_bytes = draw(w, 8) ? UINT64_MAX : 300000,
                                           .runs_only = draw(w, 4) > 0};
@@ -243,19 +250,33 @@ static void take_step(struct world *w) {
     sim_fs_heal(w->rig.disk);
 }
 
-static void run_seed(uint64_t seed) {
-    struct world w = {.delete_percent = 20};
+/* A key is dropped as soon as the tree reports that it is unused. */
+static void change_keys(struct world *w) {
+    struct rig *r = &w->rig;
+    if (draw(w, 60) == 0)
+        rig_rotate(r);
+    if (r->ring && lsm_key_generation(r->tree) > crypto_ring_oldest(r->ring)) {
+        TC_PROBE("test: a key is dropped");
+        crypto_ring_drop_before(r->ring, lsm_key_generation(r->tree));
+    }
+}
+
+static void run_seed(uint64_t seed, bool rotates) {
+    struct world w = {.delete_percent = 20, .rotates = rotates};
     struct rig *r = &w.rig;
     const struct btree_pool_opts pool = {.memory_bytes = seed % 2 ? 16 * BTREE_PAGE_BYTES : 0,
                                          .files_max = seed % 3 ? 0 : 2};
     rig_init(r, seed, &pool);
     r->mix.key_space = seed % 5 ? 600 : 30;
     r->mix.key_bytes_max = seed % 4 ? 100 : BTREE_KEY_BYTES_MAX;
-    r->runs_from_bytes = 1 + draw(&w, 20) * BTREE_PAGE_BYTES;
+    r->runs_from_bytes = 1 + draw(&w, rotates ? 200 : 20) * BTREE_PAGE_BYTES;
     crash_and_recover(&w);
     rig_write(r, 300, 0);
-    for (int i = 0; i < STEPS; i++)
+    for (int i = 0; i < STEPS; i++) {
         take_step(&w);
+        if (rotates)
+            change_keys(&w);
+    }
     rig_assert_equal(r->tree, &r->now);
     crash_and_recover(&w);
     stop_process(&w);
@@ -265,11 +286,21 @@ static void run_seed(uint64_t seed) {
     rig_deinit(r);
 }
 
-void random_operations_match_model(void **state) {
-    (void)state;
+static void run_seeds(bool rotates) {
     const char *seeds = getenv("TERCET_SEEDS");
     for (uint64_t seed = 1; seed <= (seeds ? strtoull(seeds, NULL, 10) : 12); seed++)
-        run_seed(seed);
+        run_seed(seed, rotates);
+}
+
+void random_rotations_match_model(void **state) {
+    (void)state;
+    run_seeds(/* rotates= */ true);
+    assert_true(tc_probe_count("test: a key is dropped") > 0);
+}
+
+void random_operations_match_model(void **state) {
+    (void)state;
+    run_seeds(/* rotates= */ false);
     assert_true(tc_probe_count("lsm: a merge rewrites the base") > 0);
     assert_true(tc_probe_count("lsm: a merge combines runs") > 0);
     assert_true(tc_probe_count("lsm: a run could not be written") > 0);

@@ -235,10 +235,25 @@ static void sorted_rows_form_one_run_that_can_be_searched(void **state) {
     rig_deinit(&r);
 }
 
+static void the_file_reveals_no_row(void **state) {
+    (void)state;
+    static uint8_t bytes[256 << 10];
+    struct rig r;
+    struct tc_file *file = NULL;
+    rig_init(&r, 1, (struct rowset_opts){.buffer_bytes = 64 << 10});
+    assert_int_equal(tc_fs_open(sim_fs_fs(r.fs), "d/rows", TC_FS_CREATE, &file), TC_OK);
+    (void)fill(&r, 1000, 7);
+    assert_int_equal(tc_file_read_at(file, 0, bytes, sizeof bytes), TC_OK);
+    assert_null(memmem(bytes, sizeof bytes, noise, 16));
+    tc_file_close(file);
+    rig_deinit(&r);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(random_operations_match_a_model),
         cmocka_unit_test(a_bad_disk_never_yields_wrong_rows),
+        cmocka_unit_test(the_file_reveals_no_row),
         cmocka_unit_test(each_row_is_written_about_once),
         cmocka_unit_test(sorted_rows_form_one_run_that_can_be_searched),
     };

@@ -1,0 +1,1 @@
+tc_fuzz(tree_codec LINK engine_lsm crypto)
