@@ -1,6 +1,11 @@
 /* Authorizes IAM actions, with IAM's own context keys. */
 #include "iam/actions/op.h"
 
+struct check {
+    const struct iam__op *op;
+    unsigned flags; /* of the checked action, which may differ from the requested one */
+};
+
 static bool skip_prefix(struct tc_slice *key, const char *prefix) {
     if (!tc_slice_has_prefix(*key, tc_slice_str(prefix)))
         return false;
@@ -16,9 +21,9 @@ static const char *boundary_arn(const struct iam__op *op) {
     return iam__get_or(op, "PermissionsBoundary", current ? current->arn : NULL);
 }
 
-static const char *single_value(const struct iam__op *op, struct tc_slice key) {
+static const char *single_value(const struct iam__op *op, unsigned flags, struct tc_slice key) {
     if (tc_slice_eq(key, TC_SLICE_LIT("iam:permissionsboundary")))
-        return op->action->flags & IAM__BOUNDARY ? boundary_arn(op) : NULL;
+        return flags & IAM__BOUNDARY ? boundary_arn(op) : NULL;
     if (tc_slice_eq(key, TC_SLICE_LIT("iam:policyarn")))
         return op->kind != IAM_POLICY ? iam__get(op, "PolicyArn") : NULL;
     if (skip_prefix(&key, "aws:resourcetag/") || skip_prefix(&key, "iam:resourcetag/"))
@@ -33,21 +38,24 @@ static const char *single_value(const struct iam__op *op, struct tc_slice key) {
 }
 
 static struct policy_values look_up(void *user, struct tc_slice key) {
-    const struct iam__op *op = user;
+    const struct check *check = user;
+    const struct iam__op *op = check->op;
     if (tc_slice_eq(key, TC_SLICE_LIT("aws:tagkeys")))
         return iam__get_count(op, "Tags") > 0 ? iam__get_values(op, "Tags", "Key")
                                               : iam__get_values(op, "TagKeys", NULL);
-    const char *value = single_value(op, key);
+    const char *value = single_value(op, check->flags, key);
     return value ? iam__single(op->arena, tc_slice_str(value)) : (struct policy_values){0};
 }
 
 bool iam__authorize(struct iam__op *op, const char *action, const char *arn, const char *shown) {
+    enum iam_kind kind;
+    struct check check = {op, iam__action_find(action, &kind)->flags};
     const struct iam_request request = {
         .action = tc_slice_str(iam__format(op->arena, "iam:%s", action)),
         .resource = tc_slice_str(arn),
         .origin = op->call->origin,
         .context = look_up,
-        .user = op,
+        .user = &check,
     };
     struct policy_decision decision = iam_decide(op->call->caller, &request, NULL);
     if (decision.verdict == POLICY_ALLOW)

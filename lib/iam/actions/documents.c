@@ -35,7 +35,7 @@ static ptrdiff_t require_document(struct iam__op *op) {
 static Tercet__Pb__IamDocument *add_document(struct iam__op *op, char *name) {
     Tercet__Pb__IamDocument *d = proto_arena_new(op->arena, &tercet__pb__iam_document__descriptor);
     d->name = name;
-    d->text = iam__get(op, "PolicyDocument");
+    d->text = iam__get_document(op, "PolicyDocument");
     d->created_ms = op->call->origin.now_ms;
     IAM__APPEND(op, documents, d);
     return iam__compile(op, d->text, POLICY_IDENTITY) ? d : NULL;

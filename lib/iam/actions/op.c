@@ -39,6 +39,12 @@ const struct policy *iam__compile(struct iam__op *op, const char *document, enum
     return NULL;
 }
 
+char *iam__get_document(const struct iam__op *op, const char *name) {
+    const struct tc_slice mark = TC_SLICE_LIT("\uFEFF");
+    char *document = iam__get(op, name);
+    return tc_slice_has_prefix(tc_slice_str(document), mark) ? document + mark.len : document;
+}
+
 size_t iam__document_size(const char *document) {
     struct tc_buf compact = {0};
     policy_append_compact(&compact, tc_slice_str(document));

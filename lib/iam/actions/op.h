@@ -95,6 +95,8 @@ const struct iam_entity *iam__require(struct iam__op *op, enum iam_kind kind,
 const struct iam_entity *iam__look_up(const struct iam__op *op, enum iam_kind kind,
                                       const char *name);
 const struct policy *iam__compile(struct iam__op *op, const char *document, enum policy_kind kind);
+/* Return a parameter without its byte order mark, which SDKs could not parse in a reply. */
+char *iam__get_document(const struct iam__op *op, const char *name);
 /* Return the size that quotas count, which excludes white space. */
 size_t iam__document_size(const char *document);
 /* Return the title of the action's kind between two other words, as in "NewUserName". */

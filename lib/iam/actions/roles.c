@@ -30,7 +30,7 @@ void iam__write_role_settings(struct iam__op *op, const struct iam_entity *role)
 
 bool iam__create_role(struct iam__op *op) {
     op->edit->session_max_s = iam__get_number(op, "MaxSessionDuration", IAM__SESSION_S_DEFAULT);
-    return set_trust(op, iam__get(op, "AssumeRolePolicyDocument")) && iam__create(op);
+    return set_trust(op, iam__get_document(op, "AssumeRolePolicyDocument")) && iam__create(op);
 }
 
 bool iam__update_role(struct iam__op *op) {
@@ -44,5 +44,5 @@ bool iam__update_role_description(struct iam__op *op) {
 }
 
 bool iam__update_trust(struct iam__op *op) {
-    return set_trust(op, iam__get(op, "PolicyDocument"));
+    return set_trust(op, iam__get_document(op, "PolicyDocument"));
 }

@@ -1,0 +1,140 @@
+/* The rules of IAM actions. tests/integration/access/test_iam.py checks the shapes of replies. */
+#include "fixture.h"
+
+#define TAG(n, key, value) "&Tags.member." #n ".Key=" key "&Tags.member." #n ".Value=" value
+#define ALLOW_IF(action, test, key, value)                                                         \
+    POLICY({                                                                                       \
+        "Effect" : "Allow",                                                                        \
+        "Action" : action,                                                                         \
+        "Resource" : "*",                                                                          \
+        "Condition" : {test : {key : value}}                                                       \
+    })
+
+/* Send the following requests as a user who has only this policy. */
+static void delegate(const char *policy) {
+    if (!fx.caller)
+        OK("CreateUser&UserName=delegate");
+    fx.caller = NULL;
+    OK("PutUserPolicy&UserName=delegate&PolicyName=p&PolicyDocument=%s", policy);
+    fx.caller = "delegate";
+}
+
+static void test_a_delegate_cannot_escape_a_boundary(void **state) {
+    (void)state;
+    OK("CreatePolicy&PolicyName=limit&PolicyDocument=" ALLOW("dynamodb:*", "*"));
+    delegate(ALLOW_IF("iam:*", "StringEquals", "iam:PermissionsBoundary",
+                      "arn:aws:iam::000000000000:policy/limit"));
+    FAILS(IAM_ACCESS_DENIED, "CreateUser&UserName=ann");
+    FAILS(IAM_ACCESS_DENIED, "CreateUser&UserName=ann&PermissionsBoundary=" LIMIT TAG(1, "a", "b"));
+    OK("CreateUser&UserName=ann&PermissionsBoundary=" LIMIT);
+    OK("AttachUserPolicy&UserName=ann&PolicyArn=" ADMINISTRATOR);
+    FAILS(IAM_ACCESS_DENIED, "CreateAccessKey&UserName=ann");
+    FAILS(IAM_ACCESS_DENIED,
+          "PutUserPermissionsBoundary&UserName=ann&PermissionsBoundary=" ADMINISTRATOR);
+    FAILS(IAM_ACCESS_DENIED, "AttachUserPolicy&UserName=delegate&PolicyArn=" ADMINISTRATOR);
+    FAILS(IAM_VALIDATION, "AttachUserPolicy&UserName=delegate&PolicyArn=" ADMINISTRATOR
+                          "&PermissionsBoundary=" LIMIT);
+}
+
+static void test_policy_arn_and_tag_keys(void **state) {
+    (void)state;
+    OK("CreateUser&UserName=ann");
+    delegate(ALLOW_IF("iam:*", "ArnNotEquals", "iam:PolicyARN",
+                      "arn:aws:iam::aws:policy/AdministratorAccess"));
+    OK("AttachUserPolicy&UserName=ann&PolicyArn=arn:aws:iam::aws:policy/ReadOnlyAccess");
+    FAILS(IAM_ACCESS_DENIED, "AttachUserPolicy&UserName=ann&PolicyArn=" ADMINISTRATOR);
+    FAILS(IAM_NO_SUCH_ENTITY,
+          "AttachUserPolicy&UserName=ann&PolicyArn=arn:aws:iam::aws:policy/administratoraccess");
+
+    delegate(ALLOW_IF("iam:TagUser", "StringEquals", "aws:RequestTag/team", "red"));
+    FAILS(IAM_ACCESS_DENIED, "TagUser&UserName=ann" TAG(1, "team", "blue"));
+    FAILS(IAM_INVALID_INPUT, "TagUser&UserName=ann" TAG(1, "team", "red") TAG(2, "TEAM", "blue"));
+    OK("TagUser&UserName=ann" TAG(1, "team", "red") TAG(2, "note", ""));
+
+    delegate(ALLOW_IF("iam:UntagUser", "ForAllValues:StringEquals", "aws:TagKeys", "note"));
+    FAILS(IAM_ACCESS_DENIED, "UntagUser&UserName=ann&TagKeys.member.1=note&TagKeys.member.2=team");
+    OK("UntagUser&UserName=ann&TagKeys.member.1=note");
+
+    delegate(ALLOW_IF("iam:GetUser", "StringEquals", "iam:ResourceTag/Team", "red"));
+    OK("GetUser&UserName=ann");
+    FAILS(IAM_ACCESS_DENIED, "GetUser");
+}
+
+static void test_paths_and_own_keys(void **state) {
+    (void)state;
+    delegate(ALLOW("iam:*", "arn:aws:iam::*:user/apps/*"));
+    FAILS(IAM_ACCESS_DENIED, "CreateUser&UserName=delegate");
+    OK("CreateUser&UserName=ann&Path=/apps/");
+    FAILS(IAM_ACCESS_DENIED, "UpdateUser&UserName=ann&NewPath=/admins/");
+    FAILS(IAM_ACCESS_DENIED, "ListUsers");
+    OK("ListUsers&PathPrefix=/apps/");
+    assert_null(strstr(fx.reply, "delegate"));
+    OK("CreateAccessKey&UserName=ann");
+    const char *key = element("AccessKeyId");
+
+    delegate(ALLOW("iam:*AccessKey*", "arn:aws:iam::*:user/${aws:username}"));
+    FAILS(IAM_ACCESS_DENIED, "CreateAccessKey&UserName=ann");
+    FAILS(IAM_NO_SUCH_ENTITY, "DeleteAccessKey&AccessKeyId=%s", key);
+    OK("CreateAccessKey");
+    OK("CreateAccessKey&UserName=DELEGATE");
+    FAILS(IAM_LIMIT_EXCEEDED, "CreateAccessKey");
+}
+
+static void test_quotas(void **state) {
+    (void)state;
+    OK("CreateUser&UserName=ann");
+    for (int i = 1; i <= 11; i++) {
+        OK("CreateGroup&GroupName=g%d", i);
+        FAILS(i > 10 ? IAM_LIMIT_EXCEEDED : IAM_OK, "AddUserToGroup&UserName=ann&GroupName=g%d", i);
+    }
+    for (int i = 1; i <= 51; i++)
+        FAILS(i > 50 ? IAM_LIMIT_EXCEEDED : IAM_OK, "TagUser&UserName=ann" TAG(1, "%d", ""), i);
+    for (int i = 0; i < 3; i++) /* the second call replaces the policy of the first */
+        FAILS(i == 2 ? IAM_LIMIT_EXCEEDED : IAM_OK,
+              "PutUserPolicy&UserName=ann&PolicyName=%d&PolicyDocument=" ALLOW("a:%01500d", "*"),
+              i / 2, 0);
+    FAILS(IAM_LIMIT_EXCEEDED, "CreatePolicy&PolicyName=p&PolicyDocument=" ALLOW("a:%06144d", "*"),
+          0);
+    OK("CreatePolicy&PolicyName=limit&PolicyDocument=%100000s", ALLOW("*", "*"));
+    FAILS(IAM_LIMIT_EXCEEDED, "CreatePolicyVersion&PolicyArn=" LIMIT "&PolicyDocument=%100000s",
+          ALLOW("*", "*"));
+    for (int i = 2; i <= 6; i++)
+        FAILS(i > 5 ? IAM_LIMIT_EXCEEDED : IAM_OK,
+              "CreatePolicyVersion&PolicyArn=" LIMIT "&PolicyDocument=" ALLOW("*", "*"));
+}
+
+static void test_aws_managed_policies(void **state) {
+    (void)state;
+    FAILS(IAM_ACCESS_DENIED, "DeletePolicy&PolicyArn=" ADMINISTRATOR);
+    OK("CreatePolicy&PolicyName=AdministratorAccess&PolicyDocument=" ALLOW("s3:*", "*"));
+    OK("GetPolicy&PolicyArn=" ADMINISTRATOR);
+    assert_string_equal(element("PolicyId"), "ANPAAWSMANAGED0000001");
+    OK("ListPolicies&MaxItems=1");
+    OK("ListPolicies&MaxItems=1&Marker=%s", element("Marker"));
+    assert_string_equal(element("Arn"), ADMINISTRATOR);
+}
+
+static void test_a_large_simulation_is_rejected(void **state) {
+    (void)state;
+    struct tc_buf actions = {0};
+    for (int i = 1; i <= 100; i++)
+        tc_buf_printf(&actions, "&ActionNames.member.%d=a:b", i);
+    for (int max = 1; max <= 100; max *= 100)
+        FAILS(max > 1 ? IAM_INVALID_INPUT : IAM_OK,
+              "SimulateCustomPolicy%.*s&MaxItems=%d&ResourceArns.member.1=%02000d"
+              "&PolicyInputList.member.1=" ALLOW("*", "arn:aws:s3:::%06000d"),
+              TC_SLICE_ARGS(tc_buf_slice(&actions)), max, 0, 0);
+    tc_buf_deinit(&actions);
+}
+
+int action_tests(void) {
+    const struct CMUnitTest tests[] = {
+        TEST(test_a_delegate_cannot_escape_a_boundary),
+        TEST(test_policy_arn_and_tag_keys),
+        TEST(test_paths_and_own_keys),
+        TEST(test_quotas),
+        TEST(test_aws_managed_policies),
+        TEST(test_a_large_simulation_is_rejected),
+    };
+    return cmocka_run_group_tests_name("actions", tests, NULL, NULL);
+}
