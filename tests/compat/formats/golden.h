@@ -40,6 +40,7 @@ int global_formats(void);
 int stream_formats(void);
 int partiql_formats(void);
 int txn_formats(void);
+int iam_formats(void);
 int plan_formats(void);
 int availability_formats(void);
 
