@@ -12,6 +12,7 @@ extern const struct command status_command, health_command, availability_command
 extern const struct command drain_command, move_command, transfer_command, split_command,
     merge_command, operations_command;
 extern const struct command archive_command, scrub_command, recover_command, restore_command;
+extern const struct command access_command;
 extern const struct command streams_command, trigger_command;
 extern const struct command sql_command, export_command, import_command, bench_command;
 

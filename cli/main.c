@@ -28,6 +28,7 @@ static const struct section {
      {&drain_command, &move_command, &transfer_command, &split_command, &merge_command,
       &operations_command}},
     {"Verify and recover", {&archive_command, &scrub_command, &recover_command, &restore_command}},
+    {"Control access", {&access_command}},
     {"Follow changes", {&streams_command, &trigger_command}},
     {"Query, export, import and benchmark",
      {&sql_command, &export_command, &import_command, &bench_command}},

@@ -8,7 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define CONTENT_TYPE "application/x-amz-json-1.0"
+#define CONTENT_TYPE   "application/x-amz-json-1.0"
+#define EXPLAIN_PREFIX "TercetExplain."
 
 enum {
     FAULT_DEPTH = 16,
@@ -73,17 +74,26 @@ tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *sign
                                  const char *operation, struct tc_slice body, uint64_t now_s) {
     const struct client_target *t = &c->target;
     char target[96];
-    (void)snprintf(target, sizeof target, "%s.%s", service_of(operation), operation);
-    const struct sigv4_header headers[] = {
-        {TC_SLICE_LIT("host"), host_of(t->endpoint)},
-        {TC_SLICE_LIT("content-type"), TC_SLICE_LIT(CONTENT_TYPE)},
-        {TC_SLICE_LIT("x-amz-target"), tc_slice_str(target)},
-        {TC_SLICE_LIT("x-amz-security-token"), tc_slice_str(t->token ? t->token : "")},
+    (void)snprintf(target, sizeof target, "%s%s.%s", t->explain_principal ? EXPLAIN_PREFIX : "",
+                   service_of(operation), operation);
+    const char *const fields[][2] = {
+        {"Content-Type", CONTENT_TYPE},
+        {"X-Amz-Target", target},
+        {"X-Amz-Security-Token", t->token},
+        {"X-Amz-Tercet-Principal", t->explain_principal},
+        {"X-Amz-Tercet-Source-Ip", t->explain_source_ip},
     };
+    struct sigv4_header headers[1 + sizeof fields / sizeof *fields];
+    size_t count = 0;
+    headers[count++] = (struct sigv4_header){TC_SLICE_LIT("Host"), host_of(t->endpoint)};
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+        if (fields[i][1])
+            headers[count++] =
+                (struct sigv4_header){tc_slice_str(fields[i][0]), tc_slice_str(fields[i][1])};
     const struct sigv4_request request = {.method = TC_SLICE_LIT("POST"),
                                           .path = TC_SLICE_LIT("/"),
                                           .headers = headers,
-                                          .header_count = t->token ? 4 : 3,
+                                          .header_count = count,
                                           .body = body};
     const struct sigv4_sign_params params = {
         .request = &request,
@@ -96,13 +106,10 @@ tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *sign
 
     curl_slist_free_all(c->headers);
     c->headers = NULL;
-    add_header(c, "Host", host_of(t->endpoint));
-    add_header(c, "Content-Type", TC_SLICE_LIT(CONTENT_TYPE));
-    add_header(c, "X-Amz-Target", tc_slice_str(target));
+    for (size_t i = 0; i < count; i++)
+        add_header(c, (const char *)headers[i].name.data, headers[i].value);
     add_header(c, "X-Amz-Date", tc_slice_str(signature.amz_date));
     add_header(c, "Authorization", tc_slice_str(signature.authorization));
-    if (t->token)
-        add_header(c, "X-Amz-Security-Token", tc_slice_str(t->token));
     add_header(c, "Expect", TC_SLICE_LIT("")); /* do not wait for "100 Continue" */
     tc_buf_clear(c->response);
     curl_easy_setopt(c->curl, CURLOPT_HTTPHEADER, c->headers);

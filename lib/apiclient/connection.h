@@ -18,6 +18,10 @@ struct client_target {
     const char *key_id;
     const char *secret;
     const char *token; /* session token, or NULL */
+    /* If set, a router does not execute requests, but explains whether this principal may send
+     * them. The source address is optional. */
+    const char *explain_principal;
+    const char *explain_source_ip;
 };
 
 /* Read the environment variables of the AWS tools. The defaults suit `tercet local up`. */
