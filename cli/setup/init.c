@@ -3,6 +3,7 @@
 #include "cli/commands.h"
 #include "cli/common/files.h"
 #include "cli/region/region_name.h"
+#include "init_root_key.h"
 #include "init_steps.h"
 #include "objstore/credentials.h"
 #include "transfer/io/bucket_list.h"
@@ -19,10 +20,10 @@ enum {
 
 struct arguments {
     const char *directory, *remove, *cluster, *archive, *s3_credentials, *buckets, *allowed_buckets;
-    const char *region;
+    const char *region, *root_key;
     char *const *machines;
     size_t machine_count;
-    bool separate_roles, streams;
+    bool separate_roles, streams, no_encryption;
 };
 
 static struct arguments options;
@@ -50,6 +51,8 @@ static bool check_options(const struct arguments *a) {
                            "--cluster takes letters, digits and - . _") &&
            check_or_report(!a->region || region_name_is_valid(tc_slice_str(a->region)),
                            "--region takes " REGION_NAME_RULE) &&
+           check_or_report(!a->root_key || (a->root_key[0] && is_plain(a->root_key)),
+                           "--root-key takes URLs such as file:root.key, without quotes or #") &&
            check_or_report(!a->archive || is_url(a->archive, "s3://"),
                            "--archive must be s3://BUCKET/PREFIX?endpoint=URL or dir:PATH") &&
            check_or_report(!a->buckets || is_url(a->buckets, "s3:?"),
@@ -187,12 +190,21 @@ static bool make_keys(struct plan *p, bool with_roles) {
            (!with_roles || make_key(p->canary_secret_key, "", SECRET_CHARS));
 }
 
+static bool set_root_key(const struct arguments *a, bool is_new_cluster, struct plan *p) {
+    if (a->no_encryption)
+        return check_or_report(!a->root_key && !p->root_key[0],
+                               "--no-encryption applies only to a cluster without a root key");
+    return init_root_key_choose(a->root_key, is_new_cluster, p) && init_root_key_check(p);
+}
+
 /* The plan is saved last, so that the same command can be repeated after a failure. */
 static bool write_all(const struct plan *previous, const struct plan *p) {
     struct init_machine machines[PLAN_MACHINES_MAX] = {{0}};
     bool done = init_files_write(previous, p, machines) == TC_OK && plan_save(p);
-    if (done)
+    if (done) {
         init_steps_print(p, machines);
+        init_root_key_print_steps(previous, p);
+    }
     for (size_t i = 0; i < p->count; i++) {
         config_text_deinit(&machines[i].before);
         config_text_deinit(&machines[i].after);
@@ -216,6 +228,8 @@ static int run_init(const struct command_call *call) {
         return COMMAND_EXIT_USAGE;
     (void)umask(077); /* the directories hold secrets */
     if (a->s3_credentials && !store_s3_credentials(a->s3_credentials, &p))
+        return COMMAND_EXIT_USAGE;
+    if (!set_root_key(a, previous.count == 0, &p))
         return COMMAND_EXIT_USAGE;
     return make_keys(&p, a->separate_roles || previous.count == 0) && write_all(&previous, &p) ? 0
                                                                                                : 1;
@@ -243,6 +257,14 @@ static const struct command_option init_option_table[] = {
     {"--allowed-buckets", .value = "LIST", .text = &options.allowed_buckets,
      .help = "Comma-separated buckets that exports and imports may use, or * for all. Default: "
              "none on S3, and all in a directory."},
+    {"--root-key", .value = "URLS", .text = &options.root_key,
+     .help = "Root keys for encryption at rest, as in the daemons' --root-key. A key file without "
+             "a directory is taken from DIRECTORY and copied to the machines. In an upgraded "
+             "cluster, run `tercet upgrade finalize` first. Default for a new cluster: "
+             "file:root.key, which is generated unless it exists."},
+    {"--no-encryption", .flag = &options.no_encryption,
+     .help = "Create the cluster without a root key. It stores plain data, and cannot have IAM "
+             "users or roles."},
     {"--separate-roles", .flag = &options.separate_roles,
      .help = "Give routers and canaries certificates and keys with restricted permissions. New "
              "clusters have these by default. Daemons of release 3817545 cannot start with these "
@@ -258,17 +280,18 @@ const struct command init_command = {
     .name = "init",
     .summary = "Create the certificates and configuration for a multi-machine cluster.",
     .usage = "init DIRECTORY [ZONE=HOST]... [options]",
-    .description = "Write a directory for each machine, with its certificates and its tercet.conf, "
-                   "and print the commands that install and start it. DIRECTORY also holds the key "
-                   "of the certificate authority and the clients' access key, so keep it safe.\n"
-                   "\n"
-                   "A cluster needs three zones, for the three replicas of each item. HOST is the "
-                   "address or name at which clients and the other machines reach the machine.\n"
-                   "\n"
-                   "Run the command again to add or remove machines. It keeps your edits to the "
-                   "files, and the options that you gave in earlier runs.\n"
-                   "\n"
-                   "Example: tercet init cluster a=10.0.0.1 b=10.0.0.2 c=10.0.0.3",
+    .description =
+        "Write a directory for each machine, with its certificates and its tercet.conf, "
+        "and print the commands that install and start it. DIRECTORY also holds the key "
+        "of the certificate authority, the root key and the clients' access key, so keep it safe.\n"
+        "\n"
+        "A cluster needs three zones, for the three replicas of each item. HOST is the "
+        "address or name at which clients and the other machines reach the machine.\n"
+        "\n"
+        "Run the command again to add or remove machines. It keeps your edits to the "
+        "files, and the options that you gave in earlier runs.\n"
+        "\n"
+        "Example: tercet init cluster a=10.0.0.1 b=10.0.0.2 c=10.0.0.3",
     .exit_status = "  0\tSuccess.\n"
                    "  1\tA file could not be written.",
     .options = init_option_table,

@@ -1,6 +1,7 @@
 #include "init_config.h"
 
 #include "cli/common/config_text.h"
+#include "init_root_key.h"
 
 enum {
     ADMIN_PORT_OFFSET = 100,
@@ -85,6 +86,7 @@ static void append_head(const struct plan *p, size_t at, struct tc_buf *text) {
     append_list(p, "archiver", "archiver", rpc_port_of("archiver"), text);
     if (p->has_streams)
         append_list(p, "streams", "streams", rpc_port_of("streams"), text);
+    init_root_key_append_setting(p, text);
     append_url(p, "archive", p->archive, text);
     if (p->buckets[0]) {
         append_url(p, "buckets", p->buckets, text);

@@ -4,6 +4,7 @@
 #include "certificates.h"
 #include "cli/common/files.h"
 #include "init_config.h"
+#include "init_root_key.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -95,6 +96,7 @@ static tc_err write_machine(const struct plan *previous, const struct plan *p, s
         TC_TRY(write_credentials(previous, p, directory));
     if (p->has_s3_credentials)
         TC_TRY(files_copy(p->directory, directory, "s3-credentials"));
+    TC_TRY(init_root_key_copy(p, directory));
     tc_err err = write_config(previous, p, at, &t, ret);
     texts_deinit(&t);
     return err;

@@ -47,7 +47,7 @@ static bool is_different(const struct config_text *a, const struct config_text *
 
 /* A new machine gets the plan's values, and not those that were edited on the others. */
 static void warn_of_disagreement(const struct plan *p, const struct init_machine *machines) {
-    static const char *const options[] = {"archive", "buckets", "allowed-buckets"};
+    static const char *const options[] = {"archive", "buckets", "allowed-buckets", "root-key"};
     for (size_t k = 0; k < sizeof options / sizeof options[0]; k++) {
         size_t i = 1;
         while (i < p->count && !is_different(&machines[0].after, &machines[i].after, options[k]))
@@ -101,8 +101,8 @@ static bool has_changed(const struct init_machine *m, const char *option) {
 }
 
 static bool needs_restart(const struct init_machine *m) {
-    static const char *const options[] = {"cluster", "memds",   "archiver",
-                                          "archive", "buckets", "allowed-buckets"};
+    static const char *const options[] = {"cluster", "memds",           "archiver", "archive",
+                                          "buckets", "allowed-buckets", "root-key"};
     for (size_t i = 0; i < sizeof options / sizeof options[0]; i++)
         if (has_changed(m, options[i]))
             return true;

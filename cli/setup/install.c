@@ -7,6 +7,7 @@
 #include "cli/common/config_text.h"
 #include "cli/common/files.h"
 #include "install_changes.h"
+#include "rootkey/rootkey.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -82,6 +83,27 @@ static tc_err write_as_new_file(struct install *in, const char *name) {
     return write_file(in, name, &in->current);
 }
 
+/* The machine may have the last copy of a root key, so keep the key under its fingerprint. */
+static tc_err preserve_root_key(const struct install *in, const char *name) {
+    struct tc_buf url = {0}, why = {0}, copy = {0};
+    struct crypto_root *root = NULL;
+    tc_err err = TC_OK;
+    tc_buf_printf(&url, "file:%s/%s", in->to, name);
+    if (rootkey_open(files_text(&url), &root, &why) == TC_OK) {
+        tc_buf_printf(&copy, "%s.%s", name, root->keys[0]->name + strlen("file:"));
+        fprintf(stderr,
+                "tercet: warning: the root key %s/%s differs from the incoming one; a copy of it "
+                "is kept as %s\n",
+                in->to, name, files_text(&copy));
+        err = write_file(in, files_text(&copy), &in->current);
+    }
+    crypto_root_free(root);
+    tc_buf_deinit(&url);
+    tc_buf_deinit(&why);
+    tc_buf_deinit(&copy);
+    return err;
+}
+
 /* An unchanged file is written as well, which repairs its owner and mode. */
 static tc_err install_file(struct install *in, const char *name) {
     TC_TRY(files_read(in->incoming, name, &in->next));
@@ -93,6 +115,8 @@ static tc_err install_file(struct install *in, const char *name) {
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err;
     bool has_base = err == TC_OK;
+    if (!is_equal(&in->current, &in->next))
+        TC_TRY(preserve_root_key(in, name));
     if (is_equal(&in->current, &in->next) || (has_base && is_equal(&in->current, &in->base)))
         return write_file(in, name, &in->next);
     if (has_base && is_equal(&in->next, &in->base))

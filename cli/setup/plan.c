@@ -227,6 +227,7 @@ bool plan_load(const char *directory, struct plan *ret_plan) {
     load_text(&c, "archive", p->archive, sizeof p->archive);
     load_text(&c, "buckets", p->buckets, sizeof p->buckets);
     load_text(&c, "allowed-buckets", p->allowed_buckets, sizeof p->allowed_buckets);
+    load_text(&c, "root-key", p->root_key, sizeof p->root_key);
     load_text(&c, "access-key", p->access_key, sizeof p->access_key);
     load_text(&c, "secret-key", p->secret_key, sizeof p->secret_key);
     load_text(&c, "canary-secret-key", p->canary_secret_key, sizeof p->canary_secret_key);
@@ -262,6 +263,8 @@ bool plan_save(const struct plan *p) {
     if (p->buckets[0])
         tc_buf_printf(&text, "buckets = %s\nallowed-buckets = %s\n", p->buckets,
                       p->allowed_buckets);
+    if (p->root_key[0])
+        tc_buf_printf(&text, "root-key = %s\n", p->root_key);
     if (p->has_streams)
         tc_buf_append_str(&text, "streams = true\n");
     if (p->region[0])

@@ -36,6 +36,7 @@ struct plan {
      * nothing that older releases reject, so that an upgrade can still be rolled back. */
     char buckets[PLAN_URL_BYTES];
     char allowed_buckets[PLAN_URL_BYTES];
+    char root_key[PLAN_URL_BYTES]; /* see init_root_key.h; empty: none */
     bool has_s3_credentials;
     /* Whether tercet-streams and tercet-trigger run. Older releases reject their settings. */
     bool has_streams;

@@ -15,7 +15,7 @@ static void disable_core_dumps(void) {
     fclose(filter);
 }
 
-static struct crypto_root_key *open_key(const struct rootkey_url *url, struct tc_buf *ret_why) {
+struct crypto_root_key *rootkey_open_key(const struct rootkey_url *url, struct tc_buf *ret_why) {
     if (url->kind != ROOTKEY_DEVELOPMENT)
         disable_core_dumps();
     switch (url->kind) {
@@ -56,7 +56,7 @@ static bool add_next_key(struct tc_slice *list, struct crypto_root **root, struc
     struct rootkey_url url;
     if (!rootkey_url_next(list, &url, ret_why))
         return false;
-    struct crypto_root_key *key = open_key(&url, ret_why);
+    struct crypto_root_key *key = rootkey_open_key(&url, ret_why);
     if (key == NULL)
         return false;
     if (!can_add(*root, key, ret_why)) {

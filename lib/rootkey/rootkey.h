@@ -13,6 +13,7 @@
 #define TC_ROOTKEY_ROOTKEY_H
 
 #include "crypto/root.h"
+#include "rootkey/url.h"
 
 /* Open a comma-separated list of URLs. This reads key files, but calls no key service. If `urls` is
  * NULL or empty, *ret_root is NULL. Free the root with crypto_root_free.
@@ -22,6 +23,9 @@
  *   Errors   TC_EINVAL  a URL or a file is unusable; ret_why says what to change */
 TC_MUST_USE tc_err rootkey_open(const char *urls, struct crypto_root **ret_root,
                                 struct tc_buf *ret_why);
+
+/* Open a single key. Returns NULL on failure. */
+struct crypto_root_key *rootkey_open_key(const struct rootkey_url *url, struct tc_buf *ret_why);
 
 /* Check that the key can wrap and unwrap. `sample` is empty at first, and carries a wrapped value
  * from one probe to the next, which reveals a key that was replaced under the same name.

@@ -262,3 +262,44 @@ def test_a_region_keeps_its_name_and_two_replicators(work):
     slow_clock = str(int(certificate.stat().st_mtime) - 23 * 3600)
     subprocess.run(["openssl", "verify", "-CAfile", "cluster/ca.crt", "-attime", slow_clock, "-verify_hostname", "eu-west-1.region.tercet", certificate],
                    check=True)
+
+
+def test_the_root_key_is_generated_once_and_never_replaced(work):
+    assert "Back up the root key cluster/root.key" in on_s3()[0]
+    path = work / "cluster/root.key"
+    key = path.read_text()
+    assert "root key" not in init("a=10.0.0.4")[0]
+    assert (work / "cluster/10.0.0.4/root.key").read_text() == key
+    assert "root-key = file:/etc/tercet/root.key\n" in config(work, "10.0.0.4").read_text()
+    assert "without a root key" in init("--no-encryption", code=2)[1]
+    path.unlink()
+    assert "cannot read cluster/root.key" in init(code=2)[1]
+    tercet("encryption", "generate-key", path)
+    assert "would make the data unreadable" in init(code=2)[1]
+
+    (work / "restored").mkdir()
+    (work / "restored/root.key").write_text(key)
+    tercet("init", "restored", *MACHINES)
+    assert (work / "restored/10.0.0.1/root.key").read_text() == key
+
+
+def test_an_existing_cluster_gets_a_root_key_only_on_request(work):
+    init(*MACHINES, "--no-encryption")
+    init("a=10.0.0.4")
+    assert "root-key" not in config(work, "10.0.0.4").read_text()
+    for name in ("first.key", "second.key"):
+        tercet("encryption", "generate-key", f"cluster/{name}")
+    assert "bare name" in init("--root-key", "file:cluster/first.key", code=2)[1]
+    steps = init("--root-key", "file:first.key")[0]
+    assert steps.count("systemctl restart") == 4 and steps.endswith("tercet encryption enable\n")
+    assert init("--root-key", "file:second.key,file:first.key")[0].endswith("tercet encryption rewrap\n")
+    assert "root-key = file:/etc/tercet/second.key,file:/etc/tercet/first.key\n" in config(work, "10.0.0.1").read_text()
+    assert "no longer lists second.key" in init("--root-key", "file:/run/keys/third.key")[1]
+
+
+def test_install_keeps_a_root_key_that_it_replaces(work):
+    on_s3()
+    install(work, "10.0.0.1")
+    tercet("init", "other", *MACHINES)
+    assert "a copy of it is kept" in install(work, "10.0.0.1", "--force", directory="other")
+    assert [path.read_text() for path in work.rglob("root.key.*")] == [(work / "cluster/root.key").read_text()]
