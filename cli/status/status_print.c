@@ -3,6 +3,7 @@
 #include "cli/common/json.h"
 #include "cli/common/samples.h"
 #include "cli/region/region_health.h"
+#include "crypto/root.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -39,6 +40,33 @@ static double certificate_days(const struct status *s) {
         first_s = end_s != 0 ? fmin(first_s, end_s) : first_s;
     }
     return floor((first_s - s->now_s) / 86400);
+}
+
+static bool uses_development_key(const struct status_daemon *d) {
+    return d->report &&
+           strstr(d->report->metrics, "{key=\"" CRYPTO_DEVELOPMENT_KEY_NAME "\",role=\"primary\"}");
+}
+
+struct encryption_summary {
+    const char *code; /* for --json */
+    const char *text;
+};
+
+/* This covers the stores. `tercet encryption status` also checks the archive. */
+static struct encryption_summary summarize_encryption(const struct status *s) {
+    if (status_count(s, "storage", NULL).responding == 0)
+        return (struct encryption_summary){"unknown", "unknown"};
+    if (status_range(s, "tercet_storage_key_generation").max == 0)
+        return (struct encryption_summary){"off", "off"};
+    for (size_t i = 0; i < s->daemon_count; i++)
+        if (uses_development_key(&s->daemons[i]))
+            return (struct encryption_summary){"development",
+                                               "on, but the development key protects nothing"};
+    if (status_range(s, "tercet_storage_plain_stores").sum > 0)
+        return (struct encryption_summary){"migrating", "on, but stores still hold plain data"};
+    if (status_range(s, "tercet_storage_rekey_pending").sum > 0)
+        return (struct encryption_summary){"rotating", "on; stores are moving to a new key"};
+    return (struct encryption_summary){"on", "on"};
 }
 
 static struct summary summarize(const struct status *s) {
@@ -152,6 +180,8 @@ static void print_summary(const struct status *s, const struct summary *m) {
         printf("the largest offset seen is %.3f s", m->largest_clock_offset_s);
     if (begin_line("certificates", m->certificate_days, "none"))
         printf("the first one expires in %.0f days", m->certificate_days);
+    print_label("encryption");
+    printf("%s", summarize_encryption(s).text);
     if (begin_line("jobs", m->jobs_running, "unknown"))
         printf("%.0f running, %.0f waiting", m->jobs_running, m->jobs_waiting);
     if (begin_line("streams", m->streams, "unknown"))
@@ -232,6 +262,7 @@ static void print_json(const struct status *s, const struct summary *m) {
     emit_rounded("fullest_disk_percent", m->fullest_disk_percent);
     emit_rounded("largest_clock_offset_s", m->largest_clock_offset_s);
     emit_rounded("certificate_days", m->certificate_days);
+    emit_text("encryption", summarize_encryption(s).code);
     emit_rounded("jobs_running", m->jobs_running);
     emit_rounded("jobs_waiting", isnan(m->jobs_running) ? NAN : m->jobs_waiting);
     emit_rounded("streams", m->streams);

@@ -105,6 +105,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is using {{ $value | humanizePercentage }} of its open file limit (LimitNOFILE)"
           runbook: docs/runbooks/daemon-down.md
+      - alert: TercetRootKeyUnusable
+        expr: tercet_root_key_failing > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the root key {{ $labels.key }}, and may be unable to restart"
+          runbook: docs/runbooks/root-key.md
       - alert: TercetCertificateEnds
         expr: (tercet_rpc_certificate_end_seconds > 0) - time() < 14 * 86400 or (tercet_router_https_certificate_end_seconds > 0) - time() < 14 * 86400 or (tercet_replicator_certificate_end_seconds > 0) - time() < 14 * 86400
         labels: {severity: ticket}

@@ -143,6 +143,8 @@ CASES = {
         {metric("router-a", "https_certificate_end_seconds"): "60"}, {1: "TercetCertificateEnds TercetCertificateEnded"}),
     "autoadmin stopped itself": ({metric("autoadmin-a", "halted"): "1"}, {2: "TercetHealingHalted"}),
     "a group needs a person": ({metric("autoadmin-a", "groups_blocked"): "1"}, {6: "TercetGroupBlocked"}),
+    "the key service is down": ({series("tercet_root_key_failing", "storage", "storage-a", key="vault:transit/tercet", role="primary"): "1"},
+                                {6: "TercetRootKeyUnusable"}),
     "a disk fills": (storage("disk_fill", "1"), {6: "TercetDiskNoNewReplicas"}),
     "... further": (storage("disk_fill", "2"), {2: "TercetDiskNoLeaders", 6: "TercetDiskNoLeaders TercetDiskNoNewReplicas"}),
     "... and refuses writes": (storage("refused_disk_total", "0+60"), {2: "TercetDiskNoWrites"}),
