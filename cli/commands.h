@@ -5,7 +5,7 @@
 #include "cli/common/command.h"
 
 extern const struct command local_command, init_command, install_command, certificates_command,
-    region_command, upgrade_command;
+    encryption_command, region_command, upgrade_command;
 extern const struct command status_command, health_command, availability_command, nodes_command,
     tables_command, partitions_command, top_command, hot_command, transactions_command,
     heal_command;

@@ -104,3 +104,23 @@ void files_report_conflicts(const char *directory, const char *name,
         fprintf(stderr, "tercet: warning: %s/%s: %.*s\n", directory, name, TC_SLICE_ARGS(line));
     }
 }
+
+bool files_become_owner(const char *directory) {
+    char parent[FILES_PATH_BYTES];
+    struct stat is;
+    snprintf(parent, sizeof parent, "%s", directory);
+    if (geteuid() != 0)
+        return true;
+    if (stat(parent, &is) != 0) {
+        char *slash = strrchr(parent, '/');
+        if (slash == NULL || slash == parent)
+            return true;
+        *slash = 0;
+        if (stat(parent, &is) != 0)
+            return true; /* the caller creates it, or reports why it cannot */
+    }
+    if (is.st_uid == 0 || (setegid(is.st_gid) == 0 && seteuid(is.st_uid) == 0))
+        return true;
+    fprintf(stderr, "tercet: cannot switch to the user that owns %s\n", parent);
+    return false;
+}

@@ -145,27 +145,6 @@ static bool is_cluster_stopped(const char *config) {
     return responded == 0;
 }
 
-/* The daemon could not read files that root creates. */
-static bool become_owner(const char *directory) {
-    char parent[LAYOUT_PATH_BYTES_MAX + 64];
-    struct stat is;
-    snprintf(parent, sizeof parent, "%s", directory);
-    if (geteuid() != 0)
-        return true;
-    if (stat(parent, &is) != 0) {
-        char *slash = strrchr(parent, '/');
-        if (slash == NULL || slash == parent)
-            return true;
-        *slash = 0;
-        if (stat(parent, &is) != 0)
-            return true; /* the restore creates it, or reports why it cannot */
-    }
-    if (is.st_uid == 0 || (setegid(is.st_gid) == 0 && seteuid(is.st_uid) == 0))
-        return true;
-    fprintf(stderr, "tercet restore: cannot switch to the user that owns %s\n", parent);
-    return false;
-}
-
 static bool same_archive(const char *given, const char *configured, const char *config) {
     if (given == NULL || strcmp(given, configured) == 0)
         return true;
@@ -209,7 +188,7 @@ static bool find_machine(const char *config, const struct restore_place_options 
     if (!read_config(config, ret) || !same_archive(o->archive, ret->archive, config) ||
         !is_cluster_stopped(config) || !is_empty_or_resumable(ret->directory, ret->node) ||
         !cli_root_key_open(o->root_key, config, /* local_directory= */ NULL, &ret->root_key) ||
-        !become_owner(ret->directory))
+        !files_become_owner(ret->directory))
         return false;
     snprintf(ret->next, sizeof ret->next,
              "    systemctl start tercet@storage tercet@autoadmin tercet@memds tercet@router\n\n"
