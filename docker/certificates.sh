@@ -1,8 +1,13 @@
 #!/bin/sh
 # Creates /tls/{ca,node}.{crt,key} if they are missing: a private certificate authority, and one certificate that names every service.
+# Also creates the root key for encryption at rest, /keys/root.key.
 set -eu
 cd /tls
 chown nobody /archive /buckets
+if [ -d /keys ]; then # older Compose files have no such volume
+  [ -f /keys/root.key ] || tercet encryption generate-key /keys/root.key
+  chown nobody /keys/*
+fi
 [ -f node.crt ] && exit 0
 names=""
 for kind in storage memds gac router archiver scrubber backup streams trigger autoadmin canary; do

@@ -5,13 +5,14 @@
 x-environment: &environment
   # Instances are reached at addresses that no certificate can list. They share one certificate, which has this name.
   TERCET_TLS_SERVER_NAME: localhost
+  TERCET_ROOT_KEY: ${TERCET_ROOT_KEY-file:/keys/root.key}
 
 x-daemon: &daemon
   image: ${TERCET_IMAGE:-tercet}
   restart: on-failure
   stop_grace_period: 15s
   environment: *environment
-  volumes: [&tls "tls:/tls:ro", &etc "./etc:/etc/tercet:ro"]
+  volumes: [&tls "tls:/tls:ro", &keys "keys:/keys:ro", &etc "./etc:/etc/tercet:ro"]
   # Docker forwards the name of a stopped service to outside name servers, which may never respond.
   dns_opt: ["timeout:1"]
   healthcheck: {test: [CMD, tercet, health], interval: "${TERCET_HEALTH_INTERVAL:-5s}", timeout: 3s, retries: 12}
@@ -25,11 +26,11 @@ x-archive: &archive
   TERCET_S3_SECRET: ${TERCET_S3_SECRET:-tercetsecret}
 
 services:
-  # Creates one certificate authority and one certificate for all daemons on the first start.
+  # Creates the root key, one certificate authority and one certificate for all daemons on the first start.
   certificates:
     image: ${TERCET_IMAGE:-tercet}
     user: root
-    volumes: [tls:/tls, archive:/archive, buckets:/buckets, "./certificates.sh:/certificates.sh:ro"]
+    volumes: [tls:/tls, keys:/keys, archive:/archive, buckets:/buckets, "./certificates.sh:/certificates.sh:ro"]
     entrypoint: [sh, /certificates.sh]
 
   # A zone's first node has the volume storage-ZONE. The others have a directory each in
@@ -38,26 +39,26 @@ services:
     <<: *daemon
     command: [sh, /etc/tercet/start.sh, storage-a, a]
     scale: ${TERCET_STORAGE_A:-1}
-    volumes: [*tls, *etc, storage-a:/var/lib/tercet, storage-a-scaled:/data]
+    volumes: [*tls, *keys, *etc, storage-a:/var/lib/tercet, storage-a-scaled:/data]
 
   storage-b:
     <<: *daemon
     command: [sh, /etc/tercet/start.sh, storage-b, b]
     scale: ${TERCET_STORAGE_B:-1}
-    volumes: [*tls, *etc, storage-b:/var/lib/tercet, storage-b-scaled:/data]
+    volumes: [*tls, *keys, *etc, storage-b:/var/lib/tercet, storage-b-scaled:/data]
 
   storage-c:
     <<: *daemon
     command: [sh, /etc/tercet/start.sh, storage-c, c]
     scale: ${TERCET_STORAGE_C:-1}
-    volumes: [*tls, *etc, storage-c:/var/lib/tercet, storage-c-scaled:/data]
+    volumes: [*tls, *keys, *etc, storage-c:/var/lib/tercet, storage-c-scaled:/data]
 
   # Only with `--profile spare`: a replacement for storage-b, with a volume of its own.
   storage-b2:
     <<: *daemon
     profiles: [spare]
     command: [sh, /etc/tercet/start.sh, storage-b2, b]
-    volumes: [*tls, *etc, storage-b2:/var/lib/tercet, storage-b-scaled:/data]
+    volumes: [*tls, *keys, *etc, storage-b2:/var/lib/tercet, storage-b-scaled:/data]
 
   router-a:
     <<: *daemon
@@ -85,13 +86,13 @@ services:
     <<: *daemon
     command: [sh, /etc/tercet/start.sh, archiver-a, a]
     environment: *archive
-    volumes: [*tls, *etc, archive:/archive]
+    volumes: [*tls, *keys, *etc, archive:/archive]
 
   scrubber-a:
     <<: *daemon
     command: [sh, /etc/tercet/start.sh, scrubber-a, a]
     environment: *archive
-    volumes: [*tls, *etc, archive:/archive]
+    volumes: [*tls, *keys, *etc, archive:/archive]
 
   backup-a:
     <<: *daemon
@@ -99,13 +100,13 @@ services:
     environment:
       <<: *archive
       TERCET_BUCKETS: ${TERCET_BUCKETS:-dir:/buckets}
-    volumes: [*tls, *etc, archive:/archive, buckets:/buckets]
+    volumes: [*tls, *keys, *etc, archive:/archive, buckets:/buckets]
 
   streams-a:
     <<: *daemon
     command: [sh, /etc/tercet/start.sh, streams-a, a]
     environment: *archive
-    volumes: [*tls, *etc, archive:/archive]
+    volumes: [*tls, *keys, *etc, archive:/archive]
 
   trigger-a:
     <<: *daemon
@@ -157,6 +158,7 @@ services:
 volumes:
   s3:
   tls:
+  keys:
   archive:
   buckets:
   storage-a:

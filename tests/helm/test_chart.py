@@ -59,6 +59,22 @@ def test_only_a_region_has_replicators():
     assert objects["Service"]["tercet-region"]["spec"]["ports"] == [{"name": "region", "port": 7400, "targetPort": "region"}]
 
 
+def test_the_root_key_reaches_only_the_daemons_that_need_it():
+    def holders(values):
+        return {name.split("-")[1] for name, spec in pod_specs(render(values)).items() if any(v["name"] == "keys" for v in spec["volumes"])}
+    assert holders(REGION) == {name for name in COMPONENTS if "root-key-probe-ms" in run(f"{os.environ['TERCET_BIN']}/tercet-{name}", "--list-options")}
+    assert holders({"encryption": {"rootKey": ""}}) == set()
+    assert not render({})["Secret"], "Helm would delete a Secret of the chart with the release"
+
+
+def test_only_routers_get_a_token_for_web_identity():
+    sets = render({"webIdentity": {"kubernetesIssuer": "https://issuer"}, "encryption": {"kmsKeyNames": ["alias/a", "alias/b"]}})["StatefulSet"]
+    specs = {name.split("-")[1]: s["spec"]["template"]["spec"] for name, s in sets.items()}
+    assert [name for name in specs if specs[name]["automountServiceAccountToken"]] == ["router"]
+    args = dict(arg.split("=", 1) for arg in specs["router"]["containers"][0]["args"])
+    assert args["--oidc-key-sources"].startswith("https://issuer;keys-url=") and args["--kms-key-names"] == "alias/a,alias/b"
+
+
 def test_pods_are_distributed_over_the_zones():
     four = zones("a", "b", "c", "d")
     four[1]["storageReplicas"] = 3

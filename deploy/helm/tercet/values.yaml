@@ -19,6 +19,15 @@ tls:
 credentials:
   secretName: tercet-credentials # keys: credentials (one ID:SECRET per line), canary-access-key and canary-secret-key
 
+# Encryption at rest. You create the Secret, so that no upgrade, rollback or uninstall can replace or delete the key.
+encryption:
+  rootKey: file:/keys/root.key # the daemons' --root-key; empty: a new cluster stores plain data and has no IAM
+  secretName: tercet-root-key # mounted at /keys; holds the files that rootKey names; empty: none
+  kmsKeyNames: [] # names of KMS keys that tables may use for the root key
+
+webIdentity:
+  kubernetesIssuer: "" # the issuer of service account tokens; routers then read its keys from the API server
+
 s3:
   archive: "" # required: s3://BUCKET/PREFIX?endpoint=URL[&region=NAME][&ca=/s3/ca.crt]
   secretName: tercet-s3 # mounted at /s3; key: credentials, in the format of ~/.aws/credentials

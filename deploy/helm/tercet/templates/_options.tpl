@@ -45,9 +45,17 @@
 {{- if and $values.region.name (has .component (list "router" "canary" "trigger" "replicator")) }}
   {{- $_ := set $options "region" $values.region.name }}
 {{- end }}
+{{- if and $values.encryption.kmsKeyNames (has .component (list "router" "replicator")) }}
+  {{- $_ := set $options "kms-key-names" (join "," $values.encryption.kmsKeyNames) }}
+{{- end }}
+{{- if and $values.webIdentity.kubernetesIssuer (eq .component "router") }}
+  {{- $account := "/var/run/secrets/kubernetes.io/serviceaccount" }}
+  {{- $_ := set $options "oidc-key-sources" (printf "%s;keys-url=https://kubernetes.default.svc/openid/v1/jwks;ca-file=%s/ca.crt;token-file=%s/token"
+    $values.webIdentity.kubernetesIssuer $account $account) }}
+{{- end }}
 
 {{- range $name, $value := (get $values .component).options }}
-  {{- if or (hasKey $options $name) (has $name (list "config" "credentials" "canary-credentials" "access-key" "secret-key")) }}
+  {{- if or (hasKey $options $name) (has $name (list "config" "credentials" "canary-credentials" "access-key" "secret-key" "root-key")) }}
     {{- fail (printf "%s.options.%s cannot be set: the chart derives this option from other values or from a Secret" $.component $name) }}
   {{- end }}
   {{- /* Helm reads numbers as floats, and would print a million as 1e+06. */}}

@@ -4,6 +4,8 @@
 {{- $context := dict "root" $ "component" $component "zone" $set.zone "values" $values }}
 {{- $usesS3 := has $component (list "archiver" "scrubber" "backup" "streams") }}
 {{- $usesKeys := has $component (list "router" "trigger") }}
+{{- $usesRootKey := and $.Values.encryption.rootKey (or $usesS3 $usesKeys (eq $component "storage")) }}
+{{- $mountsRootKey := and $usesRootKey $.Values.encryption.secretName }}
 {{- $usesScratch := has $component (list "scrubber" "backup") }}
 ---
 apiVersion: apps/v1
@@ -27,7 +29,7 @@ spec:
       annotations: {{ toJson . }}
       {{- end }}
     spec:
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ and (eq $component "router") (ne $.Values.webIdentity.kubernetesIssuer "") }}
       terminationGracePeriodSeconds: {{ add 60 ($values.shutdownDelaySeconds | default 0) }}
       {{- with merge (dict) $set.nodeSelector ($values.nodeSelector | default dict) }}
       nodeSelector: {{ toJson . }}
@@ -47,6 +49,10 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             {{- if $usesS3 }}
             - {name: AWS_SHARED_CREDENTIALS_FILE, value: /s3/credentials}
+            {{- end }}
+            {{- if or $usesRootKey (eq $component "replicator") }}
+            # A variable, so that the `tercet` command in this pod also finds the key.
+            - {name: TERCET_ROOT_KEY, value: {{ quote $.Values.encryption.rootKey }}}
             {{- end }}
             {{- if eq $component "canary" }}
             - name: TERCET_ACCESS_KEY
@@ -104,6 +110,9 @@ spec:
             {{- if $usesS3 }}
             - {name: s3, mountPath: /s3, readOnly: true}
             {{- end }}
+            {{- if $mountsRootKey }}
+            - {name: keys, mountPath: /keys, readOnly: true}
+            {{- end }}
             {{- if $usesKeys }}
             - {name: credentials, mountPath: /credentials, readOnly: true}
             {{- end }}
@@ -120,6 +129,10 @@ spec:
         {{- if $usesS3 }}
         - name: s3
           secret: {secretName: {{ quote $.Values.s3.secretName }}, defaultMode: 0440}
+        {{- end }}
+        {{- if $mountsRootKey }}
+        - name: keys
+          secret: {secretName: {{ quote $.Values.encryption.secretName }}, defaultMode: 0440}
         {{- end }}
         {{- if $usesKeys }}
         - name: credentials
