@@ -31,7 +31,7 @@ bool api__check_operator(struct api_decoder *d, unsigned conditional_operator,
 
 /* ---- api_check_table.c: encryption at rest. `sse` may be NULL. */
 bool api__check_encryption(struct api_decoder *d, const struct api_sse_specification *sse);
-bool api__check_table_key(struct api_decoder *d, struct tc_slice key);
+bool api__check_master_key(struct api_decoder *d, struct tc_slice key);
 
 /* ---- api_check_keys.c: in the next two functions, each list element is a struct of size `bytes`
  * that begins with a name. */

@@ -36,7 +36,7 @@ bool api_check_replica_updates(struct api_decoder *d, const struct api_update_ta
             return api_invalid(
                 d, "There are no actions specified in the Replica Update Action of the request.");
         const struct api_replica_action *a = u[i].create ? u[i].create : u[i].update;
-        if (a && !api__check_table_key(d, a->kms_key))
+        if (a && !api__check_master_key(d, a->kms_key))
             return false;
         kinds |= kinds_of(&u[i]);
     }

@@ -44,7 +44,7 @@ static bool check_key_schema(struct api_decoder *d, const struct api_create_tabl
     return true;
 }
 
-bool api__check_table_key(struct api_decoder *d, struct tc_slice key) {
+bool api__check_master_key(struct api_decoder *d, struct tc_slice key) {
     return schema_kms_key_is_valid(key) ||
            api_invalid(d, INVALID_VALUES "KMSMasterKeyId must be the id, alias or ARN of a key");
 }
@@ -59,7 +59,7 @@ bool api__check_encryption(struct api_decoder *d, const struct api_sse_specifica
     if (sse->key.len > 0 && sse->type != API_SSE_KMS)
         return api_invalid(d,
                            INVALID_VALUES "SSEType KMS is required if KMSMasterKeyId is specified");
-    return api__check_table_key(d, sse->key);
+    return api__check_master_key(d, sse->key);
 }
 
 static bool check_stream(struct api_decoder *d, const struct api_stream_specification *stream,
