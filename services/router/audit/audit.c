@@ -26,11 +26,14 @@ struct audit {
     uint64_t next_report_ns;
 };
 
-/* An entry of the worker's mailbox. The entry NULL only wakes the worker. */
+/* An entry of the worker's mailbox. */
 struct entry {
     struct share *share;
     struct tc_buf line;
 };
+
+/* This entry only wakes the worker, so that it reports a loss. */
+static struct entry wake_up;
 
 /* Returns true if this is the first unreported loss. */
 static bool count_loss(struct share *s) {
@@ -75,7 +78,7 @@ static uint64_t run_writer(void *user, void **entries, size_t count, uint64_t no
     (void)err; /* the rotated file receives the records until a new one can be created */
     for (size_t i = 0; i < count; i++) {
         struct entry *e = entries[i];
-        if (e)
+        if (e != &wake_up)
             finish_entry(e, audit__file_write(&a->file, tc_buf_slice(&e->line)));
     }
     if (now_ns >= a->next_report_ns && has_unreported_losses(a)) {
@@ -104,7 +107,7 @@ void audit_write(struct audit *a, const struct audit_record *record) {
     if (a == NULL)
         return;
     struct share *s = &a->shares[record->kind];
-    struct entry *e = NULL;
+    struct entry *e = &wake_up;
     daemon_metric_add(s->records_total, 1);
     if ((record->kind == AUDIT_CHANGE || is_within_rate(a, s)) && reserve_entry(s)) {
         e = calloc(1, sizeof *e);
@@ -115,7 +118,7 @@ void audit_write(struct audit *a, const struct audit_record *record) {
         return;
     }
     tc_err err = daemon_worker_post(a->worker, e);
-    if (err != TC_OK && e)
+    if (err != TC_OK && e != &wake_up)
         finish_entry(e, err);
 }
 

@@ -1,0 +1,1 @@
+tc_test(router_audit LINK router_audit LABELS unit daemon)
