@@ -88,11 +88,6 @@ static bool begin_existing(struct iam__op *op) {
 }
 
 static bool begin(struct iam__op *op) {
-    const struct iam_caller *caller = op->call->caller;
-    /* As in AWS, so that such credentials cannot be traded for a permanent access key. */
-    if (caller->principal.type == POLICY_CALLER_USER && caller->issued_ms)
-        return iam_reply_fail(op->reply, IAM_ACCESS_DENIED,
-                              "Credentials from GetSessionToken cannot call IAM.");
     if (op->action->flags & IAM__SIMULATES)
         return true;
     if (op->action->flags & IAM__LISTS)

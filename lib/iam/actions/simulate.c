@@ -7,9 +7,10 @@
 #define INPUTS     "PolicyInputList"
 #define BOUNDARIES "PermissionsBoundaryPolicyInputList"
 
-/* Matching takes up to the size of the policies times the size of the values. This limit on the
- * product keeps one page from occupying the thread for much more than a second. */
+/* Matching takes up to the size of the policies times the size of the values, for each result.
+ * Quotas limit the stored policies, and these constants limit what a request adds. */
 enum {
+    VALUE_BYTES_MAX = 16 * 1024,
     WORK_MAX = 1000 * 1000 * 1000,
 };
 
@@ -174,7 +175,7 @@ static bool simulate(struct iam__op *op, const struct iam_caller *caller) {
     read_context(op, &s);
     size_t count =
         min_u64(add_pairs(op, &s), iam__get_number(op, "MaxItems", IAM__PAGE_ROWS_DEFAULT));
-    if (count * s.policy_bytes * s.value_bytes > WORK_MAX)
+    if (s.value_bytes > VALUE_BYTES_MAX || count * s.policy_bytes * s.value_bytes > WORK_MAX)
         return iam_reply_fail(op->reply, IAM_INVALID_INPUT,
                               "The simulation is too large. Lower MaxItems, or send fewer policies "
                               "or context values.");
