@@ -6,7 +6,7 @@
 
 enum {
     REGISTRY__PAGE_NAME_BYTES = 21,
-    REGISTRY__PAGE_VERSION = 1, /* of every page's system record */
+    REGISTRY__PAGE_REVISION = 1, /* the version of every page's system record */
 };
 
 struct tc_slice registry__page_name(uint64_t id, char ret_name[REGISTRY__PAGE_NAME_BYTES]);

@@ -35,7 +35,7 @@ static void draft_init(struct draft *d, const struct registry *r) {
 
 static void delete_page(struct registry *r, struct tc_slice name) {
     /* If this fails, a later sweep deletes the page. */
-    TC_IGNORE(r->tables.remove(r->tables.user, SYSTEM_KIND_IAM, name, REGISTRY__PAGE_VERSION));
+    TC_IGNORE(r->tables.remove(r->tables.user, SYSTEM_KIND_IAM, name, REGISTRY__PAGE_REVISION));
 }
 
 static void add_name(struct tc_map *names, uint64_t page_id) {
@@ -162,7 +162,7 @@ static tc_err write_page(struct registry *r, struct draft *d,
         return TC_OK;
     const struct system_record record = {.kind = TC_SLICE_LIT(SYSTEM_KIND_IAM),
                                          .name = registry__page_name(page->id, name),
-                                         .version = REGISTRY__PAGE_VERSION,
+                                         .version = REGISTRY__PAGE_REVISION,
                                          .data = proto_arena_pack(&d->arena, &page->base)};
     if (record.data.len > REGISTRY_ITEM_BYTES_MAX)
         return TC_ELIMIT;

@@ -71,7 +71,7 @@ void sts_token_write(const struct sts_token *token, const struct crypto_ring *ri
                      struct crypto_random *random, struct tc_buf *out) {
     struct tc_buf plain = {0}, bytes = {0}, quoted = {0};
     uint8_t header[STS_TOKEN_HEADER_BYTES];
-    tc_buf_append_u8(&bytes, STS_TOKEN_FORMAT);
+    tc_buf_append_u8(&bytes, STS_TOKEN_VERSION);
     tc_buf_append_u32(&bytes, token->change_count);
     tc_buf_append_u64(&bytes, token->session.issued_ms);
     memcpy(header, bytes.data, sizeof header); /* `bytes` moves when it grows */
@@ -92,7 +92,7 @@ tc_err sts_token_read(struct tc_slice text, const struct crypto_ring *ring, stru
     *ret_token = (struct sts_token){0};
     if (text.len == 0 || text.len > STS_TOKEN_CHARS_MAX ||
         json_base64_decode(text, bytes, &len, &bad_at) != JSON_BASE64_OK ||
-        len <= STS_TOKEN_HEADER_BYTES + CRYPTO_STAMP_BYTES || bytes[0] != STS_TOKEN_FORMAT)
+        len <= STS_TOKEN_HEADER_BYTES + CRYPTO_STAMP_BYTES || bytes[0] != STS_TOKEN_VERSION)
         return TC_EINVAL;
     struct tc_reader r = tc_reader(tc_slice(bytes + 1, len - 1));
     ret_token->change_count = tc_reader_u32(&r);

@@ -4,7 +4,7 @@
  * The text is the base64 form of these bytes (docs/internals/formats/identities.md):
  *
  *   offset  size
- *        0     1  STS_TOKEN_FORMAT
+ *        0     1  STS_TOKEN_VERSION
  *        1     4  the number of IAM changes that the issuing router had seen
  *        5     8  the time of issue, in milliseconds since 1970
  *       13        a blob (crypto/cipher.h) of the session, which also authenticates the fields
@@ -21,7 +21,7 @@
 #define STS_TOKEN_LABEL "session token"
 
 enum {
-    STS_TOKEN_FORMAT = 1,
+    STS_TOKEN_VERSION = 1,
     STS_TOKEN_HEADER_BYTES = 13,
     STS_TOKEN_CHARS_MAX = 7680, /* many proxies limit a header line to 8 KiB */
     STS_POLICY_ARNS_MAX = 10,

@@ -33,6 +33,7 @@ int archive_formats(void);
 int encrypted_archive_formats(void);
 int store_formats(void);
 int history_formats(void);
+int identity_formats(void);
 int index_formats(void);
 int lsm_formats(void);
 int capture_formats(void);

@@ -1,0 +1,1 @@
+tc_fuzz(identity_copy LINK identity_registry identity_mirror)

@@ -1,0 +1,1 @@
+tc_fuzz(session_token LINK identity_sts)
