@@ -35,6 +35,19 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} are failing with a server error (5xx)"
           runbook: docs/runbooks/failing-requests.md
+      - alert: TercetIdentitiesStale
+        expr: tercet_router_identity_age_seconds > 60
+        labels: {severity: page}
+        annotations:
+          summary: "The IAM identities of {{ $labels.instance }} are {{ $value | humanizeDuration }} old, so revoked keys may still work"
+          runbook: docs/runbooks/identities.md
+      - alert: TercetIdentitiesUnavailable
+        expr: tercet_router_identity_unavailable > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot authenticate some or all IAM users and roles"
+          runbook: docs/runbooks/identities.md
       - alert: TercetTableUnavailable
         expr: sum by (table) (rate(tercet_router_table_failed_total[5m])) / sum by (table) (rate(tercet_router_table_requests_total[5m])) > 0.0001
         labels: {severity: ticket}

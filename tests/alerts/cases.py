@@ -17,7 +17,7 @@ GAUGES = {
         "disk_errors_day": 0, "disk_draining": 0, "clock_wrong": 0, "archive_late_seconds": 20,
         "replicas_rolled_back": 0, "replicas_diverged": 0, "replicas_behind_archive": 0,
         "transaction_age_seconds": 0, "extra_refused_permille": 0},
-    "router": {"serving": 1, "https_certificate_end_seconds": 0},
+    "router": {"serving": 1, "identity_age_seconds": 0, "identity_unavailable": 0, "https_certificate_end_seconds": 0},
     "archiver": {"late_seconds": 0},
     "scrubber": {"jobs_enabled": 0, "job_stalled_seconds": 0, "groups_damaged": 0, "groups_not_run": 0, "moment_seconds": 6,
                  "test_restore_overdue_seconds": 0, "deep_overdue_seconds": 0, "regions_differing_groups": 0,
@@ -126,6 +126,8 @@ CASES = {
     "a canary reads what it did not write": (
         {metric("canary-a", "inconsistent_total", router="router-a"): "1"}, {1: "TercetCanaryInconsistent"}),
     "a router answers with errors": ({metric("router-a", "failed_total"): "0+600"}, {2: "TercetRouterErrors"}),
+    "a router cannot refresh the identities": ({metric("router-a", "identity_age_seconds"): "5+60"}, {0: "", 2: "TercetIdentitiesStale"}),
+    "a router cannot unwrap the identity ring": ({metric("router-a", "identity_unavailable"): "1"}, {0: "", 2: "TercetIdentitiesUnavailable"}),
     "a table misses its objective": ({metric("router-a", "table_failed_total", table="t"): "0+18"}, {8: "TercetTableUnavailable"}),
     "a table fails within its objective": ({metric("router-a", "table_failed_total", table="t"): "0+9"}, {8: ""}),
     "a router is slow": (
