@@ -6,6 +6,7 @@
 #include "router/identity/identity_private.h"
 
 #include "iam/actions.h"
+#include "proto/arena.h"
 
 #include <time.h>
 
@@ -76,10 +77,18 @@ static struct tc_slice target_of(const struct form *form) {
     return member ? tc_slice_str(member) : TC_SLICE_EMPTY;
 }
 
+static struct tc_slice newest_key_id(struct identity__call *c, struct iam_record user) {
+    const Tercet__Pb__IamEntity *e =
+        proto_arena_unpack(&c->arena, &tercet__pb__iam_entity__descriptor, user.data);
+    return tc_slice_str(e->keys[e->n_keys - 1]->id);
+}
+
 static tc_err commit(struct identity__call *c, struct iam_record change) {
     struct identity *id = c->identity;
     const uint64_t began_ms = identity__now_ms();
     c->may_have_effect = true;
+    if (strcmp(c->action, "CreateAccessKey") == 0)
+        c->audit.target = newest_key_id(c, change);
     TC_TRY(registry_put(&id->registry, change.name, change.data));
     return identity__confirm(id, began_ms);
 }
