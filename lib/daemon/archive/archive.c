@@ -66,7 +66,7 @@ bool daemon_archive_ready(struct daemon_archive *a, struct tc_buf *ret_why) {
 static tc_err check_ring(struct daemon_archive_watcher *w) {
     tc_err err = objstore_encryption_check(w->store);
     if (err == TC_EKEY && !w->lacks_key)
-        DAEMON_ERROR(w->log, "cannot use the archive's key ring: why=\"%s\"",
+        DAEMON_ERROR(w->log, "an encryption key is missing: why=\"%s\"",
                      objstore_error_text(w->store, err));
     if (err == TC_OK && w->lacks_key)
         DAEMON_INFO(w->log, "the archive's key ring is usable again");

@@ -133,9 +133,9 @@ static tc_err adopt_version(struct encrypted_store *e, const struct stored_ring 
         (void)snprintf(k->failed.why, sizeof k->failed.why, "%.*s",
                        TC_SLICE_ARGS(tc_buf_slice(&why)));
     }
-    tc_err err = is_held
-                     ? TC_OK
-                     : encrypted__fail(e, TC_EKEY, "the archive is encrypted: %s", k->failed.why);
+    tc_err err = is_held ? TC_OK
+                         : encrypted__fail(e, TC_EKEY, "cannot unwrap the archive's key ring: %s",
+                                           k->failed.why);
     pthread_mutex_unlock(&k->unwrapping);
     tc_buf_deinit(&why);
     return err;
