@@ -223,11 +223,11 @@ static bool value_passes(const struct policy_condition *k, struct tc_slice text,
 }
 
 static bool holds_if_absent(const struct policy_condition *k) {
-    if (k->if_exists || k->set != SET_NONE)
-        return k->if_exists || k->set == SET_ALL;
+    if (k->set != SET_NONE)
+        return k->set == SET_ALL;
     if (k->comparison->type == TYPE_NULL) /* its operands have no variables */
         return value_passes(k, TC_SLICE_LIT("true"), /* request= */ NULL);
-    return k->negated;
+    return k->negated || k->if_exists;
 }
 
 static bool holds(const struct policy_condition *k, bool deny,

@@ -13,6 +13,10 @@ static bool covers(const struct policy_patterns *patterns, struct tc_slice value
 static bool covers_resource(const struct policy_statement *s,
                             const struct policy_request *request) {
     const struct policy_patterns *patterns = &s->resources;
+    /* A variable without a value must not widen an Allow by canceling its exception. */
+    for (size_t i = 0; patterns->negated && !s->deny && i < patterns->count; i++)
+        if (policy__pattern_lacks_value(&patterns->items[i], request))
+            return false;
     if (!request->is_prefix)
         return covers(patterns, request->resource, request);
     TC_ASSERT(request->resource.len > 0);

@@ -162,6 +162,12 @@ static bool look_up_variables(const struct policy_pattern *pattern,
     return true;
 }
 
+bool policy__pattern_lacks_value(const struct policy_pattern *pattern,
+                                 const struct policy_request *request) {
+    struct tc_slice variables[VARIABLES_MAX];
+    return !look_up_variables(pattern, request, variables);
+}
+
 static size_t find_last_field(struct tc_slice arn) {
     struct tc_slice rest = arn;
     for (int i = 0; i < ARN_SEPARATORS; i++)

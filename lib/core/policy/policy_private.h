@@ -91,6 +91,8 @@ TC_MUST_USE tc_err policy__check_strings(struct policy_compiler *c, const struct
 /* policy_pattern.c */
 TC_MUST_USE tc_err policy__compile_pattern(struct policy_compiler *c, struct tc_slice text,
                                            unsigned flags, struct policy_pattern *ret_pattern);
+bool policy__pattern_lacks_value(const struct policy_pattern *pattern,
+                                 const struct policy_request *request);
 /* A pattern matches nothing if one of its variables has no value. */
 bool policy__pattern_matches(const struct policy_pattern *pattern, struct tc_slice value,
                              const struct policy_request *request);

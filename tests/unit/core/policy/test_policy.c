@@ -173,7 +173,7 @@ static void conditions_compare_values(void **state) {
         {"ForAllValues:StringEquals", "'x'", NULL, true},
         {"ForAllValues:StringEquals", "'${a:k}'", "x|x", false},
         {"ForAnyValue:StringNotEquals", "'x'", NULL, false},
-        {"ForAnyValue:StringEqualsIfExists", "'x'", NULL, true},
+        {"ForAnyValue:StringEqualsIfExists", "'x'", NULL, false},
         {"NumericEquals", "1e2", "100.0", true},
         {"NumericEquals", "9007199254740993", "9007199254740992", false},
         {"NumericLessThan", "1", "x", false},
@@ -204,6 +204,7 @@ static void conditions_compare_values(void **state) {
     assert_true(APPLIES(DOCUMENT(ALLOW ",'Resource':'" TABLE "${a:k}'")));
     assert_false(APPLIES("{'Statement':{" ALLOW ",'Resource':'" TABLE "${a:k}'}}"));
     assert_true(APPLIES(DOCUMENT(DENY ",'NotResource':'" TABLE "${a:absent}*'")));
+    assert_false(APPLIES(DOCUMENT(ALLOW ",'NotResource':'" TABLE "${a:absent}*'")));
 }
 
 static void wildcards_agree_with_fnmatch_and_are_not_exponential(void **state) {
