@@ -75,6 +75,8 @@ static bool table_is_valid(Tercet__Pb__TableDescriptor *s) {
     if (s->n_captures != 1 || s->captures[0]->kind != TERCET__PB__CAPTURE_KIND__CAPTURE_STREAM ||
         (unsigned)s->captures[0]->view > TERCET__PB__CAPTURE_VIEW__VIEW_NEW_AND_OLD_IMAGES)
         return false;
+    if (s->captures[0]->policy) /* another region must not grant access here */
+        return false;
     if (s->n_keys == 2 && strcmp(s->keys[0]->name, s->keys[1]->name) == 0)
         return false;
     return keys_are_valid(s->keys, s->n_keys) && THROUGHPUT_IS_VALID(s, provisioned) &&

@@ -54,10 +54,15 @@ static void apply_retention(const struct check *c, Tercet__Pb__StreamRecord *r) 
     r->deleted_through = max_u64(r->deleted_through, deletable);
 }
 
+static uint64_t policy_revision(const Tercet__Pb__StreamRecord *r) {
+    return r->capture->policy ? r->capture->policy->revision_ms : 0;
+}
+
 static bool records_differ(const Tercet__Pb__StreamRecord *a, const Tercet__Pb__StreamRecord *b) {
     return a->capture->state != b->capture->state || a->table_id != b->table_id ||
            a->keep_from_ms != b->keep_from_ms || a->expired_through != b->expired_through ||
-           a->deleted_through != b->deleted_through || a->disabled_ms != b->disabled_ms;
+           a->deleted_through != b->deleted_through || a->disabled_ms != b->disabled_ms ||
+           policy_revision(a) != policy_revision(b);
 }
 
 /* The stream must have been refreshed since the task last yielded. That also holds afterward. */
@@ -65,6 +70,8 @@ static tc_err update_record(struct check *c) {
     struct stream *s = c->stream;
     Tercet__Pb__StreamRecord *r = stream__copy(c->task, &s->record->base);
     r->capture->state = next_state(c);
+    if (c->table.capture) /* the resource policy must last as long as the stream is readable */
+        r->capture->policy = c->table.capture->policy;
     if (c->table.descriptor) /* a new table gets its id when it is placed */
         r->table_id = max_u64(r->table_id, c->table.descriptor->table_id);
     if (!c->table.wanted && r->disabled_ms == 0)
