@@ -13,7 +13,7 @@ from collections.abc import Iterator
 
 S3_PORT = 14900
 S3 = f"http://127.0.0.1:{S3_PORT}"
-WITHOUT = ("resource_policy",)  # Tercet does not implement resource policies
+WITHOUT = ("resource_policy",)  # these tests have not been run against Tercet
 
 
 def install(folder: pathlib.Path) -> None:

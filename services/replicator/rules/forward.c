@@ -43,7 +43,12 @@ static const char *table_member_of(const char *target) {
                                           "UpdateTable",
                                           "UpdateTimeToLive",
                                           NULL};
-    static const char *const by_arn[] = {"ListTagsOfResource", "TagResource", "UntagResource",
+    static const char *const by_arn[] = {"ListTagsOfResource",
+                                         "TagResource",
+                                         "UntagResource",
+                                         "PutResourcePolicy",
+                                         "GetResourcePolicy",
+                                         "DeleteResourcePolicy",
                                          NULL};
     static const char *const by_table_arn[] = {"ListExports", "ListImports", NULL};
     static const char *const by_backup[] = {"DeleteBackup", "DescribeBackup", NULL};

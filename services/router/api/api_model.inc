@@ -12,12 +12,6 @@ static const struct api_field model_CreateGlobalTableInput_rows[] = {
 };
 static const struct api_shape model_CreateGlobalTableInput = MODEL_SHAPE(model_CreateGlobalTableInput_rows, "CreateGlobalTableInput");
 
-static const struct api_field model_DeleteResourcePolicyInput_rows[] = {
-    {"ResourceArn", API_KIND_STRING, API_REQUIRED, offsetof(struct api_unbuilt_input, resource), NULL, NULL, 1, 1283},
-    {"ExpectedRevisionId", API_KIND_STRING, 0, offsetof(struct api_unbuilt_input, revision), NULL, NULL, 1, 255},
-};
-static const struct api_shape model_DeleteResourcePolicyInput = MODEL_SHAPE(model_DeleteResourcePolicyInput_rows, "DeleteResourcePolicyInput");
-
 static const struct api_field model_DescribeGlobalTableInput_rows[] = {
     {"GlobalTableName", API_KIND_STRING, API_REQUIRED | API_NAME_PATTERN, offsetof(struct api_unbuilt_input, resource), NULL, NULL, 3, 255},
 };
@@ -33,25 +27,12 @@ static const struct api_field model_DescribeTableReplicaAutoScalingInput_rows[] 
 };
 static const struct api_shape model_DescribeTableReplicaAutoScalingInput = MODEL_SHAPE(model_DescribeTableReplicaAutoScalingInput_rows, "DescribeTableReplicaAutoScalingInput");
 
-static const struct api_field model_GetResourcePolicyInput_rows[] = {
-    {"ResourceArn", API_KIND_STRING, API_REQUIRED, offsetof(struct api_unbuilt_input, resource), NULL, NULL, 1, 1283},
-};
-static const struct api_shape model_GetResourcePolicyInput = MODEL_SHAPE(model_GetResourcePolicyInput_rows, "GetResourcePolicyInput");
-
 static const struct api_field model_ListGlobalTablesInput_rows[] = {
     {"ExclusiveStartGlobalTableName", API_KIND_STRING, API_NAME_PATTERN, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 3, 255},
     {"Limit", API_KIND_INTEGER, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 1, INT32_MAX},
     {"RegionName", API_KIND_STRING, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 0, 0},
 };
 static const struct api_shape model_ListGlobalTablesInput = MODEL_SHAPE(model_ListGlobalTablesInput_rows, "ListGlobalTablesInput");
-
-static const struct api_field model_PutResourcePolicyInput_rows[] = {
-    {"ResourceArn", API_KIND_STRING, API_REQUIRED, offsetof(struct api_unbuilt_input, resource), NULL, NULL, 1, 1283},
-    {"Policy", API_KIND_STRING, API_REQUIRED, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 0, 0},
-    {"ExpectedRevisionId", API_KIND_STRING, 0, offsetof(struct api_unbuilt_input, revision), NULL, NULL, 1, 255},
-    {"ConfirmRemoveSelfResourceAccess", API_KIND_BOOL, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 0, 0},
-};
-static const struct api_shape model_PutResourcePolicyInput = MODEL_SHAPE(model_PutResourcePolicyInput_rows, "PutResourcePolicyInput");
 
 static const struct api_field model_SearchVectorsInput_rows[] = {
     {"TableName", API_KIND_TABLE, API_REQUIRED | API_NAME_PATTERN, offsetof(struct api_unbuilt_input, resource), NULL, NULL, API_TABLE_BYTES_MIN, API_NAME_BYTES_MAX},

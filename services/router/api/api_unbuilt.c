@@ -7,7 +7,6 @@
     { rows, sizeof(rows) / sizeof(rows)[0], sizeof(struct api_unbuilt_input), name }
 #include "router/api/api_model.inc"
 
-#define UNSUPPORTED NULL
 #define NO_2017                                                                                    \
     "DynamoDB global tables version 2017.11.29 is not supported. Use version 2019.11.21: "         \
     "UpdateTable with ReplicaUpdates, and DescribeTable."
@@ -18,21 +17,13 @@
 
 static const struct api_unbuilt rows[] = {
     {"CreateGlobalTable", API_OK, API_VALIDATION, NO_2017, &model_CreateGlobalTableInput},
-    {"DeleteResourcePolicy", API_RESOURCE_NOT_FOUND, API_POLICY_NOT_FOUND,
-     "Resource-based policy not found for the provided ResourceArn: @",
-     &model_DeleteResourcePolicyInput},
     {"DescribeGlobalTable", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
      &model_DescribeGlobalTableInput},
     {"DescribeGlobalTableSettings", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
      &model_DescribeGlobalTableSettingsInput},
     {"DescribeTableReplicaAutoScaling", API_RESOURCE_NOT_FOUND, API_UNKNOWN_OPERATION, NO_SCALING,
      &model_DescribeTableReplicaAutoScalingInput},
-    {"GetResourcePolicy", API_RESOURCE_NOT_FOUND, API_POLICY_NOT_FOUND,
-     "Resource-based policy not found for the provided ResourceArn: @",
-     &model_GetResourcePolicyInput},
     {"ListGlobalTables", API_OK, API_OK, "{\"GlobalTables\":[]}", &model_ListGlobalTablesInput},
-    {"PutResourcePolicy", API_RESOURCE_NOT_FOUND, API_UNKNOWN_OPERATION, UNSUPPORTED,
-     &model_PutResourcePolicyInput},
     {"SearchVectors", API_RESOURCE_NOT_FOUND, API_VALIDATION,
      "The table does not have the specified index", &model_SearchVectorsInput},
     {"UpdateGlobalTable", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
@@ -80,8 +71,8 @@ static void expand_template(struct tc_buf *out, const char *text, const struct a
     const struct api_unbuilt_input *in = req->input;
     bool table = api_unbuilt_find(req->op->name)->no_table != API_OK;
     for (const char *at = text; *at != '\0'; at++) {
-        if (*at == '$' || *at == '@')
-            tc_buf_append_slice(out, *at == '$' && table ? table_of(in->resource) : in->resource);
+        if (*at == '$')
+            tc_buf_append_slice(out, table ? table_of(in->resource) : in->resource);
         else
             tc_buf_append_u8(out, (uint8_t)*at);
     }
@@ -99,30 +90,13 @@ static void complete_with_template(struct api_request *req, const char *text) {
     api_complete(req);
 }
 
-/* Deleting a policy that does not exist succeeds, unless the client expects a particular
- * revision. */
-static bool is_noop_delete(const struct api_unbuilt *u, const struct api_unbuilt_input *in) {
-    return strcmp(u->name, "DeleteResourcePolicy") == 0 && in->revision.data == NULL;
-}
-
-static void respond_for_existing_table(struct api_request *req, const struct api_unbuilt *u) {
-    const struct api_unbuilt_input *in = req->input;
-    if (is_noop_delete(u, in))
-        complete_with_template(req, "{}");
-    else if (u->text == NULL)
-        api_fail(req, u->error, "The operation %s is not supported by this version of Tercet.",
-                 u->name);
-    else if (u->error != API_OK)
-        fail_with_template(req, u->error, u->text);
-    else
-        complete_with_template(req, u->text);
-}
-
 void api_unbuilt_respond(struct api_request *req, bool table_exists) {
     const struct api_unbuilt *u = api_unbuilt_find(req->op->name);
     TC_ASSERT(u != NULL);
     if (u->no_table != API_OK && !table_exists)
         fail_with_template(req, u->no_table, "Requested resource not found: Table: $ not found");
+    else if (u->error != API_OK)
+        fail_with_template(req, u->error, u->text);
     else
-        respond_for_existing_table(req, u);
+        complete_with_template(req, u->text);
 }

@@ -9,11 +9,10 @@
 
 struct api_request;
 
-/* The decoded input of any unimplemented operation. Only the resource's name or ARN and the
- * expected revision are kept; other members are decoded into `slot` and discarded. */
+/* The decoded input of any unimplemented operation. Only the resource's name or ARN is kept;
+ * other members are decoded into `slot` and discarded. */
 struct api_unbuilt_input {
     struct tc_slice resource;
-    struct tc_slice revision; /* ExpectedRevisionId */
     union {
         struct tc_slice text;
         unsigned choice;
@@ -30,9 +29,8 @@ struct api_unbuilt {
     /* The error if the table does not exist; API_OK if no table is looked up. */
     enum api_error no_table;
     enum api_error error; /* if API_OK, `text` is the response body */
-    /* The error message or response body, or NULL for the "not supported" message. '@' is replaced
-     * by the resource as sent. '$' is replaced by the table name if a table is looked up, and by
-     * the resource otherwise. */
+    /* The error message or response body. '$' is replaced by the table name if a table is looked
+     * up, and by the resource otherwise. */
     const char *text;
     const struct api_shape *shape;
 };

@@ -5,6 +5,7 @@
 #include "env/posix/posix.h"
 #include "router/exec/access/exec_access.h"
 #include "router/exec/bulk/exec_bulk.h"
+#include "router/exec/policies/exec_policy.h"
 #include "router/exec/replicas/exec_forward.h"
 #include "router/exec/transactions/exec_transact.h"
 #include "schema/members.h"
@@ -190,6 +191,7 @@ static void run_operation(struct exec_op *op) {
         [API_OP_CREATE_TABLE] = exec__create_table,
         [API_OP_DELETE_BACKUP] = exec__use_backup,
         [API_OP_DELETE_ITEM] = exec__delete_item,
+        [API_OP_DELETE_POLICY] = exec__resource_policy,
         [API_OP_DELETE_TABLE] = exec__delete_table,
         [API_OP_DESCRIBE_BACKUP] = exec__describe_backup,
         [API_OP_DESCRIBE_BULK] = exec__describe_bulk,
@@ -207,6 +209,7 @@ static void run_operation(struct exec_op *op) {
         [API_OP_ENABLE_KINESIS] = exec__change_kinesis,
         [API_OP_EXPORT] = exec__export,
         [API_OP_GET_ITEM] = exec__get_item,
+        [API_OP_GET_POLICY] = exec__resource_policy,
         [API_OP_GET_ITERATOR] = exec__get_iterator,
         [API_OP_GET_RECORDS] = exec__get_records,
         [API_OP_LIST_BACKUPS] = exec__list_backups,
@@ -219,6 +222,7 @@ static void run_operation(struct exec_op *op) {
         [API_OP_LIST_TABLES] = exec__list_tables,
         [API_OP_LIST_TAGS] = exec__list_tags,
         [API_OP_PUT_ITEM] = exec__put_item,
+        [API_OP_PUT_POLICY] = exec__resource_policy,
         [API_OP_QUERY] = exec__read_page,
         [API_OP_RESTORE_BACKUP] = exec__use_backup,
         [API_OP_RESTORE_POINT] = exec__restore_point,

@@ -6,6 +6,9 @@
 
 #include <stdio.h>
 
+#define POLICY                                                                                     \
+    "{\\\"Statement\\\":{\\\"Effect\\\":\\\"Deny\\\",\\\"Principal\\\":\\\"*\\\","                 \
+    "\\\"Action\\\":\\\"dynamodb:Scan\\\",\\\"Resource\\\":\\\"*\\\"}}"
 #define STREAM_ARN                                                                                 \
     "arn:aws:dynamodb:us-east-1:000000000000:table/indexed/stream/2024-11-18T14:36:44.149"
 #define COUNT_OF(array) (sizeof(array) / sizeof *(array))
@@ -58,6 +61,8 @@ static void write_string(struct generator *g, const struct api_field *f) {
         gen_expression(g, f->name);
     else if (is_named(f, "Statement"))
         gen_statement(g);
+    else if (is_among(f, " Policy ResourcePolicy "))
+        gen_string(g, POLICY, /* unique= */ false);
     else if (strstr(f->name, "StreamArn"))
         gen_string(g, strstr(g->op, "Kinesis") ? GEN_KINESIS_ARN : STREAM_ARN, /* unique= */ false);
     else if (is_named(f, "ShardIterator"))

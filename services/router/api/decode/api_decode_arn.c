@@ -1,5 +1,5 @@
 /* Checks the form of parameters that hold an ARN, which follow the same rule in every operation.
- * Tags and streams have their own checks. */
+ * Tags, resource policies and streams have their own checks. */
 #include "router/api/api_arn.h"
 #include "router/api/decode/api_decode_private.h"
 
@@ -43,7 +43,4 @@ void api__check_arn_form(struct api_decoder *d, const struct api_field *f, struc
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
         if (strcmp(f->name, rules[i].member) == 0 && !refers_to(s, rules[i].kind))
             d->arn_fault = rules[i].message;
-    bool of_policy = d->op == API_OP_UNBUILT && strcmp(f->name, "ResourceArn") == 0;
-    if (of_policy && !refers_to(s, NULL) && !refers_to(s, "stream"))
-        d->arn_fault = "Invalid ResourceArn: specify the ARN of a table or a stream";
 }

@@ -132,7 +132,7 @@ static const struct api_field create_table_rows[] = {
     LIST_ROW("GlobalSecondaryIndexes", api_create_table, global_indexes, &api__shape_global_index),
     LIST_ROW("LocalSecondaryIndexes", api_create_table, local_indexes, &api__shape_local_index),
     LIST_ROW("Tags", api_create_table, tags, &tag_shape),
-    REFUSED_ROW("ResourcePolicy"),
+    STRING_ROW("ResourcePolicy", api_create_table, resource_policy),
     REFUSED_ROW("GlobalTableSourceArn"),
     REFUSED_ROW("VectorIndexes"),
     REFUSED_ROW("GlobalTableSettingsReplicationMode"),

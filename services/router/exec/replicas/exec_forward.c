@@ -18,7 +18,8 @@ static bool can_forward(const struct api_request *req) {
         API_OP_UNTAG_RESOURCE,   API_OP_UPDATE_INSIGHTS,   API_OP_UPDATE_KINESIS,
         API_OP_UPDATE_RECOVERY,  API_OP_UPDATE_TABLE,      API_OP_UPDATE_TTL,
         API_OP_DELETE_BACKUP,    API_OP_DESCRIBE_BACKUP,   API_OP_LIST_BACKUPS,
-        API_OP_LIST_EXPORTS,     API_OP_LIST_IMPORTS,
+        API_OP_LIST_EXPORTS,     API_OP_LIST_IMPORTS,      API_OP_PUT_POLICY,
+        API_OP_GET_POLICY,       API_OP_DELETE_POLICY,
     };
     for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++)
         if (req->op->op == operations[i])

@@ -1,5 +1,6 @@
 /* CreateTable. The router writes the table record, and autoadmin then places the partitions. */
 #include "router/exec/indexes/exec_table_index.h"
+#include "router/exec/policies/exec_policy.h"
 #include "router/exec/streams/exec_settle.h"
 #include "router/exec/tables/exec_encryption.h"
 
@@ -119,12 +120,16 @@ static void check_quota(struct exec_op *op) {
 }
 
 static void create_table(struct exec_op *op) {
+    const struct api_create_table *in = op->req->input;
     struct exec_settings c = exec__settings(op);
     Tercet__Pb__TableDescriptor *d = malloc(sizeof *d);
     TC_ASSERT(d != NULL);
     op->state = d;
     op->free_state = free_descriptor;
-    enum api_error error = exec__new_table(&c, op->req->input, d);
+    enum api_error error = exec__new_table(&c, in, d);
+    if (error == API_OK && in->resource_policy.data)
+        error = exec__set_policy(op, &(struct api_resource_policy){.policy = in->resource_policy},
+                                 d, &d->policy);
     if (error)
         exec__fail(op, error, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
     else if (d->n_captures > 0)
@@ -133,7 +138,12 @@ static void create_table(struct exec_op *op) {
         check_quota(op);
 }
 
-void exec__create_table(struct exec_op *op) {
+static void check_encryption(struct exec_op *op) {
     const struct api_create_table *in = op->req->input;
     exec__require_encryption(op, in->sse, create_table);
+}
+
+void exec__create_table(struct exec_op *op) {
+    const struct api_create_table *in = op->req->input;
+    exec__require_policies(op, in->resource_policy, check_encryption);
 }

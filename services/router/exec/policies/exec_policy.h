@@ -1,0 +1,28 @@
+/* The resource policies of tables and streams. router/access enforces them.
+ *
+ * A policy is stored in the table's record, without white space and with unique ids in place of the
+ * ARNs of users and roles. A stream stays readable after the table's record has stopped listing it,
+ * so tercet-streams copies its policy to the stream's own record, which then takes over. Policies
+ * are not copied to other regions or to restored tables. */
+#ifndef TC_ROUTER_EXEC_POLICY_H
+#define TC_ROUTER_EXEC_POLICY_H
+
+#include "router/exec/tables/exec_table.h"
+
+/* exec_policy.c: PutResourcePolicy, GetResourcePolicy and DeleteResourcePolicy. */
+void exec__resource_policy(struct exec_op *op);
+
+/* exec_policy_document.c. The functions that return an error put its message in op->diag. */
+/* Call `then` if `document` is absent or every router enforces policies. Otherwise respond. */
+void exec__require_policies(struct exec_op *op, struct tc_slice document,
+                            void (*then)(struct exec_op *op));
+/* Store in->policy in *stored, a malloc'd field of a record. An equal policy keeps its revision.
+ * `d` supplies the tags for the lock-out check, and is NULL if the table no longer exists. */
+enum api_error exec__set_policy(struct exec_op *op, const struct api_resource_policy *in,
+                                const Tercet__Pb__TableDescriptor *d,
+                                Tercet__Pb__ResourcePolicy **stored);
+/* Append the document as clients see it. */
+enum api_error exec__show_policy(struct exec_op *op, const Tercet__Pb__ResourcePolicy *stored,
+                                 struct tc_buf *out);
+
+#endif

@@ -1,0 +1,121 @@
+/* Converts a resource policy between the client's form and the stored form. */
+#include "base/minmax.h"
+#include "iam/account.h"
+#include "router/access/access.h"
+#include "router/api/api_identities.h"
+#include "router/exec/policies/exec_policy.h"
+#include "router/exec/records/exec_level.h"
+
+#include <stdlib.h>
+
+#define INVALID "One or more parameter values were invalid: "
+
+enum {
+    DOCUMENT_BYTES_MAX = 20 * 1024, /* including white space */
+    FORMAT_LEVEL = 3,
+};
+
+void exec__require_policies(struct exec_op *op, struct tc_slice document,
+                            void (*then)(struct exec_op *op)) {
+    if (document.data)
+        exec__require_level(op, FORMAT_LEVEL, "Resource policies", then);
+    else
+        then(op);
+}
+
+static bool refuse_principal(void *user, struct tc_slice principal, struct tc_buf *out) {
+    (void)user, (void)principal, (void)out;
+    return false;
+}
+
+/* A policy that names no user or role can be converted without the identities. */
+static enum api_error copy_without_identities(struct exec_op *op, const struct policy *policy,
+                                              struct tc_buf *out) {
+    if (policy_map_principals(policy, TC_SLICE_LIT(API_ACCOUNT_ID), refuse_principal, NULL, out,
+                              NULL) == TC_OK)
+        return API_OK;
+    return exec__reject(&op->diag, API_SERVICE_UNAVAILABLE,
+                        "The users and roles are temporarily unavailable; retry the request");
+}
+
+static enum api_error bind_principals(struct exec_op *op, const struct policy *policy,
+                                      struct tc_buf *out) {
+    struct iam_account *account = api_account(op->req);
+    if (account == NULL)
+        return copy_without_identities(op, policy, out);
+    struct policy_diag diag;
+    tc_err err = iam_bind_principals(account, policy, out, &diag);
+    iam_account_unref(account);
+    if (err == TC_OK)
+        return API_OK;
+    return exec__reject(&op->diag, API_VALIDATION,
+                        INVALID "Invalid principal in policy document. %s", diag.message);
+}
+
+static enum api_error compile(struct exec_op *op, struct tc_slice document,
+                              const struct policy **ret_policy) {
+    struct policy_diag diag;
+    if (policy_compile(document, POLICY_RESOURCE, op->req->arena, ret_policy, &diag) == TC_OK)
+        return API_OK;
+    return exec__reject(&op->diag, API_VALIDATION, INVALID "Invalid policy document: %s",
+                        diag.message);
+}
+
+static void store(struct exec_op *op, struct tc_slice document,
+                  Tercet__Pb__ResourcePolicy **stored) {
+    if (*stored == NULL) {
+        *stored = malloc(sizeof **stored);
+        TC_ASSERT(*stored != NULL);
+        tercet__pb__resource_policy__init(*stored);
+    }
+    Tercet__Pb__ResourcePolicy *p = *stored;
+    struct tc_buf compact = {0};
+    policy_append_compact(&compact, document);
+    if (!tc_slice_eq(tc_buf_slice(&compact), tc_slice_str(p->document))) {
+        exec__set_text(&p->document, tc_buf_slice(&compact));
+        p->revision_ms = max_u64(exec_wall_ms(op->exec), p->revision_ms + 1);
+    }
+    tc_buf_deinit(&compact);
+}
+
+enum api_error exec__set_policy(struct exec_op *op, const struct api_resource_policy *in,
+                                const Tercet__Pb__TableDescriptor *d,
+                                Tercet__Pb__ResourcePolicy **stored) {
+    if (in->policy.len > DOCUMENT_BYTES_MAX)
+        return exec__reject(&op->diag, API_VALIDATION,
+                            INVALID "Maximum policy size of %d bytes exceeded", DOCUMENT_BYTES_MAX);
+    const struct policy *policy;
+    struct tc_buf bound = {0};
+    enum api_error error = compile(op, in->policy, &policy);
+    if (error == API_OK)
+        error = bind_principals(op, policy, &bound);
+    if (error == API_OK) /* the lock-out check must see what will be enforced */
+        error = compile(op, tc_buf_slice(&bound), &policy);
+    if (error == API_OK && in->confirms_lockout != API_TRUE &&
+        !access_keeps_control(op->req->access, d, policy))
+        error = exec__reject(&op->diag, API_ACCESS_DENIED,
+                             "The new resource policy will not allow you to update the resource "
+                             "policy in the future.");
+    if (error == API_OK)
+        store(op, tc_buf_slice(&bound), stored);
+    tc_buf_deinit(&bound);
+    return error;
+}
+
+enum api_error exec__show_policy(struct exec_op *op, const Tercet__Pb__ResourcePolicy *stored,
+                                 struct tc_buf *out) {
+    const struct policy *policy;
+    tc_err err = policy_compile(tc_slice_str(stored->document), POLICY_RESOURCE, op->req->arena,
+                                &policy, NULL);
+    if (err == TC_OK) {
+        struct iam_account *account = api_account(op->req);
+        if (account == NULL)
+            return copy_without_identities(op, policy, out);
+        err = iam_show_principals(account, policy, out);
+        iam_account_unref(account);
+    }
+    if (err == TC_OK)
+        return API_OK;
+    return exec__reject(&op->diag, API_INTERNAL_SERVER_ERROR,
+                        "The stored resource-based policy is invalid; the root user can delete it");
+}
