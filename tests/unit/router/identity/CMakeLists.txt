@@ -1,0 +1,1 @@
+tc_test(router_identity LINK router_identity)

@@ -1,0 +1,203 @@
+/* The cases that depend on time or on a router's lag: sessions, rings and the copies in memds. */
+#include "iam/actions.h"
+#include "identity/mirror/mirror.h"
+#include "proto/arena.h"
+#include "router/identity/credential.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define OK(expr)    assert_int_equal((expr), TC_OK)
+#define NOW_MS      UINT64_C(1800000000000)
+#define SESSION_KEY STS_KEY_PREFIX "AAAAAAAAAAAAAAAA"
+
+enum {
+    SESSION_MS = 900000,
+};
+
+static struct fixture {
+    struct crypto_random_seeded seeded;
+    struct crypto_ring *ring; /* the newest; the builder's may be older */
+    struct registry registry;
+    struct identity_builder builder;
+    struct identity_view *view;
+    struct tc_arena arena;
+    struct tc_buf token;
+} f;
+
+static tc_err accept_write(void *user, const struct system_record *record, uint64_t expected) {
+    (void)user, (void)record, (void)expected;
+    return TC_OK;
+}
+
+static void rebuild(void) {
+    identity_view_unref(f.view);
+    OK(identity_builder_build(&f.builder, &f.registry, &f.view));
+}
+
+static void unwrap_ring(void) {
+    identity_builder_set_ring(&f.builder, &f.registry, crypto_ring_copy(f.ring));
+    rebuild();
+}
+
+/* Commit an action as another router would, and return the changed entity. */
+static const Tercet__Pb__IamEntity *run(const char *action, const char *argument) {
+    struct iam_caller *root = iam_caller_new(f.view->account, NULL);
+    struct iam_outcome outcome;
+    struct tc_buf text = {0};
+    struct form form;
+    const char *reason;
+    tc_buf_printf(&text, "Version=" IAM_API_VERSION "&UserName=u&Action=%s%s", action, argument);
+    OK(form_parse(tc_buf_slice(&text), &f.arena, &form, &reason));
+    iam_run(&(struct iam_call){root, &form, {.now_ms = NOW_MS}, &f.seeded.random, f.ring},
+            &outcome);
+    assert_int_equal(outcome.reply.error, IAM_OK);
+    OK(registry_put(&f.registry, outcome.change.name, outcome.change.data));
+    const void *entity =
+        proto_arena_unpack(&f.arena, &tercet__pb__iam_entity__descriptor, outcome.change.data);
+    iam_outcome_deinit(&outcome);
+    iam_caller_free(root);
+    tc_buf_deinit(&text);
+    return entity;
+}
+
+static struct identity_claim issue_session(const Tercet__Pb__IamEntity *user) {
+    const struct sts_token token = {
+        .change_count = registry_change_count(f.registry.head->version),
+        .expires_ms = NOW_MS + SESSION_MS,
+        .key_id = TC_SLICE_LIT(SESSION_KEY),
+        .secret = TC_SLICE_LIT("secret"),
+        .session = {.entity_id = tc_slice_str(user->id), .issued_ms = NOW_MS}};
+    sts_token_write(&token, f.ring, &f.seeded.random, &f.token);
+    return (struct identity_claim){.key_id = token.key_id, .token = tc_buf_slice(&f.token)};
+}
+
+static enum identity_verdict verdict(struct identity_claim claim, uint64_t later_ms,
+                                     uint64_t view_age_ms) {
+    struct identity_credential *c = NULL;
+    claim.now_ms = NOW_MS + later_ms;
+    claim.view_age_ms = view_age_ms;
+    const enum identity_verdict result = identity_credential_new(f.view, &claim, &c);
+    identity_credential_unref(c);
+    return result;
+}
+
+static int set_up(void **state) {
+    (void)state;
+    f = (struct fixture){0};
+    f.ring = crypto_ring_new(CRYPTO_RING_IDENTITY, crypto_random_seeded(&f.seeded, 1));
+    registry_init(&f.registry, (struct identity_tables){.put = accept_write}, &f.seeded.random);
+    OK(registry_put_ring(&f.registry, TC_SLICE_LIT("first ring")));
+    unwrap_ring();
+    return 0;
+}
+
+static int tear_down(void **state) {
+    (void)state;
+    identity_view_unref(f.view);
+    identity_builder_deinit(&f.builder);
+    registry_deinit(&f.registry);
+    crypto_ring_free(f.ring);
+    tc_arena_deinit(&f.arena);
+    tc_buf_deinit(&f.token);
+    return 0;
+}
+
+static void test_a_session_expires_and_cannot_be_altered(void **state) {
+    (void)state;
+    const struct identity_claim session = issue_session(run("CreateUser", ""));
+    rebuild();
+    assert_int_equal(verdict(session, SESSION_MS - 1, 0), IDENTITY_VALID);
+    assert_int_equal(verdict(session, SESSION_MS, 0), IDENTITY_EXPIRED);
+    for (size_t i = 0; i < f.token.len; i++) {
+        f.token.data[i] ^= 0x20;
+        assert_int_not_equal(verdict(session, 0, 0), IDENTITY_VALID);
+        f.token.data[i] ^= 0x20;
+    }
+}
+
+static void test_a_router_that_lags_asks_for_a_retry(void **state) {
+    (void)state;
+    const struct identity_claim session = issue_session(run("CreateUser", ""));
+    assert_int_equal(verdict(session, 0, 500), IDENTITY_UNDECIDED);
+    assert_int_equal(verdict(session, 60000, 60500), IDENTITY_UNDECIDED);
+    assert_int_equal(verdict(session, 60000, 500), IDENTITY_INVALID); /* as after a restore */
+    rebuild();
+    (void)run("DeleteUser", "");
+    rebuild();
+    assert_int_equal(verdict(session, 0, 500), IDENTITY_INVALID);
+}
+
+static void test_a_ring_that_cannot_be_unwrapped_blocks_only_new_keys(void **state) {
+    (void)state;
+    const struct identity_claim session = issue_session(run("CreateUser", ""));
+    rebuild();
+    const char *old_id = run("CreateAccessKey", "")->keys[0]->id;
+    const struct identity_claim old_key = {.key_id = tc_slice_str(old_id)};
+    OK(crypto_ring_rotate(f.ring, &f.seeded.random));
+    OK(registry_put_ring(&f.registry, TC_SLICE_LIT("second ring")));
+    rebuild();
+    const struct identity_claim new_key = {
+        .key_id = tc_slice_str(run("CreateAccessKey", "")->keys[1]->id)};
+    rebuild();
+    assert_int_equal(verdict(old_key, 0, 0), IDENTITY_VALID);
+    assert_int_equal(verdict(new_key, 0, 0), IDENTITY_UNDECIDED);
+    (void)run("DeleteAccessKey&AccessKeyId=", old_id);
+    rebuild();
+    assert_int_equal(verdict(old_key, 0, 0), IDENTITY_INVALID);
+    unwrap_ring();
+    assert_int_equal(verdict(new_key, 0, 0), IDENTITY_VALID);
+    assert_int_equal(verdict(session, 0, 0), IDENTITY_VALID);
+}
+
+/* Run an exchange, and return the router's stamp. The clock of memds is a day behind. */
+static struct mirror_stamp exchange(struct mirror *memds, struct mirror_stamp stamp,
+                                    uint64_t now_ms) {
+    struct mirror router = {.stamp = stamp};
+    bool with_image = false;
+    tc_buf_append_u8(&router.image, (uint8_t)stamp.version);
+    do {
+        struct tc_buf request = {0}, response = {0};
+        mirror_describe(&router, with_image, now_ms, &request);
+        OK(mirror_serve(memds, tc_buf_slice(&request), now_ms - 86400000, &response));
+        OK(mirror_receive(&router, tc_buf_slice(&response), now_ms, true, &with_image));
+        tc_buf_deinit(&request);
+        tc_buf_deinit(&response);
+    } while (with_image);
+    stamp = router.stamp;
+    assert_int_equal(router.image.data[0], stamp.version);
+    assert_int_equal(memds->stamp.version, stamp.version);
+    mirror_deinit(&router);
+    return stamp;
+}
+
+static void test_memds_keeps_the_newest_copy_and_its_age(void **state) {
+    (void)state;
+    const struct mirror_stamp none = {0};
+    const int64_t t = 86400000;
+    struct mirror memds = {0};
+    assert_false(exchange(&memds, none, t).exists);
+    assert_int_equal(exchange(&memds, (struct mirror_stamp){true, 7, t - 900}, t).version, 7);
+    assert_int_equal(exchange(&memds, none, t + 1000).confirmed_ms, t - 900);
+    /* A delayed message cannot undo a revocation, but a restore can. */
+    assert_int_equal(exchange(&memds, (struct mirror_stamp){true, 6, t + 2000}, t + 2000).version,
+                     7);
+    assert_int_equal(exchange(&memds, (struct mirror_stamp){true, 3, t + 60000}, t + 60000).version,
+                     3);
+    assert_int_equal(exchange(&memds, (struct mirror_stamp){true, 7, t}, t + 61000).version, 3);
+    mirror_deinit(&memds);
+}
+
+#define WITH_FIXTURE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        WITH_FIXTURE(test_a_session_expires_and_cannot_be_altered),
+        WITH_FIXTURE(test_a_router_that_lags_asks_for_a_retry),
+        WITH_FIXTURE(test_a_ring_that_cannot_be_unwrapped_blocks_only_new_keys),
+        cmocka_unit_test(test_memds_keeps_the_newest_copy_and_its_age),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
