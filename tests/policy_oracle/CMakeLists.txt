@@ -1,0 +1,1 @@
+tc_daemon(policy-decide DEVELOPERS LINK core_policy)
