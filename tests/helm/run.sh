@@ -6,7 +6,6 @@ bin=$(realpath "${1:?usage: run.sh BUILD_DIRECTORY}")/bin
 shift
 cd "$(dirname "${BASH_SOURCE[0]}")"
 export PYTHONPATH=$PWD/../common
-cache=${TERCET_CACHE:-$HOME/.cache/tercet}
 
 fail() { echo "tests/helm/run.sh: $*" >&2; exit 1; }
 [[ $(id -u) == 0 ]] || fail "needs root, to create the pods' namespaces"
@@ -18,19 +17,10 @@ if [[ $missing ]]; then
   xargs env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends <<<"$missing" >/dev/null
 fi
 
-# Debian has neither Helm nor the Kubernetes servers.
-programs=("kubernetes-helm=${TERCET_HELM:-4.2.0}" kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4.16)
-tools=$cache/helm/$(md5sum <<<"${programs[*]}" | cut -c1-12)
-if [[ ! -e $tools/complete ]]; then
-  command -v micromamba >/dev/null || fail "needs micromamba (https://mamba.readthedocs.io) to install ${programs[*]} from conda-forge"
-  rm -rf "$tools"
-  micromamba create -q -y -p "$tools" --override-channels -c conda-forge "${programs[@]}"
-  touch "$tools/complete"
-fi
-
+programs=$(./programs.sh)
 server=$(../integration/s3/server.sh)
 
-export PATH=$tools/bin:$PATH TERCET_BIN=$bin TERCET_S3_SERVER=$server
+export PATH=$programs:$PATH TERCET_BIN=$bin TERCET_S3_SERVER=$server
 # The shell stays as PID 1 to reap orphans: a container cannot end while a probe that has timed out remains as a zombie.
 exec unshare --net --mount --pid --fork --kill-child --mount-proc bash -c '"$@"; exit' bash \
   /usr/bin/python3 -m pytest -q -x -s -p no:cacheprovider "$@"

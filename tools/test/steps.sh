@@ -2,7 +2,7 @@
 # A step named X is the function step_X.
 
 standard_steps=(format lint release unit api)
-long_steps=(asan cluster chaos upgrade mutants sim models tsan fuzz tidy)
+long_steps=(asan cluster chaos upgrade mutants sim models policies tsan fuzz tidy)
 
 list_steps() {
   cat <<'TEXT'
@@ -21,6 +21,7 @@ Long steps (./dev test --rest; ./dev test --full runs both groups)
   mutants      the mutants that are caught within a few seeds
   sim          several hundred simulator seeds
   models       the Spin models, and the tests of the history checkers
+  policies     the policy evaluator against an independent IAM simulator
   tsan         the threaded tests under ThreadSanitizer
   fuzz         each fuzz target for a few seconds under libFuzzer
   tidy         clang-tidy with the static analyzer
@@ -31,6 +32,7 @@ Steps that run only when named
   deploy       the deployment guide and the runbooks, on containers; needs root and Go
   compose      scaling with Docker Compose; needs Docker
   helm         the Helm chart; needs root and micromamba
+  tokens       credentials from the tokens of a real Kubernetes API server; needs micromamba
   portability  unit tests on Debian 13 and on arm64; needs root
 TEXT
 }
@@ -134,6 +136,8 @@ step_sim() { finish_or_run sim; }
 
 step_models() { finish_or_run models; }
 
+step_policies() { packages tests/integration/client_packages.txt && build release && tests/policy_oracle/run.sh build/release; }
+
 step_tsan() {
   finish_background builds
   build tsan daemon_tests
@@ -157,6 +161,14 @@ step_deploy() { packages tests/deploy/packages.txt && package && tests/deploy/ru
 step_compose() { packages tests/compose/packages.txt && build release && tests/compose/run.sh build/release; }
 
 step_helm() { build release && tests/helm/run.sh build/release; }
+
+step_tokens() {
+  packages tests/integration/packages.txt tests/integration/client_packages.txt
+  build release
+  local programs
+  programs=$(tests/helm/programs.sh)
+  TERCET_KUBERNETES_BIN=$programs tests/integration/run.sh build/release test_kubernetes_tokens.py
+}
 
 step_portability() { packages tests/portability/packages.txt && tests/portability/run.sh debian13 && tests/portability/run.sh arm64; }
 

@@ -1,6 +1,7 @@
 /* A stream's system records, and the names and numbers that consumers store. */
 #include "golden.h"
 
+#include "core/policy/policy.h"
 #include "core/stream/position.h"
 #include "proto/bytes.h"
 #include "stream/state.h"
@@ -29,6 +30,27 @@ static void test_stream_record(void **state) {
     record.deleted_through = 3;
     record.disabled_ms = CREATED_MS + 2;
     assert_golden_message("stream/stream-record-v1", &record.base);
+}
+
+static void test_resource_policies(void **state) {
+    char document[] = "{\"Statement\":{\"Effect\":\"Deny\",\"Action\":\"*\",\"Resource\":\"*\","
+                      "\"Principal\":{\"AWS\":[\"AIDAUSER\",\"AROAROLE\",\"AROAROLE:session\"]}}}";
+    Tercet__Pb__ResourcePolicy policy = TERCET__PB__RESOURCE_POLICY__INIT;
+    Tercet__Pb__TableDescriptor table = TERCET__PB__TABLE_DESCRIPTOR__INIT;
+    Tercet__Pb__Capture capture = TERCET__PB__CAPTURE__INIT, *captures = &capture;
+    (void)state;
+    policy.document = document;
+    policy.revision_ms = CREATED_MS;
+    table.policy = capture.policy = &policy;
+    table.captures = &captures;
+    table.n_captures = 1;
+    assert_golden_message("stream/resource-policies-v1", &table.base);
+
+    struct tc_arena arena = {0};
+    const struct policy *compiled;
+    assert_int_equal(
+        policy_compile(tc_slice_str(document), POLICY_RESOURCE, &arena, &compiled, NULL), TC_OK);
+    tc_arena_deinit(&arena);
 }
 
 static void test_journal_record(void **state) {
@@ -69,6 +91,7 @@ static void test_names_and_sequence_numbers(void **state) {
 int stream_formats(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_stream_record),
+        cmocka_unit_test(test_resource_policies),
         cmocka_unit_test(test_journal_record),
         cmocka_unit_test(test_names_and_sequence_numbers),
     };

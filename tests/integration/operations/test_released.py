@@ -59,6 +59,7 @@ def check_new_jobs_are_rejected(db):
     for call, parameters in ((db.export_table_to_point_in_time, {**export, "ExportFormat": "ION"}),
                              (db.export_table_to_point_in_time, {**export, "FilterSpecification": {"ProjectionExpression": "a"}}),
                              (db.start_bulk_put_items, {**bulk, "TableName": "orders"}),
+                             (db.put_resource_policy, {"ResourceArn": export["TableArn"], "Policy": "{}"}),
                              (db.import_table, {**load, "InputFormat": "ION"})):
         with pytest.raises(db.exceptions.ClientError, match=r"ValidationException.*tercet upgrade finalize"):
             call(**parameters)

@@ -10,6 +10,7 @@ import pytest
 
 from conftest import KEY, SECRET, count_rows, make_table
 from local_regions import start_regions
+from principals import ROOT, allow, outcome
 from test_backup_api import recovery
 from test_bulk_puts import Load, lines
 from test_streams import Stream, active, enabled, events, fails, item
@@ -316,3 +317,15 @@ def test_only_shared_settings_need_the_other_region(regions, shared_table):
         fails(IN_USE, "unreachable", region.db.update_table, TableName=shared_table, OnDemandThroughput={"MaxWriteRequestUnits": 9})
         table = region.db.update_table(TableName=shared_table, DeletionProtectionEnabled=True)["TableDescription"]
         assert table["DeletionProtectionEnabled"] and "OnDemandThroughput" not in table
+
+
+def test_resource_policies_are_regional(regions, shared_table):
+    east, west = regions
+    here, there = ({"ResourceArn": r.describe(shared_table)["TableArn"]} for r in regions)
+    policy = allow("dynamodb:Scan", Principal={"AWS": ROOT}, Resource="*")
+    assert outcome(east.db.put_resource_policy, **there, Policy=policy) == INVALID
+    forwarding = signed_for(west, at=east)
+    revision = forwarding.put_resource_policy(**there, Policy=policy)["RevisionId"]
+    assert [db.get_resource_policy(**there)["RevisionId"] for db in (west.db, forwarding)] == [revision] * 2
+    assert outcome(east.db.get_resource_policy, **here) == "PolicyNotFoundException"
+    assert forwarding.delete_resource_policy(**there)["RevisionId"] == revision
