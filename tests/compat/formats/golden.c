@@ -90,8 +90,8 @@ void golden_unpack_file(struct tc_fs *fs, const char *path, const char *name) {
 }
 
 int main(void) {
-    return core_formats() + archive_formats() + store_formats() + index_formats() +
-           identity_formats() + txn_formats() + capture_formats() + global_formats() +
-           stream_formats() + partiql_formats() + plan_formats() + iam_formats() +
-           history_formats() + availability_formats() + lsm_formats();
+    return core_formats() + archive_formats() + store_formats() + encrypted_store_formats() +
+           index_formats() + identity_formats() + txn_formats() + capture_formats() +
+           global_formats() + stream_formats() + partiql_formats() + plan_formats() +
+           iam_formats() + history_formats() + availability_formats() + lsm_formats();
 }

@@ -32,6 +32,7 @@ int core_formats(void);
 int archive_formats(void);
 int encrypted_archive_formats(void);
 int store_formats(void);
+int encrypted_store_formats(void);
 int history_formats(void);
 int identity_formats(void);
 int index_formats(void);

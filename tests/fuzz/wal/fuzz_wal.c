@@ -2,13 +2,19 @@
  * consistent results. */
 #include "base/assert.h"
 #include "base/crc32c.h"
-#include "engine/wal/format.h"
+#include "engine/wal/encrypt.h"
 #include "env/sim/sim.h"
 
 #include <stdlib.h>
 
 enum {
     SEGMENT = WAL_SEGMENT_BYTES_MIN,
+};
+
+enum repair {
+    REPAIR_NOTHING,
+    REPAIR_CHECKSUMS,
+    REPAIR_TAGS,
 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -22,8 +28,21 @@ static void store_u32(uint8_t *p, uint32_t v) {
         p[i] = (uint8_t)(v >> (8 * i));
 }
 
-/* Repair the checksums, so that the input reaches the code behind them. */
-static void fix_checksums(uint8_t *bytes) {
+/* If the record is flagged as encrypted, treat its bytes as plain, and encrypt them. */
+static void fix_tag(struct crypto_cipher *cipher, uint8_t *record, size_t room) {
+    struct wal_header h;
+    struct tc_slice body;
+    if (!wal__record_decode(tc_slice(record, room), &h, &body) || !h.encrypted ||
+        body.len < WAL_ENCRYPTION_BYTES)
+        return;
+    h.body_len -= WAL_ENCRYPTION_BYTES;
+    h.rec.body_crc = tc_crc32c(0, body.data + WAL_ENCRYPTION_BYTES, h.body_len);
+    wal__record_encrypt(cipher, h, record);
+}
+
+/* Repair the checksums, and with a cipher the tags, so that the input reaches the code behind
+ * them. */
+static void fix_checksums(uint8_t *bytes, struct crypto_cipher *cipher) {
     store_u32(bytes + 8, tc_crc32c(0, bytes + 12, WAL_SEGMENT_HEADER_BYTES - 12));
     for (size_t at = WAL_BLOCK_BYTES; at + WAL_HEADER_BYTES <= SEGMENT; at += 8) {
         if (load_u32(bytes + at) != 0x43455254u)
@@ -32,6 +51,8 @@ static void fix_checksums(uint8_t *bytes) {
         if (len <= SEGMENT - at - WAL_HEADER_BYTES)
             store_u32(bytes + at + 8, tc_crc32c(0, bytes + at + WAL_HEADER_BYTES, len));
         store_u32(bytes + at + 4, tc_crc32c(0, bytes + at + 8, WAL_HEADER_BYTES - 8));
+        if (cipher)
+            fix_tag(cipher, bytes + at, SEGMENT - at);
     }
 }
 
@@ -59,7 +80,7 @@ static void put_file(struct tc_fs *fs, const uint8_t *bytes) {
 static void use_and_reopen(struct tc_fs *fs, const struct wal_options *o) {
     struct wal *w = NULL;
     tc_err err = wal_open(fs, "d", o, &w);
-    TC_ASSERT(err == TC_OK || err == TC_ECORRUPT);
+    TC_ASSERT(err == TC_OK || err == TC_ECORRUPT || err == TC_EKEY);
     if (err != TC_OK)
         return;
     wal_each_group(w, read_all, w);
@@ -86,15 +107,23 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     o.max_bytes = 4 * SEGMENT;
     o.queue_max_bytes = SEGMENT / 2;
     memset(o.store_uuid, 'u', sizeof o.store_uuid);
-    for (int fixed = 0; fixed < 2; fixed++) {
+    struct crypto_random_seeded salts;
+    o.random = crypto_random_seeded(&salts, 1);
+    struct crypto_ring *ring = crypto_ring_new(CRYPTO_RING_STORE, o.random);
+    struct crypto_cipher *cipher = wal__cipher_new(ring, o.random);
+    (void)crypto_cipher_begin(cipher);
+    for (enum repair repair = REPAIR_NOTHING; repair <= REPAIR_TAGS; repair++) {
         struct sim_fs *s = sim_fs_new(1);
         TC_ASSERT(tc_fs_mkdir(sim_fs_fs(s), "d") == TC_OK);
-        if (fixed)
-            fix_checksums(bytes);
+        o.ring = repair == REPAIR_TAGS || size % 2 ? ring : NULL;
+        if (repair != REPAIR_NOTHING)
+            fix_checksums(bytes, repair == REPAIR_TAGS ? cipher : NULL);
         put_file(sim_fs_fs(s), bytes);
         use_and_reopen(sim_fs_fs(s), &o);
         sim_fs_free(s);
     }
+    crypto_cipher_free(cipher);
+    crypto_ring_free(ring);
     free(bytes);
     return 0;
 }

@@ -3,12 +3,14 @@
 
 #include "base/assert.h"
 #include "sim/store/faults/rollback.h"
+#include "sim/store/node/keys.h"
 #include "sim/store/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 enum {
+    ENCRYPTED_ONE_IN = 7, /* of the seeds without a scenario */
     CALM_MS_MAX = 60000,
     CALM_STEP_MS = 500,
     CALM_OPS_MIN = 5, /* operations that every client must complete */
@@ -113,6 +115,8 @@ static void run_calm_phase(struct world *w) {
         world_capture_check(w);
     if (!w->failed && w->swarm.indexed)
         world_index_check(w);
+    if (!w->failed && swarm.rotate_every_ns)
+        world_keys_check(w);
     if (!w->failed)
         world_lose_quorum(w);
     if (!w->failed)
@@ -123,6 +127,8 @@ struct world_result world_run(const struct world_scenario *scenario, uint64_t se
                               void (*trace)(void *user, const char *line), void *user) {
     struct world_swarm swarm =
         scenario ? world_scenario_swarm(scenario, seed) : world_swarm_draw(seed);
+    if (scenario == NULL && seed % ENCRYPTED_ONE_IN == 0)
+        world_swarm_encrypt(&swarm);
     struct world *w = calloc(1, sizeof *w);
     TC_ASSERT(w != NULL);
     w->trace = trace;

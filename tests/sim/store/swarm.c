@@ -270,3 +270,11 @@ struct world_swarm world_swarm_draw(uint64_t seed) {
     s.epochs_change = s.reshape || s.derived_rows || s.index_at_ns != 0;
     return s;
 }
+
+void world_swarm_encrypt(struct world_swarm *s) {
+    struct tc_prng p = sim_stream(s->safety_ns + s->fault_every_ns, "swarm encryption", 0);
+    if (s->format_level < SYSTEM_ENCRYPTION_LEVEL)
+        return;
+    s->rotate_every_ns = tc_prng_between(&p, s->safety_ns / 8, s->safety_ns * 3 / 4);
+    s->starts_plain = tc_prng_chance(&p, 1, 2);
+}

@@ -67,8 +67,12 @@ struct world_swarm {
     bool versions;         /* nodes sometimes run the previous version (node/messages.h) */
     bool captures;         /* schemas have captures, and the logs are read (workload/capture.h) */
     bool derived_rows; /* tables have a local index and expiry times, and their schemas change */
+    uint64_t rotate_every_ns; /* 0: the stores never encrypt (node/keys.h) */
+    bool starts_plain;        /* the first rotation is a migration */
 };
 
 struct world_swarm world_swarm_draw(uint64_t seed);
+/* Add encryption, unless the format level is too low for it. */
+void world_swarm_encrypt(struct world_swarm *s);
 
 #endif

@@ -12,6 +12,7 @@
 
 #include "base/map.h"
 #include "base/prng.h"
+#include "crypto/random.h"
 #include "engine/store/store.h"
 #include "env/sim/sim.h"
 #include "sim/kit/heap.h"
@@ -112,6 +113,7 @@ struct world_node {
     tc_err batch_err;
     struct store_job *job;
     bool job_ran;
+    struct crypto_random_seeded salts;
     struct world_compaction compactions[WORLD_COMPACTIONS_MAX];
     struct world_reads reads;
     uint32_t at;        /* number of its address; see node/addresses.h */

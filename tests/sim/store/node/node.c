@@ -4,8 +4,10 @@
 
 #include "base/assert.h"
 #include "base/probe.h"
+#include "engine/store/store_encryption.h"
 #include "engine/store/store_private.h"
 #include "sim/store/faults/rollback.h"
+#include "sim/store/node/keys.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,6 +48,7 @@ void world_node_init(struct world *w, uint32_t id) {
                        tc_prng_below(&n->streams.clock, 1000000000));
     n->env = (struct store_env){
         .fs = sim_fs_fs(n->fs), .clock = &n->clock.clock, .random = node_random, .user = n};
+    world_keys_init(n);
     tc_err err = tc_fs_mkdir(n->env.fs, "d");
     TC_ASSERT(err == TC_OK);
     world_node_start(n);
@@ -68,7 +71,7 @@ static void open_failed(struct world_node *n, tc_err err, const struct tc_buf *d
         w->lost_count++;
         return;
     }
-    if (err == TC_ECORRUPT || err == TC_EINVAL ||
+    if (err == TC_ECORRUPT || err == TC_EINVAL || err == TC_EKEY ||
         (!n->failing && !n->disk.filled && !sim_fs_is_down(n->fs)))
         world_fail(w, "node %u cannot open its store: %s %.*s", n->id, tc_err_name(err),
                    (int)diag->len, (const char *)diag->data);
@@ -131,6 +134,7 @@ void world_node_start(struct world_node *n) {
             n->lost_acked_batch || (n->rotten && n->store->runtime.durable_lsn < n->durable_lsn);
         learn_uuid(n);
         set_format_level(n);
+        world_keys_follow(n);
         world_push(w, TICK_MIN_NS, EVENT_TICK, n->id, n->life, NULL);
         world_node_pump(n);
     }
@@ -175,6 +179,8 @@ void world_node_stop(struct world_node *n, bool power, uint64_t delay_ns) {
 
 /* Stop a node whose store has reported a fatal error. */
 static void stop_failed_store(struct world_node *n) {
+    if (store_failed_for_key(n->store))
+        world_fail(n->w, "node %u cannot decrypt its own data", n->id);
     if (!n->failing && !n->rotten && !n->disk.filled)
         world_fail(n->w, "node %u stopped itself with a healthy disk", n->id);
     TC_PROBE("sim: store ends its process after a disk error");
@@ -205,6 +211,7 @@ void world_node_pump(struct world_node *n) {
 
 static void tick_store(struct world_node *n) {
     world_compaction_poll(n, /* ending= */ false);
+    world_keys_follow(n);
     store_tick(n->store);
     world_archive_offers(n);
     uint64_t due = store_deadline_ns(n->store), now = n->clock.now_ns;

@@ -151,6 +151,8 @@ static const char *const required_probes[] = {
     "store: a request was parked for too long",
     "store: a row changed ahead of a paused scan",
     "store: applying waits for a page",
+    "store: an old key generation is dropped",
+    "wal deletes an outdated segment",
     "store: a message waits for its entries to be read",
 };
 

@@ -383,6 +383,7 @@ void cluster_report_directory(struct cluster *c, uint64_t version) {
     char addr[ALL_NODES][24], zone[ALL_NODES][2];
     d.version = version;
     d.format_level = c->format_level;
+    d.encryption = c->encryption;
     d.nodes = pointers;
     d.n_nodes = ALL_NODES;
     for (int i = 0; i < ALL_NODES; i++) {
@@ -445,6 +446,7 @@ void cluster_create_group_as(struct cluster *c, uint64_t group_id) {
         req.replica_id = (uint32_t)i + 1;
         char table[] = "things";
         req.table_name = table;
+        req.encryption = c->encryption;
         assert_int_equal(store_create_replica(c->nodes[i].store, &req), TC_OK);
         assert_int_equal(store_create_replica(c->nodes[i].store, &req), TC_EEXISTS);
     }

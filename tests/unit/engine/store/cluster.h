@@ -61,9 +61,10 @@ struct cluster {
     /* Called when a store sends a transaction request to another group. If NULL, the request is
      * lost. */
     void (*on_txn)(struct cluster *c, struct node *from, const struct store_effect *e);
-    uint32_t format_level;          /* announced in the node directory; 0 means the first level */
-    bool first_two_share_a_process; /* node 1 must then start after node 0 */
-    bool one_round;                 /* deliver requests in a single round, as a daemon may */
+    uint32_t format_level; /* announced in the node directory; 0 means the first level */
+    Tercet__Pb__EncryptionTarget *encryption; /* sent with directories and new groups */
+    bool first_two_share_a_process;           /* node 1 must then start after node 0 */
+    bool one_round; /* deliver requests in a single round, as a daemon may */
     /* Share of messages that are lost. If it is not 0, the same share is duplicated and all
      * messages are delayed randomly. */
     uint32_t loss_permille;

@@ -1,0 +1,1 @@
+tc_fuzz(store_keys LINK engine_store)
