@@ -8,7 +8,7 @@
 struct world_node;
 
 enum {
-    WORLD_COMPACTIONS_MAX = 8,
+    WORLD_COMPACTIONS_MAX = 16, /* a store runs up to 8 merges and 8 rewrites */
 };
 
 struct world_compaction {
