@@ -75,10 +75,12 @@ static bool needs_new_segment(const struct wal *w) {
 }
 
 void wal_rekey_step(struct wal *w) {
+    if (w->failed || !w->encrypts || wal_outdated_count(w) == 0)
+        return;
+    wal__reuse(w); /* an idle log may have ended its newest segment without freeing it */
     bool is_starting =
         (w->batch_out && w->batch.begins_segment) || (!w->has_current && w->queue.count > 0);
-    if (w->failed || !w->encrypts || is_starting || !wal__can_spare_slot(w) ||
-        !needs_new_segment(w))
+    if (is_starting || !wal__can_spare_slot(w) || !needs_new_segment(w))
         return;
     TC_PROBE("wal starts a segment in order to remove an outdated one");
     w->has_current = false;

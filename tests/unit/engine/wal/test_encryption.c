@@ -178,6 +178,9 @@ void test_idle_log_is_rekeyed(void **state) {
         struct rig *r = rig_new(2);
         write_batches(r, 40);
         model_trim(&r->model, r->wal, 1, trimmed);
+        for (int i = 0; i < 2; i++) /* with surplus files, the log ends its newest segment */
+            wal_shrink(r->wal);
+        rig_prepare_segment(r);
         rig_rotate(r);
         assert_int_equal(wal_outdated_count(r->wal), 3);
         finish_rekeying(r);
