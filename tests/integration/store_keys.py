@@ -12,6 +12,7 @@ import subprocess
 DEVELOPMENT_KEY = b"tercet-published-development-key"
 KEY_BYTES, STAMP_BYTES, CRC_BYTES = 32, 36, 4
 GCM_FIRST_COUNTER = 2
+SMALL_FILE_HEADER_BYTES, ENCRYPTED_DESCRIPTOR = 12, 3
 
 
 def decrypt(keys: dict[int, bytes], label: bytes, position: int, stamp: bytes, data: bytes) -> bytes:
@@ -37,3 +38,11 @@ def load_ring(directory: pathlib.Path, root_key: bytes) -> dict[int, bytes]:
     count = newest - oldest + 1
     keys = decrypt_blob(decrypt_blob(root_key, b"root", wrapping), b"ring", ring[-STAMP_BYTES - count * KEY_BYTES:])
     return {oldest + i: keys[i * KEY_BYTES:(i + 1) * KEY_BYTES] for i in range(count)}
+
+
+def read_descriptor(directory: pathlib.Path, group: int, root_key: bytes = DEVELOPMENT_KEY) -> bytes:
+    """Return the plain content of a replica's descriptor file."""
+    content = (directory / f"replica-{group:016x}.desc").read_bytes()[SMALL_FILE_HEADER_BYTES:]
+    if content[0] != ENCRYPTED_DESCRIPTOR:
+        return content
+    return decrypt(load_ring(directory, root_key), b"descriptor", 0, content[1:1 + STAMP_BYTES], content[1 + STAMP_BYTES:])

@@ -5,6 +5,7 @@ import time
 import pytest
 
 from conftest import Cluster, make_table, start, wait_for
+from store_keys import read_descriptor
 from test_disaster import complete_ms
 
 
@@ -93,7 +94,7 @@ def test_an_internal_table_fails_a_restore_only_if_it_may_hold_valid_tokens(lost
 
 def time_floor_ms(other, group):
     """CreateReplicaRequest.hlc_ns (field 23, fixed64) in the descriptor of a restored replica."""
-    descriptor = (other.data / "storage-a" / f"replica-{group:016x}.desc").read_bytes()
+    descriptor = read_descriptor(other.data / "storage-a", group)
     at = descriptor.rindex(b"\xb9\x01", 0, len(descriptor) - 8) + 2
     return int.from_bytes(descriptor[at:at + 8], "little") / 1e6
 
