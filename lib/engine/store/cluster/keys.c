@@ -76,6 +76,10 @@ static tc_err unwrap_ring(struct store *s, struct tc_buf *diag) {
     k->target.generation = k->info.newest;
     k->target.rewraps = k->file.rewraps;
     k->needed_from = k->file.has_plain ? 0 : k->info.oldest;
+    if (k->file.has_plain)
+        TC_PROBE("store: a start resumes a migration to encryption");
+    else if (k->info.oldest < k->info.newest)
+        TC_PROBE("store: a start resumes a key rotation");
     return TC_OK;
 }
 

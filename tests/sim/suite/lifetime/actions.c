@@ -3,6 +3,7 @@
  * An action uses the API or the `tercet` command, updates the model, and checks what it can. It
  * does nothing if it does not apply, and must tolerate faults that other actions have started. */
 #include "base/assert.h"
+#include "sim/suite/lifetime/act_encryption.h"
 #include "sim/suite/lifetime/world.h"
 
 static const struct action {
@@ -93,4 +94,5 @@ void life_actions_step(void) {
     suite_trace(life.suite, "---- %s", actions[i].name);
     actions[i].run();
     sometimes_put_in_bulk();
+    life_encryption_step();
 }

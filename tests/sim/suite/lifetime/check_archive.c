@@ -5,10 +5,11 @@
 #include "base/probe.h"
 #include "engine/archive/manifest.h"
 #include "engine/system/system.h"
-#include "objstore/encrypted/encrypted.h"
+#include "objstore/encrypted/manage.h"
 #include "objstore/url.h"
 #include "proto/stream.pb-c.h"
 #include "sim/suite/admin/task.h"
+#include "sim/suite/lifetime/act_encryption.h"
 #include "sim/suite/lifetime/world.h"
 
 #include <inttypes.h>
@@ -28,6 +29,7 @@ struct walk {
     void (*check)(struct walk *w, const char *key);
     struct tc_buf keys; /* of one page, each ended by a zero */
     uint64_t group_id;  /* of the last key */
+    bool is_done;
 };
 
 static void add_key(void *user, const char *key, uint64_t size_bytes) {
@@ -35,30 +37,46 @@ static void add_key(void *user, const char *key, uint64_t size_bytes) {
     tc_buf_append(&((struct walk *)user)->keys, key, strlen(key) + 1);
 }
 
-static void walk_archive(void (*check)(struct walk *w, const char *key)) {
+static void *walk_objects(void *user) {
+    struct walk *w = user;
     struct sim_clock clock;
-    struct walk w = {.check = check};
     char after[OBJSTORE_KEY_BYTES_MAX + 1] = "";
     sim_clock_init(&clock, 0, suite_true_ns(life.suite));
     const struct objstore_url_env env = {
         .fs = sim_fs_fs(suite_here()->archive_fs), .clock = &clock.clock, .shared = true};
-    tc_err err = objstore_url_open("dir:archive", &env, &w.store);
+    tc_err err = objstore_url_open("dir:archive", &env, &w->store);
     TC_ASSERT(err == TC_OK);
-    struct objstore_keys *keys =
-        objstore_keys_new(/* root= */ NULL, crypto_random_system(), &clock.clock);
-    w.store = objstore_encrypted_new(w.store, keys);
+    struct crypto_root *root = life_root_new();
+    struct objstore_keys *keys = objstore_keys_new(root, crypto_random_system(), &clock.clock);
+    w->store = objstore_encrypted_new(w->store, keys);
+    err = objstore_encryption_check(w->store);
     for (bool more = true; err == TC_OK && more && life_ok();) {
-        tc_buf_clear(&w.keys);
-        err = objstore_list(w.store, "", after[0] ? after : NULL, add_key, &w, &more);
-        for (size_t at = 0; at < w.keys.len; at += strlen(after) + 1) {
-            snprintf(after, sizeof after, "%s", (const char *)w.keys.data + at);
-            w.check(&w, after);
+        tc_buf_clear(&w->keys);
+        err = objstore_list(w->store, "", after[0] ? after : NULL, add_key, w, &more);
+        for (size_t at = 0; at < w->keys.len; at += strlen(after) + 1) {
+            snprintf(after, sizeof after, "%s", (const char *)w->keys.data + at);
+            w->check(w, after);
         }
     }
     TC_ASSERT(err == TC_OK);
-    objstore_free(w.store);
+    objstore_free(w->store);
     objstore_keys_free(keys);
-    tc_buf_deinit(&w.keys);
+    crypto_root_free(root);
+    tc_buf_deinit(&w->keys);
+    w->is_done = true;
+    return NULL;
+}
+
+/* The walk takes no time, but needs a fiber because key rings have locks. */
+static void walk_archive(void (*check)(struct walk *w, const char *key)) {
+    struct suite_proc *host = suite_proc_find(life.suite, "router-a");
+    struct walk w = {.check = check};
+    if (!life_ok())
+        return;
+    life_start(host);
+    (void)suite_fiber_new(host, "walk", walk_objects, &w);
+    life_sleep_ms(1);
+    TC_ASSERT(w.is_done || !life_ok());
 }
 
 /* 0: the object belongs to no group. */

@@ -1,6 +1,7 @@
 /* The course of one run: 400 days of actions and idle periods, then the final checks. */
 #include "sim/suite/client/client.h"
 #include "sim/suite/global/regions.h"
+#include "sim/suite/lifetime/act_encryption.h"
 #include "sim/suite/lifetime/lifetime.h"
 #include "sim/suite/lifetime/world.h"
 
@@ -111,6 +112,7 @@ void suite_lifetime_run(struct suite *s) {
     life_init(s);
     s->swarm.replicators = s->seed % 5 != 2 ? 0 : s->seed % 3 == 0 ? 2 : 1;
     life_actions_choose();
+    life_encryption_init();
     s->swarm.streams = s->swarm.replicators > 0 || life_action_is_enabled(life_act_switch_stream);
     suite_layout(s);
     if (s->swarm.replicators > 0)
@@ -120,8 +122,10 @@ void suite_lifetime_run(struct suite *s) {
     if (s->swarm.replicators > 0)
         regions_introduce();
     run_lifetime();
+    life_encryption_finish();
     if (life_ok())
         check_everything();
+    life_check_nothing_is_plain();
     if (life_ok())
         delete_everything();
 }

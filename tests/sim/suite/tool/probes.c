@@ -58,6 +58,18 @@ static const char *const required_of_regions[] = {
     NULL,
 };
 
+static const char *const required_of_lifetime[] = {
+    "encryption: a cluster with plain items migrates",
+    "encryption: the migration of the archive is interrupted",
+    "encryption: the data keys are rotated",
+    "encryption: the root key is replaced",
+    "encryption: the disks are searched for plain items",
+    "store: a start resumes a migration to encryption",
+    "store: a start resumes a key rotation",
+    "store: an old key generation is dropped",
+    NULL,
+};
+
 static void write_one(void *user, const struct tc_probe *p) {
     const int *fd = user;
     struct record r = {.count = p->count};
@@ -97,7 +109,9 @@ void probes_read(int fd) {
 }
 
 bool probes_report(enum suite_scenario scenario) {
-    const char *const *names = scenario == SCENARIO_GLOBAL ? required_of_regions : required;
+    const char *const *names = scenario == SCENARIO_GLOBAL     ? required_of_regions
+                               : scenario == SCENARIO_LIFETIME ? required_of_lifetime
+                                                               : required;
     bool all = true;
     for (size_t i = 0; names[i]; i++)
         add_count(names[i], 0);
