@@ -2,10 +2,10 @@
  * node, and the progress file. The simulated command is never interrupted, so its progress stays in
  * memory. */
 #include "base/assert.h"
-#include "cli/common/root_key.h"
 #include "cli/recovery/restore_place.h"
 #include "engine/store/store_import.h"
 #include "recovery/restore_state.h"
+#include "sim/suite/lifetime/act_encryption.h"
 #include "sim/suite/net/wire.h"
 
 #include <stdlib.h>
@@ -14,12 +14,13 @@
 static struct tc_map lines; /* group id -> struct tc_buf */
 
 bool restore_place_find(const struct restore_place_options *o, struct restore_place *ret) {
+    (void)o;
     *ret = (struct restore_place){
         .archive = "dir:archive", .directory = "d", .node = "storage-a", .zone = "a"};
     snprintf(ret->address, sizeof ret->address, "127.0.0.1:%u",
              wire_port(suite_current, suite_proc_find(suite_current, "storage-a")->id, 0));
-    return cli_root_key_open(o->root_key, /* config= */ NULL, /* local_directory= */ NULL,
-                             &ret->root_key);
+    ret->root_key = life_root_new();
+    return true;
 }
 
 bool restore_place_remember_key(const struct restore_place_options *o,
