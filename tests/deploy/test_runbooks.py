@@ -194,9 +194,10 @@ def test_damaged_page(datacenter, ledger):
     book = Runbook(datacenter, "damaged-page")
     gid = next(r["gid"] for r in json.loads(datacenter.ssh(A, "tercet partitions --json").stdout) if r["table"] == "ledger")
     tree = datacenter.machines[B].root / DATA[1:] / f"replica-{gid:016x}.tree"
-    wait_for("the replica has a checkpoint with items", 120, lambda: damage.newest_root(tree.read_bytes()))
+    root_key = bytes.fromhex(datacenter.ssh(B, "cat /etc/tercet/root.key").stdout)
+    wait_for("the replica has a checkpoint with items", 120, lambda: damage.Tree(tree, root_key).root)
     on(datacenter, [B], "systemctl stop tercet@storage")
-    damage.flip_in_leaf(tree)
+    damage.flip_in_leaf(tree, root_key)
     on(datacenter, [B], "systemctl start tercet@storage")
     book.run(A, "tercet scrub", codes=(0, 1))  # a write may hit the damaged page first
     book.run(B, "journalctl -u tercet@storage | grep 'damage found'", f"gid={gid}")

@@ -253,6 +253,7 @@ static void all_three_crash_and_nothing_acknowledged_is_lost(void **state) {
 int heartbeat_tests(void);
 int bound_tests(void);
 int compaction_tests(void);
+int rewrite_tests(void);
 int overload_tests(void);
 int election_tests(void);
 int idle_tests(void);
@@ -294,6 +295,7 @@ int main(void) {
     failed += request_tests();
     failed += bound_tests();
     failed += compaction_tests();
+    failed += rewrite_tests();
     failed += overload_tests();
     failed += heartbeat_tests();
     failed += election_tests();
