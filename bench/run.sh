@@ -10,6 +10,7 @@
 #   create             the time to create a table
 #   saturation         YCSB workloads at 10 to 80 % of the machine's peak throughput
 #   traffic            admission control, and how tables adapt to their load
+#   encryption         the CPU cost of a PutItem with and without encryption at rest
 #   transactions       the cost of transactions compared with PutItem and GetItem
 #   partiql            the CPU cost of a key lookup through PartiQL compared with GetItem
 #   restore            imports, exports and restores, and their effect on other tables
@@ -36,6 +37,7 @@ case $what in
   create) exec /usr/bin/python3 bench/macro/create.py build/release "${@:2}" ;;
   saturation) exec /usr/bin/python3 bench/macro/saturation.py build/release "${@:2}" ;;
   traffic) exec /usr/bin/python3 bench/macro/traffic.py build/release "${@:2}" ;;
+  encryption) exec /usr/bin/python3 bench/macro/encryption.py build/release "${@:2}" ;;
   transactions) exec /usr/bin/python3 bench/macro/transactions.py build/release "${@:2}" ;;
   restore) exec /usr/bin/python3 bench/macro/restore.py build/release "${@:2}" ;;
   cold-reads | growth | scrub | low-load | control-plane | large-cluster | scale | streams | regions | partiql)

@@ -34,8 +34,8 @@ class Side:
     def tercet(self, *args):
         return subprocess.run([self.build / "bin/tercet", *args, "--data", self.data], capture_output=True, text=True)
 
-    def up(self):
-        done = self.tercet("local", "up", "--port", str(self.port))
+    def up(self, *options):
+        done = self.tercet("local", "up", "--port", str(self.port), *options)
         if done.returncode:
             sys.exit(f"{self.name}: {done.stderr}")
         db = boto3.client("dynamodb", endpoint_url=f"http://127.0.0.1:{self.port}", region_name="us-east-1", aws_access_key_id="tercet",
