@@ -61,7 +61,7 @@ bool offline_node_open_store(struct offline_node *n) {
     tc_err err = store_open(&env, n->directory, &options, &diag, &n->store);
     if (err == TC_OK && objstore_keys_has_ring(n->access.keys))
         err = store_encrypt(n->store, &diag);
-    if (err == TC_EKEY || err == TC_EUNAVAILABLE)
+    if (err == TC_EKEY || err == TC_EBUSY || err == TC_EUNAVAILABLE)
         recovery_error(n->reporter, "%s: %.*s", n->directory, TC_SLICE_ARGS(tc_buf_slice(&diag)));
     else if (err != TC_OK)
         recovery_error(n->reporter, "%s cannot be written: %s", n->directory, tc_err_text(err));

@@ -174,10 +174,15 @@ tc_err shell_open_store(struct shell *s) {
         return TC_EBUSY;
     struct opening o = {.shell = s};
     err = daemon_root_key_wait(s->root_key, try_to_open, &o);
-    if (err == TC_OK && o.err != TC_OK)
-        DAEMON_ERROR(s->daemon->log, "cannot open the store%s: data=%s err=%s why=\"%.*s\"",
-                     o.err == TC_EKEY ? " because a key is missing or wrong" : "", dir,
-                     tc_err_name(o.err), (int)o.diag.len, (const char *)o.diag.data);
+    const struct tc_slice why = tc_buf_slice(&o.diag);
+    if (o.err == TC_EKEY)
+        DAEMON_ERROR(
+            s->daemon->log,
+            "cannot open the store because a key is missing or wrong: data=%s why=\"%.*s\"", dir,
+            TC_SLICE_ARGS(why));
+    else if (err == TC_OK && o.err != TC_OK)
+        DAEMON_ERROR(s->daemon->log, "cannot open the store: data=%s err=%s why=\"%.*s\"", dir,
+                     tc_err_name(o.err), TC_SLICE_ARGS(why));
     tc_buf_deinit(&o.diag);
     return err == TC_OK ? o.err : err;
 }
