@@ -19,8 +19,8 @@ static const struct section {
     const struct command *commands[SECTION_COMMANDS_MAX + 1]; /* NULL ends the list */
 } sections[] = {
     {"Set up and upgrade",
-     {&local_command, &init_command, &install_command, &certificates_command, &encryption_command,
-      &region_command, &upgrade_command}},
+     {&local_command, &init_command, &install_command, &certificates_command, &region_command,
+      &upgrade_command}},
     {"Monitor",
      {&status_command, &health_command, &availability_command, &nodes_command, &tables_command,
       &partitions_command, &top_command, &hot_command, &transactions_command, &heal_command}},
@@ -28,7 +28,7 @@ static const struct section {
      {&drain_command, &move_command, &transfer_command, &split_command, &merge_command,
       &operations_command}},
     {"Verify and recover", {&archive_command, &scrub_command, &recover_command, &restore_command}},
-    {"Control access", {&access_command}},
+    {"Secure", {&access_command, &encryption_command}},
     {"Follow changes", {&streams_command, &trigger_command}},
     {"Query, export, import and benchmark",
      {&sql_command, &export_command, &import_command, &bench_command}},
