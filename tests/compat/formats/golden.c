@@ -93,5 +93,6 @@ int main(void) {
     return core_formats() + archive_formats() + store_formats() + encrypted_store_formats() +
            index_formats() + identity_formats() + txn_formats() + capture_formats() +
            global_formats() + stream_formats() + partiql_formats() + plan_formats() +
-           iam_formats() + history_formats() + availability_formats() + lsm_formats();
+           iam_formats() + history_formats() + key_ring_formats() + availability_formats() +
+           lsm_formats();
 }

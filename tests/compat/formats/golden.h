@@ -33,6 +33,7 @@ int archive_formats(void);
 int encrypted_archive_formats(void);
 int store_formats(void);
 int encrypted_store_formats(void);
+int key_ring_formats(void);
 int history_formats(void);
 int identity_formats(void);
 int index_formats(void);

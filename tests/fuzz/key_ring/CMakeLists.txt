@@ -1,0 +1,1 @@
+tc_fuzz(key_ring LINK crypto)

@@ -1,0 +1,1 @@
+tc_fuzz(root_key LINK rootkey)

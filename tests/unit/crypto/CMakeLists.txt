@@ -1,0 +1,1 @@
+tc_test(crypto LINK crypto LABELS unit daemon)
