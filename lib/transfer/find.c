@@ -203,8 +203,21 @@ static tc_err add_manifest_files(struct transfer_found *f, struct transfer_place
     return err;
 }
 
+static bool leaves_prefix(const struct transfer_found *f, const char *prefix,
+                          const char *summary_name) {
+    const struct tc_slice directory =
+        tc_slice(summary_name, strlen(summary_name) - strlen(TRANSFER_SUMMARY));
+    for (size_t i = 0; i < f->count; i++) {
+        const struct tc_slice name = tc_slice_str(transfer_found_name(f, i));
+        if (!tc_slice_has_prefix(name, tc_slice_str(prefix)) &&
+            !tc_slice_has_prefix(name, directory))
+            return true;
+    }
+    return false;
+}
+
 static tc_err find_by_manifest(struct transfer_found *f, struct transfer_place *place,
-                               const char *summary_name) {
+                               const char *prefix, const char *summary_name) {
     struct tc_arena arena = {0};
     struct tc_buf text = {0}, files = {0}, name = {0};
     struct transfer_summary s;
@@ -234,6 +247,7 @@ static tc_err find_by_manifest(struct transfer_found *f, struct transfer_place *
             err = check_total(f, &s);
     }
     f->has_manifest = true;
+    f->leaves_prefix = leaves_prefix(f, prefix, summary_name);
     tc_arena_deinit(&arena);
     tc_buf_deinit(&text);
     tc_buf_deinit(&files);
@@ -363,7 +377,7 @@ static tc_err find_by_listing(struct transfer_found *f, struct transfer_place *p
         *all = (struct transfer_found){0};
         return apply_pipeline_manifest(f, place);
     }
-    TC_TRY(find_by_manifest(f, place, name));
+    TC_TRY(find_by_manifest(f, place, prefix, name));
     if (all->count <= f->count)
         return TC_OK;
     return fail_find(f, TC_ECORRUPT,
@@ -386,7 +400,7 @@ tc_err transfer_find(struct transfer_place *place, const char *prefix, struct tr
                         l.summaries, (int)(l.summary.len - 1 - strlen(TRANSFER_SUMMARY)),
                         (const char *)l.summary.data);
     else if (l.summaries == 1)
-        err = find_by_manifest(ret, place, (const char *)l.summary.data);
+        err = find_by_manifest(ret, place, prefix, (const char *)l.summary.data);
     else if (l.begun > 0)
         err = fail_find(
             ret, TC_EINVAL,

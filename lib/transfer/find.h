@@ -37,11 +37,17 @@ struct transfer_found {
     bool has_manifest;
     struct transfer_link link; /* if has_manifest */
     bool skips_unfinished;     /* the prefix also has an unfinished export, which is left out */
-    bool unfinished; /* the files are the data directory of an export that has not finished */
+    bool unfinished;    /* the files are the data directory of an export that has not finished */
+    bool leaves_prefix; /* the manifest names a file outside both the prefix and its directory */
     size_t unlisted; /* files under the prefix that are left out because the manifest lacks them */
     char first_unlisted[256]; /* for messages; may be truncated */
     char why[512];
 };
+
+/* Jobs fail with this message, because their caller is authorized only for the prefix. */
+#define TRANSFER_LEAVES_PREFIX_TEXT                                                                \
+    "The manifest names objects outside the prefix; if it belongs to an incremental export, "      \
+    "apply that with `tercet import`"
 
 /* Find the files to import. On failure, ret->why describes the error.
  *    Errors   TC_ENOTFOUND  there are no files, or a file listed in the manifest is missing

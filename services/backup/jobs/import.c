@@ -254,6 +254,11 @@ static tc_err find_files(struct import_job *x) {
         tc_buf_append_str(&x->why, f->why[0] ? f->why : transfer_place_why(x->place, err));
         return classify_source_error(x, err, f->why, err == TC_ECORRUPT ? BAD_FILE : "S3NoSuchKey");
     }
+    if (f->leaves_prefix) {
+        x->code = BAD_FILE;
+        tc_buf_append_str(&x->why, TRANSFER_LEAVES_PREFIX_TEXT);
+        return TC_EINVAL;
+    }
     if (f->unlisted > 0) {
         make_printable((uint8_t *)f->first_unlisted, strlen(f->first_unlisted));
         DAEMON_WARN(
