@@ -13,6 +13,7 @@
 #   encryption         the CPU cost of a PutItem with and without encryption at rest
 #   transactions       the cost of transactions compared with PutItem and GetItem
 #   partiql            the CPU cost of a key lookup through PartiQL compared with GetItem
+#   policies           the CPU cost of a GetItem by an IAM user and by a role session compared with the root user
 #   restore            imports, exports and restores, and their effect on other tables
 #   streams [OLD]      the delay of records, the CPU cost of a stream and its consumers, and catching up from the archive
 #   regions            global tables: replication latency, a link at the full write rate, and a backfill under writes
@@ -40,7 +41,7 @@ case $what in
   encryption) exec /usr/bin/python3 bench/macro/encryption.py build/release "${@:2}" ;;
   transactions) exec /usr/bin/python3 bench/macro/transactions.py build/release "${@:2}" ;;
   restore) exec /usr/bin/python3 bench/macro/restore.py build/release "${@:2}" ;;
-  cold-reads | growth | scrub | low-load | control-plane | large-cluster | scale | streams | regions | partiql)
+  cold-reads | growth | scrub | low-load | control-plane | large-cluster | scale | streams | regions | partiql | policies)
     exec /usr/bin/python3 "bench/macro/${what//-/_}.py" build/release "${@:2}" ;;
   peers) exec /usr/bin/python3 bench/peers/main.py build/release "${@:2}" ;;
   micro) for b in build/release/bench/micro_*; do echo "== ${b##*/micro_}"; "$b"; done ;;

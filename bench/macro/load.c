@@ -7,6 +7,7 @@
  *                        |batch-put|batch-delete|select|select-literal
  *                   [--connections 64] [--seconds 5] [--keys 100000] [--bytes 900] [--sequential]
  *                   [--ranged] [--rate N] [--timeline FILE] [--stored] [--first N] [--tokens]
+ *                   [--credentials ID:SECRET[:SESSION-TOKEN]]
  *
  *   --tokens    Give each write transaction a new ClientRequestToken, as the SDKs do.
  *   --ranged    The table has a sort key "sk" (N) and ten items per "pk"; query reads all ten.
@@ -60,6 +61,7 @@ static struct {
     int host_count;
     const char *table;
     const char *op;
+    const char *credentials;
     uint32_t connections;
     uint32_t seconds;
     uint32_t bytes;
@@ -74,6 +76,7 @@ static struct {
     int tokens;
 } opt = {.table = "bench",
          .op = "get",
+         .credentials = "tercet:tercet-local-secret",
          .connections = 64,
          .seconds = 5,
          .bytes = 900,
@@ -133,9 +136,14 @@ static uint64_t next_token(void) {
 static void send_next(struct connection *c, struct sigv4 *signer, struct tc_prng *p) {
     static struct tc_buf out;
     tc_buf_clear(&out);
-    struct request_shape shape = {
-        opt.hosts[c->host],           opt.table, opt.bytes, opt.ranged, opt.actions, opt.keys,
-        opt.tokens ? next_token() : 0};
+    struct request_shape shape = {opt.hosts[c->host],
+                                  opt.table,
+                                  opt.bytes,
+                                  opt.ranged,
+                                  opt.actions,
+                                  opt.keys,
+                                  opt.tokens ? next_token() : 0,
+                                  opt.credentials};
     if (!c->again) {
         if (opt.sequential && next_key == opt.keys)
             return;
@@ -258,6 +266,8 @@ static void parse(int argc, char **argv) {
             opt.table = value;
         else if (strcmp(name, "--op") == 0)
             opt.op = value;
+        else if (strcmp(name, "--credentials") == 0)
+            opt.credentials = value;
         else if (strcmp(name, "--connections") == 0)
             opt.connections = (uint32_t)strtoul(value, NULL, 10);
         else if (strcmp(name, "--seconds") == 0)
@@ -282,7 +292,7 @@ static void parse(int argc, char **argv) {
             "query|mixed|transact-put|transact-get|batch-put|batch-delete|select|"
             "select-literal [--actions N] [--connections N] [--seconds N] [--keys N] [--bytes N]"
             " [--sequential] [--stored] [--first N] [--ranged] [--tokens] [--rate N] "
-            "[--timeline FILE]\n");
+            "[--timeline FILE] [--credentials ID:SECRET[:SESSION-TOKEN]]\n");
         exit(2);
     }
 }

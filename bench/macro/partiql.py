@@ -9,35 +9,14 @@ TERCET_BENCH_PORT: first port of the clusters; TERCET_BENCH_DIR: their data dire
 import argparse
 import os
 import pathlib
-import statistics
 import sys
 import tempfile
 
 import compare
-from interleave import run_interleaved
+from paired import measure_round, report
 
 RATIO_MAX = 1.15
 FORMS = {"select": "key as a parameter", "select-literal": "key as a literal"}
-
-
-def measure_round(sides: list[compare.Side], form: str, options: list[str]) -> list[float]:
-    """Return the microseconds of CPU per GetItem and per statement."""
-    costs = [0.0, 0.0]
-    for order in (sides, sides[::-1]):
-        before = [side.cpu_seconds() for side in order]
-        runs = run_interleaved([side.load_command("plain", "--op", op, *options) for side, op in zip(order, ("get", form))])
-        for i, side in enumerate(order):
-            result = side.parse_result(runs[i])
-            side.require_success(result)
-            costs[i] += 1e6 * (side.cpu_seconds() - before[i]) / result["requests"] / 2
-    return costs
-
-
-def report(label: str, rounds: list[list[float]]) -> float:
-    ratios = [statement / get for get, statement in rounds]
-    get, statement = (compare.spread(costs, 1) for costs in zip(*rounds))
-    print(f"{label:<20} {get:>22} {statement:>22} {compare.spread(ratios, 3):>22}", flush=True)
-    return statistics.median(ratios)
 
 
 def main() -> int:
@@ -57,7 +36,8 @@ def main() -> int:
                 side.require_success(side.load("plain", "--op", "put", "--sequential", "--seconds", "60"))
             print(f"CPU in us per request, {args.connections} connections, median of {args.rounds} rounds (min..max)")
             print(f"{'':<20} {'GetItem':>22} {'ExecuteStatement':>22} {'ratio':>22}")
-            ratios = [report(label, [measure_round(sides, form, options) for _ in range(args.rounds)]) for form, label in FORMS.items()]
+            ratios = [report(label, [measure_round(sides, ["--op", "get", *options], [["--op", form, *options]] * 2) for _ in range(args.rounds)])
+                      for form, label in FORMS.items()]
         finally:
             for side in sides:
                 side.tercet("local", "down")

@@ -139,30 +139,35 @@ void request_append(struct tc_buf *out, struct sigv4 *signer, const struct reque
     struct tc_buf body = {0};
     append_body(&body, shape, op, key);
     const char *target = target_of(op);
+    struct tc_slice session = tc_slice_str(shape->credentials);
+    struct tc_slice key_id = tc_slice_cut(&session, ':'), secret = tc_slice_cut(&session, ':');
     struct sigv4_header headers[] = {
         {TC_SLICE_LIT("host"), tc_slice_str(shape->host)},
         {TC_SLICE_LIT("x-amz-target"), tc_slice_str(target)},
         {TC_SLICE_LIT("content-type"), TC_SLICE_LIT("application/x-amz-json-1.0")},
+        {TC_SLICE_LIT("x-amz-security-token"), session},
     };
     struct sigv4_request r = {.method = TC_SLICE_LIT("POST"),
                               .path = TC_SLICE_LIT("/"),
                               .headers = headers,
-                              .header_count = 3,
+                              .header_count = session.len > 0 ? 4 : 3,
                               .body = tc_buf_slice(&body)};
-    struct sigv4_sign_params params = {
-        .request = &r,
-        .credentials = {TC_SLICE_LIT("tercet"), TC_SLICE_LIT("tercet-local-secret")},
-        .region = TC_SLICE_LIT("us-east-1"),
-        .service = TC_SLICE_LIT("dynamodb"),
-        .now_s = now_s};
+    struct sigv4_sign_params params = {.request = &r,
+                                       .credentials = {key_id, secret},
+                                       .region = TC_SLICE_LIT("us-east-1"),
+                                       .service = TC_SLICE_LIT("dynamodb"),
+                                       .now_s = now_s};
     struct sigv4_signature signature;
     tc_err err = sigv4_sign(signer, &params, &signature);
     TC_ASSERT(err == TC_OK);
     tc_buf_printf(out,
                   "POST / HTTP/1.1\r\nHost: %s\r\nX-Amz-Target: %s\r\n"
                   "Content-Type: application/x-amz-json-1.0\r\nX-Amz-Date: %s\r\n"
-                  "Authorization: %s\r\nContent-Length: %zu\r\n\r\n",
+                  "Authorization: %s\r\nContent-Length: %zu\r\n",
                   shape->host, target, signature.amz_date, signature.authorization, body.len);
+    if (session.len > 0)
+        tc_buf_printf(out, "X-Amz-Security-Token: %.*s\r\n", TC_SLICE_ARGS(session));
+    tc_buf_append_str(out, "\r\n");
     tc_buf_append_slice(out, tc_buf_slice(&body));
     tc_buf_deinit(&body);
 }

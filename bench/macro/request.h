@@ -27,6 +27,7 @@ struct request_shape {
     uint64_t keys;       /* number of keys over which a transaction's items are spread; if ranged,
                             the items are consecutive */
     uint64_t token;      /* ClientRequestToken of a write transaction; 0: none */
+    const char *credentials; /* ID:SECRET[:SESSION-TOKEN] */
 };
 
 /* Append the partition key with this number. */

@@ -1,0 +1,26 @@
+"""Compare the CPU cost of two loads on two equal clusters, which swap the loads in the middle of each round."""
+import statistics
+
+import compare
+from interleave import run_interleaved
+
+
+def measure_round(sides: list[compare.Side], baseline: list[str], variants: list[list[str]]) -> list[float]:
+    """Return the microseconds of CPU per request of both loads. `variants` has the second load's options for each side."""
+    costs = [0.0, 0.0]
+    for order, variant in ((sides, variants[1]), (sides[::-1], variants[0])):
+        before = [side.cpu_seconds() for side in order]
+        runs = run_interleaved([side.load_command("plain", *options) for side, options in zip(order, (baseline, variant))])
+        for i, side in enumerate(order):
+            result = side.parse_result(runs[i])
+            side.require_success(result)
+            costs[i] += 1e6 * (side.cpu_seconds() - before[i]) / result["requests"] / 2
+    return costs
+
+
+def report(label: str, rounds: list[list[float]]) -> float:
+    """Print a row, and return the median ratio."""
+    ratios = [variant / baseline for baseline, variant in rounds]
+    baseline, variant = (compare.spread(costs, 1) for costs in zip(*rounds))
+    print(f"{label:<20} {baseline:>22} {variant:>22} {compare.spread(ratios, 3):>22}", flush=True)
+    return statistics.median(ratios)
