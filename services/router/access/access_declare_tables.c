@@ -70,6 +70,7 @@ void access__update_table(struct access_request *a) {
     const struct access_need *own = need_table(a, in->table_name);
     for (size_t i = 0; i < in->replica_updates.count; i++)
         need_replica(a, in->table_name, &updates[i]);
+    /* The local table's policy applies if the replica is the local one. */
     for (struct access_need *need = own->next; need; need = need->next)
         need->uses_record = own->uses_record && tc_slice_eq(need->resource, own->resource);
 }

@@ -3,7 +3,7 @@
  * then decompressed as gzip, and must survive a compression round trip. */
 #include "base/assert.h"
 #include "router/http/http_gzip.h"
-#include "router/http/http_parser.h"
+#include "router/http/http_peer.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
@@ -35,6 +35,16 @@ static void check_gzip_round_trip(struct tc_slice body) {
     tc_buf_deinit(&again);
 }
 
+/* The query string serves as the list of trusted proxies. */
+static void check_headers(const struct http_head *head) {
+    struct http_proxies proxies;
+    (void)http_gzip_is_accepted(head);
+    if (!http_proxies_parse(head->query, &proxies))
+        return;
+    struct http_peer peer = http_peer_of(&proxies, head, in6addr_loopback, /* has_tls= */ false);
+    TC_ASSERT(proxies.count > 0 || (!peer.is_secure && strcmp(peer.address, "::1") == 0));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     struct tc_slice bytes = tc_slice(data, len);
     struct http_head head;
@@ -45,7 +55,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
         TC_ASSERT(status != 0 || !(head.chunked && head.has_content_length));
         TC_ASSERT(http_head_end(tc_slice(data, end - 1), 0) == 0);
         if (status == 0)
-            (void)http_gzip_is_accepted(&head);
+            check_headers(&head);
         bytes = tc_slice_from(bytes, end);
     }
     size_t cut = bytes.len ? bytes.data[bytes.len / 2] % (bytes.len + 1) : 0;

@@ -127,6 +127,7 @@ static bool is_for_other_region(const struct exec_op *op) {
            !tc_slice_eq(op->req->signed_region, tc_slice_str(op->exec->region));
 }
 
+/* The Streams operations read no table record, so exec__may_use would never see their policy. */
 void exec__authorize(struct exec_op *op, void (*then)(struct exec_op *op)) {
     struct api_request *req = op->req;
     access_begin(req, &(struct access_env){op->exec->region, wall_ms, op->exec});
@@ -138,7 +139,7 @@ void exec__authorize(struct exec_op *op, void (*then)(struct exec_op *op)) {
                    "Credential should be scoped to a valid region. This endpoint serves %s; set "
                    "that region in the client, or change the cluster's --region.",
                    op->exec->region);
-    else if (access_is_root(req->access) && !req->op->streams) /* these read no table record */
+    else if (access_is_root(req->access) && !req->op->streams)
         then(op);
     else
         check_next_table(op);

@@ -1,0 +1,1 @@
+tc_test(router_access LINK router_access route)

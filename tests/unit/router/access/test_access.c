@@ -1,0 +1,81 @@
+/* Decisions that a cluster's API cannot provoke. tests/integration/access covers the others. */
+#include "router/access/access_private.h"
+
+#include "engine/system/system.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define OP(name) api_op_find(TC_SLICE_LIT("DynamoDB_20120810." name))
+
+/* Decide a request. If `d` is set, the executor reads that record. */
+static bool is_allowed(struct api_request req, const Tercet__Pb__TableDescriptor *d) {
+    struct tc_arena arena = {0};
+    struct tc_slice name;
+    req.arena = &arena;
+    access_begin(&req, &(struct access_env){.region = "us-east-1"});
+    req.access->has_origin = true;
+    while (access_next_table(req.access, &name))
+        access_check_table(req.access, &(struct access_table){.name = name});
+    if (d)
+        access_check_table(req.access, &(struct access_table){tc_slice_str(d->name), d, NULL});
+    bool allowed = access_denial(req.access).len == 0;
+    tc_arena_deinit(&arena);
+    return allowed;
+}
+
+static void every_operation_is_declared(void **state) {
+    size_t count;
+    const struct api_op_info *ops = api_op_all(&count);
+    (void)state;
+    for (size_t i = 0; i < count; i++)
+        if (access__rule(&ops[i]) == NULL)
+            fail_msg("%s needs a row in access_rules.c", ops[i].name);
+}
+
+static void undeclared_operations_and_tables_are_denied(void **state) {
+    const struct api_op_info added = {.name = "AddedLater"};
+    const struct api_get_item in = {.table_name = TC_SLICE_LIT("named")};
+    const struct api_request get = {.op = OP("GetItem"), .input = &in};
+    (void)state;
+    assert_false(is_allowed((struct api_request){.op = &added}, NULL));
+    assert_true(is_allowed(get, &(Tercet__Pb__TableDescriptor){.name = (char[]){"named"}}));
+    assert_false(is_allowed(get, &(Tercet__Pb__TableDescriptor){.name = (char[]){"other"}}));
+}
+
+static void an_invalid_policy_allows_only_its_deletion(void **state) {
+    Tercet__Pb__ResourcePolicy policy = {.document = (char[]){"{"}};
+    const Tercet__Pb__TableDescriptor d = {
+        .name = (char[]){"named"}, .version = 1, .policy = &policy};
+    const struct api_resource_policy in = {
+        .arn = TC_SLICE_LIT("arn:aws:dynamodb:r:" API_ACCOUNT_ID ":table/named")};
+    (void)state;
+    assert_false(is_allowed((struct api_request){OP("GetResourcePolicy"), .input = &in}, &d));
+    assert_true(is_allowed((struct api_request){OP("DeleteResourcePolicy"), .input = &in}, &d));
+}
+
+static bool canary_may(const struct api_op_info *op, const char *table) {
+    const struct api_write_item in = {.table_name = tc_slice_str(table)};
+    return is_allowed((struct api_request){.op = op, .input = &in, .is_canary = true}, NULL);
+}
+
+static void the_canaries_key_only_probes(void **state) {
+    (void)state;
+    assert_true(canary_may(OP("PutItem"), SYSTEM_TABLE_PREFIX "a"));
+    assert_false(canary_may(OP("DeleteItem"), SYSTEM_TABLE_PREFIX "a"));
+    assert_false(canary_may(OP("PutItem"), SYSTEM_TOKEN_TABLE));
+    assert_false(canary_may(OP("PutItem"), "orders"));
+    assert_false(canary_may(OP("ListTables"), ""));
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_operation_is_declared),
+        cmocka_unit_test(undeclared_operations_and_tables_are_denied),
+        cmocka_unit_test(an_invalid_policy_allows_only_its_deletion),
+        cmocka_unit_test(the_canaries_key_only_probes),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,1 @@
+tc_test(router_peer LINK router_http)
