@@ -27,10 +27,11 @@ static tc_err replace_plain(struct encrypted_store *e, const char *key, struct t
         err = objstore_replace(e->inner, key, m->is_offline ? NULL : &plain, tc_buf_slice(&stored));
     tc_buf_deinit(&stored);
     if (err == TC_EUNSUPPORTED)
-        return encrypted__fail(e, err,
-                               "the object store cannot overwrite objects conditionally "
-                               "(If-Match): stop the archivers, scrubbers and backup daemons, and "
-                               "run `tercet encryption enable --archive-offline`");
+        return encrypted__fail(
+            e, err,
+            "the object store cannot overwrite objects conditionally "
+            "(If-Match): stop the archiver, scrubber, backup and streams daemons, and "
+            "run `tercet encryption enable --archive-offline`");
     TC_TRY(err);
     m->encrypted++;
     m->encrypted_bytes += plain.len;
