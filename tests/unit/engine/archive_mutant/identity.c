@@ -222,6 +222,31 @@ static void test_other_writers_check_the_owner(void **state) {
     archive_free(&a);
 }
 
+static void test_only_the_owner_turns_encryption_on(void **state) {
+    (void)state;
+    struct archive a = archive_new(1);
+    struct leader owner = leader_new(7, 1), other = leader_new(8, 2);
+    struct intake_reply reply;
+    struct sim_clock clock;
+    sim_clock_init(&clock, 0, 0);
+    struct objstore_keys *keys = objstore_keys_new(NULL, crypto_random_system(), &clock.clock);
+    a.store = objstore_encrypted_new(a.store, keys);
+    struct intake *in = archiver_new(&a);
+    OK(leader_archive(&owner, in));
+    other.encryption = OBJSTORE_ENCRYPTION_DEVELOPMENT;
+    assert_int_equal(leader_offer(&other, in, 1, &reply), TC_EAUTH);
+    leader_write(&owner);
+    OK(leader_archive(&owner, in));
+    assert_false(objstore_keys_has_ring(keys));
+    owner.encryption = OBJSTORE_ENCRYPTION_DEVELOPMENT;
+    leader_write(&owner);
+    OK(leader_archive(&owner, in));
+    assert_true(objstore_keys_has_ring(keys) && archive_ends_at(&a, &owner, owner.last));
+    intake_free(in);
+    archive_free(&a);
+    objstore_keys_free(keys);
+}
+
 int identity_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_second_cluster_is_rejected),
@@ -231,6 +256,7 @@ int identity_tests(void) {
         cmocka_unit_test(test_restore_to_before_the_identity),
         cmocka_unit_test(test_other_writers_check_the_owner),
         cmocka_unit_test(test_wrong_empty_bucket_is_not_claimed),
+        cmocka_unit_test(test_only_the_owner_turns_encryption_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -96,6 +96,7 @@ static struct intake_offer make_query(const struct leader *l) {
                                  .node = TC_SLICE_LIT("storage-a"),
                                  .replica_id = 1,
                                  .cluster_id = l->cluster_id,
+                                 .encryption = l->encryption,
                                  .known_archived = l->archived > l->imported ? l->archived : 0,
                                  .format_level = l->format_level};
 }

@@ -22,6 +22,7 @@ struct leader {
     uint64_t group_id;
     uint64_t cluster_id;
     uint32_t format_level;
+    enum objstore_encryption encryption;
     uint64_t generation;
     uint64_t last;
     uint64_t archived; /* as acknowledged */
