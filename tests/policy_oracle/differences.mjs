@@ -27,10 +27,14 @@ export const DIFFERENCES = [
     pair({ identity: policy({ Effect: "Deny", Resource: `arn:aws:dynamodb:*:${ACCOUNT}:t*/ann` }) })],
   ["A key with several values does not need a set operator", "Allowed", when("StringEquals", "dynamodb:LeadingKeys", ["a", "b"], ["a", "b"])],
 
+  // The simulator agrees only if the other fields of the ARN match.
+  ["An Allow whose NotResource lacks a variable allows nothing", "ImplicitlyDenied",
+    pair({ identity: policy({ NotResource: "arn:aws:dynamodb:us-west-2:*:table/${aws:username}" }) })],
+
   // The simulator reads these values differently.
   ["A time may be given in seconds since 1970", "Allowed", when("DateEquals", "aws:CurrentTime", "1709251200", "2024-03-01T00:00:00Z")],
   ["0.0.0.0/0 contains every IPv4 address", "Allowed", when("IpAddress", "aws:SourceIp", "0.0.0.0/0", "10.0.0.1")],
   ["An address needs no prefix length", "Allowed", when("NotIpAddress", "aws:SourceIp", "10.0.0.1", "2001:db8::1")],
   ["Numbers are exact", "Allowed", when("NumericLessThan", "aws:MultiFactorAuthAge", "9007199254740993", "9007199254740992")],
-  ["Escapes also work when case is ignored", "ImplicitlyDenied", when("StringNotEqualsIgnoreCase", "aws:UserAgent", "a${?}n", "a?n")],
+  ["Escapes also work in operators without wildcards", "ImplicitlyDenied", when("StringNotEquals", "aws:UserAgent", "a${?}n", "a?n")],
 ];

@@ -102,7 +102,7 @@ class Generator {
     if (operator.startsWith("Arn")) return this.arnPattern(value, operator.includes("Not"));
     if (!operator.startsWith("String")) return value;
     if (this.chance(20)) return this.variable(operator.includes("Not"));
-    if (this.chance(5) && !operator.endsWith("IgnoreCase")) return this.pick(["${*}", "a${?}n"]);
+    if (this.chance(5) && operator.endsWith("Like")) return this.pick(["${*}", "a${?}n"]);
     return operator.endsWith("Like") || this.chance(20) ? this.wildcards(value) : value;
   }
 
@@ -152,7 +152,7 @@ class Generator {
     const effect = this.chance(18) ? "Deny" : "Allow";
     const s = { Effect: effect, ...this.principalElement(kind, effect) };
     s[this.chance(12) ? "NotAction" : "Action"] = this.oneOrList(() => this.actionPattern(kind));
-    if (kind !== "trust" && this.chance(12)) s.NotResource = this.oneOrList(() => this.resourcePattern(effect === "Deny"));
+    if (kind !== "trust" && this.chance(12)) s.NotResource = this.oneOrList(() => this.resourcePattern(true));
     else if (kind !== "trust") s.Resource = this.oneOrList(() => this.resourcePattern(false));
     if (this.chance(60)) s.Condition = this.conditions();
     return s;

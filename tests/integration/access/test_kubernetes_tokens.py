@@ -8,6 +8,7 @@ import ssl
 import subprocess
 
 import pytest
+
 from conftest import free_base, start
 from issuers import make_certificate, run_application, trust_issuer
 from principals import outcome

@@ -3,6 +3,7 @@ import json
 
 import pytest
 from botocore.exceptions import ClientError
+
 from conftest import make_table
 from principals import ROOT, allow, client_as, make_user, outcome
 from waiting import wait_for

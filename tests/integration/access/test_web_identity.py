@@ -3,6 +3,7 @@ import json
 import time
 
 import pytest
+
 from conftest import start
 from issuers import Server, make_certificate, run_application, trust_issuer
 from principals import allow, client_as, outcome
