@@ -55,6 +55,9 @@ def peer(name, value, **labels):
     return {metric("replicator-a", name, peer="eu-west-1", **labels): value}
 
 
+ROOT_KEY_FAILING = series("tercet_root_key_failing", "storage", "storage-a", key="vault:transit/tercet", role="primary")
+
+
 def healthy():
     all_series = {}
     for job, nodes in DAEMONS.items():
@@ -75,6 +78,7 @@ def healthy():
         for outcome, rate in {"ok": 60, "timeout": 0, "unreachable": 0}.items():
             all_series[metric("canary-a", "requests_total", router=node, outcome=outcome)] = f"0+{rate}"
         all_series[metric("canary-a", "inconsistent_total", router=node)] = "0"
+    all_series[ROOT_KEY_FAILING] = "0"
     all_series[metric("scrubber-a", "backup_damaged", table="t", backup="b")] = "0"
     all_series[metric("scrubber-a", "window_damaged", table="t")] = "0"
     for name in ("iterator_age_seconds", "delivery_failures_total", "batches_dropped_total", "shards_lost_total"):
@@ -145,8 +149,7 @@ CASES = {
         {metric("router-a", "https_certificate_end_seconds"): "60"}, {1: "TercetCertificateEnds TercetCertificateEnded"}),
     "autoadmin stopped itself": ({metric("autoadmin-a", "halted"): "1"}, {2: "TercetHealingHalted"}),
     "a group needs a person": ({metric("autoadmin-a", "groups_blocked"): "1"}, {6: "TercetGroupBlocked"}),
-    "the key service is down": ({series("tercet_root_key_failing", "storage", "storage-a", key="vault:transit/tercet", role="primary"): "1"},
-                                {6: "TercetRootKeyUnusable"}),
+    "the key service is down": ({ROOT_KEY_FAILING: "1"}, {6: "TercetRootKeyUnusable"}),
     "a disk fills": (storage("disk_fill", "1"), {6: "TercetDiskNoNewReplicas"}),
     "... further": (storage("disk_fill", "2"), {2: "TercetDiskNoLeaders", 6: "TercetDiskNoLeaders TercetDiskNoNewReplicas"}),
     "... and refuses writes": (storage("refused_disk_total", "0+60"), {2: "TercetDiskNoWrites"}),
