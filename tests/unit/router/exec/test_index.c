@@ -26,7 +26,8 @@ static void init_fixture(struct fixture *f, bool on_demand) {
     definitions[2] = (struct api_attribute_definition){TC_SLICE_LIT("y"), API_ATTRIBUTE_B};
     hash[0] = (struct api_key_element){TC_SLICE_LIT("x"), API_KEY_HASH};
     hash[1] = (struct api_key_element){TC_SLICE_LIT("y"), API_KEY_RANGE};
-    f->c = (struct exec_settings){&f->diag, 1000, TC_SLICE_LIT("eu-west-1"), &limits};
+    f->c = (struct exec_settings){&f->diag, 1000, TC_SLICE_LIT("eu-west-1"), &limits,
+                                  /* kms_key_names= */ NULL};
     f->d = calloc(1, sizeof *f->d);
     tercet__pb__table_descriptor__init(f->d);
     f->d->status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;

@@ -13,7 +13,8 @@ static struct tc_buf diag;
 
 static struct exec_settings settings_at(uint64_t now_ms) {
     tc_buf_clear(&diag);
-    return (struct exec_settings){&diag, now_ms, TC_SLICE_LIT("eu-west-1"), &limits};
+    return (struct exec_settings){&diag, now_ms, TC_SLICE_LIT("eu-west-1"), &limits,
+                                  /* kms_key_names= */ NULL};
 }
 
 void recovery_times(void **state) {

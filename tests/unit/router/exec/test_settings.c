@@ -21,7 +21,8 @@ static struct fixture new_fixture(bool on_demand, uint64_t rcu, uint64_t wcu) {
     static struct tc_buf diag;
     struct fixture f = {.d = calloc(1, sizeof *f.d)};
     tc_buf_clear(&diag);
-    f.c = (struct exec_settings){&diag, START_MS, TC_SLICE_LIT("eu-west-1"), &limits};
+    f.c = (struct exec_settings){&diag, START_MS, TC_SLICE_LIT("eu-west-1"), &limits,
+                                 /* kms_key_names= */ NULL};
     tercet__pb__table_descriptor__init(f.d);
     f.d->billing = on_demand ? TERCET__PB__BILLING_MODE__BILLING_ON_DEMAND
                              : TERCET__PB__BILLING_MODE__BILLING_PROVISIONED;
