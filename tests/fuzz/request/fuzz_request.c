@@ -225,7 +225,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     struct router_metrics metrics;
     struct daemon_metrics *registry = daemon_metrics_new();
     daemon_metrics_add(registry, router_metrics_table(), &metrics);
-    struct exec exec = {.metrics = &metrics, .endpoint = "a", .limits = {40000, 80000, 2500, 1000}};
+    struct exec exec = {.metrics = &metrics,
+                        .endpoint = "a",
+                        .kms_key_names = "*",
+                        .limits = {40000, 80000, 2500, 1000}};
     exec.region = "us-east-1";
     exec.streams = (struct streams_client *)&exec; /* streams.c only needs it to be set */
     struct api_config config = {.region = exec.region,

@@ -25,8 +25,7 @@
 static struct tc_arena arena;
 static struct api_decoder decoder;
 static const struct exec_limits limits = {.table_units_max = 40000};
-static struct exec_settings context = {
-    .diag = &decoder.text, .now_ms = 1000, .limits = &limits, /* kms_key_names= */ NULL};
+static struct exec_settings context = {.diag = &decoder.text, .now_ms = 1000, .limits = &limits};
 static Tercet__Pb__GlobalConfig *config;
 static Tercet__Pb__TableDescriptor *us, *eu; /* both point to `config` */
 
