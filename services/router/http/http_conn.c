@@ -30,9 +30,10 @@ static struct http_conn *conn_new(struct http_loop *l, int fd) {
     return c;
 }
 
-void http__conn_open(struct http_loop *l, int fd, struct in6_addr peer) {
+void http__conn_open(struct http_loop *l, int fd, struct in6_addr sender) {
     struct http_conn *c = conn_new(l, fd);
-    c->peer = peer;
+    c->sender = sender;
+    c->direct = http_peer_of(NULL, NULL, sender, l->server->options.cert_file != NULL);
     int on = 1;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     if (l->server->options.cert_file != NULL) {

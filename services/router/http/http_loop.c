@@ -78,8 +78,10 @@ void http__loop_wake(struct http_loop *l) {
 
 /* Poll the socket directly, because a newly accepted connection has had no epoll event yet. */
 struct http_peer http_request_peer(const struct http_request *r) {
-    const struct http_options *options = &r->loop->server->options;
-    return http_peer_of(options->proxies, r->head, r->conn->peer, options->cert_file != NULL);
+    const struct http_proxies *proxies = r->loop->server->options.proxies;
+    if (proxies == NULL || proxies->count == 0)
+        return r->conn->direct;
+    return http_peer_of(proxies, r->head, r->conn->sender, r->conn->direct.is_secure);
 }
 
 bool http_request_hung_up(const struct http_request *r) {

@@ -33,7 +33,8 @@ struct http_peer {
 /* Parse a comma-separated list of addresses and CIDR blocks. Returns false if it is invalid. */
 bool http_proxies_parse(struct tc_slice text, struct http_proxies *ret_proxies);
 
-/* Return the client of a request that arrived from `sender`. `proxies` may be NULL. Pure. */
+/* Return the client of a request that arrived from `sender`. If `proxies` is NULL, `head` is not
+ * used. The function is pure. */
 struct http_peer http_peer_of(const struct http_proxies *proxies, const struct http_head *head,
                               struct in6_addr sender, bool has_tls);
 /* Return the client of a request that is in progress. Any thread may call this. */

@@ -2,6 +2,7 @@
 #ifndef TC_ROUTER_HTTP_PRIVATE_H
 #define TC_ROUTER_HTTP_PRIVATE_H
 
+#include "router/http/http_peer.h"
 #include "router/http/http_server.h"
 
 #include <netinet/in.h>
@@ -53,15 +54,16 @@ struct http_conn {
     enum http__timer timer_kind;
     enum http__state state;
     int fd;
-    struct in6_addr peer;
-    SSL *ssl;         /* NULL: plain */
-    struct tc_buf in; /* an incomplete head, or bytes buffered while the pipeline is full */
-    bool held;        /* `in` holds unparsed requests rather than one incomplete head */
-    bool readable;    /* the socket may have more */
-    bool hung_up;     /* the peer has stopped sending; read on until end of file */
-    bool peer_closed; /* end of file was read */
-    bool blocked;     /* the socket's send buffer is full */
-    bool broken;      /* a write failed on another thread */
+    struct in6_addr sender;
+    struct http_peer direct; /* the client, if there are no proxies */
+    SSL *ssl;                /* NULL: plain */
+    struct tc_buf in;        /* an incomplete head, or bytes buffered while the pipeline is full */
+    bool held;               /* `in` holds unparsed requests rather than one incomplete head */
+    bool readable;           /* the socket may have more */
+    bool hung_up;            /* the peer has stopped sending; read on until end of file */
+    bool peer_closed;        /* end of file was read */
+    bool blocked;            /* the socket's send buffer is full */
+    bool broken;             /* a write failed on another thread */
     struct http_request *current; /* the request whose body is being read; also in queue */
     struct http_chunked chunked;
     size_t body_left_bytes;
@@ -127,7 +129,7 @@ union http__socket_address {
 struct in6_addr http__address_of(const union http__socket_address *socket);
 
 /* http_conn.c */
-void http__conn_open(struct http_loop *l, int fd, struct in6_addr peer);
+void http__conn_open(struct http_loop *l, int fd, struct in6_addr sender);
 /* Read, parse, dispatch and write as far as possible now; may free the connection. */
 void http__conn_pump(struct http_conn *c);
 /* Write a connection's only response, if that is all that the connection needs. Otherwise the
