@@ -3,6 +3,7 @@
 Needs `terraform` or `tofu` on the machine, which no Debian package brings; skipped, with this reason told, where there is none. The provider comes from
 TERCET_TERRAFORM_PLUGINS (a folder laid out as a provider mirror, default /opt/tf-plugins) or, without that, from Terraform's registry.
 """
+import json
 import os
 import pathlib
 import shutil
@@ -10,7 +11,8 @@ import subprocess
 
 import pytest
 
-from integration import KEY, REGION, SECRET
+from aws_environment import aws_environment
+from principals import client_as, outcome
 
 HERE = pathlib.Path(__file__).parent
 PROGRAM = shutil.which("terraform") or shutil.which("tofu")
@@ -23,8 +25,7 @@ class Terraform:
         shutil.copy(HERE / "terraform" / source, folder)
         settings = folder / "settings.tfrc"  # none of the person's own
         settings.write_text("")
-        self.env = dict(os.environ, AWS_ACCESS_KEY_ID=KEY, AWS_SECRET_ACCESS_KEY=SECRET, AWS_REGION=REGION, TF_IN_AUTOMATION="1",
-                        TF_CLI_CONFIG_FILE=str(settings), CHECKPOINT_DISABLE="1")
+        self.env = dict(aws_environment(endpoint), TF_IN_AUTOMATION="1", TF_CLI_CONFIG_FILE=str(settings), CHECKPOINT_DISABLE="1")
         self.run("init", *([f"-plugin-dir={PLUGINS}"] if PLUGINS.is_dir() else []))
 
     def run(self, *args, codes=(0,)):
@@ -78,6 +79,37 @@ def test_made_changed_imported_destroyed(cluster, terraform):
     terraform.no_difference(3)
     terraform.run("destroy", "-auto-approve", *terraform.variables(3))
     assert not {"tf-orders", "tf-meters"} & set(db.list_tables()["TableNames"])
+
+
+@pytest.mark.skipif(PROGRAM is None, reason="no terraform or tofu on this machine")
+def test_identities_policies_and_encrypted_tables(cluster, tmp_path):
+    terraform = Terraform(tmp_path, cluster.endpoints[0], "access/main.tf")
+    db, iam = cluster.client(), cluster.client(service="iam")
+    terraform.apply(1)
+    for name in ("tf-invoices", "tf-receipts"):
+        assert db.describe_table(TableName=name)["Table"]["SSEDescription"]["Status"] == "ENABLED"
+    key = json.loads(terraform.run("output", "-json"))["key"]["value"]
+    session = client_as(cluster, key, "sts").assume_role(RoleArn=iam.get_role(RoleName="tf-worker")["Role"]["Arn"], RoleSessionName="job")
+    user, role = client_as(cluster, key), client_as(cluster, session["Credentials"])
+
+    def allowed(client):
+        item = {"Key": {"pk": {"S": "1"}}}
+        calls = {"get_item": item, "delete_item": item, "scan": {}}
+        outcomes = {name: outcome(getattr(client, name), TableName="tf-invoices", **more) for name, more in calls.items()}
+        assert set(outcomes.values()) == {"ok", "AccessDeniedException"}
+        return {name for name in calls if outcomes[name] == "ok"}
+
+    assert (allowed(user), allowed(role)) == ({"get_item"}, {"get_item", "scan"})
+    terraform.apply(2)
+    assert (allowed(user), allowed(role)) == ({"get_item", "scan"}, {"get_item", "delete_item"})
+
+    # force_destroy and force_detach_policies must remove what Terraform did not create.
+    iam.create_access_key(UserName="tf-app")
+    iam.attach_role_policy(RoleName="tf-worker", PolicyArn="arn:aws:iam::aws:policy/ReadOnlyAccess")
+    terraform.run("destroy", "-auto-approve", *terraform.variables(2))
+    assert outcome(iam.get_user, UserName="tf-app") == outcome(iam.get_role, RoleName="tf-worker") == "NoSuchEntity"
+    assert iam.list_policies(PathPrefix="/tf/")["Policies"] == []
+    assert not {"tf-invoices", "tf-receipts"} & set(db.list_tables()["TableNames"])
 
 
 def tags(db, table):
