@@ -18,6 +18,8 @@ struct call {
     bool finished;
 };
 
+const struct suite_key suite_root_user = {.id = "tercet", .secret = "tercet-local-secret"};
+
 static struct sigv4 *signer;
 
 static bool is_streams_operation(const char *operation) {
@@ -25,37 +27,35 @@ static bool is_streams_operation(const char *operation) {
            strcmp(operation, "GetShardIterator") == 0 || strcmp(operation, "GetRecords") == 0;
 }
 
-static void sign_request(struct call *c, const char *operation) {
-    struct tc_buf target = {0};
-    tc_buf_printf(&target, "DynamoDB%s_20120810.%s",
-                  is_streams_operation(operation) ? "Streams" : "", operation);
+/* `extra` is omitted if its value is empty. */
+static void sign_request(struct call *c, const struct suite_key *key, const char *service,
+                         const char *type, struct sigv4_header extra) {
     const struct sigv4_header headers[] = {
         {TC_SLICE_LIT("host"), TC_SLICE_LIT("router")},
-        {TC_SLICE_LIT("content-type"), TC_SLICE_LIT("application/x-amz-json-1.0")},
-        {TC_SLICE_LIT("x-amz-target"), tc_buf_slice(&target)},
+        {TC_SLICE_LIT("content-type"), tc_slice_str(type)},
+        extra,
     };
     const struct sigv4_request request = {.method = TC_SLICE_LIT("POST"),
                                           .path = TC_SLICE_LIT("/"),
                                           .headers = headers,
-                                          .header_count = 3,
+                                          .header_count = extra.value.len > 0 ? 3 : 2,
                                           .body = tc_buf_slice(&c->body)};
     const struct sigv4_sign_params params = {
         .request = &request,
-        .credentials = {TC_SLICE_LIT("tercet"), TC_SLICE_LIT("tercet-local-secret")},
+        .credentials = {tc_slice_str(key->id), tc_slice_str(key->secret)},
         .region = tc_slice_str(suite_here()->name),
-        .service = TC_SLICE_LIT("dynamodb"),
+        .service = tc_slice_str(service),
         .now_s = (suite_true_ns(c->suite) + (uint64_t)suite_here()->skew_ns) / SUITE_S};
     struct sigv4_signature signature;
     signer = signer ? signer : sigv4_new();
     tc_err err = sigv4_sign(signer, &params, &signature);
     TC_ASSERT(err == TC_OK);
-    tc_buf_printf(&c->head,
-                  "POST / HTTP/1.1\r\nHost: router\r\nContent-Type: application/x-amz-json-1.0\r\n"
-                  "X-Amz-Target: %.*s\r\nX-Amz-Date: %s\r\nAuthorization: %s\r\n"
-                  "Content-Length: %zu\r\n\r\n",
-                  (int)target.len, (const char *)target.data, signature.amz_date,
-                  signature.authorization, c->body.len);
-    tc_buf_deinit(&target);
+    tc_buf_append_str(&c->head, "POST / HTTP/1.1\r\n");
+    for (size_t i = 0; i < request.header_count; i++)
+        tc_buf_printf(&c->head, "%.*s: %.*s\r\n", TC_SLICE_ARGS(headers[i].name),
+                      TC_SLICE_ARGS(headers[i].value));
+    tc_buf_printf(&c->head, "X-Amz-Date: %s\r\nAuthorization: %s\r\nContent-Length: %zu\r\n\r\n",
+                  signature.amz_date, signature.authorization, c->body.len);
 }
 
 bool suite_contains(struct tc_slice body, const char *text) {
@@ -160,17 +160,38 @@ static bool is_table_operation(const char *operation) {
     return false;
 }
 
-void suite_call_with_timeout(struct suite *s, uint64_t timeout_ns, const char *operation,
-                             struct tc_slice body, suite_call_fn done, void *user) {
+/* The caller signs the request before the simulation continues. */
+static struct call *start_call(struct suite *s, uint64_t timeout_ns, struct tc_slice body,
+                               suite_call_fn done, void *user) {
     struct call *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
     *c = (struct call){.suite = s, .done = done, .user = user};
-    c->may_be_rejected =
-        is_table_operation(operation) || suite_is_scripted(s) || s->scenario == SCENARIO_STREAMS;
     tc_buf_append_slice(&c->body, body);
-    sign_request(c, operation);
     suite_after(s, suite_net_delay_ns(s), send_to_router, c);
     suite_after(s, timeout_ns, on_timeout, c);
+    return c;
+}
+
+void suite_call_with_timeout(struct suite *s, uint64_t timeout_ns, const char *operation,
+                             struct tc_slice body, suite_call_fn done, void *user) {
+    struct call *c = start_call(s, timeout_ns, body, done, user);
+    struct tc_buf target = {0};
+    c->may_be_rejected =
+        is_table_operation(operation) || suite_is_scripted(s) || s->scenario == SCENARIO_STREAMS;
+    tc_buf_printf(&target, "DynamoDB%s_20120810.%s",
+                  is_streams_operation(operation) ? "Streams" : "", operation);
+    sign_request(c, &suite_root_user, "dynamodb", "application/x-amz-json-1.0",
+                 (struct sigv4_header){TC_SLICE_LIT("x-amz-target"), tc_buf_slice(&target)});
+    tc_buf_deinit(&target);
+}
+
+void suite_query(struct suite *s, const struct suite_key *key, const char *service,
+                 struct tc_slice form, suite_call_fn done, void *user) {
+    struct call *c = start_call(s, SUITE_CALL_TIMEOUT_NS, form, done, user);
+    c->may_be_rejected = true;
+    sign_request(
+        c, key, service, "application/x-www-form-urlencoded",
+        (struct sigv4_header){TC_SLICE_LIT("x-amz-security-token"), tc_slice_str(key->token)});
 }
 
 void suite_call_json(const char *operation, suite_call_fn done, void *user, const char *fmt, ...) {

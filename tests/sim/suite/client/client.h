@@ -26,6 +26,16 @@ void suite_call_with_timeout(struct suite *s, uint64_t timeout_ns, const char *o
 void suite_call_json(const char *operation, suite_call_fn done, void *user, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
+struct suite_key {
+    char id[24];
+    char secret[48];
+    char token[512]; /* of a session */
+};
+extern const struct suite_key suite_root_user;
+/* Like suite_call, for a form-encoded request to the service "iam" or "sts". */
+void suite_query(struct suite *s, const struct suite_key *key, const char *service,
+                 struct tc_slice form, suite_call_fn done, void *user);
+
 bool suite_contains(struct tc_slice body, const char *text);
 /* Return the absolute value of a numeric attribute in a JSON item, or 0 if it is missing. */
 uint64_t suite_item_number(struct tc_slice item, const char *name, bool *ret_negative);

@@ -47,6 +47,7 @@ static void check_tables(void) {
     for (size_t i = 0; i < life.table_count; i++)
         life_check_table(life.tables[i]);
     life_check_backup_list();
+    life_check_identities();
 }
 
 void life_lose_other_disks(size_t survivor) {

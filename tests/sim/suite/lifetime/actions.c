@@ -28,6 +28,7 @@ static const struct action {
     {"switch a stream", 4, 60, life_act_switch_stream},
     {"read the streams", 4, 100, life_act_read_streams},
     {"let a record expire", 1, 100, life_act_expire_record},
+    {"change identities", 5, 70, life_act_change_identities},
     {"split", 3, 55, life_act_split},
     {"merge", 3, 55, life_act_merge},
     {"lagging replica", 2, 40, life_act_lagging_replica},

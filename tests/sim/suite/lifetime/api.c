@@ -47,7 +47,10 @@ static void on_response(void *user, enum suite_outcome outcome, struct tc_slice 
 
 static void send_attempt(struct suite *s, void *arg) {
     struct life_call *c = arg;
-    suite_call(s, c->operation, tc_buf_slice(&c->request), on_response, c);
+    if (c->key)
+        suite_query(s, c->key, c->operation, tc_buf_slice(&c->request), on_response, c);
+    else
+        suite_call(s, c->operation, tc_buf_slice(&c->request), on_response, c);
 }
 
 void life_call_start(struct life_call *c, const char *operation, const char *fmt, ...) {
@@ -61,6 +64,19 @@ void life_call_start(struct life_call *c, const char *operation, const char *fmt
         .operation = operation, .request = request, .span.from_ms = life_now_ms()};
     if (!suite_current->failed)
         send_attempt(suite_current, c);
+}
+
+bool life_query(struct life_call *c, const struct suite_key *key, const char *service,
+                const char *fmt, ...) {
+    va_list args;
+    life_call_deinit(c);
+    *c = (struct life_call){.operation = service, .key = key, .span.from_ms = life_now_ms()};
+    va_start(args, fmt);
+    suite_json_vappend(&c->request, fmt, args);
+    va_end(args);
+    if (!suite_current->failed)
+        send_attempt(suite_current, c);
+    return life_call_wait(c);
 }
 
 bool life_call_wait(struct life_call *c) {

@@ -10,9 +10,12 @@
 #include "sim/suite/lifetime/model.h"
 #include "sim/suite/suite.h"
 
+struct suite_key;
+
 /* A zeroed struct is valid, and can be reused after the response. */
 struct life_call {
     const char *operation;
+    const struct suite_key *key; /* set only by life_query; `operation` is then the service */
     struct tc_buf request;
     struct tc_buf response;
     struct life_span span; /* from the first attempt to the response */
@@ -28,6 +31,9 @@ void life_call_start(struct life_call *c, const char *operation, const char *fmt
 bool life_call_wait(struct life_call *c);
 /* Start a request and wait for it. */
 #define life_call(c, ...) (life_call_start(c, __VA_ARGS__), life_call_wait(c))
+/* Like life_call, for a form-encoded request to the service "iam" or "sts". */
+bool life_query(struct life_call *c, const struct suite_key *key, const char *service,
+                const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 /* Fail the run unless the request succeeded, or a retry was rejected with an error that contains
  * `already` (may be NULL) because an earlier attempt had taken effect. */
 bool life_call_require(struct life_call *c, const char *already);

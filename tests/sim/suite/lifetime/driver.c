@@ -73,6 +73,7 @@ static void let_scrubber_clean_up(void) {
 
 static void check_everything(void) {
     suite_trace(life.suite, "---- final checks");
+    life_check_identities();
     life_act_read_streams();
     let_scrubber_clean_up();
     life_check_archive_is_trimmed();

@@ -221,6 +221,13 @@ void life_stop_some(void);
 /* End all faults and start all daemons. */
 void life_heal(void);
 
+/* ---- act_identities.c */
+
+/* Does nothing if the routers have no root key. */
+void life_act_change_identities(void);
+/* Check that valid keys and sessions work, and that revoked and expired ones do not. */
+void life_check_identities(void);
+
 /* ---- act_disasters.c */
 
 void life_act_recover(void);
