@@ -7,6 +7,7 @@
 
 enum {
     EXCHANGE_MS = 10000, /* a change or a failed refresh also starts an exchange */
+    PAUSE_MS = 500,      /* between exchanges, because each may send the whole image */
     DEADLINE_MS = 2000,
 };
 
@@ -51,7 +52,10 @@ uint64_t identity__exchange_copies(void *user, void **entries, size_t count, uin
     (void)entries, (void)count;
     if (id->config.root == NULL)
         return UINT64_MAX; /* the router could not decrypt a copy */
+    if (now_ns < id->copier_resumes_ns)
+        return id->copier_resumes_ns;
     for (size_t i = 0; i < id->config.memds->count; i++)
         exchange_with_entry(id, id->config.memds->items[i]);
+    id->copier_resumes_ns = daemon_now_ns() + PAUSE_MS * UINT64_C(1000000);
     return period_next_ns(now_ns, EXCHANGE_MS);
 }

@@ -42,6 +42,7 @@ struct identity {
     pthread_t threads[1 + IDENTITY__WEB_THREADS];
     size_t thread_count;
     struct daemon_worker *copier;
+    uint64_t copier_resumes_ns; /* belongs to the copier */
     _Atomic bool stopping;
 
     /* These fields belong to the identity thread. */
