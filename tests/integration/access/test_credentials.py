@@ -6,9 +6,9 @@ import os
 import subprocess
 
 import pytest
-from principals import ROOT, allow, client_as, expect_everywhere, make_role, make_user, outcome
 
 from conftest import BIN, KEY, SECRET, make_table, start
+from principals import ROOT, allow, client_as, expect_everywhere, make_role, make_user, outcome
 
 UNKNOWN, DENIED = "UnrecognizedClientException", "AccessDeniedException"
 

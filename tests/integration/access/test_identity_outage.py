@@ -8,10 +8,10 @@ import os
 import time
 
 import pytest
-from principals import ROOT, client_as, expect_everywhere, make_role, make_user, outcome
 
 from conftest import KEY, SECRET, make_table, start
 from key_service import KeyService
+from principals import ROOT, client_as, expect_everywhere, make_role, make_user, outcome
 from waiting import wait_for
 
 OUTAGE_SECONDS = int(os.environ.get("TERCET_OUTAGE_SECONDS", "10"))
