@@ -8,13 +8,13 @@ from interleave import run_interleaved
 def measure_round(sides: list[compare.Side], baseline: list[str], variants: list[list[str]]) -> list[float]:
     """Return the microseconds of CPU per request of both loads. `variants` has the second load's options for each side."""
     costs = [0.0, 0.0]
-    for order, variant in ((sides, variants[1]), (sides[::-1], variants[0])):
-        before = [side.cpu_seconds() for side in order]
-        runs = run_interleaved([side.load_command("plain", *options) for side, options in zip(order, (baseline, variant))])
-        for i, side in enumerate(order):
+    for varied in (0, 1):  # each load starts first once
+        before = [side.cpu_seconds() for side in sides]
+        runs = run_interleaved([side.load_command("plain", *(variants[i] if i == varied else baseline)) for i, side in enumerate(sides)])
+        for i, side in enumerate(sides):
             result = side.parse_result(runs[i])
             side.require_success(result)
-            costs[i] += 1e6 * (side.cpu_seconds() - before[i]) / result["requests"] / 2
+            costs[i == varied] += 1e6 * (side.cpu_seconds() - before[i]) / result["requests"] / 2
     return costs
 
 
