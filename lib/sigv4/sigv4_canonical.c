@@ -139,18 +139,14 @@ static tc_err append_query(struct tc_slice query, struct tc_buf *out) {
 
 /* Remove leading and trailing blanks, and collapse each inner run of blanks into one space. */
 static void append_trimmed(struct tc_buf *out, struct tc_slice value) {
-    bool pending = false, any = false;
-    for (size_t i = 0; i < value.len; i++) {
-        uint8_t c = value.data[i];
-        if (c == ' ' || c == '\t') {
-            pending = any;
-            continue;
-        }
-        if (pending)
+    const size_t empty_len = out->len;
+    for (size_t at = 0; at < value.len; at++) {
+        const size_t word = at;
+        while (at < value.len && value.data[at] != ' ' && value.data[at] != '\t')
+            at++;
+        if (at > word && out->len > empty_len)
             tc_buf_append_u8(out, ' ');
-        pending = false;
-        any = true;
-        tc_buf_append_u8(out, c);
+        tc_buf_append(out, value.data + word, at - word);
     }
 }
 
