@@ -48,7 +48,9 @@ def main() -> int:
             for side in sides:
                 side.up(*FORMS[side.name])
                 require_form(side)
+            for side in sides:
                 side.require_success(side.load("plain", "--op", "put", "--sequential", "--seconds", "60"))
+            measure_round(sides, args.seconds, args.connections)  # the second cluster is still checkpointing and archiving its items
             rounds = [measure_round(sides[::-1] if i % 2 else sides, args.seconds, args.connections) for i in range(args.rounds)]
         finally:
             for side in sides:
