@@ -26,6 +26,7 @@ OPTIONS = {
 }
 GROWN_WITH = {"storage": ("memds", "archiver"), "router": ("memds", "gac"), "scrubber": ("storage",), "autoadmin": ("storage",),
               "backup": ("storage",), "streams": ("storage",), "memds": ("memds",), "canary": ("router",)}
+USE_ROOT_KEY = ("storage", "router", "archiver", "scrubber", "backup", "streams")
 FLAG = {("memds", "memds"): "--peers", ("canary", "router"): "--routers"}
 
 
@@ -56,6 +57,9 @@ class Cluster:
         for folder in ("log", "data", "disk", "control"):
             (self.work / folder).mkdir(parents=True, exist_ok=True)
         self.certificates = Certificates(self.work / "tls", [f"10.77.0.{n}" for n in range(1, 64)])
+        self.root_key = self.work / "root.key"  # None: the cluster is not encrypted
+        self.root_key.touch(mode=0o600)
+        self.root_key.write_text(os.urandom(32).hex())
         self.place(nodes_per_zone)
 
     def place(self, nodes_per_zone):
@@ -105,6 +109,8 @@ class Cluster:
             args += ["--archive", f"dir:{self.work}/data/archive/store"]
         if d.kind == "backup":
             args += ["--buckets", f"dir:{self.work}/data/buckets"]
+        if self.root_key and d.kind in USE_ROOT_KEY:
+            args += ["--root-key", f"file:{self.root_key.resolve()}"]
         if d.control:
             args = ["env", f"LD_PRELOAD={self.build}/chaos/chaos_shim.so", f"TERCET_CHAOS_CONTROL={d.control.path}", *args]
         return d.host.enter(*args) if d.host else args
@@ -212,6 +218,9 @@ class Cluster:
         return subprocess.run([self.build / "bin/tercet", *args, "--cluster", "chaos", "--storage", addresses, "--scrubber", self.named("scrubber-a").address("scrubber"),
                                *self.certificates.options()],
                               capture_output=True, text=True, timeout=timeout)
+
+    def encryption(self, *args):
+        return self.tercet("encryption", *args, "--root-key", f"file:{self.root_key.resolve()}", "--archive", f"dir:{self.work}/data/archive/store")
 
     def log_tail(self, d, lines=8):
         return d.log.read_text(errors="replace").splitlines()[-lines:] if d.log.exists() else []

@@ -36,6 +36,7 @@ def options():
     p.add_argument("--rate", type=float, default=None, help="operations per second of all clients together")
     p.add_argument("--round-trip-ms", type=int, help="scenario stretched: the round trip between two sites")
     p.add_argument("--released", help="scenario upgrade: a folder with bin/ of the released version (tests/chaos/released.sh)")
+    p.add_argument("--no-encryption", action="store_true", help="store plain data, and rotate no keys")
     p.add_argument("--debug", action="store_true", help="storage nodes log what their replication groups decide")
     p.add_argument("--build", default="build/release", help=argparse.SUPPRESS)
     p.add_argument("--out", required=True, help=argparse.SUPPRESS)
@@ -46,8 +47,10 @@ def options():
         p.error(f"no fault {unknown[0]}; there are: {', '.join(faults.ALL)}")
     if (o.scenario == "stretched") != ((o.round_trip_ms or 0) > 0):
         p.error("--scenario stretched needs a positive --round-trip-ms, and no other scenario takes one")
-    if o.scenario == "regions" and (o.faults or o.count or o.nodes_per_zone):
-        p.error("--faults, --count and --nodes-per-zone do not apply to the scenario regions")
+    if o.scenario == "regions" and (o.faults or o.count or o.nodes_per_zone or o.no_encryption):
+        p.error("--faults, --count, --nodes-per-zone and --no-encryption do not apply to the scenario regions")
+    if o.no_encryption and faults.keys.KeyRotation.NAME in o.faults.split(","):
+        p.error("the fault key-rotation cannot be combined with --no-encryption")
     return o
 
 
@@ -58,7 +61,7 @@ def repeat_command(o):
     else:
         parts.append(f"--scenario {o.scenario}" + (f" --count {o.count}" if o.count else f" --minutes {o.minutes:g}"))
     parts += [f"--{name.replace('_', '-')} {getattr(o, name)}" for name in ("faults", "nodes_per_zone", "rate", "round_trip_ms") if getattr(o, name)]
-    return " ".join(parts)
+    return " ".join(parts + ["--no-encryption"] * o.no_encryption)
 
 
 def scrub(cluster, say):
@@ -112,6 +115,8 @@ def perform(run, o, out, say):
     cluster = Cluster(frozen_build(pathlib.Path(o.build), out / "work/build"), out / "work", o.nodes_per_zone or scenario.NODES_PER_ZONE)
     load = Load(cluster, out / "work", o.seed, rate=o.rate or scenario.RATE, slots=scenario.SLOTS, wide=scenario.WIDE, tellers=scenario.TELLERS,
                 wave_s=scenario.WAVE_S)
+    if o.no_encryption:
+        cluster.root_key = None
     scenario.prepare(cluster)
     cluster.up()
     cluster.wait_ready()
@@ -129,6 +134,8 @@ def perform(run, o, out, say):
         say("interrupted: judging what there is")
     finish(run, runner, load, cluster, say)
     run.problems += lagging(cluster)
+    if any(isinstance(i.fault, faults.keys.KeyRotation) for e in run.episodes for i in e.faults):
+        run.problems += faults.keys.unfinished_work(cluster)
     keep_evidence(cluster, out / "work/said")
     if scenario.SCRUBBED:
         run.scrub, found = scrub(cluster, say)

@@ -11,8 +11,11 @@ class Scenario:
     def __init__(self, options):
         self.o = options
 
+    def allows(self, fault):
+        return not (self.o.no_encryption and fault == faults.keys.KeyRotation.NAME)
+
     def names(self):
-        return [n for n in self.o.faults.split(",") if n] or list(faults.ALL)
+        return [n for n in self.o.faults.split(",") if n] or [n for n in faults.ALL if self.allows(n)]
 
     def run(self, runner):
         raise NotImplementedError

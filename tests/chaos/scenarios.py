@@ -161,11 +161,12 @@ class NodeLost(Random):
 
 class Smoke(Random):
     """A handful of faults, always the same: one of each family, about a minute."""
-    PLAN = ("leader-kill", "one-way", "power", "disk-error", "vm-pause", "isolate", "rolling")
+    PLAN = ("leader-kill", "one-way", "power", "disk-error", "vm-pause", "isolate", "rolling", "key-rotation")
 
     def run(self, runner):
         rng = random.Random(f"smoke/{self.o.seed}")
-        plan = [schedule.Episode([schedule.pick(rng, runner.cluster, [name])], min(2.5, faults.ALL[name].HOLD_S[1]), 2.0) for name in self.PLAN]
+        plan = [schedule.Episode([schedule.pick(rng, runner.cluster, [name])], min(2.5, faults.ALL[name].HOLD_S[1]), 2.0)
+                for name in self.PLAN if self.allows(name)]
         with Restores(runner.load.client, self.o.seed, runner.problems) as self.restores:
             runner.run(plan)
 

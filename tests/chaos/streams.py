@@ -82,7 +82,8 @@ class Streams(Scenario):
                 random.Random(rng.random()).shuffle(groups)
                 merges = len(groups) >= GROUPS_MAX or (len(groups) > 1 and n % 4 == 2)
                 extra = schedule.Injected(orders.Merge() if merges else orders.Split(), {"table": SOURCE, "groups": groups, "no_wait": True})
-            episode.faults.insert(0, extra)
+            needs_all_daemons = isinstance(episode.faults[0].fault, faults.keys.KeyRotation)
+            episode.faults.insert(1 if needs_all_daemons else 0, extra)
             yield episode
 
     def await_orders(self, runner: Runner) -> None:

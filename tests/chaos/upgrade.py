@@ -23,6 +23,7 @@ class Upgrade(Scenario):
         if not self.o.released:
             raise ValueError("--released is required; tests/chaos/released.sh builds a release and prints its directory")
         self.released = pathlib.Path(self.o.released).resolve()
+        cluster.root_key = None  # the release cannot encrypt
         # Daemons that the release does not have exist only while this build runs.
         self.added = [d for d in cluster.daemons if not (self.released / f"bin/tercet-{d.kind}").exists()]
         cluster.daemons = [d for d in cluster.daemons if d not in self.added]

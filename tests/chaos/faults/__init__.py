@@ -6,6 +6,6 @@
     HOLD_S                  shortest and longest time between the two
     MILD                    may go on beside another fault: takes no storage node away
 """
-from faults import clocks, disks, network, processes
+from faults import clocks, disks, keys, network, processes
 
-ALL = {f.NAME: f for module in (processes, network, disks, clocks) for f in module.FAULTS}
+ALL = {f.NAME: f for module in (processes, network, disks, clocks, keys) for f in module.FAULTS}
