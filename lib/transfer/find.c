@@ -103,6 +103,7 @@ static void visit_listed_file(void *user, const char *name, uint64_t bytes) {
 struct prefix_mapping {
     struct tc_slice there;
     struct tc_slice here;
+    struct tc_slice scope; /* all data files must begin with this */
 };
 
 static tc_err map_manifest_key(struct transfer_found *f, const struct prefix_mapping *m,
@@ -127,6 +128,18 @@ static tc_err map_manifest_key(struct transfer_found *f, const struct prefix_map
             "the manifest names %.*s, which is not a valid relative path; copy the export again",
             TC_SLICE_ARGS(key));
     return TC_OK;
+}
+
+/* This comes before any access to the object, whose errors would reveal whether it exists. */
+static tc_err check_scope(struct transfer_found *f, const struct prefix_mapping *m,
+                          const char *name) {
+    if (tc_slice_has_prefix(tc_slice_str(name), m->scope))
+        return TC_OK;
+    return fail_find(f, TC_ECORRUPT, "%s",
+                     f->link.incremental
+                         ? "the prefix holds an incremental export; apply it with `tercet import`"
+                         : "the manifest names objects outside the prefix; use the export's "
+                           "directory as the prefix");
 }
 
 static tc_err read_manifest(struct transfer_found *f, struct transfer_place *place,
@@ -184,6 +197,8 @@ static tc_err add_manifest_files(struct transfer_found *f, struct transfer_place
                 TRANSFER_FILES);
         if (err == TC_OK)
             err = map_manifest_key(f, m, file.key, &name);
+        if (err == TC_OK)
+            err = check_scope(f, m, (const char *)name.data);
         if (err == TC_OK && f->count == TRANSFER_FILES_MAX)
             err =
                 fail_find(f, TC_ELIMIT, "found more than %d files; split them into several imports",
@@ -203,21 +218,8 @@ static tc_err add_manifest_files(struct transfer_found *f, struct transfer_place
     return err;
 }
 
-static bool leaves_prefix(const struct transfer_found *f, const char *prefix,
-                          const char *summary_name) {
-    const struct tc_slice directory =
-        tc_slice(summary_name, strlen(summary_name) - strlen(TRANSFER_SUMMARY));
-    for (size_t i = 0; i < f->count; i++) {
-        const struct tc_slice name = tc_slice_str(transfer_found_name(f, i));
-        if (!tc_slice_has_prefix(name, tc_slice_str(prefix)) &&
-            !tc_slice_has_prefix(name, directory))
-            return true;
-    }
-    return false;
-}
-
 static tc_err find_by_manifest(struct transfer_found *f, struct transfer_place *place,
-                               const char *prefix, const char *summary_name) {
+                               struct tc_slice scope, const char *summary_name) {
     struct tc_arena arena = {0};
     struct tc_buf text = {0}, files = {0}, name = {0};
     struct transfer_summary s;
@@ -237,8 +239,10 @@ static tc_err find_by_manifest(struct transfer_found *f, struct transfer_place *
             if (c != there.data[there.len - 1] || (c == '/' && ++slashes == 3))
                 break;
         }
-        const struct prefix_mapping m = {.there = there, .here = here};
+        const struct prefix_mapping m = {.there = there, .here = here, .scope = scope};
         err = map_manifest_key(f, &m, s.files_key, &name);
+        if (err == TC_OK && strcmp(last_part((const char *)name.data), TRANSFER_FILES) != 0)
+            err = check_scope(f, &m, (const char *)name.data);
         if (err == TC_OK)
             err = read_manifest(f, place, (const char *)name.data, &files);
         if (err == TC_OK)
@@ -247,7 +251,6 @@ static tc_err find_by_manifest(struct transfer_found *f, struct transfer_place *
             err = check_total(f, &s);
     }
     f->has_manifest = true;
-    f->leaves_prefix = leaves_prefix(f, prefix, summary_name);
     tc_arena_deinit(&arena);
     tc_buf_deinit(&text);
     tc_buf_deinit(&files);
@@ -361,7 +364,8 @@ static tc_err check_file_exists(struct transfer_found *f, struct transfer_place 
 /* Handle a listing without a manifest. Moves `all` into f, unless a manifest is found next to the
  * listed directory. */
 static tc_err find_by_listing(struct transfer_found *f, struct transfer_place *place,
-                              const char *prefix, struct transfer_found *all) {
+                              const char *prefix, struct tc_slice scope,
+                              struct transfer_found *all) {
     char name[TRANSFER_NAME_BYTES_MAX + sizeof TRANSFER_SUMMARY];
     const char *first = transfer_found_name(all, 0);
     size_t len = 0;
@@ -377,7 +381,7 @@ static tc_err find_by_listing(struct transfer_found *f, struct transfer_place *p
         *all = (struct transfer_found){0};
         return apply_pipeline_manifest(f, place);
     }
-    TC_TRY(find_by_manifest(f, place, prefix, name));
+    TC_TRY(find_by_manifest(f, place, scope, name));
     if (all->count <= f->count)
         return TC_OK;
     return fail_find(f, TC_ECORRUPT,
@@ -387,7 +391,8 @@ static tc_err find_by_listing(struct transfer_found *f, struct transfer_place *p
                      (int)len, first, all->count, f->count);
 }
 
-tc_err transfer_find(struct transfer_place *place, const char *prefix, struct transfer_found *ret) {
+static tc_err find_files(struct transfer_place *place, const char *prefix, struct tc_slice scope,
+                         struct transfer_found *ret) {
     struct listing_summary l = {.prefix_len = strlen(prefix)};
     *ret = (struct transfer_found){0};
     tc_err err = transfer_place_list(place, prefix, visit_listed_file, &l);
@@ -400,7 +405,7 @@ tc_err transfer_find(struct transfer_place *place, const char *prefix, struct tr
                         l.summaries, (int)(l.summary.len - 1 - strlen(TRANSFER_SUMMARY)),
                         (const char *)l.summary.data);
     else if (l.summaries == 1)
-        err = find_by_manifest(ret, place, prefix, (const char *)l.summary.data);
+        err = find_by_manifest(ret, place, scope, (const char *)l.summary.data);
     else if (l.begun > 0)
         err = fail_find(
             ret, TC_EINVAL,
@@ -413,11 +418,20 @@ tc_err transfer_find(struct transfer_place *place, const char *prefix, struct tr
         err = fail_find(ret, TC_ELIMIT, "found more than %d files; split them into several imports",
                         (int)TRANSFER_FILES_MAX);
     else
-        err = find_by_listing(ret, place, prefix, &l.all);
+        err = find_by_listing(ret, place, prefix, scope, &l.all);
     if (err == TC_OK && ret->has_manifest)
         count_unlisted(ret, &l.all);
     ret->skips_unfinished = l.summaries == 1 && l.begun > 1;
     transfer_found_deinit(&l.all);
     tc_buf_deinit(&l.summary);
     return err;
+}
+
+tc_err transfer_find(struct transfer_place *place, const char *prefix, struct transfer_found *ret) {
+    return find_files(place, prefix, /* scope= */ TC_SLICE_LIT(""), ret);
+}
+
+tc_err transfer_find_confined(struct transfer_place *place, const char *prefix,
+                              struct transfer_found *ret) {
+    return find_files(place, prefix, tc_slice_str(prefix), ret);
 }

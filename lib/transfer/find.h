@@ -37,17 +37,11 @@ struct transfer_found {
     bool has_manifest;
     struct transfer_link link; /* if has_manifest */
     bool skips_unfinished;     /* the prefix also has an unfinished export, which is left out */
-    bool unfinished;    /* the files are the data directory of an export that has not finished */
-    bool leaves_prefix; /* the manifest names a file outside both the prefix and its directory */
+    bool unfinished; /* the files are the data directory of an export that has not finished */
     size_t unlisted; /* files under the prefix that are left out because the manifest lacks them */
     char first_unlisted[256]; /* for messages; may be truncated */
     char why[512];
 };
-
-/* Jobs fail with this message, because their caller is authorized only for the prefix. */
-#define TRANSFER_LEAVES_PREFIX_TEXT                                                                \
-    "The manifest names objects outside the prefix; if it belongs to an incremental export, "      \
-    "apply that with `tercet import`"
 
 /* Find the files to import. On failure, ret->why describes the error.
  *    Errors   TC_ENOTFOUND  there are no files, or a file listed in the manifest is missing
@@ -57,6 +51,10 @@ struct transfer_found {
  *             and the errors of the place */
 TC_MUST_USE tc_err transfer_find(struct transfer_place *place, const char *prefix,
                                  struct transfer_found *ret);
+/* The same for a caller who is authorized only for the prefix. A manifest that
+ * names other objects is TC_ECORRUPT. */
+TC_MUST_USE tc_err transfer_find_confined(struct transfer_place *place, const char *prefix,
+                                          struct transfer_found *ret);
 static inline const char *transfer_found_name(const struct transfer_found *f, size_t i) {
     return (const char *)f->names.data + f->files[i].name_at;
 }

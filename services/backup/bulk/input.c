@@ -62,8 +62,6 @@ static bool check_exports(const struct transfer_found *f, const char *left_out,
     else if (f->has_manifest && f->link.incremental)
         tc_buf_append_str(ret_why,
                           "The prefix holds an incremental export; apply it with `tercet import`");
-    else if (f->leaves_prefix)
-        tc_buf_append_str(ret_why, TRANSFER_LEAVES_PREFIX_TEXT);
     else if (f->has_manifest && left_out)
         tc_buf_printf(ret_why,
                       "The prefix holds both an export and other objects, such as %s; use a prefix "

@@ -51,7 +51,9 @@ static tc_err read_etags(struct bulk_job *x, struct bulk_etags *etags) {
 }
 
 static tc_err list_input(struct bulk_job *x) {
-    tc_err err = transfer_find(x->input, x->r->request->input->prefix, &x->found);
+    const char *prefix = x->r->request->input->prefix;
+    tc_err err = x->r->confined ? transfer_find_confined(x->input, prefix, &x->found)
+                                : transfer_find(x->input, prefix, &x->found);
     if (err != TC_OK)
         return fail_listing(x, err, x->found.why);
     TC_TRY(read_etags(x, &x->etags));

@@ -247,17 +247,13 @@ static tc_err read_file(struct import_job *x, size_t k, const struct transfer_ro
 
 static tc_err find_files(struct import_job *x) {
     struct transfer_found *f = &x->found;
-    tc_err err = transfer_find(x->place, x->i->prefix, f);
+    tc_err err = x->i->confined ? transfer_find_confined(x->place, x->i->prefix, f)
+                                : transfer_find(x->place, x->i->prefix, f);
     if (err == TC_ENOTFOUND && x->i->prefix[0] == 0 && !f->has_manifest)
         return TC_OK; /* an empty bucket gives an empty table; an unmatched prefix is an error */
     if (err != TC_OK) {
         tc_buf_append_str(&x->why, f->why[0] ? f->why : transfer_place_why(x->place, err));
         return classify_source_error(x, err, f->why, err == TC_ECORRUPT ? BAD_FILE : "S3NoSuchKey");
-    }
-    if (f->leaves_prefix) {
-        x->code = BAD_FILE;
-        tc_buf_append_str(&x->why, TRANSFER_LEAVES_PREFIX_TEXT);
-        return TC_EINVAL;
     }
     if (f->unlisted > 0) {
         make_printable((uint8_t *)f->first_unlisted, strlen(f->first_unlisted));

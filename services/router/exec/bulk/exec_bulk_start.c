@@ -203,6 +203,7 @@ void exec__start_bulk(struct exec_op *op) {
     TC_ASSERT(s != NULL);
     tercet__pb__bulk_record__init(&s->record);
     s->record.request = &s->request;
+    s->record.confined = !access_is_root(op->req->access);
     set_request(op, s);
     op->state = s;
     exec__require_level(op, BULK_FORMAT_LEVEL, "Bulk operations", read_table);

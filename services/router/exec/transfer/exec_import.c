@@ -1,6 +1,7 @@
 /* ImportTable, DescribeImport and ListImports. ImportTable writes the job record and then the
  * record of the new table. If it is interrupted in between, a retry with the same token finishes
  * it. */
+#include "router/access/access.h"
 #include "router/exec/records/exec_level.h"
 #include "router/exec/tables/exec_encryption.h"
 #include "router/exec/transfer/exec_job.h"
@@ -247,6 +248,7 @@ static void prepare_import(struct exec_op *op) {
     tercet__pb__import_record__init(r);
     r->table = d;
     r->asked_ms = c.now_ms;
+    r->confined = !access_is_root(op->req->access);
     op->state = r;
     op->free_state = free_import;
     set_job(in, r);
