@@ -1,9 +1,9 @@
 #include "route/route_private.h"
 
 #include "base/assert.h"
-#include "base/minmax.h"
 #include "core/item/item.h"
 #include "schema/members.h"
+#include "schema/policy.h"
 
 #include <stdlib.h>
 
@@ -21,31 +21,39 @@ bool route__table_is_changing(const struct route_table *t) {
     return !schema_table_serves(t->descriptor);
 }
 
+static bool is_recent(uint64_t at_ns) {
+    return at_ns != 0 && daemon_now_ns() < at_ns + ROUTE_RECORD_AGE_MS * UINT64_C(1000000);
+}
+
+static bool is_best_effort(const struct route_find *f) {
+    return f->deadline_ns == 0;
+}
+
 /* While memds is unreachable, waiting for it would only delay requests. */
 bool route__table_satisfies(const struct route *r, const struct route_table *t,
                             const struct route_find *f) {
     if (route__table_is_changing(t))
         return false;
-    if (!f->wants_recent && t->descriptor->policy == NULL)
+    if (!f->wants_recent && !schema_has_policy(t->descriptor))
         return true;
-    return daemon_now_ns() <
-           max_u64(t->refreshed_ns, r->failed_ns) + ROUTE_RECORD_AGE_MS * UINT64_C(1000000);
+    return is_recent(t->refreshed_ns) || is_recent(r->failed_ns);
 }
 
-/* Return a reference to the cached record if it is usable, or NULL if the find must wait for memds.
- * Requires route.lock. */
-static struct route_table *begin_find(struct route *r, struct route_find *f) {
-    struct route_table *t = route__table_get(r, f->name), *unusable = NULL;
-    if (t && !route__table_satisfies(r, t, f)) {
-        unusable = t;
-        t = NULL;
-    }
+/* Return true if the find must wait for memds. Otherwise *ret_table is a reference to the cached
+ * record, which a best-effort find may lack. Requires route.lock. */
+static bool begin_find(struct route *r, struct route_find *f, struct route_table **ret_table) {
+    struct route_table *t = route__table_get(r, f->name);
+    bool is_hit = t && route__table_satisfies(r, t, f);
+    bool waits = !is_hit && !(is_best_effort(f) && is_recent(r->failed_ns));
     r->stats.finds++;
-    r->stats.find_misses += t == NULL;
-    route__begun(r, t == NULL);
-    route__lookup_add(r, f->name, 0, TC_SLICE_EMPTY, false, t ? NULL : f, NULL);
-    route_table_unref(unusable);
-    return t;
+    r->stats.find_misses += !is_hit;
+    route__begun(r, waits);
+    route__lookup_add(r, f->name, 0, TC_SLICE_EMPTY, false, waits ? f : NULL, NULL);
+    if (waits)
+        route_table_unref(t);
+    else
+        *ret_table = t;
+    return waits;
 }
 
 static void reset_find(struct route_find *f) {
@@ -58,17 +66,18 @@ void route_find(struct route *r, struct route_find *f) {
     reset_find(f);
     pthread_mutex_lock(&r->lock);
     bool rejected = r->closing;
-    struct route_table *t = rejected ? NULL : begin_find(r, f);
+    struct route_table *t = NULL;
+    bool waits = !rejected && begin_find(r, f, &t);
     pthread_mutex_unlock(&r->lock);
     if (rejected) {
         f->done(f, TC_EUNAVAILABLE, NULL);
         return;
     }
     route__lookup_flush(r); /* flush first: r may be freed as soon as the find completes */
-    if (t)
-        finish_find(r, f, TC_OK, t);
-    else
+    if (waits)
         route__finished(r);
+    else
+        finish_find(r, f, t ? TC_OK : TC_EUNAVAILABLE, t);
 }
 
 /* The rate limit keeps requests for nonexistent tables from overloading group 1. */
@@ -156,7 +165,7 @@ void route_find_newest(struct route *r, struct route_find *f) {
 
 void route__find_resume(struct route *r, struct route_find *f, tc_err err,
                         struct route_table *table) {
-    if (err == TC_OK && !route__table_is_changing(table)) {
+    if (err == TC_OK && (!route__table_is_changing(table) || is_best_effort(f))) {
         finish_find(r, f, TC_OK, table);
         return;
     }
@@ -165,7 +174,7 @@ void route__find_resume(struct route *r, struct route_find *f, tc_err err,
         route__retry_find(r, f, ROUTE__RETRY_MAX_NS);
         return;
     }
-    if ((err == TC_OK || err == TC_ENOTFOUND) && may_confirm(r)) {
+    if ((err == TC_OK || err == TC_ENOTFOUND) && !is_best_effort(f) && may_confirm(r)) {
         read_from_system_group(r, f);
         return;
     }
