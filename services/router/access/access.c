@@ -13,6 +13,12 @@ bool access_is_root(const struct access_request *a) {
     return a->caller ? a->caller->principal.type == POLICY_CALLER_ROOT : !a->req->is_canary;
 }
 
+void access_set_forwarded(struct access_request *a, const char *region) {
+    a->env.region = region;
+    a->is_declared = false;
+    a->needs = a->last = NULL;
+}
+
 struct iam_origin *access__origin(struct access_request *a) {
     if (a->has_origin)
         return &a->origin;
@@ -100,6 +106,8 @@ static struct verdict evaluate(struct access_request *a, const struct access_nee
         .context = access__lookup,
         .user = &context,
     };
+    if (need->region.len > 0)
+        request.origin.region = need->region;
     struct tc_buf message = {0};
     struct verdict verdict = {0};
     struct policy_decision decision = iam_decide(a->caller, &request, &message);
@@ -138,6 +146,9 @@ static void apply_policies(struct access_request *a, struct access_need *need,
         forbid(a, need,
                TC_SLICE_LIT(
                    "the stored resource-based policy is invalid; the root user can delete it"));
+    } else if (!access_is_root(a) && access__names_destination(a, need, table->descriptor)) {
+        forbid(a, need,
+               TC_SLICE_LIT("only the root user may read a Kinesis destination's records"));
     } else if (a->caller || policy) {
         struct verdict v = evaluate(a, need, table->descriptor, policy);
         need->is_explicit = v.is_explicit;
@@ -241,6 +252,6 @@ void access_check_table(struct access_request *a, const struct access_table *tab
             decide(a, need, table);
         }
     /* A list may read the record of a table that is not its resource. Item operations may not. */
-    if (!is_declared && a->denied == NULL && access__rule(a->req->op)->plane == ACCESS_DATA)
+    if (!is_declared && !is_settled(a) && access__rule(a->req->op)->plane == ACCESS_DATA)
         forbid_undeclared(a);
 }

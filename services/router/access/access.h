@@ -31,8 +31,9 @@ struct access_env {
 void access_begin(struct api_request *req, const struct access_env *env);
 /* Return true if only a resource policy can deny the request. */
 bool access_is_root(const struct access_request *a);
-/* Return true if the table or one of its streams has a resource policy. */
-bool access_has_policy(const Tercet__Pb__TableDescriptor *d);
+/* Note that another region executes the request, so that the audit log names its resource there.
+ * `region` must live as long as the request. */
+void access_set_forwarded(struct access_request *a, const char *region);
 
 /* Decide needs until one requires a table's record, and return the name of that table. Returns
  * false once the request is allowed or denied. */
@@ -47,10 +48,10 @@ struct access_table {
 void access_check_table(struct access_request *a, const struct access_table *table);
 
 /* A stream outlives its entry in the table's record. Return the id of the request's stream if `d`,
- * which may be NULL, does not list it, and otherwise 0. Before access_check_table, the policy must
- * then be supplied from the stream's own record. It is copied, and may be NULL. */
+ * which may be NULL, does not list it, and otherwise 0. Before access_check_table, the capture must
+ * then be supplied from the stream's own record, if there is one. It is not retained. */
 uint64_t access_unlisted_stream(struct access_request *a, const Tercet__Pb__TableDescriptor *d);
-void access_set_stream_policy(struct access_request *a, const Tercet__Pb__ResourcePolicy *policy);
+void access_set_unlisted_stream(struct access_request *a, const Tercet__Pb__Capture *capture);
 
 /* Return the message for the client, or an empty slice if the request has not been denied. The
  * statements of BatchExecuteStatement are denied one by one instead. */

@@ -98,7 +98,8 @@ void access__start_bulk(struct access_request *a) {
     const struct api_start_bulk *in = a->req->input;
     access__need_table(a, "BulkPutItems", in->table_name, TC_SLICE_EMPTY);
     need_objects(a, "s3:GetObject", in->input->at.bucket, in->input->at.prefix);
-    need_output(a, in->output->at.bucket, in->output->at.prefix);
+    if (in->output->at.bucket.len > 0)
+        need_output(a, in->output->at.bucket, in->output->at.prefix);
     need_bulk(a, "StartBulkOperation", TC_SLICE_LIT("*"));
 }
 

@@ -46,6 +46,7 @@ struct access_need *access__need_arn(struct access_request *a, const char *actio
         path = ACCESS_JOIN(a, path, slash, tc_slice_str(arn.kind), slash, arn.id);
     struct access_need *need = access__need(a, action, access__arn(a, region, path));
     need->table = arn.table;
+    need->region = arn.region;
     need->path = path;
     return need;
 }

@@ -18,13 +18,6 @@ static const Tercet__Pb__ResourcePolicy *stored_at(const Tercet__Pb__TableDescri
     return at < d->n_captures ? d->captures[at]->policy : d->policy;
 }
 
-bool access_has_policy(const Tercet__Pb__TableDescriptor *d) {
-    for (size_t i = 0; i <= d->n_captures; i++)
-        if (stored_at(d, i))
-            return true;
-    return false;
-}
-
 static const struct policy *compile(struct tc_slice document, struct tc_arena *arena) {
     const struct policy *policy;
     return policy_compile(document, POLICY_RESOURCE, arena, &policy, NULL) == TC_OK ? policy : NULL;
@@ -62,9 +55,20 @@ uint64_t access_unlisted_stream(struct access_request *a, const Tercet__Pb__Tabl
     return need->stream_id;
 }
 
-void access_set_stream_policy(struct access_request *a, const Tercet__Pb__ResourcePolicy *policy) {
-    if (policy)
-        a->stream_policy = ACCESS_JOIN(a, tc_slice_str(policy->document));
+static bool is_destination(const Tercet__Pb__Capture *capture) {
+    return capture && capture->kind != TERCET__PB__CAPTURE_KIND__CAPTURE_STREAM;
+}
+
+void access_set_unlisted_stream(struct access_request *a, const Tercet__Pb__Capture *capture) {
+    a->is_unlisted_destination = is_destination(capture);
+    if (capture->policy)
+        a->stream_policy = ACCESS_JOIN(a, tc_slice_str(capture->policy->document));
+}
+
+bool access__names_destination(const struct access_request *a, const struct access_need *need,
+                               const Tercet__Pb__TableDescriptor *d) {
+    return need->is_stream && (a->is_unlisted_destination ||
+                               (d && is_destination(schema_find_capture(d, need->stream_id))));
 }
 
 /* Return the position of the need's policy for stored_at, or SIZE_MAX if the record has none. */

@@ -33,6 +33,7 @@ struct access_need {
     struct tc_slice resource; /* an ARN, or "*" */
     bool is_prefix;           /* see policy_request */
     struct tc_slice table;    /* in the ARN; may be empty */
+    struct tc_slice region;   /* of a replica; empty: the cluster's */
     struct tc_slice path;     /* the ARN from "table/" on */
     bool uses_record;         /* the table's tags and resource policy apply */
     struct tc_slice index;
@@ -71,6 +72,7 @@ struct access_request {
     struct access_need *needs, *last;
     const struct access_need *denied;  /* the first need that was denied */
     struct tc_slice stream_policy;     /* of an unlisted stream */
+    bool is_unlisted_destination;      /* that stream belongs to a Kinesis destination */
     struct tc_slice invalid_statement; /* why a PartiQL statement has no needs */
     struct tc_slice explained;         /* the principal that an explanation was requested for */
     struct access_explaining *explaining;
@@ -151,6 +153,11 @@ TC_MUST_USE tc_err access__resource_policy_of(struct access_request *a,
                                               const struct access_need *need,
                                               const struct access_table *table,
                                               const struct policy **ret_policy);
+/* Return true if a need's stream is the internal one of a Kinesis destination. It is meant for
+ * tercet-trigger, and has entire items whatever the view and the policy of the table's stream are.
+ */
+bool access__names_destination(const struct access_request *a, const struct access_need *need,
+                               const Tercet__Pb__TableDescriptor *d);
 
 /* access_context.c: the condition keys of one need. They are computed when a policy first looks
  * them up. Each buffer is an array of struct tc_slice. */

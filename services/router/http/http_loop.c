@@ -76,7 +76,6 @@ void http__loop_wake(struct http_loop *l) {
     (void)put; /* fails only after 2^64 calls */
 }
 
-/* Poll the socket directly, because a newly accepted connection has had no epoll event yet. */
 struct http_peer http_request_peer(const struct http_request *r) {
     const struct http_proxies *proxies = r->loop->server->options.proxies;
     if (proxies == NULL || proxies->count == 0)
@@ -84,6 +83,7 @@ struct http_peer http_request_peer(const struct http_request *r) {
     return http_peer_of(proxies, r->head, r->conn->sender, r->conn->direct.is_secure);
 }
 
+/* Poll the socket directly, because a newly accepted connection has had no epoll event yet. */
 bool http_request_hung_up(const struct http_request *r) {
     struct pollfd p = {.fd = r->conn->fd, .events = POLLRDHUP};
     return poll(&p, 1, 0) > 0;

@@ -1,5 +1,6 @@
 """The API of global tables in two regions, and the commands of docs/using/global-tables.md."""
 import contextlib
+import json
 import pathlib
 import re
 import subprocess
@@ -10,7 +11,7 @@ import pytest
 
 from conftest import KEY, SECRET, count_rows, make_table
 from local_regions import start_regions
-from principals import ROOT, allow, outcome
+from principals import ROOT, allow, client_as, make_user, outcome
 from test_backup_api import recovery
 from test_bulk_puts import Load, lines
 from test_streams import Stream, active, enabled, events, fails, item
@@ -317,6 +318,23 @@ def test_only_shared_settings_need_the_other_region(regions, shared_table):
         fails(IN_USE, "unreachable", region.db.update_table, TableName=shared_table, OnDemandThroughput={"MaxWriteRequestUnits": 9})
         table = region.db.update_table(TableName=shared_table, DeletionProtectionEnabled=True)["TableDescription"]
         assert table["DeletionProtectionEnabled"] and "OnDemandThroughput" not in table
+
+
+def test_users_are_regional_and_forwarded_requests_are_audited(regions, shared_table):
+    us, eu = regions
+    key, named = make_user(us.client(service="iam"), "traveler"), {"TableName": shared_table}
+    abroad = boto3.client("dynamodb", endpoint_url=us.endpoints[0], region_name=eu.name, aws_access_key_id=key["AccessKeyId"],
+                          aws_secret_access_key=key["SecretAccessKey"])
+    arn = eu.describe(shared_table)["TableArn"]
+    assert outcome(client_as(us, key).describe_table, **named) == "ok"
+    assert outcome(client_as(eu, key).describe_table, **named) == "UnrecognizedClientException"
+    fails("InvalidSignatureException", "This endpoint serves us-east-1", abroad.describe_table, **named)
+    fails(INVALID, "this endpoint serves us-east-1", client_as(us, key).describe_table, TableName=arn)
+
+    request_id = signed_for(eu, at=us).untag_resource(ResourceArn=arn, TagKeys=["absent"])["ResponseMetadata"]["RequestId"]
+    logs = list(pathlib.Path(us.data).glob("log/router-*.log"))
+    [record] = wait_for("the audit record", 10, lambda: [line for log in logs for line in log.read_text().splitlines() if request_id in line])
+    assert json.loads(record)["resource"] == arn
 
 
 def test_resource_policies_are_regional(regions, shared_table):

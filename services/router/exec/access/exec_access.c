@@ -1,13 +1,10 @@
 #include "router/exec/access/exec_access.h"
 
-#include "daemon/worker.h"
 #include "proto/arena.h"
 #include "proto/stream.pb-c.h"
 #include "router/exec/records/exec_record.h"
+#include "schema/policy.h"
 #include "stream/state.h"
-
-/* How long the root user's stream requests wait for a record that they can do without. */
-#define ROOT_LOOKUP_NS UINT64_C(250000000)
 
 static void check_next_table(struct exec_op *op);
 
@@ -19,7 +16,7 @@ static bool pass_or_deny(struct exec_op *op) {
 }
 
 bool exec__may_use(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
-    if (op->req->caller == NULL && !access_has_policy(d))
+    if (op->req->caller == NULL && !schema_has_policy(d))
         return true;
     struct route_table *cached = op->table && op->table->descriptor == d ? op->table : NULL;
     access_check_table(op->req->access, &(struct access_table){tc_slice_str(d->name), d, cached});
@@ -53,7 +50,7 @@ static void on_stream_read(struct route_call *call, tc_err err, const ProtobufCM
         return;
     }
     if (stream && stream->capture)
-        access_set_stream_policy(op->req->access, stream->capture->policy);
+        access_set_unlisted_stream(op->req->access, stream->capture);
     tercet__pb__stream_record__free_unpacked(stream, NULL);
     check_table(op);
 }
@@ -64,16 +61,19 @@ static void read_stream(struct exec_op *op, uint64_t id) {
 }
 
 /* The root user could delete any policy, so an outage must not stop it for the sake of one. */
+static bool requires_record(const struct exec_op *op) {
+    return !access_is_root(op->req->access) || op->req->is_explain;
+}
+
 static void on_table_found(struct route_find *f, tc_err err, struct route_table *table) {
     struct exec_op *op = f->user;
     struct access_request *access = op->req->access;
-    bool is_root = access_is_root(access);
     uint64_t stream_id = access_unlisted_stream(access, table ? table->descriptor : NULL);
     route_table_unref(op->authorized);
     op->authorized = table;
-    if (!is_root && err != TC_OK && err != TC_ENOTFOUND)
+    if (requires_record(op) && err != TC_OK && err != TC_ENOTFOUND)
         fail_unavailable(op);
-    else if (!is_root && stream_id != 0)
+    else if (!access_is_root(access) && stream_id != 0)
         read_stream(op, stream_id);
     else
         check_table(op);
@@ -91,11 +91,10 @@ static void check_next_table(struct exec_op *op) {
     struct access_request *access = op->req->access;
     struct tc_slice name;
     if (access_next_table(access, &name)) {
-        bool is_root = access_is_root(access);
         op->find = (struct route_find){
             .name = name,
-            .deadline_ns = is_root ? daemon_now_ns() + ROOT_LOOKUP_NS : op->deadline_ns,
-            .wants_recent = !is_root,
+            .deadline_ns = requires_record(op) ? op->deadline_ns : 0,
+            .wants_recent = requires_record(op),
             .done = on_table_found,
             .user = op,
         };
@@ -137,7 +136,8 @@ void exec__authorize(struct exec_op *op, void (*then)(struct exec_op *op)) {
     else if (is_for_other_region(op))
         exec__fail(op, API_INVALID_SIGNATURE,
                    "Credential should be scoped to a valid region. This endpoint serves %s; set "
-                   "that region in the client, or change the cluster's --region.",
+                   "that region in the client, or change the cluster's --region. To manage a "
+                   "replica in another region from here, use the root user's access key.",
                    op->exec->region);
     else if (access_is_root(req->access) && !req->op->streams)
         then(op);

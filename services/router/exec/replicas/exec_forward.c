@@ -1,6 +1,7 @@
 #include "router/exec/replicas/exec_forward.h"
 
 #include "proto/arena.h"
+#include "router/access/access.h"
 #include "router/api/backups/api_types_recovery.h"
 #include "router/api/streams/api_types_streams.h"
 #include "router/api/transfer/api_types_transfer.h"
@@ -64,6 +65,7 @@ static void forward(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
     request.id = d->global->config->id;
     request.region = to->region;
     request.forward = &message;
+    access_set_forwarded(op->req->access, proto_arena_text(arena, tc_slice_str(to->region)));
     exec__call_replicator(op, &request, on_forwarded);
 }
 
