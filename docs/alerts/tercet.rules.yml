@@ -48,6 +48,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot authenticate some or all IAM users and roles"
           runbook: docs/runbooks/identities.md
+      - alert: TercetAuditLogFails
+        expr: increase(tercet_router_audit_failed_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has lost audit records because its log is unwritable or too slow"
+          runbook: docs/runbooks/audit-log.md
       - alert: TercetTableUnavailable
         expr: sum by (table) (rate(tercet_router_table_failed_total[5m])) / sum by (table) (rate(tercet_router_table_requests_total[5m])) > 0.0001
         labels: {severity: ticket}

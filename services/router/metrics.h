@@ -36,6 +36,8 @@
       "DynamoDB requests that policies denied, by operation and reason (explicit or implicit)")    \
     X(COUNTER, audit_records_total, "", "kind",                                                    \
       "events for the audit log, by kind: change, read, denial or authentication")                 \
+    X(COUNTER, audit_failed_total, "", "",                                                         \
+      "audit records that were lost because the log was unwritable or too slow")                   \
     X(COUNTER, audit_lost_total, "", "kind",                                                       \
       "audit records lost to the rate limit, a full queue or a write error, by kind")              \
     X(GAUGE, https_certificate_end_seconds, "seconds", "",                                         \

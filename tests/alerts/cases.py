@@ -30,7 +30,7 @@ GAUGES = {
 COUNTERS = {
     "storage": ["refused_disk_total", "refused_full_total", "log_rot_total", "damage_found_total"],
     "archiver": ["listings_refused_total", "replicas_differ_total", "archive_damaged_total"],
-    "router": ["failed_total"],
+    "router": ["failed_total", "audit_failed_total"],
     "backup": ["restores_failed_total"],
     "streams": ["damaged_reads_total"],
 }
@@ -132,6 +132,7 @@ CASES = {
     "a router answers with errors": ({metric("router-a", "failed_total"): "0+600"}, {2: "TercetRouterErrors"}),
     "a router cannot refresh the identities": ({metric("router-a", "identity_age_seconds"): "5+60"}, {0: "", 2: "TercetIdentitiesStale"}),
     "a router cannot unwrap the identity ring": ({metric("router-a", "identity_unavailable"): "1"}, {0: "", 2: "TercetIdentitiesUnavailable"}),
+    "a router cannot write its audit log": ({metric("router-a", "audit_failed_total"): "1"}, {1: "TercetAuditLogFails"}),
     "a table misses its objective": ({metric("router-a", "table_failed_total", table="t"): "0+18"}, {8: "TercetTableUnavailable"}),
     "a table fails within its objective": ({metric("router-a", "table_failed_total", table="t"): "0+9"}, {8: ""}),
     "a router is slow": (

@@ -64,9 +64,11 @@ static bool has_unreported_losses(const struct audit *a) {
     return false;
 }
 
-static void finish_entry(struct entry *e, tc_err err) {
-    if (err != TC_OK)
+static void finish_entry(struct audit *a, struct entry *e, tc_err err) {
+    if (err != TC_OK) {
+        daemon_metric_add(a->config.failed_total, 1);
         (void)count_loss(e->share);
+    }
     e->share->queued--;
     tc_buf_deinit(&e->line);
     free(e);
@@ -79,7 +81,7 @@ static uint64_t run_writer(void *user, void **entries, size_t count, uint64_t no
     for (size_t i = 0; i < count; i++) {
         struct entry *e = entries[i];
         if (e != &wake_up)
-            finish_entry(e, audit__file_write(&a->file, tc_buf_slice(&e->line)));
+            finish_entry(a, e, audit__file_write(&a->file, tc_buf_slice(&e->line)));
     }
     if (now_ns >= a->next_report_ns && has_unreported_losses(a)) {
         report_losses(a);
@@ -96,10 +98,11 @@ static bool is_within_rate(const struct audit *a, struct share *s) {
     return s->window_records++ < a->config.records_per_s_max * AUDIT_WINDOW_S;
 }
 
-static bool reserve_entry(struct share *s) {
+static bool reserve_entry(struct audit *a, struct share *s) {
     if (s->queued++ < AUDIT_QUEUE_RECORDS_MAX)
         return true;
     s->queued--;
+    daemon_metric_add(a->config.failed_total, 1);
     return false;
 }
 
@@ -109,7 +112,7 @@ void audit_write(struct audit *a, const struct audit_record *record) {
     struct share *s = &a->shares[record->kind];
     struct entry *e = &wake_up;
     daemon_metric_add(s->records_total, 1);
-    if ((record->kind == AUDIT_CHANGE || is_within_rate(a, s)) && reserve_entry(s)) {
+    if ((record->kind == AUDIT_CHANGE || is_within_rate(a, s)) && reserve_entry(a, s)) {
         e = calloc(1, sizeof *e);
         TC_ASSERT(e != NULL);
         e->share = s;
@@ -119,7 +122,7 @@ void audit_write(struct audit *a, const struct audit_record *record) {
     }
     tc_err err = daemon_worker_post(a->worker, e);
     if (err != TC_OK && e != &wake_up)
-        finish_entry(e, err);
+        finish_entry(a, e, err);
 }
 
 tc_err audit_new(const struct audit_config *config, struct audit **ret_audit) {

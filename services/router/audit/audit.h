@@ -55,6 +55,7 @@ struct audit_config {
     uint64_t records_per_s_max; /* for each kind except AUDIT_CHANGE */
     struct daemon_log *log;
     struct daemon_metric *records_total, *lost_total; /* with the label "kind" */
+    struct daemon_metric *failed_total;               /* losses other than by the rate limit */
 };
 
 /* Open the log and start its thread. The strings in `config` are borrowed.

@@ -1,6 +1,10 @@
 """Condition keys, tags, resource policies, buckets, explanations and the audit log."""
 import gzip
 import json
+import os
+import signal
+import time
+from datetime import datetime, timedelta, timezone
 
 import pytest
 from botocore.exceptions import ClientError
@@ -161,6 +165,7 @@ def test_changes_reach_a_router_that_has_been_idle(root, ann):
     ann.grant(allow(condition={"StringEquals": {"aws:ResourceTag/owner": "${aws:username}"}}))
     root.call("TagResource", ResourceArn=table_arn("numbers"), Tags=[{"Key": "Owner", "Value": "ann"}])
     root.call("PutResourcePolicy", ResourceArn=table_arn("bytes"), Policy=document(allow("Scan", Principal={"AWS": ann.arn})))
+    wait_for("the new policy", 10, lambda: ann.send("ListTables", {}, router=1).status == 400)
     wait_for("the second router", 10, lambda: [ann.send("Scan", t, router=1).status for t in (by_tag, by_policy, T)] == [200, 200, 400])
     let_time_pass(0.2, "the lookups of these requests must not fetch the changes below")
     root.call("UntagResource", ResourceArn=table_arn("numbers"), TagKeys=["Owner"])
@@ -198,9 +203,34 @@ def test_a_stream_keeps_its_own_permissions(root, ann):
     assert ann.send("GetRecords", {"ShardIterator": records["ShardIterator"].replace(old, new)}).error[2] == "Invalid ShardIterator"
 
 
-def import_from(prefix):
+def test_only_root_reads_the_records_of_a_kinesis_destination(cluster, root, ann, files):
+    kinesis = f"arn:aws:kinesis:us-east-1:{ACCOUNT}:stream/out"
+    (files / "key").write_text("id:secret\n")
+    cluster.tercet("trigger", "create", kinesis, "--kinesis", cluster.endpoints[0], "--credentials-file", files / "key", "--data", cluster.data)
+    root.create(new_table("delivered"))
+    before = datetime.now(timezone.utc).replace(tzinfo=None)
+    root.call("EnableKinesisStreamingDestination", TableName="delivered", StreamArn=kinesis)
+    offsets = sorted(range(-2000, 5000), key=abs)  # the label is the cluster's time of that call
+    labels = ((before + timedelta(milliseconds=ms)).isoformat(timespec="milliseconds") for ms in offsets)
+    requests = ({"StreamArn": table_arn(f"delivered/stream/{label}")} for label in labels)
+    stream = next(r for r in requests if root.send("DescribeStream", r).status != 400)
+    ann.grant(allow(resource=table_arn("delivered/stream/*")))
+    assert not ann.may("DescribeStream", stream)
+    wait_for("the stream's record", 60, lambda: root.send("DescribeStream", stream).status == 200)
+    root.call("DeleteTable", TableName="delivered")
+    wait_for("the deletion", 60, lambda: root.send("DescribeTable", {"TableName": "delivered"}).status == 400)
+    assert not ann.may("DescribeStream", stream)
+
+
+def test_a_replica_is_requested_in_its_own_region(ann):
+    ann.grant(allow(condition={"StringEquals": {"aws:RequestedRegion": "us-east-1"}}))
+    answer = ann.send("UpdateTable", {**T, "ReplicaUpdates": [{"Create": {"RegionName": "eu-west-1"}}]})
+    assert denial(answer) == ann.lacks("CreateTable", table_arn("items").replace("us-east-1", "eu-west-1"))
+
+
+def import_from(prefix, table="imported"):
     return {"S3BucketSource": {"S3Bucket": "data", "S3KeyPrefix": prefix}, "InputFormat": "DYNAMODB_JSON", "InputCompressionType": "GZIP",
-            "TableCreationParameters": new_table("imported")}
+            "TableCreationParameters": new_table(table)}
 
 
 def test_an_import_needs_every_object_under_its_prefix(ann):
@@ -209,18 +239,33 @@ def test_an_import_needs_every_object_under_its_prefix(ann):
         assert "s3:GetObject" in denial(ann.send("ImportTable", import_from(prefix))), prefix
 
 
-def test_a_manifest_cannot_name_objects_outside_the_prefix(root, ann, files):
+@pytest.mark.parametrize(("case", "prefix", "named", "status"), [
+    ("neighbor", "ann/", "bob/items.gz", "FAILED"), ("absent", "ann/", "bob/absent.gz", "FAILED"),
+    ("sibling", "ann/manifest", "ann/secret/items.gz", "FAILED"), ("parent", "ann/data/", "ann/secret/items.gz", "FAILED"),
+    ("inside", "ann/data/", "ann/data/items.gz", "COMPLETED"), ("root", "ann/", "bob/items.gz", "COMPLETED")])
+def test_a_manifest_cannot_name_objects_outside_the_prefix(root, ann, files, case, prefix, named, status):
     summary = {"manifestFilesS3Key": "ann/manifest-files.json", "itemCount": 1, "outputFormat": "DYNAMODB_JSON"}
-    contents = {"bob/items.json.gz": gzip.compress(json.dumps({"Item": strings(pk="bob")}).encode()),
+    contents = {**{f"{folder}/items.gz": gzip.compress(json.dumps({"Item": KEY}).encode()) for folder in ("bob", "ann/secret", "ann/data")},
                 "ann/manifest-summary.json": json.dumps(summary).encode(),
-                "ann/manifest-files.json": json.dumps({"dataFileS3Key": "bob/items.json.gz", "itemCount": 1}).encode()}
+                "ann/manifest-files.json": json.dumps({"dataFileS3Key": named, "itemCount": 1}).encode()}
     for name, content in contents.items():
         (files / "data" / name).parent.mkdir(parents=True, exist_ok=True)
         (files / "data" / name).write_bytes(content)
     ann.grant(allow("ImportTable"), allow("s3:GetObject", "arn:aws:s3:::data/ann/*"))
-    arn = ann.call("ImportTable", **import_from("ann/"))["ImportTableDescription"]["ImportArn"]
+    arn = (root if case == "root" else ann).call("ImportTable", **import_from(prefix, case))["ImportTableDescription"]["ImportArn"]
     result = wait_for("the import", 60, lambda: "EndTime" in (d := root.call("DescribeImport", ImportArn=arn)["ImportTableDescription"]) and d)
-    assert result["ImportStatus"] == "FAILED" and "outside the prefix" in result["FailureMessage"]
+    assert result["ImportStatus"] == status
+    assert status == "COMPLETED" or "outside the prefix" in result["FailureMessage"]
+
+
+def test_a_bulk_put_is_confined_and_needs_no_permission_for_absent_output(root, ann, files):
+    (files / "bulk/ann").mkdir(parents=True)
+    (files / "bulk/ann/manifest-summary.json").write_text(json.dumps({"manifestFilesS3Key": "ann/manifest-files.json", "outputFormat": "DYNAMODB_JSON"}))
+    (files / "bulk/ann/manifest-files.json").write_text(json.dumps({"dataFileS3Key": "bob/items.gz"}))
+    ann.grant(allow("BulkPutItems StartBulkOperation s3:GetObject"))
+    source = {"S3Bucket": "bulk", "S3KeyPrefix": "ann/", "InputFormat": "DYNAMODB_JSON"}
+    (job,) = ann.call("StartBulkPutItems", TableName="numbers", InputS3Configuration=source, OutputS3Configuration={"OutputType": []}).values()
+    wait_for("the failure", 60, lambda: "outside the prefix" in str(root.call("DescribeBulkOperation", BulkOperationArn=job["BulkOperationArn"])))
 
 
 def test_an_explanation_executes_nothing(root, ann):
@@ -264,6 +309,33 @@ def test_the_audit_log(cluster, root, ann, files):
     text = log.read_text() + (files / "audit.log.1").read_text()
     assert [word for word in ("private", SECRET, ann.secret, key["AccessKey"]["SecretAccessKey"], allowed.headers["x-amzn-requestid"]) if word in text] == []
     assert cluster.metrics(cluster.nodes("router")[0])['tercet_router_denied_total{op="PutItem",reason="explicit"}'] >= 1
+
+
+def test_an_audit_log_whose_reader_has_gone_raises_an_alert(cluster, root, files):
+    os.mkfifo(files / "pipe")
+    with open(os.open(files / "pipe", os.O_RDONLY | os.O_NONBLOCK), "rb", buffering=0) as reader:
+        (files / "pipe").rename(files / "audit.log")
+        wait_for("a record in the pipe", 10, lambda: root.send("DeleteTable", {"TableName": "missing"}) and b"DeleteTable" in (reader.read() or b""))
+    assert root.send("DeleteTable", {"TableName": "missing"}).error[1] == "ResourceNotFoundException"
+    cluster.expect_alerts("TercetAuditLogFails")
+    (files / "audit.log").unlink()
+
+
+def test_root_reads_streams_without_waiting_for_a_hung_memds(cluster, root):
+    """The second router has never seen the table, so it has no record in which to look for a policy."""
+    stream = {"StreamArn": root.create(indexed_table("uncached", "g"))["LatestStreamArn"]}
+    pids = [cluster.pid(node) for node in cluster.nodes("memds")]
+
+    def is_prompt():
+        began = time.monotonic()
+        return root.may("DescribeStream", stream, router=1) and time.monotonic() - began < 0.25
+    try:
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+        wait_for("a prompt response", 10, is_prompt)
+    finally:
+        for pid in pids:
+            os.kill(pid, signal.SIGCONT)
 
 
 def test_cached_tables_stay_usable_without_memds(cluster, ann):

@@ -31,6 +31,7 @@ static const struct fault {
     {"TercetDaemonRestarts", "gac", "process_recent_crashes 3"},
     {"TercetIdentitiesStale", "router", "tercet_router_identity_age_seconds 11"},
     {"TercetIdentitiesUnavailable", "router", "tercet_router_identity_unavailable 1"},
+    {"TercetAuditLogFails", "router", "tercet_router_audit_failed_total 1"},
     {"TercetTableUnavailable", "router", "tercet_router_table_failing_ppm{table=\"t\"} 101"},
     {"TercetRouterErrors", "router",
      "tercet_router_failed_total 3\ntercet_router_requests_total{op=\"Scan\",outcome=\"ok\"} 99"},

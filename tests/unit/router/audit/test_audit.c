@@ -38,8 +38,13 @@ static int tear_down(void **state) {
 }
 
 static struct audit *flood_then_change(uint64_t rate) {
-    const struct audit_config config = {
-        path, "node", rate, NULL, metrics.audit_records_total, metrics.audit_lost_total};
+    const struct audit_config config = {path,
+                                        "node",
+                                        rate,
+                                        NULL,
+                                        metrics.audit_records_total,
+                                        metrics.audit_lost_total,
+                                        metrics.audit_failed_total};
     struct audit *a = NULL;
     assert_int_equal(audit_new(&config, &a), TC_OK);
     for (size_t i = 0; i < FLOOD + CHANGES; i++)
