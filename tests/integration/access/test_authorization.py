@@ -4,7 +4,7 @@ import json
 import os
 import signal
 import time
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from botocore.exceptions import ClientError
@@ -208,7 +208,7 @@ def test_only_root_reads_the_records_of_a_kinesis_destination(cluster, root, ann
     (files / "key").write_text("id:secret\n")
     cluster.tercet("trigger", "create", kinesis, "--kinesis", cluster.endpoints[0], "--credentials-file", files / "key", "--data", cluster.data)
     root.create(new_table("delivered"))
-    before = datetime.now(timezone.utc).replace(tzinfo=None)
+    before = datetime.now(UTC).replace(tzinfo=None)
     root.call("EnableKinesisStreamingDestination", TableName="delivered", StreamArn=kinesis)
     offsets = sorted(range(-2000, 5000), key=abs)  # the label is the cluster's time of that call
     labels = ((before + timedelta(milliseconds=ms)).isoformat(timespec="milliseconds") for ms in offsets)
