@@ -402,7 +402,7 @@ static const struct command_option recover_options[] = {
     {"--root-key", .value = "URLS", .text = &options.into.root_key, .form = COMMAND_SECOND_FORM,
      .help =
          "With --into: root keys, as in the daemons' --root-key. Default: $" CLI_ROOT_KEY_VARIABLE
-         ", or the keys of the local cluster."},
+         ", or the keys of the local cluster or of this machine."},
     {"--directory", .alias = "--folder", .value = "DIR", .text = &options.into.directory,
      .form = COMMAND_SECOND_FORM, .help = "With --into: the node's data directory."},
     {"--zone", .value = "ZONE", .text = &options.into.zone, .form = COMMAND_SECOND_FORM,

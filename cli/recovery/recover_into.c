@@ -1,5 +1,6 @@
 #include "recover_into.h"
 
+#include "cli/common/connect.h"
 #include "cli/common/root_key.h"
 #include "cli/local/layout.h"
 #include "cli/local/process.h"
@@ -14,6 +15,7 @@
 #include <stdlib.h>
 
 #include <time.h>
+#include <unistd.h>
 
 enum {
     TIME_BYTES = 40,
@@ -154,9 +156,10 @@ int recover_into(const struct recover_into_options *options,
     int code = is_explicit ? 0 : find_local(r);
     if (is_explicit)
         snprintf(r->directory, sizeof r->directory, "%s", r->to.directory);
+    const bool is_machine = is_explicit && access(CLUSTER_MACHINE_CONFIG, R_OK) == 0;
     struct crypto_root *root_key = NULL;
-    if (code == 0 &&
-        !cli_root_key_open(r->to.root_key, /* config= */ NULL, r->layout.data, &root_key))
+    if (code == 0 && !cli_root_key_open(r->to.root_key, is_machine ? CLUSTER_MACHINE_CONFIG : NULL,
+                                        r->layout.data, &root_key))
         code = 1;
     r->node = (struct offline_node){.archive_url = r->to.archive,
                                     .directory = r->directory,

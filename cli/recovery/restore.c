@@ -67,6 +67,10 @@ static void print_summary(const struct cluster_restore *r, uint64_t began_ms) {
                (last_ms - at_ms) % 1000 / 100);
     else
         printf("Lost            all later writes, if there were any; the archive had none\n");
+    if (r->node.root_key && !crypto_root_is_development(r->node.root_key) &&
+        !objstore_keys_has_ring(r->node.access.keys))
+        printf("Not encrypted   the archive is plain, and so is this cluster until you run `tercet "
+               "encryption enable`\n");
     if (r->lost_groups > 0)
         printf("Missing         %zu groups, named above\n"
                "Incomplete      %.*s\n"

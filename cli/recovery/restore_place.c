@@ -190,6 +190,11 @@ static bool find_machine(const char *config, const struct restore_place_options 
         !cli_root_key_open(o->root_key, config, /* local_directory= */ NULL, &ret->root_key) ||
         !files_become_owner(ret->directory))
         return false;
+    if (o->root_key)
+        fprintf(stderr,
+                "tercet restore: note: the daemons will need the same keys; check root-key in %s "
+                "on every machine\n",
+                config);
     snprintf(ret->next, sizeof ret->next,
              "    systemctl start tercet@storage tercet@autoadmin tercet@memds tercet@router\n\n"
              "and once it serves, do the same on the other machines, whose disks must be empty.\n"

@@ -11,6 +11,13 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#define KEY_ADVICE                                                                                 \
+    "\nNothing was restored. Give the old cluster's root key or its recovery key in --root-key.\n" \
+    "`tercet init` keeps that key in root.key, and generates another one for a new directory. "    \
+    "In\n"                                                                                         \
+    "that case, copy the old file to DIRECTORY/old.key, run `tercet init DIRECTORY --root-key\n"   \
+    "file:old.key`, and install the files on every machine again."
+
 uint64_t offline_node_random(void *user) {
     uint64_t bits = 0;
     (void)user;
@@ -32,11 +39,7 @@ bool offline_node_open_archive(struct offline_node *n, bool is_shared) {
     err = objstore_encryption_check(n->archive);
     if (err != TC_OK)
         recovery_error(n->reporter, "the archive %s cannot be read: %s%s", n->archive_url,
-                       objstore_error_text(n->archive, err),
-                       err == TC_EKEY
-                           ? "\nNothing was restored. Give the cluster's root key or its "
-                             "recovery key in --root-key."
-                           : "");
+                       objstore_error_text(n->archive, err), err == TC_EKEY ? KEY_ADVICE : "");
     return err == TC_OK;
 }
 

@@ -8,6 +8,7 @@
 #include "engine/system/system.h"
 #include "recovery/refill.h"
 #include "recovery/reporter.h"
+#include "recovery/restore_identities.h"
 #include "recovery/restore_point.h"
 #include "recovery/restore_time.h"
 #include "recovery/restore_timeline.h"
@@ -50,6 +51,7 @@ static tc_err make_system_records(struct cluster_restore *j, struct reference *f
     const struct restore_reset reset = {
         .table_ids = tc_buf_slice(&j->reset_ids),
         .version = j->groups.end_ms,
+        .identity_head = j->identity_head.version ? &j->identity_head : NULL,
         .now_s = posix_wall_ms() / 1000,
         .random = offline_node_random(NULL),
         .used_capture_id =
@@ -241,7 +243,7 @@ static bool restore_all_groups(struct cluster_restore *j) {
     }
     j->group_count = 0;
     const bool has_system = restore_groups_system(&j->groups);
-    if (lacks_key(j) || !has_system)
+    if (lacks_key(j) || !has_system || !restore_identities_prepare(j))
         return false;
     j->group_count = count_groups(&j->groups);
     report_progress(j, j->group_count);
@@ -414,5 +416,6 @@ void cluster_restore_deinit(struct cluster_restore *j) {
     restore_state_close(&j->state);
     tc_buf_deinit(&j->reset_ids);
     tc_buf_deinit(&j->incomplete);
+    tc_arena_deinit(&j->arena);
     offline_node_close(&j->node);
 }

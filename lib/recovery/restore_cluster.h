@@ -12,6 +12,8 @@
 #ifndef TC_RECOVERY_RESTORE_CLUSTER_H
 #define TC_RECOVERY_RESTORE_CLUSTER_H
 
+#include "base/arena.h"
+#include "engine/system/system.h"
 #include "recovery/offline_node.h"
 #include "recovery/restore_groups.h"
 #include "recovery/restore_state.h"
@@ -40,6 +42,9 @@ struct cluster_restore {
     uint64_t sealed_ms;      /* start of a split or merge that spans the restore point, or 0 */
     struct tc_buf reset_ids; /* ids (uint64_t) of the internal tables that cannot be restored */
     bool system_is_due;      /* the system group is restored last, when reset_ids is known */
+
+    struct system_record identity_head; /* see restore_identities.h; version 0: none */
+    struct tc_arena arena;              /* owns its data */
 };
 
 /* Restore all groups and rewind the archive. */

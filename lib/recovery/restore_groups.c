@@ -8,6 +8,7 @@
 #include "engine/store/store_import.h"
 #include "engine/system/system.h"
 #include "env/posix/posix.h"
+#include "identity/registry/registry.h"
 #include "proto/bytes.h"
 #include "recovery/restore_point.h"
 #include "schema/schema.h"
@@ -88,18 +89,23 @@ static struct reference *new_group(const struct restore_groups *r, uint64_t grou
     return reference_new(r->fs, path, &opts, &from) == TC_OK ? from : NULL;
 }
 
-static struct reference *rebuild_group(const struct restore_groups *r, struct restore_result *t,
-                                       struct tc_buf *why) {
+struct reference *restore_groups_rebuild(const struct restore_groups *r, uint64_t group_id,
+                                         uint64_t at_ms, struct tc_buf *ret_why) {
     const struct scrub_env env = {.pause = sleep_and_continue,
                                   .wall_ms = wall_ms,
                                   .fs = r->fs,
                                   .dir = r->dir,
                                   .store = r->archive,
                                   .tails = r->tails};
+    return scrub_rebuild_group_at(&env, group_id, at_ms, ret_why);
+}
+
+static struct reference *rebuild_group(const struct restore_groups *r, struct restore_result *t,
+                                       struct tc_buf *why) {
     struct reference *from = new_group(r, t->group_id);
     t->is_new = from != NULL;
     if (from == NULL)
-        from = scrub_rebuild_group_at(&env, t->group_id, r->at_ms, why);
+        from = restore_groups_rebuild(r, t->group_id, r->at_ms, why);
     if (from && reference_times(from).write_ms > r->at_ms)
         tc_buf_append_str(why, "its archive does not reach back to the restore point");
     return from;
@@ -177,6 +183,9 @@ static void collect_record(struct restore_groups *r, const struct system_record 
     if (p) /* a group has one record, unless the catalog is damaged */
         tercet__pb__partition__free_unpacked(
             tc_map_put(&r->partitions, tc_map_u64_key(&p->group_id), p), NULL);
+    if (tc_slice_eq(record->kind, tc_slice_str(SYSTEM_KIND_IDENTITY)) &&
+        tc_slice_eq(record->name, tc_slice_str(REGISTRY_HEAD_NAME)))
+        tc_buf_append_slice(&r->identity_head, d);
     if (!tc_slice_eq(record->kind, tc_slice_str(SYSTEM_KIND_TABLE)))
         return;
     void *message = tercet__pb__table_descriptor__unpack(NULL, d.len, d.data);
@@ -307,4 +316,5 @@ void restore_groups_deinit(struct restore_groups *r) {
         tercet__pb__table_descriptor__free_unpacked(tables[i], NULL);
     tc_map_deinit(&r->partitions);
     tc_buf_deinit(&r->tables);
+    tc_buf_deinit(&r->identity_head);
 }

@@ -48,11 +48,12 @@ struct restore_groups {
     void (*on_result)(void *user, const struct restore_result *t);
     void *user;
     /* The contents of the system tables, set by restore_groups_system. */
-    struct tc_map partitions; /* group id -> Tercet__Pb__Partition */
-    struct tc_buf tables;     /* Tercet__Pb__TableDescriptor *[] */
-    uint64_t end_ms;          /* the newest archived write of the system group */
-    bool is_young;            /* private: these groups may have no archive yet */
-    bool counts;              /* private: these groups hold items */
+    struct tc_map partitions;    /* group id -> Tercet__Pb__Partition */
+    struct tc_buf tables;        /* Tercet__Pb__TableDescriptor *[] */
+    struct tc_buf identity_head; /* a packed IdentityHead */
+    uint64_t end_ms;             /* the newest archived write of the system group */
+    bool is_young;               /* private: these groups may have no archive yet */
+    bool counts;                 /* private: these groups hold items */
 };
 
 /* Read the system tables, and restore the system group if it is selected. Returns false after
@@ -61,6 +62,10 @@ bool restore_groups_system(struct restore_groups *r);
 /* Restore the system group. Use this if restore_groups_system skipped it because is_wanted returned
  * false. */
 bool restore_groups_restore_system(struct restore_groups *r);
+/* Rebuild a group as of any time, without restoring it. The caller frees the result before the next
+ * call. Returns NULL and appends the reason on failure. */
+struct reference *restore_groups_rebuild(const struct restore_groups *r, uint64_t group_id,
+                                         uint64_t at_ms, struct tc_buf *ret_why);
 size_t restore_groups_table_count(const struct restore_groups *r);
 const Tercet__Pb__TableDescriptor *restore_groups_table(const struct restore_groups *r, size_t i);
 /* Restore all groups of a table and its global indexes. Returns false if any group fails; the

@@ -8,6 +8,7 @@
 #include "engine/reference/reference.h"
 #include "engine/system/bulk.h"
 #include "engine/system/system.h"
+#include "identity/registry/registry.h"
 #include "proto/bytes.h"
 #include "proto/table.pb-c.h"
 #include "recovery/lost_ids.h"
@@ -280,6 +281,9 @@ tc_err restore_records_make(struct reference *system, uint64_t first_free,
     tc_buf_deinit(&key);
     if (err != TC_EEND)
         return err;
+    if (reset.identity_head)
+        TC_TRY(put_record(ret, SYSTEM_KIND_IDENTITY, REGISTRY_HEAD_NAME,
+                          reset.identity_head->version, reset.identity_head->data));
     return put_record(ret, SYSTEM_KIND_COUNTER, "id", lost_ids_skip(first_free, reset.now_s),
                       TC_SLICE_EMPTY);
 }

@@ -21,6 +21,7 @@ enum {
 };
 
 struct reference;
+struct system_record;
 
 struct restore_timeline {
     const Tercet__Pb__Partition *partition;
@@ -39,7 +40,7 @@ TC_MUST_USE tc_err restore_timeline_create(const struct restore_timeline *l, str
  *   Errors   TC_ECORRUPT  `object` is not a segment, or does not follow the last entry of `from` */
 TC_MUST_USE tc_err restore_timeline_apply(struct tc_slice object, struct reference *from);
 
-/* How the table records change. */
+/* How the system records change. */
 struct restore_reset {
     /* Tables (uint64_t) that autoadmin must create again, empty and with new IDs. These tables have
      * no indexes. */
@@ -48,6 +49,8 @@ struct restore_reset {
     uint64_t used_capture_id; /* the highest that the discarded period may have used */
     uint64_t random;          /* for the new incarnations of global tables */
     uint64_t now_s;           /* Unix time */
+    /* Replaces the restored head, unless it is NULL (restore_identities.h). */
+    const struct system_record *identity_head;
 };
 
 /* Changes to the system records: pending split, merge and move requests are deleted, and so are

@@ -37,7 +37,7 @@ LAYERS = {
     "apiclient": ["sigv4", "env", "core", "base"],
     "admin": ["catalog", "daemon", "rpc", "engine", "env", "core", "base", "proto"],
     "recovery": ["admin", "restore", "scrub", "schema", "daemon", "rpc", "engine", "objstore", "env", "core", "base",
-                 "proto"],
+                 "identity", "crypto", "proto"],
     "stream": ["schema", "engine", "objstore", "core", "base", "proto"],
     "global": ["schema", "engine", "core", "base", "proto"],
     "trigger": ["engine", "core", "crypto", "base", "proto"],

@@ -12,6 +12,7 @@
 #ifndef TC_IDENTITY_REGISTRY_REGISTRY_H
 #define TC_IDENTITY_REGISTRY_REGISTRY_H
 
+#include "base/arena.h"
 #include "base/map.h"
 #include "crypto/random.h"
 #include "engine/system/system.h"
@@ -76,6 +77,11 @@ TC_MUST_USE tc_err registry_refresh(struct registry *r);
  *            TC_EUNAVAILABLE */
 TC_MUST_USE tc_err registry_put(struct registry *r, struct tc_slice name, struct tc_slice data);
 TC_MUST_USE tc_err registry_put_ring(struct registry *r, struct tc_slice wrapped);
+/* For a restore, which writes the system tables itself: return the record that registry_put_ring
+ * would write after `head`. */
+struct system_record registry_head_with_ring(const Tercet__Pb__IdentityHead *head,
+                                             struct tc_slice wrapped, struct crypto_random *random,
+                                             struct tc_arena *arena);
 
 /* Append the current version as a packed IdentityImage. */
 void registry_export(const struct registry *r, struct tc_buf *out);

@@ -13,11 +13,12 @@ struct draft {
     uint64_t expired_page;              /* from the entry that left head->recent, or 0 */
 };
 
-static void draft_init(struct draft *d, const struct registry *r) {
+static void draft_init(struct draft *d, const Tercet__Pb__IdentityHead *head,
+                       struct crypto_random *random) {
     uint32_t token;
-    crypto_random_fill(r->random, &token, sizeof token);
+    crypto_random_fill(random, &token, sizeof token);
     *d = (struct draft){0};
-    Tercet__Pb__IdentityHead *h = d->head = proto_arena_copy(&d->arena, &r->head->base);
+    Tercet__Pb__IdentityHead *h = d->head = proto_arena_copy(&d->arena, &head->base);
     /* The token is even, because a change may write a second page whose id is the version + 1. */
     h->version = (uint64_t)(registry_change_count(h->version) + 1) << 32 | (token & ~1U);
     if (h->n_recent == REGISTRY_RECENT_MAX) {
@@ -88,11 +89,15 @@ static tc_err resolve_outcome(struct registry *r, uint64_t version) {
     return TC_EUNKNOWN;
 }
 
+static struct system_record head_record(const struct draft *d, struct tc_arena *arena) {
+    return (struct system_record){.kind = TC_SLICE_LIT(SYSTEM_KIND_IDENTITY),
+                                  .name = TC_SLICE_LIT(REGISTRY_HEAD_NAME),
+                                  .version = d->head->version,
+                                  .data = proto_arena_pack(arena, &d->head->base)};
+}
+
 static tc_err commit(struct registry *r, struct draft *d) {
-    const struct system_record record = {.kind = TC_SLICE_LIT(SYSTEM_KIND_IDENTITY),
-                                         .name = TC_SLICE_LIT(REGISTRY_HEAD_NAME),
-                                         .version = d->head->version,
-                                         .data = proto_arena_pack(&d->arena, &d->head->base)};
+    const struct system_record record = head_record(d, &d->arena);
     if (record.data.len > REGISTRY_ITEM_BYTES_MAX || record.version <= r->head->version)
         return TC_ELIMIT;
     const tc_err err = r->tables.put(r->tables.user, &record, r->head->version);
@@ -107,11 +112,22 @@ static tc_err commit(struct registry *r, struct draft *d) {
 tc_err registry_put_ring(struct registry *r, struct tc_slice wrapped) {
     struct draft d;
     TC_ASSERT(wrapped.len > 0);
-    draft_init(&d, r);
+    draft_init(&d, r->head, r->random);
     d.head->ring = proto_bytes(wrapped);
     const tc_err err = commit(r, &d);
     tc_arena_deinit(&d.arena);
     return err;
+}
+
+struct system_record registry_head_with_ring(const Tercet__Pb__IdentityHead *head,
+                                             struct tc_slice wrapped, struct crypto_random *random,
+                                             struct tc_arena *arena) {
+    struct draft d;
+    draft_init(&d, head, random);
+    d.head->ring = proto_bytes(wrapped);
+    const struct system_record record = head_record(&d, arena);
+    tc_arena_deinit(&d.arena);
+    return record;
 }
 
 /* ---- pages */
@@ -202,7 +218,7 @@ tc_err registry_put(struct registry *r, struct tc_slice name, struct tc_slice da
     TC_ASSERT(name.len > 0);
     record.name = proto_bytes(name);
     record.data = proto_bytes(data);
-    draft_init(&d, r);
+    draft_init(&d, r->head, r->random);
     tc_err err = write_record(r, &d, &record);
     if (err == TC_OK)
         err = commit(r, &d);
