@@ -79,6 +79,8 @@ static bool change_identities(struct survey *s, tc_err (*change)(struct catalog 
     tc_err err = change(&s->view.records.catalog, s->root, &why);
     bool ok = err == TC_OK || err == TC_ENOTFOUND ||
               FAIL("cannot change the key ring of the identities: %s\n", files_text(&why));
+    if (err == TC_EKEY)
+        REPORT("if that key is lost, see docs/runbooks/root-key.md\n");
     tc_buf_deinit(&why);
     return ok;
 }
@@ -224,8 +226,22 @@ bool encryption_rewrap(const struct encryption_change *c) {
     printable_fprintf(stdout, "Every key ring is wrapped by %s.\n", encryption_root_key(&s->state));
     printf("Remove any other key from --root-key and restart the daemons. You may then destroy "
            "that key,\n"
-           "unless you keep earlier copies of the disks or of the archive, or may need users' "
-           "access keys\n"
-           "after a `tercet restore --until` to an earlier time.\n");
+           "unless you keep earlier copies of the disks or of the archive, or another region uses "
+           "it.\n");
+    return true;
+}
+
+bool encryption_reset_secrets(const struct encryption_change *c) {
+    struct survey *s = c->survey;
+    if (s->state.identities.newest == 0)
+        return FAIL("the cluster stores no encrypted secrets\n");
+    if (!c->is_forced)
+        return FAIL("this invalidates all IAM access keys, sessions and secrets of triggers. They "
+                    "need the root key %s; if it is permanently lost, add --force\n",
+                    s->state.identities.wrapped_by);
+    if (!check_cluster(c) || !change_identities(s, identity_admin_reset))
+        return false;
+    printf("The identities have a new key ring. Users, roles and policies are unchanged.\n"
+           "Replace every IAM access key, and create the triggers that have secrets again.\n");
     return true;
 }

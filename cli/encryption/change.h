@@ -1,4 +1,4 @@
-/* `tercet encryption enable`, `rotate` and `rewrap`.
+/* `tercet encryption enable`, `rotate`, `rewrap` and `reset-secrets`.
  *
  * This process changes the rings of the archive and of the identities. Stores change their own
  * rings when a counter in the system tables rises. Each function returns true only when its change
@@ -12,10 +12,12 @@ struct encryption_change {
     struct survey *survey;
     uint64_t deadline_ms; /* of admin_now_ms, for waiting on the daemons */
     bool archive_is_offline;
+    bool is_forced;
 };
 
 bool encryption_enable(const struct encryption_change *c);
 bool encryption_rotate(const struct encryption_change *c);
 bool encryption_rewrap(const struct encryption_change *c);
+bool encryption_reset_secrets(const struct encryption_change *c);
 
 #endif

@@ -12,7 +12,7 @@
 static struct {
     const char *root_key, *archive;
     uint64_t timeout_s;
-    bool archive_is_offline;
+    bool archive_is_offline, force;
 } options;
 
 static bool generate_key(const char *path) {
@@ -51,6 +51,7 @@ static const struct verb {
     {"enable", .change = encryption_enable},
     {"rotate", .change = encryption_rotate},
     {"rewrap", .change = encryption_rewrap},
+    {"reset-secrets", .change = encryption_reset_secrets},
     {"generate-key", .run_alone = generate_key},
     {"check-key", .run_alone = check_key},
 };
@@ -72,7 +73,8 @@ static int run_on_cluster(const struct command_call *call) {
     const struct encryption_change change = {
         .survey = &survey,
         .deadline_ms = options.timeout_s ? admin_now_ms() + options.timeout_s * 1000 : UINT64_MAX,
-        .archive_is_offline = options.archive_is_offline};
+        .archive_is_offline = options.archive_is_offline,
+        .is_forced = options.force};
     bool ok = survey_open(&survey) &&
               (verb->change ? verb->change(&change) : encryption_report(&survey.state, call->json));
     survey_close(&survey);
@@ -95,6 +97,8 @@ static int run_encryption(const struct command_call *call) {
         return command_usage_error(call, "unexpected argument '%s'", call->args[1]);
     if (options.archive_is_offline && verb->change != encryption_enable)
         return command_usage_error(call, "--archive-offline applies only to enable");
+    if (options.force && verb->change != encryption_reset_secrets)
+        return command_usage_error(call, "--force applies only to reset-secrets");
     if (verb->change ? call->json : options.timeout_s > 0)
         return command_usage_error(call, "%s does not apply to %s",
                                    verb->change ? "--json" : "--timeout", verb->name);
@@ -109,6 +113,8 @@ static const struct command_option encryption_option_table[] = {
     {"--archive-offline", .flag = &options.archive_is_offline,
      .help = "With enable: encrypt the archive while its daemons are stopped. This is needed only "
              "if the S3 server lacks conditional overwrites."},
+    {"--force", .flag = &options.force,
+     .help = "With reset-secrets: confirm that the root key of the secrets is lost."},
     {"--timeout", .value = "SECONDS", .number = &options.timeout_s, .min = 1, .max = UINT32_MAX,
      .help = "Stop waiting for the daemons after this time, and fail. The stores continue their "
              "work. Default: no limit."},
@@ -120,6 +126,7 @@ const struct command encryption_command = {
     .summary = "Show and enable encryption at rest, and rotate its keys.",
     .usage = "encryption status [--json] [options]\n"
              "encryption enable|rotate|rewrap [options]\n"
+             "encryption reset-secrets --force [options]\n"
              "encryption generate-key FILE\n"
              "encryption check-key URLS",
     .description =
@@ -132,6 +139,8 @@ const struct command encryption_command = {
         "  rotate\tCreate new data keys, and wait until the stores have rewritten their files.\n"
         "  rewrap\tWrap every key ring with the first root key, so that the others can be "
         "removed.\n"
+        "  reset-secrets\tDiscard the secrets of access keys and triggers, if their root key is "
+        "lost.\n"
         "  generate-key\tCreate a file with a random root key.\n"
         "  check-key\tPrint the names of root keys, and check that they can wrap and unwrap.",
     .exit_status = "  0\tSuccess. For status, the cluster is encrypted and nothing is pending.\n"

@@ -11,6 +11,7 @@ enum ring_change {
     RING_CREATE,
     RING_ROTATE,
     RING_REWRAP,
+    RING_RESET,
 };
 
 static tc_err get_record(void *user, const char *kind, struct tc_slice name, uint64_t *ret_version,
@@ -70,8 +71,31 @@ static tc_err replace_ring(struct registry *r, struct tc_slice wrapped) {
     return err;
 }
 
+/* An unreachable key service does not show that the key is lost. */
+static tc_err replacement_ring(struct registry *r, const struct crypto_root *root,
+                               struct crypto_ring **ret_ring, struct tc_buf *ret_why) {
+    struct crypto_ring_info lost;
+    const size_t why_len = ret_why->len;
+    const tc_err err = unwrap_ring(r, root, ret_ring, ret_why);
+    if (err == TC_OK) {
+        tc_buf_append_str(ret_why, "the root key unwraps it, so it needs no reset");
+        return TC_EINVAL;
+    }
+    if (err != TC_EKEY)
+        return err;
+    ret_why->len = why_len;
+    TC_TRY(explain(crypto_ring_inspect(proto_slice(r->head->ring), &lost), "decode", ret_why));
+    *ret_ring = crypto_ring_new(CRYPTO_RING_IDENTITY, r->random);
+    while (crypto_ring_newest(*ret_ring) <= lost.newest)
+        TC_TRY(explain(crypto_ring_rotate(*ret_ring, r->random), "reset", ret_why));
+    crypto_ring_drop_before(*ret_ring, crypto_ring_newest(*ret_ring));
+    return TC_OK;
+}
+
 static tc_err next_ring(struct registry *r, const struct crypto_root *root, enum ring_change change,
                         struct crypto_ring **ret_ring, struct tc_buf *ret_why) {
+    if (change == RING_RESET)
+        return replacement_ring(r, root, ret_ring, ret_why);
     if (change != RING_CREATE) {
         TC_TRY(unwrap_ring(r, root, ret_ring, ret_why));
         return change == RING_ROTATE
@@ -119,6 +143,11 @@ tc_err identity_admin_rotate(struct catalog *catalog, const struct crypto_root *
 tc_err identity_admin_rewrap(struct catalog *catalog, const struct crypto_root *root,
                              struct tc_buf *ret_why) {
     return change_ring(catalog, root, RING_REWRAP, ret_why);
+}
+
+tc_err identity_admin_reset(struct catalog *catalog, const struct crypto_root *root,
+                            struct tc_buf *ret_why) {
+    return change_ring(catalog, root, RING_RESET, ret_why);
 }
 
 tc_err identity_admin_inspect(struct catalog *catalog, struct crypto_ring_info *ret_info,

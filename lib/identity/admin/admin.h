@@ -21,6 +21,10 @@ TC_MUST_USE tc_err identity_admin_rotate(struct catalog *catalog, const struct c
 /* Wrap the ring with the first key of `root`. */
 TC_MUST_USE tc_err identity_admin_rewrap(struct catalog *catalog, const struct crypto_root *root,
                                          struct tc_buf *ret_why);
+/* Replace a ring that `root` cannot unwrap, which makes all existing secrets unreadable. The new
+ * ring continues the numbering of the generations. Errors: also TC_EINVAL if `root` unwraps it. */
+TC_MUST_USE tc_err identity_admin_reset(struct catalog *catalog, const struct crypto_root *root,
+                                        struct tc_buf *ret_why);
 /* Create the ring unless it exists. The cluster must be at format level 3. */
 TC_MUST_USE tc_err identity_admin_create(struct catalog *catalog, const struct crypto_root *root,
                                          struct tc_buf *ret_why);
