@@ -92,9 +92,14 @@ static tc_err put_object(struct objstore *o, const char *key, struct tc_slice by
         return put_plain(e, key, bytes);
     encrypted_object_encode(held->ring, held->record.ring_id, e->keys->random, key, bytes, &stored);
     tc_err err = objstore_put(e->inner, key, tc_buf_slice(&stored));
-    tc_buf_deinit(&stored);
     /* Equal bytes never encrypt alike, so the inner store cannot recognize them. */
-    return err == TC_EEXISTS ? objstore__compare_existing(o, key, bytes) : err;
+    if (err == TC_EEXISTS)
+        err = objstore__compare_existing(o, key, bytes);
+    /* A rejected plain object is authentic if it has these very bytes. */
+    if (err == TC_EKEY && objstore_replace(e->inner, key, &bytes, tc_buf_slice(&stored)) == TC_OK)
+        err = TC_OK;
+    tc_buf_deinit(&stored);
+    return err;
 }
 
 tc_err objstore_encrypt_bytes(struct objstore *o, const char *name, struct tc_slice plain,
@@ -147,6 +152,17 @@ static tc_err decrypt_object(struct encrypted_store *e, const struct held_ring *
     return TC_OK;
 }
 
+/* A stalled writer or a bucket's version history can leave an intact plain object. That is not
+ * damage, but nothing authenticates it, so only the operator can accept it. */
+static tc_err reject_plain(struct encrypted_store *e, const char *key, struct tc_slice stored) {
+    if (!encrypted_object_has_plain_header(stored))
+        return encrypted__fail(e, TC_ECORRUPT, "%s is damaged or not encrypted", key);
+    return encrypted__fail(e, TC_EKEY,
+                           "%s is plain, but the archive is encrypted: run `tercet encryption "
+                           "enable` to accept and encrypt it, or move it away",
+                           key);
+}
+
 /* Turn the stored form at the end of `out`, from `start` on, into the content. `held` must date
  * from before the object was read, since a migration may have finished in the meantime. */
 static tc_err open_stored(struct encrypted_store *e, const struct held_ring *held, const char *key,
@@ -158,11 +174,8 @@ static tc_err open_stored(struct encrypted_store *e, const struct held_ring *hel
         e->has_seen_plain = true;
         return TC_OK;
     }
-    tc_err err = is_plain ? encrypted__fail(e, TC_ECORRUPT,
-                                            "%s is damaged or not encrypted, and the archive "
-                                            "accepts only encrypted objects",
-                                            key)
-                          : decrypt_object(e, held, key, stored, &content);
+    tc_err err =
+        is_plain ? reject_plain(e, key, stored) : decrypt_object(e, held, key, stored, &content);
     out->len = start;
     tc_buf_append_slice(out, tc_buf_slice(&content));
     tc_buf_deinit(&content);

@@ -7,7 +7,8 @@
  *
  *   - Every call except list and sync can fail with TC_EKEY: the ring cannot be unwrapped, or an
  *     intact object cannot be decrypted. That is neither damage nor absence.
- *   - An archive that is completely encrypted reports a plain object as TC_ECORRUPT.
+ *   - An archive that is completely encrypted rejects plain objects: with TC_EKEY if they have the
+ *     header of an archive format, and otherwise with TC_ECORRUPT.
  *   - Listings report the stored sizes. head and get_range refer to the plain bytes, and read the
  *     entire object to authenticate them.
  *
@@ -23,6 +24,8 @@
 enum {
     /* A writer relies on its knowledge of the ring, or of its absence, for this long. */
     OBJSTORE_KEYS_LEASE_MS = 1000,
+    /* A reader that has a ring can wait longer, because a newer key in an object alerts it. */
+    OBJSTORE_KEYS_READ_GRACE_MS = 30000,
 };
 
 struct objstore_keys;
@@ -38,6 +41,8 @@ void objstore_keys_free(struct objstore_keys *keys);
 bool objstore_keys_usable(struct objstore_keys *keys, struct tc_buf *ret_why);
 /* Return true if a ring has been read, which shows that the archive is encrypted. */
 bool objstore_keys_has_ring(struct objstore_keys *keys);
+/* Return true if the ring, when it was last read, showed that plain objects may be left. */
+bool objstore_keys_is_migrating(struct objstore_keys *keys);
 
 /* Wrap a store. The result owns `inner`. */
 struct objstore *objstore_encrypted_new(struct objstore *inner, struct objstore_keys *keys);

@@ -6,6 +6,7 @@
 
 #define OBJECT_MAGIC "TCRYPTO"
 #define RECORD_MAGIC "TCAKEYS"
+#define PLAIN_MAGIC  "TERC"
 #define OBJECT_LABEL "archive object"
 #define RECORD_LABEL "archive keys"
 
@@ -49,6 +50,10 @@ uint64_t encrypted_object_ring_id(struct tc_slice stored) {
         return 0;
     (void)tc_reader_u8(&r);
     return tc_reader_u64(&r);
+}
+
+bool encrypted_object_has_plain_header(struct tc_slice stored) {
+    return tc_slice_has_prefix(stored, TC_SLICE_LIT(PLAIN_MAGIC));
 }
 
 void encrypted_object_encode(const struct crypto_ring *ring, uint64_t ring_id,

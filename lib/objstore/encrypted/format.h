@@ -34,6 +34,8 @@ struct encrypted_object {
 
 /* Return the ring id from the first ENCRYPTED_HEADER_BYTES of an object, or 0 if it is plain. */
 uint64_t encrypted_object_ring_id(struct tc_slice stored);
+/* Return true if the object begins like the plain binary formats of the archive. */
+bool encrypted_object_has_plain_header(struct tc_slice stored);
 void encrypted_object_encode(const struct crypto_ring *ring, uint64_t ring_id,
                              struct crypto_random *random, const char *name, struct tc_slice plain,
                              struct tc_buf *out);

@@ -66,6 +66,11 @@ bool objstore_keys_has_ring(struct objstore_keys *k) {
     return current_ring(k) != NULL;
 }
 
+bool objstore_keys_is_migrating(struct objstore_keys *k) {
+    const struct held_ring *held = current_ring(k);
+    return held && !held->record.is_complete;
+}
+
 /* ---- unwrapping a new version */
 
 static bool is_same_ring(const struct held_ring *held, const struct stored_ring *s) {
@@ -209,7 +214,8 @@ tc_err keys__get(struct encrypted_store *e, enum keys_use use, const struct held
     const struct held_ring *held = *ret_held = k->held;
     const uint64_t lease_ns = use == KEYS_NEWEST ? 0 : k->lease_ns;
     pthread_mutex_unlock(&k->lock);
-    if (began_ns < lease_ns)
+    const uint64_t grace_ns = held && use == KEYS_READ ? OBJSTORE_KEYS_READ_GRACE_MS * MS_NS : 0;
+    if (lease_ns != 0 && began_ns < lease_ns + grace_ns)
         return TC_OK;
 
     tc_err err = lease_ns != 0 ? versions__confirm(e->inner, held) : TC_ESTALE;

@@ -87,6 +87,32 @@ static void test_plain_objects_are_rejected(void **state) {
     tc_buf_deinit(&ring);
 }
 
+static void test_a_stray_plain_object_is_not_damage(void **state) {
+    (void)state;
+    struct objstore *o = begin_encrypted(1);
+    OK(put_text(world.raw, B, "TERCSEG1"));
+    OK(put_text(world.raw, "bundles/1", "TERCBND1"));
+    FAILS(try_get(o, B), TC_EKEY);
+    FAILS(put_text(o, B, "other"), TC_EKEY);
+    OK(put_text(o, B, "TERCSEG1"));
+    expect_text(o, B, "TERCSEG1");
+    OK(enable_and_migrate(o));
+    expect_text(o, "bundles/1", "TERCBND1");
+}
+
+static void do_nothing(void) {}
+
+static void test_an_idle_reader_rarely_checks_the_ring(void **state) {
+    (void)state;
+    struct objstore *o = begin_encrypted(1);
+    for (int round = 1; round <= 2; round++) {
+        world_wait(OBJSTORE_KEYS_READ_GRACE_MS);
+        world_interrupt(0, do_nothing);
+        OK(objstore_encryption_check(o));
+        assert_int_equal(world_was_interrupted(), round == 2);
+    }
+}
+
 static void expect_locked(struct objstore *o) {
     FAILS(try_get(o, A), TC_EKEY);
     FAILS(try_get(o, B), TC_EKEY);
@@ -257,6 +283,8 @@ int main(void) {
         cmocka_unit_test(test_the_store_contract_holds),
         cmocka_unit_test(test_damage_differs_from_tampering),
         cmocka_unit_test(test_plain_objects_are_rejected),
+        cmocka_unit_test(test_a_stray_plain_object_is_not_damage),
+        cmocka_unit_test(test_an_idle_reader_rarely_checks_the_ring),
         cmocka_unit_test(test_nothing_changes_without_the_key),
         cmocka_unit_test(test_threads_share_one_unwrapping),
         cmocka_unit_test(test_readers_and_writers_follow_a_rotation),
