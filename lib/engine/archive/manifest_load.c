@@ -109,7 +109,7 @@ static tc_err prefer_longer(struct objstore *o, uint64_t group_id, const struct 
         struct archive_manifest other = {0};
         bool lacks_run = false;
         tc_err err = read_version(o, group_id, l->ends[i], m, &other, &lacks_run);
-        if (err == TC_EKEY) /* the series is intact, and may be the longer one */
+        if (err == TC_EKEY || err == TC_EUNAVAILABLE) /* the series may be the longer one */
             return err;
         if (err != TC_OK)
             continue;

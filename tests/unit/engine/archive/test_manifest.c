@@ -184,6 +184,24 @@ static void expect_newest(struct objstore *o, uint64_t version, uint64_t last) {
     archive_manifest_deinit(&m);
 }
 
+static const struct objstore_ops *real_ops;
+static tc_err older_series_err;
+
+static tc_err get_only_version_24(struct objstore *o, const char *key, struct tc_buf *out) {
+    return strstr(key, "00024") ? real_ops->get(o, key, out) : older_series_err;
+}
+
+static void expect_error_of_older_series(struct objstore *o, tc_err err) {
+    struct objstore_ops failing = *o->ops;
+    struct archive_manifest m = {0};
+    failing.get = get_only_version_24;
+    older_series_err = err;
+    real_ops = o->ops;
+    o->ops = &failing;
+    assert_int_equal(archive_manifest_load(o, 5, &m), err);
+    o->ops = real_ops;
+}
+
 /* An archiver that saw an empty store started again at version 1. The series with the longer log is
  * used, and the next version is numbered above both. */
 void test_manifest_prefers_longer_series(void **state) {
@@ -199,6 +217,8 @@ void test_manifest_prefers_longer_series(void **state) {
     expect_newest(o, 24, 64);
     store_until(o, &second, 70);
     expect_newest(o, 24, 70);
+    expect_error_of_older_series(o, TC_EKEY);
+    expect_error_of_older_series(o, TC_EUNAVAILABLE);
     struct archive_manifest m = {0};
     OK(archive_manifest_load(o, 5, &m));
     store_until(o, &m, 71);

@@ -1,5 +1,6 @@
 /* Directed tests for bugs in lib/scrub that random simulation reaches only rarely. */
 #include "mutant_rule.h"
+#include "scrub/lineage/lineage_private.h"
 #include "scrub/run/run_private.h"
 #include "scrubber/lineage/family.h"
 #include "scrubber/run/cluster.h"
@@ -117,6 +118,38 @@ static bool restore_follows_splits_and_merges(void) {
     return equal;
 }
 
+static tc_err get_without_key(struct objstore *o, const char *key, struct tc_buf *out) {
+    (void)o, (void)key, (void)out;
+    return TC_EKEY;
+}
+
+/* TC_ENOTFOUND would fail a backup or a restore permanently. */
+static void test_deleted_group_without_key_is_not_missing(void **state) {
+    (void)state;
+    static struct cluster c;
+    struct scrub_nodes nodes;
+    struct tc_buf why = {0};
+    cluster_init(&c);
+    cluster_archive(&c, c.index, 0, 0);
+    for (size_t i = 0; i < CLUSTER_NODES; i++)
+        c.node[i].gone = true;
+    scrub_nodes_query(&c.env, c.addrs, CLUSTER_NODES, &nodes);
+    const struct lineage_config config = {.env = &c.env, .nodes = &nodes};
+    struct lineage *m = lineage__new(&c.env, CLUSTER_GID, UINT64_MAX);
+    m->lagging_group_id = CLUSTER_GID;
+    const struct objstore_ops *real = c.store->ops;
+    struct objstore_ops locked = *real;
+    locked.get = get_without_key;
+    c.store->ops = &locked;
+    assert_int_equal(lineage__catch_up(m, &config, /* again= */ true, &why), TC_EKEY);
+    c.store->ops = real;
+    assert_int_equal(lineage__catch_up(m, &config, /* again= */ true, &why), TC_OK);
+    lineage_free(m);
+    tc_buf_deinit(&why);
+    scrub_nodes_deinit(&nodes);
+    cluster_deinit(&c);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         MUTANT_RULE("scrub-waits-for-ended-group", merged_group_is_skipped_without_waiting),
@@ -124,6 +157,7 @@ int main(void) {
         MUTANT_RULE("snapshot-written-unverified", snapshot_of_other_rows_is_not_listed),
         MUTANT_RULE("scrub-reports-trimmed-objects", log_trimmed_during_a_run_is_not_damage),
         MUTANT_RULE("restore-ignores-successors", restore_follows_splits_and_merges),
+        cmocka_unit_test(test_deleted_group_without_key_is_not_missing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
