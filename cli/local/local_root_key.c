@@ -47,10 +47,23 @@ bool local_set_root_key(struct layout *l, const struct local_options *o) {
     return true;
 }
 
-const char *local_describe_root_key(const struct layout *l) {
+static bool has_key_ring(const struct layout *l) {
+    char name[FILES_PATH_BYTES];
+    for (size_t i = 0; i < l->count; i++) {
+        snprintf(name, sizeof name, "%s/keys", l->daemons[i].node);
+        if (files_exists(l->data, name))
+            return true;
+    }
+    return false;
+}
+
+void local_print_root_key(const struct layout *l) {
     const char *urls = getenv(CLI_ROOT_KEY_VARIABLE);
+    const char *remark = "";
     urls = urls ? urls : layout_root_key(l);
     if (strcmp(urls, CRYPTO_DEVELOPMENT_KEY_NAME) == 0)
-        return CRYPTO_DEVELOPMENT_KEY_NAME " (published, so it protects nothing)";
-    return urls[0] ? urls : LAYOUT_NO_ROOT_KEY;
+        remark = " (published, so it protects nothing)";
+    else if (urls[0] && !has_key_ring(l))
+        remark = " (the data is plain until you run `tercet encryption enable`)";
+    printf("  root key     %s%s\n\n", urls[0] ? urls : LAYOUT_NO_ROOT_KEY, remark);
 }

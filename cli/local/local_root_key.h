@@ -6,6 +6,7 @@
 
 /* Apply --root-key or --no-encryption to the layout. */
 bool local_set_root_key(struct layout *l, const struct local_options *o);
-const char *local_describe_root_key(const struct layout *l);
+/* Print the line of the greeting. The cluster must be running. */
+void local_print_root_key(const struct layout *l);
 
 #endif

@@ -163,7 +163,7 @@ static void print_greeting(const struct local_clusters *all, uint64_t took_ms) {
            l->port + 1);
     printf("  access key   tercet\n  secret key   tercet-local-secret\n  region       %s\n",
            region);
-    printf("  root key     %s\n\n", local_describe_root_key(l));
+    local_print_root_key(l);
     for (size_t i = 1; i < all->count; i++)
         printf("The region %s is at http://%s:%u, with the same keys.\n%s", l->regions.names[i],
                layout_router_host(&all->at[i]), all->at[i].port, i + 1 == all->count ? "\n" : "");

@@ -128,6 +128,14 @@ static bool lists_key(const char *urls, const struct rootkey_url *wanted) {
     return false;
 }
 
+static void warn_of_removal(const struct rootkey_url *u) {
+    fprintf(stderr, "\ntercet init: warning: --root-key no longer lists %s.\n%s\n", u->key,
+            u->kind == ROOTKEY_RECOVERY
+                ? "That recovery key will no longer be able to recover the data."
+                : "Unless `tercet encryption rewrap` has succeeded, the archive and its backups "
+                  "still need that key.");
+}
+
 void init_root_key_print_steps(const struct plan *previous, const struct plan *p) {
     struct rootkey_url u;
     bool has_new_key = false;
@@ -144,12 +152,7 @@ void init_root_key_print_steps(const struct plan *previous, const struct plan *p
         printf("\nAfter the restarts, apply the root key to the existing data:\n\n"
                "  ssh root@%s tercet encryption %s\n",
                p->machines[0].host, previous->root_key[0] ? "rewrap" : "enable");
-    struct tc_slice before = tc_slice_str(previous->root_key);
-    if (next_url(&before, &u) && !lists_key(p->root_key, &u))
-        fprintf(stderr,
-                "\ntercet init: warning: --root-key no longer lists %s, so restarted daemons "
-                "cannot read\n"
-                "what it wraps. Keep it after the new key until `tercet encryption rewrap` has "
-                "succeeded.\n",
-                u.key);
+    for (struct tc_slice list = tc_slice_str(previous->root_key); next_url(&list, &u);)
+        if (!lists_key(p->root_key, &u))
+            warn_of_removal(&u);
 }

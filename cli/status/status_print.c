@@ -52,7 +52,7 @@ struct encryption_summary {
     const char *text;
 };
 
-/* This covers the stores. `tercet encryption status` also checks the archive. */
+/* This relies on the daemons that respond. `tercet encryption status` is conclusive. */
 static struct encryption_summary summarize_encryption(const struct status *s) {
     if (status_count(s, "storage", NULL).responding == 0)
         return (struct encryption_summary){"unknown", "unknown"};
@@ -64,6 +64,10 @@ static struct encryption_summary summarize_encryption(const struct status *s) {
                                                "on, but the development key protects nothing"};
     if (status_range(s, "tercet_storage_plain_stores").sum > 0)
         return (struct encryption_summary){"migrating", "on, but stores still hold plain data"};
+    if (status_range(s, "tercet_archiver_encryption_incomplete").sum > 0)
+        return (struct encryption_summary){
+            "migrating",
+            "on, but the archive holds plain data until `tercet encryption enable` succeeds"};
     if (status_range(s, "tercet_storage_rekey_pending").sum > 0)
         return (struct encryption_summary){"rotating", "on; stores are moving to a new key"};
     return (struct encryption_summary){"on", "on"};

@@ -29,6 +29,12 @@ static bool is_ready(void *user, struct tc_buf *ret_why) {
     return daemon_archive_ready(&a->archive, ret_why) && offers_ready(&a->offers, ret_why);
 }
 
+static void update_metrics(void *user) {
+    struct archiver *a = user;
+    daemon_metric_set(a->metrics.encryption_incomplete,
+                      objstore_keys_is_migrating(a->archive.keys));
+}
+
 static tc_err check_options(void *user, struct tc_buf *ret_problem) {
     struct archiver *a = user;
     if (a->options.archive[0])
@@ -140,6 +146,7 @@ int main(int argc, char **argv) {
         .check = check_options,
         .ready = is_ready,
         .status = write_status,
+        .on_metrics_read = update_metrics,
         .user = &a,
     };
     int code = 0;

@@ -50,6 +50,8 @@
     X(GAUGE, late_groups, "", "", "groups whose latest upload could not be archived")              \
     X(GAUGE, late_seconds, "seconds", "",                                                          \
       "how long archiving has been failing, for the group that has been failing longest")          \
+    X(GAUGE, encryption_incomplete, "", "",                                                        \
+      "1 if the archive is encrypted, but may still hold plain objects")                           \
     X(GAUGE, queued_bytes, "bytes", "", "size of the offers in the queue")                         \
     X(HISTOGRAM, offer_seconds, "seconds", "", "time to respond to one offer")
 

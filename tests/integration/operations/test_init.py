@@ -294,7 +294,9 @@ def test_an_existing_cluster_gets_a_root_key_only_on_request(work):
     assert steps.count("systemctl restart") == 4 and steps.endswith("tercet encryption enable\n")
     assert init("--root-key", "file:second.key,file:first.key")[0].endswith("tercet encryption rewrap\n")
     assert "root-key = file:/etc/tercet/second.key,file:/etc/tercet/first.key\n" in config(work, "10.0.0.1").read_text()
-    assert "no longer lists second.key" in init("--root-key", "file:/run/keys/third.key")[1]
+    assert "no longer lists first.key" in init("--root-key", "file:second.key,recovery:/run/keys/recovery.pub")[1]
+    warnings = init("--root-key", "file:/run/keys/third.key")[1]
+    assert "no longer lists second.key" in warnings and "That recovery key" in warnings
 
 
 def test_install_keeps_a_root_key_that_it_replaces(work):
