@@ -6,6 +6,8 @@ import pytest
 from conftest import Cluster, free_base, start, wait_for
 from planted import EAGER, KINDS, files_of, plain_objects, plant, search
 from s3.mock_s3 import KEY_ID, SECRET, MockS3
+from test_archive_lost import ARCHIVE_USERS
+from test_encryption_guide import summary
 from test_planted import new_key
 from test_released import COMMITS, check_backups, content, unpack
 
@@ -33,6 +35,19 @@ def test_the_search_finds_the_values_until_the_cluster_is_encrypted(request, tmp
             mock.store.honors_if_match = False
             done = cluster.tercet("encryption", "enable", "--data", cluster.data, check=False)
             assert done.returncode == 1 and "--archive-offline" in done.stderr
+            wait_for("the status to name the archive", 30, lambda: summary(cluster)["encryption"] == "migrating")
+            name, plain = next((key, data) for key, data in objects_of(mock) if key.startswith("backups/"))
+            version = mock.store.objects[f"demo/{name}"]
+            cluster.kill(*ARCHIVE_USERS)
+            cluster.tercet("encryption", "enable", "--data", cluster.data, "--archive-offline", "--archive", mock.url)
+            assert plain_objects(objects_of(mock)) == []
+            cluster.up()
+            wait_for("the status to change", 30, lambda: summary(cluster)["encryption"] == "on")
+            for node in ARCHIVE_USERS:
+                cluster.wait_until_listening(node)
+
+            mock.store.objects[f"demo/{name}"] = version  # as if from the bucket's version history
+            assert plain_objects([(name, plain)])
             mock.store.honors_if_match = True
             cluster.tercet("encryption", "enable", "--data", cluster.data)
             assert plain_objects(objects_of(mock)) == []
