@@ -23,7 +23,7 @@ struct iam_call {
 
 struct iam_outcome {
     struct iam_reply reply;
-    struct iam_record change; /* the name is empty if nothing changed */
+    struct iam_record change; /* the name is empty if there is nothing to write */
     const char *resource;     /* the ARN for the audit log; empty if the request is invalid */
     struct tc_arena arena;
 };

@@ -75,7 +75,7 @@ struct iam_caller *iam_caller_new(struct iam_account *account, const struct iam_
     return c;
 }
 
-/* Return PREFIX FIRST SEPARATOR SECOND. This runs for every request, so it avoids printf. */
+/* Return PREFIX FIRST SEPARATOR SECOND. */
 static struct tc_slice join(struct tc_arena *arena, const char *prefix, const char *first,
                             char separator, struct tc_slice second) {
     size_t len = strlen(prefix) + strlen(first) + 1 + second.len;

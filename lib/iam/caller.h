@@ -1,6 +1,6 @@
 /* The authenticated caller of a request, and the decision whether it may perform an action.
  *
- * The module does no I/O. A caller is created for one request. It holds a reference to its snapshot
+ * The module does no I/O. A caller holds a reference to its snapshot
  * and copies its other arguments. Decisions do not change it, so any thread may make them.
  */
 #ifndef TC_IAM_CALLER_H

@@ -188,6 +188,8 @@ struct policy_explanation {
 };
 
 size_t policy_statement_count(const struct policy *policy);
+/* Return the size of the document, without the white space between its tokens. */
+size_t policy_size(const struct policy *policy);
 /* Report whether one statement of a policy in `set` applies to a request, and if not, why. */
 struct policy_explanation policy_explain(const struct policy_set *set, const struct policy *policy,
                                          size_t index, const struct policy_request *request);

@@ -115,3 +115,11 @@ void policy_append_denial(struct tc_buf *out, const struct policy_request *reque
         tc_buf_printf(out, " because no %s allows the %.*s action", kind,
                       TC_SLICE_ARGS(request->action));
 }
+
+size_t policy_size(const struct policy *policy) {
+    struct tc_buf compact = {0};
+    policy_append_compact(&compact, policy->document);
+    const size_t size = compact.len;
+    tc_buf_deinit(&compact);
+    return size;
+}

@@ -53,6 +53,7 @@ struct iam__op {
     Tercet__Pb__IamEntity *edit;      /* the record to store; set it to NULL to delete it */
     struct iam_entity *edited;        /* see iam__edited */
     struct tc_buf rows;               /* the list that iam__page divides */
+    size_t page_rows_max;             /* if not 0, a limit in addition to MaxItems */
     struct iam_reply *reply;
     struct tc_arena *arena;
 };

@@ -29,6 +29,8 @@ struct iam__rows iam__page(struct iam__op *op) {
     struct iam__row *rows = (void *)op->rows.data;
     size_t count = op->rows.len / sizeof *rows;
     size_t max = iam__get_number(op, "MaxItems", IAM__PAGE_ROWS_DEFAULT);
+    if (op->page_rows_max > 0)
+        max = min_u64(max, op->page_rows_max);
     if (count > 0)
         qsort(rows, count, sizeof *rows, compare_rows);
     iam_reply_bool(op->reply, "IsTruncated", count > max);

@@ -102,14 +102,14 @@ const struct iam_entity *iam__edited(struct iam__op *op) {
     return op->edited;
 }
 
+/* An unchanged record is written too. Otherwise an earlier write whose outcome is unknown, such as
+ * the activation of a key, could still take effect after its reversal has been acknowledged. */
 static void finish(struct iam__op *op, struct iam_record *ret_change) {
     if (!op->edit) {
         ret_change->name = tc_arena_dup(op->arena, tc_slice_str(op->subject->record->id));
         return;
     }
     struct tc_slice data = proto_arena_pack(op->arena, &op->edit->base);
-    if (op->subject && tc_slice_eq(data, proto_arena_pack(op->arena, &op->subject->record->base)))
-        return;
     /* A record that does not load would stop every router from refreshing its snapshot. */
     if (iam__check_quota(op, "BytesPerEntityWithWhiteSpace", data.len, RECORD_BYTES_MAX) &&
         iam__edited(op))

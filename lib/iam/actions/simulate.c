@@ -8,16 +8,15 @@
 #define BOUNDARIES "PermissionsBoundaryPolicyInputList"
 
 /* Matching takes up to the size of the policies times the size of the values, for each result.
- * Quotas limit the stored policies, and these constants limit what a request adds. */
+ * Revocations wait while a simulation runs, so a page ends when it has used up WORK_MAX. */
 enum {
-    VALUE_BYTES_MAX = 16 * 1024,
-    WORK_MAX = 1000 * 1000 * 1000,
+    VALUE_BYTES_MIN = 64, /* stands for short global keys, and for writing the result */
+    WORK_MAX = 200 * 1000 * 1000,
 };
 
 struct simulation {
     struct iam_caller caller; /* a shallow copy */
     struct iam_request request;
-    size_t policy_bytes; /* of the documents in the request */
     size_t value_bytes;
 };
 
@@ -98,8 +97,8 @@ static void write_result(struct iam__op *op, const void *item) {
     iam__evaluation_deinit(&e);
 }
 
-static bool add_policy(struct iam__op *op, struct simulation *s, const char *name,
-                       const char *document, enum policy_kind kind, struct policy_list *to) {
+static bool add_policy(struct iam__op *op, const char *name, const char *document,
+                       enum policy_kind kind, struct policy_list *to) {
     const struct policy *policy = iam__compile(op, document, kind);
     if (!policy) {
         op->reply->error = IAM_INVALID_INPUT; /* these actions lack MalformedPolicyDocument */
@@ -108,25 +107,24 @@ static bool add_policy(struct iam__op *op, struct simulation *s, const char *nam
     struct policy_ref *refs = proto_arena_grow(op->arena, to->items, to->count, sizeof *refs);
     refs[to->count++] = (struct policy_ref){policy, name};
     to->items = refs;
-    s->policy_bytes += iam__document_size(document);
     return true;
 }
 
 static bool read_policies(struct iam__op *op, struct simulation *s) {
     struct policy_set *set = &s->caller.policies;
     for (size_t i = 0, count = iam__get_count(op, INPUTS); i < count; i++)
-        if (!add_policy(op, s, iam__format(op->arena, INPUTS ".%zu", i + 1),
+        if (!add_policy(op, iam__format(op->arena, INPUTS ".%zu", i + 1),
                         iam__get_member(op, INPUTS, i, NULL), POLICY_IDENTITY, &set->identity))
             return false;
     const char *boundary = iam__get_member(op, BOUNDARIES, 0, NULL);
     if (boundary) {
         set->boundary.count = 0;
-        if (!add_policy(op, s, BOUNDARIES ".1", boundary, POLICY_BOUNDARY, &set->boundary))
+        if (!add_policy(op, BOUNDARIES ".1", boundary, POLICY_BOUNDARY, &set->boundary))
             return false;
     }
     const char *resource = iam__get(op, "ResourcePolicy");
-    return !resource || add_policy(op, s, "ResourcePolicy", resource, POLICY_RESOURCE,
-                                   &s->request.resource_policy);
+    return !resource ||
+           add_policy(op, "ResourcePolicy", resource, POLICY_RESOURCE, &s->request.resource_policy);
 }
 
 /* ContextKeyType adds nothing, because each condition operator parses the text itself. */
@@ -144,8 +142,7 @@ static void read_context(struct iam__op *op, struct simulation *s) {
     s->request.key_count = names.count;
 }
 
-/* Return the number of pairs. */
-static size_t add_pairs(struct iam__op *op, struct simulation *s) {
+static void add_pairs(struct iam__op *op, struct simulation *s) {
     struct policy_values actions = iam__get_values(op, "ActionNames", NULL);
     struct policy_values resources = iam__get_values(op, "ResourceArns", NULL);
     if (resources.count == 0)
@@ -160,7 +157,21 @@ static size_t add_pairs(struct iam__op *op, struct simulation *s) {
         iam__add_row(op, iam__format(op->arena, "%08zu", i), &pairs[i]);
     }
     s->value_bytes += longest;
-    return count;
+}
+
+static size_t size_of(struct policy_list list) {
+    size_t bytes = 0;
+    for (size_t i = 0; i < list.count; i++)
+        bytes += list.items[i].policy ? policy_size(list.items[i].policy) : 0;
+    return bytes;
+}
+
+static size_t work_per_result(const struct simulation *s) {
+    const struct policy_set *set = &s->caller.policies;
+    return (1 + size_of(set->identity) + size_of(set->boundary) +
+            size_of(s->request.resource_policy)) *
+           (VALUE_BYTES_MIN + s->value_bytes + s->request.origin.user_agent.len +
+            s->caller.principal.arn.len);
 }
 
 static bool simulate(struct iam__op *op, const struct iam_caller *caller) {
@@ -173,12 +184,11 @@ static bool simulate(struct iam__op *op, const struct iam_caller *caller) {
     if (!read_policies(op, &s))
         return false;
     read_context(op, &s);
-    size_t count =
-        min_u64(add_pairs(op, &s), iam__get_number(op, "MaxItems", IAM__PAGE_ROWS_DEFAULT));
-    if (s.value_bytes > VALUE_BYTES_MAX || count * s.policy_bytes * s.value_bytes > WORK_MAX)
+    add_pairs(op, &s);
+    op->page_rows_max = WORK_MAX / work_per_result(&s);
+    if (op->page_rows_max == 0)
         return iam_reply_fail(op->reply, IAM_INVALID_INPUT,
-                              "The simulation is too large. Lower MaxItems, or send fewer policies "
-                              "or context values.");
+                              "The simulation is too large. Use fewer policies or context values.");
     return iam__write_page(op, "EvaluationResults", write_result);
 }
 

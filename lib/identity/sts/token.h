@@ -7,8 +7,7 @@
  *        0     1  STS_TOKEN_VERSION
  *        1     4  the number of IAM changes that the issuing router had seen
  *        5     8  the time of issue, in milliseconds since 1970
- *       13        a blob (crypto/cipher.h) of the session, which also authenticates the fields
- * above
+ *       13        a blob (crypto/cipher.h) of the session, which also authenticates the above
  *
  * The module is pure. Arenas must have no limit.
  */

@@ -114,17 +114,35 @@ static void test_aws_managed_policies(void **state) {
     assert_string_equal(element("Arn"), ADMINISTRATOR);
 }
 
-static void test_a_large_simulation_is_rejected(void **state) {
+static void test_the_work_of_a_simulation_is_limited(void **state) {
     (void)state;
-    struct tc_buf actions = {0};
-    for (int i = 1; i <= 100; i++)
-        tc_buf_printf(&actions, "&ActionNames.member.%d=a:b", i);
-    for (int max = 1; max <= 100; max *= 100)
-        FAILS(max > 1 ? IAM_INVALID_INPUT : IAM_OK,
-              "SimulateCustomPolicy%.*s&MaxItems=%d&ResourceArns.member.1=%02000d"
-              "&PolicyInputList.member.1=" ALLOW("*", "arn:aws:s3:::%06000d"),
-              TC_SLICE_ARGS(tc_buf_slice(&actions)), max, 0, 0);
-    tc_buf_deinit(&actions);
+    struct tc_buf request = {0};
+    OK("CreateUser&UserName=ann");
+    tc_buf_append_str(&request,
+                      "SimulatePrincipalPolicy&PolicySourceArn=" IAM_ARN_PREFIX "user/ann");
+    for (int i = 1; i <= 20; i++) {
+        OK("CreatePolicy&PolicyName=%d&PolicyDocument=" ALLOW("*", "arn:aws:s3:::%06000d"), i, 0);
+        OK("AttachUserPolicy&UserName=ann&PolicyArn=%s", element("Arn"));
+        tc_buf_printf(&request, "&ActionNames.member.%d=a:b", i);
+    }
+    const struct tc_slice text = tc_buf_slice(&request);
+    OK("%.*s", TC_SLICE_ARGS(text));
+    assert_string_equal(element("IsTruncated"), "true");
+    OK("%.*s&Marker=%s", TC_SLICE_ARGS(text), element("Marker"));
+    assert_string_equal(element("IsTruncated"), "false");
+    FAILS(IAM_INVALID_INPUT, "%.*s&ResourceArns.member.1=%02000d", TC_SLICE_ARGS(text), 0);
+    tc_buf_deinit(&request);
+}
+
+static void test_a_repeated_revocation_is_written(void **state) {
+    (void)state;
+    OK("CreateUser&UserName=ann");
+    OK("CreateAccessKey&UserName=ann");
+    const char *key = element("AccessKeyId");
+    for (int i = 0; i < 2; i++) {
+        OK("UpdateAccessKey&UserName=ann&Status=Inactive&AccessKeyId=%s", key);
+        assert_int_not_equal(fx.change.data.len, 0);
+    }
 }
 
 int action_tests(void) {
@@ -134,7 +152,8 @@ int action_tests(void) {
         TEST(test_paths_and_own_keys),
         TEST(test_quotas),
         TEST(test_aws_managed_policies),
-        TEST(test_a_large_simulation_is_rejected),
+        TEST(test_the_work_of_a_simulation_is_limited),
+        TEST(test_a_repeated_revocation_is_written),
     };
     return cmocka_run_group_tests_name("actions", tests, NULL, NULL);
 }
