@@ -35,8 +35,8 @@ static tc_err read_bearer_token(const struct webid_source *source, struct tc_buf
     return TC_OK;
 }
 
-static tc_err get_document(const struct webid_source *source, struct tc_buf *out,
-                           struct webid_diag *diag) {
+tc_err webid__source_read(const struct webid_source *source, struct tc_buf *out,
+                          struct webid_diag *diag) {
     if (source->keys_file)
         return read_file(source->keys_file, out, diag);
     struct tc_buf token = {0};
@@ -47,19 +47,16 @@ static tc_err get_document(const struct webid_source *source, struct tc_buf *out
     return err;
 }
 
-tc_err webid__source_load(const struct webid_source *source, struct webid_keys *keys,
-                          struct webid_diag *diag) {
+tc_err webid__source_apply(const struct webid_source *source, struct tc_slice document,
+                           struct webid_keys *keys, struct webid_diag *diag) {
     const char *name = source->keys_file ? source->keys_file : source->issuer;
-    struct tc_buf document = {0};
-    tc_err err = get_document(source, &document, diag);
-    if (err == TC_OK && !webid__keys_replace(keys, tc_buf_slice(&document)))
-        err = webid__problem(diag, "%s does not provide a JSON key set (JWKS) of at most %d keys",
-                             name, WEBID__KEYS_MAX);
-    if (err == TC_OK && keys->count == 0)
-        err = webid__problem(diag, "%s has no key for ES256, or for RS256 with 2048 to 8192 bits",
-                             name);
-    tc_buf_deinit(&document);
-    return err;
+    if (!webid__keys_replace(keys, document))
+        return webid__problem(diag, "%s does not provide a JSON key set (JWKS) of at most %d keys",
+                              name, WEBID__KEYS_MAX);
+    if (keys->count == 0)
+        return webid__problem(diag, "%s has no key for ES256, or for RS256 with 2048 to 8192 bits",
+                              name);
+    return TC_OK;
 }
 
 /* ---- settings */
@@ -93,7 +90,9 @@ static tc_err check_files(const struct webid_source *source, struct webid_diag *
     if (err == TC_OK && source->ca_file)
         err = read_file(source->ca_file, &content, diag);
     if (err == TC_OK && source->keys_file)
-        err = webid__source_load(source, &keys, diag);
+        err = read_file(source->keys_file, &content, diag);
+    if (err == TC_OK && source->keys_file)
+        err = webid__source_apply(source, tc_buf_slice(&content), &keys, diag);
     webid__keys_deinit(&keys);
     tc_buf_deinit(&content);
     return err;

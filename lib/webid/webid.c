@@ -11,10 +11,12 @@ struct issuer {
     struct issuer *next;
     char *text; /* `source` points into it */
     struct webid_source source;
-    pthread_mutex_t lock; /* guards the fields below, and is held while the keys are loaded */
+    pthread_mutex_t lock; /* guards the fields below */
+    pthread_cond_t loaded;
     struct webid_keys keys;
     uint64_t refresh_at_ns;
     uint64_t retry_at_ns;
+    bool is_loading;
     bool load_failed;
 };
 
@@ -36,6 +38,7 @@ static struct issuer *add_issuer(struct webid *webid, struct tc_slice text) {
     TC_ASSERT(issuer->text != NULL);
     issuer->source.issuer = issuer->text;
     pthread_mutex_init(&issuer->lock, NULL);
+    pthread_cond_init(&issuer->loaded, NULL);
     issuer->next = webid->issuers;
     webid->issuers = issuer;
     return issuer;
@@ -71,6 +74,7 @@ void webid_free(struct webid *webid) {
         struct issuer *issuer = webid->issuers;
         webid->issuers = issuer->next;
         webid__keys_deinit(&issuer->keys);
+        pthread_cond_destroy(&issuer->loaded);
         pthread_mutex_destroy(&issuer->lock);
         free(issuer->text);
         free(issuer);
@@ -80,14 +84,34 @@ void webid_free(struct webid *webid) {
 }
 
 /* Return true if the keys were loaded. Anyone can send a token with an unknown key, so attempts
- * are rate-limited whether or not they succeed. */
+ * are rate-limited whether or not they succeed. The lock is released meanwhile. */
 static bool try_load(struct issuer *issuer, uint64_t now_ns, struct webid_diag *diag) {
-    if (now_ns < issuer->retry_at_ns)
+    struct tc_buf document = {0};
+    if (issuer->is_loading || now_ns < issuer->retry_at_ns)
         return false;
     issuer->retry_at_ns = now_ns + WEBID_RETRY_S * NS_PER_S;
-    issuer->load_failed = webid__source_load(&issuer->source, &issuer->keys, diag) != TC_OK;
-    if (!issuer->load_failed)
+    issuer->is_loading = true;
+    pthread_mutex_unlock(&issuer->lock);
+    tc_err err = webid__source_read(&issuer->source, &document, diag);
+    pthread_mutex_lock(&issuer->lock);
+    if (err == TC_OK)
+        err = webid__source_apply(&issuer->source, tc_buf_slice(&document), &issuer->keys, diag);
+    if (err == TC_OK)
         issuer->refresh_at_ns = now_ns + WEBID_REFRESH_S * NS_PER_S;
+    issuer->load_failed = err != TC_OK;
+    issuer->is_loading = false;
+    pthread_cond_broadcast(&issuer->loaded);
+    tc_buf_deinit(&document);
+    return err == TC_OK;
+}
+
+/* Like try_load, but share the result of a load in progress. After a failure nobody waits for one,
+ * so an issuer that hangs occupies only one thread. */
+static bool get_newer_keys(struct issuer *issuer, uint64_t now_ns, struct webid_diag *diag) {
+    if (!issuer->is_loading)
+        return try_load(issuer, now_ns, diag);
+    while (issuer->is_loading && !issuer->load_failed)
+        pthread_cond_wait(&issuer->loaded, &issuer->lock);
     return !issuer->load_failed;
 }
 
@@ -96,7 +120,7 @@ static enum webid_result check_signature(struct issuer *issuer, const struct web
     if (now_ns >= issuer->refresh_at_ns)
         (void)try_load(issuer, now_ns, diag);
     if (webid__keys_verify(&issuer->keys, token) ||
-        (try_load(issuer, now_ns, diag) && webid__keys_verify(&issuer->keys, token)))
+        (get_newer_keys(issuer, now_ns, diag) && webid__keys_verify(&issuer->keys, token)))
         return WEBID_OK;
     if (issuer->load_failed)
         return webid__reject(diag, WEBID_UNREACHABLE,

@@ -95,7 +95,8 @@ enum {
  *
  * The call loads the issuer's keys if they are older than WEBID_REFRESH_S or do not verify the
  * token, but at most once in WEBID_RETRY_S for each issuer. Loading blocks, so do not call
- * this on a thread that serves other requests. If loading fails, the cached keys remain in use. */
+ * this on a thread that serves other requests. The cached keys remain in use while another thread
+ * loads, and if loading fails. */
 TC_MUST_USE enum webid_result webid_verify(struct webid *webid, const struct webid_token *token,
                                            const struct webid_expected *expected,
                                            struct tc_slice *ret_audience,

@@ -52,9 +52,12 @@ struct webid_source {
 /* Parse one entry of the list, and check its files. The result points into `entry`. */
 TC_MUST_USE tc_err webid__source_parse(char *entry, struct webid_source *ret_source,
                                        struct webid_diag *diag);
-/* Read or fetch the keys. They are unchanged if the source does not deliver a key set. */
-TC_MUST_USE tc_err webid__source_load(const struct webid_source *source, struct webid_keys *keys,
+/* Read or fetch the document with the keys. This blocks. */
+TC_MUST_USE tc_err webid__source_read(const struct webid_source *source, struct tc_buf *out,
                                       struct webid_diag *diag);
+/* Replace the keys with those of the document. They are unchanged if it is not a key set. */
+TC_MUST_USE tc_err webid__source_apply(const struct webid_source *source, struct tc_slice document,
+                                       struct webid_keys *keys, struct webid_diag *diag);
 /* Set diag->problem and return TC_EINVAL. */
 TC_MUST_USE tc_err webid__problem(struct webid_diag *diag, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));

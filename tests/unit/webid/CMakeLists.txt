@@ -1,1 +1,1 @@
-tc_test(webid LINK webid)
+tc_test(webid LINK webid LABELS unit daemon)

@@ -6,9 +6,11 @@
 #include <openssl/ec.h>
 #include <openssl/evp.h>
 #include <openssl/rsa.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include <cmocka.h>
 
@@ -21,7 +23,7 @@
 
 static EVP_PKEY *rsa, *ec, *other_ec;
 static struct webid *webid;
-static struct webid_diag diag;
+static _Thread_local struct webid_diag diag;
 static uint64_t now_s;
 
 static void append_parameter(struct tc_buf *out, const char *member, EVP_PKEY *key,
@@ -209,6 +211,29 @@ static void cached_keys_outlive_their_source(void **state) {
     assert_string_equal(diag.problem, "");
 }
 
+static void *check_in_background(void *ret_result) {
+    *(enum webid_result *)ret_result = check(ES256, VALID, ec);
+    return NULL;
+}
+
+static void a_source_that_hangs_blocks_one_thread(void **state) {
+    cached_keys_outlive_their_source(state);
+    assert_int_equal(remove(KEYS_FILE), 0);
+    assert_int_equal(mkfifo(KEYS_FILE, 0600), 0);
+    now_s += WEBID_RETRY_S;
+    pthread_t loader;
+    enum webid_result result = WEBID_INVALID;
+    assert_int_equal(pthread_create(&loader, NULL, check_in_background, &result), 0);
+    FILE *source = fopen(KEYS_FILE, "w"); /* returns once the loader has opened it */
+    assert_non_null(source);
+    assert_int_equal(remove(KEYS_FILE), 0);
+    assert_int_equal(check(ES256, VALID, ec), WEBID_OK);
+    assert_int_equal(check(ES256, VALID, other_ec), WEBID_UNREACHABLE);
+    assert_int_equal(fclose(source), 0);
+    assert_int_equal(pthread_join(loader, NULL), 0);
+    assert_int_equal(result, WEBID_OK);
+}
+
 static void expect_unusable(const char *sources, const char *why) {
     struct webid *unused;
     if (webid_new(sources, &unused, &diag) != TC_EINVAL || strstr(diag.problem, why) == NULL)
@@ -244,6 +269,7 @@ int main(void) {
         cmocka_unit_test(every_change_invalidates_a_token),
         cmocka_unit_test(keys_are_reloaded_at_a_limited_rate),
         cmocka_unit_test(cached_keys_outlive_their_source),
+        cmocka_unit_test(a_source_that_hangs_blocks_one_thread),
         cmocka_unit_test(unusable_sources_are_reported),
     };
     rsa = EVP_RSA_gen(2048);
