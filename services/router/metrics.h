@@ -35,7 +35,7 @@
     X(COUNTER, denied_total, "", "op,reason",                                                      \
       "DynamoDB requests that policies denied, by operation and reason (explicit or implicit)")    \
     X(COUNTER, audit_records_total, "", "kind",                                                    \
-      "events for the audit log, by kind: change, read, denial or authentication")                 \
+      "events for the audit log, by kind: change, session, read, denial or authentication")        \
     X(COUNTER, audit_failed_total, "", "",                                                         \
       "audit records that were lost because the log was unwritable or too slow")                   \
     X(COUNTER, audit_lost_total, "", "kind",                                                       \

@@ -147,3 +147,8 @@ struct iam_account *api_account(const struct api_request *req) {
     const struct api_identities *identities = req->api->config.identities;
     return identities ? identities->account(identities->user) : NULL;
 }
+
+bool api_account_is_current(const struct api_request *req, uint64_t version) {
+    const struct api_identities *identities = req->api->config.identities;
+    return !identities || identities->is_current(identities->user, version, req->started_ns);
+}

@@ -25,12 +25,16 @@ struct api_identities {
     /* Serve a form-encoded call, whose `op` is NULL, and end it with api_query_respond. */
     void (*serve_query)(void *user, struct api_request *req);
     struct iam_account *(*account)(void *user); /* see api_account */
+    bool (*is_current)(void *user, uint64_t version, uint64_t since_ns);
     void *user;
 };
 
 /* Return a reference to the current identities, or NULL if the router has none that it may use.
  * Thread-safe. */
 struct iam_account *api_account(const struct api_request *req);
+/* Return true if api_account includes every IAM change that preceded the request. `version` is that
+ * of the identities' head record, read during the request. Thread-safe. */
+bool api_account_is_current(const struct api_request *req, uint64_t version);
 
 /* Check that a call is signed for `service`, and set its key id, region and caller. Call this on
  * the loop thread. The message of an error is valid until the thread handles another request. */

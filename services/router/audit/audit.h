@@ -23,7 +23,8 @@ enum {
 };
 
 enum audit_kind {
-    AUDIT_CHANGE,         /* an authorized call that changes something or issues credentials */
+    AUDIT_CHANGE,         /* an authorized call that changes something */
+    AUDIT_SESSION,        /* STS issued credentials, which any user can ask for at any rate */
     AUDIT_READ,           /* an authorized call that describes or lists */
     AUDIT_DENIAL,         /* any call that policies do not allow */
     AUDIT_AUTHENTICATION, /* a signature, access key or token was rejected */

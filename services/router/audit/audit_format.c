@@ -15,6 +15,7 @@ enum {
 const char *audit__kind_name(enum audit_kind kind) {
     static const char *const names[AUDIT_KIND_COUNT] = {
         [AUDIT_CHANGE] = "change",
+        [AUDIT_SESSION] = "session",
         [AUDIT_READ] = "read",
         [AUDIT_DENIAL] = "denial",
         [AUDIT_AUTHENTICATION] = "authentication",

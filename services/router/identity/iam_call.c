@@ -52,10 +52,6 @@ static tc_err require_format_level(struct identity__call *c) {
 static tc_err create_ring(struct identity__call *c) {
     struct identity *id = c->identity;
     struct tc_buf wrapped = {0};
-    if (id->config.root == NULL)
-        return reject(c, IAM_UNSUPPORTED,
-                      "IAM changes require a root key, which encrypts the secrets of access keys; "
-                      "an operator must start every router with --root-key");
     TC_TRY(require_format_level(c));
     if (!identity_key_service_create(id->key_service, &wrapped))
         return reject(
@@ -115,7 +111,14 @@ static tc_err run_action(struct identity__call *c, const struct iam_caller *call
 
 static tc_err run_as_root(struct identity__call *c) {
     struct identity *id = c->identity;
-    if (id->registry.head->ring.len == 0 && iam_action_writes(c->action))
+    const bool writes = iam_action_writes(c->action);
+    /* A trigger may have created the ring. Existing keys can be revoked even without it. */
+    if (writes && id->config.root == NULL &&
+        (id->view->is_empty || id->registry.head->ring.len == 0))
+        return reject(c, IAM_UNSUPPORTED,
+                      "IAM changes require a root key, which encrypts the secrets of access keys; "
+                      "an operator must start every router with --root-key");
+    if (writes && id->registry.head->ring.len == 0)
         return create_ring(c);
     struct iam_caller *root = iam_caller_new(id->view->account, NULL);
     const tc_err err = run_action(c, root);

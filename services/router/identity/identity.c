@@ -8,6 +8,8 @@
 
 enum {
     FIRST_LOAD_RETRY_MS = 50,
+    /* If any other router had the identities, memds would have supplied them by this time. */
+    FIRST_LOAD_WAIT_MS = 30000,
 };
 
 uint64_t identity__age_ms(const struct identity *id) {
@@ -26,44 +28,38 @@ struct identity_view *identity__usable_view(struct identity *id) {
     return identity__age_ms(id) <= id->config.age_ms_max ? current_view(id) : NULL;
 }
 
-/* Return why no IAM user or role can be authenticated, or NULL. A router without a root key is
- * assumed to belong to a cluster without identities until it learns otherwise. */
-static const char *problem_of(const struct identity *id, const struct identity_view *view) {
-    if (view == NULL)
-        return id->config.root ? "the IAM identities are not loaded yet" : NULL;
-    if (view->is_empty)
-        return NULL;
-    if (view->ring == NULL)
-        return "the identity ring cannot be unwrapped; check --root-key and the key service";
-    if (identity__age_ms(id) > id->config.age_ms_max)
-        return "the IAM identities are older than --identity-max-age-ms";
-    return NULL;
+bool identity_ready(struct identity *id, struct tc_buf *ret_why) {
+    const bool has_view = id->view != NULL; /* has_started is set before a view is published */
+    if (id->has_started ||
+        (!has_view && (id->config.root == NULL || identity__age_ms(id) > FIRST_LOAD_WAIT_MS)))
+        return true;
+    tc_buf_append_str(
+        ret_why, has_view
+                     ? "the identity ring cannot be unwrapped; check --root-key and the key service"
+                     : "the IAM identities are not loaded yet");
+    return false;
 }
 
-bool identity_ready(struct identity *id, struct tc_buf *ret_why) {
-    struct identity_view *view = current_view(id);
-    const char *problem = problem_of(id, view);
-    identity_view_unref(view);
-    if (problem)
-        tc_buf_append_str(ret_why, problem);
-    return problem == NULL;
+/* A router that is merely starting, or waiting for a new cluster, does not count. */
+static bool is_impaired(const struct identity *id, const struct identity_view *view) {
+    if (view == NULL)
+        return id->reported_outage;
+    return !view->is_empty &&
+           (view->ring == NULL || view->lacks_ring || identity__age_ms(id) > id->config.age_ms_max);
 }
 
 static void update_metrics(struct identity *id) {
     const struct router_metrics *m = id->config.metrics;
     const struct identity_view *view = id->view;
     const bool has_identities = view && !view->is_empty;
-    /* A router that is merely starting, or waiting for a new cluster, is not reported. */
-    const bool is_impaired = view ? problem_of(id, view) || (has_identities && view->lacks_ring)
-                                  : problem_of(id, view) && id->reported_outage;
     daemon_metric_set(m->identity_age_seconds,
                       has_identities ? (int64_t)identity__age_ms(id) * 1000000 : 0);
-    daemon_metric_set(m->identity_unavailable, is_impaired);
+    daemon_metric_set(m->identity_unavailable, is_impaired(id, view));
     daemon_metric_set(m->identity_changes, view ? registry_change_count(view->version) : 0);
 }
 
-static struct identity__call *next_call(struct identity__queue *q, uint64_t until_ms) {
-    return (struct identity__call *)(void *)daemon_queue_pop(&q->calls, until_ms);
+static struct identity__call *next_call(struct fair_queue *q, uint64_t until_ms) {
+    return (struct identity__call *)(void *)fair_queue_pop(q, until_ms);
 }
 
 static void *run_identity_thread(void *user) {
@@ -120,6 +116,15 @@ static struct iam_account *get_account(void *user) {
     return account;
 }
 
+static bool is_current(void *user, uint64_t version, uint64_t since_ns) {
+    struct identity *id = user;
+    const bool is_confirmed = id->confirmed_ms > (int64_t)(since_ns / 1000000);
+    struct identity_view *view = current_view(id);
+    const bool result = view && (is_confirmed || view->version == version);
+    identity_view_unref(view);
+    return result;
+}
+
 tc_err identity_new(const struct identity_config *config, struct identity **ret_identity) {
     struct identity *id = calloc(1, sizeof *id);
     TC_ASSERT(id != NULL);
@@ -128,12 +133,13 @@ tc_err identity_new(const struct identity_config *config, struct identity **ret_
                                       .release = release_credential,
                                       .serve_query = identity__serve_query,
                                       .account = get_account,
+                                      .is_current = is_current,
                                       .user = id};
     id->caches = calloc(config->loop_count, sizeof *id->caches);
     TC_ASSERT(id->caches != NULL);
     id->confirmed_ms = (int64_t)identity__now_ms();
-    daemon_queue_init(&id->iam_queue.calls);
-    daemon_queue_init(&id->web_queue.calls);
+    fair_queue_init(&id->iam_queue);
+    fair_queue_init(&id->web_queue);
     pthread_mutex_init(&id->view_lock, NULL);
     pthread_mutex_init(&id->mirror_lock, NULL);
     registry_init(&id->registry, identity_route_init(&id->route, config->route),
@@ -155,8 +161,8 @@ const struct api_identities *identity_api(const struct identity *id) {
 void identity_stop(struct identity *id) {
     if (id == NULL)
         return;
-    daemon_queue_close(&id->web_queue.calls);
-    daemon_queue_close(&id->iam_queue.calls);
+    fair_queue_close(&id->web_queue);
+    fair_queue_close(&id->iam_queue);
     id->stopping = true;
     for (size_t i = 0; i < id->thread_count; i++)
         pthread_join(id->threads[i], NULL);
@@ -177,6 +183,8 @@ void identity_free(struct identity *id) {
     registry_deinit(&id->registry);
     identity_route_deinit(&id->route);
     mirror_deinit(&id->mirror);
+    fair_queue_deinit(&id->iam_queue);
+    fair_queue_deinit(&id->web_queue);
     pthread_mutex_destroy(&id->view_lock);
     pthread_mutex_destroy(&id->mirror_lock);
     free(id);

@@ -46,8 +46,9 @@ void identity_stop(struct identity *id);
 void identity_free(struct identity *id);
 
 const struct api_identities *identity_api(const struct identity *id);
-/* Return false, and append the reason, if the cluster may have IAM users or roles and the router
- * can authenticate none of them. Thread-safe. */
+/* Return false, and append the reason, while a new router lacks identities that others may have.
+ * Later trouble does not count: it tends to affect every router, and configured keys still work.
+ * Thread-safe. */
 bool identity_ready(struct identity *id, struct tc_buf *ret_why);
 
 #endif

@@ -4,11 +4,11 @@
 
 #include "router/identity/identity.h"
 
-#include "daemon/queue.h"
 #include "daemon/worker.h"
 #include "identity/mirror/mirror.h"
 #include "identity/sts/sts.h"
 #include "router/identity/credential.h"
+#include "router/identity/fair_queue.h"
 #include "router/identity/key_service.h"
 #include "router/identity/tables.h"
 
@@ -19,7 +19,6 @@
 enum {
     IDENTITY__REFRESH_MS = 1000,
     IDENTITY__WEB_THREADS = 4,
-    IDENTITY__QUEUE_CALLS_MAX = 128, /* the root user may exceed this by as many again */
     IDENTITY__CACHE_SLOTS = 1024,
 };
 
@@ -29,16 +28,11 @@ struct identity__cache {
     struct identity_credential *slots[IDENTITY__CACHE_SLOTS];
 };
 
-struct identity__queue {
-    struct daemon_queue calls;
-    _Atomic size_t count; /* including the calls that are running */
-};
-
 struct identity {
     struct identity_config config;
     struct api_identities api;
     struct identity__cache *caches; /* one for each loop */
-    struct identity__queue iam_queue, web_queue;
+    struct fair_queue iam_queue, web_queue;
     pthread_t threads[1 + IDENTITY__WEB_THREADS];
     size_t thread_count;
     struct daemon_worker *copier;
@@ -58,6 +52,7 @@ struct identity {
     struct identity_view *_Atomic view; /* NULL until the identities are loaded */
     _Atomic int64_t confirmed_ms;       /* when the view was last known to be current */
     _Atomic bool reads_tables;          /* the last refresh succeeded */
+    _Atomic bool has_started;           /* a view has had its ring, or has needed none */
 
     pthread_mutex_t mirror_lock;
     struct mirror mirror;
@@ -65,9 +60,8 @@ struct identity {
 
 /* An IAM or STS call. It lives in the request's arena. */
 struct identity__call {
-    struct tc_list link; /* must be first */
+    struct fair_entry entry; /* must be first */
     struct identity *identity;
-    struct identity__queue *queue; /* that counts this call, or NULL */
     struct api_request *req;
     struct tc_arena arena;
     struct form form;

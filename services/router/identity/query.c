@@ -33,7 +33,9 @@ static enum audit_kind audit_kind_of(const struct identity__call *c) {
     if (c->reply.error == IAM_ACCESS_DENIED)
         return AUDIT_DENIAL;
     /* Changes are not rate-limited, so calls that failed before authorization do not count. */
-    return c->may_have_effect ? AUDIT_CHANGE : AUDIT_READ;
+    if (!c->may_have_effect)
+        return AUDIT_READ;
+    return c->service == IAM_SERVICE_STS ? AUDIT_SESSION : AUDIT_CHANGE;
 }
 
 static void write_audit_record(struct identity__call *c) {
@@ -57,8 +59,6 @@ void identity__respond(struct identity__call *c) {
     iam_reply_write(&c->reply, c->service, c->action, c->req->request_id, c->req->out);
     iam_reply_deinit(&c->reply);
     tc_arena_deinit(&c->arena);
-    if (c->queue)
-        c->queue->count--;
     api_query_respond(c->req, error == IAM_OK ? 200 : iam_error_status(error));
 }
 
@@ -104,13 +104,12 @@ static bool set_origin(struct identity__call *c) {
                           "The router has not learned the cluster's time yet; retry the request");
 }
 
-static bool enqueue(struct identity__call *c, struct identity__queue *q, size_t count_max) {
-    c->queue = q;
-    if (++q->count > count_max)
+static bool enqueue(struct identity__call *c, struct fair_queue *q, struct tc_slice client) {
+    const tc_err err = fair_queue_push(q, &c->entry, client);
+    if (err == TC_EBUSY)
         return iam_reply_fail(&c->reply, IAM_THROTTLING, "Rate exceeded");
-    return daemon_queue_push(&q->calls, &c->link) ||
-           iam_reply_fail(&c->reply, IAM_SERVICE_UNAVAILABLE,
-                          "The router is shutting down; retry the request");
+    return err == TC_OK || iam_reply_fail(&c->reply, IAM_SERVICE_UNAVAILABLE,
+                                          "The router is shutting down; retry the request");
 }
 
 /* Return true if another thread has taken over the call. */
@@ -119,13 +118,13 @@ static bool dispatch(struct identity__call *c) {
     if (!parse(c) || !set_origin(c))
         return false;
     if (is_sts(c, STS_WEB_IDENTITY))
-        return sts_check(&c->form, &c->reply) &&
-               enqueue(c, &id->web_queue, IDENTITY__QUEUE_CALLS_MAX);
+        return sts_check(&c->form, &c->reply) && enqueue(c, &id->web_queue, c->origin.source_ip);
     if (!authenticate(c))
         return false;
-    if (c->service == IAM_SERVICE_IAM) /* the root user can always revoke a key that floods */
+    const struct iam_caller *caller = c->req->caller;
+    if (c->service == IAM_SERVICE_IAM) /* all sessions of a role count as one client */
         return enqueue(c, &id->iam_queue,
-                       c->req->caller ? IDENTITY__QUEUE_CALLS_MAX : 2 * IDENTITY__QUEUE_CALLS_MAX);
+                       tc_slice_str(caller ? caller->entity->record->id : IAM_ACCOUNT_ID));
     if (sts_check(&c->form, &c->reply))
         identity__run_sts(c);
     return false;

@@ -24,6 +24,8 @@ static tc_err publish(struct identity *id, int64_t confirmed_ms) {
         TC_TRY(identity_builder_build(&id->builder, &id->registry, &view));
         if (confirmed_ms < id->confirmed_ms)
             id->confirmed_ms = confirmed_ms; /* no view may seem fresher than it is */
+        if (view->is_empty || view->ring)
+            id->has_started = true;
         pthread_mutex_lock(&id->view_lock);
         id->view = view;
         pthread_mutex_unlock(&id->view_lock);

@@ -11,6 +11,7 @@ from botocore.exceptions import ClientError
 
 from callers import ACCOUNT, OWN_KEYS, Caller, User, allow, denial, deny, document, indexed_table, new_table, strings, table_arn
 from conftest import SECRET, start
+from principals import client_as
 from waiting import let_time_pass, wait_for
 
 T = {"TableName": "items"}
@@ -306,6 +307,8 @@ def test_the_audit_log(cluster, root, ann, files):
     check(Caller(cluster, SECRET, "swapped").send("PutItem", private), audit="authentication", key_id=SECRET[:4])
     key = ann.iam.create_access_key(UserName="ann")
     assert record_of(key["ResponseMetadata"]["RequestId"]).items() >= {"audit": "change", "service": "iam", "resource": ann.arn}.items()
+    session = client_as(cluster, key["AccessKey"], "sts").get_session_token()
+    assert record_of(session["ResponseMetadata"]["RequestId"]).items() >= {"audit": "session", "target": session["Credentials"]["AccessKeyId"]}.items()
     text = log.read_text() + (files / "audit.log.1").read_text()
     assert [word for word in ("private", SECRET, ann.secret, key["AccessKey"]["SecretAccessKey"], allowed.headers["x-amzn-requestid"]) if word in text] == []
     assert cluster.metrics(cluster.nodes("router")[0])['tercet_router_denied_total{op="PutItem",reason="explicit"}'] >= 1

@@ -9,9 +9,11 @@ import time
 
 import pytest
 
-from conftest import KEY, SECRET, make_table, start
+from conftest import KEY, SECRET, Cluster, free_base, make_table, start
 from key_service import KeyService
 from principals import ROOT, client_as, expect_everywhere, make_role, make_user, outcome
+from test_released import COMMITS, unpack
+from trigger_receivers import SIGNING_SECRET, Webhook
 from waiting import wait_for
 
 OUTAGE_SECONDS = int(os.environ.get("TERCET_OUTAGE_SECONDS", "10"))
@@ -98,6 +100,7 @@ def test_known_callers_survive_an_outage(cluster, key_service):
     restart(cluster, router, TERCET_IDENTITY_MAX_AGE_MS="10s")
     wait_for("the copy from memds", 30, lambda: cluster.metrics(router)["tercet_router_identity_changes"] > 0)
     assert (outcome(user.get_item, **read), outcome(root.get_item, **read)) == (RETRY, "ok")
+    wait_for("the router to be ready for the root user", 30, lambda: cluster.metrics(router)["process_ready"])
 
     for node in victims:
         cluster.one("start", node)
@@ -105,10 +108,43 @@ def test_known_callers_survive_an_outage(cluster, key_service):
     expect_everywhere(cluster, revoked, "UnrecognizedClientException")
 
 
-def test_changes_need_a_root_key(request):
-    with contextlib.contextmanager(start)(request, "--no-encryption") as plain:
-        iam = plain.client(service="iam")
+def test_daemons_without_the_root_key(request, key_service, tmp_path):
+    with contextlib.contextmanager(start)(request, "--no-encryption") as plain, contextlib.closing(Webhook()) as webhook:
+        db, iam, root_key = plain.client(), plain.client(service="iam"), key_service.kms_url()
         assert plain.client(service="sts").get_caller_identity()["Arn"] == ROOT
         assert iam.list_users()["Users"] == []
         with pytest.raises(iam.exceptions.ClientError, match=r"UnsupportedOperation.*--root-key"):
             iam.create_user(UserName="first")
+
+        # A trigger creates the identity ring, and waits until its daemon can unwrap it.
+        table = make_table(db, "signed", StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
+        (tmp_path / "secret").write_text(SIGNING_SECRET)
+        plain.tercet("trigger", "create", "signed", "--table", table, "--webhook", webhook.url, "--secret-file", tmp_path / "secret",
+                     "--starting-position", "TRIM_HORIZON", "--root-key", root_key, "--data", plain.data)
+        db.put_item(TableName=table, Item={"pk": {"S": "waits"}})
+        assert outcome(iam.create_user, UserName="first") == "UnsupportedOperation"
+        wait_for("the reason in the log", 60, lambda: "cannot decrypt the secrets of a trigger" in plain.logs(lines=100))
+        assert not webhook.records()
+        restart(plain, "trigger-a", TERCET_ROOT_KEY=root_key)
+
+        # The first user does not take the routers that lack the key out of service.
+        lacking, updated = plain.nodes("router")
+        restart(plain, updated, TERCET_ROOT_KEY=root_key)
+        plain.client(1, "iam").create_user(UserName="first")
+        wait_for("the router to report it", 30, lambda: plain.metrics(lacking)["tercet_router_identity_unavailable"])
+        assert plain.metrics(lacking)["process_ready"] == 1
+        wait_for("the record", 60, webhook.records)
+
+
+def test_changes_need_format_level_3(tmp_path):
+    unpack(COMMITS[-1], tmp_path)
+    old = Cluster(tmp_path, free_base())
+    try:
+        old.up("--root-key", "development")
+        iam = old.client(service="iam")
+        with pytest.raises(iam.exceptions.ClientError, match=r"UnsupportedOperation.*tercet upgrade finalize"):
+            iam.create_user(UserName="first")
+        old.tercet("upgrade", "finalize", "--data", tmp_path)
+        expect_everywhere(old, make_user(iam, "first"), "ok")
+    finally:
+        old.down()

@@ -31,6 +31,15 @@ def iam(cluster):
     return cluster.client(service="iam")
 
 
+def test_a_principal_from_another_router(cluster, db, table):
+    iam, document = cluster.client(1, "iam"), policy("Deny", "Scan", USER + "just-created")
+    for _ in range(2):  # the second user has the name of the first
+        iam.create_user(UserName="just-created")
+        db.put_resource_policy(ResourceArn=TABLE + table, Policy=document)
+        assert stored(cluster.client(1), TABLE + table) == json.loads(document)
+        iam.delete_user(UserName="just-created")
+
+
 def test_revisions(db, table):
     on = {"ResourceArn": TABLE + table}
     document = policy("Allow", "Scan", ROOT, Sid='é "quoted" \\')

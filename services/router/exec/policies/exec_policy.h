@@ -13,7 +13,8 @@
 void exec__resource_policy(struct exec_op *op);
 
 /* exec_policy_document.c. The functions that return an error put its message in op->diag. */
-/* Call `then` if `document` is absent or every router enforces policies. Otherwise respond. */
+/* Call `then` if `document` is absent, or once this router's identities are current, provided that
+ * every router enforces policies. Otherwise respond. */
 void exec__require_policies(struct exec_op *op, struct tc_slice document,
                             void (*then)(struct exec_op *op));
 /* Store in->policy in *stored, a malloc'd field of a record. An equal policy keeps its revision.

@@ -1,10 +1,12 @@
 /* Converts a resource policy between the client's form and the stored form. */
 #include "base/minmax.h"
 #include "iam/account.h"
+#include "identity/registry/registry.h"
 #include "router/access/access.h"
 #include "router/api/api_identities.h"
 #include "router/exec/policies/exec_policy.h"
 #include "router/exec/records/exec_level.h"
+#include "router/exec/records/exec_record.h"
 
 #include <stdlib.h>
 
@@ -13,14 +15,48 @@
 enum {
     DOCUMENT_BYTES_MAX = 20 * 1024, /* including white space */
     FORMAT_LEVEL = 3,
+    IDENTITIES_POLL_NS = 100 * 1000 * 1000,
 };
+
+struct policy_check {
+    void *substep; /* the caller's */
+    void (*then)(struct exec_op *op);
+};
+
+/* Another router may just have created or replaced a principal. With older identities, the policy
+ * would be rejected, or would be bound to a deleted user. */
+static void on_identities_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                               const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    const struct policy_check *p = op->substep;
+    struct system_record head;
+    bool found;
+    (void)partition;
+    err = exec__record_decode(err, reply, &head, &found);
+    if (err == TC_OK && !api_account_is_current(op->req, found ? head.version : 0)) {
+        exec__record_read(op, SYSTEM_KIND_IDENTITY, TC_SLICE_LIT(REGISTRY_HEAD_NAME),
+                          on_identities_read, IDENTITIES_POLL_NS);
+        return;
+    }
+    op->substep = p->substep;
+    if (err == TC_OK)
+        exec__require_level(op, FORMAT_LEVEL, "Resource policies", p->then);
+    else
+        exec__storage_error(op, err, NULL);
+}
 
 void exec__require_policies(struct exec_op *op, struct tc_slice document,
                             void (*then)(struct exec_op *op)) {
-    if (document.data)
-        exec__require_level(op, FORMAT_LEVEL, "Resource policies", then);
-    else
+    if (document.data == NULL) {
         then(op);
+        return;
+    }
+    struct policy_check *p = tc_arena_alloc(op->req->arena, sizeof *p);
+    TC_ASSERT(p != NULL);
+    *p = (struct policy_check){.substep = op->substep, .then = then};
+    op->substep = p;
+    exec__record_read(op, SYSTEM_KIND_IDENTITY, TC_SLICE_LIT(REGISTRY_HEAD_NAME),
+                      on_identities_read, 0);
 }
 
 static bool refuse_principal(void *user, struct tc_slice principal, struct tc_buf *out) {

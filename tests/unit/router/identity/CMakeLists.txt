@@ -1,1 +1,1 @@
-tc_test(router_identity LINK router_identity)
+tc_test(router_identity LINK router_identity LABELS unit daemon)

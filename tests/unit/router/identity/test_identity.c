@@ -3,7 +3,10 @@
 #include "identity/mirror/mirror.h"
 #include "proto/arena.h"
 #include "router/identity/credential.h"
+#include "router/identity/fair_queue.h"
+#include "router/identity/key_service.h"
 
+#include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
 
@@ -190,6 +193,63 @@ static void test_memds_keeps_the_newest_copy_and_its_age(void **state) {
     mirror_deinit(&memds);
 }
 
+static void test_a_flood_does_not_delay_another_client(void **state) {
+    (void)state;
+    const struct tc_slice flooder = TC_SLICE_LIT("flooder"), admin = TC_SLICE_LIT("admin");
+    struct fair_entry flood[FAIR_QUEUE_SHARED_MAX], urgent[FAIR_QUEUE_RESERVED], extra;
+    struct fair_queue q;
+    fair_queue_init(&q);
+    for (size_t i = 0; i < FAIR_QUEUE_SHARED_MAX; i++)
+        OK(fair_queue_push(&q, &flood[i], flooder));
+    assert_int_equal(fair_queue_push(&q, &extra, flooder), TC_EBUSY);
+    for (size_t i = 0; i < FAIR_QUEUE_RESERVED; i++)
+        OK(fair_queue_push(&q, &urgent[i], admin));
+    assert_int_equal(fair_queue_push(&q, &extra, admin), TC_EBUSY);
+    fair_queue_close(&q);
+    assert_int_equal(fair_queue_push(&q, &extra, admin), TC_EUNAVAILABLE);
+    for (size_t i = 0; i < FAIR_QUEUE_SHARED_MAX; i++) {
+        assert_ptr_equal(fair_queue_pop(&q, UINT64_MAX), &flood[i]);
+        if (i < FAIR_QUEUE_RESERVED)
+            assert_ptr_equal(fair_queue_pop(&q, UINT64_MAX), &urgent[i]);
+    }
+    assert_null(fair_queue_pop(&q, UINT64_MAX));
+    fair_queue_deinit(&q);
+}
+
+static pthread_mutex_t hang = PTHREAD_MUTEX_INITIALIZER;
+static struct crypto_root_key working_key;
+
+static tc_err unwrap_after_hang(const struct crypto_root_key *k, struct tc_slice wrapped,
+                                struct crypto_key *ret_key, struct tc_buf *ret_why) {
+    pthread_mutex_lock(&hang);
+    pthread_mutex_unlock(&hang);
+    return working_key.unwrap(k, wrapped, ret_key, ret_why);
+}
+
+static void test_a_key_service_that_hangs_does_not_block(void **state) {
+    (void)state;
+    struct crypto_root *root = crypto_root_seeded(1);
+    struct identity_key_service *service;
+    struct crypto_ring *ring = NULL;
+    struct tc_buf wrapped = {0}, why = {0};
+    OK(crypto_ring_wrap(f.ring, root, &f.seeded.random, &wrapped, &why));
+    working_key = *root->keys[0];
+    root->keys[0]->unwrap = unwrap_after_hang;
+    OK(identity_key_service_new(root, NULL, &service));
+    pthread_mutex_lock(&hang);
+    for (int i = 0; i < 1000; i++) /* only the first call waits */
+        assert_false(identity_key_service_unwrap(service, tc_buf_slice(&wrapped), &ring));
+    pthread_mutex_unlock(&hang);
+    while (!identity_key_service_unwrap(service, tc_buf_slice(&wrapped), &ring))
+        (void)sched_yield();
+    assert_int_equal(crypto_ring_newest(ring), crypto_ring_newest(f.ring));
+    identity_key_service_free(service);
+    crypto_ring_free(ring);
+    crypto_root_free(root);
+    tc_buf_deinit(&wrapped);
+    tc_buf_deinit(&why);
+}
+
 #define WITH_FIXTURE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void) {
@@ -197,6 +257,8 @@ int main(void) {
         WITH_FIXTURE(test_a_session_expires_and_cannot_be_altered),
         WITH_FIXTURE(test_a_router_that_lags_asks_for_a_retry),
         WITH_FIXTURE(test_a_ring_that_cannot_be_unwrapped_blocks_only_new_keys),
+        WITH_FIXTURE(test_a_key_service_that_hangs_does_not_block),
+        cmocka_unit_test(test_a_flood_does_not_delay_another_client),
         cmocka_unit_test(test_memds_keeps_the_newest_copy_and_its_age),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
