@@ -36,8 +36,9 @@ static bool is_newer(struct mirror_stamp a, struct mirror_stamp b) {
     return a.version > b.version ? later_ms >= -MIRROR_REWIND_MS : later_ms > MIRROR_REWIND_MS;
 }
 
-tc_err mirror_receive(struct mirror *m, struct tc_slice message, uint64_t as_of_ms, bool may_adopt,
-                      bool *ret_peer_is_behind) {
+/* A copy below version_min is not adopted. */
+static tc_err receive(struct mirror *m, struct tc_slice message, uint64_t as_of_ms,
+                      uint64_t version_min, bool *ret_peer_is_behind) {
     Tercet__Pb__IdentityCopy *copy =
         tercet__pb__identity_copy__unpack(NULL, message.len, message.data);
     if (copy == NULL)
@@ -48,7 +49,7 @@ tc_err mirror_receive(struct mirror *m, struct tc_slice message, uint64_t as_of_
                                                       (int64_t)min_u64(copy->age_ms, AGE_MS_MAX)};
     const bool same = is_same_version(peer, m->stamp);
     *ret_peer_is_behind = !same && is_newer(m->stamp, peer);
-    if (may_adopt && is_newer(peer, m->stamp) && (same || copy->has_image)) {
+    if (peer.version >= version_min && is_newer(peer, m->stamp) && (same || copy->has_image)) {
         m->stamp = peer;
         if (!same) {
             tc_buf_deinit(&m->image);
@@ -59,10 +60,18 @@ tc_err mirror_receive(struct mirror *m, struct tc_slice message, uint64_t as_of_
     return TC_OK;
 }
 
+/* A memds that was paused takes the messages in its socket for recent ones. Its old copy then looks
+ * like a rewind, so a router believes only the system tables about those. */
+tc_err mirror_receive(struct mirror *m, struct tc_slice message, uint64_t as_of_ms, bool may_adopt,
+                      bool *ret_peer_is_behind) {
+    return receive(m, message, as_of_ms, may_adopt ? m->stamp.version : UINT64_MAX,
+                   ret_peer_is_behind);
+}
+
 tc_err mirror_serve(struct mirror *m, struct tc_slice request, uint64_t now_ms,
                     struct tc_buf *out) {
     bool router_is_behind;
-    TC_TRY(mirror_receive(m, request, now_ms, /* may_adopt= */ true, &router_is_behind));
+    TC_TRY(receive(m, request, now_ms, /* version_min= */ 0, &router_is_behind));
     mirror_describe(m, router_is_behind, now_ms, out);
     return TC_OK;
 }

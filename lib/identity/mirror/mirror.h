@@ -33,8 +33,8 @@ struct mirror {
 void mirror_deinit(struct mirror *m);
 /* Append a packed IdentityCopy. */
 void mirror_describe(const struct mirror *m, bool with_image, uint64_t now_ms, struct tc_buf *out);
-/* Handle a peer's IdentityCopy, whose age counts from as_of_ms. If may_adopt is set and that copy
- * is newer, adopt it. Set *ret_peer_is_behind if the peer needs this node's image.
+/* Handle a response of memds on a router. Its age counts from as_of_ms. If may_adopt is set, adopt
+ * a newer copy, unless its version is lower. Set *ret_peer_is_behind if memds needs the image.
  *   Errors   TC_EINVAL  the message is malformed */
 TC_MUST_USE tc_err mirror_receive(struct mirror *m, struct tc_slice message, uint64_t as_of_ms,
                                   bool may_adopt, bool *ret_peer_is_behind);

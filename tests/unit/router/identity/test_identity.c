@@ -171,7 +171,6 @@ static struct mirror_stamp exchange(struct mirror *memds, struct mirror_stamp st
     } while (with_image);
     stamp = router.stamp;
     assert_int_equal(router.image.data[0], stamp.version);
-    assert_int_equal(memds->stamp.version, stamp.version);
     mirror_deinit(&router);
     return stamp;
 }
@@ -189,7 +188,9 @@ static void test_memds_keeps_the_newest_copy_and_its_age(void **state) {
                      7);
     assert_int_equal(exchange(&memds, (struct mirror_stamp){true, 3, t + 60000}, t + 60000).version,
                      3);
-    assert_int_equal(exchange(&memds, (struct mirror_stamp){true, 7, t}, t + 61000).version, 3);
+    /* A pause of memds looks the same, so a router that knows the revocation keeps it. */
+    assert_int_equal(exchange(&memds, (struct mirror_stamp){true, 7, t}, t + 61000).version, 7);
+    assert_int_equal(exchange(&memds, none, t + 61000).version, 3);
     mirror_deinit(&memds);
 }
 
