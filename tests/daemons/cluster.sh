@@ -29,6 +29,14 @@ free() { # checks the routers' ports and both listeners of every daemon
 port=$((10000 + RANDOM % 70 * 300))
 until free "$port" && free $((port + 400)); do port=$((10000 + RANDOM % 70 * 300)); done
 
+expect() { # text, command: repeats the command until its output contains the text
+  local output deadline=$((SECONDS + 90))
+  until output=$("${@:2}") && [[ $output == *"$1"* ]]; do
+    ((SECONDS < deadline)) || fail "expected $1 from $2 $3, but got: $output"
+    sleep 0.2
+  done
+}
+
 start_cluster() {
   tercet local up --port "$port" --data "$dir/data" --fresh "$@" >"$dir/up" 2>&1 ||
     { cat "$dir/up" >&2; fail "the cluster did not start"; }

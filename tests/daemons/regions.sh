@@ -14,13 +14,6 @@ call() { # region, port, operation, further members of the request
 us() { call us-east-1 "$port" "$@"; }
 eu() { call eu-west-1 $((port + 400)) "$@"; }
 
-expect() { # text, command: repeats the command until its output contains the text
-  local output deadline=$((SECONDS + 90))
-  until output=$("${@:2}") && [[ $output == *"$1"* ]]; do
-    ((SECONDS < deadline)) || fail "expected $1 from $2 $3, but got: $output"
-    sleep 0.2
-  done
-}
 active='"TableStatus":"ACTIVE"'
 
 start_cluster --regions us-east-1,eu-west-1

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs the daemons of a build as a local cluster. The canaries read and write through both routers while one storage node
-# is stopped and another is killed. Then the cluster stops. Any sanitizer report fails the test.
+# is stopped and another is killed. An IAM key is used and revoked. Then the cluster stops.
+# Any sanitizer report fails the test.
 # Usage: tests/daemons/run.sh BUILD_DIR
 set -euo pipefail
 . "$(dirname "$0")/cluster.sh"
@@ -23,8 +24,30 @@ await_probes() { # waits until the number of successful probes has grown
   fail "the canary made no progress in 40 s"
 }
 
+query() { # service, version, ID:SECRET, router, action and parameters
+  curl -sS --noproxy '*' --max-time 30 --aws-sigv4 "aws:amz:us-east-1:$1" --user "$3" \
+    -d "Version=$2&Action=$5" "http://127.0.0.1:$((port + $4))/"
+}
+iam() { query iam 2010-05-08 "$@"; }
+sts() { query sts 2011-06-15 "$@"; }
+
+# The second router serves the key on all its identity threads while its view changes.
+use_and_revoke_a_key() {
+  local root=tercet:tercet-local-secret pattern='<AccessKeyId>([^<]+).*<SecretAccessKey>([^<]+)' key
+  expect EntityAlreadyExists iam $root 0 'CreateUser&UserName=app'
+  [[ $(iam $root 0 'CreateAccessKey&UserName=app') =~ $pattern ]] || fail "cannot create an access key"
+  key=${BASH_REMATCH[1]}:${BASH_REMATCH[2]}
+  expect '<SessionToken>' sts "$key" 1 GetSessionToken
+  expect AccessDenied iam "$key" 1 ListUsers
+  expect InvalidIdentityToken sts "$key" 1 \
+    'AssumeRoleWithWebIdentity&RoleArn=arn:aws:iam::000000000000:role/app&RoleSessionName=job&WebIdentityToken=none'
+  expect NoSuchEntity iam $root 0 "DeleteAccessKey&UserName=app&AccessKeyId=${key%:*}"
+  expect InvalidClientTokenId sts "$key" 1 GetSessionToken
+}
+
 start_cluster
 await_probes 10
+use_and_revoke_a_key
 tercet local stop storage-a --data "$dir/data"
 await_probes 4
 tercet local start storage-a --data "$dir/data"
