@@ -204,6 +204,18 @@ static bool skip_piece(const struct matcher *m, const struct policy_piece *piece
     return true;
 }
 
+/* Return the first offset from `at` on where the piece after a "*" could match. The search stops at
+ * every colon, which the "*" may be unable to pass. */
+static size_t next_candidate(const struct matcher *m, const struct policy_piece *piece, size_t at) {
+    if (piece == m->pattern->pieces + m->pattern->count || piece->type != PIECE_LITERAL ||
+        (m->pattern->flags & POLICY__IGNORE_CASE))
+        return at;
+    const uint8_t first = piece->text.data[0];
+    while (at < m->value.len && m->value.data[at] != first && m->value.data[at] != ':')
+        at++;
+    return at;
+}
+
 /* After a mismatch, only the latest "*" is extended. Extending an earlier one could only move the
  * latest one to the right, so there is no need for the backtracking that takes exponential time. */
 static bool match(const struct matcher *m) {
@@ -213,14 +225,14 @@ static bool match(const struct matcher *m) {
     while ((piece < end && !m->is_open) || at < m->value.len) {
         if (piece < end && piece->type == PIECE_ANY) {
             after_star = ++piece;
-            star_end = at;
+            star_end = at = next_candidate(m, piece, at);
             if (piece == end && at >= m->last_field)
                 return true;
         } else if (piece < end && skip_piece(m, piece, &at)) {
             piece++;
         } else if (after_star && skip_character(m, &star_end)) {
             piece = after_star;
-            at = star_end;
+            at = star_end = next_candidate(m, piece, star_end);
         } else {
             return false;
         }
@@ -243,8 +255,22 @@ static bool run(const struct policy_pattern *pattern, struct tc_slice value, boo
 
 bool policy__pattern_matches(const struct policy_pattern *pattern, struct tc_slice value,
                              const struct policy_request *request) {
-    if (pattern->count == 1 && pattern->pieces[0].type == PIECE_LITERAL)
-        return text_eq(pattern, pattern->pieces[0].text, value);
+    if (pattern->count == 0)
+        return value.len == 0;
+    /* Most patterns are decided by their first or last piece. */
+    const struct policy_piece *first = pattern->pieces, *last = first + pattern->count - 1;
+    if (first == last && first->type == PIECE_LITERAL)
+        return text_eq(pattern, first->text, value);
+    if (first == last && first->type == PIECE_ANY)
+        return true;
+    if (pattern->count == 2 && first->type == PIECE_LITERAL && last->type == PIECE_ANY &&
+        !(pattern->flags & POLICY__ARN))
+        return value.len >= first->text.len &&
+               text_eq(pattern, first->text, tc_slice(value.data, first->text.len));
+    if (last->type == PIECE_LITERAL &&
+        (value.len < last->text.len ||
+         !text_eq(pattern, last->text, tc_slice_from(value, value.len - last->text.len))))
+        return false;
     return run(pattern, value, /* is_open= */ false, request);
 }
 
