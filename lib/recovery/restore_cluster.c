@@ -400,6 +400,7 @@ bool cluster_restore_run(struct cluster_restore *j) {
         else
             report_new_captures(j, d);
     }
+    restore_identities_report(j);
     offline_node_close_store(&j->node);
     return true;
 }

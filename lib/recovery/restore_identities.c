@@ -76,3 +76,12 @@ bool restore_identities_prepare(struct cluster_restore *j) {
     tc_buf_deinit(&why);
     return may_continue;
 }
+
+void restore_identities_report(struct cluster_restore *j) {
+    const Tercet__Pb__IdentityHead *head =
+        unpack_head(&j->arena, tc_buf_slice(&j->groups.identity_head));
+    if (head && head->n_pages > 0)
+        recovery_note(j->node.reporter,
+                      "Access keys and permissions that were revoked after the restore point work "
+                      "again. Find those changes in the audit log, and repeat them.");
+}

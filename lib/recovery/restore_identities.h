@@ -11,5 +11,7 @@
 /* Set j->identity_head if the ring must be replaced, and warn if the root key does not unwrap it.
  * Call this after restore_groups_system. Returns false after reporting an error. */
 bool restore_identities_prepare(struct cluster_restore *j);
+/* Warn that the restore has undone IAM changes, if the cluster has identities. */
+void restore_identities_report(struct cluster_restore *j);
 
 #endif

@@ -46,7 +46,7 @@ def test_a_rolling_change(cluster, keys, db):
     keys.user = make_user(cluster.client(service="iam"), "app")
     db.put_item(TableName=make_table(db, "early"), Item={"pk": {"S": "kept"}})
     cluster.settle()
-    keys.before = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S")
+    keys.before = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%S")
     with Load(cluster, workers=1) as keys.load:
         for zone in restart_by_zone(cluster, f"{keys.new},{keys.old}"):
             if zone == "a":
@@ -56,7 +56,7 @@ def test_a_rolling_change(cluster, keys, db):
         run(cluster, "rewrap")
     keys.load.verify(db)
     assert "needs no reset" in run(cluster, "reset-secrets", "--force", code=1)
-    cluster.wait_until_archived()
+    wait_for_restore_point(cluster.data / "archive")
 
 
 def test_recover_into(cluster, keys, db):
@@ -74,7 +74,7 @@ def test_a_restore_to_a_time_before_the_change(cluster, keys, db):
     for _ in range(2):  # the first restore discards the change itself from the archive
         lose_disks(cluster)
         done = cluster.tercet("restore", "--data", cluster.data, "--until", keys.before)
-        assert "cannot be read" not in done.stdout + done.stderr
+        assert "cannot be read" not in done.stdout + done.stderr and "revoked" in done.stdout + done.stderr
     cluster.up()
     assert db.scan(TableName="early")["Count"] == 1
     expect_everywhere(cluster, keys.user, "ok")
@@ -82,7 +82,7 @@ def test_a_restore_to_a_time_before_the_change(cluster, keys, db):
 
 
 def test_secrets_whose_key_is_lost(request, keys):
-    for plain in start(request, "--no-encryption"):
+    for plain in start(request, "--no-encryption", env=EAGER):
         plain.down()
         assert "the data is plain" in plain.up("--root-key", keys.old)
         iam = plain.client(service="iam")
@@ -91,7 +91,7 @@ def test_secrets_whose_key_is_lost(request, keys):
         for daemon in plain.ps():
             plain.tercet("local", "start", daemon["node"], "--data", plain.data, "--root-key", keys.new)
         plain.expect_alerts("TercetIdentitiesUnavailable")
-        plain.wait_until_archived()
+        wait_for_restore_point(plain.data / "archive")
         assert "root-key.md" in run(plain, "rewrap", code=1)
         assert "add --force" in run(plain, "reset-secrets", code=1)
         run(plain, "reset-secrets", "--force")
