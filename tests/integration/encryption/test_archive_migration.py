@@ -35,14 +35,14 @@ def test_the_search_finds_the_values_until_the_cluster_is_encrypted(request, tmp
             mock.store.honors_if_match = False
             done = cluster.tercet("encryption", "enable", "--data", cluster.data, check=False)
             assert done.returncode == 1 and "--archive-offline" in done.stderr
-            wait_for("the status to name the archive", 30, lambda: summary(cluster)["encryption"] == "migrating")
+            wait_for("the status to name the archive", 30, lambda c=cluster: summary(c)["encryption"] == "migrating")
             name, plain = next((key, data) for key, data in objects_of(mock) if key.startswith("backups/"))
             version = mock.store.objects[f"demo/{name}"]
             cluster.kill(*ARCHIVE_USERS)
             cluster.tercet("encryption", "enable", "--data", cluster.data, "--archive-offline", "--archive", mock.url)
             assert plain_objects(objects_of(mock)) == []
             cluster.up()
-            wait_for("the status to change", 30, lambda: summary(cluster)["encryption"] == "on")
+            wait_for("the status to change", 30, lambda c=cluster: summary(c)["encryption"] == "on")
             for node in ARCHIVE_USERS:
                 cluster.wait_until_listening(node)
 
