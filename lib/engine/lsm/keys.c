@@ -29,6 +29,7 @@ uint32_t lsm_key_generation(const struct lsm *t) {
         oldest = min_u64(oldest, btree_key_generation(t->layers[i]->tree));
     for (struct tc_list *at = t->snapshots.next; at != &t->snapshots; at = at->next) {
         const struct lsm_snapshot *s = TC_CONTAINER(at, struct lsm_snapshot, link);
+        oldest = min_u64(oldest, s->head_generation);
         for (uint32_t i = 0; i < s->input_count; i++)
             oldest = min_u64(oldest, btree_key_generation(s->inputs[i].layer->tree));
     }

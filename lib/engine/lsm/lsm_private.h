@@ -151,6 +151,7 @@ struct lsm_snapshot {
     struct tc_list link;                     /* in the tree's `snapshots` */
     struct lsm_input inputs[LSM_LAYERS_MAX]; /* oldest first */
     uint32_t input_count;
+    uint32_t head_generation; /* if the reader also reads the head; otherwise UINT32_MAX */
     uint64_t page_reads;
     bool has_base; /* the first input is the base */
     struct btree_stamp stamp;

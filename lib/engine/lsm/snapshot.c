@@ -11,6 +11,7 @@ tc_err lsm__snapshot_pin_layers(struct lsm *t, uint32_t from, uint32_t to,
     struct lsm_snapshot *s = calloc(1, sizeof *s);
     TC_ASSERT(s != NULL && from < to && to <= t->layer_count);
     s->has_base = from == 0;
+    s->head_generation = UINT32_MAX;
     tc_list_init(&s->link);
     tc_list_push_back(&t->snapshots, &s->link);
     tc_err result = TC_OK;

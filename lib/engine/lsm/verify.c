@@ -25,6 +25,8 @@ tc_err lsm_verify_begin(struct lsm *t, struct lsm_verify **ret_verify) {
     v->place = &t->place;
     v->snap = snap;
     v->head_due = t->head.len > 0;
+    if (v->head_due)
+        snap->head_generation = t->head_generation;
     v->scan_due = t->layer_count > 1;
     tc_err err = TC_OK;
     for (uint32_t i = 0; i < t->layer_count && err == TC_OK; i++)

@@ -96,6 +96,27 @@ static void rewriting_leaves_no_plain_data_or_checksum(void **state) {
     }
 }
 
+/* Its thread may have read the head just before a checkpoint replaced it. */
+static void a_verification_keeps_the_key_of_the_head(void **state) {
+    (void)state;
+    struct rig r;
+    struct lsm_verify *v = NULL;
+    build(&r, 1, /* layered= */ true);
+    rotate_and_rewrite(&r);
+    rig_rotate(&r);
+    for (struct lsm_merge *m = NULL; lsm_rewrite_begin(r.tree, UINT64_MAX, &m) == TC_OK;) {
+        while (lsm_merge_continue(r.tree, m, /* abandon= */ false))
+            lsm_merge_step(m, UINT32_MAX);
+        OK(lsm_merge_end(r.tree, m));
+    }
+    OK(lsm_verify_begin(r.tree, &v));
+    OK(rig_rewrite(&r));
+    assert_int_equal(lsm_key_generation(r.tree), 1);
+    lsm_verify_end(r.tree, v);
+    assert_needs_only_newest_key(&r);
+    rig_deinit(&r);
+}
+
 /* The trailer moves both limits: the one for a leaf cell, and the one for a run's last page. */
 static void values_near_the_page_limits_survive(void **state) {
     (void)state;
@@ -269,6 +290,7 @@ void random_rotations_match_model(void **state);
 int keys_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rewriting_leaves_no_plain_data_or_checksum),
+        cmocka_unit_test(a_verification_keeps_the_key_of_the_head),
         cmocka_unit_test(values_near_the_page_limits_survive),
         cmocka_unit_test(rewriting_resumes_after_a_crash_at_any_call),
         cmocka_unit_test(writes_during_the_copy_of_a_small_tree_are_kept),
