@@ -22,6 +22,8 @@ enum wal_slot_state {
     WAL_SLOT_LIVE,
 };
 
+#define WAL_SEGMENT_PREFIX "seg-"
+
 /* The key generation of a file that holds only zeros. */
 #define WAL_BLANK UINT32_MAX
 

@@ -97,7 +97,7 @@ tc_err wal__copy_verified_body(struct crypto_cipher *cipher, uint64_t group_id,
     struct tc_slice body;
     /* A leftover or a misdirected write is damage, whether or not it could be decrypted. */
     if (extent.bytes.len == 0 || !wal__record_decode(tc_slice_from(extent.bytes, at), &h, &body) ||
-        h.gen != extent.seq || h.lsn != item->entry.lsn)
+        h.gen != extent.seq || h.lsn != item->entry.lsn || h.encrypted != item->entry.encrypted)
         return TC_ECORRUPT;
     struct tc_buf scratch = {0};
     tc_err err = wal__record_decrypt(cipher, &h, &body, &scratch);

@@ -182,6 +182,7 @@ static tc_err scan_one(struct recovery *r, uint32_t at) {
     s->size_bytes = w->slots[f->slot].size_bytes;
     s->seq = f->seq;
     s->cipher = w->read_cipher;
+    s->rejects_plain = w->opts.rejects_plain;
     s->proven_lsn = newest ? r->mark_lsn : end_lsn - 1;
     r->scanning = f->slot;
     r->keep = (uint64_t)(r->count - 1 - at) * w->opts.segment_bytes < w->opts.cache_max_bytes;
@@ -277,6 +278,40 @@ static tc_err resume_if_full(struct recovery *r) {
     return TC_OK;
 }
 
+static void note_slot(void *user, const char *name) {
+    uint32_t *slot_end = user;
+    if (strncmp(name, WAL_SEGMENT_PREFIX, strlen(WAL_SEGMENT_PREFIX)) != 0)
+        return;
+    unsigned long slot = strtoul(name + strlen(WAL_SEGMENT_PREFIX), NULL, 10);
+    if (slot < WAL_SEGMENTS_MAX && slot >= *slot_end)
+        *slot_end = (uint32_t)slot + 1;
+}
+
+static tc_err remove_if_finished(struct recovery *r, uint32_t slot) {
+    char path[TC_FS_PATH_MAX];
+    struct tc_file *file = NULL;
+    struct wal_segment_header h;
+    wal__slot_path(r->w, slot, path, sizeof path);
+    tc_err err = tc_fs_open(r->w->fs, path, TC_FS_READ_ONLY, &file);
+    if (err != TC_OK)
+        return err == TC_ENOTFOUND ? TC_OK : err;
+    bool is_finished = tc_file_read_at(file, 0, r->scan.bytes, WAL_BLOCK_BYTES) == TC_OK &&
+                       wal__segment_decode(r->scan.bytes, &h) && h.seq < r->segments[0].seq;
+    tc_file_close(file);
+    return is_finished ? tc_fs_unlink(r->w->fs, path) : TC_OK;
+}
+
+/* Lowering max_bytes can leave free files without a slot, which no key change would replace. */
+static tc_err remove_files_without_slot(struct recovery *r) {
+    uint32_t slot_end = 0;
+    if (r->count == 0 || r->scan.identity_lost)
+        return TC_OK;
+    TC_TRY(tc_fs_list(r->w->fs, r->w->dir, note_slot, &slot_end));
+    for (uint32_t slot = r->w->slot_count; slot < slot_end; slot++)
+        TC_TRY(remove_if_finished(r, slot));
+    return TC_OK;
+}
+
 tc_err wal__recover(struct wal *w) {
     struct recovery r = {.w = w};
     r.segments = calloc(w->slot_count, sizeof *r.segments);
@@ -289,6 +324,8 @@ tc_err wal__recover(struct wal *w) {
         drop_finished(&r);
         err = scan_all(&r);
     }
+    if (err == TC_OK)
+        err = remove_files_without_slot(&r);
     if (err == TC_OK) {
         finish_recovery(&r);
         err = resume_if_full(&r);

@@ -50,7 +50,8 @@ static void load_through(struct wal_scan *s, uint64_t end) {
 
 static bool decrypt(struct wal_scan *s, struct wal_header *h, struct tc_slice *body,
                     struct tc_buf *plain) {
-    tc_err err = wal__record_decrypt(s->cipher, h, body, plain);
+    tc_err err = s->rejects_plain && !h->encrypted ? TC_EKEY
+                                                   : wal__record_decrypt(s->cipher, h, body, plain);
     s->key_failed = s->key_failed || err == TC_EKEY;
     return err == TC_OK;
 }
@@ -66,6 +67,9 @@ static bool frame_at(struct wal_scan *s, uint64_t off, struct tc_buf *plain,
         return false;
     if (h.rec.type != WAL_FRAME_HEAD && h.rec.type != WAL_FRAME_TAIL)
         return false;
+    /* This comes before decrypting, so that a stray frame of another log is not a key error. */
+    if (h.lsn == 0 || h.lsn < s->next_lsn || h.lsn >= s->lsn_end)
+        return false;
     uint64_t end = off + WAL_HEADER_BYTES + h.body_len;
     if (end > s->size_bytes)
         return false;
@@ -80,7 +84,7 @@ static bool frame_at(struct wal_scan *s, uint64_t off, struct tc_buf *plain,
     uint64_t where = f.frame.batch_offset;
     if (h.rec.type == WAL_FRAME_TAIL)
         where += f.frame.tail_offset;
-    if (where != off || h.lsn == 0 || h.lsn >= s->lsn_end)
+    if (where != off)
         return false;
     *ret_found = f;
     return true;

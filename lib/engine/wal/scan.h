@@ -32,6 +32,7 @@ struct wal_scan {
     struct tc_buf scratch; /* any other decrypted record */
     /* Set by the caller for each segment. */
     struct crypto_cipher *cipher; /* NULL without a ring */
+    bool rejects_plain;
     struct tc_file *file;
     uint64_t size_bytes;
     uint32_t seq;

@@ -29,7 +29,7 @@ void wal__slots_deinit(struct wal *w) {
 }
 
 void wal__segment_path(const char *dir, uint32_t slot, char *to, size_t cap) {
-    int n = snprintf(to, cap, "%s/seg-%04u", dir, slot);
+    int n = snprintf(to, cap, "%s/" WAL_SEGMENT_PREFIX "%04u", dir, slot);
     TC_ASSERT(n > 0 && (size_t)n < cap);
 }
 

@@ -96,6 +96,7 @@ struct wal_options {
     /* If this is not NULL, new records are encrypted. It must outlive the log and its fetches. */
     const struct crypto_ring *ring;
     struct crypto_random *random; /* used by wal_batch_write if there is a ring */
+    bool rejects_plain;           /* wal_open fails with TC_EKEY if it finds a plain record */
 };
 
 struct wal_record {

@@ -57,6 +57,8 @@ void test_segment_left_by_crashed_process(void **state);
 void test_bad_tag_never_cuts_the_log(void **state);
 void test_wrong_ring_changes_nothing(void **state);
 void test_misdirected_batch_is_damage(void **state);
+void test_stray_batch_of_another_log_is_ignored(void **state);
+void test_file_without_slot_is_deleted_unless_needed(void **state);
 void test_idle_log_is_rekeyed(void **state);
 void test_log_with_all_files_is_rekeyed(void **state);
 void test_rekeying_survives_crashes(void **state);

@@ -108,6 +108,12 @@ void test_wrong_ring_changes_nothing(void **state) {
     assert_open_fails_for_key(r, other);
     assert_open_fails_for_key(r, NULL);
     crypto_ring_free(other);
+    struct wal_options strict = rig_options(r);
+    struct wal *opened = NULL;
+    strict.rejects_plain = true;
+    assert_int_equal(wal_open(sim_fs_fs(r->disk), "d", &strict, &opened),
+                     rig_encrypts ? TC_OK : TC_EKEY);
+    wal_close(opened);
     rig_reopen(r);
     model_check(&r->model, r->wal, /* may_fault= */ false);
     rig_free(r);
@@ -127,6 +133,24 @@ void test_misdirected_batch_is_damage(void **state) {
     assert_int_equal(wal_report(r->wal)->faulty_count, 1);
     assert_false(wal_report(r->wal)->identity_lost);
     rig_free(r);
+}
+
+void test_stray_batch_of_another_log_is_ignored(void **state) {
+    (void)state;
+    static uint8_t stray[WAL_BLOCK_BYTES];
+    for (uint64_t seed = 1; seed <= 2; seed++) {
+        struct rig *r = rig_new(seed);
+        rig_rotate(r);
+        write_batches(r, 3);
+        assert_true(read_segment(r, 0));
+        memcpy(segment + 6 * WAL_BLOCK_BYTES, stray, sizeof stray);
+        memcpy(stray, segment + WAL_BLOCK_BYTES, sizeof stray); /* for the next log */
+        write_first_segment(r);
+        wal_close(r->wal);
+        rig_reopen(r);
+        model_check(&r->model, r->wal, /* may_fault= */ false);
+        rig_free(r);
+    }
 }
 
 /* ---- new keys */
@@ -208,6 +232,26 @@ void test_log_with_all_files_is_rekeyed(void **state) {
     assert_int_equal(wal_outdated_count(r->wal), r->wal->slot_count);
     finish_rekeying(r);
     rig_free(r);
+}
+
+/* Renaming a file has the same effect as lowering max_bytes below its slot. */
+void test_file_without_slot_is_deleted_unless_needed(void **state) {
+    (void)state;
+    for (int is_needed = 0; is_needed <= 1; is_needed++) {
+        struct rig *r = rig_new(4);
+        write_batches(r, 20);
+        if (!is_needed)
+            model_trim(&r->model, r->wal, 1, 18);
+        rig_append_one(r, 1, 21, 100);
+        assert_true(rig_write_batch(r));
+        wal_close(r->wal);
+        OK(tc_fs_rename(sim_fs_fs(r->disk), "d/seg-0000", "d/seg-0099"));
+        const struct wal_options o = rig_options(r);
+        OK(wal_open(sim_fs_fs(r->disk), "d", &o, &r->wal));
+        assert_int_equal(wal_report(r->wal)->identity_lost, is_needed);
+        assert_int_equal(read_segment(r, 99), is_needed);
+        rig_free(r);
+    }
 }
 
 /* Keys are dropped as soon as the log permits it, so recovery fails if that was too early. */

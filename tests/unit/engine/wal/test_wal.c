@@ -292,6 +292,8 @@ int main(void) {
         cmocka_unit_test(test_runs_for_long_in_little_space),
         cmocka_unit_test(test_bit_rot_is_always_detected),
         cmocka_unit_test(test_misdirected_batch_is_damage),
+        cmocka_unit_test(test_stray_batch_of_another_log_is_ignored),
+        cmocka_unit_test(test_file_without_slot_is_deleted_unless_needed),
         cmocka_unit_test(test_bad_tag_never_cuts_the_log),
         cmocka_unit_test(test_wrong_ring_changes_nothing),
         cmocka_unit_test(test_idle_log_is_rekeyed),
