@@ -12,11 +12,16 @@ struct store_outdated {
     uint64_t trees;
 };
 
+static inline uint64_t store_outdated_count(struct store_outdated o) {
+    return o.segments + o.descriptors + o.trees;
+}
+
 struct store_encryption {
     uint32_t generation;        /* encrypts new data; 0: the store does not encrypt */
     uint32_t oldest_generation; /* in the stored ring; 0: plain data may be left */
     struct store_outdated outdated;
-    bool is_failing; /* the last attempt to change the ring failed */
+    uint64_t stalled_ns; /* since the rewriting last made progress; 0 if nothing is outdated */
+    bool is_failing;     /* the last attempt to change the ring failed */
 };
 
 struct store_encryption store_encryption(const struct store *s);

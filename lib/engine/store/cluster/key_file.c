@@ -1,6 +1,7 @@
 #include "engine/store/cluster/key_file.h"
 
 #include "base/reader.h"
+#include "crypto/wrap.h"
 #include "engine/store/runtime/file.h"
 
 enum {
@@ -21,14 +22,25 @@ tc_err store__key_file_decode(struct tc_slice content, struct store_key_file *re
     return TC_OK;
 }
 
+/* Returns 0 if the content is invalid. */
+static uint32_t newest_generation(const struct tc_buf *content) {
+    struct store_key_file file = {0};
+    struct crypto_ring_info info = {0};
+    bool is_valid = store__key_file_decode(tc_buf_slice(content), &file) == TC_OK &&
+                    crypto_ring_inspect(tc_buf_slice(&file.wrapped), &info) == TC_OK;
+    tc_buf_deinit(&file.wrapped);
+    return is_valid ? info.newest : 0;
+}
+
 tc_err store__key_file_load(struct tc_fs *fs, const char *dir, struct store_key_file *ret_file,
                             bool *ret_is_redundant) {
     struct tc_buf first = {0}, copy = {0};
     tc_err first_err = store__file_load(fs, dir, KEY_FILE, &first);
     tc_err copy_err = store__file_load(fs, dir, KEY_FILE_COPY, &copy);
     tc_err err = first_err == TC_ENOTFOUND ? copy_err : first_err;
+    bool uses_first = first_err == TC_OK && newest_generation(&first) >= newest_generation(&copy);
     if (first_err == TC_OK || copy_err == TC_OK)
-        err = store__key_file_decode(tc_buf_slice(first_err == TC_OK ? &first : &copy), ret_file);
+        err = store__key_file_decode(tc_buf_slice(uses_first ? &first : &copy), ret_file);
     *ret_is_redundant = tc_slice_eq(tc_buf_slice(&first), tc_buf_slice(&copy));
     tc_buf_deinit(&first);
     tc_buf_deinit(&copy);

@@ -2,7 +2,7 @@
  * (docs/internals/formats/store.md).
  *
  * Either file suffices to open the store, because a generation is used only after both have it.
- * `keys` is always written first, so it is never the older one. Calls block.
+ * `keys` is written first, so it is preferred unless it lacks a generation. Calls block.
  */
 #ifndef TC_ENGINE_STORE_CLUSTER_KEY_FILE_H
 #define TC_ENGINE_STORE_CLUSTER_KEY_FILE_H

@@ -28,6 +28,8 @@ struct store_keys {
     struct crypto_ring_info info; /* of file.wrapped; zero without a ring */
     uint32_t needed_from;         /* no file uses an earlier generation; 0: one may be plain */
     struct store_outdated outdated;
+    bool was_redundant;   /* both copies of the file were equal when the store was opened */
+    uint64_t progress_ns; /* when the rewriting began or last made progress */
     bool is_changing;
     struct tc_buf waiting; /* ids of the groups whose creation waits for the change */
     uint64_t changed_ns;   /* when the last change ended, or the store was opened */
@@ -89,8 +91,7 @@ tc_err store__keys_open(struct store *s, struct tc_buf *diag) {
     tercet__pb__encryption_target__init(&k->target);
     set_root(k, s->env.root_key);
     k->changed_ns = store__now_ns(s);
-    bool is_redundant = false;
-    tc_err err = store__key_file_load(s->env.fs, s->dir, &k->file, &is_redundant);
+    tc_err err = store__key_file_load(s->env.fs, s->dir, &k->file, &k->was_redundant);
     if (err == TC_ENOTFOUND)
         return TC_OK;
     if (err != TC_OK) {
@@ -98,8 +99,12 @@ tc_err store__keys_open(struct store *s, struct tc_buf *diag) {
                       tc_err_text(err));
         return err;
     }
-    TC_TRY(unwrap_ring(s, diag));
-    if (is_redundant)
+    return unwrap_ring(s, diag);
+}
+
+tc_err store__keys_repair(struct store *s) {
+    const struct store_keys *k = s->keys;
+    if (s->ring == NULL || k->was_redundant)
         return TC_OK;
     TC_PROBE("store: a start repairs a copy of the key ring");
     return store__key_file_save(s->env.fs, s->dir, &k->file);
@@ -277,11 +282,17 @@ tc_err store_encrypt(struct store *s, struct tc_buf *diag) {
 
 /* ---- progress */
 
+bool store__keys_allow_plain(const struct store *s) {
+    return s->ring == NULL || s->keys->file.has_plain;
+}
+
 bool store__keys_may_be_outdated(const struct store *s) {
     return s->keys->needed_from < s->keys->info.newest;
 }
 
-void store__keys_set_outdated(struct store *s, struct store_outdated outdated) {
+void store__keys_set_outdated(struct store *s, struct store_outdated outdated, bool is_copying) {
+    if (is_copying || store_outdated_count(outdated) != store_outdated_count(s->keys->outdated))
+        s->keys->progress_ns = store__now_ns(s);
     s->keys->outdated = outdated;
     bool is_log_done = outdated.segments == 0 || TC_MUTANT("drop-key-before-log");
     if (is_log_done && outdated.descriptors == 0 && outdated.trees == 0)
@@ -290,9 +301,12 @@ void store__keys_set_outdated(struct store *s, struct store_outdated outdated) {
 
 struct store_encryption store_encryption(const struct store *s) {
     const struct store_keys *k = s->keys;
+    const bool is_rewriting = store_outdated_count(k->outdated) > 0;
     return (struct store_encryption){.generation = k->info.newest,
                                      .oldest_generation = k->file.has_plain ? 0 : k->info.oldest,
                                      .outdated = k->outdated,
+                                     .stalled_ns =
+                                         is_rewriting ? store__now_ns(s) - k->progress_ns : 0,
                                      .is_failing = k->problem[0] != 0};
 }
 

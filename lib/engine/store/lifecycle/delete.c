@@ -3,6 +3,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/replica/descriptor.h"
+#include "engine/store/replica/leftovers.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/presplit.h"
 #include "engine/store/reshape/split.h"
@@ -30,11 +31,6 @@ static void push_removed(struct replica *r) {
     store__push(r->store, &push);
 }
 
-static tc_err remove_files(struct store *s, const char *path, bool has_stray_files) {
-    TC_TRY(lsm_remove(s->env.fs, path));
-    return has_stray_files ? lsm_remove_companions(s->env.fs, path) : TC_OK;
-}
-
 static tc_err discard_replica(struct replica *r) {
     struct store *s = r->store;
     uint64_t lsn = 0;
@@ -43,18 +39,17 @@ static tc_err discard_replica(struct replica *r) {
         return err;
     const bool owns_files =
         r->state != REPLICA_BUILDING || store__presplit_release(s, r->group_id) == TC_OK;
+    const uint64_t group_id = r->group_id;
     const bool has_stray_files = r->data.has_stray_files;
     push_removed(r);
     store__complete_term_ended(r);
-    char path[TC_FS_PATH_MAX];
-    store__replica_tree_path(s, r->group_id, path, sizeof path);
     s->counters.replicas_left += r->lifecycle.orphaned;
     store__desc_set_deleted_id(s, r->group_id, r->replica_id);
     unregister_replica(s, r);
     lsm_mark_obsolete(r->tree);
     store__replica_free(r);
-    if (owns_files && remove_files(s, path, has_stray_files) != TC_OK)
-        TC_TRACE(&s->env.trace, "cannot delete the tree of a deleted replica: %s", path);
+    if (owns_files)
+        store__leftovers_delete(s, group_id, has_stray_files);
     return TC_OK;
 }
 
@@ -72,6 +67,7 @@ tc_err store__replica_delete(struct replica *r) {
     if (state == DESC_SAVED && must_stay(r))
         return TC_EBUSY;
     r->data.delete_pending = true;
+    r->data.delete_asked_ns = store__now_ns(r->store);
     if (r->jobs_out > 0)
         return TC_EBUSY;
     if (state == DESC_SAVED) {

@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "engine/store/cluster/keys.h"
 #include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/replica/descriptor.h"
 #include "engine/store/replica/descriptor_file.h"
@@ -50,6 +51,8 @@ static tc_err open_tree(struct replica *r) {
     tc_err err = lsm_open(r->store->env.fs, path, &opts, &r->tree);
     if (err == TC_EUNAVAILABLE || err == TC_EKEY)
         return err;
+    if (err == TC_OK && lsm_key_generation(r->tree) == 0 && !store__keys_allow_plain(r->store))
+        return TC_EKEY;
     if (err == TC_OK && is_unfinished(r)) {
         TC_PROBE("store: a start found half of a split that was not finished");
         lsm_close(r->tree);

@@ -89,6 +89,7 @@ static tc_err open_log(struct store *s, const char *wal_dir, struct tc_buf *diag
     o.queue_max_bytes = o.segment_bytes / 2;
     s->runtime.queue_max_bytes = o.queue_max_bytes / 4;
     o.ring = s->ring;
+    o.rejects_plain = !store__keys_allow_plain(s);
     o.random = s->env.key_random;
     tc_err err = wal_open(s->env.fs, wal_dir, &o, &s->wal);
     if (err == TC_EKEY)
@@ -175,6 +176,7 @@ static tc_err recover_store(struct store *s, struct tc_buf *diag) {
     TC_TRY(store__directory_load(s, diag));
     TC_TRY(open_log(s, wal_dir, diag));
     TC_TRY(store__replica_recover_all(s, diag));
+    TC_TRY(store__keys_repair(s));
     TC_TRY(store__peer_history_open(s));
     TC_TRY(store__rollback_open(s));
     return s->runtime.failed ? TC_EIO : TC_OK;
@@ -239,6 +241,7 @@ void store_close(struct store *s) {
     wal_close(s->wal);
     store__rekey_close(s);
     store__keys_close(s);
+    tc_buf_deinit(&s->runtime.leftover_ids);
     free(s->runtime.batch);
     free(s->group.wire_out);
     free(s->group.wire_in);

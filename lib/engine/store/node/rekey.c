@@ -8,6 +8,7 @@
 #include "crypto/ring.h"
 #include "engine/store/cluster/keys.h"
 #include "engine/store/replica/descriptor_file.h"
+#include "engine/store/replica/leftovers.h"
 #include "engine/store/runtime/file.h"
 #include "engine/store/runtime/save.h"
 #include "engine/store/snapshot/rewrite.h"
@@ -34,6 +35,7 @@ struct store_rekey {
 
     /* During a save, these fields belong to the saving thread. */
     uint32_t generation;
+    bool allows_plain;
     struct tc_buf group_ids;          /* that the survey found */
     struct tc_reader rest;            /* those that are still to be rewritten */
     char name[STORE_DESC_NAME_BYTES]; /* of the file that is being rewritten */
@@ -72,7 +74,8 @@ static tc_err rewrite(void *user) {
     if (err == TC_ENOTFOUND)
         return store__file_remove(s->env.fs, s->dir, temporary);
     TC_TRY(err == TC_EIO ? TC_ECORRUPT : err);
-    err = store__desc_decrypt(s->ring, k->name, &content);
+    bool is_allowed = k->allows_plain || store__desc_generation(tc_buf_slice(&content)) > 0;
+    err = is_allowed ? store__desc_decrypt(s->ring, k->name, &content) : TC_EKEY;
     if (err == TC_OK) {
         store__desc_encrypt(s, k->name, &content);
         err = content.len > STORE_FILE_BYTES_MAX
@@ -146,6 +149,7 @@ static uint64_t continue_descriptors(struct store *s, struct store_rekey *k, uin
         return 0;
     if (!k->in_pass && now_ns >= k->pass_ns) {
         k->in_pass = true;
+        k->allows_plain = store__keys_allow_plain(s);
         k->generation = crypto_ring_newest(s->ring);
         store__save_begin(s, &(struct store_save){.low_priority = true,
                                                   .is_barrier = true,
@@ -157,13 +161,12 @@ static uint64_t continue_descriptors(struct store *s, struct store_rekey *k, uin
 }
 
 static void check_files(struct store *s, struct store_rekey *k, uint64_t now_ns) {
-    struct store_rewrite_progress trees = store__rewrite_progress(s);
-    bool needs_old_key = trees.oldest_generation < crypto_ring_newest(s->ring);
+    const struct store_outdated outdated = {.segments = wal_outdated_count(s->wal),
+                                            .descriptors = continue_descriptors(s, k, now_ns),
+                                            .trees = store__rewrite_progress(s).replicas +
+                                                     store__leftovers_count(s)};
     k->check_ns = now_ns + (uint64_t)CHECK_EVERY_MS * STORE_MS_NS;
-    store__keys_set_outdated(
-        s, (struct store_outdated){.segments = wal_outdated_count(s->wal),
-                                   .descriptors = continue_descriptors(s, k, now_ns),
-                                   .trees = max_u64(trees.replicas, needs_old_key)});
+    store__keys_set_outdated(s, outdated, s->snapshot.compactions.has_large_rewrite);
 }
 
 void store__rekey_tick(struct store *s, uint64_t now_ns) {

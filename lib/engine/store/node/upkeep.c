@@ -16,6 +16,7 @@
 #include "engine/store/node/node.h"
 #include "engine/store/node/rekey.h"
 #include "engine/store/replica/dedup.h"
+#include "engine/store/replica/leftovers.h"
 #include "engine/store/runtime/disk.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
@@ -167,6 +168,18 @@ static void handle_copy_result(struct store *s, tc_err err) {
         store__fail_key(s, STORE_LOG_KEY_TEXT);
 }
 
+/* Client writes are rejected while the log's queue is full, and a key change is not urgent. Its
+ * copies therefore start only on a short queue, and fill at most half of it. */
+static bool may_copy_for_key(const struct store *s) {
+    return wal_rekey_needs_copy(s->wal) &&
+           store__log_bytes_coming(s) < s->runtime.queue_max_bytes / 4;
+}
+
+static uint64_t copy_bytes(const struct store *s) {
+    return wal_space(s->wal).pressure ? COPY_FORWARD_BYTES
+                                      : min_u64(COPY_FORWARD_BYTES, s->runtime.queue_max_bytes / 2);
+}
+
 struct copy_job {
     struct store_job job;
     struct wal_fetch *entries;
@@ -179,10 +192,10 @@ static void fetch_oldest(struct store_job *j) {
 static void copy_fetched(struct store *s, struct store_job *j) {
     struct copy_job *c = TC_CONTAINER(j, struct copy_job, job);
     s->upkeep.fetching = false;
-    bool is_needed = wal_space(s->wal).pressure || wal_rekey_needs_copy(s->wal);
+    bool is_needed = wal_space(s->wal).pressure || may_copy_for_key(s);
     if (!j->cancelled && !s->runtime.failed && is_needed) {
         wal_fetch_done(s->wal, c->entries);
-        handle_copy_result(s, wal_copy_fetched(s->wal, c->entries, COPY_FORWARD_BYTES));
+        handle_copy_result(s, wal_copy_fetched(s->wal, c->entries, copy_bytes(s)));
     }
     wal_fetch_free(c->entries);
     free(c);
@@ -198,7 +211,7 @@ static void copy_forward(struct store *s) {
     struct copy_job *c = malloc(sizeof *c);
     TC_ASSERT(c != NULL);
     *c = (struct copy_job){.job = {.run = fetch_oldest, .done = copy_fetched},
-                           .entries = wal_fetch_oldest(s->wal, COPY_FORWARD_BYTES)};
+                           .entries = wal_fetch_oldest(s->wal, copy_bytes(s))};
     s->upkeep.fetching = true;
     store__job_add(s, NULL, &c->job);
 }
@@ -242,7 +255,7 @@ static void reclaim_log_space(struct store *s, uint64_t now_ns) {
     s->upkeep.reclaim_ns = now_ns + (uint64_t)RECLAIM_EVERY_MS * STORE_MS_NS;
     if (wal_space(s->wal).pressure)
         relieve_pressure(s, now_ns);
-    else if (wal_rekey_needs_copy(s->wal))
+    else if (may_copy_for_key(s))
         empty_outdated_segment(s);
     else if (wal_oldest_has_only_states(s->wal))
         copy_forward(s);
@@ -309,6 +322,7 @@ void store__upkeep(struct store *s, uint64_t now_ns) {
     release_some_idle_memory(s, now_ns);
     store__memory_tick(s, now_ns);
     prepare_segment(s);
+    store__leftovers_tick(s, now_ns, is_presplitting);
     store__rewrite_tick(s, now_ns, is_presplitting);
     store__rekey_tick(s, now_ns);
     store__jobs_tick(s);

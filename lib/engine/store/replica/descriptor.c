@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "engine/store/cluster/addresses.h"
+#include "engine/store/cluster/keys.h"
 #include "engine/store/replica/descriptor_file.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
@@ -31,6 +32,9 @@ tc_err store__desc_load(struct store *s, uint64_t group_id, bool *ret_live,
     struct tc_buf b = {0};
     store__desc_name(name, group_id);
     tc_err err = store__file_load(s->env.fs, s->dir, name, &b);
+    if (err == TC_OK && !store__keys_allow_plain(s) &&
+        store__desc_generation(tc_buf_slice(&b)) == 0)
+        err = TC_EKEY;
     if (err == TC_OK)
         err = store__desc_decrypt(s->ring, name, &b);
     if (err == TC_OK && (b.len < 1 || b.data[0] < FILE_LIVE || b.data[0] > FILE_DELETED))

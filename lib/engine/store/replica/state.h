@@ -96,6 +96,7 @@ struct replica_data {
     uint64_t opened_ns;          /* when this process created or opened the replica */
     bool has_stray_files; /* a tree was damaged or did not open, so its files are not all known */
     bool delete_pending;  /* deletion waits for the replica's jobs, so they should end early */
+    uint64_t delete_asked_ns; /* when the deletion was last requested */
 };
 
 #endif

@@ -9,6 +9,7 @@
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/seal.h"
 #include "engine/store/replica/aux.h"
+#include "engine/store/replica/leftovers.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
@@ -30,13 +31,6 @@ enum {
 
 /* ---- teardown */
 
-static void remove_file(const struct store_presplit *a, const struct half *h) {
-    char path[TC_FS_PATH_MAX];
-    store__replica_tree_path(a->store, h->group_id, path, sizeof path);
-    if (lsm_remove(a->store->env.fs, path) != TC_OK)
-        TC_TRACE(&a->store->env.trace, "cannot delete the half of an abandoned split: %s", path);
-}
-
 static void end_when_idle(struct store_presplit *a) {
     if (!a->ending || a->jobs > 0)
         return;
@@ -47,7 +41,7 @@ static void end_when_idle(struct store_presplit *a) {
             lsm_mark_obsolete(a->halves[i].tree);
         lsm_close(a->halves[i].tree);
         if (!a->halves[i].given)
-            remove_file(a, &a->halves[i]);
+            store__leftovers_delete(a->store, a->halves[i].group_id, /* has_stray_files= */ false);
     }
     tc_buf_deinit(&a->key);
     tc_buf_deinit(&a->changed);

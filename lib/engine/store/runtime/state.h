@@ -32,6 +32,9 @@ struct store_runtime {
     struct tc_list running_saves;
     size_t saves_running;
 
+    struct tc_buf leftover_ids; /* of groups whose tree files could not be deleted */
+    uint64_t leftover_ns;       /* when that is retried */
+
     struct tc_list calls; /* outstanding control calls */
     size_t call_count;
     uint64_t next_call;

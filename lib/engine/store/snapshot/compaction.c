@@ -22,6 +22,7 @@ enum {
     BASE_REWRITES_MAX = 2, /* they take long, and must leave turns for the runs */
     STEP_PAGES_MAX = 256,
     RETRY_MS = 1000,
+    DELETION_WAIT_MS = 120000,
     SMALL_REWRITE_BYTES = 1 << 20,
     RESERVED_SHARE = 100, /* this fraction of the disk is left to the log and to checkpoints */
 };
@@ -41,10 +42,16 @@ static bool is_congested(const struct replica *r) {
     return lsm_run_count(r->tree) >= LSM_RUNS_CONGESTED;
 }
 
-/* A request to delete the replica may never be repeated, so it must not stop its writes. */
+/* A request to delete the replica may never be repeated, so it must stop neither its writes nor a
+ * key change. */
+static bool yields_to_deletion(const struct replica *r) {
+    const uint64_t until_ns = r->data.delete_asked_ns + (uint64_t)DELETION_WAIT_MS * STORE_MS_NS;
+    return r->data.delete_pending && !is_congested(r) && store__now_ns(r->store) < until_ns;
+}
+
 static bool is_wanted(const struct replica *r) {
     return r->state == REPLICA_OK && !r->store->runtime.failed && r->group.seal == NULL &&
-           (!r->data.delete_pending || is_congested(r));
+           !yields_to_deletion(r);
 }
 
 static bool is_large_rewrite(const struct compaction *c) {

@@ -35,7 +35,6 @@ static void count_replicas(struct replica *const *replicas, size_t count, uint32
             continue;
         p->oldest_generation = (uint32_t)min_u64(p->oldest_generation, generation);
         p->replicas++;
-        p->bytes += r->tree ? lsm_stats(r->tree).file_bytes : 0;
     }
 }
 

@@ -13,7 +13,6 @@
 struct store_rewrite_progress {
     uint32_t oldest_generation; /* no tree needs an older key; 0: a file may be plain */
     uint64_t replicas;          /* that have outdated files */
-    uint64_t bytes;             /* in all tree files of those replicas */
 };
 
 /* Return the key generation of new files, or 0 if the store does not encrypt. */

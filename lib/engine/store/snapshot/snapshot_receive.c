@@ -476,12 +476,14 @@ static void swap_trees(struct replica *r) {
         abandon_incoming(r, "the descriptor could not be saved");
     if (err != TC_OK)
         return;
+    /* A load ignores a failure to delete the old runs, but they may hold plain data. */
+    const bool has_runs = r->tree && lsm_run_count(r->tree) > 0;
     store__rewrite_note_close(r);
     lsm_close(r->tree);
     r->tree = NULL;
     struct load_job *t = load_job_new(r);
     t->job.run = swap_run;
-    t->has_stray_files = r->data.has_stray_files;
+    t->has_stray_files = r->data.has_stray_files || has_runs;
     r->data.has_stray_files = true; /* until the swap has succeeded */
     t->job.done = swap_done;
     store__job_add(r->store, r, &t->job);

@@ -161,6 +161,27 @@ static void either_copy_of_the_ring_repairs_the_other(void **state) {
     end();
 }
 
+static void a_stale_or_foreign_ring_never_replaces_the_good_copy(void **state) {
+    (void)state;
+    struct tc_buf stale = {0}, foreign = {0};
+    begin(10, 1);
+    struct tc_fs *fs = c.nodes[0].env.fs;
+    OK(store__file_load(fs, "d", "keys", &stale));
+    publish(2);
+    await_generation(0);
+    OK(store__file_load(c.nodes[1].env.fs, "d", "keys", &foreign));
+    cluster_stop(&c, 0, /* power_loss= */ true);
+    OK(store__file_save(fs, "d", "keys", tc_buf_slice(&stale)));
+    OK(try_open(0, &service));
+    OK(store__file_save(fs, "d", "keys", tc_buf_slice(&foreign)));
+    assert_int_equal(try_open(0, &service), TC_EKEY);
+    OK(tc_fs_unlink(fs, "d/keys"));
+    assert_item_survives();
+    tc_buf_deinit(&stale);
+    tc_buf_deinit(&foreign);
+    end();
+}
+
 static void a_new_root_key_wraps_both_copies(void **state) {
     (void)state;
     begin(4, 1);
@@ -255,6 +276,53 @@ static void an_idle_cluster_migrates_and_rotates(void **state) {
     end();
 }
 
+static void plain_files_are_rejected_after_a_migration(void **state) {
+    (void)state;
+    const char *descriptor = "replica-0000000000000007.desc";
+    const char *tree_path = "d/replica-0000000000000007.tree";
+    struct tc_buf plain = {0}, encrypted = {0};
+    struct lsm *tree = NULL;
+    begin(12, 0);
+    struct tc_fs *fs = c.nodes[0].env.fs;
+    OK(store__file_load(fs, "d", descriptor, &plain));
+    publish(1);
+    await_generation(0);
+    cluster_stop(&c, 0, /* power_loss= */ true);
+    OK(store__file_load(fs, "d", descriptor, &encrypted));
+    OK(store__file_save(fs, "d", descriptor, tc_buf_slice(&plain)));
+    assert_int_equal(try_open(0, &service), TC_EKEY);
+    OK(store__file_save(fs, "d", descriptor, tc_buf_slice(&encrypted)));
+    OK(lsm_remove(fs, tree_path));
+    OK(lsm_open(fs, tree_path, &(struct btree_opts){.group_id = GID, .create = true}, &tree));
+    lsm_close(tree);
+    assert_int_equal(try_open(0, &service), TC_EKEY);
+    OK(lsm_remove(fs, tree_path)); /* as the runbook advises */
+    cluster_start(&c, 0);
+    cluster_run(&c, 10000);
+    cluster_assert_equal(&c);
+    tc_buf_deinit(&plain);
+    tc_buf_deinit(&encrypted);
+    end();
+}
+
+static void copies_leave_room_for_clients_on_a_slow_disk(void **state) {
+    (void)state;
+    static char value[50000];
+    memset(value, 'x', sizeof value - 1);
+    begin(11, 1);
+    for (int i = 0; i < 40; i++)
+        cluster_put(&c, 2, value);
+    const struct store *s = c.nodes[0].store;
+    c.nodes[0].disk_ms = 700;
+    publish(2);
+    for (int ms = 0; ms < 5000; ms++) {
+        cluster_run(&c, 1);
+        assert_true(wal_space(s->wal).queued_bytes < s->runtime.queue_max_bytes);
+    }
+    await_generation(0);
+    end();
+}
+
 /* Run node 0 alone, with a disk that may fail at any point. */
 static void run_until_done_or_crashed(void) {
     struct store *s = c.nodes[0].store;
@@ -312,11 +380,14 @@ int main(void) {
         cmocka_unit_test(a_root_key_alone_changes_no_format),
         cmocka_unit_test(a_wrong_key_changes_no_file),
         cmocka_unit_test(either_copy_of_the_ring_repairs_the_other),
+        cmocka_unit_test(a_stale_or_foreign_ring_never_replaces_the_good_copy),
         cmocka_unit_test(a_new_root_key_wraps_both_copies),
         cmocka_unit_test(a_store_without_a_key_takes_no_data),
         cmocka_unit_test(a_development_cluster_needs_no_key),
         cmocka_unit_test(changes_wait_for_the_key_service),
         cmocka_unit_test(an_idle_cluster_migrates_and_rotates),
+        cmocka_unit_test(plain_files_are_rejected_after_a_migration),
+        cmocka_unit_test(copies_leave_room_for_clients_on_a_slow_disk),
         cmocka_unit_test(a_crash_at_any_step_loses_nothing),
         MUTANT_RULE("drop-key-before-log", the_store_opens_once_a_key_is_dropped),
         MUTANT_RULE("rekey-skips-descriptors", the_store_opens_once_a_key_is_dropped),

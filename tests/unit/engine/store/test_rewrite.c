@@ -22,6 +22,7 @@ enum {
 };
 
 static struct cluster c;
+static const struct tc_fs_ops *real_ops;
 static Tercet__Pb__EncryptionTarget target;
 
 static void put_item(int key) {
@@ -143,6 +144,43 @@ static void runs_of_a_damaged_tree_count_until_they_are_deleted(void **state) {
     cluster_deinit(&c);
 }
 
+static tc_err refuse_unlink(struct tc_fs *fs, const char *path) {
+    return strstr(path, ".tree") ? TC_EIO : real_ops->unlink(fs, path);
+}
+
+static void a_tree_that_cannot_be_deleted_stalls_the_migration(void **state) {
+    (void)state;
+    start_plain_cluster(ITEMS);
+    struct node *n = &c.nodes[0];
+    real_ops = n->env.fs->ops;
+    struct tc_fs_ops failing = *real_ops;
+    failing.unlink = refuse_unlink;
+    n->env.fs->ops = &failing;
+    OK(store_delete_replica(n->store, GID));
+    rotate();
+    cluster_run(&c, PATIENCE_MS);
+    const struct store_encryption stalled = store_encryption(n->store);
+    assert_true(stalled.oldest_generation == 0 && stalled.outdated.trees == 1);
+    assert_in_range(stalled.stalled_ns / STORE_MS_NS, PATIENCE_MS / 2, PATIENCE_MS);
+    n->env.fs->ops = real_ops;
+    assert_finishes_within(PATIENCE_MS);
+    assert_int_equal(store_encryption(n->store).stalled_ns, 0);
+    cluster_deinit(&c);
+}
+
+static void a_deletion_that_is_not_repeated_only_delays_the_rewrite(void **state) {
+    (void)state;
+    start_plain_cluster(1);
+    c.jobs_hang = true;
+    put_item(1);
+    cluster_run(&c, 2000);
+    assert_int_equal(store_delete_replica(c.nodes[0].store, GID), TC_EBUSY);
+    c.jobs_hang = false;
+    rotate();
+    assert_finishes_within(120000 + PATIENCE_MS);
+    cluster_deinit(&c);
+}
+
 static void a_tree_under_another_key_fails_the_start_and_is_kept(void **state) {
     (void)state;
     struct crypto_ring *other = crypto_ring_new(CRYPTO_RING_STORE, crypto_random_system());
@@ -190,6 +228,8 @@ int rewrite_tests(void) {
         cmocka_unit_test(idle_groups_are_rewritten_and_stay_single_files),
         cmocka_unit_test(busy_groups_keep_serving_while_they_are_rewritten),
         cmocka_unit_test(runs_of_a_damaged_tree_count_until_they_are_deleted),
+        cmocka_unit_test(a_tree_that_cannot_be_deleted_stalls_the_migration),
+        cmocka_unit_test(a_deletion_that_is_not_repeated_only_delays_the_rewrite),
         cmocka_unit_test(a_tree_under_another_key_fails_the_start_and_is_kept),
         cmocka_unit_test(a_read_without_its_key_stops_the_store),
     };
