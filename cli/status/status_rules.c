@@ -13,6 +13,7 @@ enum {
     ARCHIVE_LAG_MAX_S = 30, /* the alerts wait for minutes; a healthy archive lags by seconds */
     CERTIFICATE_DAYS_MIN = 14,
     DAY_S = 86400,
+    REKEY_STALLED_MAX_S = 3600,
     ITERATOR_AGE_MAX_S = 3600,
     NOT_COMPARED_MAX_S = 75 * 60, /* the scrubber retries after an hour */
     BAD_REQUESTS_MIN = 3,         /* fewer say nothing about a rate */
@@ -89,6 +90,11 @@ static const struct rule rules[] = {
      FREE_SPACE("TercetDiskNoLeaders")},
     {"tercet_storage_disk_fill", GAUGE, 0, "the disk is too full for new replicas",
      FREE_SPACE("TercetDiskNoNewReplicas")},
+    {"tercet_storage_key_rings_failing", GAUGE, 0, "a store cannot write its key ring",
+     FOLLOW("TercetKeyChangeStalled", "key-change")},
+    {"tercet_storage_rekey_stalled_seconds", GAUGE, REKEY_STALLED_MAX_S,
+     "the change to its newest key has made no progress for # s",
+     FOLLOW("TercetKeyChangeStalled", "key-change")},
     {"tercet_storage_disk_slow",
      GAUGE,
      0,

@@ -131,6 +131,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use the root key {{ $labels.key }}, and may be unable to restart"
           runbook: docs/runbooks/root-key.md
+      - alert: TercetKeyChangeStalled
+        expr: tercet_storage_key_rings_failing > 0 or tercet_storage_rekey_stalled_seconds > 3600
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write a key ring, or cannot finish rewriting its files with the newest key"
+          runbook: docs/runbooks/key-change.md
       - alert: TercetCertificateEnds
         expr: (tercet_rpc_certificate_end_seconds > 0) - time() < 14 * 86400 or (tercet_router_https_certificate_end_seconds > 0) - time() < 14 * 86400 or (tercet_replicator_certificate_end_seconds > 0) - time() < 14 * 86400
         labels: {severity: ticket}

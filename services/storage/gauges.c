@@ -25,6 +25,7 @@ static const char *const not_summed[] = {
     "clock_offset_seconds",
     "clock_wrong",
     "key_generation",
+    "rekey_stalled_seconds",
     "busy_permille",
     "extra_refused_permille",
     "promises_refused_permille",

@@ -159,6 +159,9 @@
     X(GAUGE, plain_stores, "", "", "stores on this node that may hold unencrypted data")           \
     X(GAUGE, rekey_pending, "", "",                                                                \
       "log segments, descriptors and trees that have yet to be rewritten with the newest key")     \
+    X(GAUGE, rekey_stalled_seconds, "seconds", "",                                                 \
+      "time since the rewriting with the newest key last made progress, or 0 if nothing is "       \
+      "pending")                                                                                   \
     X(GAUGE, key_rings_failing, "", "",                                                            \
       "stores on this node whose last attempt to create or change their key ring failed")          \
     X(GAUGE, open_trees, "", "", "open B-tree files")                                              \

@@ -43,8 +43,8 @@ static void export_encryption(struct shell *s) {
     struct store_encryption e = store_encryption(s->store);
     daemon_metric_set(m->key_generation, e.generation);
     daemon_metric_set(m->plain_stores, e.oldest_generation == 0);
-    daemon_metric_set(m->rekey_pending,
-                      (int64_t)(e.outdated.segments + e.outdated.descriptors + e.outdated.trees));
+    daemon_metric_set(m->rekey_pending, (int64_t)store_outdated_count(e.outdated));
+    daemon_metric_set(m->rekey_stalled_seconds, (int64_t)(e.stalled_ns / 1000000000));
     daemon_metric_set(m->key_rings_failing, e.is_failing);
 }
 

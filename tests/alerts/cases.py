@@ -13,6 +13,7 @@ DAEMONS = {
 }
 GAUGES = {
     "storage": {
+        "key_rings_failing": 0, "rekey_stalled_seconds": 0,
         "groups_short": 0, "replicas_leaderless": 0, "leaderless_seconds": 0, "disk_fill": 0, "disk_slow": 0, "disk_write_outstanding_ms": 0,
         "disk_errors_day": 0, "disk_draining": 0, "clock_wrong": 0, "archive_late_seconds": 20,
         "replicas_rolled_back": 0, "replicas_diverged": 0, "replicas_behind_archive": 0,
@@ -151,6 +152,8 @@ CASES = {
     "autoadmin stopped itself": ({metric("autoadmin-a", "halted"): "1"}, {2: "TercetHealingHalted"}),
     "a group needs a person": ({metric("autoadmin-a", "groups_blocked"): "1"}, {6: "TercetGroupBlocked"}),
     "the key service is down": ({ROOT_KEY_FAILING: "1"}, {6: "TercetRootKeyUnusable"}),
+    "a key ring cannot be written": (storage("key_rings_failing", "1"), {2: "", 6: "TercetKeyChangeStalled"}),
+    "a rotation makes no progress": (storage("rekey_stalled_seconds", "3601+60"), {2: "", 6: "TercetKeyChangeStalled"}),
     "a disk fills": (storage("disk_fill", "1"), {6: "TercetDiskNoNewReplicas"}),
     "... further": (storage("disk_fill", "2"), {2: "TercetDiskNoLeaders", 6: "TercetDiskNoLeaders TercetDiskNoNewReplicas"}),
     "... and refuses writes": (storage("refused_disk_total", "0+60"), {2: "TercetDiskNoWrites"}),

@@ -94,3 +94,13 @@ def test_a_new_disk_gets_data_only_with_a_key(encrypted, service, tmp_path):
     with running_node(encrypted, tmp_path / "log", service.vault_url()):
         wait_for("the node to get its replicas", 60, lambda: has_table(encrypted))
     assert_nothing_plain(encrypted)
+
+
+def test_a_store_that_cannot_create_its_ring_raises_an_alert(encrypted, service):
+    shutil.rmtree(encrypted.data / NODE)
+    service.stop()
+    encrypted.one("start", NODE)
+    encrypted.expect_alerts("TercetKeyChangeStalled")
+    service.start()
+    wait_for("the node to get its replicas", 60, lambda: has_table(encrypted))
+    wait_for("the alert to end", 30, lambda: encrypted.metrics(NODE)["tercet_storage_key_rings_failing"] == 0)

@@ -50,6 +50,7 @@ static const struct fault {
      "tercet_rpc_certificate_end_seconds 99000000\ntercet_router_https_certificate_end_seconds 5"},
     {"TercetRootKeyUnusable", "storage",
      "tercet_root_key_failing{key=\"vault:a/b\",role=\"primary\"} 1"},
+    {"TercetKeyChangeStalled", "storage", "tercet_storage_rekey_stalled_seconds 3601"},
     {"TercetDiskNoNewReplicas", "storage", "tercet_storage_disk_fill 1"},
     {"TercetDiskNoLeaders", "storage", "tercet_storage_disk_fill 2"},
     {"TercetDiskNoWrites", "storage", "tercet_storage_disk_fill 3"},
