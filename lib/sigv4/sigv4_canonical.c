@@ -137,8 +137,16 @@ static tc_err append_query(struct tc_slice query, struct tc_buf *out) {
     return err;
 }
 
+static bool has_blank(struct tc_slice s) {
+    return s.len > 0 && (memchr(s.data, ' ', s.len) || memchr(s.data, '\t', s.len));
+}
+
 /* Remove leading and trailing blanks, and collapse each inner run of blanks into one space. */
 static void append_trimmed(struct tc_buf *out, struct tc_slice value) {
+    if (!has_blank(value)) {
+        tc_buf_append_slice(out, value);
+        return;
+    }
     const size_t empty_len = out->len;
     for (size_t at = 0; at < value.len; at++) {
         const size_t word = at;

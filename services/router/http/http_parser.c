@@ -120,11 +120,20 @@ struct tc_slice http_trim_blanks(struct tc_slice s) {
     return s;
 }
 
+static inline bool has_control(const uint8_t *bytes, size_t len) {
+    uint8_t found = 0;
+    for (size_t i = 0; i < len; i++)
+        found |= (uint8_t)((bytes[i] < ' ' && bytes[i] != '\t') || bytes[i] == 0x7f);
+    return found != 0;
+}
+
+/* Signatures and session tokens are long, and the compiler vectorizes blocks of a fixed size. */
 static bool is_field_value(struct tc_slice s) {
-    for (size_t i = 0; i < s.len; i++)
-        if ((s.data[i] < ' ' && s.data[i] != '\t') || s.data[i] == 0x7f)
+    const size_t block_bytes = 16;
+    for (; s.len >= block_bytes; s = tc_slice_from(s, block_bytes))
+        if (has_control(s.data, block_bytes))
             return false;
-    return true;
+    return !has_control(s.data, s.len);
 }
 
 static unsigned set_content_length(struct http_head *head, struct tc_slice value) {
