@@ -15,6 +15,7 @@ struct issuer {
     pthread_cond_t loaded;
     struct webid_keys keys;
     uint64_t refresh_at_ns;
+    uint64_t expires_at_ns;
     uint64_t retry_at_ns;
     bool is_loading;
     bool load_failed;
@@ -96,8 +97,10 @@ static bool try_load(struct issuer *issuer, uint64_t now_ns, struct webid_diag *
     pthread_mutex_lock(&issuer->lock);
     if (err == TC_OK)
         err = webid__source_apply(&issuer->source, tc_buf_slice(&document), &issuer->keys, diag);
-    if (err == TC_OK)
+    if (err == TC_OK) {
         issuer->refresh_at_ns = now_ns + WEBID_REFRESH_S * NS_PER_S;
+        issuer->expires_at_ns = now_ns + WEBID_KEYS_AGE_MAX_S * NS_PER_S;
+    }
     issuer->load_failed = err != TC_OK;
     issuer->is_loading = false;
     pthread_cond_broadcast(&issuer->loaded);
@@ -117,6 +120,8 @@ static bool get_newer_keys(struct issuer *issuer, uint64_t now_ns, struct webid_
 
 static enum webid_result check_signature(struct issuer *issuer, const struct webid_token *token,
                                          uint64_t now_ns, struct webid_diag *diag) {
+    if (now_ns >= issuer->expires_at_ns)
+        webid__keys_deinit(&issuer->keys); /* the issuer may have withdrawn them */
     if (now_ns >= issuer->refresh_at_ns)
         (void)try_load(issuer, now_ns, diag);
     if (webid__keys_verify(&issuer->keys, token) ||

@@ -88,6 +88,7 @@ struct webid_expected {
 enum {
     WEBID_REFRESH_S = 300,
     WEBID_RETRY_S = 10,
+    WEBID_KEYS_AGE_MAX_S = 24 * 3600,
     WEBID_FETCH_TIMEOUT_MS = 2000, /* for each of at most two requests */
 };
 
@@ -96,7 +97,7 @@ enum {
  * The call loads the issuer's keys if they are older than WEBID_REFRESH_S or do not verify the
  * token, but at most once in WEBID_RETRY_S for each issuer. Loading blocks, so do not call
  * this on a thread that serves other requests. The cached keys remain in use while another thread
- * loads, and if loading fails. */
+ * loads, and if loading fails, until they are WEBID_KEYS_AGE_MAX_S old. */
 TC_MUST_USE enum webid_result webid_verify(struct webid *webid, const struct webid_token *token,
                                            const struct webid_expected *expected,
                                            struct tc_slice *ret_audience,

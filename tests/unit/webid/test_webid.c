@@ -211,6 +211,17 @@ static void cached_keys_outlive_their_source(void **state) {
     assert_string_equal(diag.problem, "");
 }
 
+static void cached_keys_expire(void **state) {
+    cached_keys_outlive_their_source(state);
+    now_s += WEBID_KEYS_AGE_MAX_S - WEBID_REFRESH_S - 1;
+    assert_int_equal(check(ES256, VALID, ec), WEBID_OK);
+    now_s++;
+    assert_int_equal(check(ES256, VALID, ec), WEBID_UNREACHABLE);
+    publish(ec, "");
+    now_s += WEBID_RETRY_S;
+    assert_int_equal(check(ES256, VALID, ec), WEBID_OK);
+}
+
 static void *check_in_background(void *ret_result) {
     *(enum webid_result *)ret_result = check(ES256, VALID, ec);
     return NULL;
@@ -269,6 +280,7 @@ int main(void) {
         cmocka_unit_test(every_change_invalidates_a_token),
         cmocka_unit_test(keys_are_reloaded_at_a_limited_rate),
         cmocka_unit_test(cached_keys_outlive_their_source),
+        cmocka_unit_test(cached_keys_expire),
         cmocka_unit_test(a_source_that_hangs_blocks_one_thread),
         cmocka_unit_test(unusable_sources_are_reported),
     };
