@@ -11,9 +11,19 @@ void mirror_deinit(struct mirror *m) {
     *m = (struct mirror){0};
 }
 
+/* A memds that was paused takes the messages in its socket for recent ones. Its old copy then looks
+ * like a rewind, so a router never uses a time from memds as evidence against a higher version. */
+static struct mirror_stamp verified(struct mirror_stamp stamp) {
+    stamp.confirmed_ms -= stamp.unverified_ms;
+    stamp.unverified_ms = 0;
+    return stamp;
+}
+
+/* A router sends its image only to a node with a lower version, or after a verified rewind. */
 void mirror_describe(const struct mirror *m, bool with_image, uint64_t now_ms, struct tc_buf *out) {
     Tercet__Pb__IdentityCopy copy = TERCET__PB__IDENTITY_COPY__INIT;
-    const int64_t age_ms = (int64_t)now_ms - m->stamp.confirmed_ms;
+    const struct mirror_stamp stamp = with_image ? m->stamp : verified(m->stamp);
+    const int64_t age_ms = (int64_t)now_ms - stamp.confirmed_ms;
     copy.exists = m->stamp.exists;
     copy.version = m->stamp.version;
     copy.age_ms = age_ms > 0 ? (uint64_t)age_ms : 0;
@@ -48,8 +58,9 @@ static tc_err receive(struct mirror *m, struct tc_slice message, uint64_t as_of_
                                       .confirmed_ms = (int64_t)as_of_ms -
                                                       (int64_t)min_u64(copy->age_ms, AGE_MS_MAX)};
     const bool same = is_same_version(peer, m->stamp);
-    *ret_peer_is_behind = !same && is_newer(m->stamp, peer);
-    if (peer.version >= version_min && is_newer(peer, m->stamp) && (same || copy->has_image)) {
+    const struct mirror_stamp own = peer.version > m->stamp.version ? verified(m->stamp) : m->stamp;
+    *ret_peer_is_behind = !same && is_newer(own, peer);
+    if (peer.version >= version_min && is_newer(peer, own) && (same || copy->has_image)) {
         m->stamp = peer;
         if (!same) {
             tc_buf_deinit(&m->image);
@@ -60,12 +71,14 @@ static tc_err receive(struct mirror *m, struct tc_slice message, uint64_t as_of_
     return TC_OK;
 }
 
-/* A memds that was paused takes the messages in its socket for recent ones. Its old copy then looks
- * like a rewind, so a router believes only the system tables about those. */
 tc_err mirror_receive(struct mirror *m, struct tc_slice message, uint64_t as_of_ms, bool may_adopt,
                       bool *ret_peer_is_behind) {
-    return receive(m, message, as_of_ms, may_adopt ? m->stamp.version : UINT64_MAX,
-                   ret_peer_is_behind);
+    const int64_t read_ms =
+        m->stamp.exists ? verified(m->stamp).confirmed_ms : -(int64_t)AGE_MS_MAX;
+    TC_TRY(receive(m, message, as_of_ms, may_adopt ? m->stamp.version : UINT64_MAX,
+                   ret_peer_is_behind));
+    m->stamp.unverified_ms = m->stamp.confirmed_ms - read_ms;
+    return TC_OK;
 }
 
 tc_err mirror_serve(struct mirror *m, struct tc_slice request, uint64_t now_ms,

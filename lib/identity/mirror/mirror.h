@@ -23,6 +23,8 @@ struct mirror_stamp {
     bool exists;
     uint64_t version;
     int64_t confirmed_ms; /* negative if that was before this machine started */
+    /* On a router: how much later confirmed_ms is than its own last read of the system tables. */
+    int64_t unverified_ms;
 };
 
 struct mirror {

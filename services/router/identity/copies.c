@@ -56,6 +56,9 @@ uint64_t identity__exchange_copies(void *user, void **entries, size_t count, uin
         return id->copier_resumes_ns;
     for (size_t i = 0; i < id->config.memds->count; i++)
         exchange_with_entry(id, id->config.memds->items[i]);
+    pthread_mutex_lock(&id->mirror_lock);
+    id->has_compared_copies = id->mirror.stamp.exists;
+    pthread_mutex_unlock(&id->mirror_lock);
     id->copier_resumes_ns = daemon_now_ns() + PAUSE_MS * UINT64_C(1000000);
     return period_next_ns(now_ns, EXCHANGE_MS);
 }

@@ -56,6 +56,7 @@ struct identity {
 
     pthread_mutex_t mirror_lock;
     struct mirror mirror;
+    bool has_compared_copies; /* a round over all memds nodes has ended with a copy in `mirror` */
 };
 
 /* An IAM or STS call. It lives in the request's arena. */

@@ -54,11 +54,12 @@ tc_err identity__confirm(struct identity *id, uint64_t since_ms) {
     return TC_OK;
 }
 
+/* The first memds to respond may have missed a revocation, so the others are asked too. */
 static tc_err use_mirror(struct identity *id) {
     pthread_mutex_lock(&id->mirror_lock);
     const struct mirror_stamp stamp = id->mirror.stamp;
-    tc_err err = stamp.exists ? TC_OK : TC_ENOTFOUND;
-    if (stamp.exists && stamp.version != id->registry.head->version)
+    tc_err err = id->has_compared_copies ? TC_OK : TC_ENOTFOUND;
+    if (err == TC_OK && stamp.version != id->registry.head->version)
         err = registry_import(&id->registry, tc_buf_slice(&id->mirror.image));
     pthread_mutex_unlock(&id->mirror_lock);
     TC_TRY(err);

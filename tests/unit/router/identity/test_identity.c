@@ -155,6 +155,10 @@ static void test_a_ring_that_cannot_be_unwrapped_blocks_only_new_keys(void **sta
     assert_int_equal(verdict(session, 0, 0), IDENTITY_VALID);
 }
 
+static struct mirror_stamp read_at(uint64_t version, int64_t ms) {
+    return (struct mirror_stamp){.exists = true, .version = version, .confirmed_ms = ms};
+}
+
 /* Run an exchange, and return the router's stamp. The clock of memds is a day behind. */
 static struct mirror_stamp exchange(struct mirror *memds, struct mirror_stamp stamp,
                                     uint64_t now_ms) {
@@ -181,17 +185,39 @@ static void test_memds_keeps_the_newest_copy_and_its_age(void **state) {
     const int64_t t = 86400000;
     struct mirror memds = {0};
     assert_false(exchange(&memds, none, t).exists);
-    assert_int_equal(exchange(&memds, (struct mirror_stamp){true, 7, t - 900}, t).version, 7);
+    assert_int_equal(exchange(&memds, read_at(7, t - 900), t).version, 7);
     assert_int_equal(exchange(&memds, none, t + 1000).confirmed_ms, t - 900);
     /* A delayed message cannot undo a revocation, but a restore can. */
-    assert_int_equal(exchange(&memds, (struct mirror_stamp){true, 6, t + 2000}, t + 2000).version,
-                     7);
-    assert_int_equal(exchange(&memds, (struct mirror_stamp){true, 3, t + 60000}, t + 60000).version,
-                     3);
+    assert_int_equal(exchange(&memds, read_at(6, t + 2000), t + 2000).version, 7);
+    assert_int_equal(exchange(&memds, read_at(3, t + 60000), t + 60000).version, 3);
     /* A pause of memds looks the same, so a router that knows the revocation keeps it. */
-    assert_int_equal(exchange(&memds, (struct mirror_stamp){true, 7, t}, t + 61000).version, 7);
+    assert_int_equal(exchange(&memds, read_at(7, t), t + 61000).version, 7);
     assert_int_equal(exchange(&memds, none, t + 61000).version, 3);
     mirror_deinit(&memds);
+}
+
+static void test_a_paused_memds_does_not_hide_a_newer_copy(void **state) {
+    (void)state;
+    const int64_t t = 86400000, now = t + 60000;
+    const struct mirror_stamp routers[] = {{0}, read_at(6, t - 1000)};
+    for (size_t i = 0; i < sizeof routers / sizeof *routers; i++) {
+        struct mirror paused = {0}, current = {0}, empty = {0};
+        (void)exchange(&current, read_at(7, t), t);
+        (void)exchange(&paused, read_at(6, now), now); /* it was sent before the pause */
+        struct mirror_stamp router = exchange(&current, exchange(&paused, routers[i], now), now);
+        router = exchange(&empty, exchange(&paused, router, now), now);
+        assert_int_equal(router.version, 7);
+        assert_int_equal(router.confirmed_ms, t);
+        assert_int_equal(current.stamp.version, 7);
+        assert_int_equal(empty.stamp.confirmed_ms, current.stamp.confirmed_ms);
+        /* A router that has seen a rewind itself still passes it on. */
+        router = exchange(&paused, read_at(6, now - 1000), now);
+        assert_int_equal(exchange(&current, router, now).version, 6);
+        assert_int_equal(current.stamp.version, 6);
+        mirror_deinit(&paused);
+        mirror_deinit(&current);
+        mirror_deinit(&empty);
+    }
 }
 
 static void test_a_flood_does_not_delay_another_client(void **state) {
@@ -261,6 +287,7 @@ int main(void) {
         WITH_FIXTURE(test_a_key_service_that_hangs_does_not_block),
         cmocka_unit_test(test_a_flood_does_not_delay_another_client),
         cmocka_unit_test(test_memds_keeps_the_newest_copy_and_its_age),
+        cmocka_unit_test(test_a_paused_memds_does_not_hide_a_newer_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
