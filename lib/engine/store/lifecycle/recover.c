@@ -6,6 +6,7 @@
 #include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/replica/descriptor.h"
 #include "engine/store/replica/descriptor_file.h"
+#include "engine/store/replica/leftovers.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/runtime/runtime.h"
@@ -110,9 +111,8 @@ static bool classify_as_stray(struct store *s, uint64_t group_id, const char *su
 static void note_stray(void *user, const char *name) {
     struct stray_files *found = user;
     uint64_t group_id = 0;
-    int used = 0;
-    if (sscanf(name, "replica-%16" SCNx64 ".tree%n", &group_id, &used) == 1 && used > 0 &&
-        classify_as_stray(found->s, group_id, name + used))
+    const char *suffix = store__leftovers_parse_name(name, &group_id);
+    if (suffix && classify_as_stray(found->s, group_id, suffix))
         tc_buf_append(&found->names, name, strlen(name) + 1);
 }
 
@@ -127,7 +127,7 @@ static void remove_stray_files(struct store *s) {
         at += strlen(name) + 1;
         TC_PROBE("store: a start deletes a stray file");
         if (snprintf(path, sizeof path, "%s/%s", s->dir, name) < (int)sizeof path)
-            TC_IGNORE(tc_fs_unlink(s->env.fs, path)); /* retried at the next start */
+            TC_IGNORE(tc_fs_unlink(s->env.fs, path)); /* retried by a start or a key change */
     }
     tc_buf_deinit(&found.names);
 }

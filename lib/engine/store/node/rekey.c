@@ -7,6 +7,8 @@
 #include "base/reader.h"
 #include "crypto/ring.h"
 #include "engine/store/cluster/keys.h"
+#include "engine/store/node/strays.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/replica/descriptor_file.h"
 #include "engine/store/replica/leftovers.h"
 #include "engine/store/runtime/file.h"
@@ -16,6 +18,11 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+
+#define STALLED_TEXT                                                                               \
+    "a descriptor cannot be encrypted with the newest key; free disk space, or replace a damaged " \
+    "store"
+#define REPAIR_TEXT "a damaged descriptor is being written again from memory; check the disk"
 
 enum {
     CHECK_EVERY_MS = 250,
@@ -32,6 +39,8 @@ struct store_rekey {
     uint32_t done_generation; /* no descriptor uses an earlier one */
     uint64_t left_count;
     bool in_pass;
+    uint64_t group_id; /* whose descriptor is being rewritten */
+    struct store_strays strays;
 
     /* During a save, these fields belong to the saving thread. */
     uint32_t generation;
@@ -90,14 +99,11 @@ static tc_err rewrite(void *user) {
 
 static void rewrite_next(struct store *s, struct store_rekey *k);
 
-static void postpone_pass(struct store *s, struct store_rekey *k, const char *file, tc_err err) {
+static void postpone_pass(struct store *s, struct store_rekey *k, const char *what,
+                          const char *file, tc_err err) {
     uint64_t now_ns = store__now_ns(s);
     char text[TC_FS_PATH_MAX];
-    (void)snprintf(
-        text, sizeof text,
-        "what=\"a descriptor cannot be encrypted with the newest key; free disk space, or "
-        "replace a damaged store\" file=%s err=%s",
-        file, tc_err_name(err));
+    (void)snprintf(text, sizeof text, "what=\"%s\" file=%s err=%s", what, file, tc_err_name(err));
     if (now_ns >= k->pass_ns)
         store__notify(s, text);
     k->pass_ns = now_ns + (uint64_t)RETRY_MS * STORE_MS_NS;
@@ -111,8 +117,10 @@ static void end_rewrite(struct store *s, void *user, tc_err err) {
         return;
     if (err == TC_OK)
         k->left_count--;
+    else if (err == TC_ECORRUPT && store__desc_repair(s, k->group_id))
+        postpone_pass(s, k, REPAIR_TEXT, k->name, err);
     else
-        postpone_pass(s, k, k->name, err);
+        postpone_pass(s, k, STALLED_TEXT, k->name, err);
     rewrite_next(s, k);
 }
 
@@ -123,7 +131,8 @@ static void rewrite_next(struct store *s, struct store_rekey *k) {
     TC_PROBE("store: a descriptor is encrypted with the newest key");
     struct store_save save = {
         .low_priority = true, .prepare = rewrite, .done = end_rewrite, .user = k};
-    store__desc_name(k->name, tc_reader_u64(&k->rest));
+    k->group_id = tc_reader_u64(&k->rest);
+    store__desc_name(k->name, k->group_id);
     memcpy(save.name, k->name, sizeof save.name);
     store__save_begin(s, &save);
 }
@@ -135,7 +144,7 @@ static void end_survey(struct store *s, void *user, tc_err err) {
     if (TC_MUTANT("rekey-skips-descriptors"))
         tc_buf_clear(&k->group_ids);
     if (err != TC_OK)
-        postpone_pass(s, k, s->dir, err);
+        postpone_pass(s, k, STALLED_TEXT, s->dir, err);
     else if (k->group_ids.len == 0)
         k->done_generation = k->generation;
     k->left_count = k->group_ids.len / sizeof(uint64_t);
@@ -160,11 +169,15 @@ static uint64_t continue_descriptors(struct store *s, struct store_rekey *k, uin
     return max_u64(k->left_count, 1);
 }
 
+static uint64_t continue_trees(struct store *s, struct store_rekey *k) {
+    const uint64_t count = store__rewrite_progress(s).replicas + store__leftovers_count(s);
+    return count > 0 ? count : store__strays_sweep(s, &k->strays);
+}
+
 static void check_files(struct store *s, struct store_rekey *k, uint64_t now_ns) {
     const struct store_outdated outdated = {.segments = wal_outdated_count(s->wal),
                                             .descriptors = continue_descriptors(s, k, now_ns),
-                                            .trees = store__rewrite_progress(s).replicas +
-                                                     store__leftovers_count(s)};
+                                            .trees = continue_trees(s, k)};
     k->check_ns = now_ns + (uint64_t)CHECK_EVERY_MS * STORE_MS_NS;
     store__keys_set_outdated(s, outdated, s->snapshot.compactions.has_large_rewrite);
 }
@@ -187,8 +200,10 @@ void store__rekey_tick(struct store *s, uint64_t now_ns) {
 }
 
 void store__rekey_close(struct store *s) {
-    if (s->upkeep.rekey)
-        tc_buf_deinit(&s->upkeep.rekey->group_ids);
+    if (s->upkeep.rekey == NULL)
+        return;
+    tc_buf_deinit(&s->upkeep.rekey->group_ids);
+    store__strays_deinit(&s->upkeep.rekey->strays);
     free(s->upkeep.rekey);
     s->upkeep.rekey = NULL;
 }

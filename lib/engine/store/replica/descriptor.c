@@ -151,6 +151,42 @@ void store__desc_mark_deleted(struct replica *r) {
     store__save_begin(r->store, &save);
 }
 
+/* ---- repair */
+
+static void repaired_deleted(struct store *s, void *user, tc_err err) {
+    (void)user;
+    if (err == TC_EIO)
+        store__fail_write(s, "a deleted replica's descriptor file could not be written");
+}
+
+/* Only the ids of a deleted replica are ever used. The save has normal priority, so that the
+ * descriptor of a later replica cannot overtake it. */
+static void repair_deleted(struct store *s, uint64_t group_id, uint32_t replica_id) {
+    Tercet__Pb__Member member = TERCET__PB__MEMBER__INIT, *members = &member;
+    Tercet__Pb__Partition partition = TERCET__PB__PARTITION__INIT;
+    Tercet__Pb__CreateReplicaRequest desc = TERCET__PB__CREATE_REPLICA_REQUEST__INIT;
+    desc.replica_id = member.replica_id = replica_id;
+    desc.partition = &partition;
+    partition.group_id = group_id;
+    partition.members = &members;
+    partition.n_members = 1;
+    struct store_save save = encode(s, &desc, FILE_DELETED);
+    save.done = repaired_deleted;
+    store__save_begin(s, &save);
+}
+
+bool store__desc_repair(struct store *s, uint64_t group_id) {
+    struct replica *r = store__find(s, group_id);
+    const uint32_t deleted_id = store__desc_deleted_id(s, group_id);
+    if (r && store__desc_may_change(r) == TC_OK)
+        store__desc_replace(r, store__desc_copy(r));
+    else if (r == NULL && deleted_id != 0 && !store__desc_find_creating(s, group_id))
+        repair_deleted(s, group_id, deleted_id);
+    else
+        return false;
+    return true;
+}
+
 /* ---- groups without a running replica */
 
 void store__desc_set_deleted_id(struct store *s, uint64_t group_id, uint32_t replica_id) {

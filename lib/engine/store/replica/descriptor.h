@@ -41,6 +41,13 @@ void store__desc_replace(struct replica *r, Tercet__Pb__CreateReplicaRequest *de
 /* Start writing the descriptor as deleted. Its state must be DESC_SAVED. */
 void store__desc_mark_deleted(struct replica *r);
 
+/* ---- repair */
+
+/* Start replacing the damaged file of a live or deleted replica with what the store has in memory.
+ * Returns false if that is not possible now. The caller reads the file later to learn the result.
+ */
+bool store__desc_repair(struct store *s, uint64_t group_id);
+
 /* ---- groups without a running replica; these functions do no I/O */
 
 /* Remember the id of a deleted replica. With 0, forget it. */

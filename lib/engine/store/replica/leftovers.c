@@ -5,9 +5,18 @@
 #include "engine/store/replica/replica.h"
 #include "env/fs.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 enum {
     RETRY_MS = 1000,
 };
+
+const char *store__leftovers_parse_name(const char *name, uint64_t *ret_group_id) {
+    int used = 0;
+    int fields = sscanf(name, "replica-%16" SCNx64 ".tree%n", ret_group_id, &used);
+    return fields == 1 && used > 0 ? name + used : NULL;
+}
 
 void store__leftovers_delete(struct store *s, uint64_t group_id, bool has_stray_files) {
     char path[TC_FS_PATH_MAX];

@@ -8,6 +8,8 @@
 
 #include "engine/store/store_private.h"
 
+/* If `name` starts with the name of a tree's base, return the rest of it, and otherwise NULL. */
+const char *store__leftovers_parse_name(const char *name, uint64_t *ret_group_id);
 /* The tree must be closed. With `has_stray_files`, the directory is searched for its files. */
 void store__leftovers_delete(struct store *s, uint64_t group_id, bool has_stray_files);
 /* Retry the failed deletions. `builds_trees` returns whether a replica has tree files under the

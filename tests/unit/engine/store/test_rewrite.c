@@ -4,6 +4,7 @@
 
 #include "crypto/ring.h"
 #include "crypto/root.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/snapshot/rewrite.h"
 #include "engine/store/store_encryption.h"
@@ -13,6 +14,7 @@
 
 #define OK(call) assert_int_equal(call, TC_OK)
 #define TREE     "d/replica-0000000000000007.tree"
+#define DESC     "d/replica-0000000000000007.desc"
 #define PLANTED  "planted-value"
 
 enum {
@@ -148,14 +150,103 @@ static tc_err refuse_unlink(struct tc_fs *fs, const char *path) {
     return strstr(path, ".tree") ? TC_EIO : real_ops->unlink(fs, path);
 }
 
+static void break_unlink(struct node *n) {
+    static struct tc_fs_ops failing;
+    real_ops = n->env.fs->ops;
+    failing = *real_ops;
+    failing.unlink = refuse_unlink;
+    n->env.fs->ops = &failing;
+}
+
+static void plant_in_file(struct node *n, const char *path) {
+    struct tc_file *f = NULL;
+    OK(tc_fs_open(n->env.fs, path, TC_FS_CREATE, &f));
+    OK(tc_file_write_at(f, 0, PLANTED, strlen(PLANTED)));
+    OK(tc_file_sync(f));
+    tc_file_close(f);
+}
+
+static void restart(int n) {
+    cluster_stop(&c, n, /* power_loss= */ true);
+    cluster_start(&c, n);
+}
+
+static void assert_migration_waits_for_unlink(int n) {
+    rotate();
+    cluster_run(&c, PATIENCE_MS);
+    assert_int_equal(store_encryption(c.nodes[n].store).oldest_generation, 0);
+    c.nodes[n].env.fs->ops = real_ops;
+    assert_finishes_within(PATIENCE_MS);
+    restart(n);
+    cluster_assert_equal(&c);
+    assert_nothing_was_healed(n);
+}
+
+static void inputs_of_compactions_count_until_they_are_deleted(void **state) {
+    (void)state;
+    start_plain_cluster(ITEMS);
+    break_unlink(&c.nodes[0]);
+    const struct store *s = c.nodes[0].store;
+    for (uint64_t before = s->counters.compactions; s->counters.compactions < before + 2;) {
+        put_item(0);
+        cluster_run(&c, 200);
+    }
+    assert_migration_waits_for_unlink(0);
+    cluster_deinit(&c);
+}
+
+static void strays_of_a_crash_count_until_they_are_deleted(void **state) {
+    (void)state;
+    start_plain_cluster(1);
+    cluster_stop(&c, 0, /* power_loss= */ false);
+    plant_in_file(&c.nodes[0], TREE ".000099.new");
+    plant_in_file(&c.nodes[0], "d/replica-0000000000000099.tree");
+    break_unlink(&c.nodes[0]);
+    cluster_start(&c, 0);
+    assert_migration_waits_for_unlink(0);
+    cluster_deinit(&c);
+}
+
+static void rotten_descriptors_are_written_from_memory(void **state) {
+    (void)state;
+    start_plain_cluster(1);
+    const uint32_t deleted_id = store__find(c.nodes[1].store, GID)->replica_id;
+    OK(store_delete_replica(c.nodes[1].store, GID));
+    while (target.generation < 2) {
+        plant_in_file(&c.nodes[0], DESC);
+        plant_in_file(&c.nodes[1], DESC);
+        rotate();
+        assert_finishes_within(PATIENCE_MS);
+        restart(0);
+        restart(1);
+        assert_int_equal(store__find(c.nodes[0].store, GID)->state, REPLICA_OK);
+        assert_int_equal(store__desc_deleted_id(c.nodes[1].store, GID), deleted_id);
+    }
+    cluster_deinit(&c);
+}
+
+static void a_restarted_store_migrates_without_waiting_for_a_timer(void **state) {
+    (void)state;
+    for (int items = 1; items <= 3 * ITEMS; items += ITEMS + ITEMS / 4) {
+        start_plain_cluster(items);
+        put_item(0);
+        c.options.checkpoint_ms = store_options_default().checkpoint_ms;
+        c.options.rest_ms = store_options_default().rest_ms;
+        c.options.archive_required = true;
+        for (int n = 0; n < NODES; n++)
+            restart(n);
+        put_item(0);
+        rotate();
+        assert_finishes_within(5000);
+        cluster_deinit(&c);
+    }
+}
+
 static void a_tree_that_cannot_be_deleted_stalls_the_migration(void **state) {
     (void)state;
     start_plain_cluster(ITEMS);
     struct node *n = &c.nodes[0];
-    real_ops = n->env.fs->ops;
-    struct tc_fs_ops failing = *real_ops;
-    failing.unlink = refuse_unlink;
-    n->env.fs->ops = &failing;
+    break_unlink(n);
     OK(store_delete_replica(n->store, GID));
     rotate();
     cluster_run(&c, PATIENCE_MS);
@@ -228,6 +319,10 @@ int rewrite_tests(void) {
         cmocka_unit_test(idle_groups_are_rewritten_and_stay_single_files),
         cmocka_unit_test(busy_groups_keep_serving_while_they_are_rewritten),
         cmocka_unit_test(runs_of_a_damaged_tree_count_until_they_are_deleted),
+        cmocka_unit_test(inputs_of_compactions_count_until_they_are_deleted),
+        cmocka_unit_test(strays_of_a_crash_count_until_they_are_deleted),
+        cmocka_unit_test(rotten_descriptors_are_written_from_memory),
+        cmocka_unit_test(a_restarted_store_migrates_without_waiting_for_a_timer),
         cmocka_unit_test(a_tree_that_cannot_be_deleted_stalls_the_migration),
         cmocka_unit_test(a_deletion_that_is_not_repeated_only_delays_the_rewrite),
         cmocka_unit_test(a_tree_under_another_key_fails_the_start_and_is_kept),
