@@ -46,6 +46,7 @@ static tc_err choose_segment(struct wal *w, uint64_t batch_bytes) {
     *s = (struct wal_slot){
         .state = WAL_SLOT_LIVE,
         .file = s->file,
+        .unlink_failed = s->unlink_failed,
         .seq = ++w->last_seq,
         .key_generation = segment_key_generation(w, s),
         .first_lsn = b->first_lsn,

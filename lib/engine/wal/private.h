@@ -30,6 +30,7 @@ enum wal_slot_state {
 /* A slot is one segment file, seg-NNNN, which is reused for successive segments. */
 struct wal_slot {
     enum wal_slot_state state;
+    bool unlink_failed;   /* while `file` is NULL, a discarded file is still on disk */
     struct tc_file *file; /* NULL: absent */
     uint32_t seq;
     uint32_t key_generation; /* as in the segment header, or WAL_BLANK */

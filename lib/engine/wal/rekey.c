@@ -24,13 +24,24 @@ bool wal__is_outdated(const struct wal *w, const struct wal_slot *s) {
     return s->state != WAL_SLOT_ABSENT && s->key_generation < w->key_generation;
 }
 
+/* Such a file may be plain or use any key. */
+static bool has_stray_file(const struct wal_slot *s) {
+    return s->unlink_failed && s->file == NULL;
+}
+
+static void delete_stray_files(struct wal *w) {
+    for (uint32_t i = 0; w->prepare_out == NULL && i < w->slot_count; i++)
+        if (has_stray_file(&w->slots[i]) && w->slots[i].state == WAL_SLOT_ABSENT)
+            wal__slot_discard(w, i);
+}
+
 uint32_t wal_outdated_count(const struct wal *w) {
     if (w->opts.ring == NULL)
         return 0;
     uint32_t count = w->prepare_out && w->prepare_out->deletes &&
                      w->prepare_out->key_generation < w->key_generation;
     for (uint32_t i = 0; i < w->slot_count; i++)
-        count += wal__is_outdated(w, &w->slots[i]);
+        count += wal__is_outdated(w, &w->slots[i]) || has_stray_file(&w->slots[i]);
     return count == 0 && !w->encrypts ? 1 : count; /* the queue is about to make one */
 }
 
@@ -77,6 +88,7 @@ static bool needs_new_segment(const struct wal *w) {
 void wal_rekey_step(struct wal *w) {
     if (w->failed || !w->encrypts || wal_outdated_count(w) == 0)
         return;
+    delete_stray_files(w);
     wal__reuse(w); /* an idle log may have ended its newest segment without freeing it */
     bool is_starting =
         (w->batch_out && w->batch.begins_segment) || (!w->has_current && w->queue.count > 0);

@@ -41,7 +41,12 @@ tc_err wal__segment_create(struct tc_fs *fs, const char *dir, const char *path, 
                            struct tc_file **ret_file) {
     struct tc_file *f = NULL;
     TC_TRY(tc_fs_open(fs, path, TC_FS_CREATE | TC_FS_DIRECT | TC_FS_DSYNC, &f));
-    tc_err err = tc_file_prewrite(f, bytes);
+    uint64_t old_bytes = 0;
+    tc_err err = tc_file_size(f, &old_bytes);
+    if (err == TC_OK && old_bytes > 0)
+        err = tc_file_truncate(f, 0); /* it could not be deleted, and may hold plain data */
+    if (err == TC_OK)
+        err = tc_file_prewrite(f, bytes);
     if (err == TC_OK)
         err = tc_fs_sync_dir(fs, dir);
     if (err != TC_OK) {
@@ -60,8 +65,8 @@ void wal__slot_discard(struct wal *w, uint32_t slot) {
     wal__slot_path(w, slot, path, sizeof path);
     tc_file_close(w->slots[slot].file);
     w->slots[slot] = (struct wal_slot){.state = WAL_SLOT_ABSENT};
-    /* If the unlink fails, the file is reopened and extended when the slot is next used. */
-    TC_IGNORE(tc_fs_unlink(w->fs, path));
+    const tc_err err = tc_fs_unlink(w->fs, path);
+    w->slots[slot].unlink_failed = err != TC_OK && err != TC_ENOTFOUND;
 }
 
 void wal__slot_free(struct wal *w, uint32_t slot) {

@@ -8,6 +8,7 @@
 #include "engine/store/replica/read.h"
 #include "engine/store/snapshot/rewrite.h"
 #include "engine/store/store_encryption.h"
+#include "engine/wal/private.h"
 #include "sim/kit/search.h"
 
 #include <stdlib.h>
@@ -25,6 +26,7 @@ enum {
 
 static struct cluster c;
 static const struct tc_fs_ops *real_ops;
+static const char *undeletable; /* a part of the paths that refuse_unlink refuses */
 static Tercet__Pb__EncryptionTarget target;
 
 static void put_item(int key) {
@@ -147,12 +149,13 @@ static void runs_of_a_damaged_tree_count_until_they_are_deleted(void **state) {
 }
 
 static tc_err refuse_unlink(struct tc_fs *fs, const char *path) {
-    return strstr(path, ".tree") ? TC_EIO : real_ops->unlink(fs, path);
+    return strstr(path, undeletable) ? TC_EIO : real_ops->unlink(fs, path);
 }
 
-static void break_unlink(struct node *n) {
+static void break_unlink(struct node *n, const char *part) {
     static struct tc_fs_ops failing;
     real_ops = n->env.fs->ops;
+    undeletable = part;
     failing = *real_ops;
     failing.unlink = refuse_unlink;
     n->env.fs->ops = &failing;
@@ -185,7 +188,7 @@ static void assert_migration_waits_for_unlink(int n) {
 static void inputs_of_compactions_count_until_they_are_deleted(void **state) {
     (void)state;
     start_plain_cluster(ITEMS);
-    break_unlink(&c.nodes[0]);
+    break_unlink(&c.nodes[0], ".tree");
     const struct store *s = c.nodes[0].store;
     for (uint64_t before = s->counters.compactions; s->counters.compactions < before + 2;) {
         put_item(0);
@@ -201,8 +204,24 @@ static void strays_of_a_crash_count_until_they_are_deleted(void **state) {
     cluster_stop(&c, 0, /* power_loss= */ false);
     plant_in_file(&c.nodes[0], TREE ".000099.new");
     plant_in_file(&c.nodes[0], "d/replica-0000000000000099.tree");
-    break_unlink(&c.nodes[0]);
+    break_unlink(&c.nodes[0], ".tree");
     cluster_start(&c, 0);
+    assert_migration_waits_for_unlink(0);
+    cluster_deinit(&c);
+}
+
+static void discarded_segments_count_until_they_are_deleted_or_reused(void **state) {
+    (void)state;
+    char reused[TC_FS_PATH_MAX], unused[TC_FS_PATH_MAX];
+    start_plain_cluster(1);
+    const struct wal *w = c.nodes[0].store->wal;
+    wal__slot_path(w, w->order_count + w->free_count + 1, reused, sizeof reused);
+    wal__slot_path(w, w->slot_count - 1, unused, sizeof unused);
+    cluster_stop(&c, 0, /* power_loss= */ false);
+    plant_in_file(&c.nodes[0], unused);
+    break_unlink(&c.nodes[0], unused);
+    cluster_start(&c, 0);
+    plant_in_file(&c.nodes[0], reused);
     assert_migration_waits_for_unlink(0);
     cluster_deinit(&c);
 }
@@ -246,7 +265,7 @@ static void a_tree_that_cannot_be_deleted_stalls_the_migration(void **state) {
     (void)state;
     start_plain_cluster(ITEMS);
     struct node *n = &c.nodes[0];
-    break_unlink(n);
+    break_unlink(n, ".tree");
     OK(store_delete_replica(n->store, GID));
     rotate();
     cluster_run(&c, PATIENCE_MS);
@@ -321,6 +340,7 @@ int rewrite_tests(void) {
         cmocka_unit_test(runs_of_a_damaged_tree_count_until_they_are_deleted),
         cmocka_unit_test(inputs_of_compactions_count_until_they_are_deleted),
         cmocka_unit_test(strays_of_a_crash_count_until_they_are_deleted),
+        cmocka_unit_test(discarded_segments_count_until_they_are_deleted_or_reused),
         cmocka_unit_test(rotten_descriptors_are_written_from_memory),
         cmocka_unit_test(a_restarted_store_migrates_without_waiting_for_a_timer),
         cmocka_unit_test(a_tree_that_cannot_be_deleted_stalls_the_migration),
