@@ -61,6 +61,7 @@ static bool begins_with_literal(struct tc_slice text, unsigned flags) {
 }
 
 static bool take_piece(struct tc_slice *rest, unsigned flags, struct policy_piece *piece) {
+    TC_ASSERT(rest->data != NULL);
     size_t len = 0;
     while (len < rest->len && begins_with_literal(tc_slice_from(*rest, len), flags))
         len++;
@@ -126,7 +127,8 @@ tc_err policy__compile_pattern(struct policy_compiler *c, struct tc_slice text, 
     for (size_t i = 0; i < count; i++) {
         if (text.len == 0)
             text = TC_SLICE_LIT(":*");
-        TC_ASSERT(take_piece(&text, flags, &pieces[i]));
+        const bool is_valid = take_piece(&text, flags, &pieces[i]);
+        TC_ASSERT(is_valid);
         if (pieces[i].type == PIECE_VARIABLE) {
             pieces[i].variable_index = variables++;
             TC_TRY(policy__copy_lower(c, pieces[i].key, &pieces[i].key));
@@ -268,7 +270,7 @@ bool policy__pattern_matches(const struct policy_pattern *pattern, struct tc_sli
         return value.len >= first->text.len &&
                text_eq(pattern, first->text, tc_slice(value.data, first->text.len));
     if (last->type == PIECE_LITERAL &&
-        (value.len < last->text.len ||
+        (value.data == NULL || value.len < last->text.len ||
          !text_eq(pattern, last->text, tc_slice_from(value, value.len - last->text.len))))
         return false;
     return run(pattern, value, /* is_open= */ false, request);
