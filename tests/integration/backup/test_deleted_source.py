@@ -1,7 +1,7 @@
 """A deleted table is kept for the jobs and transactions that need it, and no longer."""
 from conftest import make_table, wait_for
 from test_backup_api import switch
-from test_restore import ended, put, restored, scan
+from test_restore import ended, gap, put, restored, scan
 
 
 def wait_until_gone(db, *tables):
@@ -30,7 +30,7 @@ def test_a_running_job_keeps_the_unarchived_writes_of_its_source(cluster, db):
             put(db, table, range(5))
         arn = db.describe_table(TableName=exported)["Table"]["TableArn"]
         export = db.export_table_to_point_in_time(TableArn=arn, S3Bucket="lag")["ExportDescription"]["ExportArn"]
-        db.restore_table_to_point_in_time(SourceTableName=copied, TargetTableName="lag-copy", UseLatestRestorableTime=True)
+        db.restore_table_to_point_in_time(SourceTableName=copied, TargetTableName="lag-copy", RestoreDateTime=gap())
         for table in (exported, copied):
             switch(db, table, False)
             db.delete_table(TableName=table)
