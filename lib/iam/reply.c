@@ -1,5 +1,6 @@
 #include "iam/reply.h"
 
+#include "base/assert.h"
 #include "base/utf8.h"
 #include "iam/form.h"
 #include "iam/iam_private.h"
@@ -62,6 +63,7 @@ static bool is_xml_char(const uint8_t *at, size_t len) {
 static void append_escaped(struct tc_buf *out, struct tc_slice text) {
     while (text.len > 0) {
         const uint8_t *at = text.data;
+        TC_ASSERT(at != NULL);
         size_t len = tc_utf8_char(at, tc_slice_end(text));
         if (!is_xml_char(at, len))
             tc_buf_append_str(out, "\uFFFD");

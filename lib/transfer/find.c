@@ -48,6 +48,7 @@ static struct transfer_found_file *add_found_file(struct transfer_found *f, cons
 /* ---- all files under the prefix */
 
 static const char *last_part(const char *name) {
+    TC_ASSERT(name != NULL);
     const char *slash = strrchr(name, '/');
     return slash ? slash + 1 : name;
 }

@@ -198,6 +198,8 @@ static bool skip_piece(const struct matcher *m, const struct policy_piece *piece
     struct tc_slice text =
         piece->type == PIECE_VARIABLE ? m->variables[piece->variable_index] : piece->text;
     const struct tc_slice rest = tc_slice_from(m->value, *at);
+    if (rest.data == NULL)
+        return m->is_open || text.len == 0;
     if (m->is_open && text.len > rest.len)
         text.len = rest.len;
     if (rest.len < text.len || !text_eq(m->pattern, text, tc_slice(rest.data, text.len)))
