@@ -14,7 +14,7 @@
     X(STRING, trusted_proxies, "", 0, 4096, "CIDR,...",                                            \
       "proxies whose X-Forwarded-For and X-Forwarded-Proto headers describe the client to "        \
       "policies and the audit log")                                                                \
-    X(STRING, audit_log, "-", 1, 4096, "file",                                                     \
+    X(STRING, audit_log, "-", 1, 4096, "destination",                                              \
       "file to which the audit log is appended; `-` means standard output, and `off` disables it") \
     X(U64, audit_rate_max, "100", 1, 1000000, "records",                                           \
       "audit records per second for each of denials, failed authentication and calls that "        \
