@@ -1,7 +1,7 @@
 /* Deletes the tree files of a group that has left the store, and retries if that fails.
  *
  * Such files may be plain or use any key, so a key change does not end while one is left. A start
- * finds them by itself (lifecycle/recover.c), so nothing is stored.
+ * finds them again (lifecycle/recover.c), so nothing is stored.
  */
 #ifndef TC_ENGINE_STORE_REPLICA_LEFTOVERS_H
 #define TC_ENGINE_STORE_REPLICA_LEFTOVERS_H

@@ -78,7 +78,7 @@ static void revoke_key(struct life_call *c, struct user *u) {
     u->revoked = life_call_require(c, "NoSuchEntity");
 }
 
-/* A router that cannot reach the system tables may accept a revoked key for now. */
+/* A router that cannot reach the system tables may still accept a revoked key. */
 static void await_rejection(struct life_call *c, const struct suite_key *key, const char *error) {
     const uint64_t since_ns = life.suite->now_ns;
     while (life_query(c, key, "sts", STS "GetCallerIdentity") &&
