@@ -138,6 +138,7 @@ struct iam_caller *iam_caller_new_session(struct iam_account *account,
 void iam_caller_free(struct iam_caller *caller) {
     if (!caller)
         return;
+    iam__narrowed_deinit(caller->narrowed);
     iam_account_unref(caller->account);
     struct tc_arena arena = caller->arena;
     tc_arena_deinit(&arena);

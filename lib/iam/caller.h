@@ -1,7 +1,7 @@
 /* The authenticated caller of a request, and the decision whether it may perform an action.
  *
  * The module does no I/O. A caller holds a reference to its snapshot
- * and copies its other arguments. Decisions do not change it, so any thread may make them.
+ * and copies its other arguments. Several threads may make decisions for it at the same time.
  */
 #ifndef TC_IAM_CALLER_H
 #define TC_IAM_CALLER_H
@@ -24,6 +24,7 @@ struct iam_caller {
     uint64_t issued_ms; /* of a session */
     /* If set, every decision appends a description of itself here (explain.h). */
     struct tc_buf *explanation;
+    struct iam_narrowed *narrowed; /* NULL unless narrowing is enabled */
     struct tc_arena arena;
 };
 
@@ -46,6 +47,9 @@ struct iam_caller *iam_caller_new(struct iam_account *account, const struct iam_
 /* Return NULL if the entity has been deleted or the session policy is malformed. */
 struct iam_caller *iam_caller_new_session(struct iam_account *account,
                                           const struct iam_session *session);
+/* Make repeated decisions about the same action and resource faster. Conditions are still evaluated
+ * for every request. The caller's policies must not be changed afterwards. */
+void iam_caller_enable_narrowing(struct iam_caller *caller);
 /* NULL is a no-op. */
 void iam_caller_free(struct iam_caller *caller);
 

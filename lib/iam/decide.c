@@ -16,7 +16,7 @@ static const char *const principal_types[] = {
     [POLICY_CALLER_ROOT] = "Account",
 };
 
-static bool is(struct tc_slice key, const char *name) {
+static inline bool is(struct tc_slice key, const char *name) {
     return tc_slice_eq(key, tc_slice_str(name));
 }
 
@@ -83,16 +83,16 @@ static struct policy_values global_values(struct iam__evaluation *e, struct tc_s
         const char *tag = iam_entity_tag(entity, tc_slice_from(key, strlen(PRINCIPAL_TAG)));
         return tag ? iam__single(&e->arena, tc_slice_str(tag)) : (struct policy_values){0};
     }
-    struct tc_slice value = principal_value(e, key);
+    struct tc_slice value = origin_value(e, key);
     if (value.len == 0)
-        value = origin_value(e, key);
+        value = principal_value(e, key);
     return value.len > 0 ? iam__single(&e->arena, value) : (struct policy_values){0};
 }
 
 static struct policy_values listed_values(const struct iam_context_key *keys, size_t count,
                                           struct tc_slice key) {
     for (size_t i = 0; i < count; i++)
-        if (policy_name_eq(keys[i].name, key))
+        if (tc_ascii_eq(keys[i].name, key))
             return keys[i].values;
     return (struct policy_values){0};
 }
@@ -113,7 +113,7 @@ static struct policy_values look_up(void *user, struct tc_slice key) {
 void iam__evaluation_init(struct iam__evaluation *e, const struct iam_caller *caller,
                           const struct iam_request *request) {
     *e = (struct iam__evaluation){
-        .set = caller->policies,
+        .set = *iam__policies_for(caller, request),
         .request = {.caller = &caller->principal,
                     .action = request->action,
                     .resource = request->resource,

@@ -173,7 +173,7 @@ void iam__entity_unref(struct iam_entity *entity) {
 
 const char *iam_entity_tag(const struct iam_entity *entity, struct tc_slice key) {
     for (size_t i = 0; i < entity->record->n_tags; i++)
-        if (policy_name_eq(tc_slice_str(entity->record->tags[i]->key), key))
+        if (tc_ascii_eq(tc_slice_str(entity->record->tags[i]->key), key))
             return entity->record->tags[i]->value;
     return NULL;
 }

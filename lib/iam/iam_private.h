@@ -62,6 +62,11 @@ void iam__evaluation_init(struct iam__evaluation *e, const struct iam_caller *ca
 void iam__evaluation_deinit(struct iam__evaluation *e);
 struct policy_values iam__single(struct tc_arena *arena, struct tc_slice value);
 
+/* narrowed.c: the caller's policies, or a faster equivalent of them for this request. */
+const struct policy_set *iam__policies_for(const struct iam_caller *caller,
+                                           const struct iam_request *request);
+void iam__narrowed_deinit(struct iam_narrowed *narrowed);
+
 /* caller.c: the root user, without a snapshot. */
 extern const struct iam_caller iam__root;
 

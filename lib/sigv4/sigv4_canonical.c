@@ -164,7 +164,7 @@ static tc_err append_header(const struct sigv4_request *r, struct tc_slice name,
     tc_buf_append_slice(out, name);
     tc_buf_append_u8(out, ':');
     for (size_t i = 0; i < r->header_count; i++) {
-        if (!sigv4__name_eq(r->headers[i].name, name))
+        if (!tc_ascii_eq(r->headers[i].name, name))
             continue;
         if (found)
             tc_buf_append_u8(out, ',');
@@ -188,17 +188,14 @@ static tc_err append_headers(const struct sigv4_request *r, struct tc_slice list
     struct tc_slice last = TC_SLICE_EMPTY;
     size_t at = 0, count = 0;
     while (at <= list.len) {
-        size_t end = at;
-        while (end < list.len && list.data[end] != ';')
-            end++;
-        struct tc_slice name = tc_slice(list.data + at, end - at);
+        struct tc_slice rest = tc_slice_from(list, at), name = tc_slice_cut(&rest, ';');
         if (!is_lower_name(name) || tc_slice_cmp(last, name) >= 0)
             return TC_EINVAL;
         if (count++ == SIGV4_SIGNED_HEADER_COUNT_MAX)
             return TC_ELIMIT;
         TC_TRY(append_header(r, name, out));
         last = name;
-        at = end + 1;
+        at += name.len + 1;
     }
     return TC_OK;
 }

@@ -96,7 +96,7 @@ static EVP_MAC_CTX *derive_context(struct sigv4 *s, const struct sigv4__scope *s
 }
 
 static bool field_eq(const char *field, uint16_t len, struct tc_slice s) {
-    return len == s.len && (len == 0 || CRYPTO_memcmp(field, s.data, len) == 0);
+    return tc_slice_eq(tc_slice(field, len), s);
 }
 
 static uint16_t field_set(char *field, size_t cap, struct tc_slice s) {
@@ -121,8 +121,8 @@ static EVP_MAC_CTX *get_keyed_context(struct sigv4 *s, const struct sigv4__scope
     uint64_t hash = tc_hash64(scope->key_id, tc_hash64(joined, tc_hash64(scope->secret, 0)));
     struct sigv4__entry *e = &s->cache[hash % SIGV4_CACHE_COUNT];
     if (e->mac != NULL && field_eq(e->key_id, e->key_id_len, scope->key_id) &&
-        field_eq(e->scope, e->scope_len, joined) &&
-        field_eq(e->secret, e->secret_len, scope->secret))
+        field_eq(e->scope, e->scope_len, joined) && e->secret_len == scope->secret.len &&
+        CRYPTO_memcmp(e->secret, scope->secret.data, e->secret_len) == 0)
         return e->mac;
     entry_clear(e);
     e->key_id_len = field_set(e->key_id, sizeof e->key_id, scope->key_id);

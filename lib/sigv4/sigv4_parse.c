@@ -2,22 +2,9 @@
 
 #define ALGORITHM "AWS4-HMAC-SHA256"
 
-static uint8_t to_lower(uint8_t c) {
-    return c >= 'A' && c <= 'Z' ? (uint8_t)(c + 32) : c;
-}
-
-bool sigv4__name_eq(struct tc_slice a, struct tc_slice b) {
-    if (a.len != b.len)
-        return false;
-    for (size_t i = 0; i < a.len; i++)
-        if (to_lower(a.data[i]) != to_lower(b.data[i]))
-            return false;
-    return true;
-}
-
 bool sigv4__has_header(const struct sigv4_request *r, struct tc_slice name) {
     for (size_t i = 0; i < r->header_count; i++)
-        if (sigv4__name_eq(r->headers[i].name, name))
+        if (tc_ascii_eq(r->headers[i].name, name))
             return true;
     return false;
 }
@@ -27,7 +14,7 @@ bool sigv4__one_header(const struct sigv4_request *r, struct tc_slice name,
     size_t found = 0;
     struct tc_slice value = TC_SLICE_EMPTY;
     for (size_t i = 0; i < r->header_count; i++)
-        if (sigv4__name_eq(r->headers[i].name, name)) {
+        if (tc_ascii_eq(r->headers[i].name, name)) {
             value = r->headers[i].value;
             found++;
         }

@@ -2,6 +2,7 @@
 #ifndef TC_SIGV4_PRIVATE_H
 #define TC_SIGV4_PRIVATE_H
 
+#include "base/ascii.h"
 #include "sigv4/sigv4.h"
 
 #include <openssl/evp.h>
@@ -83,7 +84,6 @@ bool sigv4__has_header(const struct sigv4_request *r, struct tc_slice name);
 /* Find the header with this name. Return false if it is missing or repeated. */
 bool sigv4__one_header(const struct sigv4_request *r, struct tc_slice name,
                        struct tc_slice *ret_value);
-bool sigv4__name_eq(struct tc_slice a, struct tc_slice b); /* ASCII case is ignored */
 
 /* sigv4_canonical.c; these functions keep no state. Append the canonical request. signed_headers is
  * the list of header names exactly as it was sent.

@@ -58,15 +58,9 @@ static enum sigv4_verdict check_time(struct sigv4 *s, const struct sigv4_auth *a
 }
 
 static bool list_has(struct tc_slice list, struct tc_slice name) {
-    size_t at = 0;
-    while (at < list.len) {
-        size_t end = at;
-        while (end < list.len && list.data[end] != ';')
-            end++;
-        if (sigv4__name_eq(tc_slice(list.data + at, end - at), name))
+    while (list.len > 0)
+        if (tc_ascii_eq(tc_slice_cut(&list, ';'), name))
             return true;
-        at = end + 1;
-    }
     return false;
 }
 
@@ -79,7 +73,7 @@ static enum sigv4_verdict check_signed_headers(struct sigv4 *s, const struct sig
         return verdict_of(s, SIGV4__HOST_UNSIGNED, SIGV4_MISMATCH);
     for (size_t i = 0; i < r->header_count; i++) {
         struct tc_slice name = r->headers[i].name;
-        if (name.len > prefix.len && sigv4__name_eq(tc_slice(name.data, prefix.len), prefix) &&
+        if (name.len > prefix.len && tc_ascii_eq(tc_slice(name.data, prefix.len), prefix) &&
             !list_has(list, name))
             return verdict_of(s, SIGV4__HEADER_UNSIGNED, SIGV4_MISMATCH);
     }
@@ -161,7 +155,7 @@ static bool without_port(const struct sigv4_request *r, struct sigv4_header *hea
         return false;
     for (size_t i = 0; i < r->header_count; i++) {
         headers[i] = r->headers[i];
-        if (sigv4__name_eq(headers[i].name, TC_SLICE_LIT("host")))
+        if (tc_ascii_eq(headers[i].name, TC_SLICE_LIT("host")))
             cut = cut_port(&headers[i].value);
     }
     *ret_request = *r;

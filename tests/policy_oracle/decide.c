@@ -14,7 +14,7 @@ struct pair {
 static struct policy_values look_up(void *user, struct tc_slice key) {
     struct pair *p = user;
     const struct json_node *list = json_node_get(p->root, "context")->first;
-    while (list && !policy_name_eq(list->key, key))
+    while (list && !tc_ascii_eq(list->key, key))
         list = list->next;
     if (list == NULL)
         return (struct policy_values){0};
@@ -61,7 +61,11 @@ static enum policy_verdict decide(struct pair *p) {
         .resource = compile(p, "resource", POLICY_RESOURCE),
         .trust = compile(p, "trust", POLICY_TRUST),
     };
-    return policy_evaluate(&set, &request).verdict;
+    const struct policy_set narrowed =
+        policy_narrow(&set, request.action, request.resource, &p->arena);
+    const enum policy_verdict verdict = policy_evaluate(&set, &request).verdict;
+    TC_ASSERT(policy_evaluate(&narrowed, &request).verdict == verdict);
+    return verdict;
 }
 
 int main(void) {

@@ -16,6 +16,7 @@
 #define TC_CORE_POLICY_H
 
 #include "base/arena.h"
+#include "base/ascii.h"
 #include "base/buf.h"
 #include "base/err.h"
 
@@ -98,9 +99,6 @@ struct policy_values {
  * principal match look up keys, and they may look up a key more than once. */
 typedef struct policy_values (*policy_context_fn)(void *user, struct tc_slice key);
 
-/* Compare two names while ignoring the case of ASCII letters, as IAM does for context keys. */
-bool policy_name_eq(struct tc_slice a, struct tc_slice b);
-
 struct policy_request {
     const struct policy_caller *caller;
     struct tc_slice action;   /* "dynamodb:GetItem" */
@@ -162,6 +160,13 @@ struct policy_decision {
 /* Decide a request. Matching a pattern takes at most its length times the length of the value. */
 struct policy_decision policy_evaluate(const struct policy_set *set,
                                        const struct policy_request *request);
+
+/* Return a set that decides every request for this action and resource as `set` does, but faster:
+ * its identity, boundary and session policies lack the statements that cannot apply. The result
+ * refers to `set`'s policies and to the arena. It equals `set` if the arena is too small. It must
+ * not be used for a prefix or for an explanation. */
+struct policy_set policy_narrow(const struct policy_set *set, struct tc_slice action,
+                                struct tc_slice resource, struct tc_arena *arena);
 
 /* Append IAM's message for a denied request: "User: ARN is not authorized to perform: ACTION on
  * resource: ARN because no identity-based policy allows the ACTION action". */

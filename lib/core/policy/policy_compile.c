@@ -86,7 +86,7 @@ static tc_err check_action(struct policy_compiler *c, struct tc_slice action) {
         return policy__reject(c->diag, "Vendor % is not valid", vendor);
     if (!is_word(name, "*?-_"))
         return policy__reject(c->diag, "Action \"%\" is not valid", action);
-    if (c->kind == POLICY_TRUST && !policy_name_eq(vendor, TC_SLICE_LIT("sts")))
+    if (c->kind == POLICY_TRUST && !tc_ascii_eq(vendor, TC_SLICE_LIT("sts")))
         return reject(c, "AssumeRole policy may only specify STS AssumeRole actions.");
     return TC_OK;
 }

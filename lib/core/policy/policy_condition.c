@@ -131,8 +131,7 @@ static bool is_valid_operand(const struct policy_compiler *c, enum value_type ty
     if (type == TYPE_BOOL && c->has_variables && policy__take(&text, "${"))
         return true;
     if (type == TYPE_BOOL || type == TYPE_NULL)
-        return policy_name_eq(text, TC_SLICE_LIT("true")) ||
-               policy_name_eq(text, TC_SLICE_LIT("false"));
+        return tc_ascii_eq(text, TC_SLICE_LIT("true")) || tc_ascii_eq(text, TC_SLICE_LIT("false"));
     return type != TYPE_BINARY || is_base64(text);
 }
 
@@ -170,7 +169,7 @@ static tc_err compile_block(struct policy_compiler *c, const struct json_node *b
     TC_TRY(policy__copy(c, block->key, &shared.written_operator));
     for (const struct json_node *list = block->first; list; list = list->next) {
         for (const struct json_node *other = block->first; other != list; other = other->next)
-            if (policy_name_eq(other->key, list->key))
+            if (tc_ascii_eq(other->key, list->key))
                 return policy__reject(c->diag, "Syntax errors in policy. Duplicate key: %",
                                       list->key);
         conditions->items[conditions->count] = shared;

@@ -10,8 +10,12 @@ static bool covers(const struct policy_patterns *patterns, struct tc_slice value
     return patterns->negated;
 }
 
-static bool covers_resource(const struct policy_statement *s,
-                            const struct policy_request *request) {
+bool policy__covers_action(const struct policy_statement *s, const struct policy_request *request) {
+    return covers(&s->actions, request->action, request);
+}
+
+bool policy__covers_resource(const struct policy_statement *s,
+                             const struct policy_request *request) {
     const struct policy_patterns *patterns = &s->resources;
     /* A variable without a value must not widen an Allow by canceling its exception. */
     for (size_t i = 0; patterns->negated && !s->deny && i < patterns->count; i++)
@@ -33,12 +37,12 @@ static enum policy_mismatch match(const struct policy_set *set, const struct pol
                                   const struct policy_request *request,
                                   struct policy_explanation *explanation,
                                   enum policy_reach *ret_reach) {
-    if (!covers(&s->actions, request->action, request))
+    if (!policy__covers_action(s, request))
         return POLICY_MISMATCH_ACTION;
     *ret_reach = policy__reach(s, request->caller, set->boundary.count > 0);
     if (*ret_reach == POLICY__NOT_NAMED)
         return POLICY_MISMATCH_PRINCIPAL;
-    if (!covers_resource(s, request))
+    if (!policy__covers_resource(s, request))
         return POLICY_MISMATCH_RESOURCE;
     if (!policy__conditions_hold(s, request, explanation))
         return POLICY_MISMATCH_CONDITION;

@@ -188,7 +188,7 @@ static bool skip_character(const struct matcher *m, size_t *at) {
 }
 
 static bool text_eq(const struct policy_pattern *pattern, struct tc_slice a, struct tc_slice b) {
-    return pattern->flags & POLICY__IGNORE_CASE ? policy_name_eq(a, b) : tc_slice_eq(a, b);
+    return pattern->flags & POLICY__IGNORE_CASE ? tc_ascii_eq(a, b) : tc_slice_eq(a, b);
 }
 
 /* Advance *at over a piece other than "*". */

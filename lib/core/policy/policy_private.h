@@ -2,6 +2,7 @@
 #ifndef TC_CORE_POLICY_PRIVATE_H
 #define TC_CORE_POLICY_PRIVATE_H
 
+#include "base/ascii.h"
 #include "core/json/json_node.h"
 #include "core/policy/policy.h"
 
@@ -59,21 +60,23 @@ struct policy_compiler {
     bool has_variables; /* the version is 2012-10-17 */
 };
 
-static inline uint8_t policy__lower(uint8_t c) {
-    return c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c;
-}
-
 static inline bool policy__is_digit(uint8_t c) {
     return c >= '0' && c <= '9';
 }
 
 static inline bool policy__is_alphanumeric(uint8_t c) {
-    return policy__is_digit(c) || (policy__lower(c) >= 'a' && policy__lower(c) <= 'z');
+    return policy__is_digit(c) || (tc_ascii_lower(c) >= 'a' && tc_ascii_lower(c) <= 'z');
+}
+
+/* If *text begins with `prefix`, remove the prefix and return true. */
+static inline bool policy__take(struct tc_slice *text, const char *prefix) {
+    if (!tc_slice_has_prefix(*text, tc_slice_str(prefix)))
+        return false;
+    *text = tc_slice_from(*text, strlen(prefix));
+    return true;
 }
 
 /* policy_text.c */
-/* If *text begins with `prefix`, remove the prefix and return true. */
-bool policy__take(struct tc_slice *text, const char *prefix);
 bool policy__contains(struct tc_slice text, uint8_t c);
 /* Copy text into the policy's arena, as it is or in lower case. */
 TC_MUST_USE tc_err policy__copy(struct policy_compiler *c, struct tc_slice text,
@@ -114,6 +117,11 @@ TC_MUST_USE tc_err policy__compile_principals(struct policy_compiler *c,
                                               struct policy_principals *principals);
 enum policy_reach policy__reach(const struct policy_statement *statement,
                                 const struct policy_caller *caller, bool has_boundary);
+
+/* policy_evaluate.c */
+bool policy__covers_action(const struct policy_statement *s, const struct policy_request *request);
+bool policy__covers_resource(const struct policy_statement *s,
+                             const struct policy_request *request);
 
 /* policy_condition.c */
 TC_MUST_USE tc_err policy__compile_conditions(struct policy_compiler *c,

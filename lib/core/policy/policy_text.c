@@ -7,22 +7,6 @@ enum {
     EXCERPT_BYTES_MAX = 160,
 };
 
-bool policy_name_eq(struct tc_slice a, struct tc_slice b) {
-    if (a.len != b.len)
-        return false;
-    for (size_t i = 0; i < a.len; i++)
-        if (a.data[i] != b.data[i] && policy__lower(a.data[i]) != policy__lower(b.data[i]))
-            return false;
-    return true;
-}
-
-bool policy__take(struct tc_slice *text, const char *prefix) {
-    if (!tc_slice_has_prefix(*text, tc_slice_str(prefix)))
-        return false;
-    *text = tc_slice_from(*text, strlen(prefix));
-    return true;
-}
-
 bool policy__contains(struct tc_slice text, uint8_t c) {
     return text.len > 0 && memchr(text.data, c, text.len) != NULL;
 }
@@ -38,7 +22,7 @@ tc_err policy__copy_lower(struct policy_compiler *c, struct tc_slice text,
     if (copy == NULL)
         return TC_ENOMEM;
     for (size_t i = 0; i < text.len; i++)
-        copy[i] = policy__lower(text.data[i]);
+        copy[i] = tc_ascii_lower(text.data[i]);
     *ret_copy = tc_slice(copy, text.len);
     return TC_OK;
 }

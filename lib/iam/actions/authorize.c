@@ -31,7 +31,7 @@ static const char *single_value(const struct iam__op *op, unsigned flags, struct
     if (skip_prefix(&key, "aws:requesttag/")) {
         struct policy_values keys = iam__get_values(op, "Tags", "Key");
         for (size_t i = 0; i < keys.count; i++)
-            if (policy_name_eq(keys.items[i], key))
+            if (tc_ascii_eq(keys.items[i], key))
                 return iam__get_member(op, "Tags", i, "Value");
     }
     return NULL;

@@ -8,7 +8,7 @@
 static void remove_tags(struct iam__op *op, struct policy_values keys) {
     for (size_t k = 0; k < keys.count; k++)
         for (size_t i = 0; i < op->edit->n_tags; i++)
-            if (policy_name_eq(tc_slice_str(op->edit->tags[i]->key), keys.items[k]))
+            if (tc_ascii_eq(tc_slice_str(op->edit->tags[i]->key), keys.items[k]))
                 IAM__REMOVE(op, tags, i);
 }
 
@@ -24,7 +24,7 @@ bool iam__tag(struct iam__op *op) {
                                   "Tag keys that begin with " RESERVED_PREFIX " are reserved.");
         /* Authorization saw only the first value of a repeated key. */
         for (size_t earlier = 0; earlier < i; earlier++)
-            if (policy_name_eq(keys.items[earlier], keys.items[i]))
+            if (tc_ascii_eq(keys.items[earlier], keys.items[i]))
                 return iam_reply_fail(op->reply, IAM_INVALID_INPUT,
                                       "The tag key %s is repeated. Tag keys ignore case.",
                                       tag->key);

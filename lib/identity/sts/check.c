@@ -102,7 +102,7 @@ static bool check_tag_keys(const struct form *form, struct iam_reply *reply) {
     for (size_t i = form_count(form, "Tags"); i-- > 0;) {
         const struct tc_slice key = tc_slice_str(form_member(form, "Tags", i, "Key"));
         for (size_t k = 0; k < i; k++)
-            if (policy_name_eq(key, tc_slice_str(form_member(form, "Tags", k, "Key"))))
+            if (tc_ascii_eq(key, tc_slice_str(form_member(form, "Tags", k, "Key"))))
                 return iam_reply_fail(
                     reply, IAM_VALIDATION,
                     "Duplicate tag keys found. Please note that Tag keys are case insensitive.");

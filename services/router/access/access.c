@@ -3,10 +3,10 @@
 
 #include "engine/system/system.h"
 
-void access_begin(struct api_request *req, const struct access_env *env) {
+void access_begin(struct api_request *req, const char *region) {
     req->access = tc_arena_alloc(req->arena, sizeof *req->access);
     TC_ASSERT(req->access != NULL);
-    *req->access = (struct access_request){.req = req, .env = *env, .caller = req->caller};
+    *req->access = (struct access_request){.req = req, .region = region, .caller = req->caller};
 }
 
 bool access_is_root(const struct access_request *a) {
@@ -14,7 +14,7 @@ bool access_is_root(const struct access_request *a) {
 }
 
 void access_set_forwarded(struct access_request *a, const char *region) {
-    a->env.region = region;
+    a->region = region;
     a->is_declared = false;
     a->needs = a->last = NULL;
 }
@@ -24,10 +24,10 @@ struct iam_origin *access__origin(struct access_request *a) {
         return &a->origin;
     const struct http_peer peer = http_request_peer(a->req->http);
     a->has_origin = true;
-    a->origin = (struct iam_origin){.now_ms = a->env.wall_ms(a->env.user),
+    a->origin = (struct iam_origin){.now_ms = a->req->started_s * 1000,
                                     .source_ip = ACCESS_JOIN(a, tc_slice_str(peer.address)),
                                     .is_secure = peer.is_secure,
-                                    .region = tc_slice_str(a->env.region)};
+                                    .region = tc_slice_str(a->region)};
     (void)http_head_get(a->req->http->head, TC_SLICE_LIT("user-agent"), &a->origin.user_agent);
     return &a->origin;
 }

@@ -21,14 +21,8 @@
 #include "route/route.h"
 #include "router/api/api.h"
 
-struct access_env {
-    const char *region;
-    uint64_t (*wall_ms)(void *user);
-    void *user;
-};
-
 /* Set req->access. This does no other work. */
-void access_begin(struct api_request *req, const struct access_env *env);
+void access_begin(struct api_request *req, const char *region);
 /* Return true if only a resource policy can deny the request. */
 bool access_is_root(const struct access_request *a);
 /* Note that another region executes the request, so that the audit log names its resource there.

@@ -92,7 +92,7 @@ static struct policy_values resource_tag(struct access_context *c, struct tc_sli
     if (d == NULL || !belongs_to(c->need, d))
         return ABSENT;
     for (size_t i = 0; i < d->n_tags; i++)
-        if (policy_name_eq(tc_slice_str(d->tags[i]->key), key))
+        if (tc_ascii_eq(tc_slice_str(d->tags[i]->key), key))
             add_value(c, tc_slice_str(d->tags[i]->value));
     return added_values(c);
 }
@@ -100,7 +100,7 @@ static struct policy_values resource_tag(struct access_context *c, struct tc_sli
 static struct policy_values request_tag(struct access_context *c, struct tc_slice key) {
     const struct api_tag *tags = c->need->new_tags->items;
     for (size_t i = 0; i < c->need->new_tags->count; i++)
-        if (policy_name_eq(tags[i].key, key))
+        if (tc_ascii_eq(tags[i].key, key))
             add_value(c, tags[i].value);
     return added_values(c);
 }

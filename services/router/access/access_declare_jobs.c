@@ -91,7 +91,7 @@ void access__import(struct access_request *a) {
 
 static void need_bulk(struct access_request *a, const char *action, struct tc_slice id) {
     struct tc_slice path = ACCESS_JOIN(a, TC_SLICE_LIT("bulk-operation/"), id);
-    access__need(a, action, access__arn(a, tc_slice_str(a->env.region), path));
+    access__need(a, action, access__arn(a, tc_slice_str(a->region), path));
 }
 
 void access__start_bulk(struct access_request *a) {

@@ -40,7 +40,7 @@ struct access_need *access__need(struct access_request *a, const char *action,
 struct access_need *access__need_arn(struct access_request *a, const char *action,
                                      struct api_arn arn) {
     const struct tc_slice slash = TC_SLICE_LIT("/");
-    struct tc_slice region = arn.region.len > 0 ? arn.region : tc_slice_str(a->env.region);
+    struct tc_slice region = arn.region.len > 0 ? arn.region : tc_slice_str(a->region);
     struct tc_slice path = ACCESS_JOIN(a, TC_SLICE_LIT("table/"), arn.table);
     if (arn.kind)
         path = ACCESS_JOIN(a, path, slash, tc_slice_str(arn.kind), slash, arn.id);

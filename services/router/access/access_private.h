@@ -66,7 +66,7 @@ struct access_rule {
 
 struct access_request {
     struct api_request *req;
-    struct access_env env;
+    const char *region;
     const struct iam_caller *caller; /* the request's, or the one that is being explained */
     bool is_declared;
     struct access_need *needs, *last;

@@ -191,10 +191,10 @@ static bool get_plain_body(struct api_request *req, struct tc_slice *ret_body) {
     struct tc_slice coding;
     *ret_body = r->body;
     if (!http_head_get(r->head, TC_SLICE_LIT("content-encoding"), &coding) ||
-        http_name_eq(coding, TC_SLICE_LIT("identity")))
+        tc_ascii_eq(coding, TC_SLICE_LIT("identity")))
         return true;
     tc_err err = TC_EINVAL;
-    if (http_name_eq(coding, TC_SLICE_LIT("gzip")))
+    if (tc_ascii_eq(coding, TC_SLICE_LIT("gzip")))
         err = http_gzip_decompress(r->body, HTTP_BODY_BYTES_MAX, &r->plain);
     *ret_body = tc_buf_slice(&r->plain);
     if (err == TC_OK && !http_request_charge(r, r->plain.len))

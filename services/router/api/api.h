@@ -50,6 +50,7 @@ struct api_request {
     unsigned loop_index;
     char request_id[API_REQUEST_ID_CHARS + 1];
     uint64_t started_ns; /* monotonic */
+    uint64_t started_s; /* Unix time, by which the signature, the session and policies are judged */
     struct api *api;
     struct http_request *http;
     const char *table;             /* set by the executor, for metrics; may be NULL */

@@ -17,7 +17,6 @@ static bool now_s(const struct api *a, uint64_t *ret_s) {
 struct lookup {
     const struct api_credentials *credentials;
     const struct api_request *req;
-    uint64_t now_s;
     bool is_unknown_key; /* the key id is neither in the list nor issued by IAM or STS */
     struct api_key issued;
 };
@@ -36,8 +35,8 @@ static bool find_secret(void *user, struct tc_slice key_id, size_t index,
         return false;
     const struct api_config *config = &lookup->req->api->config;
     if (config->identities != NULL && !lookup->issued.is_issued)
-        lookup->issued = config->identities->find_key(config->identities->user, lookup->req->http,
-                                                      key_id, lookup->now_s);
+        lookup->issued =
+            config->identities->find_key(config->identities->user, lookup->req, key_id);
     if (lookup->issued.is_issued) { /* such a key never falls back to the root user */
         *ret_secret = lookup->issued.secret;
         return index == 0 && lookup->issued.error == API_OK;
@@ -104,7 +103,7 @@ static enum api_error authenticate(struct api_request *req, struct tc_slice serv
         .user = &lookup,
     };
     bool sure = now_s(a, &params.now_s);
-    lookup.now_s = params.now_s;
+    req->started_s = params.now_s;
     enum sigv4_verdict verdict = sigv4_verify(loop->sigv4, &params, &who);
     if (verdict == SIGV4_MISMATCH && lookup.is_unknown_key)
         verdict = SIGV4_UNKNOWN_KEY; /* it matched no secret that unknown keys may use */

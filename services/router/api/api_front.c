@@ -70,7 +70,7 @@ static const char *json_type(const struct http_head *head) {
                                         "application/json"};
     const struct tc_slice type = media_type(head);
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
-        if (http_name_eq(type, tc_slice_str(types[i])))
+        if (tc_ascii_eq(type, tc_slice_str(types[i])))
             return types[i];
     return NULL;
 }
@@ -119,7 +119,7 @@ static const char *call_type(const struct http_request *r) {
 /* Return true for a posted form that names an action, as IAM and STS calls do. */
 static bool is_query(const struct http_request *r) {
     if (!tc_slice_eq(r->head->method, TC_SLICE_LIT("POST")) ||
-        !http_name_eq(media_type(r->head), TC_SLICE_LIT("application/x-www-form-urlencoded")))
+        !tc_ascii_eq(media_type(r->head), TC_SLICE_LIT("application/x-www-form-urlencoded")))
         return false;
     const struct tc_slice action = TC_SLICE_LIT("Action=");
     return r->body.len > 0 && memmem(r->body.data, r->body.len, action.data, action.len) != NULL;

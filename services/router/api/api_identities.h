@@ -18,9 +18,8 @@ struct api_key {
 };
 
 struct api_identities {
-    /* Called on the request's loop thread. `now_s` decides whether a session has expired. */
-    struct api_key (*find_key)(void *user, const struct http_request *r, struct tc_slice key_id,
-                               uint64_t now_s);
+    /* Called on the request's loop thread. */
+    struct api_key (*find_key)(void *user, const struct api_request *req, struct tc_slice key_id);
     void (*release)(void *hold); /* thread-safe */
     /* Serve a form-encoded call, whose `op` is NULL, and end it with api_query_respond. */
     void (*serve_query)(void *user, struct api_request *req);

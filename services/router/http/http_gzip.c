@@ -34,7 +34,7 @@ bool http_gzip_is_accepted(const struct http_head *head) {
     while (list.len) {
         struct tc_slice weight = tc_slice_cut(&list, ',');
         struct tc_slice name = http_trim_blanks(tc_slice_cut(&weight, ';'));
-        if (http_name_eq(name, TC_SLICE_LIT("gzip")))
+        if (tc_ascii_eq(name, TC_SLICE_LIT("gzip")))
             return !is_zero_weight(http_trim_blanks(weight));
     }
     return false;

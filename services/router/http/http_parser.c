@@ -4,27 +4,14 @@
 
 /* RFC 9110 5.6.2, tchar. */
 static bool is_token_char(uint8_t c) {
-    if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'))
+    if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-')
         return true;
-    return c != 0 && memchr("!#$%&'*+-.^_`|~", c, 15) != NULL;
-}
-
-static uint8_t ascii_lower(uint8_t c) {
-    return c >= 'A' && c <= 'Z' ? (uint8_t)(c + 32) : c;
-}
-
-bool http_name_eq(struct tc_slice a, struct tc_slice b) {
-    if (a.len != b.len)
-        return false;
-    for (size_t i = 0; i < a.len; i++)
-        if (ascii_lower(a.data[i]) != ascii_lower(b.data[i]))
-            return false;
-    return true;
+    return c != 0 && memchr("!#$%&'*+.^_`|~", c, 14) != NULL;
 }
 
 bool http_head_get(const struct http_head *head, struct tc_slice name, struct tc_slice *ret_value) {
     for (size_t i = 0; i < head->header_count; i++)
-        if (http_name_eq(head->headers[i].name, name)) {
+        if (tc_ascii_eq(head->headers[i].name, name)) {
             *ret_value = head->headers[i].value;
             return true;
         }
@@ -79,9 +66,9 @@ static bool is_target(struct tc_slice s) {
 static struct tc_slice without_authority(struct tc_slice target) {
     struct tc_slice scheme = TC_SLICE_LIT("http://"), safe = TC_SLICE_LIT("https://");
     struct tc_slice rest;
-    if (target.len > safe.len && http_name_eq(tc_slice(target.data, safe.len), safe))
+    if (target.len > safe.len && tc_ascii_eq(tc_slice(target.data, safe.len), safe))
         rest = tc_slice_from(target, safe.len);
-    else if (target.len > scheme.len && http_name_eq(tc_slice(target.data, scheme.len), scheme))
+    else if (target.len > scheme.len && tc_ascii_eq(tc_slice(target.data, scheme.len), scheme))
         rest = tc_slice_from(target, scheme.len);
     else
         return target;
@@ -154,9 +141,9 @@ static unsigned set_content_length(struct http_head *head, struct tc_slice value
 static void set_connection(struct http_head *head, struct tc_slice value) {
     while (value.len) {
         struct tc_slice token = http_trim_blanks(tc_slice_cut(&value, ','));
-        if (http_name_eq(token, TC_SLICE_LIT("close")))
+        if (tc_ascii_eq(token, TC_SLICE_LIT("close")))
             head->keep_alive = false;
-        else if (head->minor_zero && http_name_eq(token, TC_SLICE_LIT("keep-alive")))
+        else if (head->minor_zero && tc_ascii_eq(token, TC_SLICE_LIT("keep-alive")))
             head->keep_alive = true;
     }
 }
@@ -164,7 +151,7 @@ static void set_connection(struct http_head *head, struct tc_slice value) {
 static unsigned set_transfer_encoding(struct http_head *head, struct tc_slice value) {
     if (head->chunked || head->minor_zero)
         return 400;
-    head->chunked = http_name_eq(value, TC_SLICE_LIT("chunked"));
+    head->chunked = tc_ascii_eq(value, TC_SLICE_LIT("chunked"));
     return head->chunked ? 0 : 501;
 }
 
@@ -173,25 +160,25 @@ static unsigned interpret_header(struct http_head *head, const struct http_heade
                                  unsigned *host_count) {
     switch (h->name.len) {
     case 4:
-        if (http_name_eq(h->name, TC_SLICE_LIT("host")))
+        if (tc_ascii_eq(h->name, TC_SLICE_LIT("host")))
             ++*host_count;
         return 0;
     case 6:
-        if (!http_name_eq(h->name, TC_SLICE_LIT("expect")))
+        if (!tc_ascii_eq(h->name, TC_SLICE_LIT("expect")))
             return 0;
         head->expect_continue =
-            !head->minor_zero && http_name_eq(h->value, TC_SLICE_LIT("100-continue"));
+            !head->minor_zero && tc_ascii_eq(h->value, TC_SLICE_LIT("100-continue"));
         return head->expect_continue ? 0 : 417;
     case 10:
-        if (http_name_eq(h->name, TC_SLICE_LIT("connection")))
+        if (tc_ascii_eq(h->name, TC_SLICE_LIT("connection")))
             set_connection(head, h->value);
         return 0;
     case 14:
-        return http_name_eq(h->name, TC_SLICE_LIT("content-length"))
+        return tc_ascii_eq(h->name, TC_SLICE_LIT("content-length"))
                    ? set_content_length(head, h->value)
                    : 0;
     case 17:
-        return http_name_eq(h->name, TC_SLICE_LIT("transfer-encoding"))
+        return tc_ascii_eq(h->name, TC_SLICE_LIT("transfer-encoding"))
                    ? set_transfer_encoding(head, h->value)
                    : 0;
     default:

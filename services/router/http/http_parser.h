@@ -10,6 +10,7 @@
 #ifndef TC_ROUTER_HTTP_PARSER_H
 #define TC_ROUTER_HTTP_PARSER_H
 
+#include "base/ascii.h"
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/slice.h"
@@ -50,7 +51,6 @@ TC_MUST_USE unsigned http_head_parse(struct tc_slice head, struct http_head *ret
 
 /* Find the first header with this name, ignoring ASCII case. */
 bool http_head_get(const struct http_head *head, struct tc_slice name, struct tc_slice *ret_value);
-bool http_name_eq(struct tc_slice a, struct tc_slice b);
 /* Remove leading and trailing spaces and tabs. */
 struct tc_slice http_trim_blanks(struct tc_slice s);
 

@@ -80,7 +80,7 @@ struct list_reader {
 static bool previous_entry(struct list_reader *r, struct tc_slice *ret_entry) {
     while (r->rest.len == 0 && r->headers_read < r->head->header_count) {
         const struct http_header *h = &r->head->headers[r->head->header_count - ++r->headers_read];
-        if (http_name_eq(h->name, r->name))
+        if (tc_ascii_eq(h->name, r->name))
             r->rest = h->value;
     }
     if (r->rest.len == 0)
@@ -110,7 +110,7 @@ struct http_peer http_peer_of(const struct http_proxies *proxies, const struct h
     struct tc_slice entry;
     while (is_proxy(proxies, &sender)) {
         if (previous_entry(&schemes, &entry))
-            peer.is_secure = http_name_eq(entry, TC_SLICE_LIT("https"));
+            peer.is_secure = tc_ascii_eq(entry, TC_SLICE_LIT("https"));
         if (!previous_entry(&senders, &entry))
             break;
         if (!parse_entry(entry, &sender))

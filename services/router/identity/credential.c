@@ -74,6 +74,7 @@ enum identity_verdict identity_credential_new(const struct identity_view *view,
         identity_credential_unref(c);
         return verdict;
     }
+    iam_caller_enable_narrowing(c->caller);
     c->key_id = tc_arena_dup(&c->arena, claim->key_id);
     c->token = tc_arena_dup(&c->arena, claim->token);
     *ret_credential = c;

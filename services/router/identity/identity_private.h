@@ -92,8 +92,8 @@ TC_MUST_USE tc_err identity__confirm(struct identity *id, uint64_t since_ms);
 uint64_t identity__exchange_copies(void *user, void **entries, size_t count, uint64_t now_ns);
 
 /* lookup.c: implements api_identities.find_key. */
-struct api_key identity__find_key(void *user, const struct http_request *r, struct tc_slice key_id,
-                                  uint64_t now_s);
+struct api_key identity__find_key(void *user, const struct api_request *req,
+                                  struct tc_slice key_id);
 void identity__cache_clear(struct identity__cache *cache);
 
 /* query.c: implements api_identities.serve_query. */

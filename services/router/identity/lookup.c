@@ -57,19 +57,21 @@ static struct api_key rejection(enum api_error error, const char *message) {
     return (struct api_key){.is_issued = true, .error = error, .message = message};
 }
 
-struct api_key identity__find_key(void *user, const struct http_request *r, struct tc_slice key_id,
-                                  uint64_t now_s) {
+struct api_key identity__find_key(void *user, const struct api_request *req,
+                                  struct tc_slice key_id) {
     struct identity *id = user;
     struct identity_credential *c;
     struct tc_arena arena = {0};
     if (!identity_key_is_issued(key_id))
         return (struct api_key){0};
+    /* The view may have been confirmed after the request began. */
+    const int64_t age_ms = (int64_t)(req->started_ns / 1000000) - id->confirmed_ms;
     const struct identity_claim claim = {.key_id = key_id,
-                                         .token = find_token(r->head, &arena),
-                                         .now_ms = now_s * 1000,
-                                         .view_age_ms = identity__age_ms(id)};
+                                         .token = find_token(req->http->head, &arena),
+                                         .now_ms = req->started_s * 1000,
+                                         .view_age_ms = age_ms > 0 ? (uint64_t)age_ms : 0};
     const enum identity_verdict verdict =
-        find_credential(id, &id->caches[r->loop_index], &claim, &c);
+        find_credential(id, &id->caches[req->loop_index], &claim, &c);
     tc_arena_deinit(&arena);
     if (verdict == IDENTITY_VALID)
         return (struct api_key){

@@ -41,6 +41,10 @@ static enum policy_verdict decide(const struct policy *policy, enum policy_kind 
     }
     const enum policy_verdict verdict = policy_evaluate(&set, &request).verdict;
     TC_ASSERT(denied == (verdict == POLICY_EXPLICIT_DENY));
+    struct tc_arena arena = {0};
+    const struct policy_set narrowed = policy_narrow(&set, request.action, value, &arena);
+    TC_ASSERT(request.is_prefix || policy_evaluate(&narrowed, &request).verdict == verdict);
+    tc_arena_deinit(&arena);
     return verdict;
 }
 

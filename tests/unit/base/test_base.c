@@ -1,4 +1,5 @@
 #include "base/arena.h"
+#include "base/ascii.h"
 #include "base/blob.h"
 #include "base/buf.h"
 #include "base/crc32c.h"
@@ -152,6 +153,20 @@ static void buffer_shrinks_when_mostly_empty(void **state) {
     tc_buf_deinit(&b);
 }
 
+static void ascii_ignores_only_the_case_of_letters(void **state) {
+    (void)state;
+    for (size_t len = 1; len <= 26; len++)
+        for (size_t at = 0; at < len; at++)
+            for (int c = 0; c <= UINT8_MAX; c++) {
+                uint8_t a[] = "abcdefghijklmnopqrstuvwxyz", b[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
+                a[at] = (uint8_t)c;
+                b[at] = (uint8_t)(c ^ 32);
+                const bool is_letter = (c | 32) >= 'a' && (c | 32) <= 'z';
+                assert_int_equal(tc_ascii_eq(tc_slice(a, len), tc_slice(b, len)), is_letter);
+            }
+    assert_false(tc_ascii_eq(TC_SLICE_LIT("host"), TC_SLICE_LIT("hosts")));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(buffer_shrinks_when_mostly_empty),
@@ -163,6 +178,7 @@ int main(void) {
         cmocka_unit_test(map_agrees_with_an_array),
         cmocka_unit_test(blob_counts_references),
         cmocka_unit_test(slices_order_like_keys),
+        cmocka_unit_test(ascii_ignores_only_the_case_of_letters),
         cmocka_unit_test(prng_stays_in_bounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

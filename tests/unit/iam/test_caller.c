@@ -9,6 +9,8 @@ static bool allows(struct iam_caller *caller, const char *action, const char *ro
         request.trust_policy = (struct policy_list){&entity(IAM_ROLE, role)->trust, 1};
     assert_non_null(caller);
     bool is_allowed = iam_decide(caller, &request, NULL).verdict == POLICY_ALLOW;
+    iam_caller_enable_narrowing(caller);
+    assert_int_equal(iam_decide(caller, &request, NULL).verdict == POLICY_ALLOW, is_allowed);
     iam_caller_free(caller);
     return is_allowed;
 }
@@ -121,12 +123,43 @@ static void test_global_keys(void **state) {
     iam_caller_free(job);
 }
 
+/* There are more tables than slots, and the policies that cover table 7 do not fit into a slot. */
+static void test_narrowing_remembers_no_decision(void **state) {
+    (void)state;
+    OK("CreateUser&UserName=ann");
+    OK("PutUserPolicy&UserName=ann&PolicyName=own&PolicyDocument=" ALLOW(
+        "dynamodb:GetItem", "arn:aws:dynamodb:*:*:table/${aws:UserAgent}"));
+    OK("CreateGroup&GroupName=staff");
+    OK("AddUserToGroup&GroupName=staff&UserName=ann");
+    for (int i = 0; i < 30; i++)
+        OK("PutGroupPolicy&GroupName=staff&PolicyName=p%d&PolicyDocument=" ALLOW(
+               "dynamodb:GetItem", "arn:aws:dynamodb:*:*:table/7"),
+           i);
+    struct iam_caller *ann = user("ann");
+    iam_caller_enable_narrowing(ann);
+    for (int agent = 0; agent < 3; agent++)
+        for (int table = 0; table < 100; table++) {
+            struct iam_request r = {
+                .action = TC_SLICE_LIT("dynamodb:GetItem"),
+                .resource =
+                    tc_slice_str(iam__format(&fx.arena, "arn:aws:dynamodb:r:0:table/%d", table)),
+                .origin.user_agent = tc_slice_str(iam__format(&fx.arena, "%d", agent)),
+            };
+            assert_int_equal(iam_decide(ann, &r, NULL).verdict == POLICY_ALLOW,
+                             table == agent || table == 7);
+            r.action = TC_SLICE_LIT("dynamodb:PutItem");
+            assert_int_equal(iam_decide(ann, &r, NULL).verdict, POLICY_IMPLICIT_DENY);
+        }
+    iam_caller_free(ann);
+}
+
 int caller_tests(void) {
     const struct CMUnitTest tests[] = {
         TEST(test_groups_versions_and_boundaries),
         TEST(test_trust_follows_the_user_and_not_the_name),
         TEST(test_sessions),
         TEST(test_global_keys),
+        TEST(test_narrowing_remembers_no_decision),
     };
     return cmocka_run_group_tests_name("caller", tests, NULL, NULL);
 }

@@ -116,10 +116,6 @@ static void begin_explaining(struct exec_op *op) {
     tc_buf_deinit(&message);
 }
 
-static uint64_t wall_ms(void *exec) {
-    return exec_wall_ms(exec);
-}
-
 /* Policies name the region in their ARNs, so a caller who could choose it could evade them. */
 static bool is_for_other_region(const struct exec_op *op) {
     return op->req->caller && !access_is_root(op->req->access) &&
@@ -129,7 +125,7 @@ static bool is_for_other_region(const struct exec_op *op) {
 /* The Streams operations read no table record, so exec__may_use would never see their policy. */
 void exec__authorize(struct exec_op *op, void (*then)(struct exec_op *op)) {
     struct api_request *req = op->req;
-    access_begin(req, &(struct access_env){op->exec->region, wall_ms, op->exec});
+    access_begin(req, op->exec->region);
     op->found = then;
     if (req->is_explain)
         begin_explaining(op);

@@ -15,7 +15,7 @@ static bool is_allowed(struct api_request req, const Tercet__Pb__TableDescriptor
     struct tc_arena arena = {0};
     struct tc_slice name;
     req.arena = &arena;
-    access_begin(&req, &(struct access_env){.region = "us-east-1"});
+    access_begin(&req, "us-east-1");
     req.access->has_origin = true;
     while (access_next_table(req.access, &name))
         access_check_table(req.access, &(struct access_table){.name = name});
