@@ -5,7 +5,7 @@
 #include "base/slice.h"
 
 static inline uint8_t tc_ascii_lower(uint8_t c) {
-    return (uint8_t)(c + ((uint8_t)(c - 'A') <= 'Z' - 'A' ? 'a' - 'A' : 0));
+    return c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c;
 }
 
 /* Compare `len` bytes. */
