@@ -1,8 +1,29 @@
 """Compare the CPU cost of two loads on two equal clusters, which swap the loads in the middle of each round."""
+import contextlib
+import os
+import pathlib
 import statistics
+import tempfile
+from collections.abc import Iterator
 
 import compare
 from interleave import run_interleaved
+
+
+@contextlib.contextmanager
+def filled_clusters(build: pathlib.Path) -> Iterator[list[compare.Side]]:
+    """Run two clusters in which the table `plain` has an item for every key."""
+    load = build.resolve() / "bench/bench_load"
+    with tempfile.TemporaryDirectory(prefix="paired-", dir=os.environ.get("TERCET_BENCH_DIR")) as data:
+        sides = [compare.Side(name, build, data, compare.PORT + i * compare.PORTS_APART, load) for i, name in enumerate("ab")]
+        try:
+            for side in sides:
+                side.up()
+                side.require_success(side.load("plain", "--op", "put", "--sequential", "--seconds", "60"))
+            yield sides
+        finally:
+            for side in sides:
+                side.tercet("local", "down")
 
 
 def measure_round(sides: list[compare.Side], baseline: list[str], variants: list[list[str]]) -> list[float]:

@@ -7,13 +7,10 @@ daemons per request. The exit status is 1 if a request fails or a median ratio e
 TERCET_BENCH_PORT: first port of the clusters; TERCET_BENCH_DIR: their data directory.
 """
 import argparse
-import os
 import pathlib
 import sys
-import tempfile
 
-import compare
-from paired import measure_round, report
+from paired import filled_clusters, measure_round, report
 
 RATIO_MAX = 1.15
 FORMS = {"select": "key as a parameter", "select-literal": "key as a literal"}
@@ -27,20 +24,11 @@ def main() -> int:
     p.add_argument("--connections", type=int, default=64)
     args = p.parse_args()
     options = ["--seconds", str(args.seconds), "--connections", str(args.connections)]
-    load = args.build.resolve() / "bench/bench_load"
-    with tempfile.TemporaryDirectory(prefix="partiql-", dir=os.environ.get("TERCET_BENCH_DIR")) as data:
-        sides = [compare.Side(name, args.build, data, compare.PORT + i * compare.PORTS_APART, load) for i, name in enumerate("ab")]
-        try:
-            for side in sides:
-                side.up()
-                side.require_success(side.load("plain", "--op", "put", "--sequential", "--seconds", "60"))
-            print(f"CPU in us per request, {args.connections} connections, median of {args.rounds} rounds (min..max)")
-            print(f"{'':<20} {'GetItem':>22} {'ExecuteStatement':>22} {'ratio':>22}")
-            ratios = [report(label, [measure_round(sides, ["--op", "get", *options], [["--op", form, *options]] * 2) for _ in range(args.rounds)])
-                      for form, label in FORMS.items()]
-        finally:
-            for side in sides:
-                side.tercet("local", "down")
+    with filled_clusters(args.build) as sides:
+        print(f"CPU in us per request, {args.connections} connections, median of {args.rounds} rounds (min..max)")
+        print(f"{'':<20} {'GetItem':>22} {'ExecuteStatement':>22} {'ratio':>22}")
+        ratios = [report(label, [measure_round(sides, ["--op", "get", *options], [["--op", form, *options]] * 2) for _ in range(args.rounds)])
+                  for form, label in FORMS.items()]
     return int(max(ratios) > RATIO_MAX)
 
 

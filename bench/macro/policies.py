@@ -2,26 +2,28 @@
 """Compare the CPU cost of a GetItem by an IAM user, and by a role session, with that of one by the root user.
 
 Both have a policy of four statements that limits them to their tenant's partition keys. Two equal clusters take their loads in alternating slices of about
-100 ms, and swap the loads in the middle of each round. The figures are the CPU time of all daemons per request. The exit status is 1 if a request fails or a
-median ratio exceeds 1.05.
+100 ms, and swap the loads in the middle of each round. The figures are the CPU time of all daemons per request.
+
+A session's requests also carry a token, which the router must receive and hash even without policies. In the second row the root user sends such a token too,
+so the ratio shows the cost of the policies alone. The third row includes the cost of the token.
+
+The exit status is 1 if a request fails, or if the median ratio of one of the first two rows exceeds 1.05.
 
 TERCET_BENCH_PORT: first port of the clusters; TERCET_BENCH_DIR: their data directory.
 """
 import argparse
 import json
-import os
 import pathlib
 import sys
-import tempfile
 import time
 from typing import Any
 
 import boto3
 
-import compare
-from paired import measure_round, report
+from paired import filled_clusters, measure_round, report
 
 RATIO_MAX = 1.05
+ROOT_KEY, ROOT_SECRET = "tercet", "tercet-local-secret"
 SPREAD_SECONDS = 10
 TABLES = "arn:aws:dynamodb:*:*:table/"
 OWN_KEYS = {"ForAllValues:StringLike": {"dynamodb:LeadingKeys": "${aws:PrincipalTag/tenant}*"}, "Null": {"dynamodb:LeadingKeys": "false"}}
@@ -34,7 +36,7 @@ STATEMENTS: list[dict[str, Any]] = [
 ]
 
 
-def client(service: str, port: int, key: str = "tercet", secret: str = "tercet-local-secret", token: str | None = None) -> Any:
+def client(service: str, port: int, key: str = ROOT_KEY, secret: str = ROOT_SECRET, token: str | None = None) -> Any:
     return boto3.client(service, endpoint_url=f"http://127.0.0.1:{port}", region_name="us-east-1", aws_access_key_id=key, aws_secret_access_key=secret,
                         aws_session_token=token)
 
@@ -76,23 +78,19 @@ def main() -> int:
     p.add_argument("--connections", type=int, default=64)
     args = p.parse_args()
     options = ["--op", "get", "--seconds", str(args.seconds), "--connections", str(args.connections)]
-    load = args.build.resolve() / "bench/bench_load"
-    with tempfile.TemporaryDirectory(prefix="policies-", dir=os.environ.get("TERCET_BENCH_DIR")) as data:
-        sides = [compare.Side(name, args.build, data, compare.PORT + i * compare.PORTS_APART, load) for i, name in enumerate("ab")]
-        try:
-            for side in sides:
-                side.up()
-                side.require_success(side.load("plain", "--op", "put", "--sequential", "--seconds", "60"))
-            callers = [create_callers(side.port) for side in sides]
-            print(f"CPU in us per GetItem, {args.connections} connections, median of {args.rounds} rounds (min..max)")
-            print(f"{'':<20} {'root user':>22} {'with policies':>22} {'ratio':>22}")
-            ratios = []
-            for label in callers[0]:
-                variants = [[*options, "--credentials", credentials[label]] for credentials in callers]
-                ratios.append(report(label, [measure_round(sides, options, variants) for _ in range(args.rounds)]))
-        finally:
-            for side in sides:
-                side.tercet("local", "down")
+    with filled_clusters(args.build) as sides:
+        callers = [create_callers(side.port) for side in sides]
+        print(f"CPU in us per GetItem, {args.connections} connections, median of {args.rounds} rounds (min..max)")
+        print(f"{'':<20} {'root user':>22} {'with policies':>22} {'ratio':>22}")
+
+        def compare_with_root(label: str, caller: str, root: str) -> float:
+            variants = [[*options, "--credentials", credentials[caller]] for credentials in callers]
+            return report(label, [measure_round(sides, [*options, "--credentials", root], variants) for _ in range(args.rounds)])
+
+        root = f"{ROOT_KEY}:{ROOT_SECRET}"
+        token = callers[0]["role session"].split(":")[2]
+        ratios = [compare_with_root("user", "user", root), compare_with_root("role session", "role session", f"{root}:{token}")]
+        compare_with_root("session and token", "role session", root)
     return int(max(ratios) > RATIO_MAX)
 
 
