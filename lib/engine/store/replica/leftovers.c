@@ -30,6 +30,10 @@ void store__leftovers_delete(struct store *s, uint64_t group_id, bool has_stray_
     tc_buf_append_u64(&s->runtime.leftover_ids, group_id);
 }
 
+static bool has_returned(const struct store *s, uint64_t group_id) {
+    return store__find(s, group_id) || store__desc_find_creating(s, group_id);
+}
+
 void store__leftovers_tick(struct store *s, uint64_t now_ns,
                            bool (*builds_trees)(const struct replica *r)) {
     struct tc_buf ids = s->runtime.leftover_ids;
@@ -42,8 +46,8 @@ void store__leftovers_tick(struct store *s, uint64_t now_ns,
     s->runtime.leftover_ids = (struct tc_buf){0};
     for (struct tc_reader r = tc_reader(tc_buf_slice(&ids)); r.rest.len > 0;) {
         const uint64_t group_id = tc_reader_u64(&r);
-        if (store__find(s, group_id) || store__desc_find_creating(s, group_id))
-            tc_buf_append_u64(&s->runtime.leftover_ids, group_id); /* the names are in use again */
+        if (has_returned(s, group_id))
+            tc_buf_append_u64(&s->runtime.leftover_ids, group_id); /* until it leaves again */
         else
             store__leftovers_delete(s, group_id, /* has_stray_files= */ true);
     }
@@ -51,5 +55,8 @@ void store__leftovers_tick(struct store *s, uint64_t now_ns,
 }
 
 uint64_t store__leftovers_count(const struct store *s) {
-    return s->runtime.leftover_ids.len / sizeof(uint64_t);
+    uint64_t count = 0;
+    for (struct tc_reader r = tc_reader(tc_buf_slice(&s->runtime.leftover_ids)); r.rest.len > 0;)
+        count += !has_returned(s, tc_reader_u64(&r));
+    return count;
 }

@@ -16,7 +16,8 @@ void store__leftovers_delete(struct store *s, uint64_t group_id, bool has_stray_
  * ids of other groups. */
 void store__leftovers_tick(struct store *s, uint64_t now_ns,
                            bool (*builds_trees)(const struct replica *r));
-/* Count the trees whose deletion has yet to succeed. */
+/* Count the trees whose deletion has yet to succeed. A group that has returned is not counted,
+ * because only node/strays.h can tell its old files from those of its new replica. */
 uint64_t store__leftovers_count(const struct store *s);
 
 #endif

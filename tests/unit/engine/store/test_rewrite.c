@@ -278,6 +278,34 @@ static void a_tree_that_cannot_be_deleted_stalls_the_migration(void **state) {
     cluster_deinit(&c);
 }
 
+/* Create the group again, with this node as its only member. */
+static void recreate_group(struct node *n) {
+    Tercet__Pb__Partition partition = *store__find(c.nodes[1].store, GID)->desc->partition;
+    Tercet__Pb__Member member = *partition.members[0], *members = &member;
+    Tercet__Pb__CreateReplicaRequest req = TERCET__PB__CREATE_REPLICA_REQUEST__INIT;
+    req.replica_id = member.replica_id = NODES + 1;
+    req.partition = &partition;
+    partition.members = &members;
+    partition.n_members = 1;
+    OK(store_create_replica(n->store, &req));
+}
+
+static void a_group_that_returns_after_a_failed_deletion_is_migrated(void **state) {
+    (void)state;
+    start_plain_cluster(1);
+    struct node *n = &c.nodes[0];
+    plant_in_file(n, TREE ".000099.new"); /* the new replica neither owns nor deletes this file */
+    break_unlink(n, ".tree");
+    OK(store_delete_replica(n->store, GID));
+    n->env.fs->ops = real_ops;
+    recreate_group(n);
+    rotate();
+    assert_finishes_within(PATIENCE_MS);
+    restart(0);
+    assert_int_equal(store__find(n->store, GID)->state, REPLICA_OK);
+    cluster_deinit(&c);
+}
+
 static void a_deletion_that_is_not_repeated_only_delays_the_rewrite(void **state) {
     (void)state;
     start_plain_cluster(1);
@@ -344,6 +372,7 @@ int rewrite_tests(void) {
         cmocka_unit_test(rotten_descriptors_are_written_from_memory),
         cmocka_unit_test(a_restarted_store_migrates_without_waiting_for_a_timer),
         cmocka_unit_test(a_tree_that_cannot_be_deleted_stalls_the_migration),
+        cmocka_unit_test(a_group_that_returns_after_a_failed_deletion_is_migrated),
         cmocka_unit_test(a_deletion_that_is_not_repeated_only_delays_the_rewrite),
         cmocka_unit_test(a_tree_under_another_key_fails_the_start_and_is_kept),
         cmocka_unit_test(a_read_without_its_key_stops_the_store),
