@@ -6,6 +6,7 @@ struct check {
     struct stream_task *task;
     struct stream *stream;
     struct stream_table table;
+    uint64_t first_version; /* of the stream record, before `table` was read */
     uint64_t cluster_ms;
     uint64_t now_ms; /* the earlier of two clocks, so that one wrong clock expires nothing */
     bool damaged;    /* the end of a shard cannot be found */
@@ -70,7 +71,9 @@ static tc_err update_record(struct check *c) {
     struct stream *s = c->stream;
     Tercet__Pb__StreamRecord *r = stream__copy(c->task, &s->record->base);
     r->capture->state = next_state(c);
-    if (c->table.capture) /* the resource policy must last as long as the stream is readable */
+    /* The resource policy must last as long as the stream is readable. If the record has changed,
+     * a router may have copied a newer policy than this one. */
+    if (c->table.capture && s->version == c->first_version)
         r->capture->policy = c->table.capture->policy;
     if (c->table.descriptor) /* a new table gets its id when it is placed */
         r->table_id = max_u64(r->table_id, c->table.descriptor->table_id);
@@ -190,6 +193,7 @@ tc_err stream__check(struct stream_task *t, struct stream *stream) {
         return TC_OK;
     }
     TC_TRY(err);
+    c.first_version = stream->version;
     TC_TRY(stream__read_table(t, stream, &c.table));
     TC_TRY(t->env->cluster_ms(t->user, &c.cluster_ms));
     c.now_ms = min_u64(c.cluster_ms, t->env->wall_ms(t->user));

@@ -136,9 +136,7 @@ tc_err stream_settle(struct stream_task *t, const Tercet__Pb__SettleRequest *req
     reply->settled = true;
     for (size_t i = 0; d && i < d->n_captures; i++) {
         const Tercet__Pb__Capture *c = d->captures[i];
-        /* A policy may have changed, and must be copied to the stream record. */
-        if (c->policy ||
-            c->state != (schema_wants_capture(d, c) ? STREAM_ENABLED : STREAM_DISABLED))
+        if (c->state != (schema_wants_capture(d, c) ? STREAM_ENABLED : STREAM_DISABLED))
             TC_TRY(settle_capture(t, d->name, c->id, until_ms, reply));
     }
     return TC_OK;

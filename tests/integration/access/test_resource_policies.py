@@ -135,3 +135,22 @@ def test_a_restored_table_has_no_policy(db):
     wait_for("the backup", 90, lambda: db.describe_backup(**backup)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
     db.restore_table_from_backup(**backup, TargetTableName="unguarded")
     assert outcome(db.get_resource_policy, ResourceArn=active(db, "unguarded")["TableArn"]) == NO_POLICY
+
+
+def test_policy_changes_outlive_the_table_without_the_streams_daemon(cluster, db):
+    """This test comes last, because it leaves the daemon stopped."""
+    tables, deny = ("revoked", "restricted"), policy("Deny", "GetRecords")
+    revoked, restricted = (active(db, make_table(db, t, StreamSpecification=STREAM))["LatestStreamArn"] for t in tables)
+    db.put_resource_policy(ResourceArn=revoked, Policy=policy("Allow", "GetRecords"))
+    cluster.kill(*cluster.nodes("streams"))
+
+    def delete(table):
+        db.delete_table(TableName=table)
+        wait_for("the deletion", 90, lambda: outcome(db.describe_table, TableName=table) == "ResourceNotFoundException")
+
+    db.delete_resource_policy(ResourceArn=revoked)
+    delete("revoked")
+    assert outcome(db.get_resource_policy, ResourceArn=revoked) == NO_POLICY
+    db.put_resource_policy(ResourceArn=restricted, Policy=deny)
+    delete("restricted")
+    assert stored(db, restricted) == json.loads(deny)

@@ -4,19 +4,11 @@
 #include "proto/arena.h"
 #include "router/api/streams/api_stream_arn.h"
 #include "router/exec/replicas/exec_replica_view.h"
-#include "router/exec/streams/exec_settle.h"
 #include "schema/capture.h"
 #include "stream/state.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-
-#define STREAM_IN_USE                                                                              \
-    "Attempt to change a resource which is still in use: The stream is being changed"
-
-enum {
-    COPY_WAIT_MS = 1000, /* for tercet-streams to copy a policy to the stream's record */
-};
 
 struct target {
     struct tc_slice arn, table;
@@ -122,7 +114,7 @@ static bool is_unchanged(const struct exec_op *op, const Tercet__Pb__TableDescri
 static enum api_error apply(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     struct target t = target_of(op);
     if (!lists_target(op, d))
-        return exec__reject(&op->diag, API_RESOURCE_IN_USE, STREAM_IN_USE);
+        return exec__reject(&op->diag, API_RESOURCE_IN_USE, EXEC_STREAM_IN_USE_TEXT);
     enum api_error error = put_or_delete(
         op, d, t.is_stream ? &schema_find_capture(d, t.stream_id)->policy : &d->policy);
     if (error || is_unchanged(op, d) ||
@@ -131,27 +123,27 @@ static enum api_error apply(struct exec_op *op, Tercet__Pb__TableDescriptor *d) 
     return exec__require_active(op, d);
 }
 
-static void respond(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+static void finish_change(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+    struct target t = target_of(op);
     write_revision(op, previous_revision(op), revision_of(policy_in(op, d)));
+    if (t.is_stream) /* even without a change, because an earlier attempt may have failed here */
+        exec__copy_policy_and_complete(op, t.table, t.stream_id);
+    else
+        exec__complete(op);
 }
 
 static void write_if_changed(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
-    if (is_unchanged(op, d)) {
-        respond(op, d);
-        exec__complete(op);
-    } else {
+    if (is_unchanged(op, d))
+        finish_change(op, d);
+    else
         exec__change_write(op);
-    }
 }
 
 static void change_table(struct exec_op *op) {
-    struct target t = target_of(op);
-    exec__table_change(op, &(struct exec_change){.table_name = t.table,
+    exec__table_change(op, &(struct exec_change){.table_name = target_of(op).table,
                                                  .apply = apply,
                                                  .before = write_if_changed,
-                                                 .settles = t.is_stream,
-                                                 .settle_wait_ms = COPY_WAIT_MS,
-                                                 .respond = respond});
+                                                 .after = finish_change});
 }
 
 /* ---- a stream that its table no longer lists */
@@ -175,7 +167,7 @@ static void on_stream_written(struct route_call *call, tc_err err, const Protobu
     const struct old_stream *s = op->state;
     (void)reply, (void)partition;
     if (err == TC_ECONDITION) {
-        exec__fail(op, API_RESOURCE_IN_USE, STREAM_IN_USE);
+        exec__fail(op, API_RESOURCE_IN_USE, EXEC_STREAM_IN_USE_TEXT);
     } else if (err != TC_OK) {
         exec__storage_error(op, err, NULL);
     } else {
@@ -253,8 +245,6 @@ static void on_table_read(struct route_call *call, tc_err err, const ProtobufCMe
     }
     if (op->req->op->op == API_OP_GET_POLICY)
         get(op, policy_in(op, d));
-    else if (op->req->op->op == API_OP_PUT_POLICY && t.is_stream)
-        exec__require_streams(op, change_table);
     else
         change_table(op);
     tercet__pb__table_descriptor__free_unpacked(d, NULL);

@@ -70,7 +70,9 @@ static void on_count_read(struct route_call *call, tc_err err, const ProtobufCMe
 
 static void count_and_respond(struct exec_op *op) {
     const struct changing *c = op->state;
-    if (c->change.counted)
+    if (c->change.after)
+        c->change.after(op, c->descriptor);
+    else if (c->change.counted)
         exec__count_read(op, c->descriptor->table_id, on_count_read);
     else
         respond_to_change(op);

@@ -58,6 +58,8 @@ struct exec_change {
     bool (*counts)(const struct exec_op *op);
     /* Runs before `d` is written, and must call exec__change_write or respond. May be NULL. */
     void (*before)(struct exec_op *op, const Tercet__Pb__TableDescriptor *d);
+    /* Runs after `d` is written, in place of everything below, and must respond. May be NULL. */
+    void (*after)(struct exec_op *op, const Tercet__Pb__TableDescriptor *d);
     bool counted; /* read the counts for exec__change_count before responding */
     bool settles; /* complete the request with exec__settle_and_complete */
     uint32_t settle_wait_ms;
