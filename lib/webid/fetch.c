@@ -3,10 +3,12 @@
 #include "webid/webid_private.h"
 
 #include <curl/curl.h>
+#include <openssl/ssl.h>
 #include <strings.h>
 
 enum {
     HTTP_OK = 200,
+    THUMBPRINT_CHARS = 2 * SHA_DIGEST_LENGTH,
 };
 
 struct fetch {
@@ -48,6 +50,38 @@ static size_t receive(char *data, size_t size, size_t count, void *user) {
     return size * count;
 }
 
+static bool has_thumbprint(const X509 *certificate, const struct tc_buf *thumbprints) {
+    uint8_t digest[SHA_DIGEST_LENGTH];
+    char hex[THUMBPRINT_CHARS + 1];
+    if (!X509_digest(certificate, EVP_sha1(), digest, NULL) ||
+        !OPENSSL_buf2hexstr_ex(hex, sizeof hex, NULL, digest, sizeof digest, '\0'))
+        return false;
+    for (size_t at = 0; at + THUMBPRINT_CHARS <= thumbprints->len; at += THUMBPRINT_CHARS)
+        if (strncasecmp(hex, (const char *)thumbprints->data + at, THUMBPRINT_CHARS) == 0)
+            return true;
+    return false;
+}
+
+/* Anyone can present a certificate, so the chain must still lead to it. The store belongs to this
+ * transfer alone, and libcurl checks the host name afterward. */
+static int verify_chain(X509_STORE_CTX *context, void *thumbprints) {
+    STACK_OF(X509) *presented = X509_STORE_CTX_get0_untrusted(context);
+    for (int i = 0; i < sk_X509_num(presented); i++) {
+        X509 *certificate = sk_X509_value(presented, i);
+        if (has_thumbprint(certificate, thumbprints) &&
+            !X509_STORE_add_cert(X509_STORE_CTX_get0_store(context), certificate))
+            return 0;
+    }
+    X509_STORE_CTX_set_flags(context, X509_V_FLAG_PARTIAL_CHAIN);
+    return X509_verify_cert(context) == 1;
+}
+
+static CURLcode trust_thumbprints(CURL *curl, void *tls, void *thumbprints) {
+    (void)curl;
+    SSL_CTX_set_cert_verify_callback(tls, verify_chain, thumbprints);
+    return CURLE_OK;
+}
+
 static void configure(CURL *curl, const struct fetch *f, const char *url) {
     curl_easy_setopt(curl, CURLOPT_URL, url);
     curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "https");
@@ -60,6 +94,10 @@ static void configure(CURL *curl, const struct fetch *f, const char *url) {
     if (f->source->ca_file) {
         curl_easy_setopt(curl, CURLOPT_CAINFO, f->source->ca_file);
         curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+    } else if (f->source->thumbprints.len > 0 && f->bearer_token == NULL) {
+        /* An IAM administrator does not get to choose who may receive the operator's token. */
+        curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, trust_thumbprints);
+        curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, &f->source->thumbprints);
     }
     if (f->bearer_token && may_receive_token(f->source, url)) {
         curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);

@@ -75,6 +75,7 @@ void webid_free(struct webid *webid) {
         struct issuer *issuer = webid->issuers;
         webid->issuers = issuer->next;
         webid__keys_deinit(&issuer->keys);
+        tc_buf_deinit(&issuer->source.thumbprints);
         pthread_cond_destroy(&issuer->loaded);
         pthread_mutex_destroy(&issuer->lock);
         free(issuer->text);
@@ -116,6 +117,21 @@ static bool get_newer_keys(struct issuer *issuer, uint64_t now_ns, struct webid_
     while (issuer->is_loading && !issuer->load_failed)
         pthread_cond_wait(&issuer->loaded, &issuer->lock);
     return !issuer->load_failed;
+}
+
+/* The cached keys may have come from a server that is no longer trusted. A load in progress reads
+ * the thumbprints without the lock, so a change waits for it. */
+static void set_thumbprints(struct issuer *issuer, struct tc_slice thumbprints) {
+    struct tc_buf *current = &issuer->source.thumbprints;
+    while (!tc_slice_eq(tc_buf_slice(current), thumbprints)) {
+        if (issuer->is_loading) {
+            pthread_cond_wait(&issuer->loaded, &issuer->lock);
+            continue;
+        }
+        tc_buf_clear(current);
+        tc_buf_append_slice(current, thumbprints);
+        issuer->expires_at_ns = issuer->refresh_at_ns = issuer->retry_at_ns = 0;
+    }
 }
 
 static enum webid_result check_signature(struct issuer *issuer, const struct webid_token *token,
@@ -167,6 +183,7 @@ enum webid_result webid_verify(struct webid *webid, const struct webid_token *to
     pthread_mutex_unlock(&webid->lock);
 
     pthread_mutex_lock(&issuer->lock);
+    set_thumbprints(issuer, expected->thumbprints);
     const enum webid_result result = check_signature(issuer, token, expected->now_ns, ret_diag);
     pthread_mutex_unlock(&issuer->lock);
     return result == WEBID_OK ? check_claims(token, expected, ret_audience, ret_diag) : result;

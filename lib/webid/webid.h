@@ -81,6 +81,9 @@ struct webid_expected {
     struct tc_slice issuer;           /* the registered provider's URL, with "https://" */
     const struct tc_slice *audiences; /* its client ids */
     size_t audience_count;
+    /* SHA-1 digests in hex, without separators. If the issuer's server presents such a certificate,
+     * it is trusted like a certificate authority, unless ca-file or token-file is set. */
+    struct tc_slice thumbprints;
     uint64_t wall_s; /* seconds since 1970 */
     uint64_t now_ns; /* monotonic */
 };

@@ -48,6 +48,7 @@ struct webid_source {
     const char *keys_url;
     const char *ca_file;
     const char *token_file;
+    struct tc_buf thumbprints; /* from the latest webid_expected */
 };
 /* Parse one entry of the list, and check its files. The result points into `entry`. */
 TC_MUST_USE tc_err webid__source_parse(char *entry, struct webid_source *ret_source,

@@ -22,8 +22,13 @@ bool iam__remove_client_id(struct iam__op *op) {
 
 bool iam__set_thumbprints(struct iam__op *op) {
     op->edit->n_thumbprints = 0;
-    for (size_t i = 0, count = iam__get_count(op, "ThumbprintList"); i < count; i++)
-        IAM__APPEND(op, thumbprints, iam__get_member(op, "ThumbprintList", i, NULL));
+    for (size_t i = 0, count = iam__get_count(op, "ThumbprintList"); i < count; i++) {
+        char *thumbprint = iam__get_member(op, "ThumbprintList", i, NULL);
+        if (thumbprint[strspn(thumbprint, "0123456789abcdefABCDEF")] != '\0')
+            return iam_reply_fail(op->reply, IAM_INVALID_INPUT,
+                                  "A thumbprint must be a certificate's SHA-1 digest in hex.");
+        IAM__APPEND(op, thumbprints, thumbprint);
+    }
     return true;
 }
 

@@ -51,18 +51,22 @@ static bool verify_token(struct identity__call *c, const struct iam_entity *prov
     struct tc_slice *audiences =
         tc_arena_calloc(&c->arena, record->n_client_ids, sizeof *audiences);
     struct webid_diag diag = {0};
-    struct tc_buf issuer = {0};
+    struct tc_buf issuer = {0}, thumbprints = {0};
     for (size_t i = 0; i < record->n_client_ids; i++)
         audiences[i] = tc_slice_str(record->client_ids[i]);
+    for (size_t i = 0; i < record->n_thumbprints; i++)
+        tc_buf_append_str(&thumbprints, record->thumbprints[i]);
     tc_buf_append_slice(&issuer, ISSUER_SCHEME);
     tc_buf_append_str(&issuer, record->name);
     const struct webid_expected expected = {.issuer = tc_buf_slice(&issuer),
                                             .audiences = audiences,
                                             .audience_count = record->n_client_ids,
+                                            .thumbprints = tc_buf_slice(&thumbprints),
                                             .wall_s = c->origin.now_ms / 1000,
                                             .now_ns = daemon_now_ns()};
     const enum webid_result result =
         webid_verify(config->webid, token, &expected, ret_audience, &diag);
+    tc_buf_deinit(&thumbprints);
     tc_buf_deinit(&issuer);
     if (diag.problem[0] != '\0')
         DAEMON_WARN(config->log, "cannot load the keys of a token issuer: issuer=%s why=\"%s\"",

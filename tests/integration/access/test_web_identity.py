@@ -1,11 +1,13 @@
 """AssumeRoleWithWebIdentity, and how a router gets the keys of an issuer."""
+import hashlib
 import json
+import ssl
 import time
 
 import pytest
 
 from conftest import start
-from issuers import Server, make_certificate, run_application, trust_issuer
+from issuers import Server, make_certificate, openssl, run_application, trust_issuer
 from principals import allow, client_as, outcome
 from waiting import wait_for
 
@@ -33,6 +35,7 @@ def cluster(request, server, other_server):
     files = f"ca-file={server.certificate};token-file={token}"
     sources = [f"{server.url}/{name};{files}" for name in DISCOVERED]
     sources += [f"{server.url}/file;keys-file={keys}", f"{server.url}/direct;{files};keys-url={other_server.url}/direct/keys"]
+    sources += [f"{server.url}/bearer;token-file={token}"]
     yield from start(request, env={"TERCET_OIDC_KEY_SOURCES": ",".join(sources)})
 
 
@@ -104,3 +107,36 @@ def test_failed_discovery_is_explained(cluster, server, assume, name, logged):
     server.documents["/redirected/keys"] = server.publish("main") + "/keys"
     assert outcome(assume, **trust_issuer(cluster, name, url), WebIdentityToken=server.token(name)) == "IDPCommunicationError"
     wait_for("the reason in the log", 10, lambda: logged in cluster.logs(lines=100))
+
+
+def thumbprint(certificate):
+    return hashlib.sha1(ssl.PEM_cert_to_DER_cert(certificate.read_text())).hexdigest()
+
+
+def set_thumbprints(cluster, url, *thumbprints):
+    arn = "arn:aws:iam::000000000000:oidc-provider/" + url.removeprefix("https://")
+    return outcome(cluster.client(service="iam").update_open_id_connect_provider_thumbprint, OpenIDConnectProviderArn=arn, ThumbprintList=thumbprints)
+
+
+@pytest.mark.parametrize(("name", "if_listed"), [("private", "ok"), ("bearer", "IDPCommunicationError")])
+def test_a_thumbprint_is_trusted_while_it_is_listed(cluster, server, assume, name, if_listed):
+    url = server.publish(name)
+    role = trust_issuer(cluster, name, url)
+    for listed, expected in (([thumbprint(server.certificate)], if_listed), ([], "IDPCommunicationError")):
+        assert set_thumbprints(cluster, url, "0" * 40, *listed) == "ok"
+        assert outcome(assume, **role, WebIdentityToken=server.token(name)) == expected
+    assert set_thumbprints(cluster, url, "x" * 40) == "InvalidInput"
+
+
+@pytest.mark.parametrize(("name", "expected"), [("signed", "ok"), ("unsigned", "IDPCommunicationError"), ("misnamed", "IDPCommunicationError")])
+def test_the_chain_must_lead_from_the_host_to_the_thumbprint(cluster, server, assume, tmp_path, name, expected):
+    key, chain = make_certificate(tmp_path)
+    signer = ("-CA", chain, "-CAkey", key) if name == "unsigned" else ("-CA", server.certificate, "-CAkey", server.key)
+    host = "DNS:other.invalid" if name == "misnamed" else "IP:127.0.0.1"
+    leaf = openssl("req", "-x509", "-key", key, *signer, "-subj", "/CN=leaf", "-addext", f"subjectAltName={host}")
+    chain.write_bytes(leaf + server.certificate.read_bytes())
+    with Server(key, chain) as issuer:
+        url = issuer.publish(name)
+        role = trust_issuer(cluster, name, url)
+        assert set_thumbprints(cluster, url, thumbprint(server.certificate)) == "ok"
+        assert outcome(assume, **role, WebIdentityToken=issuer.token(name)) == expected
