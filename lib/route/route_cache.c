@@ -57,7 +57,7 @@ struct route_table *route__table_put(struct route *r, Tercet__Pb__TableDescripto
     }
     struct route_table *t = calloc(1, sizeof *t);
     TC_ASSERT(t != NULL);
-    *t = (struct route_table){.refs = 1, .descriptor = d};
+    *t = (struct route_table){.refs = 1, .descriptor = d, .refreshed_ns = daemon_now_ns()};
     if (known == NULL && r->tables.count >= ROUTE_TABLES_MAX)
         return t; /* the cache is full: return the table without caching it */
     if (known)

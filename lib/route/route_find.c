@@ -21,8 +21,12 @@ bool route__table_is_changing(const struct route_table *t) {
     return !schema_table_serves(t->descriptor);
 }
 
-static bool is_recent(uint64_t at_ns) {
-    return at_ns != 0 && daemon_now_ns() < at_ns + ROUTE_RECORD_AGE_MS * UINT64_C(1000000);
+static bool is_within(uint64_t at_ns, uint64_t age_ms) {
+    return at_ns != 0 && daemon_now_ns() < at_ns + age_ms * UINT64_C(1000000);
+}
+
+static bool is_memds_failing(const struct route *r) {
+    return is_within(r->failed_ns, ROUTE_RECORD_AGE_MS);
 }
 
 static bool is_best_effort(const struct route_find *f) {
@@ -34,9 +38,9 @@ bool route__table_satisfies(const struct route *r, const struct route_table *t,
                             const struct route_find *f) {
     if (route__table_is_changing(t))
         return false;
-    if (!f->wants_recent && !schema_has_policy(t->descriptor))
-        return true;
-    return is_recent(t->refreshed_ns) || is_recent(r->failed_ns);
+    const bool decides_access = f->wants_recent || schema_has_policy(t->descriptor);
+    const uint64_t age_ms_max = decides_access ? ROUTE_RECORD_AGE_MS : ROUTE_IDLE_RECORD_AGE_MS;
+    return is_within(t->refreshed_ns, age_ms_max) || is_memds_failing(r);
 }
 
 /* Return true if the find must wait for memds. Otherwise *ret_table is a reference to the cached
@@ -44,7 +48,7 @@ bool route__table_satisfies(const struct route *r, const struct route_table *t,
 static bool begin_find(struct route *r, struct route_find *f, struct route_table **ret_table) {
     struct route_table *t = route__table_get(r, f->name);
     bool is_hit = t && route__table_satisfies(r, t, f);
-    bool waits = !is_hit && !(is_best_effort(f) && is_recent(r->failed_ns));
+    bool waits = !is_hit && !(is_best_effort(f) && is_memds_failing(r));
     r->stats.finds++;
     r->stats.find_misses += !is_hit;
     route__begun(r, waits);

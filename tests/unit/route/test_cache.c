@@ -312,11 +312,29 @@ static void a_filling_replica_is_looked_up_again(void **state) {
     assert_false(route__table_is_changing(&table));
 }
 
+/* The table may have received its first resource policy in the meantime. */
+static void an_idle_record_is_looked_up_again(void **state) {
+    (void)state;
+    static struct route r;
+    Tercet__Pb__TableDescriptor d = TERCET__PB__TABLE_DESCRIPTOR__INIT;
+    d.status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
+    struct route_table t = {.descriptor = &d, .refreshed_ns = daemon_now_ns()};
+    const struct route_find by_root = {0}, by_user = {.wants_recent = true};
+    t.refreshed_ns -= ROUTE_RECORD_AGE_MS * UINT64_C(1000000);
+    assert_true(route__table_satisfies(&r, &t, &by_root));
+    assert_false(route__table_satisfies(&r, &t, &by_user));
+    t.refreshed_ns -= ROUTE_IDLE_RECORD_AGE_MS * UINT64_C(1000000);
+    assert_false(route__table_satisfies(&r, &t, &by_root));
+    r.failed_ns = daemon_now_ns();
+    assert_true(route__table_satisfies(&r, &t, &by_root));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(partitions_follow_the_model),
         cmocka_unit_test(leaders_of_one_group),
         cmocka_unit_test(newer_table_wins),
+        cmocka_unit_test(an_idle_record_is_looked_up_again),
         cmocka_unit_test(a_filling_replica_is_looked_up_again),
         cmocka_unit_test(a_record_without_valid_keys_is_rejected),
         cmocka_unit_test(a_full_cache_still_returns_tables),
