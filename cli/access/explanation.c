@@ -43,6 +43,8 @@ static void print_check(const struct json_node *check) {
                                : "  Allowed, because the root user needs no policy.");
     else if (json_node_is(decision, "explicitDeny"))
         puts("  Denied explicitly.");
+    else if (json_node_get(check, "Reason"))
+        PRINT("  Denied, because %.*s.\n", TEXT(check, "Reason"));
     else
         PRINT("  Denied, because no %.*s allows it.\n", TEXT(check, "PolicyType"));
     for (const struct json_node *s = statements->first; s; s = s->next)

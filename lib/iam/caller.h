@@ -75,6 +75,7 @@ struct iam_request {
     size_t key_count;
     policy_context_fn context;
     void *user;
+    uint64_t *steps; /* as in struct policy_request */
 };
 
 /* Decide a request, adding the global aws:* keys of the caller and the origin to its context.

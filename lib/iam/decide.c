@@ -119,7 +119,8 @@ void iam__evaluation_init(struct iam__evaluation *e, const struct iam_caller *ca
                     .resource = request->resource,
                     .is_prefix = request->is_prefix,
                     .context = look_up,
-                    .user = e},
+                    .user = e,
+                    .steps = request->steps},
         .caller = caller,
         .source = request,
         .arena = {.first_bytes = ARENA_FIRST_BYTES},
@@ -136,11 +137,11 @@ struct policy_decision iam_decide(const struct iam_caller *caller,
                                   const struct iam_request *request, struct tc_buf *denial) {
     struct iam__evaluation e;
     iam__evaluation_init(&e, caller ? caller : &iam__root, request);
+    if (e.caller->explanation)
+        iam__explain(e.caller->explanation, &e);
     struct policy_decision decision = policy_evaluate(&e.set, &e.request);
     if (denial && decision.verdict != POLICY_ALLOW)
         policy_append_denial(denial, &e.request, &decision);
-    if (e.caller->explanation)
-        iam__explain(e.caller->explanation, &e);
     iam__evaluation_deinit(&e);
     return decision;
 }

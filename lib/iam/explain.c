@@ -37,6 +37,10 @@ static void examine(const struct policy_set *set, enum policy_kind kind, struct 
 struct iam__report iam__report(struct iam__evaluation *e) {
     struct recorder recorder = {.evaluation = e};
     struct policy_request request = e->request;
+    /* A report must not use up the steps of the decision that it describes. */
+    const uint64_t steps_before = request.steps ? *request.steps : 0;
+    uint64_t steps = steps_before;
+    request.steps = &steps;
     request.context = record_key;
     request.user = &recorder;
     struct tc_buf findings = {0};
@@ -45,7 +49,8 @@ struct iam__report iam__report(struct iam__evaluation *e) {
     examine(&e->set, POLICY_SESSION, e->set.session, &request, &findings);
     examine(&e->set, POLICY_RESOURCE, e->set.resource, &request, &findings);
     examine(&e->set, POLICY_TRUST, e->set.trust, &request, &findings);
-    struct iam__report report = {.decision = policy_evaluate(&e->set, &e->request)};
+    steps = steps_before;
+    struct iam__report report = {.decision = policy_evaluate(&e->set, &request)};
     report.findings = (void *)tc_arena_dup(&e->arena, tc_buf_slice(&findings)).data;
     report.finding_count = findings.len / sizeof *report.findings;
     report.keys = (void *)tc_arena_dup(&e->arena, tc_buf_slice(&recorder.keys)).data;
@@ -87,6 +92,8 @@ static void put_text(struct tc_buf *out, const char *name, const char *text) {
 static const char *result_text(const struct iam__finding *f, const struct policy_decision *decision,
                                struct tc_arena *arena) {
     const struct policy_explanation *x = &f->explanation;
+    if (x->mismatch == POLICY_MISMATCH_UNKNOWN)
+        return "not evaluated, because the work limit was reached";
     if (x->mismatch == POLICY_MISMATCH_PRINCIPAL)
         return "the principal does not match";
     if (x->mismatch == POLICY_MISMATCH_RESOURCE)
@@ -143,6 +150,8 @@ void iam__explain(struct tc_buf *out, struct iam__evaluation *e) {
     put_slice(out, "Resource", e->request.resource);
     put_text(out, "Decision", iam__verdict_name(r.decision.verdict));
     put_text(out, "PolicyType", policy_kind_name(r.decision.kind));
+    if (r.decision.is_too_costly)
+        put_text(out, "Reason", POLICY_TOO_COSTLY_TEXT);
     tc_buf_append_str(out, ",\"Statements\":[");
     for (size_t i = 0; i < r.finding_count; i++)
         put_statement(out, &r.findings[i], result_text(&r.findings[i], &r.decision, &e->arena));

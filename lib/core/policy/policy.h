@@ -23,6 +23,7 @@
 enum {
     POLICY_DOCUMENT_BYTES_MAX = 128 * 1024, /* callers apply the lower limit of each kind */
     POLICY_MESSAGE_BYTES = 320,
+    POLICY_STEPS_MAX = 10 * 1000 * 1000, /* a step is about one comparison of short texts */
 };
 
 /* Identity, boundary and session policies have the same grammar, so a policy that was compiled as
@@ -94,6 +95,9 @@ struct policy_values {
     size_t count; /* 0: the key is absent */
 };
 
+/* Return true if `text` is valid for an existing condition operator, such as "NumericEquals". */
+bool policy_value_fits(const char *condition_operator, struct tc_slice text);
+
 /* Return the values of `key`, which is in lower case, such as "aws:resourcetag/team". The values
  * must stay valid and unchanged until policy_evaluate returns. Only statements whose action and
  * principal match look up keys, and they may look up a key more than once. */
@@ -108,6 +112,9 @@ struct policy_request {
     bool is_prefix;
     policy_context_fn context;
     void *user;
+    /* Counts the work, so that several calls share POLICY_STEPS_MAX. NULL: each has its own limit.
+     */
+    uint64_t *steps;
 };
 
 struct policy_ref {
@@ -155,7 +162,12 @@ struct policy_decision {
     /* Both are NULL for an implicit deny, and when the caller is allowed as the root user. */
     const struct policy_ref *ref;
     const struct policy_statement_info *statement;
+    bool is_too_costly; /* an implicit deny, because the evaluation exceeded POLICY_STEPS_MAX */
 };
+
+#define POLICY_TOO_COSTLY_TEXT                                                                     \
+    "evaluating the policies takes too much work; send a smaller request, or use fewer wildcards " \
+    "and values in the policies"
 
 /* Decide a request. Matching a pattern takes at most its length times the length of the value. */
 struct policy_decision policy_evaluate(const struct policy_set *set,
@@ -182,6 +194,7 @@ enum policy_mismatch {
     POLICY_MISMATCH_PRINCIPAL,
     POLICY_MISMATCH_RESOURCE,
     POLICY_MISMATCH_CONDITION,
+    POLICY_MISMATCH_UNKNOWN, /* the evaluation exceeded POLICY_STEPS_MAX */
 };
 
 struct policy_explanation {

@@ -122,6 +122,12 @@ static bool is_base64(struct tc_slice text) {
     return fault == JSON_BASE64_OK;
 }
 
+static bool is_valid_text(enum value_type type, struct tc_slice text) {
+    if (type == TYPE_BOOL || type == TYPE_NULL)
+        return tc_ascii_eq(text, TC_SLICE_LIT("true")) || tc_ascii_eq(text, TC_SLICE_LIT("false"));
+    return type != TYPE_BINARY || is_base64(text);
+}
+
 /* An operand that can never match is rejected, because it would silently disable a Deny. */
 static bool is_valid_operand(const struct policy_compiler *c, enum value_type type,
                              const struct json_node *operand) {
@@ -130,9 +136,15 @@ static bool is_valid_operand(const struct policy_compiler *c, enum value_type ty
         return false;
     if (type == TYPE_BOOL && c->has_variables && policy__take(&text, "${"))
         return true;
-    if (type == TYPE_BOOL || type == TYPE_NULL)
-        return tc_ascii_eq(text, TC_SLICE_LIT("true")) || tc_ascii_eq(text, TC_SLICE_LIT("false"));
-    return type != TYPE_BINARY || is_base64(text);
+    return is_valid_text(type, text);
+}
+
+bool policy_value_fits(const char *condition_operator, struct tc_slice text) {
+    struct policy_condition k = {0};
+    const bool exists = parse_operator(tc_slice_str(condition_operator), &k);
+    TC_ASSERT(exists);
+    union value value;
+    return is_valid_text(k.comparison->type, text) && parse_value(k.comparison->type, text, &value);
 }
 
 static tc_err compile_condition(struct policy_compiler *c, const struct json_node *list,
@@ -213,7 +225,10 @@ static bool operand_matches(const struct comparison *how, const union value *ope
 static bool value_passes(const struct policy_condition *k, struct tc_slice text,
                          const struct policy_request *request) {
     union value value;
-    if (!parse_value(k->comparison->type, text, &value))
+    const bool is_parsed = !is_textual(k->comparison->type);
+    if (!policy__spend(request, k->operand_count + (is_parsed ? POLICY__LOOKUP_STEPS : 1),
+                       text.len) ||
+        !parse_value(k->comparison->type, text, &value))
         return k->negated;
     for (size_t i = 0; i < k->operand_count; i++)
         if (operand_matches(k->comparison, &k->operands[i], &value, request))
@@ -221,11 +236,12 @@ static bool value_passes(const struct policy_condition *k, struct tc_slice text,
     return k->negated;
 }
 
-static bool holds_if_absent(const struct policy_condition *k) {
+static bool holds_if_absent(const struct policy_condition *k,
+                            const struct policy_request *request) {
     if (k->set != SET_NONE)
         return k->set == SET_ALL;
-    if (k->comparison->type == TYPE_NULL) /* its operands have no variables */
-        return value_passes(k, TC_SLICE_LIT("true"), /* request= */ NULL);
+    if (k->comparison->type == TYPE_NULL)
+        return value_passes(k, TC_SLICE_LIT("true"), request);
     return k->negated || k->if_exists;
 }
 
@@ -233,7 +249,7 @@ static bool holds(const struct policy_condition *k, bool deny,
                   const struct policy_request *request) {
     const struct policy_values values = request->context(request->user, k->key);
     if (values.count == 0)
-        return holds_if_absent(k);
+        return holds_if_absent(k, request);
     if (k->comparison->type == TYPE_NULL)
         return value_passes(k, TC_SLICE_LIT("false"), request);
     /* IAM does not define several values without a set operator. Choose the reading that permits
@@ -250,7 +266,8 @@ bool policy__conditions_hold(const struct policy_statement *statement,
                              struct policy_explanation *explanation) {
     for (size_t i = 0; i < statement->conditions.count; i++) {
         const struct policy_condition *k = &statement->conditions.items[i];
-        if (!holds(k, statement->deny, request)) {
+        if (!policy__spend(request, POLICY__LOOKUP_STEPS, k->key.len) ||
+            !holds(k, statement->deny, request)) {
             explanation->condition_operator = k->written_operator;
             explanation->condition_key = k->written_key;
             return false;
@@ -262,8 +279,11 @@ bool policy__conditions_hold(const struct policy_statement *statement,
 /* ---- warnings */
 
 static bool requires_key(const struct policy_conditions *conditions, struct tc_slice key) {
+    uint64_t steps = 0;
+    const struct policy_request no_request = {.steps = &steps}; /* Null has no variables */
     for (size_t i = 0; i < conditions->count; i++)
-        if (tc_slice_eq(conditions->items[i].key, key) && !holds_if_absent(&conditions->items[i]))
+        if (tc_slice_eq(conditions->items[i].key, key) &&
+            !holds_if_absent(&conditions->items[i], &no_request))
             return true;
     return false;
 }

@@ -69,16 +69,17 @@ static struct finding search(const struct policy_set *set, const struct policy_l
             if (match(set, s, request, &unused, &reach) != POLICY_MATCHES)
                 continue;
             if (s->deny)
-                return (struct finding){{POLICY_EXPLICIT_DENY, kind, ref, &s->info}, reach};
+                return (struct finding){{POLICY_EXPLICIT_DENY, kind, ref, .statement = &s->info},
+                                        reach};
             if (reach > best.reach)
-                best = (struct finding){{POLICY_ALLOW, kind, ref, &s->info}, reach};
+                best = (struct finding){{POLICY_ALLOW, kind, ref, .statement = &s->info}, reach};
         }
     }
     return best;
 }
 
-struct policy_decision policy_evaluate(const struct policy_set *set,
-                                       const struct policy_request *request) {
+static struct policy_decision decide(const struct policy_set *set,
+                                     const struct policy_request *request) {
     const struct finding found[] = {
         [POLICY_IDENTITY] = search(set, &set->identity, POLICY_IDENTITY, request),
         [POLICY_BOUNDARY] = search(set, &set->boundary, POLICY_BOUNDARY, request),
@@ -109,6 +110,24 @@ struct policy_decision policy_evaluate(const struct policy_set *set,
     return grant->decision;
 }
 
+static struct policy_request with_counter(const struct policy_request *request,
+                                          uint64_t *own_steps) {
+    struct policy_request counted = *request;
+    if (counted.steps == NULL)
+        counted.steps = own_steps;
+    return counted;
+}
+
+struct policy_decision policy_evaluate(const struct policy_set *set,
+                                       const struct policy_request *request) {
+    uint64_t own_steps = 0;
+    const struct policy_request counted = with_counter(request, &own_steps);
+    const struct policy_decision decision = decide(set, &counted);
+    if (policy__is_exhausted(&counted)) /* a Deny may have been missed */
+        return (struct policy_decision){.verdict = POLICY_IMPLICIT_DENY, .is_too_costly = true};
+    return decision;
+}
+
 size_t policy_statement_count(const struct policy *policy) {
     return policy->count;
 }
@@ -119,6 +138,10 @@ struct policy_explanation policy_explain(const struct policy_set *set, const str
     const struct policy_statement *s = &policy->statements[index];
     struct policy_explanation explanation = {.statement = &s->info, .deny = s->deny};
     enum policy_reach reach;
-    explanation.mismatch = match(set, s, request, &explanation, &reach);
+    uint64_t own_steps = 0;
+    const struct policy_request counted = with_counter(request, &own_steps);
+    explanation.mismatch = match(set, s, &counted, &explanation, &reach);
+    if (policy__is_exhausted(&counted))
+        explanation.mismatch = POLICY_MISMATCH_UNKNOWN;
     return explanation;
 }

@@ -3,6 +3,7 @@
 
 struct narrowing {
     struct policy_request request;
+    uint64_t steps;
     bool used_variable;
     struct tc_arena *arena;
 };
@@ -34,7 +35,7 @@ static size_t narrow_statements(struct narrowing *n, const struct policy *policy
     size_t count = 0;
     for (size_t i = 0; policy && i < policy->count; i++) {
         struct policy_statement s = policy->statements[i];
-        if (!narrow_statement(n, &s))
+        if (!narrow_statement(n, &s) || policy__is_exhausted(&n->request))
             continue;
         if (out)
             out[count] = s;
@@ -68,12 +69,16 @@ static tc_err narrow_list(struct narrowing *n, struct policy_list *list) {
 struct policy_set policy_narrow(const struct policy_set *set, struct tc_slice action,
                                 struct tc_slice resource, struct tc_arena *arena) {
     struct narrowing n = {
-        .request = {.action = action, .resource = resource, .context = note_variable, .user = &n},
+        .request = {.action = action,
+                    .resource = resource,
+                    .context = note_variable,
+                    .user = &n,
+                    .steps = &n.steps},
         .arena = arena,
     };
     struct policy_set result = *set;
     const bool fits = narrow_list(&n, &result.identity) == TC_OK &&
                       narrow_list(&n, &result.boundary) == TC_OK &&
                       narrow_list(&n, &result.session) == TC_OK;
-    return fits ? result : *set;
+    return fits && !policy__is_exhausted(&n.request) ? result : *set;
 }

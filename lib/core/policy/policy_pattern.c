@@ -1,6 +1,7 @@
 /* Text with wildcards and policy variables. A pattern is compiled to a list of pieces, so the value
  * of a variable is never scanned for wildcards. */
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "core/policy/policy_private.h"
 
 enum {
@@ -141,6 +142,7 @@ tc_err policy__compile_pattern(struct policy_compiler *c, struct tc_slice text, 
 /* ---- matching */
 
 struct matcher {
+    const struct policy_request *request;
     const struct policy_pattern *pattern;
     const struct tc_slice *variables;
     struct tc_slice value;
@@ -156,6 +158,8 @@ static bool look_up_variables(const struct policy_pattern *pattern,
         const struct policy_piece *piece = &pattern->pieces[i];
         if (piece->type != PIECE_VARIABLE)
             continue;
+        if (!policy__spend(request, POLICY__LOOKUP_STEPS, piece->key.len))
+            return false;
         const struct policy_values values = request->context(request->user, piece->key);
         if (values.count != 1 && !piece->has_default)
             return false;
@@ -202,7 +206,8 @@ static bool skip_piece(const struct matcher *m, const struct policy_piece *piece
         return m->is_open || text.len == 0;
     if (m->is_open && text.len > rest.len)
         text.len = rest.len;
-    if (rest.len < text.len || !text_eq(m->pattern, text, tc_slice(rest.data, text.len)))
+    if (rest.len < text.len || !policy__spend(m->request, 0, text.len) ||
+        !text_eq(m->pattern, text, tc_slice(rest.data, text.len)))
         return false;
     *at += text.len;
     return true;
@@ -227,6 +232,8 @@ static bool match(const struct matcher *m) {
     const struct policy_piece *after_star = NULL;
     size_t at = 0, star_end = 0;
     while ((piece < end && !m->is_open) || at < m->value.len) {
+        if (!policy__spend(m->request, 1, 0))
+            return false;
         if (piece < end && piece->type == PIECE_ANY) {
             after_star = ++piece;
             star_end = at = next_candidate(m, piece, at);
@@ -247,7 +254,10 @@ static bool match(const struct matcher *m) {
 static bool run(const struct policy_pattern *pattern, struct tc_slice value, bool is_open,
                 const struct policy_request *request) {
     struct tc_slice variables[VARIABLES_MAX];
+    if (!policy__spend(request, pattern->count, value.len))
+        return false;
     const struct matcher m = {
+        .request = request,
         .pattern = pattern,
         .variables = variables,
         .value = value,
@@ -263,6 +273,8 @@ bool policy__pattern_matches(const struct policy_pattern *pattern, struct tc_sli
         return value.len == 0;
     /* Most patterns are decided by their first or last piece. */
     const struct policy_piece *first = pattern->pieces, *last = first + pattern->count - 1;
+    if (!policy__spend(request, 1, max_u64(first->text.len, last->text.len)))
+        return false;
     if (first == last && first->type == PIECE_LITERAL)
         return text_eq(pattern, first->text, value);
     if (first == last && first->type == PIECE_ANY)

@@ -60,6 +60,22 @@ struct policy_compiler {
     bool has_variables; /* the version is 2012-10-17 */
 };
 
+enum {
+    POLICY__BYTES_PER_STEP = 16,
+    POLICY__LOOKUP_STEPS = 16, /* to look up a key, or to parse a value */
+};
+
+/* From this point on, matching gives up and its results mean nothing. */
+static inline bool policy__is_exhausted(const struct policy_request *request) {
+    return *request->steps > POLICY_STEPS_MAX;
+}
+
+/* Count steps and examined bytes. Return false if the work must stop. */
+static inline bool policy__spend(const struct policy_request *request, size_t steps, size_t bytes) {
+    *request->steps += steps + bytes / POLICY__BYTES_PER_STEP;
+    return !policy__is_exhausted(request);
+}
+
 static inline bool policy__is_digit(uint8_t c) {
     return c >= '0' && c <= '9';
 }

@@ -92,7 +92,9 @@ void policy_append_denial(struct tc_buf *out, const struct policy_request *reque
     tc_buf_printf(out, "User: %.*s is not authorized to perform: %.*s on resource: %.*s",
                   TC_SLICE_ARGS(request->caller->arn), TC_SLICE_ARGS(request->action),
                   TC_SLICE_ARGS(request->resource));
-    if (decision->verdict == POLICY_EXPLICIT_DENY)
+    if (decision->is_too_costly)
+        tc_buf_append_str(out, " because " POLICY_TOO_COSTLY_TEXT);
+    else if (decision->verdict == POLICY_EXPLICIT_DENY)
         tc_buf_printf(out, " with an explicit deny in %s %s",
                       decision->kind == POLICY_IDENTITY ? "an" : "a", kind);
     else

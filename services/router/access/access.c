@@ -63,6 +63,8 @@ static struct tc_slice describe(struct access_request *a, const struct access_ne
                                 const struct policy_decision *d) {
     const char *kind = policy_kind_name(d->kind);
     struct tc_buf text = {0};
+    if (d->is_too_costly)
+        return TC_SLICE_LIT(POLICY_TOO_COSTLY_TEXT);
     if (d->verdict == POLICY_EXPLICIT_DENY)
         tc_buf_printf(&text, "statement %u of the %s %s denies it", d->statement->index + 1, kind,
                       d->ref->name ? d->ref->name : "");
@@ -94,7 +96,8 @@ struct verdict {
 };
 
 static struct verdict evaluate(struct access_request *a, const struct access_need *need,
-                               const Tercet__Pb__TableDescriptor *d, const struct policy *policy) {
+                               const Tercet__Pb__TableDescriptor *d, const struct policy *policy,
+                               uint64_t *steps) {
     struct access_context context = {.a = a, .need = need, .descriptor = d};
     const struct policy_ref ref = {policy, need->is_stream ? "of the stream" : "of the table"};
     struct iam_request request = {
@@ -105,6 +108,7 @@ static struct verdict evaluate(struct access_request *a, const struct access_nee
         .resource_policy = {&ref, policy != NULL},
         .context = access__lookup,
         .user = &context,
+        .steps = steps,
     };
     if (need->region.len > 0)
         request.origin.region = need->region;
@@ -134,7 +138,7 @@ static struct tc_slice discreet_message(struct access_request *a, const struct a
                                         struct tc_slice message) {
     if (!need->uses_record || a->explaining)
         return message;
-    struct verdict if_missing = evaluate(a, need, NULL, NULL);
+    struct verdict if_missing = evaluate(a, need, NULL, NULL, &a->steps_if_missing);
     return if_missing.message.len > 0 ? if_missing.message : message;
 }
 
@@ -150,7 +154,7 @@ static void apply_policies(struct access_request *a, struct access_need *need,
         forbid(a, need,
                TC_SLICE_LIT("only the root user may read a Kinesis destination's records"));
     } else if (a->caller || policy) {
-        struct verdict v = evaluate(a, need, table->descriptor, policy);
+        struct verdict v = evaluate(a, need, table->descriptor, policy, &a->steps);
         need->is_explicit = v.is_explicit;
         if (v.message.len > 0)
             record_denial(a, need, v.message, v.reason);
@@ -165,7 +169,7 @@ bool access_keeps_control(struct access_request *a, const Tercet__Pb__TableDescr
     struct access_need need = *a->needs;
     need.action = TC_SLICE_LIT(ACCESS_SERVICE ":PutResourcePolicy");
     need.new_tags = NULL;
-    return evaluate(a, &need, d, policy).message.len == 0;
+    return evaluate(a, &need, d, policy, &a->steps).message.len == 0;
 }
 
 /* ---- rules that no policy can change */

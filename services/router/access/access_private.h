@@ -76,6 +76,8 @@ struct access_request {
     struct tc_slice invalid_statement; /* why a PartiQL statement has no needs */
     struct tc_slice explained;         /* the principal that an explanation was requested for */
     struct access_explaining *explaining;
+    uint64_t steps;            /* of policy evaluation, for all needs together */
+    uint64_t steps_if_missing; /* counted apart, so that a denial's text depends on no table */
     bool has_origin;
     struct iam_origin origin;
 };

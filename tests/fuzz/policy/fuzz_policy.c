@@ -39,11 +39,13 @@ static enum policy_verdict decide(const struct policy *policy, enum policy_kind 
         const struct policy_explanation e = policy_explain(&set, policy, i, &request);
         denied |= e.deny && e.mismatch == POLICY_MATCHES;
     }
-    const enum policy_verdict verdict = policy_evaluate(&set, &request).verdict;
-    TC_ASSERT(denied == (verdict == POLICY_EXPLICIT_DENY));
+    const struct policy_decision decision = policy_evaluate(&set, &request);
+    const enum policy_verdict verdict = decision.verdict;
+    TC_ASSERT(decision.is_too_costly || denied == (verdict == POLICY_EXPLICIT_DENY));
     struct tc_arena arena = {0};
     const struct policy_set narrowed = policy_narrow(&set, request.action, value, &arena);
-    TC_ASSERT(request.is_prefix || policy_evaluate(&narrowed, &request).verdict == verdict);
+    TC_ASSERT(request.is_prefix || decision.is_too_costly ||
+              policy_evaluate(&narrowed, &request).verdict == verdict);
     tc_arena_deinit(&arena);
     return verdict;
 }

@@ -161,6 +161,17 @@ def test_a_repeated_transaction_is_authorized_again(root, ann):
     assert not ann.may("TransactWriteItems", request("ann"))
 
 
+def test_the_parts_of_a_request_share_a_work_limit(ann):
+    def reads(count):
+        return {"TransactItems": [{"Get": {**ONE, "Key": {**ONE["Key"], **strings(pk=f"{i:02000}")}}} for i in range(count)]}
+
+    ann.grant(allow(), deny(condition={"StringLike": {"dynamodb:LeadingKeys": [f"*secret{i}*" for i in range(50)]}}))
+    assert ann.may("TransactGetItems", reads(100))
+    ann.grant(allow(), deny(condition={"StringLike": {"dynamodb:LeadingKeys": "*" + "?" * 1000 + "x*"}}))
+    assert ann.may("TransactGetItems", reads(2))
+    assert "takes too much work" in denial(ann.send("TransactGetItems", reads(100)))
+
+
 def test_changes_reach_a_router_that_has_been_idle(root, ann):
     by_tag, by_policy = {"TableName": "numbers"}, {"TableName": "bytes"}
     ann.grant(allow(condition={"StringEquals": {"aws:ResourceTag/owner": "${aws:username}"}}))

@@ -363,6 +363,31 @@ static void every_allocation_may_fail(void **state) {
     assert_int_equal(err, TC_OK);
 }
 
+/* The Deny does not match, but finding that out takes about 250,000 steps. */
+static void requests_are_denied_once_their_steps_are_used_up(void **state) {
+    (void)state;
+    char wildcards[501] = "", value[751] = "";
+    memset(wildcards, '?', sizeof wildcards - 1);
+    context = memset(value, 'a', sizeof value - 1);
+    const struct policy_set set = {
+        .identity = compile(
+            POLICY_IDENTITY,
+            DOCUMENT(ALLOW_ALL "},{" DENY_ALL ",'Condition':{'StringLike':{'a:k':'*%sb*'}}"),
+            wildcards)};
+    uint64_t steps = 0;
+    request.steps = &steps;
+    int allowed = 0;
+    while (allowed < 100 && verdict(&set) == POLICY_ALLOW)
+        allowed++;
+    assert_in_range(allowed, 30, 50);
+    assert_in_range(steps, POLICY_STEPS_MAX, POLICY_STEPS_MAX + 100);
+    assert_true(policy_evaluate(&set, &request).is_too_costly);
+    assert_int_equal(policy_explain(&set, set.identity.items[0].policy, 1, &request).mismatch,
+                     POLICY_MISMATCH_UNKNOWN);
+    request.steps = NULL;
+    assert_int_equal(verdict(&set), POLICY_ALLOW);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(malformed_documents_are_rejected, reset),
@@ -375,6 +400,7 @@ int main(void) {
         cmocka_unit_test_setup(principals_are_rewritten_in_place, reset),
         cmocka_unit_test_setup(a_decision_names_its_statement, reset),
         cmocka_unit_test_setup(an_unguarded_for_all_values_is_reported, reset),
+        cmocka_unit_test_setup(requests_are_denied_once_their_steps_are_used_up, reset),
         cmocka_unit_test_setup(every_allocation_may_fail, reset),
     };
     return cmocka_run_group_tests(tests, NULL, reset);
