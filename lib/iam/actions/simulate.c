@@ -127,19 +127,41 @@ static bool read_policies(struct iam__op *op, struct simulation *s) {
            add_policy(op, "ResourcePolicy", resource, POLICY_RESOURCE, &s->request.resource_policy);
 }
 
-/* ContextKeyType adds nothing, because each condition operator parses the text itself. */
-static void read_context(struct iam__op *op, struct simulation *s) {
+/* The type only restricts the values, because each condition operator parses the text itself. */
+static bool fits_type(struct policy_values values, const char *type) {
+    static const char *const operators[][2] = {
+        {"numeric", "NumericEquals"}, {"boolean", "Bool"},    {"ip", "IpAddress"},
+        {"binary", "BinaryEquals"},   {"date", "DateEquals"},
+    };
+    const char *condition_operator = "StringEquals";
+    for (size_t i = 0; i < IAM__COUNT(operators); i++)
+        if (tc_slice_has_prefix(tc_slice_str(type), tc_slice_str(operators[i][0])))
+            condition_operator = operators[i][1];
+    for (size_t i = 0; i < values.count; i++)
+        if (!policy_value_fits(condition_operator, values.items[i]))
+            return false;
+    return values.count <= 1 || strstr(type, "List") != NULL;
+}
+
+static bool read_context(struct iam__op *op, struct simulation *s) {
     struct policy_values names = iam__get_values(op, "ContextEntries", "ContextKeyName");
     struct iam_context_key *keys = tc_arena_calloc(op->arena, names.count, sizeof *keys);
     for (size_t i = 0; i < names.count; i++) {
         const char *list =
             iam__format(op->arena, "ContextEntries.member.%zu.ContextKeyValues", i + 1);
         keys[i] = (struct iam_context_key){names.items[i], iam__get_values(op, list, NULL)};
+        const char *type = iam__get_member(op, "ContextEntries", i, "ContextKeyType");
+        if (type && !fits_type(keys[i].values, type))
+            return iam_reply_fail(op->reply, IAM_INVALID_INPUT,
+                                  "The values of context entry %zu do not fit the type %s. Check "
+                                  "their format, and use a List type for several values.",
+                                  i + 1, type);
         for (size_t v = 0; v < keys[i].values.count; v++)
             s->value_bytes += keys[i].values.items[v].len + 1;
     }
     s->request.keys = keys;
     s->request.key_count = names.count;
+    return true;
 }
 
 static void add_pairs(struct iam__op *op, struct simulation *s) {
@@ -181,9 +203,8 @@ static bool simulate(struct iam__op *op, const struct iam_caller *caller) {
         s.caller.principal.type = POLICY_CALLER_USER;
         s.caller.principal.arn = tc_slice_str(arn);
     }
-    if (!read_policies(op, &s))
+    if (!read_policies(op, &s) || !read_context(op, &s))
         return false;
-    read_context(op, &s);
     add_pairs(op, &s);
     op->page_rows_max = WORK_MAX / work_per_result(&s);
     if (op->page_rows_max == 0)

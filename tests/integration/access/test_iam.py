@@ -251,3 +251,14 @@ def test_every_action_is_denied_without_revealing_whether_its_subject_exists(clu
         Entity(iam, kind, "hidden", Path="/secret/")
     Entity(iam, "OpenIDConnectProvider", "hidden")
     assert [denial(action) for action in actions] == before
+
+
+@pytest.mark.parametrize(("kind", "valid"), [("string", "x"), ("numeric", "1.5"), ("boolean", "true"), ("ip", "10.0.0.1"), ("binary", "eA=="), ("date", "2020-01-01")])
+def test_simulated_values_must_fit_their_type(iam, kind, valid):
+    def simulate(key_type, *values):
+        entry = {"ContextKeyName": "test:key", "ContextKeyValues": values, "ContextKeyType": key_type}
+        return outcome(iam.simulate_custom_policy, PolicyInputList=[SCAN], ActionNames=["dynamodb:Scan"], ContextEntries=[entry])
+
+    assert simulate(kind, valid) == simulate(kind + "List", valid, valid) == "ok"
+    assert simulate(kind, valid, valid) == "InvalidInput"
+    assert simulate(kind + "List", valid, "?") == ("ok" if kind == "string" else "InvalidInput")
