@@ -253,7 +253,8 @@ def test_every_action_is_denied_without_revealing_whether_its_subject_exists(clu
     assert [denial(action) for action in actions] == before
 
 
-@pytest.mark.parametrize(("kind", "valid"), [("string", "x"), ("numeric", "1.5"), ("boolean", "true"), ("ip", "10.0.0.1"), ("binary", "eA=="), ("date", "2020-01-01")])
+@pytest.mark.parametrize(("kind", "valid"), [("string", "x"), ("numeric", "1.5"), ("boolean", "true"), ("ip", "10.0.0.1"),
+                                             ("binary", "eA=="), ("date", "2020-01-01")])
 def test_simulated_values_must_fit_their_type(iam, kind, valid):
     def simulate(key_type, *values):
         entry = {"ContextKeyName": "test:key", "ContextKeyValues": values, "ContextKeyType": key_type}
