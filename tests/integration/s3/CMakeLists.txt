@@ -5,4 +5,4 @@ target_compile_options(test_objstore_s3 PRIVATE ${TC_WARNINGS} -Wno-missing-prot
 target_compile_definitions(test_objstore_s3 PRIVATE _GNU_SOURCE)
 target_include_directories(test_objstore_s3 PRIVATE
     ${PROJECT_SOURCE_DIR}/tests/unit/objstore/dir)
-target_link_libraries(test_objstore_s3 PRIVATE objstore env_posix cmocka)
+target_link_libraries(test_objstore_s3 PRIVATE objstore_encrypted objstore env_posix cmocka)

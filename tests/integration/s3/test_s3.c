@@ -6,6 +6,7 @@
 
 #include "env/posix/posix.h"
 #include "objstore/credentials.h"
+#include "objstore/encrypted/manage.h"
 
 #include <stdio.h>
 
@@ -177,6 +178,42 @@ static void test_shared_bucket(void **state) {
     objstore_free(o);
 }
 
+/* There is no other writer whose lease would have to expire. */
+static void skip_pause(void *user, uint32_t ms) {
+    (void)user;
+    (void)ms;
+}
+
+/* check_store accepts a server without If-Match, but an online migration depends on it. */
+static void test_online_migration(void **state) {
+    (void)state;
+    const struct tc_slice plain = TC_SLICE_LIT("planted-value");
+    struct objstore_s3_config c = make_config();
+    struct objstore_migration migration = {.pause = skip_pause};
+    struct objstore *bucket = NULL;
+    struct tc_buf out = {0};
+    c.prefix = "tercet/migration/";
+    OK(objstore_s3_new(&c, &bucket));
+    OK(objstore_put(bucket, "groups/1/a", plain));
+
+    struct objstore_keys *keys =
+        objstore_keys_new(crypto_root_development(), crypto_random_system(), c.clock);
+    struct objstore *archive = objstore_encrypted_new(bucket, keys);
+    OK(objstore_encryption_enable(archive));
+    OK(objstore_encryption_migrate(archive, &migration));
+    assert_int_equal(migration.encrypted, 1);
+    OK(objstore_encryption_rewrap(archive));
+
+    OK(objstore_get(bucket, "groups/1/a", &out));
+    assert_null(memmem(out.data, out.len, plain.data, plain.len));
+    tc_buf_clear(&out);
+    OK(objstore_get(archive, "groups/1/a", &out));
+    assert_true(tc_slice_eq(tc_buf_slice(&out), plain));
+    tc_buf_deinit(&out);
+    objstore_free(archive);
+    objstore_keys_free(keys);
+}
+
 static void test_connection_refused(void **state) {
     (void)state;
     struct objstore_s3_config c = make_config();
@@ -201,6 +238,7 @@ int main(void) {
         cmocka_unit_test(test_wrong_secret_is_rejected),
         cmocka_unit_test(test_flaky_server),
         cmocka_unit_test(test_shared_bucket),
+        cmocka_unit_test(test_online_migration),
         cmocka_unit_test(test_connection_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
