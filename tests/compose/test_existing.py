@@ -1,4 +1,6 @@
 """Setups that worked with the released image and compose file still work."""
+import os
+import re
 import shutil
 
 import pytest
@@ -8,6 +10,17 @@ from compose_cluster import IMAGE, PORT, Load
 RELEASE = "3817545"
 RELEASED_OPTIONS = ("--storage storage-a:7000,memds-a:7000 --scrubber scrubber-a:7000 --cluster compose "
                     "--tls-cert /tls/node.crt --tls-key /tls/node.key --tls-ca /tls/ca.crt").split()
+
+
+def back_up_root_key(cluster):
+    """Run the command of docker/README.md, and return the name of the key in the backup."""
+    [command] = re.findall(r"^    (.*>compose-root.key.*)$", (ROOT / "docker/README.md").read_text(), re.M)
+    shell = ("bash", "-c", command.replace("docker/", "./"))
+    run(*shell, cwd=cluster.directory, env=cluster.env, input="")
+    assert "cannot overwrite" in attempt(*shell, cwd=cluster.directory, env=cluster.env, input="").stderr
+    backup = cluster.directory / "compose-root.key"
+    assert backup.stat().st_mode & 0o777 == 0o600
+    return run(f"{os.environ['TERCET_BIN']}/tercet", "encryption", "check-key", f"file:{backup}").split()[0]
 
 
 def test_commands_find_the_single_container():
@@ -42,6 +55,9 @@ def test_volumes_of_the_released_compose_file(cluster):
     load.check_ledger()
     for command in ("nodes", "heal", "scrub"):
         cluster.tercet(command, *RELEASED_OPTIONS)
+
+    cluster.compose("exec", "-T", "archiver-a", "tercet", "encryption", "enable")
+    assert back_up_root_key(cluster) in cluster.compose("exec", "-T", "archiver-a", "tercet", "encryption", "status")
 
     cluster.scale_storage("a", 2)  # with the released certificate
     cluster.compose("down")

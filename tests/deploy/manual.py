@@ -32,10 +32,14 @@ def execute(datacenter, script):
     return done.stdout
 
 
-def execute_with_printed(datacenter, command):
+def printed_commands(datacenter, command):
     printed = re.findall(r"^  \S.*\n", execute(datacenter, command), re.M)
     assert printed
-    execute(datacenter, "".join(printed))
+    return printed
+
+
+def execute_with_printed(datacenter, command):
+    execute(datacenter, "".join(printed_commands(datacenter, command)))
 
 
 def follow(datacenter, page, heading):
@@ -59,9 +63,9 @@ class Ledger:
         self.thread = threading.Thread(target=self.write, daemon=True)
         self.thread.start()
 
-    def client(self, host=C):
-        key, secret = (self.directory / C / "credentials").read_text().split()[0].split(":")
-        return boto3.Session().client("dynamodb", endpoint_url=f"https://{host}:8000", verify=str(self.directory / "ca.crt"), region_name="us-east-1",
+    def client(self, host=C, service="dynamodb", access_key=None):
+        key, secret = access_key or (self.directory / C / "credentials").read_text().split()[0].split(":")
+        return boto3.Session().client(service, endpoint_url=f"https://{host}:8000", verify=str(self.directory / "ca.crt"), region_name="us-east-1",
                                       aws_access_key_id=key, aws_secret_access_key=secret, config=Config(retries={"mode": "standard", "max_attempts": 8}))
 
     def write(self):

@@ -4,15 +4,17 @@ import re
 import sys
 import time
 
+from botocore.exceptions import ClientError
 from commands import run, wait_for
 
 from datacenter import S3_IP
-from manual import B2, ROOT, SCALING, A, B, C, assert_healthy, expect_alerts, follow, status
+from manual import B2, GUIDE, ROOT, SCALING, A, B, C, assert_healthy, blocks, execute, execute_with_printed, expect_alerts, follow, printed_commands, status
 
 sys.path.append(str(ROOT / "tests/integration"))
 import damage  # noqa: E402
 
 DATA = "/var/lib/tercet/storage"
+ROOT_KEY = "/etc/tercet/root.key"
 RUN_ELSEWHERE = {"certificates", "failover", "lost-region", "replication-lag", "regions-differ"}  # by test_guide.py and tests/integration/regions
 NOT_RUN = {(page.stem, command.split("  #")[0].split(" # ")[0].strip()) for page in (ROOT / "docs/runbooks").glob("*.md")
            for command in re.findall(r"^ {4,}((?:tercet|systemctl|journalctl|curl|du|tail|grep) .*)$", page.read_text(), re.M)
@@ -41,6 +43,19 @@ def on(datacenter, hosts, command):
 
 def wipe(datacenter, *hosts):
     on(datacenter, hosts, f"systemctl stop tercet@storage && rm -rf {DATA}")
+
+
+def erase_cluster(datacenter):
+    """Leave only the archive and the installed packages."""
+    on(datacenter, datacenter.machines, "systemctl stop 'tercet@*' && rm -rf /etc/tercet /var/lib/tercet/*")
+    execute(datacenter, "rm -r cluster")
+
+
+def install_only(datacenter, init):
+    """Run `tercet init` and the `tercet install` commands that it prints. Return the other printed commands."""
+    printed = printed_commands(datacenter, init)
+    execute(datacenter, "".join(command for command in printed if "tercet install" in command))
+    return "".join(command for command in printed if "tercet install" not in command)
 
 
 def wait_until_archived(datacenter, seconds=60):
@@ -81,6 +96,34 @@ def test_read_only_commands(datacenter, ledger):
     book.run(B, "tercet status", "streams", codes=(0, 1))
     book.run(B, "tercet trigger list")
     book.run(B, "journalctl -u tercet@streams -u tercet@trigger -n 50", "streams|trigger")
+
+
+def test_key_change(datacenter, ledger):
+    book, obsolete = Runbook(datacenter, "key-change"), f"{DATA}/replica-00000000ffffffff.tree"
+    on(datacenter, [B], f"touch {obsolete} && mount --bind {obsolete} {obsolete}")  # a mount point cannot be deleted
+    assert "timed out" in datacenter.ssh(A, "tercet encryption rotate --timeout 1").stderr
+    wait_for("only the obsolete file is left", 60,
+             lambda: re.search("storage-b is rewriting .* 0 log segments, 1 trees and 0", book.run(A, "tercet encryption status", codes=(1,))))
+    ledger.check()
+    on(datacenter, [B], f"umount {obsolete}")
+    wait_for("the rotation has finished", 60, lambda: datacenter.ssh(A, "tercet encryption status").returncode == 0)
+    book.run(A, "tercet encryption status", r"storage-b +2 +none")
+
+
+def test_wrong_root_key(datacenter, ledger):
+    def key_name(host):
+        return book.run(host, "tercet encryption check-key URLS", "is usable", example=("URLS", f"file:{ROOT_KEY}")).split()[0]
+    book = Runbook(datacenter, "root-key")
+    on(datacenter, [C], f"tercet encryption generate-key other.key && cat other.key >{ROOT_KEY} && systemctl restart --no-block tercet@storage")
+    needed = key_name(A)
+    wait_for("the node names the key that it needs", 60, lambda: f"needs the root key {needed}" in datacenter.ssh(C, "journalctl -u tercet@storage").stdout)
+    assert key_name(C) != needed
+    ledger.check()
+    execute(datacenter, f"ssh root@{C} 'cat >{ROOT_KEY}' <cluster/root.key")
+    assert key_name(C) == needed
+    on(datacenter, [C], "systemctl stop tercet@storage && systemctl reset-failed && systemctl start tercet@storage")
+    assert_healthy(datacenter)
+    on(datacenter, [A], "tercet encryption status")
 
 
 def test_archive_down(datacenter, ledger):
@@ -194,7 +237,7 @@ def test_damaged_page(datacenter, ledger):
     book = Runbook(datacenter, "damaged-page")
     gid = next(r["gid"] for r in json.loads(datacenter.ssh(A, "tercet partitions --json").stdout) if r["table"] == "ledger")
     tree = datacenter.machines[B].root / DATA[1:] / f"replica-{gid:016x}.tree"
-    root_key = bytes.fromhex(datacenter.ssh(B, "cat /etc/tercet/root.key").stdout)
+    root_key = bytes.fromhex(datacenter.ssh(B, f"cat {ROOT_KEY}").stdout)
     wait_for("the replica has a checkpoint with items", 120, lambda: damage.Tree(tree, root_key).root)
     on(datacenter, [B], "systemctl stop tercet@storage")
     damage.flip_in_leaf(tree, root_key)
@@ -218,6 +261,51 @@ def test_drain(datacenter, ledger):
     book.run(A, "tercet drain storage-b --cancel")
     assert_healthy(datacenter)
     ledger.check()
+
+
+def test_lost_everything_but_a_backup_of_the_root_key(datacenter, ledger):
+    with ledger.paused():
+        wait_until_archived(datacenter)
+        execute(datacenter, "cp cluster/root.key backup.key")
+        erase_cluster(datacenter)
+        start = install_only(datacenter, blocks(GUIDE, "Install three machines")[-1])  # generates another key
+        assert "needs the root key" in datacenter.ssh(A, "tercet restore").stderr
+        install_only(datacenter, "cp backup.key cluster/old.key && tercet init cluster --root-key file:old.key")
+        Runbook(datacenter, "lost-everything").run(A, "tercet restore", "Restored")
+        execute(datacenter, start)
+        ledger.db = ledger.client()  # the authority and the access key are new
+    ledger.check()
+    on(datacenter, [A], "tercet encryption status")
+
+
+def test_lost_key_of_the_secrets(datacenter, ledger):
+    """This fault needs a cluster with plain data, which replaces the shared one."""
+    def use_new_root_key(name):
+        install_only(datacenter, f"tercet encryption generate-key cluster/{name} && tercet init cluster --root-key file:{name}")
+        on(datacenter, (A, B, C), "systemctl restart 'tercet@*'")
+
+    def authenticates(key):
+        try:
+            return ledger.client(C, "sts", (key["AccessKeyId"], key["SecretAccessKey"])).get_caller_identity()["Arn"].endswith("user/app")
+        except ClientError:
+            return False
+    ledger.stop()
+    erase_cluster(datacenter)
+    execute_with_printed(datacenter, f"tercet init cluster a={A} b={B} c={C} --no-encryption")
+    use_new_root_key("lost.key")
+    status(datacenter, wait=120)
+    iam = ledger.client(service="iam")
+    iam.create_user(UserName="app")
+    old = iam.create_access_key(UserName="app")["AccessKey"]
+    wait_for("the access key works", 30, lambda: authenticates(old))
+
+    use_new_root_key("next.key")
+    expect_alerts(datacenter, "TercetIdentitiesUnavailable")
+    Runbook(datacenter, "root-key").run(A, "tercet encryption reset-secrets --force", "new key ring")
+    assert not status(datacenter, wait=120)["problems"] and not authenticates(old)
+    iam.delete_access_key(UserName="app", AccessKeyId=old["AccessKeyId"])
+    new = iam.create_access_key(UserName="app")["AccessKey"]
+    wait_for("the new access key works", 30, lambda: authenticates(new))
 
 
 def test_no_command_was_left_out():

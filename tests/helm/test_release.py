@@ -3,6 +3,7 @@
 The tests share the release and run in file order.
 """
 import json
+import os
 import pathlib
 import re
 import socket
@@ -101,6 +102,15 @@ def test_commands_need_no_options(cluster, ledger):
         cluster.tercet(command)
     for pod in {pod.component: name for name, pod in cluster.daemons().items()}.values():
         assert C0 in cluster.tercet("nodes", pod=pod)
+
+
+def test_the_data_is_encrypted_under_the_key_of_the_guide(cluster, ledger):
+    key = cluster.home / "root.key"
+    assert key.stat().st_mode & 0o777 == 0o600
+    name = run(f"{os.environ['TERCET_BIN']}/tercet", "encryption", "check-key", f"file:{key}").split()[0]
+    cluster.tercet("encryption", "rotate", pod="tercet-archiver-a-0")
+    assert re.search(rf"archive +2 +none +{name}", cluster.tercet("encryption", "status", pod="tercet-archiver-a-0"))
+    ledger.check()
 
 
 def test_exports_reach_only_the_allowed_buckets(cluster, ledger):
@@ -290,6 +300,7 @@ def test_a_pod_that_is_down_is_removed_when_its_replicas_are_rebuilt(cluster, le
 
 
 def test_the_data_survives_uninstalling(cluster, install, ledger):
+    ledger.stop()
     run("helm", "uninstall", "tercet", "-n", "tercet")
     wait_for("the pods are gone", 120, lambda: not cluster.daemons())
     cluster.shell(install)
