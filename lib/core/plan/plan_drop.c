@@ -46,17 +46,18 @@ bool plan__delete_replicas(const struct plan_snapshot *s, uint64_t table_id, str
                              !plan__hidden_replicas(s, table_id));
 }
 
-/* Return true if the table's last writes may not be archived yet. A leaderless group with two
- * reachable replicas will elect a leader, so it is waited for; a group with only one is not. The
+/* Return true if the table's last writes may not be archived yet. A leaderless group is waited for
+ * if it may yet elect a leader, even with the help of nodes that are down now. The
  * children of a split or merge count even before the table's record lists them. */
 static bool awaits_archive(const struct plan_snapshot *s, const struct plan_table *t) {
     bool needed = t->restorable || s->backup_pending;
+    bool hidden = needed && plan__hidden_replicas(s, t->table_id);
     for (uint32_t i = 0; needed && i < s->replica_count; i++) {
         const struct plan_replica *r = &s->replicas[i];
         if (r->table_id != t->table_id)
             continue;
         const struct plan_replica *leader = plan__leader(s, r->group_id);
-        if (leader ? leader->unarchived : plan__holders(s, r->group_id) > 1)
+        if (leader ? leader->unarchived : plan__holders(s, r->group_id) > 1 || hidden)
             return true;
     }
     return false;

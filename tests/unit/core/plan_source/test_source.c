@@ -157,8 +157,31 @@ static void a_child_that_is_not_recorded_yet_is_awaited_too(void **state) {
     assert_int_equal(out.count, 2);
 }
 
+static void a_majority_that_is_down_is_awaited(void **state) {
+    (void)state;
+    uint64_t group_id = 101;
+    struct plan_table t = {
+        .table_id = 100, .status = PLAN_DELETING, .group_ids = &group_id, .group_id_count = 1};
+    struct plan_partition p = {
+        .group_id = 101, .table_id = 100, .nodes = {S("sa"), S("sb"), S("sc")}};
+    struct plan_replica survivor = {.group_id = 101, .table_id = 100};
+    struct plan_snapshot s = with(&t);
+    s.backup_pending = true;
+    s.partitions = &p;
+    s.replicas = &survivor;
+    s.partition_count = s.replica_count = 1;
+    nodes[1].alive = nodes[2].alive = false;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    nodes[1].draining = nodes[2].draining = true; /* the operator has given them up */
+    plan_step(&s, &out);
+    assert_true(out.count > 0);
+    assert_int_equal(out.actions[0].type, PLAN_DELETE_REPLICA);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_majority_that_is_down_is_awaited),
         cmocka_unit_test(loaded_table_starts_with_all_partitions),
         cmocka_unit_test(table_is_active_after_the_load),
         cmocka_unit_test(groups_are_healed_during_a_long_load),
