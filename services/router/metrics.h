@@ -65,6 +65,9 @@
       "connections closed because the client did not read its responses")                          \
     X(GAUGE, route_finds, "", "", "table lookups since the router started")                        \
     X(GAUGE, route_find_misses, "", "", "table lookups that missed the cache")                     \
+    X(COUNTER, spans_exported_total, "", "", "spans that the OTLP collector has accepted")         \
+    X(COUNTER, spans_dropped_total, "", "reason",                                                  \
+      "sampled spans that were not exported: queue_full, unreachable or rejected")                 \
     X(GAUGE, route_calls, "", "", "storage requests since the router started")                     \
     X(GAUGE, route_call_misses, "", "", "storage requests whose partition was not in the cache")   \
     X(GAUGE, memds_lookups, "", "",                                                                \

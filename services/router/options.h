@@ -68,6 +68,14 @@
       "how long IAM users and roles keep working while the router cannot refresh them")            \
     X(STRING, oidc_key_sources, "", 0, 65536, "list",                                              \
       "where to get the signing keys of OpenID Connect issuers that do not publish them openly")   \
+    X(STRING, otlp_endpoint, "", 0, 2048, "URL",                                                   \
+      "OTLP/HTTP URL that receives sampled traces, such as http://127.0.0.1:4318/v1/traces")       \
+    X(STRING, otlp_headers_file, "", 0, 4096, "file",                                              \
+      "file of HTTP headers for --otlp-endpoint, one NAME: VALUE per line")                        \
+    X(STRING, otlp_ca, "", 0, 4096, "file",                                                        \
+      "PEM file that verifies --otlp-endpoint, instead of the system's authorities")               \
+    X(U64, trace_sample_ppm, "1000", 0, 1000000, "millionths",                                     \
+      "share of the requests without a traceparent header that are sent to --otlp-endpoint")       \
     AVAILABILITY_OPTIONS(X)
 
 DAEMON_OPTIONS(router_options, "Router", ROUTER_OPTIONS)

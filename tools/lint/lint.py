@@ -41,7 +41,8 @@ LAYERS = {
     "stream": ["schema", "engine", "objstore", "core", "base", "proto"],
     "global": ["schema", "engine", "core", "base", "proto"],
     "trigger": ["engine", "core", "crypto", "base", "proto"],
-    "route": ["schema", "daemon", "rpc", "engine", "core", "base", "proto"],
+    "tracing": ["base", "proto"],
+    "route": ["tracing", "schema", "daemon", "rpc", "engine", "core", "base", "proto"],
 }
 # Names a pure folder must not mention at all (lib/core).
 IMPURE_HEADERS = {"stdio.h", "stdlib.h", "time.h", "unistd.h", "pthread.h", "errno.h", "fcntl.h", "math.h", "signal.h"}

@@ -32,6 +32,7 @@ struct access_request;
 struct api;
 struct api_identities;
 struct iam_caller;
+struct tracing;
 
 struct api_request {
     const struct api_op_info *op;
@@ -57,6 +58,7 @@ struct api_request {
     void *caller_hold;             /* keeps `caller` valid until completion; see api_identities.h */
     void *exec;                    /* for the executor's use */
     struct access_request *access; /* NULL until the request is being authorized */
+    struct tracing *trace;         /* records where the time goes; may be NULL */
     /* Set by the executor of a PartiQL request, because the input does not show them. */
     struct api_slices statement_tables; /* for metrics; omits tables that do not exist */
     bool is_select;

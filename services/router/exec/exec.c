@@ -42,6 +42,16 @@ void exec__op_deinit(struct exec_op *op) {
     op->free_state = NULL;
 }
 
+void exec__route_call(const struct exec_op *op, struct route_call *call) {
+    call->trace = op->req->trace;
+    route_call(op->exec->route, call);
+}
+
+void exec__route_find(struct exec_op *op) {
+    op->find.trace = op->req->trace;
+    route_find(op->exec->route, &op->find);
+}
+
 void exec__fail_with(struct exec_op *op, enum api_error error, struct tc_slice text,
                      struct tc_slice more_members) {
     if (op->sink) {
@@ -127,7 +137,7 @@ void exec__find_table(struct exec_op *op, struct tc_slice table_name,
         op->authorized = NULL;
         table_found(&op->find, TC_OK, authorized);
     } else {
-        route_find(op->exec->route, &op->find);
+        exec__route_find(op);
     }
 }
 

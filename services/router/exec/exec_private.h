@@ -63,6 +63,10 @@ struct exec_op {
 struct exec_op *exec__op_new(struct exec *e, struct api_request *req);
 /* Free everything that the op holds. Call this before completing the request. */
 void exec__op_deinit(struct exec_op *op);
+/* Send a storage request, or start op->find, as a part of the request's trace. The callback must be
+ * called before the request completes. */
+void exec__route_call(const struct exec_op *op, struct route_call *call);
+void exec__route_find(struct exec_op *op);
 /* Deinitialize the op and respond with an error. */
 void exec__fail(struct exec_op *op, enum api_error error, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));

@@ -27,5 +27,5 @@ void exec__unbuilt(struct exec_op *op) {
     }
     op->find = (struct route_find){
         .name = name, .deadline_ns = op->deadline_ns, .done = table_known, .user = op};
-    route_find(op->exec->route, &op->find);
+    exec__route_find(op);
 }

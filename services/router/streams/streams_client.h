@@ -20,6 +20,7 @@ enum {
 };
 
 struct streams_client;
+struct tracing;
 
 struct streams_client_config {
     struct rpc *rpc;
@@ -37,6 +38,7 @@ struct streams_call {
      * or after an error the cause that a daemon reported, which may be empty. */
     void (*done)(void *user, tc_err err, struct tc_slice payload);
     void *user;
+    struct tracing *trace; /* receives a span for each attempt; may be NULL */
 };
 
 /* Errors: those of daemon_worker_start. */

@@ -98,7 +98,7 @@ static void check_next_table(struct exec_op *op) {
             .done = on_table_found,
             .user = op,
         };
-        route_find(op->exec->route, &op->find);
+        exec__route_find(op);
     } else if (op->req->is_explain) {
         respond_with_explanation(op);
     } else if (pass_or_deny(op)) {

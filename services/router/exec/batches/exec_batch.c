@@ -155,7 +155,7 @@ static void send_part(struct part *p) {
     p->call.deadline_ns = b->op->deadline_ns;
     p->call.done = part_done;
     p->call.user = p;
-    route_call(b->op->exec->route, &p->call);
+    exec__route_call(b->op, &p->call);
 }
 
 /* The extra pending count keeps the batch alive until the loop has ended. */

@@ -307,5 +307,5 @@ static void call_partition(struct exec_op *op, bool write, done_fn *done) {
     op->call.deadline_ns = op->deadline_ns;
     op->call.done = done;
     op->call.user = op;
-    route_call(op->exec->route, &op->call);
+    exec__route_call(op, &op->call);
 }

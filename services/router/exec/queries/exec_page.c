@@ -237,7 +237,7 @@ static void send_page(struct exec_op *op) {
     op->call.deadline_ns = op->deadline_ns;
     op->call.done = part_done;
     op->call.user = op;
-    route_call(op->exec->route, &op->call);
+    exec__route_call(op, &op->call);
 }
 
 static void start_page(struct exec_op *op) {

@@ -20,7 +20,7 @@ static void call_system(struct exec_op *op, Tercet__Pb__ItemOp what, const char 
     if (delay_ns)
         route_call_later(op->exec->route, &op->call, delay_ns);
     else
-        route_call(op->exec->route, &op->call);
+        exec__route_call(op, &op->call);
 }
 
 static void init_call(struct exec_op *op) {

@@ -63,7 +63,7 @@ static void read_next_records(struct exec_walk *w) {
     r->consistent = true;
     r->limit = w->limit;
     r->max_bytes = API_RESPONSE_PAGE_BYTES_MAX;
-    route_call(op->exec->route, &op->call);
+    exec__route_call(op, &op->call);
 }
 
 void exec__records_walk(struct exec_walk *w) {

@@ -337,7 +337,7 @@ void exec__transact_call_primary(struct transact *t, Tercet__Pb__TxnStep step, u
     if (delay_ns > 0)
         route_call_later(t->op->exec->route, &t->primary_call, delay_ns);
     else
-        route_call(t->op->exec->route, &t->primary_call);
+        exec__route_call(t->op, &t->primary_call);
 }
 
 void exec__transact_call_done(struct transact *t) {

@@ -59,7 +59,7 @@ static void call_all_parts(struct transact *t, Tercet__Pb__TxnStep step,
             req->pass = &p->token;
         }
         p->call.done = on_part_reply;
-        route_call(t->op->exec->route, &p->call);
+        exec__route_call(t->op, &p->call);
     }
     exec__transact_call_done(t);
 }

@@ -28,7 +28,7 @@ static void read_size(struct transact_part *p) {
     r->consistent = true;
     r->projection = exec__pb(&op->programs.projection);
     r->promised = exec__reserved_units(a->table->descriptor, NULL, /* write= */ false);
-    route_call(op->exec->route, &p->call);
+    exec__route_call(op, &p->call);
 }
 
 /* Project an arbitrary attribute, so that storage does not send whole items. */

@@ -106,7 +106,7 @@ void exec__transact_find_token_table(struct transact *t, uint64_t deadline_ns) {
                                       .deadline_ns = deadline_ns,
                                       .done = table_found,
                                       .user = t};
-    route_find(t->op->exec->route, &t->op->find);
+    exec__route_find(t->op);
 }
 
 /* ---- one claim */
@@ -150,5 +150,5 @@ void exec__transact_claim(struct transact *t, bool write, uint64_t deadline_ns) 
     req->hash = (ProtobufCBinaryData){sizeof t->hash, t->hash};
     req->home_key = exec__pb(&t->claim.key);
     req->commit = write;
-    route_call(t->op->exec->route, call);
+    exec__route_call(t->op, call);
 }

@@ -148,7 +148,7 @@ static void reset_attempt(struct transact *t) {
 static void send_prepare(struct transact_part *p, uint64_t deadline_ns) {
     (void)exec__transact_init_call(p, TERCET__PB__TXN_STEP__TXN_PREPARE, deadline_ns);
     p->call.done = on_prepare_reply;
-    route_call(p->transact->op->exec->route, &p->call);
+    exec__route_call(p->transact->op, &p->call);
 }
 
 static void prepare_secondaries(struct transact *t, const struct txn_effect *effect) {
@@ -188,7 +188,7 @@ static void send_decision(struct transact *t, const struct txn_effect *effect) {
         t->lock_list[req->n_parts++] = lock;
     }
     primary->call.done = on_decide_reply;
-    route_call(t->op->exec->route, &primary->call);
+    exec__route_call(t->op, &primary->call);
 }
 
 static void respond_to_client(struct transact *t, const struct txn_effect *effect) {
