@@ -3,9 +3,9 @@
 #include "base/assert.h"
 #include "cli/common/files.h"
 #include "cli/common/printable.h"
-#include "cli/common/samples.h"
 #include "engine/archive/identity.h"
 #include "identity/admin/admin.h"
+#include "status/samples.h"
 
 #include <unistd.h>
 

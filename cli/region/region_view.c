@@ -3,8 +3,8 @@
 #include "cli/common/printable.h"
 #include "proto/arena.h"
 #include "region_file.h"
-#include "region_health.h"
 #include "schema/members.h"
+#include "status/region_health.h"
 
 #include <stdarg.h>
 

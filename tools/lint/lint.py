@@ -36,6 +36,7 @@ LAYERS = {
     "availability": ["daemon", "rpc", "engine", "objstore", "base", "proto"],
     "apiclient": ["sigv4", "env", "core", "base"],
     "admin": ["catalog", "daemon", "rpc", "engine", "env", "core", "base", "proto"],
+    "status": ["admin", "catalog", "schema", "daemon", "rpc", "engine", "env", "core", "crypto", "base", "proto"],
     "recovery": ["admin", "restore", "scrub", "schema", "daemon", "rpc", "engine", "objstore", "env", "core", "base",
                  "identity", "crypto", "proto"],
     "stream": ["schema", "engine", "objstore", "core", "base", "proto"],

@@ -2,7 +2,8 @@
  * the operator's file byte for byte. The first text is also read as metrics. */
 #include "base/assert.h"
 #include "cli/common/config_text.h"
-#include "cli/common/samples.h"
+#include "status/listing.h"
+#include "status/samples.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
@@ -20,6 +21,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     config_text_merge(base, next, current, &merged, &conflicts);
     config_text_merge(NULL, next, current, &merged, &conflicts);
     (void)samples_sum(base, "m", "a=", "");
+    const char *rest = base;
+    for (struct listing_entry entry; listing_next(&rest, &entry);)
+        TC_ASSERT(entry.is_valid == (entry.address[0] != 0));
     tc_buf_deinit(&input);
     tc_buf_deinit(&merged);
     tc_buf_deinit(&conflicts);

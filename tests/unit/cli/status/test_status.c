@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "cli/status/status.h"
+#include "status/status.h"
 
 #include <stdio.h>
 #include <stdlib.h>

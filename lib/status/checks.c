@@ -1,7 +1,7 @@
-#include "status.h"
+#include "status/status.h"
 
 #include "base/assert.h"
-#include "cli/common/samples.h"
+#include "status/samples.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 
 const char *const status_roles[] = {"storage",  "router",     "memds",     "gac",    "archiver",
                                     "scrubber", "backup",     "autoadmin", "canary", "streams",
-                                    "trigger",  "replicator", NULL};
+                                    "trigger",  "replicator", "console",   NULL};
 
 void status_add(struct status *s, bool is_problem, const struct status_advice *advice,
                 const char *format, ...) {
@@ -108,7 +108,7 @@ static void check_responds(struct status *s, const struct status_daemon *d) {
 static bool is_optional(const char *role) {
     return strcmp(role, "gac") == 0 || strcmp(role, "canary") == 0 || strcmp(role, "backup") == 0 ||
            strcmp(role, "streams") == 0 || strcmp(role, "trigger") == 0 ||
-           strcmp(role, "replicator") == 0;
+           strcmp(role, "replicator") == 0 || strcmp(role, "console") == 0;
 }
 
 static void check_roles(struct status *s) {
@@ -197,6 +197,7 @@ static void check_config(struct status *s, const struct status_daemon *d) {
 
 /* ---- warnings */
 
+/* One console is enough, because no request depends on it. */
 static void warn_of_single_instances(struct status *s) {
     static const struct status_advice single = {
         "",
@@ -204,7 +205,7 @@ static void warn_of_single_instances(struct status *s) {
         "Compose, use --scale.",
         "docs/operating/deployment.md"};
     for (const char *const *role = status_roles; *role && s->is_complete && !s->is_local; role++)
-        if (status_count(s, *role, NULL).expected == 1)
+        if (status_count(s, *role, NULL).expected == 1 && strcmp(*role, "console") != 0)
             status_add(s, false, &single, "there is only one %s, so it cannot fail over", *role);
 }
 

@@ -2,9 +2,9 @@
  *
  * A condition counts immediately, whereas an alert waits for it to persist. Error rates cover
  * the last 10 to 20 seconds, so that the status recovers soon after the cluster does. */
-#include "status.h"
+#include "status/status.h"
 
-#include "cli/common/samples.h"
+#include "status/samples.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
-/* The state of replication, for `tercet status` and `tercet region list`. */
-#ifndef TC_CLI_REGION_REGION_HEALTH_H
-#define TC_CLI_REGION_REGION_HEALTH_H
+/* The state of replication, merged from the reports of the replicators. */
+#ifndef TC_STATUS_REGION_HEALTH_H
+#define TC_STATUS_REGION_HEALTH_H
 
 #include "base/arena.h"
 #include "proto/region.pb-c.h"
@@ -23,10 +23,5 @@ const char *region_health_request(struct rpc *rpc, const char *address, struct t
 /* Return NULL if the status is NULL or lacks the region. */
 Tercet__Pb__RegionHealth *region_health_of(const Tercet__Pb__ReplicatorStatus *s,
                                            const char *region);
-
-/* Print the regions and at most `tables_max` tables, starting with those that need attention. */
-void region_health_print(const Tercet__Pb__ReplicatorStatus *s, size_t tables_max);
-/* Write the JSON member "replication", which is null if `s` is. */
-void region_health_emit(const Tercet__Pb__ReplicatorStatus *s);
 
 #endif

@@ -1,4 +1,4 @@
-#include "region_health.h"
+#include "status/region_health.h"
 
 #include "admin/cluster.h"
 #include "base/minmax.h"

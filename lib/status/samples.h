@@ -1,7 +1,7 @@
 /* samples: read values from metrics in the Prometheus text format, as Tercet's daemons write it.
  * Lines that are comments or malformed are skipped. */
-#ifndef TC_CLI_COMMON_SAMPLES_H
-#define TC_CLI_COMMON_SAMPLES_H
+#ifndef TC_STATUS_SAMPLES_H
+#define TC_STATUS_SAMPLES_H
 
 #include "base/slice.h"
 

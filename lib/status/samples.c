@@ -1,4 +1,4 @@
-#include "samples.h"
+#include "status/samples.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -18,10 +18,11 @@ static bool parse_line(const char *line, size_t len, const char *name, struct sa
 }
 
 bool samples_next(const char **text, const char *name, struct sample *ret_sample) {
-    while (**text) {
-        const char *line = *text;
+    for (const char *found; (found = strstr(*text, name)) != NULL;) {
+        const char *newline = memrchr(*text, '\n', (size_t)(found - *text));
+        const char *line = newline ? newline + 1 : *text;
         size_t len = strcspn(line, "\n");
-        *text += len + (line[len] == '\n');
+        *text = line + len + (line[len] == '\n');
         if (parse_line(line, len, name, ret_sample))
             return true;
     }
