@@ -1,0 +1,9 @@
+// The libraries that index.html loads as classic scripts, and the types that most modules use.
+declare const m: import("mithril").Static;
+declare const Chart: typeof import("chart.js").Chart;
+
+type Children = import("mithril").Children;
+/** A closure component: a function that holds the state and returns the view and the lifecycle methods. */
+type Component<Attrs = {}> = import("mithril").FactoryComponent<Attrs>;
+type Resource<T> = import("./lib/resource.js").Resource<T>;
+type Tone = "ok" | "warn" | "bad" | "info" | "neutral";

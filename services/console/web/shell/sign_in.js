@@ -1,0 +1,39 @@
+// The sign-in form. It leaves the location unchanged, so a link to a page opens that page afterwards.
+import { button, form, textField } from "../components/form.js";
+import { card } from "../components/layout.js";
+import { errorNotice, notice } from "../components/status.js";
+import { session, signIn } from "../lib/api.js";
+import { action } from "../lib/resource.js";
+
+/** @type {Component} */
+export const SignIn = () => {
+  const credentials = { accessKeyId: "", secretAccessKey: "", sessionToken: "" };
+  // Pasted keys often have spaces around them.
+  const submit = action(() => signIn({
+    accessKeyId: credentials.accessKeyId.trim(),
+    secretAccessKey: credentials.secretAccessKey.trim(),
+    sessionToken: credentials.sessionToken.trim() || undefined,
+  }));
+
+  /** @param {keyof credentials} name @param {string} label @param {Record<string, unknown>} attrs */
+  const field = (name, label, attrs) => textField({ label, attrs, value: credentials[name], onchange: (value) => (credentials[name] = value) });
+
+  return {
+    oncreate({ dom }) {
+      document.title = "Sign in · Tercet";
+      dom.querySelector("input")?.focus();
+    },
+    view: () =>
+      m(".stack",
+        m("header", m("img", { src: "/logo.svg", alt: "", width: 44, height: 44 }), m("h1", "Sign in to Tercet"),
+          m("p.muted", "Your access key's policies decide what you can see and change.")),
+        card({}, form(submit.run,
+          session.expired && notice({}, "Your session has ended. Sign in again to continue."),
+          field("accessKeyId", "Access key ID", { required: true, autocomplete: "username" }),
+          field("secretAccessKey", "Secret access key", { required: true, type: "password", autocomplete: "current-password" }),
+          m("details", m("summary", "Temporary credentials"), field("sessionToken", "Session token", { type: "password" })),
+          errorNotice(submit.error, { title: "Sign-in failed" }),
+          button({ type: "submit", kind: "primary", busy: submit.busy }, "Sign in"))),
+        m("footer.muted.small", "For a local cluster, ", m("code", "tercet local up"), " prints the key.")),
+  };
+};
