@@ -3,6 +3,7 @@
 #include "admin/clock.h"
 #include "admin/groups.h"
 #include "admin/records.h"
+#include "admin/repair.h"
 #include "cli/commands.h"
 #include "cli/common/json.h"
 
@@ -32,47 +33,6 @@ struct watch {
     size_t count;
 };
 
-struct line {
-    const struct group *group;
-    const char *state;
-    uint32_t replica_id; /* the replica that is being added or is missing; 0: none */
-    const char *node;
-    uint64_t done;
-    uint64_t total;
-    uint64_t eta_s; /* UINT64_MAX: not known */
-};
-
-static const char *change_name(Tercet__Pb__ChangeState s) {
-    switch (s) {
-    case TERCET__PB__CHANGE_STATE__CHANGE_LEARNING:
-        return "learning";
-    case TERCET__PB__CHANGE_STATE__CHANGE_JOINT:
-        return "joining";
-    case TERCET__PB__CHANGE_STATE__CHANGE_LOG:
-        return "log";
-    case TERCET__PB__CHANGE_STATE__CHANGE_COPYING:
-        return "copying";
-    case TERCET__PB__CHANGE_STATE__CHANGE_NONE:
-    case TERCET__PB__CHANGE_STATE__CHANGE_DONE:
-    case _TERCET__PB__CHANGE_STATE_IS_INT_SIZE:
-        break;
-    }
-    return NULL;
-}
-
-/* The node that holds the replica, whether it is a member yet or not. */
-static const char *node_of_replica(const struct cluster *c, const struct group *g,
-                                   uint32_t replica_id) {
-    const Tercet__Pb__Member *m = group_replica(g, replica_id);
-    for (size_t i = 0; m == NULL && i < c->storage_count; i++) {
-        const Tercet__Pb__ReplicaInfo *r =
-            c->reports[i] ? groups_reported(c->reports[i], g->group_id) : NULL;
-        if (r && r->replica_id == replica_id)
-            return c->reports[i]->node;
-    }
-    return m ? m->node : "?";
-}
-
 /* Record this sample and estimate the remaining time. Returns UINT64_MAX for the first sample,
  * or if there was no progress. */
 static uint64_t estimate_remaining_s(struct watch *w, uint64_t group_id, uint64_t done,
@@ -92,58 +52,21 @@ static uint64_t estimate_remaining_s(struct watch *w, uint64_t group_id, uint64_
     return eta_s;
 }
 
-static void describe_change(const struct cluster *c, struct watch *w, struct line *l) {
-    const Tercet__Pb__ChangeReplicaReply *change = l->group->leader->change;
-    l->state = change_name(change->state);
-    l->replica_id = change->replica_id;
-    l->node = node_of_replica(c, l->group, change->replica_id);
-    l->done = change->done;
-    l->total = change->total;
-    l->eta_s = estimate_remaining_s(w, l->group->group_id, change->done, change->total);
-}
-
-/* No membership change is in progress, so name the member that is missing. */
-static void describe_members(struct line *l) {
-    for (size_t i = 0; i < l->group->members->n_members; i++) {
-        const Tercet__Pb__Member *m = l->group->members->members[i];
-        bool is_unreachable =
-            group_last_contact_ms(l->group, m->replica_id) >= GROUPS_UNREACHABLE_MS;
-        if (l->replica_id != 0 ||
-            (!is_unreachable && m->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE))
-            continue;
-        l->state = is_unreachable ? "silent" : "log";
-        l->replica_id = m->replica_id;
-        l->node = m->node;
-    }
-}
-
-static struct line describe_group(const struct cluster *c, struct watch *w, const struct group *g) {
-    struct line l = {.group = g, .state = "leaderless", .node = "", .eta_s = UINT64_MAX};
-    if (g->leader == NULL)
-        return l;
-    l.state = "too few members";
-    if (g->leader->change && change_name(g->leader->change->state))
-        describe_change(c, w, &l);
-    else
-        describe_members(&l);
-    return l;
-}
-
 static bool is_fully_replicated(const struct group *g) {
     return g->leader && g->storage_count >= GROUPS_REPLICAS;
 }
 
-static void print_text(const struct line *l, const struct records *r) {
+static void print_text(const struct repair *l, uint64_t eta_s, const struct records *r) {
     char eta[32] = "";
-    if (l->eta_s != UINT64_MAX)
-        snprintf(eta, sizeof eta, "%" PRIu64 " s", l->eta_s);
+    if (eta_s != UINT64_MAX)
+        snprintf(eta, sizeof eta, "%" PRIu64 " s", eta_s);
     printf("%10" PRIu64 " %-20s %-11s %4" PRIu32 " %-14s %10" PRIu64 " %10" PRIu64
            " %6s  %u of %d\n",
            l->group->group_id, records_table_name(r, l->group->table_id), l->state, l->replica_id,
            l->node, l->done, l->total, eta, l->group->storage_count, GROUPS_REPLICAS);
 }
 
-static void print_json(const struct line *l, const struct records *r) {
+static void print_json(const struct repair *l, uint64_t eta_s, const struct records *r) {
     const struct group *g = l->group;
     emit_object(NULL);
     emit_uint("gid", g->group_id);
@@ -154,7 +77,7 @@ static void print_json(const struct line *l, const struct records *r) {
     emit_text("node", l->node);
     emit_uint("done", l->done);
     emit_uint("total", l->total);
-    emit_uint_or_null("eta_s", l->eta_s);
+    emit_uint_or_null("eta_s", eta_s);
     emit_uint("storage_replicas", g->storage_count);
     emit_array("members");
     for (size_t i = 0; i < g->members->n_members; i++) {
@@ -184,11 +107,14 @@ static void print_lines(const struct cluster *c, struct watch *w, const struct g
     for (size_t i = 0; i < g->count; i++) {
         if (is_fully_replicated(&g->at[i]))
             continue;
-        struct line l = describe_group(c, w, &g->at[i]);
+        struct repair l = repair_describe(c, &g->at[i]);
+        uint64_t eta_s = repair_is_running(l.group)
+                             ? estimate_remaining_s(w, l.group->group_id, l.done, l.total)
+                             : UINT64_MAX;
         if (options.json)
-            print_json(&l, r);
+            print_json(&l, eta_s, r);
         else
-            print_text(&l, r);
+            print_text(&l, eta_s, r);
     }
     if (options.json)
         emit_end();
@@ -210,7 +136,7 @@ static bool remember_copies(struct watch *w, const struct groups *g) {
     bool any = false;
     for (size_t i = 0; i < g->count; i++) {
         const Tercet__Pb__ReplicaInfo *leader = g->at[i].leader;
-        if (leader == NULL || leader->change == NULL || change_name(leader->change->state) == NULL)
+        if (!repair_is_running(&g->at[i]))
             continue;
         (void)estimate_remaining_s(w, g->at[i].group_id, leader->change->done,
                                    leader->change->total);

@@ -51,10 +51,8 @@ static void read_names(struct records *r) {
         qsort(r->names, r->name_count, sizeof *r->names, by_table_id);
 }
 
-static tc_err read_all(struct records *r) {
+static tc_err read_placement(struct records *r) {
     struct catalog_records directory = {0}, levels = {0};
-    TC_TRY(read_kind(r, SYSTEM_KIND_TABLE, &r->tables));
-    read_names(r);
     TC_TRY(read_kind(r, SYSTEM_KIND_NODE, &r->marks));
     TC_TRY(read_kind(r, SYSTEM_KIND_MOVE, &r->moves));
     TC_TRY(read_kind(r, SYSTEM_KIND_DIRECTORY, &directory));
@@ -78,7 +76,17 @@ tc_err records_open(struct records *r, struct cluster *c, const struct groups *g
         r->catalog.leader_index = system->leader_node;
         r->catalog.epoch = system->leader->partition->epoch;
     }
-    return read_all(r);
+    TC_TRY(read_kind(r, SYSTEM_KIND_TABLE, &r->tables));
+    read_names(r);
+    return read_placement(r);
+}
+
+tc_err records_open_placement(struct records *r, struct rpc *rpc, const char *const *leader) {
+    *r = (struct records){0};
+    tc_arena_init(&r->arena, RECORDS_ARENA_BYTES_MAX);
+    TC_TRY(catalog_init(&r->catalog, rpc, leader, 1));
+    r->open = true;
+    return read_placement(r);
 }
 
 void records_close(struct records *r) {

@@ -36,6 +36,9 @@ struct records {
  * up to CATALOG_DEADLINE_MS. The caller must call records_close even after an error. After an
  * error, lookups are safe but may find nothing. Errors: TC_EUNAVAILABLE */
 TC_MUST_USE tc_err records_open(struct records *r, struct cluster *c, const struct groups *g);
+/* Like records_open, but leave out the tables, and ask only the store at the address `*leader`. */
+TC_MUST_USE tc_err records_open_placement(struct records *r, struct rpc *rpc,
+                                          const char *const *leader);
 void records_close(struct records *r);
 
 /* Return the table's name, "table/index" for a global index, or the id in digits if it is
