@@ -2,19 +2,20 @@
 # A step named X is the function step_X.
 
 standard_steps=(format lint release unit api)
-long_steps=(asan cluster chaos upgrade mutants sim models policies tsan fuzz tidy)
+long_steps=(asan console cluster chaos upgrade mutants sim models policies tsan fuzz tidy)
 
 list_steps() {
   cat <<'TEXT'
 Standard steps (./dev test)
   format       clang-format
-  lint         lengths, layers, banned functions, Python, documentation, alert rules
+  lint         lengths, layers, banned functions, Python, JavaScript, documentation, alert rules
   release      the optimized build with warnings as errors, the purity of lib/core, the generated references
   unit         unit tests, fuzz corpora and short simulations
   api          the DynamoDB API, a restore, and the data of earlier releases, on real clusters
 
 Long steps (./dev test --rest; ./dev test --full runs both groups)
   asan         unit tests, fuzz corpora and short simulations under ASan and UBSan
+  console      the web console in headless Chromium, with accessibility checks
   cluster      failures and operations on real clusters; some tests need root
   chaos        real daemons under injected faults; needs root
   upgrade      a rolling upgrade from the last release and back, under load; needs root
@@ -52,6 +53,7 @@ step_lint() {
     'python3 tools/lint/lint.py'
     tools/lint/store_layers.py
     tools/lint/python.py
+    tools/lint/web.sh
     tools/lint/formats.py
     tools/lint/alerts.py
     tools/lint/docs.py
@@ -81,6 +83,12 @@ step_api() {
 step_asan() {
   build dev
   ASAN_OPTIONS=detect_leaks=1 run_ctest dev 'unit|fuzz|sim|daemon'
+}
+
+step_console() {
+  packages tests/console/packages.txt
+  build release
+  tests/console/run.sh build/release
 }
 
 step_cluster() {
