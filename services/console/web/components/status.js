@@ -1,6 +1,8 @@
 // Badges, progress bars, notices, and the empty, loading, denied and failing states.
 import { ApiError } from "../lib/api.js";
+import { offerDenial } from "../lib/denial.js";
 import { percent, sentence } from "../lib/format.js";
+import { href } from "../lib/router.js";
 import { literal } from "../lib/text.js";
 import { button } from "./form.js";
 
@@ -32,11 +34,14 @@ export const notice = ({ tone = "info", title, actions }, ...children) =>
     m(".grow", title && m("strong.notice-title", title), m("div", children)),
     actions && m(".row", actions));
 
+/** @param {ApiError} error */
+const denialLink = (error) => m("a.button.small", { href: href(["access", "explain"]), onclick: () => offerDenial(error) }, "Why was this denied?");
+
 /** Render nothing if there is no error. @param {Error | null | undefined} error @param {{title?: string, retry?: () => unknown}} options */
 export function errorNotice(error, { title, retry } = {}) {
   if (!error) return null;
   const message = literal(error.message);
-  if (error instanceof ApiError && error.denied) return notice({ tone: "warn", title: "Access denied" }, message);
+  if (error instanceof ApiError && error.denied) return notice({ tone: "warn", title: "Access denied", actions: denialLink(error) }, message);
   const actions = retry && button({ small: true, onclick: () => retry() }, "Try again");
   return notice({ tone: "bad", title, actions }, message, error instanceof ApiError && m(".small.muted", literal(error.type)));
 }
