@@ -83,13 +83,16 @@ class Console:
             self.page.keyboard.press("Tab")
         raise AssertionError(f"the Tab key does not reach {target}")
 
+    def resize(self, width):
+        self.page.set_viewport_size(VIEWPORTS[width])
+
     def check(self, name):
         """Require that axe-core has no serious finding in either theme, and that the page fits both screen widths."""
         if not self.page.evaluate("'axe' in window"):
             self.page.evaluate(pathlib.Path(os.environ["TERCET_AXE"]).read_text() + ";0")
         findings = []
-        for width, viewport in VIEWPORTS.items():
-            self.page.set_viewport_size(viewport)
+        for width in VIEWPORTS:
+            self.resize(width)
             for theme in ("dark", "light"):
                 findings += self._inspect(name, width, theme)
         assert not findings, f"{name}:\n" + "\n".join(findings)
