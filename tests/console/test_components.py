@@ -93,7 +93,9 @@ def test_confirmation_by_keyboard(page):
 
     page.keyboard.press("Enter")
     expect(name).to_be_focused()
-    page.keyboard.type("orders\n")
+    page.keyboard.type("orders")
+    expect(page.get_by_role("button", name="Delete")).to_be_enabled()
+    page.keyboard.press("Enter")
     expect(page.get_by_role("alert")).to_have_text("The table is in use.")
     page.keyboard.press("Enter")
     expect(opener).to_be_focused()

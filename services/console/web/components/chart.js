@@ -145,7 +145,8 @@ export const TimeChart = () => {
       const toggle = asTable ? "Show chart" : "Show data";
       return m(".chart",
         asTable ? valueTable(attrs) : m(Plot, { ...attrs }),
-        m(".chart-footer", legend(attrs), button({ kind: "quiet", small: true, label: `${toggle}: ${attrs.label}`, onclick: () => (asTable = !asTable) }, toggle)));
+        m(".chart-footer", legend(attrs),
+          button({ kind: "quiet", small: true, label: `${toggle}: ${attrs.label}`, onclick: () => (asTable = !asTable) }, toggle)));
     },
   };
 };

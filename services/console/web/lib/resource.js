@@ -76,14 +76,14 @@ export function resource(load, { everyMs = 0 } = {}) {
 
 /**
  * Wrap a change. `run` resolves to whether it succeeded, and does nothing while an earlier run is in progress.
- * @template {unknown[]} Args
- * @param {(...args: Args) => unknown} perform
+ * @template {(...args: any[]) => unknown} Perform
+ * @param {Perform} perform
  */
 export function action(perform) {
   const state = {
     busy: false,
     error: /** @type {Error | null} */ (null),
-    /** @param {Args} args */
+    /** @param {Parameters<Perform>} args */
     async run(...args) {
       if (state.busy) return false;
       state.busy = true;
