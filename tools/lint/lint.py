@@ -19,6 +19,7 @@ LAYERS = {
     "sigv4": ["base"],
     "crypto": ["base"],
     "core": ["base"],
+    "emit": ["core", "base"],
     "env": ["core", "base"],
     "objstore": ["env", "crypto", "base", "sigv4"],
     "rootkey": ["objstore", "env", "core", "crypto", "sigv4", "base"],

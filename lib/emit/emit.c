@@ -1,4 +1,4 @@
-#include "json.h"
+#include "emit.h"
 
 #include "base/assert.h"
 #include "core/json/json.h"
@@ -7,17 +7,23 @@
 #include <stdio.h>
 
 enum {
-    DEPTH_MAX = 8,
+    DEPTH_MAX = 16,
     LINE_DEPTH_MAX = 2, /* objects in arrays up to this depth begin a line */
 };
 
-static struct {
+static _Thread_local struct writer {
+    struct tc_buf *out; /* NULL: standard output */
     struct tc_buf text;
     size_t depth;
     struct container {
         bool is_array, has_values;
     } open[DEPTH_MAX];
 } writer;
+
+void emit_redirect(struct tc_buf *out) {
+    tc_buf_deinit(&writer.text);
+    writer = (struct writer){.out = out};
+}
 
 static void begin_value(const char *key, bool is_object) {
     if (writer.depth == 0)
@@ -27,13 +33,15 @@ static void begin_value(const char *key, bool is_object) {
     if (parent->has_values)
         tc_buf_append_u8(&writer.text, ',');
     parent->has_values = true;
-    if (key)
-        json_put_key(&writer.text, key);
-    else if (is_object && writer.depth <= LINE_DEPTH_MAX)
+    if (key) {
+        json_put_string(&writer.text, tc_slice_str(key));
+        tc_buf_append_u8(&writer.text, ':');
+    } else if (is_object && writer.depth <= LINE_DEPTH_MAX) {
         tc_buf_append_str(&writer.text, "\n ");
+    }
 }
 
-static struct tc_buf *begin_scalar(const char *key) {
+struct tc_buf *emit_raw(const char *key) {
     TC_ASSERT(writer.depth > 0);
     begin_value(key, /* is_object= */ false);
     return &writer.text;
@@ -60,17 +68,24 @@ void emit_end(void) {
     tc_buf_append_str(&writer.text, !is_array ? "}" : writer.depth == 0 ? "\n]" : "]");
     if (writer.depth > 0)
         return;
-    printf("%.*s\n", TC_SLICE_ARGS(tc_buf_slice(&writer.text)));
+    if (writer.out)
+        tc_buf_append(writer.out, writer.text.data, writer.text.len);
+    else
+        printf("%.*s\n", TC_SLICE_ARGS(tc_buf_slice(&writer.text)));
     tc_buf_deinit(&writer.text);
     writer.text = (struct tc_buf){0};
 }
 
 void emit_text(const char *key, const char *text) {
-    json_put_string(begin_scalar(key), tc_slice_str(text));
+    emit_slice(key, tc_slice_str(text));
+}
+
+void emit_slice(const char *key, struct tc_slice text) {
+    json_put_string(emit_raw(key), text);
 }
 
 void emit_hex(const char *key, struct tc_slice bytes) {
-    struct tc_buf *out = begin_scalar(key);
+    struct tc_buf *out = emit_raw(key);
     tc_buf_append_u8(out, '"');
     for (size_t i = 0; i < bytes.len; i++)
         tc_buf_printf(out, "%02x", bytes.data[i]);
@@ -78,7 +93,7 @@ void emit_hex(const char *key, struct tc_slice bytes) {
 }
 
 void emit_uint(const char *key, uint64_t value) {
-    json_put_u64(begin_scalar(key), value);
+    json_put_u64(emit_raw(key), value);
 }
 
 void emit_uint_or_null(const char *key, uint64_t value) {
@@ -89,29 +104,29 @@ void emit_uint_or_null(const char *key, uint64_t value) {
 }
 
 void emit_int(const char *key, int64_t value) {
-    json_put_i64(begin_scalar(key), value);
+    json_put_i64(emit_raw(key), value);
 }
 
 void emit_bool(const char *key, bool value) {
-    json_put_bool(begin_scalar(key), value);
+    json_put_bool(emit_raw(key), value);
 }
 
 void emit_null(const char *key) {
-    tc_buf_append_str(begin_scalar(key), "null");
+    tc_buf_append_str(emit_raw(key), "null");
 }
 
 void emit_fixed(const char *key, double value, int decimals) {
-    if (isnan(value))
+    if (!isfinite(value))
         emit_null(key);
     else
-        tc_buf_printf(begin_scalar(key), "%.*f", decimals, value);
+        tc_buf_printf(emit_raw(key), "%.*f", decimals, value);
 }
 
 void emit_rounded(const char *key, double value) {
-    if (isnan(value))
+    if (!isfinite(value))
         emit_null(key);
     else
-        tc_buf_printf(begin_scalar(key), "%.15g", round(value * 1000) / 1000);
+        tc_buf_printf(emit_raw(key), "%.15g", round(value * 1000) / 1000);
 }
 
 void emit_uint_array(const char *key, const uint64_t *values, size_t count) {

@@ -1,0 +1,1 @@
+tc_library(emit LINK core_json base m)
