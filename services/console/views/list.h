@@ -1,0 +1,29 @@
+/* The list of views. Each row is X(name, permission, milliseconds for which output is reused). */
+#ifndef TC_CONSOLE_VIEWS_LIST_H
+#define TC_CONSOLE_VIEWS_LIST_H
+
+#include "console/views/view.h"
+
+enum view_permission {
+    VIEW_CLUSTER,    /* tercet:ViewCluster on "*" */
+    VIEW_TABLE,      /* tercet:ViewTable on the table in ?table= */
+    VIEW_TABLE_KEYS, /* the same, and `shows_keys` is determined */
+};
+
+#define VIEWS_OF_CLUSTER(X)
+
+#define VIEWS_OF_TABLES(X)
+
+#define VIEWS_OF_HEAT(X)
+
+#define VIEWS_OF_BACKUPS(X)
+
+#define VIEWS_OF_REQUESTS(X)
+
+#define VIEWS(X)                                                                                   \
+    VIEWS_OF_CLUSTER(X) VIEWS_OF_TABLES(X) VIEWS_OF_HEAT(X) VIEWS_OF_BACKUPS(X) VIEWS_OF_REQUESTS(X)
+
+#define VIEW_DECLARE(name, permission, cache_ms) TC_MUST_USE tc_err view_##name(struct view *v);
+VIEWS(VIEW_DECLARE)
+
+#endif
