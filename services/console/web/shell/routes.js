@@ -13,8 +13,11 @@ export const ROUTES = [
   { pattern: "/nodes", title: "Nodes", load: () => import("../pages/nodes/index.js") },
   { pattern: "/requests", title: "Requests", load: () => import("../pages/requests/index.js") },
   { pattern: "/access", title: "Access", load: () => import("../pages/access/index.js") },
+  { pattern: "/docs/:area/:name", title: "Manual", load: () => import("../pages/docs/index.js") },
   { pattern: "/access/:tab", title: "Access", load: () => import("../pages/access/index.js") },
+  { pattern: "/docs/:area/:name", title: "Manual", load: () => import("../pages/docs/index.js") },
   { pattern: "/access/:tab/:id", title: "Access", load: () => import("../pages/access/index.js") },
+  { pattern: "/docs/:area/:name", title: "Manual", load: () => import("../pages/docs/index.js") },
 ];
 
 /** An entry is current on the routes that have its title. An icon is an SVG path on a 16 by 16 grid. */

@@ -1,0 +1,25 @@
+// The Overview page: the cluster's health and its recent traffic.
+import { page } from "../../components/layout.js";
+import { loaded } from "../../components/status.js";
+import { findingsCard, verdict } from "./findings.js";
+import { watchHealth } from "./health.js";
+import { servicesCard } from "./services.js";
+import { detailsCard, headline } from "./summary.js";
+
+/** @type {Component} */
+const Overview = () => {
+  const health = watchHealth();
+  return {
+    onremove: health.stop,
+    view: () =>
+      page(
+        { title: "Overview", subtitle: "The health and traffic of the whole cluster." },
+        // An old verdict would mislead while the health cannot be loaded.
+        loaded(health, (h) => [!health.error && verdict(h), findingsCard(h), headline(h), servicesCard(h.daemons)]),
+        //CHARTS
+        health.data && detailsCard(health.data),
+      ),
+  };
+};
+
+export default Overview;
