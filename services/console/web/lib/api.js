@@ -102,6 +102,7 @@ const queryService = (service, version) => async (action, params = {}) => {
 export const dynamodb = jsonService("dynamodb");
 export const streams = jsonService("streams");
 export const explain = jsonService("explain");
+export const convert = jsonService("convert");
 export const iam = queryService("iam", "2010-05-08");
 export const sts = queryService("sts", "2011-06-15");
 

@@ -1,0 +1,150 @@
+// Imports a file. The whole file is checked and previewed before anything is written.
+import { Dialog } from "../../components/dialog.js";
+import { button, checkbox, textField } from "../../components/form.js";
+import { errorNotice, loaded, notice, progress } from "../../components/status.js";
+import { DataTable } from "../../components/table.js";
+import { toast } from "../../components/toast.js";
+import { convert } from "../../lib/api.js";
+import { count, plural } from "../../lib/format.js";
+import { resource } from "../../lib/resource.js";
+import { literal } from "../../lib/text.js";
+import { encodeFile } from "./files.js";
+import { itemGrid } from "./grid.js";
+import { lastPerKey, Loader } from "./loader.js";
+
+const PREVIEW_ROWS = 3;
+const REMARKS_PER_PAGE = 5;
+// The readers' messages name the options of `tercet import`, so the labels do too.
+const OPTIONS = [
+  ["types", "Column types (--types)", "price:N,sold:BOOL"],
+  ["decimal", "Decimal mark (--decimal)", "point or comma"],
+  ["separator", "Separator (--separator)", "; or tab"],
+  ["columns", "Column names (--columns)", "id,name if there is no header"],
+  ["apostrophes", "Before formulas (--apostrophes)", "keep or remove"],
+  ["encoding", "Encoding (--encoding)", "Shift_JIS"],
+  ["format", "Format (--format)", "csv, json, dynamodb-json or ion"],
+  ["sourceTable", "Table in the file (--source-table)", ""],
+];
+
+/** @typedef {import("./schema.js").Schema} Schema */
+/** @typedef {import("./loader.js").Remark} Remark */
+/** @typedef {{count: number, first: Remark[]}} Remarks */
+/** @typedef {ReturnType<typeof lastPerKey> & {invalid: Remarks, notes: Remarks, partial: boolean, deletes: number}} Checked */
+
+/** @param {Schema} schema @param {File} file @param {object} options @returns {Promise<Checked>} */
+async function checkFile(schema, file, options) {
+  const parsed = await convert("import", { ...options, table: schema.name, keys: [...schema.keys, ...schema.indexKeys], file: await encodeFile(file) });
+  const { writes, repeats } = lastPerKey(schema, parsed.writes);
+  return { ...parsed, writes, repeats, deletes: writes.filter((write) => write.DeleteRequest).length };
+}
+
+/** @param {string} label @param {Remark[]} rows */
+function remarkTable(label, rows, total = rows.length) {
+  /** @type {import("../../components/table.js").Column<Remark>[]} */
+  const columns = [
+    { title: "Line", cell: ({ line }) => line || "" },
+    { title: `${label} (${count(total)})`, cell: ({ text }) => literal(text) },
+  ];
+  return total > 0 && m(".item-remarks", m(DataTable, { label, rows, columns, pageSize: REMARKS_PER_PAGE }));
+}
+
+/** @param {Schema} schema @param {Checked} checked */
+function preview(schema, { writes, invalid, notes, repeats, partial, deletes }) {
+  const items = writes.slice(0, PREVIEW_ROWS).flatMap((write) => write.PutRequest?.Item ?? []);
+  return [
+    notice({ tone: invalid.count || partial || deletes || !writes.length ? "warn" : "info", title: `${plural(writes.length, "row")} can be imported` },
+      invalid.count > 0 && `${plural(invalid.count, "invalid row")} will be left out. `,
+      deletes > 0 && `The file deletes ${plural(deletes, "item")}, which requires "Replace existing items". `,
+      partial && "The file has only part of a table, because it ends with a token for the next page."),
+    items.length > 0 && itemGrid(items, schema.keys),
+    remarkTable("Invalid rows", invalid.first, invalid.count),
+    remarkTable("Repeated keys", repeats),
+    remarkTable("Notes", notes.first, notes.count),
+  ];
+}
+
+/** @param {Loader} loader @param {Checked} checked */
+function outcome(loader, { invalid, repeats, partial }) {
+  const { writes, written, existing, rejected, remaining } = loader;
+  if (!loader.finished) {
+    const done = writes.length - remaining;
+    return m(".row",
+      m(".grow", progress({ label: "Import progress", fraction: done / writes.length, text: `${count(done)} of ${count(writes.length)}` })),
+      button({ small: true, busy: loader.stopped, onclick: () => loader.stop() }, "Stop"));
+  }
+  const failed = invalid.count + rejected.length;
+  const title = `Imported ${count(written)} of ${plural(writes.length + invalid.count + repeats.length, "row")}`;
+  return [
+    notice(failed || remaining ? { tone: "bad", title: `Import incomplete. ${title}` } : { tone: existing || repeats.length || partial ? "warn" : "ok", title },
+      existing > 0 && `Skipped ${plural(existing, "row")} whose key is already in the table. `,
+      repeats.length > 0 && `Skipped ${plural(repeats.length, "row")} whose key is repeated later in the file. `,
+      partial && "The file has only part of a table. ",
+      remaining > 0 && `The import stopped with ${plural(remaining, "row")} left. Import the file again to finish.`),
+    errorNotice(loader.error),
+    remarkTable("Invalid rows", [...rejected, ...invalid.first], failed),
+  ];
+}
+
+/** @param {Record<string, string>} options @param {() => unknown} onchange called when the user has finished typing */
+const optionFields = (options, onchange) =>
+  m("details.item-options", m("summary", "Reading options"),
+    m(".fields", OPTIONS.map(([name, label, placeholder]) =>
+      textField({ label, value: options[name] ?? "", onchange: (value) => (options[name] = value), attrs: { placeholder, onchange } }))));
+
+/** @type {Component<{schema: Schema, onclose: () => unknown, onchange: () => unknown}>} */
+export const ImportDialog = ({ attrs: { schema, onclose, onchange } }) => {
+  /** @type {File | undefined} */
+  let file;
+  /** @type {Loader | undefined} */
+  let loader;
+  let replace = false;
+  let typedName = "";
+  let removed = false;
+  /** @type {Record<string, string>} */
+  const options = {};
+  const checked = resource(async () => (file ? checkFile(schema, file, options) : null));
+  const confirmLeaving = (/** @type {Event} */ event) => event.preventDefault();
+
+  /** @param {Checked} data */
+  async function start({ writes }) {
+    loader = new Loader(schema, writes, replace);
+    addEventListener("beforeunload", confirmLeaving);
+    await loader.run();
+    removeEventListener("beforeunload", confirmLeaving);
+    if (removed) toast(`The import was interrupted after ${count(loader.written)} of ${plural(writes.length, "row")}`);
+    else onchange();
+  }
+
+  /** @param {{target: HTMLInputElement}} event */
+  function choose({ target }) {
+    file = target.files?.[0];
+    checked.reset();
+  }
+
+  const setup = () => [
+    m(".field",
+      m("label", { for: "import-file" }, "File"),
+      m("input#import-file[type=file]", { onchange: choose }),
+      m(".field-help", "CSV, JSON, DynamoDB JSON or Ion, optionally compressed. CSV columns other than keys are strings unless you give their types.")),
+    optionFields(options, checked.reset),
+    file && loaded(checked, (data) => data && [
+      preview(schema, data),
+      checkbox({ label: "Replace existing items", hint: "Otherwise, rows whose key is already in the table are skipped.", value: replace, onchange: (on) => (replace = on) }),
+      replace && textField({ label: "Type the name to confirm", hint: m("code", literal(schema.name)), value: typedName, onchange: (text) => (typedName = text) }),
+      m(".row", button({
+        kind: replace ? "danger" : "primary",
+        disabled: !data.writes.length || (replace ? typedName.trim() !== schema.name : data.deletes > 0),
+        onclick: () => start(data),
+      }, `Import ${plural(data.writes.length, "row")}`)),
+    ]),
+  ];
+
+  return {
+    onremove() {
+      removed = true;
+      checked.stop();
+      loader?.stop();
+    },
+    view: () => m(Dialog, { title: "Import a file", wide: true, onclose }, m(".stack", loader && checked.data ? outcome(loader, checked.data) : setup())),
+  };
+};

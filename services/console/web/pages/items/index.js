@@ -1,0 +1,81 @@
+// A table's Items tab. It opens with one page of items, which is cheap whatever the table's size.
+import { button } from "../../components/form.js";
+import { card } from "../../components/layout.js";
+import { errorNotice, loaded } from "../../components/status.js";
+import { action, resource } from "../../lib/resource.js";
+import { scanDialog } from "./cost.js";
+import { Cursor } from "./cursor.js";
+import { Editor } from "./editor.js";
+import { ImportDialog } from "./import.js";
+import { buildRequest, newCondition } from "./request.js";
+import { Results } from "./results.js";
+import { loadSchema } from "./schema.js";
+import { searchForm } from "./search.js";
+import { currentItem } from "./writes.js";
+
+/** @typedef {import("./cursor.js").Read} Read */
+/** @typedef {import("./request.js").Search} Search */
+/** @typedef {import("./schema.js").Schema} Schema */
+
+/** @param {Schema} schema @param {Search} search @returns {Read} */
+function readOf({ name, keys }, search) {
+  const { operation, source } = search;
+  return { operation, request: buildRequest(search), table: name, keys, source, scans: operation === "Scan" };
+}
+
+/** @type {Component<{schema: Schema}>} */
+const Browser = ({ attrs: { schema } }) => {
+  /** @type {Search} */
+  const search = { operation: "Scan", source: schema.sources[0], keys: schema.keys.map(newCondition), filters: [], descending: false };
+  /** @type {Cursor} */
+  let cursor;
+  /** @type {(() => Children) | null} */
+  let dialog = null;
+  const onclose = () => (dialog = null);
+  const onchange = () => show(cursor.read, cursor.start);
+
+  /** @param {Read} read */
+  function show(read, start = 0) {
+    cursor?.stop();
+    cursor = new Cursor(read);
+    cursor.show.run(start);
+    open.error = null;
+  }
+
+  const submit = action(() => {
+    const read = readOf(schema, search);
+    if (read.scans && search.filters.length) dialog = () => scanDialog(read, () => show(read), onclose);
+    else show(read);
+  });
+
+  // A row may be out of date, or have only the attributes that an index projects.
+  const open = action(async (/** @type {import("./values.js").Item} */ row) => {
+    const item = await currentItem(schema, row);
+    if (!item) throw new Error("This item has been deleted. Choose Run to refresh the list.");
+    dialog = () => m(Editor, { schema, item, onclose, onchange });
+  });
+
+  const actions = () => [
+    button({ onclick: () => (dialog = () => m(ImportDialog, { schema, onclose, onchange })) }, "Import"),
+    button({ onclick: () => (dialog = () => m(Editor, { schema, item: null, onclose, onchange })) }, "Create item"),
+  ];
+
+  show(readOf(schema, search));
+  return {
+    onremove: () => cursor.stop(),
+    view: () =>
+      m(".stack",
+        card({}, searchForm(search, schema.sources, submit.run)),
+        errorNotice(submit.error ?? open.error),
+        m(Results, { cursor, onopen: open.run, actions: actions(), hint: "Create an item, import a file, or change the search." }),
+        dialog?.()),
+  };
+};
+
+/** @type {Component<{name: string}>} */
+const ItemsTab = ({ attrs: { name } }) => {
+  const table = resource(() => loadSchema(name));
+  return { onremove: table.stop, view: () => loaded(table, (schema) => m(Browser, { schema })) };
+};
+
+export default ItemsTab;
