@@ -4,87 +4,32 @@
 #include "admin/clock.h"
 #include "base/hash.h"
 #include "cli/commands.h"
-#include "core/item/api_limits.h"
 #include "endpoint.h"
 #include "env/posix/posix.h"
+#include "transfer/options.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 enum {
     CONNECTIONS_MAX = 256,
-    COLUMNS_MAX = API_CSV_COLUMNS_MAX,
 };
 
 struct options {
-    const char *table, *create, *format, *encoding, *source_table, *columns, *separator, *bad;
-    struct transfer_csv_options csv;
+    const char *create, *bad;
+    struct transfer_options input;
     struct client_target target;
     uint64_t connections;
     bool fresh, dry_run, no_chain_check;
     struct import_files files;
-    struct tc_slice column_names[COLUMNS_MAX];
 };
 
 static struct options options;
 
-/* This function and the next return NULL, or a message about an invalid option. */
-static const char *set_csv_options(struct options *o, struct transfer_csv_config *csv) {
-    if (o->separator) {
-        const char *c = strcmp(o->separator, "tab") == 0 ? "\t" : o->separator;
-        if (strlen(c) != 1 || !strchr(",;:|\t ", c[0]))
-            return "a separator is one of ',', ';', ':', '|', 'tab' or a space";
-        csv->separator = c[0];
-    }
-    struct tc_slice rest = tc_slice_str(o->columns ? o->columns : "");
-    while (rest.len > 0 && csv->name_count < COLUMNS_MAX)
-        o->column_names[csv->name_count++] = tc_slice_cut(&rest, ',');
-    if (rest.len > 0)
-        return "--columns has too many names; put them into a header line instead";
-    csv->names = csv->name_count > 0 ? o->column_names : NULL;
-    return transfer_csv_extend(csv, &o->csv);
-}
-
-static const char *set_format(struct options *o, struct transfer_rows_config *config) {
-    static const struct {
-        const char *name;
-        enum transfer_format format;
-    } FORMATS[] = {
-        {"dynamodb-json", TRANSFER_FORMAT_JSON},
-        {"json", TRANSFER_FORMAT_JSON},
-        {"ion", TRANSFER_FORMAT_ION},
-        {"csv", TRANSFER_FORMAT_CSV},
-        {"typed-csv", TRANSFER_FORMAT_CSV},
-        {"raw-csv", TRANSFER_FORMAT_CSV},
-    };
-    const bool converts_cells = o->csv.types || o->csv.decimal || o->csv.apostrophes;
-    *config =
-        (struct transfer_rows_config){.format = TRANSFER_FORMAT_ANY,
-                                      .codec = TRANSFER_ANY,
-                                      .plain_json = o->format && strcmp(o->format, "json") == 0,
-                                      .encoding = o->encoding,
-                                      .source_table = o->source_table,
-                                      .target_table = o->table};
-    for (size_t i = 0; o->format && i < sizeof FORMATS / sizeof *FORMATS; i++)
-        if (strcmp(o->format, FORMATS[i].name) == 0)
-            config->format = FORMATS[i].format;
-    if (o->format && config->format == TRANSFER_FORMAT_ANY)
-        return "unknown format; use dynamodb-json, json, ion or csv";
-    if (!o->format && (o->columns || o->separator || converts_cells))
-        config->format = TRANSFER_FORMAT_CSV;
-    if (converts_cells && config->format != TRANSFER_FORMAT_CSV)
-        return "--types, --decimal and --apostrophes apply only to CSV";
-    if (o->encoding && !transfer_encoding_is_known(o->encoding))
-        return "--encoding: this system does not know that encoding; `iconv -l` lists the names";
-    if (o->source_table && !o->source_table[0])
-        return "--source-table: the name is empty";
-    return set_csv_options(o, &config->csv);
-}
-
 /* Options that earlier releases had are left out, so that their state files remain valid. */
 static uint64_t hash_reading_options(const struct options *o, bool plain_json) {
-    const char *values[] = {o->encoding, o->source_table, o->csv.types, o->csv.decimal,
-                            o->csv.apostrophes};
+    const char *values[] = {o->input.encoding, o->input.source_table, o->input.csv.types,
+                            o->input.csv.decimal, o->input.csv.apostrophes};
     uint64_t sum = plain_json;
     for (size_t i = 0; i < sizeof values / sizeof *values; i++)
         if (values[i])
@@ -93,16 +38,16 @@ static uint64_t hash_reading_options(const struct options *o, bool plain_json) {
 }
 
 static tc_err find_table(struct client *client, const struct options *o, struct table_info *table) {
-    tc_err err = table_info_get(client, o->table, table);
+    tc_err err = table_info_get(client, o->input.table, table);
     if (err == TC_ENOTFOUND && o->create)
-        return o->dry_run ? table_info_assume(o->table, o->create, table)
-                          : table_info_create(client, o->table, o->create, table);
+        return o->dry_run ? table_info_assume(o->input.table, o->create, table)
+                          : table_info_create(client, o->input.table, o->create, table);
     if (err == TC_ENOTFOUND)
         fprintf(stderr, "tercet import: there is no table %s; create it with --create KEY:TYPE\n",
-                o->table);
+                o->input.table);
     if (err == TC_OK && o->create && !table_info_has_keys(table, o->create)) {
         fprintf(stderr, "tercet import: the table %s already exists with a different key schema\n",
-                o->table);
+                o->input.table);
         return TC_EINVAL;
     }
     return err;
@@ -112,7 +57,7 @@ static int open_and_import(struct options *o, const struct transfer_rows_config 
     struct table_info table = {0};
     char bad_path[300];
     /* A dry run must not replace the list of an interrupted import. */
-    (void)snprintf(bad_path, sizeof bad_path, "%s%s" TRANSFER_BAD_SUFFIX, o->table,
+    (void)snprintf(bad_path, sizeof bad_path, "%s%s" TRANSFER_BAD_SUFFIX, o->input.table,
                    o->dry_run ? ".dry-run" : "");
     o->files.options_sum = hash_reading_options(o, config->plain_json);
     const struct import_plan plan = {.files = &o->files,
@@ -149,13 +94,13 @@ static int run_import(const struct command_call *call) {
     if (call->arg_count == 0)
         return command_usage_error(call,
                                    "give a file, a directory, a bucket, or - for standard input");
-    if (options.table == NULL)
+    if (options.input.table == NULL)
         return command_usage_error(call, "give the table with --table NAME");
-    if (!table_info_is_name(options.table))
+    if (!table_info_is_name(options.input.table))
         return command_usage_error(
             call, "--table: a name has 3 to 255 letters, digits, underscores, hyphens or periods");
     struct transfer_rows_config config;
-    const char *problem = set_format(&options, &config);
+    const char *problem = transfer_options_apply(&options.input, &config);
     if (problem)
         return command_usage_error(call, "%s", problem);
     client_target_init(&options.target);
@@ -167,30 +112,30 @@ static int run_import(const struct command_call *call) {
 }
 
 static const struct command_option import_option_table[] = {
-    {"--table", .value = "NAME", .text = &options.table, .help = "Table to write to."},
+    {"--table", .value = "NAME", .text = &options.input.table, .help = "Table to write to."},
     {"--create", .value = "KEY:TYPE[,KEY:TYPE]", .text = &options.create,
      .help = "Create the table with this partition key and optional sort key, if it does not "
              "exist. TYPE is S, N or B."},
-    {"--format", .value = "NAME", .text = &options.format,
+    {"--format", .value = "NAME", .text = &options.input.format,
      .help = "File format: dynamodb-json, json (without types), ion or csv. Default: detected from "
              "the content."},
-    {"--encoding", .value = "NAME", .text = &options.encoding,
+    {"--encoding", .value = "NAME", .text = &options.input.encoding,
      .help = "Character encoding, such as windows-1252 or shift_jis. Default: UTF-8, UTF-16, "
              "UTF-32, or Windows-1252 with a warning."},
-    {"--source-table", .value = "NAME", .text = &options.source_table,
+    {"--source-table", .value = "NAME", .text = &options.input.source_table,
      .help = "Table to read from a batch-write-item request or NoSQL Workbench model. Default: the "
              "only table, or the one named by --table."},
-    {"--columns", .value = "A,B,...", .text = &options.columns,
+    {"--columns", .value = "A,B,...", .text = &options.input.columns,
      .help = "Column names for CSV files that have no header line."},
-    {"--separator", .value = "C", .text = &options.separator,
+    {"--separator", .value = "C", .text = &options.input.separator,
      .help = "CSV field separator: one character, or \"tab\". Default: detected from the header."},
-    {"--types", .value = "NAME:TYPE,...", .text = &options.csv.types,
+    {"--types", .value = "NAME:TYPE,...", .text = &options.input.csv.types,
      .help = "Types of CSV columns: S, N, B, BOOL or JSON (DynamoDB JSON). Default: from the "
              "header, or S."},
-    {"--decimal", .value = "point|comma", .text = &options.csv.decimal,
+    {"--decimal", .value = "point|comma", .text = &options.input.csv.decimal,
      .help = "Decimal separator in CSV number columns. Default: detected; ambiguous numbers are "
              "rejected."},
-    {"--apostrophes", .value = "keep|remove", .text = &options.csv.apostrophes,
+    {"--apostrophes", .value = "keep|remove", .text = &options.input.csv.apostrophes,
      .help = "Whether to remove the apostrophe from CSV cells such as '=1+1. Default: remove it in "
              "files from tercet export."},
     {"--dry-run", .flag = &options.dry_run,
