@@ -1,0 +1,1 @@
+tc_library(tracing LINK proto base)

@@ -1,0 +1,1 @@
+tc_fuzz(trace_context LINK tracing)
