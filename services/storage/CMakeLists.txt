@@ -1,1 +1,1 @@
-tc_daemon(tercet-storage LINK daemon daemon_rpc daemon_root_key rpc route engine_store core_failover env_posix proto base)
+tc_daemon(tercet-storage LINK daemon daemon_rpc daemon_root_key rpc route tracing engine_store core_failover env_posix proto base)

@@ -162,6 +162,7 @@ tc_err shell_open_store(struct shell *s) {
     posix_fs_init(&s->fs);
     posix_clock_init(&s->clock);
     tc_list_init(&s->pendings);
+    tc_list_init(&s->unlogged);
     pthread_mutex_init(&s->stop_lock, NULL);
     pthread_cond_init(&s->stop_changed, NULL);
     const char *dir = s->place.dir;

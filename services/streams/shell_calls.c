@@ -2,7 +2,9 @@
 #include "shell.h"
 
 #include "base/minmax.h"
+#include "daemon/worker.h"
 #include "proto/bytes.h"
+#include "tracing/wire.h"
 
 #include <stdlib.h>
 
@@ -16,6 +18,7 @@ struct queued_call {
     struct rpc_call *call;
     struct tc_slice payload;
     size_t method;
+    uint64_t received_ns;
     uint64_t deadline_ms;
 };
 
@@ -77,20 +80,32 @@ static const struct method {
      &tercet__pb__get_records_reply__descriptor},
 };
 
+static void report_timing(const struct queued_call *c, const ProtobufCMessage *request,
+                          uint64_t started_ns, struct tc_buf *response) {
+    const struct tracing_stopwatch watch = {
+        c->received_ns, {[TRACING_QUEUE] = started_ns, [TRACING_EXECUTE] = daemon_now_ns()}};
+    struct tracing_context context;
+    if (tracing_find_context(request, &context))
+        tracing_append_timing(response, tracing_stopwatch_read(&watch));
+}
+
 /* Append the packed response, or the cause of the failure. */
 static tc_err serve_call(struct shell_thread *thread, const struct queued_call *c,
                          struct tc_buf *out) {
     const struct method *m = &methods[c->method];
+    const uint64_t started_ns = daemon_now_ns();
     struct stream_task t = shell_task(thread);
     ProtobufCMessage *request =
         protobuf_c_message_unpack(m->request, NULL, c->payload.len, c->payload.data);
     ProtobufCMessage *reply = tc_arena_alloc(&t.arena, m->reply->sizeof_message);
     protobuf_c_message_init(m->reply, reply);
     tc_err err = request ? m->serve(&t, request, reply) : TC_EINVAL;
-    if (err == TC_OK)
+    if (err == TC_OK) {
         proto_append(out, reply);
-    else
+        report_timing(c, request, started_ns, out);
+    } else {
         tc_buf_append_str(out, t.problem[0] ? t.problem : tc_err_text(err));
+    }
     protobuf_c_message_free_unpacked(request, NULL);
     shell_task_end(&t, err);
     return err;
@@ -128,6 +143,7 @@ static void queue_call(void *user, struct rpc_call *call, struct tc_slice payloa
     *c = (struct queued_call){.call = call,
                               .payload = payload,
                               .method = method->number,
+                              .received_ns = daemon_now_ns(),
                               .deadline_ms = left_ms ? shell_now_ms() + left_ms : UINT64_MAX};
     if (daemon_queue_push(&s->calls, &c->link))
         return;

@@ -4,6 +4,7 @@
 #include "base/probe.h"
 #include "engine/btree/pool.h"
 #include "engine/store/runtime/runtime.h"
+#include "engine/store/store_parked.h"
 
 #include <stdlib.h>
 
@@ -211,6 +212,14 @@ uint64_t store__parked_delay_ns(const struct store *s) {
         oldest_ns =
             store__min_ns(oldest_ns, TC_CONTAINER(at, struct store_parked, turn_link)->runnable_ns);
     return oldest_ns == UINT64_MAX ? 0 : store__now_ns(s) - oldest_ns;
+}
+
+size_t store_parked_tokens(const struct store *s, uint64_t *ret_tokens, size_t count_max) {
+    const struct tc_list *parked = &s->request.parked;
+    size_t count = 0;
+    for (struct tc_list *at = parked->next; at != parked && count < count_max; at = at->next)
+        ret_tokens[count++] = TC_CONTAINER(at, struct store_parked, link)->token;
+    return count;
 }
 
 void store__parked_free(struct replica *r) {

@@ -1,0 +1,11 @@
+/* Tells the shell which requests are parked (request/park.h), so that it can time their waits. Call
+ * from the owner thread only. */
+#ifndef TC_ENGINE_STORE_STORE_PARKED_H
+#define TC_ENGINE_STORE_STORE_PARKED_H
+
+#include "engine/store/store.h"
+
+/* Get the tokens of up to count_max parked requests, the oldest first, and return their number. */
+size_t store_parked_tokens(const struct store *s, uint64_t *ret_tokens, size_t count_max);
+
+#endif
