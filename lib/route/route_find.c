@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "core/item/item.h"
+#include "route/route_trace_private.h"
 #include "schema/members.h"
 #include "schema/policy.h"
 
@@ -9,6 +10,7 @@
 
 static void finish_find(struct route *r, struct route_find *f, tc_err err,
                         struct route_table *table) {
+    route__trace_find_end(f, err);
     tc_buf_deinit(&f->scratch);
     free(f->call);
     f->call = NULL;
@@ -52,6 +54,8 @@ static bool begin_find(struct route *r, struct route_find *f, struct route_table
     r->stats.finds++;
     r->stats.find_misses += !is_hit;
     route__begun(r, waits);
+    if (waits)
+        route__trace_find_begin(f);
     route__lookup_add(r, f->name, 0, TC_SLICE_EMPTY, false, waits ? f : NULL, NULL);
     if (waits)
         route_table_unref(t);
@@ -61,6 +65,7 @@ static bool begin_find(struct route *r, struct route_find *f, struct route_table
 }
 
 static void reset_find(struct route_find *f) {
+    f->since_ns = 0;
     f->confirming = false;
     f->scratch = (struct tc_buf){0};
     f->call = NULL;
@@ -131,6 +136,7 @@ static void on_system_group_response(struct route_call *c, tc_err err,
 static void read_from_system_group(struct route *r, struct route_find *f) {
     struct route_call *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
+    route__trace_find_end(f, TC_OK);
     f->call = c;
     f->confirming = true;
     system_key(&f->scratch, SYSTEM_KIND_TABLE, f->name);
@@ -144,6 +150,7 @@ static void read_from_system_group(struct route *r, struct route_find *f) {
     c->deadline_ns = f->deadline_ns;
     c->done = on_system_group_response;
     c->user = f;
+    c->trace = f->trace;
     route_call(r, c);
 }
 

@@ -1,5 +1,6 @@
 /* The retry thread: keeps timers sorted by due time, and runs them. */
 #include "route/route_private.h"
+#include "route/route_trace_private.h"
 
 #include "base/assert.h"
 
@@ -15,6 +16,7 @@ static void post_timer(struct route *r, struct route__due due) {
 }
 
 void route__retry_call(struct route *r, struct route_call *c, uint64_t delay_ns) {
+    route__trace_backoff(c);
     post_timer(r, (struct route__due){.at_ns = daemon_now_ns() + delay_ns, .call = c});
 }
 

@@ -5,6 +5,7 @@
 #include "daemon/worker.h"
 #include "router/streams/streams_targets.h"
 #include "rpc/unary.h"
+#include "tracing/tracing.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -27,6 +28,8 @@ struct pending {
     struct streams_client *client;
     struct streams_call call;
     struct tc_buf request;
+    size_t message_bytes; /* of `request`; the trace context follows */
+    struct tracing_step step;
     struct streams_attempts attempts;
     tc_err err; /* of the last daemon that responded, or else of the last attempt */
     struct tc_buf cause;
@@ -111,10 +114,32 @@ static void note_failure(struct pending *p, const struct rpc_reply *reply) {
                     p->attempts.address, p->call.method, tc_err_name(reply->err));
 }
 
+static void begin_step(struct pending *p, uint64_t now_ns) {
+    if (p->call.trace == NULL)
+        return;
+    p->step = (struct tracing_step){.name = p->call.method + strlen("/tercet."),
+                                    .service = "streams",
+                                    .id = tracing_new_id(p->call.trace),
+                                    .start_ns = now_ns};
+    p->request.len = p->message_bytes;
+    tracing_propagate(p->call.trace, p->step.id, &p->request);
+}
+
+static void end_step(struct pending *p, const struct rpc_reply *reply) {
+    if (p->call.trace == NULL)
+        return;
+    p->step.end_ns = daemon_now_ns();
+    p->step.err = reply->err;
+    if (reply->err == TC_OK && p->call.trace->context.is_sampled)
+        p->step.server = tracing_find_packed_timing(reply->payload);
+    tracing_add(p->call.trace, &p->step, p->attempts.address);
+}
+
 static void try_next_daemon(struct pending *p);
 
 static void on_reply(void *user, const struct rpc_reply *reply) {
     struct pending *p = user;
+    end_step(p, reply);
     streams_targets_report(p->client->targets, &p->attempts, reply->from_peer);
     if (reply->err == TC_OK) {
         finish_call(p, TC_OK, reply->payload);
@@ -129,6 +154,7 @@ static void try_next_daemon(struct pending *p) {
     uint64_t left_ms = p->call.deadline_ns > now_ns ? (p->call.deadline_ns - now_ns) / MS_NS : 0;
     while (left_ms > 0 && streams_targets_next(p->client->targets, p->call.key, &p->attempts)) {
         uint64_t ms = p->attempts.has_alternative ? min_u64(left_ms, p->call.attempt_ms) : left_ms;
+        begin_step(p, now_ns);
         tc_err err = rpc_unary(p->client->config.rpc, p->attempts.address, p->call.method,
                                tc_buf_slice(&p->request), (uint32_t)ms, on_reply, p);
         if (err == TC_OK)
@@ -148,6 +174,7 @@ void streams_client_call(struct streams_client *client, const struct streams_cal
     TC_ASSERT(p != NULL);
     *p = (struct pending){.client = client, .call = *call, .err = TC_ETIMEOUT};
     proto_append(&p->request, call->request);
+    p->message_bytes = p->request.len;
     p->call.request = NULL;
     try_next_daemon(p);
 }

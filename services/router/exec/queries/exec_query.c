@@ -233,6 +233,7 @@ void exec__refresh_for_index(struct exec_op *op, void (*next)(struct exec_op *op
     op->found = next;
     op->find = (struct route_find){
         .name = in->table_name, .deadline_ns = op->deadline_ns, .done = newest_found, .user = op};
+    op->find.trace = op->req->trace;
     route_find_newest(op->exec->route, &op->find);
 }
 

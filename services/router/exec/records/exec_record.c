@@ -17,10 +17,11 @@ static void call_system(struct exec_op *op, Tercet__Pb__ItemOp what, const char 
     op->call.deadline_ns = op->deadline_ns;
     op->call.done = done;
     op->call.user = op;
+    op->call.trace = op->req->trace;
     if (delay_ns)
         route_call_later(op->exec->route, &op->call, delay_ns);
     else
-        exec__route_call(op, &op->call);
+        route_call(op->exec->route, &op->call);
 }
 
 static void init_call(struct exec_op *op) {

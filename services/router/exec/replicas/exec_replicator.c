@@ -6,14 +6,16 @@
 #include "proto/arena.h"
 #include "router/exec/records/exec_record.h"
 #include "rpc/unary.h"
+#include "tracing/tracing.h"
 
 #include <pthread.h>
 #include <stdlib.h>
 
 enum {
     CHANGE_MS = 15000,
-    FORWARD_MS = 25000, /* the forwarded request may be a change */
-    DAEMONS_MAX = 16,   /* that one request tries */
+    FORWARD_MS = 25000,    /* the forwarded request may be a change */
+    DAEMONS_MAX = 16,      /* that one request tries */
+    ADDED_HEADERS_MAX = 8, /* on the way to the other region's router */
 };
 
 struct exec_replicators {
@@ -27,7 +29,9 @@ struct exec_replicators {
 /* One call, in the request's arena. */
 struct calling {
     struct exec_walk walk;
-    struct tc_slice request;
+    Tercet__Pb__RegionRequest *request;
+    struct tracing_step step;
+    char traceparent[TRACING_PARENT_CHARS + 1]; /* of the step */
     uint32_t timeout_ms;
     bool is_global; /* the table already has replicas */
     void (*then)(struct exec_op *op, const Tercet__Pb__RegionReply *reply);
@@ -78,6 +82,39 @@ static void end_call(struct exec_replicators *r) {
     pthread_mutex_unlock(&r->lock);
 }
 
+/* Make the other region's spans children of this call. The header's value changes with each step.
+ */
+static void add_trace_header(struct calling *c, struct tc_arena *arena) {
+    Tercet__Pb__RegionForward *f = c->request->forward;
+    if (f == NULL || f->n_headers + ADDED_HEADERS_MAX > HTTP_HEADER_COUNT_MAX)
+        return;
+    Tercet__Pb__Tag *header = proto_arena_new(arena, &tercet__pb__tag__descriptor);
+    header->key = proto_arena_text(arena, TC_SLICE_LIT(TRACING_FORWARDED_HEADER));
+    header->value = c->traceparent;
+    f->headers = proto_arena_grow(arena, f->headers, f->n_headers, sizeof(void *));
+    f->headers[f->n_headers++] = header;
+}
+
+static void begin_step(struct calling *c, struct tracing *trace) {
+    if (trace == NULL)
+        return;
+    c->step = (struct tracing_step){.name = c->request->forward ? "Replicator/Forward"
+                                                                : "Replicator/Change",
+                                    .service = "replicator",
+                                    .id = tracing_new_id(trace),
+                                    .start_ns = daemon_now_ns()};
+    const struct tracing_context context = tracing_context_of(trace, c->step.id);
+    tracing_parent_format(&context, c->traceparent);
+}
+
+static void end_step(struct calling *c, struct tracing *trace, tc_err err) {
+    if (trace == NULL)
+        return;
+    c->step.end_ns = daemon_now_ns();
+    c->step.err = err;
+    tracing_add(trace, &c->step, c->addresses[c->tried - 1]);
+}
+
 static void try_next_daemon(struct calling *c);
 
 static void on_reply(void *user, const struct rpc_reply *result) {
@@ -90,6 +127,7 @@ static void on_reply(void *user, const struct rpc_reply *result) {
         reply->problem[0] = '\0';
     tc_err err = result->err == TC_OK && reply == NULL ? TC_ECORRUPT : result->err;
     c->problem = reply && *reply->problem ? reply->problem : tc_err_text(err);
+    end_step(c, op->req->trace, err);
     if (err == TC_OK) {
         op->deadline_ns = daemon_now_ns() + (uint64_t)EXEC_DEADLINE_MS * 1000000u;
         c->then(op, reply);
@@ -111,8 +149,12 @@ static void try_next_daemon(struct calling *c) {
     struct exec_op *op = c->walk.op;
     struct exec_replicators *r = op->exec->replicators;
     while (c->tried < c->count && daemon_now_ns() < op->deadline_ns && begin_call(r)) {
+        struct tc_buf packed = {0};
+        begin_step(c, op->req->trace);
+        proto_append(&packed, &c->request->base);
         tc_err err = rpc_unary(r->rpc, c->addresses[c->tried++], CATALOG_REPLICATOR_METHOD,
-                               c->request, c->timeout_ms, on_reply, c);
+                               tc_buf_slice(&packed), c->timeout_ms, on_reply, c);
+        tc_buf_deinit(&packed);
         if (err == TC_OK)
             return;
         end_call(r);
@@ -155,11 +197,13 @@ void exec__call_replicator(struct exec_op *op, const Tercet__Pb__RegionRequest *
                  .user = c,
                  .visit = add_daemon,
                  .end = on_daemons_found},
-        .request = proto_arena_pack(op->req->arena, &request->base),
+        .request = proto_arena_copy(op->req->arena, &request->base),
         .timeout_ms = request->forward ? FORWARD_MS : CHANGE_MS,
         .is_global = request->id != 0,
         .then = then,
         .problem = "none is available",
     };
+    if (op->req->trace)
+        add_trace_header(c, op->req->arena);
     exec__records_walk(&c->walk);
 }

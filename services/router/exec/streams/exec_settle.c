@@ -49,7 +49,7 @@ static void on_settled(void *user, tc_err err, struct tc_slice payload) {
 void exec__settle_and_complete(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                                uint32_t wait_ms) {
     const struct streams_call call = {
-        .deadline_ns = op->deadline_ns, .done = on_settled, .user = op};
+        .deadline_ns = op->deadline_ns, .done = on_settled, .user = op, .trace = op->req->trace};
     if (op->exec->streams && d->n_captures > 0)
         call_settle(op->exec, d, wait_ms, call);
     else
@@ -78,7 +78,7 @@ static void on_probed(void *user, tc_err err, struct tc_slice payload) {
 
 static void probe_daemon(struct exec_op *op) {
     const struct streams_call probe = {
-        .deadline_ns = op->deadline_ns, .done = on_probed, .user = op};
+        .deadline_ns = op->deadline_ns, .done = on_probed, .user = op, .trace = op->req->trace};
     call_settle(op->exec, /* d= */ NULL, /* wait_ms= */ 0, probe);
 }
 

@@ -90,7 +90,8 @@ static void call_daemon(struct exec_op *op, const ProtobufCMessage *request, str
                                       .attempt_ms = STREAMS_ATTEMPT_MS,
                                       .deadline_ns = op->deadline_ns,
                                       .done = on_reply,
-                                      .user = op};
+                                      .user = op,
+                                      .trace = op->req->trace};
     if (op->exec->streams)
         streams_client_call(op->exec->streams, &call);
     else

@@ -334,10 +334,11 @@ void exec__transact_call_primary(struct transact *t, Tercet__Pb__TxnStep step, u
     t->primary_call = primary.call;
     t->primary_call.user = t;
     t->primary_call.done = done;
+    t->primary_call.trace = t->op->req->trace;
     if (delay_ns > 0)
         route_call_later(t->op->exec->route, &t->primary_call, delay_ns);
     else
-        exec__route_call(t->op, &t->primary_call);
+        route_call(t->op->exec->route, &t->primary_call);
 }
 
 void exec__transact_call_done(struct transact *t) {

@@ -93,6 +93,8 @@ static void send_resolve(struct finish *f, size_t first, size_t count) {
     req->home_key = exec__pb(&f->home_key);
     req->parts = f->list + first;
     req->n_parts = count;
+    if (f->then) /* otherwise the request may have completed */
+        call->call.trace = f->transact->op->req->trace;
     route_call(f->route, &call->call);
 }
 

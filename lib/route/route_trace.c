@@ -1,0 +1,87 @@
+#include "route/route_trace_private.h"
+
+#include "route/route_private.h"
+#include "tracing/tracing.h"
+
+static const char *attempt_name(const struct route_call *c) {
+    static const char *const items[] = {
+        [TERCET__PB__ITEM_OP__ITEM_GET] = "Storage/Get",
+        [TERCET__PB__ITEM_OP__ITEM_PUT] = "Storage/Put",
+        [TERCET__PB__ITEM_OP__ITEM_UPDATE] = "Storage/Update",
+        [TERCET__PB__ITEM_OP__ITEM_DELETE] = "Storage/Delete",
+    };
+    static const char *const steps[] = {
+        [TERCET__PB__TXN_STEP__TXN_BEGIN] = "Transaction/Begin",
+        [TERCET__PB__TXN_STEP__TXN_PREPARE] = "Transaction/Prepare",
+        [TERCET__PB__TXN_STEP__TXN_DECIDE] = "Transaction/Decide",
+        [TERCET__PB__TXN_STEP__TXN_FENCE] = "Transaction/Fence",
+        [TERCET__PB__TXN_STEP__TXN_FINISH] = "Transaction/Finish",
+        [TERCET__PB__TXN_STEP__TXN_STATUS] = "Transaction/Status",
+        [TERCET__PB__TXN_STEP__TXN_READ] = "Transaction/Read",
+        [TERCET__PB__TXN_STEP__TXN_SAME] = "Transaction/Validate",
+        [TERCET__PB__TXN_STEP__TXN_CLAIM] = "Transaction/Claim",
+    };
+    if (c->kind == ROUTE_ITEM && c->request.item.op < sizeof items / sizeof *items)
+        return items[c->request.item.op];
+    if (c->kind == ROUTE_TXN && c->request.txn.step < sizeof steps / sizeof *steps)
+        return steps[c->request.txn.step];
+    return c->kind == ROUTE_RANGE ? "Storage/Range" : "Storage/Other";
+}
+
+static void begin_span(struct route_call *c, const char *name, const char *address,
+                       uint64_t now_ns) {
+    route__trace_end(c, TC_OK, NULL);
+    c->span.name = name;
+    c->span.address = address;
+    c->span.id = tracing_new_id(c->trace);
+    c->span.since_ns = now_ns;
+}
+
+void route__trace_lookup(struct route_call *c) {
+    if (c->trace)
+        begin_span(c, "find partition in memds", NULL, daemon_now_ns());
+}
+
+void route__trace_backoff(struct route_call *c) {
+    if (c->trace)
+        begin_span(c, "wait to retry", NULL, daemon_now_ns());
+}
+
+void route__trace_attempt(struct route_call *c, const char *address, uint64_t now_ns) {
+    if (c->trace)
+        begin_span(c, attempt_name(c), address, now_ns);
+}
+
+void route__trace_end(struct route_call *c, tc_err err, const ProtobufCMessage *reply) {
+    if (c->span.name == NULL)
+        return;
+    struct tracing_step step = {.name = c->span.name,
+                                .id = c->span.id,
+                                .start_ns = c->span.since_ns,
+                                .end_ns = daemon_now_ns(),
+                                .err = err};
+    if (c->span.address) {
+        step.service = "storage";
+        step.group_id = c->partition->pb->group_id;
+        step.server = tracing_find_timing(reply);
+    }
+    tracing_add(c->trace, &step, c->span.address);
+    c->span.name = NULL;
+}
+
+void route__trace_find_begin(struct route_find *f) {
+    if (f->trace)
+        f->since_ns = daemon_now_ns();
+}
+
+void route__trace_find_end(struct route_find *f, tc_err err) {
+    if (f->since_ns == 0)
+        return;
+    const struct tracing_step step = {.name = "find table in memds",
+                                      .id = tracing_new_id(f->trace),
+                                      .start_ns = f->since_ns,
+                                      .end_ns = daemon_now_ns(),
+                                      .err = err};
+    tracing_add(f->trace, &step, NULL);
+    f->since_ns = 0;
+}
