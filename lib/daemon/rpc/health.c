@@ -82,8 +82,13 @@ struct rpc_method daemon_health_method(struct daemon_health *h) {
 
 void daemon_health_listen(struct daemon_health *h, struct rpc *rpc) {
     const struct rpc_method method = daemon_health_method(h);
+    daemon_health_listen_with(h, rpc, &method, 1);
+}
+
+void daemon_health_listen_with(struct daemon_health *h, struct rpc *rpc,
+                               const struct rpc_method *methods, size_t count) {
     const struct rpc_server_config config = {
-        .listen = h->daemon->common.rpc_listen.items[0], .methods = &method, .method_count = 1};
+        .listen = h->daemon->common.rpc_listen.items[0], .methods = methods, .method_count = count};
     struct rpc_server *server = NULL;
     if (strcmp(strrchr(config.listen, ':'), ":0") == 0)
         return;

@@ -33,6 +33,9 @@ struct rpc_method daemon_health_method(struct daemon_health *h);
  * Does nothing if the port is 0. A failure is only logged, because the daemon can do its job
  * without this. */
 void daemon_health_listen(struct daemon_health *h, struct rpc *rpc);
+/* Like daemon_health_listen, with a table of methods that includes daemon_health_method. */
+void daemon_health_listen_with(struct daemon_health *h, struct rpc *rpc,
+                               const struct rpc_method *methods, size_t count);
 /* Reject waiting and future calls. Call it before the RPC layer stops. */
 void daemon_health_close(struct daemon_health *h);
 
