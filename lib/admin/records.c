@@ -16,9 +16,10 @@ static int by_table_id(const void *a, const void *b) {
     return (x->table_id > y->table_id) - (x->table_id < y->table_id);
 }
 
-static void add_name(struct records *r, uint64_t table_id, const char *table, const char *index) {
+static void add_name(struct records *r, struct tc_arena *arena, uint64_t table_id,
+                     const char *table, const char *index) {
     size_t bytes = strlen(table) + strlen(index) + 2;
-    char *text = tc_arena_alloc(&r->arena, bytes);
+    char *text = tc_arena_alloc(arena, bytes);
     if (table_id == 0 || text == NULL)
         return;
     snprintf(text, bytes, "%s%s%s", table, index[0] ? "/" : "", index);
@@ -27,7 +28,7 @@ static void add_name(struct records *r, uint64_t table_id, const char *table, co
 
 /* Build a sorted index of names, because a listing may look up thousands of groups among
  * thousands of tables. */
-static void read_names(struct records *r) {
+void records_index_names(struct records *r, struct tc_arena *arena) {
     size_t count = 0;
     Tercet__Pb__TableDescriptor **all = calloc(r->tables.count + 1, sizeof(void *));
     for (size_t i = 0; all && i < r->tables.count; i++) {
@@ -35,13 +36,14 @@ static void read_names(struct records *r) {
         all[i] = tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
         count += all[i] ? 1 + all[i]->n_indexes : 0;
     }
-    r->names = all ? tc_arena_calloc(&r->arena, count, sizeof *r->names) : NULL;
+    r->names = all ? tc_arena_calloc(arena, count, sizeof *r->names) : NULL;
     for (size_t i = 0; r->names && i < r->tables.count; i++) {
         if (all[i] == NULL)
             continue;
-        add_name(r, all[i]->table_id, all[i]->name, "");
+        add_name(r, arena, all[i]->table_id, all[i]->name, "");
         for (size_t k = 0; k < all[i]->n_indexes; k++)
-            add_name(r, all[i]->indexes[k]->table_id, all[i]->name, all[i]->indexes[k]->name);
+            add_name(r, arena, all[i]->indexes[k]->table_id, all[i]->name,
+                     all[i]->indexes[k]->name);
     }
     for (size_t i = 0; all && i < r->tables.count; i++)
         if (all[i])
@@ -77,7 +79,7 @@ tc_err records_open(struct records *r, struct cluster *c, const struct groups *g
         r->catalog.epoch = system->leader->partition->epoch;
     }
     TC_TRY(read_kind(r, SYSTEM_KIND_TABLE, &r->tables));
-    read_names(r);
+    records_index_names(r, &r->arena);
     return read_placement(r);
 }
 
@@ -99,7 +101,7 @@ void records_close(struct records *r) {
 }
 
 const char *records_table_name(const struct records *r, uint64_t table_id) {
-    static char number[24];
+    static _Thread_local char number[24];
     const struct records_name key = {.table_id = table_id};
     if (table_id == SYSTEM_TABLE_ID)
         return "system";

@@ -41,8 +41,10 @@ TC_MUST_USE tc_err records_open_placement(struct records *r, struct rpc *rpc,
                                           const char *const *leader);
 void records_close(struct records *r);
 
+/* Set `names` from `tables`, as records_open does. */
+void records_index_names(struct records *r, struct tc_arena *arena);
 /* Return the table's name, "table/index" for a global index, or the id in digits if it is
- * unknown. The result is valid until the next call. */
+ * unknown. The result is valid until the thread's next call. */
 const char *records_table_name(const struct records *r, uint64_t table_id);
 bool records_draining(const struct records *r, const char *node);
 /* Look up a node in the directory by address or by name. Returns NULL if it is not listed. */

@@ -60,7 +60,3 @@ void monitor_update(struct monitor *m) {
     m->responses_hash = hash;
     m->expires_ms = admin_now_ms() + period_ms / (status_problem_count(&s) ? PROBLEM_SPEEDUP : 1);
 }
-
-void monitor_deinit(struct monitor *m) {
-    status_deinit(&m->status);
-}

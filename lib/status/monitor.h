@@ -9,7 +9,8 @@
 #include "status/roster.h"
 #include "status/summary.h"
 
-/* Set the first three fields and zero the others. One thread at a time may use a monitor. */
+/* Set the first three fields and zero the others. One thread at a time may use a monitor.
+ * To free it, call status_deinit on `status`. */
 struct monitor {
     struct rpc *rpc;
     struct roster *roster;
@@ -23,6 +24,5 @@ struct monitor {
 
 /* Update `status` and `summary`. Blocks for a few seconds at most. */
 void monitor_update(struct monitor *m);
-void monitor_deinit(struct monitor *m);
 
 #endif
