@@ -12,8 +12,14 @@ const TYPES = typeOptions(Object.keys(TYPE_NAMES));
 const isContainer = (type) => type === "M" || type === "L" || isSet(type);
 
 /** @param {string} label @param {import("./draft.js").Text} text @param {Record<string, unknown>} attrs */
-const bound = (label, text, attrs) =>
-  ({ label, hideLabel: true, attrs, value: text.text, onchange: (/** @type {string} */ value) => (text.text = value), hint: text.escaped && "Uses JSON escapes" });
+const bound = (label, text, attrs) => ({
+  label,
+  attrs,
+  hideLabel: true,
+  value: text.text,
+  onchange: (/** @type {string} */ value) => (text.text = value),
+  hint: text.escaped && "Uses JSON escapes",
+});
 
 /** @param {Draft} draft @param {string} type */
 function setType(draft, type) {

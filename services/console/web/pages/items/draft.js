@@ -41,7 +41,9 @@ function hasShape(type, content) {
 /** @param {Value} value may come from the user, and is validated @returns {Draft} */
 export function toDraft(value, name = "", path = name) {
   const entries = isObject(value) ? Object.entries(value) : [];
-  if (entries.length !== 1 || !hasShape(...entries[0])) throw new Error(`${path} must be a typed value such as {"S": "text"} or {"N": "1.5"}, with numbers in quotes.`);
+  if (entries.length !== 1 || !hasShape(...entries[0])) {
+    throw new Error(`${path} must be a typed value such as {"S": "text"} or {"N": "1.5"}, with numbers in quotes.`);
+  }
   const [[type, content]] = entries;
   const nested = typeof content === "object";
   const children = Object.entries(nested ? content : {}).map(([key, child]) =>

@@ -109,7 +109,8 @@ export const Editor = ({ attrs: { schema, item, onclose, onchange } }) => {
             ? attributeRows({ type: "M", path: "", children: edit.drafts, keys: edit.keyDrafts, keysFixed: Boolean(original) })
             : textArea({ label: "DynamoDB JSON", value: edit.json, onchange: (json) => (edit.json = json), attrs: { rows: 18 } }),
           original && conflict && conflictNotice(original, conflict.current, () => step.run(() => edit.rebase(conflict.current)))),
-        original && deleting && m(ConfirmByName, { title: "Delete this item?", name: schema.name, onsubmit: () => remove(original), onclose: () => (deleting = false) },
+        original && deleting && m(ConfirmByName,
+          { title: "Delete this item?", name: schema.name, onsubmit: () => remove(original), onclose: () => (deleting = false) },
           "The item ", m("code", literal(valueText({ M: keyOf(schema, original) }))), " will be deleted from this table."),
       ];
     },

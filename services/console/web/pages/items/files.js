@@ -11,7 +11,7 @@ export async function encodeFile(file) {
   const compress = !fits(file) && file.size <= FILE_MEGABYTES_MAX * MEGABYTE;
   const upload = compress ? await new Response(file.stream().pipeThrough(new CompressionStream("gzip"))).blob() : file;
   if (!fits(upload)) {
-    throw new Error(`The data exceeds the console's limit of ${FILE_MEGABYTES_MAX} MB, or ${UPLOAD_MEGABYTES_MAX} MB compressed. Use tercet import or tercet export.`);
+    throw new Error(`The console handles up to ${FILE_MEGABYTES_MAX} MB, or ${UPLOAD_MEGABYTES_MAX} MB compressed. Use tercet import or tercet export.`);
   }
   return new Promise((resolve, reject) => {
     const reader = new FileReader();

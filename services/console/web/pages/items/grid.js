@@ -29,7 +29,9 @@ export function itemGrid(items, keys, onopen) {
   const names = attributeNames(items, keys.map(({ name }) => name));
   /** @type {import("../../components/table.js").Column<Item>[]} */
   const columns = names.slice(0, COLUMNS_MAX).map((name) => ({ title: excerpt(name), cell: (item) => valueCell(attribute(item, name)) }));
-  if (onopen) columns.unshift({ title: "", cell: (item) => button({ small: true, label: `Open item ${items.indexOf(item) + 1}`, onclick: () => onopen(item) }, "Open") });
+  if (onopen) {
+    columns.unshift({ title: "", cell: (item) => button({ small: true, label: `Open item ${items.indexOf(item) + 1}`, onclick: () => onopen(item) }, "Open") });
+  }
   return m(".item-grid",
     m(DataTable, { label: "Items", rows: items, columns, pageSize: items.length }),
     names.length > COLUMNS_MAX && m(".pager.muted.small", `${COLUMNS_MAX} of ${names.length} attributes are shown. Open an item to see all of them.`));
@@ -37,6 +39,7 @@ export function itemGrid(items, keys, onopen) {
 
 /** Show attributes of several versions of an item side by side. @param {string[]} names @param {[string, Item][]} versions */
 export function comparison(names, versions) {
-  const columns = versions.map(([title, item]) => ({ title, cell: (/** @type {string} */ name) => valueCell(attribute(item, name)) ?? m("em.muted", "absent") }));
+  const columns = versions.map(([title, item]) =>
+    ({ title, cell: (/** @type {string} */ name) => valueCell(attribute(item, name)) ?? m("em.muted", "absent") }));
   return m(DataTable, { label: "Changes", rows: names, columns: [{ title: "Attribute", cell: excerpt }, ...columns], empty: "No differences" });
 }

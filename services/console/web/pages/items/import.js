@@ -129,12 +129,13 @@ export const ImportDialog = ({ attrs: { schema, onclose, onchange } }) => {
     optionFields(options, checked.reset),
     file && loaded(checked, (data) => data && [
       preview(schema, data),
-      checkbox({ label: "Replace existing items", hint: "Otherwise, rows whose key is already in the table are skipped.", value: replace, onchange: (on) => (replace = on) }),
-      replace && textField({ label: "Type the name to confirm", hint: m("code", literal(schema.name)), value: typedName, onchange: (text) => (typedName = text) }),
+      checkbox({ label: "Replace existing items", hint: "Otherwise, rows with existing keys are skipped.", value: replace, onchange: (on) => (replace = on) }),
+      replace &&
+        textField({ label: "Type the name to confirm", hint: m("code", literal(schema.name)), value: typedName, onchange: (text) => (typedName = text) }),
       m(".row", button({
         kind: replace ? "danger" : "primary",
         disabled: !data.writes.length || (replace ? typedName.trim() !== schema.name : data.deletes > 0),
-        onclick: () => start(data),
+        onclick: () => data === checked.data && !loader && start(data),
       }, `Import ${plural(data.writes.length, "row")}`)),
     ]),
   ];

@@ -47,7 +47,9 @@ export function scalar(type, text, name) {
   const trimmed = text.trim();
   if (type === "S") return { S: text };
   if (type === "NULL") return { NULL: true };
-  if (type === "N" && !/^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i.test(trimmed)) throw new Error(`${name} must be a number such as -1234.5, without separators.`);
+  if (type === "N" && !/^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i.test(trimmed)) {
+    throw new Error(`${name} must be a number such as -1234.5, without separators.`);
+  }
   if (type === "B" && (trimmed.length % 4 || !/^[A-Za-z0-9+/]*={0,2}$/.test(trimmed))) throw new Error(`${name} must be base64, such as aGk=.`);
   if (type !== "BOOL") return { [type]: trimmed };
   if (!/^(true|false)$/i.test(trimmed)) throw new Error(`${name} must be true or false.`);

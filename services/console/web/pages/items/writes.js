@@ -52,5 +52,6 @@ export async function deleteItem(schema, original) {
 /** Apply the user's changes to a newer version of the item. @param {Item} original @param {Item} edited @param {Item} current @returns {Item} */
 export function rebase(original, edited, current) {
   const changed = new Set(changedNames(original, edited));
-  return Object.fromEntries([...Object.entries(current).filter(([name]) => !changed.has(name)), ...Object.entries(edited).filter(([name]) => changed.has(name))]);
+  const kept = Object.entries(current).filter(([name]) => !changed.has(name));
+  return Object.fromEntries([...kept, ...Object.entries(edited).filter(([name]) => changed.has(name))]);
 }

@@ -38,7 +38,8 @@ const writeResult = ({ ConsumedCapacity, Items = [] }) => [
 ];
 
 const examples = () =>
-  card({ title: "Examples", subtitle: "Names take double quotes, and strings take single quotes." }, facts(EXAMPLES.map(([label, text]) => [label, m("code", text)])));
+  card({ title: "Examples", subtitle: "Names take double quotes, and strings take single quotes." },
+    facts(EXAMPLES.map(([label, text]) => [label, m("code", text)])));
 
 /** @type {Component} */
 const PartiqlPage = () => {

@@ -34,8 +34,14 @@ function recordDialog(record, onclose) {
   /** @type {[string, any][]} */
   const images = [["Before", record.dynamodb.OldImage], ["After", record.dynamodb.NewImage]];
   const names = affectedNames(record);
-  return m(Dialog, { title: "Stream record", wide: true, onclose }, names.length > 0 && comparison(names, images.filter(([, image]) => image)), jsonBlock(record));
+  return m(Dialog, { title: "Stream record", wide: true, onclose },
+    names.length > 0 && comparison(names, images.filter(([, image]) => image)),
+    jsonBlock(record));
 }
+
+/** @param {Tail} tail */
+const summary = ({ total, readable }) =>
+  [`${plural(total, "record")} read · following ${plural(readable.length, "shard")}`, total > RECORDS_KEPT && ` · showing the last ${RECORDS_KEPT}`];
 
 /** @type {Component<{arn: string}>} */
 const Live = ({ attrs: { arn } }) => {
@@ -77,10 +83,11 @@ const Live = ({ attrs: { arn } }) => {
     view: () =>
       m(".stack",
         errorNotice(poller.error, { title: "The stream could not be read", retry: poller.refresh }),
-        tail.hasGap && notice({ tone: "warn", title: "Some records may be missing" }, 'The reading position expired. Choose "From oldest" to read all retained records.'),
+        tail.hasGap && notice({ tone: "warn", title: "Some records may be missing" },
+          'The reading position expired. Choose "From oldest" to read all retained records.'),
         card({
           title: ["Changes ", state()],
-          subtitle: `${plural(tail.total, "record")} read · following ${plural(tail.readable.length, "shard")}${tail.total > RECORDS_KEPT ? ` · showing the last ${RECORDS_KEPT}` : ""}`,
+          subtitle: summary(tail),
           actions: [segmented({ label: "Start", options: STARTS, value: start, onchange: restart }), button({ onclick: toggle }, paused ? "Resume" : "Pause")],
           flush: true,
         }, m(DataTable, { label: "Stream records", rows: tail.records, columns: columns((record) => (opened = record)), empty: placeholder() })),
