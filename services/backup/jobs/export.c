@@ -14,6 +14,10 @@
 #define GZIP_LEVEL 1 /* a third of the default level's time, for files a tenth larger */
 #define ARN        "arn:aws:dynamodb:%s:" TRANSFER_ACCOUNT ":table/%s"
 
+enum {
+    PROGRESS_INTERVAL_MS = 5000,
+};
+
 struct export_job {
     struct jobs *jobs;
     struct job_record *record;
@@ -26,6 +30,7 @@ struct export_job {
     struct tc_buf why;
     struct item_builder key_builder;
     struct tc_buf keys; /* primary key of the changed item */
+    uint64_t reported_ms;
 };
 
 static tc_err classify_bucket_error(struct export_job *x, tc_err err) {
@@ -39,6 +44,16 @@ static tc_err classify_bucket_error(struct export_job *x, tc_err err) {
     return err;
 }
 
+/* The count is only for display, so the export continues while the system tables are down. */
+static tc_err report_progress(struct export_job *x) {
+    if (jobs__now_ms(x->jobs) < x->reported_ms + PROGRESS_INTERVAL_MS)
+        return TC_OK;
+    x->e->items = transfer_export_items(x->out, /* gathered= */ true);
+    const tc_err err = jobs__write(x->jobs, x->record, &x->e->base);
+    x->reported_ms = jobs__now_ms(x->jobs);
+    return err == TC_ESTALE ? TC_ECLOSED : TC_OK;
+}
+
 /* The filter tests `newest`, which for a deleted item is its old image. */
 static tc_err add_record(struct export_job *x, struct tc_slice newest, struct transfer_record *r) {
     if (!transfer_filter_selects(&x->filter, newest))
@@ -47,6 +62,7 @@ static tc_err add_record(struct export_job *x, struct tc_slice newest, struct tr
     transfer_export_add(x->out, r);
     if (!transfer_export_is_full(x->out))
         return TC_OK;
+    TC_TRY(report_progress(x));
     return jobs__may_continue(x->jobs) ? classify_bucket_error(x, transfer_export_flush(x->out))
                                        : TC_ECLOSED;
 }
@@ -204,7 +220,7 @@ static void record_outcome(struct export_job *x, tc_err err) {
     e->state = err == TC_OK ? TERCET__PB__JOB_STATE__JOB_DONE : TERCET__PB__JOB_STATE__JOB_FAILED;
     e->ended_ms = jobs__now_ms(x->jobs);
     if (err != TC_OK) {
-        e->bytes = 0;
+        e->items = e->bytes = 0;
         e->failure_code = strdup(x->code);
         e->failure_text = strdup(x->why.len > 1 ? (const char *)x->why.data : tc_err_text(err));
         DAEMON_WARN(x->jobs->config.log, "export failed: table=%s code=%s why=\"%s\"",
@@ -226,7 +242,8 @@ static bool is_transient(tc_err err, const char *code) {
 }
 
 void jobs__export(struct jobs *j, struct job_record *r, Tercet__Pb__ExportRecord *e) {
-    struct export_job x = {.jobs = j, .record = r, .e = e, .code = ""};
+    struct export_job x = {
+        .jobs = j, .record = r, .e = e, .code = "", .reported_ms = jobs__now_ms(j)};
     char id[TRANSFER_ID_BYTES];
     (void)snprintf(id, sizeof id, "%.*s", TC_SLICE_ARGS(r->name));
     tc_err err = jobs__open_bucket(j, e->bucket, /* create= */ true, &x.place, &x.code, &x.why);
