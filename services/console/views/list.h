@@ -16,7 +16,13 @@ enum view_permission {
 
 #define VIEWS_OF_HEAT(X)
 
-#define VIEWS_OF_BACKUPS(X)
+/* Their pages reload them right after a change, which must then be visible. */
+#define VIEWS_OF_BACKUPS(X)                                                                        \
+    X(backups, VIEW_CLUSTER, 0)                                                                    \
+    X(recovery_windows, VIEW_CLUSTER, 0)                                                           \
+    X(jobs, VIEW_CLUSTER, 0)                                                                       \
+    X(table_recovery_window, VIEW_TABLE, 0)                                                        \
+    X(table_jobs, VIEW_TABLE, 0)
 
 #define VIEWS_OF_REQUESTS(X)
 

@@ -45,7 +45,7 @@ const figure = (label, value, tone) => stat({ label, value: value === undefined 
 const Backups = () => {
   let filter = "";
   let typing = 0;
-  const all = ["backups", "recovery-windows", "jobs"].map((name) => pagedView(name, () => ({ filter: filter.trim() })));
+  const all = ["backups", "recovery_windows", "jobs"].map((name) => pagedView(name, () => ({ filter: filter.trim() })));
   const [backups, windows, jobs] = all;
   const dialogs = dialogSlot(() => all.forEach((each) => each.refresh()));
 

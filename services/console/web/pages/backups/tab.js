@@ -19,8 +19,8 @@ const BackupsTab = ({ attrs: { name } }) => {
     everyMs: () => (backups.data?.some((backup) => backup.creating) ? BUSY_REFRESH_MS : IDLE_REFRESH_MS),
   });
   const recovery = resource(() => describeRecovery(name), { everyMs: BUSY_REFRESH_MS });
-  const windows = pagedView("table-recovery-window", () => ({ table: name }));
-  const jobs = pagedView("table-jobs", () => ({ table: name }));
+  const windows = pagedView("table_recovery_window", () => ({ table: name }));
+  const jobs = pagedView("table_jobs", () => ({ table: name }));
   const all = [backups, recovery, windows, jobs];
   const dialogs = dialogSlot(() => all.forEach((each) => each.refresh()));
 
