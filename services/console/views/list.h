@@ -24,7 +24,7 @@ enum view_permission {
     X(table_recovery_window, VIEW_TABLE, 0)                                                        \
     X(table_jobs, VIEW_TABLE, 0)
 
-#define VIEWS_OF_REQUESTS(X)
+#define VIEWS_OF_REQUESTS(X) X(requests, VIEW_CLUSTER, 1000)
 
 #define VIEWS(X)                                                                                   \
     VIEWS_OF_CLUSTER(X) VIEWS_OF_TABLES(X) VIEWS_OF_HEAT(X) VIEWS_OF_BACKUPS(X) VIEWS_OF_REQUESTS(X)

@@ -12,6 +12,7 @@ export const ROUTES = [
   { pattern: "/backups", title: "Backups", load: () => import("../pages/backups/index.js") },
   { pattern: "/nodes", title: "Nodes", load: () => import("../pages/nodes/index.js") },
   { pattern: "/requests", title: "Requests", load: () => import("../pages/requests/index.js") },
+  { pattern: "/requests/:id", title: "Requests", load: () => import("../pages/requests/request.js") },
   { pattern: "/access", title: "Access", load: () => import("../pages/access/index.js") },
   { pattern: "/docs/:area/:name", title: "Manual", load: () => import("../pages/docs/index.js") },
   { pattern: "/access/:tab", title: "Access", load: () => import("../pages/access/index.js") },
