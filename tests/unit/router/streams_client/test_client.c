@@ -94,7 +94,7 @@ static int call(uint64_t key, uint32_t attempt_ms, tc_err expected) {
     uint64_t deadline_ns = daemon_now_ns() + PATIENT_MS * UINT64_C(1000000);
     sem_init(&r.done, 0, 0);
     streams_client_call(client, &(struct streams_call){METHOD, &request.base, key, attempt_ms,
-                                                       deadline_ns, on_done, &r});
+                                                       deadline_ns, on_done, &r, NULL});
     sem_wait(&r.done);
     sem_destroy(&r.done);
     assert_int_equal(r.err, expected);
