@@ -21,4 +21,4 @@ for arg; do
   [[ $arg == */test_*.py* ]] && default=()
   args+=("$arg")
 done
-exec "$python" -m pytest -q -rfEs --tb=short -p no:cacheprovider -p fixtures "${args[@]}" "${default[@]}"
+exec "$python" -m pytest -q -rfEs --tb=short -p no:cacheprovider -p console_fixtures "${args[@]}" "${default[@]}"

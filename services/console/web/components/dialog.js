@@ -21,9 +21,9 @@ let lastId = 0;
 export const Dialog = () => {
   const titleId = `dialog-${++lastId}`;
   const opener = document.activeElement;
-  const submit = action(async (/** @type {DialogAttrs} */ { onsubmit, onclose }) => {
-    await onsubmit?.();
-    onclose();
+  const submit = action(/** @param {DialogAttrs} attrs */ async (attrs) => {
+    await attrs.onsubmit?.();
+    attrs.onclose();
   });
   // Closing during a change would hide its outcome.
   const oncancel = (/** @type {Event} */ event) => submit.busy && event.preventDefault();
