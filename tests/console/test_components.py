@@ -75,6 +75,12 @@ def test_a_table_sorts_and_pages_by_keyboard(page):
     expect(cells).to_have_text(["10", "9"])
 
 
+def test_a_checkbox_can_be_cleared(page):
+    page.evaluate("""on = true; show(() => ui.checkbox({ label: "On", value: on, onchange: (value) => (on = value) }))""")
+    page.get_by_label("On").uncheck()
+    assert page.evaluate("on") is False
+
+
 def test_confirmation_by_keyboard(page):
     page.evaluate("""() => {
       let shown = false;

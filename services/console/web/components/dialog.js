@@ -26,7 +26,7 @@ export const Dialog = () => {
     attrs.onclose();
   });
   // Closing during a change would hide its outcome.
-  const oncancel = (/** @type {Event} */ event) => submit.busy && event.preventDefault();
+  const oncancel = (/** @type {Event} */ event) => (submit.busy ? event.preventDefault() : undefined);
 
   return {
     oncreate: ({ dom }) => /** @type {HTMLDialogElement} */ (dom).showModal(),

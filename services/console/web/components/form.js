@@ -72,7 +72,7 @@ export const textArea = textControl("textarea.mono");
 
 /** @param {FieldAttrs<boolean>} field */
 export function checkbox(field) {
-  const onclick = (/** @type {ControlEvent} */ { target }) => field.onchange(target.checked);
+  const onclick = (/** @type {ControlEvent} */ { target }) => void field.onchange(target.checked);
   return m(Field, { field, layout: "checkbox", control: (attrs) => m("input[type=checkbox]", { ...attrs, checked: field.value, onclick }) });
 }
 

@@ -73,7 +73,7 @@ export const Frame = () => {
             m("img", { src: "/logo.svg", alt: "", width: 32, height: 32 }),
             m(".grow", m("strong", "Tercet"), m(".muted.small", literal(place))),
             m("button.button.menu-button", { "aria-expanded": String(menuOpen), onclick: () => (menuOpen = !menuOpen) }, "Menu")),
-          navigation(match.route.title, () => (menuOpen = false)),
+          navigation(match.route.title, () => void (menuOpen = false)),
           account(identity)),
         m("main", { tabindex: -1 }, [m(Outlet, { key: path, ...match })]),
         toastRegion());
