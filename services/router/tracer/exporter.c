@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/minmax.h"
+#include "base/prng.h"
 #include "daemon/worker.h"
 #include "tracing/spans.h"
 
@@ -28,6 +29,7 @@ struct exporter {
     struct tc_buf batch;
     uint64_t span_count; /* in the batch */
     unsigned failure_count;
+    struct tc_prng jitter;
     uint64_t warn_after_ns;
 };
 
@@ -77,6 +79,12 @@ static void warn(struct exporter *e, const struct collector_result *r) {
                 r->problem ? r->problem : "the collector rejected some spans", r->status);
 }
 
+static uint64_t backoff_ms(struct exporter *e, uint64_t retry_after_s) {
+    const uint64_t base_ms = (uint64_t)EXPORTER_INTERVAL_MS << e->failure_count;
+    return max_u64(tc_prng_between(&e->jitter, base_ms, 2 * base_ms),
+                   min_u64(retry_after_s, RETRY_AFTER_S_MAX) * 1000);
+}
+
 /* Send one batch, and return the milliseconds to wait before the next attempt. */
 static uint64_t send_batch(struct exporter *e) {
     fill_batch(e);
@@ -84,8 +92,7 @@ static uint64_t send_batch(struct exporter *e) {
         return EXPORTER_INTERVAL_MS;
     const struct collector_result r = collector_send(e->config.collector, tc_buf_slice(&e->batch));
     const uint64_t lost = r.problem ? e->span_count : min_u64(r.rejected_count, e->span_count);
-    const uint64_t wait_ms = max_u64((uint64_t)EXPORTER_INTERVAL_MS << e->failure_count,
-                                     min_u64(r.retry_after_s, RETRY_AFTER_S_MAX) * 1000);
+    const uint64_t wait_ms = backoff_ms(e, r.retry_after_s);
     if (lost > 0)
         warn(e, &r);
     if (r.may_retry && ++e->failure_count < EXPORTER_ATTEMPTS_MAX)
@@ -111,6 +118,7 @@ tc_err exporter_start(const struct exporter_config *config, struct exporter **re
     struct exporter *e = calloc(1, sizeof *e);
     TC_ASSERT(e != NULL);
     e->config = *config;
+    e->jitter = tc_prng(daemon_now_ns());
     const struct daemon_mailbox_config queue = {.count_max = EXPORTER_QUEUE_TRACES};
     const struct daemon_worker_config worker = {
         .name = "otlp", .count_max = 1, .run = run, .user = e};
