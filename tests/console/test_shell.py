@@ -45,7 +45,7 @@ def test_a_session_from_sign_in_to_sign_out(visitor):
 def test_a_wrong_secret_can_be_corrected(visitor):
     page = visitor.open("/partiql")
     sign_in_by_keyboard(page, secret="wrong")
-    expect(page.get_by_role("alert")).to_contain_text("Sign-in failed")
+    expect(page.get_by_role("alert")).to_contain_text("Check the access key ID and the secret")
     visitor.check("sign-in-failed")
     page.get_by_label("Secret access key").fill(SECRET)
     page.keyboard.press("Enter")

@@ -76,14 +76,14 @@ export function resource(load, { everyMs = 0 } = {}) {
 
 /**
  * Wrap a change. `run` resolves to whether it succeeded, and does nothing while an earlier run is in progress.
- * @template {(...args: any[]) => unknown} Perform
- * @param {Perform} perform
+ * @template {unknown[]} Args
+ * @param {{method(...args: Args): unknown}["method"]} perform a method type, because tsc infers parameters with inline types as optional
  */
 export function action(perform) {
   const state = {
     busy: false,
     error: /** @type {Error | null} */ (null),
-    /** @param {Parameters<Perform>} args */
+    /** @param {Args} args */
     async run(...args) {
       if (state.busy) return false;
       state.busy = true;

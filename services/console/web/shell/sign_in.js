@@ -2,8 +2,14 @@
 import { button, form, textField } from "../components/form.js";
 import { card } from "../components/layout.js";
 import { errorNotice, notice } from "../components/status.js";
-import { session, signIn } from "../lib/api.js";
+import { ApiError, session, signIn } from "../lib/api.js";
 import { action } from "../lib/resource.js";
+
+/** The API describes a mistyped key in terms of signatures and security tokens. @param {Error | null} error */
+function reworded(error) {
+  const mistyped = error instanceof ApiError && (error.type === "UnrecognizedClientException" || error.message.includes("does not match"));
+  return mistyped ? new Error("Check the access key ID and the secret, and that the key is active. A temporary key also needs its token.") : error;
+}
 
 /** @type {Component} */
 export const SignIn = () => {
@@ -26,13 +32,13 @@ export const SignIn = () => {
     view: () =>
       m(".stack",
         m("header", m("img", { src: "/logo.svg", alt: "", width: 44, height: 44 }), m("h1", "Sign in to Tercet"),
-          m("p.muted", "Your access key's policies decide what you can see and change.")),
+          m("p.muted", "Your policies decide what you can see and change.")),
         card({}, form(submit.run,
           session.expired && notice({}, "Your session has ended. Sign in again to continue."),
           field("accessKeyId", "Access key ID", { required: true, autocomplete: "username" }),
           field("secretAccessKey", "Secret access key", { required: true, type: "password", autocomplete: "current-password" }),
           m("details", m("summary", "Temporary credentials"), field("sessionToken", "Session token", { type: "password" })),
-          errorNotice(submit.error, { title: "Sign-in failed" }),
+          errorNotice(reworded(submit.error), { title: "Sign-in failed" }),
           button({ type: "submit", kind: "primary", busy: submit.busy }, "Sign in"))),
         m("footer.muted.small", "For a local cluster, ", m("code", "tercet local up"), " prints the key.")),
   };
