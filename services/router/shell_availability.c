@@ -53,7 +53,8 @@ void availability_observe(const struct router_metrics *metrics,
                           enum api_error error, uint64_t now_s) {
     /* These requests may name any table, and say nothing about the ones that exist. */
     if (req->input == NULL || error == API_RESOURCE_NOT_FOUND || error == API_VALIDATION ||
-        error == API_ACCESS_DENIED || error == API_INVALID_SIGNATURE || req->is_explain)
+        error == API_ACCESS_DENIED || error == API_INVALID_SIGNATURE || req->is_explain ||
+        req->op->op == API_OP_CONSOLE)
         return;
     bool failed = error != API_OK && api_error_status(error) >= 500;
     struct tc_slice table;

@@ -163,6 +163,14 @@ static void apply_policies(struct access_request *a, struct access_need *need,
         need->denial = discreet_message(a, need, need->denial);
 }
 
+bool access__would_allow(struct access_request *a, struct access_need need,
+                         const struct access_table *table) {
+    const struct access_need *denied = a->denied;
+    apply_policies(a, &need, table);
+    a->denied = denied;
+    return need.denial.len == 0;
+}
+
 bool access_keeps_control(struct access_request *a, const Tercet__Pb__TableDescriptor *d,
                           const struct policy *policy) {
     TC_ASSERT(access__needs(a) != NULL);

@@ -57,6 +57,9 @@ struct tc_slice access_statement_denial(const struct access_request *a, size_t s
 bool access_keeps_control(struct access_request *a, const Tercet__Pb__TableDescriptor *d,
                           const struct policy *policy);
 
+/* Write the response to an allowed API_OP_CONSOLE request. `table` is NULL if there is none. */
+void access_console_respond(struct access_request *a, struct route_table *table);
+
 /* access_explain.c, for a request with is_explain. */
 /* Decide the request for the principal that its headers name. On error, appends a message. */
 enum api_error access_explain_begin(struct access_request *a, struct tc_buf *ret_message);

@@ -144,7 +144,15 @@ void access__list_jobs(struct access_request *a);
 void access__start_bulk(struct access_request *a);
 void access__bulk(struct access_request *a);
 
+/* access_console.c */
+void access__sign_in(struct access_request *a);
+void access__view_cluster(struct access_request *a);
+void access__view_table(struct access_request *a);
+
 /* access.c */
+/* Decide a need that is not one of the request's, without denying the request. */
+bool access__would_allow(struct access_request *a, struct access_need need,
+                         const struct access_table *table);
 struct access_need *access__needs(struct access_request *a);
 struct tc_slice access__principal(struct access_request *a, const struct iam_caller *caller);
 struct iam_origin *access__origin(struct access_request *a);

@@ -57,6 +57,7 @@ static const struct access_rule rules[] = {
     {"RestoreTableToPointInTime", ACCESS_CHANGE, access__restore_point},
     {"Scan", ACCESS_DATA, access__read_page},
     {"SearchVectors", ACCESS_DATA, access__search_vectors},
+    {"SignIn", ACCESS_READ, access__sign_in},
     {"StartBulkPutItems", ACCESS_CHANGE, access__start_bulk},
     {"TagResource", ACCESS_CHANGE, access__tag},
     {"TransactGetItems", ACCESS_DATA, access__transact},
@@ -71,6 +72,8 @@ static const struct access_rule rules[] = {
     {"UpdateTable", ACCESS_CHANGE, access__update_table},
     {"UpdateTableReplicaAutoScaling", ACCESS_CHANGE, access__table},
     {"UpdateTimeToLive", ACCESS_CHANGE, access__table},
+    {"ViewCluster", ACCESS_READ, access__view_cluster},
+    {"ViewTable", ACCESS_READ, access__view_table},
 };
 
 static int name_order(const void *name, const void *row) {

@@ -96,6 +96,13 @@ static const struct api_op_info ops[] = {
     STREAMS("ListStreams", API_OP_LIST_STREAMS, api_shape_list_streams, NULL),
 };
 
+/* These are not part of DynamoDB's model. */
+static const struct api_op_info console_ops[] = {
+    BUILT("SignIn", API_OP_CONSOLE, api_shape_nothing, NULL),
+    BUILT("ViewCluster", API_OP_CONSOLE, api_shape_nothing, NULL),
+    BUILT("ViewTable", API_OP_CONSOLE, api_shape_table_only, NULL),
+};
+
 enum {
     OP_COUNT = sizeof ops / sizeof ops[0],
     STREAMS_COUNT = 4,
@@ -108,12 +115,19 @@ static int name_order(const void *key, const void *row) {
     return tc_slice_cmp(*name, tc_slice_str(op->name));
 }
 
+static const struct api_op_info *find_console_op(struct tc_slice target) {
+    if (!tc_slice_eq(tc_slice_cut(&target, '.'), TC_SLICE_LIT("TercetConsole")))
+        return NULL;
+    return bsearch(&target, console_ops, sizeof console_ops / sizeof *console_ops,
+                   sizeof *console_ops, name_order);
+}
+
 const struct api_op_info *api_op_find(struct tc_slice target) {
     const struct tc_slice tables = TC_SLICE_LIT("DynamoDB_20120810.");
     const struct tc_slice streams = TC_SLICE_LIT("DynamoDBStreams_20120810.");
     bool is_streams = tc_slice_has_prefix(target, streams);
     if (!is_streams && !tc_slice_has_prefix(target, tables))
-        return NULL;
+        return find_console_op(target);
     struct tc_slice name = tc_slice_from(target, is_streams ? streams.len : tables.len);
     const struct api_op_info *first = is_streams ? ops + OP_COUNT - STREAMS_COUNT : ops;
     size_t count = is_streams ? STREAMS_COUNT : OP_COUNT - STREAMS_COUNT;

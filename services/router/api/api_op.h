@@ -121,7 +121,8 @@ enum api_op {
     API_OP_STATEMENT,          /* ExecuteStatement */
     API_OP_STATEMENT_TRANSACT, /* ExecuteTransaction */
     API_OP_TRANSACT,           /* TransactGetItems, TransactWriteItems */
-    API_OP_UNBUILT,            /* recognized but not implemented; see api_unbuilt.h */
+    API_OP_CONSOLE, /* TercetConsole.*: only authorized and audited, for tercet-console */
+    API_OP_UNBUILT, /* recognized but not implemented; see api_unbuilt.h */
 };
 
 struct api_op_info {

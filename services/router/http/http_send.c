@@ -8,8 +8,12 @@ static const char *reason_phrase(unsigned status) {
     switch (status) {
     case 200:
         return "OK";
+    case 304:
+        return "Not Modified";
     case 400:
         return "Bad Request";
+    case 401:
+        return "Unauthorized";
     case 403:
         return "Forbidden";
     case 404:
@@ -59,8 +63,11 @@ static void render_head(struct http_request *r) {
         connection = "Connection: close\r\n";
     else if (r->parsed.minor_zero)
         connection = "Connection: keep-alive\r\n";
-    tc_buf_printf(&r->out, "HTTP/1.1 %u %s\r\nDate: %s\r\nContent-Length: %zu\r\n%s", r->status,
-                  reason_phrase(r->status), format_date(r->loop), r->answer.len, connection);
+    tc_buf_printf(&r->out, "HTTP/1.1 %u %s\r\nDate: %s\r\n", r->status, reason_phrase(r->status),
+                  format_date(r->loop));
+    if (r->status != 304) /* there, it would be the length of the client's cached body */
+        tc_buf_printf(&r->out, "Content-Length: %zu\r\n", r->answer.len);
+    tc_buf_append_str(&r->out, connection);
     tc_buf_append_slice(&r->out, tc_buf_slice(&r->headers));
     tc_buf_append_str(&r->out, "\r\n");
     if (tc_slice_eq(r->parsed.method, TC_SLICE_LIT("HEAD")))

@@ -116,17 +116,24 @@ static void begin_explaining(struct exec_op *op) {
     tc_buf_deinit(&message);
 }
 
+static void respond_to_console(struct exec_op *op) {
+    access_console_respond(op->req->access, op->authorized);
+    exec__complete(op);
+}
+
 /* Policies name the region in their ARNs, so a caller who could choose it could evade them. */
 static bool is_for_other_region(const struct exec_op *op) {
     return op->req->caller && !access_is_root(op->req->access) &&
            !tc_slice_eq(op->req->signed_region, tc_slice_str(op->exec->region));
 }
 
-/* The Streams operations read no table record, so exec__may_use would never see their policy. */
+/* The Streams operations read no table record, so exec__may_use would never see their policy. Nor
+ * do the console's, which consist only of their authorization. */
 void exec__authorize(struct exec_op *op, void (*then)(struct exec_op *op)) {
     struct api_request *req = op->req;
     access_begin(req, op->exec->region);
-    op->found = then;
+    bool is_console = req->op->op == API_OP_CONSOLE;
+    op->found = is_console ? respond_to_console : then;
     if (req->is_explain)
         begin_explaining(op);
     else if (is_for_other_region(op))
@@ -135,7 +142,7 @@ void exec__authorize(struct exec_op *op, void (*then)(struct exec_op *op)) {
                    "that region in the client, or change the cluster's --region. To manage a "
                    "replica in another region from here, use the root user's access key.",
                    op->exec->region);
-    else if (access_is_root(req->access) && !req->op->streams)
+    else if (access_is_root(req->access) && !req->op->streams && !is_console)
         then(op);
     else
         check_next_table(op);
