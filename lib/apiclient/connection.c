@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define CONTENT_TYPE   "application/x-amz-json-1.0"
-#define EXPLAIN_PREFIX "TercetExplain."
+#define JSON_TYPE "application/x-amz-json-1.0"
+#define FORM_TYPE "application/x-www-form-urlencoded"
 
 enum {
     FAULT_DEPTH = 16,
@@ -46,7 +46,8 @@ void client_connection_close(struct client_connection *c) {
     c->curl = c->headers = NULL;
 }
 
-static void add_header(struct client_connection *c, const char *name, struct tc_slice value) {
+void client_connection_add_header(struct client_connection *c, const char *name,
+                                  struct tc_slice value) {
     struct tc_buf line = {0};
     tc_buf_printf(&line, "%s:%s%.*s", name, value.len ? " " : "", TC_SLICE_ARGS(value));
     tc_buf_append_u8(&line, 0);
@@ -61,7 +62,7 @@ static struct tc_slice host_of(const char *endpoint) {
     return tc_slice(host, strcspn(host, "/"));
 }
 
-static const char *service_of(const char *operation) {
+const char *client_api_of(const char *operation) {
     static const char *const streams[] = {"ListStreams", "DescribeStream", "GetShardIterator",
                                           "GetRecords"};
     for (size_t i = 0; i < sizeof streams / sizeof streams[0]; i++)
@@ -72,13 +73,21 @@ static const char *service_of(const char *operation) {
 
 tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *signer,
                                  const char *operation, struct tc_slice body, uint64_t now_s) {
-    const struct client_target *t = &c->target;
     char target[96];
-    (void)snprintf(target, sizeof target, "%s%s.%s", t->explain_principal ? EXPLAIN_PREFIX : "",
-                   service_of(operation), operation);
+    (void)snprintf(target, sizeof target, "%s%s.%s",
+                   c->target.explain_principal ? CLIENT_EXPLAIN_PREFIX : "",
+                   client_api_of(operation), operation);
+    const struct client_request request = {"dynamodb", target, body};
+    return client_connection_prepare_request(c, signer, &request, now_s);
+}
+
+tc_err client_connection_prepare_request(struct client_connection *c, struct sigv4 *signer,
+                                         const struct client_request *r, uint64_t now_s) {
+    const struct client_target *t = &c->target;
+    const struct tc_slice body = r->body.len ? r->body : TC_SLICE_LIT(""); /* NULL reads stdin */
     const char *const fields[][2] = {
-        {"Content-Type", CONTENT_TYPE},
-        {"X-Amz-Target", target},
+        {"Content-Type", r->target ? JSON_TYPE : FORM_TYPE},
+        {"X-Amz-Target", r->target},
         {"X-Amz-Security-Token", t->token},
         {"X-Amz-Tercet-Principal", t->explain_principal},
         {"X-Amz-Tercet-Source-Ip", t->explain_source_ip},
@@ -99,7 +108,7 @@ tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *sign
         .request = &request,
         .credentials = {tc_slice_str(t->key_id), tc_slice_str(t->secret)},
         .region = tc_slice_str(t->region),
-        .service = TC_SLICE_LIT("dynamodb"),
+        .service = tc_slice_str(r->service),
         .now_s = now_s};
     struct sigv4_signature signature = {0};
     tc_err err = sigv4_sign(signer, &params, &signature);
@@ -107,10 +116,11 @@ tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *sign
     curl_slist_free_all(c->headers);
     c->headers = NULL;
     for (size_t i = 0; i < count; i++)
-        add_header(c, (const char *)headers[i].name.data, headers[i].value);
-    add_header(c, "X-Amz-Date", tc_slice_str(signature.amz_date));
-    add_header(c, "Authorization", tc_slice_str(signature.authorization));
-    add_header(c, "Expect", TC_SLICE_LIT("")); /* do not wait for "100 Continue" */
+        client_connection_add_header(c, (const char *)headers[i].name.data, headers[i].value);
+    client_connection_add_header(c, "X-Amz-Date", tc_slice_str(signature.amz_date));
+    client_connection_add_header(c, "Authorization", tc_slice_str(signature.authorization));
+    client_connection_add_header(c, "Expect",
+                                 TC_SLICE_LIT("")); /* do not wait for "100 Continue" */
     tc_buf_clear(c->response);
     curl_easy_setopt(c->curl, CURLOPT_HTTPHEADER, c->headers);
     curl_easy_setopt(c->curl, CURLOPT_POSTFIELDS, (const char *)body.data);

@@ -8,6 +8,8 @@
 #include "base/buf.h"
 #include "base/err.h"
 
+#define CLIENT_EXPLAIN_PREFIX "TercetExplain."
+
 struct sigv4;
 
 /* Where requests go and how they are signed. The strings are borrowed. */
@@ -47,6 +49,23 @@ void client_connection_close(struct client_connection *c);
 TC_MUST_USE tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *signer,
                                              const char *operation, struct tc_slice body,
                                              uint64_t now_s);
+
+/* A request to any of a router's APIs. */
+struct client_request {
+    const char *service; /* in the signature: "dynamodb", "iam" or "sts" */
+    const char *target;  /* X-Amz-Target of a JSON request; NULL if the body is a form */
+    struct tc_slice body;
+};
+/* The general form of client_connection_prepare. */
+TC_MUST_USE tc_err client_connection_prepare_request(struct client_connection *c,
+                                                     struct sigv4 *signer,
+                                                     const struct client_request *r,
+                                                     uint64_t now_s);
+/* Add an unsigned header to the prepared request. */
+void client_connection_add_header(struct client_connection *c, const char *name,
+                                  struct tc_slice value);
+/* Return the part of X-Amz-Target that precedes a DynamoDB or Streams operation. */
+const char *client_api_of(const char *operation);
 
 /* The error in a response. Missing parts are empty, and long ones are truncated. */
 struct client_fault {
