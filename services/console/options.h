@@ -16,6 +16,9 @@
     X(STRING, console_cert, "", 0, 4096, "PEM file",                                               \
       "certificate chain with which the console serves HTTPS; if empty, it serves HTTP")           \
     X(STRING, console_key, "", 0, 4096, "PEM file", "private key of --console-cert")               \
+    X(STRING, console_proxies, "", 0, 4096, "CIDR,...",                                            \
+      "proxies in front of the console whose X-Forwarded-For and X-Forwarded-Proto headers "       \
+      "describe the browser")                                                                      \
     X(STRING, session_key_file, "", 0, 4096, "file",                                               \
       "file with a random secret of at least 32 characters that encrypts the session cookies; "    \
       "consoles with the same file share sessions; if empty, a restart signs everyone out")        \
@@ -35,7 +38,7 @@
       "nodes are shown")                                                                           \
     X(BOOL, local, "false", 0, 0, "",                                                              \
       "do not warn about services that have a single instance; `tercet local` sets this")          \
-    X(STRING, assets, "", 0, 4096, "directory",                                                    \
+    X(STRING, assets, "", 0, 4096, "path",                                                         \
       "for front-end development: serve the pages from this directory instead of the built-in "    \
       "copies")
 

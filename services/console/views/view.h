@@ -29,8 +29,9 @@ struct view {
     bool local; /* the cluster was started by `tercet local` */
     bool tls;   /* the daemons use TLS */
 
-    struct view_cache *cache; /* private */
-    struct tc_buf problem;    /* private */
+    struct cache *cache;       /* private */
+    struct cache_holds *holds; /* private */
+    struct tc_buf problem;     /* private */
 };
 
 /* Set the message for the user and return `err`. TC_EINVAL becomes status 400, TC_ENOTFOUND 404 and

@@ -1,0 +1,1 @@
+tc_daemon(tercet-console LINK console_server daemon daemon_rpc)

@@ -1,0 +1,42 @@
+# The assembler includes each file as it is, so embedding needs no generator program.
+set(definitions "")
+set(rows "")
+set(files "")
+macro(embed url file)
+    list(LENGTH files index)
+    list(APPEND files ${file})
+    string(APPEND definitions "ASSET_DEFINE(asset_${index}, \".incbin \\\"${file}\\\"\");\n")
+    string(APPEND rows "    {\"${url}\", asset_${index}, &asset_${index}_len},\n")
+endmacro()
+
+macro(embed_library name package file)
+    find_file(TERCET_JS_${name} ${file} PATHS /usr/share/javascript /usr/share/nodejs /usr/lib/nodejs
+        NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH)
+    if(NOT TERCET_JS_${name})
+        message(FATAL_ERROR "The console needs ${file}: install the Debian package ${package}")
+    endif()
+    embed(/vendor/${name}.js ${TERCET_JS_${name}})
+endmacro()
+
+embed_library(mithril node-mithril mithril/mithril.js)
+embed_library(chart libjs-chart.js chart.js/chart.min.js)
+embed_library(marked libjs-marked marked/marked.min.js)
+
+set(web ${PROJECT_SOURCE_DIR}/services/console/web)
+file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${web} ${web}/*.html ${web}/*.css ${web}/*.js ${web}/*.svg)
+foreach(page ${pages})
+    embed(/${page} ${web}/${page})
+endforeach()
+foreach(area concepts operating runbooks using)
+    file(GLOB pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/docs/${area}/*.md)
+    foreach(page ${pages})
+        embed(/${page} ${PROJECT_SOURCE_DIR}/${page})
+    endforeach()
+endforeach()
+
+set(embedded ${CMAKE_CURRENT_BINARY_DIR}/embedded.c)
+file(CONFIGURE OUTPUT ${embedded} @ONLY CONTENT
+    "#include \"console/assets/embedded.h\"\n@definitions@const struct asset assets_embedded[] = {\n@rows@    {0}};\n")
+set_source_files_properties(${embedded} PROPERTIES OBJECT_DEPENDS "${files}")
+tc_library(console_assets LINK base SOURCES ${embedded})
+target_include_directories(console_assets PUBLIC ${PROJECT_SOURCE_DIR}/services)

@@ -1,0 +1,132 @@
+/* The types and functions that the files of the console's server share. */
+#ifndef TC_CONSOLE_SERVER_PRIVATE_H
+#define TC_CONSOLE_SERVER_PRIVATE_H
+
+#include "apiclient/connection.h"
+#include "catalog/catalog.h"
+#include "console/cache/cache.h"
+#include "console/guard/session.h"
+#include "daemon/queue.h"
+#include "router/http/http_peer.h"
+#include "server.h"
+
+#define JSON_TYPE "application/json"
+#define MS_NS     UINT64_C(1000000)
+
+enum {
+    POOL_THREAD_COUNT = 12,
+};
+
+enum pool_kind {
+    POOL_API,
+    POOL_VIEWS,
+    POOL_COUNT,
+};
+
+/* A thread and the clients that only it uses. */
+struct worker {
+    struct pool *pool;
+    pthread_t thread;
+    struct sigv4 *signer;
+    struct client_connection connection;
+    struct catalog catalog;
+    struct tc_arena catalog_addresses;
+};
+
+struct pool {
+    struct daemon_queue queue;
+    _Atomic size_t queued_count;
+    struct worker workers[POOL_THREAD_COUNT];
+};
+
+struct server {
+    struct server_config config;
+    struct tc_buf hosts; /* see origin_host_allowed */
+    struct roster *roster;
+    struct cache *cache;
+    _Atomic size_t router_index; /* the router to try first */
+    _Atomic bool is_stopping;
+    struct pool pools[POOL_COUNT];
+};
+
+/* A request in progress. It lives in the request's arena. */
+struct job {
+    struct tc_list link;
+    struct server *server;
+    struct http_request *http;
+    struct tc_arena *arena;
+    const char *endpoint; /* /api/ENDPOINT/NAME */
+    const char *name;
+    struct http_peer peer;
+    struct session session;
+    void (*run)(struct job *j); /* sets the response */
+    uint64_t queued_ns;
+    struct worker *worker;
+    struct cache_holds holds; /* released after `run` */
+    const char *media_type;
+};
+
+struct failure {
+    unsigned status;
+    const char *type;
+    const char *message;
+};
+
+static inline struct failure failure_unavailable(const char *message) {
+    return (struct failure){503, "ServiceUnavailable", message};
+}
+
+static inline struct failure failure_invalid(const char *message) {
+    return (struct failure){400, "ValidationException", message};
+}
+
+/* job.c */
+/* Return a header of the request, or NULL. */
+const char *job_header(const struct job *j, const char *name);
+/* Replace the response with an error. */
+void job_fail(struct job *j, struct failure failure);
+/* Send the response, which frees the job. */
+void job_respond(struct job *j);
+
+/* pool.c */
+void pool_start(struct pool *p, const char *name);
+void pool_stop(struct pool *p);
+/* Run the job on a worker and respond, or respond with an error if the pool is overloaded. */
+void pool_submit(struct pool *p, struct job *j);
+
+/* upstream.c */
+struct upstream_call {
+    struct client_request request;
+    bool is_check; /* quick and without effect, so it may be retried at another router */
+    bool is_explain;
+    struct tc_buf *response;
+};
+/* Send a request to a router as the job's user, and return the HTTP status. If that is 0, there was
+ * no response, and call->response is a message for the user. */
+unsigned upstream_send(struct job *j, const struct upstream_call *call);
+
+/* permit.c. These return NULL after failing the job. The result is valid while the job runs. */
+struct permit {
+    const char *arn;
+    bool may_scan;
+    struct failure failure; /* private */
+};
+const struct permit *permit_sign_in(struct job *j);
+/* `table` is a valid table name, or NULL for the cluster. */
+const struct permit *permit_view(struct job *j, const char *table);
+
+/* serve_session.c */
+void serve_sign_in(struct job *j);
+void serve_identity(struct job *j);
+void serve_sign_out(struct job *j);
+
+/* serve_api.c */
+void serve_operation(struct job *j);
+void serve_explain(struct job *j);
+void serve_form(struct job *j);
+void serve_convert(struct job *j);
+
+/* serve_view.c */
+void serve_view(struct job *j);
+
+#endif
