@@ -18,7 +18,7 @@ static const struct {
 };
 
 /* Daemons that later releases added, all in zone a. The position determines the ports. */
-static const char *const additions[] = {"backup", "streams", "trigger", "replicator"};
+static const char *const additions[] = {"backup", "streams", "trigger", "replicator", "console"};
 
 const struct layout_daemon layout_relay = {.kind = "relay", .zone = 'a', .node = "links"};
 
@@ -238,11 +238,21 @@ static void append_replicator_args(const struct layout *l, struct layout_args *a
     }
 }
 
+static void append_console_args(const struct layout *l, struct layout_args *a) {
+    append_address_list(a, l, "--storage", "storage");
+    append_address_list(a, l, "--routers", "router");
+    append_arg(a, "--daemons-file");
+    append_arg(a, "%s/" LAYOUT_DAEMONS_FILE, l->data);
+    append_arg(a, "--local=true");
+    append_arg(a, "--console-listen");
+    append_arg(a, "%s:%u", l->listen[0] ? l->listen : "127.0.0.1", layout_console_port(l));
+}
+
 static void append_region_args(const struct layout *l, const struct layout_daemon *d,
                                struct layout_args *a) {
     bool replicator = strcmp(d->kind, "replicator") == 0;
     if (replicator || strcmp(d->kind, "router") == 0 || strcmp(d->kind, "trigger") == 0 ||
-        strcmp(d->kind, "canary") == 0) {
+        strcmp(d->kind, "canary") == 0 || layout_is_console(d)) {
         append_arg(a, "--region");
         append_arg(a, "%s", l->regions.names[l->region]);
     }
@@ -305,6 +315,8 @@ void layout_args(const struct layout *l, const struct layout_daemon *d, struct l
         return;
     }
     append_daemon_args(l, d, out);
+    if (layout_is_console(d))
+        append_console_args(l, out);
     if (l->regions.count > 0)
         append_region_args(l, d, out);
 }
@@ -350,6 +362,14 @@ size_t layout_find_region(const struct layout_regions *regions, const char *name
 
 uint16_t layout_region_port(const struct layout *l, size_t region) {
     return (uint16_t)(l->port + ((int)region - (int)l->region) * LAYOUT_REGION_PORTS + 2);
+}
+
+bool layout_is_console(const struct layout_daemon *d) {
+    return strcmp(d->kind, "console") == 0;
+}
+
+uint16_t layout_console_port(const struct layout *l) {
+    return (uint16_t)(l->port + 3);
 }
 
 uint16_t layout_relay_port(const struct layout *l, size_t to) {

@@ -9,6 +9,7 @@
  * The daemons that later releases added have the slots from 27 on.
  *
  *   HTTP   port, port + 1            routers a and b
+ *   HTTP   port + 3                  the console
  *   RPC    port + 100 + slot         every daemon
  *   admin  port + 200 + slot         /livez /readyz /metrics /status
  *   RPC    from port + 300 on        storage nodes with several stores, one port per store
@@ -25,7 +26,8 @@
 #include "base/buf.h"
 #include "base/err.h"
 
-#define LAYOUT_NO_ROOT_KEY "none"
+#define LAYOUT_NO_ROOT_KEY  "none"
+#define LAYOUT_DAEMONS_FILE "console-a/daemons" /* tells the console which daemons there are */
 
 enum {
     LAYOUT_DAEMONS_MAX = 32,
@@ -111,5 +113,8 @@ uint16_t layout_relay_port(const struct layout *l, size_t to);
 /* Get the directory of a region. `first` is the layout of the first one. */
 void layout_region_directory(const struct layout *first, size_t region,
                              char ret_path[LAYOUT_PATH_BYTES_MAX]);
+
+bool layout_is_console(const struct layout_daemon *d);
+uint16_t layout_console_port(const struct layout *l);
 
 #endif

@@ -15,8 +15,8 @@ enum {
 /* Stop clients before their servers. A router finishes its requests immediately while the
  * storage nodes are up, but retries for ten seconds once they are gone. */
 int local_stop_stage(const struct layout_daemon *d) {
-    static const char *const early[] = {"canary", "autoadmin", "scrubber",
-                                        "backup", "trigger",   "replicator"};
+    static const char *const early[] = {"canary",  "autoadmin",  "scrubber", "backup",
+                                        "trigger", "replicator", "console"};
     for (size_t i = 0; i < sizeof early / sizeof early[0]; i++)
         if (strcmp(d->kind, early[i]) == 0)
             return 0;

@@ -1,6 +1,7 @@
 /* Starting a local cluster. */
 #include "admin/clock.h"
 #include "admin/directory.h"
+#include "cli/common/files.h"
 #include "local.h"
 #include "local_link.h"
 #include "local_lock.h"
@@ -15,7 +16,7 @@
 enum {
     READY_TIMEOUT_MS = 300000, /* thousands of tables can load slowly on a busy machine */
     READY_CHECK_MS = 5000,
-    REPLICATOR_TIMEOUT_MS = 30000,
+    OPTIONAL_TIMEOUT_MS = 30000,
 };
 
 static bool ports_free(const struct layout *l) {
@@ -46,6 +47,15 @@ static int start_one(const struct layout *l, const struct layout_daemon *d) {
     return err == TC_OK ? 0 : 1;
 }
 
+static bool write_daemons_file(const struct layout *l) {
+    struct tc_buf text = {0};
+    for (const struct layout_daemon *d = l->daemons; d < l->daemons + l->count; d++)
+        tc_buf_printf(&text, "%s %s %c 127.0.0.1:%u\n", d->kind, d->node, d->zone, d->rpc_port);
+    tc_err err = files_replace(l->data, LAYOUT_DAEMONS_FILE, tc_buf_slice(&text), NULL);
+    tc_buf_deinit(&text);
+    return err == TC_OK;
+}
+
 bool local_prepare(const struct layout *l) {
     char path[LAYOUT_PATH_BYTES_MAX + 64];
     static const char *const own[] = {"run", "log", "archive"};
@@ -59,7 +69,8 @@ bool local_prepare(const struct layout *l) {
         if (!directory_create_all(path))
             return false;
     }
-    return (l->regions.count == 0 || local_regions_prepare(l)) && layout_save(l) == TC_OK;
+    return (l->regions.count == 0 || local_regions_prepare(l)) && write_daemons_file(l) &&
+           layout_save(l) == TC_OK;
 }
 
 struct start {
@@ -95,10 +106,10 @@ int local_start(const struct layout *l, const struct layout_daemon *daemons, siz
     return code;
 }
 
-/* Return a daemon that is not running, or NULL. */
+/* Return a necessary daemon that is not running, or NULL. */
 static const struct layout_daemon *find_exited(const struct layout *l) {
     for (size_t i = 0; i < l->count; i++)
-        if (process_find(l, &l->daemons[i]) == 0)
+        if (process_find(l, &l->daemons[i]) == 0 && !layout_is_console(&l->daemons[i]))
             return &l->daemons[i];
     return NULL;
 }
@@ -111,10 +122,10 @@ static bool is_starting(const struct layout *l, const struct layout_daemon *d) {
     return strcmp(d->kind, "router") == 0 && !process_http_ok(d->admin_port, "/readyz");
 }
 
-/* Only a warning, because the region serves its clients without the replicator. */
-static void wait_for_replicator(const struct layout *l) {
-    const struct layout_daemon *d = layout_find(l, "replicator-a");
-    uint64_t until_ms = admin_now_ms() + REPLICATOR_TIMEOUT_MS;
+/* Only a warning, because the cluster serves its clients without this daemon. */
+static void wait_for_optional(const struct layout *l, const char *node) {
+    const struct layout_daemon *d = layout_find(l, node);
+    uint64_t until_ms = admin_now_ms() + OPTIONAL_TIMEOUT_MS;
     char reason[PROCESS_REASON_BYTES];
     while (d && !local_foreground_is_stopping() && !process_ready(d->admin_port, reason)) {
         if (process_find(l, d) == 0 || admin_now_ms() > until_ms) {
@@ -149,7 +160,8 @@ static bool wait_ready(const struct layout *l) {
         }
         admin_sleep_ms(20);
     }
-    wait_for_replicator(l);
+    wait_for_optional(l, "replicator-a");
+    wait_for_optional(l, "console-a");
     return true;
 }
 
@@ -161,6 +173,9 @@ static void print_greeting(const struct local_clusters *all, uint64_t took_ms) {
     const char *host = layout_router_host(l);
     printf("  endpoint     http://%s:%u   (second router: http://%s:%u)\n", host, l->port, host,
            l->port + 1);
+    if (process_find(l, layout_find(l, "console-a")) != 0)
+        printf("  console      http://%s:%u   (sign in with the keys below)\n", host,
+               layout_console_port(l));
     printf("  access key   tercet\n  secret key   tercet-local-secret\n  region       %s\n",
            region);
     local_print_root_key(l);

@@ -23,7 +23,7 @@ struct arguments {
     const char *region, *root_key;
     char *const *machines;
     size_t machine_count;
-    bool separate_roles, streams, no_encryption;
+    bool separate_roles, streams, console, no_encryption;
 };
 
 static struct arguments options;
@@ -139,6 +139,7 @@ static bool change_plan(const struct arguments *a, struct plan *p) {
         snprintf(p->archive, sizeof p->archive, "%s", a->archive);
     set_buckets(a, is_new_cluster, p);
     p->has_streams |= a->streams || is_new_cluster;
+    p->has_console |= a->console || is_new_cluster;
     return check_or_report(!a->allowed_buckets || p->buckets[0],
                            "--allowed-buckets needs --buckets") &&
            check_or_report(
@@ -273,6 +274,9 @@ static const struct command_option init_option_table[] = {
      .help = "Add tercet-streams and tercet-trigger to a cluster that an earlier release set up. "
              "New clusters have them by default. Run `tercet upgrade finalize` first, because "
              "earlier releases cannot start with their settings."},
+    {"--console", .flag = &options.console,
+     .help = "Add the web console to a cluster that an earlier release set up, after the upgrade. "
+             "New clusters have it by default."},
     {0},
 };
 

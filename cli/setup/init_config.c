@@ -16,6 +16,7 @@ static const struct daemon_port {
     {"storage", 7110}, {"router", 7103},    {"canary", 7107},   {"memds", 7101},
     {"gac", 7102},     {"autoadmin", 7106}, {"archiver", 7104}, {"scrubber", 7105},
     {"backup", 7108},  {"streams", 7109},   {"trigger", 7100},  {"replicator", 7099},
+    {"console", 7098},
 };
 
 static const struct daemon_port *const ports_end = ports + sizeof ports / sizeof ports[0];
@@ -167,6 +168,9 @@ static void append_section(const struct plan *p, size_t at, const struct daemon_
         append_router(p, text);
     } else if (strcmp(daemon, "canary") == 0) {
         append_canary(p, text);
+    } else if (strcmp(daemon, "console") == 0) {
+        tc_buf_append_str(text, "https = true\nhttps-ca = /etc/tercet/ca.crt\n"
+                                "daemons-file = /etc/tercet/daemons\n");
     } else if (strcmp(daemon, "trigger") == 0) {
         tc_buf_append_str(text, "https = true\nhttps-ca = /etc/tercet/ca.crt\n"
                                 "credentials-file = /etc/tercet/credentials\n");

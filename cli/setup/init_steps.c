@@ -140,8 +140,9 @@ static void print_restarts(const struct plan *p, const struct init_machine *mach
             print_units(&machines[i].after);
             printf("\n");
         } else {
-            printf("  ssh root@%s systemctl try-restart tercet@canary%s\n", host,
-                   plan_runs(p, i, "trigger") ? " tercet@trigger" : "");
+            printf("  ssh root@%s systemctl try-restart tercet@canary%s%s\n", host,
+                   plan_runs(p, i, "trigger") ? " tercet@trigger" : "",
+                   plan_runs(p, i, "console") ? " tercet@console" : "");
         }
     }
     fputs(title[0] ? "" : "\n", stdout);

@@ -12,6 +12,7 @@
 enum {
     ARCHIVE_COPIES = 2, /* of each daemon that uses the archive, if every machine can reach it */
     TRIGGER_COPIES = 2,
+    CONSOLE_COPIES = 2,
     REPLICATOR_COPIES = 2,
 };
 
@@ -162,6 +163,8 @@ static size_t zones_of(const struct plan *p, const char *daemon) {
         return p->has_streams ? archive_zones : 0;
     if (strcmp(daemon, "trigger") == 0)
         return p->has_streams ? TRIGGER_COPIES : 0;
+    if (strcmp(daemon, "console") == 0)
+        return p->has_console ? CONSOLE_COPIES : 0;
     if (strcmp(daemon, "replicator") == 0)
         return p->region[0] ? REPLICATOR_COPIES : 0;
     if (strcmp(daemon, "backup") != 0)
@@ -233,6 +236,8 @@ bool plan_load(const char *directory, struct plan *ret_plan) {
     load_text(&c, "canary-secret-key", p->canary_secret_key, sizeof p->canary_secret_key);
     const char *streams = config_text_value(&c, "", "streams");
     p->has_streams = streams && strcmp(streams, "true") == 0;
+    const char *console = config_text_value(&c, "", "console");
+    p->has_console = console && strcmp(console, "true") == 0;
     p->has_s3_credentials = files_exists(directory, "s3-credentials");
     for (size_t i = 0; i < c.count && loaded; i++)
         if (strcmp(c.entries[i].line.name, "machine") == 0 ||
@@ -265,6 +270,8 @@ bool plan_save(const struct plan *p) {
                       p->allowed_buckets);
     if (p->root_key[0])
         tc_buf_printf(&text, "root-key = %s\n", p->root_key);
+    if (p->has_console)
+        tc_buf_append_str(&text, "console = true\n");
     if (p->has_streams)
         tc_buf_append_str(&text, "streams = true\n");
     if (p->region[0])

@@ -40,6 +40,7 @@ struct plan {
     bool has_s3_credentials;
     /* Whether tercet-streams and tercet-trigger run. Older releases reject their settings. */
     bool has_streams;
+    bool has_console;             /* older releases lack the program */
     char region[PLAN_NAME_BYTES]; /* if it is empty, no replicator runs */
     char access_key[32];
     char secret_key[64];

@@ -24,9 +24,9 @@ enum {
 
 /* Servers are upgraded before their clients. The canaries come last, because they watch the
  * upgrade. */
-static const char *const order[] = {"memds",      "gac",    "storage", "archiver",
-                                    "scrubber",   "backup", "streams", "autoadmin",
-                                    "replicator", "router", "trigger", "canary"};
+static const char *const order[] = {"memds",   "gac",     "storage",   "archiver",   "scrubber",
+                                    "backup",  "streams", "autoadmin", "replicator", "router",
+                                    "trigger", "console", "canary"};
 
 static const struct layout_daemon *daemon_of(const struct target *t, size_t part) {
     return &t->layout->daemons[t->parts[part]];

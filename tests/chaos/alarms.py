@@ -22,7 +22,7 @@ import urllib.request
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RULES = ROOT / "docs/alerts/tercet.rules.yml"
 SETTLE_S = 1500  # the time limit for all required alerts to fire, and again for all alerts to resolve
-KINDS = ("storage", "memds", "gac", "router", "archiver", "scrubber", "backup", "streams", "trigger", "autoadmin", "canary")
+KINDS = ("storage", "memds", "gac", "router", "archiver", "scrubber", "backup", "streams", "trigger", "console", "autoadmin", "canary")
 
 # name: (description, nodes to kill in order, alerts that must fire, other alerts that may fire)
 FAULTS = {

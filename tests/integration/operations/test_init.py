@@ -66,7 +66,7 @@ def test_every_role_has_two_instances_after_the_first_machine_is_replaced(work):
     assert on_s3()[1] == ""
     assert "private" not in (work / "cluster/10.0.0.1/s3-credentials").read_text()
     printed, _ = init("--remove", "10.0.0.1", "a=10.0.0.4")
-    for role in ("archiver", "scrubber", "backup", "streams", "trigger"):
+    for role in ("archiver", "scrubber", "backup", "streams", "trigger", "console"):
         assert hosts_of(work, role) == ["10.0.0.2", "10.0.0.3"]
         assert re.search(rf"root@10.0.0.3 systemctl enable --now .*tercet@{role}", printed)
     assert "archiver = 10.0.0.2:7104,10.0.0.3:7104\n" in config(work, "10.0.0.2").read_text()
@@ -206,6 +206,9 @@ def test_an_older_cluster_gets_new_options_only_when_asked(work):
     assert re.findall(r"restart tercet@(\w+)", init("--streams")[0]) == ["router"] * 4
     assert "--streams" not in init()[1] and hosts_of(work, "streams") == hosts_of(work, "trigger") == ["10.0.0.1", "10.0.0.2"]
     assert "streams = 10.0.0.1:7109,10.0.0.2:7109\n" in config(work, "10.0.0.4").read_text()
+    assert hosts_of(work, "console") == []
+    init("--console")
+    assert hosts_of(work, "console") == ["10.0.0.1", "10.0.0.2"]
     assert_edited(config(work, "10.0.0.1"))
 
 

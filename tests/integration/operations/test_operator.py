@@ -13,7 +13,7 @@ import pytest
 from conftest import BIN, http_get, wait_for
 from workload import Load
 
-DAEMONS = ["archiver", "autoadmin", "backup", "canary", "gac", "memds", "router", "scrubber", "storage", "streams", "trigger"]
+DAEMONS = ["archiver", "autoadmin", "backup", "canary", "console", "gac", "memds", "router", "scrubber", "storage", "streams", "trigger"]
 
 
 def run(*args, **kwargs):
