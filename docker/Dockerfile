@@ -26,6 +26,6 @@ COPY --from=build /out/bin/ /usr/local/bin/
 ENV TERCET_LOCAL_DIR=/data
 USER nobody
 VOLUME ["/data", "/var/lib/tercet"]
-EXPOSE 8000
+EXPOSE 8000 8003
 HEALTHCHECK --interval=5s --timeout=3s --start-period=10s CMD ["tercet", "health", "8207"]
 CMD ["tercet", "local", "up", "--foreground", "--listen", "0.0.0.0", "--data", "/data"]

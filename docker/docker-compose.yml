@@ -112,6 +112,11 @@ services:
     <<: *daemon
     command: [sh, /etc/tercet/start.sh, trigger-a, a]
 
+  console-a:
+    <<: *daemon
+    command: [sh, /etc/tercet/start.sh, console-a, a]
+    ports: ["127.0.0.1:${TERCET_PORT_CONSOLE:-8003}:8003"]
+
   memds-a:
     <<: *daemon
     command: [sh, /etc/tercet/start.sh, memds-a, a]

@@ -23,6 +23,8 @@ scrape_configs:
     static_configs: [{targets: ["127.0.0.1:8228"]}]
   - job_name: tercet-trigger
     static_configs: [{targets: ["127.0.0.1:8229"]}]
+  - job_name: tercet-console
+    static_configs: [{targets: ["127.0.0.1:8231"]}]
   - job_name: tercet-autoadmin
     static_configs: [{targets: ["127.0.0.1:8211"]}]
   - job_name: tercet-canary

@@ -20,7 +20,8 @@ class Cluster:
         self.project = f"tercet-test-{os.getpid()}-{directory.name}"
         self.env = {**os.environ, "COMPOSE_PROJECT_NAME": self.project, "COMPOSE_HTTP_TIMEOUT": "300", "TERCET_IMAGE": IMAGE,
                     "TERCET_HEALTH_INTERVAL": "1m",  # frequent checks of 30 containers would take a whole core
-                    "TERCET_PORT_A": str(PORT), "TERCET_PORT_B": str(PORT + 1), "TERCET_PORT_BALANCED": str(PORT + 2)}
+                    "TERCET_PORT_A": str(PORT), "TERCET_PORT_B": str(PORT + 1), "TERCET_PORT_BALANCED": str(PORT + 2),
+                    "TERCET_PORT_CONSOLE": str(PORT + 3)}
 
     def compose(self, *arguments):
         return run(self.directory / "compose.sh", "--profile", "balanced", *arguments, env=self.env)

@@ -10,7 +10,7 @@ from commands import ROOT, attempt, run
 from testbed import CHART
 
 REQUIRED = {"image": {"repository": "registry.example.org/tercet"}, "s3": {"archive": "s3://archive/prod?endpoint=https://s3.example.org"}}
-COMPONENTS = {"storage", "router", "canary", "memds", "gac", "autoadmin", "archiver", "scrubber", "backup", "streams", "trigger", "replicator"}
+COMPONENTS = {"storage", "router", "canary", "memds", "gac", "autoadmin", "archiver", "scrubber", "backup", "streams", "trigger", "console", "replicator"}
 REGION = {"region": {"name": "eu-west-1", "address": "west.example.org:7400"}}
 MONITORING = {"serviceMonitor": {"enabled": True}, "prometheusRule": {"enabled": True}}
 
@@ -53,7 +53,7 @@ def test_only_a_region_has_replicators():
     assert "replicator" not in json.dumps(render({}))
     objects = render(REGION)
     args = {name.split("-")[1]: spec["containers"][0]["args"] for name, spec in pod_specs(objects).items()}
-    assert {name for name in args if "--region=eu-west-1" in args[name]} == {"router", "canary", "trigger", "replicator"}
+    assert {name for name in args if "--region=eu-west-1" in args[name]} == {"router", "canary", "trigger", "console", "replicator"}
     known = {"--" + line.split("\t")[0] for line in run(f"{os.environ['TERCET_BIN']}/tercet-replicator", "--list-options").splitlines()}
     assert {arg.split("=")[0] for arg in args["replicator"]} <= known
     assert objects["Service"]["tercet-region"]["spec"]["ports"] == [{"name": "region", "port": 7400, "targetPort": "region"}]

@@ -8,4 +8,4 @@ page() { # program, section, destination
   help2man --no-info --section "$2" --name "$summary" "$1" | gzip -9n >"$3/man$2/${1##*/}.$2.gz"
 }
 page "$1/tercet" 1 "$2"
-for daemon in archiver autoadmin backup canary gac memds replicator router scrubber storage streams trigger; do page "$1/tercet-$daemon" 8 "$2"; done
+for daemon in archiver autoadmin backup canary console gac memds replicator router scrubber storage streams trigger; do page "$1/tercet-$daemon" 8 "$2"; done

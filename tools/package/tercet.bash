@@ -15,4 +15,4 @@ _tercet() {
     compopt -o default
   fi
 }
-complete -F _tercet tercet tercet-{archiver,autoadmin,backup,canary,gac,memds,replicator,router,scrubber,storage,streams,trigger}
+complete -F _tercet tercet tercet-{archiver,autoadmin,backup,canary,console,gac,memds,replicator,router,scrubber,storage,streams,trigger}

@@ -96,6 +96,9 @@ streams:
 trigger:
   replicas: 2
   resources: {requests: {cpu: 50m, memory: 128Mi}}
+console: # listens on its pod's loopback address, for `kubectl port-forward`
+  replicas: 1
+  resources: {requests: {cpu: 20m, memory: 128Mi}}
 replicator:
   replicas: 2
   resources: {requests: {cpu: 100m, memory: 512Mi}}

@@ -23,6 +23,7 @@
     "streams" $at.streams)
   "canary" (dict "routers" $routers "https" "true" "https-ca" "/tls/ca.crt" "scrubber" $at.scrubber)
   "trigger" (dict "storage" $at.storage "routers" $routers "https" "true" "https-ca" "/tls/ca.crt" "credentials-file" "/credentials/credentials")
+  "console" (dict "storage" $at.storage "routers" $routers "https" "true" "https-ca" "/tls/ca.crt" "daemons-file" "/etc/tercet/daemons")
   "streams" (dict "storage" $at.storage "archive" $archive)
   "replicator" (dict
     "rpc-advertise" (printf "$(POD_NAME).%s:7100" (include "tercet.domain" .))
@@ -42,7 +43,7 @@
 {{- range $name, $value := $own }}
   {{- $_ := set $options $name $value }}
 {{- end }}
-{{- if and $values.region.name (has .component (list "router" "canary" "trigger" "replicator")) }}
+{{- if and $values.region.name (has .component (list "router" "canary" "trigger" "console" "replicator")) }}
   {{- $_ := set $options "region" $values.region.name }}
 {{- end }}
 {{- if and $values.encryption.kmsKeyNames (has .component (list "router" "replicator")) }}

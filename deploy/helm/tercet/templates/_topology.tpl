@@ -1,7 +1,7 @@
 {{/* Which pods exist, and their names, labels and addresses. Templates that need more than the root context take a dict with `root`. */}}
 
 {{- define "tercet.components" -}}
-storage router canary memds gac autoadmin archiver scrubber backup streams trigger{{ if .Values.region.name }} replicator{{ end }}
+storage router canary memds gac autoadmin archiver scrubber backup streams trigger console{{ if .Values.region.name }} replicator{{ end }}
 {{- end }}
 
 {{- define "tercet.name" -}}
