@@ -35,13 +35,13 @@ function addButton({ type, children, path }) {
   return m(".item-add", button({ small: true, label: path ? `${text} to ${path}` : text, onclick }, text));
 }
 
-/** @param {Draft} draft @param {string} path @param {boolean} readOnly */
-function valueField({ type, content }, path, readOnly) {
+/** @param {Draft} draft @param {string} path @param {{isKey: boolean, readOnly: boolean}} options */
+function valueField({ type, content }, path, { isKey, readOnly }) {
   const label = `Value of ${path}`;
   if (type === "NULL" || isContainer(type)) return m("span");
   if (type === "BOOL") return selectField({ ...bound(label, content, {}), options: ["true", "false"] });
-  if (type === "S") return textArea(bound(label, content, { readOnly, rows: 1 }));
-  return textField(bound(label, content, { readOnly, class: "mono", required: type === "N", placeholder: type === "B" ? "Base64" : "" }));
+  if (type === "S" && !isKey) return textArea(bound(label, content, { rows: 1 }));
+  return textField(bound(label, content, { readOnly, class: "mono", required: isKey || type === "N", placeholder: type === "B" ? "Base64" : "" }));
 }
 
 /** @param {Parent} parent @param {Draft} draft @param {number} i @returns {Children} */
@@ -62,7 +62,7 @@ function row(parent, draft, i) {
       isKey || isSet(parent.type)
         ? m("span.item-note", TYPE_NAMES[draft.type])
         : selectField({ label: `Type of ${path}`, hideLabel: true, options: TYPES, value: draft.type, onchange: (type) => setType(draft, type) }),
-      valueField(draft, path, isKey && Boolean(parent.keysFixed)),
+      valueField(draft, path, { isKey, readOnly: isKey && Boolean(parent.keysFixed) }),
       isKey ? m("span.item-note", "Key") : button({ kind: "quiet", label: `Remove ${path}`, onclick: remove }, "×")),
     isContainer(draft.type) && attributeRows({ ...draft, path }));
 }

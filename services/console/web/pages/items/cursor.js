@@ -10,7 +10,7 @@ const LIMIT_MAX = 10_000;
 /**
  * @typedef {object} Read
  * @property {string} operation
- * @property {object} request
+ * @property {Record<string, unknown>} request
  * @property {import("./schema.js").Key[]} keys the first columns
  * @property {string} table
  * @property {boolean} scans
@@ -29,7 +29,7 @@ export class Cursor {
     this.stopped = false;
     /** @type {object | null} The request members that continue the read, or null at its end. */
     this.position = {};
-    this.show = action((/** @type {number} */ start) => this.fill(start));
+    this.show = action(/** @param {number} start */ (start) => this.fill(start));
   }
 
   /** Send one request. @param {number} [limit] @returns {Promise<Item[]>} */
@@ -56,6 +56,12 @@ export class Cursor {
     for (let limit = PAGE_SIZE; this.incomplete && !this.stopped; limit = Math.min(limit * 4, LIMIT_MAX)) {
       this.items.push(...(await this.next(limit)));
     }
+  }
+
+  /** Show an edit or a deletion without paying for the read again. @param {Item} row @param {Item | null} item */
+  replace(row, item) {
+    this.items = this.items.flatMap((other) => (other === row ? (item ?? []) : other));
+    if (!this.stopped) this.show.run(this.start);
   }
 
   stop() {

@@ -56,7 +56,7 @@ class Edit {
 
   async save() {
     const { schema, original, item } = this;
-    if (await (original ? updateItem(schema, original, item) : createItem(schema, item))) return;
+    if (await (original ? updateItem(schema, original, item) : createItem(schema, item))) return item;
     if (!original) throw new Error("An item with this key already exists. Choose another key, or edit that item.");
     this.conflict = { current: await currentItem(schema, original) };
     throw new Error("Your changes have not been saved yet.");
@@ -66,31 +66,34 @@ class Edit {
 /** @param {Item} original @param {Item | null} current @param {() => unknown} onclick */
 function conflictNotice(original, current, onclick) {
   const actions = button({ small: true, onclick }, current ? "Merge with my changes" : "Continue as a new item");
-  return [
+  return m(".stack", { oncreate: ({ dom }) => dom.scrollIntoView({ block: "center" }) },
     notice({ tone: "warn", title: `This item was ${current ? "changed" : "deleted"} after you opened it`, actions },
       current && "Merging keeps your value of each attribute that you edited. Review the result, and save again."),
-    current && comparison(changedNames(original, current), [["When opened", original], ["Now", current]]),
-  ];
+    current && comparison(changedNames(original, current), [["When opened", original], ["Now", current]]));
 }
 
-/** @type {Component<{schema: Schema, item: Item | null, onclose: () => unknown, onchange: () => unknown}>} */
-export const Editor = ({ attrs: { schema, item, onclose, onchange } }) => {
+/**
+ * `onchange` receives the item's new state, which is null after a deletion.
+ * @type {Component<{schema: Schema, item: Item | null, onclose: () => unknown, onadd: () => unknown, onchange?: (item: Item | null) => unknown}>}
+ */
+export const Editor = ({ attrs: { schema, item, onclose, onadd, onchange } }) => {
   const edit = new Edit(schema, item);
-  const step = action((/** @type {() => void} */ perform) => perform());
+  const step = action(/** @param {() => void} perform */ (perform) => perform());
   let deleting = false;
 
   async function save() {
     step.error = null;
-    await edit.save();
+    const saved = await edit.save();
     toast("Item saved");
-    onchange();
+    if (edit.original) onchange?.(saved);
+    else onadd();
   }
 
   /** @param {Item} original */
   async function remove(original) {
     if (!(await deleteItem(schema, original))) throw new Error("The item was changed or deleted after you opened it. Open it again to see its current state.");
     toast("Item deleted");
-    onchange();
+    onchange?.(null);
     onclose();
   }
 

@@ -55,6 +55,7 @@ function preview(schema, { writes, invalid, notes, repeats, partial, deletes }) 
     notice({ tone: invalid.count || partial || deletes || !writes.length ? "warn" : "info", title: `${plural(writes.length, "row")} can be imported` },
       invalid.count > 0 && `${plural(invalid.count, "invalid row")} will be left out. `,
       deletes > 0 && `The file deletes ${plural(deletes, "item")}, which requires "Replace existing items". `,
+      notes.count > 0 && "Check the notes below on how the file was read. ",
       partial && "The file has only part of a table, because it ends with a token for the next page."),
     items.length > 0 && itemGrid(items, schema.keys),
     remarkTable("Invalid rows", invalid.first, invalid.count),
@@ -115,6 +116,11 @@ export const ImportDialog = ({ attrs: { schema, onclose, onchange } }) => {
     else onchange();
   }
 
+  function onsubmit() {
+    if (!checked.data) throw new Error("The options have changed. Check the preview, and then import.");
+    start(checked.data);
+  }
+
   /** @param {{target: HTMLInputElement}} event */
   function choose({ target }) {
     file = target.files?.[0];
@@ -132,11 +138,6 @@ export const ImportDialog = ({ attrs: { schema, onclose, onchange } }) => {
       checkbox({ label: "Replace existing items", hint: "Otherwise, rows with existing keys are skipped.", value: replace, onchange: (on) => (replace = on) }),
       replace &&
         textField({ label: "Type the name to confirm", hint: m("code", literal(schema.name)), value: typedName, onchange: (text) => (typedName = text) }),
-      m(".row", button({
-        kind: replace ? "danger" : "primary",
-        disabled: !data.writes.length || (replace ? typedName.trim() !== schema.name : data.deletes > 0),
-        onclick: () => data === checked.data && !loader && start(data),
-      }, `Import ${plural(data.writes.length, "row")}`)),
     ]),
   ];
 
@@ -146,6 +147,20 @@ export const ImportDialog = ({ attrs: { schema, onclose, onchange } }) => {
       checked.stop();
       loader?.stop();
     },
-    view: () => m(Dialog, { title: "Import a file", wide: true, onclose }, m(".stack", loader && checked.data ? outcome(loader, checked.data) : setup())),
+    view() {
+      const { data } = checked;
+      const frame = { title: "Import a file", wide: true };
+      return [
+        !loader && m(Dialog, {
+          ...frame,
+          submitLabel: data ? `Import ${plural(data.writes.length, "row")}` : "Import",
+          danger: replace,
+          disabled: !data?.writes.length || (replace ? typedName.trim() !== schema.name : data.deletes > 0),
+          onsubmit,
+          onclose: () => loader ?? onclose(),
+        }, setup()),
+        loader && data && m(Dialog, { ...frame, onclose }, outcome(loader, data)),
+      ];
+    },
   };
 };

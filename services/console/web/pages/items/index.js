@@ -1,7 +1,7 @@
 // A table's Items tab. It opens with one page of items, which is cheap whatever the table's size.
 import { button } from "../../components/form.js";
 import { card } from "../../components/layout.js";
-import { errorNotice, loaded } from "../../components/status.js";
+import { errorNotice, loaded, loading } from "../../components/status.js";
 import { action, resource } from "../../lib/resource.js";
 import { scanDialog } from "./cost.js";
 import { Cursor } from "./cursor.js";
@@ -23,6 +23,9 @@ function readOf({ name, keys }, search) {
   return { operation, request: buildRequest(search), table: name, keys, source, scans: operation === "Scan" };
 }
 
+/** Whether one page of results can require reading the whole table. @param {Read} read */
+const isCostly = ({ scans, request }) => scans && Boolean(request.FilterExpression);
+
 /** @type {Component<{schema: Schema}>} */
 const Browser = ({ attrs: { schema } }) => {
   /** @type {Search} */
@@ -32,32 +35,32 @@ const Browser = ({ attrs: { schema } }) => {
   /** @type {(() => Children) | null} */
   let dialog = null;
   const onclose = () => (dialog = null);
-  const onchange = () => show(cursor.read, cursor.start);
+  const onadd = () => isCostly(cursor.read) || show(cursor.read);
 
   /** @param {Read} read */
-  function show(read, start = 0) {
+  function show(read) {
     cursor?.stop();
     cursor = new Cursor(read);
-    cursor.show.run(start);
+    cursor.show.run(0);
     open.error = null;
   }
 
   const submit = action(() => {
     const read = readOf(schema, search);
-    if (read.scans && search.filters.length) dialog = () => scanDialog(read, () => show(read), onclose);
+    if (isCostly(read)) dialog = () => scanDialog(read, () => show(read), onclose);
     else show(read);
   });
 
   // A row may be out of date, or have only the attributes that an index projects.
-  const open = action(async (/** @type {import("./values.js").Item} */ row) => {
+  const open = action(/** @param {import("./values.js").Item} row */ async (row) => {
     const item = await currentItem(schema, row);
     if (!item) throw new Error("This item has been deleted. Choose Run to refresh the list.");
-    dialog = () => m(Editor, { schema, item, onclose, onchange });
+    dialog = () => m(Editor, { schema, item, onclose, onadd, onchange: (saved) => cursor.replace(row, saved) });
   });
 
   const actions = () => [
-    button({ onclick: () => (dialog = () => m(ImportDialog, { schema, onclose, onchange })) }, "Import"),
-    button({ onclick: () => (dialog = () => m(Editor, { schema, item: null, onclose, onchange })) }, "Create item"),
+    button({ onclick: () => (dialog = () => m(ImportDialog, { schema, onclose, onchange: onadd })) }, "Import"),
+    button({ onclick: () => (dialog = () => m(Editor, { schema, item: null, onclose, onadd })) }, "Create item"),
   ];
 
   show(readOf(schema, search));
@@ -72,10 +75,14 @@ const Browser = ({ attrs: { schema } }) => {
   };
 };
 
-/** @type {Component<{name: string}>} */
+/** @type {Component<{name: string, table?: any}>} */
 const ItemsTab = ({ attrs: { name } }) => {
-  const table = resource(() => loadSchema(name));
-  return { onremove: table.stop, view: () => loaded(table, (schema) => m(Browser, { schema })) };
+  const described = resource(() => loadSchema(name));
+  return {
+    onremove: described.stop,
+    view: ({ attrs: { table } }) =>
+      table?.TableStatus === "CREATING" ? loading("The table is being created…") : loaded(described, (schema) => m(Browser, { schema })),
+  };
 };
 
 export default ItemsTab;

@@ -59,7 +59,7 @@ const PartiqlPage = () => {
     cursor.show.run(0);
   }
 
-  const submit = action(async (/** @type {string} */ statement) => {
+  const submit = action(/** @param {string} statement */ async (statement) => {
     cursor?.stop();
     cursor = written = null;
     const { verb, table, index } = await convert("plan", { statement });

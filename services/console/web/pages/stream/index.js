@@ -69,6 +69,7 @@ const Live = ({ attrs: { arn } }) => {
     if (paused) return badge("neutral", "Paused");
     if (poller.error) return badge("bad", "Interrupted");
     if (tail.ended) return badge("neutral", "Disabled");
+    if (tail.readable.some((shard) => shard.behind)) return badge("warn", "Catching up");
     return poller.data ? badge("ok", "Live") : badge("info", "Connecting");
   }
 

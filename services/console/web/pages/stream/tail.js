@@ -3,6 +3,7 @@ import { ApiError, streams } from "../../lib/api.js";
 
 export const RECORDS_KEPT = 500;
 const SHARDS_PER_POLL = 16;
+const RECORDS_PER_READ = 200;
 const CONNECTIONS = 4;
 const LIST_INTERVAL_MS = 10_000;
 
@@ -13,6 +14,7 @@ const LIST_INTERVAL_MS = 10_000;
  * @property {boolean} ended
  * @property {number} polledAt
  * @property {{ShardIteratorType: string, SequenceNumber?: string}} from where a new iterator must start
+ * @property {boolean} [behind]
  * @property {string} [iterator]
  */
 
@@ -87,7 +89,8 @@ export class Tail {
   /** @param {Shard} shard */
   async read(shard) {
     shard.polledAt = Date.now();
-    const { Records, NextShardIterator } = await streams("GetRecords", { ShardIterator: shard.iterator });
+    const { Records, NextShardIterator } = await streams("GetRecords", { ShardIterator: shard.iterator, Limit: RECORDS_PER_READ });
+    shard.behind = Records.length === RECORDS_PER_READ;
     if (Records.length) shard.from = { ShardIteratorType: "AFTER_SEQUENCE_NUMBER", SequenceNumber: Records.at(-1).dynamodb.SequenceNumber };
     shard.iterator = NextShardIterator;
     shard.ended = !NextShardIterator;
