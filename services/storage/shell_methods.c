@@ -5,8 +5,10 @@
  */
 #include "base/assert.h"
 #include "engine/addrbook/exchange.h"
+#include "engine/store/store_activity.h"
 #include "engine/store/store_stream.h"
 #include "proto/bytes.h"
+#include "proto/heat.pb-c.h"
 #include "shell.h"
 
 #include <stdlib.h>
@@ -72,6 +74,12 @@ METHOD(delete_replica, DeleteReplicaRequest) {
 
 METHOD(node_info, NodeInfoRequest) {
     store_node_info_request(s->store, req, &a->out);
+    return TC_OK;
+}
+
+METHOD(activity, ActivityRequest) {
+    (void)req;
+    store_take_activity(s->store, &a->out);
     return TC_OK;
 }
 
@@ -233,6 +241,7 @@ static const struct shell_method methods[] = {
     ROW("CreateReplica", create_replica_request, create_replica),
     ROW("DeleteReplica", delete_replica_request, delete_replica),
     ROW("NodeInfo", node_info_request, node_info),
+    ROW("Activity", activity_request, activity),
     ROW("SystemChanges", system_changes_request, system_changes),
     ROW("ScrubMark", scrub_mark_request, scrub_mark),
     ROW("Fill", fill_request, fill),
