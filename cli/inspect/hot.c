@@ -14,29 +14,29 @@
 
 enum {
     SHOWN_PERMILLE = 100,
+    ACTION_BYTES = 64,
 };
 
 /* ---- rows */
 
-static const char *action_text(const Tercet__Pb__ReplicaInfo *r) {
-    static const char *const texts[] = {
-        [HEAT_SPLITS + 1] = "is split",
-        [HEAT_FRONT + 1] = "stays: the load moves on through the keys",
-        [HEAT_ITEM + 1] = "stays: one item is hot",
-    };
-    const char *text = r->split_kind < sizeof texts / sizeof texts[0] ? texts[r->split_kind] : NULL;
-    return text ? text : "";
+static void describe_action(const Tercet__Pb__ReplicaInfo *r, char text[ACTION_BYTES]) {
+    const char *refusal = heat_refusal(r->split_kind);
+    if (refusal)
+        snprintf(text, ACTION_BYTES, "stays: %s", refusal);
+    else
+        snprintf(text, ACTION_BYTES, "%s", r->split_kind == 1 + HEAT_SPLITS ? "is split" : "");
 }
 
 static void print_row(const struct records *records, const Tercet__Pb__ReplicaInfo *r, bool json) {
     const char *name = records_table_name(records, r->partition->table_id);
-    char key[GROUPS_KEY_TEXT_BYTES] = "";
+    char key[GROUPS_KEY_TEXT_BYTES] = "", action[ACTION_BYTES];
+    describe_action(r, action);
     if (r->top_key.len)
         groups_key_text(proto_slice(r->top_key), key);
     if (!json) {
         printf("%-24s %10" PRIu64 " %5.0f%% %9" PRIu64 "  %3.0f%% %-32s %s\n", name,
                r->partition->group_id, r->load_permille / 10.0, r->throttled,
-               r->top_permille / 10.0, key, action_text(r));
+               r->top_permille / 10.0, key, action);
         return;
     }
     emit_object(NULL);
@@ -46,7 +46,7 @@ static void print_row(const struct records *records, const Tercet__Pb__ReplicaIn
     emit_uint("refused", r->throttled);
     emit_fixed("top_percent", r->top_permille / 10.0, 1);
     emit_text("top_key", key);
-    emit_text("then", action_text(r));
+    emit_text("then", action);
     emit_end();
 }
 

@@ -166,3 +166,9 @@ struct heat_point heat_split_point(const struct heat *h) {
     }
     return top;
 }
+
+const char *heat_refusal(uint32_t split_kind) {
+    if (split_kind == 1 + HEAT_FRONT)
+        return "the load moves on through the keys";
+    return split_kind == 1 + HEAT_ITEM ? "one item is hot" : NULL;
+}

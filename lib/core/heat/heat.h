@@ -59,5 +59,8 @@ struct heat_point {
 struct heat_point heat_split_point(const struct heat *h);
 /* Return the most frequent key and its share, or HEAT_FEW if there are too few samples. */
 struct heat_point heat_top(const struct heat *h);
+/* Return why a hot partition is not split, or NULL. `split_kind` is as in a replica's report: 0, or
+ * 1 + enum heat_kind. */
+const char *heat_refusal(uint32_t split_kind);
 
 #endif
