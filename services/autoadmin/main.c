@@ -7,7 +7,10 @@ static int run_autoadmin(struct autoadmin *a) {
         .name = "autoadmin", .count_max = 1, .run = shell_round_run, .user = a};
     if (daemon_rpc_start(&a->rpc, d) != TC_OK)
         return 1;
-    daemon_health_listen(&a->rpc.health, a->rpc.rpc);
+    const struct rpc_method methods[] = {daemon_health_method(&a->rpc.health),
+                                         shell_heat_method(&a->heat)};
+    daemon_health_listen_with(&a->rpc.health, a->rpc.rpc, methods,
+                              sizeof methods / sizeof *methods);
     catalog_stores_init(&a->stores, a->rpc.rpc, a->options.storage.items, a->options.storage.count);
     if (catalog_init(&a->system, a->rpc.rpc, a->stores.addrs, a->stores.count) != TC_OK)
         return 1;
@@ -28,7 +31,8 @@ static int run_autoadmin(struct autoadmin *a) {
 }
 
 int main(int argc, char **argv) {
-    static struct autoadmin a = {.lock = PTHREAD_MUTEX_INITIALIZER};
+    static struct autoadmin a = {.lock = PTHREAD_MUTEX_INITIALIZER,
+                                 .heat.lock = PTHREAD_MUTEX_INITIALIZER};
     struct daemon_spec spec = {
         .name = "autoadmin",
         .summary = "Control plane: bootstraps the cluster, places partitions and manages the life "

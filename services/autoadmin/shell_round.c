@@ -22,6 +22,12 @@ enum {
     POLLS_PER_MS = 4,  /* the pause after a poll of all nodes keeps their rate below this */
 };
 
+static bool is_named_in_lease(const struct autoadmin *a) {
+    const struct system_record *r =
+        model_get(&a->observer.model, MODEL_LEASE, TC_SLICE_LIT("autoadmin"));
+    return r && tc_slice_eq(r->data, tc_slice_str(a->daemon.node));
+}
+
 /* The lease is renewed even without a standby. `tercet restore` relies on these writes to recognize
  * a running cluster, and to find the time at which its archive ends. */
 static bool holds_lease(struct autoadmin *a) {
@@ -29,7 +35,7 @@ static bool holds_lease(struct autoadmin *a) {
     const struct system_record *r = model_get(&a->observer.model, MODEL_LEASE, name);
     uint64_t version = r ? r->version : 0;
     enum plan_lease_action next =
-        plan_lease_step(&a->lease, version, r && tc_slice_eq(r->data, me), daemon_now_ns());
+        plan_lease_step(&a->lease, version, is_named_in_lease(a), daemon_now_ns());
     struct system_record fresh = {TC_SLICE_LIT(SYSTEM_KIND_LEASE), name, version + 1, me};
     if (next == PLAN_LEASE_TAKE || next == PLAN_LEASE_RENEW)
         return catalog_write(&a->system, &fresh, version) == TC_OK;
@@ -304,6 +310,11 @@ static bool run_round(struct autoadmin *a, uint64_t now_ns) {
         poll_and_act(a, now_ns);
     a->busy =
         a->busy || !a->catalog_available || (a->holder && model_is_urgent(&a->observer.model));
+    if (a->holder)
+        shell_heat_record(&a->heat, a->rpc.rpc, &a->observer.model, &a->plan.limited,
+                          daemon_now_ns());
+    else if (a->catalog_available && !is_named_in_lease(a))
+        shell_heat_clear(&a->heat);
     publish_status(a);
     daemon_metric_add(a->metrics.rounds_total, 1);
     return poll;
@@ -329,6 +340,7 @@ void shell_round_init(struct autoadmin *a) {
 }
 
 void shell_round_deinit(struct autoadmin *a) {
+    shell_heat_clear(&a->heat);
     model_deinit(&a->observer.model);
 }
 

@@ -14,6 +14,7 @@
 #include "daemon/daemon.h"
 #include "daemon/rpc/daemon_rpc.h"
 #include "daemon/worker.h"
+#include "heat/shell_heat.h"
 #include "metrics.h"
 #include "options.h"
 #include "publish/shell_counts.h"
@@ -43,6 +44,7 @@ struct autoadmin {
     struct shell_directory directory;
     struct shell_observer observer;
     struct shell_gauges gauges;
+    struct shell_heat heat;
     uint32_t order_count;      /* splits and merges in progress */
     uint64_t polled_ns;        /* time of the last poll of the nodes */
     uint64_t surveyed_ns;      /* time of the last survey (model/model_focus.h) */
