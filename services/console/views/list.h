@@ -14,7 +14,7 @@ enum view_permission {
 
 #define VIEWS_OF_TABLES(X)
 
-#define VIEWS_OF_HEAT(X)
+#define VIEWS_OF_HEAT(X) X(heatmap, VIEW_TABLE_KEYS, 1000) X(hot_keys, VIEW_TABLE_KEYS, 2000)
 
 /* Their pages reload them right after a change, which must then be visible. */
 #define VIEWS_OF_BACKUPS(X)                                                                        \
