@@ -20,7 +20,7 @@ const EFFECT = {
 };
 
 /**
- * Keys and members go first, because removing a policy with a Deny could widen their access.
+ * A user's keys go first, because removing a policy with a Deny could widen their access.
  * @param {import("./iam.js").Identity} identity
  * @returns {Promise<Step[]>}
  */

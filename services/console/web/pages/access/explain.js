@@ -83,7 +83,7 @@ function fields(question) {
   const request = () => [
     m(".fields", [
       textField(bound("operation", "Operation", "For example GetItem or ExecuteStatement.", { required: true, pattern: "[A-Za-z]+" })),
-      textField(bound("sourceIp", "Source IP", "Optional. The default is that of your own requests.", { pattern: WORD })),
+      textField(bound("sourceIp", "Source IP", "Optional. The default is your own.", { pattern: WORD })),
     ]),
     textArea(bound("body", "Request body", "The JSON that the client sends.", { rows: 7, placeholder: EXAMPLE_BODY })),
   ];

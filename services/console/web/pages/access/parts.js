@@ -21,7 +21,7 @@ export function indented(json) {
     depth += Number(opens) - Number(closes);
     if (opens || token === ",") return token + newline();
     if (closes) return newline() + token;
-    return token === ":" ? ": " : token;
+    return token === ":" ? ": " : visible(token);
   });
   return tokens.join("");
 }

@@ -44,7 +44,7 @@ export function backupTable({ dialogs, rows, showsTable }) {
     { title: "Table", cell: (row) => (row.system ? literal(row.table) : tableLink(row.table)) },
     { title: "Status", cell: condition },
     { title: "Created", cell: (row) => time(row.createdMs) },
-    { title: "Size", numeric: true, cell: (row) => bytes(row.bytes) },
+    { title: "Size", numeric: true, cell: (row) => bytes(row.bytes || null) }, // 0 if the table was not yet counted
     { title: "Last verified", cell: lastVerified },
     { title: "", cell: (row) => actions(dialogs, row) },
   ];

@@ -2,7 +2,7 @@
 import { ConfirmByName, Dialog } from "../../components/dialog.js";
 import { button } from "../../components/form.js";
 import { card, facts } from "../../components/layout.js";
-import { badge, empty, loaded, progress } from "../../components/status.js";
+import { badge, empty, loaded, notice, progress } from "../../components/status.js";
 import { DataTable } from "../../components/table.js";
 import { dynamodb } from "../../lib/api.js";
 import { bytes, count, dateTime, duration, plural, sentence } from "../../lib/format.js";
@@ -75,6 +75,34 @@ function actions(dialogs, job) {
   ]);
 }
 
+/**
+ * A failed restore deletes its table, which holds the only record of the job. This reports a restore that vanishes.
+ * @type {Component<{rows: Job[]}>}
+ */
+const LostRestores = () => {
+  const lost = new Set();
+  /** @type {string[]} */
+  let running = [];
+  const check = (/** @type {string} */ TableName) =>
+    dynamodb("DescribeTable", { TableName }).catch((error) => {
+      if (error.type === "ResourceNotFoundException") lost.add(TableName);
+      m.redraw();
+    });
+  /** @param {{attrs: {rows: Job[]}}} vnode */
+  function compare({ attrs: { rows } }) {
+    const current = rows.filter((job) => job.kind === "restore" && job.status !== "COMPLETED").map((job) => job.table);
+    running.filter((table) => !current.includes(table)).forEach(check);
+    current.forEach((table) => lost.delete(table));
+    running = current;
+  }
+  const report = (/** @type {string} */ table) =>
+    notice(
+      { tone: "bad", title: ["The restore into ", literal(table), " did not finish"] },
+      "Its table has been deleted. If the restore failed, the log of tercet-backup has the cause.",
+    );
+  return { oninit: compare, onbeforeupdate: compare, view: () => [...lost].map(report) };
+};
+
 /** @param {DialogSlot} dialogs @param {ReturnType<typeof import("./model.js").pagedView>} jobs */
 export function jobsCard(dialogs, jobs) {
   /** @type {import("../../components/table.js").Column<Job>[]} */
@@ -92,6 +120,6 @@ export function jobsCard(dialogs, jobs) {
   const none = empty({ title: "No jobs" }, "Restores, exports, imports and bulk puts appear here with their progress.");
   return card(
     { title: "Jobs", subtitle: "Running jobs, and those started in the last 30 days.", flush: true },
-    loaded(jobs, ({ rows }) => [m(DataTable, { label: "Jobs", rows, columns, empty: none }), viewPager(jobs)]),
+    loaded(jobs, ({ rows }) => [m(LostRestores, { rows }), m(DataTable, { label: "Jobs", rows, columns, empty: none }), viewPager(jobs)]),
   );
 }
