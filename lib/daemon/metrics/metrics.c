@@ -212,26 +212,10 @@ void daemon_metric_set_read(struct daemon_metric *m, int64_t (*read)(void *user)
     __atomic_store_n(&m->read, read, __ATOMIC_RELEASE);
 }
 
-/* There are four buckets per power of two: the top bit selects the power, and the next two bits
- * select the quarter. The values 0 to 3 have one bucket each. */
-size_t daemon__bucket_of(uint64_t v) {
-    if (v < 4)
-        return (size_t)v;
-    unsigned top = 63 - (unsigned)__builtin_clzll(v);
-    size_t b = (size_t)(top - 1) * 4 + (v >> (top - 2) & 3);
-    return b < DAEMON_HISTOGRAM_BUCKETS ? b : DAEMON_HISTOGRAM_BUCKETS - 1;
-}
-
-uint64_t daemon__bucket_end(size_t b) {
-    if (b < 4)
-        return b + 1;
-    unsigned top = (unsigned)(b / 4) + 1;
-    return (UINT64_C(1) << top) + ((uint64_t)(b % 4 + 1) << (top - 2));
-}
-
 void daemon_metric_observe(struct daemon_metric *h, uint64_t value) {
     TC_ASSERT(h->buckets != NULL);
-    __atomic_fetch_add(&h->buckets[daemon__bucket_of(value)], 1, __ATOMIC_RELAXED);
+    size_t bucket = tc_histogram_bucket(value, DAEMON_HISTOGRAM_BUCKETS);
+    __atomic_fetch_add(&h->buckets[bucket], 1, __ATOMIC_RELAXED);
     __atomic_fetch_add(&h->value, value, __ATOMIC_RELAXED);
 }
 
@@ -251,7 +235,7 @@ uint64_t daemon_metric_quantile(const struct daemon_metric *h, uint32_t permille
     for (size_t i = 0; i < DAEMON_HISTOGRAM_BUCKETS; i++) {
         seen += __atomic_load_n(&h->buckets[i], __ATOMIC_RELAXED);
         if (seen >= rank && seen > 0)
-            return daemon__bucket_end(i) - 1;
+            return tc_histogram_end(i) - 1;
     }
-    return daemon__bucket_end(DAEMON_HISTOGRAM_BUCKETS - 1);
+    return tc_histogram_end(DAEMON_HISTOGRAM_BUCKETS - 1);
 }

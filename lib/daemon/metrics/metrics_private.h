@@ -2,6 +2,7 @@
 #ifndef TC_DAEMON_METRICS_PRIVATE_H
 #define TC_DAEMON_METRICS_PRIVATE_H
 
+#include "base/histogram.h"
 #include "base/map.h"
 #include "daemon/metrics.h"
 
@@ -25,8 +26,5 @@ struct daemon_metrics {
 
 /* Append a label's value with the escapes of the exposition format. */
 void daemon__metric_label(struct tc_buf *text, const char *value);
-size_t daemon__bucket_of(uint64_t v);
-/* Return the smallest value above bucket b. */
-uint64_t daemon__bucket_end(size_t b);
 
 #endif

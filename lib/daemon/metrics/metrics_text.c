@@ -63,7 +63,7 @@ static void append_histogram(const struct daemon_metric *s, struct tc_buf *text)
     uint64_t seen = 0;
     size_t b = 0;
     for (unsigned top = in_seconds(s) ? 10 : 0; top <= (in_seconds(s) ? 36U : 32U); top += 2) {
-        for (; b < DAEMON_HISTOGRAM_BUCKETS && daemon__bucket_end(b) <= UINT64_C(1) << top; b++)
+        for (; b < DAEMON_HISTOGRAM_BUCKETS && tc_histogram_end(b) <= UINT64_C(1) << top; b++)
             seen += __atomic_load_n(&s->buckets[b], __ATOMIC_RELAXED);
         struct tc_buf le = {0};
         append_value(s, UINT64_C(1) << top, &le);

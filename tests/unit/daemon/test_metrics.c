@@ -65,10 +65,11 @@ void test_metrics_buckets(void **state) {
     (void)state;
     struct tc_prng prng = tc_prng(3);
     for (size_t b = 0; b + 1 < DAEMON_HISTOGRAM_BUCKETS; b++) {
-        assert_int_equal(daemon__bucket_of(daemon__bucket_end(b)), b + 1);
-        assert_int_equal(daemon__bucket_of(daemon__bucket_end(b) - 1), b);
+        assert_int_equal(tc_histogram_bucket(tc_histogram_end(b), DAEMON_HISTOGRAM_BUCKETS), b + 1);
+        assert_int_equal(tc_histogram_bucket(tc_histogram_end(b) - 1, DAEMON_HISTOGRAM_BUCKETS), b);
     }
-    assert_int_equal(daemon__bucket_of(UINT64_MAX), DAEMON_HISTOGRAM_BUCKETS - 1);
+    assert_int_equal(tc_histogram_bucket(UINT64_MAX, DAEMON_HISTOGRAM_BUCKETS),
+                     DAEMON_HISTOGRAM_BUCKETS - 1);
     struct daemon_metrics *m = daemon_metrics_new();
     struct test_metrics t;
     daemon_metrics_add(m, test_metrics_table(), &t);
