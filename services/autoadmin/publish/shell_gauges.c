@@ -1,6 +1,7 @@
 #include "shell_gauges.h"
 
 #include "../observe/shell_groups.h"
+#include "schema/backfill.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,20 +20,15 @@ static void set_limits(const struct autoadmin_metrics *m, const char *table, con
 /* Set the percentage of the table's items that its leaders have backfilled into a new index. */
 static void set_built(const struct autoadmin_metrics *m, const struct shell_view *v,
                       const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__IndexDescriptor *x) {
-    uint64_t items = 0, built = 0;
+    struct schema_backfill sum = {0};
     for (size_t i = 0; i < d->n_group_ids; i++) {
         const Tercet__Pb__ReplicaInfo *r = shell_groups_leader(v, d->group_ids[i]);
         if (r == NULL)
             return;
-        items += r->item_count;
-        for (size_t k = 0; k < r->n_backfills; k++)
-            if (r->backfills[k]->id == x->id)
-                built += r->backfills[k]->done || r->backfills[k]->items > r->item_count
-                             ? r->item_count
-                             : r->backfills[k]->items;
+        schema_backfill_add(&sum, r, x->id);
     }
     daemon_metric_set_in(m->index_built_percent, d->name, x->name,
-                         items ? (int64_t)(built * 100 / items) : 100);
+                         sum.items ? (int64_t)(sum.items_done * 100 / sum.items) : 100);
 }
 
 static void set_table(const struct autoadmin_metrics *m, const struct shell_view *v,
