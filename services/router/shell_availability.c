@@ -1,6 +1,7 @@
 #include "shell_availability.h"
 
 #include "router/api/api_arn.h"
+#include "router/exec/exec_traffic.h"
 
 static struct tc_slice table_of_action(const struct api_transact_action *a) {
     const struct api_write_item *write = a->put      ? a->put
@@ -48,24 +49,29 @@ static bool is_repeated(const struct api_request *req, size_t at, struct tc_slic
     return false;
 }
 
-void availability_observe(const struct router_metrics *metrics,
-                          struct availability_reporter *reporter, const struct api_request *req,
-                          enum api_error error, uint64_t now_s) {
+void availability_observe(const struct exec *exec, struct availability_reporter *reporter,
+                          const struct api_request *req, enum api_error error, uint64_t took_ns) {
     /* These requests may name any table, and say nothing about the ones that exist. */
     if (req->input == NULL || error == API_RESOURCE_NOT_FOUND || error == API_VALIDATION ||
         error == API_ACCESS_DENIED || error == API_INVALID_SIGNATURE || req->is_explain ||
         req->op->op == API_OP_CONSOLE)
         return;
     bool failed = error != API_OK && api_error_status(error) >= 500;
+    const uint64_t now_s = exec_wall_ms(exec) / 1000;
+    struct traffic_event event = {.counts = {[TRAFFIC_REQUESTS] = 1, [TRAFFIC_FAILED] = failed},
+                                  .took_us = took_ns / 1000};
     struct tc_slice table;
     for (size_t at = 0; (table = table_at(req, at)).len > 0; at++) {
         if (is_repeated(req, at, table) || !api_is_name(table))
             continue;
         char name[DAEMON_LABEL_BYTES_MAX] = "";
         memcpy(name, table.data, table.len);
-        daemon_metric_add_in(metrics->table_requests_total, name, NULL, 1);
+        daemon_metric_add_in(exec->metrics->table_requests_total, name, NULL, 1);
         /* Add zero too: rate() misses the first increment of a series that does not exist yet. */
-        daemon_metric_add_in(metrics->table_failed_total, name, NULL, failed);
+        daemon_metric_add_in(exec->metrics->table_failed_total, name, NULL, failed);
         availability_reporter_count(reporter, table, now_s, failed);
+        event.table = table;
+        exec_traffic_record(exec->traffic, &event);
+        event.is_repeat = true;
     }
 }

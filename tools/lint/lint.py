@@ -43,6 +43,7 @@ LAYERS = {
     "stream": ["schema", "engine", "objstore", "core", "base", "proto"],
     "global": ["schema", "engine", "core", "base", "proto"],
     "trigger": ["engine", "core", "crypto", "base", "proto"],
+    "traffic": ["base", "proto"],
     "tracing": ["base", "proto"],
     "route": ["tracing", "schema", "daemon", "rpc", "engine", "core", "base", "proto"],
 }

@@ -46,6 +46,7 @@ struct exec_throttle_sample {
 struct exec {
     struct route *route;
     struct admit *admit;
+    struct traffic *traffic;        /* may be NULL */
     struct streams_client *streams; /* NULL without --streams */
     struct exec_replicators *replicators;
     const char *region;

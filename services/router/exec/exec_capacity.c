@@ -2,12 +2,7 @@
  * index is charged, and the response when a request is throttled. */
 #include "core/json/json.h"
 #include "router/exec/exec_private.h"
-
-#include <stdio.h>
-
-enum {
-    REASON_BYTES_MAX = 64
-};
+#include "router/exec/exec_traffic.h"
 
 uint64_t exec__write_mu(uint64_t old_bytes, uint64_t new_bytes) {
     uint64_t larger = old_bytes > new_bytes ? old_bytes : new_bytes;
@@ -54,6 +49,10 @@ void exec__charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,
     struct daemon_metric *units =
         write ? e->metrics->consumed_write_units_total : e->metrics->consumed_read_units_total;
     daemon_metric_add_in(units, d->name, own ? index->name : "", mu);
+    struct traffic_event event = {.table = tc_slice_str(d->name),
+                                  .index = own ? tc_slice_str(index->name) : TC_SLICE_EMPTY};
+    event.counts[write ? TRAFFIC_WRITE_MU : TRAFFIC_READ_MU] = mu;
+    exec_traffic_record(e->traffic, &event);
     if (own) {
         Tercet__Pb__TableDescriptor t = admit_index_as_table(d, index);
         admit_charge(e->admit, &t, write, mu);
@@ -74,22 +73,22 @@ static bool is_by_account(const struct exec *e, const Tercet__Pb__TableDescripto
     return !t->partition && admit_is_held_by_account(e->admit, &held, t->write);
 }
 
-/* Write DynamoDB's throttling reason, which combines the resource, the operation and the limit. */
-static void write_reason(const struct exec *e, const Tercet__Pb__TableDescriptor *d,
-                         const struct exec_throttle *t, char reason[REASON_BYTES_MAX]) {
-    const char *limit = t->partition             ? "KeyRangeThroughput"
-                        : is_provisioned(d)      ? "ProvisionedThroughput"
-                        : is_by_account(e, d, t) ? "AccountLimit"
-                                                 : "MaxOnDemandThroughput";
-    snprintf(reason, REASON_BYTES_MAX, "%s%s%sExceeded", t->index ? "Index" : "Table",
-             t->write ? "Write" : "Read", limit);
+static unsigned reason_of(const struct exec *e, const Tercet__Pb__TableDescriptor *d,
+                          const struct exec_throttle *t) {
+    enum traffic_limit limit = t->partition             ? TRAFFIC_LIMIT_KEY_RANGE
+                               : is_provisioned(d)      ? TRAFFIC_LIMIT_PROVISIONED
+                               : is_by_account(e, d, t) ? TRAFFIC_LIMIT_ACCOUNT
+                                                        : TRAFFIC_LIMIT_ON_DEMAND;
+    return traffic_reason(limit, t->index != NULL, t->write);
 }
 
 void exec__count_throttle(struct exec *e, const Tercet__Pb__TableDescriptor *d,
                           const struct exec_throttle *t) {
-    char reason[REASON_BYTES_MAX];
-    write_reason(e, d, t, reason);
-    daemon_metric_add_in(e->metrics->throttled_total, d->name, reason, 1);
+    const unsigned reason = reason_of(e, d, t);
+    daemon_metric_add_in(e->metrics->throttled_total, d->name, traffic_reason_name(reason), 1);
+    struct traffic_event event = {.table = tc_slice_str(d->name)};
+    event.counts[TRAFFIC_THROTTLED + reason] = 1;
+    exec_traffic_record(e->traffic, &event);
 }
 
 const char *exec__throttle_text(const struct exec *e, const Tercet__Pb__TableDescriptor *d,
@@ -116,9 +115,8 @@ void exec__respond_throttled(struct exec_op *op, const struct exec_throttle *t) 
     enum api_error exception = is_provisioned(d)               ? API_PROVISIONED_THROUGHPUT_EXCEEDED
                                : is_by_account(op->exec, d, t) ? API_REQUEST_LIMIT_EXCEEDED
                                                                : API_THROTTLING;
-    char reason[REASON_BYTES_MAX];
+    const char *reason = traffic_reason_name(reason_of(op->exec, d, t));
     struct tc_buf more = {0}, arn = {0};
-    write_reason(op->exec, d, t, reason);
     /* ThrottlingException starts this member's name in lower case, the others in upper case. */
     tc_buf_printf(&more, ",\"%chrottlingReasons\":[{\"reason\":\"%s\",\"resource\":",
                   exception == API_THROTTLING ? 't' : 'T', reason);

@@ -12,6 +12,7 @@
 #include "engine/system/system.h"
 #include "iam/caller.h"
 #include "router/exec/exec.h"
+#include "router/exec/exec_traffic.h"
 #include "router/http/http_peer.h"
 #include "sigv4/sigv4.h"
 
@@ -230,6 +231,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
                         .kms_key_names = "*",
                         .limits = {40000, 80000, 2500, 1000}};
     exec.region = "us-east-1";
+    exec.traffic = traffic_new(0);
     exec.streams = (struct streams_client *)&exec; /* streams.c only needs it to be set */
     struct api_config config = {.region = exec.region,
                                 .loop_count = 1,
@@ -241,6 +243,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     catalog_clear();
     node_close();
     api_free(api);
+    traffic_free(exec.traffic);
     daemon_metrics_free(registry);
     return 0;
 }

@@ -1,0 +1,1 @@
+tc_library(traffic LINK proto base)
