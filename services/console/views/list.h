@@ -12,7 +12,11 @@ enum view_permission {
 
 #define VIEWS_OF_CLUSTER(X) X(health, VIEW_CLUSTER, 500) X(nodes, VIEW_CLUSTER, 500)
 
-#define VIEWS_OF_TABLES(X)
+#define VIEWS_OF_TABLES(X)                                                                         \
+    X(traffic, VIEW_CLUSTER, 2000)                                                                 \
+    X(table_traffic, VIEW_TABLE, 2000)                                                             \
+    X(backfills, VIEW_TABLE, 1000)                                                                 \
+    X(replication, VIEW_TABLE, 2000)
 
 #define VIEWS_OF_HEAT(X) X(heatmap, VIEW_TABLE_KEYS, 1000) X(hot_keys, VIEW_TABLE_KEYS, 2000)
 
