@@ -1,0 +1,132 @@
+// A table's Indexes tab.
+import { dialogSlot } from "../../components/dialog-slot.js";
+import { ConfirmByName } from "../../components/dialog.js";
+import { button, selectField } from "../../components/form.js";
+import { card, facts } from "../../components/layout.js";
+import { badge, empty, loaded, progress, statusBadge } from "../../components/status.js";
+import { DataTable } from "../../components/table.js";
+import { view } from "../../lib/api.js";
+import { bytes, count, plural } from "../../lib/format.js";
+import { resource } from "../../lib/resource.js";
+import { literal } from "../../lib/text.js";
+import { capacityCharts } from "../traffic/charts.js";
+import { trafficHistory } from "../traffic/history.js";
+import { CapacityDialog, limitsOf, modeOf } from "./capacity.js";
+import { draftDialog } from "./draft.js";
+import { PROJECTIONS, indexDraft, indexFields, indexRequest } from "./index-form.js";
+import { attributeDefinitions, keyText } from "./keys.js";
+import { allIndexes, globalIndexes, updateTable } from "./model.js";
+
+/** @typedef {import("./model.js").Table} Table */
+/** @typedef {import("./model.js").Index} Index */
+/** @typedef {{index: string, items: number, itemsDone: number, partitions: number, partitionsDone: number, leaderless: number}} Backfill */
+
+const BACKFILL_REFRESH_MS = 3000;
+
+const CreateIndexDialog = draftDialog((/** @type {{table: Table}} */ { table }) => {
+  const index = indexDraft();
+  return {
+    title: "Create global index",
+    submitLabel: "Create index",
+    fields: () => indexFields(index, modeOf(table)),
+    onsubmit: () => updateTable(table, {
+      AttributeDefinitions: attributeDefinitions([index.keys]),
+      GlobalSecondaryIndexUpdates: [{ Create: indexRequest(index, modeOf(table)) }],
+    }),
+  };
+});
+
+/** @param {Backfill} backfill */
+function backfillProgress({ index, items, itemsDone, partitions, partitionsDone, leaderless }) {
+  const label = `Backfill of ${index}`;
+  if (leaderless) return progress({ label, tone: "warn", text: `Waiting for ${plural(leaderless, "partition")} without a leader` });
+  return [
+    progress({ label, fraction: items ? itemsDone / items : partitionsDone / partitions }),
+    m(".muted.small", `${count(itemsDone)} of ${plural(items, "item")} read, ${count(partitionsDone)} of ${plural(partitions, "partition")} finished`),
+  ];
+}
+
+/** @type {Component<{name: string}>} */
+const Backfills = ({ attrs: { name } }) => {
+  /** @type {Resource<Backfill[]>} */
+  const backfills = resource(() => view("backfills", { table: name }), { everyMs: BACKFILL_REFRESH_MS });
+  return {
+    onremove: backfills.stop,
+    view: () =>
+      card({ title: "Backfill", subtitle: "A new index can be queried once the existing items have been copied into it." },
+        loaded(backfills, (list) => facts(list.map((backfill) => [literal(backfill.index), backfillProgress(backfill)])))),
+  };
+};
+
+/** Needs a table with a global index. @type {Component<{table: Table}>} */
+const Consumption = ({ attrs }) => {
+  let [chosen] = globalIndexes(attrs.table);
+  const history = trafficHistory(() => ({ table: attrs.table.TableName, index: chosen.IndexName }));
+
+  /** @param {Table} table @param {string} name falls back to the first index if this one was deleted */
+  function choose(table, name) {
+    const previous = chosen;
+    chosen = globalIndexes(table).find(({ IndexName }) => IndexName === name) ?? globalIndexes(table)[0];
+    if (chosen.IndexName !== previous.IndexName) history.reset();
+  }
+
+  return {
+    onremove: history.stop,
+    onbeforeupdate: ({ attrs: { table } }) => choose(table, chosen.IndexName),
+    view({ attrs: { table } }) {
+      const options = globalIndexes(table).map(({ IndexName }) => IndexName);
+      const controls = selectField({ label: "Charted index", hideLabel: true, options, value: chosen.IndexName, onchange: (name) => choose(table, name) });
+      return history.section({ title: "Consumption", subtitle: "Each global index has its own capacity.", controls },
+        (traffic) => capacityCharts(traffic, limitsOf(table, chosen)));
+    },
+  };
+};
+
+/** @param {Index} index */
+const projectionText = ({ Projection: { ProjectionType, NonKeyAttributes } }) =>
+  NonKeyAttributes ? ["Keys", NonKeyAttributes.map((name) => [", ", literal(name)])] : PROJECTIONS.find(({ value }) => value === ProjectionType)?.label;
+
+/** @type {Component<import("./model.js").TabAttrs>} */
+const Indexes = ({ attrs: { name, refresh } }) => {
+  const dialogs = dialogSlot(refresh);
+
+  /** @param {Table} table @param {Index} index */
+  function deleteButton(table, { IndexName, IndexStatus }) {
+    const onsubmit = () => updateTable(table, { GlobalSecondaryIndexUpdates: [{ Delete: { IndexName } }] });
+    const onclick = dialogs.opener(ConfirmByName, { title: "Delete index", name, onsubmit },
+      ["Queries of the index ", m("strong", literal(IndexName)), " will fail. The table keeps its items. Confirm with the table's name."]);
+    return button({ small: true, label: `Delete ${IndexName}`, disabled: IndexStatus === "DELETING", onclick }, "Delete");
+  }
+
+  /** Only global indexes have a status. @param {Table} table @returns {import("../../components/table.js").Column<Index>[]} */
+  const columns = (table) => [
+    { title: "Name", cell: (index) => m(".tables-name", literal(index.IndexName)) },
+    { title: "Kind", cell: (index) => (index.IndexStatus ? "Global" : "Local") },
+    { title: "Status", cell: (index) => (index.Backfilling ? badge("info", "Backfilling") : statusBadge(index.IndexStatus ?? table.TableStatus)) },
+    { title: "Partition key", cell: (index) => m(".nowrap", keyText(table, "HASH", index)) },
+    { title: "Sort key", cell: (index) => m(".nowrap", keyText(table, "RANGE", index)) },
+    { title: "Projection", cell: projectionText },
+    { title: "Items", numeric: true, cell: (index) => count(index.ItemCount) },
+    { title: "Size", numeric: true, cell: (index) => bytes(index.IndexSizeBytes) },
+    { title: "", cell: (index) => index.IndexStatus && deleteButton(table, index) },
+  ];
+
+  return {
+    view({ attrs: { table } }) {
+      const hasGlobal = globalIndexes(table).length > 0;
+      const actions = [
+        hasGlobal && button({ onclick: dialogs.opener(CapacityDialog, { table }) }, "Edit capacity"),
+        button({ kind: "primary", onclick: dialogs.opener(CreateIndexDialog, { table }) }, "Create index"),
+      ];
+      const placeholder = empty({ title: "No indexes" }, "An index lets you query by other attributes than the table's key.");
+      return m(".stack",
+        card({ title: "Secondary indexes", actions, flush: true },
+          m(DataTable, { label: "Indexes", rows: allIndexes(table), columns: columns(table), empty: placeholder })),
+        globalIndexes(table).some((index) => index.Backfilling) && m(Backfills, { name }),
+        hasGlobal && m(Consumption, { table }),
+        dialogs.view());
+    },
+  };
+};
+
+export default Indexes;

@@ -1,0 +1,60 @@
+// The charts of a history of traffic. The default export shows those of the whole cluster.
+import { TimeChart } from "../../components/chart.js";
+import { card } from "../../components/layout.js";
+import { duration, percent } from "../../lib/format.js";
+import { trafficHistory } from "./history.js";
+
+/** @typedef {import("./history.js").Traffic} Traffic */
+/** @typedef {import("./history.js").Measure} Measure */
+/** @typedef {import("../../components/chart.js").ChartAttrs} ChartAttrs */
+
+const OBJECTIVE = 0.9999;
+const AVAILABILITY_AXIS_MIN = 0.9996;
+
+/** @param {string} title @param {string} subtitle @param {{timeMs: number}[]} points @param {Omit<ChartAttrs, "label" | "times">} attrs */
+const chart = (title, subtitle, points, attrs) =>
+  card({ title, subtitle }, m(TimeChart, { label: title, times: points.map(({ timeMs }) => timeMs), ...attrs }));
+
+/** @param {Traffic["steps"]} steps @param {Measure} measure @param {string} label @param {Tone} [tone] */
+const line = (steps, measure, label, tone) => ({ label, tone, values: steps.map((step) => step[measure]) });
+
+/** @param {Traffic["windows"]} windows */
+function availabilityChart(windows) {
+  const values = windows.map(({ requests, failed }) => (requests ? 1 - failed / requests : null));
+  const objective = values.some((value) => value !== null) ? OBJECTIVE : null;
+  return chart("Availability", "Requests without a server error, in five-minute windows", windows, {
+    series: [{ label: "Availability", values, tone: "ok" }, { label: "Objective", values: values.map(() => objective), tone: "neutral", dashed: true }],
+    format: (value) => percent(value, 3),
+    min: AVAILABILITY_AXIS_MIN,
+    max: 1,
+  });
+}
+
+/** @param {Traffic} traffic */
+export const requestCharts = ({ steps, windows }) => [
+  chart("Requests", "Per second", steps, { series: [line(steps, "requests", "Requests"), line(steps, "failed", "Server errors", "bad")] }),
+  chart("Latency", "Measured in the routers", steps, { series: [line(steps, "p50Ms", "Median"), line(steps, "p99Ms", "99th percentile")], format: duration }),
+  chart("Throttles", "Requests and batch items per second", steps, { series: [line(steps, "throttled", "Throttled", "warn")] }),
+  availabilityChart(windows),
+];
+
+/** @param {Traffic} traffic @param {{provisioned: boolean, read: number, write: number}} limits 0 means no limit */
+export function capacityCharts({ steps }, { provisioned, read, write }) {
+  /** @type {(title: string, measure: Measure, limit: number) => Children} */
+  const againstLimit = (title, measure, limit) => {
+    const ceiling = { label: provisioned ? "Provisioned now" : "Maximum now", values: steps.map(() => limit), dashed: true };
+    return chart(title, "Units per second", steps, { series: [line(steps, measure, "Consumed"), ...(limit ? [ceiling] : [])] });
+  };
+  return [againstLimit("Read capacity", "readUnits", read), againstLimit("Write capacity", "writeUnits", write)];
+}
+
+/** @type {Component} */
+const ClusterCharts = () => {
+  const history = trafficHistory(() => ({}));
+  return {
+    onremove: history.stop,
+    view: () => history.section({ title: "Traffic", subtitle: "Reads and writes of items in all tables." }, requestCharts),
+  };
+};
+
+export default ClusterCharts;
