@@ -1,6 +1,7 @@
 // The Overview page: the cluster's health and its recent traffic.
 import { page } from "../../components/layout.js";
 import { loaded } from "../../components/status.js";
+import ClusterCharts from "../traffic/charts.js";
 import { findingsCard, verdict } from "./findings.js";
 import { watchHealth } from "./health.js";
 import { servicesCard } from "./services.js";
@@ -16,7 +17,7 @@ const Overview = () => {
         { title: "Overview", subtitle: "The health and traffic of the whole cluster." },
         // An old verdict would mislead while the health cannot be loaded.
         loaded(health, (h) => [!health.error && verdict(h), findingsCard(h), headline(h), servicesCard(h.daemons)]),
-        //CHARTS
+        m(ClusterCharts),
         health.data && detailsCard(health.data),
       ),
   };
