@@ -1,0 +1,1 @@
+tc_fuzz(console_request LINK console_guard console_assets iam)

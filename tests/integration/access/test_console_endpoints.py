@@ -1,0 +1,287 @@
+"""The console's HTTP endpoints, without a browser: sessions, permissions, the audit log, TLS and router failures."""
+import contextlib
+import http.client
+import json
+import os
+import re
+import socket
+import ssl
+import subprocess
+import tempfile
+import threading
+import types
+
+import pytest
+from botocore.auth import SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
+
+from conftest import BIN, KEY, SECRET, connectable, make_table, start
+from principals import ROOT, allow, make_role, make_user
+from waiting import wait_for
+
+ROOT_KEY = {"AccessKeyId": KEY, "SecretAccessKey": SECRET}
+TABLE = "orders"
+TABLE_ARN = f"arn:aws:dynamodb:us-east-1:000000000000:table/{TABLE}"
+ITEM = {"pk": {"S": "private-key"}}
+CLUSTER_VIEW, TABLE_VIEW = "/api/views/jobs", "/api/views/table_jobs?table="
+
+
+class Browser:
+    """Sends the same Host to every console, as if they were behind one load balancer."""
+
+    def __init__(self, port, source="127.0.0.1", tls=None):
+        self.port, self.source, self.tls = port, source, tls
+        self.headers = {"Host": "localhost:1", "Content-Type": "application/json"}
+
+    def send(self, method, path, body=None, **overrides):
+        """An override of None removes the header."""
+        headers = {**self.headers, **{name.replace("_", "-"): value for name, value in overrides.items()}}
+        options = {"host": "127.0.0.1", "port": self.port, "source_address": (self.source, 0), "timeout": 30}
+        connection = http.client.HTTPSConnection(context=self.tls, **options) if self.tls else http.client.HTTPConnection(**options)
+        with contextlib.closing(connection):
+            connection.request(method, path, json.dumps(body) if isinstance(body, dict) else body, {k: v for k, v in headers.items() if v})
+            response = connection.getresponse()
+            return types.SimpleNamespace(status=response.status, headers=response.headers, text=response.read().decode())
+
+    def status(self, path, **overrides):
+        return self.send("GET", path, **overrides).status
+
+    def try_sign_in(self, key=ROOT_KEY, **overrides):
+        body = {"accessKeyId": key["AccessKeyId"], "secretAccessKey": key["SecretAccessKey"], "sessionToken": key.get("SessionToken")}
+        return self.send("POST", "/api/session", body, **overrides)
+
+    def sign_in(self, key=ROOT_KEY):
+        response = self.try_sign_in(key)
+        assert response.status == 200, response.text
+        self.headers.update({"Cookie": response.headers["Set-Cookie"].split(";")[0], "X-CSRF-Token": json.loads(response.text)["csrfToken"]})
+        return self
+
+
+@contextlib.contextmanager
+def running(cluster, *options, routers=None):
+    """Run a console and yield its port. It must exit cleanly and log no secret."""
+    addresses = ",".join(f"127.0.0.1:{port}" for port in routers or [cluster.port])
+    command = [BIN / "tercet-console", "--console-listen", "127.0.0.1:0", "--routers", addresses, "--storage", f"127.0.0.1:{cluster.port + 100}"]
+    with tempfile.TemporaryFile() as log, subprocess.Popen([*command, *options], stderr=log) as process:
+        def logged():
+            return os.pread(log.fileno(), 1 << 20, 0).decode()
+        try:
+            yield int(wait_for("the console to listen", 30, lambda: re.search(r"browsers.* host=127.0.0.1 port=(\d+)", logged()))[1])
+        finally:
+            process.terminate()
+            assert process.wait(30) == 0, logged()
+        assert SECRET not in logged()
+
+
+@pytest.fixture(scope="module")
+def cluster(request):
+    for started in start(request, env={"TERCET_TRUSTED_PROXIES": "127.0.0.1"}):
+        started.client().put_item(TableName=make_table(started.client(), TABLE), Item=ITEM)
+        yield started
+
+
+@pytest.fixture(scope="module")
+def port(cluster):
+    with running(cluster, "--console-hosts", "db.example") as number:
+        yield number
+
+
+@pytest.fixture(scope="module")
+def iam(cluster):
+    return cluster.client(service="iam")
+
+
+def expect_audit(cluster, **fields):
+    def is_recorded():
+        lines = (cluster.data / "log/router-a.log").read_text().split("\n")[:-1]
+        return any(fields.items() <= json.loads(line).items() for line in lines if line.startswith('{"audit"'))
+    wait_for(f"an audit record with {fields}", 10, is_recorded)
+
+
+def test_pages_are_public_and_have_a_strict_policy(port):
+    browser = Browser(port)
+    page = browser.send("GET", "/")
+    policy = page.headers["Content-Security-Policy"]
+    assert "default-src 'none'" in policy and "frame-ancestors 'none'" in policy and "unsafe" not in policy
+    assert {browser.status(path) for path in re.findall(r'(?:src|href)="([^"]+)"', page.text)} == {200}
+    assert browser.status("/", If_None_Match=page.headers["ETag"]) == 304
+    assert browser.status("/", Host="db.example") == 200
+    assert browser.status("/", Host="other.example") == 403
+
+
+def test_assets_come_only_from_their_directory(cluster, tmp_path):
+    (tmp_path / "web").mkdir()
+    (tmp_path / "web/index.html").write_text("edited")
+    (tmp_path / "outside.js").write_text("private")
+    with running(cluster, "--assets", tmp_path / "web") as port:
+        assert Browser(port).send("GET", "/").text == "edited"
+        assert [Browser(port).status(p) for p in ("/../outside.js", "/%2e%2e/outside.js", "/vendor/chart.js")] == [404, 404, 200]
+
+
+def test_sign_in(cluster, port):
+    browser = Browser(port)
+    response = browser.try_sign_in()
+    assert json.loads(response.text)["arn"] == ROOT and response.headers["Cache-Control"] == "no-store"
+    assert response.headers["Set-Cookie"].endswith("; HttpOnly; SameSite=Strict")
+    failures = [browser.try_sign_in({**ROOT_KEY, "SecretAccessKey": "wrong"}), browser.try_sign_in({**ROOT_KEY, "AccessKeyId": "a\r\nb: c"}),
+                browser.try_sign_in(Content_Type="text/plain"), browser.try_sign_in(Origin="http://localhost:2")]
+    assert [(f.status, f.headers["Set-Cookie"]) for f in failures] == [(401, None), (400, None), (400, None), (403, None)]
+    expect_audit(cluster, audit="read", operation="SignIn", principal=ROOT)
+    expect_audit(cluster, audit="authentication", operation="SignIn")
+    assert "Max-Age=0" in browser.sign_in().send("DELETE", "/api/session").headers["Set-Cookie"]
+
+
+@pytest.mark.parametrize("endpoint", ["GET session", "DELETE session", "GET views/jobs", "POST dynamodb/ListTables", "POST streams/ListStreams",
+                                      "POST explain/ListTables", "POST iam", "POST sts", "POST convert/import"])
+def test_every_endpoint_needs_the_cookie_its_token_and_the_origin(port, endpoint):
+    browser, other = Browser(port).sign_in(), Browser(port).sign_in()
+    request = endpoint.replace(" ", " /api/").split()
+    assert browser.send(*request).status not in (401, 403, 503)
+    for change in ({"Cookie": None}, {"X_CSRF_Token": None}, {"Cookie": other.headers["Cookie"]}):
+        assert browser.send(*request, **change).status == 401
+    for change in ({"Origin": "http://localhost:2"}, {"Sec_Fetch_Site": "same-site"}, {"Host": "other.example:1"}):
+        assert browser.send(*request, **change).status == 403
+
+
+def test_a_read_only_user_changes_nothing(cluster, port, iam, db):
+    key = make_user(iam, "reader", ["dynamodb:Scan", "dynamodb:PartiQLSelect", "iam:List*", "iam:Simulate*", "tercet:View*"])
+    browser = Browser(port).sign_in(key)
+    changes = {"PutItem": {"Item": {"pk": {"S": "new"}}}, "DeleteItem": {"Key": ITEM}, "DeleteTable": {}, "CreateBackup": {"BackupName": "copy"},
+               "UpdateTable": {"DeletionProtectionEnabled": True}, "ExecuteStatement": {"Statement": f"DELETE FROM {TABLE} WHERE pk = 'private-key'"}}
+    for operation, members in changes.items():
+        for api, expected in (("dynamodb", "AccessDenied"), ("streams", "AccessDenied"), ("explain", '"Allowed":true')):
+            assert expected in browser.send("POST", f"/api/{api}/{operation}", {"TableName": TABLE, **members}, X_Amz_Tercet_Principal=ROOT).text
+    assert "<UserName>reader<" in browser.send("POST", "/api/iam", "Action=ListUsers&Version=2010-05-08").text
+    assert "AccessDenied" in browser.send("POST", "/api/iam", "Action=CreateUser&UserName=x&Version=2010-05-08").text
+    assert (browser.status(CLUSTER_VIEW), browser.send("POST", CLUSTER_VIEW).status) == (200, 404)
+    assert json.loads(browser.send("POST", "/api/dynamodb/Scan", {"TableName": TABLE, "ConsistentRead": True}).text)["Items"] == [ITEM]
+    assert db.list_backups()["BackupSummaries"] == []
+    expect_audit(cluster, audit="denial", operation="DeleteTable", key_id=key["AccessKeyId"])
+
+
+def test_views_need_their_permission_even_if_cached(cluster, port, iam):
+    key = make_user(iam, "developer")
+    iam.put_user_policy(UserName="developer", PolicyName="view", PolicyDocument=allow("tercet:ViewTable", Resource=TABLE_ARN))
+    browser = Browser(port).sign_in(key)
+    assert (Browser(port).sign_in().status("/api/views/nodes"), browser.status("/api/views/nodes")) == (200, 403)
+    expected = {TABLE: 200, "other": 403, "": 400, "*": 400, TABLE_ARN: 400, f"{TABLE}&table=other": 400, f"{TABLE}%00": 400}
+    assert {table: browser.status(TABLE_VIEW + table) for table in expected} == expected
+    expect_audit(cluster, audit="denial", action="tercet:ViewCluster", key_id=key["AccessKeyId"])
+    expect_audit(cluster, audit="read", operation="ViewTable", resource=TABLE_ARN, key_id=key["AccessKeyId"])
+
+
+def test_keys_are_only_for_users_who_may_scan_everything(cluster, iam, db):
+    def may_scan(key):
+        request = AWSRequest("POST", cluster.endpoints[0], data=json.dumps({"TableName": TABLE}).encode(),
+                             headers={"X-Amz-Target": "TercetConsole.ViewTable", "Content-Type": "application/json"})
+        SigV4Auth(Credentials(key["AccessKeyId"], key["SecretAccessKey"]), "dynamodb", cluster.name).add_auth(request)
+        return json.loads(Browser(cluster.port).send("POST", "/", request.data, Host=None, **request.headers).text)["MayScan"]
+    scanner, limited = make_user(iam, "scanner", ["tercet:*", "dynamodb:Scan"]), make_user(iam, "limited", ["tercet:*", "dynamodb:Query"])
+    iam.put_user_policy(UserName="limited", PolicyName="count",
+                        PolicyDocument=allow("dynamodb:Scan", Condition={"StringEqualsIfExists": {"dynamodb:Select": "COUNT"}}))
+    assert [may_scan(key) for key in (ROOT_KEY, scanner, limited)] == [True, True, False]
+    principal = {"AWS": iam.get_user(UserName="scanner")["User"]["Arn"]}
+    db.put_resource_policy(ResourceArn=TABLE_ARN, Policy=allow("dynamodb:Scan", Effect="Deny", Principal=principal, Resource=TABLE_ARN))
+    wait_for("the table's policy to hide its keys", 20, lambda: not may_scan(scanner))
+
+
+def test_a_revoked_key_loses_the_views(port, iam):
+    key = make_user(iam, "leaver", ["tercet:*"])
+    browser = Browser(port).sign_in(key)
+    assert browser.status(CLUSTER_VIEW) == 200
+    iam.delete_access_key(UserName="leaver", AccessKeyId=key["AccessKeyId"])
+    wait_for("the session to end", 10, lambda: browser.status(CLUSTER_VIEW) == 401)
+    assert browser.status("/api/session") == 401
+
+
+def test_temporary_credentials_keep_their_session_policy(cluster, port, iam):
+    key = cluster.client(service="sts").assume_role(**make_role(iam, "operator"), Policy=allow("dynamodb:ListTables"))["Credentials"]
+    browser = Browser(port).sign_in(key)
+    assert "assumed-role/operator" in browser.send("POST", "/api/sts", "Action=GetCallerIdentity&Version=2011-06-15").text
+    assert [browser.send("POST", f"/api/dynamodb/{operation}", {}).status for operation in ("ListTables", "DescribeLimits")] == [200, 400]
+
+
+def test_policies_see_the_address_of_the_browser(cluster, port, iam):
+    key = make_user(iam, "office")
+    iam.put_user_policy(UserName="office", PolicyName="main", PolicyDocument=allow("*", Condition={"IpAddress": {"aws:SourceIp": "127.0.0.7"}}))
+    browser = Browser(port, source="127.0.0.7").sign_in(key)
+    assert browser.status(CLUSTER_VIEW) == 200
+    expect_audit(cluster, operation="ViewCluster", source_ip="127.0.0.7")
+    browser.source = "127.0.0.1"
+    assert browser.status(CLUSTER_VIEW, X_Forwarded_For="127.0.0.7") == 403
+    with running(cluster, "--console-proxies", "127.0.0.1") as proxied:
+        assert Browser(proxied).sign_in(key).status(CLUSTER_VIEW, X_Forwarded_For="127.0.0.7") == 200
+
+
+def test_consoles_with_one_key_share_sessions_until_they_expire(cluster, port, tmp_path):
+    (tmp_path / "unix").write_bytes(b"k" * 32)
+    (tmp_path / "windows").write_bytes(b"\xef\xbb\xbf" + b"k" * 32 + b"\r\n")
+    with running(cluster, "--session-key-file", tmp_path / "unix") as first:
+        browser = Browser(first).sign_in()
+    with running(cluster, "--session-key-file", tmp_path / "windows", "--session-lifetime-ms", "1s") as second:
+        for browser.port, expected in ((second, 200), (port, 401)):
+            assert browser.status("/api/session") == expected
+        browser = Browser(second).sign_in()
+        wait_for("the session to expire", 10, lambda: browser.status(CLUSTER_VIEW) == 401)
+
+
+def test_https_to_browsers_and_routers(cluster, tmp_path):
+    cert, key = tmp_path / "cert.pem", tmp_path / "key.pem"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1",
+                    "-out", cert, "-keyout", key], check=True, capture_output=True)
+    router_port = cluster.port + 30
+    command = [BIN / "tercet-router", "--http-listen", f"127.0.0.1:{router_port}", "--https-cert", cert, "--https-key", key, "--memds"]
+    # The metadata node never responds, because the root user must be able to sign in during an outage.
+    with socket.create_server(("127.0.0.1", 0)) as memds, subprocess.Popen([*command, f"127.0.0.1:{memds.getsockname()[1]}"]) as router:
+        try:
+            wait_for("the router to listen", 30, lambda: connectable(router_port))
+            with running(cluster, "--console-cert", cert, "--console-key", key, "--https", "--https-ca", cert, routers=[router_port]) as port:
+                assert Browser(port, tls=ssl.create_default_context(cafile=cert)).try_sign_in().headers["Set-Cookie"].endswith("; Secure")
+            with running(cluster, "--https", routers=[router_port]) as port:
+                response = Browser(port).try_sign_in()
+                assert response.status == 503 and "certificate" in response.text
+        finally:
+            router.terminate()
+
+
+def test_a_hung_router_is_skipped(cluster):
+    with socket.create_server(("127.0.0.1", 0)) as hung, running(cluster, routers=[hung.getsockname()[1], cluster.port]) as port:
+        assert Browser(port).sign_in().send("POST", "/api/dynamodb/ListTables", {}).status == 200
+
+
+def test_a_change_is_retried_only_if_it_was_not_sent(cluster, tmp_path):
+    def drop_request():
+        with broken.accept()[0] as connection:
+            connection.recv(1)
+
+    def put():
+        with running(cluster, *shared, routers=[broken.getsockname()[1], cluster.port]) as browser.port:
+            return browser.send("POST", "/api/dynamodb/PutItem", {"TableName": TABLE, "Item": ITEM})
+    (tmp_path / "key").write_text("k" * 32)
+    shared = ("--session-key-file", tmp_path / "key")
+    with running(cluster, *shared) as port:
+        browser = Browser(port).sign_in()
+    with socket.socket() as broken:
+        broken.bind(("127.0.0.1", 0))
+        assert put().status == 200
+        broken.listen()
+        threading.Thread(target=drop_request, daemon=True).start()
+        response = put()
+        assert response.status == 503 and "may have been applied" in response.text
+
+
+def test_no_router_option_controls_who_reaches_the_console():
+    def options(daemon):
+        listing = subprocess.run([BIN / daemon, "--list-options"], check=True, capture_output=True, text=True).stdout
+        return {field.lstrip("-") for field in re.split(r"[\t\n]", listing)}
+    exposing = {"http-listen", "https-cert", "https-key", "trusted-proxies"}
+    assert exposing <= options("tercet-router") and not exposing & options("tercet-console")
+    assert "127.0.0.1:8003" in options("tercet-console")
+
+
+@pytest.mark.parametrize("option", ["--console-hosts=https://a", "--console-proxies=a", "--console-cert=/dev/null", "--https-ca=/dev/null",
+                                    "--session-key-file=/dev/null", "--assets=/dev/null"])
+def test_a_bad_option_is_named(option):
+    done = subprocess.run([BIN / "tercet-console", "--check-config", option], capture_output=True, text=True)
+    assert done.returncode == 2 and option.split("=")[0] in done.stderr
