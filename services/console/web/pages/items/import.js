@@ -1,6 +1,6 @@
 // Imports a file. The whole file is checked and previewed before anything is written.
 import { Dialog } from "../../components/dialog.js";
-import { button, checkbox, textField } from "../../components/form.js";
+import { button, checkbox, selectField, textField } from "../../components/form.js";
 import { errorNotice, loaded, notice, progress } from "../../components/status.js";
 import { DataTable } from "../../components/table.js";
 import { toast } from "../../components/toast.js";
@@ -15,14 +15,15 @@ import { lastPerKey, Loader } from "./loader.js";
 const PREVIEW_ROWS = 3;
 const REMARKS_PER_PAGE = 5;
 // The readers' messages name the options of `tercet import`, so the labels do too.
+/** @type {[string, string, string | string[]][]} The name, the label, and an example or the choices. */
 const OPTIONS = [
   ["types", "Column types (--types)", "price:N,sold:BOOL"],
-  ["decimal", "Decimal mark (--decimal)", "point or comma"],
-  ["separator", "Separator (--separator)", "; or tab"],
+  ["decimal", "Decimal mark (--decimal)", ["point", "comma"]],
+  ["separator", "Separator (--separator)", [",", ";", "tab", "|", ":"]],
   ["columns", "Column names (--columns)", "id,name if there is no header"],
-  ["apostrophes", "Before formulas (--apostrophes)", "keep or remove"],
+  ["apostrophes", "Before formulas (--apostrophes)", ["keep", "remove"]],
   ["encoding", "Encoding (--encoding)", "Shift_JIS"],
-  ["format", "Format (--format)", "csv, json, dynamodb-json or ion"],
+  ["format", "Format (--format)", ["csv", "json", "dynamodb-json", "ion"]],
   ["sourceTable", "Table in the file (--source-table)", ""],
 ];
 
@@ -88,9 +89,14 @@ function outcome(loader, { invalid, repeats, partial }) {
 
 /** @param {Record<string, string>} options @param {() => unknown} onchange called when the user has finished typing */
 const optionFields = (options, onchange) =>
-  m("details.item-options", m("summary", "Reading options"),
-    m(".fields", OPTIONS.map(([name, label, placeholder]) =>
-      textField({ label, value: options[name] ?? "", onchange: (value) => (options[name] = value), attrs: { placeholder, onchange } }))));
+  m("details.item-options", { onchange }, m("summary", "Reading options"),
+    m(".fields", OPTIONS.map(([name, label, values]) => {
+      const field = { label, value: options[name] ?? "" };
+      const set = (/** @type {string} */ value) => (options[name] = value);
+      return typeof values === "string"
+        ? textField({ ...field, onchange: set, attrs: { placeholder: values } })
+        : selectField({ ...field, onchange: set, options: [{ value: "", label: "Detect" }, ...values] });
+    })));
 
 /** @type {Component<{schema: Schema, onclose: () => unknown, onchange: () => unknown}>} */
 export const ImportDialog = ({ attrs: { schema, onclose, onchange } }) => {
