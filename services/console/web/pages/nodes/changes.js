@@ -45,7 +45,7 @@ export function healingCard({ repairs, groups }) {
   return card(
     {
       title: "Healing and moves",
-      subtitle: `A lost replica is replaced automatically if another node in its zone has room.${shown}`,
+      subtitle: `A lost replica is replaced automatically if another node has room.${shown}`,
       flush: true,
     },
     m(DataTable, { label: "Healing and moves", rows: repairs, columns: REPAIR_COLUMNS, pageSize: 10 }),

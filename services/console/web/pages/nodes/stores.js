@@ -9,7 +9,7 @@ import { literal } from "../../lib/text.js";
 /** @typedef {import("../overview/health.js").Daemon} Daemon */
 /** @typedef {Store | Daemon} Row */
 
-const PAGE_SIZE = 25;
+const PAGE_SIZE = 12;
 
 /** @type {Record<Row["state"], [Tone, string]>} */
 const STATES = {

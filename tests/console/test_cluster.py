@@ -1,0 +1,147 @@
+"""The Overview and Nodes pages, and the runbooks."""
+import json
+import os
+import pathlib
+import re
+import signal
+import time
+from contextlib import contextmanager
+
+import pytest
+from playwright.sync_api import expect
+
+from conftest import make_table, start
+from driver import AWKWARD, AWKWARD_SHOWN
+
+REPORTED_WITHIN_S = 5
+HEALED_WITHIN_MS = 60_000
+# The verdict itself depends on the machine, because slow requests count as a problem.
+ALL_READY = re.compile(r"\b(\d+) of \1 daemons are ready")
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+@pytest.fixture(scope="module")
+def spare_nodes(request):
+    """A cluster with a drained spare node in each zone. Its groups heal only once a test cancels a drain."""
+    with contextmanager(start)(request, "--nodes-per-zone", "2") as cluster:
+        for options in ((), ("--watch",)):
+            for zone in "abc":
+                cluster.tercet("drain", f"storage-{zone}2", *options, "--data", cluster.data)
+        make_table(cluster.client(), "orders")
+        yield cluster
+
+
+def store_row(page, node):
+    return page.get_by_role("table", name="Stores").get_by_role("row").filter(has=page.get_by_text(node, exact=True))
+
+
+def report(cluster, command):
+    return json.loads(cluster.tercet(command, "--json", "--data", cluster.data, check=False).stdout)
+
+
+def expect_reported(page, node, pid, signal_number):
+    """Send the signal just after a poll, which is the worst case."""
+    with page.expect_response(re.compile("/api/views/health")):
+        pass
+    began = time.monotonic()
+    os.kill(pid, signal_number)
+    page.wait_for_function("(text) => document.body.textContent.includes(text)", arg=f"{node} does not respond", polling=50)
+    elapsed_s = time.monotonic() - began
+    print(f"{signal_number.name} was reported after {elapsed_s:.1f} s")
+    assert elapsed_s < REPORTED_WITHIN_S
+
+
+def test_a_reader_sees_the_daemons_of_tercet_status(reader, cluster):
+    page = reader.open("/")
+    expect(page.get_by_text(ALL_READY)).to_be_visible()
+    shown = reader.api("views/health").json()["daemons"]
+    assert {d["node"] for d in shown} == {d["node"] for d in report(cluster, "status")["daemons"]}
+    reader.check("overview")
+
+    page = reader.open("/nodes")
+    expect(store_row(page, "storage-a").get_by_role("progressbar")).to_be_visible()
+    expect(page.get_by_text("No upgrade is pending.")).to_be_visible()
+    reader.check("nodes")
+    reader.tab_to(page.get_by_label("Filter nodes"))
+    page.keyboard.type("storage-b")
+    expect(store_row(page, "storage-a")).to_have_count(0)
+    expect(store_row(page, "storage-b")).to_contain_text("Up")
+
+
+def test_the_cluster_is_hidden_without_permission(browse, user_key):
+    console = browse(key=user_key("dynamodb:*"))
+    for view in ("health", "nodes"):
+        assert "AccessDenied" in console.api(f"views/{view}").json()["__type"]
+    expect(console.open("/nodes").get_by_text("Access denied")).to_have_count(1)
+
+
+def test_the_verdict_is_withdrawn_when_it_cannot_be_refreshed(console):
+    console.respond("views/health", console.api("views/health").json() | {"problems": 0, "warnings": 0, "findings": []})
+    verdict = console.open("/").get_by_text("The cluster is healthy")
+    expect(verdict).to_be_visible()
+    console.fail("views/health")
+    expect(verdict).to_have_count(0)
+    console.check("overview-failing")
+
+
+def test_copies_upgrades_and_awkward_names_are_shown(console):
+    nodes = console.api("views/nodes").json()
+    nodes["formatLevel"] -= 1
+    nodes["stores"][0]["node"] = AWKWARD
+    nodes["repairs"] = [{"group": 9, "table": "orders", "state": "copying", "node": "storage-b", "done": 1, "total": 4, "replicas": 2}]
+    console.respond("views/nodes", nodes)
+    page = console.open("/nodes")
+    expect(page.get_by_role("table", name="Stores")).to_contain_text(AWKWARD_SHOWN)
+    expect(page.get_by_label("Copy of group 9")).to_have_attribute("value", "0.25")
+    expect(page.get_by_text("tercet upgrade finalize")).to_be_visible()
+    console.fail("views/nodes")
+    expect(console.open("/nodes").get_by_text("This could not be loaded")).to_be_visible()
+    console.check("nodes-failing")
+
+
+def test_every_page_that_a_finding_names_is_compiled_in(console):
+    rules = "".join(path.read_text() for path in (ROOT / "lib/status").glob("*.c"))
+    runbooks = {str(path.relative_to(ROOT)) for path in (ROOT / "docs/runbooks").glob("*.md")}
+    for path in runbooks | set(re.findall(r"docs/[\w/-]+\.md", rules)):
+        assert console.page.request.get(f"/{path}").text().startswith("# "), path
+
+
+def test_a_hung_node_is_reported_with_its_runbook(browse, spare_nodes):
+    console, pid = browse(spare_nodes), spare_nodes.pid("storage-c")
+    page = console.open("/")
+    expect(page.get_by_text(ALL_READY)).to_be_visible()
+    try:
+        expect_reported(page, "storage-c", pid, signal.SIGSTOP)
+        expect(page.get_by_text(re.compile(r"The cluster has \d+ problem"))).to_be_visible()
+        stores = console.api("views/nodes").json()["stores"]
+        assert [store["node"] for store in stores if store["state"] == "silent"] == ["storage-c"]
+        console.check("overview-problem")
+        console.tab_to(page.get_by_role("link", name="Open runbook").first)
+        page.keyboard.press("Enter")
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    expect(page.get_by_role("heading", name="Recover from a lost storage node")).to_be_visible()
+    console.check("runbook")
+    page.get_by_role("link", name="recover from the lost quorum").first.click()
+    expect(page.locator("main h1")).to_contain_text("quorum")
+
+
+def test_a_killed_node_is_reported_and_its_groups_heal(browse, spare_nodes):
+    cluster, console = spare_nodes, browse(spare_nodes)
+    victim = "storage-b"
+    page = console.open("/nodes")
+    expect(store_row(page, "storage-b2")).to_contain_text("Draining")
+    expect(page.get_by_text("storage-b2 is empty.")).to_be_visible()
+
+    expect_reported(page, victim, cluster.pid(victim), signal.SIGKILL)
+    expect(store_row(page, victim)).to_contain_text("Unreachable")
+    healing = page.get_by_role("table", name="Healing and moves")
+    expect(healing.get_by_role("row").filter(has_text="orders").first).to_contain_text("2 of 3")
+    console.check("nodes-healing")
+
+    cluster.tercet("drain", "storage-b2", "--cancel", "--data", cluster.data)
+    expect(healing).to_have_count(0, timeout=HEALED_WITHIN_MS)
+    assert "orders" in {replica["table"] for replica in cluster.status("storage-b2")["replicas"]}
+    cluster.one("start", victim)
+    expect(store_row(page, victim)).to_contain_text("Up")
+    expect(page.get_by_text(f"{victim} does not respond")).to_have_count(0)
