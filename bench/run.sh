@@ -23,6 +23,7 @@
 #   low-load [OLD]     system calls and latency of one connection, and the cost of an idle cluster; needs root
 #   control-plane      autoadmin's work for one CreateTable, beside 10 and 10,000 tables
 #   large-cluster      100 stores serve a table of 1,024 partitions
+#   console            load times and CPU cost of the web console with 100 stores and 10,000 tables; needs Chromium
 #   scale              the control plane, simulated with 1,000 stores and a million groups; draws a plot
 #   peers              PutItem, GetItem and Query compared with other implementations of the API
 set -euo pipefail
@@ -43,6 +44,7 @@ case $what in
   restore) exec /usr/bin/python3 bench/macro/restore.py build/release "${@:2}" ;;
   cold-reads | growth | scrub | low-load | control-plane | large-cluster | scale | streams | regions | partiql | policies)
     exec /usr/bin/python3 "bench/macro/${what//-/_}.py" build/release "${@:2}" ;;
+  console) PYTHONPATH=tests/console exec "$(tests/console/install.sh python)/bin/python" bench/macro/console.py build/release "${@:2}" ;;
   peers) exec /usr/bin/python3 bench/peers/main.py build/release "${@:2}" ;;
   micro) for b in build/release/bench/micro_*; do echo "== ${b##*/micro_}"; "$b"; done ;;
   *) echo "usage: ./dev bench [BENCHMARK], where BENCHMARK is one of:" >&2; sed -n 's/^#   /  /p' bench/run.sh >&2; exit 2 ;;
