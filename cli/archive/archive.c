@@ -5,8 +5,8 @@
 #include "archive_backups.h"
 #include "base/map.h"
 #include "cli/commands.h"
-#include "cli/common/json.h"
 #include "cli/common/view.h"
+#include "emit/emit.h"
 #include "proto/scrubber.pb-c.h"
 #include "rpc/unary.h"
 

@@ -1,6 +1,6 @@
 #include "archive_backups.h"
 
-#include "cli/common/json.h"
+#include "emit/emit.h"
 #include "proto/recovery.pb-c.h"
 #include "schema/recovery.h"
 

@@ -1,7 +1,7 @@
 /* `tercet scrub`: compare the replicas of every group with each other and with the archive. */
 #include "admin/cluster.h"
 #include "cli/commands.h"
-#include "cli/common/json.h"
+#include "emit/emit.h"
 #include "proto/bytes.h"
 #include "recovery/recover_plan.h"
 #include "scrub_wait.h"

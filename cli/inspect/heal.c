@@ -5,7 +5,7 @@
 #include "admin/records.h"
 #include "admin/repair.h"
 #include "cli/commands.h"
-#include "cli/common/json.h"
+#include "emit/emit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,9 +2,9 @@
 #include "admin/groups.h"
 #include "admin/records.h"
 #include "cli/commands.h"
-#include "cli/common/json.h"
 #include "cli/common/view.h"
 #include "core/heat/heat.h"
+#include "emit/emit.h"
 #include "hot_keys.h"
 #include "proto/bytes.h"
 

@@ -1,7 +1,7 @@
 #include "hot_keys.h"
 
 #include "admin/hot_keys.h"
-#include "cli/common/json.h"
+#include "emit/emit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,10 +2,10 @@
 #include "admin/groups.h"
 #include "admin/records.h"
 #include "cli/commands.h"
-#include "cli/common/json.h"
 #include "cli/common/view.h"
 #include "core/clocks/clocks.h"
 #include "daemon/listen.h"
+#include "emit/emit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

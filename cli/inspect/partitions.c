@@ -1,8 +1,8 @@
 /* `tercet partitions`: every replica of every group, as its storage node reports it. */
 #include "admin/records.h"
 #include "cli/commands.h"
-#include "cli/common/json.h"
 #include "cli/common/view.h"
+#include "emit/emit.h"
 
 #include <inttypes.h>
 #include <math.h>

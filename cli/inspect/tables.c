@@ -2,8 +2,8 @@
 #include "admin/groups.h"
 #include "admin/records.h"
 #include "cli/commands.h"
-#include "cli/common/json.h"
 #include "cli/common/view.h"
+#include "emit/emit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "base/map.h"
 #include "cli/commands.h"
-#include "cli/common/json.h"
+#include "emit/emit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

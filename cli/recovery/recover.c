@@ -1,8 +1,8 @@
 /* `tercet recover`: options and output. lib/recovery plans and performs the recovery. */
 #include "cli/commands.h"
 #include "cli/common/connect.h"
-#include "cli/common/json.h"
 #include "cli/common/root_key.h"
+#include "emit/emit.h"
 #include "engine/system/system.h"
 #include "print_message.h"
 #include "recover_into.h"

@@ -1,11 +1,11 @@
 #include "region_repair.h"
 
 #include "cli/common/hex.h"
-#include "cli/common/json.h"
 #include "cli/common/printable.h"
 #include "core/global/group.h"
 #include "core/json/json_item.h"
 #include "core/key/key.h"
+#include "emit/emit.h"
 #include "proto/bytes.h"
 #include "schema/members.h"
 

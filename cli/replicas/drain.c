@@ -3,8 +3,8 @@
 #include "admin/groups.h"
 #include "admin/records.h"
 #include "cli/commands.h"
-#include "cli/common/json.h"
 #include "cli/common/view.h"
+#include "emit/emit.h"
 
 #include <stdio.h>
 

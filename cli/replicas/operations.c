@@ -6,9 +6,9 @@
 #include "admin/records.h"
 #include "catalog/reshape.h"
 #include "cli/commands.h"
-#include "cli/common/json.h"
 #include "cli/common/view.h"
 #include "core/reshape/reshape.h"
+#include "emit/emit.h"
 #include "env/posix/posix.h"
 
 #include <inttypes.h>

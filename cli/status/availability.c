@@ -2,7 +2,7 @@
 #include "admin/cluster.h"
 #include "availability/tally/tally.h"
 #include "cli/commands.h"
-#include "cli/common/json.h"
+#include "emit/emit.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"

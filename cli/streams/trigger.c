@@ -1,8 +1,8 @@
 /* `tercet trigger`: list and delete triggers. trigger_create.c creates them. */
 #include "cli/commands.h"
 #include "cli/common/connect.h"
-#include "cli/common/json.h"
 #include "cli/common/view.h"
+#include "emit/emit.h"
 #include "schema/capture.h"
 #include "trigger/definition.h"
 #include "trigger_create.h"

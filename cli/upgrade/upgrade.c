@@ -6,9 +6,9 @@
 #include "admin/records.h"
 #include "cli/commands.h"
 #include "cli/common/connect.h"
-#include "cli/common/json.h"
 #include "cli/common/view.h"
 #include "cli/local/local.h"
+#include "emit/emit.h"
 #include "engine/system/system.h"
 
 #include <stdio.h>

@@ -1,2 +1,0 @@
-/* The JSON writer for --json output. */
-#include "emit/emit.h"
