@@ -108,7 +108,7 @@ static struct entry *load(struct cache *c, const struct cache_request *request) 
 const struct cache_value *cache_get(struct cache *c, const struct cache_request *request,
                                     struct cache_holds *holds) {
     pthread_mutex_lock(&c->lock);
-    struct entry *e = find(c, request->key);
+    struct entry *e = request->age_ms_max > 0 ? find(c, request->key) : NULL;
     if (e) {
         e->holders++;
         tc_list_remove(&e->link);

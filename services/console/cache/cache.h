@@ -31,7 +31,7 @@ struct cache_value {
 
 struct cache_request {
     struct tc_slice key;
-    uint64_t age_ms_max;                                 /* counted from the end of the load */
+    uint64_t age_ms_max; /* from the end of the load; 0: do not even share a load in progress */
     void (*load)(void *user, struct cache_value *value); /* may get values with other keys */
     void *user;
 };
