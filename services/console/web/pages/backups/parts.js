@@ -33,7 +33,7 @@ export const damageNotice = (damaged) =>
       title: "A test restore found damage",
       actions: m("a", { href: href(["docs", "runbooks", "damaged-backup"]) }, "Open the runbook"),
     },
-    "What is marked as damaged below cannot be restored until the archive is repaired.",
+    "Restores that need the damaged data fail until the archive is repaired.",
   );
 
 /** @param {ReturnType<typeof import("./model.js").pagedView>} paged */
