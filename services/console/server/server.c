@@ -73,7 +73,9 @@ static void serve_asset(struct job *j) {
 }
 
 static const struct endpoint *find_endpoint(struct job *j) {
-    struct tc_slice rest = tc_slice_from(j->http->head->path, strlen(API_PREFIX));
+    const struct tc_slice path = j->http->head->path;
+    TC_ASSERT(path.data != NULL && path.len >= strlen(API_PREFIX));
+    struct tc_slice rest = tc_slice_from(path, strlen(API_PREFIX));
     const struct tc_slice first = tc_slice_cut(&rest, '/');
     for (size_t i = 0; i < sizeof endpoints / sizeof *endpoints; i++) {
         const struct endpoint *e = &endpoints[i];

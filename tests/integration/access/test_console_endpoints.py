@@ -3,6 +3,7 @@ import contextlib
 import http.client
 import json
 import os
+import pathlib
 import re
 import socket
 import ssl
@@ -12,9 +13,6 @@ import threading
 import types
 
 import pytest
-from botocore.auth import SigV4Auth
-from botocore.awsrequest import AWSRequest
-from botocore.credentials import Credentials
 
 from conftest import BIN, KEY, SECRET, connectable, make_table, start
 from principals import ROOT, allow, make_role, make_user
@@ -83,7 +81,7 @@ def cluster(request):
 
 @pytest.fixture(scope="module")
 def port(cluster):
-    with running(cluster, "--console-hosts", "db.example") as number:
+    with running(cluster, "--console-hosts", "db.example", "--daemons-file", cluster.data / "console-a/daemons") as number:
         yield number
 
 
@@ -160,30 +158,35 @@ def test_a_read_only_user_changes_nothing(cluster, port, iam, db):
     expect_audit(cluster, audit="denial", operation="DeleteTable", key_id=key["AccessKeyId"])
 
 
-def test_views_need_their_permission_even_if_cached(cluster, port, iam):
+def test_every_view_needs_a_permission_even_if_cached(port, iam):
+    views = re.findall(r"X\((\w+), VIEW_", (pathlib.Path(__file__).parents[3] / "services/console/views/list.h").read_text())
+    assert "health" in views
+    browsers = Browser(port).sign_in(), Browser(port).sign_in(make_user(iam, "application"))
+    for view in views:
+        assert [browser.status(f"/api/views/{view}?table={TABLE}") for browser in browsers] == [200, 403], view
+
+
+def test_permission_to_view_a_table_reveals_nothing_else(cluster, port, iam):
     key = make_user(iam, "developer")
     iam.put_user_policy(UserName="developer", PolicyName="view", PolicyDocument=allow("tercet:ViewTable", Resource=TABLE_ARN))
     browser = Browser(port).sign_in(key)
-    assert (Browser(port).sign_in().status("/api/views/nodes"), browser.status("/api/views/nodes")) == (200, 403)
+    assert browser.status(CLUSTER_VIEW) == 403
     expected = {TABLE: 200, "other": 403, "": 400, "*": 400, TABLE_ARN: 400, f"{TABLE}&table=other": 400, f"{TABLE}%00": 400}
     assert {table: browser.status(TABLE_VIEW + table) for table in expected} == expected
     expect_audit(cluster, audit="denial", action="tercet:ViewCluster", key_id=key["AccessKeyId"])
     expect_audit(cluster, audit="read", operation="ViewTable", resource=TABLE_ARN, key_id=key["AccessKeyId"])
 
 
-def test_keys_are_only_for_users_who_may_scan_everything(cluster, iam, db):
-    def may_scan(key):
-        request = AWSRequest("POST", cluster.endpoints[0], data=json.dumps({"TableName": TABLE}).encode(),
-                             headers={"X-Amz-Target": "TercetConsole.ViewTable", "Content-Type": "application/json"})
-        SigV4Auth(Credentials(key["AccessKeyId"], key["SecretAccessKey"]), "dynamodb", cluster.name).add_auth(request)
-        return json.loads(Browser(cluster.port).send("POST", "/", request.data, Host=None, **request.headers).text)["MayScan"]
+def test_keys_are_only_for_users_who_may_scan_everything(port, iam, db):
+    def sees_keys(key):
+        return json.loads(Browser(port).sign_in(key).send("GET", f"/api/views/hot_keys?table={TABLE}").text)["shows_keys"]
     scanner, limited = make_user(iam, "scanner", ["tercet:*", "dynamodb:Scan"]), make_user(iam, "limited", ["tercet:*", "dynamodb:Query"])
     iam.put_user_policy(UserName="limited", PolicyName="count",
                         PolicyDocument=allow("dynamodb:Scan", Condition={"StringEqualsIfExists": {"dynamodb:Select": "COUNT"}}))
-    assert [may_scan(key) for key in (ROOT_KEY, scanner, limited)] == [True, True, False]
+    assert [sees_keys(key) for key in (ROOT_KEY, scanner, limited)] == [True, True, False]
     principal = {"AWS": iam.get_user(UserName="scanner")["User"]["Arn"]}
     db.put_resource_policy(ResourceArn=TABLE_ARN, Policy=allow("dynamodb:Scan", Effect="Deny", Principal=principal, Resource=TABLE_ARN))
-    wait_for("the table's policy to hide its keys", 20, lambda: not may_scan(scanner))
+    wait_for("the table's policy to hide its keys", 20, lambda: not sees_keys(scanner))
 
 
 def test_a_revoked_key_loses_the_views(port, iam):
