@@ -4,8 +4,9 @@
  *   hot_keys   the lists of `tercet hot TABLE --json` */
 #include "admin/hot_keys.h"
 #include "base/assert.h"
+#include "descriptor.h"
 #include "list.h"
-#include "proto/arena.h"
+#include "proto/bytes.h"
 #include "proto/heat.pb-c.h"
 
 enum {
@@ -17,14 +18,8 @@ enum {
 
 static tc_err find_subject(struct view *v, struct hot_subject *ret_subject) {
     const char *index = form_get(&v->query, "index");
-    struct system_record record;
-    TC_TRY(catalog_get(v->catalog, SYSTEM_KIND_TABLE, tc_slice_str(v->table), v->arena, &record));
-    if (record.version == 0)
-        return view_fail(v, TC_ENOTFOUND, "The table does not exist.");
-    const Tercet__Pb__TableDescriptor *d =
-        proto_arena_unpack(v->arena, &tercet__pb__table_descriptor__descriptor, record.data);
-    if (d == NULL)
-        return TC_ECORRUPT;
+    Tercet__Pb__TableDescriptor *d = NULL;
+    TC_TRY(descriptor_read(v, &d));
     if (!hot_keys_find_subject(d, tc_slice_str(index ? index : ""), ret_subject))
         return view_fail(v, TC_ENOTFOUND, "The table has no global index with this name.");
     return TC_OK;
