@@ -27,7 +27,8 @@ export const indexFields = (index, mode) => [
   textField({ label: "Index name", ...NAME_FIELD, ...bind(index, "name") }),
   keyFields(index.keys, index.local),
   selectField({ label: "Projection", options: PROJECTIONS, ...bind(index, "projection") }),
-  index.projection === "INCLUDE" && textArea({ label: "Attributes", hint: "One name on each line", attrs: { required: true, rows: 3 }, ...bind(index, "attributes") }),
+  index.projection === "INCLUDE" &&
+    textArea({ label: "Attributes", hint: "One name on each line", attrs: { required: true, rows: 3 }, ...bind(index, "attributes") }),
   !index.local && unitFields(mode, index.units),
 ];
 

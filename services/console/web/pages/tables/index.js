@@ -90,7 +90,8 @@ const Tables = () => {
     onremove: list.stop,
     view: () =>
       page({ title: "Tables", actions: button({ kind: "primary", onclick: dialogs.opener(CreateTableDialog, {}) }, "Create table") },
-        m(".tables-search", textField({ label: "Find tables", hideLabel: true, value: search, onchange, attrs: { type: "search", placeholder: "Name starts with…" } })),
+        m(".tables-search",
+          textField({ label: "Find tables", hideLabel: true, value: search, onchange, attrs: { type: "search", placeholder: "Name starts with…" } })),
         loaded(list, results),
         dialogs.view()),
   };

@@ -24,7 +24,7 @@ export const otherReplicas = (table) => (table.Replicas ?? []).filter(({ RegionN
 
 const AddReplicaDialog = draftDialog((/** @type {{table: Table}} */ { table }) => {
   const draft = { region: "" };
-  const hint = ["It must be ", m("a", { href: href(["docs", "operating", "regions"]) }, "connected to this region"), ", and must not have a table of this name."];
+  const hint = ["It must be ", m("a", { href: href(["docs", "operating", "regions"]) }, "connected to this region"), ", and have no table of this name."];
   return {
     title: "Add replica",
     submitLabel: "Add replica",
@@ -74,7 +74,9 @@ const ReplicaTable = ({ attrs: { table, dialogs } }) => {
       return m(".stack",
         errorNotice(replication.error, { title: "The lag is unknown" }),
         data?.problem ? notice({ tone: "warn" }, literal(data.problem)) : null,
-        data?.missingReplicators ? notice({ tone: "warn" }, `${plural(data.missingReplicators, "replicator")} did not respond, so the lag may be higher.`) : null,
+        data?.missingReplicators
+          ? notice({ tone: "warn" }, `${plural(data.missingReplicators, "replicator")} did not respond, so the lag may be higher.`)
+          : null,
         m(DataTable, { label: "Replicas", rows, columns }));
     },
   };
