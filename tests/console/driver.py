@@ -13,7 +13,10 @@ VIEWPORTS = {"narrow": {"width": 390, "height": 844}, "wide": {"width": 1440, "h
 AWKWARD = "<img src=x onerror=alert(1)>\"'&amp;\x07\n\u202e"
 AWKWARD_SHOWN = "<img src=x onerror=alert(1)>\"'&amp;\\u0007\\n\\u202e"
 
-AXE_FINDINGS = """async () => (await axe.run({ preload: false, resultTypes: ["violations"] })).violations
+# Each rule runs in the layouts and themes that can affect it.
+AXE_OPTIONS = {("wide", "light"): {}, ("wide", "dark"): {"runOnly": ["color-contrast"]},
+               ("narrow", "dark"): {"rules": {"color-contrast": {"enabled": False}}}}
+AXE_FINDINGS = """async (options) => (await axe.run({ ...options, preload: false, resultTypes: ["violations"] })).violations
   .filter(({ impact }) => impact === "serious" || impact === "critical")
   .flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}\\n${node.failureSummary}`))"""
 REDRAWN = "async () => { for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame); }"
@@ -105,6 +108,6 @@ class Console:
             self.page.screenshot(path=self.screenshots / f"{name}-{theme}-{width}.png", full_page=not modal, caret="initial")
         excess = self.page.evaluate("document.documentElement.scrollWidth - innerWidth")
         findings = [f"the page is {excess} px wider than the screen"] if excess > 0 else []
-        if (width, theme) in (("narrow", "dark"), ("wide", "light")):  # two runs cover both themes and both layouts
-            findings += self.page.evaluate(AXE_FINDINGS)
+        if (width, theme) in AXE_OPTIONS:
+            findings += self.page.evaluate(AXE_FINDINGS, AXE_OPTIONS[width, theme])
         return [f"{theme}, {width}: {finding}" for finding in findings]
