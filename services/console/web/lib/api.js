@@ -83,7 +83,8 @@ async function send(method, path, body, headers) {
  */
 const jsonService = (service) => async (operation, body = {}, headers = {}) => {
   try {
-    return JSON.parse(await send("POST", `${service}/${operation}`, JSON.stringify(body), headers));
+    const text = await send("POST", `${service}/${operation}`, JSON.stringify(body), headers);
+    return JSON.parse(text || "{}"); // TagResource and UntagResource have an empty response
   } catch (error) {
     if (error instanceof ApiError && service !== "explain") error.request = { operation, body };
     throw error;
