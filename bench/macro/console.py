@@ -59,11 +59,11 @@ def load_ms(console: Console, path: str) -> float:
     return elapsed_ms
 
 
-def measure_pages(browser: Browser) -> list[str]:
+def measure_pages(browser: Browser, paths: list[str]) -> list[str]:
     """Print the time until each page is usable, and return the goals that were missed."""
     console, missed = sign_in(browser), []
     print(f"\n{'ms until usable':<28} {'first':>8} {'median':>8} {'slowest':>8}")
-    for path in PAGES:
+    for path in paths:
         times = [load_ms(console, path) for _ in range(LOADS)]
         print(f"{path:<28} {times[0]:8.0f} {median(times):8.0f} {max(times):8.0f}", flush=True)
         if max(times) > USABLE_MAX_MS:
@@ -121,7 +121,7 @@ def run(cluster: Cluster, a: argparse.Namespace) -> list[str]:
     with sync_playwright() as playwright:
         program = shutil.which(os.environ.get("TERCET_CHROMIUM", "chromium"))
         browser = playwright.chromium.launch(executable_path=program, args=["--disable-gpu", "--disable-quic", "--no-proxy-server"])
-        return measure_pages(browser) + measure_cpu(cluster, browser, a)
+        return measure_pages(browser, a.pages) + measure_cpu(cluster, browser, a)
 
 
 def main() -> None:
@@ -133,6 +133,7 @@ def main() -> None:
     parser.add_argument("--lease-seconds", type=int, default=20, help="see large_cluster.py")
     parser.add_argument("--seconds", type=float, default=30, help="duration of each CPU sample")
     parser.add_argument("--rounds", type=int, default=3, help="number of CPU samples of each state")
+    parser.add_argument("--pages", nargs="*", default=PAGES, metavar="PAGE", help="pages whose load time is measured")
     parser.add_argument("--open", nargs="+", default=["/", "/nodes", "/tables"], metavar="PAGE", help="pages whose CPU cost is measured")
     a = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
