@@ -55,7 +55,7 @@ const IDENTITY_COLUMNS = [
 /** @param {Row[]} rows @param {string} filter */
 function select(rows, filter) {
   const wanted = filter.trim().toLowerCase();
-  const rank = (/** @type {Row} */ row) => Number(STATES[row.state][0] === "ok");
+  const rank = (/** @type {Row} */ row) => ["bad", "warn", "info", "ok"].indexOf(STATES[row.state][0]);
   return rows
     .filter((row) => [row.node, row.zone, row.address, STATES[row.state][1]].join(" ").toLowerCase().includes(wanted))
     .sort((a, b) => rank(a) - rank(b) || a.node.localeCompare(b.node, "en", { numeric: true }));
