@@ -21,7 +21,7 @@ const DESCRIPTION_AGE_MS_MAX = 60_000;
 const TYPING_PAUSE_MS = 150;
 
 /** @param {(table: import("./model.js").Table) => Children} cell @returns {(row: Row) => Children} */
-const described = (cell) => ({ table }) => (table ? m(".nowrap", cell(table)) : "–");
+const described = (cell) => ({ table }) => (table ? cell(table) : "–");
 
 /** @type {import("../../components/table.js").Column<Row>[]} */
 const COLUMNS = [
@@ -29,7 +29,7 @@ const COLUMNS = [
   { title: "Status", cell: ({ table, error }) => (table ? statusBadge(table.TableStatus) : badge("warn", error?.denied ? "Access denied" : "Unknown")) },
   { title: "Partition key", cell: described((table) => keyText(table, "HASH")) },
   { title: "Sort key", cell: described((table) => keyText(table, "RANGE")) },
-  { title: "Capacity", cell: described(capacityText) },
+  { title: "Capacity", cell: described((table) => m(".nowrap", capacityText(table))) },
   { title: "Indexes", numeric: true, cell: described((table) => count(allIndexes(table).length)) },
   { title: "Items", numeric: true, cell: described((table) => count(table.ItemCount)) },
   { title: "Size", numeric: true, cell: described((table) => bytes(table.TableSizeBytes)) },

@@ -8,12 +8,14 @@ import { bind } from "./draft.js";
 
 const TYPES = [{ value: "S", label: "String" }, { value: "N", label: "Number" }, { value: "B", label: "Binary" }];
 
-/** A global index may have several keys of each kind.
- * @param {import("./model.js").Table} table @param {"HASH" | "RANGE"} kind @param {import("./model.js").Keyed} keyed */
+/**
+ * A global index may have several keys of each kind.
+ * @param {import("./model.js").Table} table @param {"HASH" | "RANGE"} kind @param {import("./model.js").Keyed} keyed
+ */
 export function keyText(table, kind, keyed = table) {
   const keys = keyed.KeySchema.filter(({ KeyType }) => KeyType === kind).map(({ AttributeName }) => {
     const type = table.AttributeDefinitions.find((attribute) => attribute.AttributeName === AttributeName)?.AttributeType;
-    return m("div", m("span.mono", literal(AttributeName)), " ", m("span.muted.small", TYPES.find(({ value }) => value === type)?.label));
+    return m(".tables-key", m(".mono", literal(AttributeName)), m(".muted.small.nowrap", TYPES.find(({ value }) => value === type)?.label));
   });
   return keys.length ? keys : m("span.muted", "None");
 }

@@ -20,11 +20,12 @@ async function listTags(ResourceArn, NextToken) {
 
 const TagDialog = draftDialog((/** @type {{arn: string, tag?: Tag}} */ { arn, tag }) => {
   const draft = { Key: "", Value: "", ...tag };
+  const hint = "Letters, digits, spaces and + - = . _ : / @";
   return {
     title: tag ? "Edit tag" : "Add tag",
     fields: () => [
-      tag ? m("p.mono", literal(tag.Key)) : textField({ label: "Key", attrs: { required: true }, ...bind(draft, "Key") }),
-      textField({ label: "Value", ...bind(draft, "Value") }),
+      tag ? m("p.mono", literal(tag.Key)) : textField({ label: "Key", hint, attrs: { required: true }, ...bind(draft, "Key") }),
+      textField({ label: "Value", hint, ...bind(draft, "Value") }),
     ],
     onsubmit: () => dynamodb("TagResource", { ResourceArn: arn, Tags: [draft] }),
   };
