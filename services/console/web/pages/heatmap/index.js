@@ -17,7 +17,8 @@ const PERIODS = [{ value: 10, label: "10 min" }, { value: 60, label: "1 h" }, { 
 const COLORINGS = Object.values(METRICS).map(({ label }, value) => ({ value, label }));
 
 /** @param {import("./model.js").Heat} heat */
-const subtitleOf = (heat) => `${plural(heat.partitions, "partition")}, ordered by the hash of the partition key. Each column covers ${duration(heat.column_ms)}.`;
+const subtitleOf = (heat) =>
+  `${plural(heat.partitions, "partition")}, ordered by the hash of the partition key. Each column covers ${duration(heat.column_ms)}.`;
 
 /** @type {Component<{name: string, table?: {GlobalSecondaryIndexes?: {IndexName: string}[]}}>} */
 const Heatmap = ({ attrs: { name } }) => {
@@ -38,7 +39,8 @@ const Heatmap = ({ attrs: { name } }) => {
   function controls(indexes) {
     const subjects = [{ value: "", label: "Table" }, ...indexes.map(({ IndexName }) => ({ value: IndexName, label: `Index ${IndexName}` }))];
     return [
-      indexes.length > 0 && selectField({ label: "Table or index", hideLabel: true, options: subjects, value: choice.index, onchange: (index) => choose({ index }) }),
+      indexes.length > 0 && selectField({ label: "Table or index", hideLabel: true, options: subjects,
+        value: choice.index, onchange: (index) => choose({ index }) }),
       selectField({ label: "Color by", hideLabel: true, options: COLORINGS, value: coloring, onchange: (value) => { coloring = value; } }),
       segmented({ label: "Period", options: PERIODS, value: choice.minutes, onchange: (minutes) => choose({ minutes }) }),
     ];
@@ -56,7 +58,7 @@ const Heatmap = ({ attrs: { name } }) => {
     },
     view({ attrs: { table } }) {
       const heat = history.data;
-      return m(".stack",
+      return m(".stack.heatmap",
         card({ title: "Key heatmap", subtitle: heat && subtitleOf(heat), actions: controls(table?.GlobalSecondaryIndexes ?? []) }, loaded(history, plot)),
         heat && [
           m(".heatmap-pair", hotKeysCard(heat), throttlesCard(heat, traffic, choice.index !== "")),

@@ -60,7 +60,8 @@ export const Insights = ({ attrs: { subject } }) => {
   }, { everyMs: () => (awaited === null ? REFRESH_MS : CHANGING_REFRESH_MS) });
   const toggle = action(async () => {
     const enable = !keys.data.enabled;
-    await dynamodb("UpdateContributorInsights", { TableName: subject.table, IndexName: subject.index, ContributorInsightsAction: enable ? "ENABLE" : "DISABLE" });
+    await dynamodb("UpdateContributorInsights",
+      { TableName: subject.table, IndexName: subject.index, ContributorInsightsAction: enable ? "ENABLE" : "DISABLE" });
     awaited = enable;
     await keys.refresh();
   });
@@ -80,7 +81,8 @@ export const Insights = ({ attrs: { subject } }) => {
           if (!data.shows_keys) return empty({ title: "Keys are hidden" }, "To see keys, you need permission to scan the whole table.");
           if (!data.enabled) return empty({ title: "Contributor Insights is off" }, "Turn it on to rank the most accessed and most throttled keys.");
           const missing = data.unreachable_stores;
-          return [missing > 0 && notice({ tone: "warn" }, `${plural(missing, "store")} did not respond, so keys may be missing.`), rankingTable(data[shown] ?? [])];
+          return [missing > 0 && notice({ tone: "warn" }, `${plural(missing, "store")} did not respond, so keys may be missing.`),
+            rankingTable(data[shown] ?? [])];
         }));
     },
   };

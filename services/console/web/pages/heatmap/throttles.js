@@ -25,7 +25,7 @@ function reasonOf(code) {
   return { code, advice, cause: name ? `${access}s exceeded ${owner === "Table" ? "the table" : "an index"}'s ${name}` : code };
 }
 
-/** @param {import("./model.js").Heat} heat @param {Traffic | undefined} traffic @param {boolean} isIndex */
+/** @param {import("./model.js").Heat} heat @param {Traffic} traffic @param {boolean} isIndex */
 function tally(heat, traffic, isIndex) {
   /** @type {Map<string, Reason & {requests: number, lastMs: number}>} */
   const rows = new Map();
@@ -39,7 +39,7 @@ function tally(heat, traffic, isIndex) {
     add(BY_NODE, cell.byNode * seconds(cell), heat.start_ms + cell.to_ms);
   }
   const countedByStores = isIndex ? /^Index\w+KeyRange/ : /^Table\w+KeyRange/;
-  for (const { timeMs, throttles } of traffic?.steps.filter((step) => step.timeMs >= heat.start_ms) ?? []) {
+  for (const { timeMs, throttles } of traffic.steps.filter((step) => step.timeMs >= heat.start_ms)) {
     for (const code of Object.keys(throttles).filter((name) => !countedByStores.test(name))) add(reasonOf(code), throttles[code], timeMs);
   }
   return [...rows.values()].sort((a, b) => b.requests - a.requests);
