@@ -18,7 +18,8 @@ async function listTags(ResourceArn, NextToken) {
   return [...(response.Tags ?? []), ...(response.NextToken ? await listTags(ResourceArn, response.NextToken) : [])];
 }
 
-const TagDialog = draftDialog((/** @type {{arn: string, tag?: Tag}} */ { arn, tag }) => {
+// Mithril would mistake attributes with a member named `tag` for a child.
+const TagDialog = draftDialog((/** @type {{arn: string, existing?: Tag}} */ { arn, existing: tag }) => {
   const draft = { Key: "", Value: "", ...tag };
   const hint = "Letters, digits, spaces and + - = . _ : / @";
   return {
@@ -42,7 +43,7 @@ export const Tags = ({ attrs: { arn } }) => {
     const remove = dialogs.opener(Dialog, { title: "Remove tag", submitLabel: "Remove", danger: true, onsubmit },
       m("p", "Removing ", m("strong", literal(tag.Key)), " changes who can use the table if a policy refers to this tag."));
     return m(".nowrap",
-      button({ small: true, label: `Edit tag ${visible(tag.Key)}`, onclick: dialogs.opener(TagDialog, { arn, tag }) }, "Edit"),
+      button({ small: true, label: `Edit tag ${visible(tag.Key)}`, onclick: dialogs.opener(TagDialog, { arn, existing: tag }) }, "Edit"),
       " ",
       button({ small: true, label: `Remove tag ${visible(tag.Key)}`, onclick: remove }, "Remove"));
   }
