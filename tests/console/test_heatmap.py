@@ -91,7 +91,7 @@ def test_an_idle_table_bad_parameters_and_a_failure(hot, browse):
     for query, status in {"table=missing": 404, "table=idle&index=missing": 404, "table=idle&minutes=361": 400}.items():
         assert console.api(f"views/heatmap?{query}").status == status
     console.fail("views/heatmap")
-    page.get_by_role("button", name="6 h").click()
+    page.get_by_role("button", name="6 hours").click()
     expect(page.get_by_role("alert")).to_contain_text("did not respond")
     console.check("heatmap-failing")
 

@@ -13,7 +13,7 @@ import { throttlesCard } from "./throttles.js";
 
 const REFRESH_MS = 5000;
 const TRAFFIC_MINUTES_MIN = 15;
-const PERIODS = [{ value: 10, label: "10 min" }, { value: 60, label: "1 h" }, { value: 360, label: "6 h" }];
+const PERIODS = [{ value: 10, label: "10 min" }, { value: 60, label: "1 hour" }, { value: 360, label: "6 hours" }];
 const COLORINGS = Object.values(METRICS).map(({ label }, value) => ({ value, label }));
 
 /** @param {import("./model.js").Heat} heat */
