@@ -30,7 +30,7 @@ def free_base(clusters=1):
     slots = (last + 1 - first) // 400 - (clusters - 1)
     for i in range(slots):
         base = first + (os.getpid() + i) % slots * 400
-        ports = [base + 400 * n + block + i for n in range(clusters) for block in (0, 100, 200) for i in range(31)]
+        ports = [base + 400 * n + block + i for n in range(clusters) for block in (0, 100, 200) for i in range(32)]
         if all(connectable(p) is False for p in ports):
             return base
     raise RuntimeError("no free port range")
