@@ -188,7 +188,8 @@ static tc_err append_headers(const struct sigv4_request *r, struct tc_slice list
     struct tc_slice last = TC_SLICE_EMPTY;
     size_t at = 0, count = 0;
     while (at <= list.len) {
-        struct tc_slice rest = tc_slice_from(list, at), name = tc_slice_cut(&rest, ';');
+        struct tc_slice rest = tc_slice(list.data + at, list.len - at);
+        struct tc_slice name = tc_slice_cut(&rest, ';');
         if (!is_lower_name(name) || tc_slice_cmp(last, name) >= 0)
             return TC_EINVAL;
         if (count++ == SIGV4_SIGNED_HEADER_COUNT_MAX)

@@ -84,11 +84,11 @@ static inline bool policy__is_alphanumeric(uint8_t c) {
     return policy__is_digit(c) || (tc_ascii_lower(c) >= 'a' && tc_ascii_lower(c) <= 'z');
 }
 
-/* If *text begins with `prefix`, remove the prefix and return true. */
+/* If *text begins with `prefix`, which is not empty, remove the prefix and return true. */
 static inline bool policy__take(struct tc_slice *text, const char *prefix) {
-    if (!tc_slice_has_prefix(*text, tc_slice_str(prefix)))
+    if (text->data == NULL || !tc_slice_has_prefix(*text, tc_slice_str(prefix)))
         return false;
-    *text = tc_slice_from(*text, strlen(prefix));
+    *text = tc_slice(text->data + strlen(prefix), text->len - strlen(prefix));
     return true;
 }
 

@@ -14,7 +14,8 @@ enum {
 static size_t take_digits(struct tc_slice *text, size_t digits_max, int64_t *ret_value) {
     size_t count = 0;
     *ret_value = 0;
-    while (count < digits_max && count < text->len && policy__is_digit(text->data[count]))
+    while (text->data && count < digits_max && count < text->len &&
+           policy__is_digit(text->data[count]))
         *ret_value = *ret_value * 10 + (text->data[count++] - '0');
     *text = tc_slice_from(*text, count);
     return count;
