@@ -5,6 +5,7 @@ import re
 import pytest
 from commands import run, wait_for
 from compose_cluster import PORT, Load, metric
+from console_check import check_console
 
 # Tables are hashed over four gac nodes. The chance that one of two new nodes gets none of 32 is 0.02 %.
 TABLE_COUNT = 32
@@ -60,6 +61,10 @@ def wait_for_work(containers, name, at_least=1, seconds=120):
 def test_service(cluster, load, service, work, at_least):
     wait_for_work(grow(cluster, service), work, at_least)
     shrink(cluster, load, service)
+
+
+def test_console(load):
+    check_console(PORT + 3)
 
 
 def test_backup(cluster, load):

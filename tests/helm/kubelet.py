@@ -48,14 +48,14 @@ class Pod:
 
     def run_until_finished(self):
         self.volumes = Volumes(self.api, self.manifest, self.kubelet.directory / self.uid)
-        namespace, self.address = self.kubelet.network.attach()
+        self.netns, self.address = self.kubelet.network.attach()
         while not self.deleted.is_set():
-            self.run_container(namespace)
+            self.run_container()
             if self.manifest["spec"]["restartPolicy"] == "Never":
                 break
             self.deleted.wait(RESTART_DELAY_S)
         self.report("Failed" if any(self.exit_codes[-1:]) else "Succeeded")
-        self.kubelet.network.detach(namespace)
+        self.kubelet.network.detach(self.netns)
 
     def environment(self):
         variables = {"KUBERNETES_SERVICE_HOST": GATEWAY, "KUBERNETES_SERVICE_PORT": str(PORT)}
@@ -67,9 +67,9 @@ class Pod:
                 variables[variable["name"]] = pod_field(self.manifest, source["fieldRef"]) if source else expand(variable["value"], variables)
         return variables
 
-    def run_container(self, namespace):
+    def run_container(self):
         pod = self.manifest["spec"]
-        self.container = Container(self.spec, pod["securityContext"], self.environment(), self.volumes.paths, namespace, self.address, self.log)
+        self.container = Container(self.spec, pod["securityContext"], self.environment(), self.volumes.paths, self.netns, self.address, self.log)
         probes = {kind: Probe(self.spec[f"{kind}Probe"]) for kind in ("startup", "liveness", "readiness") if f"{kind}Probe" in self.spec}
         refreshed = time.monotonic()
         self.report("Running")

@@ -14,6 +14,7 @@ import time
 import pytest
 from botocore.exceptions import ClientError
 from commands import attempt, run, wait_for
+from console_check import check_console
 from ledger import HOST, Ledger
 from testbed import PREFIX, Cluster, guide_blocks
 
@@ -41,7 +42,7 @@ def install(cluster):
     assert command.startswith("helm install")
     cluster.shell("\n".join(preparation))
     run("kubectl", "label", "namespace", "tercet", "pod-security.kubernetes.io/enforce=restricted")
-    # One machine runs all 26 daemons, so the periodic work is slowed down.
+    # One machine runs all the daemons, so the periodic work is slowed down.
     return f"{command} --set canary.options.interval-ms=10s,scrubber.options.moment-interval-ms=10s,memds.options.sync-interval-ms=5s"
 
 
@@ -91,6 +92,14 @@ def test_install(cluster, ledger):
         assert "\nprocess_ready 1" in pod.container.http_get("admin", "/metrics")[1]
     with pytest.raises(ClientError, match="UnrecognizedClient"):
         ledger.client("tercet", "tercet-local-secret").list_tables()
+
+
+def test_the_console_serves_its_pods_loopback_address(cluster, ledger):
+    pod = cluster.daemons()["tercet-console-a-0"]
+    key, secret = (cluster.home / "credentials").read_text().split()[0].split(":")
+    check_console(8003, key, secret, enter=lambda *command: ("ip", "netns", "exec", pod.netns, *command))
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection((pod.address, 8003))
 
 
 def test_commands_need_no_options(cluster, ledger):

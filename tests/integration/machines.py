@@ -24,7 +24,8 @@ from botocore.exceptions import ClientError
 
 import waiting
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "chaos"))
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / name) for name in ("chaos", "common")]
+from console_check import check_console  # noqa: E402
 from net import HUB, Host, make_hub  # noqa: E402
 
 BIN, WORK = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2])
@@ -44,6 +45,10 @@ def init(*args):
     done = subprocess.run([BIN / "tercet", "init", DEPLOY, *args], capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
     return done.stdout
+
+
+def root_credentials():
+    return re.search(r"ACCESS_KEY_ID=(\S+) AWS_SECRET_ACCESS_KEY=(\S+)", init()).groups()
 
 
 class Machine(Host):
@@ -111,7 +116,7 @@ class Machine(Host):
         return subprocess.run(self.command(BIN / "tercet", *args), capture_output=True, text=True)
 
     def client(self, credentials=None):
-        key, secret = credentials or re.search(r"ACCESS_KEY_ID=(\S+) AWS_SECRET_ACCESS_KEY=(\S+)", init()).groups()
+        key, secret = credentials or root_credentials()
         return boto3.client("dynamodb", endpoint_url=f"https://{self.ip}:8000", verify=str(DEPLOY / "ca.crt"), region_name="us-east-1",
                             aws_access_key_id=key, aws_secret_access_key=secret, config=Config(retries={"total_max_attempts": 8}))
 
@@ -254,6 +259,7 @@ def roles():
                       lambda: canary.delete_table(TableName="tercet-canary-a"), canary.list_tables):
         with pytest.raises(ClientError, match="AccessDeniedException.*tercet-canary is not authorized"):
             forbidden()
+    check_console(8003, *root_credentials(), enter=a.enter)
     check_trigger(c)
     assert count(c.client()) == ITEMS
     for m in (a, b, c):
