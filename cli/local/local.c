@@ -44,7 +44,7 @@ static void print_daemon(const struct layout_daemon *d, pid_t pid) {
            d->http_port, d->rpc_port, d->admin_port, state);
 }
 
-/* Return true if every daemon is running. */
+/* Return true if every daemon is running or left out. */
 static bool list_cluster(const struct layout *l, bool json) {
     size_t running = 0;
     if (!json && l->regions.count > 0)
@@ -54,7 +54,7 @@ static bool list_cluster(const struct layout *l, bool json) {
                "RPC", "ADMIN", "STATE");
     for (size_t i = 0; i < l->count; i++) {
         pid_t pid = process_find(l, &l->daemons[i]);
-        running += pid != 0;
+        running += pid != 0 || local_is_left_out(l, &l->daemons[i]);
         if (json)
             print_daemon_json(l, &l->daemons[i], pid);
         else
@@ -93,7 +93,7 @@ static int run_on_node(const struct layout *l, const char *verb, const char *nod
         return 2;
     }
     if (strcmp(verb, "start") == 0)
-        return local_prepare(l) ? local_start(l, d, 1) : 1;
+        return local_prepare(l) && local_start(l, d, 1) == 0 && !local_is_left_out(l, d) ? 0 : 1;
     tc_err err = process_signal(l, d, strcmp(verb, "kill") == 0 ? SIGKILL : SIGTERM);
     if (err == TC_OK)
         err = process_wait_gone(l, d, DRAIN_TIMEOUT_MS);

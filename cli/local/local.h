@@ -56,7 +56,10 @@ bool local_open_or_create(struct layout *l, const struct local_options *o);
 int local_up(const struct local_clusters *all, const struct local_options *o);
 /* Create the directories and write cluster.conf. */
 bool local_prepare(const struct layout *l);
-/* Start the given daemons, skipping any that are already running. Returns the exit status. */
+/* Return true for a console whose port another program uses. The cluster then runs without it,
+ * because earlier releases did not need that port. */
+bool local_is_left_out(const struct layout *l, const struct layout_daemon *d);
+/* Start the given daemons, except those that are running or left out. Returns the exit status. */
 int local_start(const struct layout *l, const struct layout_daemon *daemons, size_t count);
 
 /* Stop all daemons. Returns the exit status, which is 0 if none is left running. */

@@ -76,7 +76,7 @@ static bool restart_exited(const struct layout *l, uint64_t started_ms[LAYOUT_DA
     bool all = true;
     for (size_t i = 0; i < l->count + (l->regions.count > 0); i++) {
         const struct layout_daemon *d = i < l->count ? &l->daemons[i] : &layout_relay;
-        if (process_find(l, d) != 0)
+        if (process_find(l, d) != 0 || local_is_left_out(l, d))
             continue;
         all = all && now_ms >= started_ms[i] + RESTART_MS;
         if (now_ms < started_ms[i] + RESTART_MS)

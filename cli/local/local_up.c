@@ -37,23 +37,44 @@ static bool ports_free(const struct layout *l) {
     return true;
 }
 
-static int start_one(const struct layout *l, const struct layout_daemon *d) {
-    if (process_find(l, d) != 0)
-        return 0;
-    tc_err err = process_start(l, d);
-    if (err != TC_OK)
-        fprintf(stderr, "tercet local: cannot start %s/tercet-%s: %s\n", l->bin, d->kind,
-                tc_err_text(err));
-    return err == TC_OK ? 0 : 1;
+bool local_is_left_out(const struct layout *l, const struct layout_daemon *d) {
+    return layout_is_console(d) && process_find(l, d) == 0 &&
+           process_port_taken(layout_console_port(l));
 }
 
-static bool write_daemons_file(const struct layout *l) {
+/* This is not part of local_prepare, because an upgrade also adds the console. */
+static bool write_daemons_file(const struct layout *l, const struct layout_daemon *console) {
+    char path[LAYOUT_PATH_BYTES_MAX + 64];
+    snprintf(path, sizeof path, "%s/%s", l->data, console->node);
+    if (!directory_create_all(path)) {
+        fprintf(stderr, "tercet local: cannot create %s\n", path);
+        return false;
+    }
     struct tc_buf text = {0};
     for (const struct layout_daemon *d = l->daemons; d < l->daemons + l->count; d++)
         tc_buf_printf(&text, "%s %s %c 127.0.0.1:%u\n", d->kind, d->node, d->zone, d->rpc_port);
     tc_err err = files_replace(l->data, LAYOUT_DAEMONS_FILE, tc_buf_slice(&text), NULL);
     tc_buf_deinit(&text);
     return err == TC_OK;
+}
+
+static int start_one(const struct layout *l, const struct layout_daemon *d) {
+    if (process_find(l, d) != 0)
+        return 0;
+    if (local_is_left_out(l, d)) {
+        fprintf(stderr,
+                "tercet local: warning: the console was not started, because port %u is taken by "
+                "another program; free the port and run `tercet local up`\n",
+                layout_console_port(l));
+        return 0;
+    }
+    if (layout_is_console(d) && !write_daemons_file(l, d))
+        return 1;
+    tc_err err = process_start(l, d);
+    if (err != TC_OK)
+        fprintf(stderr, "tercet local: cannot start %s/tercet-%s: %s\n", l->bin, d->kind,
+                tc_err_text(err));
+    return err == TC_OK ? 0 : 1;
 }
 
 bool local_prepare(const struct layout *l) {
@@ -69,8 +90,7 @@ bool local_prepare(const struct layout *l) {
         if (!directory_create_all(path))
             return false;
     }
-    return (l->regions.count == 0 || local_regions_prepare(l)) && write_daemons_file(l) &&
-           layout_save(l) == TC_OK;
+    return (l->regions.count == 0 || local_regions_prepare(l)) && layout_save(l) == TC_OK;
 }
 
 struct start {
@@ -127,7 +147,9 @@ static void wait_for_optional(const struct layout *l, const char *node) {
     const struct layout_daemon *d = layout_find(l, node);
     uint64_t until_ms = admin_now_ms() + OPTIONAL_TIMEOUT_MS;
     char reason[PROCESS_REASON_BYTES];
-    while (d && !local_foreground_is_stopping() && !process_ready(d->admin_port, reason)) {
+    if (d == NULL || local_is_left_out(l, d))
+        return;
+    while (!local_foreground_is_stopping() && !process_ready(d->admin_port, reason)) {
         if (process_find(l, d) == 0 || admin_now_ms() > until_ms) {
             fprintf(stderr, "tercet local: warning: %s is not ready: %s; see %s/log/%s.log\n",
                     d->node, reason, l->data, d->node);

@@ -2,15 +2,16 @@
 
 #include "admin/cluster.h"
 #include "cli/common/files.h"
-#include "cli/local/layout.h"
+#include "cli/local/local.h"
 
 #include <stdio.h>
 
 static void add_local(struct status *s, const char *directory) {
     struct layout l = {0};
-    snprintf(l.data, sizeof l.data, "%s", directory);
-    s->is_local = s->is_complete = layout_load(&l) == TC_OK;
+    s->is_local = s->is_complete = local_resolve(directory, l.data) && layout_load(&l) == TC_OK;
     for (size_t i = 0; i < l.count; i++) {
+        if (local_is_left_out(&l, &l.daemons[i]))
+            continue;
         char address[32], zone[] = {l.daemons[i].zone, '\0'};
         snprintf(address, sizeof address, "127.0.0.1:%u", l.daemons[i].rpc_port);
         status_expect(s, l.daemons[i].kind, l.daemons[i].node, zone, address);

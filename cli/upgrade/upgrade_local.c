@@ -13,7 +13,7 @@ struct target {
     const struct layout *layout;
     size_t parts[LAYOUT_DAEMONS_MAX]; /* index of each part's daemon in the layout */
     char old_bin[LAYOUT_DAEMONS_MAX][LAYOUT_PATH_BYTES_MAX];
-    bool absent[LAYOUT_DAEMONS_MAX]; /* by daemon: the release that runs lacks its program */
+    bool absent[LAYOUT_DAEMONS_MAX]; /* by daemon: it is left out, or its release lacks it */
     uint32_t missing; /* consecutive checks that did not find the last upgraded daemon */
 };
 
@@ -68,7 +68,8 @@ static bool replace_part(void *user, size_t part, bool back, char ret_why[UPGRAD
         TC_IGNORE(process_signal(&with, d, SIGKILL)); /* the wait below detects a failure */
         TC_IGNORE(process_wait_gone(&with, d, DRAIN_TIMEOUT_MS));
     }
-    t->absent[t->parts[part]] = d->is_addition && !has_program(with.bin, d);
+    t->absent[t->parts[part]] =
+        (d->is_addition && !has_program(with.bin, d)) || local_is_left_out(&with, d);
     if (is_absent(t, d))
         return true;
     snprintf(ret_why, UPGRADE_REASON_BYTES, "%s failed to start; see %.200s/log/%s.log", d->node,
@@ -141,7 +142,7 @@ int upgrade_local(const struct layout *l, const struct upgrade_local_options *o)
     bool fine = true;
     t->layout = l;
     for (size_t i = 0; i < l->count; i++)
-        t->absent[i] = predates(l, &l->daemons[i]);
+        t->absent[i] = predates(l, &l->daemons[i]) || local_is_left_out(l, &l->daemons[i]);
     for (size_t k = 0; k < sizeof order / sizeof order[0]; k++)
         for (size_t i = 0; i < l->count && fine; i++) {
             const struct layout_daemon *d = &l->daemons[i];

@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import shutil
 import signal
 import socket
 import subprocess
@@ -211,6 +212,24 @@ def test_up_says_which_port_is_taken(cluster, tmp_path):
         done = cluster.tercet("local", "up", "--data", tmp_path / "third", "--port", str(port), check=False)
         assert done.returncode == 1 and "is taken" in done.stderr and f"port {port + 204} " in done.stderr, done
     assert all(d["running"] for d in cluster.ps()), "the first cluster was harmed"
+
+
+def test_the_console_is_left_out_while_its_port_is_taken(cluster):
+    def upgrade():
+        cluster.tercet("upgrade", "run", "--data", cluster.data, "--only", "console", "--watch", "1")
+
+    cluster.one("stop", "console-a")
+    with socket.create_server(("127.0.0.1", cluster.port + 3)):
+        assert f"port {cluster.port + 3} is taken" in cluster.tercet("local", "up", "--data", cluster.data).stderr
+        assert "console" not in cluster.tercet("status", "--data", cluster.data, check=False).stdout
+        cluster.tercet("local", "ps", "--data", cluster.data)
+        upgrade()
+
+    # A cluster of an earlier release has none of the console's files.
+    shutil.rmtree(cluster.data / "console-a")
+    (cluster.data / "run/console-a.pid").unlink()
+    upgrade()
+    assert len((cluster.data / "console-a/daemons").read_text().splitlines()) == len(cluster.ps())
 
 
 def test_up_twice_changes_nothing(cluster):
