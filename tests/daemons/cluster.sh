@@ -18,9 +18,9 @@ for options in ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS; do
 done
 
 open() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
-free() { # checks the routers' ports and both listeners of every daemon
+free() { # checks the clients' ports and both listeners of every daemon
   local p
-  for p in "$1" $(($1 + 1)) $(seq $(($1 + 100)) $(($1 + 129))) $(seq $(($1 + 200)) $(($1 + 229))); do
+  for p in $(seq "$1" $(($1 + 3))) $(seq $(($1 + 100)) $(($1 + 131))) $(seq $(($1 + 200)) $(($1 + 231))); do
     open "$p" && return 1
   done
   return 0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the daemons of a build as a local cluster. The canaries read and write through both routers while one storage node
-# is stopped and another is killed. An IAM key is used and revoked. Then the cluster stops.
+# is stopped and another is killed. An IAM key is used and revoked, and the console's views are read. Then the cluster stops.
 # Any sanitizer report fails the test.
 # Usage: tests/daemons/run.sh BUILD_DIR
 set -euo pipefail
@@ -45,11 +45,29 @@ use_and_revoke_a_key() {
   expect InvalidClientTokenId sts "$key" 1 GetSessionToken
 }
 
+console() { # path, further arguments of curl
+  curl -sS --noproxy '*' --max-time 30 -w ' status=%{http_code}' "http://127.0.0.1:$((port + 3))/api/$1" "${@:2}"
+}
+
+# The views run at the same time, so that the console's threads share its cache and its list of daemons.
+read_console_views() {
+  local pattern='"csrfToken": ?"([^"]+)' view pid pids=()
+  [[ $(console session -c "$dir/cookies" --json '{"accessKeyId": "tercet", "secretAccessKey": "tercet-local-secret"}') =~ $pattern ]] ||
+    fail "cannot sign in to the console"
+  for view in health nodes traffic requests backups recovery_windows jobs \
+    {table_traffic,backfills,heatmap,hot_keys,table_jobs}'?table=tercet-canary-a'; do
+    expect status=200 console "views/$view" -b "$dir/cookies" -H "X-CSRF-Token: ${BASH_REMATCH[1]}" &
+    pids+=($!)
+  done
+  for pid in "${pids[@]}"; do wait "$pid"; done
+}
+
 start_cluster
 await_probes 10
 use_and_revoke_a_key
 tercet local stop storage-a --data "$dir/data"
 await_probes 4
+read_console_views
 tercet local start storage-a --data "$dir/data"
 tercet local kill storage-b --data "$dir/data"
 tercet local start storage-b --data "$dir/data"
