@@ -13,7 +13,7 @@ enum {
     MINUTE_MS = 60000,
     MINUTES_DEFAULT = 10,
     MINUTES_MAX = 360,
-    POSITION_BYTES = 2, /* of a key's hash: enough for an axis, too few to identify the key */
+    POSITION_BYTES = 2, /* of a key's hash: enough for an axis */
 };
 
 static tc_err find_subject(struct view *v, struct hot_subject *ret_subject) {
@@ -82,7 +82,9 @@ static void emit_event(const struct view *v, const struct hot_subject *s,
     emit_uint("group", event->group_id);
     emit_text("reason", event->reason);
     emit_uint("permille", event->permille);
-    emit_key(v, s, event->key);
+    /* The position of a hot key would let the caller check a guess of that key. */
+    if (v->shows_keys || event->kind != TERCET__PB__HEAT_EVENT_KIND__HEAT_EVENT_HOT_KEY)
+        emit_key(v, s, event->key);
     emit_end();
 }
 
