@@ -10,7 +10,7 @@ if [ -d /keys ]; then # older Compose files have no such volume
 fi
 [ -f node.crt ] && exit 0
 names=""
-for kind in storage memds gac router archiver scrubber backup streams trigger autoadmin canary; do
+for kind in storage memds gac router archiver scrubber backup streams trigger console autoadmin canary; do
   for zone in a b c; do names="$names,DNS:$kind-$zone,DNS:$kind-${zone}2"; done # the second name is for a node that is added later
 done
 openssl ecparam -name prime256v1 -genkey -noout -out ca.key

@@ -1,4 +1,4 @@
-# Lets the `tercet` command find the cluster in every pod. The daemons do not read these files.
+# Lets the `tercet` command find the cluster in every pod. The console also reads `daemons`.
 apiVersion: v1
 kind: ConfigMap
 metadata:
