@@ -134,6 +134,43 @@ def test_every_type_survives_the_editor(console, db, table):
     assert stored(db, table) == [EVERY_TYPE, EVERY_TYPE | {"sk": {"N": "2"}, "sizes": {"NS": ["1.5"]}}]
 
 
+def test_edits_survive_escape_and_maps_are_merged_by_member(console, db, table):
+    def item(**texts):
+        return KEY | {"map": {"M": {name: {"S": text} for name, text in texts.items()}}}
+
+    db.put_item(TableName=table, Item=item(mine="old", theirs="old"))
+    page = console.open(f"/tables/{table}/items")
+    click(page, "Open item 1")
+    field(page, "Value of map.mine").fill("new")
+    for _ in range(2):
+        page.keyboard.press("Escape")
+        expect(page.get_by_role("dialog")).to_contain_text("Choose Cancel to discard them")
+    db.put_item(TableName=table, Item=item(mine="old", theirs="new"))
+    click(page, "Save")
+    click(page, "Merge with my changes")
+    save(page)
+    assert stored(db, table) == [item(mine="new", theirs="new")]
+
+
+def test_the_editor_reports_a_repeated_name_and_a_failure_after_leaving(console, table):
+    page = console.open(f"/tables/{table}/items")
+    click(page, "Create item")
+    click(page, "JSON")
+    field(page, "DynamoDB JSON").fill('{"pk": {"S": "}"}, "sk": {"N": "1"}, "pk": {"S": "b"}}')
+    click(page, "Save")
+    shows(page, "two attributes named pk")
+
+    held = []
+    page.route("**/api/dynamodb/PutItem", lambda route: held.append(route))
+    field(page, "DynamoDB JSON").fill('{"pk": {"S": "a"}, "sk": {"N": "1"}}')
+    with page.expect_request("**/api/dynamodb/PutItem"):
+        click(page, "Save")
+    page.goto("/#/partiql")
+    expect(field(page, "Statement")).to_be_visible()
+    held[0].abort()
+    expect(page.get_by_text("An action on an earlier page failed")).to_be_visible()
+
+
 def test_concurrent_changes_are_not_overwritten(console, db, table):
     def write(**texts):
         db.update_item(TableName=table, Key=KEY, AttributeUpdates={name: {"Value": {"S": text}} for name, text in texts.items()})
@@ -227,6 +264,9 @@ def test_partiql(console, db, table):
     click(page, "Run scan")
     expect(rows(page)).to_contain_text([DIGITS])
     console.check("partiql-busy")
+    run_statement(page, f"""UPDATE "{table}" SET note = 'updated' WHERE pk = 'a' AND sk = 1 RETURNING ALL NEW *""")
+    console.confirm(table)
+    shows(page, "Returned item")
     run_statement(page, f"""DELETE FROM "{table}" WHERE pk = 'b' AND sk = {DIGITS}""")
     console.confirm(table)
     shows(page, "The statement was executed")
@@ -295,11 +335,12 @@ def test_a_reader_changes_nothing(reader, db, table):
     add_attribute(page, "flag", "Boolean")
     click(page, "Save")
     shows(page, "Access denied")
-    page.keyboard.press("Escape")
+    click(page, "Cancel")
     choose_file(page, b"pk,sk\nb,1\n")
     click(page, "Import 1 row")
     shows(page, "Import incomplete. Imported 0 of 1 row")
     run_statement(reader.open("/partiql"), f"""UPDATE "{table}" SET x = 1 WHERE pk = 'a' AND sk = 1""")
+    reader.confirm(table)
     shows(page, "Access denied")
     assert stored(db, table) == [KEY]
 

@@ -151,6 +151,11 @@ def test_settings_reach_the_table(console, db, name):
     submit(page, {"Key": "__proto__", "Value": "red"})
     press(page, "Edit tag __proto__")
     submit(page, {"Value": "blue"})
+    press(page, "Add tag")
+    fill(page.get_by_role("dialog"), {"Key": "__proto__"})
+    press(page, "Save")
+    expect(page.get_by_role("dialog")).to_contain_text("already exists")
+    press(page, "Cancel")
     assert db.list_tags_of_resource(ResourceArn=table["TableArn"])["Tags"] == [{"Key": "__proto__", "Value": "blue"}]
     press(page, "Remove tag __proto__")
     submit(page)

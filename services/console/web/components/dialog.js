@@ -3,12 +3,14 @@ import { action } from "../lib/resource.js";
 import { literal } from "../lib/text.js";
 import { button, form, textField } from "./form.js";
 import { errorNotice } from "./status.js";
+import { reportFailure } from "./toast.js";
 
 /**
  * @typedef {object} DialogAttrs
  * @property {Children} title
  * @property {() => unknown} onclose must stop rendering the dialog
  * @property {() => unknown} [onsubmit] if it rejects, the dialog stays open and shows the error
+ * @property {() => boolean} [isEdited] while it returns true, Escape does not close the dialog
  * @property {string} [submitLabel]
  * @property {boolean} [danger]
  * @property {boolean} [disabled] disables the submit button
@@ -25,23 +27,46 @@ export const Dialog = () => {
     await attrs.onsubmit?.();
     attrs.onclose();
   });
-  // Closing during a change would hide its outcome.
-  const oncancel = (/** @type {Event} */ event) => (submit.busy ? event.preventDefault() : undefined);
+  let removed = false;
+
+  /** The Back button can remove a dialog during its change. @param {DialogAttrs} attrs */
+  async function run(attrs) {
+    await submit.run(attrs);
+    if (removed && submit.error) reportFailure(`An action on an earlier page failed. ${submit.error.message}`);
+  }
+
+  /**
+   * Escape must not hide the outcome of a change or discard edits. Browsers do not let a page cancel it twice in a row,
+   * so the dialog opens again instead.
+   * @param {DialogAttrs} attrs @param {HTMLDialogElement} dialog
+   */
+  function onescape(attrs, dialog) {
+    if (removed) return;
+    if (submit.busy || attrs.isEdited?.()) {
+      if (!submit.busy) submit.error = new Error("Your changes have not been saved. Choose Cancel to discard them.");
+      dialog.showModal();
+    } else {
+      attrs.onclose();
+    }
+  }
 
   return {
     oncreate: ({ dom }) => /** @type {HTMLDialogElement} */ (dom).showModal(),
-    onremove: () => queueMicrotask(() => opener instanceof HTMLElement && opener.focus()),
+    onremove() {
+      removed = true;
+      queueMicrotask(() => opener instanceof HTMLElement && opener.focus());
+    },
     view({ attrs, children }) {
       const { title, onsubmit, submitLabel = "Save", danger, disabled, wide } = attrs;
-      const onclose = () => attrs.onclose();
-      return m("dialog.dialog", { class: wide ? "wide" : "", "aria-labelledby": titleId, oncancel, onclose },
-        form(() => onsubmit && submit.run(attrs),
+      const onclose = (/** @type {{target: HTMLDialogElement}} */ { target }) => onescape(attrs, target);
+      return m("dialog.dialog", { class: wide ? "wide" : "", "aria-labelledby": titleId, onclose },
+        form(() => onsubmit && run(attrs),
           m("h2", { id: titleId }, title),
           children,
           m("footer.stack",
             errorNotice(submit.error),
             m(".row",
-              button({ onclick: onclose, disabled: submit.busy }, onsubmit ? "Cancel" : "Close"),
+              button({ onclick: () => attrs.onclose(), disabled: submit.busy }, onsubmit ? "Cancel" : "Close"),
               onsubmit && button({ type: "submit", kind: danger ? "danger" : "primary", busy: submit.busy, disabled }, submitLabel)))));
     },
   };

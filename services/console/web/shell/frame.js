@@ -2,7 +2,7 @@
 import { button } from "../components/form.js";
 import { page } from "../components/layout.js";
 import { errorNotice, loading } from "../components/status.js";
-import { toastRegion } from "../components/toast.js";
+import { failureRegion, toastRegion } from "../components/toast.js";
 import { signOut } from "../lib/api.js";
 import { resource } from "../lib/resource.js";
 import { currentPath, matchPath } from "../lib/router.js";
@@ -75,7 +75,7 @@ export const Frame = () => {
             m("button.button.menu-button", { "aria-expanded": String(menuOpen), onclick: () => (menuOpen = !menuOpen) }, "Menu")),
           navigation(match.route.title, () => void (menuOpen = false)),
           account(identity)),
-        m("main", { tabindex: -1 }, [m(Outlet, { key: path, ...match })]),
+        m("main", { tabindex: -1 }, failureRegion(), [m(Outlet, { key: path, ...match })]),
         toastRegion());
     },
   };

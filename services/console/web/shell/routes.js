@@ -14,9 +14,7 @@ export const ROUTES = [
   { pattern: "/requests", title: "Requests", load: () => import("../pages/requests/index.js") },
   { pattern: "/requests/:id", title: "Requests", load: () => import("../pages/requests/request.js") },
   { pattern: "/access", title: "Access", load: () => import("../pages/access/index.js") },
-  { pattern: "/docs/:area/:name", title: "Manual", load: () => import("../pages/docs/index.js") },
   { pattern: "/access/:tab", title: "Access", load: () => import("../pages/access/index.js") },
-  { pattern: "/docs/:area/:name", title: "Manual", load: () => import("../pages/docs/index.js") },
   { pattern: "/access/:tab/:id", title: "Access", load: () => import("../pages/access/index.js") },
   { pattern: "/docs/:area/:name", title: "Manual", load: () => import("../pages/docs/index.js") },
 ];

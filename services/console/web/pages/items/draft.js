@@ -77,9 +77,24 @@ export function fromDrafts(drafts, prefix = "") {
 /** @param {Item} item */
 export const toJson = (item) => JSON.stringify(item, null, 2).split("\n").map(visible).join("\n");
 
+/** JSON.parse keeps only the last member of each name. @param {string} json must be valid */
+function rejectRepeatedNames(json) {
+  /** @type {Set<string>[]} */
+  const objects = [];
+  for (const [token, string, colon] of json.matchAll(/("[^"\\]*(?:\\.[^"\\]*)*")\s*(:)?|[{}]/g)) {
+    if (token === "{") objects.unshift(new Set());
+    if (token === "}") objects.shift();
+    if (!colon) continue;
+    const name = JSON.parse(string);
+    if (objects[0].has(name)) throw new Error(`There are two attributes named ${name}.`);
+    objects[0].add(name);
+  }
+}
+
 /** @param {string} text */
 export function fromJson(text) {
   const item = JSON.parse(text);
+  rejectRepeatedNames(text);
   if (!isObject(item)) throw new Error('An item must be a JSON object, such as {"id": {"S": "a"}}.');
   return fromDrafts(toDrafts(item, []));
 }

@@ -32,6 +32,15 @@ class Edit {
     this.mode = "Form";
     this.load(original ?? Object.fromEntries(schema.keys.map(({ name, type }) => [name, { [type]: "" }])));
     if (this.json.split("\n").length > FORM_LINES_MAX) this.mode = "JSON";
+    this.initial = this.item;
+  }
+
+  get changed() {
+    try {
+      return changedNames(this.initial, this.item).length > 0;
+    } catch {
+      return true; // only an edit can make the item invalid
+    }
   }
 
   get item() {
@@ -68,7 +77,7 @@ function conflictNotice(original, current, onclick) {
   const actions = button({ small: true, onclick }, current ? "Merge with my changes" : "Continue as a new item");
   return m(".stack", { oncreate: ({ dom }) => dom.scrollIntoView({ block: "center" }) },
     notice({ tone: "warn", title: `This item was ${current ? "changed" : "deleted"} after you opened it`, actions },
-      current && "Merging keeps your value of each attribute that you edited. Review the result, and save again."),
+      current && "Merging keeps your value of each attribute that you edited, including a whole list or set. Review the result, and save again."),
     current && comparison(changedNames(original, current), [["When opened", original], ["Now", current]]));
 }
 
@@ -101,7 +110,7 @@ export const Editor = ({ attrs: { schema, item, onclose, onadd, onchange } }) =>
     view() {
       const { original, conflict, mode } = edit;
       return [
-        m(Dialog, { title: original ? "Edit item" : "Create item", wide: true, onsubmit: save, onclose },
+        m(Dialog, { title: original ? "Edit item" : "Create item", wide: true, onsubmit: save, isEdited: () => edit.changed, onclose },
           m(".spread",
             segmented({ label: "View", options: ["Form", "JSON"], value: mode, onchange: (next) => step.run(() => edit.load(edit.item, next)) }),
             original && m(".row",

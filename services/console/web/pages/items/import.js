@@ -3,7 +3,7 @@ import { Dialog } from "../../components/dialog.js";
 import { button, checkbox, selectField, textField } from "../../components/form.js";
 import { errorNotice, loaded, notice, progress } from "../../components/status.js";
 import { DataTable } from "../../components/table.js";
-import { toast } from "../../components/toast.js";
+import { reportFailure } from "../../components/toast.js";
 import { convert } from "../../lib/api.js";
 import { count, plural } from "../../lib/format.js";
 import { resource } from "../../lib/resource.js";
@@ -118,7 +118,7 @@ export const ImportDialog = ({ attrs: { schema, onclose, onchange } }) => {
     addEventListener("beforeunload", confirmLeaving);
     await loader.run();
     removeEventListener("beforeunload", confirmLeaving);
-    if (removed) toast(`The import was interrupted after ${count(loader.written)} of ${plural(writes.length, "row")}`);
+    if (removed) reportFailure(`The import into ${schema.name} was interrupted after ${count(loader.written)} of ${plural(writes.length, "row")}`);
     else onchange();
   }
 

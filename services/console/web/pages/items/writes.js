@@ -49,9 +49,16 @@ export async function deleteItem(schema, original) {
   return writeIf("DeleteItem", { TableName: schema.name, Key: keyOf(schema, original), Expected: valuesOf(original, Object.keys(original), {}) });
 }
 
-/** Apply the user's changes to a newer version of the item. @param {Item} original @param {Item} edited @param {Item} current @returns {Item} */
+/**
+ * Apply the user's changes to a newer version of the item. Maps are merged member by member.
+ * @param {Item} original @param {Item} edited @param {Item} current @returns {Item}
+ */
 export function rebase(original, edited, current) {
-  const changed = new Set(changedNames(original, edited));
-  const kept = Object.entries(current).filter(([name]) => !changed.has(name));
-  return Object.fromEntries([...kept, ...Object.entries(edited).filter(([name]) => changed.has(name))]);
+  const merged = new Map(Object.entries(current));
+  for (const name of changedNames(original, edited)) {
+    const [base, mine, theirs] = [original, edited, current].map((item) => attribute(item, name));
+    if (mine) merged.set(name, mine.M && theirs?.M ? { M: rebase(base?.M ?? {}, mine.M, theirs.M) } : mine);
+    else merged.delete(name);
+  }
+  return Object.fromEntries(merged);
 }

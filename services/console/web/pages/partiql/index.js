@@ -1,9 +1,10 @@
-// Runs one PartiQL statement. It is planned first, so that a scan or a deletion can be confirmed.
+// Runs one PartiQL statement. It is planned first, so that a scan, an update or a deletion can be confirmed.
 import { ConfirmByName, Dialog } from "../../components/dialog.js";
 import { button, form, textArea } from "../../components/form.js";
 import { card, facts, page } from "../../components/layout.js";
 import { errorNotice, notice } from "../../components/status.js";
 import { ApiError, convert, dynamodb } from "../../lib/api.js";
+import { sentence } from "../../lib/format.js";
 import { action } from "../../lib/resource.js";
 import { literal } from "../../lib/text.js";
 import { scanDialog, unitsText } from "../items/cost.js";
@@ -68,8 +69,9 @@ const PartiqlPage = () => {
       const read = await planSelect(statement, table, index);
       if (read.scans) dialog = () => scanDialog(read, () => show(read), onclose);
       else show(read);
-    } else if (verb === "DELETE") {
-      dialog = () => m(ConfirmByName, { title: "Delete this item?", name: table, onsubmit: write, onclose }, m("code", literal(statement)));
+    } else if (verb === "UPDATE" || verb === "DELETE") {
+      const labels = { title: `${sentence(verb)} this item?`, submitLabel: sentence(verb) };
+      dialog = () => m(ConfirmByName, { ...labels, name: table, onsubmit: write, onclose }, m("code", literal(statement)));
     } else {
       await write();
     }

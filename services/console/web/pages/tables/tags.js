@@ -19,7 +19,7 @@ async function listTags(ResourceArn, NextToken) {
 }
 
 // Mithril would mistake attributes with a member named `tag` for a child.
-const TagDialog = draftDialog((/** @type {{arn: string, existing?: Tag}} */ { arn, existing: tag }) => {
+const TagDialog = draftDialog((/** @type {{arn: string, existing?: Tag, isListed?: (key: string) => unknown}} */ { arn, existing: tag, isListed }) => {
   const draft = { Key: "", Value: "", ...tag };
   const hint = "Letters, digits, spaces and + - = . _ : / @";
   return {
@@ -28,7 +28,10 @@ const TagDialog = draftDialog((/** @type {{arn: string, existing?: Tag}} */ { ar
       tag ? m("p.mono", literal(tag.Key)) : textField({ label: "Key", hint, attrs: { required: true }, ...bind(draft, "Key") }),
       textField({ label: "Value", hint, ...bind(draft, "Value") }),
     ],
-    onsubmit: () => dynamodb("TagResource", { ResourceArn: arn, Tags: [draft] }),
+    async onsubmit() {
+      if (isListed?.(draft.Key)) throw new Error("A tag with this key already exists. Edit it, or choose another key.");
+      await dynamodb("TagResource", { ResourceArn: arn, Tags: [draft] });
+    },
   };
 });
 
@@ -36,6 +39,7 @@ const TagDialog = draftDialog((/** @type {{arn: string, existing?: Tag}} */ { ar
 export const Tags = ({ attrs: { arn } }) => {
   const tags = resource(() => listTags(arn));
   const dialogs = dialogSlot(tags.refresh);
+  const isListed = (/** @type {string} */ key) => tags.data?.some(({ Key }) => Key === key);
 
   /** @param {Tag} tag */
   function actions(tag) {
@@ -54,7 +58,7 @@ export const Tags = ({ attrs: { arn } }) => {
   return {
     onremove: tags.stop,
     view: () =>
-      card({ title: "Tags", actions: button({ onclick: dialogs.opener(TagDialog, { arn }) }, "Add tag") },
+      card({ title: "Tags", actions: button({ onclick: dialogs.opener(TagDialog, { arn, isListed }) }, "Add tag") },
         loaded(tags, (rows) => m(DataTable, { label: "Tags", rows, columns, empty: m("p.muted", "This table has no tags.") })),
         dialogs.view()),
   };
