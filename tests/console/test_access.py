@@ -89,7 +89,7 @@ def test_a_managed_policy_has_versions_and_is_kept_while_a_role_uses_it(console,
     page.get_by_label("Policy document").fill(policy(Effect="Maybe"))
     press(page, "Save")
     expect(page.get_by_role("dialog")).to_contain_text("MalformedPolicyDocument")
-    page.keyboard.press("Escape")
+    press(page, "Cancel")
     submit(page, "Edit policy", {"Policy document": policy(Sid="Second")})
     expect(page.locator(".access-document")).to_contain_text("Second")
     submit(page, "View v1")
@@ -172,6 +172,44 @@ def test_a_denied_deletion_leaves_the_keys(browse, user_key, iam):
     console.confirm(user)
     expect(console.page.get_by_role("dialog")).to_contain_text("iam:DeleteUser on")
     assert len(iam.list_access_keys(UserName=user)["AccessKeyMetadata"]) == 1
+
+
+def test_an_interrupted_deletion_leaves_a_role_without_access(console, iam, name):
+    trust = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": "000000000000"}}]}
+    arn = iam.create_role(RoleName=name, AssumeRolePolicyDocument=json.dumps(trust))["Role"]["Arn"]
+    iam.put_role_policy(RoleName=name, PolicyName="first", PolicyDocument=policy(Effect="Deny"))
+    iam.put_role_policy(RoleName=name, PolicyName="second", PolicyDocument=policy())
+    page = console.open(f"/access/roles/{name}")
+    page.route("**/api/iam", lambda route: route.abort() if "PolicyName=second" in route.request.post_data else route.continue_())
+    for progress in ("2 of 5", "1 of 4"):
+        press(page, "Delete role")
+        console.confirm(name)
+        expect(page.get_by_role("dialog")).to_contain_text(f"stopped after {progress} steps")
+        [result] = iam.simulate_principal_policy(PolicySourceArn=arn, ActionNames=["dynamodb:GetItem"])["EvaluationResults"]
+        assert result["EvalDecision"] == "explicitDeny"
+        press(page, "Cancel")
+    console.restore()
+    confirm(console, "Delete role", name)
+    with pytest.raises(iam.exceptions.NoSuchEntityException):
+        iam.get_role(RoleName=name)
+
+
+def test_a_stale_page_does_not_overwrite_policies(console, iam, user_key):
+    user = user_key("dynamodb:ListTables")["UserName"]
+    page = console.open(f"/access/users/{user}")
+    press(page, "Edit main")
+    iam.put_user_policy(UserName=user, PolicyName="main", PolicyDocument=policy(Sid="Theirs"))
+    press(page, "Save")
+    expect(page.get_by_role("dialog")).to_contain_text("was changed after this page loaded")
+    press(page, "Cancel")
+    expect(page.locator(".access-document")).to_contain_text("Theirs")
+
+    iam.put_user_policy(UserName=user, PolicyName="added", PolicyDocument=policy())
+    press(page, "Add inline policy")
+    page.get_by_label("Name", exact=True).fill("added")
+    press(page, "Create")
+    expect(page.get_by_role("dialog")).to_contain_text("already exists")
+    iam.delete_user_policy(UserName=user, PolicyName="added")
 
 
 def test_a_list_recovers_from_a_failure(console):

@@ -8,6 +8,7 @@ import { accessHref, call, list, named, nameInArn } from "./iam.js";
 import { listAttached, listInline } from "./identity-policies.js";
 import { listKeys } from "./keys.js";
 import { listMemberships } from "./memberships.js";
+import { policyOf } from "./parts.js";
 
 /** @typedef {import("./iam.js").Kind} Kind */
 /** @typedef {{action: string, params: Record<string, string>}} Step */
@@ -19,8 +20,11 @@ const EFFECT = {
   Policy: "This permanently deletes all versions of the policy.",
 };
 
+const LOCKOUT = { PolicyName: "TercetDeletionInProgress", PolicyDocument: policyOf({ Effect: "Deny", Action: "*", Resource: "*" }) };
+
 /**
- * A user's keys go first, because removing a policy with a Deny could widen their access.
+ * Removing a policy with a Deny could widen access, so access ends first: a user loses its keys, and a group its users.
+ * A role's sessions cannot be deleted, so a policy denies them everything until the other policies are gone.
  * @param {import("./iam.js").Identity} identity
  * @returns {Promise<Step[]>}
  */
@@ -33,11 +37,15 @@ async function identitySteps(identity) {
     listAttached(identity),
     listInline(identity),
   ]);
+  const lockouts = kind === "Role" ? [LOCKOUT] : [];
+  const last = lockouts.map(({ PolicyName }) => PolicyName);
+  const inlineInOrder = [...inline.filter((PolicyName) => !last.includes(PolicyName)), ...last];
   return [
+    ...lockouts.map((policy) => step("PutRolePolicy", policy)),
     ...keys.map(({ AccessKeyId }) => step("DeleteAccessKey", { AccessKeyId })),
     ...memberships.map((other) => step("RemoveUserFromGroup", named(other))),
     ...attached.map((PolicyArn) => step(`Detach${kind}Policy`, { PolicyArn })),
-    ...inline.map((PolicyName) => step(`Delete${kind}Policy`, { PolicyName })),
+    ...inlineInOrder.map((PolicyName) => step(`Delete${kind}Policy`, { PolicyName })),
   ];
 }
 
@@ -59,17 +67,26 @@ function isSignedInAs(kind, name) {
   return kind === "User" && arn.includes(":user/") && nameInArn(arn) === name.toLowerCase();
 }
 
+/** @param {Step[]} steps */
+async function runSteps(steps) {
+  for (const [done, { action, params }] of steps.entries()) {
+    await call(action, params).catch((error) => {
+      if (done) error.message = `The deletion stopped after ${done} of ${steps.length} steps. Delete again to finish. ${error.message}`;
+      throw error;
+    });
+  }
+}
+
 /** @param {Kind} kind @param {string} id */
 async function deleteEntity(kind, id) {
   if (isSignedInAs(kind, id)) throw new Error(`You are signed in as ${id}. Sign in as someone else to delete it.`);
   const identity = { kind, name: id };
-  const remove = () => call(`Delete${kind}`, kind === "Policy" ? { PolicyArn: id } : named(identity));
+  const removal = { action: `Delete${kind}`, params: kind === "Policy" ? { PolicyArn: id } : named(identity) };
   // The first attempt shows whether the caller may delete the entity, before any part of it is removed.
-  await remove().catch(async (error) => {
+  await runSteps([removal]).catch(async (error) => {
     if (error.type !== "DeleteConflict") throw error;
     const steps = await (kind === "Policy" ? policySteps(id) : identitySteps(identity));
-    for (const { action, params } of steps) await call(action, params);
-    await remove();
+    await runSteps([...steps, removal]);
   });
 }
 

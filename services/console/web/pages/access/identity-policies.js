@@ -69,7 +69,7 @@ export const InlinePolicies = ({ attrs: identity }) => {
     asksName: true,
     document: EXAMPLE_POLICY,
     async save(name, document) {
-      if (policies.data?.some(({ PolicyName }) => PolicyName.toLowerCase() === name.toLowerCase())) {
+      if ((await listInline(identity)).some((other) => other.toLowerCase() === name.toLowerCase())) {
         throw new Error(`The inline policy ${name} already exists. Edit it, or choose another name.`);
       }
       await put(name, document);
@@ -79,7 +79,8 @@ export const InlinePolicies = ({ attrs: identity }) => {
   /** @param {import("./iam.js").Fields} policy */
   function entry({ PolicyName, PolicyDocument }) {
     const document = decodeURIComponent(PolicyDocument);
-    const edit = dialogs.opener(EditDialog, { title: `Edit ${PolicyName}`, document, save: (_, text) => put(PolicyName, text) });
+    const reread = async () => decodeURIComponent((await get(PolicyName)).PolicyDocument);
+    const edit = dialogs.opener(EditDialog, { title: `Edit ${PolicyName}`, document, reread, save: (_, text) => put(PolicyName, text) });
     const remove = confirmedButton(dialogs, {
       verb: "Delete",
       subject: PolicyName,

@@ -62,6 +62,7 @@ function trustPolicy(dialogs, { RoleName, AssumeRolePolicyDocument }) {
   const edit = dialogs.opener(EditDialog, {
     title: "Edit the trust policy",
     document,
+    reread: async () => decodeURIComponent((await call("GetRole", { RoleName })).Role.AssumeRolePolicyDocument),
     save: (_, PolicyDocument) => call("UpdateAssumeRolePolicy", { RoleName, PolicyDocument }),
   });
   const actions = rowButton("Edit", "trust policy", edit);

@@ -56,17 +56,25 @@ export const entries = (rows, none) =>
     : m("ul.access-entries", rows.map(([what, buttons]) => m("li", m(".row", what), m(".row", buttons))));
 
 /**
- * Asks for a name, a policy document, or both.
+ * Asks for a name, a policy document, or both. IAM has no conditional writes, so `reread` fetches the stored document
+ * just before it is replaced.
  * @type {Component<{title: string, asksName?: boolean, document?: string, documentLabel?: string, hint?: string,
- *   save: (name: string, document: string) => Promise<unknown>, onclose: () => void}>}
+ *   reread?: () => Promise<string>, save: (name: string, document: string) => Promise<unknown>, onclose: () => void}>}
  */
-export const EditDialog = ({ attrs: { title, asksName, document, documentLabel, hint, save, onclose } }) => {
+export const EditDialog = ({ attrs: { title, asksName, document, documentLabel, hint, reread, save, onclose } }) => {
   let name = "";
   let text = indented(document ?? "");
-  const onsubmit = () => save(name.trim(), text.trim());
+  const initial = text;
+  const isEdited = () => text !== initial;
+  async function onsubmit() {
+    if (reread && (await reread()) !== document) {
+      throw new Error("The policy was changed after this page loaded. Copy your text, choose Cancel, and edit the current policy.");
+    }
+    await save(name.trim(), text.trim());
+  }
   return {
     view: () =>
-      m(Dialog, { title, onclose, onsubmit, submitLabel: asksName ? "Create" : "Save", wide: Boolean(document) }, [
+      m(Dialog, { title, onclose, onsubmit, isEdited, submitLabel: asksName ? "Create" : "Save", wide: Boolean(document) }, [
         asksName &&
           textField({
             label: "Name",

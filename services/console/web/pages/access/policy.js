@@ -23,6 +23,9 @@ async function loadVersions(PolicyArn) {
   );
 }
 
+/** @param {Version[]} versions */
+const documentInEffect = (versions) => versions.find((version) => version.inEffect)?.document ?? "";
+
 /** @type {Component<{PolicyArn: string, version: Version, onclose: () => void}>} */
 const VersionDialog = ({ attrs: { PolicyArn, version: { VersionId, document }, onclose } }) => {
   const onsubmit = () => call("SetDefaultPolicyVersion", { PolicyArn, VersionId });
@@ -49,7 +52,7 @@ function versionEntry(dialogs, PolicyArn, version) {
 
 /** @param {DialogSlot} dialogs @param {string} PolicyArn @param {Version[]} versions */
 function documentCards(dialogs, PolicyArn, versions) {
-  const document = versions.find((version) => version.inEffect)?.document ?? "";
+  const document = documentInEffect(versions);
   if (isBuiltIn(PolicyArn)) {
     return card({ title: "Document", subtitle: "A built-in policy cannot be changed." }, documentView(document));
   }
@@ -57,6 +60,7 @@ function documentCards(dialogs, PolicyArn, versions) {
     title: `Edit ${nameInArn(PolicyArn)}`,
     hint: "Saving creates a version and puts it into effect. A policy can have five versions.",
     document,
+    reread: async () => documentInEffect(await loadVersions(PolicyArn)),
     save: (_, PolicyDocument) => call("CreatePolicyVersion", { PolicyArn, PolicyDocument, SetAsDefault: "true" }),
   });
   return [
