@@ -173,12 +173,19 @@ static tc_err transfer(uint32_t store, const void *message, struct tc_buf *out) 
     return TC_OK;
 }
 
+/* Clients put no load on the modeled stores, and a report without active replicas is empty. */
+static tc_err activity(uint32_t store, const void *message, struct tc_buf *out) {
+    (void)store, (void)message, (void)out;
+    return TC_OK;
+}
+
 static const struct method {
     const char *name;
     const ProtobufCMessageDescriptor *request;
     tc_err (*serve)(uint32_t store, const void *message, struct tc_buf *out);
 } methods[] = {
     {"NodeInfo", &tercet__pb__node_info_request__descriptor, node_info},
+    {"Activity", &tercet__pb__activity_request__descriptor, activity},
     {"SystemChanges", &tercet__pb__system_changes_request__descriptor, system_changes},
     {"SetDirectory", &tercet__pb__directory__descriptor, set_directory},
     {"CreateReplica", &tercet__pb__create_replica_request__descriptor, create_replica},
