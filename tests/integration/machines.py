@@ -26,6 +26,7 @@ import waiting
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / name) for name in ("chaos", "common")]
 from console_check import check_console  # noqa: E402
+
 from net import HUB, Host, make_hub  # noqa: E402
 
 BIN, WORK = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2])
