@@ -20,7 +20,11 @@ export function headline({ summary: s }) {
       tone: s.shortGroups ? "warn" : undefined,
     }),
     stat({ label: "Fullest disk", value: known(s.fullestDiskPercent, (n) => percent(n / 100)), hint: literal(s.fullestNode) }),
-    stat({ label: "Latest restore point", value: known(s.restorePointAgeS, age), hint: "Earlier writes are archived" }),
+    stat({
+      label: "Latest restore point",
+      value: known(s.restorePointAgeS, age),
+      hint: s.restorePointAgeS === null ? "No archive, or no scrubber responds" : "Earlier writes are archived",
+    }),
     stat({ label: "Running jobs", value: known(s.jobsRunning, count), hint: `${count(s.jobsWaiting ?? 0)} waiting` }),
   ]);
 }
