@@ -64,7 +64,7 @@ export function drainsCard({ stores, formatLevel }) {
   const none =
     formatLevel === null
       ? "Drains are unknown while the system tables cannot be read."
-      : ["No node is being drained. To empty a node before you remove it, run ", m("code", "tercet drain NODE"), "."];
+      : ["No reachable node is being drained. To empty a node before you remove it, run ", m("code", "tercet drain NODE"), "."];
   return card(
     { title: "Drains", actions: docLink("docs/runbooks/drain.md", "How to drain") },
     draining.length > 0 ? draining.map(drain) : m("p.muted", none),
