@@ -37,9 +37,11 @@ static void *work(void *user) {
     return NULL;
 }
 
-void pool_start(struct pool *p, const char *name) {
+void pool_start(struct pool *p, const char *name, size_t thread_count) {
+    TC_ASSERT(thread_count <= POOL_THREAD_COUNT);
+    p->thread_count = thread_count;
     daemon_queue_init(&p->queue);
-    for (struct worker *w = p->workers; w < p->workers + POOL_THREAD_COUNT; w++) {
+    for (struct worker *w = p->workers; w < p->workers + thread_count; w++) {
         w->pool = p;
         w->signer = sigv4_new();
         int error = pthread_create(&w->thread, NULL, work, w);
@@ -50,7 +52,7 @@ void pool_start(struct pool *p, const char *name) {
 
 void pool_stop(struct pool *p) {
     daemon_queue_close(&p->queue);
-    for (size_t i = 0; i < POOL_THREAD_COUNT; i++)
+    for (size_t i = 0; i < p->thread_count; i++)
         pthread_join(p->workers[i].thread, NULL);
 }
 

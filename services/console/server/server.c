@@ -32,7 +32,7 @@ static const struct endpoint {
     {"POST", "explain", serve_explain, .pool = POOL_API, .takes_name = true},
     {"POST", "iam", serve_form, .pool = POOL_API},
     {"POST", "sts", serve_form, .pool = POOL_API},
-    {"POST", "convert", serve_convert, .pool = POOL_API, .takes_name = true},
+    {"POST", "convert", serve_convert, .pool = POOL_CONVERT, .takes_name = true},
     {"GET", "views", serve_view, .pool = POOL_VIEWS, .takes_name = true},
 };
 
@@ -160,8 +160,9 @@ struct server *server_start(const struct server_config *config) {
                                                    .storage = o->storage.items,
                                                    .storage_count = o->storage.count});
     s->cache = cache_new(daemon_now_ns);
-    pool_start(&s->pools[POOL_API], "api");
-    pool_start(&s->pools[POOL_VIEWS], "views");
+    pool_start(&s->pools[POOL_API], "api", POOL_THREAD_COUNT);
+    pool_start(&s->pools[POOL_VIEWS], "views", POOL_THREAD_COUNT);
+    pool_start(&s->pools[POOL_CONVERT], "convert", CONVERT_THREAD_COUNT);
     return s;
 }
 

@@ -1,7 +1,7 @@
 /* The console's endpoints (services/console/README.md).
  *
  * The HTTP loop serves static files and checks sessions. Everything that may block runs in one of
- * two thread pools, so that slow API requests and slow views cannot delay each other. */
+ * three thread pools, so that API requests, views and conversions cannot delay each other. */
 #ifndef TC_CONSOLE_SERVER_H
 #define TC_CONSOLE_SERVER_H
 

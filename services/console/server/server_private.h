@@ -15,11 +15,13 @@
 
 enum {
     POOL_THREAD_COUNT = 12,
+    CONVERT_THREAD_COUNT = 2, /* each may hold 128 MB */
 };
 
 enum pool_kind {
     POOL_API,
     POOL_VIEWS,
+    POOL_CONVERT,
     POOL_COUNT,
 };
 
@@ -36,6 +38,7 @@ struct worker {
 struct pool {
     struct daemon_queue queue;
     _Atomic size_t queued_count;
+    size_t thread_count;
     struct worker workers[POOL_THREAD_COUNT];
 };
 
@@ -89,7 +92,7 @@ void job_fail(struct job *j, struct failure failure);
 void job_respond(struct job *j);
 
 /* pool.c */
-void pool_start(struct pool *p, const char *name);
+void pool_start(struct pool *p, const char *name, size_t thread_count);
 void pool_stop(struct pool *p);
 /* Run the job on a worker and respond, or respond with an error if the pool is overloaded. */
 void pool_submit(struct pool *p, struct job *j);
