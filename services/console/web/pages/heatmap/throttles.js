@@ -5,7 +5,7 @@ import { DataTable } from "../../components/table.js";
 import { clock, count } from "../../lib/format.js";
 import { seconds } from "./model.js";
 
-/** @typedef {{steps: {timeMs: number, throttles: Record<string, number>}[]}} Traffic */
+/** @typedef {{missingRouters: number, steps: {timeMs: number, throttles: Record<string, number>}[]}} Traffic */
 /** @typedef {{cause: string, advice: string, code?: string}} Reason */
 
 const BY_PARTITION = { cause: "A partition reached its limit", advice: "Spread the load over more keys, or raise the warm throughput." };
@@ -50,7 +50,9 @@ export const throttlesCard = (heat, traffic, isIndex) => card({ title: "Throttle
   loaded(traffic, (data) => m(DataTable, {
     label: "Throttled requests",
     rows: tally(heat, data, isIndex),
-    empty: empty({ title: "Nothing was throttled in this period" }, "Requests that exceed a limit are counted here, by reason."),
+    empty: data.missingRouters > 0
+      ? empty({ title: "No throttles are known" }, "Some routers did not report, so their throttles are missing.")
+      : empty({ title: "Nothing was throttled in this period" }, "Requests that exceed a limit are counted here, by reason."),
     columns: [
       { title: "Reason", cell: ({ cause, advice, code }) => m(".heatmap-prose", { title: code ?? "" }, cause, m(".small.muted", advice)) },
       { title: "Requests", numeric: true, cell: ({ requests }) => count(Math.round(requests)) },
