@@ -41,6 +41,18 @@ static void send_probe(struct serving *s, uint64_t now_ns) {
     route_call(s->route, &s->call);
 }
 
+/* Return true once the cluster's time is known or the wait for it has ended. */
+static bool poll_cluster_time(struct serving *s, uint64_t now_ns) {
+    if (__atomic_load_n(&s->waited_for_time, __ATOMIC_RELAXED))
+        return true;
+    if (s->first_served_ns == 0)
+        s->first_served_ns = now_ns;
+    if (route_wall_ms(s->route) == 0 && now_ns < s->first_served_ns + SERVING_TIME_WAIT_MS * MS_NS)
+        return false;
+    __atomic_store_n(&s->waited_for_time, 1, __ATOMIC_RELAXED);
+    return true;
+}
+
 static uint64_t run_serving(void *user, void **entries, size_t count, uint64_t now_ns) {
     struct serving *s = user;
     (void)entries, (void)count;
@@ -49,7 +61,7 @@ static uint64_t run_serving(void *user, void **entries, size_t count, uint64_t n
     if (quiet_ns < now_ns && !__atomic_load_n(&s->probing, __ATOMIC_ACQUIRE) &&
         route_ready(s->route))
         send_probe(s, now_ns);
-    if (served_ns == 0)
+    if (served_ns == 0 || !poll_cluster_time(s, now_ns))
         return now_ns + SERVING_STARTUP_POLL_MS * MS_NS;
     if (quiet_ns < now_ns)
         return now_ns + SERVING_POLL_MS * MS_NS;
@@ -72,9 +84,12 @@ void serving_stop(struct serving *s) {
 
 bool serving_now(const struct serving *s, struct tc_buf *ret_why) {
     uint64_t now_ns = daemon_now_ns(), served_ns = s->route ? route_served_ns(s->route) : 0;
-    if (served_ns != 0 && now_ns < served_ns + SERVING_WINDOW_MS * MS_NS)
+    bool reaches_storage = served_ns != 0 && now_ns < served_ns + SERVING_WINDOW_MS * MS_NS;
+    if (reaches_storage && __atomic_load_n(&s->waited_for_time, __ATOMIC_RELAXED))
         return true;
-    if (served_ns != 0)
+    if (reaches_storage)
+        tc_buf_append_str(ret_why, "the storage nodes have not reported the cluster's time yet");
+    else if (served_ns != 0)
         tc_buf_printf(ret_why,
                       "no storage leader has responded for %llu s, so requests cannot be "
                       "served",

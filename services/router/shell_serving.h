@@ -5,6 +5,9 @@
  * read every 2 s to the system group. If that read fails, it tries partitions of other tables in
  * rotation. A single unavailable table therefore does not take any router out of the load balancer,
  * whereas a total outage takes out all of them.
+ *
+ * A starting router also waits for the cluster's time, which requests from IAM users need. That
+ * wait is limited: storage nodes whose clocks disagree report no time, but still serve root keys.
  */
 #ifndef TC_SERVICES_ROUTER_SERVING_H
 #define TC_SERVICES_ROUTER_SERVING_H
@@ -18,6 +21,7 @@ enum {
     SERVING_POLL_MS = 250,
     SERVING_STARTUP_POLL_MS = 20, /* poll interval until the first response */
     SERVING_PROBE_MS = 1000,      /* deadline of a probe */
+    SERVING_TIME_WAIT_MS = 6000,  /* two pushes from storage to memds, at the default interval */
 };
 
 struct serving {
@@ -29,6 +33,9 @@ struct serving {
     uint64_t turn;
     int probing;      /* atomic */
     int probe_failed; /* the last probe got no response; atomic */
+
+    uint64_t first_served_ns;
+    int waited_for_time; /* atomic */
 };
 
 TC_MUST_USE tc_err serving_start(struct serving *s, struct route *route);

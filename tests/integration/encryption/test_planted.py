@@ -124,12 +124,12 @@ def test_a_partial_restore_does_not_skip_what_it_cannot_decrypt(lost, tmp_path):
 
 def test_the_archive_and_the_key_bring_everything_back(lost, restored):
     cluster, written = restored
-    assert {name: content(cluster.client(), name) for name in TABLES} == lost.tables
     reader = boto3.client("dynamodb", endpoint_url=cluster.endpoints[0], region_name=REGION, aws_access_key_id=lost.user["AccessKeyId"],
                           aws_secret_access_key=lost.user["SecretAccessKey"])
     assert reader.scan(TableName="imported")["Items"] == [{"pk": {"S": lost.values["imported"]}}]
     with pytest.raises(reader.exceptions.ClientError, match="AccessDenied"):
         reader.delete_table(TableName="imported")
+    assert {name: content(cluster.client(), name) for name in TABLES} == lost.tables
     cluster.settle()
     assert written and search(lost.values, written) == {}
     assert search(lost.values, files_of(cluster.data)) == {}
