@@ -10,6 +10,7 @@ from waiting import wait_for
 
 ACCOUNT = "000000000000"
 ARN = f"arn:aws:dynamodb:{REGION}:{ACCOUNT}:"
+CONSOLE = {"SignIn", "ViewCluster", "ViewTable"}
 STREAMS = {"DescribeStream", "GetRecords", "GetShardIterator", "ListStreams"}
 OWN_KEYS = {"ForAllValues:StringEquals": {"dynamodb:LeadingKeys": "${aws:username}"}, "Null": {"dynamodb:LeadingKeys": "false"}}
 
@@ -66,7 +67,7 @@ class Caller:
         self.cluster, self.key, self.secret = cluster, key, secret
 
     def send(self, op, body, router=0, prefix="", **options):
-        target = prefix + ("DynamoDBStreams_20120810" if op in STREAMS else "DynamoDB_20120810")
+        target = prefix + ("DynamoDBStreams_20120810" if op in STREAMS else "TercetConsole" if op in CONSOLE else "DynamoDB_20120810")
         return wire.exchange(self.cluster.port + router, wire.call(op, body, key=self.key, secret=self.secret, target=target, **options))
 
     def call(self, op, **body):

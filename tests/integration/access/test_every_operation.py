@@ -6,7 +6,7 @@ import re
 import pytest
 from botocore.exceptions import ClientError
 
-from callers import ACCOUNT, ARN, OWN_KEYS, Caller, User, allow, denial, deny, document, indexed_table, new_table, strings, table_arn
+from callers import ACCOUNT, ARN, CONSOLE, OWN_KEYS, Caller, User, allow, denial, deny, document, indexed_table, new_table, strings, table_arn
 from conftest import start
 
 OPERATIONS = pathlib.Path(__file__).parents[3] / "services/router/api/api_op.c"
@@ -210,7 +210,14 @@ def hidden(root, alice):
 def test_every_operation_has_a_row(cluster):
     routed = set(re.findall(r'^    [A-Z]+\(\s*"(\w+)"', OPERATIONS.read_text(), re.MULTILINE))
     modeled = {op for service in ("dynamodb", "dynamodbstreams") for op in cluster.client(service=service).meta.service_model.operation_names}
-    assert {label.split()[0] for label in LABELS} == routed == modeled
+    assert {label.split()[0] for label in LABELS} == routed - CONSOLE == modeled
+
+
+def test_the_console_operations_reveal_only_her_identity(alice, shared, hidden):
+    assert alice.arn in alice.call("SignIn").values()
+    assert_denied(alice, "ViewCluster", {}, ("tercet:ViewCluster", "*"))
+    for table in ("shared", "hidden", "no-table"):
+        assert_denied(alice, "ViewTable", {"TableName": table}, ("tercet:ViewTable", table_arn(table)))
 
 
 @pytest.mark.parametrize("op", READS)
