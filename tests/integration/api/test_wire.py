@@ -89,7 +89,9 @@ def without_storage(cluster, op, body, status=None):
 
 def with_a_used_token(cluster):
     put = {"TableName": "wire", "Item": {"pk": {"S": "once"}}}
-    ask(cluster, "TransactWriteItems", {"TransactItems": [{"Put": put}], "ClientRequestToken": "wire"})
+    first = {"TransactItems": [{"Put": put}], "ClientRequestToken": "wire"}
+    # The first token needs a new table, and autoadmin may still be recovering from an earlier test's outage.
+    wait_for("the first use of the token", 60, lambda: ask(cluster, "TransactWriteItems", first).status == 200)
     return ask(cluster, "TransactWriteItems", {"TransactItems": [{"Put": put}, {"Put": PUT}], "ClientRequestToken": "wire"})
 
 
