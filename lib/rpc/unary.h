@@ -38,5 +38,7 @@ TC_MUST_USE tc_err rpc_unary(struct rpc *rpc, const char *target, const char *me
 TC_MUST_USE tc_err rpc_unary_wait(struct rpc *rpc, const char *target, const char *method,
                                   struct tc_slice payload, uint32_t deadline_ms,
                                   struct tc_buf *ret_payload);
+/* Return true if the connection of earlier calls to this target is still open. Sends nothing. */
+bool rpc_unary_connected(struct rpc *rpc, const char *target);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "admin/clock.h"
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "catalog/fan.h"
 #include "catalog/stores.h"
 #include "proto/arena.h"
@@ -16,6 +17,8 @@
 enum {
     REFRESH_MS = 5000,
     PING_DEADLINE_MS = 1000,
+    PINGS_PER_TURN = 32,
+    PING_TURNS_MAX = 4,
     SUSPECT_DEADLINE_MS = 150,
     SUSPECTS_MAX = RPC_UNARY_TARGETS_MAX,
 };
@@ -35,7 +38,8 @@ struct roster {
     bool is_refreshing;
     uint64_t refreshed_ms; /* 0: never */
     struct lists lists;
-    struct tc_map suspects; /* the addresses whose last call timed out */
+    struct tc_map suspects; /* the addresses whose last call failed on an open connection */
+    size_t ping_turn;
 };
 
 static void lists_deinit(struct lists *l) {
@@ -158,7 +162,7 @@ static void update_suspects(struct roster *r, struct roster_members members) {
     pthread_mutex_lock(&r->lock);
     for (size_t i = 0; i < members.count; i++) {
         struct tc_slice address = tc_slice_str(members.at[i].address);
-        if (members.at[i].err != TC_ETIMEOUT)
+        if (members.at[i].err != TC_ETIMEOUT && members.at[i].err != TC_EAUTH)
             (void)tc_map_del(&r->suspects, address);
         else if (r->suspects.count < SUSPECTS_MAX)
             (void)tc_map_put(&r->suspects, address, r);
@@ -202,12 +206,33 @@ struct roster_members roster_call_role(struct roster *r, const char *role,
     return members;
 }
 
+/* Return copies of the members that need a ping now, in the same order. */
+static struct roster_members select_due(struct roster *r, struct roster_members members,
+                                        struct tc_arena *arena) {
+    const size_t turns = min_u64(PING_TURNS_MAX, members.count / PINGS_PER_TURN + 1);
+    struct roster_members due = {.at = tc_arena_calloc(arena, members.count + 1, sizeof *due.at)};
+    TC_ASSERT(due.at != NULL);
+    pthread_mutex_lock(&r->lock);
+    const size_t turn = r->ping_turn++ % turns;
+    for (size_t i = 0; i < members.count; i++) {
+        const char *address = members.at[i].address;
+        if (i % turns == turn || tc_map_get(&r->suspects, tc_slice_str(address)) ||
+            !rpc_unary_connected(r->config.rpc, address))
+            due.at[due.count++] = members.at[i];
+    }
+    pthread_mutex_unlock(&r->lock);
+    return due;
+}
+
 void roster_ping(struct roster *r, struct roster_members members) {
     static const struct roster_call ping = {PING_METHOD, .deadline_ms = PING_DEADLINE_MS};
     struct tc_arena arena = {0};
-    roster_call_members(r, members, &ping, &arena);
-    for (size_t i = 0; i < members.count; i++)
-        if (members.at[i].err == TC_EUNSUPPORTED)
-            members.at[i].err = TC_OK;
+    const struct roster_members due = select_due(r, members, &arena);
+    roster_call_members(r, due, &ping, &arena);
+    for (size_t i = 0, next = 0; i < members.count; i++) {
+        bool was_pinged = next < due.count && due.at[next].address == members.at[i].address;
+        tc_err err = was_pinged ? due.at[next++].err : TC_OK;
+        members.at[i].err = err == TC_EUNSUPPORTED ? TC_OK : err;
+    }
     tc_arena_deinit(&arena);
 }

@@ -341,6 +341,15 @@ tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct
     return begin_call(rpc, /* channel= */ NULL, target, method, payload, deadline_ms, done, user);
 }
 
+bool rpc_unary_connected(struct rpc *rpc, const char *target) {
+    pthread_mutex_lock(&rpc->lock);
+    struct rpc__unary_target *t = tc_map_get(&rpc->unary_targets_by_name, tc_slice_str(target));
+    bool connected =
+        t && grpc_channel_check_connectivity_state(t->shared->channel, 0) == GRPC_CHANNEL_READY;
+    pthread_mutex_unlock(&rpc->lock);
+    return connected;
+}
+
 tc_err rpc_channel_open(struct rpc *rpc, const char *region, const char *target,
                         struct rpc_channel **ret_channel) {
     TC_ASSERT(rpc->region[0] != '\0');

@@ -28,13 +28,14 @@ import { resource } from "../../lib/resource.js";
  */
 
 const CHANGING_MS = 2000;
+const CHANGING_PER_STORE_MS = 100;
 const SETTLED_MIN_MS = 5000;
 const SETTLED_PER_STORE_MS = 300;
 
 /** @param {Inventory} inventory */
 function lifetimeMs({ repairs, stores }) {
   const changing = repairs.length > 0 || stores.some(({ state }) => state === "silent" || state === "draining");
-  return changing ? CHANGING_MS : Math.max(SETTLED_MIN_MS, stores.length * SETTLED_PER_STORE_MS);
+  return changing ? Math.max(CHANGING_MS, stores.length * CHANGING_PER_STORE_MS) : Math.max(SETTLED_MIN_MS, stores.length * SETTLED_PER_STORE_MS);
 }
 
 export function watchInventory() {
