@@ -1,9 +1,12 @@
 """The front end's library and components, apart from any page."""
+import pathlib
+
 import pytest
 from playwright.sync_api import expect
 
 from driver import AWKWARD, AWKWARD_SHOWN
 
+SOURCES = pathlib.Path(__file__).parents[2] / "services/console/web"
 MODULES = [f"/lib/{name}.js" for name in ("api", "format", "resource", "text")]
 MODULES += [f"/components/{name}.js" for name in ("chart", "dialog", "form", "layout", "status", "table")]
 
@@ -11,6 +14,9 @@ MODULES += [f"/components/{name}.js" for name in ("chart", "dialog", "form", "la
 @pytest.fixture
 def page(console):
     """A page where `ui` holds all exports, and show() replaces the content."""
+    def serve_source(route):  # the daemon has only the bundle, which exports nothing
+        route.fulfill(path=SOURCES / route.request.url.removeprefix(f"{console.url}/"))
+    console.page.route("**/{shell,pages,components,lib}/**/*.js", serve_source)
     page = console.open("/nowhere")
     page.evaluate("""async (modules) => {
       window.ui = Object.assign({}, ...await Promise.all(modules.map((path) => import(path))));

@@ -6,6 +6,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 system=${1:?usage: run.sh debian13|arm64}
 image=${TERCET_CACHE:-$HOME/.cache/tercet}/portability/$system
 libraries=$(grep -e '-dev$' tools/packages.txt | grep -v clang | paste -sd,)
+web=$(grep -E '^(esbuild|libjs-|node-)' tools/packages.txt | paste -sd,)
 options=(-G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_C_FLAGS_RELEASE=-O2)
 
 make_image() {
@@ -24,7 +25,7 @@ build_and_test() {
 
 case $system in
 debian13)
-  make_image --variant=minbase --include="$libraries,cmake,gcc,git,ninja-build,openssl,pkgconf,protobuf-c-compiler,protobuf-compiler,python3" trixie
+  make_image --variant=minbase --include="$libraries,$web,cmake,gcc,git,ninja-build,openssl,pkgconf,protobuf-c-compiler,protobuf-compiler,python3" trixie
   mkdir -p "$image$PWD"
   export system && export -f build_and_test
   unshare --mount bash -ec 'for d in "$PWD" /dev /proc /sys; do mount --rbind "$d" "$0$d"; done

@@ -23,10 +23,24 @@ embed_library(chart libjs-chart.js chart.js/chart.min.js)
 embed_library(marked libjs-marked marked/marked.min.js)
 
 set(web ${PROJECT_SOURCE_DIR}/services/console/web)
-file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${web} ${web}/*.html ${web}/*.css ${web}/*.js ${web}/*.svg)
-foreach(page ${pages})
-    embed(/${page} ${web}/${page})
+embed(/index.html ${web}/index.html)
+embed(/logo.svg ${web}/logo.svg)
+embed(/styles/chevron.svg ${web}/styles/chevron.svg)
+
+# Loading the modules one by one would take most of a page's load time. Each bundle has the URL of its entry point,
+# so that --assets can serve the sources instead.
+find_program(TERCET_ESBUILD esbuild)
+if(NOT TERCET_ESBUILD)
+    message(FATAL_ERROR "The console needs esbuild: install the Debian package esbuild")
+endif()
+file(GLOB_RECURSE modules CONFIGURE_DEPENDS ${web}/*.css ${web}/*.js)
+foreach(entry shell/main.js styles/main.css)
+    set(bundle ${CMAKE_CURRENT_BINARY_DIR}/${entry})
+    add_custom_command(OUTPUT ${bundle} DEPENDS ${modules} WORKING_DIRECTORY ${web} VERBATIM
+        COMMAND ${TERCET_ESBUILD} ${entry} --bundle --format=esm --external:*.svg --log-level=warning --outfile=${bundle})
+    embed(/${entry} ${bundle})
 endforeach()
+
 foreach(area concepts operating runbooks using)
     file(GLOB pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/docs/${area}/*.md)
     foreach(page ${pages})
