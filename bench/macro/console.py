@@ -4,47 +4,51 @@
 First, headless Chromium loads each page several times. A page is usable once it has a heading, no
 loading indicator and no error. The first load finds the console's caches for that page empty.
 
-Then the benchmark measures the CPU time of all daemons while the console is stopped, while it runs
-without a browser ("closed"), and while a page is open. The states alternate, and the medians are
-compared. The cluster has no other load, which is the worst case for the console's share.
+Then the benchmark measures the CPU time of all daemons, the consoles included, while a page is open,
+and compares it with the time just before and after. The cost of one console is smaller than the
+noise, so ten independent console daemons each show the page, and the difference is divided by ten.
+The cluster has no other load, which is the worst case for the console's share.
 
-It fails if a load takes more than 1 s, or if a state adds 2 % or more, the console's own CPU time
-included. Compare a small excess with the range of the state "stopped", which shows the noise.
+It fails if a load takes more than 1 s, if an open page adds 2 % or more, or if a killed store is not
+reported within 5 s.
 
-Usage: ./dev bench console [--tables 10000] [--stores 100] [--seconds 30] [--rounds 3]
+Usage: ./dev bench console [--tables 10000] [--stores 100] [--seconds 60] [--open PAGE...]
 TERCET_BENCH_PORT, TERCET_BENCH_DIR: as for run.py.
 """
 import argparse
-import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import sys
 import tempfile
 import time
-from statistics import median
+from statistics import mean, median
 
 from playwright.sync_api import Browser, sync_playwright
 
 from control_plane import SETTLE_SECONDS, cpu_ms, fill
 from driver import Console
-from large_cluster import PORT, Cluster, require
+from large_cluster import PORT, Cluster, require, wait_until
 
 URL = f"http://127.0.0.1:{PORT + 3}"
 KEY = {"AccessKeyId": "tercet", "SecretAccessKey": "tercet-local-secret"}
-CONSOLE_NODE = "console-a"
+FIRST_CONSOLE_PORT = PORT + 800
 TABLE_PAGE = "/tables/before-0"
 TABS = ("overview", "items", "indexes", "heatmap", "stream", "backups", "settings")
 PAGES = ("/", "/tables", *(f"{TABLE_PAGE}/{tab}" for tab in TABS), "/partiql", "/backups", "/nodes", "/requests", "/access")
 LOADS = 3
+BROWSER_SETTLE_SECONDS = 0.5  # Chromium starts and ends processes when it leaves a page
+REPORTED_MAX_SECONDS = 5
 USABLE_MAX_MS = 1000
 ADDED_MAX_PERCENT = 2
 USABLE_AT = "() => document.querySelector('main h1') && !document.querySelector('main .loading') && performance.now()"
 
 
-def sign_in(browser: Browser) -> Console:
-    console = Console(browser, URL, screenshots=None)
+def sign_in(browser: Browser, url: str) -> Console:
+    console = Console(browser, url, screenshots=None)
+    console.open("/")  # the sign-in form, which every new user loads first
     console.sign_in(KEY)
     return console
 
@@ -52,6 +56,7 @@ def sign_in(browser: Browser) -> Console:
 def load_ms(console: Console, path: str) -> float:
     page = console.page
     page.goto("about:blank")
+    time.sleep(BROWSER_SETTLE_SECONDS)
     page.goto(f"/#{path}", wait_until="commit")
     elapsed_ms: float = page.wait_for_function(USABLE_AT, polling=10).json_value()
     failed = console.errors or page.get_by_role("button", name="Try again").count()
@@ -61,7 +66,7 @@ def load_ms(console: Console, path: str) -> float:
 
 def measure_pages(browser: Browser, paths: list[str]) -> list[str]:
     """Print the time until each page is usable, and return the goals that were missed."""
-    console, missed = sign_in(browser), []
+    console, missed = sign_in(browser, URL), []
     print(f"\n{'ms until usable':<28} {'first':>8} {'median':>8} {'slowest':>8}")
     for path in paths:
         times = [load_ms(console, path) for _ in range(LOADS)]
@@ -72,43 +77,59 @@ def measure_pages(browser: Browser, paths: list[str]) -> list[str]:
     return missed
 
 
-def sample_cpu(cluster: Cluster, seconds: float) -> tuple[float, float]:
-    """Return the milliseconds of CPU time per second of all daemons, and of the console among them."""
-    daemons = [d for d in json.loads(cluster.local("local", "ps", "--json").stdout) if d["running"]]
-    daemons += [{"node": "", "pid": process.pid} for process in cluster.added]
+def start_consoles(cluster: Cluster, count: int) -> dict[str, int]:
+    """Start more console daemons, and return their process ids by URL."""
+    pids = {}
+    for port in range(FIRST_CONSOLE_PORT, FIRST_CONSOLE_PORT + 3 * count, 3):
+        options = {"zone": "a", "storage": cluster.addresses("storage"), "routers": f"127.0.0.1:{PORT}", "daemons-file": cluster.data / "daemons"}
+        options |= {f"{kind}-listen": f"127.0.0.1:{port + i}" for i, kind in enumerate(("console", "rpc", "admin"))}
+        pids[f"http://127.0.0.1:{port}"] = cluster.add_daemon("console", f"console-{port}", options)
+    return pids
+
+
+def sample_cpu(cluster: Cluster, consoles: dict[str, int], seconds: float) -> tuple[float, float]:
+    """Return the milliseconds of CPU time per second of all daemons, and of one console on average."""
+    daemons = cluster.daemons + [{"pid": process.pid} for process in cluster.added]
     before = [(cpu_ms(d), time.monotonic()) for d in daemons]
     time.sleep(seconds)
-    rates = [(cpu_ms(d) - used) / (time.monotonic() - at) for d, (used, at) in zip(daemons, before, strict=True)]
-    return sum(rates), sum(rate for d, rate in zip(daemons, rates, strict=True) if d["node"] == CONSOLE_NODE)
+    rates = {d["pid"]: (cpu_ms(d) - used) / (time.monotonic() - at) for d, (used, at) in zip(daemons, before, strict=True)}
+    return sum(rates.values()), mean(rates[pid] for pid in consoles.values())
 
 
-def sample_states(cluster: Cluster, browser: Browser, a: argparse.Namespace) -> dict[str, tuple[float, float]]:
-    samples = {}
-    for verb, state in (("stop", "stopped"), ("start", "closed")):
-        done = cluster.local("local", verb, CONSOLE_NODE)
-        require(done.returncode == 0, done.stderr)
-        time.sleep(1)  # leave out the cost of starting
-        samples[state] = sample_cpu(cluster, a.seconds)
-    console = sign_in(browser)
+def measure_cpu(cluster: Cluster, browser: Browser, consoles: dict[str, int], a: argparse.Namespace) -> list[str]:
+    """Print the CPU time that each open page adds, and return the goals that were missed."""
+    missed = []
+    print(f"\n{'CPU ms per second':<28}", *(f"{title:>8}" for title in ("before", "open", "after", "console", "added %")))
+    after, closed = sample_cpu(cluster, consoles, a.seconds / 2)
     for path in a.open:
-        load_ms(console, path)
-        samples[f"open {path}"] = sample_cpu(cluster, a.seconds)
-    console.page.context.close()
-    return samples
-
-
-def measure_cpu(cluster: Cluster, browser: Browser, a: argparse.Namespace) -> list[str]:
-    """Print the CPU time in each state, and return the goals that were missed."""
-    rounds, missed = [sample_states(cluster, browser, a) for _ in range(a.rounds)], []
-    baseline = median(r["stopped"][0] for r in rounds)
-    print(f"\n{'CPU ms per second':<32}", *(f"{title:>8}" for title in ("median", "lowest", "highest", "console", "added %")))
-    for state in rounds[0]:
-        totals, own = zip(*(r[state] for r in rounds), strict=True)
-        added = 100 * (median(totals) / baseline - 1)
-        print(f"{state:<32}", *(f"{figure:8.1f}" for figure in (median(totals), min(totals), max(totals), median(own), added)))
+        tabs = [sign_in(browser, url) for url in consoles]
+        for tab in tabs:
+            load_ms(tab, path)
+        total, own = sample_cpu(cluster, consoles, a.seconds)
+        for tab in tabs:
+            tab.page.context.close()
+        before, (after, closed) = after, sample_cpu(cluster, consoles, a.seconds / 2)
+        without = mean((before, after)) - closed * len(consoles)
+        added = 100 * (total / without - 1) / len(consoles)
+        print(f"{path:<28}", *(f"{figure:8.1f}" for figure in (before, total, after, own, added)), flush=True)
         if added >= ADDED_MAX_PERCENT:
-            missed.append(f"'{state}' added {added:.1f} %")
+            missed.append(f"{path} added {added:.1f} %")
+    print(f"A closed console uses {closed:.2f} ms per second, or {100 * closed / after:.2f} %.")
     return missed
+
+
+def measure_failure(cluster: Cluster, browser: Browser) -> list[str]:
+    """Kill a storage process just after a poll, and print the time until the Overview reports it."""
+    console = sign_in(browser, URL)
+    load_ms(console, "/")
+    verdict = console.page.get_by_text(re.compile(r"The cluster has \d+ problem"))
+    require(verdict.count() == 0, "the cluster was unhealthy before the failure")
+    cluster.added[0].kill()
+    started = time.monotonic()
+    verdict.wait_for()
+    seconds = time.monotonic() - started
+    print(f"\nA killed store was reported after {seconds:.1f} s.")
+    return [f"reporting a failure took {seconds:.1f} s"] if seconds > REPORTED_MAX_SECONDS else []
 
 
 def run(cluster: Cluster, a: argparse.Namespace) -> list[str]:
@@ -117,11 +138,15 @@ def run(cluster: Cluster, a: argparse.Namespace) -> list[str]:
     cluster.start(a.stores, a.stores_per_process)
     print(f"creating {a.tables} tables", flush=True)
     fill(cluster.db, 0, a.tables)
+    wait_until("all tables are active", lambda: cluster.ask("tables").stdout.count("ACTIVE") == a.tables)
+    wait_until("the cluster is healthy", lambda: cluster.ask("status").returncode == 0)
     time.sleep(SETTLE_SECONDS)
     with sync_playwright() as playwright:
         program = shutil.which(os.environ.get("TERCET_CHROMIUM", "chromium"))
         browser = playwright.chromium.launch(executable_path=program, args=["--disable-gpu", "--disable-quic", "--no-proxy-server"])
-        return measure_pages(browser, a.pages) + measure_cpu(cluster, browser, a)
+        missed = measure_pages(browser, a.pages)
+        missed += measure_cpu(cluster, browser, start_consoles(cluster, a.consoles), a)
+        return missed + measure_failure(cluster, browser)
 
 
 def main() -> None:
@@ -131,10 +156,10 @@ def main() -> None:
     parser.add_argument("--stores", type=int, default=100)
     parser.add_argument("--stores-per-process", type=int, default=1)
     parser.add_argument("--lease-seconds", type=int, default=20, help="see large_cluster.py")
-    parser.add_argument("--seconds", type=float, default=30, help="duration of each CPU sample")
-    parser.add_argument("--rounds", type=int, default=3, help="number of CPU samples of each state")
+    parser.add_argument("--seconds", type=float, default=60, help="how long each page stays open")
+    parser.add_argument("--consoles", type=int, default=10, help="number of consoles whose CPU cost is averaged")
     parser.add_argument("--pages", nargs="*", default=PAGES, metavar="PAGE", help="pages whose load time is measured")
-    parser.add_argument("--open", nargs="+", default=["/", "/nodes", "/tables"], metavar="PAGE", help="pages whose CPU cost is measured")
+    parser.add_argument("--open", nargs="+", default=["/", "/nodes", "/backups"], metavar="PAGE", help="pages whose CPU cost is measured")
     a = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
     with tempfile.TemporaryDirectory(prefix="tercet-bench-", dir=os.environ.get("TERCET_BENCH_DIR", "/var/tmp")) as data:

@@ -121,22 +121,24 @@ class Cluster:
         time.sleep(DISCOVERY_S)
 
     def add_process(self, zone: str, port: int, stores: int) -> None:
-        node = f"storage-{zone}{port}"
         options = {
-            "cluster": "local",
-            "node": node,
             "zone": zone,
-            "data": self.data / node,
             "store-threads": stores,
             "rpc-listen": f"127.0.0.1:{port}",
             "admin-listen": f"127.0.0.1:{port + stores}",
             "memds": self.addresses("memds"),
             "archiver": self.addresses("archiver"),
         }
-        command = [str(self.build / "bin/tercet-storage")]
+        self.add_daemon("storage", f"storage-{zone}{port}", options)
+
+    def add_daemon(self, role: str, node: str, options: dict[str, Any]) -> int:
+        """Start a daemon that stop() will end, and return its process id."""
+        options = {"cluster": "local", "node": node, "data": self.data / node} | options
+        command = [str(self.build / f"bin/tercet-{role}")]
         command += [word for name, value in options.items() for word in (f"--{name}", str(value))]
         with open(self.data / f"{node}.log", "wb") as log:
             self.added.append(subprocess.Popen(command, stdout=log, stderr=log, env=self.env))
+        return self.added[-1].pid
 
     def stop(self) -> None:
         for process in self.added:
