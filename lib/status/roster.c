@@ -17,6 +17,7 @@
 enum {
     REFRESH_MS = 5000,
     PING_DEADLINE_MS = 1000,
+    CONNECTING_DEADLINE_MS = 3000,
     PINGS_PER_TURN = 32,
     PING_TURNS_MAX = 4,
     SUSPECT_DEADLINE_MS = 150,
@@ -224,8 +225,16 @@ static struct roster_members select_due(struct roster *r, struct roster_members 
     return due;
 }
 
+/* The first pings wait for many TLS handshakes at once, which must not look like an outage. */
+static uint32_t ping_deadline_ms(const struct roster *r, struct roster_members members) {
+    size_t connected = 0;
+    for (size_t i = 0; i < members.count; i++)
+        connected += rpc_unary_connected(r->config.rpc, members.at[i].address);
+    return 2 * connected > members.count ? PING_DEADLINE_MS : CONNECTING_DEADLINE_MS;
+}
+
 void roster_ping(struct roster *r, struct roster_members members) {
-    static const struct roster_call ping = {PING_METHOD, .deadline_ms = PING_DEADLINE_MS};
+    const struct roster_call ping = {PING_METHOD, .deadline_ms = ping_deadline_ms(r, members)};
     struct tc_arena arena = {0};
     const struct roster_members due = select_due(r, members, &arena);
     roster_call_members(r, due, &ping, &arena);

@@ -17,6 +17,7 @@ enum {
 
 static tc_err faults[LARGE];
 static size_t ping_count;
+static uint32_t handshake_ms; /* 0 if the connections exist */
 
 static tc_err fault_of(const char *address) {
     return faults[strtoul(address, NULL, 10)];
@@ -24,17 +25,18 @@ static tc_err fault_of(const char *address) {
 
 bool __wrap_rpc_unary_connected(struct rpc *rpc, const char *target) {
     (void)rpc;
-    return fault_of(target) != TC_EUNAVAILABLE;
+    return handshake_ms == 0 && fault_of(target) != TC_EUNAVAILABLE;
 }
 
 void __wrap_catalog_fan(const struct catalog_fan *fan, const char *const *addrs, size_t count,
                         struct catalog_response *ret_responses) {
-    (void)fan;
     for (size_t i = 0; i < count; i++) {
         if (addrs[i] == NULL)
             continue;
         ping_count++;
         ret_responses[i].err = fault_of(addrs[i]) == TC_OK ? TC_EUNSUPPORTED : fault_of(addrs[i]);
+        if (fan->deadline_ms < handshake_ms)
+            ret_responses[i].err = TC_EUNAVAILABLE;
     }
 }
 
@@ -83,8 +85,18 @@ static void a_large_cluster_is_pinged_in_turns(void **state) {
     roster_free(r);
 }
 
+static void slow_first_handshakes_are_no_outage(void **state) {
+    (void)state;
+    struct roster *r = roster_new(&(struct roster_config){.daemons_file = ""});
+    handshake_ms = 2000;
+    assert_int_equal(count_misreported(r, LARGE), 0);
+    handshake_ms = 0;
+    roster_free(r);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {cmocka_unit_test(faults_are_noticed_in_time),
-                                       cmocka_unit_test(a_large_cluster_is_pinged_in_turns)};
+                                       cmocka_unit_test(a_large_cluster_is_pinged_in_turns),
+                                       cmocka_unit_test(slow_first_handshakes_are_no_outage)};
     return cmocka_run_group_tests_name("roster", tests, NULL, NULL);
 }
