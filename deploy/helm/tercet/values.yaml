@@ -97,7 +97,7 @@ trigger:
   replicas: 2
   resources: {requests: {cpu: 50m, memory: 128Mi}}
 console: # listens on its pod's loopback address, for `kubectl port-forward`
-  replicas: 1
+  replicas: 2
   resources: {requests: {cpu: 20m, memory: 128Mi}}
 replicator:
   replicas: 2
