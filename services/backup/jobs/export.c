@@ -44,14 +44,14 @@ static tc_err classify_bucket_error(struct export_job *x, tc_err err) {
     return err;
 }
 
-/* The count is only for display, so the export continues while the system tables are down. */
 static tc_err report_progress(struct export_job *x) {
-    if (jobs__now_ms(x->jobs) < x->reported_ms + PROGRESS_INTERVAL_MS)
+    const uint64_t items = transfer_export_items(x->out, /* gathered= */ true);
+    if (jobs__now_ms(x->jobs) < x->reported_ms + PROGRESS_INTERVAL_MS || items == x->e->items)
         return TC_OK;
-    x->e->items = transfer_export_items(x->out, /* gathered= */ true);
-    const tc_err err = jobs__write(x->jobs, x->record, &x->e->base);
+    x->e->items = items;
+    const tc_err err = jobs__advance(x->jobs, x->record, &x->e->base);
     x->reported_ms = jobs__now_ms(x->jobs);
-    return err == TC_ESTALE ? TC_ECLOSED : TC_OK;
+    return err == TC_OK ? TC_OK : TC_ECLOSED;
 }
 
 /* The filter tests `newest`, which for a deleted item is its old image. */
@@ -169,7 +169,7 @@ static tc_err write_data(struct export_job *x) {
     e->draft = x->record->version;
     e->draft_ms = jobs__now_ms(x->jobs);
     e->bytes = transfer_export_billed_bytes(x->out, /* gathered= */ true);
-    return jobs__write(x->jobs, x->record, &e->base) == TC_OK ? TC_OK : TC_ECLOSED;
+    return jobs__advance(x->jobs, x->record, &e->base) == TC_OK ? TC_OK : TC_ECLOSED;
 }
 
 static tc_err load_filter(struct export_job *x) {
@@ -229,7 +229,7 @@ static void record_outcome(struct export_job *x, tc_err err) {
         DAEMON_INFO(x->jobs->config.log, "exported: table=%s items=%" PRIu64 " ms=%" PRIu64,
                     e->table->name, e->items, e->ended_ms - e->asked_ms);
     }
-    if (jobs__write(x->jobs, x->record, &e->base) == TC_OK && err == TC_OK)
+    if (jobs__advance(x->jobs, x->record, &e->base) == TC_OK && err == TC_OK)
         draft_clean(&x->draft, x->out);
 }
 

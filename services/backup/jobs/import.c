@@ -45,7 +45,8 @@ struct import_job {
     const char *file; /* the file that is being read */
     uint64_t notes;
     uint64_t reported_ms;
-    const char *code; /* API code of a permanent failure; empty otherwise */
+    uint64_t reported_items; /* read_items in the stored record */
+    const char *code;        /* API code of a permanent failure; empty otherwise */
     struct tc_buf why;
     struct tc_buf bad; /* descriptions of the first invalid rows */
     struct tc_buf key;
@@ -141,11 +142,12 @@ static void report_invalid_row(struct import_job *x, uint64_t line, const char *
 
 static tc_err report_progress(struct import_job *x) {
     uint64_t now_ms = jobs__now_ms(x->jobs);
-    if (now_ms < x->reported_ms + PROGRESS_INTERVAL_MS)
+    if (now_ms < x->reported_ms + PROGRESS_INTERVAL_MS || x->i->read_items == x->reported_items)
         return TC_OK;
     x->reported_ms = now_ms;
+    x->reported_items = x->i->read_items;
     x->i->taken_items = loader_count(x->loader);
-    return jobs__write(x->jobs, x->record, &x->i->base);
+    return jobs__advance(x->jobs, x->record, &x->i->base);
 }
 
 /* The loader stores any item, so the keys of indexes are checked here, as they are for PutItem. */
@@ -321,7 +323,7 @@ static tc_err record_end_of_reading(struct import_job *x, tc_err err) {
         x->jobs->config.log,
         "import ended: table=%s items=%" PRIu64 " errors=%" PRIu64 " ms=%" PRIu64 " failure=\"%s\"",
         x->table->name, i->taken_items, i->errors, i->ended_ms - i->asked_ms, i->failure_text);
-    return jobs__write(x->jobs, x->record, &i->base);
+    return jobs__advance(x->jobs, x->record, &i->base);
 }
 
 static tc_err release_table(struct jobs *j, struct job_record *record,
@@ -354,8 +356,13 @@ static bool is_transient(const struct import_job *x, tc_err err) {
 
 void jobs__import(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRecord *i,
                   struct job_record *table, Tercet__Pb__TableDescriptor *d) {
-    struct import_job x = {
-        .jobs = j, .record = r, .i = i, .table = d, .code = "", .reported_ms = jobs__now_ms(j)};
+    struct import_job x = {.jobs = j,
+                           .record = r,
+                           .i = i,
+                           .table = d,
+                           .code = "",
+                           .reported_ms = jobs__now_ms(j),
+                           .reported_items = i->read_items};
     /* Each attempt starts from scratch. */
     i->read_bytes = i->read_items = i->taken_items = i->errors = 0;
     tc_err err = loader_open(j, d, &x.loader);

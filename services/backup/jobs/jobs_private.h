@@ -63,16 +63,23 @@ struct jobs {
 /* Return true if this worker may continue: it has not lost its lease and is not shutting down.
  * Blocks while the lease is unconfirmed. Cheap enough to call in a loop; counts as progress. */
 bool jobs__may_continue(struct jobs *j);
-/* Write the record if its version is still r->version, and update r->version. */
-TC_MUST_USE tc_err jobs__write(struct jobs *j, struct job_record *r,
-                               const ProtobufCMessage *message);
-/* Delete the record if its version is still r->version. Errors: those of catalog_delete. */
-TC_MUST_USE tc_err jobs__delete(struct jobs *j, const struct job_record *r);
 uint64_t jobs__now_ms(const struct jobs *j);
 /* Monotonic time. */
 uint64_t jobs__mono_ms(void);
 /* Refresh the list of storage nodes that the catalog uses. */
 void jobs__find_stores(struct jobs *j);
+
+/* ---- record.c */
+/* Write the record if its version is still r->version, and update r->version. */
+TC_MUST_USE tc_err jobs__write(struct jobs *j, struct job_record *r,
+                               const ProtobufCMessage *message);
+/* Like jobs__write, but wait out an outage of the system tables and resolve an unknown outcome, so
+ * that the job keeps its work. The message must differ from the stored one in more than a version:
+ * a successor's fence rewrites the record unchanged, and would be mistaken for this write. */
+TC_MUST_USE tc_err jobs__advance(struct jobs *j, struct job_record *r,
+                                 const ProtobufCMessage *message);
+/* Delete the record if its version is still r->version. Errors: those of catalog_delete. */
+TC_MUST_USE tc_err jobs__delete(struct jobs *j, const struct job_record *r);
 
 /* ---- followers.c */
 /* Wait up to two seconds for the table's followers to catch up with their leaders. */

@@ -33,13 +33,14 @@ static tc_err record_state(struct restore_job *r, Tercet__Pb__SourceState state,
     r->table->version = r->record->version + 1;
     if (before && before != (char *)protobuf_c_empty_string)
         free(before);
-    return jobs__write(r->jobs, r->record, &r->table->base);
+    return jobs__advance(r->jobs, r->record, &r->table->base);
 }
 
 static tc_err restore_item(void *user, struct tc_slice key, struct tc_slice item) {
     struct restore_job *r = user;
     uint64_t now_ms = jobs__now_ms(r->jobs);
-    if (now_ms >= r->reported_ms + PROGRESS_INTERVAL_MS) {
+    if (now_ms >= r->reported_ms + PROGRESS_INTERVAL_MS &&
+        loader_count(r->loader) != r->table->source->items) {
         r->reported_ms = now_ms;
         TC_TRY(record_state(r, TERCET__PB__SOURCE_STATE__SOURCE_FILLING, ""));
     }

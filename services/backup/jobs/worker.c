@@ -61,22 +61,6 @@ bool jobs__may_continue(struct jobs *j) {
     }
 }
 
-tc_err jobs__write(struct jobs *j, struct job_record *r, const ProtobufCMessage *message) {
-    struct tc_buf data = {0};
-    size_t len = protobuf_c_message_get_packed_size(message);
-    (void)protobuf_c_message_pack(message, tc_buf_extend(&data, len));
-    const struct system_record record = {tc_slice_str(r->kind), r->name, r->version + 1,
-                                         tc_buf_slice(&data)};
-    tc_err err = catalog_write(&j->catalog, &record, r->version);
-    r->version += err == TC_OK;
-    tc_buf_deinit(&data);
-    return err;
-}
-
-tc_err jobs__delete(struct jobs *j, const struct job_record *r) {
-    return catalog_delete(&j->catalog, r->kind, r->name, r->version);
-}
-
 void jobs__find_stores(struct jobs *j) {
     j->moved |= catalog_stores_find(&j->stores);
     if (j->connected && j->moved)
