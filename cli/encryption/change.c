@@ -157,9 +157,9 @@ static bool has_restore_point_since(const struct cluster *cluster, uint64_t sinc
     double elapsed_ms = (double)(admin_now_ms() - since_ms);
     bool gathered = status_gather(cluster, &daemons);
     struct status_range age = status_range(&daemons, "tercet_scrubber_moment_seconds");
+    bool is_known = status_range(&daemons, "tercet_scrubber_restore_point_known").min > 0;
     status_deinit(&daemons);
-    return gathered && age.count > 0 && age.min >= 0 &&
-           age.max * 1000 + RESTORE_POINT_SLACK_MS < elapsed_ms;
+    return gathered && is_known && age.max * 1000 + RESTORE_POINT_SLACK_MS < elapsed_ms;
 }
 
 /* The identity ring is in the system tables. Until the restore point has passed its change,

@@ -134,7 +134,7 @@ static const struct rule rules[] = {
     {"tercet_storage_archive_late_seconds", GAUGE, ARCHIVE_LAG_MAX_S,
      "log entries have been waiting for the archive for # s", CHECK_ARCHIVE("TercetArchiveLate")},
     {"tercet_scrubber_moment_seconds", GAUGE, ARCHIVE_LAG_MAX_S,
-     "the latest restore point is # s old", CHECK_ARCHIVE("TercetMomentOld")},
+     "no restore point covers the last # s", CHECK_ARCHIVE("TercetMomentOld")},
     {"tercet_storage_refused_full_total", RECENT_INCREASE, 0,
      "# writes were rejected because the log is full", FOLLOW("TercetLogFull", "full-disk")},
     {"tercet_archiver_replicas_differ_total", HOUR_INCREASE, 0,

@@ -1,6 +1,7 @@
 #include "status/summary.h"
 
 #include "crypto/root.h"
+#include "status/samples.h"
 
 #include <math.h>
 
@@ -11,6 +12,22 @@ static double if_known(struct status_range r, double value) {
 static double age_s(const struct status *s, const char *metric) {
     double at_s = status_range(s, metric).max;
     return at_s > 0 ? fmax(s->now_s - at_s, 0) : NAN;
+}
+
+/* A scrubber that knows no restore point reports its uptime as the age, so that the alert fires.
+ * Those of release 3817545 do not say whether they know one. */
+static double restore_point_age_s(const struct status *s) {
+    double newest_s = NAN;
+    for (size_t i = 0; i < s->daemon_count; i++) {
+        const char *metrics = s->daemons[i].report ? s->daemons[i].report->metrics : "",
+                   *rest = metrics;
+        struct sample age, known;
+        if (samples_next(&rest, "tercet_scrubber_moment_seconds", &age) && age.value >= 0 &&
+            (!samples_next(&metrics, "tercet_scrubber_restore_point_known", &known) ||
+             known.value > 0))
+            newest_s = fmin(newest_s, age.value);
+    }
+    return newest_s;
 }
 
 static double certificate_days(const struct status *s) {
@@ -50,7 +67,6 @@ struct status_encryption status_encryption(const struct status *s) {
 
 struct status_summary status_summarize(const struct status *s) {
     struct status_range led = status_range(s, "tercet_storage_replicas_led"),
-                        point = status_range(s, "tercet_scrubber_moment_seconds"),
                         disk = status_range(s, "tercet_storage_disk_used_permille"),
                         clock = status_range(s, "tercet_storage_clock_offset_seconds"),
                         running = status_range(s, "tercet_backup_jobs_running"),
@@ -66,7 +82,7 @@ struct status_summary status_summarize(const struct status *s) {
             if_known(led, status_range(s, "tercet_storage_replicas_leaderless").sum),
         .short_groups = if_known(led, status_range(s, "tercet_storage_groups_short").sum),
         .led_groups = if_known(led, led.sum),
-        .restore_point_age_s = point.min < 0 ? NAN : if_known(point, point.min),
+        .restore_point_age_s = restore_point_age_s(s),
         .scrub_age_s = age_s(s, "tercet_scrubber_deep_pass_end_seconds"),
         .verification_age_s = age_s(s, "tercet_scrubber_test_restore_last_seconds"),
         .fullest_disk_percent = if_known(disk, disk.max / 10),

@@ -35,6 +35,8 @@
     X(GAUGE, archive_foreign, "", "",                                                              \
       "1 if the configured archive belongs to another cluster and is therefore not used, "         \
       "otherwise 0.")                                                                              \
+    X(GAUGE, restore_point_known, "", "",                                                          \
+      "1 if this scrubber has recorded or found a restore point since it started, otherwise 0.")   \
     X(GAUGE, moment_seconds, "seconds", "",                                                        \
       "Age of the latest restore point: the period of writes that would be lost if every disk "    \
       "failed now. Until a restore point is known, the value is the time since the scrubber "      \

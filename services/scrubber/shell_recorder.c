@@ -148,6 +148,7 @@ static void update_age_gauge(const struct recorder *m) {
     uint64_t last_ms = m->kept.ms[1] ? m->kept.ms[1] : m->began_ms;
     int64_t ago_ms = last_ms < now_ms ? (int64_t)(now_ms - last_ms) : 0;
     daemon_metric_set(m->config.metrics->moment_seconds, ago_ms * MS_NS); /* exported in seconds */
+    daemon_metric_set(m->config.metrics->restore_point_known, m->kept.ms[1] != 0);
 }
 
 static void *run_recorder_thread(void *user) {

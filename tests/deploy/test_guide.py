@@ -56,7 +56,8 @@ def lose_and_check_failover(datacenter, ledger, host, zone):
 
     def has_new_restore_point():
         asked = time.monotonic()
-        return status(datacenter, survivor)["restore_point_age_s"] < asked - lost
+        age = status(datacenter, survivor)["restore_point_age_s"]
+        return age is not None and age < asked - lost
 
     def has_scrubbed():
         return re.search(r"reference +clean", datacenter.ssh(survivor, "tercet scrub --group 1").stdout)

@@ -63,7 +63,8 @@ def wait_until_archived(datacenter, seconds=60):
 
     def is_newer():
         asked = time.monotonic()
-        return status(datacenter)["restore_point_age_s"] + 1 < asked - began
+        age = status(datacenter)["restore_point_age_s"]
+        return age is not None and age + 1 < asked - began
     wait_for("the restore point has advanced", seconds, is_newer)
 
 

@@ -6,8 +6,9 @@
 
 #include <cmocka.h>
 
-#include "status/status.h"
+#include "status/summary.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -221,6 +222,22 @@ static void a_damaged_backup_is_named_in_plain_text(void **state) {
                         "scrubber-a: a backup cannot be restored: table=\"t\",backup=\"a} ?b\"");
 }
 
+#define RESTORE_POINT(known, age)                                                                  \
+    "tercet_scrubber_restore_point_known " #known "\ntercet_scrubber_moment_seconds " #age
+
+static void uptime_is_not_the_age_of_a_restore_point(void **state) {
+    (void)state;
+    check("scrubber", RESTORE_POINT(0, 2), "");
+    assert_true(isnan(status_summarize(&status).restore_point_age_s));
+    *status_add_daemon(&status) =
+        (struct status_daemon){.report = report(RESTORE_POINT(1, 600), "")};
+    assert_int_equal((int)status_summarize(&status).restore_point_age_s, 600);
+    check("scrubber", "tercet_scrubber_moment_seconds 7", ""); /* an older release */
+    assert_int_equal((int)status_summarize(&status).restore_point_age_s, 7);
+    check("scrubber", "tercet_scrubber_moment_seconds -1", "");
+    assert_true(isnan(status_summarize(&status).restore_point_age_s));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_alert_is_a_problem),
@@ -228,6 +245,7 @@ int main(void) {
         cmocka_unit_test(an_interrupted_scrub_is_a_warning_after_the_problems),
         cmocka_unit_test(a_missed_comparison_is_a_warning_despite_earlier_ones),
         cmocka_unit_test(a_slow_consumer_is_a_warning),
+        cmocka_unit_test(uptime_is_not_the_age_of_a_restore_point),
         cmocka_unit_test(archives_must_be_the_same),
         cmocka_unit_test(a_damaged_backup_is_named_in_plain_text),
     };

@@ -23,7 +23,7 @@ export function headline({ summary: s }) {
     stat({
       label: "Latest restore point",
       value: known(s.restorePointAgeS, age),
-      hint: s.restorePointAgeS === null ? "No archive, or no scrubber responds" : "Earlier writes are archived",
+      hint: s.restorePointAgeS === null ? "No scrubber reports one" : "Earlier writes are archived",
     }),
     stat({ label: "Running jobs", value: known(s.jobsRunning, count), hint: `${count(s.jobsWaiting ?? 0)} waiting` }),
   ]);
