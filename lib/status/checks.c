@@ -117,9 +117,11 @@ static void check_roles(struct status *s) {
         unknown = {"",
                    "Run `tercet init DIRECTORY` and the commands that it prints, and then run "
                    "`tercet status` without --storage.",
-                   "docs/operating/deployment.md"};
+                   "docs/operating/deployment.md"},
+        unlisted = {"", "List the daemons in the console's --daemons-file.",
+                    "docs/operating/console.md"};
     if (!s->is_complete) {
-        status_add(s, true, &unknown,
+        status_add(s, true, s->is_console ? &unlisted : &unknown,
                    "only storage nodes were checked: there is no list of daemons");
         return;
     }

@@ -44,7 +44,7 @@ static void check_listing(struct roster *roster, struct status *s) {
 }
 
 void monitor_update(struct monitor *m) {
-    struct status s = {.is_local = m->is_local};
+    struct status s = {.is_local = m->is_local, .is_console = true};
     uint64_t hash = ping_all(m->roster, &s);
     if (hash == m->responses_hash && admin_now_ms() < m->expires_ms) {
         status_deinit(&s);

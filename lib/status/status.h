@@ -46,6 +46,7 @@ struct status {
     const char *cluster;
     bool is_local;    /* started by `tercet local up` */
     bool is_complete; /* `daemons` covers every role, not only the storage nodes */
+    bool is_console;  /* the advice is for a user of the console, not of `tercet status` */
     double now_s;     /* Unix time */
     struct status_daemon *daemons;
     size_t daemon_count;

@@ -112,6 +112,9 @@ tc_err view_heatmap(struct view *v) {
     uint64_t minutes = MINUTES_DEFAULT;
     TC_TRY(view_number(v, "minutes", 1, MINUTES_MAX, &minutes));
     TC_TRY(find_subject(v, &s));
+    if (roster_list(v->roster, "autoadmin", v->arena).count == 0)
+        return view_fail(v, TC_EUNAVAILABLE,
+                         "List the autoadmins in the console's --daemons-file.");
     const Tercet__Pb__Heatmap *map = request_heatmap(v, s.table_id, minutes * MINUTE_MS);
     if (map == NULL)
         return view_fail(v, TC_EUNAVAILABLE,
