@@ -42,6 +42,11 @@ static struct failure failure_of(struct tc_slice response, struct tc_arena *aren
                             proto_arena_text(arena, tc_slice_cut(&lines, '\n'))};
 }
 
+static bool is_true(const struct json_node *object, const char *name) {
+    const struct json_node *member = json_node_get(object, name);
+    return member && tc_slice_eq(member->raw, TC_SLICE_LIT("true"));
+}
+
 static struct permit parse_permit(unsigned status, struct tc_slice response,
                                   struct tc_arena *arena) {
     const struct json_node *root = NULL;
@@ -50,10 +55,9 @@ static struct permit parse_permit(unsigned status, struct tc_slice response,
     if (status != 200 || json_node_parse(response, arena, &root, NULL) != TC_OK ||
         json_node_string(root, "Arn").len == 0)
         return (struct permit){.failure = failure_of(response, arena)};
-    const struct json_node *may_scan = json_node_get(root, "MayScan");
     return (struct permit){.arn = proto_arena_text(arena, json_node_string(root, "Arn")),
-                           .may_scan =
-                               may_scan && tc_slice_eq(may_scan->raw, TC_SLICE_LIT("true"))};
+                           .may_scan = is_true(root, "MayScan"),
+                           .may_view_cluster = is_true(root, "MayViewCluster")};
 }
 
 static const struct permit *ask_router(const struct question *q, struct tc_arena *arena) {

@@ -77,7 +77,8 @@ static void render(void *user, struct cache_value *value) {
 static void respond_from_cache(struct rendering *r) {
     struct job *j = r->job;
     struct tc_buf key = {0};
-    tc_buf_printf(&key, "view %s %d ", r->row->name, r->view.shows_keys);
+    tc_buf_printf(&key, "view %s %d %d ", r->row->name, r->view.shows_keys,
+                  r->view.shows_all_tables);
     tc_buf_append_slice(&key, j->http->head->query);
     const struct cache_request request = {tc_buf_slice(&key), r->row->cache_ms, render, r};
     const struct cache_value *value = cache_get(j->server->cache, &request, &j->holds);
@@ -140,5 +141,6 @@ void serve_view(struct job *j) {
     if (permit == NULL)
         return;
     r.view.shows_keys = r.row->permission == VIEW_TABLE_KEYS && permit->may_scan;
+    r.view.shows_all_tables = r.row->permission == VIEW_CLUSTER || permit->may_view_cluster;
     respond_from_cache(&r);
 }

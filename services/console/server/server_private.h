@@ -111,8 +111,8 @@ unsigned upstream_send(struct job *j, const struct upstream_call *call);
 /* permit.c. These return NULL after failing the job. The result is valid while the job runs. */
 struct permit {
     const char *arn;
-    bool may_scan;
-    struct failure failure; /* private */
+    bool may_scan, may_view_cluster; /* set only in the permit for a table */
+    struct failure failure;          /* private */
 };
 const struct permit *permit_sign_in(struct job *j);
 /* `table` is a valid table name, or NULL for the cluster. */

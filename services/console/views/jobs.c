@@ -24,11 +24,22 @@ struct listed_job {
     uint64_t counted_table_id;
 };
 
+static void hide_other_table(struct listed_job *restore, const char *own) {
+    if (strcmp(restore->table, own) != 0)
+        restore->id = restore->table = "";
+    if (strcmp(restore->source, own) != 0) {
+        restore->source = NULL;
+        restore->counted_table_id = 0;
+    }
+}
+
 static void add_job(struct record_list *list, struct listed_job job) {
     const bool selected = record_list_selects(list, job.table) ||
                           (job.source && record_list_selects(list, job.source));
     if (!selected || (!job.running && job.started_ms + HISTORY_MS < list->now_ms))
         return;
+    if (job.source && !list->view->shows_all_tables)
+        hide_other_table(&job, list->view->table);
     const void *copy = tc_arena_dup(list->view->arena, tc_slice(&job, sizeof job)).data;
     list->changing |= job.running;
     record_list_add(list, (struct record_row){job.running, job.started_ms, job.id, copy});

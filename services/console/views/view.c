@@ -52,7 +52,7 @@ static void load_shared(void *user, struct cache_value *value) {
     v.holds = &value->holds;
     v.query = (struct form){0};
     v.table = NULL;
-    v.shows_keys = false;
+    v.shows_keys = v.shows_all_tables = false;
     v.problem = (struct tc_buf){0};
     value->err = s->shared->load(&v, &value->data);
     if (value->err != TC_OK)

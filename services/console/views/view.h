@@ -5,7 +5,7 @@
  * discards its output. It is called only after a router has granted the row's permission.
  *
  * Views run concurrently on worker threads and may block. Their output is cached by query string
- * and `shows_keys` and is shared between users, so a view is not told who the caller is. */
+ * and the `shows_` flags and is shared between users, so a view is not told who the caller is. */
 #ifndef TC_CONSOLE_VIEWS_VIEW_H
 #define TC_CONSOLE_VIEWS_VIEW_H
 
@@ -20,6 +20,7 @@ struct view {
     struct form query;      /* read it with form_get or view_number */
     const char *table;      /* for VIEW_TABLE and VIEW_TABLE_KEYS; the table may not exist */
     bool shows_keys;        /* for VIEW_TABLE_KEYS: the caller may scan the whole table */
+    bool shows_all_tables;  /* if false, the output must not name or describe any but `table` */
 
     struct rpc *rpc;
     struct roster *roster;

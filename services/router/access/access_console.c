@@ -4,12 +4,14 @@
 
 #include "core/json/json.h"
 
+#define VIEW_CLUSTER "tercet:ViewCluster"
+
 void access__sign_in(struct access_request *a) {
     (void)a; /* like sts:GetCallerIdentity, it needs only a valid signature */
 }
 
 void access__view_cluster(struct access_request *a) {
-    access__need(a, "tercet:ViewCluster", TC_SLICE_LIT("*"));
+    access__need(a, VIEW_CLUSTER, TC_SLICE_LIT("*"));
 }
 
 void access__view_table(struct access_request *a) {
@@ -31,6 +33,12 @@ static bool may_scan(struct access_request *a, struct route_table *table) {
                                &(struct access_table){need.table, table->descriptor, table});
 }
 
+static bool may_view_cluster(struct access_request *a) {
+    const struct access_need need = {.action = TC_SLICE_LIT(VIEW_CLUSTER),
+                                     .resource = TC_SLICE_LIT("*")};
+    return access__would_allow(a, need, &(struct access_table){0});
+}
+
 void access_console_respond(struct access_request *a, struct route_table *table) {
     TC_ASSERT(a->req->op->op == API_OP_CONSOLE && a->is_declared && a->denied == NULL);
     struct tc_buf *out = a->req->out;
@@ -39,6 +47,8 @@ void access_console_respond(struct access_request *a, struct route_table *table)
     if (a->needs && a->needs->uses_record) {
         tc_buf_append_str(out, ",\"MayScan\":");
         json_put_bool(out, may_scan(a, table));
+        tc_buf_append_str(out, ",\"MayViewCluster\":");
+        json_put_bool(out, may_view_cluster(a));
     }
     tc_buf_append_u8(out, '}');
 }

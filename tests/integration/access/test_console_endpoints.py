@@ -177,6 +177,27 @@ def test_permission_to_view_a_table_reveals_nothing_else(cluster, port, iam):
     expect_audit(cluster, audit="read", operation="ViewTable", resource=TABLE_ARN, key_id=key["AccessKeyId"])
 
 
+def test_only_viewers_of_the_cluster_see_the_other_table_of_a_restore(port, iam, db):
+    def names(key, table):
+        [job] = json.loads(Browser(port).sign_in(key).send("GET", TABLE_VIEW + table).text)["rows"]
+        return {name for name in tables if name in json.dumps(job)}
+    tables = source, target = make_table(db, "payroll"), "lawsuit"
+    db.update_continuous_backups(TableName=source, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+    db.restore_table_to_point_in_time(SourceTableName=source, TargetTableName=target, UseLatestRestorableTime=True)
+    operator = make_user(iam, "on-call", ["tercet:*"])
+    for table in tables:
+        owner = make_user(iam, table)
+        iam.put_user_policy(UserName=table, PolicyName="view", PolicyDocument=allow("tercet:*", Resource=TABLE_ARN.replace(TABLE, table)))
+        assert [names(key, table) for key in (ROOT_KEY, operator, owner)] == [set(tables), set(tables), {table}]
+
+
+def test_views_name_a_missing_list_of_daemons(cluster):
+    with running(cluster) as port:
+        browser = Browser(port).sign_in()
+        for view in ("heatmap", "table_traffic", "traffic", "health"):
+            assert "--daemons-file" in browser.send("GET", f"/api/views/{view}?table={TABLE}").text, view
+
+
 def test_keys_are_only_for_users_who_may_scan_everything(port, iam, db):
     def sees_keys(key):
         return json.loads(Browser(port).sign_in(key).send("GET", f"/api/views/hot_keys?table={TABLE}").text)["shows_keys"]

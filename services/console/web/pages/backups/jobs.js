@@ -52,7 +52,7 @@ const Details = ({ attrs: { job, onclose } }) => {
 function progressCell(job) {
   const items = plural(job.items, "item") + (job.failedItems ? `, ${count(job.failedItems)} failed` : "");
   if (!job.running) return items + (job.endedMs ? ` in ${duration(job.endedMs - job.startedMs)}` : "");
-  const label = `${TITLES[job.kind]} of ${job.table}`;
+  const label = `${TITLES[job.kind]} of ${job.table || job.source}`;
   if (!job.expectedBytes && !job.expectedItems) return progress({ label, text: `${items} so far` });
   const fraction = job.expectedBytes ? job.bytes / job.expectedBytes : job.items / job.expectedItems;
   const text = job.expectedBytes
@@ -90,7 +90,7 @@ const LostRestores = () => {
     });
   /** @param {{attrs: {rows: Job[]}}} vnode */
   function compare({ attrs: { rows } }) {
-    const current = rows.filter((job) => job.kind === "restore" && job.status !== "COMPLETED").map((job) => job.table);
+    const current = rows.filter((job) => job.kind === "restore" && job.table && job.status !== "COMPLETED").map((job) => job.table);
     running.filter((table) => !current.includes(table)).forEach(check);
     current.forEach((table) => lost.delete(table));
     running = current;
@@ -110,7 +110,10 @@ export function jobsCard(dialogs, jobs) {
     { title: "Job", cell: (job) => m("span.nowrap", TITLES[job.kind]) },
     {
       title: "Table",
-      cell: (job) => [tableLink(job.table, "overview"), remark(job.source && `From ${job.source} as of ${dateTime(job.atMs)}`)],
+      cell: (job) => [
+        job.table ? tableLink(job.table, "overview") : "Another table", // Its name needs tercet:ViewCluster.
+        remark(job.kind === "restore" ? `From ${job.source || "another table"} as of ${dateTime(job.atMs)}` : ""),
+      ],
     },
     { title: "Status", cell: (job) => [badge(TONES[job.status] ?? "neutral", sentence(job.status)), remark(job.problem)] },
     { title: "Progress", cell: progressCell },
