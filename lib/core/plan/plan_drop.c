@@ -63,6 +63,24 @@ static bool awaits_archive(const struct plan_snapshot *s, const struct plan_tabl
     return false;
 }
 
+/* Return true if a pending backup may need the last replica of a group that has lost its quorum.
+ * Once no node holds a group, a backup takes the group's archived log to be complete. */
+static bool awaits_recovery(const struct plan_snapshot *s, const struct plan_table *t,
+                            struct plan_out *out) {
+    for (uint32_t i = 0; s->backup_pending && i < s->replica_count; i++) {
+        const struct plan_replica *r = &s->replicas[i];
+        if (r->table_id != t->table_id || !plan__any_lost(s, &r->group_id, 1))
+            continue;
+        if (out->blocked == NULL) {
+            out->blocked = "it has lost its quorum, and a backup may need the last writes of its "
+                           "deleted table: run `tercet recover`, or delete the unfinished backups";
+            out->blocked_group_id = r->group_id;
+        }
+        return true;
+    }
+    return false;
+}
+
 /* Return true if the group can still log or archive the end of its shards. A retired group's shards
  * ended with its log. A leaderless group is waited for only if it may yet get a majority. */
 static bool has_open_shards(const struct plan_snapshot *s, const struct plan_table *t,
@@ -111,7 +129,7 @@ void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_o
         close_groups(s, table, out);
         return;
     }
-    if (!end_captures(s, table, out) || awaits_archive(s, t))
+    if (!end_captures(s, table, out) || awaits_recovery(s, t, out) || awaits_archive(s, t))
         return;
     bool gone = plan__delete_replicas(s, t->table_id, out);
     for (uint32_t i = 0; i < t->index_count; i++)

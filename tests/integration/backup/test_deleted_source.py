@@ -1,6 +1,7 @@
 """A deleted table is kept for the jobs and transactions that need it, and no longer."""
 from conftest import make_table, wait_for
 from test_backup_api import switch
+from test_recover import recover, wait_for_stable_plan
 from test_restore import ended, gap, put, restored, scan
 
 
@@ -42,3 +43,50 @@ def test_a_running_job_keeps_the_unarchived_writes_of_its_source(cluster, db):
     assert ended(db.describe_export, "ExportDescription", ExportArn=export)["ItemCount"] == 5
     assert len(restored(db, "lag-copy")) == 5
     wait_until_gone(db, exported, copied)
+
+
+def move_away_from_the_system_group(cluster, group):
+    """Return two nodes that hold a majority of the group and no replica of the system group."""
+    def holders(gid):
+        return {r["node"] for r in cluster.partitions() if r["gid"] == gid}
+    chosen = []
+    for zone in "bc":
+        pair = {f"storage-{zone}", f"storage-{zone}2"}
+        [shared], [free] = pair & holders(1), pair - holders(1)
+        if shared in holders(group):
+            cluster.tercet("move", str(group), shared, free, "--data", cluster.data)
+            wait_for("the move", 60, lambda old=shared: old not in holders(group) and cluster.copies()[group] == [3, 3])
+        chosen.append(free)
+    return chosen
+
+
+def test_a_backup_waits_for_the_recovery_of_its_deleted_table(six_nodes):
+    cluster, db = six_nodes, six_nodes.client()
+    table = make_table(db, "doomed", BillingMode="PROVISIONED", ProvisionedThroughput={"ReadCapacityUnits": 100, "WriteCapacityUnits": 100})
+    cluster.settle()
+    [group] = {r["gid"] for _, r in cluster.replicas(table)}
+    lost = move_away_from_the_system_group(cluster, group)
+    cluster.wait_until_archived()
+    cluster.kill("archiver-a")
+    put(db, table, range(5))
+    arn = db.create_backup(TableName=table, BackupName="last")["BackupDetails"]["BackupArn"]
+    db.delete_table(TableName=table)
+    wait_for("every replica has the writes", 30, lambda: len({r["commit"] for _, r in cluster.replicas(table)}) == 1)
+    cluster.kill(*lost)
+    wait_for("no leader can archive the writes", 30, lambda: all(r["role"] != "leader" for r in cluster.partitions() if r["gid"] == group))
+    cluster.one("start", "archiver-a")
+    for node in lost:
+        cluster.tercet("drain", node, "--data", cluster.data)
+
+    def status():
+        return db.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"]
+    wait_for("autoadmin keeps the last replica", 30, lambda: "backup" in cluster.status("autoadmin-a")["blocked"])
+    cluster.expect_alerts("TercetGroupBlocked")
+    assert status() == "CREATING"
+    options = [word for node in lost for word in ("--lost", node)]
+    wait_for_stable_plan(cluster, *options)
+    assert recover(cluster, *options, "--apply", recover(cluster, *options)[1]["plan"])[0] == 0
+    wait_for("the backup is available", 90, lambda: status() == "AVAILABLE")
+    db.restore_table_from_backup(TargetTableName="rescued", BackupArn=arn)
+    assert len(restored(db, "rescued")) == 5
+    wait_until_gone(db, table)

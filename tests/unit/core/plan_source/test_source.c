@@ -162,8 +162,11 @@ static void a_majority_that_is_down_is_awaited(void **state) {
     uint64_t group_id = 101;
     struct plan_table t = {
         .table_id = 100, .status = PLAN_DELETING, .group_ids = &group_id, .group_id_count = 1};
-    struct plan_partition p = {
-        .group_id = 101, .table_id = 100, .nodes = {S("sa"), S("sb"), S("sc")}};
+    struct plan_partition p = {.group_id = 101,
+                               .table_id = 100,
+                               .nodes = {S("sa"), S("sb"), S("sc")},
+                               .stores = {S("a"), S("b"), S("c")},
+                               .replica_ids = {1, 2, 3}};
     struct plan_replica survivor = {.group_id = 101, .table_id = 100};
     struct plan_snapshot s = with(&t);
     s.backup_pending = true;
@@ -174,6 +177,18 @@ static void a_majority_that_is_down_is_awaited(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     nodes[1].draining = nodes[2].draining = true; /* the operator has given them up */
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    assert_non_null(strstr(out.blocked, "tercet recover"));
+    assert_int_equal(out.blocked_group_id, group_id);
+    for (int i = 1; i <= 2; i++) {
+        nodes[i].alive = true;
+        nodes[i].draining = false;
+        nodes[i].store = S("a new disk");
+    }
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    s.backup_pending = false; /* the operator has deleted the backup */
     plan_step(&s, &out);
     assert_true(out.count > 0);
     assert_int_equal(out.actions[0].type, PLAN_DELETE_REPLICA);
