@@ -53,7 +53,8 @@ static const char *find_problem(struct console *c) {
         return "--https-ca requires --https";
     if ((o->console_cert[0] || o->console_key[0]) &&
         !http_cert_usable(o->console_cert, o->console_key))
-        return "--console-cert and --console-key must name a PEM certificate and its private key";
+        return "--console-cert and --console-key must name a PEM certificate and its private key, "
+               "and both files must be readable";
     if (!origin_hosts_valid(tc_slice_str(o->console_hosts)))
         return "--console-hosts must list names or addresses without schemes, ports or wildcards, "
                "such as console.example.com,[fd00::1]";
