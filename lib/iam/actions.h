@@ -28,6 +28,7 @@ struct iam_outcome {
     struct tc_arena arena;
 };
 
+bool iam_action_exists(const char *action);
 /* Return true if the action exists and may change the account. */
 bool iam_action_writes(const char *action);
 

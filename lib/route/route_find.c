@@ -10,7 +10,6 @@
 
 static void finish_find(struct route *r, struct route_find *f, tc_err err,
                         struct route_table *table) {
-    route__trace_find_end(f, err);
     tc_buf_deinit(&f->scratch);
     free(f->call);
     f->call = NULL;
@@ -136,7 +135,6 @@ static void on_system_group_response(struct route_call *c, tc_err err,
 static void read_from_system_group(struct route *r, struct route_find *f) {
     struct route_call *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
-    route__trace_find_end(f, TC_OK);
     f->call = c;
     f->confirming = true;
     system_key(&f->scratch, SYSTEM_KIND_TABLE, f->name);
@@ -182,6 +180,7 @@ void route__find_resume(struct route *r, struct route_find *f, tc_err err,
     }
     route_table_unref(table);
     if (err != TC_OK && err != TC_ENOTFOUND && daemon_now_ns() < f->deadline_ns) {
+        route__trace_find_begin(f);
         route__retry_find(r, f, ROUTE__RETRY_MAX_NS);
         return;
     }
@@ -193,6 +192,7 @@ void route__find_resume(struct route *r, struct route_find *f, tc_err err,
 }
 
 void route__find_retry(struct route *r, struct route_find *f) {
+    route__trace_find_retry(f);
     pthread_mutex_lock(&r->lock);
     route__lookup_add(r, f->name, 0, TC_SLICE_EMPTY, false, f, NULL);
     pthread_mutex_unlock(&r->lock);

@@ -6,7 +6,9 @@
 
 #include "base/assert.h"
 #include "proto/bytes.h"
+#include "route/route_trace_private.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 /* Return the last queued batch, or queue a new one if that is full. */
@@ -35,12 +37,14 @@ void route__lookup_add(struct route *r, struct tc_slice name, uint64_t table_id,
         find->asked_at = b->count;
         find->next = r->finds;
         r->finds = find;
+        route__trace_join(b, find->trace);
     }
     if (call) {
         call->asked = b;
         call->asked_at = b->count;
         call->next = r->calls;
         r->calls = call;
+        route__trace_join(b, call->trace);
     }
     struct route_lookup l = {table_id, table_id ? key : name, before};
     route__batch_add(b, &l);
@@ -109,6 +113,8 @@ static struct route_batch *take_batch(struct route *r) {
     Tercet__Pb__LookupRequest rest = TERCET__PB__LOOKUP_REQUEST__INIT;
     rest.once = true;
     proto_append(&b->request, &rest.base); /* protobuf merges concatenated messages */
+    if (b->context.is_sampled)
+        tracing_append_context(&b->request, &b->context);
     b->sent = true;
     r->batches_in_flight++;
     return b;
@@ -138,6 +144,8 @@ static void on_memds_response(void *user, const struct rpc_reply *reply) {
     bool has_untried = pb == NULL && b->tries < daemon_peers_count(r->memds);
     pthread_mutex_lock(&r->lock);
     bool again = has_untried && !r->closing;
+    if (again)
+        route__trace_batch_failed(b, reply->err == TC_OK ? TC_ECORRUPT : reply->err);
     pthread_mutex_unlock(&r->lock);
     if (again) {
         send_batch(r, b); /* try the next memds node */
@@ -153,6 +161,7 @@ static void send_batch(struct route *r, struct route_batch *b) {
     const struct daemon_peer_list *memds = daemon_peers_acquire(r->memds);
     while (err != TC_OK && b->tries++ < memds->count) {
         size_t turn = __atomic_fetch_add(&r->memds_turn, 1, __ATOMIC_RELAXED) % memds->count;
+        (void)snprintf(b->address, sizeof b->address, "%s", rpc_peer_target(memds->at[turn]));
         err = rpc_peer_request(memds->at[turn], TERCET__PB__FRAME_KIND__FRAME_LOOKUP,
                                tc_buf_slice(&b->request), ROUTE__LOOKUP_MS, on_memds_response, b);
     }

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "proto/bytes.h"
+#include "route/route_trace_private.h"
 
 /* Return the result of lookup number `at`, following a reference to an identical earlier result.
  * Returns NULL if the result is missing or the reference is invalid. */
@@ -135,14 +136,18 @@ void route__handle_lookup_response(struct route *r, const struct route_batch *b,
     struct route_call *calls = take_resolved_calls(r, b, reply, err);
     struct route_find *finds = take_resolved_finds(r, b, reply, err);
     pthread_mutex_unlock(&r->lock);
+    const struct route__lookup_source source = {b->address,
+                                                tracing_find_timing(reply ? &reply->base : NULL)};
     while (finds) { /* read `next` first: a resumed find may be freed by its owner */
         struct route_find *f = finds;
         finds = f->next;
+        route__trace_find_end(f, f->answer, &source);
         route__find_resume(r, f, f->answer, f->found);
     }
     while (calls) {
         struct route_call *c = calls;
         calls = c->next;
+        route__trace_lookup_end(c, c->answer, &source);
         route__call_routed(r, c, c->answer, c->found);
     }
 }

@@ -3,6 +3,8 @@
 #include "route/route_private.h"
 #include "tracing/tracing.h"
 
+#define BACKOFF_NAME "wait to retry"
+
 static const char *attempt_name(const struct route_call *c) {
     static const char *const items[] = {
         [TERCET__PB__ITEM_OP__ITEM_GET] = "Storage/Get",
@@ -44,7 +46,7 @@ void route__trace_lookup(struct route_call *c) {
 
 void route__trace_backoff(struct route_call *c) {
     if (c->trace)
-        begin_span(c, "wait to retry", NULL, daemon_now_ns());
+        begin_span(c, BACKOFF_NAME, NULL, daemon_now_ns());
 }
 
 void route__trace_attempt(struct route_call *c, const char *address, uint64_t now_ns) {
@@ -69,19 +71,67 @@ void route__trace_end(struct route_call *c, tc_err err, const ProtobufCMessage *
     c->span.name = NULL;
 }
 
+static void add_lookup(struct tracing *trace, struct tracing_step step,
+                       const struct route__lookup_source *source) {
+    step.service = "memds";
+    step.end_ns = daemon_now_ns();
+    step.server = source->timing;
+    tracing_add(trace, &step, source->address);
+}
+
+void route__trace_lookup_end(struct route_call *c, tc_err err,
+                             const struct route__lookup_source *source) {
+    if (c->span.name == NULL)
+        return;
+    const struct tracing_step step = {
+        .name = c->span.name, .id = c->span.id, .start_ns = c->span.since_ns, .err = err};
+    add_lookup(c->trace, step, source);
+    c->span.name = NULL;
+}
+
 void route__trace_find_begin(struct route_find *f) {
     if (f->trace)
         f->since_ns = daemon_now_ns();
 }
 
-void route__trace_find_end(struct route_find *f, tc_err err) {
-    if (f->since_ns == 0)
+void route__trace_find_end(struct route_find *f, tc_err err,
+                           const struct route__lookup_source *source) {
+    if (f->trace == NULL)
         return;
     const struct tracing_step step = {.name = "find table in memds",
                                       .id = tracing_new_id(f->trace),
                                       .start_ns = f->since_ns,
-                                      .end_ns = daemon_now_ns(),
                                       .err = err};
-    tracing_add(f->trace, &step, NULL);
-    f->since_ns = 0;
+    add_lookup(f->trace, step, source);
+}
+
+void route__trace_find_retry(struct route_find *f) {
+    if (f->trace == NULL)
+        return;
+    const uint64_t now_ns = daemon_now_ns();
+    tracing_add_wait(f->trace, BACKOFF_NAME, f->since_ns, now_ns);
+    f->since_ns = now_ns;
+}
+
+void route__trace_join(struct route_batch *b, const struct tracing *trace) {
+    if (trace && trace->context.is_sampled)
+        b->context = trace->context;
+}
+
+void route__trace_batch_failed(const struct route_batch *b, tc_err err) {
+    const struct route__lookup_source source = {.address = b->address};
+    if (b->waiter_count == 0)
+        return;
+    for (struct route_find *f = b->route->finds; f; f = f->next) {
+        if (f->asked == b) {
+            route__trace_find_end(f, err, &source);
+            route__trace_find_begin(f);
+        }
+    }
+    for (struct route_call *c = b->route->calls; c; c = c->next) {
+        if (c->asked == b) {
+            route__trace_lookup_end(c, err, &source);
+            route__trace_lookup(c);
+        }
+    }
 }

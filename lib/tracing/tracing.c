@@ -65,6 +65,12 @@ void tracing_add(struct tracing *t, const struct tracing_step *step, const char 
     e->address[len] = '\0';
 }
 
+void tracing_add_wait(struct tracing *t, const char *name, uint64_t start_ns, uint64_t end_ns) {
+    const struct tracing_step step = {
+        .name = name, .id = tracing_new_id(t), .start_ns = start_ns, .end_ns = end_ns};
+    tracing_add(t, &step, /* address= */ NULL);
+}
+
 size_t tracing_count(const struct tracing *t) {
     return t->step_count;
 }
@@ -80,7 +86,7 @@ static size_t more_bytes(const struct tracing *t) {
 
 size_t tracing_copy_bytes(const struct tracing *t) {
     return sizeof *t + more_bytes(t) + (strlen(t->state) + 1) + (strlen(t->request_id) + 1) +
-           (strlen(t->table) + 1);
+           (strlen(t->table) + 1) + (strlen(t->operation) + 1);
 }
 
 /* Copy the bytes to *cursor, advance it, and return the copy. */
@@ -98,6 +104,7 @@ struct tracing *tracing_copy(const struct tracing *t) {
     copy->more = t->more ? place(&cursor, t->more, more_bytes(t)) : NULL;
     copy->state = place(&cursor, t->state, strlen(t->state) + 1);
     copy->request_id = place(&cursor, t->request_id, strlen(t->request_id) + 1);
+    copy->operation = place(&cursor, t->operation, strlen(t->operation) + 1);
     copy->table = place(&cursor, t->table, strlen(t->table) + 1);
     return copy;
 }

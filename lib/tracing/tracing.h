@@ -43,9 +43,9 @@ struct tracing_entry {
 struct tracing {
     struct tracing_context context; /* with the id of the request's own span */
     uint64_t parent_id;             /* 0: the trace starts here */
-    const char *state, *request_id, *table;
-    const char *operation, *error; /* static strings; `error` is empty after a success */
-    bool is_fault;                 /* the error is not the client's */
+    const char *state, *request_id, *table, *operation;
+    const char *error; /* a static string, which is empty after a success */
+    bool is_fault;     /* the error is not the client's */
     uint64_t start_ns, decoded_ns, end_ns;
     uint64_t start_unix_ns;
 
@@ -64,6 +64,8 @@ struct tracing_context tracing_context_of(const struct tracing *t, uint64_t id);
 void tracing_propagate(const struct tracing *t, uint64_t id, struct tc_buf *packed_request);
 /* Add a finished step, or count it as omitted. `address` is copied, and may be NULL. */
 void tracing_add(struct tracing *t, const struct tracing_step *step, const char *address);
+/* Add a step that calls no daemon. `name` is a static string. */
+void tracing_add_wait(struct tracing *t, const char *name, uint64_t start_ns, uint64_t end_ns);
 
 size_t tracing_count(const struct tracing *t);
 const struct tracing_entry *tracing_at(const struct tracing *t, size_t index);

@@ -1,24 +1,24 @@
 #include "tracing/wire.h"
 
 #include "base/minmax.h"
+#include "base/reader.h"
 #include "proto/tracing.pb-c.h"
 
-static Tercet__Pb__TraceExtension *unpack(struct tc_slice packed) {
-    return tercet__pb__trace_extension__unpack(NULL, packed.len, packed.data);
-}
+enum {
+    FIELD_TRACEPARENT = 1000, /* of TraceExtension */
+    FIELD_TIMING = 1001,
+};
 
-/* Decode the fields that the message's own type does not have. Returns NULL if there are none. */
-static Tercet__Pb__TraceExtension *extension_of(const ProtobufCMessage *message) {
-    if (message == NULL || message->n_unknown_fields == 0)
-        return NULL;
-    Tercet__Pb__TraceExtension unknown = TERCET__PB__TRACE_EXTENSION__INIT;
-    unknown.base.n_unknown_fields = message->n_unknown_fields;
-    unknown.base.unknown_fields = message->unknown_fields;
-    struct tc_buf packed = {0};
-    proto_append(&packed, &unknown.base);
-    Tercet__Pb__TraceExtension *extension = unpack(tc_buf_slice(&packed));
-    tc_buf_deinit(&packed);
-    return extension;
+/* Return the last value of a field that the message's own type does not have, or an empty slice. */
+static struct tc_slice find_field(const ProtobufCMessage *message, uint32_t number) {
+    for (size_t i = message ? message->n_unknown_fields : 0; i-- > 0;) {
+        const ProtobufCMessageUnknownField *f = &message->unknown_fields[i];
+        if (f->tag == number && f->wire_type == PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED) {
+            struct tc_reader r = tc_reader(tc_slice(f->data, f->len));
+            return tc_reader_lenbytes(&r);
+        }
+    }
+    return TC_SLICE_EMPTY;
 }
 
 void tracing_append_context(struct tc_buf *packed_request, const struct tracing_context *c) {
@@ -30,11 +30,13 @@ void tracing_append_context(struct tc_buf *packed_request, const struct tracing_
 }
 
 bool tracing_find_context(const ProtobufCMessage *request, struct tracing_context *ret_context) {
-    Tercet__Pb__TraceExtension *extension = extension_of(request);
-    const bool found =
-        extension && tracing_parent_parse(tc_slice_str(extension->traceparent), ret_context);
-    tercet__pb__trace_extension__free_unpacked(extension, NULL);
-    return found;
+    const struct tc_slice text = find_field(request, FIELD_TRACEPARENT);
+    return text.len > 0 && tracing_parent_parse(text, ret_context);
+}
+
+bool tracing_is_sampled(const ProtobufCMessage *request) {
+    struct tracing_context context;
+    return tracing_find_context(request, &context) && context.is_sampled;
 }
 
 struct tracing_timing tracing_stopwatch_read(const struct tracing_stopwatch *w) {
@@ -60,21 +62,34 @@ void tracing_append_timing(struct tc_buf *packed_reply, struct tracing_timing ti
     proto_append(packed_reply, &extension.base);
 }
 
-/* Frees the extension, which may be NULL. */
-static struct tracing_timing take_timing(Tercet__Pb__TraceExtension *extension) {
-    const Tercet__Pb__ServerTiming *pb = extension ? extension->timing : NULL;
-    struct tracing_timing timing = {0};
-    if (pb)
-        timing = (struct tracing_timing){
-            {pb->queue_us, pb->execute_us, pb->read_us, pb->log_us, pb->replication_us}};
-    tercet__pb__trace_extension__free_unpacked(extension, NULL);
-    return timing;
+void tracing_append_served(struct tc_buf *packed_reply, uint64_t received_ns, uint64_t started_ns,
+                           uint64_t now_ns) {
+    const struct tracing_stopwatch watch = {
+        received_ns, {[TRACING_QUEUE] = started_ns, [TRACING_EXECUTE] = now_ns}};
+    tracing_append_timing(packed_reply, tracing_stopwatch_read(&watch));
+}
+
+static struct tracing_timing timing_of(const Tercet__Pb__ServerTiming *pb) {
+    if (pb == NULL)
+        return (struct tracing_timing){0};
+    return (struct tracing_timing){
+        {pb->queue_us, pb->execute_us, pb->read_us, pb->log_us, pb->replication_us}};
 }
 
 struct tracing_timing tracing_find_timing(const ProtobufCMessage *reply) {
-    return take_timing(extension_of(reply));
+    const struct tc_slice packed = find_field(reply, FIELD_TIMING);
+    if (packed.len == 0)
+        return timing_of(NULL);
+    Tercet__Pb__ServerTiming *pb = tercet__pb__server_timing__unpack(NULL, packed.len, packed.data);
+    const struct tracing_timing timing = timing_of(pb);
+    tercet__pb__server_timing__free_unpacked(pb, NULL);
+    return timing;
 }
 
 struct tracing_timing tracing_find_packed_timing(struct tc_slice packed_reply) {
-    return take_timing(unpack(packed_reply));
+    Tercet__Pb__TraceExtension *extension =
+        tercet__pb__trace_extension__unpack(NULL, packed_reply.len, packed_reply.data);
+    const struct tracing_timing timing = timing_of(extension ? extension->timing : NULL);
+    tercet__pb__trace_extension__free_unpacked(extension, NULL);
+    return timing;
 }

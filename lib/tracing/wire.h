@@ -10,7 +10,7 @@
 #include "tracing/context.h"
 
 enum {
-    TRACING_SLOW_NS = 2000000, /* from here on, a server reports its timing without being asked */
+    TRACING_SLOW_NS = 2000000, /* from here on, a storage node reports its timing unasked */
 };
 
 /* The fields of ServerTiming. */
@@ -36,9 +36,13 @@ struct tracing_stopwatch {
 void tracing_append_context(struct tc_buf *packed_request, const struct tracing_context *c);
 /* Return false if the request has no valid context. */
 bool tracing_find_context(const ProtobufCMessage *request, struct tracing_context *ret_context);
+bool tracing_is_sampled(const ProtobufCMessage *request);
 
 struct tracing_timing tracing_stopwatch_read(const struct tracing_stopwatch *w);
 void tracing_append_timing(struct tc_buf *packed_reply, struct tracing_timing timing);
+/* Append the timing of a server whose only phases are a queue and the execution. */
+void tracing_append_served(struct tc_buf *packed_reply, uint64_t received_ns, uint64_t started_ns,
+                           uint64_t now_ns);
 /* Both return zeros if the reply has no valid timing. `reply` may be NULL. */
 struct tracing_timing tracing_find_timing(const ProtobufCMessage *reply);
 struct tracing_timing tracing_find_packed_timing(struct tc_slice packed_reply);

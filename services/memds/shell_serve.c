@@ -4,22 +4,28 @@
 #include "proto/bytes.h"
 #include "proto/common.pb-c.h"
 #include "proto/memds.pb-c.h"
+#include "tracing/wire.h"
 
 static bool is_from(const struct rpc_frames *frames, const char *daemon) {
     const struct rpc_identity *who = rpc_conn_identity(frames->conn);
     return who->daemon != NULL && strcmp(who->daemon, daemon) == 0;
 }
 
-static tc_err serve_lookup(struct shell *s, struct tc_slice payload, uint64_t now_ns) {
+static tc_err serve_lookup(struct shell *s, struct tc_slice payload, uint64_t received_ns,
+                           struct map_time now) {
     Tercet__Pb__LookupRequest *request =
         tercet__pb__lookup_request__unpack(NULL, payload.len, payload.data);
     if (request == NULL)
         return TC_EINVAL;
-    const tc_err err = map_append_reply(&s->map, request, now_ns, &s->out);
+    const bool is_sampled = tracing_is_sampled(&request->base);
+    const uint64_t started_ns = is_sampled ? daemon_now_ns() : 0;
+    const tc_err err = map_append_reply(&s->map, request, now.ns, &s->out);
     Tercet__Pb__LookupReply time = TERCET__PB__LOOKUP_REPLY__INIT;
     if (s->clock_at_ns != 0)
         time.wall_ms = shell__wall_ms(s);
     proto_append(&s->out, &time.base); /* concatenated protobuf messages parse as one */
+    if (is_sampled)
+        tracing_append_served(&s->out, received_ns, started_ns, daemon_now_ns());
     daemon_metric_add(s->config.metrics->lookups_total, request->n_lookups);
     daemon_metric_add(s->config.metrics->lookup_batches_total, 1);
     tercet__pb__lookup_request__free_unpacked(request, NULL);
@@ -70,7 +76,7 @@ static tc_err serve_frame(struct shell *s, const struct rpc_frames *frames,
                           const struct rpc_frame *f, struct map_time now) {
     switch (f->kind) {
     case TERCET__PB__FRAME_KIND__FRAME_LOOKUP:
-        return serve_lookup(s, f->payload, now.ns);
+        return serve_lookup(s, f->payload, frames->received_ns, now);
     case TERCET__PB__FRAME_KIND__FRAME_PUSH:
         return is_from(frames, "storage") ? serve_push(s, f->payload, now) : TC_EAUTH;
     case TERCET__PB__FRAME_KIND__FRAME_SYNC:

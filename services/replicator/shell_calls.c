@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "replicator/rules/rights.h"
 #include "rpc/message.h"
+#include "tracing/wire.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -27,15 +28,28 @@ struct served_call {
     const char *from; /* NULL within the cluster */
     struct tc_slice payload;
     uint64_t deadline_ms;
+    uint64_t received_ns, started_ns; /* 0 unless a router has sampled the request */
     struct tc_arena arena;
     const Tercet__Pb__RegionRequest *request;
 };
+
+static void reply_with_timing(const struct served_call *c, tc_err err,
+                              const Tercet__Pb__RegionReply *reply) {
+    struct tc_buf packed = {0};
+    proto_append(&packed, &reply->base);
+    tracing_append_served(&packed, c->received_ns, c->started_ns, daemon_now_ns());
+    rpc_call_reply(c->call, err, tc_buf_slice(&packed));
+    tc_buf_deinit(&packed);
+}
 
 /* Frees the call. The lock is not needed. */
 static void respond(void *call, tc_err err, const Tercet__Pb__RegionReply *reply) {
     struct served_call *c = call;
     c->shell->request_bytes -= c->payload.len;
-    rpc_call_reply_message(c->call, err, reply ? &reply->base : NULL);
+    if (reply && c->received_ns != 0)
+        reply_with_timing(c, err, reply);
+    else
+        rpc_call_reply_message(c->call, err, reply ? &reply->base : NULL);
     tc_arena_deinit(&c->arena);
     free(c);
 }
@@ -90,6 +104,8 @@ void *shell_run_worker(void *user) {
         struct served_call *c = TC_CONTAINER(link, struct served_call, event.link);
         Tercet__Pb__RegionReply reply = TERCET__PB__REGION_REPLY__INIT;
         pthread_mutex_lock(&s->lock);
+        if (c->received_ns != 0)
+            c->started_ns = daemon_now_ns();
         struct global_task t = shell_task(thread);
         const tc_err err = serve_blocking(&t, c, &reply);
         pthread_mutex_unlock(&s->lock);
@@ -199,6 +215,8 @@ void shell_accept_call(void *shell, struct rpc_call *call, struct tc_slice paylo
     } else {
         c->request =
             proto_arena_unpack(&c->arena, &tercet__pb__region_request__descriptor, payload);
+        if (c->request && c->from == NULL && tracing_is_sampled(&c->request->base))
+            c->received_ns = daemon_now_ns();
         if (!daemon_queue_push(&s->events, &c->event.link))
             reject_while_stopping(c);
     }

@@ -80,15 +80,6 @@ static const struct method {
      &tercet__pb__get_records_reply__descriptor},
 };
 
-static void report_timing(const struct queued_call *c, const ProtobufCMessage *request,
-                          uint64_t started_ns, struct tc_buf *response) {
-    const struct tracing_stopwatch watch = {
-        c->received_ns, {[TRACING_QUEUE] = started_ns, [TRACING_EXECUTE] = daemon_now_ns()}};
-    struct tracing_context context;
-    if (tracing_find_context(request, &context))
-        tracing_append_timing(response, tracing_stopwatch_read(&watch));
-}
-
 /* Append the packed response, or the cause of the failure. */
 static tc_err serve_call(struct shell_thread *thread, const struct queued_call *c,
                          struct tc_buf *out) {
@@ -102,7 +93,8 @@ static tc_err serve_call(struct shell_thread *thread, const struct queued_call *
     tc_err err = request ? m->serve(&t, request, reply) : TC_EINVAL;
     if (err == TC_OK) {
         proto_append(out, reply);
-        report_timing(c, request, started_ns, out);
+        if (tracing_is_sampled(request))
+            tracing_append_served(out, c->received_ns, started_ns, daemon_now_ns());
     } else {
         tc_buf_append_str(out, t.problem[0] ? t.problem : tc_err_text(err));
     }

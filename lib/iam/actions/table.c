@@ -139,6 +139,11 @@ const struct iam__action *iam__action_find(const char *name, enum iam_kind *ret_
     return NULL;
 }
 
+bool iam_action_exists(const char *action) {
+    enum iam_kind kind;
+    return iam__action_find(action, &kind) != NULL;
+}
+
 bool iam_action_writes(const char *action) {
     enum iam_kind kind;
     const struct iam__action *found = iam__action_find(action, &kind);

@@ -53,7 +53,10 @@ static tc_err create_ring(struct identity__call *c) {
     struct identity *id = c->identity;
     struct tc_buf wrapped = {0};
     TC_TRY(require_format_level(c));
-    if (!identity_key_service_create(id->key_service, &wrapped))
+    const uint64_t since_ns = daemon_now_ns();
+    const bool is_created = identity_key_service_create(id->key_service, &wrapped);
+    identity__trace_wait(c, "wait for the key service", since_ns);
+    if (!is_created)
         return reject(
             c, IAM_SERVICE_UNAVAILABLE,
             "The router cannot use its root key; retry the request, or see the router's log");
@@ -153,18 +156,20 @@ static tc_err attempt(struct identity__call *c) {
 }
 
 /* Wait for a random time, so that routers which collide do not do so again. */
-static void back_off(unsigned attempts) {
+static void back_off(const struct identity__call *c, unsigned attempts) {
+    const uint64_t since_ns = daemon_now_ns();
     uint32_t random;
     crypto_random_fill(crypto_random_system(), &random, sizeof random);
     const struct timespec pause = {.tv_nsec =
                                        (long)(random % (BACKOFF_STEP_MS * MS_NS * attempts))};
     (void)nanosleep(&pause, NULL);
+    identity__trace_wait(c, "wait to retry", since_ns);
 }
 
 void identity__run_iam(struct identity__call *c) {
     tc_err err = attempt(c);
     for (unsigned attempts = 1; err == TC_ESTALE && attempts < ATTEMPTS_MAX; attempts++) {
-        back_off(attempts);
+        back_off(c, attempts);
         err = attempt(c);
     }
     if (err == TC_ESTALE || err == TC_EBUSY)

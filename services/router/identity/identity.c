@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/period.h"
+#include "tracing/tracing.h"
 
 #include <stdlib.h>
 
@@ -59,7 +60,10 @@ static void update_metrics(struct identity *id) {
 }
 
 static struct identity__call *next_call(struct fair_queue *q, uint64_t until_ms) {
-    return (struct identity__call *)(void *)fair_queue_pop(q, until_ms);
+    struct identity__call *call = (void *)fair_queue_pop(q, until_ms);
+    if (call && call->req->trace)
+        identity__trace_wait(call, "wait in queue", call->req->trace->decoded_ns);
+    return call;
 }
 
 static void *run_identity_thread(void *user) {
@@ -68,7 +72,9 @@ static void *run_identity_thread(void *user) {
     for (uint64_t due_ms = 0;;) {
         struct identity__call *call = next_call(&id->iam_queue, due_ms);
         if (call) {
+            id->route.trace = call->req->trace;
             identity__run_iam(call);
+            id->route.trace = NULL;
             identity__respond(call);
         } else if (identity__now_ms() < due_ms) {
             return NULL; /* the wait ended early, so the queue is closed and empty */

@@ -20,6 +20,7 @@
 #include "webid/webid.h"
 
 struct identity;
+struct tracer;
 
 /* Everything is borrowed until identity_free. */
 struct identity_config {
@@ -29,6 +30,7 @@ struct identity_config {
     const struct crypto_root *root; /* may be NULL */
     struct webid *webid;
     struct audit *audit;
+    const struct tracer *tracer;
     struct daemon_log *log;
     const struct router_metrics *metrics;
     const char *region;

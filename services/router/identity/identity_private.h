@@ -100,6 +100,8 @@ void identity__cache_clear(struct identity__cache *cache);
 void identity__serve_query(void *user, struct api_request *req);
 /* Send the call's reply, and free the call. */
 void identity__respond(struct identity__call *call);
+/* Add a wait that ends now to the call's trace. `name` is a static string. */
+void identity__trace_wait(const struct identity__call *call, const char *name, uint64_t since_ns);
 
 /* iam_call.c and sts_call.c: fill in the call's reply and audit record. */
 void identity__run_iam(struct identity__call *call);

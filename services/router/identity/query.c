@@ -3,6 +3,8 @@
 #include "router/identity/identity_private.h"
 
 #include "base/assert.h"
+#include "iam/actions.h"
+#include "router/tracer/tracer.h"
 
 enum {
     BODY_BYTES_MAX = 1 << 20, /* a body is parsed before its signature is checked */
@@ -51,8 +53,30 @@ static void write_audit_record(struct identity__call *c) {
     audit_write(c->identity->config.audit, a);
 }
 
+void identity__trace_wait(const struct identity__call *c, const char *name, uint64_t since_ns) {
+    if (c->req->trace)
+        tracing_add_wait(c->req->trace, name, since_ns, daemon_now_ns());
+}
+
+static void end_trace(const struct identity__call *c) {
+    const enum iam_error error = c->reply.error;
+    if (c->req->trace == NULL)
+        return;
+    if (c->audit.principal.len == 0) { /* a web identity token that could not be verified */
+        tracing_deinit(c->req->trace);
+        return;
+    }
+    const struct tracer_outcome outcome = {.operation = c->action,
+                                           .error = error == IAM_OK ? "" : iam_error_code(error),
+                                           .is_fault =
+                                               error != IAM_OK && iam_error_status(error) >= 500,
+                                           .took_ns = daemon_now_ns() - c->req->started_ns};
+    tracer_end(c->identity->config.tracer, c->req, &outcome);
+}
+
 void identity__respond(struct identity__call *c) {
     const enum iam_error error = c->reply.error;
+    end_trace(c);
     write_audit_record(c);
     daemon_metric_add_in(c->identity->config.metrics->identity_requests_total, service_name(c),
                          error == IAM_OK ? "ok" : iam_error_code(error), 1);
@@ -112,22 +136,32 @@ static bool enqueue(struct identity__call *c, struct fair_queue *q, struct tc_sl
                                           "The router is shutting down; retry the request");
 }
 
+static bool dispatch_iam(struct identity__call *c) {
+    const struct iam_caller *caller = c->req->caller;
+    if (iam_action_exists(c->action))
+        tracer_begin(c->identity->config.tracer, c->req);
+    /* All sessions of a role count as one client. */
+    return enqueue(c, &c->identity->iam_queue,
+                   tc_slice_str(caller ? caller->entity->record->id : IAM_ACCOUNT_ID));
+}
+
+static bool dispatch_sts(struct identity__call *c) {
+    if (!sts_check(&c->form, &c->reply))
+        return false;
+    tracer_begin(c->identity->config.tracer, c->req);
+    if (is_sts(c, STS_WEB_IDENTITY))
+        return enqueue(c, &c->identity->web_queue, c->origin.source_ip);
+    identity__run_sts(c);
+    return false;
+}
+
 /* Return true if another thread has taken over the call. */
 static bool dispatch(struct identity__call *c) {
-    struct identity *id = c->identity;
     if (!parse(c) || !set_origin(c))
         return false;
-    if (is_sts(c, STS_WEB_IDENTITY))
-        return sts_check(&c->form, &c->reply) && enqueue(c, &id->web_queue, c->origin.source_ip);
-    if (!authenticate(c))
+    if (!is_sts(c, STS_WEB_IDENTITY) && !authenticate(c))
         return false;
-    const struct iam_caller *caller = c->req->caller;
-    if (c->service == IAM_SERVICE_IAM) /* all sessions of a role count as one client */
-        return enqueue(c, &id->iam_queue,
-                       tc_slice_str(caller ? caller->entity->record->id : IAM_ACCOUNT_ID));
-    if (sts_check(&c->form, &c->reply))
-        identity__run_sts(c);
-    return false;
+    return c->service == IAM_SERVICE_IAM ? dispatch_iam(c) : dispatch_sts(c);
 }
 
 void identity__serve_query(void *user, struct api_request *req) {

@@ -66,6 +66,7 @@ static bool verify_token(struct identity__call *c, const struct iam_entity *prov
                                             .now_ns = daemon_now_ns()};
     const enum webid_result result =
         webid_verify(config->webid, token, &expected, ret_audience, &diag);
+    identity__trace_wait(c, "verify web identity token", expected.now_ns);
     tc_buf_deinit(&thumbprints);
     tc_buf_deinit(&issuer);
     if (diag.problem[0] != '\0')

@@ -37,6 +37,7 @@ static tc_err send_and_wait(struct request *q, uint64_t deadline_ns) {
     q->call.deadline_ns = deadline_ns;
     q->call.done = on_response;
     q->call.user = q;
+    q->call.trace = t->trace;
     route_call(t->route, &q->call);
     pthread_mutex_lock(&t->lock);
     while (!q->done)

@@ -10,6 +10,7 @@
 struct identity_route {
     struct route *route;
     uint64_t write_deadline_ns; /* set by the user; each read has its own deadline */
+    struct tracing *trace;      /* set by the user while it serves a request */
     pthread_mutex_t lock;
     pthread_cond_t responded;
 };

@@ -6,6 +6,7 @@
 #include "proto/arena.h"
 #include "tracing/slowest.h"
 
+#include <stdio.h>
 #include <time.h>
 
 enum {
@@ -74,21 +75,36 @@ static bool is_exported(const struct tracer *t, const struct tracing *trace) {
     return t->exporter && trace->context.is_sampled;
 }
 
-/* Error messages are left out, because they may quote keys and values. */
-static void keep(const struct tracer *t, const struct api_request *req, const char *operation,
-                 enum api_error error) {
+/* Return the request's validated TableName, or an empty slice. The executor sets req->table only
+ * for item operations on tables that exist. */
+static struct tc_slice table_parameter(const struct api_request *req) {
+    const struct api_shape *shape = req->op ? req->op->shape : NULL;
+    for (size_t i = 0; shape && i < shape->count; i++) {
+        const struct api_field *f = &shape->fields[i];
+        if (f->kind == API_KIND_TABLE)
+            return *(const struct tc_slice *)(const void *)((const char *)req->input + f->offset);
+    }
+    return TC_SLICE_EMPTY;
+}
+
+static void keep(const struct tracer *t, const struct api_request *req,
+                 const struct tracer_outcome *outcome) {
     const struct http_head *head = req->http->head;
     struct tracing trace = *req->trace;
     struct tracing_state state = {0};
     for (size_t i = 0; trace.parent_id != 0 && i < head->header_count; i++)
         if (tc_ascii_eq(head->headers[i].name, TC_SLICE_LIT("tracestate")))
             tracing_state_add(&state, head->headers[i].value);
+    const struct tc_slice parameter = table_parameter(req);
+    char table[API_NAME_BYTES_MAX + 1] = "";
+    if (parameter.len > 0)
+        (void)snprintf(table, sizeof table, "%.*s", TC_SLICE_ARGS(parameter));
     trace.state = state.text;
     trace.request_id = req->request_id;
-    trace.table = req->table ? req->table : "";
-    trace.operation = operation;
-    trace.error = error == API_OK ? "" : api_error_name(error);
-    trace.is_fault = error != API_OK && api_error_status(error) >= 500;
+    trace.table = req->table ? req->table : table;
+    trace.operation = outcome->operation;
+    trace.error = outcome->error;
+    trace.is_fault = outcome->is_fault;
     trace.start_unix_ns = unix_ns_at(trace.start_ns);
     if (tracing_slowest_admits(t->slowest, &trace))
         tracing_slowest_add(t->slowest, &trace);
@@ -96,14 +112,14 @@ static void keep(const struct tracer *t, const struct api_request *req, const ch
         exporter_add(t->exporter, &trace);
 }
 
-void tracer_end(const struct tracer *t, const struct api_request *req, const char *operation,
-                enum api_error error, uint64_t took_ns) {
+void tracer_end(const struct tracer *t, const struct api_request *req,
+                const struct tracer_outcome *outcome) {
     struct tracing *trace = req->trace;
     if (trace == NULL)
         return;
-    trace->end_ns = trace->start_ns + took_ns;
+    trace->end_ns = trace->start_ns + outcome->took_ns;
     if (is_exported(t, trace) || tracing_slowest_admits(t->slowest, trace))
-        keep(t, req, operation, error);
+        keep(t, req, outcome);
     tracing_deinit(trace);
 }
 

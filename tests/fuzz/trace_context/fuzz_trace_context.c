@@ -1,6 +1,7 @@
 /* The trace headers that a router accepts are unchanged by being written and parsed again. The same
  * input is also read as a server's timing and as a collector's response. */
 #include "base/assert.h"
+#include "proto/tracing.pb-c.h"
 #include "tracing/otlp.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -27,10 +28,21 @@ static void check_state(struct tc_slice headers) {
     TC_ASSERT(!again.is_invalid && strcmp(again.text, state.text) == 0);
 }
 
+static void read_extensions(struct tc_slice input) {
+    Tercet__Pb__SlowestRequest *message =
+        tercet__pb__slowest_request__unpack(NULL, input.len, input.data);
+    if (message == NULL)
+        return;
+    (void)tracing_is_sampled(&message->base);
+    (void)tracing_find_timing(&message->base);
+    tercet__pb__slowest_request__free_unpacked(message, NULL);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     const struct tc_slice input = tc_slice(data, size);
     check_parent(input);
     check_state(input);
+    read_extensions(input);
     (void)tracing_find_packed_timing(input);
     TC_ASSERT(tracing_otlp_rejected(input) <= INT64_MAX);
     return 0;

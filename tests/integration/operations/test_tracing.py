@@ -1,8 +1,10 @@
 """Trace context reaches every hop, and sampled requests are exported over OTLP. The last tests disturb the shared cluster."""
 import contextlib
+import hashlib
 import os
 import secrets
 import signal
+import ssl
 import subprocess
 import threading
 import time
@@ -12,6 +14,7 @@ import botocore.exceptions
 import pytest
 
 from conftest import BIN, KEY, SECRET, make_table
+from issuers import Server, make_certificate, trust_issuer
 from local_regions import start_regions
 from otlp_collector import TOKEN, Collector
 from waiting import wait_for
@@ -70,6 +73,16 @@ def dropped(home, reason):
     return home.metrics(home.nodes("router")[0]).get(f'tercet_router_spans_dropped_total{{reason="{reason}"}}', 0)
 
 
+def calls(spans, name):
+    return [span for span in spans if span.name == name and span.pb.kind == span.pb.SPAN_KIND_CLIENT]
+
+
+def traced_miss(home, collector):
+    with traced(home.db) as trace_id, pytest.raises(home.db.exceptions.ResourceNotFoundException):
+        home.db.get_item(TableName="absent", Key=ITEM)
+    return collector.wait(trace_id)
+
+
 def leader_of_item(home, collector):
     address = collector.wait(traced_get(home.db))[-1].tags["service.instance.id"]
     return home.nodes("storage")[int(address.split(":")[1]) - home.port - 100]
@@ -116,11 +129,48 @@ def test_batches_transactions_and_statements(home, collector):
 
 
 def test_a_cache_miss_shows_the_lookup(home, collector):
-    with traced(home.db) as trace_id, pytest.raises(home.db.exceptions.ResourceNotFoundException):
-        home.db.get_item(TableName="absent", Key=ITEM)
-    spans = collector.wait(trace_id)
-    assert "find table in memds" in names(spans, "router")
+    spans = traced_miss(home, collector)
+    assert "find table in memds" in names(spans, "memds")
     assert spans[0].tags["error.type"] == "ResourceNotFoundException" and not spans[0].pb.HasField("status")
+
+
+def test_a_management_request_names_its_table(home, collector):
+    arn = home.describe(TABLE)["TableArn"]
+    with traced(home.db) as trace_id:
+        home.db.describe_table(TableName=arn)
+    assert collector.wait(trace_id)[0].tags["db.collection.name"] == TABLE
+
+
+def test_iam_and_sts_calls(home, collector):
+    iam, sts = home.client(service="iam"), home.client(service="sts")
+    with traced(iam) as unsupported, pytest.raises(botocore.exceptions.ClientError, match="InvalidAction"):
+        iam.create_virtual_mfa_device(VirtualMFADeviceName="device")
+    with traced(iam) as change:
+        iam.create_user(UserName="confidential")
+    with traced(iam) as failure, pytest.raises(iam.exceptions.NoSuchEntityException):
+        iam.get_role(RoleName="confidential")
+    with traced(sts) as identity:
+        sts.get_caller_identity()
+    assert names(collector.wait(identity), "router") == ["GetCallerIdentity", "authenticate and decode"]
+    assert collector.wait(failure)[0].tags["error.type"] == "NoSuchEntity"
+    spans = collector.wait(change)
+    assert (spans[0].name, spans[0].parent) == ("CreateUser", PARENT) and "Storage/Put" in names(spans, "storage")
+    assert {"wait in queue", "wait for the key service"} <= set(names(spans, "router"))
+    assert not collector.find(unsupported) and not any(b"confidential" in body for body in collector.bodies)
+
+
+def test_a_web_identity_is_traced_only_if_its_token_is_valid(home, collector, tmp_path):
+    iam, sts = home.client(service="iam"), home.client(service="sts")
+    with Server(*make_certificate(tmp_path)) as issuer:
+        role = trust_issuer(home, "traced", issuer.publish("main"))
+        thumbprint = hashlib.sha1(ssl.PEM_cert_to_DER_cert(issuer.certificate.read_text())).hexdigest()
+        provider, = iam.list_open_id_connect_providers()["OpenIDConnectProviderList"]
+        iam.update_open_id_connect_provider_thumbprint(OpenIDConnectProviderArn=provider["Arn"], ThumbprintList=[thumbprint])
+        with traced(sts) as invalid, pytest.raises(sts.exceptions.InvalidIdentityTokenException):
+            sts.assume_role_with_web_identity(**role, WebIdentityToken=issuer.token("main", aud="other"))
+        with traced(sts) as valid:
+            sts.assume_role_with_web_identity(**role, WebIdentityToken=issuer.token("main"))
+    assert "verify web identity token" in names(collector.wait(valid), "router") and not collector.find(invalid)
 
 
 def test_streams(home, collector):
@@ -138,9 +188,10 @@ def test_a_forwarded_request_continues_in_the_other_region(regions, collector):
     with traced(client) as trace_id:
         client.describe_table(TableName=table)
     wait_for("both regions", 30, lambda: len({span.tags["cloud.region"] for span in collector.find(trace_id)}) == 2)
-    spans = {(span.tags["cloud.region"], span.name): span for span in collector.find(trace_id)}
-    remote = spans[eu.name, "DescribeTable"]
-    assert (remote.parent, remote.pb.trace_state) == (spans[us.name, "Replicator/Forward"].id, STATE)
+    spans = collector.find(trace_id)
+    remote = next(span for span in spans if span.tags["cloud.region"] == eu.name)
+    assert (remote.name, remote.parent, remote.pb.trace_state) == ("DescribeTable", calls(spans, "Replicator/Forward")[-1].id, STATE)
+    assert {"Replicator/Forward", "execute"} <= set(names(spans, "replicator"))
 
 
 def test_only_temporary_failures_of_the_collector_are_retried(home, collector):
@@ -152,6 +203,22 @@ def test_only_temporary_failures_of_the_collector_are_retried(home, collector):
     wait_for("the rejection to be counted", 10, lambda: dropped(home, "rejected") > 2)
     collector.wait(traced_get(home.db))
     assert not collector.find(lost)
+
+
+def test_a_hung_memds_is_named(home, collector):
+    pids = [home.pid(node) for node in home.nodes("memds")]
+
+    def shows_both_attempts():
+        """Lookups go to the nodes in turn, so only some reach the hung one."""
+        pid = secrets.choice(pids)
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            lookups = calls(traced_miss(home, collector), "find table in memds")
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        first, last = lookups[0], lookups[-1]
+        return first.seconds > 0.4 and first.pb.HasField("status") and first.tags["tercet.address"] != last.tags["tercet.address"]
+    wait_for("a lookup that tried two nodes", 60, shows_both_attempts)
 
 
 def test_slow_followers_appear_as_replication(home, collector):
@@ -177,7 +244,7 @@ def test_slow_followers_appear_as_replication(home, collector):
 def test_a_failover_shows_each_attempt(home, collector):
     os.kill(home.pid(leader_of_item(home, collector)), signal.SIGKILL)
     spans = collector.wait(traced_get(home.db))
-    first, *_, last = [span for span in spans if span.pb.kind == span.pb.SPAN_KIND_CLIENT]
+    first, *_, last = calls(spans, "Storage/Get")
     assert first.pb.status.code == first.pb.status.STATUS_CODE_ERROR and "error.type" not in last.tags
     assert first.tags["tercet.address"] != last.tags["tercet.address"] and "wait to retry" in names(spans, "router")
 

@@ -107,11 +107,13 @@ static void begin_step(struct calling *c, struct tracing *trace) {
     tracing_parent_format(&context, c->traceparent);
 }
 
-static void end_step(struct calling *c, struct tracing *trace, tc_err err) {
+static void end_step(struct calling *c, struct tracing *trace, tc_err err,
+                     const Tercet__Pb__RegionReply *reply) {
     if (trace == NULL)
         return;
     c->step.end_ns = daemon_now_ns();
     c->step.err = err;
+    c->step.server = tracing_find_timing(reply ? &reply->base : NULL);
     tracing_add(trace, &c->step, c->addresses[c->tried - 1]);
 }
 
@@ -127,7 +129,7 @@ static void on_reply(void *user, const struct rpc_reply *result) {
         reply->problem[0] = '\0';
     tc_err err = result->err == TC_OK && reply == NULL ? TC_ECORRUPT : result->err;
     c->problem = reply && *reply->problem ? reply->problem : tc_err_text(err);
-    end_step(c, op->req->trace, err);
+    end_step(c, op->req->trace, err, reply);
     if (err == TC_OK) {
         op->deadline_ns = daemon_now_ns() + (uint64_t)EXEC_DEADLINE_MS * 1000000u;
         c->then(op, reply);
@@ -152,6 +154,8 @@ static void try_next_daemon(struct calling *c) {
         struct tc_buf packed = {0};
         begin_step(c, op->req->trace);
         proto_append(&packed, &c->request->base);
+        if (op->req->trace)
+            tracing_propagate(op->req->trace, c->step.id, &packed);
         tc_err err = rpc_unary(r->rpc, c->addresses[c->tried++], CATALOG_REPLICATOR_METHOD,
                                tc_buf_slice(&packed), c->timeout_ms, on_reply, c);
         tc_buf_deinit(&packed);
