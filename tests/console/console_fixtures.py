@@ -28,6 +28,12 @@ def url_of(cluster):
     return f"http://127.0.0.1:{cluster.port + CONSOLE_PORT_OFFSET}"
 
 
+def refresh_identities(cluster):
+    """Make both routers apply the IAM changes so far, as any IAM call does. The console changes its router after a slow response."""
+    for router in range(len(cluster.endpoints)):
+        cluster.client(router, service="iam").list_users(MaxItems=1)
+
+
 @pytest.fixture(scope="session")
 def cluster(request):
     """The cluster that all files share. A test that harms a cluster starts its own with conftest.start."""
@@ -55,6 +61,7 @@ def user_key(cluster):
 
     def create(*actions):
         keys.append(make_user(iam, f"user-{os.getpid()}-{len(keys)}", actions))
+        refresh_identities(cluster)
         return keys[-1]
     yield create
     for key in keys:

@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import expect
 
 from conftest import make_table, start, wait_for
-from console_fixtures import READ_ONLY_ACTIONS
+from console_fixtures import READ_ONLY_ACTIONS, refresh_identities
 from driver import AWKWARD
 from principals import make_user
 
@@ -71,9 +71,14 @@ def test_a_hot_table_splits_while_the_page_is_open(hot, browse):
     console.tab_to(page.get_by_role("application"))
     page.keyboard.press("Home")
     expect(page.locator(".heatmap-readout")).to_contain_text("(0% – 100%)")
-    page.keyboard.press("End")
-    expect(page.locator(".heatmap-readout")).to_contain_text(re.compile(r"Writes [1-9]"))
-    assert page.locator(".heatmap-plot canvas").evaluate("(c) => c.getContext('2d').getImageData(c.width - 2, 2, 1, 1).data[3]") == 255
+
+    def newest_cell_has_writes():
+        """The first cell of a new partition can be empty, and the cursor stays on its cell."""
+        page.keyboard.press("End")
+        opacity = page.locator(".heatmap-plot canvas").evaluate("(c) => c.getContext('2d').getImageData(c.width - 2, 2, 1, 1).data[3]")
+        readout = page.locator(".heatmap-readout").text_content()
+        return opacity == 255 and "(0% – 100%)" not in readout and re.search("Writes [1-9]", readout)
+    wait_for("the newest cell has writes", 20, newest_cell_has_writes)
     console.check("heatmap-busy")
 
     page.get_by_label("Table or index").select_option(label="Index by-pk")
@@ -128,7 +133,9 @@ def test_throttles_and_a_refused_split_have_reasons(hot, browse):
 
 def test_a_reader_who_may_not_scan_sees_no_keys_and_changes_nothing(hot, browse):
     actions = [action for action in READ_ONLY_ACTIONS if action != "dynamodb:Scan"]
-    console = browse(hot, make_user(hot.client(service="iam"), "viewer", actions))
+    key = make_user(hot.client(service="iam"), "viewer", actions)
+    refresh_identities(hot)
+    console = browse(hot, key)
     page = console.open("/tables/single/heatmap")
     expect(card(page, "Hottest keys")).to_contain_text("Hidden", timeout=SPLIT_TIMEOUT_MS)
     for view in ("heatmap?table=single", "heatmap?table=spread", "hot_keys?table=single"):

@@ -42,12 +42,13 @@ def test_the_keyboard_leads_from_the_list_to_a_waterfall(console, table):
     console.check("requests-list")
     console.tab_to(slowest)
     page.keyboard.press("Enter")
-    expect(page.get_by_role("rowheader", name="authenticate and decode")).to_be_visible()
+    expect(page.get_by_role("table", name="Spans")).to_be_visible()  # the slowest request can be of any kind
 
     # Slower requests may have replaced this one by now, so the page gets the earlier response.
     console.respond("views/requests", {"routers": 2, "missing": [], "requests": [request]})
     console.open(f"/requests/{request['spans'][0]['id']}")
     expect(page.get_by_text(request["traceId"])).to_be_visible()
+    expect(page.get_by_role("rowheader", name="authenticate and decode")).to_be_visible()
     expect(page.get_by_role("rowheader")).to_have_count(len(request["spans"]))
     console.check("requests-waterfall")
 
