@@ -6,7 +6,9 @@ import pytest
 from playwright.sync_api import expect
 
 from conftest import make_table, wait_for
+from console_fixtures import refresh_identities
 from driver import AWKWARD, AWKWARD_SHOWN
+from principals import client_as, make_role, outcome
 
 LONG_NUMBER = 12345678901234567890123456789
 
@@ -115,11 +117,12 @@ def test_a_managed_policy_has_versions_and_is_kept_while_a_role_uses_it(console,
         iam.get_policy(PolicyArn=arn)
 
 
-def test_an_explanation_names_the_false_condition(console, db, iam, user_key, name):
+def test_an_explanation_names_the_false_condition(console, cluster, db, iam, user_key, name):
     make_table(db, name)
     user = user_key("dynamodb:ListTables")["UserName"]
     condition = {"ForAllValues:StringEquals": {"dynamodb:LeadingKeys": "${aws:username}"}}
     iam.put_user_policy(UserName=user, PolicyName="main", PolicyDocument=policy(Sid="OwnItems", Condition=condition))
+    refresh_identities(cluster)
     page = console.open(f"/access/users/{user}")
     page.get_by_role("link", name="Test a request").click()
     decision = page.get_by_role("region", name="Decision")
@@ -174,24 +177,29 @@ def test_a_denied_deletion_leaves_the_keys(browse, user_key, iam):
     assert len(iam.list_access_keys(UserName=user)["AccessKeyMetadata"]) == 1
 
 
-def test_an_interrupted_deletion_leaves_a_role_without_access(console, iam, name):
-    trust = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": "000000000000"}}]}
-    arn = iam.create_role(RoleName=name, AssumeRolePolicyDocument=json.dumps(trust))["Role"]["Arn"]
-    iam.put_role_policy(RoleName=name, PolicyName="first", PolicyDocument=policy(Effect="Deny"))
-    iam.put_role_policy(RoleName=name, PolicyName="second", PolicyDocument=policy())
+def test_a_role_gains_no_access_during_its_deletion(console, cluster, db, iam, user_key, name):
+    """Only the role's own Deny keeps its session from a table whose policy allows it."""
+    role = make_role(iam, name)
+    iam.put_role_policy(RoleName=name, PolicyName="deny", PolicyDocument=policy(Effect="Deny"))
+    make_table(db, name, ResourcePolicy=policy(Principal={"AWS": role["RoleArn"]}))
+    session = client_as(cluster, client_as(cluster, user_key("sts:AssumeRole"), "sts").assume_role(**role)["Credentials"])
     page = console.open(f"/access/roles/{name}")
-    page.route("**/api/iam", lambda route: route.abort() if "PolicyName=second" in route.request.post_data else route.continue_())
-    for progress in ("2 of 5", "1 of 4"):
-        press(page, "Delete role")
-        console.confirm(name)
-        expect(page.get_by_role("dialog")).to_contain_text(f"stopped after {progress} steps")
-        [result] = iam.simulate_principal_policy(PolicySourceArn=arn, ActionNames=["dynamodb:GetItem"])["EvaluationResults"]
-        assert result["EvalDecision"] == "explicitDeny"
-        press(page, "Cancel")
+
+    def lose_the_last_step(route):
+        is_last = "Action=DeleteRole&" in route.request.post_data and not iam.list_role_policies(RoleName=name)["PolicyNames"]
+        return route.abort() if is_last else route.continue_()
+    page.route("**/api/iam", lose_the_last_step)
+    press(page, "Delete role")
+    console.confirm(name)
+    expect(page.get_by_role("dialog")).to_contain_text("Delete again to finish")
+    refresh_identities(cluster)
+    assert outcome(session.get_item, TableName=name, Key={"pk": {"S": "a"}}) == "AccessDeniedException"
+
     console.restore()
-    confirm(console, "Delete role", name)
-    with pytest.raises(iam.exceptions.NoSuchEntityException):
-        iam.get_role(RoleName=name)
+    press(page, "Delete")
+    expect(page.get_by_role("dialog")).to_be_hidden()
+    assert outcome(iam.get_role, RoleName=name) == "NoSuchEntity"
+    db.delete_table(TableName=name)
 
 
 def test_a_stale_page_does_not_overwrite_policies(console, iam, user_key):

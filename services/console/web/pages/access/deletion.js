@@ -8,7 +8,6 @@ import { accessHref, call, list, named, nameInArn } from "./iam.js";
 import { listAttached, listInline } from "./identity-policies.js";
 import { listKeys } from "./keys.js";
 import { listMemberships } from "./memberships.js";
-import { policyOf } from "./parts.js";
 
 /** @typedef {import("./iam.js").Kind} Kind */
 /** @typedef {{action: string, params: Record<string, string>}} Step */
@@ -20,11 +19,12 @@ const EFFECT = {
   Policy: "This permanently deletes all versions of the policy.",
 };
 
-const LOCKOUT = { PolicyName: "TercetDeletionInProgress", PolicyDocument: policyOf({ Effect: "Deny", Action: "*", Resource: "*" }) };
+const DENY_ALL = "arn:aws:iam::aws:policy/AWSDenyAll";
 
 /**
  * Removing a policy with a Deny could widen access, so access ends first: a user loses its keys, and a group its users.
- * A role's sessions cannot be deleted, so a policy denies them everything until the other policies are gone.
+ * A role's sessions cannot be deleted, so a permissions boundary denies them everything, even what a table's policy allows.
+ * Unlike any other policy, a boundary can remain until the role is gone.
  * @param {import("./iam.js").Identity} identity
  * @returns {Promise<Step[]>}
  */
@@ -37,15 +37,12 @@ async function identitySteps(identity) {
     listAttached(identity),
     listInline(identity),
   ]);
-  const lockouts = kind === "Role" ? [LOCKOUT] : [];
-  const last = lockouts.map(({ PolicyName }) => PolicyName);
-  const inlineInOrder = [...inline.filter((PolicyName) => !last.includes(PolicyName)), ...last];
   return [
-    ...lockouts.map((policy) => step("PutRolePolicy", policy)),
+    ...(kind === "Role" ? [step("PutRolePermissionsBoundary", { PermissionsBoundary: DENY_ALL })] : []),
     ...keys.map(({ AccessKeyId }) => step("DeleteAccessKey", { AccessKeyId })),
     ...memberships.map((other) => step("RemoveUserFromGroup", named(other))),
     ...attached.map((PolicyArn) => step(`Detach${kind}Policy`, { PolicyArn })),
-    ...inlineInOrder.map((PolicyName) => step(`Delete${kind}Policy`, { PolicyName })),
+    ...inline.map((PolicyName) => step(`Delete${kind}Policy`, { PolicyName })),
   ];
 }
 
