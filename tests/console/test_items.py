@@ -86,6 +86,7 @@ def test_create_a_table_then_add_edit_and_query_a_38_digit_number(console, db, n
     field(page, "Value of balance").fill(DIGITS + "9")
     click(page, "Save")
     expect(page.get_by_role("alert")).to_contain_text("ValidationException")
+    expect(page.get_by_role("button", name="Save")).to_be_focused()
     field(page, "Value of balance").fill(DIGITS)
     save(page)
 
@@ -165,6 +166,7 @@ def test_the_editor_reports_a_repeated_name_and_a_failure_after_leaving(console,
     field(page, "DynamoDB JSON").fill('{"pk": {"S": "a"}, "sk": {"N": "1"}}')
     with page.expect_request("**/api/dynamodb/PutItem"):
         click(page, "Save")
+    page.once("dialog", lambda question: question.accept())
     page.goto("/#/partiql")
     expect(field(page, "Statement")).to_be_visible()
     held[0].abort()

@@ -71,6 +71,62 @@ def test_an_ended_session_returns_to_the_same_page(console):
     expect(heading(page)).to_have_text("Tables")
 
 
+def start_editing(console):
+    """Leave a statement on the PartiQL page, and return an edited field of a dialog on the next page."""
+    page = console.open("/partiql")
+    page.get_by_label("Statement").fill("SELECT")
+    page.get_by_role("link", name="Tables").click()
+    page.get_by_role("button", name="Create table").click()
+    page.get_by_label("Partition key", exact=True).fill("pk")
+    page.get_by_label("Table name").fill("unsaved")
+    return page.get_by_label("Table name")
+
+
+def test_leaving_unsaved_edits_needs_confirmation(console):
+    page, field = console.page, start_editing(console)
+
+    def question_after(script):
+        with page.expect_event("dialog") as asked:
+            page.evaluate(f"setTimeout(() => {script})")
+        return asked.value
+    page.on("dialog", lambda _: None)  # otherwise, Playwright dismisses the question
+    for script in ("history.back()", "location.reload()"):
+        question_after(script).dismiss()
+        expect(page).to_have_url("/#/tables")
+        expect(field).to_have_value("unsaved")
+    question_after("history.back()").accept()
+    expect(page.get_by_label("Statement")).to_have_value("SELECT")
+
+
+def test_edits_outlast_a_session_but_do_not_pass_to_another_user(console, reader_key):
+    page, field = console.page, start_editing(console)
+
+    def submit_too_late():
+        expect(field).to_be_focused()
+        expect(field).to_have_value("unsaved")
+        page.keyboard.press("Enter")
+        expect(page.get_by_text("To keep your unsaved changes")).to_be_visible()
+    console.respond("dynamodb/CreateTable", {"__type": "NotSignedIn"}, status=401)
+    submit_too_late()
+    page.keyboard.press("Escape")
+    console.check("sign-in-again")
+    sign_in_by_keyboard(page)
+
+    console.respond("dynamodb/CreateTable", {"__type": "ExpiredTokenException"}, status=400)
+    submit_too_late()
+    page.context.clear_cookies()
+    with page.context.new_page() as second_tab:
+        second_tab.goto("/#/partiql")
+        sign_in_by_keyboard(second_tab)
+        expect(heading(second_tab)).to_have_text("PartiQL")
+
+    submit_too_late()
+    sign_in_by_keyboard(page, reader_key["AccessKeyId"], reader_key["SecretAccessKey"])
+    expect(page.get_by_role("dialog")).to_have_count(0)
+    page.go_back()
+    expect(page.get_by_label("Statement")).to_be_empty()
+
+
 def test_an_unreachable_console_keeps_the_session(console):
     console.page.route("**/api/**", lambda route: route.abort())
     page = console.open("/partiql")

@@ -1,6 +1,7 @@
 // Modal dialogs. A dialog is open while it is rendered, and the browser keeps the keyboard focus inside it.
 import { action } from "../lib/resource.js";
 import { literal } from "../lib/text.js";
+import { protectWork } from "../lib/unsaved.js";
 import { button, form, textField } from "./form.js";
 import { errorNotice } from "./status.js";
 import { reportFailure } from "./toast.js";
@@ -10,7 +11,7 @@ import { reportFailure } from "./toast.js";
  * @property {Children} title
  * @property {() => unknown} onclose must stop rendering the dialog
  * @property {() => unknown} [onsubmit] if it rejects, the dialog stays open and shows the error
- * @property {() => boolean} [isEdited] while it returns true, Escape does not close the dialog
+ * @property {() => boolean} [isEdited] while it returns true, Escape does not close the dialog, and leaving the page needs confirmation
  * @property {string} [submitLabel]
  * @property {boolean} [danger]
  * @property {boolean} [disabled] disables the submit button
@@ -20,11 +21,13 @@ import { reportFailure } from "./toast.js";
 let lastId = 0;
 
 /** @type {Component<DialogAttrs>} */
-export const Dialog = () => {
+export const Dialog = ({ attrs: { isEdited = () => false } }) => {
   const titleId = `dialog-${++lastId}`;
   const opener = document.activeElement;
+  const release = protectWork(isEdited);
   const submit = action(/** @param {DialogAttrs} attrs */ async (attrs) => {
     await attrs.onsubmit?.();
+    release(); // onsubmit may have started a navigation
     attrs.onclose();
   });
   let removed = false;
@@ -42,7 +45,7 @@ export const Dialog = () => {
    */
   function onescape(attrs, dialog) {
     if (removed) return;
-    if (submit.busy || attrs.isEdited?.()) {
+    if (submit.busy || isEdited()) {
       if (!submit.busy) submit.error = new Error("Your changes have not been saved. Choose Cancel to discard them.");
       dialog.showModal();
     } else {
@@ -54,6 +57,7 @@ export const Dialog = () => {
     oncreate: ({ dom }) => /** @type {HTMLDialogElement} */ (dom).showModal(),
     onremove() {
       removed = true;
+      release();
       queueMicrotask(() => opener instanceof HTMLElement && opener.focus());
     },
     view({ attrs, children }) {

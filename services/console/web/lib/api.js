@@ -1,14 +1,16 @@
 // The client of the console's endpoints. Every function rejects with an ApiError.
+import { hasUnsavedWork } from "./unsaved.js";
 
 // Browsers send a cookie to every port of a host, but only this origin can read its local storage.
 const TOKEN_KEY = "tercet.csrfToken";
 const TIMEOUT_MS = 30_000;
 const UNAUTHORIZED = 401;
+const EXPIRED_CREDENTIALS = ["ExpiredToken", "ExpiredTokenException"];
 
 /** @typedef {{arn: string, region: string, cluster: string}} Identity */
 /** @typedef {Record<string, string | number | boolean | null | undefined>} Params */
 
-/** @type {{identity: Identity | null, expired: boolean}} */
+/** An expired session keeps its identity if the page has unsaved work. @type {{identity: Identity | null, expired: boolean}} */
 export const session = { identity: null, expired: false };
 
 export class ApiError extends Error {
@@ -57,14 +59,20 @@ export function encodeParams(params) {
     .join("&");
 }
 
+const storedToken = () => localStorage.getItem(TOKEN_KEY) ?? "";
+const sessionEnded = () => new ApiError("NotSignedIn", "The request was rejected because your session had ended. Try again.", UNAUTHORIZED);
+
 /** @param {string} method @param {string} path @param {string} [body] @param {Record<string, string>} [headers] */
 async function send(method, path, body, headers) {
+  const needsSession = path !== "session";
+  if (needsSession && session.expired) throw sessionEnded();
+  const token = storedToken();
   let response, text;
   try {
     response = await fetch(`/api/${path}`, {
       method,
       body,
-      headers: { "Content-Type": "application/json", "X-CSRF-Token": localStorage.getItem(TOKEN_KEY) ?? "", ...headers },
+      headers: { "Content-Type": "application/json", "X-CSRF-Token": token, ...headers },
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
     text = await response.text();
@@ -73,8 +81,11 @@ async function send(method, path, body, headers) {
     throw new ApiError("NetworkError", `The console did not respond. Check that tercet-console is running and reachable.${outcome}`);
   }
   if (response.ok) return text;
-  if (response.status === UNAUTHORIZED && session.identity) Object.assign(session, { identity: null, expired: true });
-  throw errorOf(response, text);
+  const error = errorOf(response, text);
+  if (!needsSession || (error.status !== UNAUTHORIZED && !EXPIRED_CREDENTIALS.includes(error.type))) throw error;
+  // A late response must not end a newer session.
+  if (token === storedToken() && !session.expired) Object.assign(session, { identity: hasUnsavedWork() ? session.identity : null, expired: true });
+  throw sessionEnded();
 }
 
 /**
@@ -120,11 +131,11 @@ export async function signIn(credentials) {
   Object.assign(session, { identity, expired: false });
 }
 
-/** Continue the session of an earlier visit, if it is still valid. */
+/** Continue the session of an earlier visit or another tab, if it is still valid. */
 export async function resumeSession() {
-  if (!localStorage.getItem(TOKEN_KEY)) return;
+  if (!storedToken()) return;
   try {
-    session.identity = JSON.parse(await send("GET", "session"));
+    Object.assign(session, { identity: JSON.parse(await send("GET", "session")), expired: false });
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== UNAUTHORIZED) throw error;
     session.expired = true;
@@ -139,4 +150,8 @@ export async function signOut() {
 }
 
 // Another tab has signed out or signed in, so this tab's identity is out of date.
-addEventListener("storage", (event) => event.key === TOKEN_KEY && location.reload());
+addEventListener("storage", ({ key, newValue }) => {
+  if (key !== TOKEN_KEY) return;
+  if (newValue) resumeSession().then(() => m.redraw(), () => location.reload());
+  else location.reload();
+});

@@ -1,5 +1,16 @@
 // Locations within the console, which have the form #/segment/segment?query. A link is a plain `a` element.
 import { encodeParams } from "./api.js";
+import { hasUnsavedWork } from "./unsaved.js";
+
+// The page follows this copy, because the browser changes its location before the user can be asked.
+let shownHash = location.hash;
+
+addEventListener("hashchange", () => {
+  if (location.hash === shownHash) return;
+  if (!hasUnsavedWork() || confirm("Leave this page? Your unfinished changes will be lost.")) shownHash = location.hash;
+  else history.pushState(null, "", shownHash);
+  m.redraw();
+});
 
 /** @param {string[]} segments @param {import("./api.js").Params} query */
 export function href(segments, query = {}) {
@@ -13,10 +24,10 @@ export function navigate(target, { replace = false } = {}) {
   else location.assign(target);
 }
 
-export const currentPath = () => location.hash.slice(1).split("?")[0] || "/";
+export const currentPath = () => shownHash.slice(1).split("?")[0] || "/";
 
 /** A change of the query redraws the page but does not create it again. @param {string} name */
-export const queryParam = (name) => new URLSearchParams(location.hash.replace(/^[^?]*/, "")).get(name);
+export const queryParam = (name) => new URLSearchParams(shownHash.replace(/^[^?]*/, "")).get(name);
 
 /**
  * Return the parameters of a pattern such as /tables/:name, or null if the path does not match it.

@@ -3,11 +3,15 @@ import { loaded } from "../components/status.js";
 import { resumeSession, session } from "../lib/api.js";
 import { resource } from "../lib/resource.js";
 import { Frame } from "./frame.js";
-import { SignIn } from "./sign_in.js";
+import { SignIn, SignInAgain } from "./sign_in.js";
 
 const resumed = resource(() => resumeSession().then(() => true));
 
-addEventListener("hashchange", () => m.redraw());
 m.mount(document.body, {
-  view: () => (session.identity ? m(Frame, session.identity) : m("main.sign-in", loaded(resumed, () => m(SignIn)))),
+  view() {
+    const { identity, expired } = session;
+    if (!identity) return m("main.sign-in", loaded(resumed, () => m(SignIn)));
+    // The key keeps one user's page from passing to another.
+    return m("div", [m(Frame, { key: identity.arn, ...identity })], expired && m(SignInAgain));
+  },
 });

@@ -8,6 +8,7 @@ import { convert } from "../../lib/api.js";
 import { count, plural } from "../../lib/format.js";
 import { resource } from "../../lib/resource.js";
 import { literal } from "../../lib/text.js";
+import { protectWork } from "../../lib/unsaved.js";
 import { encodeFile } from "./files.js";
 import { itemGrid } from "./grid.js";
 import { lastPerKey, Loader } from "./loader.js";
@@ -17,12 +18,12 @@ const REMARKS_PER_PAGE = 5;
 // The readers' messages name the options of `tercet import`, so the labels do too.
 /** @type {[string, string, string | string[]][]} The name, the label, and an example or the choices. */
 const OPTIONS = [
-  ["types", "Column types (--types)", "price:N,sold:BOOL"],
+  ["types", "Column types (--types)", "Such as price:N,sold:BOOL"],
   ["decimal", "Decimal mark (--decimal)", ["point", "comma"]],
   ["separator", "Separator (--separator)", [",", ";", "tab", "|", ":"]],
   ["columns", "Column names (--columns)", "id,name if there is no header"],
   ["apostrophes", "Before formulas (--apostrophes)", ["keep", "remove"]],
-  ["encoding", "Encoding (--encoding)", "Shift_JIS"],
+  ["encoding", "Encoding (--encoding)", "Such as Shift_JIS"],
   ["format", "Format (--format)", ["csv", "json", "dynamodb-json", "ion"]],
   ["sourceTable", "Table in the file (--source-table)", ""],
 ];
@@ -110,14 +111,13 @@ export const ImportDialog = ({ attrs: { schema, onclose, onchange } }) => {
   /** @type {Record<string, string>} */
   const options = {};
   const checked = resource(async () => (file ? checkFile(schema, file, options) : null));
-  const confirmLeaving = (/** @type {Event} */ event) => event.preventDefault();
 
   /** @param {Checked} data */
   async function start({ writes }) {
     loader = new Loader(schema, writes, replace);
-    addEventListener("beforeunload", confirmLeaving);
+    const release = protectWork(() => !removed);
     await loader.run();
-    removeEventListener("beforeunload", confirmLeaving);
+    release();
     if (removed) reportFailure(`The import into ${schema.name} was interrupted after ${count(loader.written)} of ${plural(writes.length, "row")}`);
     else onchange();
   }

@@ -3,7 +3,7 @@ import { ConfirmByName, Dialog } from "../../components/dialog.js";
 import { button, form, textArea } from "../../components/form.js";
 import { card, facts, page } from "../../components/layout.js";
 import { errorNotice, notice } from "../../components/status.js";
-import { ApiError, convert, dynamodb } from "../../lib/api.js";
+import { ApiError, convert, dynamodb, session } from "../../lib/api.js";
 import { sentence } from "../../lib/format.js";
 import { action } from "../../lib/resource.js";
 import { literal } from "../../lib/text.js";
@@ -14,8 +14,8 @@ import { Results } from "../items/results.js";
 import { loadSchema } from "../items/schema.js";
 
 const EXAMPLES = [
-  ["Query a table", `SELECT * FROM "music" WHERE artist = 'Nina Simone'`],
-  ["Query an index", `SELECT song FROM "music"."by-year" WHERE released = 1965`],
+  ["Query a table", `SELECT * FROM "music" WHERE artist = 'Ella'`],
+  ["Query an index", `SELECT song FROM "music"."by-year" WHERE "year" = 1958`],
   ["Insert an item", `INSERT INTO "music" VALUE {'artist': 'Nina Simone', 'song': 'Sinnerman'}`],
   ["Update an item", `UPDATE "music" SET plays = 1 WHERE artist = 'Nina Simone' AND song = 'Sinnerman'`],
 ];
@@ -42,9 +42,13 @@ const examples = () =>
   card({ title: "Examples", subtitle: "Names take double quotes, and strings take single quotes." },
     facts(EXAMPLES.map(([label, text]) => [label, m("code", text)])));
 
+/** @type {Map<string | undefined, string>} Each user's statement outlives the page and the session, until the tab is reloaded. */
+const statements = new Map();
+
 /** @type {Component} */
 const PartiqlPage = () => {
-  let text = "";
+  const user = session.identity?.arn;
+  let text = statements.get(user) ?? "";
   /** @type {Cursor | null} */
   let cursor = null;
   /** @type {object | null} */
@@ -83,7 +87,10 @@ const PartiqlPage = () => {
   }
 
   return {
-    onremove: () => cursor?.stop(),
+    onremove() {
+      statements.set(user, text);
+      cursor?.stop();
+    },
     view: () =>
       page({ title: "PartiQL", subtitle: "Read and change items with SQL statements." },
         card({}, form(() => submit.run(text),

@@ -3,7 +3,7 @@ import { button, checkbox, textField } from "../../components/form.js";
 import { dynamodb } from "../../lib/api.js";
 import { href, navigate } from "../../lib/router.js";
 import { ON_DEMAND, modeField, throughput, unitFields, unitsDraft } from "./capacity.js";
-import { NAME_FIELD, bind, draftDialog } from "./draft.js";
+import { NAME_FIELD, bind, draftDialog, watchEdits } from "./draft.js";
 import { indexDraft, indexFields, indexRequest } from "./index-form.js";
 import { attributeDefinitions, keyFields, keySchema, keysDraft } from "./keys.js";
 
@@ -54,6 +54,7 @@ export const CreateTableDialog = draftDialog(() => {
   return {
     title: "Create table",
     submitLabel: "Create table",
+    isEdited: watchEdits(draft),
     fields: () => [
       textField({ label: "Table name", ...NAME_FIELD, ...bind(draft, "name") }),
       keyFields(draft.keys),

@@ -15,6 +15,12 @@ export const NAME_FIELD = {
  */
 export const bind = (draft, key) => ({ value: draft[key], onchange: (/** @type {Draft[Key]} */ value) => void (draft[key] = value) });
 
+/** Return a function that tells whether the draft has changed since this call. @param {object} draft */
+export function watchEdits(draft) {
+  const initial = JSON.stringify(draft);
+  return () => JSON.stringify(draft) !== initial;
+}
+
 /**
  * Define a dialog. `open` runs once, so a refresh of the page does not disturb the draft.
  * @template Attrs

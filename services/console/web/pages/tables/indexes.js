@@ -12,7 +12,7 @@ import { literal } from "../../lib/text.js";
 import { capacityCharts } from "../traffic/charts.js";
 import { trafficHistory } from "../traffic/history.js";
 import { CapacityDialog, limitsOf, modeOf } from "./capacity.js";
-import { draftDialog } from "./draft.js";
+import { draftDialog, watchEdits } from "./draft.js";
 import { PROJECTIONS, indexDraft, indexFields, indexRequest } from "./index-form.js";
 import { attributeDefinitions, keyText } from "./keys.js";
 import { allIndexes, globalIndexes, updateTable } from "./model.js";
@@ -28,6 +28,7 @@ const CreateIndexDialog = draftDialog((/** @type {{table: Table}} */ { table }) 
   return {
     title: "Create global index",
     submitLabel: "Create index",
+    isEdited: watchEdits(index),
     fields: () => indexFields(index, modeOf(table)),
     onsubmit: () => updateTable(table, {
       AttributeDefinitions: attributeDefinitions([index.keys]),
@@ -118,7 +119,7 @@ const Indexes = ({ attrs: { name, refresh } }) => {
         hasGlobal && button({ onclick: dialogs.opener(CapacityDialog, { table }) }, "Edit capacity"),
         button({ kind: "primary", onclick: dialogs.opener(CreateIndexDialog, { table }) }, "Create index"),
       ];
-      const placeholder = empty({ title: "No indexes" }, "An index lets you query by other attributes than the table's key.");
+      const placeholder = empty({ title: "No indexes" }, "An index lets you query by attributes other than the table's key.");
       return m(".stack",
         card({ title: "Secondary indexes", actions, flush: true },
           m(DataTable, { label: "Indexes", rows: allIndexes(table), columns: columns(table), empty: placeholder })),
