@@ -86,6 +86,7 @@ def test_indexes_are_created_provisioned_and_deleted(console, db, name):
     submit(page, {"Index name": "by-genre", "Partition key": "genre", "Attributes": "title\n"})
     assert settled(db, name)["GlobalSecondaryIndexes"][0]["Projection"]["NonKeyAttributes"] == ["title"]
 
+    expect(page.get_by_role("row", name="by-genre")).to_be_visible()  # the dialog lists the indexes that the page has loaded
     press(page, "Edit capacity")
     page.get_by_label("Capacity mode").select_option("PROVISIONED")
     fill(page.get_by_role("group", name="Table"), {"Read units": "10", "Write units": "20"})
@@ -164,6 +165,11 @@ def test_settings_reach_the_table(console, db, name):
     press(page, "Disable stream")
     console.confirm(name)
     expect(page.get_by_role("region", name="Stream")).to_contain_text("Disabled")
+    page.get_by_role("link", name="Stream").click()
+    expect(page.get_by_role("button", name="From oldest")).to_be_visible()
+    console.respond("streams/DescribeStream", {"__type": "ResourceNotFoundException"}, status=400)  # as it does a day later
+    page.reload()
+    expect(page.get_by_text("This table has no stream")).to_be_visible()
 
 
 def test_replicas_and_tags_appear_literally(console, db, name):

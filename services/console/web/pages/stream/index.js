@@ -4,7 +4,7 @@ import { button, segmented } from "../../components/form.js";
 import { card } from "../../components/layout.js";
 import { badge, empty, errorNotice, loaded, loading, notice } from "../../components/status.js";
 import { DataTable } from "../../components/table.js";
-import { dynamodb } from "../../lib/api.js";
+import { dynamodb, streams } from "../../lib/api.js";
 import { dateTime, plural, sentence } from "../../lib/format.js";
 import { resource } from "../../lib/resource.js";
 import { href } from "../../lib/router.js";
@@ -96,13 +96,21 @@ const Live = ({ attrs: { arn } }) => {
   };
 };
 
+/** A table still names its disabled stream after that has expired. @param {string} TableName @returns {Promise<string | null>} */
+async function findStream(TableName) {
+  const { LatestStreamArn: StreamArn = null, StreamSpecification } = (await dynamodb("DescribeTable", { TableName })).Table;
+  if (!StreamArn || StreamSpecification?.StreamEnabled) return StreamArn;
+  return streams("DescribeStream", { StreamArn, Limit: 1 })
+    .then(() => StreamArn, (error) => (error.type === "ResourceNotFoundException" ? null : Promise.reject(error)));
+}
+
 /** @type {Component<{name: string}>} */
 const StreamTab = ({ attrs: { name } }) => {
-  const table = resource(() => dynamodb("DescribeTable", { TableName: name }));
+  const stream = resource(() => findStream(name));
   const noStream = () =>
     card({}, empty({ title: "This table has no stream", actions: m("a.button", { href: href(["tables", name, "settings"]) }, "Enable it in Settings") },
       "A stream records every change to the table's items for 24 hours."));
-  return { onremove: table.stop, view: () => loaded(table, ({ Table }) => (Table.LatestStreamArn ? m(Live, { arn: Table.LatestStreamArn }) : noStream())) };
+  return { onremove: stream.stop, view: () => loaded(stream, (arn) => (arn ? m(Live, { arn }) : noStream())) };
 };
 
 export default StreamTab;
