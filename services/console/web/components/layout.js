@@ -29,13 +29,7 @@ export const stat = ({ label, value, hint, tone }) =>
 /** A list of labels and values. @param {(Children[] | false | null | undefined)[]} pairs */
 export const facts = (pairs) => m("dl.facts", pairs.map((pair) => pair && m("div", m("dt", pair[0]), m("dd", pair[1]))));
 
-/** On a narrow screen, the current tab may be out of view. @param {{dom: Element}} vnode */
-function revealCurrent({ dom }) {
-  const tab = dom.querySelector("[aria-current=page]");
-  if (tab instanceof HTMLElement) dom.scrollLeft = tab.offsetLeft - (dom.clientWidth - tab.offsetWidth) / 2;
-}
-
 /** Links to the parts of a page. @param {{label: string, current: string, items: {id: string, label: Children, href: string}[]}} attrs */
 export const tabs = ({ label, current, items }) =>
-  m("nav.tabs", { "aria-label": label, oncreate: revealCurrent },
+  m("nav.tabs", { "aria-label": label },
     items.map((item) => m("a", { href: item.href, "aria-current": item.id === current ? "page" : "false" }, item.label)));

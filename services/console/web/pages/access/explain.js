@@ -2,7 +2,7 @@
 // requests, such as those of IAM, go to the policy simulator.
 import { button, form, segmented, textArea, textField } from "../../components/form.js";
 import { card } from "../../components/layout.js";
-import { errorNotice, notice } from "../../components/status.js";
+import { empty, errorNotice, notice } from "../../components/status.js";
 import { explain, session } from "../../lib/api.js";
 import { takeDenial } from "../../lib/denial.js";
 import { action } from "../../lib/resource.js";
@@ -125,7 +125,7 @@ export const Explain = () => {
   if (denial?.operation || denial?.action) submit.run();
 
   const heading = { title: "Why was this denied?", subtitle: "A router authorizes the request, but does not execute it." };
-  const placeholder = () => m("p.muted", "The decision appears here, with the statements and condition keys behind it.");
+  const placeholder = () => card({}, empty({ title: "No decision yet" }, "Choose Explain to see the statements and condition keys that decide a request."));
   return {
     view: () => [
       denial && notice({ tone: "info", title: "Your request failed with this message" }, literal(denial.message)),

@@ -78,12 +78,14 @@ export const IdentityPage = ({ attrs: { kind, name } }) => {
   return {
     onremove: entity.stop,
     view() {
-      const exists = !(entity.error instanceof ApiError && entity.error.type === "NoSuchEntity");
-      const actions = exists && [m("a.button", { href: explainHref }, "Test a request"), deleteButton(dialogs, kind, name)];
+      const { error } = entity;
+      // If the entity is missing or IAM is unreachable, every card would repeat the error.
+      const hasCards = !(error instanceof ApiError) || error.denied || (Boolean(entity.data) && error.type !== "NoSuchEntity");
+      const actions = hasCards && [m("a.button", { href: explainHref }, "Test a request"), deleteButton(dialogs, kind, name)];
       return page(
         { title: literal(name), parent: { label: PLURAL[kind], href: accessHref(kind) }, actions },
         loaded(entity, (data) => summary(dialogs, identity, data)),
-        exists && [
+        hasCards && [
           kind === "User" && m(Keys, { name }),
           m(".grid", m(AttachedPolicies, { ...identity }), kind !== "Role" && m(Memberships, { ...identity })),
           m(InlinePolicies, { ...identity }),

@@ -56,7 +56,7 @@ export const Restore = ({ attrs: { table, atMs, backup, onclose } }) => {
         ]),
         textField({ ...NAME, label: "New table name", value: target, onchange: (value) => (target = value.trim()) }),
         checkbox({ label: "Restore the secondary indexes", value: withIndexes, onchange: (value) => (withIndexes = value) }),
-        m("p.muted.small", "TTL, tags, the resource policy, point-in-time recovery and deletion protection are not restored."),
+        m("p.muted.small", "The stream, TTL, tags, the resource policy, point-in-time recovery and deletion protection are not restored."),
       ]),
   };
 };

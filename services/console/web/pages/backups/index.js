@@ -71,6 +71,7 @@ const Backups = () => {
       return page(
         { title: "Backups", subtitle: "Backups and recovery windows are verified by regular test restores.", actions: actions() },
         damageNotice(damaged),
+        filter.trim() && m("p.muted", "The figures and lists cover only the names that match the filter."),
         m(".stats", [
           figure("Backups", backups.data?.total),
           figure("Recovery windows", windows.data?.total),
