@@ -81,6 +81,8 @@ def test_a_hot_table_splits_while_the_page_is_open(hot, browse):
     wait_for("the newest cell has writes", 20, newest_cell_has_writes)
     console.check("heatmap-busy")
 
+    # This removes the focused plot. Mithril starts another redraw at once if the current one has taken 16 ms.
+    page.evaluate("addEventListener('blur', () => { for (const end = Date.now() + 20; Date.now() < end;); }, true)")
     page.get_by_label("Table or index").select_option(label="Index by-pk")
     page.get_by_role("button", name="Show data").click()
     expect(card(page, "Key heatmap").get_by_role("table")).to_contain_text(re.compile(r"[1-9][\d.]* units/s"))

@@ -82,7 +82,12 @@ const Grid = () => {
 
   /** @param {Heat} heat */
   const handlers = (heat) => ({
-    onblur: deselect,
+    /** A redraw that removes the plot also causes this event, and must not be reentered. @param {{redraw: boolean}} event */
+    onblur(event) {
+      deselect();
+      event.redraw = false;
+      queueMicrotask(() => m.redraw());
+    },
     onmouseleave: deselect,
     onfocus: () => select(heat, cursor?.row ?? 0, cursor?.time ?? Infinity),
     /** @param {MouseEvent & {currentTarget: Element}} event */
