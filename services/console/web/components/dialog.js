@@ -67,7 +67,7 @@ export const Dialog = ({ attrs: { isEdited = () => false } }) => {
         form(() => onsubmit && run(attrs),
           m("h2", { id: titleId }, title),
           children,
-          m("footer.stack",
+          m("footer.stack", {},
             errorNotice(submit.error),
             m(".row",
               button({ onclick: () => attrs.onclose(), disabled: submit.busy }, onsubmit ? "Cancel" : "Close"),

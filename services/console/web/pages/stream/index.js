@@ -82,7 +82,7 @@ const Live = ({ attrs: { arn } }) => {
   return {
     onremove: poller.stop,
     view: () =>
-      m(".stack",
+      m(".stack", {},
         errorNotice(poller.error, { title: "The stream could not be read", retry: poller.refresh }),
         tail.hasGap && notice({ tone: "warn", title: "Some records may be missing" },
           'The reading position expired. Choose "From oldest" to read all retained records.'),

@@ -71,7 +71,7 @@ const ReplicaTable = ({ attrs: { table, dialogs } }) => {
     view({ attrs }) {
       const data = replication.error ? undefined : replication.data; // an old lag would mislead
       const rows = otherReplicas(attrs.table).map((replica) => ({ ...replica, link: data?.links.find(({ region }) => region === replica.RegionName) }));
-      return m(".stack",
+      return m(".stack", {},
         errorNotice(replication.error, { title: "The lag is unknown" }),
         data?.problem ? notice({ tone: "warn" }, literal(data.problem)) : null,
         data?.missingReplicators
