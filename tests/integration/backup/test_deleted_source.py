@@ -3,6 +3,7 @@ from conftest import make_table, wait_for
 from test_backup_api import switch
 from test_recover import recover, wait_for_stable_plan
 from test_restore import ended, gap, put, restored, scan
+from waiting import let_time_pass
 
 
 def wait_until_gone(db, *tables):
@@ -19,6 +20,27 @@ def test_tables_that_share_transactions_are_deleted_in_any_order(db):
             db.delete_table(TableName=table)
         wait_until_gone(db, *together)
     assert sorted(scan(db, d)) == list("0123")
+
+
+def test_a_new_leader_does_not_delay_a_deletion(cluster, db):
+    def leader():
+        return wait_for("a leader", 30, lambda: [r for _, r in cluster.replicas(table) if r["role"] == "leader"])[0]
+    table, other = make_table(db, "handed-over"), make_table(db, "participant")
+    cluster.kill("archiver-a")
+    try:
+        db.transact_write_items(TransactItems=[{"Put": {"TableName": name, "Item": {"pk": {"S": "k"}}}} for name in (table, other)])
+        db.delete_table(TableName=table)
+        let_time_pass(1.5, "the group logs its final schema")
+        cluster.kill("autoadmin-a")
+    finally:
+        cluster.one("start", "archiver-a")
+    try:
+        wait_for("the log is archived", 30, lambda: leader()["archived"] >= leader()["commit"])
+        node, follower = next((n, r) for n, r in cluster.replicas(table) if r["role"] != "leader")
+        cluster.tercet("transfer", str(follower["gid"]), node, "--data", cluster.data)
+    finally:
+        cluster.one("start", "autoadmin-a")
+    wait_until_gone(db, table)
 
 
 def test_a_running_job_keeps_the_unarchived_writes_of_its_source(cluster, db):

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "core/index/final.h"
+#include "engine/store/archive/archive.h"
 #include "engine/store/group/group.h"
 #include "engine/store/replica/reading.h"
 #include "engine/store/schedule/schedule.h"
@@ -177,7 +178,8 @@ void store__txn_close_fill(const struct replica *r, Tercet__Pb__ReplicaInfo *inf
     }
     info->txn_unfinished_tables = (uint64_t *)(void *)c->unfinished.data;
     info->n_txn_unfinished_tables = c->unfinished.len / sizeof(uint64_t);
-    info->txn_unarchived = r->store->options.archive_required && c->participants.count > 0 &&
+    /* outcome_index may be the entry that began this term, which is not archived on its own. */
+    info->txn_unarchived = store__archive_waits(r) && c->participants.count > 0 &&
                            r->status.archived < r->txn.leader->outcome_index;
 }
 
