@@ -122,7 +122,7 @@ def test_a_chart_follows_its_data_and_has_a_table(page):
     expect(page.get_by_role("img")).to_have_accessible_name("Requests")
     page.evaluate("values.push(7); m.redraw()")
     expect(page.get_by_role("listitem")).to_have_text(AWKWARD_SHOWN + "7")
-    assert page.evaluate("Object.values(Chart.instances).map((chart) => chart.scales.x.max)") == [120000]
+    page.wait_for_function("() => Object.values(Chart.instances).map((chart) => chart.scales.x.max).join() === '120000'")
     page.get_by_role("button", name="Show data").press("Enter")
     expect(page.get_by_role("cell")).to_have_text(["00:02:00", "7", "00:01:00", "–", "00:00:00", "1.5K"])
     assert page.evaluate("Object.keys(Chart.instances)") == []

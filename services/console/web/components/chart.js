@@ -94,6 +94,7 @@ const Plot = () => {
   /** @type {import("chart.js").Chart<"line"> | undefined} */
   let chart;
   let drawn = "";
+  let timer = 0;
 
   /** @param {{dom: Element, attrs: ChartAttrs}} vnode */
   function draw({ dom, attrs }) {
@@ -105,10 +106,19 @@ const Plot = () => {
     else chart = new Chart(/** @type {HTMLCanvasElement} */ (dom.firstChild), { type: "line", ...config });
   }
 
+  /** Drawing takes longer than the rest of a page, so the page appears first. @param {{dom: Element, attrs: ChartAttrs}} vnode */
+  function drawSoon(vnode) {
+    clearTimeout(timer);
+    timer = setTimeout(() => draw(vnode));
+  }
+
   return {
-    oncreate: draw,
-    onupdate: draw,
-    onremove: () => chart?.destroy(),
+    oncreate: drawSoon,
+    onupdate: drawSoon,
+    onremove() {
+      clearTimeout(timer);
+      chart?.destroy();
+    },
     view: ({ attrs }) => m(".chart-plot", m("canvas", { role: "img", "aria-label": attrs.label })),
   };
 };

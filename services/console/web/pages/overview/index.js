@@ -17,7 +17,8 @@ const Overview = () => {
         { title: "Overview", subtitle: "The health and traffic of the whole cluster." },
         // An old verdict would mislead while the health cannot be loaded.
         loaded(health, (h) => [!health.error && verdict(h), findingsCard(h), headline(h), servicesCard(h.daemons)]),
-        m(ClusterCharts),
+        // The charts wait for the health, which would otherwise appear later and push them down.
+        (health.data || health.error) && m(ClusterCharts),
         health.data && detailsCard(health.data),
       ),
   };
