@@ -43,13 +43,19 @@ BROWSER_SETTLE_SECONDS = 0.5  # Chromium starts and ends processes when it leave
 REPORTED_MAX_SECONDS = 5
 USABLE_MAX_MS = 1000
 ADDED_MAX_PERCENT = 2
-USABLE_AT = "() => document.querySelector('main h1') && !document.querySelector('main .loading') && performance.now()"
+# The page records the time itself, because polling it through Playwright would slow it down.
+RECORD_USABLE = """new MutationObserver((_, observer) => {
+  if (!document.querySelector("main h1") || document.querySelector("main .loading")) return;
+  observer.disconnect();
+  requestAnimationFrame(() => (window.usableMs = performance.now()));
+}).observe(document, { childList: true, attributes: true, subtree: true })"""
 
 
 def sign_in(browser: Browser, url: str) -> Console:
     console = Console(browser, url, screenshots=None)
     console.open("/")  # the sign-in form, which every new user loads first
     console.sign_in(KEY)
+    console.page.add_init_script(RECORD_USABLE)
     return console
 
 
@@ -58,7 +64,8 @@ def load_ms(console: Console, path: str) -> float:
     page.goto("about:blank")
     time.sleep(BROWSER_SETTLE_SECONDS)
     page.goto(f"/#{path}", wait_until="commit")
-    elapsed_ms: float = page.wait_for_function(USABLE_AT, polling=10).json_value()
+    time.sleep(USABLE_MAX_MS / 1000)
+    elapsed_ms: float = page.wait_for_function("() => window.usableMs").json_value()
     failed = console.errors or page.get_by_role("button", name="Try again").count()
     require(not failed, f"{path} shows an error: {console.errors or page.inner_text('main')}")
     return elapsed_ms
@@ -119,7 +126,7 @@ def measure_cpu(cluster: Cluster, browser: Browser, consoles: dict[str, int], a:
 
 
 def measure_failure(cluster: Cluster, browser: Browser) -> list[str]:
-    """Kill a storage process just after a poll, and print the time until the Overview reports it."""
+    """Kill a storage process, and print the time until the Overview reports it."""
     console = sign_in(browser, URL)
     load_ms(console, "/")
     verdict = console.page.get_by_text(re.compile(r"The cluster has \d+ problem"))
