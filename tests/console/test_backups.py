@@ -186,6 +186,7 @@ def own_cluster(request):
 
 def test_damage_and_a_failed_restore_are_reported(browse, own_cluster):
     db, console = own_cluster.client(), browse(own_cluster)
+    own_cluster.settle()  # the canaries create their tables first, so the newest group is ours
     put(db, make_table(db, "fragile"), "before")
     db.create_backup(TableName="fragile", BackupName="nightly")
 
