@@ -73,7 +73,7 @@ struct roster_members roster_call_role(struct roster *r, const char *role,
 void roster_call_members(struct roster *r, struct roster_members members,
                          const struct roster_call *call, struct tc_arena *arena);
 /* Set each member's `err` to TC_OK if its process responds. In a large cluster, members that are
- * connected and responded last time are pinged in turns. A process that has ended is noticed at
+ * connected and not known to fail are pinged in turns. A process that has ended is noticed at
  * once, and one that hangs within four calls. */
 void roster_ping(struct roster *r, struct roster_members members);
 
