@@ -134,7 +134,7 @@ const struct command partitions_command = {
         "has only the log, and counts for durability. A learner is being added, and does not count "
         "yet.\n"
         "  HEARD\tSeconds since the group's leader last heard from the replica, or ? if no leader "
-        "responds.\n"
+        "responds. It stays at 0.5 or less until half a lease has passed.\n"
         "  EPOCH\tA number that increases with every change of the group's members or key range.\n"
         "  NAME\tName of the table, or TABLE/INDEX for a partition of a global index.",
     .exit_status = "  0\tSuccess.\n"

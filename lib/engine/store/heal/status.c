@@ -1,7 +1,20 @@
 /* What a leader reports about its members and about a membership change in progress. */
+#include "base/minmax.h"
 #include "engine/store/group/group.h"
 #include "engine/store/heal/heal.h"
 #include "engine/store/snapshot/snapshot.h"
+
+enum {
+    ON_TIME_MS = 500, /* below every fixed limit at which a member counts as unreachable */
+};
+
+/* With a long lease, a healthy member is silent for seconds between heartbeats. That must not look
+ * like a failure to the leader, nor to autoadmin and the CLI, which do not know the lease. */
+static uint64_t silence_ns(const struct store *s, uint64_t heard_ns, uint64_t now_ns) {
+    uint64_t elapsed_ns = now_ns > heard_ns ? now_ns - heard_ns : 0;
+    bool is_overdue = elapsed_ns > store__group_timers(s).suspect_ns;
+    return is_overdue ? elapsed_ns : min_u64(elapsed_ns, (uint64_t)ON_TIME_MS * STORE_MS_NS);
+}
 
 size_t store__heal_peers(const struct replica *r, uint64_t now_ns,
                          struct heal_peer peers[HEAL_PEERS_MAX]) {
@@ -17,7 +30,7 @@ size_t store__heal_peers(const struct replica *r, uint64_t now_ns,
             .has_tree = p->has_tree,
             .below_base = p->below_base,
             .match = p->match,
-            .silent_ns = now_ns > p->heard_ns ? now_ns - p->heard_ns : 0,
+            .silent_ns = silence_ns(r->store, p->heard_ns, now_ns),
             .opinion = asked ? h->opinion : HEAL_UNASKED,
             .copying = store__snapshot_sends_to(r, p->replica_id),
         };

@@ -1,24 +1,36 @@
 /* Each store reports on its own whether its groups have leaders, which matters most when none
- * has. */
+ * has, and whether their members are reachable. */
 #include "cluster.h"
+
+#include "base/minmax.h"
+#include "core/plan/heal.h"
 
 enum {
     LEASE_MS = 300,
+    LONG_LEASE_MS = 20000,
 };
 
 static struct cluster cluster;
 static struct store_watch watches[NODES];
 
-static int setup(void **state) {
+static int start(void **state, uint64_t lease_ms, uint64_t dead_ms) {
     struct store_options o = store_options_default();
     o.segment_bytes = 4u << 20;
     o.wal_max_bytes = 64u << 20;
-    o.lease_ms = LEASE_MS;
-    o.dead_ms = 0;
+    o.lease_ms = lease_ms;
+    o.dead_ms = dead_ms;
     o.archive_required = false;
     cluster_init(&cluster, 5, &o);
     *state = &cluster;
     return 0;
+}
+
+static int setup(void **state) {
+    return start(state, LEASE_MS, /* dead_ms= */ 0);
+}
+
+static int setup_long_lease(void **state) {
+    return start(state, LONG_LEASE_MS, store_options_default().dead_ms);
 }
 
 static void clear_changes(struct store_watch *w) {
@@ -106,11 +118,39 @@ static void an_election_is_not_a_lost_quorum(void **state) {
     assert_int_equal(taken, 1);
 }
 
+static void expect_members(struct cluster *c, int leader, bool are_reachable) {
+    Tercet__Pb__NodeInfoReply *info = cluster_info(c, leader);
+    const Tercet__Pb__ReplicaInfo *r = info->replicas[0];
+    assert_int_equal(r->n_peers, 2);
+    uint64_t silent_ms = max_u64(r->peers[0]->silent_ms, r->peers[1]->silent_ms);
+    tercet__pb__node_info_reply__free_unpacked(info, NULL);
+    assert_true(are_reachable ? silent_ms < PLAN_APART_MS : silent_ms >= LONG_LEASE_MS);
+    struct store_heal_counts counts;
+    store_heal_counts(c->nodes[leader].store, &counts);
+    assert_int_equal(counts.short_groups, !are_reachable);
+}
+
+static void members_are_reachable_between_rare_heartbeats(void **state) {
+    struct cluster *c = *state;
+    cluster_create_group(c);
+    cluster_run(c, LONG_LEASE_MS);
+    int leader = cluster_wait_leader(c);
+    for (int ms = 0; ms < LONG_LEASE_MS; ms += 500) {
+        cluster_run(c, 500);
+        expect_members(c, leader, /* are_reachable= */ true);
+    }
+    cluster_stop(c, (leader + 1) % NODES, /* power_loss= */ false);
+    cluster_run(c, LONG_LEASE_MS);
+    expect_members(c, leader, /* are_reachable= */ false);
+}
+
 int watch_tests(void);
 int watch_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_surviving_store_reports_a_lost_quorum, setup, teardown),
         cmocka_unit_test_setup_teardown(an_election_is_not_a_lost_quorum, setup, teardown),
+        cmocka_unit_test_setup_teardown(members_are_reachable_between_rare_heartbeats,
+                                        setup_long_lease, teardown),
     };
     return cmocka_run_group_tests_name("watch", tests, NULL, NULL);
 }
