@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -41,7 +42,12 @@ static double limit_bytes(void) {
     return (double)(own < all ? own : all);
 }
 
+/* Linux 6.2 and later give the number as the directory's size, which is much faster than counting
+ * the entries. Earlier versions give 0. */
 static double open_files(void) {
+    struct stat directory;
+    if (stat("/proc/self/fd", &directory) == 0 && directory.st_size > 0)
+        return (double)directory.st_size;
     DIR *d = opendir("/proc/self/fd");
     double count = -3; /* do not count ".", ".." and this directory's own descriptor */
     while (d && readdir(d))
