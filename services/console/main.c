@@ -165,6 +165,7 @@ int main(int argc, char **argv) {
         .metrics_values = &c.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &c.rpc.metrics,
+        .serves_requests = true, /* people need the console most when the machine is busy */
         .check = check_options,
         .reload = renew_cert,
         .user = &c,

@@ -190,7 +190,7 @@ def read(path):
 def test_daemons_that_clients_wait_for_come_first(cluster):
     ours = os.getpriority(os.PRIO_PROCESS, 0)
     for d in cluster.ps():
-        serves = d["daemon"] in ("tercet-router", "tercet-storage")
+        serves = d["daemon"] in ("tercet-router", "tercet-storage", "tercet-console")
         assert os.getpriority(os.PRIO_PROCESS, d["pid"]) == (ours if serves or ours else 5), d
 
 
