@@ -163,6 +163,7 @@ struct server *server_start(const struct server_config *config) {
     pool_start(&s->pools[POOL_API], "api", POOL_THREAD_COUNT);
     pool_start(&s->pools[POOL_VIEWS], "views", POOL_THREAD_COUNT);
     pool_start(&s->pools[POOL_CONVERT], "convert", CONVERT_THREAD_COUNT);
+    connector_start(s);
     return s;
 }
 
@@ -170,6 +171,7 @@ void server_stop(struct server *s) {
     s->is_stopping = true;
     for (size_t i = 0; i < POOL_COUNT; i++)
         pool_stop(&s->pools[i]);
+    connector_stop(s);
 }
 
 void server_free(struct server *s) {

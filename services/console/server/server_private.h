@@ -46,6 +46,8 @@ struct server {
     struct server_config config;
     struct tc_buf hosts; /* see origin_host_allowed */
     struct roster *roster;
+    struct daemon_worker *connector; /* keeps the roster's connections open; may be NULL */
+    uint64_t connect_ns;             /* when it runs next */
     struct cache *cache;
     _Atomic size_t router_index; /* the router to try first */
     _Atomic bool is_stopping;
@@ -82,6 +84,10 @@ static inline struct failure failure_unavailable(const char *message) {
 static inline struct failure failure_invalid(const char *message) {
     return (struct failure){400, "ValidationException", message};
 }
+
+/* connector.c */
+void connector_start(struct server *s);
+void connector_stop(struct server *s);
 
 /* job.c */
 /* Return a header of the request, or NULL. */

@@ -94,9 +94,22 @@ static void slow_first_handshakes_are_no_outage(void **state) {
     roster_free(r);
 }
 
+static void only_missing_connections_are_opened(void **state) {
+    (void)state;
+    struct roster *r = roster_new(&(struct roster_config){.daemons_file = ""});
+    struct roster_member members[] = {{.address = "0"}, {.address = "1"}, {.address = "2"}};
+    ping_count = 0;
+    faults[1] = TC_EUNAVAILABLE;
+    roster_connect(r, (struct roster_members){members, 3});
+    assert_int_equal(ping_count, 1);
+    faults[1] = TC_OK;
+    roster_free(r);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {cmocka_unit_test(faults_are_noticed_in_time),
                                        cmocka_unit_test(a_large_cluster_is_pinged_in_turns),
+                                       cmocka_unit_test(only_missing_connections_are_opened),
                                        cmocka_unit_test(slow_first_handshakes_are_no_outage)};
     return cmocka_run_group_tests_name("roster", tests, NULL, NULL);
 }
