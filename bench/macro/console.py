@@ -2,7 +2,8 @@
 """Measure the web console on a cluster of 100 real stores with 10,000 tables.
 
 First, headless Chromium loads each page several times. A page is usable once it has a heading, no
-loading indicator and no error. The first load finds the console's caches for that page empty.
+loading indicator and no error. Its charts then show their latest values, and the time until their
+lines are drawn is reported separately. The first load finds the console's caches for that page empty.
 
 Then the benchmark measures the CPU time of all daemons, the consoles included, while a page is open,
 and compares it with the time just before and after. The cost of one console is smaller than the
@@ -46,8 +47,10 @@ ADDED_MAX_PERCENT = 2
 # The page records the time itself, because polling it through Playwright would slow it down.
 RECORD_USABLE = """new MutationObserver((_, observer) => {
   if (!document.querySelector("main h1") || document.querySelector("main .loading")) return;
+  requestAnimationFrame(() => (window.usableMs ??= performance.now()));
+  if (document.querySelector(".chart-plot:not(:has(canvas[width]))")) return;
   observer.disconnect();
-  requestAnimationFrame(() => (window.usableMs = performance.now()));
+  requestAnimationFrame(() => (window.drawnMs = performance.now()));
 }).observe(document, { childList: true, attributes: true, subtree: true })"""
 
 
@@ -59,25 +62,26 @@ def sign_in(browser: Browser, url: str) -> Console:
     return console
 
 
-def load_ms(console: Console, path: str) -> float:
+def load_ms(console: Console, path: str) -> tuple[float, float]:
+    """Return the times until the page is usable and until its charts are drawn."""
     page = console.page
     page.goto("about:blank")
     time.sleep(BROWSER_SETTLE_SECONDS)
     page.goto(f"/#{path}", wait_until="commit")
     time.sleep(USABLE_MAX_MS / 1000)
-    elapsed_ms: float = page.wait_for_function("() => window.usableMs").json_value()
+    usable_ms, drawn_ms = page.wait_for_function("() => window.drawnMs && [usableMs, drawnMs]").json_value()
     failed = console.errors or page.get_by_role("button", name="Try again").count()
     require(not failed, f"{path} shows an error: {console.errors or page.inner_text('main')}")
-    return elapsed_ms
+    return usable_ms, drawn_ms
 
 
 def measure_pages(browser: Browser, paths: list[str]) -> list[str]:
     """Print the time until each page is usable, and return the goals that were missed."""
     console, missed = sign_in(browser, URL), []
-    print(f"\n{'ms until usable':<28} {'first':>8} {'median':>8} {'slowest':>8}")
+    print(f"\n{'ms until usable':<28} {'first':>8} {'median':>8} {'slowest':>8} {'with charts':>12}")
     for path in paths:
-        times = [load_ms(console, path) for _ in range(LOADS)]
-        print(f"{path:<28} {times[0]:8.0f} {median(times):8.0f} {max(times):8.0f}", flush=True)
+        times, drawn = zip(*(load_ms(console, path) for _ in range(LOADS)), strict=True)
+        print(f"{path:<28} {times[0]:8.0f} {median(times):8.0f} {max(times):8.0f} {max(drawn):12.0f}", flush=True)
         if max(times) > USABLE_MAX_MS:
             missed.append(f"{path} took {max(times):.0f} ms")
     console.page.context.close()

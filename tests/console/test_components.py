@@ -114,6 +114,15 @@ def test_confirmation_by_keyboard(page):
     assert page.evaluate("attempts") == 2
 
 
+def test_a_chart_reports_a_missing_library_and_can_retry(page, console):
+    page.route("**/vendor/chart.js", lambda route: route.abort(), times=1)
+    page.evaluate("""show(() => m(ui.TimeChart, { label: "Requests", times: [0], series: [{ label: "All", values: [1] }] }))""")
+    expect(page.get_by_text("could not load /vendor/chart.js")).to_be_visible()
+    page.get_by_role("button", name="Try again").click()
+    expect(page.locator("canvas[width]")).to_be_visible()
+    assert "/vendor/chart.js" in console.errors.pop()
+
+
 def test_a_chart_follows_its_data_and_has_a_table(page):
     page.evaluate("""(label) => {
       window.values = [1500, null];

@@ -1,4 +1,4 @@
-// The libraries that index.html loads as classic scripts, and the types that most modules use.
+// The libraries that index.html and lib/library.js load as classic scripts, and the types that most modules use.
 declare const m: import("mithril").Static;
 declare const Chart: typeof import("chart.js").Chart;
 declare const marked: { lexer(markdown: string): import("./pages/docs/markdown.js").Token[] };

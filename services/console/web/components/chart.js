@@ -1,8 +1,11 @@
 // A line chart over time, with a legend of the latest values and the same data as a table.
 import { clock, compact, dateTime } from "../lib/format.js";
+import { loadLibrary } from "../lib/library.js";
+import { resource } from "../lib/resource.js";
 import { literal, visible } from "../lib/text.js";
 import { isDark, token } from "../lib/theme.js";
 import { button } from "./form.js";
+import { errorNotice } from "./status.js";
 import { DataTable } from "./table.js";
 
 const SERIES_COLORS = 6;
@@ -149,12 +152,16 @@ const legend = (attrs) =>
 /** @type {Component<ChartAttrs>} */
 export const TimeChart = () => {
   let asTable = false;
+  const library = resource(() => loadLibrary("chart").then(() => true));
+  /** @param {ChartAttrs} attrs */
+  const plot = (attrs) => (library.data ? m(Plot, { ...attrs }) : errorNotice(library.error, { retry: library.refresh }) ?? m(".chart-plot"));
   return {
+    onremove: library.stop,
     view({ attrs }) {
       if (attrs.series.every(({ values }) => values.every((value) => value == null))) return m("p.chart-empty", "No data in this period");
       const toggle = asTable ? "Show chart" : "Show data";
       return m(".chart",
-        asTable ? valueTable(attrs) : m(Plot, { ...attrs }),
+        asTable ? valueTable(attrs) : plot(attrs),
         m(".chart-footer", legend(attrs),
           button({ kind: "quiet", small: true, label: `${toggle}: ${attrs.label}`, onclick: () => (asTable = !asTable) }, toggle)));
     },

@@ -1,13 +1,14 @@
 // A runbook or another page of the manual. The pages are compiled in, so they need no internet access.
 import { card, page } from "../../components/layout.js";
 import { loaded } from "../../components/status.js";
+import { loadLibrary } from "../../lib/library.js";
 import { resource } from "../../lib/resource.js";
 import { queryParam } from "../../lib/router.js";
 import { render } from "./markdown.js";
 
 /** @param {string} path */
 async function loadPage(path) {
-  const response = await fetch(path);
+  const [response] = await Promise.all([fetch(path), loadLibrary("marked")]);
   if (!response.ok) throw new Error(`The console's manual has no page ${path}.`);
   const [heading, ...body] = marked.lexer(await response.text());
   return { title: heading.text, body };

@@ -1,8 +1,7 @@
-// The charts of a history of traffic. The default export shows those of the whole cluster.
+// The charts of a history of traffic.
 import { TimeChart } from "../../components/chart.js";
 import { card } from "../../components/layout.js";
 import { duration, percent } from "../../lib/format.js";
-import { trafficHistory } from "./history.js";
 
 /** @typedef {import("./history.js").Traffic} Traffic */
 /** @typedef {import("./history.js").Measure} Measure */
@@ -47,14 +46,3 @@ export function capacityCharts({ steps }, { provisioned, read, write }) {
   };
   return [againstLimit("Read capacity", "readUnits", read), againstLimit("Write capacity", "writeUnits", write)];
 }
-
-/** @type {Component} */
-const ClusterCharts = () => {
-  const history = trafficHistory(() => ({}));
-  return {
-    onremove: history.stop,
-    view: () => history.section({ title: "Traffic", subtitle: "Reads and writes of items in all tables." }, requestCharts),
-  };
-};
-
-export default ClusterCharts;
