@@ -312,13 +312,16 @@ static void check_rate(struct status *s, const struct status_daemon *d, double b
         status_add(s, true, advice, "%s: %.0f of the last %.0f %s", d->node, bad, all, what);
 }
 
-/* 0.5 s lies between two bucket bounds, so the count is interpolated, as Prometheus does. */
+/* 0.5 s lies between two bucket bounds, so the count is interpolated, as Prometheus does.
+ *
+ * A router's first requests may wait for elections and for memds to load the routes. The alert's
+ * delay outlasts them; here, the rate counts only if some requests precede its period. */
 static void check_latency(struct status *s, const struct status_daemon *d) {
     static const struct status_advice slow = FOLLOW("TercetRouterSlow", "failing-requests");
     static const char *const operations[] = {"op=\"GetItem\"", "op=\"PutItem\"",
                                              "op=\"UpdateItem\"", "op=\"DeleteItem\""};
     const char *metric = "tercet_router_request_seconds_bucket";
-    double all = 0, fast = 0;
+    double all = 0, fast = 0, earlier = 0;
     for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++) {
         double low =
             counter_increase(d, RECENT_INCREASE, metric, operations[i], "le=\"0.268435456\"");
@@ -326,8 +329,10 @@ static void check_latency(struct status *s, const struct status_daemon *d) {
             counter_increase(d, RECENT_INCREASE, metric, operations[i], "le=\"1.073741824\"");
         fast += low + (high - low) * (0.5 - 0.268435456) / (1.073741824 - 0.268435456);
         all += counter_increase(d, RECENT_INCREASE, metric, operations[i], "le=\"+Inf\"");
+        earlier += samples_sum(d->report->counters_recent, metric, operations[i], "le=\"+Inf\"");
     }
-    check_rate(s, d, all - fast, all, 0.01, "item requests took longer than 0.5 s", &slow);
+    if (earlier > 0)
+        check_rate(s, d, all - fast, all, 0.01, "item requests took longer than 0.5 s", &slow);
 }
 
 static void check_requests(struct status *s, const struct status_daemon *d) {

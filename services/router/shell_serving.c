@@ -72,7 +72,6 @@ tc_err serving_start(struct serving *s, struct route *route) {
     struct daemon_worker_config config = {
         .name = "serving", .count_max = 1, .run = run_serving, .user = s};
     s->route = route;
-    s->started_ns = daemon_now_ns();
     return daemon_worker_start(&config, &s->worker);
 }
 
@@ -101,12 +100,4 @@ bool serving_now(const struct serving *s, struct tc_buf *ret_why) {
     else
         tc_buf_append_str(ret_why, "no metadata node knows the system group yet");
     return false;
-}
-
-bool serving_is_early_probe(const struct serving *s, const struct api_request *req) {
-    if (req->started_ns > s->started_ns + SERVING_WARM_UP_MS * MS_NS || req->input == NULL ||
-        req->op->op != API_OP_GET_ITEM)
-        return false;
-    const struct api_get_item *read = req->input;
-    return tc_slice_has_prefix(read->table_name, TC_SLICE_LIT(SYSTEM_TABLE_PREFIX));
 }

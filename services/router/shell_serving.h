@@ -14,7 +14,6 @@
 
 #include "daemon/worker.h"
 #include "route/route.h"
-#include "router/api/api.h"
 
 enum {
     SERVING_WINDOW_MS = 5000,
@@ -23,7 +22,6 @@ enum {
     SERVING_STARTUP_POLL_MS = 20, /* poll interval until the first response */
     SERVING_PROBE_MS = 1000,      /* deadline of a probe */
     SERVING_TIME_WAIT_MS = 6000,  /* two pushes from storage to memds, at the default interval */
-    SERVING_WARM_UP_MS = 5000,
 };
 
 struct serving {
@@ -36,7 +34,6 @@ struct serving {
     int probing;      /* atomic */
     int probe_failed; /* the last probe got no response; atomic */
 
-    uint64_t started_ns;
     uint64_t first_served_ns;
     int waited_for_time; /* atomic */
 };
@@ -46,8 +43,5 @@ TC_MUST_USE tc_err serving_start(struct serving *s, struct route *route);
 void serving_stop(struct serving *s);
 /* Return true if the router is ready, and otherwise append the reason. Thread-safe. */
 bool serving_now(const struct serving *s, struct tc_buf *ret_why);
-/* Return true for a canary's read just after the router has started. If the whole cluster is
- * starting, it waits for elections and memds, which must not raise the latency alert. */
-bool serving_is_early_probe(const struct serving *s, const struct api_request *req);
 
 #endif

@@ -140,6 +140,8 @@ CASES = {
         {metric("router-a", "request_seconds_bucket", op="GetItem", le="0.016777216"): "59000+3000",
          metric("router-a", "request_seconds_bucket", op="GetItem", le="0.268435456"): "60000+3000"},
         {2: "", 11: "TercetRouterSlow"}),
+    "one burst of requests is slow, as when a cluster starts": (
+        {metric("router-a", "request_seconds_bucket", op="GetItem", le="+Inf"): "90000+6000"}, dict.fromkeys(range(8), "")),
     "a node is asked for too much": ({metric("storage-a", "extra_refused_permille"): "150"}, {8: "", 12: "TercetNodeOverloaded"}),
     "a daemon is not ready": ({process("memds-a", "process_ready"): "0"}, {5: "", 11: "TercetDaemonNotReady"}),
     "a daemon starts again and again": ({process("gac-a", "process_start_time_seconds"): "2000+60"}, {2: "", 5: "TercetDaemonRestarts"}),

@@ -118,6 +118,8 @@ def test_outages(cluster):
     cluster.one("stop", "backup-a")
     cluster.expect_alerts("TercetNoJobRunner", "TercetKindGone", "TercetDaemonDown")
 
+    put(db, "first")
+    let_time_pass(12, "latency counts from the router's next snapshot of its counters, which it takes every 10 s")
     pids = [cluster.pid(node) for node in ("storage-a", "storage-b")]
     with ThreadPoolExecutor() as pool:
         for pid in pids:

@@ -17,6 +17,7 @@
 #define UNREADY "unready"
 #define SLOW(le, count)                                                                            \
     "tercet_router_request_seconds_bucket{op=\"PutItem\",le=\"" le "\"} " #count "\n"
+#define REQUESTS(fast, all) SLOW("0.268435456", fast) SLOW("1.073741824", fast) SLOW("+Inf", all)
 
 static const struct fault {
     const char *alert;
@@ -159,7 +160,7 @@ static void every_alert_is_a_problem(void **state) {
         for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++)
             if (strcmp(faults[i].alert, alert) == 0)
                 check(faults[i].role, faults[i].metrics,
-                      "tercet_scrubber_not_run_total{check=\"regions\"} 1");
+                      REQUESTS(1, 1) "tercet_scrubber_not_run_total{check=\"regions\"} 1");
         if (!has_problem(alert))
             fail_msg("`tercet status` does not report %s", alert);
         found++;
@@ -175,6 +176,25 @@ static void a_healthy_cluster_has_no_findings(void **state) {
     assert_int_equal(status.finding_count, 0);
     check("storage", "# tercet_storage_disk_fill 1\ntercet_storage_disk_filler 1\n", "");
     assert_int_equal(status.finding_count, 0);
+}
+
+static void slow_first_requests_are_not_a_slow_router(void **state) {
+    (void)state;
+    check("router", REQUESTS(2, 50), "");
+    assert_int_equal(status.finding_count, 0);
+    check("router", REQUESTS(2, 50),
+          "tercet_router_request_seconds_bucket{op=\"ListTables\",le=\"+Inf\"} 1");
+    assert_int_equal(status.finding_count, 0);
+    check("router", REQUESTS(12, 60), REQUESTS(2, 50));
+    assert_int_equal(status.finding_count, 0);
+}
+
+static void a_router_that_stays_slow_is_reported(void **state) {
+    (void)state;
+    check("router", REQUESTS(0, 53), REQUESTS(0, 50));
+    assert_true(has_problem("TercetRouterSlow"));
+    assert_string_equal(status.findings[0].text,
+                        "router-a: 3 of the last 3 item requests took longer than 0.5 s");
 }
 
 static void an_interrupted_scrub_is_a_warning_after_the_problems(void **state) {
@@ -242,6 +262,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_alert_is_a_problem),
         cmocka_unit_test(a_healthy_cluster_has_no_findings),
+        cmocka_unit_test(slow_first_requests_are_not_a_slow_router),
+        cmocka_unit_test(a_router_that_stays_slow_is_reported),
         cmocka_unit_test(an_interrupted_scrub_is_a_warning_after_the_problems),
         cmocka_unit_test(a_missed_comparison_is_a_warning_despite_earlier_ones),
         cmocka_unit_test(a_slow_consumer_is_a_warning),
