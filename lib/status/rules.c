@@ -6,9 +6,6 @@
 
 #include "status/samples.h"
 
-#include <stdio.h>
-#include <string.h>
-
 enum {
     ARCHIVE_LAG_MAX_S = 30, /* the alerts wait for minutes; a healthy archive lags by seconds */
     CERTIFICATE_DAYS_MIN = 14,
@@ -25,7 +22,8 @@ enum measure {
     HOUR_INCREASE,
 };
 
-/* A problem if the measure of the metric is above the limit. "#" in text stands for the value. */
+/* A problem if the measure of the metric is above the limit. `text` is a pattern for
+ * samples_describe. Only a gauge has labels there, because the samples of a counter are summed. */
 struct rule {
     const char *metric;
     enum measure measure;
@@ -53,7 +51,7 @@ static const struct rule rules[] = {
     {"tercet_root_key_failing",
      GAUGE,
      0,
-     "a root key is unusable, so a restart may fail",
+     "the {role} root key {key} is unusable, so a restart may fail",
      {"TercetRootKeyUnusable", "Restore access to the key, and restart no daemon until then.",
       "docs/runbooks/root-key.md"}},
     {"tercet_storage_replicas_diverged",
@@ -157,9 +155,11 @@ static const struct rule rules[] = {
      "# groups differ between replicas or from the archive",
      {"TercetScrubFoundDamage", "List the damage with `tercet scrub`.",
       "docs/runbooks/damaged-page.md"}},
-    {"tercet_scrubber_backup_damaged", GAUGE, 0, "a backup cannot be restored",
+    {"tercet_scrubber_backup_damaged", GAUGE, 0,
+     "it cannot restore backup {backup} of table {table}",
      FOLLOW("TercetBackupDamaged", "damaged-backup")},
-    {"tercet_scrubber_window_damaged", GAUGE, 0, "a point in a recovery window cannot be restored",
+    {"tercet_scrubber_window_damaged", GAUGE, 0,
+     "a point in the recovery window of table {table} cannot be restored",
      FOLLOW("TercetRecoveryWindowDamaged", "damaged-backup")},
     {"tercet_scrubber_test_restore_overdue_seconds", GAUGE, 21600,
      "a test restore has been overdue for # s",
@@ -193,15 +193,15 @@ static const struct rule rules[] = {
      FOLLOW("TercetTriggerDropped", "streams")},
     {"tercet_trigger_delivery_failures_total", RECENT_INCREASE, 0, "# deliveries have just failed",
      FOLLOW("TercetTriggerFails", "streams")},
-    {"tercet_trigger_iterator_age_seconds", GAUGE, ITERATOR_AGE_MAX_S, "a trigger is # s behind",
-     FOLLOW("TercetIteratorAgeHigh", "streams")},
+    {"tercet_trigger_iterator_age_seconds", GAUGE, ITERATOR_AGE_MAX_S,
+     "trigger {trigger} is # s behind", FOLLOW("TercetIteratorAgeHigh", "streams")},
     {"tercet_scrubber_regions_differing_groups", GAUGE, 0, "# groups differ from another region",
      FOLLOW("TercetRegionsDiffer", "regions-differ")},
     {"tercet_replicator_peer_clock_offset_seconds", GAUGE, 2,
-     "the clock of another region differs by # s",
+     "the clock of region {peer} differs by # s",
      FOLLOW("TercetRegionClocksDiffer", "replication-lag")},
     {"tercet_replicator_backlog_age_seconds", GAUGE, 60,
-     "writes have been waiting for another region for # s",
+     "writes have been waiting for region {peer} for # s",
      FOLLOW("TercetReplicationBacklog", "replication-lag")},
     {"tercet_replicator_stalled_tables", GAUGE, 0, "# global tables make no progress",
      FOLLOW("TercetGlobalTableStalled", "replication-lag")},
@@ -218,7 +218,7 @@ static const struct rule rules[] = {
      "# audit records could not be written in the last hour",
      FOLLOW("TercetAuditLogFails", "audit-log")},
     {"tercet_router_table_failing_ppm", GAUGE, 100,
-     "# of a million requests have failed in this five-minute window",
+     "# of a million requests to table {table} have failed in this five-minute window",
      FOLLOW("TercetTableUnavailable", "failing-requests")},
     {"tercet_storage_extra_refused_permille",
      GAUGE,
@@ -237,15 +237,13 @@ static double counter_increase(const struct status_daemon *d, enum measure measu
            samples_sum(before, metric, first, second);
 }
 
-static void add_rule_finding(struct status *s, const struct status_daemon *d, const struct rule *r,
-                             struct sample seen) {
-    char value[32] = "";
-    size_t head = strcspn(r->text, "#");
-    if (r->text[head])
-        snprintf(value, sizeof value, "%.0f", seen.value);
-    status_add(s, true, &r->advice, "%s: %.*s%s%s%s%.*s", d->node, (int)head, r->text, value,
-               r->text + head + (r->text[head] != '\0'), seen.labels.len ? ": " : "",
-               TC_SLICE_ARGS(seen.labels));
+static void add_sample_finding(struct status *s, const struct status_daemon *d, bool is_problem,
+                               const struct status_advice *advice, const char *pattern,
+                               struct sample seen) {
+    struct tc_buf text = {0};
+    samples_describe(seen, pattern, &text);
+    status_add(s, is_problem, advice, "%s: %.*s", d->node, TC_SLICE_ARGS(tc_buf_slice(&text)));
+    tc_buf_deinit(&text);
 }
 
 static void apply_rule(struct status *s, const struct status_daemon *d, const struct rule *r) {
@@ -253,10 +251,10 @@ static void apply_rule(struct status *s, const struct status_daemon *d, const st
     struct sample seen = {0};
     if (r->measure != GAUGE &&
         (seen.value = counter_increase(d, r->measure, r->metric, "", "")) > r->limit)
-        add_rule_finding(s, d, r, seen);
+        add_sample_finding(s, d, true, &r->advice, r->text, seen);
     while (r->measure == GAUGE && samples_next(&text, r->metric, &seen))
         if (seen.value > r->limit)
-            add_rule_finding(s, d, r, seen);
+            add_sample_finding(s, d, true, &r->advice, r->text, seen);
 }
 
 /* ---- rules with arithmetic */
@@ -369,9 +367,8 @@ static void warn_of_drains(struct status *s, const struct status_daemon *d) {
         "docs/runbooks/drain.md"};
     const char *text = d->report->metrics;
     for (struct sample one; samples_next(&text, "tercet_autoadmin_node_draining", &one);)
-        status_add(s, false, &draining,
-                   "a storage node is being drained and takes no replica: %.*s",
-                   TC_SLICE_ARGS(one.labels));
+        add_sample_finding(s, d, false, &draining,
+                           "{node} is being drained and accepts no replicas", one);
 }
 
 /* Only a warning, because any new consumer that starts at the oldest record has a high age. */
@@ -389,8 +386,7 @@ static void check_peers(struct status *s, const struct status_daemon *d) {
     const char *text = d->report->metrics;
     for (struct sample one; samples_next(&text, "tercet_replicator_peer_reachable", &one);)
         if (one.value == 0)
-            status_add(s, true, &unreachable, "%s: another region is unreachable: %.*s", d->node,
-                       TC_SLICE_ARGS(one.labels));
+            add_sample_finding(s, d, true, &unreachable, "region {peer} is unreachable", one);
 }
 
 static void check_replication_latency(struct status *s, const struct status_daemon *d) {

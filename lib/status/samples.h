@@ -3,6 +3,7 @@
 #ifndef TC_STATUS_SAMPLES_H
 #define TC_STATUS_SAMPLES_H
 
+#include "base/buf.h"
 #include "base/slice.h"
 
 struct sample {
@@ -18,5 +19,9 @@ double samples_value(const char *text, const char *name);
 /* Sum the metric's samples whose labels contain both `first` and `second`, for example
  * `outcome="ok"`. An empty string matches every sample. */
 double samples_sum(const char *text, const char *name, const char *first, const char *second);
+/* Append `pattern`, replacing "#" with the sample's rounded value and "{name}" with the value of
+ * that label, or with "(unknown)" if it has no such label. Labels may contain control characters.
+ */
+void samples_describe(struct sample sample, const char *pattern, struct tc_buf *ret_text);
 
 #endif

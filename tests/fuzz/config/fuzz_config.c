@@ -8,7 +8,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
-    struct tc_buf input = {0}, merged = {0}, conflicts = {0};
+    struct tc_buf input = {0}, merged = {0}, conflicts = {0}, described = {0};
     tc_buf_append(&input, data, len);
     tc_buf_append(&input, "\0\0\0", 3);
     const char *base = (const char *)input.data, *next = base + strlen(base) + 1;
@@ -22,10 +22,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     config_text_merge(NULL, next, current, &merged, &conflicts);
     (void)samples_sum(base, "m", "a=", "");
     const char *rest = base;
+    for (struct sample sample; samples_next(&rest, "m", &sample);)
+        samples_describe(sample, "{a} {b} #", &described);
+    rest = base;
     for (struct listing_entry entry; listing_next(&rest, &entry);)
         TC_ASSERT(entry.is_valid == (entry.address[0] != 0));
     tc_buf_deinit(&input);
     tc_buf_deinit(&merged);
     tc_buf_deinit(&conflicts);
+    tc_buf_deinit(&described);
     return 0;
 }

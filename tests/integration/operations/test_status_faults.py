@@ -376,7 +376,7 @@ def test_a_drain_that_keeps_groups_from_healing_is_named(cluster):
     shutil.rmtree(cluster.data / "storage-a")
     wait_for("the drain is recorded", 30, lambda: cluster.tercet("drain", "storage-a", "--data", cluster.data, check=False).returncode == 0)
     cluster.one("start", "storage-a")
-    for command, hint in (("status", 'takes no replica: node="storage-a"'), ("heal", "`tercet drain storage-a --cancel`")):
+    for command, hint in (("status", "storage-a is being drained and accepts no replicas"), ("heal", "`tercet drain storage-a --cancel`")):
         wait_for(f"{command} names the drain", 30, lambda c=command, h=hint: h in cluster.tercet(c, "--data", cluster.data, check=False).stdout)
     cluster.tercet("drain", "storage-a", "--cancel", "--data", cluster.data)
     cluster.tercet("heal", "--watch", "--data", cluster.data)

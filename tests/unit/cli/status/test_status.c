@@ -235,11 +235,43 @@ static void archives_must_be_the_same(void **state) {
                                                  "but backup-a uses s3://copy/prod");
 }
 
+static void expect_text(const char *metrics, const char *text) {
+    check("gac", metrics, "");
+    assert_int_equal(status.finding_count, 1);
+    assert_string_equal(status.findings[0].text + strlen("gac-a: "), text);
+}
+
+static void labels_become_part_of_the_sentence(void **state) {
+    (void)state;
+    expect_text("tercet_root_key_failing{key=\"vault:a/b\",role=\"recovery\"} 1",
+                "the recovery root key vault:a/b is unusable, so a restart may fail");
+    expect_text("tercet_scrubber_window_damaged{table=\"orders\"} 1",
+                "a point in the recovery window of table orders cannot be restored");
+    expect_text("tercet_trigger_iterator_age_seconds{trigger=\"mail\"} 3601",
+                "trigger mail is 3601 s behind");
+    expect_text("tercet_replicator_peer_reachable{peer=\"eu-west-1\"} 0",
+                "region eu-west-1 is unreachable");
+    expect_text("tercet_replicator_peer_clock_offset_seconds{peer=\"eu-west-1\"} 3.2",
+                "the clock of region eu-west-1 differs by 3 s");
+    expect_text("tercet_replicator_backlog_age_seconds{peer=\"eu-west-1\"} 61",
+                "writes have been waiting for region eu-west-1 for 61 s");
+    expect_text("tercet_router_table_failing_ppm{table=\"orders\"} 101",
+                "101 of a million requests to table orders have failed in this five-minute window");
+    expect_text("tercet_autoadmin_node_draining{node=\"storage-b\"} 1",
+                "storage-b is being drained and accepts no replicas");
+}
+
 static void a_damaged_backup_is_named_in_plain_text(void **state) {
     (void)state;
-    check("scrubber", "tercet_scrubber_backup_damaged{table=\"t\",backup=\"a} \033b\"} 1\n", "");
-    assert_string_equal(status.findings[0].text,
-                        "scrubber-a: a backup cannot be restored: table=\"t\",backup=\"a} ?b\"");
+    expect_text("tercet_scrubber_backup_damaged{table=\"t\",backup=\"a} \033b\"} 1",
+                "it cannot restore backup a} ?b of table t");
+    expect_text(
+        "tercet_scrubber_backup_damaged{backup=\"#{table}\\n\\\",table=\\\"\\\\\",table=\"t\"} 1",
+        "it cannot restore backup #{table}?\",table=\"\\ of table t");
+    expect_text("tercet_scrubber_backup_damaged{table=\"t\",backup=\"cut\\} 1",
+                "it cannot restore backup (unknown) of table t");
+    expect_text("tercet_scrubber_backup_damaged 1",
+                "it cannot restore backup (unknown) of table (unknown)");
 }
 
 #define RESTORE_POINT(known, age)                                                                  \
@@ -269,6 +301,7 @@ int main(void) {
         cmocka_unit_test(a_slow_consumer_is_a_warning),
         cmocka_unit_test(uptime_is_not_the_age_of_a_restore_point),
         cmocka_unit_test(archives_must_be_the_same),
+        cmocka_unit_test(labels_become_part_of_the_sentence),
         cmocka_unit_test(a_damaged_backup_is_named_in_plain_text),
     };
     int failed = cmocka_run_group_tests_name("ctl_status", tests, NULL, NULL);
