@@ -1,36 +1,26 @@
 """Backups stay restorable through trimming, deleted tables and weeks of time, and damage to them is reported."""
 import contextlib
 import json
-import os
+import pathlib
 import subprocess
 import sys
 import threading
 
 import pytest
 
-from conftest import Cluster, free_base, make_table, start, wait_for
+from conftest import BIN, Cluster, free_base, make_table, start, wait_for
 from test_backup_api import refused, switch
 from test_restore import available, put, restored
 from waiting import let_time_pass, wait_past_next_second
+
+TESTS = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(TESTS / "chaos"))
+from control import Control  # noqa: E402
 
 DAY = 86400
 # The scrubber writes snapshots immediately, retains one second of history, and collects garbage in every scrub run.
 HASTY = {"TERCET_SNAPSHOT_BYTES": "1", "TERCET_TRIM_WINDOW_MS": "1s", "TERCET_TRIM_DELAY_MS": "0", "TERCET_TRIM_ENDED_MS": "0",
          "TERCET_IDLE_INTERVAL_MS": "100", "TERCET_MOMENT_INTERVAL_MS": "200", "TERCET_BUNDLE_AGE_MS": "200"}
-CLOCK = r"""
-#define _GNU_SOURCE
-#include <dlfcn.h>
-#include <stdlib.h>
-#include <time.h>
-int clock_gettime(clockid_t id, struct timespec *t) {
-    static int (*real)(clockid_t, struct timespec *);
-    if (!real) real = dlsym(RTLD_NEXT, "clock_gettime");
-    int r = real(id, t);
-    if (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE) t->tv_sec -= SECONDS_BACK;
-    return r;
-}
-time_t time(time_t *p) { struct timespec t; clock_gettime(CLOCK_REALTIME, &t); return p ? *p = t.tv_sec : t.tv_sec; }
-"""
 
 
 @pytest.fixture(scope="module")
@@ -218,14 +208,15 @@ def long_ago(data, port):
 
 
 def test_forty_days_later(tmp_path):
-    subprocess.run(["cc", "-shared", "-fPIC", f"-DSECONDS_BACK={40 * DAY}", "-o", tmp_path / "clock.so", "-xc", "-", "-ldl"],
-                   input=CLOCK.encode(), check=True)
+    clock = Control(tmp_path / "clock")
+    clock.step("realtime", -40 * DAY * 10**9)
     env = {**HASTY, "TERCET_QUICK_INTERVAL_MS": "1h"}
-    past = Cluster(tmp_path / "data", free_base(), {**env, "LD_PRELOAD": str(tmp_path / "clock.so")})
+    past = Cluster(tmp_path / "data", free_base(), {**env, "LD_PRELOAD": str(BIN.parent / "chaos/chaos_shim.so"),
+                                                    "TERCET_CHAOS_CONTROL": str(clock.path)})
     cluster = Cluster(past.data, past.port, env)
     try:
         past.up()
-        shared_modules = os.path.dirname(os.path.dirname(__file__))
+        shared_modules = str(TESTS / "integration")
         subprocess.run([sys.executable, __file__, past.data, str(past.port)], env={**past.env, "PYTHONPATH": shared_modules}, check=True)
         past.down()
         cluster.up()
