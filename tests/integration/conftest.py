@@ -64,6 +64,15 @@ class Cluster:
     def down(self):
         self.tercet("local", "down", "--data", self.data, check=False)
 
+    def discard(self):
+        """Kill the daemons and delete their data. A graceful stop takes up to 20 s if the test has left no quorum."""
+        with contextlib.suppress(json.JSONDecodeError, ProcessLookupError):  # down() stops whatever remains
+            for daemon in self.ps():
+                if daemon["running"]:
+                    os.kill(daemon["pid"], signal.SIGKILL)
+        self.down()
+        shutil.rmtree(self.data, ignore_errors=True)
+
     def ps(self):
         return json.loads(self.tercet("local", "ps", "--json", "--data", self.data, check=False).stdout)
 
@@ -227,8 +236,7 @@ def start(request, *args, env=None):
         if request.session.testsfailed:
             print(cluster.logs())
     finally:
-        cluster.down()
-        shutil.rmtree(data, ignore_errors=True)
+        cluster.discard()
 
 
 @pytest.fixture(scope="session")

@@ -1,7 +1,6 @@
 """Several local clusters that are regions of each other (`tercet local up --regions`)."""
 import functools
 import json
-import shutil
 import tempfile
 
 from conftest import Cluster, free_base, make_table
@@ -115,5 +114,4 @@ def start_regions(request, count, *args, env=None):
             for region in regions:
                 print(f"===== {region}\n{region.logs()}")
     finally:
-        regions.all.down()
-        shutil.rmtree(data, ignore_errors=True)
+        regions.all.discard()

@@ -104,6 +104,7 @@ def test_a_second_cluster_is_rejected(request, tmp_path):
             make_table(first.client(), f"table{i}")
         write(first.client(), make_table(first.client(), "orders"), ["first"])
         wait_for_restore_point(archive)
+        first.down()  # leaves no temporary file in the archive
     before = file_sizes(archive)
     assert archive / "identity" / "owner" in before
 
