@@ -1,13 +1,16 @@
 #!/usr/bin/env bash
 # Starts local clusters from BUILD_DIR/bin and runs the tests of this directory against them.
 # Usage: tests/integration/run.sh BUILD_DIR [--api | --cluster | PYTEST_OPTIONS...]
-#   --api            the files that ./dev test runs; none of them needs root
-#   --cluster        all other files
-#   TERCET_SCALE=N   the number of packages that the survival tests load (default 1500; 0 loads all)
+#   --api                the files that ./dev test runs; none of them needs root
+#   --cluster            all other files
+#   TERCET_SCALE=N       the number of packages that the survival tests load (default 1500; 0 loads all)
+#   TERCET_TEST_JOBS=N   the number of files that run concurrently, from 1 to 8 (default 2)
 set -euo pipefail
 cd "$(dirname "$0")"
 build=$(realpath "../../${1:?usage: run.sh BUILD_DIR}" 2>/dev/null || realpath "$1")
 shift
+jobs=${TERCET_TEST_JOBS:-2}
+[[ $jobs == [1-8] ]] || { echo "run.sh: TERCET_TEST_JOBS must be a number from 1 to 8" >&2; exit 2; }
 export TERCET_BIN=$build/bin TERCET_JS=$build/js
 # Short intervals, because tests wait for the archive and for ItemCount.
 export TERCET_SEGMENT_AGE_MS=3000 TERCET_BUNDLE_WAIT_MS=100 TERCET_COUNT_INTERVAL_MS=3000
@@ -47,8 +50,9 @@ esac
 
 # Print the whole output of a file that fails, and otherwise its summary and the reason for each skipped test.
 run_file() {
-  local out code=0
-  out=$(TERCET_TEST_PORTS=${SLOT}0000-${SLOT}9999 run_pytest "$1" 2>&1) || code=$?
+  local out code=0 ports=$((20000 / jobs))
+  local first=$((10000 + SLOT * ports))
+  out=$(TERCET_TEST_PORTS=$first-$((first + ports - 1)) run_pytest "$1" 2>&1) || code=$?
   if ((code)); then
     echo "$out"
   else
@@ -57,7 +61,7 @@ run_file() {
   fi
   return "$code"
 }
-export build
+export build jobs
 export -f run_file run_pytest
-# Tests spend much of their time waiting, so two files run concurrently, each in its own range of ports.
-printf '%s\n' "${files[@]}" | xargs -n 1 -P 2 --process-slot-var=SLOT bash -c 'SLOT=$((SLOT + 1)) run_file "$1"' _
+# Tests spend much of their time waiting, so several files run concurrently, each in its own range of ports.
+printf '%s\n' "${files[@]}" | xargs -n 1 -P "$jobs" --process-slot-var=SLOT bash -c 'run_file "$1"' _
