@@ -1,8 +1,9 @@
 # The steps of `./dev test` and `./dev check`. The dev script sources this file and provides build, packages and say.
-# A step named X is the function step_X.
+# A step named X is the function step_X. The part of it that may run in the background is work_X.
 
 standard_steps=(format lint release unit api)
-long_steps=(asan console cluster chaos upgrade mutants sim models policies tsan fuzz tidy)
+# The step after cluster must wait for the background work, which would starve next to console, chaos or upgrade.
+long_steps=(chart console cluster mutants sim models asan tsan fuzz tidy policies chaos upgrade)
 
 list_steps() {
   cat <<'TEXT'
@@ -14,34 +15,36 @@ Standard steps (./dev test)
   api          the DynamoDB API, a restore, and the data of earlier releases, on real clusters
 
 Long steps (./dev test --rest; ./dev test --full runs both groups)
-  asan         unit tests, fuzz corpora and short simulations under ASan and UBSan
+  chart        what the Helm chart renders and rejects; needs micromamba
   console      the web console in headless Chromium, with accessibility checks
   cluster      failures and operations on real clusters; some tests need root
-  chaos        real daemons under injected faults; needs root
-  upgrade      a rolling upgrade from the last release and back, under load; needs root
   mutants      the mutants that are caught within a few seeds
   sim          several hundred simulator seeds
   models       the Spin models, and the tests of the history checkers
-  policies     the policy evaluator against an independent IAM simulator
+  asan         unit tests, fuzz corpora and short simulations under ASan and UBSan
   tsan         the threaded tests under ThreadSanitizer
   fuzz         each fuzz target for a few seconds under libFuzzer
   tidy         clang-tidy with the static analyzer
+  policies     the policy evaluator against an independent IAM simulator
+  chaos        real daemons under injected faults; needs root
+  upgrade      a rolling upgrade from the last release and back, under load; needs root
 
 Steps that run only when named
   clients      the Go and Java SDKs, PynamoDB, ElectroDB, the AWS CLI, Terraform and a browser
   s3           the archive against a real S3 server; needs Go
   deploy       the deployment guide and the runbooks, on containers; needs root and Go
   compose      scaling with Docker Compose; needs Docker
-  helm         the Helm chart; needs root and micromamba
+  helm         the Helm chart on a real Kubernetes API server; needs root and micromamba
   tokens       credentials from the tokens of a real Kubernetes API server; needs micromamba
   portability  unit tests on Debian 13 and on arm64; needs root
+  background   the parts of the long steps that --full and --rest run during cluster; needs the release build
 TEXT
 }
 
 test_deps() { packages tools/packages.txt tools/lint/packages.txt tests/integration/packages.txt; }
 
-run_ctest() { # preset, label regex
-  ctest --test-dir "build/$1" -L "$2" -j "$jobs" --output-on-failure --no-tests=error
+run_ctest() { # preset, label regex, further options
+  ctest --test-dir "build/$1" -L "$2" -j "$jobs" --output-on-failure --no-tests=error "${@:3}"
 }
 
 step_format() { sources | xargs -P "$jobs" -n 200 clang-format-14 --dry-run -Werror; }
@@ -80,9 +83,14 @@ step_api() {
   tests/integration/run.sh build/release --api
 }
 
-step_asan() {
-  build dev
-  ASAN_OPTIONS=detect_leaks=1 run_ctest dev 'unit|fuzz|sim|daemon'
+step_chart() {
+  command -v micromamba >/dev/null || { echo "chart: skipped: install micromamba, which is needed to install Helm"; return; }
+  packages tests/helm/packages.txt
+  build release
+  local programs
+  programs=$(tests/helm/programs.sh --helm-only)
+  PATH=$programs:$PATH PYTHONPATH=tests/common TERCET_BIN=$root/build/release/bin \
+    /usr/bin/python3 -m pytest -q -p no:cacheprovider tests/helm/test_chart.py
 }
 
 step_console() {
@@ -112,7 +120,7 @@ step_upgrade() {
   ((code == 0)) && TERCET_CHAOS_SKIP_CODE=0 tests/chaos/run.sh --scenario upgrade --released "$released" --seed 1
 }
 
-simulate() {
+work_sim() {
   tests/sim/run.sh --seeds "${TERCET_SIM_SEEDS:-100}" &&
     tests/sim/run.sh --scenario one-way --seeds 8 && tests/sim/run.sh --scenario rolling --seeds 6 &&
     tests/sim/run.sh --scenario hanging-disk --seeds 4 && tests/sim/run.sh --scenario stores --seeds 10 &&
@@ -121,44 +129,41 @@ simulate() {
     tests/sim/run.sh --scenario streams --seeds 4 && tests/sim/run.sh --scenario global --seeds 6
 }
 
-# The commands of the steps that may run in the background.
-declare -A background_commands=(
-  [mutants]='tools/mutants/mutants.py --quick'
-  [sim]=simulate
-  [models]='run_ctest release model'
-)
+work_mutants() { tools/mutants/mutants.py --quick; }
 
-# Wait for the step if it was started in the background, and otherwise run it.
-finish_or_run() {
-  if [[ ${background[$1]:-} ]]; then
-    finish_background "$1"
-  else
-    build release
-    eval "${background_commands[$1]}"
-  fi
-}
+work_models() { run_ctest release model; }
 
-step_mutants() { finish_or_run mutants; }
+work_tidy() { tools/lint/tidy.py build/release; }
 
-step_sim() { finish_or_run sim; }
+step_mutants() { build release && finish_or_run mutants; }
 
-step_models() { finish_or_run models; }
+step_sim() { build release && finish_or_run sim; }
+
+step_models() { build release && finish_or_run models; }
+
+step_tidy() { build release && finish_or_run tidy; }
 
 step_policies() { packages tests/integration/client_packages.txt && build release && tests/policy_oracle/run.sh build/release; }
 
-step_tsan() {
-  finish_background builds
-  build tsan daemon_tests
-  TSAN_OPTIONS="suppressions=$root/tools/tsan.supp halt_on_error=1" run_ctest tsan daemon
-}
+# The results of these tests do not depend on real time, so they can run at any priority.
+clockless_tests='^(core|engine|fuzz|sim)_'
 
-step_fuzz() { build fuzz fuzz_targets && run_ctest fuzz fuzz; }
+asan_tests() { ASAN_OPTIONS=detect_leaks=1 run_ctest dev 'unit|fuzz|sim|daemon' "$@"; }
 
-step_tidy() {
-  finish_background tidy
-  build release
-  tools/lint/tidy.py build/release
-}
+work_asan() { build dev && asan_tests -R "$clockless_tests"; }
+
+step_asan() { finish_or_run asan && asan_tests -E "$clockless_tests"; }
+
+tsan_tests() { TSAN_OPTIONS="suppressions=$root/tools/tsan.supp halt_on_error=1" run_ctest tsan daemon "$@"; }
+
+work_tsan() { build tsan daemon_tests && tsan_tests -R "$clockless_tests"; }
+
+step_tsan() { finish_or_run tsan && tsan_tests -E "$clockless_tests"; }
+
+work_fuzz() { build fuzz fuzz_targets; }
+
+# The fuzzers stop after a fixed time, so they would try fewer inputs in the background.
+step_fuzz() { finish_or_run fuzz && run_ctest fuzz fuzz; }
 
 step_clients() { packages tests/clients/packages.txt && build release && tests/clients/run.sh build/release; }
 
@@ -180,37 +185,37 @@ step_tokens() {
 
 step_portability() { packages tests/portability/packages.txt && tests/portability/run.sh debian13 && tests/portability/run.sh arm64; }
 
-# Tests of real daemons spend much of their time waiting. When all long steps run, the CPU-bound ones use that time
-# at the lowest priority.
-start_background_work() {
-  export jobs
-  export -f simulate build run_ctest
-  trap stop_background_work EXIT
-  local step
-  for step in "${!background_commands[@]}"; do
-    start_background "$step" "${background_commands[$step]}"
+# Tests of real daemons spend much of their time waiting. When all long steps run, the CPU-bound work uses that time
+# at the lowest priority. The parts run one at a time, so that no test is slowed down until it times out. Those with the
+# shortest timeouts come last, when the heaviest cluster tests have ended.
+step_background() {
+  local step started
+  for step in fuzz tidy models mutants sim asan tsan; do
+    started=$SECONDS
+    "work_$step"
+    say "$step: background part ok in $((SECONDS - started)) s"
   done
-  start_background builds 'build tsan daemon_tests; build fuzz fuzz_targets'
-  start_background tidy 'tools/lint/tidy.py build/release'
 }
 
-# Linux divides the processors among sessions first (sched(7), "The autogroup feature"), so each job also needs its own
+# Linux divides the processors among sessions first (sched(7), "The autogroup feature"), so the work also needs its own
 # session at the lowest priority.
-declare -A background=() # the process id of each job, by name
-start_background() {
-  setsid bash -c 'echo 19 >/proc/self/autogroup; exec nice -n 19 bash -euo pipefail -c "$0"' "$2" >"build/background-$1.log" 2>&1 &
-  background[$1]=$!
+start_background_work() {
+  trap stop_background_work EXIT
+  setsid bash -c 'echo 19 >/proc/self/autogroup; exec nice -n 19 ./dev test background' >build/background.log 2>&1 &
+  background_pid=$!
 }
 
-# Wait for the job if it was started, print its output, and fail if it has failed.
-finish_background() {
-  [[ ${background[$1]:-} ]] || return 0
+# Wait for the background work unless an earlier step has, print its output, and fail if it has failed.
+finish_background_work() {
+  [[ $background_pid ]] || return 0
   local code=0
-  wait "${background[$1]}" || code=$?
-  unset "background[$1]"
-  cat "build/background-$1.log"
+  wait "$background_pid" || code=$?
+  background_pid=
+  cat build/background.log
   return "$code"
 }
+
+finish_or_run() { if ((overlap)); then finish_background_work; else "work_$1"; fi; }
 
 stop_background_work() {
   local pid
