@@ -245,18 +245,3 @@ void roster_ping(struct roster *r, struct roster_members members) {
     }
     tc_arena_deinit(&arena);
 }
-
-void roster_connect(struct roster *r, struct roster_members members) {
-    const struct catalog_fan ping = {r->config.rpc, PING_METHOD, .deadline_ms = PING_DEADLINE_MS};
-    const char **addrs = (const char **)calloc(members.count + 1, sizeof *addrs);
-    struct catalog_response *responses = calloc(members.count + 1, sizeof *responses);
-    TC_ASSERT(addrs != NULL && responses != NULL);
-    for (size_t i = 0; i < members.count; i++)
-        if (!rpc_unary_connected(r->config.rpc, members.at[i].address))
-            addrs[i] = members.at[i].address;
-    catalog_fan(&ping, addrs, members.count, responses);
-    for (size_t i = 0; i < members.count; i++)
-        tc_buf_deinit(&responses[i].payload);
-    free(responses);
-    free((void *)addrs);
-}

@@ -76,8 +76,5 @@ void roster_call_members(struct roster *r, struct roster_members members,
  * connected and not known to fail are pinged in turns. A process that has ended is noticed at
  * once, and one that hangs within four calls. */
 void roster_ping(struct roster *r, struct roster_members members);
-/* Connect to the members that have no connection, so that later calls need no handshakes. Failures
- * are left for those calls to report. */
-void roster_connect(struct roster *r, struct roster_members members);
 
 #endif

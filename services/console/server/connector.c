@@ -1,5 +1,6 @@
 /* Keeps connections to all daemons open. In a large cluster, the handshakes would otherwise take
- * half the time of the first view. */
+ * half the time of the first view. Open connections are pinged too: one that a firewall or a power
+ * failure has silently cut would make that view report a healthy daemon as down. */
 #include "server_private.h"
 
 #include "daemon/worker.h"
@@ -14,7 +15,7 @@ static uint64_t connect_if_due(void *user, void **entries, size_t count, uint64_
     if (now_ns < s->connect_ns)
         return s->connect_ns;
     struct tc_arena arena = {0};
-    roster_connect(s->roster, roster_list(s->roster, /* role= */ NULL, &arena));
+    roster_ping(s->roster, roster_list(s->roster, /* role= */ NULL, &arena));
     tc_arena_deinit(&arena);
     s->connect_ns = daemon_now_ns() + PERIOD_NS;
     return s->connect_ns;
@@ -32,6 +33,5 @@ void connector_start(struct server *s) {
 }
 
 void connector_stop(struct server *s) {
-    if (s->connector)
-        daemon_worker_stop(s->connector);
+    daemon_worker_stop(s->connector);
 }

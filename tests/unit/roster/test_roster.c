@@ -94,22 +94,21 @@ static void slow_first_handshakes_are_no_outage(void **state) {
     roster_free(r);
 }
 
-static void only_missing_connections_are_opened(void **state) {
+/* The console's connector pings too, and discards the results. */
+static void another_caller_hides_no_fault(void **state) {
     (void)state;
     struct roster *r = roster_new(&(struct roster_config){.daemons_file = ""});
-    struct roster_member members[] = {{.address = "0"}, {.address = "1"}, {.address = "2"}};
-    ping_count = 0;
-    faults[1] = TC_EUNAVAILABLE;
-    roster_connect(r, (struct roster_members){members, 3});
-    assert_int_equal(ping_count, 1);
-    faults[1] = TC_OK;
+    faults[0] = TC_ETIMEOUT;
+    (void)count_misreported(r, LARGE); /* takes the turn of daemon 0 */
+    assert_int_equal(count_misreported(r, LARGE), 0);
+    faults[0] = TC_OK;
     roster_free(r);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {cmocka_unit_test(faults_are_noticed_in_time),
                                        cmocka_unit_test(a_large_cluster_is_pinged_in_turns),
-                                       cmocka_unit_test(only_missing_connections_are_opened),
+                                       cmocka_unit_test(another_caller_hides_no_fault),
                                        cmocka_unit_test(slow_first_handshakes_are_no_outage)};
     return cmocka_run_group_tests_name("roster", tests, NULL, NULL);
 }
