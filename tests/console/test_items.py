@@ -288,6 +288,7 @@ def test_an_import_reports_every_row_that_it_did_not_write(console, db, table):
     page.keyboard.press("Tab")
     shows(page, "3.5")
     console.check("items-import")
+    page.route("**/PutItem", lambda route: route.fulfill(status=400, json={"__type": "TransactionConflictException"}), times=2)
     click(page, "Import 2 rows")
     shows(page, "Import incomplete. Imported 1 of 4 rows")
     assert stored(db, table) == [KEY, KEY | {"sk": {"N": "2"}, "price": {"N": "3.5"}}]

@@ -1,7 +1,7 @@
 // Pages through the result of a Scan, a Query or a PartiQL SELECT.
 import { dynamodb } from "../../lib/api.js";
 import { action } from "../../lib/resource.js";
-import { retryThrottled } from "./retry.js";
+import { retryTransient } from "./retry.js";
 
 export const PAGE_SIZE = 25;
 const LIMIT_MAX = 10_000;
@@ -35,7 +35,7 @@ export class Cursor {
   /** Send one request. @param {number} [limit] @returns {Promise<Item[]>} */
   async next(limit) {
     const { operation, request } = this.read;
-    const page = await retryThrottled(() => dynamodb(operation, { ...request, ...this.position, Limit: limit }), () => this.stopped);
+    const page = await retryTransient(() => dynamodb(operation, { ...request, ...this.position, Limit: limit }), () => this.stopped);
     this.examined += page.ScannedCount ?? 0;
     this.units += page.ConsumedCapacity?.CapacityUnits ?? 0;
     if (operation === "ExecuteStatement") this.position = page.NextToken ? { NextToken: page.NextToken } : null;

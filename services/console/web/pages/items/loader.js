@@ -1,6 +1,6 @@
 // Writes the rows of a file to a table, and counts only what a router has confirmed.
 import { ApiError, dynamodb } from "../../lib/api.js";
-import { retryThrottled } from "./retry.js";
+import { retryTransient } from "./retry.js";
 import { keyOf } from "./schema.js";
 import { createItem } from "./writes.js";
 
@@ -81,7 +81,7 @@ export class Loader {
   async write(batch) {
     try {
       if (this.replace) await this.sendBatch(batch);
-      else if (await retryThrottled(() => createItem(this.schema, batch[0].PutRequest.Item), () => this.stopped)) this.written++;
+      else if (await retryTransient(() => createItem(this.schema, batch[0].PutRequest.Item), () => this.stopped)) this.written++;
       else this.existing++;
     } catch (error) {
       if (!(error instanceof ApiError) || error.type !== "ValidationException") throw error;
@@ -100,6 +100,6 @@ export class Loader {
       this.written += pending.length - unprocessed.length;
       pending = unprocessed;
     };
-    while (pending.length && !this.stopped) await retryThrottled(send, () => this.stopped);
+    while (pending.length && !this.stopped) await retryTransient(send, () => this.stopped);
   }
 }
