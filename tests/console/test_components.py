@@ -114,12 +114,12 @@ def test_confirmation_by_keyboard(page):
     assert page.evaluate("attempts") == 2
 
 
-def test_a_chart_reports_a_missing_library_and_can_retry(page, console):
+def test_charts_report_a_missing_library_and_retry_together(page, console):
     page.route("**/vendor/chart.js", lambda route: route.abort(), times=1)
-    page.evaluate("""show(() => m(ui.TimeChart, { label: "Requests", times: [0], series: [{ label: "All", values: [1] }] }))""")
-    expect(page.get_by_text("could not load /vendor/chart.js")).to_be_visible()
-    page.get_by_role("button", name="Try again").click()
-    expect(page.locator("canvas[width]")).to_be_visible()
+    page.evaluate("""show(() => ["Reads", "Writes"].map((label) => m(ui.TimeChart, { label, times: [0], series: [{ label, values: [1] }] })))""")
+    expect(page.get_by_text("could not load /vendor/chart.js")).to_have_count(2)
+    page.get_by_role("button", name="Try again").first.click()
+    expect(page.locator("canvas[width]")).to_have_count(2)
     assert "/vendor/chart.js" in console.errors.pop()
 
 

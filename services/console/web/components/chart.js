@@ -149,14 +149,17 @@ const legend = (attrs) =>
       literal(series.label),
       m("strong", valueText(attrs, series.values.at(-1))))));
 
+/** All charts share this, so that one retry draws them all. @type {Resource<boolean>} */
+let library;
+
+/** @param {ChartAttrs} attrs */
+const plot = (attrs) => (library.data ? m(Plot, { ...attrs }) : errorNotice(library.error, { retry: library.refresh }) ?? m(".chart-plot"));
+
 /** @type {Component<ChartAttrs>} */
 export const TimeChart = () => {
   let asTable = false;
-  const library = resource(() => loadLibrary("chart").then(() => true));
-  /** @param {ChartAttrs} attrs */
-  const plot = (attrs) => (library.data ? m(Plot, { ...attrs }) : errorNotice(library.error, { retry: library.refresh }) ?? m(".chart-plot"));
+  if (!library || library.error) library = resource(() => loadLibrary("chart").then(() => true));
   return {
-    onremove: library.stop,
     view({ attrs }) {
       if (attrs.series.every(({ values }) => values.every((value) => value == null))) return m("p.chart-empty", "No data in this period");
       const toggle = asTable ? "Show chart" : "Show data";
