@@ -34,9 +34,9 @@ function listing({ requests, routers, missing }) {
   return m(".stack",
     missing.length > 0 && notice({ tone: "warn", title: "The requests of some routers are missing" },
       missing.map(({ router, problem }) => m("div", literal(`${router}: ${problem}`)))),
-    card({ flush: true }, m(DataTable, { label: "Slowest requests", rows: requests, columns: COLUMNS, pageSize: 25, empty: nothing })),
     requests.some(({ table }) => table?.startsWith("tercet-canary-")) &&
-      m("p.muted.small", "Requests to the tercet-canary tables are the cluster's own health probes."));
+      m("p.muted.small", "Requests to the tercet-canary tables are the cluster's own health probes. In a new cluster, they fail until those tables exist."),
+    card({ flush: true }, m(DataTable, { label: "Slowest requests", rows: requests, columns: COLUMNS, pageSize: 25, empty: nothing })));
 }
 
 // This outlives the page, so that the list is the same after a look at one request.
