@@ -91,6 +91,7 @@ class Console:
 
     def check(self, name):
         """Require that axe-core has no serious finding in either theme, and that the page fits both screen widths."""
+        expect(self.page.locator(".chart-plot:not(:has(canvas[width]))"), "every chart must be drawn").to_have_count(0)
         if not self.page.evaluate("'axe' in window"):
             self.page.evaluate(pathlib.Path(os.environ["TERCET_AXE"]).read_text() + ";0")
         findings = []

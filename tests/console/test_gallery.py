@@ -28,6 +28,7 @@ def visit(console, state, paths):
     for path in paths:
         page = console.open(path)
         expect(page.locator(".loading")).to_have_count(0)
+        expect(page.get_by_text("Waiting for changes")).to_have_count(0)
         console.check("-".join(["gallery", state, *(part.split(":")[0] or "overview" for part in path.split("/")[1:])]))
 
 
