@@ -22,9 +22,11 @@ bool paxos_behind_archive(const struct paxos *p);
 bool paxos_awaits_voter(const struct paxos *p);
 /* Return true if this log ends below the archive's end. */
 bool paxos_lags_archive(const struct paxos *p);
-/* While `hold` is true, this replica starts no campaign of its own, unless its log ends below the
- * archive's end. The replica still makes promises, and still takes over from a leader that
- * resigns. */
+/* While `hold` is true, this replica starts no campaign of its own. The replica still sends
+ * pre-votes, makes promises, and takes over from a leader that resigns. */
 void paxos_hold_campaigns(struct paxos *p, bool hold);
+/* Return when the hold first stopped a campaign whose quorum was not behind the archive. Return 0
+ * if that has not happened since the archive's end last grew. */
+uint64_t paxos_held_since_ns(const struct paxos *p);
 
 #endif

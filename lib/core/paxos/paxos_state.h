@@ -158,6 +158,7 @@ struct paxos {
     uint64_t archive_end; /* see archive_end.h */
     bool behind_archive;
     bool campaigns_held;
+    uint64_t held_since_ns;
     uint64_t all_answered_ns; /* start of the last pre-vote round that all voters responded to */
     struct tc_buf shown;      /* struct quorum_config: the newest a peer reported in this round */
     uint64_t retry_at_ns;

@@ -117,6 +117,8 @@ static bool repairs_first(const struct paxos *p) {
 }
 
 void paxos_set_archive_end(struct paxos *p, uint64_t index) {
+    if (index > p->archive_end)
+        p->held_since_ns = 0;
     p->archive_end = index;
 }
 
@@ -135,6 +137,10 @@ bool paxos_lags_archive(const struct paxos *p) {
 
 void paxos_hold_campaigns(struct paxos *p, bool hold) {
     p->campaigns_held = hold;
+}
+
+uint64_t paxos_held_since_ns(const struct paxos *p) {
+    return p->held_since_ns;
 }
 
 static bool all_answered(const struct paxos *p) {
@@ -183,7 +189,9 @@ static void maybe_campaign(struct paxos *p) {
               p->archive_end);
         return;
     }
-    if (p->campaigns_held && !paxos_lags_archive(p) && p->peer_count > 0) {
+    if (p->campaigns_held && p->peer_count > 0) {
+        if (p->held_since_ns == 0)
+            p->held_since_ns = p->now_ns;
         TRACE(p, "a quorum hears no leader, but this store may be an old copy -> wait");
         return;
     }

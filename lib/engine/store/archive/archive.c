@@ -10,6 +10,7 @@
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
+#include "engine/store/rollback/hold.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/schedule/schedule.h"
 
@@ -98,7 +99,8 @@ static bool build_next_offer(struct replica *r, uint64_t now_ns, struct tc_buf *
     if (store__offer_pack_read(r, now_ns,
                                out)) /* the group is blocked on this, so load does not matter */
         return true;
-    if (!store__schedule_has_spare_time(r->store) && (!leads || only_lead_entries_pending(r)))
+    if (!store__schedule_has_spare_time(r->store) && (!leads || only_lead_entries_pending(r)) &&
+        !store__hold_needs_query(r, now_ns))
         return false;
     if (r->archive.end_known && r->archive.verify_first && store__offer_pack_verify(r, out))
         return true;
@@ -107,6 +109,7 @@ static bool build_next_offer(struct replica *r, uint64_t now_ns, struct tc_buf *
     if (!query_due(r, now_ns))
         return false;
     r->archive.query_ns = now_ns + (uint64_t)QUERY_PAUSE_MS * STORE_MS_NS;
+    store__hold_query_sent(r, now_ns);
     return store__offer_pack_query(r, out);
 }
 
@@ -231,6 +234,7 @@ static void reject_end(struct replica *r, const Tercet__Pb__SegmentReply *reply)
 static void process_response(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     uint64_t now_ns = store__now_ns(r->store);
     store__rollback_archive_end(r, reply);
+    store__hold_archiver_responded(r, now_ns);
     bool same = same_log(r, reply);
     r->archive.end_known = same;
     note_problem(r, reply, same);

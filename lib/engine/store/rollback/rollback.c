@@ -11,6 +11,7 @@
 #include "engine/store/group/log.h"
 #include "engine/store/replica/descriptor.h"
 #include "engine/store/rollback/history.h"
+#include "engine/store/rollback/hold.h"
 #include "engine/store/rollback/peer_history.h"
 #include "engine/store/runtime/call.h"
 #include "engine/store/runtime/file.h"
@@ -22,8 +23,6 @@
 enum {
     HISTORY_VERSION = 1,
     SAVE_RETRY_MS = 1000,
-    HOLD_LEASES = 3, /* after a start, groups that lag the archive elect first for so long */
-    HOLD_CHECK_MS = 50,
     ASK_EVERY_MS = 20,        /* per store */
     ASK_ROUND_PAUSE_MS = 500, /* after each pass over all replicas */
 };
@@ -41,8 +40,6 @@ struct store_rollback {
     size_t ask_at;      /* index of the replica whose members are asked next */
     uint32_t ask_round;
     uint64_t ask_ns;
-    bool hold; /* see store__rollback_before_step */
-    uint64_t hold_check_ns;
 };
 
 static bool saw_divergence(const struct store *s) {
@@ -335,23 +332,6 @@ void store__rollback_member_responded(struct replica *r, uint32_t replica_id,
 
 /* ---- the archive as evidence of a rollback */
 
-/* A group that is behind the archive shows that this store or a peer is an old copy. An election in
- * any other group would make that copy diverge, and an operator would have to step in. */
-static void update_hold(struct store *s, uint64_t now_ns) {
-    struct store_rollback *b = s->rollback.own;
-    bool starting = now_ns < s->opened_ns + s->options.lease_ms * STORE_MS_NS * HOLD_LEASES;
-    if ((!starting && !b->hold) || now_ns < b->hold_check_ns)
-        return;
-    b->hold_check_ns = now_ns + (uint64_t)HOLD_CHECK_MS * STORE_MS_NS;
-    b->hold = false;
-    for (size_t i = 0; i < s->replica_count && !b->hold; i++) {
-        const struct replica *r = s->replicas[i];
-        if (r->paxos && r->fence == FENCE_NONE && paxos_lags_archive(r->paxos))
-            b->hold =
-                paxos_awaits_voter(r->paxos) || (starting && !paxos_knows_leader(r->paxos, now_ns));
-    }
-}
-
 /* A learner is left out: the archived index that it catches up with may predate the divergence. */
 static void note_archive_progress(struct replica *r) {
     if (r->rollback.archive_follows || r->fence != FENCE_NONE)
@@ -365,18 +345,16 @@ static void note_archive_progress(struct replica *r) {
 }
 
 void store__rollback_before_step(struct replica *r) {
-    struct store_rollback *b = r->store->rollback.own;
-    if (b == NULL)
+    if (r->store->rollback.own == NULL)
         return; /* the store is being opened */
     note_archive_progress(r);
-    b->hold = b->hold || paxos_awaits_voter(r->paxos);
-    paxos_hold_campaigns(r->paxos, b->hold);
+    store__hold_before_step(r);
 }
 
 void store__rollback_tick(struct store *s, uint64_t now_ns) {
     save_runs(s, now_ns);
     query_members(s, now_ns);
-    update_hold(s, now_ns);
+    store__hold_tick(s, now_ns);
 }
 
 void store_archive_foreign(struct store *s, uint64_t group_id) {

@@ -45,8 +45,8 @@ void store__rollback_member_responded(struct replica *r, uint32_t replica_id,
                                       struct tc_slice reply);
 /* Process the archiver's report of where the archive of `r`'s group ends. */
 void store__rollback_archive_end(struct replica *r, const Tercet__Pb__SegmentReply *reply);
-/* Call this before each Paxos step of `r`. It keeps `r` from campaigning while another group on
- * this store is waiting for entries that exist only in the archive and on an absent member. */
+/* Call this before each Paxos step of `r`. It keeps `r` from campaigning while this store or
+ * a peer may be an old copy (hold.h). */
 void store__rollback_before_step(struct replica *r);
 /* Add `r` to the statistics in `w` if it is fenced, or if its group lacks entries that the archive
  * has. */
