@@ -80,7 +80,7 @@ static tc_err append_writes(struct timeline_builder *m, const struct restore_tim
 
 /* Choose a ballot above every ballot that the group's replicas have promised. */
 static tc_err new_ballot(const Tercet__Pb__Partition *p, uint64_t before, uint64_t *ret_ballot) {
-    uint64_t used = paxos_ballot_round(before) >> PAXOS_GENERATION_ROUND_BITS;
+    uint64_t used = paxos_ballot_generation(before);
     uint64_t epochs = paxos_generation(p->epoch);
     uint64_t generation = (used > epochs ? used : epochs) + 1;
     if (generation + 1 >= PAXOS_GENERATIONS_MAX) /* the restored replica needs one more */

@@ -23,6 +23,9 @@ static inline uint64_t paxos_ballot(uint64_t round, uint32_t replica_id) {
 static inline uint64_t paxos_ballot_round(uint64_t ballot) {
     return ballot >> PAXOS_RID_BITS;
 }
+static inline uint64_t paxos_ballot_generation(uint64_t ballot) {
+    return paxos_ballot_round(ballot) >> PAXOS_GENERATION_ROUND_BITS;
+}
 static inline uint32_t paxos_ballot_replica_id(uint64_t ballot) {
     return (uint32_t)(ballot & ((1u << PAXOS_RID_BITS) - 1));
 }

@@ -20,7 +20,7 @@ static tc_err new_replica_id(const struct store *s, const struct store_import *i
 }
 
 static uint64_t next_generation(const struct store_import *in) {
-    uint64_t used = paxos_ballot_round(in->at.ballot) >> PAXOS_GENERATION_ROUND_BITS;
+    uint64_t used = paxos_ballot_generation(in->at.ballot);
     uint64_t epochs = paxos_generation(in->partition->epoch);
     return (used > epochs ? used : epochs) + 1;
 }

@@ -13,6 +13,7 @@
 #include "engine/store/reshape/split.h"
 #include "engine/store/schedule/election.h"
 #include "engine/store/schedule/schedule.h"
+#include "engine/store/scrub/scrub.h"
 #include "engine/store/snapshot/snapshot.h"
 #include "engine/store/txn/close.h"
 #include "engine/store/txn/txn.h"
@@ -45,6 +46,7 @@ static void tick_replica(struct replica *r, uint64_t now_ns) {
     store__presplit_tick(r, now_ns);
     store__seal_tick(r, now_ns);
     store__txn_close_tick(r, now_ns);
+    store__scrub_mark_recovery(r);
     store__archive_schedule(r, now_ns);
 }
 

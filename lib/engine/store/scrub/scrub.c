@@ -80,23 +80,49 @@ tc_err store__scrub_remember(struct replica *r, const struct paxos_entry *e) {
     return TC_OK;
 }
 
+static tc_err propose_marker(struct replica *r, uint64_t *ret_index) {
+    struct tc_buf body = {0};
+    entry_scrub_encode(store__hybrid_time_next(r), &body);
+    struct tc_blob *blob = tc_blob_dup(tc_buf_slice(&body));
+    tc_err err = store__group_propose(r, PAXOS_SCRUB, blob, ret_index);
+    tc_blob_unref(blob);
+    tc_buf_deinit(&body);
+    return err;
+}
+
 void store_scrub_mark(struct store *s, uint64_t token, uint64_t group_id) {
     struct replica *r = store__find(s, group_id);
     if (r == NULL || r->data.waits.count >= STORE_WAITING_COUNT_MAX) {
         store__reply(s, token, r ? TC_EBUSY : TC_ENOTFOUND, NULL);
         return;
     }
-    struct tc_buf body = {0};
     uint64_t index = 0;
-    entry_scrub_encode(store__hybrid_time_next(r), &body);
-    struct tc_blob *blob = tc_blob_dup(tc_buf_slice(&body));
-    tc_err err = store__group_propose(r, PAXOS_SCRUB, blob, &index);
+    tc_err err = propose_marker(r, &index);
     if (err == TC_OK)
         store__defer_scrub_response(r, token, index);
     else
         store__reply(s, token, err, NULL);
-    tc_blob_unref(blob);
-    tc_buf_deinit(&body);
+}
+
+/* Return true if the leader's generation has only elections and configurations in the log. */
+static bool is_generation_undated(const struct replica *r) {
+    const uint64_t generation = paxos_ballot_generation(r->status.ballot);
+    for (uint64_t at = r->status.last.index; generation > 0 && at > r->status.base.index; at--) {
+        const struct paxos_entry *e = paxos_entry_at(r->paxos, at);
+        if (e->type != PAXOS_LEAD && e->type != PAXOS_CONF)
+            return paxos_ballot_generation(e->ballot) < generation;
+    }
+    return paxos_ballot_generation(r->status.base.ballot) < generation;
+}
+
+void store__scrub_mark_recovery(struct replica *r) {
+    uint64_t index = 0;
+    if (!r->store->options.archive_required || !store__group_leads(r) || r->status.seal_index ||
+        !is_generation_undated(r))
+        return;
+    const bool has_proposals = store__group_next_index(r) > r->status.last.index + 1;
+    if (!has_proposals && store__hybrid_time_allows(r, PAXOS_SCRUB))
+        TC_IGNORE(propose_marker(r, &index)); /* the next tick retries */
 }
 
 static const struct scrub_mark *find_mark(const struct replica *r, uint64_t index) {

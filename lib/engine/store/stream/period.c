@@ -99,9 +99,8 @@ static tc_err load_row(struct replica *r) {
 /* The first entry of a generation ends the group's shards, but only once it is archived. */
 static void archive_new_generation(struct replica *r) {
     const struct paxos_entry *e = paxos_entry_at(r->paxos, r->status.archived);
-    const uint64_t archived_round = paxos_ballot_round(e ? e->ballot : r->status.base.ballot);
-    if (archived_round >> PAXOS_GENERATION_ROUND_BITS !=
-        paxos_ballot_round(r->status.ballot) >> PAXOS_GENERATION_ROUND_BITS)
+    const uint64_t archived = paxos_ballot_generation(e ? e->ballot : r->status.base.ballot);
+    if (archived != paxos_ballot_generation(r->status.ballot))
         store__archive_hurry(r, r->status.lead_index);
 }
 
