@@ -14,7 +14,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static struct { const char *delete_backup; } options;
+static struct {
+    const char *delete_backup;
+    const char *accept_backup;
+} options;
 
 /* All groups of one table, or of one global index. */
 struct row {
@@ -208,10 +211,16 @@ static int report_archive(struct view *v, bool json) {
 static int run_archive(const struct command_call *call) {
     struct view v;
     int code = 1;
+    if (options.delete_backup && options.accept_backup) {
+        fprintf(stderr, "tercet archive: give either --delete-backup or --accept-backup\n");
+        return 2;
+    }
     cluster_choose_scrubber(call->cluster);
     tc_err err = view_open(&v, call->cluster);
-    if (options.delete_backup == NULL)
+    if (options.delete_backup == NULL && options.accept_backup == NULL)
         code = report_archive(&v, call->json) | !v.all_responded;
+    else if (err == TC_OK && options.accept_backup)
+        code = restorables_accept_backup(&v.records, options.accept_backup);
     else if (err == TC_OK)
         code = restorables_delete_backup(&v.records, options.delete_backup);
     else
@@ -223,6 +232,8 @@ static int run_archive(const struct command_call *call) {
 static const struct command_option archive_option_table[] = {
     {"--delete-backup", .value = "ID", .text = &options.delete_backup,
      .help = "Delete the backup with this id or ARN, even if it is a system backup."},
+    {"--accept-backup", .value = "ID", .text = &options.accept_backup,
+     .help = "Make a backup available although a lost quorum may have cost it its last writes."},
     {0},
 };
 
@@ -230,7 +241,8 @@ const struct command archive_command = {
     .name = "archive",
     .summary = "Show each table's archive, backups and earliest restore point.",
     .usage = "archive [options]\n"
-             "archive --delete-backup ID [options]",
+             "archive --delete-backup ID [options]\n"
+             "archive --accept-backup ID [options]",
     .description = "Show what the archive holds for each table. Sizes come from each group's last "
                    "full scrub, and are shown as ? until the first full scrub has run. Groups that "
                    "were split, merged or dropped are not counted. Each scrubber knows the sizes "

@@ -1,7 +1,9 @@
 #include "archive_backups.h"
 
 #include "emit/emit.h"
+#include "proto/bytes.h"
 #include "proto/recovery.pb-c.h"
+#include "schema/backup.h"
 #include "schema/recovery.h"
 
 #include <inttypes.h>
@@ -151,7 +153,7 @@ void restorables_print_json(const struct restorables *list, uint64_t table_id) {
     emit_end();
 }
 
-/* ---- deleting */
+/* ---- deleting and accepting */
 
 static bool is_being_restored(const struct records *records, const char *id) {
     for (size_t i = 0; i < records->tables.count; i++)
@@ -160,29 +162,77 @@ static bool is_being_restored(const struct records *records, const char *id) {
     return false;
 }
 
-int restorables_delete_backup(struct records *records, const char *arn) {
+/* Read the record of the backup with this ARN or id. Returns the id, or NULL after reporting an
+ * error. */
+static const char *find_backup(struct records *records, const char *arn,
+                               struct system_record *ret_record) {
     const char *slash = strrchr(arn, '/'), *id = slash ? slash + 1 : arn;
-    struct system_record found = {0};
     tc_err err = catalog_get(&records->catalog, SYSTEM_KIND_BACKUP, tc_slice_str(id),
-                             &records->arena, &found);
-    if (err == TC_OK && found.version == 0) {
+                             &records->arena, ret_record);
+    if (err != TC_OK)
+        fprintf(stderr, "tercet: failed to read backup %s: %s; try again\n", id, tc_err_text(err));
+    else if (ret_record->version == 0)
         fprintf(stderr,
                 "tercet: there is no backup with the id %s; `tercet archive` lists the ids\n", id);
+    return err == TC_OK && ret_record->version != 0 ? id : NULL;
+}
+
+int restorables_delete_backup(struct records *records, const char *arn) {
+    struct system_record found = {0};
+    const char *id = find_backup(records, arn, &found);
+    if (id == NULL)
         return 1;
-    }
-    if (err == TC_OK && is_being_restored(records, id)) {
+    if (is_being_restored(records, id)) {
         fprintf(
             stderr,
             "tercet: a table is being restored from backup %s; try again when that has finished\n",
             id);
         return 1;
     }
-    if (err == TC_OK)
-        err = catalog_delete(&records->catalog, SYSTEM_KIND_BACKUP, found.name, found.version);
+    tc_err err = catalog_delete(&records->catalog, SYSTEM_KIND_BACKUP, found.name, found.version);
     if (err != TC_OK)
         fprintf(stderr, "tercet: failed to delete backup %s: %s; try again\n", id,
                 tc_err_text(err));
     else
         printf("Deleted backup %s.\n", id);
+    return err == TC_OK ? 0 : 1;
+}
+
+static tc_err write_available(struct records *records, struct system_record record,
+                              const Tercet__Pb__BackupRecord *before) {
+    Tercet__Pb__BackupRecord b = *before;
+    struct tc_buf data = {0};
+    char none[] = "";
+    b.state = TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE;
+    b.damage = none;
+    b.replan_ms = 0;
+    proto_append(&data, &b.base);
+    record.data = tc_buf_slice(&data);
+    record.version++;
+    tc_err err = catalog_write(&records->catalog, &record, record.version - 1);
+    tc_buf_deinit(&data);
+    return err;
+}
+
+int restorables_accept_backup(struct records *records, const char *arn) {
+    struct system_record found = {0};
+    const char *id = find_backup(records, arn, &found);
+    if (id == NULL)
+        return 1;
+    Tercet__Pb__BackupRecord *b =
+        tercet__pb__backup_record__unpack(NULL, found.data.len, found.data.data);
+    const bool incomplete = b && schema_backup_is_incomplete(b);
+    tc_err err = incomplete ? write_available(records, found, b) : TC_EINVAL;
+    tercet__pb__backup_record__free_unpacked(b, NULL);
+    if (!incomplete)
+        fprintf(stderr,
+                "tercet: backup %s has not failed because of lost writes; `tercet archive` shows "
+                "its state\n",
+                id);
+    else if (err != TC_OK)
+        fprintf(stderr, "tercet: failed to accept backup %s: %s; try again\n", id,
+                tc_err_text(err));
+    else
+        printf("Backup %s is available. It may lack the last writes before its creation.\n", id);
     return err == TC_OK ? 0 : 1;
 }

@@ -32,3 +32,7 @@ Tercet__Pb__BackupRecord *schema_system_backup(const Tercet__Pb__TableDescriptor
     r->expires_ms = now_ms + SCHEMA_SYSTEM_BACKUP_DAYS * DAY_MS;
     return r;
 }
+
+bool schema_backup_is_incomplete(const Tercet__Pb__BackupRecord *b) {
+    return b->replan_ms == SCHEMA_BACKUP_NEVER_MS;
+}

@@ -10,6 +10,9 @@ enum {
     SCHEMA_SYSTEM_BACKUP_DAYS = 35,
 };
 
+/* The replan_ms of a backup that may lack acknowledged writes. It is never tried again. */
+#define SCHEMA_BACKUP_NEVER_MS UINT64_MAX
+
 /* Return the id of a backup, export or import: "<created_ms>-<8 hex digits>". The suffix 0 is
  * reserved for system backups. If an id is in use, try the next millisecond. */
 char *schema_record_id(uint64_t created_ms, uint32_t suffix, struct tc_arena *arena);
@@ -21,5 +24,8 @@ Tercet__Pb__BackupRecord *schema_backup(const Tercet__Pb__TableDescriptor *d, st
  * becomes DELETING, or autoadmin may drop the unarchived log. */
 Tercet__Pb__BackupRecord *schema_system_backup(const Tercet__Pb__TableDescriptor *d,
                                                uint64_t now_ms, struct tc_arena *arena);
+/* Return true if the backup has failed because it may lack acknowledged writes. It then stays
+ * CREATING, with the reason in `damage`, until an operator deletes or accepts it. */
+bool schema_backup_is_incomplete(const Tercet__Pb__BackupRecord *b);
 
 #endif

@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "proto/bytes.h"
 #include "restore/history/history.h"
+#include "schema/backup.h"
 #include "scrubber/shell_verify_private.h"
 
 #include <inttypes.h>
@@ -71,11 +72,20 @@ static struct result restore_at(struct work *w, const struct subject *s, uint64_
     return out;
 }
 
+/* A test restore cannot detect lost writes, and would clear the damage. */
+static struct result known_damage(const Tercet__Pb__BackupRecord *b) {
+    struct result out = {.err = TC_ECORRUPT, .at_ms = b->at_ms};
+    tc_buf_append(&out.why, b->damage, strlen(b->damage) + 1);
+    return out;
+}
+
 /* A replica of a global table has no restore points during a fill. If the chosen point is in one,
  * the end of the window is tested instead. */
 static struct result run_test_restore(struct work *w, const struct subject *s) {
     const uint64_t now_ms = w->env.wall_ms(w);
     uint64_t first_ms = 0, last_ms = 0;
+    if (s->backup && schema_backup_is_incomplete(s->backup))
+        return known_damage(s->backup);
     if (s->backup)
         return restore_at(w, s, s->backup->at_ms);
     struct result chosen = restore_at(w, s, choose_point(s, now_ms));

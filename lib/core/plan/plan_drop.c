@@ -64,7 +64,7 @@ static bool awaits_archive(const struct plan_snapshot *s, const struct plan_tabl
 }
 
 /* Return true if a pending backup may need the last replica of a group that has lost its quorum.
- * Once no node holds a group, a backup takes the group's archived log to be complete. */
+ * Without that replica, the backup would fail. */
 static bool awaits_recovery(const struct plan_snapshot *s, const struct plan_table *t,
                             struct plan_out *out) {
     for (uint32_t i = 0; s->backup_pending && i < s->replica_count; i++) {
@@ -72,8 +72,10 @@ static bool awaits_recovery(const struct plan_snapshot *s, const struct plan_tab
         if (r->table_id != t->table_id || !plan__any_lost(s, &r->group_id, 1))
             continue;
         if (out->blocked == NULL) {
-            out->blocked = "it has lost its quorum, and a backup may need the last writes of its "
-                           "deleted table: run `tercet recover`, or delete the unfinished backups";
+            out->blocked =
+                "it has lost its quorum, and a backup may need the last writes of its "
+                "deleted table: run `tercet recover`, or delete the unfinished backups with "
+                "`tercet archive --delete-backup`";
             out->blocked_group_id = r->group_id;
         }
         return true;

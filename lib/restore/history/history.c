@@ -5,15 +5,23 @@
 #include "restore/history/history_private.h"
 #include "restore/plan/plan.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
+
+enum {
+    FINAL_SCHEMA_LEVEL = 3, /* from this format level on, every autoadmin sends final schemas */
+};
 
 /* ---- the system tables */
 
-static tc_err add_table_record(void *user, struct tc_slice key, struct tc_slice item) {
+static tc_err add_record(void *user, struct tc_slice key, struct tc_slice item) {
     struct restore_history *p = user;
     struct system_record r;
-    if (index_key_kind(key) != INDEX_KIND_ITEM || system_decode(item, &r) != TC_OK ||
-        !tc_slice_eq(r.kind, tc_slice_str(SYSTEM_KIND_TABLE)))
+    if (index_key_kind(key) != INDEX_KIND_ITEM || system_decode(item, &r) != TC_OK)
+        return TC_OK;
+    if (tc_slice_eq(r.kind, tc_slice_str(SYSTEM_KIND_LEVEL)))
+        p->format_level = r.version;
+    if (!tc_slice_eq(r.kind, tc_slice_str(SYSTEM_KIND_TABLE)))
         return TC_OK;
     Tercet__Pb__TableDescriptor *d =
         tercet__pb__table_descriptor__unpack(NULL, r.data.len, r.data.data);
@@ -34,7 +42,7 @@ tc_err restore_history__read_tables(struct restore_history *p, struct tc_buf *re
     system.n_group_ids = 1;
     tc_err err = restore_history__open_lineage(p, &system, &m, ret_why);
     while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK)
-        err = reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, add_table_record, p);
+        err = reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, add_record, p);
     lineage_free(m);
     p->has_tables = err == TC_EEND;
     return err == TC_EEND ? TC_OK : err;
@@ -124,6 +132,44 @@ tc_err restore_history_wait(const struct scrub_env *env, const struct scrub_node
     return err;
 }
 
+/* ---- lost writes */
+
+static tc_err find_loss(struct restore_history *p, struct lineage *m, bool *ret_found,
+                        struct tc_buf *ret_why) {
+    enum lineage_loss loss = LINEAGE_LOSS_NONE;
+    uint64_t group_id = 0;
+    TC_TRY(lineage_find_loss(m, p->requested_ms, &loss, &group_id, ret_why));
+    const bool vanished = loss == LINEAGE_LOSS_VANISHED;
+    if (vanished)
+        TC_TRY(restore_history__read_tables(p, ret_why));
+    *ret_found = vanished ? p->format_level >= FINAL_SCHEMA_LEVEL : loss != LINEAGE_LOSS_NONE;
+    if (*ret_found)
+        tc_buf_printf(ret_why,
+                      "acknowledged writes may be missing, because group %" PRIu64
+                      " lost %s before the restore point was archived; see "
+                      "docs/runbooks/lost-quorum.md",
+                      group_id, vanished ? "all replicas" : "its quorum");
+    return TC_OK;
+}
+
+tc_err restore_history_wait_backup(const struct scrub_env *env, const struct scrub_nodes *nodes,
+                                   const Tercet__Pb__BackupRecord *b, bool *ret_incomplete,
+                                   struct tc_buf *ret_why) {
+    struct restore_history *p = restore_history__new(env, nodes, b->at_ms);
+    struct lineage *m = NULL;
+    p->requested_ms = b->at_ms;
+    tc_err err = restore_history__open_lineage(p, b->table, &m, ret_why);
+    if (err == TC_OK)
+        err = find_loss(p, m, ret_incomplete, ret_why);
+    lineage_free(m);
+    restore_history_close(p);
+    return err;
+}
+
+void restore_history_require_complete(struct restore_history *p, uint64_t requested_ms) {
+    p->requested_ms = requested_ms;
+}
+
 /* ---- items */
 
 struct walk {
@@ -209,6 +255,11 @@ static tc_err visit_groups(struct walk *w, struct lineage *m, uint64_t table_id,
 static tc_err walk_table(struct walk *w, struct lineage *m, uint64_t table_id,
                          struct tc_buf *ret_why) {
     struct restore_history *p = w->history;
+    bool incomplete = false;
+    if (p->requested_ms != 0)
+        TC_TRY(find_loss(p, m, &incomplete, ret_why));
+    if (incomplete)
+        return TC_ENOTFOUND;
     TC_TRY(visit_groups(w, m, table_id, ret_why));
     if (p->plan)
         restore_history__plan_decide(p->plan, &w->locks);

@@ -60,6 +60,19 @@ TC_MUST_USE tc_err restore_history_wait(const struct scrub_env *env,
                                         const Tercet__Pb__TableDescriptor *d,
                                         struct tc_buf *ret_why);
 
+/* Wait as restore_history_wait does for a backup that is being created. Then set *ret_incomplete,
+ * and explain it in ret_why, if a group may have lost writes that the backup must include.
+ *
+ * Errors  as restore_history_open
+ */
+TC_MUST_USE tc_err restore_history_wait_backup(const struct scrub_env *env,
+                                               const struct scrub_nodes *nodes,
+                                               const Tercet__Pb__BackupRecord *b,
+                                               bool *ret_incomplete, struct tc_buf *ret_why);
+/* Make restore_history_items fail with TC_ENOTFOUND if a group may have lost writes from before the
+ * restore point, unless it had been recovered by requested_ms. 0 disables the check. */
+void restore_history_require_complete(struct restore_history *p, uint64_t requested_ms);
+
 /* Return the table's record at the restore point (borrowed), or NULL if the table did not exist. */
 const Tercet__Pb__TableDescriptor *restore_history_table(const struct restore_history *p,
                                                          uint64_t table_id);

@@ -15,6 +15,8 @@ struct restore_history {
     uint64_t at_ms;
     struct tc_buf tables;             /* Tercet__Pb__TableDescriptor *[] */
     bool has_tables;                  /* the system tables have been read */
+    uint64_t format_level;            /* at the restore point, if has_tables is set */
+    uint64_t requested_ms;            /* see restore_history_require_complete; 0: no check */
     Tercet__Pb__BackupRecord *backup; /* NULL for a point-in-time restore */
     Tercet__Pb__RestorePlan *plan;    /* the plan to follow; NULL: read the manifests */
     Tercet__Pb__RestorePlan *draft;   /* the plan that restore_history_items fills in; NULL: none */

@@ -90,6 +90,26 @@ bool lineage_covers(const struct lineage *m, struct tc_slice key);
  * for the archive unless it can be restored itself. */
 bool lineage_is_complete_for(const struct lineage *m, struct tc_slice key);
 
+/* Why a log may lack writes from before the restore point. */
+enum lineage_loss {
+    LINEAGE_LOSS_NONE,
+    /* No node holds the group, and its log ends without the final schema of a deleted table. Below
+     * format level 3, an ordinary deletion may leave such a log too. */
+    LINEAGE_LOSS_VANISHED,
+    /* The group was recovered or restored from a log that does not reach the restore point. */
+    LINEAGE_LOSS_RECOVERED,
+};
+/* Check whether the groups may have lost writes that a job requested at requested_ms must include.
+ * An earlier recovery does not count, because the table already lacked its lost writes then. The
+ * highest loss is returned, and *ret_group_id is set if there is one. `m` must come from
+ * lineage_open with nodes. Trimming can remove the evidence, so a loss must not be checked again.
+ *
+ * Errors  as lineage_open
+ */
+TC_MUST_USE tc_err lineage_find_loss(struct lineage *m, uint64_t requested_ms,
+                                     enum lineage_loss *ret_loss, uint64_t *ret_group_id,
+                                     struct tc_buf *ret_why);
+
 /* Visit the table's writes after the restore point, up to until_ms, following later splits and
  * merges. Writes to one key are visited in order. An error from `visit` stops the walk and is
  * returned.

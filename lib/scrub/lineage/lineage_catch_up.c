@@ -19,9 +19,9 @@ static tc_err check_archived(const struct lineage *m, uint64_t group_id) {
     return err;
 }
 
-/* Record the groups that no node holds any more. Their archived logs will not grow, and are
- * complete unless the table's deletion did not have to wait for the archive. Only groups that
- * existed before the nodes were queried are considered. */
+/* Record the groups that no node holds any more. Their archived logs will not grow, but may be
+ * incomplete (lineage_find_loss). Only groups that existed before the nodes were queried are
+ * considered. */
 static tc_err find_deleted_groups(struct lineage *m, const struct lineage_config *config,
                                   struct tc_buf *ret_why) {
     struct scrub_nodes nodes;

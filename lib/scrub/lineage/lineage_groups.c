@@ -1,6 +1,7 @@
 /* Determines which groups a table had at a restore point. A manifest lists the group's parents, and
  * the last entry of a log lists its successors. */
 #include "base/mutant.h"
+#include "core/paxos/ballot.h"
 #include "engine/archive/trim.h"
 #include "scrub/lineage/lineage_private.h"
 
@@ -17,6 +18,7 @@ static tc_err search_segment(struct lineage *m, struct lineage__group *g,
     while (!*ret_found && archive_entry_next(&s.entries, &e)) {
         struct scrub__entry_info at = scrub__read_entry(&e);
         g->continues_later = at.at_ms > m->at_ms;
+        g->generation = paxos_ballot_generation(e.ballot);
         *ret_found = g->continues_later || at.is_end;
         if (*ret_found)
             g->log_end = g->continues_later ? e.index - 1 + TC_MUTANT("restore-one-write-late") -

@@ -13,6 +13,7 @@ struct lineage__group {
     bool has_writes;           /* its own log has a write up to the restore point */
     bool was_read;             /* it was in a family that lineage_next has returned */
     bool continues_later;      /* its log continues after the restore point */
+    uint64_t generation;       /* of the first entry after the restore point, if there is one */
     uint64_t next[2];          /* groups it was split or merged into by then; 0: none */
     uint64_t left_group_id;    /* the left side of the merge that it was sealed for; 0: none */
     uint64_t snapshots_below;  /* snapshots at or above this index are damaged */

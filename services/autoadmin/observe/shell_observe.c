@@ -1,6 +1,7 @@
 /* Builds one round's view. */
 #include "base/assert.h"
 #include "proto/recovery.pb-c.h"
+#include "schema/backup.h"
 #include "shell_encryption.h"
 #include "shell_groups.h"
 #include "shell_observe_private.h"
@@ -113,7 +114,8 @@ static bool is_backup_pending(struct shell_view *v, struct catalog *c) {
     for (size_t i = 0; i < backups.count; i++) {
         const Tercet__Pb__BackupRecord *b =
             model_unpack(&v->arena, &tercet__pb__backup_record__descriptor, backups.at[i].data);
-        if (b && b->state == TERCET__PB__BACKUP_STATE__BACKUP_CREATING)
+        if (b && b->state == TERCET__PB__BACKUP_STATE__BACKUP_CREATING &&
+            !schema_backup_is_incomplete(b))
             return true;
     }
     return false;

@@ -227,9 +227,9 @@ tc_err changes_between(const struct changes_config *config, struct tc_buf *ret_w
     struct walk w = {.c = &c};
     struct restore_history *history = NULL;
     /* Open the later point first, because the archive may not have reached it yet. */
-    tc_err err = restore_history_open(config->env, config->nodes, config->to_ms, &history, ret_why);
-    if (err == TC_OK)
-        err = open_tree(&c);
+    TC_TRY(restore_history_open(config->env, config->nodes, config->to_ms, &history, ret_why));
+    restore_history_require_complete(history, config->requested_ms);
+    tc_err err = open_tree(&c);
     if (err == TC_OK)
         err = read_before(&c);
     if (err == TC_OK)

@@ -31,6 +31,7 @@ struct changes_config {
     uint64_t table_id;
     uint64_t from_ms; /* both times mean the end of that millisecond, as in restore_history_open */
     uint64_t to_ms;
+    uint64_t requested_ms; /* as in restore_history_require_complete */
     changes_visit *visit;
     bool (*may_continue)(void *user); /* called often; false aborts the walk with TC_ECLOSED */
     void *user;

@@ -3,6 +3,7 @@
  *
  * Backups from releases without restore plans are migrated by the same step that plans a new one.
  */
+#include "schema/backup.h"
 #include "backup/jobs/jobs_private.h"
 #include "restore/plan/plan.h"
 #include "schema/recovery.h"
@@ -67,8 +68,9 @@ tc_err jobs__open_source(struct jobs *j, const Tercet__Pb__TableSource *s,
 
 /* The result of a step, to be written to the backup's record. */
 struct step_result {
-    char *damage; /* empty: none */
-    char *plan;   /* NULL: no new plan */
+    char *damage;    /* empty: none */
+    char *plan;      /* NULL: no new plan */
+    bool incomplete; /* the damage is that acknowledged writes may be missing */
     struct restore_history_totals totals;
 };
 
@@ -79,6 +81,8 @@ static tc_err write_result(struct jobs *j, struct job_record *r,
     bool creating = b.state == TERCET__PB__BACKUP_STATE__BACKUP_CREATING;
     b.replan_ms =
         f->damage[0] ? jobs__now_ms(j) + (creating ? RETRY_AFTER_MS : REPLAN_AFTER_MS) : 0;
+    if (f->incomplete)
+        b.replan_ms = SCHEMA_BACKUP_NEVER_MS;
     if (f->damage[0] == 0)
         b.state = TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE;
     if (f->plan) {
@@ -100,7 +104,8 @@ static tc_err record_result(struct jobs *j, struct job_record *r, const Tercet__
         Tercet__Pb__BackupRecord *newer = NULL;
         if (read_record(j, r, &newer) != TC_OK)
             break;
-        same = newer->state == b->state && strcmp(newer->plan, b->plan) == 0;
+        same = newer->state == b->state && strcmp(newer->plan, b->plan) == 0 &&
+               !schema_backup_is_incomplete(newer);
         if (same)
             err = write_result(j, r, newer, f);
         tercet__pb__backup_record__free_unpacked(newer, NULL);
@@ -140,7 +145,7 @@ static tc_err run_step(struct jobs *j, const struct job_record *r,
     if (b->state == TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE)
         return make_plan(j, r, b, f, why);
     f->plan = NULL;
-    return restore_history_wait(&j->env, &j->nodes, b->at_ms, b->table, why);
+    return restore_history_wait_backup(&j->env, &j->nodes, b, &f->incomplete, why);
 }
 
 static void advance_backup(struct jobs *j, struct job_record *r,
@@ -152,8 +157,8 @@ static void advance_backup(struct jobs *j, struct job_record *r,
     if (why.len == 0)
         tc_buf_append_str(&why, tc_err_text(err));
     tc_buf_append_u8(&why, 0);
-    if (restore_history_is_damage(err))
-        f = (struct step_result){.damage = (char *)why.data};
+    if (restore_history_is_damage(err) || f.incomplete)
+        f = (struct step_result){.damage = (char *)why.data, .incomplete = f.incomplete};
     if (err != TC_OK && f.damage[0] == 0) {
         if (err != TC_ECLOSED)
             DAEMON_WARN(j->config.log,

@@ -138,6 +138,7 @@ static tc_err write_changes(struct export_job *x) {
                                           .table_id = x->e->table->table_id,
                                           .from_ms = x->e->from_ms,
                                           .to_ms = x->e->at_ms,
+                                          .requested_ms = x->e->asked_ms,
                                           .visit = add_change,
                                           .may_continue = may_continue,
                                           .user = x};
@@ -146,10 +147,9 @@ static tc_err write_changes(struct export_job *x) {
 
 static tc_err write_items(struct export_job *x) {
     struct restore_history *history = NULL;
-    tc_err err =
-        restore_history_open(&x->jobs->env, &x->jobs->nodes, x->e->at_ms, &history, &x->why);
-    if (err == TC_OK)
-        err = restore_history_items(history, x->e->table->table_id, add_item, x, &x->why);
+    TC_TRY(restore_history_open(&x->jobs->env, &x->jobs->nodes, x->e->at_ms, &history, &x->why));
+    restore_history_require_complete(history, x->e->asked_ms);
+    tc_err err = restore_history_items(history, x->e->table->table_id, add_item, x, &x->why);
     restore_history_close(history);
     return err;
 }

@@ -67,12 +67,27 @@ def test_a_running_job_keeps_the_unarchived_writes_of_its_source(cluster, db):
     wait_until_gone(db, exported, copied)
 
 
-def move_away_from_the_system_group(cluster, group):
-    """Return two nodes that hold a majority of the group and no replica of the system group."""
+def test_backups_can_finish_after_their_table_is_gone(cluster, db):
+    table = make_table(db, "gone-first")
+    switch(db, table, True)
+    put(db, table, range(5))
+    cluster.kill("backup-a")
+    try:
+        db.create_backup(TableName=table, BackupName="last")
+        db.delete_table(TableName=table)
+        wait_until_gone(db, table)
+    finally:
+        cluster.one("start", "backup-a")
+    wait_for("the user's and the system's backup are available", 60, lambda: ["AVAILABLE"] * 2 == [
+        b["BackupStatus"] for b in db.list_backups(TableName=table, BackupType="ALL")["BackupSummaries"]])
+
+
+def move_away_from_the_system_group(cluster, group, zones="bc"):
+    """Return one node for each zone that holds a replica of the group and no replica of the system group."""
     def holders(gid):
         return {r["node"] for r in cluster.partitions() if r["gid"] == gid}
     chosen = []
-    for zone in "bc":
+    for zone in zones:
         pair = {f"storage-{zone}", f"storage-{zone}2"}
         [shared], [free] = pair & holders(1), pair - holders(1)
         if shared in holders(group):
@@ -92,8 +107,9 @@ def test_a_backup_waits_for_the_recovery_of_its_deleted_table(six_nodes):
     cluster.kill("archiver-a")
     put(db, table, range(5))
     arn = db.create_backup(TableName=table, BackupName="last")["BackupDetails"]["BackupArn"]
+    proof = max(r["commit"] for _, r in cluster.replicas(table)) + 1  # a marker or the final schema
     db.delete_table(TableName=table)
-    wait_for("every replica has the writes", 30, lambda: len({r["commit"] for _, r in cluster.replicas(table)}) == 1)
+    wait_for("every replica has an entry after the backup", 60, lambda: all(r["commit"] >= proof for _, r in cluster.replicas(table)))
     cluster.kill(*lost)
     wait_for("no leader can archive the writes", 30, lambda: all(r["role"] != "leader" for r in cluster.partitions() if r["gid"] == group))
     cluster.one("start", "archiver-a")

@@ -96,7 +96,9 @@ void exec__restore_found(struct exec_op *op, const struct api_arn *arn,
     Tercet__Pb__BackupRecord *r = exec__backup_found(op, arn, found);
     if (r == NULL)
         return;
-    if (r->state != TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE)
+    if (schema_backup_is_incomplete(r))
+        exec__fail(op, API_VALIDATION, "Backup is damaged: %s", r->damage);
+    else if (r->state != TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE)
         exec__fail(op, API_BACKUP_IN_USE, "Backup is being created: %.*s",
                    TC_SLICE_ARGS(in->backup_arn));
     else

@@ -59,10 +59,7 @@ static tc_err serve_marker(struct fake_archive *s, bool leads, struct tc_slice r
         return TC_ENOTFOUND;
     if (!leads)
         return TC_ENOTLEADER;
-    struct tc_buf body = {0};
-    entry_scrub_encode(s->now_ms * 1000000, &body);
-    fake_archive_append(s, l, PAXOS_SCRUB, tc_buf_slice(&body));
-    tc_buf_deinit(&body);
+    fake_archive_mark(s, l);
     if (!s->lags)
         fake_archive_archive(s, l);
     s->marks++;
@@ -120,7 +117,7 @@ struct fake_archive_log *fake_archive_log_new(struct fake_archive *s, uint64_t g
 void fake_archive_append(struct fake_archive *s, struct fake_archive_log *l, uint16_t type,
                          struct tc_slice body) {
     struct paxos_entry e = {.index = l->at.index + 1,
-                            .ballot = 5,
+                            .ballot = paxos_ballot(l->generation << PAXOS_GENERATION_ROUND_BITS, 5),
                             .type = type,
                             .body_len = (uint32_t)body.len,
                             .body_crc = tc_crc32c(0, body.data, body.len)};
@@ -148,6 +145,13 @@ void fake_archive_put(struct fake_archive *s, struct fake_archive_log *l, struct
         .op = item.len ? ENTRY_PUT : ENTRY_DELETE, .key = key, .item = item};
     entry_write_encode(&w, &m, 1, &body);
     fake_archive_append(s, l, PAXOS_WRITE, tc_buf_slice(&body));
+    tc_buf_deinit(&body);
+}
+
+void fake_archive_mark(struct fake_archive *s, struct fake_archive_log *l) {
+    struct tc_buf body = {0};
+    entry_scrub_encode(s->now_ms * 1000000, &body);
+    fake_archive_append(s, l, PAXOS_SCRUB, tc_buf_slice(&body));
     tc_buf_deinit(&body);
 }
 

@@ -22,6 +22,7 @@ enum {
 
 struct fake_archive_log {
     uint64_t group_id, table_id;
+    uint64_t generation;        /* of new entries */
     struct paxos_mark at;       /* its last entry */
     struct paxos_mark stored;   /* the last one that is archived */
     uint64_t first_ms, last_ms; /* times of the writes that are not archived yet */
@@ -56,6 +57,8 @@ void fake_archive_append(struct fake_archive *s, struct fake_archive_log *l, uin
 /* Append a WRITE of one row. An empty item deletes the row. */
 void fake_archive_put(struct fake_archive *s, struct fake_archive_log *l, struct tc_slice key,
                       struct tc_slice item);
+/* Append a scrub marker. */
+void fake_archive_mark(struct fake_archive *s, struct fake_archive_log *l);
 void fake_archive_archive(struct fake_archive *s, struct fake_archive_log *l);
 /* Exchange the content of the newest bundle with `other`. */
 void fake_archive_swap_bundle(struct fake_archive *s, struct tc_buf *other);

@@ -2,13 +2,22 @@
 
 #include "core/index/index_aux.h"
 #include "core/txn/txn.h"
-#include "engine/system/system.h"
 
 #include <stdio.h>
 
+/* The record's kind must be a string literal. */
+void put_record(struct rig *r, const struct system_record *record) {
+    struct tc_buf key = {0}, item = {0};
+    system_key(&key, (const char *)record->kind.data, record->name);
+    system_item(&item, record);
+    fake_archive_put(&r->archive, r->system, tc_buf_slice(&key), tc_buf_slice(&item));
+    tc_buf_deinit(&key);
+    tc_buf_deinit(&item);
+}
+
 void record_table(struct rig *r, uint64_t table_id, uint64_t group_id) {
     Tercet__Pb__TableDescriptor d = TERCET__PB__TABLE_DESCRIPTOR__INIT;
-    struct tc_buf data = {0}, key = {0}, item = {0};
+    struct tc_buf data = {0};
     char name[8];
     snprintf(name, sizeof name, "t%u", (unsigned)table_id);
     d.name = name;
@@ -21,12 +30,8 @@ void record_table(struct rig *r, uint64_t table_id, uint64_t group_id) {
         &d, tc_buf_extend(&data, tercet__pb__table_descriptor__get_packed_size(&d)));
     const struct system_record record = {TC_SLICE_LIT(SYSTEM_KIND_TABLE), tc_slice_str(name), 1,
                                          tc_buf_slice(&data)};
-    system_key(&key, SYSTEM_KIND_TABLE, record.name);
-    system_item(&item, &record);
-    fake_archive_put(&r->archive, r->system, tc_buf_slice(&key), tc_buf_slice(&item));
+    put_record(r, &record);
     tc_buf_deinit(&data);
-    tc_buf_deinit(&key);
-    tc_buf_deinit(&item);
 }
 
 int setup(void **state) {
@@ -86,9 +91,9 @@ tc_err read_at(struct rig *r, uint64_t at_ms, uint64_t table_id) {
     struct restore_history *history = NULL;
     tc_buf_clear(&r->why);
     r->seen[0] = 0;
-    tc_err err = restore_history_open(&r->archive.env, &r->archive.nodes, at_ms, &history, &r->why);
-    if (err == TC_OK)
-        err = restore_history_items(history, table_id, visit, r, &r->why);
+    TC_TRY(restore_history_open(&r->archive.env, &r->archive.nodes, at_ms, &history, &r->why));
+    restore_history_require_complete(history, r->requested_ms);
+    tc_err err = restore_history_items(history, table_id, visit, r, &r->why);
     restore_history_close(history);
     return err;
 }

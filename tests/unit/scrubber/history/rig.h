@@ -2,6 +2,7 @@
 #ifndef TC_TESTS_SCRUBBER_HISTORY_RIG_H
 #define TC_TESTS_SCRUBBER_HISTORY_RIG_H
 
+#include "engine/system/system.h"
 #include "fake_archive.h"
 
 enum {
@@ -13,10 +14,12 @@ struct rig {
     struct fake_archive archive;
     struct fake_archive_log *system, *group, *other;
     Tercet__Pb__GlobalState *global; /* for record_table */
+    uint64_t requested_ms;           /* for read_at */
     struct tc_buf why;
     char seen[200]; /* "key=item " of every item */
 };
 
+void put_record(struct rig *r, const struct system_record *record);
 void record_table(struct rig *r, uint64_t table_id, uint64_t group_id);
 int setup(void **state);
 int setup_bundled(void **state);
@@ -35,5 +38,6 @@ uint64_t decide(struct rig *r, const char *names, uint64_t number);
         cmocka_unit_test_setup_teardown(test, setup_bundled, teardown)
 
 int backup_tests(void);
+int loss_tests(void);
 
 #endif

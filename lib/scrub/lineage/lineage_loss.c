@@ -1,0 +1,130 @@
+/* Detects logs that may have lost writes from before the restore point.
+ *
+ * A log is complete up to the restore point if it has a later entry or its table's final schema.
+ * That entry proves nothing if a recovery came first, because the recovery may have dropped the end
+ * of the log. A recovery shows as a new generation in the ballots, and the first timestamp of that
+ * generation gives its time (docs/internals/protocols/recover.md). */
+#include "base/minmax.h"
+#include "core/index/final.h"
+#include "core/index/index.h"
+#include "core/paxos/ballot.h"
+#include "proto/bytes.h"
+#include "scrub/lineage/lineage_private.h"
+
+enum {
+    /* A system backup's restore point comes from a router's clock, and may be after the final
+     * schema. The search for that entry begins this much earlier. */
+    FINAL_SCHEMA_MARGIN_MS = 60000,
+};
+
+/* What a log shows up to its first entry after the restore point. */
+struct evidence {
+    uint64_t known_generation; /* the newest one that is known to have begun before the request */
+    uint64_t generation;       /* of the entry that set `closed`, or else `continues` */
+    bool closed;               /* the group has its table's final schema */
+    bool continues;            /* an entry is later than the restore point */
+};
+
+/* Return the version of the schema that the entry carries, or 0. */
+static uint64_t schema_version_of(const struct archive_entry *e) {
+    struct quorum_config config;
+    struct tc_slice driver;
+    if (e->type != PAXOS_CONF || paxos_conf_decode(e->body, &config, &driver) != TC_OK)
+        return 0;
+    Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, driver.len, driver.data);
+    const uint64_t version = p ? index_schema_version(proto_slice(p->schema)) : 0;
+    tercet__pb__partition__free_unpacked(p, NULL);
+    return version;
+}
+
+static void note_entry(const struct lineage *m, uint64_t requested_ms,
+                       const struct archive_entry *e, struct evidence *v) {
+    const uint64_t at_ms = scrub__read_entry(e).at_ms, schema_version = schema_version_of(e);
+    const uint64_t generation = paxos_ballot_generation(e->ballot);
+    if (at_ms != 0 && at_ms <= requested_ms)
+        v->known_generation = generation;
+    if (!v->closed)
+        v->generation = generation;
+    if (schema_version != 0) /* a recovery of the system group can undo a deletion */
+        v->closed = index_version_is_final(schema_version);
+    v->continues = at_ms > m->at_ms;
+}
+
+static tc_err read_segments(struct lineage *m, uint64_t requested_ms,
+                            const struct archive_manifest *a, struct evidence *v) {
+    const uint64_t from_ms = m->at_ms - min_u64(m->at_ms, FINAL_SCHEMA_MARGIN_MS);
+    uint64_t next_index = a->base_index + 1;
+    for (size_t i = scrub__find_segment_at(a, from_ms); i < a->segment_count && !v->continues;
+         i++) {
+        struct archive_segment s;
+        struct archive_entry e;
+        tc_err err = scrub__load_segment(m->p, a, &a->segments[i], &s);
+        if (err == TC_ECORRUPT && scrub__segment_is_covered(a, &a->segments[i], m->at_ms))
+            continue;
+        TC_TRY(err);
+        while (!v->continues && archive_entry_next(&s.entries, &e)) {
+            if (e.index != next_index) /* the skipped or trimmed entries predate the request */
+                v->known_generation = paxos_ballot_generation(e.ballot);
+            next_index = e.index + 1;
+            note_entry(m, requested_ms, &e, v);
+        }
+    }
+    return TC_OK;
+}
+
+static tc_err read_log(struct lineage *m, uint64_t requested_ms, uint64_t group_id,
+                       struct evidence *ret_evidence, uint64_t *ret_parent_id) {
+    struct archive_manifest a = {0};
+    *ret_evidence = (struct evidence){0};
+    tc_err err = scrub__load_manifest(m->p, group_id, &a);
+    if (err == TC_OK)
+        err = read_segments(m, requested_ms, &a, ret_evidence);
+    *ret_parent_id = a.parent_group_id;
+    archive_manifest_deinit(&a);
+    return err;
+}
+
+static enum lineage_loss loss_of(const struct evidence *v) {
+    if (v->generation > v->known_generation)
+        return LINEAGE_LOSS_RECOVERED;
+    return v->closed || v->continues ? LINEAGE_LOSS_NONE : LINEAGE_LOSS_VANISHED;
+}
+
+/* A group inherits the schema and the generation of its left parent. Its own log shows that
+ * generation only from its second leader on (paxos_child_ballot). */
+static tc_err check_group(struct lineage *m, uint64_t requested_ms, uint64_t group_id,
+                          enum lineage_loss *ret_loss) {
+    struct evidence own, ancestor;
+    uint64_t parent_id = 0;
+    TC_TRY(read_log(m, requested_ms, group_id, &own, &parent_id));
+    for (size_t n = 0;
+         n < LINEAGE_GROUPS_MAX && parent_id != 0 && loss_of(&own) != LINEAGE_LOSS_NONE; n++) {
+        tc_err err = read_log(m, requested_ms, parent_id, &ancestor, &parent_id);
+        if (err == TC_ENOTFOUND || err == TC_ECORRUPT)
+            break; /* the ancestor's archive has been garbage-collected */
+        TC_TRY(err);
+        own.known_generation = max_u64(own.known_generation, ancestor.known_generation);
+        own.closed = own.closed || ancestor.closed;
+    }
+    *ret_loss = loss_of(&own);
+    return TC_OK;
+}
+
+tc_err lineage_find_loss(struct lineage *m, uint64_t requested_ms, enum lineage_loss *ret_loss,
+                         uint64_t *ret_group_id, struct tc_buf *ret_why) {
+    *ret_loss = LINEAGE_LOSS_NONE;
+    for (size_t i = 0; i < m->count; i++) {
+        const struct lineage__group *g = m->groups[i];
+        enum lineage_loss loss = LINEAGE_LOSS_NONE;
+        if (!g->holds || g->next[0] != 0 || (g->continues_later && g->generation == 0))
+            continue;
+        tc_err err = check_group(m, max_u64(requested_ms, m->at_ms), g->m.group_id, &loss);
+        if (err != TC_OK)
+            return lineage__explain(m, err, ret_why);
+        if (loss > *ret_loss) {
+            *ret_loss = loss;
+            *ret_group_id = g->m.group_id;
+        }
+    }
+    return TC_OK;
+}
