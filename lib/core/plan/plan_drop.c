@@ -83,6 +83,23 @@ static bool awaits_recovery(const struct plan_snapshot *s, const struct plan_tab
     return false;
 }
 
+/* The final schema proves to a pending backup that a log is complete. Closing may have given up on
+ * a slow group, so send it again, and return true while a leader lacks it. */
+static bool awaits_final_schema(const struct plan_snapshot *s, uint32_t table,
+                                struct plan_out *out) {
+    const struct plan_table *t = &s->tables[table];
+    if (!s->backup_pending || t->schema.len == 0 || t->source == PLAN_SOURCE_FAILED)
+        return false;
+    for (uint32_t i = 0; i < s->group_count; i++) {
+        const struct plan_group *g = &s->groups[i];
+        if (g->table_id == t->table_id && !g->retired && !plan__has_current_schema(t, g)) {
+            (void)plan__sync_schema(s, table, out);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Return true if the group can still log or archive the end of its shards. A retired group's shards
  * ended with its log. A leaderless group is waited for only if it may yet get a majority. */
 static bool has_open_shards(const struct plan_snapshot *s, const struct plan_table *t,
@@ -131,7 +148,8 @@ void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_o
         close_groups(s, table, out);
         return;
     }
-    if (!end_captures(s, table, out) || awaits_recovery(s, t, out) || awaits_archive(s, t))
+    if (!end_captures(s, table, out) || awaits_recovery(s, t, out) ||
+        awaits_final_schema(s, table, out) || awaits_archive(s, t))
         return;
     bool gone = plan__delete_replicas(s, t->table_id, out);
     for (uint32_t i = 0; i < t->index_count; i++)

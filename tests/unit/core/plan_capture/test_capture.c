@@ -200,6 +200,18 @@ static void a_group_that_elects_no_leader_is_given_up(void **state) {
     expect_plan(2, PLAN_DELETE_REPLICA);
 }
 
+static void a_pending_backup_gets_the_final_schema_however_late(void **state) {
+    (void)state;
+    begin_deletion();
+    table.schema_version++;
+    assert_true(close_at(0) == 0 && close_at(1) == GROUP);
+    expect_plan(3, PLAN_DELETE_REPLICA);
+    s.backup_pending = true;
+    expect_plan(1, PLAN_SET_SCHEMA);
+    group.schema_version++;
+    expect_plan(3, PLAN_DELETE_REPLICA);
+}
+
 static void deletion_waits_for_the_children_of_a_split(void **state) {
     (void)state;
     begin_deletion();
@@ -240,6 +252,7 @@ int main(void) {
         cmocka_unit_test(deletion_waits_only_for_a_possible_leader),
         cmocka_unit_test(deletion_waits_for_transactions_and_says_so),
         cmocka_unit_test(a_group_that_elects_no_leader_is_given_up),
+        cmocka_unit_test(a_pending_backup_gets_the_final_schema_however_late),
         cmocka_unit_test(deletion_waits_for_the_children_of_a_split),
         cmocka_unit_test(an_undone_deletion_replaces_the_final_schema),
     };
