@@ -278,6 +278,7 @@ void store_archive_offer_failed(struct store *s, uint64_t group_id) {
     struct replica *r = store__find(s, group_id);
     if (r == NULL)
         return;
+    store__hold_offer_failed(r);
     r->archive.offered = false;
     r->archive.end_known = false;
     if (r->archive.reading)

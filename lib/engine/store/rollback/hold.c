@@ -37,7 +37,7 @@ bool store__hold_needs_query(const struct replica *r, uint64_t now_ns) {
 static bool awaits_archiver(const struct replica *r, uint64_t now_ns) {
     const struct store_hold *h = &r->store->rollback.hold;
     const bool reachable = h->queried || now_ns < h->first_tick_ns + lease_ns(r->store) / 2;
-    return reachable && r->archive.lost_count == 0 && store__hold_needs_query(r, now_ns);
+    return reachable && !r->rollback.offer_failed && store__hold_needs_query(r, now_ns);
 }
 
 /* Only a pre-vote shows whether the rest of the quorum lacks the archive's end too. */
@@ -96,6 +96,10 @@ void store__hold_query_sent(struct replica *r, uint64_t now_ns) {
     struct store_hold *h = &r->store->rollback.hold;
     h->queried = true;
     h->active = h->active || needs_hold(r, now_ns);
+}
+
+void store__hold_offer_failed(struct replica *r) {
+    r->rollback.offer_failed = true;
 }
 
 void store__hold_archiver_responded(struct replica *r, uint64_t now_ns) {

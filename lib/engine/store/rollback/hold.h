@@ -23,6 +23,8 @@ void store__hold_before_step(struct replica *r);
 bool store__hold_needs_query(const struct replica *r, uint64_t now_ns);
 /* Report that `r` has sent a query for the archive's end. */
 void store__hold_query_sent(struct replica *r, uint64_t now_ns);
+/* Report that a query or an offer of `r` got no response. The hold stops waiting for one. */
+void store__hold_offer_failed(struct replica *r);
 /* Report that the archiver has responded to `r`. Call this after store__rollback_archive_end. */
 void store__hold_archiver_responded(struct replica *r, uint64_t now_ns);
 

@@ -9,6 +9,7 @@ struct replica_rollback {
     uint32_t absent_members; /* one bit per member whose store does not hold the group */
     bool lacks_archived;     /* the replica leads, but its log lacks the archive's last entry */
     bool archiver_responded; /* at least once since the store was opened */
+    bool offer_failed;       /* at least once since the store was opened */
     /* `archive_follows` is true once the archive has accepted an entry beyond `unproven_index`.
      * The archive then holds this replica's side of any divergence. `unproven_index` is where
      * the log ended when the replica started or was unfenced, or 0 if it is not set yet. */
