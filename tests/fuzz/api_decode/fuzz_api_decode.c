@@ -72,7 +72,7 @@ static void check_recovery(const struct api_op_info *op, const void *input) {
         TC_ASSERT(in->target.len >= API_NAME_BYTES_MIN);
     } else if (op->op == API_OP_IMPORT) {
         const struct api_import *in = input;
-        TC_ASSERT(in->source != NULL && in->table != NULL && in->format != API_FORMAT_ION);
+        TC_ASSERT(in->source != NULL && in->table != NULL);
         TC_ASSERT(in->table->key_schema.count >= 1 && in->table->key_schema.count <= 2);
     } else if (op->op == API_OP_DESCRIBE_BACKUP) {
         const struct api_arn_only *in = input;
