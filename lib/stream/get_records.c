@@ -54,7 +54,7 @@ static tc_err read_entries(struct reader *r, struct stream_entries entries) {
         if (r->saw_end)
             break;
         if ((it->chain != 0 && it->chain != chain) ||
-            stream__generation(e.ballot) < r->shard.generation)
+            paxos_ballot_generation(e.ballot) < r->shard.generation)
             return report_mismatch(r);
         if (side == STREAM_BEFORE &&
             stream__batch_add(&r->batch, &r->shard, &w, &it->next) != TC_OK)

@@ -21,7 +21,8 @@ static bool is_newer_generation(const struct stream_shard *shard, uint64_t gener
 enum stream_side stream__side_of(const struct stream_shard *shard, const struct archive_entry *e,
                                  struct entry_write *ret_write) {
     struct tc_slice row;
-    if (is_newer_generation(shard, stream__generation(e->ballot)) || paxos_entry_seals(e->type))
+    if (is_newer_generation(shard, paxos_ballot_generation(e->ballot)) ||
+        paxos_entry_seals(e->type))
         return STREAM_AFTER;
     if (e->type != PAXOS_WRITE)
         return STREAM_UNKNOWN;
@@ -60,7 +61,7 @@ static Tercet__Pb__ShardStart *add_child(struct ending *e, uint64_t group_id, ui
     child->start = proto_bytes(e->shard->start);
     child->end = proto_bytes(e->shard->end);
     child->group_id = group_id;
-    child->generation = stream__generation(e->entry.ballot);
+    child->generation = paxos_ballot_generation(e->entry.ballot);
     child->after_index = e->entry.index;
     child->after_chain = e->entry.chain;
     child->period_ms = e->shard->period_ms;
@@ -166,7 +167,7 @@ static tc_err find_recovery_time(const struct ending *e, uint64_t *ret_ms) {
 static tc_err derive_children(struct ending *e, const struct stream *stream,
                               const struct stream_table *table) {
     struct stream_task *t = e->task;
-    if (is_newer_generation(e->shard, stream__generation(e->entry.ballot))) {
+    if (is_newer_generation(e->shard, paxos_ballot_generation(e->entry.ballot))) {
         uint64_t end_ms = 0;
         TC_TRY(find_recovery_time(e, &end_ms));
         if (table->capture == NULL || !table->capture->rewound)
@@ -193,7 +194,7 @@ static tc_err require_archived(struct ending *e) {
     if (head.generation > e->head.generation) /* the entry may be from an abandoned replica */
         stream_cache_set_partition(stream__log_group(e->task, e->shard), NULL);
     else if (head.archived >= e->entry.index &&
-             head.generation >= stream__generation(e->entry.ballot))
+             head.generation >= paxos_ballot_generation(e->entry.ballot))
         return TC_OK;
     return STREAM_FAIL(e->task, TC_EPENDING, "the end of %s is not archived yet", e->shard->id);
 }

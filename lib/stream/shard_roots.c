@@ -22,7 +22,7 @@ static tc_err start_at_row(struct stream_task *t, struct stream_shard group, uin
     group.last_index = index + 1;
     TC_TRY(stream__log_read(t, &group, index, &entries, &head));
     (void)archive_entry_next(&entries.rest, &e);
-    root->generation = stream__generation(e.ballot);
+    root->generation = paxos_ballot_generation(e.ballot);
     root->after_index = e.index;
     root->after_chain = e.chain;
     return TC_OK;

@@ -15,10 +15,6 @@ struct stream_fetch {
     struct stream_page page; /* without entries if the log ends before `first` */
 };
 
-static inline uint64_t stream__generation(uint64_t ballot) {
-    return paxos_ballot_round(ballot) >> PAXOS_GENERATION_ROUND_BITS;
-}
-
 /* Errors   TC_ESTALE  a replica has trimmed the entry, and none served it; TC_EUNAVAILABLE */
 TC_MUST_USE tc_err stream__fetch_from_replicas(struct stream_task *t, struct stream_fetch *f);
 /* Errors   TC_ENOTFOUND  the group has no manifest

@@ -14,7 +14,7 @@ static struct stream_head head_of(const struct archive_manifest *m) {
         .from_archive = true, .base_index = m->base_index, .base_chain = m->base_chain};
     head.last = head.archived = archive_manifest_last(m, &head.last_chain);
     if (m->segment_count > 0)
-        head.generation = stream__generation(m->segments[m->segment_count - 1].last_ballot);
+        head.generation = paxos_ballot_generation(m->segments[m->segment_count - 1].last_ballot);
     return head;
 }
 

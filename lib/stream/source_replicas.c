@@ -87,7 +87,7 @@ static tc_err take_page(struct stream_fetch *f, const Tercet__Pb__ReadLogReply *
 static tc_err take_reply(struct stream_fetch *f, const Tercet__Pb__ReadLogReply *reply) {
     f->head = (struct stream_head){.last = reply->last,
                                    .last_chain = reply->last_chain,
-                                   .generation = stream__generation(reply->last_ballot),
+                                   .generation = paxos_ballot_generation(reply->last_ballot),
                                    .archived = reply->archived,
                                    .current = reply->current ||
                                               TC_MUTANT("stream-polls-isolated-follower"),
