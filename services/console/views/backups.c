@@ -16,7 +16,7 @@ static void add_backup(struct record_list *list, const char *id, const void *mes
         return;
     if (!record_list_selects(list, b->table->name) && !record_list_selects(list, b->name))
         return;
-    list->changing |= is_creating(b);
+    list->changing |= is_creating(b) && b->damage[0] == 0; /* a failed backup stays CREATING */
     record_list_add(list, (struct record_row){b->damage[0] != 0, b->at_ms, id, b});
 }
 
