@@ -4,6 +4,7 @@
 
 #include "base/map.h"
 #include "descriptor.h"
+#include "replicas.h"
 #include "schema/backfill.h"
 
 /* A deposed leader may still report itself as the leader, so the highest round counts. */
@@ -24,11 +25,7 @@ static void find_leaders(struct view *v, const Tercet__Pb__TableDescriptor *d,
     Tercet__Pb__NodeInfoRequest request = TERCET__PB__NODE_INFO_REQUEST__INIT;
     request.group_ids = d->group_ids;
     request.n_group_ids = d->n_group_ids;
-    const struct roster_call call = {.method = "/tercet.Storage/NodeInfo",
-                                     .request = &request.base,
-                                     .reply_type = &tercet__pb__node_info_reply__descriptor};
-    const struct roster_members stores =
-        roster_call_role(v->roster, ROSTER_STORES, &call, v->arena);
+    const struct roster_members stores = replicas_request(v, &request);
     for (size_t i = 0; i < stores.count; i++)
         if (stores.at[i].reply)
             add_leaders(leaders, stores.at[i].reply);

@@ -8,6 +8,7 @@
 #include "list.h"
 #include "proto/bytes.h"
 #include "proto/heat.pb-c.h"
+#include "replicas.h"
 
 enum {
     MINUTE_MS = 60000,
@@ -152,10 +153,7 @@ static void emit_sampled_keys(struct view *v, struct hot_subject *s) {
     request.n_keys_of = 1;
     request.group_ids = s->group_ids;
     request.n_group_ids = s->group_count;
-    const struct roster_call call = {.method = "/tercet.Storage/NodeInfo",
-                                     .request = &request.base,
-                                     .reply_type = &tercet__pb__node_info_reply__descriptor};
-    struct roster_members stores = roster_call_role(v->roster, ROSTER_STORES, &call, v->arena);
+    const struct roster_members stores = replicas_request(v, &request);
     Tercet__Pb__NodeInfoReply **reports =
         tc_arena_calloc(v->arena, stores.count + 1, sizeof(void *));
     TC_ASSERT(reports != NULL);
