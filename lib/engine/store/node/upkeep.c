@@ -54,9 +54,12 @@ static uint64_t trim_target(const struct replica *r) {
     return min_u64(at, store__snapshot_log_floor(r));
 }
 
-/* A short trim is worth its record if it helps to free a segment. */
+/* A short trim is worth its record if it helps to free a segment. A child of a split or merge that
+ * has no B-tree yet needs its whole log to build one, so it trims only when space runs out. */
 static bool is_worth_trimming(const struct replica *r, uint64_t target) {
     const struct store *s = r->store;
+    if (r->status.log_only && !r->desc->learner)
+        return wal_space(s->wal).pressure;
     return target >= r->status.base.index + TRIM_ENTRIES_MIN || wal_space(s->wal).pressure ||
            (store__schedule_has_spare_time(s) &&
             wal_trim_clears_oldest(s->wal, r->group_id, target));

@@ -109,10 +109,19 @@ static struct replica *right_ready(const struct replica *r) {
     return right;
 }
 
+/* A replica that has requested a snapshot may still need its parents, because the sender can fail.
+ * They are useless once its own log is trimmed. */
+static bool may_be_built(const struct replica *merged) {
+    return merged->state == REPLICA_BUILDING ||
+           (merged->status.log_only && !merged->desc->learner && !merged->data.damage[0] &&
+            merged->status.base.index == merged->desc->base_index);
+}
+
 static void build_merged(struct replica *r, struct replica *merged) {
     struct replica *right = right_ready(r);
-    if (right == NULL || !is_saved(r, r->group.seal->at.index))
+    if (right == NULL || !is_saved(r, r->group.seal->at.index) || merged->snapshot.incoming)
         return;
+    merged->state = REPLICA_BUILDING;
     r->group.seal->retry_ns = store__now_ns(r->store) + STORE_BUILD_RETRY_NS;
     store__split_inherit(merged, r, right);
     store__split_build(merged, r, right);
@@ -124,7 +133,7 @@ tc_err store__merge_apply(struct replica *r, const struct paxos_entry *e, struct
     if (r->group.seal == NULL)
         TC_TRY(make_merged(r, e, &m));
     struct replica *merged = store__find(r->store, m.merged_group_id);
-    if (merged && merged->state == REPLICA_BUILDING) {
+    if (merged && may_be_built(merged)) {
         build_merged(r, merged);
         return TC_EBUSY;
     }

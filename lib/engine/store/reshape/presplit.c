@@ -286,20 +286,21 @@ static void save_done(struct store *s, struct store_job *j) {
     }
 }
 
-/* If `child` is set, this is the final checkpoint, stamped with the base of the child's log. */
+/* If `child` is set, this is the final checkpoint, stamped with the child's first log base. */
 static void checkpoint_half(struct store_presplit *a, size_t side, const struct replica *child) {
     struct half *h = &a->halves[side];
     struct tc_buf blob = {0};
     struct paxos_mark none = {0};
     struct btree_stamp stamp = {.index = 0};
     if (child) {
-        const struct paxos_mark base = child->status.base;
-        const struct quorum_config *config = paxos_config_at(child->paxos, base.index);
+        const Tercet__Pb__CreateReplicaRequest *d = child->desc;
+        const struct quorum_config *config =
+            paxos_config_at(child->paxos, child->status.base.index);
         TC_ASSERT(config != NULL);
         store__replica_blob(&blob, &none, config, &h->aux,
                             store__hybrid_time_for_stamp(a->r->store, a->r->group.seal->hlc_ns));
         stamp = (struct btree_stamp){
-            .index = base.index, .chain = base.chain, .blob = tc_buf_slice(&blob)};
+            .index = d->base_index, .chain = d->base_chain, .blob = tc_buf_slice(&blob)};
     }
     tc_err err = store__tree_load(a->r, h->tree);
     if (err == TC_OK)

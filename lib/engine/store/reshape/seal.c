@@ -94,7 +94,7 @@ tc_err store__seal_apply(struct replica *r, const struct paxos_entry *e, struct 
 static bool waits_for_children(const struct replica *r) {
     for (int i = 0; i < 2; i++) {
         const struct replica *child = store__find(r->store, r->group.seal->group_ids[i]);
-        if (child && child->state == REPLICA_BUILDING)
+        if (child && child->status.log_only)
             return true;
     }
     return false;

@@ -93,8 +93,10 @@ void store__split_build(struct replica *child, struct replica *left, struct repl
     const Tercet__Pb__Partition *p = child->desc->partition;
     if (child->reshape.building)
         return;
-    struct paxos_mark base = child->status.base;
-    const struct quorum_config *config = paxos_config_at(child->paxos, base.index);
+    /* The parents' data ends where the log first began, even if the log was trimmed since. */
+    const Tercet__Pb__CreateReplicaRequest *d = child->desc;
+    struct paxos_mark base = {d->base_index, d->base_ballot, d->base_chain};
+    const struct quorum_config *config = paxos_config_at(child->paxos, child->status.base.index);
     TC_ASSERT(config != NULL);
     struct split_rows_to to = {.group_id = child->group_id,
                                .opts = store__replica_tree_opts(child, /* create= */ true),

@@ -2,7 +2,9 @@
  * seal and merge, and a store without the right group. The simulator (tests/sim/store) checks what
  * clients see under faults. */
 #include "cluster.h"
+#include "merge_fixture.h"
 
+#include "engine/store/group/group.h"
 #include "engine/store/replica/replica.h"
 
 #include <stdlib.h>
@@ -18,44 +20,6 @@ enum {
 };
 
 static struct cluster cluster;
-
-static Tercet__Pb__ReplicaInfo *replica_of(Tercet__Pb__NodeInfoReply *info, uint64_t group_id) {
-    for (size_t i = 0; i < info->n_replicas; i++)
-        if (info->replicas[i]->partition->group_id == group_id)
-            return info->replicas[i];
-    return NULL;
-}
-
-/* Return the node that leads the group, or -1 if there is none. */
-static int leader_of(struct cluster *c, uint64_t group_id) {
-    int leader = -1;
-    for (int n = 0; n < NODES; n++) {
-        if (c->nodes[n].store == NULL)
-            continue;
-        Tercet__Pb__NodeInfoReply *info = cluster_info(c, n);
-        const Tercet__Pb__ReplicaInfo *r = replica_of(info, group_id);
-        if (r && r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER)
-            leader = n;
-        tercet__pb__node_info_reply__free_unpacked(info, NULL);
-    }
-    return leader;
-}
-
-static bool state_is(struct cluster *c, int n, uint64_t group_id, const char *state) {
-    Tercet__Pb__NodeInfoReply *info = cluster_info(c, n);
-    const Tercet__Pb__ReplicaInfo *r = replica_of(info, group_id);
-    bool is = r && strcmp(r->state, state) == 0;
-    tercet__pb__node_info_reply__free_unpacked(info, NULL);
-    return is;
-}
-
-static uint64_t items_of(struct cluster *c, int n, uint64_t group_id) {
-    Tercet__Pb__NodeInfoReply *info = cluster_info(c, n);
-    const Tercet__Pb__ReplicaInfo *r = replica_of(info, group_id);
-    uint64_t items = r ? r->item_count : 0;
-    tercet__pb__node_info_reply__free_unpacked(info, NULL);
-    return items;
-}
 
 /* ---- requests */
 
@@ -387,6 +351,12 @@ static void no_store_gives_up_its_build_without_a_leader(void **state) {
     assert_merged(c);
 }
 
+static void stall_right(struct cluster *c, int n, uint64_t ms) {
+    struct replica *right = store__find(c->nodes[n].store, RIGHT);
+    right->data.stalled = true;
+    right->data.checkpoint.retry_ns = store__now_ns(right->store) + ms * STORE_MS_NS;
+}
+
 /* Keep one right replica from applying its SEAL for `ms`, and return how many snapshots its store
  * needed. */
 static uint64_t merge_with_lagging_right(struct cluster *c, uint64_t ms) {
@@ -394,9 +364,7 @@ static uint64_t merge_with_lagging_right(struct cluster *c, uint64_t ms) {
     while (n == leader_of(c, LEFT) || n == leader_of(c, RIGHT))
         n++;
     cluster_run(c, 3000);
-    struct replica *right = store__find(c->nodes[n].store, RIGHT);
-    right->data.stalled = true;
-    right->data.checkpoint.retry_ns = store__now_ns(right->store) + ms * STORE_MS_NS;
+    stall_right(c, n, ms);
     wait_sealed(c);
     wait_merged(c);
     cluster_run(c, 29000);
@@ -411,6 +379,57 @@ static void a_right_replica_gets_time_to_catch_up(void **state) {
 
 static void a_right_replica_that_stays_behind_is_given_up(void **state) {
     assert_int_equal(merge_with_lagging_right(*state, 600000), 1);
+}
+
+/* Merge while both other right replicas lag, write enough for a trim, and return the leader. */
+static int merge_on_one_store(struct cluster *c) {
+    cluster_run(c, 3000);
+    const int l = leader_of(c, LEFT);
+    for (int i = 1; i < NODES; i++)
+        stall_right(c, (l + i) % NODES, 600000);
+    wait_sealed(c);
+    wait_merged(c);
+    cluster_run(c, 1000);
+    for (int k = KEYS; k < MANY_KEYS; k++)
+        put_in_group(c, l, MERGED, k);
+    cluster_run(c, 1000);
+    return l;
+}
+
+static void builds_resume_when_the_only_copy_goes_down(void **state) {
+    struct cluster *c = *state;
+    const int l = merge_on_one_store(c);
+    c->jobs_hang = true; /* no snapshot completes */
+    cluster_run(c, 36000);
+    cluster_stop(c, l, /* power_loss= */ true);
+    c->jobs_hang = false;
+    for (int i = 1; i < NODES; i++) {
+        assert_true(state_is(c, (l + i) % NODES, MERGED, "installing"));
+        stall_right(c, (l + i) % NODES, 0);
+    }
+    cluster_run(c, 30000);
+    assert_true(leader_of(c, MERGED) >= 0);
+    for (int i = 1; i < NODES; i++)
+        assert_int_equal(items_of(c, (l + i) % NODES, MERGED), MANY_KEYS);
+    put_in_group(c, leader_of(c, MERGED), MERGED, 0);
+}
+
+/* The parents lack the trimmed writes, so the B-tree must not claim to include them. */
+static void a_tree_built_after_a_trim_is_not_trusted_by_a_restart(void **state) {
+    struct cluster *c = *state;
+    const int n = (merge_on_one_store(c) + 1) % NODES;
+    struct replica *merged = store__find(c->nodes[n].store, MERGED);
+    struct paxos_event trim = {.type = PAXOS_EV_TRIM, .index = paxos_trim_max(merged->paxos)};
+    assert_int_equal(store__group_step(merged, &trim), TC_OK); /* as when the log fills up */
+    c->nodes[n].cut = true;
+    stall_right(c, n, 0);
+    cluster_run(c, 3000);
+    cluster_stop(c, n, /* power_loss= */ false);
+    cluster_start(c, n);
+    c->nodes[n].cut = false;
+    cluster_run(c, 10000);
+    wait_state(c, n, MERGED, "ok");
+    assert_int_equal(items_of(c, n, MERGED), MANY_KEYS);
 }
 
 /* Both have the same start key, and memds keeps the partition with the higher epoch. */
@@ -454,6 +473,10 @@ int merge_tests(void) {
         cmocka_unit_test_setup_teardown(a_right_replica_gets_time_to_catch_up, setup, teardown),
         cmocka_unit_test_setup_teardown(a_right_replica_that_stays_behind_is_given_up, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(builds_resume_when_the_only_copy_goes_down, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_tree_built_after_a_trim_is_not_trusted_by_a_restart,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(a_merge_outlasts_damage_to_a_left_replica, setup, teardown),
         cmocka_unit_test_setup_teardown(the_merged_epoch_exceeds_one_that_was_being_saved, setup,
                                         teardown),
