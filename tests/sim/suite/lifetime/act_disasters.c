@@ -1,4 +1,5 @@
 /* Lost disks, handled as docs/runbooks/lost-quorum.md and lost-everything.md describe. */
+#include "base/minmax.h"
 #include "base/probe.h"
 #include "sim/suite/lifetime/act_triggers.h"
 #include "sim/suite/lifetime/world.h"
@@ -143,25 +144,28 @@ static uint64_t restore_point_ms(void) {
     return tc_fs_list(fs, "archive/moments", note_restore_point, &ms) == TC_OK ? ms : 0;
 }
 
-/* Offers are limited to 64 KB here, so a burst of large entries leaves a backlog. The wait
- * continues only while the restore point advances through it. */
-static void await_archive(void) {
-    const uint64_t written_ms = life_now_ms();
-    const bool has_large_entries =
-        life_profile.long_keys || life_profile.all_indexes || life_profile.body_bytes_max > 0;
+/* Offers are limited to 64 KB here, so a burst of large entries leaves a backlog. */
+static bool may_have_backlog(void) {
+    return life_profile.long_keys || life_profile.all_indexes || life_profile.body_bytes_max > 0;
+}
+
+/* The wait continues only while the restore point advances through a backlog. */
+void life_await_archive(void) {
+    const uint64_t written_ms = life_now_ms(), since_ns = life.suite->now_ns;
     uint64_t before_ms;
     do {
         before_ms = restore_point_ms();
         life_sleep_ms(ARCHIVE_LAG_MS);
-    } while (has_large_entries && restore_point_ms() > before_ms &&
-             restore_point_ms() < written_ms);
+    } while (may_have_backlog() && restore_point_ms() > before_ms &&
+             restore_point_ms() < written_ms && life_poll(since_ns, "the archive stays behind"));
 }
 
 /* Only the storage nodes, replicators and autoadmin are stopped; the archiver and all others keep
  * running. */
 void life_act_restore_cluster(void) {
     prepare_disaster();
-    await_archive();
+    const uint64_t written_ms = life_now_ms();
+    life_await_archive();
     for (uint32_t n = life_below(4); n > 0; n--) {
         life_act_write();
         life_act_transact();
@@ -171,6 +175,8 @@ void life_act_restore_cluster(void) {
         if (life.tables[i]->is_global)
             life_check_table(life.tables[i]);
     uint64_t safe_ms = life_now_ms() - ARCHIVE_LAG_MS;
+    if (may_have_backlog()) /* from the writes after the wait */
+        safe_ms = min_u64(safe_ms, max_u64(written_ms, restore_point_ms()));
     life_lose_all_disks();
     life_sleep_ms(QUIET_MS);
     life_skip(LIFE_HOUR_MS / 4);

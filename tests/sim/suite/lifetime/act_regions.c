@@ -168,8 +168,8 @@ void life_act_restore_remotely(void) {
     const uint64_t until_ms = life_now_ms();
     life_write_many(t, LIFE_KEYS);
     regions_await_rest(t->name, BOTH);
-    life_sleep_ms(ARCHIVE_LAG_MS);
     REGIONS_IN(REMOTE) {
+        life_await_archive();
         life_stop_kind(NULL);
         life_lose_all_disks();
     }

@@ -129,6 +129,11 @@ tc_err __wrap_s3__exchange(struct objstore_s3 *s, const struct s3_request *req,
         life_bucket_serve(req, response);
         return TC_OK;
     }
+    if (s->shared && (f.err == TC_ETIMEOUT || f.err == TC_ECLOSED)) {
+        struct s3_response lost = {0}; /* the request takes effect nevertheless */
+        life_bucket_serve(req, &lost);
+        tc_buf_deinit(&lost.body);
+    }
     const tc_err err = respond_with_fault(&f, req, response);
     has_refused |= s->shared && is_permanent(s, &f, req, response);
     return err;

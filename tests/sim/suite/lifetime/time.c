@@ -38,6 +38,10 @@ static void await_silence(void) {
     struct suite *s = life.suite;
     const uint64_t polling_ns = s->now_ns + SUITE_S;
     for (bool silent = false; !silent;) {
+        if (s->now_ns > polling_ns + LIFE_TIMEOUT_NS) {
+            suite_fail(s, "the network is never silent");
+            return;
+        }
         const uint64_t events = s->event_count;
         const struct tc_prng network = s->network_prng;
         life_sleep_ms(s->net.delay_max_ns / SUITE_MS + 1);

@@ -260,6 +260,8 @@ void life_act_recover(void);
 void life_act_restore_cluster(void);
 /* Wait until every group has three replicas. */
 void life_await_healing(void);
+/* Give the archive the time that it needs to store all earlier writes. */
+void life_await_archive(void);
 struct suite_proc *life_storage_node(size_t i);
 void life_lose_other_disks(size_t survivor);
 /* Run `tercet recover` after that. `options` is empty or ends with a space. */
