@@ -355,8 +355,8 @@ tc_err btree__super_read(struct tc_file *file, const struct btree_form *form, bo
                          struct btree_super *copies);
 /* Return the newest valid superblock, or NULL. */
 const struct btree_super *btree__super_newest(const struct btree_super *copies, uint64_t group_id);
-/* If a crash or corruption left the two copies of `s` different, rewrite the bad one and set
- * *ret_repaired. */
+/* If a crash or corruption left the two copies of `s` different, rewrite the bad one. Set
+ * *ret_repaired if it was damaged, rather than not yet written. */
 tc_err btree__super_repair(struct tc_file *file, const struct btree_form *form,
                            const struct btree_super *copies, const struct btree_super *s,
                            bool *ret_repaired);

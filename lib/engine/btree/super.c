@@ -85,6 +85,13 @@ static tc_err write_copies(struct tc_file *file, const struct btree_form *form,
     return err == TC_OK ? tc_file_sync(file) : err;
 }
 
+/* An interrupted checkpoint `s` leaves its second copy as it was: older, or still empty. */
+static bool is_unwritten(const struct btree_super *copy, const struct btree_super *s) {
+    if (copy->magic == 0)
+        return s->gen == 2; /* the first use of this slot */
+    return btree__super_check(copy, s->group_id) == NULL && copy->gen < s->gen;
+}
+
 /* The intact copy is left alone. A new salt changes all its bytes, so a crash could tear it. */
 tc_err btree__super_repair(struct tc_file *file, const struct btree_form *form,
                            const struct btree_super *copies, const struct btree_super *s,
@@ -94,7 +101,7 @@ tc_err btree__super_repair(struct tc_file *file, const struct btree_form *form,
             continue;
         TC_TRY(tc_file_sync(file)); /* see btree__super_replace */
         TC_TRY(write_copies(file, form, s, i, i + 1));
-        *ret_repaired = true;
+        *ret_repaired |= i == s->slot || !is_unwritten(&copies[i], s);
     }
     return TC_OK;
 }

@@ -82,6 +82,21 @@ static bool crash_during(enum operation op, uint64_t call, uint64_t seed, bool k
     return crashed;
 }
 
+static void assert_kill_leaves_no_damage(uint64_t call) {
+    struct rig r;
+    struct model before = {0};
+    prepare(&r, IN_PLACE, 1, &before);
+    sim_fs_crash_after(r.disk, call);
+    assert_int_equal(perform(&r, IN_PLACE), TC_EIO);
+    rig_close(&r);
+    sim_fs_restart(r.disk);
+    OK(rig_open(&r));
+    assert_int_equal(lsm_durable_stamp(r.tree).index, r.index);
+    assert_null(lsm_last_damage(r.tree));
+    model_deinit(&before);
+    rig_deinit(&r);
+}
+
 void crash_at_every_call(void **state) {
     (void)state;
     for (enum operation op = IN_PLACE; op <= LOAD; op++) {
@@ -92,6 +107,8 @@ void crash_at_every_call(void **state) {
         /* The last call is a sync, and only some power failures lose what it would have saved. */
         for (uint64_t seed = 0; seed < 8; seed++)
             (void)crash_during(op, call - 1, 200 + seed, true);
+        if (op == IN_PLACE) /* the sync between the two copies of the superblock */
+            assert_kill_leaves_no_damage(call - 3);
     }
 }
 
