@@ -26,7 +26,9 @@ static void count_members(const struct shell_view *v, const Tercet__Pb__ReplicaI
         const Tercet__Pb__Member *m = p->members[i];
         const Tercet__Pb__ReplicaInfo *r =
             replica_on(v, shell_view_node(v, m->node), p->group_id, m->replica_id);
-        g->present += r && !starts_with(r->state, "building");
+        /* A replica whose snapshot fails to arrive is built from the parents after all. */
+        g->present +=
+            r && !starts_with(r->state, "building") && !starts_with(r->state, "installing");
         g->durable += r && (starts_with(r->state, "ok") || starts_with(r->state, "stalled"));
     }
 }

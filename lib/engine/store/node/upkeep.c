@@ -59,7 +59,8 @@ static uint64_t trim_target(const struct replica *r) {
 static bool is_worth_trimming(const struct replica *r, uint64_t target) {
     const struct store *s = r->store;
     if (r->status.log_only && !r->desc->learner)
-        return wal_space(s->wal).pressure;
+        return wal_space(s->wal).pressure ||
+               r->status.last.index - r->status.base.index > PAXOS_LOG_COUNT_MAX * 3 / 4;
     return target >= r->status.base.index + TRIM_ENTRIES_MIN || wal_space(s->wal).pressure ||
            (store__schedule_has_spare_time(s) &&
             wal_trim_clears_oldest(s->wal, r->group_id, target));
