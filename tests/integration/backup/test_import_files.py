@@ -108,6 +108,12 @@ def test_data_pipeline_exports(imp):
     assert imp.take_items() == {"a": {"m": {"M": {"s": {"L": [{"BOOL": False}, {"NULL": True}, {"NS": ["1"]}, {"B": b"\0"}]}}}}}
 
 
+def test_an_item_may_begin_with_the_name_of_an_envelope(imp):
+    items = {"a": {"Item": {"S": "ink"}}, "b": {"Keys": {"SS": ["k"]}}, "c": {"Metadata": {"M": {}}}}
+    imp.run(imp.write("file", "".join(json.dumps({**item, "pk": {"S": pk}}) + "\n" for pk, item in items.items())))
+    assert imp.take_items() == items
+
+
 def test_other_formats_are_named(imp):
     with zipfile.ZipFile(imp.folder / "book.xlsx", "w") as book:
         book.writestr("xl/workbook.xml", "")
