@@ -4,6 +4,7 @@
 #include "admin/records.h"
 #include "archive_backups.h"
 #include "base/map.h"
+#include "base/sort.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
 #include "emit/emit.h"
@@ -107,8 +108,7 @@ static int by_group_then_newest(const void *a, const void *b) {
 static void add_scrubs(struct rows *r, const struct groups *groups,
                        Tercet__Pb__ScrubRunReply *scrubs) {
     uint64_t added_id = 0;
-    if (scrubs->n_groups > 0)
-        qsort((void *)scrubs->groups, scrubs->n_groups, sizeof(void *), by_group_then_newest);
+    tc_sort((void *)scrubs->groups, scrubs->n_groups, sizeof(void *), by_group_then_newest);
     for (size_t i = 0; i < scrubs->n_groups; i++) {
         const Tercet__Pb__ScrubGroup *s = scrubs->groups[i];
         if (s->archive == NULL || s->group_id == added_id)

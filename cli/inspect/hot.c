@@ -1,6 +1,7 @@
 /* `tercet hot`: partitions that are near their throughput limit, and their most accessed keys. */
 #include "admin/groups.h"
 #include "admin/records.h"
+#include "base/sort.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
 #include "core/heat/heat.h"
@@ -62,8 +63,7 @@ static void print_hot_partitions(const struct groups *g, const struct records *r
     for (size_t i = 0; hot && i < g->count; i++)
         if (g->at[i].busiest->load_permille >= SHOWN_PERMILLE)
             hot[count++] = g->at[i].busiest;
-    if (count)
-        qsort(hot, count, sizeof(void *), by_load);
+    tc_sort(hot, count, sizeof(void *), by_load);
     if (json)
         emit_array(NULL);
     else

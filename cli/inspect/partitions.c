@@ -1,5 +1,6 @@
 /* `tercet partitions`: every replica of every group, as its storage node reports it. */
 #include "admin/records.h"
+#include "base/sort.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
 #include "emit/emit.h"
@@ -107,8 +108,7 @@ static int run_partitions(const struct command_call *call) {
         for (size_t k = 0; c->reports[i] && k < c->reports[i]->n_replicas; k++)
             if (c->reports[i]->replicas[k]->partition)
                 rows[count++] = (struct row){c->reports[i], c->reports[i]->replicas[k]};
-    if (count > 0)
-        qsort(rows, count, sizeof *rows, by_group);
+    tc_sort(rows, count, sizeof *rows, by_group);
     if (call->json) {
         emit_array(NULL);
         for (size_t i = 0; i < count; i++)

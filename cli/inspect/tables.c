@@ -1,13 +1,13 @@
 /* `tercet tables`: tables and their indexes, from the catalog and the reports of their leaders. */
 #include "admin/groups.h"
 #include "admin/records.h"
+#include "base/sort.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
 #include "emit/emit.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static struct { bool all; } options;
@@ -35,7 +35,7 @@ static int by_table_id(const void *a, const void *b) {
 /* Return the groups of one table or global index. `all` is sorted by table id. */
 static struct groups groups_of_table(const struct groups *all, uint64_t table_id) {
     const struct group key = {.table_id = table_id};
-    struct groups g = {.at = bsearch(&key, all->at, all->count, sizeof key, by_table_id)};
+    struct groups g = {.at = tc_search(&key, all->at, all->count, sizeof key, by_table_id)};
     while (g.at && g.at > all->at && g.at[-1].table_id == table_id)
         g.at--;
     while (g.at && g.at + g.count < all->at + all->count && g.at[g.count].table_id == table_id)
@@ -168,7 +168,7 @@ static int run_tables(const struct command_call *call) {
     struct view v;
     bool is_open = view_open_or_report(&v, call->cluster);
     if (is_open) {
-        qsort(v.groups.at, v.groups.count, sizeof *v.groups.at, by_table_id);
+        tc_sort(v.groups.at, v.groups.count, sizeof *v.groups.at, by_table_id);
         print_tables(&v.records, &v.groups, call->json);
     }
     view_close(&v);

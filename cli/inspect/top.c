@@ -5,6 +5,7 @@
 #include "admin/records.h"
 #include "base/assert.h"
 #include "base/map.h"
+#include "base/sort.h"
 #include "cli/commands.h"
 #include "emit/emit.h"
 
@@ -137,8 +138,7 @@ static void compute_rows(struct top *t, double seconds) {
             add_load(&t->nodes[i], row->load);
         }
     }
-    if (t->rows && t->count)
-        qsort(t->rows, t->count, sizeof *t->rows, by_table);
+    tc_sort(t->rows, t->count, sizeof *t->rows, by_table);
     for (size_t i = 0; t->rows && i < t->count; i++) {
         const struct row *from = &t->rows[i];
         struct row *to = kept ? &t->rows[kept - 1] : NULL;
@@ -156,8 +156,7 @@ static void compute_rows(struct top *t, double seconds) {
         }
     }
     t->count = kept;
-    if (kept)
-        qsort(t->rows, kept, sizeof *t->rows, by_load);
+    tc_sort(t->rows, kept, sizeof *t->rows, by_load);
 }
 
 /* ---- output */

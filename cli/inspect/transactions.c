@@ -1,6 +1,7 @@
 /* `tercet transactions`: items that are locked by transactions, the oldest first. */
 #include "admin/groups.h"
 #include "admin/records.h"
+#include "base/sort.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
 #include "emit/emit.h"
@@ -50,8 +51,7 @@ static void print_locks(const struct groups *g, const struct records *records, b
         for (size_t k = 0; leader && k < leader->n_txn_locks; k++)
             rows[shown++] = (struct row){leader, leader->txn_locks[k]};
     }
-    if (shown)
-        qsort(rows, shown, sizeof *rows, by_age);
+    tc_sort(rows, shown, sizeof *rows, by_age);
     if (json)
         emit_array(NULL);
     else

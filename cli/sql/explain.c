@@ -1,11 +1,10 @@
 #include "explain.h"
 
+#include "base/sort.h"
 #include "catalog.h"
 #include "core/json/json.h"
 #include "core/partiql/partiql.h"
 #include "result.h"
-
-#include <stdlib.h>
 
 struct analysis {
     struct tc_arena arena;
@@ -120,8 +119,7 @@ static int by_position(const void *a, const void *b) {
 
 static void put_leading_names(struct sql_session *s, struct analysis *a, struct tc_buf *array) {
     const struct partiql_statement *statement = &a->statement;
-    if (statement->column_count > 0)
-        qsort(statement->columns, statement->column_count, sizeof *statement->columns, by_position);
+    tc_sort(statement->columns, statement->column_count, sizeof *statement->columns, by_position);
     for (size_t i = 0; i < statement->column_count; i++)
         put_name(array, statement->columns[i].name);
     if (statement->column_count == 0 && fetch_schema(s, a, SQL_OPTIONAL_READ) == TC_OK)

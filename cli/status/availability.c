@@ -1,6 +1,7 @@
 /* `tercet availability`: the share of successful requests by table, from the archive. */
 #include "admin/cluster.h"
 #include "availability/tally/tally.h"
+#include "base/sort.h"
 #include "cli/commands.h"
 #include "emit/emit.h"
 #include "env/posix/posix.h"
@@ -9,7 +10,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -168,8 +168,7 @@ static void print_report(Tercet__Pb__AvailabilityDay *const *days, size_t day_co
                               sizeof(struct entry));
     struct entry *entries = (struct entry *)(void *)list.data;
     size_t count = list.len / sizeof *entries;
-    if (count > 0)
-        qsort(entries, count, sizeof *entries, compare_entries);
+    tc_sort(entries, count, sizeof *entries, compare_entries);
     if (json)
         print_json(entries, count);
     else if (count == 0 && table)

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/sort.h"
 #include "cli/common/printable.h"
 
 #include <errno.h>
@@ -169,8 +170,7 @@ static void flush_bad_rows(struct import_state *s, struct import_at mark,
     struct bad *all = (struct bad *)(void *)s->pending.data;
     const size_t count = import_state_pending(s);
     size_t passed = 0;
-    if (count > 0)
-        qsort(all, count, sizeof *all, by_position);
+    tc_sort(all, count, sizeof *all, by_position);
     while (passed < count && import_at_cmp(all[passed].at, mark) <= 0) {
         const struct bad *b = &all[passed++];
         const char *label = f->files[b->at.file].label;

@@ -1,5 +1,7 @@
 #include "admin/groups.h"
 
+#include "base/sort.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -109,7 +111,7 @@ void groups_of(const struct cluster *c, struct groups *ret_groups) {
             if (c->reports[i]->replicas[k]->partition)
                 all[at++] = (struct reported){c->reports[i]->replicas[k], i};
     if (at) {
-        qsort(all, at, sizeof *all, by_group_id);
+        tc_sort(all, at, sizeof *all, by_group_id);
         merge_reports(all, at, ret_groups);
     }
     free(all);

@@ -1,5 +1,6 @@
 #include "admin/hot_keys.h"
 
+#include "base/sort.h"
 #include "core/heat/heat_watch.h"
 #include "core/key/key.h"
 #include "emit/emit.h"
@@ -68,16 +69,14 @@ static void add_keys(struct hot_list *l, const Tercet__Pb__KeysInfo *info, bool 
 
 static void merge_and_rank(struct hot_list *l) {
     size_t kept = 0;
-    if (l->count)
-        qsort(l->keys, l->count, sizeof *l->keys, by_key);
+    tc_sort(l->keys, l->count, sizeof *l->keys, by_key);
     for (size_t i = 0; i < l->count; i++)
         if (kept > 0 && tc_slice_eq(l->keys[kept - 1].key, l->keys[i].key))
             l->keys[kept - 1].per_s += l->keys[i].per_s;
         else
             l->keys[kept++] = l->keys[i];
     l->count = kept;
-    if (l->count)
-        qsort(l->keys, l->count, sizeof *l->keys, by_rate);
+    tc_sort(l->keys, l->count, sizeof *l->keys, by_rate);
     if (l->count > HEAT_WATCH_TOP_MAX)
         l->count = HEAT_WATCH_TOP_MAX;
 }

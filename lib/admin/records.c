@@ -1,5 +1,6 @@
 #include "admin/records.h"
 
+#include "base/sort.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 
@@ -49,8 +50,7 @@ void records_index_names(struct records *r, struct tc_arena *arena) {
         if (all[i])
             tercet__pb__table_descriptor__free_unpacked(all[i], NULL);
     free(all);
-    if (r->names)
-        qsort(r->names, r->name_count, sizeof *r->names, by_table_id);
+    tc_sort(r->names, r->name_count, sizeof *r->names, by_table_id);
 }
 
 static tc_err read_placement(struct records *r) {
@@ -106,7 +106,7 @@ const char *records_table_name(const struct records *r, uint64_t table_id) {
     if (table_id == SYSTEM_TABLE_ID)
         return "system";
     const struct records_name *name =
-        r->name_count ? bsearch(&key, r->names, r->name_count, sizeof key, by_table_id) : NULL;
+        tc_search(&key, r->names, r->name_count, sizeof key, by_table_id);
     if (name)
         return name->text;
     snprintf(number, sizeof number, "%llu", (unsigned long long)table_id);

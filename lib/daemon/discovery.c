@@ -1,8 +1,9 @@
 #include "daemon/discovery.h"
 
+#include "base/sort.h"
+
 #include <netdb.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 const char *daemon_discovery_name(const char *entry) {
     size_t len = strlen(DAEMON_DISCOVERY_PREFIX);
@@ -64,7 +65,7 @@ tc_err daemon_discovery_resolve(const char *name, struct daemon_discovered *ret_
         return fail_with_reason(err, "it has too many addresses", ret_why);
     if (found.count == 0)
         return fail_with_reason(TC_ENOTFOUND, "it has no IP address", ret_why);
-    qsort(found.addresses, found.count, sizeof found.addresses[0], compare_addresses);
+    tc_sort(found.addresses, found.count, sizeof found.addresses[0], compare_addresses);
     *ret_found = found;
     return TC_OK;
 }

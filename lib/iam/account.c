@@ -1,9 +1,9 @@
 #include "base/assert.h"
 #include "base/map.h"
+#include "base/sort.h"
 #include "iam/iam_private.h"
 
 #include <ctype.h>
-#include <stdlib.h>
 
 /* A sorted index. The keys belong to the entities. */
 struct slot {
@@ -88,8 +88,7 @@ static void delta_deinit(struct delta *d) {
  * repeated. */
 static bool merge(struct index old, struct index added, const struct tc_map *replaced,
                   struct tc_arena *arena, struct index *ret_index) {
-    if (added.count > 0)
-        qsort(added.slots, added.count, sizeof *added.slots, compare_slots);
+    tc_sort(added.slots, added.count, sizeof *added.slots, compare_slots);
     struct slot *slots = tc_arena_calloc(arena, old.count + added.count + 1, sizeof *slots);
     size_t count = 0;
     for (size_t o = 0, a = 0; o < old.count || a < added.count;) {
@@ -178,8 +177,8 @@ void iam_account_unref(struct iam_account *account) {
 }
 
 static const struct iam_entity *find(const struct index *index, struct tc_slice key) {
-    const struct slot *slot = bsearch(&(struct slot){.key = key}, index->slots, index->count,
-                                      sizeof *slot, compare_slots);
+    const struct slot *slot = tc_search(&(struct slot){.key = key}, index->slots, index->count,
+                                        sizeof *slot, compare_slots);
     return slot ? slot->entity : NULL;
 }
 

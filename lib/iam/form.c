@@ -1,11 +1,11 @@
 #include "iam/form.h"
 
+#include "base/sort.h"
 #include "base/utf8.h"
 #include "proto/arena.h"
 
 #include <ctype.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 /* A name that is cut off at this size is longer than every name in a form, so it matches none. */
 enum {
@@ -69,7 +69,7 @@ tc_err form_parse(struct tc_slice text, struct tc_arena *arena, struct form *ret
             return reject(ret_reason, TC_ELIMIT, "The name of a parameter is too long.");
         field++;
     }
-    qsort(fields, count, sizeof *fields, compare_fields);
+    tc_sort(fields, count, sizeof *fields, compare_fields);
     for (size_t i = 1; i < count; i++)
         if (compare_fields(&fields[i - 1], &fields[i]) == 0)
             return reject(ret_reason, TC_EINVAL, "A parameter appears more than once.");
@@ -80,7 +80,7 @@ tc_err form_parse(struct tc_slice text, struct tc_arena *arena, struct form *ret
 const char *form_get(const struct form *form, const char *name) {
     const struct form_field key = {.name = name};
     const struct form_field *field =
-        bsearch(&key, form->fields, form->count, sizeof key, compare_fields);
+        tc_search(&key, form->fields, form->count, sizeof key, compare_fields);
     return field ? field->value : NULL;
 }
 
@@ -105,7 +105,7 @@ bool form_has_member(const struct form *form, const char *list, size_t index) {
     char prefix[NAME_BYTES];
     member_name(list, index, "", prefix);
     return form_member(form, list, index, NULL) ||
-           bsearch(prefix, form->fields, form->count, sizeof *form->fields, compare_prefix);
+           tc_search(prefix, form->fields, form->count, sizeof *form->fields, compare_prefix);
 }
 
 size_t form_count(const struct form *form, const char *list) {

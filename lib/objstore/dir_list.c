@@ -3,6 +3,8 @@
  * early and later directories can be skipped. */
 #include "objstore/dir.h"
 
+#include "base/sort.h"
+
 #include <stdlib.h>
 
 enum {
@@ -34,7 +36,7 @@ static int by_bytes(const void *a, const void *b) {
 
 /* Keep one key more than a page holds, to know whether another page follows. */
 static void keep_smallest(struct listing *l) {
-    qsort(l->keys, l->count, sizeof *l->keys, by_bytes);
+    tc_sort(l->keys, l->count, sizeof *l->keys, by_bytes);
     while (l->count > OBJSTORE_LIST_COUNT_MAX + 1)
         free(l->keys[--l->count]);
     l->bound = l->keys[l->count - 1];
@@ -131,8 +133,8 @@ tc_err dir__list(struct objstore *o, const char *prefix, const char *after, objs
                  void *user, bool *ret_more) {
     struct listing l = {.d = dir__self(o), .prefix = prefix, .after = after};
     tc_err err = collect_keys(&l);
-    if (err == TC_OK && l.count > 0)
-        qsort(l.keys, l.count, sizeof *l.keys, by_bytes);
+    if (err == TC_OK)
+        tc_sort(l.keys, l.count, sizeof *l.keys, by_bytes);
     for (size_t i = 0; err == TC_OK && i < l.count && i < OBJSTORE_LIST_COUNT_MAX; i++) {
         uint64_t size = 0;
         tc_err one = objstore_head(o, l.keys[i], &size);

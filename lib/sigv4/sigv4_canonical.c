@@ -1,7 +1,6 @@
 #include "base/assert.h"
+#include "base/sort.h"
 #include "sigv4/sigv4_private.h"
-
-#include <stdlib.h>
 
 static bool is_unreserved(uint8_t c) {
     return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' ||
@@ -125,7 +124,7 @@ static tc_err append_query(struct tc_slice query, struct tc_buf *out) {
     size_t count = 0;
     tc_err err = collect_params(query, &normal, params, &count);
     if (err == TC_OK)
-        qsort(params, count, sizeof params[0], param_order);
+        tc_sort(params, count, sizeof params[0], param_order);
     for (size_t i = 0; err == TC_OK && i < count; i++) {
         if (i)
             tc_buf_append_u8(out, '&');

@@ -1,8 +1,8 @@
 #include "base/assert.h"
+#include "base/sort.h"
 #include "sigv4/sigv4_private.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 static int header_order(const void *a, const void *b) {
     const struct sigv4_header *x = a, *y = b;
@@ -94,7 +94,7 @@ tc_err sigv4_sign(struct sigv4 *s, const struct sigv4_sign_params *params,
         sigv4_sha256_hex(s, request.body, sig.payload_hash);
     tc_err err = collect_headers(params, &sig, &names, headers, &request.header_count);
     if (err == TC_OK) {
-        qsort(headers, request.header_count, sizeof headers[0], header_order);
+        tc_sort(headers, request.header_count, sizeof headers[0], header_order);
         request.headers = headers;
         name_list(headers, request.header_count, &s->scratch);
         err = finish_signature(s, params, &request, tc_buf_slice(&s->scratch), &sig);

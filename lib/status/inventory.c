@@ -1,10 +1,9 @@
 #include "status/inventory.h"
 
 #include "base/assert.h"
+#include "base/sort.h"
 #include "engine/system/census.h"
 #include "engine/system/system.h"
-
-#include <stdlib.h>
 
 struct entry {
     uint64_t group_id;
@@ -36,7 +35,7 @@ static int by_group_id(const void *a, const void *b) {
 /* Leave one entry for each group, with the flags of all its replicas. Returns their number. */
 static size_t merge_replicas(struct entry *entries, size_t count) {
     size_t kept = 0;
-    qsort(entries, count, sizeof *entries, by_group_id);
+    tc_sort(entries, count, sizeof *entries, by_group_id);
     for (size_t i = 0; i < count; i++) {
         if (kept > 0 && entries[kept - 1].group_id == entries[i].group_id)
             entries[kept - 1].flags |= entries[i].flags;

@@ -1,9 +1,8 @@
 /* Finds where a new capture starts in each group of its table. */
 #include "stream/shards.h"
 
+#include "base/sort.h"
 #include "core/key/key.h"
-
-#include <stdlib.h>
 
 enum {
     ROOTS_PER_RECORD = 32,
@@ -72,7 +71,7 @@ tc_err stream__publish_roots(struct stream_task *t, struct stream *stream,
     Tercet__Pb__ShardStart *roots = stream__alloc(t, count, sizeof *roots);
     for (size_t i = 0; i < count; i++)
         TC_TRY(find_root(t, stream->capture_id, table->group_ids[i], &roots[i]));
-    qsort(roots, count, sizeof *roots, compare_starts);
+    tc_sort(roots, count, sizeof *roots, compare_starts);
     for (size_t i = 0; i < count && !stream->state.rooted; i++) {
         Tercet__Pb__JournalRecord record = TERCET__PB__JOURNAL_RECORD__INIT;
         Tercet__Pb__ShardStart *list[ROOTS_PER_RECORD];

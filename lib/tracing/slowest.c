@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/minmax.h"
+#include "base/sort.h"
 #include "proto/arena.h"
 
 #include <pthread.h>
@@ -62,7 +63,7 @@ static void insert(struct minute *m, const struct tracing *t) {
     if (m->count == TRACING_SLOWEST_PER_MINUTE)
         free(m->traces[--m->count]);
     m->traces[m->count++] = tracing_copy(t);
-    qsort(m->traces, m->count, sizeof(void *), slowest_first);
+    tc_sort(m->traces, m->count, sizeof(void *), slowest_first);
     if (m->count == TRACING_SLOWEST_PER_MINUTE)
         __atomic_store_n(&m->floor_ns, tracing_duration_ns(m->traces[m->count - 1]),
                          __ATOMIC_RELAXED);
@@ -102,7 +103,7 @@ Tercet__Pb__SlowestReply *tracing_slowest_list(struct tracing_slowest *s,
         for (size_t i = 0; i < m->count; i++)
             if (matches(m->traces[i], request, now_ns))
                 found[count++] = m->traces[i];
-    qsort(found, count, sizeof(void *), slowest_first);
+    tc_sort(found, count, sizeof(void *), slowest_first);
     reply->n_traces = min_u64(count, TRACING_SLOWEST_LISTED);
     for (size_t i = 0; i < reply->n_traces; i++)
         reply->traces[i] =

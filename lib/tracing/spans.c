@@ -2,10 +2,9 @@
 
 #include "base/assert.h"
 #include "base/minmax.h"
+#include "base/sort.h"
 #include "proto/arena.h"
 #include "proto/otlp.pb-c.h"
-
-#include <stdlib.h>
 
 #define DECODE_NAME "authenticate and decode"
 #define US_NS       UINT64_C(1000)
@@ -175,7 +174,7 @@ Tercet__Pb__Trace *tracing_spans(const struct tracing *t, struct tc_arena *arena
     const struct tracing_entry *entries[TRACING_STEPS_MAX];
     for (size_t i = 0; i < count; i++)
         entries[i] = tracing_at(t, i);
-    qsort(entries, count, sizeof(void *), by_start);
+    tc_sort(entries, count, sizeof(void *), by_start);
 
     struct builder b = begin(t, tracing_span_count(t), arena);
     const Tercet__Pb__TraceSpan *root = b.trace->spans[0];

@@ -1,9 +1,8 @@
 #include "transfer/chain.h"
 
 #include "base/hash.h"
+#include "base/sort.h"
 #include "transfer/format/json_members.h"
-
-#include <stdlib.h>
 
 static uint64_t hash_text(struct tc_slice text) {
     return text.len > 0 ? tc_hash64(text, 0) : 0;
@@ -104,7 +103,7 @@ static int by_period(const void *left, const void *right) {
 tc_err transfer_chain_order(struct transfer_link *links, size_t count, struct tc_buf *why) {
     if (count < 2)
         return TC_OK;
-    qsort(links, count, sizeof *links, by_period);
+    tc_sort(links, count, sizeof *links, by_period);
     if (!links[count - 1].incremental)
         return check_full_exports(links, count, why);
     for (size_t i = 1; i < count; i++)

@@ -2,16 +2,12 @@
 
 #include "base/hash.h"
 #include "base/mutant.h"
+#include "base/sort.h"
 
 #include <stdlib.h>
 
 static void sort_by_key(struct tc_buf *array, size_t size) {
-    if (array->len > 0)
-        qsort(array->data, array->len / size, size, trigger_key_compare);
-}
-
-static void *find_key(const struct trigger_key *key, const void *array, size_t count, size_t size) {
-    return count > 0 ? bsearch(key, array, count, size, trigger_key_compare) : NULL;
+    tc_sort(array->data, array->len / size, size, trigger_key_compare);
 }
 
 void trigger_watch_rows(struct trigger_watch *w, struct tc_buf *rows_take, uint64_t now_ms) {
@@ -23,7 +19,8 @@ void trigger_watch_rows(struct trigger_watch *w, struct tc_buf *rows_take, uint6
     w->row_count = w->memory.len / sizeof *w->rows;
     for (size_t i = 0; i < w->row_count; i++) {
         struct trigger_row *row = &w->rows[i];
-        const struct trigger_row *seen = find_key(&row->key, old.rows, old.row_count, sizeof *row);
+        const struct trigger_row *seen =
+            tc_search(&row->key, old.rows, old.row_count, sizeof *row, trigger_key_compare);
         uint64_t since_ms = now_ms;
         if (seen && seen->lease.token == row->lease.token)
             since_ms = ((const uint64_t *)(void *)old.since_ms.data)[seen - old.rows];
@@ -58,7 +55,8 @@ static void join_rows(const struct trigger_watch *w, uint64_t trigger_id, struct
         const struct trigger_row *row = &w->rows[i];
         if (row->key.trigger_id != trigger_id)
             continue;
-        struct trigger_shard *s = find_key(&row->key, shards->data, listed, sizeof *s);
+        struct trigger_shard *s =
+            tc_search(&row->key, shards->data, listed, sizeof *s, trigger_key_compare);
         if (s == NULL) {
             s = (struct trigger_shard *)(void *)tc_buf_extend(shards, sizeof *s);
             *s = (struct trigger_shard){.key = row->key, .expired = true};
@@ -89,7 +87,8 @@ static void plan_table(const struct trigger_watch *w, const Tercet__Pb__TriggerR
 
         struct trigger_key parent_key = s->key;
         memcpy(parent_key.shard_id, s->parent, sizeof s->parent);
-        struct trigger_shard *parent = find_key(&parent_key, shards, count, sizeof *s);
+        struct trigger_shard *parent =
+            tc_search(&parent_key, shards, count, sizeof *s, trigger_key_compare);
         bool is_new = s->lease.token == 0;
         if (is_new && parent && parent->verdict == TRIGGER_FORGET)
             parent->verdict = TRIGGER_SKIP; /* its row is the proof that it was not lost */

@@ -1,5 +1,6 @@
 /* Lists the backups and recovery windows, and computes when each is due for a test restore. */
 #include "base/assert.h"
+#include "base/sort.h"
 #include "proto/bytes.h"
 #include "schema/recovery.h"
 #include "scrubber/shell_verify_private.h"
@@ -120,7 +121,7 @@ tc_err verify__begin(struct round *r) {
     add_windows(r, &tables, &checks);
     for (size_t i = 0; i < r->count; i++)
         verify__schedule(r, &r->subjects[i]);
-    qsort(r->subjects, r->count, sizeof *r->subjects, by_due);
+    tc_sort(r->subjects, r->count, sizeof *r->subjects, by_due);
     return TC_OK;
 }
 

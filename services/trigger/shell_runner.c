@@ -1,6 +1,7 @@
 #include "shell_runner.h"
 
 #include "base/minmax.h"
+#include "base/sort.h"
 #include "proto/bytes.h"
 #include "shell_job.h"
 
@@ -34,7 +35,7 @@ static void apply_plan(struct runner *r, const struct tc_buf *plan) {
     for (size_t i = 0; i < r->job_count; i++) {
         struct trigger_task *t = &r->jobs[i]->task;
         struct trigger_shard *s =
-            count ? bsearch(&t->shard.key, shards, count, sizeof *s, trigger_key_compare) : NULL;
+            tc_search(&t->shard.key, shards, count, sizeof *s, trigger_key_compare);
         trigger_task_replan(t, s);
         unserved |= !t->holds_lease;
         if (s)

@@ -1,11 +1,10 @@
 #include "shell_sources.h"
 
+#include "base/sort.h"
 #include "identity/admin/admin.h"
 #include "schema/capture.h"
 #include "trigger/plan.h"
 #include "trigger/secrets.h"
-
-#include <stdlib.h>
 
 enum {
     RING_RETRY_MS = 15000, /* a key service that hangs delays the planner */
@@ -64,7 +63,7 @@ static tc_err read_streams(struct sources *s) {
             return TC_ECORRUPT;
     }
     s->stream_count = records.count;
-    qsort(s->streams, s->stream_count, sizeof *s->streams, compare_streams);
+    tc_sort(s->streams, s->stream_count, sizeof *s->streams, compare_streams);
     return TC_OK;
 }
 

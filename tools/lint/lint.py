@@ -55,6 +55,8 @@ BANNED = {
     "atol": "parse with a check", "alloca": "an arena", "system": "posix_spawn", "rand": "tc_prng", "srand": "tc_prng",
     "localtime": "gmtime_r", "gmtime": "gmtime_r", "strerror": "strerrordesc_np or a tc_err", "usleep": "a timer",
 }
+# UBSan finds a null array only in the runs that have one. Tests may call these directly.
+BANNED_IN_PROGRAMS = {"qsort": "tc_sort", "bsearch": "tc_search"}
 GRPC_ONLY_IN = ("lib/rpc",)
 
 findings = []
@@ -115,10 +117,13 @@ def check_includes(path, raw):
 
 
 def check_bans(path, code):
+    name = path.relative_to(ROOT).as_posix()
+    is_exempt = name.startswith(("tests/", "bench/", "lib/base/sort.c"))
+    banned = BANNED if is_exempt else BANNED | BANNED_IN_PROGRAMS
     for n, line in enumerate(code.split("\n"), 1):
         for m in re.finditer(r"(?<![\w.>])([a-z]+)\s*\(", line):
-            if m.group(1) in BANNED:
-                report(path, n, "banned", f"{m.group(1)}: use {BANNED[m.group(1)]}")
+            if m.group(1) in banned:
+                report(path, n, "banned", f"{m.group(1)}: use {banned[m.group(1)]}")
         if layer_of(path) == "core" and re.search(r"\b(float|double)\b", line):
             report(path, n, "purity", "no floating point in lib/core")
         if layer_of(path) == "core" and re.search(r"(?<!\w)(malloc|calloc|realloc|free)\s*\(", line):

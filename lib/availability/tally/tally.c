@@ -1,6 +1,7 @@
 #include "availability/tally/tally.h"
 
 #include "base/assert.h"
+#include "base/sort.h"
 #include "proto/bytes.h"
 
 #include <stdlib.h>
@@ -191,7 +192,7 @@ void availability_tally_pack(const struct availability_tally *t, bool as_totals,
     size_t count = 0;
     for (size_t at = 0; tc_map_next(&t->rows, &at, &key, &rows[count]);)
         count++;
-    qsort((void *)rows, count, sizeof *rows, by_table);
+    tc_sort((void *)rows, count, sizeof *rows, by_table);
     for (size_t i = 0; i < count; i++)
         pack_row(rows[i], as_totals, out);
     free((void *)rows);

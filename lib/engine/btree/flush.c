@@ -1,5 +1,7 @@
 #include "engine/btree/btree_private.h"
 
+#include "base/sort.h"
+
 #include <stdlib.h>
 
 /* Writes a checkpoint, possibly concurrently with the owner thread. Frozen tree pages are copied
@@ -30,7 +32,7 @@ static struct btree_frame **sort_frames(const struct btree_checkpoint *c, size_t
     TC_ASSERT(all != NULL);
     for (struct tc_list *l = c->frames.next; l != &c->frames; l = l->next)
         all[n++] = TC_CONTAINER(l, struct btree_frame, link);
-    qsort(all, count, sizeof(struct btree_frame *), compare_write_order);
+    tc_sort(all, count, sizeof(struct btree_frame *), compare_write_order);
     *ret_count = count;
     return all;
 }

@@ -1,5 +1,6 @@
 #include "base/assert.h"
 #include "base/minmax.h"
+#include "base/sort.h"
 #include "engine/rowset/rowset_private.h"
 
 #include <stdlib.h>
@@ -144,7 +145,7 @@ static struct sort_entry *sort_buffer(const struct rowset *s) {
         is_sorted = is_sorted && (i == 0 || compare_keys(&entries[i - 1], &entries[i]) <= 0);
     }
     if (!is_sorted)
-        qsort(entries, s->buffer_count, sizeof *entries, by_key_then_age);
+        tc_sort(entries, s->buffer_count, sizeof *entries, by_key_then_age);
     return entries;
 }
 

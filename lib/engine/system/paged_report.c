@@ -1,6 +1,7 @@
 #include "engine/system/paged_report.h"
 
 #include "base/assert.h"
+#include "base/sort.h"
 #include "engine/system/census.h"
 #include "proto/bytes.h"
 
@@ -67,16 +68,15 @@ static tc_err add_missing(const struct paged_report_source *s, Tercet__Pb__NodeI
     tc_err err = TC_OK;
     if (census == NULL || !census->whole)
         return TC_EUNSUPPORTED;
-    if (known > 0)
-        qsort((void *)report->replicas, known, sizeof(void *), compare_replicas);
+    tc_sort((void *)report->replicas, known, sizeof(void *), compare_replicas);
     for (size_t at = 0; at < census->n_entries;) {
         Tercet__Pb__NodeInfoRequest request = TERCET__PB__NODE_INFO_REQUEST__INIT;
         uint64_t ids[GROUPS_PER_PAGE];
         request.group_ids = ids;
         for (; at < census->n_entries && request.n_group_ids < GROUPS_PER_PAGE;
              at += CENSUS_ENTRY_WORDS)
-            if (known == 0 || bsearch(&census->entries[at], (void *)report->replicas, known,
-                                      sizeof(void *), compare_id_with_replica) == NULL)
+            if (tc_search(&census->entries[at], (void *)report->replicas, known, sizeof(void *),
+                          compare_id_with_replica) == NULL)
                 ids[request.n_group_ids++] = census->entries[at];
         if (request.n_group_ids == 0)
             break;

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/buf.h"
 #include "base/probe.h"
+#include "base/sort.h"
 #include "engine/wal/private.h"
 
 #include <stdlib.h>
@@ -111,13 +112,13 @@ struct wal_fetch *wal_fetch_oldest(const struct wal *w, uint64_t copy_max_bytes)
     if (list.len > 0)
         memcpy(f->entries, list.data, list.len);
     tc_buf_deinit(&list);
-    qsort(f->entries, f->count, sizeof f->entries[0], by_lsn);
+    tc_sort(f->entries, f->count, sizeof f->entries[0], by_lsn);
     return f;
 }
 
 const struct wal_item *wal__fetched_item(const struct wal_fetch *f, const struct wal_item *item) {
     const struct fetched key = {.item = *item};
-    const struct fetched *e = bsearch(&key, f->entries, f->count, sizeof key, by_lsn);
+    const struct fetched *e = tc_search(&key, f->entries, f->count, sizeof key, by_lsn);
     return e ? &e->item : NULL;
 }
 

@@ -1,6 +1,7 @@
 #include "engine/wal/index.h"
 
 #include "base/assert.h"
+#include "base/sort.h"
 
 #include <stdlib.h>
 
@@ -313,7 +314,7 @@ uint64_t *wal__index_group_ids(const struct wal_index *x, size_t *ret_count) {
     void *value;
     while (tc_map_next(&x->groups, &at, &key, &value))
         group_ids[count++] = ((struct wal_group_index *)value)->group_id;
-    qsort(group_ids, count, sizeof *group_ids, compare_group_ids);
+    tc_sort(group_ids, count, sizeof *group_ids, compare_group_ids);
     *ret_count = count;
     return group_ids;
 }

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/probe.h"
+#include "base/sort.h"
 
 #include <stdlib.h>
 
@@ -120,7 +121,7 @@ static int by_seq(const void *a, const void *b) {
 /* Move the segments that the log no longer needed to the front of the free list, oldest first. */
 static void drop_finished(struct recovery *r) {
     struct wal *w = r->w;
-    qsort(r->segments, r->count, sizeof *r->segments, by_seq);
+    tc_sort(r->segments, r->count, sizeof *r->segments, by_seq);
     uint32_t first = 0;
     while (first < r->count && r->segments[first].seq < r->oldest_seq)
         first++;

@@ -1,4 +1,5 @@
 #include "base/assert.h"
+#include "base/sort.h"
 #include "env/sim/private.h"
 
 #include <stdlib.h>
@@ -82,7 +83,7 @@ static void crash_files(struct sim_fs *s) {
     void *node;
     while (n < count && tc_map_next(&s->names, &at, &paths[n], &node))
         n++;
-    qsort(paths, n, sizeof *paths, by_path);
+    tc_sort(paths, n, sizeof *paths, by_path);
     for (size_t i = 0; i < n; i++)
         sim__node_crash(s, tc_map_get(&s->names, paths[i]));
     free(paths);

@@ -1,4 +1,5 @@
 #include "base/assert.h"
+#include "base/sort.h"
 #include "env/sim/private.h"
 
 #include <stdlib.h>
@@ -144,7 +145,7 @@ static void build_listing(struct sim_fs *s, struct tc_slice dir, struct tc_buf *
         found[count] = child_name(key, dir);
         count += found[count] != NULL;
     }
-    qsort(found, count, sizeof *found, by_name);
+    tc_sort(found, count, sizeof *found, by_name);
     for (size_t i = 0; i < count; i++) {
         tc_buf_append(listing, found[i], strlen(found[i]) + 1);
         free(found[i]);

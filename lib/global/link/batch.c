@@ -1,6 +1,7 @@
 /* Sends a cursor's rows until the peer has acknowledged them, and then records the progress. */
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "base/sort.h"
 #include "global/link/link_private.h"
 #include "proto/checksum.h"
 
@@ -220,7 +221,7 @@ static int by_key_newest_first(const void *left, const void *right) {
 
 /* Sort the rows, keep the newest one for each key, and return their number. */
 static size_t keep_newest(Tercet__Pb__GlobalRow **rows, size_t count) {
-    qsort(rows, count, sizeof(Tercet__Pb__GlobalRow *), by_key_newest_first);
+    tc_sort(rows, count, sizeof(Tercet__Pb__GlobalRow *), by_key_newest_first);
     size_t kept = 1;
     for (size_t i = 1; i < count; i++)
         if (!tc_slice_eq(proto_slice(rows[i]->key), proto_slice(rows[kept - 1]->key)))

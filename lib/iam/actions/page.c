@@ -3,8 +3,7 @@
 #include "iam/actions/op.h"
 
 #include "base/minmax.h"
-
-#include <stdlib.h>
+#include "base/sort.h"
 
 void iam__add_row(struct iam__op *op, const char *key, const void *item) {
     if (strcmp(key, iam__get_or(op, "Marker", "")) >= 0)
@@ -31,8 +30,7 @@ struct iam__rows iam__page(struct iam__op *op) {
     size_t max = iam__get_number(op, "MaxItems", IAM__PAGE_ROWS_DEFAULT);
     if (op->page_rows_max > 0)
         max = min_u64(max, op->page_rows_max);
-    if (count > 0)
-        qsort(rows, count, sizeof *rows, compare_rows);
+    tc_sort(rows, count, sizeof *rows, compare_rows);
     iam_reply_bool(op->reply, "IsTruncated", count > max);
     if (count > max)
         iam_reply_text(op->reply, "Marker", rows[max].key);

@@ -6,6 +6,7 @@
  */
 #include "base/assert.h"
 #include "base/probe.h"
+#include "base/sort.h"
 #include "scrub/run/archive_private.h"
 
 #include <inttypes.h>
@@ -113,7 +114,7 @@ static tc_err collect_ancestors(struct ancestry *l, uint64_t group_id) {
     TC_TRY(add_parent(l, group_id, UINT64_MAX));
     for (uint32_t at = 0; at < l->count; at++)
         TC_TRY(add_parents(l, at));
-    qsort(l->groups, l->count, sizeof *l->groups, by_base);
+    tc_sort(l->groups, l->count, sizeof *l->groups, by_base);
     return TC_OK;
 }
 

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
+#include "base/sort.h"
 #include "engine/archive/tails.h"
 #include "engine/archive/trim.h"
 #include "scrub/run/run_private.h"
@@ -160,7 +161,7 @@ static void keep_parents(struct collection *r) {
             for (int side = 0; side < 2 && r->at[i].stays && r->at[i].needs_parents; side++) {
                 const struct archived_group key = {.group_id = r->at[i].parents[side]};
                 struct archived_group *parent =
-                    bsearch(&key, r->at, r->count, sizeof key, by_group_id);
+                    tc_search(&key, r->at, r->count, sizeof key, by_group_id);
                 changed |= parent && !parent->stays;
                 if (parent)
                     parent->stays = true;
@@ -213,7 +214,7 @@ static bool is_ended(void *user, const char *name) {
     const struct collection *r = user;
     const struct archived_group key = {.group_id =
                                            strtoull(name + strlen(MARKER_PREFIX), NULL, 16)};
-    const struct archived_group *e = bsearch(&key, r->at, r->count, sizeof key, by_group_id);
+    const struct archived_group *e = tc_search(&key, r->at, r->count, sizeof key, by_group_id);
     return e != NULL && e->ended;
 }
 

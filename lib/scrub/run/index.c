@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/map.h"
+#include "base/sort.h"
 #include "core/index/index.h"
 #include "proto/bytes.h"
 
@@ -76,7 +77,7 @@ static const char *find_side_groups(const struct scrub_nodes *n, uint64_t table_
             return "a group has no leader";
         s->count++;
     }
-    qsort(s->group, s->count, sizeof s->group[0], by_start);
+    tc_sort(s->group, s->count, sizeof s->group[0], by_start);
     return covers_key_space(s) ? NULL : "its partitions are changing";
 }
 

@@ -1,6 +1,7 @@
 #include "scrub/run/run_private.h"
 
 #include "base/assert.h"
+#include "base/sort.h"
 #include "engine/system/paged_report.h"
 #include "proto/bytes.h"
 
@@ -46,9 +47,9 @@ static void build_indexes(struct scrub_nodes *n) {
     TC_ASSERT(n->by_group != NULL && n->by_table != NULL);
     for (size_t i = 0; i < n->count; i++)
         add_replicas(n, &n->node[i]);
-    qsort(n->by_group, n->replica_count, sizeof *n->by_group, by_group);
+    tc_sort(n->by_group, n->replica_count, sizeof *n->by_group, by_group);
     memcpy(n->by_table, n->by_group, n->replica_count * sizeof *n->by_table);
-    qsort(n->by_table, n->replica_count, sizeof *n->by_table, by_table);
+    tc_sort(n->by_table, n->replica_count, sizeof *n->by_table, by_table);
 }
 
 /* Return the replicas from the first one whose group ID is at least group_id. `all` is sorted by

@@ -4,6 +4,7 @@
 #include "base/buf.h"
 #include "base/hash.h"
 #include "base/map.h"
+#include "base/sort.h"
 
 #include <stdlib.h>
 
@@ -149,8 +150,7 @@ static size_t queue_length(const struct scrub_schedule *s) {
 void scrub_schedule_end(struct scrub_schedule *s, bool is_complete) {
     struct tc_slice key;
     void *value;
-    if (queue_length(s) > 0)
-        qsort(s->queue.data, queue_length(s), sizeof(struct waiting), by_turn);
+    tc_sort(s->queue.data, queue_length(s), sizeof(struct waiting), by_turn);
     for (size_t at = 0; is_complete && tc_map_next(&s->records, &at, &key, &value);) {
         struct record *r = value;
         if (r->plan == s->plan)

@@ -2,6 +2,7 @@
 #include "transfer/format/csv_private.h"
 
 #include "base/assert.h"
+#include "base/sort.h"
 #include "base/utf8.h"
 
 #include <stdlib.h>
@@ -160,7 +161,7 @@ static tc_err check_columns(struct transfer_csv *c) {
                 c, TC_ETYPE,
                 "the name of column %zu is too long or is not UTF-8; rename the column", i + 1);
     }
-    qsort(sorted, c->column_count, sizeof *sorted, compare_columns);
+    tc_sort(sorted, c->column_count, sizeof *sorted, compare_columns);
     for (size_t i = 1; i < c->column_count && err == TC_OK; i++)
         if (sorted[i].name.len > 0 && compare_columns(&sorted[i - 1], &sorted[i]) == 0)
             err = csv__reject(c, TC_ETYPE, "two columns are named \"%s\"; rename one of them",

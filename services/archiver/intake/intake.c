@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
+#include "base/sort.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -413,7 +414,7 @@ void intake_each_group(struct intake *in,
     void *value;
     while (tc_map_next(&in->groups, &at, &key, &value))
         all[count++] = value;
-    qsort((void *)all, count, sizeof *all, by_group_id);
+    tc_sort((void *)all, count, sizeof *all, by_group_id);
     for (size_t i = 0; i < count; i++) {
         const struct archive_manifest *m = &all[i]->manifest;
         uint64_t chain = 0;

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
+#include "base/sort.h"
 
 #include <stdlib.h>
 
@@ -187,7 +188,7 @@ static uint32_t encode_pieces(struct draft *d, struct tc_buf *pieces) {
     uint32_t count = 0;
     if (all == NULL)
         return 0;
-    qsort(all, len, sizeof *all, by_group_id);
+    tc_sort(all, len, sizeof *all, by_group_id);
     for (size_t i = 0; i < len; i++, count++) {
         struct piece p = all[i];
         if (i + 1 < len && all[i + 1].group_id == p.group_id) {

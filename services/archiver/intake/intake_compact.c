@@ -2,6 +2,7 @@
 #include "archiver/intake/intake_private.h"
 
 #include "base/minmax.h"
+#include "base/sort.h"
 
 #include <stdlib.h>
 
@@ -56,8 +57,7 @@ static void list_due_tails(struct intake *in, uint64_t now_ms) {
         if (is_due(in, tail, now_ms))
             tc_buf_append(&all, &(struct due_tail){tail->entries.len, tail->run.group_id},
                           sizeof(struct due_tail));
-    if (all.len > 0)
-        qsort(all.data, all.len / sizeof(struct due_tail), sizeof(struct due_tail), by_bytes);
+    tc_sort(all.data, all.len / sizeof(struct due_tail), sizeof(struct due_tail), by_bytes);
     size_t len = min_u64(all.len, DUE_TAILS_MAX * sizeof(struct due_tail));
     tc_buf_append_slice(&in->due_tails, tc_slice_from(tc_buf_slice(&all), all.len - len));
     tc_buf_deinit(&all);

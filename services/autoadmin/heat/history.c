@@ -1,6 +1,7 @@
 /* Records and expires the history. */
 #include "base/assert.h"
 #include "base/minmax.h"
+#include "base/sort.h"
 #include "core/heat/heat.h"
 #include "core/item/capacity.h"
 #include "history_private.h"
@@ -350,7 +351,7 @@ size_t history_trim(struct history *h, size_t bytes_max) {
         tables[count++] = t;
     }
     if (bytes > bytes_max)
-        qsort(tables, count, sizeof(void *), by_recent_units);
+        tc_sort(tables, count, sizeof(void *), by_recent_units);
     for (size_t i = 0; i < count && bytes > bytes_max; i++) {
         bytes -= table_bytes(tables[i]);
         history_forget(h, tables[i]->id);

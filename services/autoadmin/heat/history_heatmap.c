@@ -3,10 +3,9 @@
  * consecutive ones share a row, and the partitions that cover the same rows share a band. */
 #include "base/assert.h"
 #include "base/minmax.h"
+#include "base/sort.h"
 #include "history_private.h"
 #include "proto/arena.h"
-
-#include <stdlib.h>
 
 struct grid {
     struct tc_arena *arena;
@@ -40,7 +39,7 @@ static void choose_rows(struct grid *g, const struct history_table *t) {
     for (size_t i = 0; i < t->track_count; i++)
         if (t->tracks[i].to > g->from)
             keys[count++] = tc_buf_slice(&t->tracks[i].start);
-    qsort(keys, count, sizeof *keys, by_key);
+    tc_sort(keys, count, sizeof *keys, by_key);
     for (size_t i = 1; i < count; i++)
         if (!tc_slice_eq(keys[i], keys[distinct - 1]))
             keys[distinct++] = keys[i];

@@ -2,11 +2,10 @@
 
 #include "base/assert.h"
 #include "base/minmax.h"
+#include "base/sort.h"
 #include "core/plan/balance.h"
 #include "core/plan/heal.h"
 #include "model_private.h"
-
-#include <stdlib.h>
 
 enum {
     TROUBLED_MAX = PLAN_ACTIONS_MAX,
@@ -247,8 +246,7 @@ void model_focus_begin(struct model *m, const struct model_focus_request *q,
     copy_totals(m, nodes);
     if (q->survey || q->balance)
         take_candidates(m, s, f);
-    if (f->group_count > 0)
-        qsort((void *)f->groups, f->group_count, sizeof(void *), by_group_id);
+    tc_sort((void *)f->groups, f->group_count, sizeof(void *), by_group_id);
 }
 
 void model_focus_rest(struct model *m, const struct model_focus *f, struct plan_node *nodes,

@@ -1,5 +1,6 @@
 /* The copies of the system records. */
 #include "base/assert.h"
+#include "base/sort.h"
 #include "model_private.h"
 
 #include <stdlib.h>
@@ -122,7 +123,7 @@ struct system_record *model_list(const struct model *m, enum model_kind kind,
     *ret_count = 0;
     for (size_t at = 0; tc_map_next(&m->records[kind], &at, &name, &stored);)
         all[(*ret_count)++] = ((struct stored *)stored)->record;
-    qsort(all, *ret_count, sizeof *all, by_name);
+    tc_sort(all, *ret_count, sizeof *all, by_name);
     return all;
 }
 

@@ -1,11 +1,10 @@
 #include "shell_groups.h"
 
+#include "base/sort.h"
 #include "core/heat/heat.h"
 #include "engine/store/state_text.h"
 #include "proto/bytes.h"
 #include "shell_observe_private.h"
-
-#include <stdlib.h>
 
 enum {
     /* Per group, because their keys are unavailable while a merge copies them. */
@@ -49,8 +48,7 @@ static struct reports collect_reports(struct shell_view *v) {
         for (size_t k = 0; v->reports[i] && k < v->reports[i]->n_replicas; k++)
             if (has_mark(v, v->reports[i]->replicas[k], MODEL_FOCUSED))
                 all.at[all.count++] = (struct reported){v->reports[i]->replicas[k], i};
-    if (all.count)
-        qsort(all.at, all.count, sizeof *all.at, by_group_id_replica_id);
+    tc_sort(all.at, all.count, sizeof *all.at, by_group_id_replica_id);
     return all;
 }
 

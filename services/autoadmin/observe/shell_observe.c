@@ -1,12 +1,11 @@
 /* Builds one round's view. */
 #include "base/assert.h"
+#include "base/sort.h"
 #include "proto/recovery.pb-c.h"
 #include "schema/backup.h"
 #include "shell_encryption.h"
 #include "shell_groups.h"
 #include "shell_observe_private.h"
-
-#include <stdlib.h>
 
 void *shell_view_alloc(struct shell_view *v, size_t count, size_t size) {
     void *memory = tc_arena_calloc(&v->arena, count ? count : 1, size);
@@ -37,8 +36,7 @@ static int compare_partition(const void *group_id, const void *partition) {
 bool shell_view_partition(const struct shell_view *v, uint64_t group_id, size_t *ret_at) {
     const struct plan_partition *all = v->snapshot.partitions;
     const struct plan_partition *p =
-        all ? bsearch(&group_id, all, v->snapshot.partition_count, sizeof *all, compare_partition)
-            : NULL;
+        tc_search(&group_id, all, v->snapshot.partition_count, sizeof *all, compare_partition);
     *ret_at = p ? (size_t)(p - all) : 0;
     return p != NULL;
 }

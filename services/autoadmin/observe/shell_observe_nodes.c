@@ -1,10 +1,9 @@
 /* Adds the nodes and the system group to the snapshot, from the nodes' reports. */
+#include "base/sort.h"
 #include "catalog/stores.h"
 #include "core/heal/heal.h"
 #include "proto/bytes.h"
 #include "shell_observe_private.h"
-
-#include <stdlib.h>
 
 static bool marked_draining(const struct shell_view *v, const char *node) {
     for (size_t i = 0; i < v->mark_records.count; i++) {
@@ -117,7 +116,7 @@ void shell_view_add_nodes(struct shell_view *v, const struct catalog *system,
     v->by_name = shell_view_alloc(v, count, sizeof(void *));
     for (size_t i = 0; i < count; i++)
         v->by_name[i] = &nodes[i];
-    qsort((void *)v->by_name, count, sizeof(void *), by_name);
+    tc_sort((void *)v->by_name, count, sizeof(void *), by_name);
     v->snapshot.nodes = v->nodes = nodes;
     v->snapshot.pace = limits->pace;
 }

@@ -6,9 +6,8 @@
 #include "admin/repair.h"
 #include "base/assert.h"
 #include "base/minmax.h"
+#include "base/sort.h"
 #include "status/inventory.h"
-
-#include <stdlib.h>
 
 enum {
     NAMES_AGE_MAX_MS = 30000,
@@ -129,7 +128,7 @@ static void emit_repairs(struct view *v, struct roster_members stores,
     struct groups groups;
     /* Stores report in the order of the request, and admin/groups.h needs ascending ids. */
     memcpy(ids, inventory->listed, sizeof ids);
-    qsort(ids, inventory->listed_count, sizeof ids[0], compare_ids);
+    tc_sort(ids, inventory->listed_count, sizeof ids[0], compare_ids);
     request.group_ids = ids;
     request.n_group_ids = inventory->listed_count;
     request_info(v, stores, &request);

@@ -2,11 +2,11 @@
 
 #include "base/assert.h"
 #include "base/minmax.h"
+#include "base/sort.h"
 #include "env/posix/posix.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     PAGE_ROWS = 10,
@@ -59,8 +59,7 @@ tc_err record_list_emit(struct record_list *list, record_row_fn *emit_row) {
     TC_TRY(view_number(list->view, "offset", 0, UINT32_MAX, &offset));
     if (offset >= list->count)
         offset = list->count > 0 ? (list->count - 1) / PAGE_ROWS * PAGE_ROWS : 0;
-    if (list->count > 0)
-        qsort(list->rows, list->count, sizeof *list->rows, compare_rows);
+    tc_sort(list->rows, list->count, sizeof *list->rows, compare_rows);
     while (urgent < list->count && list->rows[urgent].urgent)
         urgent++;
 

@@ -6,11 +6,11 @@
 #include "list.h"
 
 #include "base/assert.h"
+#include "base/sort.h"
 #include "proto/arena.h"
 #include "tracing/slowest.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 enum {
     MS_NS = 1000000,
@@ -78,7 +78,7 @@ static void emit_slowest(struct roster_members routers, struct tc_arena *arena) 
             if (reply->traces[k]->n_spans > 0)
                 found[count++] = (struct found){reply->traces[k], routers.at[i].node};
     }
-    qsort(found, count, sizeof *found, slowest_first);
+    tc_sort(found, count, sizeof *found, slowest_first);
     emit_array("requests");
     for (size_t i = 0; i < count && i < TRACING_SLOWEST_LISTED; i++)
         emit_request(&found[i]);

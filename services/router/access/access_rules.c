@@ -1,7 +1,7 @@
 /* Each operation's declaration of the permissions that it needs. */
 #include "router/access/access_private.h"
 
-#include <stdlib.h>
+#include "base/sort.h"
 
 /* Sorted by name, for binary search. */
 static const struct access_rule rules[] = {
@@ -82,5 +82,5 @@ static int name_order(const void *name, const void *row) {
 }
 
 const struct access_rule *access__rule(const struct api_op_info *op) {
-    return bsearch(op->name, rules, sizeof rules / sizeof *rules, sizeof *rules, name_order);
+    return tc_search(op->name, rules, sizeof rules / sizeof *rules, sizeof *rules, name_order);
 }

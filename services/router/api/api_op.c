@@ -1,8 +1,7 @@
 #include "router/api/api_op.h"
 
 #include "base/assert.h"
-
-#include <stdlib.h>
+#include "base/sort.h"
 
 /* Sorted by name within each API (DynamoDB, then Streams), for binary search. */
 #define BUILT(op_name, op, shape, check)                                                           \
@@ -118,8 +117,8 @@ static int name_order(const void *key, const void *row) {
 static const struct api_op_info *find_console_op(struct tc_slice target) {
     if (!tc_slice_eq(tc_slice_cut(&target, '.'), TC_SLICE_LIT("TercetConsole")))
         return NULL;
-    return bsearch(&target, console_ops, sizeof console_ops / sizeof *console_ops,
-                   sizeof *console_ops, name_order);
+    return tc_search(&target, console_ops, sizeof console_ops / sizeof *console_ops,
+                     sizeof *console_ops, name_order);
 }
 
 const struct api_op_info *api_op_find(struct tc_slice target) {
@@ -131,7 +130,7 @@ const struct api_op_info *api_op_find(struct tc_slice target) {
     struct tc_slice name = tc_slice_from(target, is_streams ? streams.len : tables.len);
     const struct api_op_info *first = is_streams ? ops + OP_COUNT - STREAMS_COUNT : ops;
     size_t count = is_streams ? STREAMS_COUNT : OP_COUNT - STREAMS_COUNT;
-    const struct api_op_info *op = bsearch(&name, first, count, sizeof *first, name_order);
+    const struct api_op_info *op = tc_search(&name, first, count, sizeof *first, name_order);
     TC_ASSERT(op == NULL || op->streams == is_streams);
     return op;
 }

@@ -10,6 +10,7 @@
 #include "base/name_text.h"
 #include "base/prng.h"
 #include "base/reader.h"
+#include "base/sort.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -176,6 +177,21 @@ static void names_in_messages_keep_nul(void **state) {
     assert_int_equal(strlen(tc_name_text(tc_slice(name, sizeof name)).text), 255 * 6);
 }
 
+static int by_value(const void *a, const void *b) {
+    return *(const uint8_t *)a - *(const uint8_t *)b;
+}
+
+static void sort_and_search_accept_a_null_array(void **state) {
+    (void)state;
+    uint8_t values[] = {3, 1, 2};
+    const uint8_t key = 3;
+    tc_sort(NULL, 0, 1, by_value);
+    assert_null(tc_search(&key, NULL, 0, 1, by_value));
+    tc_sort(values, sizeof values, 1, by_value);
+    assert_ptr_equal(tc_search(&key, values, sizeof values, 1, by_value), &values[2]);
+    assert_null(tc_search(&key, values, 2, 1, by_value));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(buffer_shrinks_when_mostly_empty),
@@ -189,6 +205,7 @@ int main(void) {
         cmocka_unit_test(slices_order_like_keys),
         cmocka_unit_test(ascii_ignores_only_the_case_of_letters),
         cmocka_unit_test(names_in_messages_keep_nul),
+        cmocka_unit_test(sort_and_search_accept_a_null_array),
         cmocka_unit_test(prng_stays_in_bounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,7 @@
 #include "engine/store/index/delivery.h"
 
 #include "base/assert.h"
+#include "base/sort.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/index/backfill.h"
 #include "engine/store/index/outbox.h"
@@ -113,7 +114,7 @@ static void sort_rows(struct delivery *d) {
         d->rows[i].key.data = d->bytes.data + d->rows[i].key_at;
         d->rows[i].item.data = d->bytes.data + d->rows[i].item_at;
     }
-    qsort(d->rows, d->row_count, sizeof *d->rows, compare_rows);
+    tc_sort(d->rows, d->row_count, sizeof *d->rows, compare_rows);
 }
 
 /* Return how many rows, starting at `first`, fit in one request. */

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "base/sort.h"
 #include "core/entry/entry.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
@@ -185,7 +186,7 @@ void store__split_recovered(struct store *s) {
     for (size_t i = 0; i < s->replica_count; i++)
         if (s->replicas[i]->paxos && s->replicas[i]->desc->parent_group_id)
             children[count++] = s->replicas[i];
-    qsort((void *)children, count, sizeof(struct replica *), by_base);
+    tc_sort((void *)children, count, sizeof(struct replica *), by_base);
     for (size_t i = 0; i < count; i++)
         recover_child(children[i]);
     free((void *)children);

@@ -1,10 +1,10 @@
 #include "base/assert.h"
+#include "base/sort.h"
 #include "router/api/decode/api_decode_private.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 static struct api_path_step *push_path_step(struct api_decoder *d) {
     TC_ASSERT(d->path_depth < API_PATH_DEPTH_MAX);
@@ -286,7 +286,7 @@ tc_err api__check_unique(struct api_decoder *d, const struct api_list *list, siz
     const uint8_t *at = list->items;
     for (size_t i = 0; i < list->count; i++)
         keys[i] = *(const struct tc_slice *)(const void *)(at + i * struct_bytes);
-    qsort(keys, list->count, sizeof *keys, key_order);
+    tc_sort(keys, list->count, sizeof *keys, key_order);
     for (size_t i = 1; i < list->count; i++)
         if (tc_slice_eq(keys[i - 1], keys[i]))
             return api__serialization(d, "Duplicate attribute name in a map");

@@ -3,6 +3,7 @@
  * unprocessed. */
 #include "router/exec/batches/exec_batch.h"
 
+#include "base/sort.h"
 #include "router/exec/exec_checksum.h"
 
 #include <stdlib.h>
@@ -252,7 +253,7 @@ static bool has_duplicates(struct batch *b) {
     TC_ASSERT(sorted != NULL);
     for (size_t i = 0; i < b->part_count; i++)
         sorted[i] = &b->parts[i];
-    qsort(sorted, b->part_count, sizeof(void *), by_key);
+    tc_sort(sorted, b->part_count, sizeof(void *), by_key);
     for (size_t i = 1; i < b->part_count; i++)
         if (by_key(&sorted[i - 1], &sorted[i]) == 0)
             return true;

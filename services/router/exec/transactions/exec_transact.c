@@ -3,12 +3,12 @@
 #include "router/exec/transactions/exec_transact.h"
 
 #include "base/hash.h"
+#include "base/sort.h"
 #include "core/expr/expr_size.h"
 #include "router/api/partiql/api_partiql.h"
 #include "router/exec/exec_checksum.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 static void programs_deinit(struct exec_programs *p) {
     tc_buf_deinit(&p->condition);
@@ -101,7 +101,7 @@ static int by_key(const void *a, const void *b) {
 static bool has_duplicates(struct transact *t) {
     for (size_t i = 0; i < t->count; i++)
         t->sorted[i] = &t->actions[i];
-    qsort(t->sorted, t->count, sizeof(void *), by_key);
+    tc_sort(t->sorted, t->count, sizeof(void *), by_key);
     for (size_t i = 1; i < t->count; i++)
         if (by_key(&t->sorted[i - 1], &t->sorted[i]) == 0)
             return true;
