@@ -124,7 +124,8 @@ static struct reshape_action delete_copies(const struct reshape_view *v, uint32_
                        "a store is keeping the parent for client retries or until it is archived");
 }
 
-/* Stores refuse to delete a parent that may still be needed, so waiting here only saves calls. */
+/* A store knows only whether it needs a parent itself. A store that restarts before its child is
+ * built also needs the parent's quorum, so all stores keep the parent until then. */
 static struct reshape_action next_when_retiring(const struct reshape_view *v) {
     if (v->children[0].listed && lost_its_seal(v, 0))
         return enter_step(RESHAPE_MAKING);

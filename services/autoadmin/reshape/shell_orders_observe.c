@@ -26,10 +26,11 @@ static void count_members(const struct shell_view *v, const Tercet__Pb__ReplicaI
         const Tercet__Pb__Member *m = p->members[i];
         const Tercet__Pb__ReplicaInfo *r =
             replica_on(v, shell_view_node(v, m->node), p->group_id, m->replica_id);
-        /* A replica whose snapshot fails to arrive is built from the parents after all. */
-        g->present +=
-            r && !starts_with(r->state, "building") && !starts_with(r->state, "installing");
-        g->durable += r && (starts_with(r->state, "ok") || starts_with(r->state, "stalled"));
+        const bool has_tree =
+            r && (starts_with(r->state, "ok") || starts_with(r->state, "stalled"));
+        g->durable += has_tree;
+        /* Any other replica waits for a snapshot, and needs the parents if none arrives. */
+        g->present += has_tree || (r && strcmp(r->state, "log") == 0);
     }
 }
 

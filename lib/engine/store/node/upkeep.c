@@ -54,13 +54,20 @@ static uint64_t trim_target(const struct replica *r) {
     return min_u64(at, store__snapshot_log_floor(r));
 }
 
+/* Return true if the replica's log is about to make the store or the group reject writes. */
+static bool must_trim(const struct replica *r, uint64_t target) {
+    const struct wal *wal = r->store->wal;
+    const struct wal_space space = wal_space(wal);
+    return space.no_room || (space.pressure && wal_trim_clears_oldest(wal, r->group_id, target)) ||
+           r->status.last.index - r->status.base.index > PAXOS_LOG_COUNT_MAX * 3 / 4;
+}
+
 /* A short trim is worth its record if it helps to free a segment. A child of a split or merge that
- * has no B-tree yet needs its whole log to build one, so it trims only when space runs out. */
+ * has no B-tree yet needs its whole log to build one. */
 static bool is_worth_trimming(const struct replica *r, uint64_t target) {
     const struct store *s = r->store;
     if (r->status.log_only && !r->desc->learner)
-        return wal_space(s->wal).pressure ||
-               r->status.last.index - r->status.base.index > PAXOS_LOG_COUNT_MAX * 3 / 4;
+        return must_trim(r, target);
     return target >= r->status.base.index + TRIM_ENTRIES_MIN || wal_space(s->wal).pressure ||
            (store__schedule_has_spare_time(s) &&
             wal_trim_clears_oldest(s->wal, r->group_id, target));

@@ -62,12 +62,24 @@ static bool right_needed(const struct replica *r) {
     return merged->state == REPLICA_BUILDING || is_recent(r, merged->data.opened_ns);
 }
 
+static bool waits_for_children(const struct replica *r) {
+    for (int i = 0; i < 2; i++) {
+        const struct replica *child = store__find(r->store, r->group.seal->group_ids[i]);
+        if (child && child->status.log_only)
+            return true;
+    }
+    return false;
+}
+
 bool store__seal_needed(const struct replica *r) {
     if (r->group.seal == NULL)
         return false;
     if (r->group.seal->type == PAXOS_SEAL)
         return right_needed(r);
-    return !r->group.seal->done || is_recent(r, r->group.seal->done_ns);
+    if (r->group.seal->done)
+        return is_recent(r, r->group.seal->done_ns);
+    /* A damaged parent never applies the entry if its peers are deleted before it is repaired. */
+    return r->state == REPLICA_OK || waits_for_children(r);
 }
 
 /* After a restart, the sealing entry is in the log but is not applied until it is known to be
@@ -89,15 +101,6 @@ tc_err store__seal_apply(struct replica *r, const struct paxos_entry *e, struct 
         r->group.seal->done_ns = store__now_ns(r->store);
     }
     return err;
-}
-
-static bool waits_for_children(const struct replica *r) {
-    for (int i = 0; i < 2; i++) {
-        const struct replica *child = store__find(r->store, r->group.seal->group_ids[i]);
-        if (child && child->status.log_only)
-            return true;
-    }
-    return false;
 }
 
 /* The next tick applies the entry again. A SEAL waits only for its checkpoint and needs no

@@ -15,7 +15,7 @@
 
 /* The process that proposed the entry leads the child immediately, with the ballot that all
  * replicas promised when they created it. */
-void store__split_child_ready(struct replica *c) {
+static void activate_child(struct replica *c) {
     const Tercet__Pb__CreateReplicaRequest *d = c->desc;
     const struct quorum_config *config = paxos_config_at(c->paxos, c->status.base.index);
     struct paxos_event ev = {.type = PAXOS_EV_INSTALLED,
@@ -40,7 +40,16 @@ void store__split_child_ready(struct replica *c) {
     c->reshape.may_begin = false;
     ev = (struct paxos_event){.type = PAXOS_EV_TICK};
     (void)store__group_step(c, &ev);
-    store__seal_wake(store__find(c->store, d->parent_group_id));
+}
+
+void store__split_child_ready(struct replica *c) {
+    if (c->status.base.index == c->desc->base_index) {
+        activate_child(c);
+    } else {
+        c->data.has_stray_files = true;
+        store__replica_request_snapshot(c, "its log was trimmed before its B-tree was built");
+    }
+    store__seal_wake(store__find(c->store, c->desc->parent_group_id));
 }
 
 /* `parent` is the one that was being read when the build failed. */

@@ -94,6 +94,8 @@ static bool keeps_parents(const char *state_of_last) {
 static void parents_stay_until_every_replica_has_its_data(void **state) {
     (void)state;
     assert_false(keeps_parents("ok"));
+    assert_false(keeps_parents("log"));
+    assert_true(keeps_parents("its parent's B-tree is damaged"));
     assert_true(keeps_parents("building"));
     assert_true(keeps_parents("installing"));
 }

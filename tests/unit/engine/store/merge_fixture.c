@@ -56,3 +56,93 @@ void put_in_group(struct cluster *c, int n, uint64_t group_id, int k) {
     tc_buf_deinit(&key);
     tc_buf_deinit(&item);
 }
+
+tc_err request_split(struct cluster *c, int n, bool ahead) {
+    Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
+    uint8_t middle[1] = {0x80};
+    struct tc_buf out = {0};
+    req.group_id = GID;
+    req.key = (ProtobufCBinaryData){.len = 1, .data = middle};
+    req.left_group_id = LEFT;
+    req.right_group_id = RIGHT;
+    req.ahead = ahead;
+    tc_err err = store_split(c->nodes[n].store, &req, &out);
+    tc_buf_deinit(&out);
+    return err;
+}
+
+tc_err request_seal(struct cluster *c, int n, uint64_t left, uint64_t merged,
+                    Tercet__Pb__SealState *ret_state) {
+    Tercet__Pb__SealRequest req = TERCET__PB__SEAL_REQUEST__INIT;
+    struct tc_buf out = {0};
+    req.group_id = RIGHT;
+    req.left_group_id = left;
+    req.merged_group_id = merged;
+    tc_err err = store_seal(c->nodes[n].store, &req, &out);
+    if (err == TC_OK && ret_state) {
+        Tercet__Pb__SealReply *reply = tercet__pb__seal_reply__unpack(NULL, out.len, out.data);
+        *ret_state = reply->state;
+        tercet__pb__seal_reply__free_unpacked(reply, NULL);
+    }
+    tc_buf_deinit(&out);
+    return err;
+}
+
+tc_err request_merge(struct cluster *c, int n, uint64_t right, uint64_t merged,
+                     Tercet__Pb__MergeState *ret_state) {
+    Tercet__Pb__MergeRequest req = TERCET__PB__MERGE_REQUEST__INIT;
+    struct tc_buf out = {0};
+    req.group_id = LEFT;
+    req.right_group_id = right;
+    req.merged_group_id = merged;
+    tc_err err = store_merge(c->nodes[n].store, &req, &out);
+    if (err == TC_OK && ret_state) {
+        Tercet__Pb__MergeReply *reply = tercet__pb__merge_reply__unpack(NULL, out.len, out.data);
+        *ret_state = reply->state;
+        tercet__pb__merge_reply__free_unpacked(reply, NULL);
+    }
+    tc_buf_deinit(&out);
+    return err;
+}
+
+void wait_split(struct cluster *c) {
+    bool done = false;
+    for (int i = 0; i < PATIENCE && !done; i++) {
+        int leader = leader_of(c, GID);
+        if (leader >= 0)
+            (void)request_split(c, leader, /* ahead= */ false);
+        cluster_run(c, STEP_MS);
+        done = leader_of(c, LEFT) >= 0 && leader_of(c, RIGHT) >= 0;
+        for (int n = 0; n < NODES; n++)
+            done = done && state_is(c, n, LEFT, "ok") && state_is(c, n, RIGHT, "ok");
+    }
+    assert_true(done);
+}
+
+void wait_sealed(struct cluster *c) {
+    Tercet__Pb__SealState state = TERCET__PB__SEAL_STATE__SEAL_NONE;
+    for (int i = 0; i < PATIENCE && state != TERCET__PB__SEAL_STATE__SEAL_DONE; i++) {
+        int leader = leader_of(c, RIGHT);
+        if (leader >= 0)
+            (void)request_seal(c, leader, LEFT, MERGED, &state);
+        cluster_run(c, STEP_MS);
+    }
+    assert_int_equal(state, TERCET__PB__SEAL_STATE__SEAL_DONE);
+}
+
+void wait_merged(struct cluster *c) {
+    Tercet__Pb__MergeState state = TERCET__PB__MERGE_STATE__MERGE_NONE;
+    for (int i = 0; i < PATIENCE && state != TERCET__PB__MERGE_STATE__MERGE_DONE; i++) {
+        int leader = leader_of(c, LEFT);
+        if (leader >= 0)
+            (void)request_merge(c, leader, RIGHT, MERGED, &state);
+        cluster_run(c, STEP_MS);
+    }
+    assert_int_equal(state, TERCET__PB__MERGE_STATE__MERGE_DONE);
+}
+
+void wait_state(struct cluster *c, int n, uint64_t group_id, const char *state) {
+    for (int i = 0; i < PATIENCE && !state_is(c, n, group_id, state); i++)
+        cluster_run(c, STEP_MS);
+    assert_true(state_is(c, n, group_id, state));
+}

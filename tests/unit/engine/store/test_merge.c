@@ -10,109 +10,11 @@
 #include <stdlib.h>
 
 enum {
-    LEFT = 20,
-    RIGHT = 21,
-    MERGED = 22,
     KEYS = 40,
     MANY_KEYS = 700,
-    PATIENCE = 400, /* steps of 50 ms */
-    STEP_MS = 50,
 };
 
 static struct cluster cluster;
-
-/* ---- requests */
-
-/* With `ahead`, only prepare the two halves, as a leader requests of its members. */
-static tc_err request_split(struct cluster *c, int n, bool ahead) {
-    Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
-    uint8_t middle[1] = {0x80};
-    struct tc_buf out = {0};
-    req.group_id = GID;
-    req.key = (ProtobufCBinaryData){.len = 1, .data = middle};
-    req.left_group_id = LEFT;
-    req.right_group_id = RIGHT;
-    req.ahead = ahead;
-    tc_err err = store_split(c->nodes[n].store, &req, &out);
-    tc_buf_deinit(&out);
-    return err;
-}
-
-static tc_err request_seal(struct cluster *c, int n, uint64_t left, uint64_t merged,
-                           Tercet__Pb__SealState *ret_state) {
-    Tercet__Pb__SealRequest req = TERCET__PB__SEAL_REQUEST__INIT;
-    struct tc_buf out = {0};
-    req.group_id = RIGHT;
-    req.left_group_id = left;
-    req.merged_group_id = merged;
-    tc_err err = store_seal(c->nodes[n].store, &req, &out);
-    if (err == TC_OK && ret_state) {
-        Tercet__Pb__SealReply *reply = tercet__pb__seal_reply__unpack(NULL, out.len, out.data);
-        *ret_state = reply->state;
-        tercet__pb__seal_reply__free_unpacked(reply, NULL);
-    }
-    tc_buf_deinit(&out);
-    return err;
-}
-
-static tc_err request_merge(struct cluster *c, int n, uint64_t right, uint64_t merged,
-                            Tercet__Pb__MergeState *ret_state) {
-    Tercet__Pb__MergeRequest req = TERCET__PB__MERGE_REQUEST__INIT;
-    struct tc_buf out = {0};
-    req.group_id = LEFT;
-    req.right_group_id = right;
-    req.merged_group_id = merged;
-    tc_err err = store_merge(c->nodes[n].store, &req, &out);
-    if (err == TC_OK && ret_state) {
-        Tercet__Pb__MergeReply *reply = tercet__pb__merge_reply__unpack(NULL, out.len, out.data);
-        *ret_state = reply->state;
-        tercet__pb__merge_reply__free_unpacked(reply, NULL);
-    }
-    tc_buf_deinit(&out);
-    return err;
-}
-
-static void wait_split(struct cluster *c) {
-    bool done = false;
-    for (int i = 0; i < PATIENCE && !done; i++) {
-        int leader = leader_of(c, GID);
-        if (leader >= 0)
-            (void)request_split(c, leader, /* ahead= */ false);
-        cluster_run(c, STEP_MS);
-        done = leader_of(c, LEFT) >= 0 && leader_of(c, RIGHT) >= 0;
-        for (int n = 0; n < NODES; n++)
-            done = done && state_is(c, n, LEFT, "ok") && state_is(c, n, RIGHT, "ok");
-    }
-    assert_true(done);
-}
-
-static void wait_sealed(struct cluster *c) {
-    Tercet__Pb__SealState state = TERCET__PB__SEAL_STATE__SEAL_NONE;
-    for (int i = 0; i < PATIENCE && state != TERCET__PB__SEAL_STATE__SEAL_DONE; i++) {
-        int leader = leader_of(c, RIGHT);
-        if (leader >= 0)
-            (void)request_seal(c, leader, LEFT, MERGED, &state);
-        cluster_run(c, STEP_MS);
-    }
-    assert_int_equal(state, TERCET__PB__SEAL_STATE__SEAL_DONE);
-}
-
-static void wait_merged(struct cluster *c) {
-    Tercet__Pb__MergeState state = TERCET__PB__MERGE_STATE__MERGE_NONE;
-    for (int i = 0; i < PATIENCE && state != TERCET__PB__MERGE_STATE__MERGE_DONE; i++) {
-        int leader = leader_of(c, LEFT);
-        if (leader >= 0)
-            (void)request_merge(c, leader, RIGHT, MERGED, &state);
-        cluster_run(c, STEP_MS);
-    }
-    assert_int_equal(state, TERCET__PB__MERGE_STATE__MERGE_DONE);
-}
-
-static void wait_state(struct cluster *c, int n, uint64_t group_id, const char *state) {
-    for (int i = 0; i < PATIENCE && !state_is(c, n, group_id, state); i++)
-        cluster_run(c, STEP_MS);
-    assert_true(state_is(c, n, group_id, state));
-}
 
 static int setup_unsplit(void **state) {
     struct store_options o = store_options_default();
@@ -329,6 +231,24 @@ static void a_merge_outlasts_damage_to_a_left_replica(void **state) {
     assert_merged(c);
 }
 
+/* Nothing can repair that replica any more, so it never applies its MERGE. */
+static void a_damaged_parent_is_released_once_the_merged_group_has_its_data(void **state) {
+    struct cluster *c = *state;
+    merge_while_checkpoints_hang(c);
+    const int n = (leader_of(c, LEFT) + 1) % NODES;
+    store__replica_damaged(store__find(c->nodes[n].store, LEFT), "a page is unreadable");
+    store__replica_request_snapshot(store__find(c->nodes[n].store, MERGED), "its build failed");
+    c->nodes[n].cut = true;
+    c->jobs_hang = false;
+    cluster_run(c, 35000);
+    for (int i = 1; i < NODES; i++)
+        assert_int_equal(store_delete_replica(c->nodes[(n + i) % NODES].store, LEFT), TC_OK);
+    assert_int_equal(store_delete_replica(c->nodes[n].store, LEFT), TC_EBUSY);
+    c->nodes[n].cut = false;
+    assert_merged(c);
+    assert_int_equal(store_delete_replica(c->nodes[n].store, LEFT), TC_OK);
+}
+
 /* If every store gave up its own build, none of them could send a snapshot. */
 static void a_merge_outlasts_slow_checkpoints_on_all_nodes(void **state) {
     struct cluster *c = *state;
@@ -414,6 +334,20 @@ static void builds_resume_when_the_only_copy_goes_down(void **state) {
     put_in_group(c, leader_of(c, MERGED), MERGED, 0);
 }
 
+static void a_full_log_spares_a_waiting_replica_if_its_trim_frees_nothing(void **state) {
+    struct cluster *c = *state;
+    static char value[256 << 10];
+    memset(value, 'v', sizeof value - 1);
+    for (int n = 0; n < NODES; n++)
+        while (!wal_space(c->nodes[n].store->wal).pressure)
+            cluster_put(c, 0, value);
+    wait_split(c);
+    const int n = (merge_on_one_store(c) + 1) % NODES;
+    const struct replica *merged = store__find(c->nodes[n].store, MERGED);
+    assert_true(wal_space(c->nodes[n].store->wal).pressure);
+    assert_int_equal(merged->status.base.index, merged->desc->base_index);
+}
+
 /* The parents lack the trimmed writes, so the B-tree must not claim to include them. */
 static void a_tree_built_after_a_trim_is_not_trusted_by_a_restart(void **state) {
     struct cluster *c = *state;
@@ -424,6 +358,8 @@ static void a_tree_built_after_a_trim_is_not_trusted_by_a_restart(void **state) 
     c->nodes[n].cut = true;
     stall_right(c, n, 0);
     cluster_run(c, 3000);
+    assert_true(state_is(c, n, MERGED, "installing"));
+    assert_int_equal(store_counters(c->nodes[n].store)->damage_found, 0);
     cluster_stop(c, n, /* power_loss= */ false);
     cluster_start(c, n);
     c->nodes[n].cut = false;
@@ -477,6 +413,10 @@ int merge_tests(void) {
                                         teardown),
         cmocka_unit_test_setup_teardown(a_tree_built_after_a_trim_is_not_trusted_by_a_restart,
                                         setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            a_full_log_spares_a_waiting_replica_if_its_trim_frees_nothing, setup_unsplit, teardown),
+        cmocka_unit_test_setup_teardown(
+            a_damaged_parent_is_released_once_the_merged_group_has_its_data, setup, teardown),
         cmocka_unit_test_setup_teardown(a_merge_outlasts_damage_to_a_left_replica, setup, teardown),
         cmocka_unit_test_setup_teardown(the_merged_epoch_exceeds_one_that_was_being_saved, setup,
                                         teardown),
