@@ -122,7 +122,10 @@ static tc_err find_base(struct replica *r, struct btree_stamp stamp, struct stor
     if (r->tree)
         TC_TRY(finish_install(r, stamp, ret_base));
     drop_leftovers(r, ret_base);
-    if (r->tree && stamp.index < ret_base->mark.index)
+    const bool is_behind = r->tree && stamp.index < ret_base->mark.index;
+    if (is_behind && d->parent_group_id != 0 && stamp.index == d->base_index)
+        store__replica_outdated(r);
+    else if (is_behind)
         store__replica_damaged(r, "the B-tree is older than the log's base");
     bool trusted = r->tree && r->state == REPLICA_OK;
     r->data.applied =

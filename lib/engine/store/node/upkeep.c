@@ -17,6 +17,7 @@
 #include "engine/store/node/rekey.h"
 #include "engine/store/replica/dedup.h"
 #include "engine/store/replica/leftovers.h"
+#include "engine/store/request/admit.h"
 #include "engine/store/runtime/disk.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
@@ -54,11 +55,9 @@ static uint64_t trim_target(const struct replica *r) {
     return min_u64(at, store__snapshot_log_floor(r));
 }
 
-/* Return true if the replica's log is about to make the store or the group reject writes. */
-static bool must_trim(const struct replica *r, uint64_t target) {
-    const struct wal *wal = r->store->wal;
-    const struct wal_space space = wal_space(wal);
-    return space.no_room || (space.pressure && wal_trim_clears_oldest(wal, r->group_id, target)) ||
+/* Return true if the store or the group is about to reject writes because of the log's size. */
+static bool must_trim(const struct replica *r) {
+    return store__admit_log_is_full(r->store, /* more_segments= */ 1) ||
            r->status.last.index - r->status.base.index > PAXOS_LOG_COUNT_MAX * 3 / 4;
 }
 
@@ -67,7 +66,7 @@ static bool must_trim(const struct replica *r, uint64_t target) {
 static bool is_worth_trimming(const struct replica *r, uint64_t target) {
     const struct store *s = r->store;
     if (r->status.log_only && !r->desc->learner)
-        return must_trim(r, target);
+        return must_trim(r);
     return target >= r->status.base.index + TRIM_ENTRIES_MIN || wal_space(s->wal).pressure ||
            (store__schedule_has_spare_time(s) &&
             wal_trim_clears_oldest(s->wal, r->group_id, target));

@@ -66,6 +66,11 @@ void store__replica_request_snapshot(struct replica *r, const char *why) {
              r->group_id, why);
 }
 
+void store__replica_outdated(struct replica *r) {
+    r->data.has_stray_files = true;
+    store__replica_request_snapshot(r, "its log was trimmed before its B-tree was built");
+}
+
 void store__replica_damaged(struct replica *r, const char *why) {
     if (r->state != REPLICA_OK)
         return;

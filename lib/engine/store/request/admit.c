@@ -122,6 +122,12 @@ tc_err store__admit_read(struct replica *r, bool consistent) {
     return check_bucket(r, r->request.limits_reads, &r->request.reads);
 }
 
+bool store__admit_log_is_full(const struct store *s, uint64_t more_segments) {
+    const struct wal_space space = wal_space(s->wal);
+    const uint64_t more_bytes = (more_segments + LOG_RESERVE_SEGMENTS) * s->options.segment_bytes;
+    return space.no_room || space.used_bytes + more_bytes >= space.max_bytes;
+}
+
 tc_err store__admit_room(struct replica *r, bool deletes) {
     struct store *s = r->store;
     TC_TRY(store__group_may_read(r));
@@ -132,9 +138,7 @@ tc_err store__admit_room(struct replica *r, bool deletes) {
     TC_TRY(store__disk_admit_write(s, deletes || system));
     if (r->data.schema_unknown)
         return TC_EUNAVAILABLE;
-    struct wal_space space = wal_space(s->wal);
-    if (space.no_room ||
-        space.used_bytes + LOG_RESERVE_SEGMENTS * s->options.segment_bytes >= space.max_bytes) {
+    if (store__admit_log_is_full(s, /* more_segments= */ 0)) {
         s->counters.refused_full++;
         return TC_EFULL;
     }

@@ -33,6 +33,8 @@ TC_MUST_USE tc_err store__admit_client(struct replica *r, bool writes);
  * and Contributor Insights. */
 void store__admit_note(struct replica *r, const Tercet__Pb__ItemRequest *req, bool write,
                        tc_err admitted);
+/* Return true if the log has no room for client writes once it uses `more_segments` more. */
+bool store__admit_log_is_full(const struct store *s, uint64_t more_segments);
 /* Like store__admit_write, without the throughput limits. */
 TC_MUST_USE tc_err store__admit_room(struct replica *r, bool deletes);
 /* Debit the consumed capacity from the partition's bucket. Requests are admitted before their

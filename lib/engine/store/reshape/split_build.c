@@ -43,12 +43,10 @@ static void activate_child(struct replica *c) {
 }
 
 void store__split_child_ready(struct replica *c) {
-    if (c->status.base.index == c->desc->base_index) {
+    if (c->status.base.index == c->desc->base_index)
         activate_child(c);
-    } else {
-        c->data.has_stray_files = true;
-        store__replica_request_snapshot(c, "its log was trimmed before its B-tree was built");
-    }
+    else
+        store__replica_outdated(c);
     store__seal_wake(store__find(c->store, c->desc->parent_group_id));
 }
 

@@ -334,18 +334,29 @@ static void builds_resume_when_the_only_copy_goes_down(void **state) {
     put_in_group(c, leader_of(c, MERGED), MERGED, 0);
 }
 
-static void a_full_log_spares_a_waiting_replica_if_its_trim_frees_nothing(void **state) {
-    struct cluster *c = *state;
+/* Fill `segments` of the 16 in each log, merge, and return true if a waiting replica has trimmed.
+ */
+static bool trims_in_a_log_of(struct cluster *c, uint64_t segments) {
     static char value[256 << 10];
     memset(value, 'v', sizeof value - 1);
-    for (int n = 0; n < NODES; n++)
-        while (!wal_space(c->nodes[n].store->wal).pressure)
+    for (int n = 0; n < NODES; n++) {
+        const struct store *s = c->nodes[n].store;
+        while (wal_space(s->wal).used_bytes < segments * s->options.segment_bytes)
             cluster_put(c, 0, value);
+    }
     wait_split(c);
-    const int n = (merge_on_one_store(c) + 1) % NODES;
-    const struct replica *merged = store__find(c->nodes[n].store, MERGED);
-    assert_true(wal_space(c->nodes[n].store->wal).pressure);
-    assert_int_equal(merged->status.base.index, merged->desc->base_index);
+    const struct store *s = c->nodes[(merge_on_one_store(c) + 1) % NODES].store;
+    const struct replica *merged = store__find(s, MERGED);
+    assert_true(wal_space(s->wal).pressure);
+    return merged->status.base.index > merged->desc->base_index;
+}
+
+static void a_filling_log_spares_a_waiting_replica(void **state) {
+    assert_false(trims_in_a_log_of(*state, 12));
+}
+
+static void a_waiting_replica_trims_before_writes_are_rejected(void **state) {
+    assert_true(trims_in_a_log_of(*state, 13));
 }
 
 /* The parents lack the trimmed writes, so the B-tree must not claim to include them. */
@@ -366,6 +377,7 @@ static void a_tree_built_after_a_trim_is_not_trusted_by_a_restart(void **state) 
     cluster_run(c, 10000);
     wait_state(c, n, MERGED, "ok");
     assert_int_equal(items_of(c, n, MERGED), MANY_KEYS);
+    assert_int_equal(store_counters(c->nodes[n].store)->damage_found, 0);
 }
 
 /* Both have the same start key, and memds keeps the partition with the higher epoch. */
@@ -413,8 +425,10 @@ int merge_tests(void) {
                                         teardown),
         cmocka_unit_test_setup_teardown(a_tree_built_after_a_trim_is_not_trusted_by_a_restart,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(
-            a_full_log_spares_a_waiting_replica_if_its_trim_frees_nothing, setup_unsplit, teardown),
+        cmocka_unit_test_setup_teardown(a_filling_log_spares_a_waiting_replica, setup_unsplit,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_waiting_replica_trims_before_writes_are_rejected,
+                                        setup_unsplit, teardown),
         cmocka_unit_test_setup_teardown(
             a_damaged_parent_is_released_once_the_merged_group_has_its_data, setup, teardown),
         cmocka_unit_test_setup_teardown(a_merge_outlasts_damage_to_a_left_replica, setup, teardown),
