@@ -68,6 +68,24 @@ def test_a_backup_outlives_its_table(db):
     assert sorted(restored(db, f"{table}-back")) == sorted(f"k{n}" for n in range(50))
 
 
+def test_a_restored_table_is_active_with_complete_indexes(db):
+    indexes = [{"IndexName": f"by-sk-{i}", "KeySchema": [{"AttributeName": "sk", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}
+               for i in range(8)]
+    table = make_table(db, "indexed", sort="N", GlobalSecondaryIndexes=indexes)
+    for n in range(100):
+        db.put_item(TableName=table, Item={"pk": {"S": f"k{n}"}, "sk": {"N": str(n)}, "v": {"S": "v" * 100_000}})
+    arn = db.create_backup(TableName=table, BackupName="large")["BackupDetails"]["BackupArn"]
+    wait_for("the backup is available", 60,
+             lambda: db.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
+    copy = f"{table}-back"
+    db.restore_table_from_backup(TargetTableName=copy, BackupArn=arn)
+    wait_for("the copy is ACTIVE", 120, lambda: db.describe_table(TableName=copy)["Table"]["TableStatus"] == "ACTIVE", interval=0.02)
+    pages = db.get_paginator("scan").paginate(TableName=copy, IndexName="by-sk-7", Select="COUNT")
+    assert sum(page["Count"] for page in pages) == 100
+    for name in table, copy:
+        db.delete_table(TableName=name)
+
+
 def ended(describe, key, **parameters):
     status = "ExportStatus" if key.startswith("Export") else "ImportStatus"
     return wait_for("the job has ended", 60, lambda: (d := describe(**parameters)[key])[status] != "IN_PROGRESS" and d)
