@@ -7,6 +7,7 @@
 #include "endpoint.h"
 #include "env/posix/posix.h"
 #include "interrupt.h"
+#include "transfer/find.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -251,7 +252,8 @@ static int open_and_export(const struct options *o) {
                                          .secret = getenv("TERCET_S3_SECRET"),
                                          .seed = random_seed()};
     run.client = client_new(&o->target, (uint32_t)o->connections);
-    (void)snprintf(run.state_name, sizeof run.state_name, "%s.export-state.json", o->table);
+    transfer_own_file_name(o->table, ".export-state.json", TRANSFER_STATE_NAME_BYTES_MAX,
+                           run.state_name);
     int status = 1;
     tc_err err = table_info_get(run.client, o->table, &run.table);
     if (err == TC_ENOTFOUND)

@@ -55,10 +55,11 @@ static tc_err find_table(struct client *client, const struct options *o, struct 
 
 static int open_and_import(struct options *o, const struct transfer_rows_config *config) {
     struct table_info table = {0};
-    char bad_path[300];
+    char bad_path[TRANSFER_OWN_NAME_BYTES_MAX + 1];
     /* A dry run must not replace the list of an interrupted import. */
-    (void)snprintf(bad_path, sizeof bad_path, "%s%s" TRANSFER_BAD_SUFFIX, o->input.table,
-                   o->dry_run ? ".dry-run" : "");
+    transfer_own_file_name(o->input.table,
+                           o->dry_run ? ".dry-run" TRANSFER_BAD_SUFFIX : TRANSFER_BAD_SUFFIX,
+                           TRANSFER_OWN_NAME_BYTES_MAX, bad_path);
     o->files.options_sum = hash_reading_options(o, config->plain_json);
     const struct import_plan plan = {.files = &o->files,
                                      .table = &table,

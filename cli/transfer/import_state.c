@@ -57,7 +57,8 @@ tc_err import_state_open(struct import_state *s, const char *bad_path,
     (void)snprintf(folder, sizeof folder, "%.*s", slash ? (int)(slash - bad_path) + 1 : 1,
                    slash ? bad_path : ".");
     if (!f->has_input)
-        (void)snprintf(s->state_name, sizeof s->state_name, "%s.import-state.json", table->name);
+        transfer_own_file_name(table->name, ".import-state.json", TRANSFER_STATE_NAME_BYTES_MAX,
+                               s->state_name);
     tc_err err = transfer_place_dir(folder, true, &s->place);
     if (err != TC_OK)
         printable_fprintf(stderr, "tercet import: %s: %s\n", bad_path, tc_err_text(err));

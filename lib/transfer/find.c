@@ -1,6 +1,7 @@
 #include "transfer/find.h"
 
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/map.h"
 #include "transfer/format/json_members.h"
 #include "transfer/layout.h"
@@ -439,4 +440,16 @@ tc_err transfer_find(struct transfer_place *place, const char *prefix, struct tr
 tc_err transfer_find_confined(struct transfer_place *place, const char *prefix,
                               struct transfer_found *ret) {
     return find_files(place, prefix, tc_slice_str(prefix), ret);
+}
+
+void transfer_own_file_name(const char *table, const char *suffix, size_t bytes_max,
+                            char ret_name[TRANSFER_OWN_NAME_BYTES_MAX + 1]) {
+    char hash[sizeof "~0123456789abcdef"] = "";
+    size_t kept = strlen(table);
+    TC_ASSERT(bytes_max <= TRANSFER_OWN_NAME_BYTES_MAX && sizeof hash + strlen(suffix) < bytes_max);
+    if (kept + strlen(suffix) > bytes_max) {
+        (void)snprintf(hash, sizeof hash, "~%016" PRIx64, tc_hash64(tc_slice_str(table), 0));
+        kept = bytes_max - strlen(hash) - strlen(suffix);
+    }
+    (void)snprintf(ret_name, bytes_max + 1, "%.*s%s%s", (int)kept, table, hash, suffix);
 }

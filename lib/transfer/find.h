@@ -18,11 +18,18 @@
 
 enum {
     TRANSFER_FILES_MAX = 1000000,
+    TRANSFER_OWN_NAME_BYTES_MAX = 255,   /* NAME_MAX */
+    TRANSFER_STATE_NAME_BYTES_MAX = 236, /* its temporary file has a longer name */
 };
 
 #define TRANSFER_ITEMS_UNKNOWN UINT64_MAX
 #define TRANSFER_STATE_SUFFIX  "port-state.json" /* .import-state.json, .export-state.json */
 #define TRANSFER_BAD_SUFFIX    ".bad-rows.csv"
+
+/* Write the name of a file that `tercet import` or `tercet export` creates for a table. If the name
+ * would exceed `bytes_max`, the end of the table's name is replaced by a hash. */
+void transfer_own_file_name(const char *table, const char *suffix, size_t bytes_max,
+                            char ret_name[TRANSFER_OWN_NAME_BYTES_MAX + 1]);
 
 struct transfer_found {
     struct tc_buf names; /* concatenated NUL-terminated names */

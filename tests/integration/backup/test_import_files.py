@@ -273,3 +273,17 @@ def test_files_next_to_an_export_are_reported(imp):
     imp.write("more.csv", "pk\nb\n")
     assert "not part of the export (1, such as more.csv)" in imp.run(".")
     assert imp.take_items() == values(a="x")
+
+
+@pytest.mark.parametrize("length", [219, 255])
+def test_a_table_with_a_long_name_is_imported_and_exported(cluster, tmp_path, length):
+    importer, table = Importer(cluster, tmp_path), "t" * length
+    make_table(importer.db, table)
+    importer.run(importer.write("rows.json", '{"pk":"a"}\n{"other":"b"}\n'), table=table, status=1)
+    [bad_rows] = tmp_path.glob("*.bad-rows.csv")
+    assert len(bad_rows.read_text().splitlines()) == 2
+    assert not list(tmp_path.glob("*.import-state.json"))
+    subprocess.run([BIN / "tercet", "export", table, "--to", "out"], check=True, timeout=300, **importer.options)
+    importer.db.delete_item(TableName=table, Key={"pk": {"S": "a"}})
+    importer.run("out", table=table)
+    assert importer.db.scan(TableName=table, ConsistentRead=True)["Items"] == [{"pk": {"S": "a"}}]
