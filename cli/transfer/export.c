@@ -14,6 +14,8 @@
 #include <stdlib.h>
 #include <sys/random.h>
 
+#define STATE_SUFFIX ".export-state.json"
+
 enum {
     CONNECTIONS_MAX = 256,
     SEGMENTS_PER_CONNECTION = 4, /* segments differ in size, so a free connection takes the next */
@@ -252,8 +254,11 @@ static int open_and_export(const struct options *o) {
                                          .secret = getenv("TERCET_S3_SECRET"),
                                          .seed = random_seed()};
     run.client = client_new(&o->target, (uint32_t)o->connections);
-    transfer_own_file_name(o->table, ".export-state.json", TRANSFER_STATE_NAME_BYTES_MAX,
-                           run.state_name);
+    if (strncmp(o->to, "s3://", 5) == 0)
+        (void)snprintf(run.state_name, sizeof run.state_name, "%s" STATE_SUFFIX, o->table);
+    else
+        transfer_own_file_name(o->table, STATE_SUFFIX, TRANSFER_STATE_NAME_BYTES_MAX,
+                               run.state_name);
     int status = 1;
     tc_err err = table_info_get(run.client, o->table, &run.table);
     if (err == TC_ENOTFOUND)
