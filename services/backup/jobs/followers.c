@@ -2,6 +2,8 @@
  * reads of the new table see all of its items. */
 #include "backup/jobs/jobs_private.h"
 
+#define UNKNOWN UINT64_MAX
+
 enum {
     POLL_MS = 50,
     POLLS_MAX = 40, /* a slow follower must not hold up the table */
@@ -49,48 +51,76 @@ static void await_groups(struct jobs *j, struct groups g, const struct scrub_nod
     }
 }
 
-/* Return the number of items whose rows have not reached the global indexes. */
+/* Return the group's leader, or NULL. A log replica knows nothing of the rows. */
+static const Tercet__Pb__ReplicaInfo *find_leader(const struct scrub_nodes *nodes,
+                                                  uint64_t group_id) {
+    const struct scrub_replicas replicas = scrub_nodes_group(nodes, group_id);
+    const Tercet__Pb__ReplicaInfo *leader = NULL;
+    for (size_t i = 0; i < replicas.count; i++) {
+        const Tercet__Pb__ReplicaInfo *r = replicas.at[i].info;
+        if (r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER && strcmp(r->state, "log") != 0 &&
+            (leader == NULL || r->applied > leader->applied))
+            leader = r;
+    }
+    return leader;
+}
+
+/* Return the number of items whose rows have not reached the global indexes, or UNKNOWN. */
 static uint64_t count_unsent(const Tercet__Pb__TableDescriptor *d,
                              const struct scrub_nodes *nodes) {
     uint64_t total = 0;
     for (size_t i = 0; i < d->n_group_ids; i++) {
-        const struct scrub_replicas replicas = scrub_nodes_group(nodes, d->group_ids[i]);
-        const Tercet__Pb__ReplicaInfo *newest = NULL;
-        for (size_t k = 0; k < replicas.count; k++)
-            if (newest == NULL || replicas.at[k].info->applied > newest->applied)
-                newest = replicas.at[k].info;
-        total += newest ? newest->outbox_count : 0;
+        const Tercet__Pb__ReplicaInfo *leader = find_leader(nodes, d->group_ids[i]);
+        if (leader == NULL)
+            return UNKNOWN;
+        total += leader->outbox_count;
     }
     return total;
 }
 
-/* Return true if there were rows to wait for. */
-static bool await_index_rows(struct jobs *j, const Tercet__Pb__TableDescriptor *d,
-                             const struct scrub_nodes *loaded) {
-    uint64_t unsent = count_unsent(d, loaded), progress_ms = jobs__now_ms(j);
-    if (unsent == 0)
-        return false;
-    while (unsent > 0 && jobs__now_ms(j) < progress_ms + STALLED_INDEX_MS &&
-           j->env.pause(j, INDEX_POLL_MS)) {
-        struct scrub_nodes now;
-        scrub_nodes_query_tables(&j->env, loaded, d->table_id, d->table_id, &now);
-        const uint64_t left = count_unsent(d, &now);
-        scrub_nodes_deinit(&now);
-        if (left < unsent)
-            progress_ms = jobs__now_ms(j);
-        unsent = left;
+/* Query the nodes that are known to hold the table, or all of them if that lacks a leader. */
+static uint64_t poll_unsent(struct jobs *j, const Tercet__Pb__TableDescriptor *d,
+                            struct scrub_nodes *known) {
+    struct scrub_nodes now;
+    scrub_nodes_query_tables(&j->env, known, d->table_id, d->table_id, &now);
+    const uint64_t unsent = count_unsent(d, &now);
+    scrub_nodes_deinit(&now);
+    if (unsent != UNKNOWN)
+        return unsent;
+    scrub_nodes_deinit(known);
+    scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, known);
+    return count_unsent(d, known);
+}
+
+tc_err jobs__await_indexes(struct jobs *j, const Tercet__Pb__TableDescriptor *d) {
+    bool has_global_index = false;
+    for (size_t i = 0; i < d->n_indexes; i++)
+        has_global_index |= d->indexes[i]->global;
+    if (!has_global_index)
+        return TC_OK;
+    struct scrub_nodes known;
+    scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, &known);
+    uint64_t fewest = count_unsent(d, &known), progress_ms = jobs__mono_ms();
+    tc_err err = TC_OK;
+    while (fewest > 0 && jobs__mono_ms() < progress_ms + STALLED_INDEX_MS) {
+        if (!j->env.pause(j, INDEX_POLL_MS)) {
+            err = TC_ECLOSED;
+            break;
+        }
+        const uint64_t unsent = poll_unsent(j, d, &known);
+        if (unsent < fewest) {
+            fewest = unsent;
+            progress_ms = jobs__mono_ms();
+        }
     }
-    return true;
+    scrub_nodes_deinit(&known);
+    return err;
 }
 
 void jobs__await_followers(struct jobs *j, const Tercet__Pb__TableDescriptor *d) {
     struct scrub_nodes loaded;
     int polls = 0;
     scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, &loaded);
-    if (await_index_rows(j, d, &loaded)) {
-        scrub_nodes_deinit(&loaded);
-        scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, &loaded);
-    }
     await_groups(j, (struct groups){d->table_id, d->group_ids, d->n_group_ids}, &loaded, &polls);
     for (size_t i = 0; i < d->n_indexes; i++) {
         const Tercet__Pb__IndexDescriptor *x = d->indexes[i];

@@ -82,8 +82,10 @@ TC_MUST_USE tc_err jobs__advance(struct jobs *j, struct job_record *r,
 TC_MUST_USE tc_err jobs__delete(struct jobs *j, const struct job_record *r);
 
 /* ---- followers.c */
-/* Wait until the global indexes have their rows or have made no progress for 30 s. Then wait up to
- * two seconds for the followers of the table and its indexes to catch up with their leaders. */
+/* Wait until the global indexes have their rows, or until none has made progress for 30 s.
+ *   Errors   TC_ECLOSED  the job must stop */
+TC_MUST_USE tc_err jobs__await_indexes(struct jobs *j, const Tercet__Pb__TableDescriptor *d);
+/* Wait up to two seconds for the followers of the table and its indexes to catch up. */
 void jobs__await_followers(struct jobs *j, const Tercet__Pb__TableDescriptor *d);
 
 /* ---- fence.c */

@@ -409,6 +409,7 @@ tc_err loader_finish(struct loader *l, const struct transfer_checksum *expected)
     for (size_t i = 0; i < l->part_count; i++)
         TC_TRY(add_stored(l, &l->parts[i], &stored));
     if (transfer_checksum_eq(&stored, expected)) {
+        TC_TRY(jobs__await_indexes(l->jobs, l->table));
         jobs__await_followers(l->jobs, l->table);
         return TC_OK;
     }

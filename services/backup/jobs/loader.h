@@ -31,7 +31,8 @@ void loader_free(struct loader *l); /* NULL is a no-op */
  */
 TC_MUST_USE tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item);
 /* Write the remaining items, read the table's item count and checksum from the leaders of its
- * partitions, and compare them with the expected ones.
+ * partitions, and compare them with the expected ones. Then wait for the global indexes, which can
+ * take minutes.
  *   Errors   TC_ECORRUPT  they differ; those of loader_add */
 TC_MUST_USE tc_err loader_finish(struct loader *l, const struct transfer_checksum *expected);
 
