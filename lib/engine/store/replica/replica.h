@@ -19,8 +19,7 @@ TC_MUST_USE tc_err store__replica_first_config(const Tercet__Pb__CreateReplicaRe
                                                struct quorum_config *ret_config);
 /* Request a snapshot for a replica that has no B-tree yet. This is not counted as damage. */
 void store__replica_request_snapshot(struct replica *r, const char *why);
-/* Request a snapshot for a child whose log no longer continues the B-tree built from its parents.
- */
+/* Request a snapshot for a child whose B-tree ends before its log begins. This is not damage. */
 void store__replica_outdated(struct replica *r);
 /* Mark the B-tree as damaged. The replica stops serving and leading, and requests a snapshot. */
 void store__replica_damaged(struct replica *r, const char *why);
