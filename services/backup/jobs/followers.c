@@ -114,6 +114,11 @@ tc_err jobs__await_indexes(struct jobs *j, const Tercet__Pb__TableDescriptor *d)
         }
     }
     scrub_nodes_deinit(&known);
+    if (err == TC_OK && fewest > 0)
+        DAEMON_WARN(j->config.log,
+                    "a new table's global indexes may lack rows until they catch up; run tercet "
+                    "status to see why they have stalled: table=%s",
+                    d->name);
     return err;
 }
 

@@ -13,7 +13,14 @@ static struct world {
     uint64_t now_ms;
     uint64_t items;
     uint64_t stalls_at_ms, silent_until_ms, stops_at_ms;
+    int warnings;
 } world;
+
+void __wrap_daemon_log_write(struct daemon_log *log, enum daemon_log_level level, const char *fmt,
+                             ...) {
+    (void)log, (void)fmt;
+    world.warnings += level == DAEMON_LOG_WARN;
+}
 
 void __wrap_scrub_nodes_query(const struct scrub_env *env, const char *const *addrs, size_t count,
                               struct scrub_nodes *ret_nodes) {
@@ -74,6 +81,7 @@ static void the_wait_lasts_until_the_leader_has_sent_every_row(void **state) {
     (void)state;
     assert_int_equal(await_indexes(), TC_OK);
     assert_int_equal(world.now_ms, 100000);
+    assert_int_equal(world.warnings, 0);
 }
 
 static void a_group_that_does_not_respond_has_not_finished(void **state) {
@@ -88,6 +96,7 @@ static void a_stalled_index_ends_the_wait_after_30_seconds(void **state) {
     world.stalls_at_ms = 50000;
     assert_int_equal(await_indexes(), TC_OK);
     assert_int_equal(world.now_ms, 80000);
+    assert_int_equal(world.warnings, 1);
 }
 
 static void a_job_that_is_stopped_has_not_succeeded(void **state) {
