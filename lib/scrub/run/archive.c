@@ -78,6 +78,20 @@ static void report_lag(const struct scrub_run *p, const struct archive_manifest 
                            p->index);
 }
 
+/* Return true if the nodes of the group's storage replicas no longer hold it, or it has ended. */
+static bool replicas_are_gone(const struct scrub_run *p) {
+    const char *addrs[SCRUB_REPLICAS_MAX];
+    size_t count = 0;
+    struct scrub_nodes nodes;
+    for (size_t i = 0; i < p->replica_count; i++)
+        if (p->replica[i].addr)
+            addrs[count++] = p->replica[i].addr;
+    scrub_nodes_query(p->env, addrs, count, &nodes);
+    const bool gone = scrub__has_ended(&nodes, p->group_id);
+    scrub_nodes_deinit(&nodes);
+    return gone;
+}
+
 tc_err scrub__wait_for_archive(struct scrub_run *p, struct archive_manifest *m) {
     for (uint32_t waited_ms = 0;; waited_ms += SCRUB_POLL_MS) {
         tc_err err = scrub__load_manifest(p, p->group_id, m);
@@ -85,6 +99,10 @@ tc_err scrub__wait_for_archive(struct scrub_run *p, struct archive_manifest *m) 
         bool lags = err == TC_ENOTFOUND || (err == TC_OK && !covers);
         bool has_marker = p->index != 0 || TC_MUTANT("scrub-waits-for-ended-group");
         bool waits = lags && has_marker && waited_ms < p->env->archive_wait_ms;
+        if (waits && scrub__is_deletion_check_due(waited_ms) && replicas_are_gone(p)) {
+            p->replica_moved = true;
+            waits = false;
+        }
         if (waits && waited_ms == 0)
             report_lag(p, m, err);
         if (!waits || !p->env->pause(p->env->user, SCRUB_POLL_MS)) {

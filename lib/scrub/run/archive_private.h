@@ -13,7 +13,7 @@ void scrub__begin_reference(struct scrub_run *p, const struct archive_manifest *
  * not reached the scrub marker. */
 void scrub__finish_reference(struct scrub_run *p);
 /* Load the newest manifest, waiting up to env->archive_wait_ms for it to include the scrub marker.
- */
+ * If the group ends or is deleted meanwhile, stop waiting and set p->replica_moved. */
 TC_MUST_USE tc_err scrub__wait_for_archive(struct scrub_run *p, struct archive_manifest *m);
 /* Free the reference replica and record why the "reference" check did not run. */
 void scrub__abandon_reference(struct scrub_run *p, const char *why);

@@ -13,7 +13,7 @@ enum {
 
 struct awaited {
     uint64_t group_id;
-    uint64_t index; /* log index that the archive must reach; 0: not known yet */
+    uint64_t index; /* log index that the archive must reach; 0: none, or not known yet */
     bool is_held;   /* some node holds the group */
 };
 
@@ -105,7 +105,17 @@ static bool is_archived(const struct table_sync *r, const struct awaited *a) {
     return last >= a->index;
 }
 
-static tc_err wait_for_archive(struct table_sync *r) {
+static void forget_deleted_groups(struct table_sync *r, const struct scrub_nodes *known) {
+    struct scrub_nodes nodes;
+    scrub__nodes_query_again(r->env, known, &nodes);
+    const bool all_responded = scrub_nodes_unreachable(&nodes, /* ret_text= */ NULL) == 0;
+    for (size_t i = 0; all_responded && i < r->count; i++)
+        if (scrub_nodes_group(&nodes, r->all[i].group_id).count == 0)
+            r->all[i] = (struct awaited){.group_id = r->all[i].group_id};
+    scrub_nodes_deinit(&nodes);
+}
+
+static tc_err wait_for_archive(struct table_sync *r, const struct scrub_nodes *known) {
     uint32_t waited_ms = 0;
     for (size_t i = 0; i < r->count;) {
         if (is_archived(r, &r->all[i])) {
@@ -117,6 +127,8 @@ static tc_err wait_for_archive(struct table_sync *r) {
         if (!r->env->pause(r->env->user, SCRUB_POLL_MS))
             return TC_ECLOSED;
         waited_ms += SCRUB_POLL_MS;
+        if (scrub__is_deletion_check_due(waited_ms))
+            forget_deleted_groups(r, known);
     }
     return TC_OK;
 }
@@ -138,7 +150,7 @@ tc_err scrub__sync_archive(const struct scrub_env *env, const struct scrub_nodes
     struct table_sync r = {.env = env, .table_id = table_id};
     tc_err err = log_markers(&r, nodes);
     if (err == TC_OK)
-        err = wait_for_archive(&r);
+        err = wait_for_archive(&r, nodes);
     if (err == TC_EUNAVAILABLE || err == TC_ETIMEOUT)
         explain_failure(&r, err, ret_why);
     free(r.all);

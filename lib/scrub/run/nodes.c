@@ -9,6 +9,7 @@
 
 enum {
     UNREACHABLE_NAMED_MAX = 16,
+    DELETION_CHECK_MS = 50 * SCRUB_POLL_MS, /* longer than a healthy archive lags */
 };
 
 /* ---- the indexes */
@@ -196,6 +197,11 @@ static bool has_ended(const Tercet__Pb__ReplicaInfo *r) {
 bool scrub__has_ended(const struct scrub_nodes *n, uint64_t group_id) {
     return scrub_nodes_unreachable(n, /* ret_text= */ NULL) == 0 &&
            scrub_nodes_next_group_id(n, group_id - 1) != group_id;
+}
+
+bool scrub__is_deletion_check_due(uint32_t waited_ms) {
+    const uint32_t periods = waited_ms / DELETION_CHECK_MS;
+    return periods > 0 && waited_ms % DELETION_CHECK_MS == 0 && (periods & (periods - 1)) == 0;
 }
 
 static uint64_t next_group_id(struct scrub_replicas all, uint64_t group_id) {

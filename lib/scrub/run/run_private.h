@@ -90,6 +90,10 @@ void scrub__report_wait_end(const struct scrub_run *p);
 /* ---- nodes.c */
 /* Return true if all nodes responded and none has a replica of the group that still holds data. */
 bool scrub__has_ended(const struct scrub_nodes *n, uint64_t group_id);
+/* A group can be deleted before its scrub marker is archived. Return true if a wait for the archive
+ * that has lasted waited_ms should check for that. The interval between checks doubles each time.
+ */
+bool scrub__is_deletion_check_due(uint32_t waited_ms);
 /* Request NodeInfo again from the nodes in `known`. */
 void scrub__nodes_query_again(const struct scrub_env *env, const struct scrub_nodes *known,
                               struct scrub_nodes *ret_nodes);
@@ -106,7 +110,8 @@ bool scrub__collect_replicas(struct scrub_run *p, const struct scrub_nodes *node
 /* ---- the steps of a run */
 /* Wait until the archive has everything that was written to the table before this call. The leader
  * of each group logs a scrub marker, and the call then waits for all markers together. For a group
- * that has ended, it waits for the last log entry. ret_why describes a failure.
+ * that has ended, it waits for the last log entry. It does not wait for a group that is deleted
+ * before or during the call. ret_why describes a failure.
  *
  * Errors  TC_EUNAVAILABLE  a group has no leader; TC_ETIMEOUT  the archive lags; TC_ECLOSED
  */

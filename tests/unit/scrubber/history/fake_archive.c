@@ -86,6 +86,8 @@ static tc_err serve_call(void *user, const char *addr, const char *method, struc
 static bool pause_ms(void *user, uint32_t ms) {
     struct fake_archive *s = user;
     s->now_ms += ms;
+    for (struct fake_archive_log *l = s->logs; l < s->logs + s->count; l++)
+        l->held = l->held && (l->deleted_ms == 0 || s->now_ms < l->deleted_ms);
     return true;
 }
 

@@ -28,7 +28,8 @@ struct fake_archive_log {
     uint64_t first_ms, last_ms; /* times of the writes that are not archived yet */
     struct tc_buf entries;      /* entries that are not archived yet */
     struct archive_manifest manifest;
-    bool held; /* the nodes hold the group */
+    bool held;           /* the nodes hold the group */
+    uint64_t deleted_ms; /* a pause that reaches this time clears `held`; 0: never */
 };
 
 struct fake_archive {

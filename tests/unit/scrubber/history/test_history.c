@@ -52,9 +52,25 @@ static void a_lagging_archive_times_out(void **state) {
     expect(r, at_ms, TABLE, "a=1 ");
     at_ms = put(r, r->group, 'a', "2");
     r->archive.lags = true;
+    r->archive.env.archive_wait_ms = 60000;
     assert_int_equal(read_at(r, at_ms, TABLE), TC_ETIMEOUT);
+    assert_true(r->archive.now_ms >= at_ms + 60000);
     r->archive.lags = false;
     expect(r, at_ms, TABLE, "a=2 ");
+}
+
+/* Autoadmin may have decided to delete the replicas just before the scrub marker was logged. */
+static void the_marker_of_a_deleted_group_is_not_waited_for(void **state) {
+    struct rig *r = *state;
+    const uint64_t at_ms = put(r, r->group, 'a', "1");
+    fake_archive_archive(&r->archive, r->group);
+    fake_archive_mark(&r->archive, r->system);
+    fake_archive_archive(&r->archive, r->system);
+    r->archive.lags = true;
+    r->archive.env.archive_wait_ms = 60000;
+    r->group->deleted_ms = r->archive.now_ms + 100;
+    expect(r, at_ms, TABLE, "a=1 ");
+    assert_true(r->archive.marks == 1 && r->archive.now_ms < at_ms + 10000);
 }
 
 /* The last entry of a group that was split may not be archived yet. */
@@ -187,6 +203,7 @@ int main(void) {
         BOTH(a_replica_has_no_restore_points_during_a_fill),
         BOTH(markers_are_logged_only_if_the_archive_ends_earlier),
         BOTH(a_lagging_archive_times_out),
+        BOTH(the_marker_of_a_deleted_group_is_not_waited_for),
         BOTH(the_end_of_a_split_group_is_waited_for),
         BOTH(a_merge_counts_from_its_own_time_on),
         BOTH(a_sealed_group_may_wait_for_its_merge),

@@ -196,6 +196,8 @@ static tc_err serve_call(void *user, const char *addr, const char *method, struc
 static bool pause_for(void *user, uint32_t ms) {
     struct cluster *c = user;
     c->paused_ms += ms;
+    for (size_t i = 0; i < CLUSTER_NODES; i++)
+        c->node[i].gone |= c->deleted_ms != 0 && c->paused_ms >= c->deleted_ms;
     return true;
 }
 

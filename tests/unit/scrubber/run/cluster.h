@@ -56,6 +56,7 @@ struct cluster {
     void (*after_page)(struct cluster *c); /* called when a page of rows has been read */
     uint64_t paused_ms;
     uint64_t elected_ms;  /* no scrub marker is logged until the run has paused this long */
+    uint64_t deleted_ms;  /* all replicas are deleted once the run has paused this long; 0: never */
     char waited_for[200]; /* the last wait that the run reported */
     bool waits;           /* that wait has not ended */
 };

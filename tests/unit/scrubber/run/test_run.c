@@ -165,6 +165,26 @@ static void a_group_that_ended_meanwhile_has_no_result(void **state) {
     clean_up(&c, g);
 }
 
+static void a_group_that_is_deleted_before_its_marker_is_archived_has_no_result(void **state) {
+    (void)state;
+    struct cluster c;
+    struct scrub_nodes nodes;
+    cluster_init(&c);
+    cluster_archive(&c, 480, 0, 0);
+    c.env.archive_wait_ms = 60000;
+    scrub_nodes_query(&c.env, c.addrs, CLUSTER_NODES, &nodes);
+    Tercet__Pb__ScrubGroup *g =
+        scrub_check_group_refreshing(&c.env, &nodes, CLUSTER_GID, SCRUB_DEEP);
+    assert_int_equal(c.paused_ms, 60000); /* a group that exists gets the whole wait */
+    c.paused_ms = 0;
+    c.deleted_ms = 100;
+    assert_null(scrub_check_group_refreshing(&c.env, &nodes, CLUSTER_GID, SCRUB_DEEP));
+    assert_true(c.paused_ms < 10000);
+    assert_false(c.waits);
+    scrub_nodes_deinit(&nodes);
+    clean_up(&c, g);
+}
+
 static void a_replica_that_never_applies_is_reported(void **state) {
     (void)state;
     struct cluster c;
@@ -378,6 +398,7 @@ int main(void) {
         cmocka_unit_test(an_election_without_a_member_is_not_waited_for),
         cmocka_unit_test(a_replica_that_moved_during_the_run_is_not_required),
         cmocka_unit_test(a_group_that_ended_meanwhile_has_no_result),
+        cmocka_unit_test(a_group_that_is_deleted_before_its_marker_is_archived_has_no_result),
         cmocka_unit_test(a_replica_that_never_applies_is_reported),
         cmocka_unit_test(a_different_log_is_damage),
         cmocka_unit_test(archive_and_reference_agree),
