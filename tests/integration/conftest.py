@@ -162,16 +162,11 @@ class Cluster:
 
     def wait_until_archived(self, seconds=60):
         """Wait until every replica knows that the entries it has committed so far are archived."""
-        nodes = self.nodes("storage")
-        goals = {(n, r["gid"]): r["commit"] for n in nodes for r in self.status(n)["replicas"]}
-
-        def archived():
-            for node in nodes:
-                for r in self.status(node)["replicas"]:
-                    if r["archived"] >= goals.get((node, r["gid"]), 1 << 62):
-                        del goals[(node, r["gid"])]
-            return not goals
-        assert poll(seconds, archived), f"these entries are not archived after {seconds} s: {goals}"
+        def replicas():
+            return [r for node in self.nodes("storage") for r in self.status(node)["replicas"]]
+        goals = commit_indexes(replicas())
+        assert poll(seconds, lambda: not unarchived(replicas(), goals)), \
+            f"after {seconds} s, the archive does not have {goals}: {unarchived(replicas(), goals)}"
 
     def restore_point_age(self):
         """Return the age of the latest restore point in seconds, or None if it is unknown."""
@@ -189,6 +184,23 @@ class Cluster:
             tail = log.read_text(errors="replace").splitlines()[-lines:]
             out.append(f"--- {log.name}\n" + "\n".join(tail))
         return "\n".join(out)
+
+
+def commit_indexes(replicas):
+    """Return {gid: highest commit index} for these /status entries."""
+    return {r["gid"]: r["commit"] for r in sorted(replicas, key=lambda r: r["commit"])}
+
+
+def unarchived(replicas, goals=None):
+    """Return the /status entries that do not show their group as archived up to goals[gid], by default its commit index.
+
+    The entry of an election is archived only together with a later entry. Balancing can add one to an idle group at any
+    time, so a goal also counts as reached once the leader has nothing else to archive."""
+    goals = dict(commit_indexes(replicas) if goals is None else goals)
+    for r in replicas:
+        if r["serving"] and not r["archive_waits"] and r["archived"] < goals.get(r["gid"], 0) <= r["commit"]:
+            goals[r["gid"]] = r["archived"]
+    return [r for r in replicas if r["archived"] < goals.get(r["gid"], 0)]
 
 
 def count_rows(db, table, index=None):

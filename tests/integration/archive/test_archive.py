@@ -10,7 +10,7 @@ import urllib.request
 
 import pytest
 
-from conftest import connectable, file_sizes, make_table, start, wait_for
+from conftest import connectable, file_sizes, make_table, start, unarchived, wait_for
 from waiting import let_time_pass
 from workload import Load
 
@@ -26,7 +26,7 @@ def lag(cluster, table):
     groups = {}
     for _, r in cluster.replicas(table):
         groups.setdefault(r["gid"], []).append(r)
-    return sum(max(r["commit"] for r in g) - min(r["archived"] for r in g) for g in groups.values())
+    return sum(max(r["commit"] for r in g) - min(r["archived"] for r in g) for g in groups.values() if unarchived(g))
 
 
 def outage(cluster, seconds, break_it, mend_it):
@@ -73,6 +73,26 @@ def test_archiver_stops_under_load(quick_cluster):
     outage(cluster, OUTAGE_S, kill_archiver, lambda: cluster.one("start", "archiver-a"))
     groups = all_clean(cluster)
     print(f"{len(groups)} groups clean, reference included")
+
+
+def test_the_status_tells_an_unarchived_write_from_an_election(quick_cluster):
+    cluster, db = quick_cluster, quick_cluster.client()
+    name = make_table(db, "elected")
+    cluster.settle()
+    cluster.kill("scrubber-a", "autoadmin-a")  # they log scrub markers and move leaders
+    cluster.wait_until_archived()
+
+    def leader():
+        return wait_for("a leader", 30, lambda: [r for _, r in cluster.replicas(name) if r["serving"]])[0]
+    before = leader()
+    node = next(n for n, r in cluster.replicas(name) if r["rid"] != before["rid"])
+    cluster.tercet("transfer", str(before["gid"]), node, "--data", cluster.data)
+    wait_for("the election is committed", 30, lambda: leader()["commit"] > before["commit"])
+    cluster.wait_until_archived()
+    assert leader()["archived"] < leader()["commit"]
+    cluster.kill("archiver-a")
+    db.put_item(TableName=name, Item={"pk": {"S": "x"}})
+    assert leader()["archive_waits"] and lag(cluster, name) >= 2
 
 
 def test_a_scrub_says_what_it_waits_for(request):

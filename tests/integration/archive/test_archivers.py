@@ -6,7 +6,7 @@ import urllib.error
 
 import pytest
 
-from conftest import file_sizes, http_get, make_table, start, wait_for
+from conftest import commit_indexes, file_sizes, http_get, make_table, start, unarchived, wait_for
 
 TIMERS = {"TERCET_BUNDLE_AGE_MS": "200ms", "TERCET_LOCK_ARCHIVE": "false"}
 PARTITIONS = 30
@@ -55,9 +55,8 @@ class Archivers:
         db = self.cluster.client()
         for batch in range(20):
             db.batch_write_item(RequestItems={table: [{"PutRequest": {"Item": {"pk": {"S": f"{batch}-{i}"}}}} for i in range(25)]})
-        goals = {r["gid"]: r["commit"] for _, r in self.cluster.replicas(table) if r["role"] == "leader"}
-        wait_for("the writes to be archived", 60,
-                 lambda: goals.keys() <= {r["gid"] for _, r in self.cluster.replicas(table) if r["archived"] >= goals.get(r["gid"], 0)})
+        goals = commit_indexes(r for _, r in self.cluster.replicas(table))
+        wait_for("the writes to be archived", 60, lambda: not unarchived([r for _, r in self.cluster.replicas(table)], goals))
 
     def scrub(self):
         wait_for("a clean scrub", 60, lambda: self.cluster.scrub()[0] == 0)

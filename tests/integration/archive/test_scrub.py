@@ -7,7 +7,7 @@ import sys
 import pytest
 
 import damage
-from conftest import file_sizes, start, wait_for
+from conftest import file_sizes, start, unarchived, wait_for
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "tools" / "demo"))
 import demo  # noqa: E402
@@ -27,7 +27,8 @@ def loaded(request):
 
 
 def settled(cluster):
-    return all(r["state"] == "ok" and r["applied"] == r["checkpoint"] == r["archived"] == r["commit"] for _, r in cluster.replicas(demo.TABLE))
+    replicas = [r for _, r in cluster.replicas(demo.TABLE)]
+    return not unarchived(replicas) and all(r["state"] == "ok" and r["applied"] == r["checkpoint"] == r["commit"] for r in replicas)
 
 
 def read_everything(cluster, want):

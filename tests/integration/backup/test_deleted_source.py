@@ -1,5 +1,5 @@
 """A deleted table is kept for the jobs and transactions that need it, and no longer."""
-from conftest import make_table, wait_for
+from conftest import make_table, unarchived, wait_for
 from test_backup_api import switch
 from test_recover import recover, wait_for_stable_plan
 from test_restore import ended, gap, put, restored, scan
@@ -35,7 +35,7 @@ def test_a_new_leader_does_not_delay_a_deletion(cluster, db):
     finally:
         cluster.one("start", "archiver-a")
     try:
-        wait_for("the log is archived", 30, lambda: leader()["archived"] >= leader()["commit"])
+        wait_for("the log is archived", 30, lambda: not unarchived([leader()]))
         node, follower = next((n, r) for n, r in cluster.replicas(table) if r["role"] != "leader")
         cluster.tercet("transfer", str(follower["gid"]), node, "--data", cluster.data)
     finally:

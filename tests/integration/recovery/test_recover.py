@@ -9,7 +9,7 @@ import time
 import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 
-from conftest import make_table, start, wait_for
+from conftest import make_table, start, unarchived, wait_for
 from waiting import let_time_pass
 from workload import Crew
 
@@ -170,8 +170,7 @@ def test_archiving_resumes_after_a_recovery_without_the_archive(archiving):
     archiving.client().put_item(TableName=TABLE, Item={"pk": {"S": "after"}})
     goals = {gid: r["commit"] for gid, r in led(archiving).items()}
     archiving.one("start", "archiver-a")
-    wait_for("the entries written after the recovery are archived", 60,
-             lambda: all(r["archived"] >= goals.get(gid, 0) for gid, r in led(archiving).items()))
+    wait_for("the entries written after the recovery are archived", 60, lambda: not unarchived(led(archiving).values(), goals))
     assert archiving.metrics("archiver-a")["tercet_archiver_lines_given_up_total"] > 0
     for node in ("storage-b", "storage-c"):
         archiving.one("start", node)

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from conftest import make_table, start, wait_for
+from conftest import make_table, start, unarchived, wait_for
 
 LOST = ("--lost", "storage-b", "--lost", "storage-c")
 
@@ -101,7 +101,7 @@ def test_a_split_and_a_deletion_that_the_survivor_missed_are_completed(archiving
     assert done.returncode == 0, done.stdout + done.stderr
     wait_for("the split is done", 60, lambda: sum(r["table"] == "split" and r["gid"] != parent for r in leaders(archiving)) == 2)
     goals = {r["gid"]: r["commit"] for r in leaders(archiving) if r["gid"] in (1, parent)}
-    wait_for("the split is archived", 60, lambda: all(r["archived"] >= goals.get(r["gid"], 0) for r in leaders(archiving)))
+    wait_for("the split is archived", 60, lambda: not unarchived(leaders(archiving), goals))
     assert tables(archiving)["deleted"] == "DELETING"
 
     lose_two_disks_and_recover(archiving)
@@ -127,7 +127,7 @@ def test_a_group_that_only_the_lost_disks_had_is_reported(archiving):
         return wait_for("a leader of the system group", 30, lambda: [
             r for node in archiving.nodes("storage") for r in archiving.status(node)["replicas"] if r["gid"] == 1 and r["serving"]])[0]
     commit = system_leader()["commit"]
-    wait_for("the archive has the table's record", 60, lambda: system_leader()["archived"] >= commit)
+    wait_for("the archive has the table's record", 60, lambda: not unarchived([system_leader()], {1: commit}))
     archiving.kill("storage-a", "storage-b", "storage-c")
     shutil.rmtree(archiving.data / "storage-a")
     old.rename(archiving.data / "storage-a")

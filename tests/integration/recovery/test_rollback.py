@@ -6,7 +6,7 @@ import time
 import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 
-from conftest import connectable, make_table, start, wait_for
+from conftest import connectable, make_table, start, unarchived, wait_for
 
 TABLE = "ledger"
 
@@ -48,9 +48,9 @@ def write_and_revert(cluster):
     for key in keys:
         db.put_item(TableName=TABLE, Item={"pk": {"S": key}})
     if any(d["running"] for d in cluster.ps() if d["node"] == "archiver-a"):
-        wait_for("the archive has the writes", 60, lambda: all(
-            r["archived"] >= r["commit"] for node in ("storage-a", "storage-b") for r in cluster.status(node)["replicas"]
-            if r["table"] == TABLE and r["role"] == "leader"))
+        wait_for("the archive has the writes", 60, lambda: not unarchived([
+            r for node in ("storage-a", "storage-b") for r in cluster.status(node)["replicas"]
+            if r["table"] == TABLE and r["role"] == "leader"]))
     peers = cluster.data / "storage-a" / "peers"
     for _ in range(2):
         saved = peers.read_bytes()
@@ -156,7 +156,7 @@ def test_the_archive_does_not_replace_the_side_that_is_kept(archiving, other_wri
 
     def is_archived(table, *nodes):
         leaders = [r for node in nodes for r in replicas(node, table) if r["role"] == "leader"]
-        return leaders and all(r["archived"] >= r["commit"] for r in leaders)
+        return leaders and not unarchived(leaders)
 
     archiving.kill("archiver-a")
     keys = write_and_revert(archiving)

@@ -1,4 +1,5 @@
 /* The node's status page: this store and its replicas as JSON. */
+#include "engine/store/archive/archive.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
 #include "engine/store/heal/heal.h"
@@ -49,6 +50,8 @@ static void append_log_json(const struct replica *r, struct tc_buf *out) {
                   ",\"applied\":%" PRIu64 ",\"checkpoint\":%" PRIu64 ",\"archived\":%" PRIu64,
                   r->status.base.index, r->status.last.index, r->status.commit,
                   r->data.applied.index, r->data.checkpoint.durable, r->status.archived);
+    if (r->paxos && r->status.role == PAXOS_LEADER)
+        tc_buf_printf(out, ",\"archive_waits\":%s", store__archive_waits(r) ? "true" : "false");
     if (r->desc->parent_group_id)
         tc_buf_printf(out, ",\"parent\":%" PRIu64, r->desc->parent_group_id);
     if (r->desc->right_group_id)
