@@ -6,7 +6,7 @@ import signal
 import time
 import urllib.error
 
-from conftest import Cluster, file_sizes, free_base, http_get, make_table, start, wait_for
+from conftest import Cluster, commit_indexes, file_sizes, free_base, http_get, make_table, start, unarchived, wait_for
 
 STORAGE = ("storage-a", "storage-b", "storage-c")
 QUICK = {"TERCET_BUNDLE_AGE_MS": "300ms", "TERCET_MOMENT_INTERVAL_MS": "300ms"}
@@ -46,8 +46,9 @@ def wait_for_restore_point(archive):
     wait_for("a restore point after the writes", 60, lambda: any(int(p.name) > now_ms for p in archive.glob("moments/*")))
 
 
-def archived_index(cluster, table):
-    return min((r["archived"] for _, r in cluster.replicas(table) if r["role"] == "leader"), default=0)
+def wait_until_table_is_archived(cluster, table):
+    goals = commit_indexes(r for _, r in cluster.replicas(table))
+    wait_for(f"the writes of {table} to be archived", 60, lambda: not unarchived([r for _, r in cluster.replicas(table)], goals))
 
 
 def lose_disks_and_restore(cluster, folder):
@@ -78,8 +79,7 @@ def test_three_restores_with_the_archiver_left_running(request, tmp_path):
             # While the scrubber is paused no later restore point is recorded, so the restore has archived writes to discard.
             with paused(survivors["scrubber-a"]):
                 write(db, table, [f"late-{turn}"])
-                index = max(r["commit"] for _, r in cluster.replicas(table))
-                wait_for("the late write to be archived", 60, lambda i=index, c=cluster, t=table: archived_index(c, t) >= i)
+                wait_until_table_is_archived(cluster, table)
                 cluster.kill(*STORAGE)
             lose_disks_and_restore(cluster, tmp_path)
             assert {key for key in keys_of(db, table) if not key.startswith("late-")} == expected
@@ -124,8 +124,7 @@ def test_a_second_cluster_is_rejected(request, tmp_path):
         for node in ("archiver-a", "scrubber-a"):
             assert FOREIGN in (second.data / "log" / f"{node}.log").read_text()
         # The other cluster's entries are no evidence of a rollback: elections still take place.
-        leader = next(node for node in second.nodes("storage") for r in second.status(node)["replicas"]
-                      if r["gid"] == 1 and r["role"] == "leader")
+        leader = wait_for("a leader of the system group", 30, lambda: [n for n, r in second.replicas("system") if r["serving"]])[0]
         others = [node for node in second.nodes("storage") if node != leader]
         second.kill(leader)
         wait_for("two nodes to lead all groups", 60, lambda: all_groups_are_led(second, others))

@@ -170,7 +170,7 @@ def test_move_transfer_and_a_table_deleted_after_its_replica_moved(six_nodes):
     table = next(r for _, r in six_nodes.replicas("moved"))
     gid = str(table["gid"])
     at = {r["node"]: r for r in six_nodes.partitions() if r["gid"] == table["gid"]}
-    leader = next(n for n, r in at.items() if r["role"] == "leader")
+    leader = wait_for("a leader", 30, lambda: [n for n, r in six_nodes.replicas("moved") if r["serving"] and r["gid"] == table["gid"]])[0]
     source = next(n for n in at if n != leader)
     target = next(n for n in ZONE if ZONE[n] == ZONE[source] and n != source)
     other_zone = next(n for n in ZONE if n not in at and ZONE[n] != ZONE[source])

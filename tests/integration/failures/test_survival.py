@@ -5,8 +5,6 @@ import shutil
 import sys
 import time
 
-import pytest
-
 from waiting import let_time_pass, poll, wait_for
 from workload import Load
 
@@ -29,11 +27,9 @@ def settle(cluster):
 
 def leader_of(cluster, table_prefix="load"):
     """A storage node that leads a group of the table under load."""
-    for node in cluster.nodes("storage"):
-        for r in cluster.status(node).get("replicas", []):
-            if r.get("role") == "leader" and str(r.get("table", "")).startswith(table_prefix):
-                return node
-    pytest.fail("no storage node leads a group of the table")
+    return wait_for("a leader of the table", 30, lambda: [
+        node for node in cluster.nodes("storage") for r in cluster.status(node)["replicas"]
+        if r["serving"] and r["table"].startswith(table_prefix)])[0]
 
 
 def test_every_storage_node_killed_in_turn_then_all(own_cluster):

@@ -133,10 +133,10 @@ def ready(port):
 
 def test_a_leader_that_is_stopped_hands_over_first(own_cluster):
     with Load(own_cluster) as load:
-        wait_for("the load's groups have leaders", 20, lambda: leaders(own_cluster, load.table))
         load.wait_for_progress()
-        node = max(own_cluster.nodes("storage"), key=leaders(own_cluster, load.table).count)
-        led = leaders(own_cluster, load.table).count(node)
+        leading = wait_for("the load's groups have leaders", 20, lambda: leaders(own_cluster, load.table))
+        node = max(leading, key=leading.count)
+        led = leading.count(node)
         calm, stopping = load.longest_gap(), time.time()
         own_cluster.one("stop", node)
         took = time.time() - stopping

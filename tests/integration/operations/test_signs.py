@@ -75,11 +75,16 @@ def test_a_reload_logs_its_result(strict):
 
 
 def test_a_command_for_another_cluster_changes_nothing(cluster):
-    leaders = {r["gid"]: r["node"] for r in cluster.partitions() if r["role"] == "leader"}
-    gid = min(leaders)
-    done = cluster.tercet("transfer", str(gid), "--cluster", "wrong", "--data", cluster.data, check=False)
-    assert done.returncode == 2 and "does not belong to the cluster 'wrong'" in done.stderr
-    assert {r["gid"]: r["node"] for r in cluster.partitions() if r["role"] == "leader"}[gid] == leaders[gid]
+    def system_leaders():
+        return [node for node, r in cluster.replicas("system") if r["serving"]]
+    cluster.kill("autoadmin-a")  # it moves leaders too
+    try:
+        before = wait_for("a leader of the system group", 30, system_leaders)
+        done = cluster.tercet("transfer", "1", "--cluster", "wrong", "--data", cluster.data, check=False)
+        assert done.returncode == 2 and "does not belong to the cluster 'wrong'" in done.stderr
+        assert system_leaders() == before
+    finally:
+        cluster.one("start", "autoadmin-a")
 
 
 @pytest.mark.parametrize("option, says", [
