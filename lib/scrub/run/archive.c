@@ -78,7 +78,7 @@ static void report_lag(const struct scrub_run *p, const struct archive_manifest 
                            p->index);
 }
 
-/* Return true if the nodes of the group's storage replicas no longer hold it, or it has ended. */
+/* Query the nodes of the group's storage replicas, and apply scrub__has_ended to their reports. */
 static bool replicas_are_gone(const struct scrub_run *p) {
     const char *addrs[SCRUB_REPLICAS_MAX];
     size_t count = 0;
