@@ -56,8 +56,17 @@ static void search_bytes(struct choice *c, struct tc_slice bytes) {
             c->byte = (uint8_t *)(uintptr_t)&bytes.data[i + marker.len - 1];
 }
 
+/* The comparison of regions runs in the background, and checksums.md does not cover it. */
+static bool compares_regions(const ProtobufCMessage *m) {
+    return m->descriptor == &tercet__pb__group_sum__descriptor ||
+           (m->descriptor == &tercet__pb__group_reply__descriptor &&
+            ((const Tercet__Pb__GroupReply *)m)->sum.len > 0);
+}
+
 static void search_message(struct choice *c, const ProtobufCMessage *m) {
-    for (unsigned i = 0; m != NULL && i < m->descriptor->n_fields; i++) {
+    if (m == NULL || compares_regions(m))
+        return;
+    for (unsigned i = 0; i < m->descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *f = &m->descriptor->fields[i];
         const void *values = (const char *)m + f->offset;
         size_t count = 1;
