@@ -15,7 +15,7 @@ void exec__checksum_programs(struct exec_op *op, const struct exec_programs *pro
  * responds with an error and returns false. */
 bool exec__checksum_verify_input(struct exec_op *op);
 
-/* Cover the part of the response that is written, before waiting for more items. */
+/* Mark what is written of the response as finished, and cover it, before waiting for more items. */
 void exec__checksum_output(struct exec_op *op);
 /* Return true if that part and op->output.source are intact. */
 bool exec__checksum_output_is_intact(const struct exec_op *op);

@@ -31,7 +31,9 @@ struct exec_result {
 /* Receives the outcome of an item operation or a page, in place of the client. Either `done` or
  * `failed` is called, and may free the op. The arguments are valid only during the call. */
 struct exec_sink {
-    void (*row)(struct exec_op *op, struct tc_slice item); /* for each item of a page */
+    /* Called for each item of a page. Its only effect may be to append to the response, because
+     * that is undone if the storage request is repeated. */
+    void (*row)(struct exec_op *op, struct tc_slice item);
     void (*done)(struct exec_op *op, const struct exec_result *result);
     void (*failed)(struct exec_op *op, enum api_error error, struct tc_slice text,
                    struct tc_slice more_members);
@@ -40,7 +42,7 @@ struct exec_sink {
 /* What is verified before a response with items is sent; see exec_checksum.h. */
 struct exec_output {
     const ProtobufCMessage *source; /* the reply from which it is being written, or NULL */
-    size_t len;                     /* of the part that `crc` covers */
+    size_t len;                     /* of the finished part, which `crc` covers */
     uint32_t crc;
 };
 

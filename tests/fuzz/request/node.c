@@ -153,6 +153,8 @@ static void take_reply(const struct store_effect *e) {
     if (e->err == TC_OK && c->kind == ROUTE_ITEM && c->table_id == SYSTEM_TABLE_ID &&
         c->request.item.op == TERCET__PB__ITEM_OP__ITEM_PUT)
         catalog_observe(proto_slice(c->request.item.item));
+    if (e->err == TC_OK && c->copy)
+        c->copy(c, reply);
     c->done(c, e->err, reply, &whole);
     protobuf_c_message_free_unpacked(reply, NULL);
 }

@@ -91,19 +91,23 @@ static void finish_page(struct exec_op *op) {
     exec__complete(op);
 }
 
-static tc_err take_items(struct exec_op *op, struct tc_slice items) {
+/* Write the reply's items to the response, in place of those of an earlier attempt. */
+static void render_items(struct route_call *c, const ProtobufCMessage *message) {
+    struct exec_op *op = c->user;
     struct exec_page *p = op->state;
-    struct tc_reader r = tc_reader(items);
+    struct tc_reader r = tc_reader(proto_slice(((const Tercet__Pb__RangeReply *)message)->items));
+    op->req->out->len = op->output.len;
+    p->has_invalid_item = false;
     while (!tc_reader_at_end(&r)) {
         struct tc_slice item = tc_reader_lenbytes(&r);
-        if (!tc_reader_ok(&r) || item_check(item) != TC_OK)
-            return TC_ECORRUPT;
+        p->has_invalid_item = !tc_reader_ok(&r) || item_check(item) != TC_OK;
+        if (p->has_invalid_item)
+            return;
         if (op->sink)
             op->sink->row(op, item);
         else if (p->select != API_SELECT_COUNT)
             api_write_page_item(op->req->out, item);
     }
-    return TC_OK;
 }
 
 /* Return true if this is the last partition of the range. Otherwise move p->at to the next one. */
@@ -180,8 +184,8 @@ static void part_done(struct route_call *c, tc_err err, const ProtobufCMessage *
     struct exec_op *op = c->user;
     struct exec_page *p = op->state;
     const Tercet__Pb__RangeReply *reply = (const Tercet__Pb__RangeReply *)message;
-    if (err == TC_OK)
-        err = take_items(op, proto_slice(reply->items));
+    if (err == TC_OK && p->has_invalid_item)
+        err = TC_ECORRUPT;
     if (err != TC_OK) {
         tc_buf_clear(op->req->out);
         exec__storage_error(op, err, NULL);
@@ -201,10 +205,7 @@ static void part_done(struct route_call *c, tc_err err, const ProtobufCMessage *
         else
             exec__project_key(op->table->descriptor, last, &p->last);
     }
-    const bool ends = advance_page(op, reply, partition);
-    if (!proto_checksum_verify(message))
-        exec__checksum_fail(op);
-    else if (ends)
+    if (advance_page(op, reply, partition))
         finish_page(op);
     else if (api_reserve_output(op->req))
         send_page(op);
@@ -263,6 +264,7 @@ static void send_page(struct exec_op *op) {
     op->call.before = p->reverse;
     op->call.any_replica = !r->consistent && !follows_own_write(op);
     op->call.deadline_ns = op->deadline_ns;
+    op->call.copy = render_items;
     op->call.done = part_done;
     op->call.user = op;
     proto_checksum_set(&r->base);

@@ -28,7 +28,8 @@ struct exec_page {
     uint64_t fetch_units;
     uint64_t count;
     uint64_t scanned;
-    uint32_t partitions; /* that have responded */
+    uint32_t partitions;   /* that have responded */
+    bool has_invalid_item; /* in the latest reply */
     unsigned select;
 };
 

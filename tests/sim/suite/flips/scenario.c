@@ -7,6 +7,7 @@
 
 #define KEY_VALUE   "{'S':'" FLIP_INTACT "'}"
 #define VALUE       "{'S':'" FLIP_INTACT "@'}"
+#define OTHER_KEY   "{'S':'" FLIP_INTACT "-too'}"
 #define KEY         "{'k':" KEY_VALUE "}"
 #define ITEM        "{'k':" KEY_VALUE ",'v':" VALUE "}"
 #define PUT(table)  "{'TableName':'" table "','Item':" ITEM "}"
@@ -41,7 +42,8 @@ struct trial {
     const char *hops;
     const char *scan; /* must come to show the new value; NULL: the response must have an item */
     uint32_t scan_region;
-    bool keeps_value; /* the scan shows an older value */
+    bool keeps_value;    /* the scan shows an older value */
+    bool has_both_items; /* the response has the items of both KEY and OTHER_KEY */
 };
 
 static const struct trial item_trials[] = {
@@ -71,8 +73,9 @@ static const struct trial item_trials[] = {
     {"Scan", SCAN("plain"), .hops = REPLY("RangeReply")},
     {"ExecuteStatement", SELECT, .hops = REPLY("ItemReply")},
     {"ExecuteStatement",
-     "{'Statement':'SELECT * FROM plain WHERE k IN [?, ?]','Parameters':[" KEY_VALUE ",{'S':'z'}]}",
-     .hops = REPLY("RangeReply") "router/holds/output"},
+     "{'Statement':'SELECT * FROM plain WHERE k IN [?, ?]','Parameters':[" KEY_VALUE "," OTHER_KEY
+     "]}",
+     .hops = REPLY("RangeReply") "router/holds/output", .has_both_items = true},
     {"BatchExecuteStatement", "{'Statements':[" SELECT "]}", .hops = REPLY("ItemReply")},
     {"DeleteItem", FAILING, .hops = REQUEST("ItemRequest") REPLY("ItemReply")},
     {"TransactWriteItems", "{'TransactItems':[{'Delete':" FAILING "}]}", .hops = REPLY("TxnReply")},
@@ -145,6 +148,13 @@ static void set_argument(const char *path) {
     tc_buf_append_slice(&argument, life_call_get(&call, path));
 }
 
+static bool has_items(const struct trial *t) {
+    if (!t->has_both_items)
+        return life_call_contains(&call, FLIP_INTACT);
+    return life_call_contains(&call, FLIP_INTACT "\"") &&
+           life_call_contains(&call, FLIP_INTACT "-too");
+}
+
 static void run_attempt(const struct trial *t) {
     struct tc_buf name = {0}, line = {0};
     attempt++;
@@ -154,7 +164,7 @@ static void run_attempt(const struct trial *t) {
     tc_buf_deinit(&name);
     tc_buf_deinit(&line);
     send_request(t->operation, t->request);
-    if (t->scan ? !call.ok : !life_call_contains(&call, FLIP_INTACT))
+    if (t->scan ? !call.ok : !has_items(t))
         suite_fail(life.suite, "%s fails: %.*s", t->operation,
                    TC_SLICE_ARGS(tc_buf_slice(&call.response)));
     if (t->scan == NULL)
@@ -203,6 +213,7 @@ static void create_tables(void) {
     await_text("Scan", SCAN("plain"), "Items");
     await_text("Scan", SCAN("other"), "Items");
     await_text("Scan", SCAN("indexed"), "Items");
+    send_request("PutItem", "{'TableName':'plain','Item':{'k':" OTHER_KEY "}}");
 }
 
 /* Set the argument to the start of the shard that has records. */
