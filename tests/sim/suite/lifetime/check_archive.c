@@ -128,6 +128,31 @@ static uint64_t noted_snapshot(uint64_t group_id) {
     return 0;
 }
 
+/* A manifest has only the time of a snapshot's last write, which may be weeks earlier. */
+struct stored_snapshot {
+    uint32_t region;
+    uint64_t group_id;
+    uint64_t index;
+    uint64_t at_ms;
+};
+static struct tc_buf stored_snapshots;
+
+void life_note_stored_snapshot(uint32_t region, const char *log_line) {
+    struct stored_snapshot s = {.region = region, .at_ms = life_now_ms()};
+    if (sscanf(log_line, "snapshot archived: gid=%" SCNu64 " index=%" SCNu64, &s.group_id,
+               &s.index) == 2)
+        tc_buf_append(&stored_snapshots, &s, sizeof s);
+}
+
+static uint64_t time_of_storing(uint64_t group_id, const struct archive_snapshot_ref *snapshot) {
+    const struct stored_snapshot *all = (const void *)stored_snapshots.data;
+    for (size_t i = stored_snapshots.len / sizeof *all; i-- > 0;)
+        if (all[i].region == life.suite->region && all[i].group_id == group_id &&
+            all[i].index == snapshot->index)
+            return max_u64(all[i].at_ms, snapshot->wall_ms);
+    return snapshot->wall_ms;
+}
+
 static bool has_backup_in(struct life_span span) {
     for (size_t i = 0; i < life.backup_count; i++)
         if (life.backups[i].span.until_ms + LIFE_DAY_MS >= span.from_ms &&
@@ -136,9 +161,11 @@ static bool has_backup_in(struct life_span span) {
     return false;
 }
 
-/* The restore points that could need segment i: from the write before it to the first snapshot that
- * contains it. Returns false if there is no such snapshot. */
-static bool span_of_segment(const struct archive_manifest *m, size_t i, struct life_span *ret) {
+/* Return the first snapshot that contains segment i, or NULL if none counts yet. `ret` is the time
+ * in which a backup could have come to need the segment: from the write before it until that
+ * snapshot was stored. A backup keeps the restore plan that it got at first. */
+static const struct archive_snapshot_ref *find_replacement(const struct archive_manifest *m,
+                                                           size_t i, struct life_span *ret) {
     const struct archive_segment_ref *s = &m->segments[i];
     *ret = (struct life_span){0};
     for (size_t k = 0; k < i; k++)
@@ -146,13 +173,14 @@ static bool span_of_segment(const struct archive_manifest *m, size_t i, struct l
             ret->from_ms = m->segments[k].last_ms;
     for (size_t k = 0; k < m->snapshot_count; k++) {
         const struct archive_snapshot_ref *snapshot = &m->snapshots[k];
-        ret->until_ms = snapshot->wall_ms;
-        if (snapshot->index >= s->last)
-            return snapshot->index <= noted_snapshot(m->group_id);
+        if (snapshot->index >= s->last) {
+            ret->until_ms = time_of_storing(m->group_id, snapshot);
+            return snapshot->index <= noted_snapshot(m->group_id) ? snapshot : NULL;
+        }
         if (snapshot->index < s->first && snapshot->wall_ms > ret->from_ms)
             ret->from_ms = snapshot->wall_ms;
     }
-    return false;
+    return NULL;
 }
 
 static void trace_manifest(const struct archive_manifest *m) {
@@ -190,14 +218,16 @@ static void check_old_log(struct walk *w, const char *key) {
     bool trimmed = life_group_table(w->group_id) != NULL;
     if (trimmed)
         check_snapshot_is_recent(&m);
-    for (size_t i = 0; trimmed && i + 2 < m.segment_count; i++)
-        if (m.segments[i].last_ms != 0 && span_of_segment(&m, i, &span) &&
-            span.until_ms + RECENT_MS < life_now_ms() && !has_backup_in(span))
+    for (size_t i = 0; trimmed && i + 2 < m.segment_count; i++) {
+        const struct archive_snapshot_ref *snapshot = find_replacement(&m, i, &span);
+        if (m.segments[i].last_ms != 0 && snapshot != NULL &&
+            snapshot->wall_ms + RECENT_MS < life_now_ms() && !has_backup_in(span))
             suite_fail(life.suite,
                        "the archive keeps entries %" PRIu64 " to %" PRIu64 " of group %" PRIu64
                        ", which a snapshot replaced %" PRIu64 " days ago and no backup needs",
                        m.segments[i].first, m.segments[i].last, w->group_id,
-                       (life_now_ms() - span.until_ms) / LIFE_DAY_MS);
+                       (life_now_ms() - snapshot->wall_ms) / LIFE_DAY_MS);
+    }
     if (!life_ok())
         trace_manifest(&m);
     archive_manifest_deinit(&m);

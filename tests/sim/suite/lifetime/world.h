@@ -109,6 +109,8 @@ void life_check_copy(const char *name, const char *origin, const struct life_tab
 
 /* ---- check_archive.c */
 
+/* Pass each log line of a scrubber, so that the checks know when it stored its snapshots. */
+void life_note_stored_snapshot(uint32_t region, const char *log_line);
 /* Call before the scrubber's last run: the checks count only the snapshots that exist now. */
 void life_note_snapshots(void);
 /* The following checks expect that the scrubber has had some days since the last change. */
