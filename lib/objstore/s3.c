@@ -136,7 +136,8 @@ static tc_err s3_head(struct objstore *o, const char *key, uint64_t *ret_size_by
     if (err == TC_OK)
         *ret_size_bytes = response.content_length;
     tc_buf_deinit(&response.body);
-    const bool is_ambiguous = response.status >= 300 && response.status < 500;
+    const bool is_ambiguous =
+        (response.status >= 300 && response.status < 500) || response.status == 501;
     return is_ambiguous ? explain_failed_head(s3__self(o), key, response.status) : err;
 }
 

@@ -292,6 +292,8 @@ static void test_which_refusals_of_a_bucket_are_final(void **state) {
         {"403 No", "403 No", ERROR("AccessDenied"), TC_EAUTH, false},
         {"404 No", "404 No", ERROR("NoSuchBucket"), TC_EUNAVAILABLE, false},
         {"404 No", "404 No", ERROR("NoSuchKey"), TC_ENOTFOUND, false},
+        {"501 No", "501 No", ERROR("ExpiredToken"), TC_EUNAVAILABLE, true},
+        {"501 No", "501 No", ERROR("NotImplemented"), TC_EUNAVAILABLE, false},
     };
     struct rig *r = rig_new();
     r->shared = true;
