@@ -109,6 +109,21 @@ tc_err shell_forget_dropped(struct catalog *system, const struct shell_view *v,
     return catalog_delete(system, SYSTEM_KIND_DROPPED, r->name, r->version);
 }
 
+/* Since the view was read, an earlier round may have deleted the record, or another autoadmin may
+ * have changed it. A record that outlives its table would keep the group's archive forever. */
+static tc_err delete_partition_record(struct catalog *system, const struct system_record *seen) {
+    tc_err err = catalog_delete(system, SYSTEM_KIND_PARTITION, seen->name, seen->version);
+    if (err != TC_ESTALE)
+        return err;
+    struct tc_arena arena = {0};
+    struct system_record current;
+    err = catalog_get(system, SYSTEM_KIND_PARTITION, seen->name, &arena, &current);
+    if (err == TC_OK && current.version != 0)
+        err = catalog_delete(system, SYSTEM_KIND_PARTITION, seen->name, current.version);
+    tc_arena_deinit(&arena);
+    return err;
+}
+
 /* Delete the placement records of a table or index. If a node is unreachable, record the id as
  * dropped, because the node may return with replicas. */
 static tc_err forget_partitions(struct catalog *system, const struct shell_view *v,
@@ -118,12 +133,8 @@ static tc_err forget_partitions(struct catalog *system, const struct shell_view 
     if (node_silent)
         TC_TRY(remember_dropped(system, table_id));
     for (size_t i = 0; i < v->partition_records.count; i++)
-        if (v->partitions[i]->table_id == table_id) {
-            const struct system_record *p = &v->partition_records.at[i];
-            tc_err err = catalog_delete(system, SYSTEM_KIND_PARTITION, p->name, p->version);
-            if (err != TC_OK && err != TC_ESTALE) /* TC_ESTALE: an earlier round deleted it */
-                return err;
-        }
+        if (v->partitions[i]->table_id == table_id)
+            TC_TRY(delete_partition_record(system, &v->partition_records.at[i]));
     return TC_OK;
 }
 
