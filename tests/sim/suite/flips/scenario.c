@@ -42,8 +42,7 @@ struct trial {
     const char *hops;
     const char *scan; /* must come to show the new value; NULL: the response must have an item */
     uint32_t scan_region;
-    bool keeps_value;    /* the scan shows an older value */
-    bool has_both_items; /* the response has the items of both KEY and OTHER_KEY */
+    bool has_both_items; /* the scan or the response need only show KEY and OTHER_KEY */
 };
 
 static const struct trial item_trials[] = {
@@ -70,7 +69,7 @@ static const struct trial item_trials[] = {
      "{'TableName':'plain','KeyConditionExpression':'k = "
      ":k','ExpressionAttributeValues':{':k':" KEY_VALUE "}}",
      .hops = REQUEST("RangeRequest") REPLY("RangeReply")},
-    {"Scan", SCAN("plain"), .hops = REPLY("RangeReply")},
+    {"Scan", SCAN("plain"), .hops = REPLY("RangeReply"), .has_both_items = true},
     {"ExecuteStatement", SELECT, .hops = REPLY("ItemReply")},
     {"ExecuteStatement",
      "{'Statement':'SELECT * FROM plain WHERE k IN [?, ?]','Parameters':[" KEY_VALUE "," OTHER_KEY
@@ -94,7 +93,7 @@ static const struct trial item_trials[] = {
 };
 static const struct trial restore_trial = {"RestoreTableFromBackup",
                                            "{'BackupArn':'$','TargetTableName':'copy@'}", FILL,
-                                           SCAN("copy@"), .keeps_value = true};
+                                           SCAN("copy@"), .has_both_items = true};
 static const struct trial stream_trial = {
     "GetRecords", "{'ShardIterator':'$','Limit':1}",
     .hops = "streams/holds/entry streams/sends/GetRecordsReply " REPLY("GetRecordsReply")};
@@ -170,7 +169,12 @@ static void run_attempt(const struct trial *t) {
     if (t->scan == NULL)
         return;
     REGIONS_IN(t->scan_region) {
-        await_text("Scan", t->scan, t->keeps_value ? FLIP_INTACT : FLIP_INTACT "@");
+        if (t->has_both_items) {
+            await_text("Scan", t->scan, FLIP_INTACT "'");
+            await_text("Scan", t->scan, FLIP_INTACT "-too");
+        } else {
+            await_text("Scan", t->scan, FLIP_INTACT "@");
+        }
     }
     life_sleep_ms(SETTLE_MS);
 }
