@@ -37,6 +37,7 @@ static void begin_span(struct route_call *c, const char *name, const char *addre
     c->span.address = address;
     c->span.id = tracing_new_id(c->trace);
     c->span.since_ns = now_ns;
+    c->span.responded_ns = 0;
 }
 
 void route__trace_lookup(struct route_call *c) {
@@ -54,14 +55,21 @@ void route__trace_attempt(struct route_call *c, const char *address, uint64_t no
         begin_span(c, attempt_name(c), address, now_ns);
 }
 
+void route__trace_response(struct route_call *c) {
+    if (c->trace)
+        c->span.responded_ns = daemon_now_ns();
+}
+
 void route__trace_end(struct route_call *c, tc_err err, const ProtobufCMessage *reply) {
     if (c->span.name == NULL)
         return;
     struct tracing_step step = {.name = c->span.name,
                                 .id = c->span.id,
                                 .start_ns = c->span.since_ns,
-                                .end_ns = daemon_now_ns(),
+                                .end_ns = c->span.responded_ns,
                                 .err = err};
+    if (step.end_ns == 0)
+        step.end_ns = daemon_now_ns();
     if (c->span.address) {
         step.service = "storage";
         step.group_id = c->partition->pb->group_id;

@@ -18,6 +18,8 @@ void route__trace_lookup_end(struct route_call *c, tc_err err,
 void route__trace_backoff(struct route_call *c);
 /* `address` must stay valid until route__trace_end. */
 void route__trace_attempt(struct route_call *c, const char *address, uint64_t now_ns);
+/* Note the arrival of the attempt's response. The span excludes the time spent processing it. */
+void route__trace_response(struct route_call *c);
 /* End the current span, if there is one. `reply` may be NULL. */
 void route__trace_end(struct route_call *c, tc_err err, const ProtobufCMessage *reply);
 
