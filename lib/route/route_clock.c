@@ -4,7 +4,7 @@
 
 enum {
     ASK_EVERY_MS = 1000,
-    FRESH_MS = 10000, /* query the time if no response has carried it for this long */
+    FRESH_MS = 10000, /* query the time if no response has confirmed it for this long */
 };
 
 static int64_t mono_ms(void) {
@@ -15,11 +15,15 @@ static void postpone_time_query(struct route *r, uint64_t ms) {
     __atomic_store_n(&r->clock_ask_ns, daemon_now_ns() + ms * 1000000, __ATOMIC_RELAXED);
 }
 
-void route__clock_learn(struct route *r, uint64_t wall_ms) {
-    if (wall_ms == 0 || wall_ms > INT64_MAX)
+void route__clock_learn(struct route *r, uint64_t sent_ns, uint64_t wall_ms) {
+    if (wall_ms == 0)
         return;
-    __atomic_store_n(&r->clock_base_ms, (int64_t)wall_ms - mono_ms(), __ATOMIC_RELAXED);
-    postpone_time_query(r, FRESH_MS);
+    pthread_mutex_lock(&r->lock);
+    const bool is_confirmed =
+        clocks_follower_hear_response(&r->clock, sent_ns / 1000000, (uint64_t)mono_ms(), wall_ms);
+    __atomic_store_n(&r->clock_base_ms, r->clock.offset_ms, __ATOMIC_RELAXED);
+    postpone_time_query(r, is_confirmed ? FRESH_MS : ASK_EVERY_MS);
+    pthread_mutex_unlock(&r->lock);
 }
 
 /* A router that rejects every request because of a clock error sends no lookups, and would never

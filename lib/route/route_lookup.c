@@ -140,7 +140,7 @@ static void on_memds_response(void *user, const struct rpc_reply *reply) {
     if (reply->err == TC_OK)
         pb = tercet__pb__lookup_reply__unpack(NULL, reply->payload.len, reply->payload.data);
     if (pb)
-        route__clock_learn(r, pb->wall_ms);
+        route__clock_learn(r, b->sent_ns, pb->wall_ms);
     bool has_untried = pb == NULL && b->tries < daemon_peers_count(r->memds);
     pthread_mutex_lock(&r->lock);
     bool again = has_untried && !r->closing;
@@ -162,6 +162,7 @@ static void send_batch(struct route *r, struct route_batch *b) {
     while (err != TC_OK && b->tries++ < memds->count) {
         size_t turn = __atomic_fetch_add(&r->memds_turn, 1, __ATOMIC_RELAXED) % memds->count;
         (void)snprintf(b->address, sizeof b->address, "%s", rpc_peer_target(memds->at[turn]));
+        b->sent_ns = daemon_now_ns();
         err = rpc_peer_request(memds->at[turn], TERCET__PB__FRAME_KIND__FRAME_LOOKUP,
                                tc_buf_slice(&b->request), ROUTE__LOOKUP_MS, on_memds_response, b);
     }

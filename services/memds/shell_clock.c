@@ -3,14 +3,11 @@
 #include "memds/shell_private.h"
 
 uint64_t shell__wall_ms(const struct shell *s) {
-    if (s->clock_at_ns == 0)
+    if (!s->clock.known)
         return posix_wall_ms();
-    return s->clock_ms + (daemon_now_ns() - s->clock_at_ns) / 1000000;
+    return clocks_follower_wall_ms(&s->clock, daemon_now_ns() / 1000000);
 }
 
 void shell__wall_learn(struct shell *s, uint64_t wall_ms) {
-    if (wall_ms == 0)
-        return;
-    s->clock_ms = wall_ms;
-    s->clock_at_ns = daemon_now_ns();
+    clocks_follower_hear_push(&s->clock, daemon_now_ns() / 1000000, wall_ms);
 }

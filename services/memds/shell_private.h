@@ -3,6 +3,7 @@
 #define TC_SERVICES_MEMDS_SHELL_PRIVATE_H
 
 #include "core/addrbook/addrbook.h"
+#include "core/clocks/follower.h"
 #include "daemon/rpc/peers.h"
 #include "daemon/worker.h"
 #include "env/posix/posix.h"
@@ -71,8 +72,7 @@ struct shell {
     struct rpc_server *server;
     struct map map; /* this and the fields below, up to `lock`, belong to the worker */
     struct tc_buf out;
-    uint64_t clock_ms;    /* the storage nodes' wall time at clock_at_ns */
-    uint64_t clock_at_ns; /* monotonic time; 0 until a push has reported the time */
+    struct clocks_follower clock; /* the storage nodes' wall time */
     struct tc_buf prefix;
     uint64_t purge_ns;
     bool reported_warm;

@@ -21,7 +21,7 @@ static tc_err serve_lookup(struct shell *s, struct tc_slice payload, uint64_t re
     const uint64_t started_ns = is_sampled ? daemon_now_ns() : 0;
     const tc_err err = map_append_reply(&s->map, request, now.ns, &s->out);
     Tercet__Pb__LookupReply time = TERCET__PB__LOOKUP_REPLY__INIT;
-    if (s->clock_at_ns != 0)
+    if (s->clock.known)
         time.wall_ms = shell__wall_ms(s);
     proto_append(&s->out, &time.base); /* concatenated protobuf messages parse as one */
     if (is_sampled)

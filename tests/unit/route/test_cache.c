@@ -342,6 +342,7 @@ int main(void) {
         cmocka_unit_test(the_partition_count_is_limited),
         cmocka_unit_test(only_readable_records_confirm_a_deletion),
         cmocka_unit_test(calls_while_route_stops),
+        cmocka_unit_test(a_slow_response_does_not_set_the_time_back),
         cmocka_unit_test(own_writes_are_remembered_briefly),
         cmocka_unit_test(rows_that_span_partitions_fail_with_emoved),
         cmocka_unit_test(partition_end_is_reported),

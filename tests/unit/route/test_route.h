@@ -4,6 +4,8 @@
 
 /* test_stop.c */
 void calls_while_route_stops(void **state);
+/* test_clock.c */
+void a_slow_response_does_not_set_the_time_back(void **state);
 /* test_recent.c */
 void own_writes_are_remembered_briefly(void **state);
 /* test_deleted.c */

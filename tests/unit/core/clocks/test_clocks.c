@@ -1,4 +1,6 @@
+#include "base/prng.h"
 #include "core/clocks/clocks.h"
+#include "core/clocks/follower.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -159,6 +161,85 @@ static void a_replaced_peer_does_not_count_twice(void **state) {
     }
 }
 
+/* ---- the follower, whose times are in milliseconds */
+
+static int64_t follower_error(const struct clocks_follower *f, int64_t now) {
+    return (int64_t)clocks_follower_wall_ms(f, (uint64_t)now) - WALL / MS - now;
+}
+
+/* Deliver a push that is `behind` the true time, and return the follower's error afterwards. */
+static int64_t push(struct clocks_follower *f, int64_t now, int64_t behind) {
+    clocks_follower_hear_push(f, (uint64_t)now, (uint64_t)(WALL / MS + now - behind));
+    return follower_error(f, now);
+}
+
+static bool respond(struct clocks_follower *f, int64_t now, int64_t rtt, int64_t behind) {
+    return clocks_follower_hear_response(f, (uint64_t)(now - rtt), (uint64_t)now,
+                                         (uint64_t)(WALL / MS + now - behind));
+}
+
+static void delayed_pushes_never_set_a_follower_back(void **state) {
+    struct tc_prng p = tc_prng(1);
+    struct clocks_follower f = {0};
+    (void)state;
+    int64_t error = push(&f, 0, 500);
+    for (int64_t i = 1; i < 10000; i++) { /* one push per second; every fifth is prompt */
+        const uint64_t limit = i % 5 == 0 ? CLOCKS_FOLLOWER_AGREE_MS : CLOCKS_FOLLOWER_JUMP_MS;
+        const int64_t delay = (int64_t)(tc_prng_u64(&p) % limit), before = error;
+        error = push(&f, i * 1000, delay);
+        assert_true(error >= before && error >= -delay && error <= 0);
+    }
+}
+
+static void delayed_responses_never_set_a_follower_back(void **state) {
+    struct tc_prng p = tc_prng(1);
+    struct clocks_follower f = {0};
+    (void)state;
+    int64_t before = INT64_MIN;
+    for (int64_t now = 100000; now < 10000000; now += 1000) {
+        const int64_t rtt = (int64_t)(tc_prng_u64(&p) % 500);
+        const int64_t delay = (int64_t)(tc_prng_u64(&p) % (uint64_t)(rtt + 1));
+        assert_int_equal(respond(&f, now, rtt, delay), rtt <= CLOCKS_FOLLOWER_AGREE_MS);
+        const int64_t error = follower_error(&f, now);
+        assert_true(error >= before && error >= -delay && error <= 0);
+        before = error;
+    }
+}
+
+static void a_follower_goes_back_with_the_cluster_time(void **state) {
+    const int64_t wait = CLOCKS_FOLLOWER_WAIT_MS, jump = CLOCKS_FOLLOWER_JUMP_MS;
+    struct clocks_follower f = {0};
+    (void)state;
+    assert_int_equal(push(&f, 0, 0), 0);
+    assert_int_equal(push(&f, wait, 900), 0);
+    assert_int_equal(push(&f, 9 * wait, 700), 0); /* two pushes are too few */
+    assert_int_equal(push(&f, 9 * wait, 800), -700);
+    for (int i = 0; i < 10; i++)
+        assert_int_equal(push(&f, 10 * wait + i, 900), -700); /* a burst is too short */
+    assert_int_equal(push(&f, 11 * wait, 900), -900);
+    assert_int_equal(push(&f, 11 * wait, 901 + jump), -901 - jump);
+    assert_int_equal(push(&f, 11 * wait, 0), 0);
+
+    for (int i = 0; i < 10; i++) { /* two of three sources lag */
+        assert_true(respond(&f, 12 * wait, 2, 2 + CLOCKS_FOLLOWER_AGREE_MS));
+        assert_false(respond(&f, 12 * wait, 2, 300));
+        assert_false(respond(&f, 12 * wait, 2, 400));
+        assert_int_equal(follower_error(&f, 12 * wait), 0);
+    }
+    assert_false(respond(&f, 12 * wait, 2, 500));
+    assert_int_equal(follower_error(&f, 12 * wait), -300);
+}
+
+static void a_follower_ignores_impossible_times(void **state) {
+    struct clocks_follower f = {0};
+    (void)state;
+    clocks_follower_hear_push(&f, 1, 0);
+    clocks_follower_hear_push(&f, 1, INT64_MAX);
+    assert_false(clocks_follower_hear_response(&f, 1, 1, 0));
+    assert_false(clocks_follower_hear_response(&f, 1, 1, UINT64_MAX));
+    assert_int_equal(clocks_follower_wall_ms(&f, 1), 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(without_peers_the_local_clock_is_used),
@@ -170,6 +251,10 @@ int main(void) {
         cmocka_unit_test(an_unreachable_peer_counts_for_an_hour),
         cmocka_unit_test(a_replaced_peer_does_not_count_twice),
         cmocka_unit_test(impossible_measurements_are_ignored),
+        cmocka_unit_test(delayed_pushes_never_set_a_follower_back),
+        cmocka_unit_test(delayed_responses_never_set_a_follower_back),
+        cmocka_unit_test(a_follower_goes_back_with_the_cluster_time),
+        cmocka_unit_test(a_follower_ignores_impossible_times),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

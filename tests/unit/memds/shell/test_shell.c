@@ -273,10 +273,44 @@ static void stops_at_any_time(void **state) {
     }
 }
 
+/* Push the time, and return the time that the node then gives to routers. */
+static uint64_t push_time(struct client *storage, struct client *router, uint64_t wall_ms) {
+    Tercet__Pb__PushRequest request = TERCET__PB__PUSH_REQUEST__INIT;
+    const Tercet__Pb__LookupRequest lookup = TERCET__PB__LOOKUP_REQUEST__INIT;
+    request.wall_ms = wall_ms;
+    assert_int_equal(call(storage, TERCET__PB__FRAME_KIND__FRAME_PUSH, &request.base), TC_OK);
+    assert_int_equal(call(router, TERCET__PB__FRAME_KIND__FRAME_LOOKUP, &lookup.base), TC_OK);
+    Tercet__Pb__LookupReply *reply =
+        tercet__pb__lookup_reply__unpack(NULL, router->payload.len, router->payload.data);
+    assert_non_null(reply);
+    const uint64_t reported_ms = reply->wall_ms;
+    tercet__pb__lookup_reply__free_unpacked(reply, NULL);
+    return reported_ms;
+}
+
+static void a_slow_push_does_not_set_the_time_back(void **state) {
+    (void)state;
+    const uint64_t wall_ms = UINT64_C(1700000000000), hour_ms = 3600000;
+    struct node a;
+    struct client storage;
+    struct client router;
+    node_start(&a, "127.0.0.1:0", NULL);
+    client_start(&storage, "storage", a.target);
+    client_start(&router, "router", a.target);
+    const uint64_t before_ms = push_time(&storage, &router, wall_ms);
+    assert_true(before_ms >= wall_ms);
+    assert_true(push_time(&storage, &router, wall_ms - 2000) >= before_ms);
+    assert_true(push_time(&storage, &router, wall_ms - hour_ms) < wall_ms); /* a corrected clock */
+    client_stop(&storage);
+    client_stop(&router);
+    node_stop(&a);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_push_to_one_node_reaches_its_peers),
         cmocka_unit_test(requests_from_the_wrong_daemon_are_rejected),
+        cmocka_unit_test(a_slow_push_does_not_set_the_time_back),
         cmocka_unit_test(stops_at_any_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
