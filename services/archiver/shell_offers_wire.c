@@ -69,6 +69,7 @@ tc_err offers__submit(struct offers *o, const Tercet__Pb__SegmentOffer *m,
         .known_archived = m->known_archived,
         .format_level = m->format_level,
         .awaited = m->awaited,
+        .guards_election = m->guards_election,
         .encryption = encryption_of(m),
     };
     tc_err err = intake_handle_offer(o->intake, &offer, ret);

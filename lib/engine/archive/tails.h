@@ -43,6 +43,8 @@ struct archive_tails {
     struct archive_timeline timeline; /* as archive_log_load last saw it */
     /* Called for each piece of a bundle that another process has stored. May be NULL. */
     void (*touched)(void *user, uint64_t group_id);
+    /* Called if obsolete bundles stay unread; they may have had any group. May be NULL. */
+    void (*skipped)(void *user);
     void *user;
 };
 

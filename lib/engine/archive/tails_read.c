@@ -82,6 +82,7 @@ static tc_err apply_next_bundle(struct archive_tails *t, struct reading *r) {
 static tc_err restart_at_floor(struct archive_tails *t, const struct listing *l,
                                struct reading *r) {
     uint64_t floor = l->first;
+    const uint64_t next = t->number + 1;
     archive_tails_clear(t);
     for (uint64_t i = 0; i < NEWEST_TRIES && l->last - i >= l->first; i++) {
         tc_err err = read_bundle(t, l->last - i, r);
@@ -93,6 +94,8 @@ static tc_err restart_at_floor(struct archive_tails *t, const struct listing *l,
             return err;
     }
     t->number = floor - 1;
+    if (t->skipped && floor > next)
+        t->skipped(t->user);
     return TC_OK;
 }
 

@@ -32,6 +32,18 @@ static void invalidate_group(void *user, uint64_t group_id) {
     intake__drop_pending(in, g);
 }
 
+/* Bundles were missed, so any cached manifest may be stale. Pending entries keep theirs. */
+static void invalidate_idle_groups(void *user) {
+    struct intake *in = user;
+    struct tc_slice key;
+    void *value;
+    for (size_t at = 0; tc_map_next(&in->groups, &at, &key, &value);) {
+        struct intake_group *g = value;
+        if (g->pending.last == 0)
+            intake__drop_manifest(g);
+    }
+}
+
 struct intake *intake_new(struct objstore *store, bool compress) {
     struct intake *in = calloc(1, sizeof *in);
     TC_ASSERT(in != NULL);
@@ -40,6 +52,7 @@ struct intake *intake_new(struct objstore *store, bool compress) {
     in->hold_bytes = HOLD_BYTES;
     in->tails = archive_tails_new(store);
     in->tails->touched = invalidate_group;
+    in->tails->skipped = invalidate_idle_groups;
     in->tails->user = in;
     tc_list_init(&in->pending_groups);
     return in;

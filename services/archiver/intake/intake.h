@@ -71,6 +71,7 @@ struct intake_offer {
     uint64_t known_archived; /* highest index that the replica knows is archived, or 0 */
     uint32_t format_level;   /* the cluster's format level, as known to the replica */
     bool awaited;            /* a caller waits for these entries, or for the log's current end */
+    bool guards_election;    /* a query for which other archivers' bundles are read first */
     enum objstore_encryption encryption; /* what the node's own encryption demands of the archive */
 };
 
@@ -166,7 +167,7 @@ TC_MUST_USE tc_err intake_finish_reply(struct intake *in, uint64_t group_id, uin
 /* Run one step of background maintenance: forget idle groups, and compact one group's tail into a
  * segment or delete a few old bundles. Return false if there is nothing to do or the step failed.
  * Call this about once a second. Each call also causes the intake to check, at the next offer,
- * whether the cluster was restored. */
+ * whether the cluster was restored, and to read new bundles for the next guards_election query. */
 bool intake_maintain(struct intake *in, uint64_t now_ms);
 
 /* Append one page of a group's archived entries, from `first` up to at most `last`, in the format

@@ -27,7 +27,7 @@ tc_err intake__read_bundles(struct intake *in) {
         !TC_MUTANT("archiver-acks-unsynced-name")) /* its writer has synced all earlier bundles */
         err = objstore_sync(in->store, key);
     in->counters.bundles_damaged += err == TC_OK && !in->tails_known && in->tails->damaged != 0;
-    in->tails_known = err == TC_OK;
+    in->tails_known = in->tails_are_fresh = err == TC_OK;
     return err;
 }
 

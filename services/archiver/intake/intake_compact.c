@@ -146,7 +146,7 @@ static bool delete_obsolete_bundles(struct intake *in, uint64_t now_ms) {
 }
 
 bool intake_maintain(struct intake *in, uint64_t now_ms) {
-    in->timeline_is_fresh = in->owner.looked_up = false;
+    in->timeline_is_fresh = in->tails_are_fresh = in->owner.looked_up = false;
     intake__forget_idle(in, now_ms);
     if (!in->tails_known || (in->requires_owner && !in->owner.proven))
         return false;

@@ -69,6 +69,7 @@ struct intake {
 
     struct archive_tails *tails; /* the contents of all bundles up to the newest known one */
     bool tails_known;            /* the bundles have been read */
+    bool tails_are_fresh;        /* they were read since the last intake_maintain */
     uint32_t shared_flushes;     /* how many more flushes begin by reading new bundles */
     enum {
         INTAKE_IF_ABSENT_UNKNOWN,
@@ -135,7 +136,8 @@ TC_MUST_USE tc_err intake__check_timeline(struct intake *in);
  * discarded. */
 void intake__note_generation(struct intake_group *g);
 /* Reload the group if the offer contradicts the cached end of the group's archived log, or is an
- * awaited query. Another archiver may have extended the log.
+ * awaited query. Another archiver may have extended the log. For a query that guards an election,
+ * read the new bundles.
  *   Errors   those of intake__check_timeline and intake__reload */
 TC_MUST_USE tc_err intake__refresh(struct intake *in, struct intake_group *g,
                                    const struct intake_offer *o);

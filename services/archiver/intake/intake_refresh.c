@@ -64,11 +64,23 @@ static bool contradicts_cached_end(const struct intake *in, const struct intake_
            (s->first != last + 1 || s->chain_before != chain);
 }
 
+/* A starting node queries all its groups, so reloading each would take too long. The bundles show
+ * which groups another archiver has extended, except for a first upload, which is never bundled. */
+static tc_err refresh_from_bundles(struct intake *in, struct intake_group *g) {
+    if (!in->tails_are_fresh)
+        TC_TRY(intake__read_bundles(in));
+    if (g->manifest.version == 0)
+        intake__drop_manifest(g);
+    return intake__load_group(in, g->group_id, &g);
+}
+
 tc_err intake__refresh(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
-    bool must_be_current = o->awaited && o->segment.first == 0;
-    if (!(must_be_current || contradicts_cached_end(in, g, o)) ||
-        TC_MUTANT("archiver-keeps-stale-cache"))
+    const bool is_query = o->segment.first == 0;
+    if (TC_MUTANT("archiver-keeps-stale-cache"))
         return TC_OK;
-    TC_TRY(intake__check_timeline(in));
-    return intake__reload(in, g);
+    if ((is_query && o->awaited) || contradicts_cached_end(in, g, o)) {
+        TC_TRY(intake__check_timeline(in));
+        return intake__reload(in, g);
+    }
+    return is_query && o->guards_election ? refresh_from_bundles(in, g) : TC_OK;
 }

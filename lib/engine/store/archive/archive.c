@@ -110,7 +110,7 @@ static bool build_next_offer(struct replica *r, uint64_t now_ns, struct tc_buf *
         return false;
     r->archive.query_ns = now_ns + (uint64_t)QUERY_PAUSE_MS * STORE_MS_NS;
     store__hold_query_sent(r, now_ns);
-    return store__offer_pack_query(r, out);
+    return store__offer_pack_query(r, now_ns, out);
 }
 
 /* Track one unarchived entry and when it was committed. Once it is archived, the latest entry
@@ -233,6 +233,10 @@ static void reject_end(struct replica *r, const Tercet__Pb__SegmentReply *reply)
 
 static void process_response(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     uint64_t now_ns = store__now_ns(r->store);
+    if (store__rollback_doubts_end(r, reply)) {
+        r->archive.end_known = false;
+        return;
+    }
     store__rollback_archive_end(r, reply);
     store__hold_archiver_responded(r, now_ns);
     bool same = same_log(r, reply);

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
+#include "core/paxos/archive_end.h"
 #include "engine/store/archive/restore.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/cluster/keys.h"
@@ -191,9 +192,12 @@ bool store__offer_pack_read(struct replica *r, uint64_t now_ns, struct tc_buf *o
     return true;
 }
 
-bool store__offer_pack_query(struct replica *r, struct tc_buf *out) {
+bool store__offer_pack_query(struct replica *r, uint64_t now_ns, struct tc_buf *out) {
     Tercet__Pb__SegmentOffer o;
     fill_common(r, &o);
+    o.guards_election = paxos_lags_archive(r->paxos) ||
+                        (r->status.last.index > 0 && !paxos_knows_leader(r->paxos, now_ns));
+    o.awaited = r->rollback.doubts_end;
     o.rejected_index = r->archive.rejected.index;
     o.rejected_chain = r->archive.rejected.chain;
     r->archive.rejected = (struct paxos_mark){0};

@@ -13,7 +13,7 @@ bool store__offer_pack_verify(struct replica *r, struct tc_buf *out);
 /* Request entries that only the archive still has. */
 bool store__offer_pack_read(struct replica *r, uint64_t now_ns, struct tc_buf *out);
 /* Query where the archive ends. */
-bool store__offer_pack_query(struct replica *r, struct tc_buf *out);
+bool store__offer_pack_query(struct replica *r, uint64_t now_ns, struct tc_buf *out);
 
 /* Return true if the format level lets the archiver bundle the entries of many groups. */
 bool store__offer_has_bundles(const struct replica *r);

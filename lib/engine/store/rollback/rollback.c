@@ -370,6 +370,14 @@ void store_archive_foreign(struct store *s, uint64_t group_id) {
     r->rollback.lacks_archived = false;
 }
 
+bool store__rollback_doubts_end(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
+    const bool is_confirmed = r->rollback.doubts_end;
+    r->rollback.doubts_end = !is_confirmed && reply->problem[0] == 0 &&
+                             reply->archived < r->rollback.archive_end &&
+                             paxos_behind_archive(r->paxos);
+    return r->rollback.doubts_end;
+}
+
 /* A leader under its lease holds every committed entry, and only those are archived. The exception
  * is an archive that `tercet recover --without-archive` left out; the leader's offers replace its
  * end. */
@@ -379,6 +387,7 @@ void store__rollback_archive_end(struct replica *r, const Tercet__Pb__SegmentRep
         store_archive_foreign(r->store, r->group_id);
     if (reply->problem[0] != 0)
         return;
+    r->rollback.archive_end = reply->archived;
     paxos_set_archive_end(r->paxos, TC_MUTANT("elect-below-archive") ? 0 : reply->archived,
                           reply->archived_ballot);
     bool held = reply->archived <= r->status.base.index ||

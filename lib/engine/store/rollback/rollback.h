@@ -43,6 +43,9 @@ bool store__rollback_pending(const struct store *s);
  * has moved, and `r` is deleted too. */
 void store__rollback_member_responded(struct replica *r, uint32_t replica_id,
                                       struct tc_slice reply);
+/* Return true if the report must be ignored, and the archiver asked again. It would release a group
+ * that is behind the archive, but may come from an outdated cache. */
+bool store__rollback_doubts_end(struct replica *r, const Tercet__Pb__SegmentReply *reply);
 /* Process the archiver's report of where the archive of `r`'s group ends. */
 void store__rollback_archive_end(struct replica *r, const Tercet__Pb__SegmentReply *reply);
 /* Call this before each Paxos step of `r`. It keeps `r` from campaigning while this store or

@@ -10,6 +10,8 @@ struct replica_rollback {
     bool lacks_archived;     /* the replica leads, but its log lacks the archive's last entry */
     bool archiver_responded; /* at least once since the store was opened */
     bool offer_failed;       /* at least once since the store was opened */
+    bool doubts_end;         /* the next query must bypass the archiver's cache */
+    uint64_t archive_end;    /* the index that was last given to Paxos */
     /* `archive_follows` is true once the archive has accepted an entry beyond `unproven_index`.
      * The archive then holds this replica's side of any divergence. `unproven_index` is where
      * the log ended when the replica started or was unfenced, or 0 if it is not set yet. */

@@ -282,6 +282,8 @@ int main(void) {
         cmocka_unit_test(test_damage_does_not_shorten_a_tail),
         cmocka_unit_test(test_unlisted_group_keeps_its_tail),
         cmocka_unit_test(test_awaited_query_sees_what_another_archived),
+        cmocka_unit_test(test_election_guard_sees_what_another_archived),
+        cmocka_unit_test(test_election_guard_survives_deleted_bundles),
         cmocka_unit_test(test_compacts_after_another_archiver),
         cmocka_unit_test(test_reader_drops_obsolete_entries),
     };

@@ -179,3 +179,56 @@ void test_awaited_query_sees_what_another_archived(void **state) {
     assert_int_equal(reply.archived, 4);
     world_free(w);
 }
+
+static uint64_t query_end(struct world *w, uint64_t group_id, bool guards_election) {
+    const struct intake_offer query = {.segment = {.group_id = group_id, .table_id = 8},
+                                       .replica_id = 2,
+                                       .guards_election = guards_election};
+    struct intake_reply reply;
+    OK(intake_handle_offer(w->in[0], &query, &reply));
+    ARCHIVE_ASSERT_VALID(intake_violation(w->in[0]));
+    return reply.archived;
+}
+
+/* After an outage, a leader may use another archiver than the one that a restarted node asks. */
+void test_election_guard_sees_what_another_archived(void **state) {
+    (void)state;
+    struct world *w = begin();
+    const uint64_t new_group_id = WORLD_ARCHIVERS + 1;
+    bool waits;
+    assert_int_equal(query_end(w, new_group_id, /* guards_election= */ false), 0);
+    OK(world_offer(w, 1, new_group_id, 2, &waits));
+    assert_false(waits);
+    assert_int_equal(query_end(w, new_group_id, /* guards_election= */ true), 2);
+
+    OK(world_offer(w, 1, 1, 3, &waits));
+    OK(world_flush(w, 1));
+    (void)world_maintain(w, 0);
+    assert_int_equal(query_end(w, 1, /* guards_election= */ true), 4);
+    world_free(w);
+}
+
+void test_election_guard_survives_deleted_bundles(void **state) {
+    (void)state;
+    struct world *w = begin();
+    struct tc_buf object = {0};
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    bool waits;
+    store_bundles(w, 0, 1);
+    intake_hold_bytes(w->in[1], 1);
+    OK(world_offer(w, 1, 1, 3, &waits));
+    OK(world_flush(w, 1));
+    archive_bundle_key(2, key);
+    for (int i = 0; i < ROUNDS && objstore_get(w->honest, key, &object) == TC_OK; i++) {
+        store_bundles(w, 1, 1);
+        w->now_ms += UINT64_C(3600000);
+        (void)world_maintain(w, 1);
+        (void)world_maintain(w, 1);
+    }
+    assert_int_equal(objstore_get(w->honest, key, &object), TC_ENOTFOUND);
+    w->now_ms = 0; /* archiver 0 must not forget the group as idle */
+    (void)world_maintain(w, 0);
+    assert_int_equal(query_end(w, 1, /* guards_election= */ true), w->logs[1].acked);
+    tc_buf_deinit(&object);
+    world_free(w);
+}

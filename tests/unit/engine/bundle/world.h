@@ -89,6 +89,8 @@ void test_reads_what_another_archived(void **state);
 void test_damage_does_not_shorten_a_tail(void **state);
 void test_unlisted_group_keeps_its_tail(void **state);
 void test_awaited_query_sees_what_another_archived(void **state);
+void test_election_guard_sees_what_another_archived(void **state);
+void test_election_guard_survives_deleted_bundles(void **state);
 void test_compacts_after_another_archiver(void **state);
 void test_reader_drops_obsolete_entries(void **state);
 

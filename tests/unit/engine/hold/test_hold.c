@@ -33,11 +33,13 @@ struct scenario {
     uint32_t connect_ms; /* from the first tick until the archiver is connected */
     uint32_t respond_ms; /* the archiver's response time */
     bool queries_fail;
+    uint32_t stale_from_ms; /* from then on, even new bundles hide the end; 0: never */
 };
 
 struct query {
     uint64_t group_id; /* 0: none is in flight */
     uint64_t due_ms;
+    bool sees_end;
 };
 
 static struct cluster cluster;
@@ -52,9 +54,11 @@ static struct world {
 
 /* ---- the archiver, which takes one query per node at a time */
 
-static void respond(struct store *s, uint64_t group_id) {
+/* Another archiver stored the entries of WRITTEN_GID, so the cached end of that group is 0. */
+static void respond(struct store *s, const struct query *q) {
     Tercet__Pb__SegmentReply reply = TERCET__PB__SEGMENT_REPLY__INIT;
-    if (group_id == WRITTEN_GID)
+    const uint64_t group_id = q->group_id;
+    if (group_id == WRITTEN_GID && q->sees_end)
         reply.archived = world.written_end;
     if (group_id == GID)
         reply.archived = world.other_end;
@@ -66,11 +70,17 @@ static void respond(struct store *s, uint64_t group_id) {
 
 static void serve_queries(struct store *s, struct query *q) {
     struct tc_buf offer = {0};
-    if (q->group_id == 0 && store_segment_next(s, &offer, &q->group_id) == TC_OK)
+    if (q->group_id == 0 && store_segment_next(s, &offer, &q->group_id) == TC_OK) {
+        Tercet__Pb__SegmentOffer *o =
+            tercet__pb__segment_offer__unpack(NULL, offer.len, offer.data);
+        const uint32_t stale_ms = world.scenario.stale_from_ms;
+        q->sees_end = o->awaited || (o->guards_election && (!stale_ms || world.now_ms < stale_ms));
         q->due_ms = world.now_ms + world.scenario.respond_ms;
+        tercet__pb__segment_offer__free_unpacked(o, NULL);
+    }
     tc_buf_deinit(&offer);
     if (q->group_id != 0 && world.now_ms >= q->due_ms) {
-        respond(s, q->group_id);
+        respond(s, q);
         q->group_id = 0;
     }
 }
@@ -199,6 +209,11 @@ static void a_group_with_one_lagging_member_does_not_elect(void **state) {
     expect_no_election((struct scenario){.c_lags = true});
 }
 
+static void no_group_elects_after_a_change_of_archiver(void **state) {
+    (void)state;
+    expect_no_election((struct scenario){.stale_from_ms = 3000});
+}
+
 /* ---- without a rollback */
 
 static void a_working_archive_delays_no_election(void **state) {
@@ -236,6 +251,7 @@ int main(void) {
         cmocka_unit_test(no_group_elects_before_a_slow_archiver_responds),
         cmocka_unit_test(no_group_elects_while_the_archiver_connects),
         cmocka_unit_test(a_group_with_one_lagging_member_does_not_elect),
+        cmocka_unit_test(no_group_elects_after_a_change_of_archiver),
         cmocka_unit_test(a_working_archive_delays_no_election),
         cmocka_unit_test(a_lagging_member_delays_no_election),
         cmocka_unit_test(an_unreachable_archiver_delays_no_election),
