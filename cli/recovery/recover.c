@@ -94,6 +94,13 @@ static uint64_t oldest_ms(const struct recover_plan *p) {
     return oldest == UINT64_MAX ? 0 : oldest;
 }
 
+static bool has_recoverable_group(const struct recover_plan *p) {
+    for (size_t i = 0; i < p->count; i++)
+        if (p->at[i].why_not[0] == 0)
+            return true;
+    return false;
+}
+
 static void print_gone(const struct job *j) {
     if (j->gone_count == 0)
         return;
@@ -134,15 +141,19 @@ static void print_text(const struct job *j) {
     printf("Nothing was changed. ");
     if (!recover_plan_possible(&j->recovery.plan)) {
         printf("The plan cannot be applied in full, for the reasons given above.\n");
+        if (has_recoverable_group(&j->recovery.plan))
+            printf("To recover the other groups, add --apply %08" PRIx64 ".\n",
+                   j->recovery.plan.id);
         return;
     }
-    printf("To continue permanently without the lost disks, run:\n\n"
+    printf("To continue permanently without the lost replicas, run:\n\n"
            "    tercet recover");
     for (size_t i = 0; i < j->recovery.options.lost_count; i++)
         printf(" --lost %s", j->recovery.options.lost[i]);
     printf("%s --apply %08" PRIx64 "\n\n",
            j->recovery.options.without_archive ? " --without-archive" : "", j->recovery.plan.id);
-    printf("Never start a node on one of the lost disks again.\n");
+    if (j->recovery.options.lost_count > 0)
+        printf("Never start a node on one of the lost disks again.\n");
 }
 
 static void print_json(const struct job *j) {
@@ -214,8 +225,9 @@ static int apply_plan(struct job *j) {
     if (!recover_apply(&j->recovery, &is_complete) || !check_gone(j) || !is_complete)
         return 1;
     if (!j->json)
-        printf("All groups were recovered, with one replica each. Start the lost nodes with empty "
-               "disks; `tercet heal --watch` shows the replicas being rebuilt\n");
+        printf("All groups were recovered, with one replica each. %s`tercet heal --watch` shows "
+               "the replicas being rebuilt\n",
+               j->recovery.options.lost_count > 0 ? "Start the lost nodes with empty disks; " : "");
     return 0;
 }
 

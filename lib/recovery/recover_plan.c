@@ -109,8 +109,66 @@ static const Tercet__Pb__Partition *voters_of(const struct recover_group *g) {
     return known ? g->reply->voters : g->group->members;
 }
 
+/* The groups of active tables and indexes. They are read only when a plan needs them. */
+struct active_groups {
+    const struct groups *groups;
+    bool is_read;
+    struct tc_buf group_ids;
+};
+
+static bool is_active(struct cluster *c, struct active_groups *a, uint64_t group_id) {
+    if (!a->is_read)
+        recover_list_active(c, a->groups, &a->group_ids);
+    a->is_read = true;
+    for (size_t at = 0; at < a->group_ids.len; at += sizeof group_id)
+        if (memcmp(a->group_ids.data + at, &group_id, sizeof group_id) == 0)
+            return true;
+    return false;
+}
+
+/* Return true if the node has no replica of the group, or only a learner that was to replace m. */
+static bool lacks_replica(const Tercet__Pb__NodeInfoReply *n, uint64_t group_id,
+                          const Tercet__Pb__Member *m) {
+    const Tercet__Pb__ReplicaInfo *r = groups_reported(n, group_id);
+    return r == NULL || (r->replica_id != m->replica_id && group_kind_of(r) == GROUP_LEARNER);
+}
+
+/* Members that were removed have no replica either. Return true if the best replica may be one of
+ * them, left behind by a group that continues on other nodes. The archive would show that. */
+static bool may_have_moved(const struct cluster *c, const struct recover_options *o,
+                           const struct recover_group *g) {
+    if (g->reply == NULL)
+        return false;
+    if (g->reply->partition && g->group->members->epoch > g->reply->partition->epoch)
+        return true;
+    if (!o->without_archive && g->reply->archive != TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_NONE)
+        return false;
+    for (size_t i = 0; i < c->storage_count; i++)
+        if (c->reports[i] == NULL)
+            return true;
+    return false;
+}
+
+/* A node that responds without the replica was down when the group was created, or was rolled back
+ * to an earlier time. Only an active group, or a child of a group that was just recovered, may
+ * continue without such a member. In any other, the replica is about to be created, or was deleted
+ * because the group has ended. */
+static void classify_absent(struct cluster *c, const struct recover_options *o,
+                            struct active_groups *active, struct recover_group *g,
+                            const Tercet__Pb__Member *m) {
+    const char *why = NULL;
+    if (may_have_moved(c, o, g))
+        why = "the group may have moved to other nodes: start all nodes, or use the archive";
+    else if (!o->checked && !is_active(c, active, g->group->group_id))
+        why = "the catalog does not list the group as active: recover the other groups first";
+    if (why == NULL && g->lost_count < QUORUM_VOTERS_MAX)
+        g->lost[g->lost_count++] = m->replica_id;
+    else if (why && g->why_not[0] == 0)
+        snprintf(g->why_not, sizeof g->why_not, "%s has no replica, and %s", m->node, why);
+}
+
 static void classify_members(struct cluster *c, const struct recover_options *o,
-                             struct recover_group *g) {
+                             struct active_groups *active, struct recover_group *g) {
     const Tercet__Pb__Partition *p = voters_of(g);
     for (size_t i = 0; i < p->n_members; i++) {
         const Tercet__Pb__Member *m = p->members[i];
@@ -121,6 +179,8 @@ static void classify_members(struct cluster *c, const struct recover_options *o,
         if (n && recover_is_fenced(groups_reported(n, g->group->group_id)))
             snprintf(g->why_not, sizeof g->why_not,
                      "%s is fenced after a rollback: see docs/runbooks/rolled-back.md", m->node);
+        else if (n && lacks_replica(n, g->group->group_id, m))
+            classify_absent(c, o, active, g, m);
         else if (is_named(o, m) && g->lost_count < QUORUM_VOTERS_MAX)
             g->lost[g->lost_count++] = m->replica_id;
         else if (g->why_not[0] == 0)
@@ -277,8 +337,10 @@ bool recover_plan_make(struct cluster *c, const struct groups *g, const struct r
     find_groups(c, g, ret_plan);
     if (!o->checked && !check_lost(c, ret_plan, o))
         return false;
+    struct active_groups active = {.groups = g};
     for (size_t i = 0; i < ret_plan->count; i++)
-        classify_members(c, o, &ret_plan->at[i]);
+        classify_members(c, o, &active, &ret_plan->at[i]);
+    tc_buf_deinit(&active.group_ids);
     wait_for_archive(c, ret_plan);
     for (size_t i = 0; i < ret_plan->count; i++) {
         check_archive(o, &ret_plan->at[i]);

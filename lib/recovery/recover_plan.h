@@ -1,9 +1,9 @@
 /* Find the groups that have lost their quorum, and the replica from which each can be recovered
  * (docs/internals/protocols/recover.md). Making a plan changes nothing.
  *
- * The plan uses only the storage nodes' reports, because the group that holds the system tables may
- * itself be lost. A member counts as lost only if the operator declares it lost and no responding
- * node has the member's disk. */
+ * The plan relies on the storage nodes' reports, because the group that holds the system tables may
+ * itself be lost. A member counts as lost if the operator declares it lost and no responding node
+ * has its disk. It also does if its node responds without the replica of an active group. */
 #ifndef TC_RECOVERY_RECOVER_PLAN_H
 #define TC_RECOVERY_RECOVER_PLAN_H
 
@@ -43,6 +43,9 @@ struct recover_plan {
 bool recover_plan_make(struct cluster *c, const struct groups *g, const struct recover_options *o,
                        struct recover_plan *ret_plan);
 void recover_plan_free(struct recover_plan *p);
+/* Append the ids of the groups of all active tables and indexes, as uint64_t. Appends nothing if
+ * the catalog cannot be read. */
+void recover_list_active(struct cluster *c, const struct groups *g, struct tc_buf *out);
 /* List the groups that are in the catalog but have no replica on any reporting storage node, and
  * return their number. If the system group is missing, it is the only group listed, because it
  * holds the catalog. The caller frees *ret_group_ids. */

@@ -18,8 +18,7 @@ struct suite_proc *life_storage_node(size_t i) {
     return suite_proc_find(life.suite, nodes[i % 3]);
 }
 
-/* Return true if every group has three replicas again. */
-static bool is_healed(void) {
+bool life_is_healed(void) {
     struct tc_buf out = {0};
     bool healed = life_tool(&out, "heal %s", life_tool_cluster()) == 0;
     tc_buf_deinit(&out);
@@ -28,7 +27,7 @@ static bool is_healed(void) {
 
 void life_await_healing(void) {
     uint64_t since_ns = life.suite->now_ns;
-    while (!is_healed() && life_poll(since_ns, "groups do not get three replicas again"))
+    while (!life_is_healed() && life_poll(since_ns, "groups do not get three replicas again"))
         life_sleep_ms(QUIET_MS);
 }
 

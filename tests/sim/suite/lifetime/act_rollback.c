@@ -11,6 +11,8 @@ enum {
     ARCHIVE_LAG_MS = 4000,
     START_MS = 2000,  /* until a node that has started knows the archive's end */
     OUTAGE_MS = 4000, /* enough for a query, an election and a read */
+    POLL_MS = 1000,
+    STUCK_POLLS = 15,
     CHUNK_BYTES = 16384,
 };
 
@@ -73,6 +75,31 @@ static void copy_disk(struct sim_fs *from, struct sim_fs *to) {
     (void)sim_fs_take_busy_ns(to);
 }
 
+/* A group that was created after the copy, while the third node was down, has one replica left. The
+ * runbook recovers it without --lost, which is impossible for any other group. */
+static void recover_new_groups(void) {
+    struct tc_buf out = {0};
+    char plan[20];
+    (void)life_tool(&out, "recover --json %s", life_tool_cluster());
+    if (tc_slice_eq(suite_json_get(tc_buf_slice(&out), "possible"), TC_SLICE_LIT("true"))) {
+        TC_PROBE("lifetime: a group that is newer than a rolled-back disk is recovered");
+        snprintf(plan, sizeof plan, "%.*s",
+                 TC_SLICE_ARGS(suite_json_get(tc_buf_slice(&out), "plan")));
+        (void)life_tool(&out, "recover --apply=%s %s", plan, life_tool_cluster());
+    }
+    tc_buf_deinit(&out);
+}
+
+static void await_healing(void) {
+    const uint64_t since_ns = life.suite->now_ns;
+    for (unsigned polls = 1;
+         !life_is_healed() && life_poll(since_ns, "groups do not heal after a rollback"); polls++) {
+        life_sleep_ms(POLL_MS);
+        if (polls % STUCK_POLLS == 0)
+            recover_new_groups();
+    }
+}
+
 void life_act_roll_back_disk(void) {
     const size_t first = life_below(3);
     struct suite_proc *witness = life_storage_node(first), *reverted = life_storage_node(first + 1),
@@ -103,5 +130,5 @@ void life_act_roll_back_disk(void) {
     TC_PROBE("lifetime: the object store fails while a disk is rolled back");
     life_check_table(t); /* it waits until the witness is back */
     life_heal();
-    life_await_healing();
+    await_healing();
 }

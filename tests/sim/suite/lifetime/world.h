@@ -260,7 +260,9 @@ void life_check_identities(void);
 
 void life_act_recover(void);
 void life_act_restore_cluster(void);
-/* Wait until every group has three replicas. */
+/* Return true if every group has three replicas. */
+bool life_is_healed(void);
+/* Wait until that is so. */
 void life_await_healing(void);
 /* Give the archive the time that it needs to store all earlier writes. */
 void life_await_archive(void);

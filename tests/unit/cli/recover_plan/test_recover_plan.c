@@ -1,0 +1,108 @@
+/* Plans the recovery of a group of three members, of which only node a has a replica. */
+#include "proto/bytes.h"
+#include "recovery/recover_plan.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+enum {
+    GID = 101,
+    NODES = 3,
+};
+
+static uint64_t active_group_id;
+static Tercet__Pb__ArchiveKnown archive = TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END;
+
+void __wrap_recover_list_active(struct cluster *c, const struct groups *g, struct tc_buf *out) {
+    (void)c, (void)g;
+    tc_buf_append(out, &active_group_id, sizeof active_group_id);
+}
+
+tc_err __wrap_recover_call(struct cluster *c, const struct recover_group *g, size_t node,
+                           const struct recover_options *apply,
+                           Tercet__Pb__RecoverReply **ret_reply) {
+    (void)c, (void)g, (void)node, (void)apply;
+    *ret_reply = tercet__pb__recover_reply__unpack(NULL, 0, NULL);
+    (*ret_reply)->archive = archive;
+    return TC_OK;
+}
+
+/* Node b responds. `why_not` is the start of the expected reason, or "" if the plan is possible. */
+static void expect_plan(bool c_responds, const char *why_not, size_t lost_count) {
+    char names[NODES][2] = {"a", "b", "c"}, state[] = "ok";
+    Tercet__Pb__Member members[NODES], *member_list[NODES];
+    Tercet__Pb__NodeInfoReply nodes[NODES], *reports[NODES];
+    Tercet__Pb__Partition partition = TERCET__PB__PARTITION__INIT;
+    Tercet__Pb__ReplicaInfo replica = TERCET__PB__REPLICA_INFO__INIT, *replicas[] = {&replica};
+    for (uint32_t i = 0; i < NODES; i++) {
+        tercet__pb__member__init(member_list[i] = &members[i]);
+        tercet__pb__node_info_reply__init(reports[i] = &nodes[i]);
+        members[i].replica_id = i + 1;
+        members[i].node = nodes[i].node = names[i];
+        members[i].store_uuid = nodes[i].store_uuid = proto_bytes(tc_slice_str(names[i]));
+    }
+    partition.group_id = GID;
+    partition.members = member_list;
+    partition.n_members = NODES;
+    replica.partition = &partition;
+    replica.replica_id = 1;
+    replica.state = state;
+    nodes[0].replicas = replicas;
+    nodes[0].n_replicas = 1;
+    if (!c_responds)
+        reports[2] = NULL;
+
+    struct cluster cluster = {.storage_count = NODES, .reports = reports};
+    struct groups groups;
+    struct recover_plan plan;
+    groups_of(&cluster, &groups);
+    assert_true(recover_plan_make(&cluster, &groups, &(struct recover_options){0}, &plan));
+    assert_int_equal(plan.count, 1);
+    assert_memory_equal(plan.at[0].why_not, why_not, strlen(why_not));
+    assert_int_equal(recover_plan_possible(&plan), why_not[0] == 0);
+    assert_int_equal(plan.at[0].lost_count, lost_count);
+    recover_plan_free(&plan);
+    groups_free(&groups);
+}
+
+static void an_active_group_continues_without_absent_replicas(void **state) {
+    (void)state;
+    active_group_id = GID;
+    expect_plan(/* c_responds= */ true, "", 2);
+}
+
+static void an_unreachable_member_must_still_be_named(void **state) {
+    (void)state;
+    active_group_id = GID;
+    expect_plan(/* c_responds= */ false, "c is unreachable", 1);
+}
+
+static void a_group_that_has_ended_is_not_revived(void **state) {
+    (void)state;
+    active_group_id = GID + 1;
+    expect_plan(/* c_responds= */ true, "b has no replica", 0);
+}
+
+static void without_an_archive_all_nodes_must_respond(void **state) {
+    (void)state;
+    active_group_id = GID;
+    archive = TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_NONE;
+    expect_plan(/* c_responds= */ true, "", 2);
+    expect_plan(/* c_responds= */ false, "b has no replica, and the group may have moved", 0);
+    archive = TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END;
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_active_group_continues_without_absent_replicas),
+        cmocka_unit_test(an_unreachable_member_must_still_be_named),
+        cmocka_unit_test(a_group_that_has_ended_is_not_revived),
+        cmocka_unit_test(without_an_archive_all_nodes_must_respond),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
