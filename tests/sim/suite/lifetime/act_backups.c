@@ -53,6 +53,15 @@ static struct tc_slice await_backup(const struct life_backup *b, struct life_cal
     return suite_json_get(summary, "BackupArn");
 }
 
+void life_await_backups(void) {
+    struct life_call c = {0};
+    const uint64_t since_ns = life.suite->now_ns;
+    do {
+        (void)list_backups(&c);
+    } while (life_call_contains(&c, "CREATING") && life_poll(since_ns, "a backup stays CREATING"));
+    life_call_deinit(&c);
+}
+
 /* The first listed backup that the model does not have; empty if there is none. */
 static struct tc_slice find_unexpected(struct tc_slice list) {
     struct tc_slice summary;

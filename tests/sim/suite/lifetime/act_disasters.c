@@ -75,10 +75,12 @@ void life_recover_from(size_t survivor, const char *options) {
     tc_buf_deinit(&out);
 }
 
-/* The cluster is idle when the disks are lost, so the remaining one has every write. */
+/* The cluster is idle when the disks are lost, so the remaining one has every write. A backup that
+ * is still CREATING then could become DAMAGED (docs/using/backups.md). */
 void life_act_recover(void) {
     size_t survivor = life_below(3);
     prepare_disaster();
+    life_await_backups();
     life_sleep_ms(QUIET_MS);
     uint64_t lost_ms = life_now_ms();
     life_lose_other_disks(survivor);

@@ -175,6 +175,8 @@ void life_act_create_backup(void);
 void life_act_delete_backup(void);
 void life_act_restore_backup(void);
 void life_add_backup(const struct life_backup *b);
+/* Wait until no backup is CREATING. */
+void life_await_backups(void);
 /* Check that ListBackups returns the model's backups, and forget expired ones. */
 void life_check_backup_list(void);
 /* Restore backup i and check the result, then delete it unless it is a system backup. */
