@@ -80,9 +80,11 @@ static void print_groups(const struct recovery *r) {
             printf("%s\n", g->why_not);
             continue;
         }
-        printf("%-14s %10" PRIu64 " %12" PRIu64 "  %s%s%s\n", r->cluster->reports[g->node]->node,
-               g->reply->last, from_archive(g), time_text(g->reply->complete_ms, text),
-               g->why_not[0] ? "; " : "", g->why_not);
+        printf("%-14s %10" PRIu64 " %12" PRIu64 "  %s", r->cluster->reports[g->node]->node,
+               g->reply->last, from_archive(g), time_text(g->reply->complete_ms, text));
+        for (size_t k = 0; k < g->absent_count; k++)
+            printf("; without %s, which has no replica", g->absent[k]);
+        printf("%s%s\n", g->why_not[0] ? "; " : "", g->why_not);
     }
 }
 
@@ -141,13 +143,13 @@ static void print_text(const struct job *j) {
     printf("Nothing was changed. ");
     if (!recover_plan_possible(&j->recovery.plan)) {
         printf("The plan cannot be applied in full, for the reasons given above.\n");
-        if (has_recoverable_group(&j->recovery.plan))
-            printf("To recover the other groups, add --apply %08" PRIx64 ".\n",
-                   j->recovery.plan.id);
-        return;
+        if (!has_recoverable_group(&j->recovery.plan))
+            return;
+        printf("To recover the other groups, run:");
+    } else {
+        printf("To continue permanently without the lost replicas, run:");
     }
-    printf("To continue permanently without the lost replicas, run:\n\n"
-           "    tercet recover");
+    printf("\n\n    tercet recover");
     for (size_t i = 0; i < j->recovery.options.lost_count; i++)
         printf(" --lost %s", j->recovery.options.lost[i]);
     printf("%s --apply %08" PRIx64 "\n\n",
@@ -168,6 +170,10 @@ static void print_json(const struct job *j) {
         emit_uint("gid", g->group->group_id);
         emit_text("table", table_of(g));
         emit_text("why_not", g->why_not);
+        emit_array("absent");
+        for (size_t k = 0; k < g->absent_count; k++)
+            emit_text(NULL, g->absent[k]);
+        emit_end();
         if (g->reply) {
             emit_text("node", j->recovery.cluster->reports[g->node]->node);
             emit_uint("last", g->reply->last);
@@ -386,8 +392,8 @@ static const struct command_option recover_options[] = {
     {"--lost", .value = "NODE|DISK", .list = &options.lost, .max = COMMAND_LIST_MAX,
      .help = "Declare a disk lost, by the name of its node or by its id. May be repeated."},
     {"--apply", .value = "PLAN", .text = &options.apply,
-     .help = "Apply the plan with this id. Writes that were stored only on the lost disks cannot "
-             "be recovered, and those disks must never be used again."},
+     .help = "Apply the plan with this id. Writes that only the lost replicas had cannot "
+             "be recovered, and the lost disks must never be used again."},
     {"--without-archive", .flag = &options.without_archive,
      .help = "Do not wait for an unreachable archiver, and do not use the archive's log entries."},
     {"--accept-rollback", .value = "NODE", .text = &options.accept_rollback,

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "engine/store/lost_quorum_text.h"
 #include "engine/store/state_text.h"
+#include "engine/system/system.h"
 #include "proto/bytes.h"
 #include "recovery/reporter.h"
 
@@ -149,22 +150,40 @@ static bool may_have_moved(const struct cluster *c, const struct recover_options
     return false;
 }
 
+/* Return false if member m, whose node responds, may lack its replica only because the group is
+ * being created or has ended. */
+static bool is_in_use(struct cluster *c, struct active_groups *active,
+                      const struct recover_group *g, const Tercet__Pb__Member *m) {
+    const uint64_t group_id = g->group->group_id;
+    if (group_id == SYSTEM_GID) /* it never ends, and the catalog is unreadable without it */
+        return g->reply && g->reply->last > 0;
+    if (is_active(c, active, group_id))
+        return true;
+    /* The catalog lists a parent until its children serve. A node builds them from the parent. */
+    const Tercet__Pb__ReplicaInfo *best =
+        g->reply ? groups_reported(c->reports[g->node], group_id) : NULL;
+    return best && best->parent_group_id != 0 && is_active(c, active, best->parent_group_id) &&
+           lacks_replica(recover_report_of(c, proto_slice(m->store_uuid)), best->parent_group_id,
+                         m);
+}
+
 /* A node that responds without the replica was down when the group was created, or was rolled back
- * to an earlier time. Only an active group, or a child of a group that was just recovered, may
- * continue without such a member. In any other, the replica is about to be created, or was deleted
- * because the group has ended. */
+ * to an earlier time. Only a group in use, or a child of a group that was just recovered, may
+ * continue without such a member. */
 static void classify_absent(struct cluster *c, const struct recover_options *o,
                             struct active_groups *active, struct recover_group *g,
                             const Tercet__Pb__Member *m) {
     const char *why = NULL;
     if (may_have_moved(c, o, g))
         why = "the group may have moved to other nodes: start all nodes, or use the archive";
-    else if (!o->checked && !is_active(c, active, g->group->group_id))
+    else if (!o->checked && !is_in_use(c, active, g, m))
         why = "the catalog does not list the group as active: recover the other groups first";
-    if (why == NULL && g->lost_count < QUORUM_VOTERS_MAX)
+    if (why == NULL && g->lost_count < QUORUM_VOTERS_MAX) {
         g->lost[g->lost_count++] = m->replica_id;
-    else if (why && g->why_not[0] == 0)
+        g->absent[g->absent_count++] = recover_report_of(c, proto_slice(m->store_uuid))->node;
+    } else if (why && g->why_not[0] == 0) {
         snprintf(g->why_not, sizeof g->why_not, "%s has no replica, and %s", m->node, why);
+    }
 }
 
 static void classify_members(struct cluster *c, const struct recover_options *o,

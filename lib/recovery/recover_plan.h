@@ -3,7 +3,7 @@
  *
  * The plan relies on the storage nodes' reports, because the group that holds the system tables may
  * itself be lost. A member counts as lost if the operator declares it lost and no responding node
- * has its disk. It also does if its node responds without the replica of an active group. */
+ * has its disk. It also does if its node responds without the replica of a group in use. */
 #ifndef TC_RECOVERY_RECOVER_PLAN_H
 #define TC_RECOVERY_RECOVER_PLAN_H
 
@@ -29,6 +29,9 @@ struct recover_group {
     Tercet__Pb__RecoverReply *reply;  /* that replica's state; NULL if no replica is left */
     uint32_t lost[QUORUM_VOTERS_MAX]; /* replica_ids */
     size_t lost_count;
+    /* The nodes of those lost members that respond. The names belong to cluster.reports. */
+    const char *absent[QUORUM_VOTERS_MAX];
+    size_t absent_count;
     char why_not[RECOVER_WHY_BYTES]; /* why the group cannot be recovered; "" if it can */
 };
 

@@ -1,4 +1,5 @@
 /* Plans the recovery of a group of three members, of which only node a has a replica. */
+#include "engine/system/system.h"
 #include "proto/bytes.h"
 #include "recovery/recover_plan.h"
 
@@ -12,11 +13,23 @@
 
 enum {
     GID = 101,
+    PARENT_GID = 100,
     NODES = 3,
 };
 
-static uint64_t active_group_id;
-static Tercet__Pb__ArchiveKnown archive = TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END;
+static uint64_t group_id, active_group_id, last_index;
+static bool b_has_parent;
+static Tercet__Pb__ArchiveKnown archive;
+
+static int reset(void **state) {
+    (void)state;
+    group_id = GID;
+    active_group_id = 0;
+    last_index = 7;
+    b_has_parent = false;
+    archive = TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END;
+    return 0;
+}
 
 void __wrap_recover_list_active(struct cluster *c, const struct groups *g, struct tc_buf *out) {
     (void)c, (void)g;
@@ -29,6 +42,7 @@ tc_err __wrap_recover_call(struct cluster *c, const struct recover_group *g, siz
     (void)c, (void)g, (void)node, (void)apply;
     *ret_reply = tercet__pb__recover_reply__unpack(NULL, 0, NULL);
     (*ret_reply)->archive = archive;
+    (*ret_reply)->last = last_index;
     return TC_OK;
 }
 
@@ -46,11 +60,12 @@ static void expect_plan(bool c_responds, const char *why_not, size_t lost_count)
         members[i].node = nodes[i].node = names[i];
         members[i].store_uuid = nodes[i].store_uuid = proto_bytes(tc_slice_str(names[i]));
     }
-    partition.group_id = GID;
+    partition.group_id = group_id;
     partition.members = member_list;
     partition.n_members = NODES;
     replica.partition = &partition;
     replica.replica_id = 1;
+    replica.parent_group_id = group_id == GID ? PARENT_GID : 0;
     replica.state = state;
     nodes[0].replicas = replicas;
     nodes[0].n_replicas = 1;
@@ -61,11 +76,22 @@ static void expect_plan(bool c_responds, const char *why_not, size_t lost_count)
     struct groups groups;
     struct recover_plan plan;
     groups_of(&cluster, &groups);
+    /* The parent is added only now, so that it is not part of the plan. */
+    Tercet__Pb__Partition parent_partition = partition;
+    Tercet__Pb__ReplicaInfo parent = replica, *parents[] = {&parent};
+    parent_partition.group_id = PARENT_GID;
+    parent.partition = &parent_partition;
+    parent.replica_id = 2;
+    nodes[1].replicas = parents;
+    nodes[1].n_replicas = b_has_parent;
     assert_true(recover_plan_make(&cluster, &groups, &(struct recover_options){0}, &plan));
     assert_int_equal(plan.count, 1);
     assert_memory_equal(plan.at[0].why_not, why_not, strlen(why_not));
     assert_int_equal(recover_plan_possible(&plan), why_not[0] == 0);
     assert_int_equal(plan.at[0].lost_count, lost_count);
+    assert_int_equal(plan.at[0].absent_count, lost_count);
+    if (lost_count > 0)
+        assert_string_equal(plan.at[0].absent[0], b_has_parent ? "c" : "b");
     recover_plan_free(&plan);
     groups_free(&groups);
 }
@@ -94,15 +120,32 @@ static void without_an_archive_all_nodes_must_respond(void **state) {
     archive = TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_NONE;
     expect_plan(/* c_responds= */ true, "", 2);
     expect_plan(/* c_responds= */ false, "b has no replica, and the group may have moved", 0);
-    archive = TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END;
+}
+
+static void the_system_group_needs_no_catalog_after_the_bootstrap(void **state) {
+    (void)state;
+    group_id = SYSTEM_GID;
+    expect_plan(/* c_responds= */ true, "", 2);
+    last_index = 0;
+    expect_plan(/* c_responds= */ true, "b has no replica", 0);
+}
+
+static void a_new_child_waits_only_for_nodes_that_have_its_parent(void **state) {
+    (void)state;
+    active_group_id = PARENT_GID;
+    expect_plan(/* c_responds= */ true, "", 2);
+    b_has_parent = true;
+    expect_plan(/* c_responds= */ true, "b has no replica", 1);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_active_group_continues_without_absent_replicas),
-        cmocka_unit_test(an_unreachable_member_must_still_be_named),
-        cmocka_unit_test(a_group_that_has_ended_is_not_revived),
-        cmocka_unit_test(without_an_archive_all_nodes_must_respond),
+        cmocka_unit_test_setup(an_active_group_continues_without_absent_replicas, reset),
+        cmocka_unit_test_setup(an_unreachable_member_must_still_be_named, reset),
+        cmocka_unit_test_setup(a_group_that_has_ended_is_not_revived, reset),
+        cmocka_unit_test_setup(without_an_archive_all_nodes_must_respond, reset),
+        cmocka_unit_test_setup(the_system_group_needs_no_catalog_after_the_bootstrap, reset),
+        cmocka_unit_test_setup(a_new_child_waits_only_for_nodes_that_have_its_parent, reset),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
