@@ -2,9 +2,11 @@
  * store then fails, which must not make the group forget (docs/internals/protocols/rollback.md). */
 #include "base/minmax.h"
 #include "base/probe.h"
+#include "engine/system/system.h"
 #include "sim/suite/lifetime/object_store.h"
 #include "sim/suite/lifetime/world.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 enum {
@@ -75,14 +77,34 @@ static void copy_disk(struct sim_fs *from, struct sim_fs *to) {
     (void)sim_fs_take_busy_ns(to);
 }
 
+static bool has_replica(struct sim_fs *disk, uint64_t group_id) {
+    char path[TC_FS_PATH_MAX];
+    struct tc_file *file = NULL;
+    snprintf(path, sizeof path, "d/replica-%016" PRIx64 ".tree", group_id);
+    if (tc_fs_open(sim_fs_fs(disk), path, TC_FS_READ_ONLY, &file) != TC_OK)
+        return false;
+    tc_file_close(file);
+    return true;
+}
+
+static void check_groups_are_new(struct tc_slice groups, struct sim_fs *copy) {
+    for (struct tc_slice group; (group = suite_json_next(&groups)).len > 0;) {
+        const uint64_t group_id = suite_json_u64(group, "gid");
+        if (has_replica(copy, group_id))
+            suite_fail(life.suite, "group %" PRIu64 " lost replicas that the rollback had left",
+                       group_id);
+    }
+}
+
 /* A group that was created after the copy, while the third node was down, has one replica left. The
- * runbook recovers it without --lost, which is impossible for any other group. */
-static void recover_new_groups(void) {
+ * runbook recovers it without --lost. */
+static void recover_new_groups(struct sim_fs *copy) {
     struct tc_buf out = {0};
     char plan[20];
     (void)life_tool(&out, "recover --json %s", life_tool_cluster());
     if (tc_slice_eq(suite_json_get(tc_buf_slice(&out), "possible"), TC_SLICE_LIT("true"))) {
         TC_PROBE("lifetime: a group that is newer than a rolled-back disk is recovered");
+        check_groups_are_new(suite_json_get(tc_buf_slice(&out), "groups"), copy);
         snprintf(plan, sizeof plan, "%.*s",
                  TC_SLICE_ARGS(suite_json_get(tc_buf_slice(&out), "plan")));
         (void)life_tool(&out, "recover --apply=%s %s", plan, life_tool_cluster());
@@ -90,13 +112,13 @@ static void recover_new_groups(void) {
     tc_buf_deinit(&out);
 }
 
-static void await_healing(void) {
+static void await_healing(struct sim_fs *copy) {
     const uint64_t since_ns = life.suite->now_ns;
     for (unsigned polls = 1;
          !life_is_healed() && life_poll(since_ns, "groups do not heal after a rollback"); polls++) {
         life_sleep_ms(POLL_MS);
         if (polls % STUCK_POLLS == 0)
-            recover_new_groups();
+            recover_new_groups(copy);
     }
 }
 
@@ -115,6 +137,7 @@ void life_act_roll_back_disk(void) {
     life_stop(behind);
     life_stop(reverted);
     copy_disk(reverted->fs, copy);
+    TC_ASSERT(has_replica(copy, SYSTEM_GID));
     life_start(reverted);
     life_write_many(t, LIFE_KEYS);
     life_sleep_ms(ARCHIVE_LAG_MS);
@@ -122,7 +145,6 @@ void life_act_roll_back_disk(void) {
     life_stop_for(witness, START_MS + OUTAGE_MS);
     life_stop(reverted);
     copy_disk(copy, reverted->fs);
-    sim_fs_free(copy);
     life_start(reverted);
     life_start(behind);
     life_sleep_ms(START_MS);
@@ -130,5 +152,6 @@ void life_act_roll_back_disk(void) {
     TC_PROBE("lifetime: the object store fails while a disk is rolled back");
     life_check_table(t); /* it waits until the witness is back */
     life_heal();
-    await_healing();
+    await_healing(copy);
+    sim_fs_free(copy);
 }
