@@ -126,7 +126,7 @@ void sim__node_sync(struct sim_node *n) {
     size_t left = 0;
     for (size_t i = 0; i < n->dirty_count; i++) {
         struct sim_page *p = n->pages[n->dirty[i]];
-        for (size_t k = 0; k < SIM_PAGE_SECTORS; k++) {
+        for (size_t k = 0; p->lost != 0 && k < SIM_PAGE_SECTORS; k++) {
             size_t at = k * TC_FS_SECTOR_BYTES;
             if ((p->dirty & ~p->lost) & (1u << k))
                 memcpy(p->synced + at, p->now + at, TC_FS_SECTOR_BYTES);

@@ -1,4 +1,5 @@
 /* The model's items as DynamoDB JSON, spelled as the seed's profile says. */
+#include "base/minmax.h"
 #include "core/item/item.h"
 #include "core/json/json.h"
 #include "core/key/key.h"
@@ -23,6 +24,14 @@ static size_t write_number(struct tc_buf *b, uint64_t number) {
     return size;
 }
 
+static void append_repeated(struct tc_buf *b, struct tc_slice text, size_t count) {
+    const size_t len = text.len * count;
+    uint8_t *to = tc_buf_extend(b, len);
+    memcpy(to, text.data, text.len);
+    for (size_t done = text.len; done < len; done *= 2)
+        memcpy(to + done, to, min_u64(done, len - done));
+}
+
 /* Write the letter and the number. With long keys, fill the string up to long_bytes. Index keys
  * have no letter, and never zeros, which can exceed the limit in docs/using/compatibility.md. */
 static size_t write_key_string(struct tc_buf *b, const char *letter, uint32_t number,
@@ -32,8 +41,10 @@ static size_t write_key_string(struct tc_buf *b, const char *letter, uint32_t nu
     char text[16];
     size_t size = (size_t)snprintf(text, sizeof text, "%s%u", letter, number);
     tc_buf_printf(b, "{\"S\":\"%s", text);
-    for (; life_profile.long_keys && size < long_bytes; size++)
-        tc_buf_append_slice(b, filler);
+    if (life_profile.long_keys && size < long_bytes) {
+        append_repeated(b, filler, long_bytes - size);
+        size = long_bytes;
+    }
     tc_buf_append_str(b, "\"}");
     return size;
 }
