@@ -12,6 +12,9 @@ foreach(proto ${protos})
         DEPENDS ${protos})
     list(APPEND generated ${CMAKE_CURRENT_BINARY_DIR}/proto/${name}.pb-c.c)
 endforeach()
+# The generated code also decodes through lib/proto/bytes.h, which is stricter than protobuf-c.
+set_source_files_properties(${generated} PROPERTIES
+    COMPILE_DEFINITIONS protobuf_c_message_unpack=proto_unpack)
 set(own ${PROJECT_SOURCE_DIR}/lib/proto/arena.c ${PROJECT_SOURCE_DIR}/lib/proto/bytes.c
     ${PROJECT_SOURCE_DIR}/lib/proto/checksum.c)
 set_source_files_properties(${own} PROPERTIES COMPILE_OPTIONS "${TC_WARNINGS}")

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "env/posix/posix.h"
+#include "proto/bytes.h"
 #include "rpc/message.h"
 
 #include <pthread.h>
@@ -57,9 +58,8 @@ static tc_err end_call(struct wait *w, const ProtobufCMessageDescriptor *reply_t
     while (!w->done)
         pthread_cond_wait(&w->done_cond, &w->lock);
     pthread_mutex_unlock(&w->lock);
-    *ret_reply = w->from_peer
-                     ? protobuf_c_message_unpack(reply_type, NULL, w->payload.len, w->payload.data)
-                     : NULL;
+    *ret_reply =
+        w->from_peer ? proto_unpack(reply_type, NULL, w->payload.len, w->payload.data) : NULL;
     tc_buf_deinit(&w->payload);
     return w->err;
 }

@@ -22,7 +22,7 @@ void *proto_arena_new(struct tc_arena *arena, const ProtobufCMessageDescriptor *
 void *proto_arena_unpack(struct tc_arena *arena, const ProtobufCMessageDescriptor *type,
                          struct tc_slice bytes) {
     ProtobufCAllocator allocator = {.alloc = allocate, .free = keep, .allocator_data = arena};
-    return protobuf_c_message_unpack(type, &allocator, bytes.len, bytes.data);
+    return proto_unpack(type, &allocator, bytes.len, bytes.data);
 }
 
 struct tc_slice proto_arena_pack(struct tc_arena *arena, const ProtobufCMessage *message) {

@@ -404,7 +404,7 @@ void proto_checksum_append(struct tc_buf *out, const ProtobufCMessage *message) 
 }
 
 void proto_checksum_set_packed(struct tc_buf *packed, const ProtobufCMessageDescriptor *type) {
-    ProtobufCMessage *message = protobuf_c_message_unpack(type, NULL, packed->len, packed->data);
+    ProtobufCMessage *message = proto_unpack(type, NULL, packed->len, packed->data);
     if (message == NULL)
         return; /* the receiver cannot decode it either, and reports that */
     tc_buf_clear(packed);
@@ -413,7 +413,7 @@ void proto_checksum_set_packed(struct tc_buf *packed, const ProtobufCMessageDesc
 }
 
 void *proto_checksum_unpack(const ProtobufCMessageDescriptor *type, struct tc_slice packed) {
-    ProtobufCMessage *message = protobuf_c_message_unpack(type, NULL, packed.len, packed.data);
+    ProtobufCMessage *message = proto_unpack(type, NULL, packed.len, packed.data);
     if (proto_checksum_verify(message))
         return message;
     protobuf_c_message_free_unpacked(message, NULL);

@@ -105,7 +105,7 @@ static void keep_in_task(void *task, void *memory) {
 void *stream__unpack(struct stream_task *t, const ProtobufCMessageDescriptor *type,
                      struct tc_slice bytes) {
     ProtobufCAllocator allocator = {allocate_in_task, keep_in_task, t};
-    return protobuf_c_message_unpack(type, &allocator, bytes.len, bytes.data);
+    return proto_unpack(type, &allocator, bytes.len, bytes.data);
 }
 
 void *stream__copy(struct stream_task *t, const ProtobufCMessage *message) {

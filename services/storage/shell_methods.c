@@ -275,7 +275,7 @@ enum {
 static void on_call(void *user, struct rpc_call *call, struct tc_slice payload) {
     const struct shell_binding *b = user;
     ProtobufCMessage *request =
-        protobuf_c_message_unpack(b->method->descriptor, NULL, payload.len, payload.data);
+        proto_unpack(b->method->descriptor, NULL, payload.len, payload.data);
     if (request == NULL) {
         const bool is_damaged =
             proto_checksum_covers(b->method->descriptor) && !proto_checksum_verify(request);

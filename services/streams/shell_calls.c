@@ -87,8 +87,7 @@ static tc_err serve_call(struct shell_thread *thread, const struct queued_call *
     const struct method *m = &methods[c->method];
     const uint64_t started_ns = daemon_now_ns();
     struct stream_task t = shell_task(thread);
-    ProtobufCMessage *request =
-        protobuf_c_message_unpack(m->request, NULL, c->payload.len, c->payload.data);
+    ProtobufCMessage *request = proto_unpack(m->request, NULL, c->payload.len, c->payload.data);
     ProtobufCMessage *reply = tc_arena_alloc(&t.arena, m->reply->sizeof_message);
     protobuf_c_message_init(m->reply, reply);
     tc_err err = request ? m->serve(&t, request, reply) : TC_EINVAL;

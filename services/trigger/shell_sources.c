@@ -2,6 +2,7 @@
 
 #include "base/sort.h"
 #include "identity/admin/admin.h"
+#include "proto/bytes.h"
 #include "schema/capture.h"
 #include "trigger/plan.h"
 #include "trigger/secrets.h"
@@ -43,7 +44,7 @@ static void keep(void *arena, void *memory) {
 static void *unpack(struct sources *s, const ProtobufCMessageDescriptor *type,
                     struct tc_slice data) {
     ProtobufCAllocator allocator = {allocate, keep, &s->arena};
-    return protobuf_c_message_unpack(type, &allocator, data.len, data.data);
+    return proto_unpack(type, &allocator, data.len, data.data);
 }
 
 static int compare_streams(const void *a, const void *b) {

@@ -55,8 +55,10 @@ BANNED = {
     "atol": "parse with a check", "alloca": "an arena", "system": "posix_spawn", "rand": "tc_prng", "srand": "tc_prng",
     "localtime": "gmtime_r", "gmtime": "gmtime_r", "strerror": "strerrordesc_np or a tc_err", "usleep": "a timer",
 }
-# UBSan finds a null array only in the runs that have one. Tests may call these directly.
-BANNED_IN_PROGRAMS = {"qsort": "tc_sort", "bsearch": "tc_search"}
+# UBSan finds a null array only in the runs that have one, and protobuf-c accepts an illegal tag.
+# Tests may call these directly.
+BANNED_IN_PROGRAMS = {"qsort": "tc_sort", "bsearch": "tc_search",
+                      "protobuf_c_message_unpack": "proto_unpack"}
 GRPC_ONLY_IN = ("lib/rpc",)
 
 findings = []
@@ -118,10 +120,10 @@ def check_includes(path, raw):
 
 def check_bans(path, code):
     name = path.relative_to(ROOT).as_posix()
-    is_exempt = name.startswith(("tests/", "bench/", "lib/base/sort.c"))
+    is_exempt = name.startswith(("tests/", "bench/", "lib/base/sort.c", "lib/proto/bytes.c"))
     banned = BANNED if is_exempt else BANNED | BANNED_IN_PROGRAMS
     for n, line in enumerate(code.split("\n"), 1):
-        for m in re.finditer(r"(?<![\w.>])([a-z]+)\s*\(", line):
+        for m in re.finditer(r"(?<![\w.>])([a-z_]+)\s*\(", line):
             if m.group(1) in banned:
                 report(path, n, "banned", f"{m.group(1)}: use {banned[m.group(1)]}")
         if layer_of(path) == "core" and re.search(r"\b(float|double)\b", line):

@@ -11,6 +11,7 @@
 #include "engine/store/store.h"
 #include "env/posix/posix.h"
 #include "env/sim/sim.h"
+#include "proto/bytes.h"
 
 #include <ftw.h>
 #include <stdio.h>
@@ -149,7 +150,7 @@ static void deliver_parcel(struct node *n, const struct parcel *p) {
         [STORE_SEND_HEARTBEAT] = &tercet__pb__node_beat__descriptor,
         [STORE_SEND_HEARTBEAT_ACK] = &tercet__pb__node_beat_ack__descriptor,
     };
-    void *m = protobuf_c_message_unpack(kinds[p->type], NULL, p->bytes.len, p->bytes.data);
+    void *m = proto_unpack(kinds[p->type], NULL, p->bytes.len, p->bytes.data);
     TC_ASSERT(m != NULL);
     if (p->type == STORE_SEND)
         store_receive(n->store, m);

@@ -1,6 +1,7 @@
 /* The model's life cycle, and its helpers for record names and messages. */
 #include "base/assert.h"
 #include "model_private.h"
+#include "proto/bytes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -52,5 +53,5 @@ static void arena_keep(void *arena, void *memory) {
 void *model_unpack(struct tc_arena *arena, const ProtobufCMessageDescriptor *type,
                    struct tc_slice bytes) {
     ProtobufCAllocator allocator = {arena_alloc, arena_keep, arena};
-    return protobuf_c_message_unpack(type, &allocator, bytes.len, bytes.data);
+    return proto_unpack(type, &allocator, bytes.len, bytes.data);
 }

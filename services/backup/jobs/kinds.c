@@ -2,6 +2,7 @@
 #include "backup/jobs/runner_private.h"
 
 #include "engine/system/bulk.h"
+#include "proto/bytes.h"
 #include "scrub/run/owner.h"
 
 #include <stdio.h>
@@ -17,7 +18,7 @@ const struct job_kind_info jobs__kinds[JOB_KINDS] = {
 ProtobufCMessage *jobs__unpack(enum job_kind kind, struct tc_slice data) {
     if (kind == JOB_KIND_BULK)
         return (ProtobufCMessage *)bulk_unpack(data);
-    return protobuf_c_message_unpack(jobs__kinds[kind].type, NULL, data.len, data.data);
+    return proto_unpack(jobs__kinds[kind].type, NULL, data.len, data.data);
 }
 
 /* ---- the step that a record needs */

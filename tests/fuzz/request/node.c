@@ -147,8 +147,7 @@ static void take_reply(const struct store_effect *e) {
         return;
     }
     TC_ASSERT(e->payload.len <= RPC_PAYLOAD_BYTES_MAX);
-    ProtobufCMessage *reply =
-        protobuf_c_message_unpack(types[c->kind], NULL, e->payload.len, e->payload.data);
+    ProtobufCMessage *reply = proto_unpack(types[c->kind], NULL, e->payload.len, e->payload.data);
     TC_ASSERT(reply != NULL);
     if (e->err == TC_OK && c->kind == ROUTE_ITEM && c->table_id == SYSTEM_TABLE_ID &&
         c->request.item.op == TERCET__PB__ITEM_OP__ITEM_PUT)
@@ -179,9 +178,9 @@ static void forward_request(const struct store_effect *e) {
     struct forwarded *f = calloc(1, sizeof *f);
     TC_ASSERT(f != NULL);
     f->token = e->token;
-    f->request = protobuf_c_message_unpack(txn ? &tercet__pb__txn_request__descriptor
-                                               : &tercet__pb__index_request__descriptor,
-                                           NULL, e->payload.len, e->payload.data);
+    f->request = proto_unpack(txn ? &tercet__pb__txn_request__descriptor
+                                  : &tercet__pb__index_request__descriptor,
+                              NULL, e->payload.len, e->payload.data);
     TC_ASSERT(f->request != NULL);
     f->call = (struct route_call){.kind = txn ? ROUTE_TXN : ROUTE_INDEX,
                                   .table_id = e->table_id,

@@ -2,6 +2,7 @@
  * equal to its parts, and a reply that the router accepts must result in valid JSON. */
 #include "base/assert.h"
 #include "core/json/json.h"
+#include "proto/bytes.h"
 #include "router/exec/streams/exec_streams_reply.h"
 
 static void check_iterator(struct tc_slice text) {
@@ -33,7 +34,7 @@ static bool write_reply(struct tc_buf *out, const ProtobufCMessageDescriptor *ty
 }
 
 static void check_reply(const ProtobufCMessageDescriptor *type, struct tc_slice bytes) {
-    ProtobufCMessage *reply = protobuf_c_message_unpack(type, NULL, bytes.len, bytes.data);
+    ProtobufCMessage *reply = proto_unpack(type, NULL, bytes.len, bytes.data);
     if (reply == NULL)
         return;
     struct tc_buf out = {0};

@@ -224,8 +224,7 @@ static tc_err call(const char *target, const char *path, struct tc_slice request
         return TC_EUNAVAILABLE;
     tc_err err = TC_OK;
     if (!takes_known_directory(store, m, request)) {
-        ProtobufCMessage *message =
-            protobuf_c_message_unpack(m->request, NULL, request.len, request.data);
+        ProtobufCMessage *message = proto_unpack(m->request, NULL, request.len, request.data);
         TC_ASSERT(message != NULL);
         err = m->serve(store, message, response);
         protobuf_c_message_free_unpacked(message, NULL);

@@ -151,10 +151,9 @@ bool store__txn_defers_range(struct replica *r, uint64_t token,
 static void run_again(struct store *s, uint64_t token, void *query) {
     const struct txn_query *a = query, *outer = s->serve.retried_read;
     const struct replica *r = store__find(s, a->group_id);
-    ProtobufCMessage *req =
-        protobuf_c_message_unpack(a->is_range ? &tercet__pb__range_request__descriptor
-                                              : &tercet__pb__item_request__descriptor,
-                                  NULL, a->request.len, a->request.data);
+    ProtobufCMessage *req = proto_unpack(a->is_range ? &tercet__pb__range_request__descriptor
+                                                     : &tercet__pb__item_request__descriptor,
+                                         NULL, a->request.len, a->request.data);
     TC_ASSERT(req != NULL);
     s->serve.retried_read = r && r->group.term_ballot == a->term ? a : NULL;
     if (proto_checksum_verify(req))

@@ -1,0 +1,1 @@
+tc_test(proto_bytes LINK proto base)
