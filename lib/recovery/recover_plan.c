@@ -110,21 +110,30 @@ static const Tercet__Pb__Partition *voters_of(const struct recover_group *g) {
     return known ? g->reply->voters : g->group->members;
 }
 
-/* The groups of active tables and indexes. They are read only when a plan needs them. */
-struct active_groups {
+/* The groups that the catalog lists. They are read only when a plan needs them. */
+struct listed_groups {
     const struct groups *groups;
     bool is_read;
-    struct tc_buf group_ids;
+    struct recover_listing ids;
 };
 
-static bool is_active(struct cluster *c, struct active_groups *a, uint64_t group_id) {
-    if (!a->is_read)
-        recover_list_active(c, a->groups, &a->group_ids);
-    a->is_read = true;
-    for (size_t at = 0; at < a->group_ids.len; at += sizeof group_id)
-        if (memcmp(a->group_ids.data + at, &group_id, sizeof group_id) == 0)
+static bool contains(const struct tc_buf *group_ids, uint64_t group_id) {
+    for (size_t at = 0; at < group_ids->len; at += sizeof group_id)
+        if (memcmp(group_ids->data + at, &group_id, sizeof group_id) == 0)
             return true;
     return false;
+}
+
+/* Autoadmin creates the missing replicas of a new group until that group has started. */
+static bool is_listed(struct cluster *c, struct listed_groups *l, uint64_t group_id,
+                      bool has_started) {
+    if (group_id == SYSTEM_GID) /* it never ends, and the catalog is unreadable without it */
+        return has_started;
+    if (!l->is_read)
+        recover_list_groups(c, l->groups, &l->ids);
+    l->is_read = true;
+    return contains(&l->ids.active, group_id) ||
+           (has_started && contains(&l->ids.creating, group_id));
 }
 
 /* Return true if the node has no replica of the group, or only a learner that was to replace m. */
@@ -152,17 +161,16 @@ static bool may_have_moved(const struct cluster *c, const struct recover_options
 
 /* Return false if member m, whose node responds, may lack its replica only because the group is
  * being created or has ended. */
-static bool is_in_use(struct cluster *c, struct active_groups *active,
+static bool is_in_use(struct cluster *c, struct listed_groups *listed,
                       const struct recover_group *g, const Tercet__Pb__Member *m) {
     const uint64_t group_id = g->group->group_id;
-    if (group_id == SYSTEM_GID) /* it never ends, and the catalog is unreadable without it */
-        return g->reply && g->reply->last > 0;
-    if (is_active(c, active, group_id))
+    if (is_listed(c, listed, group_id, /* has_started= */ g->reply && g->reply->last > 0))
         return true;
     /* The catalog lists a parent until its children serve. A node builds them from the parent. */
     const Tercet__Pb__ReplicaInfo *best =
         g->reply ? groups_reported(c->reports[g->node], group_id) : NULL;
-    return best && best->parent_group_id != 0 && is_active(c, active, best->parent_group_id) &&
+    return best && best->parent_group_id != 0 &&
+           is_listed(c, listed, best->parent_group_id, /* has_started= */ true) &&
            lacks_replica(recover_report_of(c, proto_slice(m->store_uuid)), best->parent_group_id,
                          m);
 }
@@ -171,12 +179,12 @@ static bool is_in_use(struct cluster *c, struct active_groups *active,
  * to an earlier time. Only a group in use, or a child of a group that was just recovered, may
  * continue without such a member. */
 static void classify_absent(struct cluster *c, const struct recover_options *o,
-                            struct active_groups *active, struct recover_group *g,
+                            struct listed_groups *listed, struct recover_group *g,
                             const Tercet__Pb__Member *m) {
     const char *why = NULL;
     if (may_have_moved(c, o, g))
         why = "the group may have moved to other nodes: start all nodes, or use the archive";
-    else if (!o->checked && !is_in_use(c, active, g, m))
+    else if (!o->checked && !is_in_use(c, listed, g, m))
         why = "the catalog does not list the group as active: recover the other groups first";
     if (why == NULL && g->lost_count < QUORUM_VOTERS_MAX) {
         g->lost[g->lost_count++] = m->replica_id;
@@ -187,7 +195,7 @@ static void classify_absent(struct cluster *c, const struct recover_options *o,
 }
 
 static void classify_members(struct cluster *c, const struct recover_options *o,
-                             struct active_groups *active, struct recover_group *g) {
+                             struct listed_groups *listed, struct recover_group *g) {
     const Tercet__Pb__Partition *p = voters_of(g);
     for (size_t i = 0; i < p->n_members; i++) {
         const Tercet__Pb__Member *m = p->members[i];
@@ -199,7 +207,7 @@ static void classify_members(struct cluster *c, const struct recover_options *o,
             snprintf(g->why_not, sizeof g->why_not,
                      "%s is fenced after a rollback: see docs/runbooks/rolled-back.md", m->node);
         else if (n && lacks_replica(n, g->group->group_id, m))
-            classify_absent(c, o, active, g, m);
+            classify_absent(c, o, listed, g, m);
         else if (is_named(o, m) && g->lost_count < QUORUM_VOTERS_MAX)
             g->lost[g->lost_count++] = m->replica_id;
         else if (g->why_not[0] == 0)
@@ -356,10 +364,10 @@ bool recover_plan_make(struct cluster *c, const struct groups *g, const struct r
     find_groups(c, g, ret_plan);
     if (!o->checked && !check_lost(c, ret_plan, o))
         return false;
-    struct active_groups active = {.groups = g};
+    struct listed_groups listed = {.groups = g};
     for (size_t i = 0; i < ret_plan->count; i++)
-        classify_members(c, o, &active, &ret_plan->at[i]);
-    tc_buf_deinit(&active.group_ids);
+        classify_members(c, o, &listed, &ret_plan->at[i]);
+    recover_listing_deinit(&listed.ids);
     wait_for_archive(c, ret_plan);
     for (size_t i = 0; i < ret_plan->count; i++) {
         check_archive(o, &ret_plan->at[i]);

@@ -41,14 +41,20 @@ struct recover_plan {
     uint64_t id; /* a hash of the facts on which the plan is based */
 };
 
+/* Group ids as uint64_t, by the status of their table or index. */
+struct recover_listing {
+    struct tc_buf active;
+    struct tc_buf creating;
+};
+
 /* Make a recovery plan. If a name in o->lost is unknown, or refers to a node or disk that is not
  * lost, report the error and return false. Call recover_plan_free in either case. */
 bool recover_plan_make(struct cluster *c, const struct groups *g, const struct recover_options *o,
                        struct recover_plan *ret_plan);
 void recover_plan_free(struct recover_plan *p);
-/* Append the ids of the groups of all active tables and indexes, as uint64_t. Appends nothing if
- * the catalog cannot be read. */
-void recover_list_active(struct cluster *c, const struct groups *g, struct tc_buf *out);
+/* Append the groups that the catalog lists. Appends nothing if the catalog cannot be read. */
+void recover_list_groups(struct cluster *c, const struct groups *g, struct recover_listing *out);
+void recover_listing_deinit(struct recover_listing *l);
 /* List the groups that are in the catalog but have no replica on any reporting storage node, and
  * return their number. If the system group is missing, it is the only group listed, because it
  * holds the catalog. The caller frees *ret_group_ids. */

@@ -17,23 +17,25 @@ enum {
     NODES = 3,
 };
 
-static uint64_t group_id, active_group_id, last_index;
+static uint64_t group_id, active_group_id, creating_group_id, last_index;
 static bool b_has_parent;
 static Tercet__Pb__ArchiveKnown archive;
 
 static int reset(void **state) {
     (void)state;
     group_id = GID;
-    active_group_id = 0;
+    active_group_id = creating_group_id = 0;
     last_index = 7;
     b_has_parent = false;
     archive = TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END;
     return 0;
 }
 
-void __wrap_recover_list_active(struct cluster *c, const struct groups *g, struct tc_buf *out) {
+void __wrap_recover_list_groups(struct cluster *c, const struct groups *g,
+                                struct recover_listing *out) {
     (void)c, (void)g;
-    tc_buf_append(out, &active_group_id, sizeof active_group_id);
+    tc_buf_append(&out->active, &active_group_id, sizeof active_group_id);
+    tc_buf_append(&out->creating, &creating_group_id, sizeof creating_group_id);
 }
 
 tc_err __wrap_recover_call(struct cluster *c, const struct recover_group *g, size_t node,
@@ -138,6 +140,14 @@ static void a_new_child_waits_only_for_nodes_that_have_its_parent(void **state) 
     expect_plan(/* c_responds= */ true, "b has no replica", 1);
 }
 
+static void a_new_group_is_left_to_autoadmin_until_it_has_started(void **state) {
+    (void)state;
+    creating_group_id = GID;
+    expect_plan(/* c_responds= */ true, "", 2);
+    last_index = 0;
+    expect_plan(/* c_responds= */ true, "b has no replica", 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(an_active_group_continues_without_absent_replicas, reset),
@@ -146,6 +156,7 @@ int main(void) {
         cmocka_unit_test_setup(without_an_archive_all_nodes_must_respond, reset),
         cmocka_unit_test_setup(the_system_group_needs_no_catalog_after_the_bootstrap, reset),
         cmocka_unit_test_setup(a_new_child_waits_only_for_nodes_that_have_its_parent, reset),
+        cmocka_unit_test_setup(a_new_group_is_left_to_autoadmin_until_it_has_started, reset),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
