@@ -8,7 +8,7 @@ static bool order_is_over(const struct plan_round *h, const struct plan_order *o
     const struct plan_snapshot *s = h->s;
     const struct plan_group *g = plan__find_group(s, o->group_id);
     if (o->from == PLAN_NODE_NONE || o->to == PLAN_NODE_NONE)
-        return true;
+        return !o->recent;
     if (g == NULL)
         return o->group_id != PLAN_SYSTEM_GID && plan__record(s, o->group_id) == NULL;
     const struct plan_member *from = plan__member_on(g, o->from), *to = plan__member_on(g, o->to);

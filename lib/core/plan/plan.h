@@ -230,6 +230,7 @@ struct plan_order {
     uint64_t group_id;
     uint32_t from; /* node indexes; PLAN_NODE_NONE if there is no such node */
     uint32_t to;
+    bool recent; /* it may name a new node that autoadmin has not discovered yet */
 };
 
 /* Limits on concurrent membership changes. */

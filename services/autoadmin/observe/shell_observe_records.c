@@ -3,8 +3,13 @@
 
 #include "base/minmax.h"
 #include "core/index/final.h"
+#include "env/posix/posix.h"
 #include "schema/schema.h"
 #include "shell_observe_private.h"
+
+enum {
+    DISCOVERY_MS = 120000, /* twice the longest --node-interval-ms */
+};
 
 static struct plan_index index_of(const Tercet__Pb__IndexDescriptor *x) {
     return (struct plan_index){.id = x->id,
@@ -144,6 +149,12 @@ void shell_view_add_partitions(struct shell_view *v) {
     v->snapshot.partition_count = (uint32_t)count;
 }
 
+/* The time comes from the clock of another machine, which may be ahead. */
+static bool is_recent(uint64_t asked_ms) {
+    const uint64_t now_ms = posix_wall_ms();
+    return (now_ms > asked_ms ? now_ms - asked_ms : asked_ms - now_ms) < DISCOVERY_MS;
+}
+
 /* A move request that cannot be unpacked gets no nodes, so the plan drops it. */
 void shell_view_add_orders(struct shell_view *v) {
     struct plan_order *orders = shell_view_alloc(v, v->order_records.count, sizeof *orders);
@@ -154,7 +165,7 @@ void shell_view_add_orders(struct shell_view *v) {
         if (o == NULL)
             continue;
         orders[i] = (struct plan_order){o->group_id, shell_view_node(v, o->from),
-                                        shell_view_node(v, o->to)};
+                                        shell_view_node(v, o->to), is_recent(o->asked_ms)};
         tercet__pb__move_order__free_unpacked(o, NULL);
     }
     v->snapshot.orders = orders;

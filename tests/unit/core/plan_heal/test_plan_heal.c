@@ -194,6 +194,15 @@ static void move_waits_for_its_target_without_blocking_others(void **state) {
     assert_int_equal(only(PLAN_CHANGE_REPLICA)->replica_id, 2);
 }
 
+static void move_waits_until_its_target_is_discovered(void **state) {
+    (void)state;
+    order = (struct plan_order){.group_id = 101, .from = B1, .to = PLAN_NODE_NONE, .recent = true};
+    s.order_count = 1;
+    nothing();
+    order.to = B2;
+    assert_int_equal(only(PLAN_CHANGE_REPLICA)->node_index, B2);
+}
+
 static void impossible_moves_are_dropped(void **state) {
     (void)state;
     s.order_count = 1;
@@ -358,6 +367,7 @@ int main(void) {
         TEST(move_is_executed_then_dropped),
         TEST(moving_a_leader_transfers_first),
         TEST(move_waits_for_its_target_without_blocking_others),
+        TEST(move_waits_until_its_target_is_discovered),
         TEST(impossible_moves_are_dropped),
         TEST(pace_bounds_the_cluster_and_each_node),
         TEST(dead_members_are_replaced_first),
