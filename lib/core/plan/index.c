@@ -98,7 +98,7 @@ static void create_index(const struct plan_snapshot *s, uint32_t table, uint32_t
     const struct plan_index *x = &t->indexes[index];
     if (x->table_id == 0)
         place_index(s, table, index, next_id, out);
-    else if (plan__any_lost(s, x->group_ids, x->group_id_count))
+    else if (plan__new_index_lost(s, x))
         add_index_action(out, PLAN_UNPLACE_INDEX, table, index);
     else if (!plan__create_index_replicas(s, table, x, out))
         return;

@@ -98,6 +98,7 @@ struct plan_replica {
     uint64_t right_group_id;  /* the second parent of a merged group */
     bool leader;
     bool rolled_back; /* it is fenced as an old copy, and does not vote */
+    bool has_entries; /* its log has had an entry, or damage may hide one */
     bool has_items;
     bool partial;     /* the snapshot may lack other groups with its table ID */
     bool over_rate;   /* demand exceeds the partition limit, so it is using burst capacity */

@@ -21,23 +21,51 @@ static bool is_member_lost(const struct plan_snapshot *s, const struct plan_part
            (n->store.len > 0 && !tc_slice_eq(n->store, p->stores[member]));
 }
 
-static bool is_group_lost(const struct plan_snapshot *s, uint64_t group_id) {
-    const struct plan_partition *p = plan__record(s, group_id);
-    uint32_t members = 0, lost = 0;
-    if (p == NULL || plan__has_leader(s, group_id) || plan__record_is_stale(s, p))
+static bool is_member_absent(const struct plan_snapshot *s, const struct plan_partition *p,
+                             uint32_t member) {
+    uint32_t node;
+    return plan__find_node(s, p->nodes[member], &node) && s->nodes[node].alive &&
+           plan__replica(s, p->group_id, node) == NULL;
+}
+
+/* Absent members alone prove nothing, because they may have been created since the nodes were
+ * polled. Such a group is left to `tercet recover`. */
+static bool is_group_lost(const struct plan_snapshot *s, const struct plan_partition *p,
+                          bool counts_absent) {
+    uint32_t members = 0, lost = 0, absent = 0;
+    if (p == NULL || plan__has_leader(s, p->group_id) || plan__record_is_stale(s, p))
         return false;
     for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++) {
-        members += p->replica_ids[i] != 0;
-        lost += p->replica_ids[i] != 0 && is_member_lost(s, p, i);
+        if (p->replica_ids[i] == 0)
+            continue;
+        members++;
+        if (is_member_lost(s, p, i))
+            lost++;
+        else if (counts_absent && is_member_absent(s, p, i))
+            absent++;
     }
-    return lost * 2 > members;
+    return lost > 0 && (lost + absent) * 2 > members;
 }
 
 bool plan__any_lost(const struct plan_snapshot *s, const uint64_t *group_ids, uint32_t count) {
     for (uint32_t i = 0; i < count; i++)
-        if (is_group_lost(s, group_ids[i]))
+        if (is_group_lost(s, plan__record(s, group_ids[i]), /* counts_absent= */ false))
             return true;
     return false;
+}
+
+static bool any_new_group_lost(const struct plan_snapshot *s, const uint64_t *group_ids,
+                               uint32_t count, bool have_started) {
+    for (uint32_t i = 0; i < count; i++) {
+        const struct plan_partition *p = plan__record(s, group_ids[i]);
+        if (p && is_group_lost(s, p, /* counts_absent= */ have_started || plan__has_started(s, p)))
+            return true;
+    }
+    return false;
+}
+
+bool plan__new_index_lost(const struct plan_snapshot *s, const struct plan_index *index) {
+    return any_new_group_lost(s, index->group_ids, index->group_id_count, index->backfilling);
 }
 
 static bool has_items(const struct plan_snapshot *s, uint64_t table_id) {
@@ -52,9 +80,9 @@ static bool has_items(const struct plan_snapshot *s, uint64_t table_id) {
  * so it fails. So does the creation of a table with a stream, whose shards may name the groups. */
 bool plan__creation_lost(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
-    bool lost = plan__any_lost(s, t->group_ids, t->group_id_count);
+    bool lost = any_new_group_lost(s, t->group_ids, t->group_id_count, /* have_started= */ false);
     for (uint32_t i = 0; i < t->index_count; i++)
-        lost = lost || plan__any_lost(s, t->indexes[i].group_ids, t->indexes[i].group_id_count);
+        lost = lost || plan__new_index_lost(s, &t->indexes[i]);
     if (!lost || has_items(s, t->table_id))
         return false;
     struct plan_action *a = plan__add(

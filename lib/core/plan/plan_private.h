@@ -34,7 +34,10 @@ const struct plan_replica *plan__replica(const struct plan_snapshot *s, uint64_t
 uint32_t plan__leaderless(const struct plan_snapshot *s);
 /* Return true if a replica reports a newer membership than the placement record. */
 bool plan__record_is_stale(const struct plan_snapshot *s, const struct plan_partition *p);
-/* Create each replica that is in the placement record but missing from its node. */
+/* Return true if the record or a replica shows that the group may have had a leader. */
+bool plan__has_started(const struct plan_snapshot *s, const struct plan_partition *p);
+/* Create each replica that is in the placement record but missing from its node, unless the group
+ * has started. */
 void plan__create_replicas(const struct plan_snapshot *s, const struct plan_partition *p,
                            struct plan_out *out);
 /* Create the index's missing replicas. Return true if all its groups have a leader. */
@@ -80,9 +83,12 @@ bool plan__abandoned(const struct plan_node *n);
 /* Return true if one of these groups has no leader and has lost a majority of the stores that held
  * its replicas. */
 bool plan__any_lost(const struct plan_snapshot *s, const uint64_t *group_ids, uint32_t count);
+/* The same for an index that is being created. A missing replica of a group that has started also
+ * counts, because it will not be created. */
+bool plan__new_index_lost(const struct plan_snapshot *s, const struct plan_index *index);
 /* Handle a CREATING table that has no items yet and has lost one of its groups (see
- * plan__any_lost): plan to undo its placement, or to delete it if that is not possible. Return true
- * for such a table, and false for any other. */
+ * plan__new_index_lost): plan to undo its placement, or to delete it if that is not possible.
+ * Return true for such a table, and false for any other. */
 bool plan__creation_lost(const struct plan_snapshot *s, uint32_t table, struct plan_out *out);
 
 /* plan_orphan.c: delete leftover replicas of groups that have neither a leader nor a placement

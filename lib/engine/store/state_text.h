@@ -2,7 +2,9 @@
 #ifndef TC_ENGINE_STORE_STATE_TEXT_H
 #define TC_ENGINE_STORE_STATE_TEXT_H
 
-/* The replica may not vote. If it is also damaged, "damaged: " precedes these texts. */
+#define STORE_DAMAGED_TEXT "damaged: "
+
+/* The replica may not vote. If it is also damaged, STORE_DAMAGED_TEXT precedes these texts. */
 #define STORE_FENCED_TEXT      "fenced: "
 #define STORE_ROLLED_BACK_TEXT STORE_FENCED_TEXT "rolled back"
 #define STORE_DIVERGED_TEXT    STORE_FENCED_TEXT "diverged"

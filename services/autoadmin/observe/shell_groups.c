@@ -74,6 +74,7 @@ static struct plan_replica replica_of(size_t node, const Tercet__Pb__ReplicaInfo
         .right_group_id = r->right_group_id,
         .leader = r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER,
         .rolled_back = strstr(r->state, STORE_ROLLED_BACK_TEXT) != NULL,
+        .has_entries = r->last > 0 || strstr(r->state, STORE_DAMAGED_TEXT) != NULL,
         .has_items = r->item_count > 0,
         .over_rate = r->over_rate,
         .large = limits->partition_bytes > 0 && r->item_bytes > limits->partition_bytes,

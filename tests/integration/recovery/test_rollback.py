@@ -7,6 +7,7 @@ import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 
 from conftest import connectable, make_table, start, unarchived, wait_for
+from waiting import let_time_pass
 
 TABLE = "ledger"
 
@@ -191,3 +192,38 @@ def test_the_archive_does_not_replace_the_side_that_is_kept(archiving, other_wri
     db.put_item(TableName="fresh", Item={"pk": {"S": "new"}})
     assert min(r["gid"] for r in replicas("storage-a", "fresh")) > 1 << 20
     archiving.tercet("scrub", "--data", archiving.data)  # it rebuilds every group from the archive
+
+
+def test_a_forgotten_system_replica_is_not_created_again(archiving):
+    """An empty replica with the old id could form a quorum with a member that lacks acknowledged writes."""
+    cluster, data = archiving, ("--data", archiving.data)
+    directory, old = cluster.data / "storage-c2", cluster.data / "old-c2"
+
+    def system_nodes():
+        return {r["node"] for r in cluster.partitions() if r["gid"] == 1 and r["kind"] == "storage"}
+
+    def planned():
+        plan = json.loads(cluster.tercet("recover", "--json", *data, check=False).stdout or '{"groups": []}')
+        return [g["absent"] for g in plan["groups"] if g["gid"] == 1]
+
+    cluster.up("--nodes-per-zone", "2")
+    cluster.kill("storage-a2", "storage-b2", "storage-c2")
+    shutil.copytree(directory, old)
+    launch(cluster, "storage-c2")
+    wait_for("the move is accepted", 60, lambda: cluster.tercet("move", "1", "storage-c", "storage-c2", *data, check=False).returncode == 0)
+    wait_for("the replica has moved", 90, lambda: system_nodes() == {"storage-a", "storage-b", "storage-c2"})
+    db, tags = cluster.client(), [{"Key": "owner", "Value": "ella"}]
+    arn = db.describe_table(TableName=TABLE)["Table"]["TableArn"]
+    cluster.kill("archiver-a", "storage-a", "storage-c")  # no spare node is left to replace A
+    wait_for("the table is tagged", 60, lambda: db.tag_resource(ResourceArn=arn, Tags=tags))
+    cluster.kill("storage-b", "storage-c2")
+    shutil.rmtree(directory)
+    old.rename(directory)
+
+    launch(cluster, "storage-a", "storage-c2")
+    let_time_pass(10, "autoadmin must have had several rounds to create the replica")
+    assert 1 not in {r["gid"] for r in cluster.status("storage-c2")["replicas"]}
+    launch(cluster, "archiver-a")
+    wait_for("the recovery plan names the node", 60, lambda: planned() == [["storage-c2"]])
+    launch(cluster, "storage-b")
+    assert wait_for("the tags are readable", 60, lambda: db.list_tags_of_resource(ResourceArn=arn))["Tags"] == tags

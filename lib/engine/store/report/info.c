@@ -18,6 +18,7 @@
 #include "engine/store/reshape/median.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/schedule/schedule.h"
+#include "engine/store/state_text.h"
 #include "engine/store/stream/period.h"
 #include "engine/store/txn/close.h"
 #include "engine/store/txn/txn.h"
@@ -106,7 +107,7 @@ static void fill_locals(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
 static void fill_state(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
                        struct tc_buf *state) {
     bool bad = (r->state == REPLICA_DAMAGED && r->data.damage[0]) || r->state == REPLICA_LOST;
-    tc_buf_printf(state, "%s%s", bad ? "damaged: " : "", store__replica_state_text(r));
+    tc_buf_printf(state, "%s%s", bad ? STORE_DAMAGED_TEXT : "", store__replica_state_text(r));
     tc_buf_append_u8(state, 0);
     info->state = (char *)state->data;
     info->role = r->status.role == PAXOS_LEADER      ? TERCET__PB__REPLICA_ROLE__REPLICA_LEADER

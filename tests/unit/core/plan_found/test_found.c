@@ -66,6 +66,20 @@ static void two_zones_are_not_enough(void **state) {
     halts(&s);
 }
 
+static void bootstrap_does_not_resume_once_the_group_has_started(void **state) {
+    (void)state;
+    struct plan_snapshot s = three_nodes();
+    struct plan_replica held = {.node_index = 0, .group_id = 1, .has_entries = true};
+    s.replicas = &held;
+    s.replica_count = 1;
+    s.system = (struct plan_partition){
+        .group_id = 1, .epoch = 1, .nodes = {S("sa"), S("sb"), S("sc")}, .replica_ids = {1, 2, 3}};
+    halts(&s);
+    held.has_entries = false; /* a new member that has received nothing yet */
+    held.epoch = s.system.epoch = 2;
+    halts(&s);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(empty_cluster_is_bootstrapped),
@@ -74,6 +88,7 @@ int main(void) {
         cmocka_unit_test(empty_node_never_bootstraps_a_second_cluster),
         cmocka_unit_test(interrupted_bootstrap_resumes_on_the_same_stores),
         cmocka_unit_test(two_zones_are_not_enough),
+        cmocka_unit_test(bootstrap_does_not_resume_once_the_group_has_started),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* Tables and indexes whose placement records name stores that are lost. */
+/* Tables and indexes whose placement records name stores that are lost or lack their replicas. */
 #include "../plan/nodes.h"
 
 static uint64_t group_ids[] = {101, 103};
@@ -118,6 +118,62 @@ static void deletion_does_not_wait_for_lost_stores(void **state) {
     assert_true(out.actions[0].node_silent);
 }
 
+static void a_started_group_gets_no_replica_with_an_old_id(void **state) {
+    (void)state;
+    struct plan_snapshot s = two_disks_lost();
+    nodes[1].store = S("b1"); /* it responds without its replica */
+    nodes[2].store = S("c1");
+    nodes[2].alive = false;
+    assert_true(plans(&s, PLAN_CREATE_REPLICA));
+    held.has_entries = true;
+    assert_false(plans(&s, PLAN_CREATE_REPLICA) || plans(&s, PLAN_UNPLACE));
+    nodes[2].alive = true; /* both replicas may be newer than the poll */
+    assert_false(plans(&s, PLAN_CREATE_REPLICA) || plans(&s, PLAN_UNPLACE));
+    nodes[2].store = S("c2");
+    assert_true(plans(&s, PLAN_UNPLACE));
+}
+
+static void the_catalog_can_show_that_a_group_has_started(void **state) {
+    (void)state;
+    struct plan_snapshot s = two_disks_lost();
+    nodes[1].store = S("b1");
+    nodes[2].store = S("c1");
+    held.leader = true;
+    table.status = PLAN_UPDATING;
+    table.indexes = &by_owner;
+    table.index_count = 1;
+    assert_true(plans(&s, PLAN_CREATE_REPLICA));
+    records[1].epoch = 2;
+    assert_false(plans(&s, PLAN_CREATE_REPLICA));
+    records[1].epoch = 1;
+    by_owner.backfilling = true;
+    assert_false(plans(&s, PLAN_CREATE_REPLICA) || plans(&s, PLAN_UNPLACE_INDEX));
+    nodes[2].store = S("c2");
+    assert_true(plans(&s, PLAN_UNPLACE_INDEX));
+}
+
+static void a_full_plan_does_not_start_a_group_without_a_member(void **state) {
+    (void)state;
+    enum {
+        GROUPS = PLAN_ACTIONS_MAX / PLAN_REPLICAS_PER_GROUP + 1,
+    };
+    static struct plan_partition many[GROUPS];
+    static uint64_t ids[GROUPS];
+    struct plan_snapshot s = two_disks_lost();
+    nodes[1].store = S("b1");
+    nodes[2].store = S("c1");
+    for (uint32_t i = 0; i < GROUPS; i++) {
+        many[i] = records[0];
+        many[i].group_id = ids[i] = 101 + i;
+    }
+    table.group_ids = ids;
+    s.partitions = many;
+    s.partition_count = table.group_id_count = GROUPS;
+    s.replica_count = 0;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, (GROUPS - 1) * PLAN_REPLICAS_PER_GROUP);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_table_on_lost_stores_is_placed_again),
@@ -125,6 +181,9 @@ int main(void) {
         cmocka_unit_test(items_are_never_discarded),
         cmocka_unit_test(an_index_on_lost_stores_is_placed_again),
         cmocka_unit_test(deletion_does_not_wait_for_lost_stores),
+        cmocka_unit_test(a_started_group_gets_no_replica_with_an_old_id),
+        cmocka_unit_test(the_catalog_can_show_that_a_group_has_started),
+        cmocka_unit_test(a_full_plan_does_not_start_a_group_without_a_member),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
