@@ -134,6 +134,10 @@ class Cluster:
             out[r["gid"]][1] += counts and r["kind"] == "storage" and r["state"] == "ok"
         return out
 
+    def wait_for_directory(self):
+        """Wait until autoadmin has recorded the nodes. It knows neither the name nor the zone of a node that stops earlier."""
+        wait_for("the node directory", 60, lambda: any(self.status(n)["directory_version"] for n in self.nodes("autoadmin")))
+
     def settle(self):
         """Wait for the canaries' tables and three copies of every group: what is being made while two nodes go may need both back."""
         names = {f"tercet-canary-{zone}" for zone in "abc"}
@@ -270,7 +274,9 @@ def old_split(cluster):
 @pytest.fixture
 def own_cluster(request):
     """For tests that kill daemons and damage disks."""
-    yield from start(request)
+    for cluster in start(request):
+        cluster.wait_for_directory()
+        yield cluster
 
 
 @pytest.fixture
