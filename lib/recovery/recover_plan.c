@@ -47,7 +47,11 @@ bool recover_is_fenced(const Tercet__Pb__ReplicaInfo *r) {
     return r && strstr(r->state, STORE_FENCED_TEXT) != NULL;
 }
 
-/* Return the member's replica as its node reports it, or NULL if it is unreachable or fenced. */
+static bool has_lost_promises(const Tercet__Pb__ReplicaInfo *r) {
+    return strstr(r->state, STORE_LOST_TEXT) != NULL;
+}
+
+/* Return the member's replica as its node reports it, or NULL if it cannot vote. */
 static const Tercet__Pb__ReplicaInfo *replica_of(const struct cluster *c, uint64_t group_id,
                                                  const Tercet__Pb__Member *m, size_t *ret_node) {
     for (size_t i = 0; i < c->storage_count; i++) {
@@ -56,7 +60,8 @@ static const Tercet__Pb__ReplicaInfo *replica_of(const struct cluster *c, uint64
             continue;
         const Tercet__Pb__ReplicaInfo *r = groups_reported(n, group_id);
         *ret_node = i;
-        return r && r->replica_id == m->replica_id && !recover_is_fenced(r) ? r : NULL;
+        const bool votes = r && !recover_is_fenced(r) && !has_lost_promises(r);
+        return votes && r->replica_id == m->replica_id ? r : NULL;
     }
     return NULL;
 }
@@ -136,11 +141,13 @@ static bool is_listed(struct cluster *c, struct listed_groups *l, uint64_t group
            (has_started && contains(&l->ids.creating, group_id));
 }
 
-/* Return true if the node has no replica of the group, or only a learner that was to replace m. */
+/* Return true if the node has no usable replica of the group, or only a learner that was to
+ * replace m. */
 static bool lacks_replica(const Tercet__Pb__NodeInfoReply *n, uint64_t group_id,
                           const Tercet__Pb__Member *m) {
     const Tercet__Pb__ReplicaInfo *r = groups_reported(n, group_id);
-    return r == NULL || (r->replica_id != m->replica_id && group_kind_of(r) == GROUP_LEARNER);
+    return r == NULL || has_lost_promises(r) ||
+           (r->replica_id != m->replica_id && group_kind_of(r) == GROUP_LEARNER);
 }
 
 /* Members that were removed have no replica either. Return true if the best replica may be one of
@@ -164,7 +171,8 @@ static bool may_have_moved(const struct cluster *c, const struct recover_options
 static bool is_in_use(struct cluster *c, struct listed_groups *listed,
                       const struct recover_group *g, const Tercet__Pb__Member *m) {
     const uint64_t group_id = g->group->group_id;
-    if (is_listed(c, listed, group_id, /* has_started= */ g->reply && g->reply->last > 0))
+    const bool has_started = (g->reply && g->reply->last > 0) || g->group->members->epoch > 1;
+    if (is_listed(c, listed, group_id, has_started))
         return true;
     /* The catalog lists a parent until its children serve. A node builds them from the parent. */
     const Tercet__Pb__ReplicaInfo *best =

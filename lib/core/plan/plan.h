@@ -97,7 +97,7 @@ struct plan_replica {
     uint64_t parent_group_id; /* the group that it was split or merged from; 0: none */
     uint64_t right_group_id;  /* the second parent of a merged group */
     bool leader;
-    bool rolled_back; /* it is fenced as an old copy, and does not vote */
+    bool cannot_vote; /* it has lost its promises for good, by a rollback or by damage */
     bool has_entries; /* its log has had an entry, or damage may hide one */
     bool has_items;
     bool partial;     /* the snapshot may lack other groups with its table ID */

@@ -19,7 +19,7 @@ bool plan__all_reachable(const struct plan_snapshot *s);
 uint32_t plan__holders(const struct plan_snapshot *s, uint64_t group_id);
 /* Return true if the reachable nodes have enough voting replicas of the group to elect a leader. */
 bool plan__may_elect(const struct plan_snapshot *s, uint64_t group_id);
-bool plan__is_rolled_back(const struct plan_snapshot *s, uint64_t group_id, uint32_t node);
+bool plan__cannot_vote(const struct plan_snapshot *s, uint64_t group_id, uint32_t node);
 bool plan__has_leader(const struct plan_snapshot *s, uint64_t group_id);
 /* Combine the load reports of all replicas of the group, since each serves eventually consistent
  * reads. If several replicas suggest a key to split at, the leader's suggestion takes precedence.

@@ -3,6 +3,8 @@
 #define TC_ENGINE_STORE_STATE_TEXT_H
 
 #define STORE_DAMAGED_TEXT "damaged: "
+/* Follows STORE_DAMAGED_TEXT if the replica has lost its promises, and will never vote again. */
+#define STORE_LOST_TEXT "its part of the log is damaged"
 
 /* The replica may not vote. If it is also damaged, STORE_DAMAGED_TEXT precedes these texts. */
 #define STORE_FENCED_TEXT      "fenced: "

@@ -73,7 +73,8 @@ static struct plan_replica replica_of(size_t node, const Tercet__Pb__ReplicaInfo
         .parent_group_id = r->parent_group_id,
         .right_group_id = r->right_group_id,
         .leader = r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER,
-        .rolled_back = strstr(r->state, STORE_ROLLED_BACK_TEXT) != NULL,
+        .cannot_vote =
+            strstr(r->state, STORE_ROLLED_BACK_TEXT) || strstr(r->state, STORE_LOST_TEXT),
         .has_entries = r->last > 0 || strstr(r->state, STORE_DAMAGED_TEXT) != NULL,
         .has_items = r->item_count > 0,
         .over_rate = r->over_rate,

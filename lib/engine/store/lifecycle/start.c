@@ -12,6 +12,7 @@
 #include "engine/store/replica/dedup.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
+#include "engine/store/state_text.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -179,7 +180,7 @@ tc_err store__replica_start(struct replica *r, struct btree_stamp stamp) {
         r->paxos = NULL;
         r->state = REPLICA_LOST;
         store__log_trim_released(r);
-        (void)snprintf(r->data.damage, sizeof r->data.damage, "its part of the log is damaged");
+        (void)snprintf(r->data.damage, sizeof r->data.damage, STORE_LOST_TEXT);
         store__replica_notice(r, r->data.damage, /* bad= */ NULL);
         return TC_OK;
     }

@@ -1,4 +1,5 @@
 /* Plans the recovery of a group of three members, of which only node a has a replica. */
+#include "engine/store/state_text.h"
 #include "engine/system/system.h"
 #include "proto/bytes.h"
 #include "recovery/recover_plan.h"
@@ -18,7 +19,7 @@ enum {
 };
 
 static uint64_t group_id, active_group_id, creating_group_id, last_index;
-static bool b_has_parent;
+static bool b_has_parent, b_has_lost_promises;
 static Tercet__Pb__ArchiveKnown archive;
 
 static int reset(void **state) {
@@ -26,7 +27,7 @@ static int reset(void **state) {
     group_id = GID;
     active_group_id = creating_group_id = 0;
     last_index = 7;
-    b_has_parent = false;
+    b_has_parent = b_has_lost_promises = false;
     archive = TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END;
     return 0;
 }
@@ -78,14 +79,16 @@ static void expect_plan(bool c_responds, const char *why_not, size_t lost_count)
     struct groups groups;
     struct recover_plan plan;
     groups_of(&cluster, &groups);
-    /* The parent is added only now, so that it is not part of the plan. */
-    Tercet__Pb__Partition parent_partition = partition;
-    Tercet__Pb__ReplicaInfo parent = replica, *parents[] = {&parent};
-    parent_partition.group_id = PARENT_GID;
-    parent.partition = &parent_partition;
-    parent.replica_id = 2;
-    nodes[1].replicas = parents;
-    nodes[1].n_replicas = b_has_parent;
+    /* The replica of b is added only now, so that a parent is not part of the plan. */
+    Tercet__Pb__Partition b_partition = partition;
+    Tercet__Pb__ReplicaInfo on_b = replica, *b_replicas[] = {&on_b};
+    char lost_state[] = STORE_DAMAGED_TEXT STORE_LOST_TEXT;
+    b_partition.group_id = b_has_parent ? PARENT_GID : group_id;
+    on_b.state = b_has_parent ? state : lost_state;
+    on_b.partition = &b_partition;
+    on_b.replica_id = 2;
+    nodes[1].replicas = b_replicas;
+    nodes[1].n_replicas = b_has_parent || b_has_lost_promises;
     assert_true(recover_plan_make(&cluster, &groups, &(struct recover_options){0}, &plan));
     assert_int_equal(plan.count, 1);
     assert_memory_equal(plan.at[0].why_not, why_not, strlen(why_not));
@@ -148,6 +151,13 @@ static void a_new_group_is_left_to_autoadmin_until_it_has_started(void **state) 
     expect_plan(/* c_responds= */ true, "b has no replica", 0);
 }
 
+static void a_replica_that_has_lost_its_promises_is_no_voter(void **state) {
+    (void)state;
+    active_group_id = GID;
+    b_has_lost_promises = true;
+    expect_plan(/* c_responds= */ true, "", 2);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(an_active_group_continues_without_absent_replicas, reset),
@@ -157,6 +167,7 @@ int main(void) {
         cmocka_unit_test_setup(the_system_group_needs_no_catalog_after_the_bootstrap, reset),
         cmocka_unit_test_setup(a_new_child_waits_only_for_nodes_that_have_its_parent, reset),
         cmocka_unit_test_setup(a_new_group_is_left_to_autoadmin_until_it_has_started, reset),
+        cmocka_unit_test_setup(a_replica_that_has_lost_its_promises_is_no_voter, reset),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -84,6 +84,11 @@ static void items_are_never_discarded(void **state) {
     assert_false(plans(&s, PLAN_UNPLACE));
     table.source = PLAN_SOURCE_FILLING;
     assert_false(plans(&s, PLAN_GIVE_UP));
+    nodes[0].alive = false; /* the node with the items restarts */
+    s.replica_count = 0;
+    assert_false(plans(&s, PLAN_GIVE_UP));
+    nodes[0].alive = true;
+    s.replica_count = 1;
     held.has_items = false;
     assert_true(plans(&s, PLAN_GIVE_UP));
     table.status = PLAN_ACTIVE;
@@ -129,6 +134,9 @@ static void a_started_group_gets_no_replica_with_an_old_id(void **state) {
     assert_false(plans(&s, PLAN_CREATE_REPLICA) || plans(&s, PLAN_UNPLACE));
     nodes[2].alive = true; /* both replicas may be newer than the poll */
     assert_false(plans(&s, PLAN_CREATE_REPLICA) || plans(&s, PLAN_UNPLACE));
+    held.cannot_vote = true;
+    assert_true(plans(&s, PLAN_UNPLACE));
+    held.cannot_vote = false;
     nodes[2].store = S("c2");
     assert_true(plans(&s, PLAN_UNPLACE));
 }
@@ -147,9 +155,10 @@ static void the_catalog_can_show_that_a_group_has_started(void **state) {
     assert_false(plans(&s, PLAN_CREATE_REPLICA));
     records[1].epoch = 1;
     by_owner.backfilling = true;
-    assert_false(plans(&s, PLAN_CREATE_REPLICA) || plans(&s, PLAN_UNPLACE_INDEX));
-    nodes[2].store = S("c2");
+    assert_false(plans(&s, PLAN_CREATE_REPLICA));
     assert_true(plans(&s, PLAN_UNPLACE_INDEX));
+    nodes[1].alive = nodes[2].alive = false; /* they may return with their replicas */
+    assert_false(plans(&s, PLAN_UNPLACE_INDEX));
 }
 
 static void a_full_plan_does_not_start_a_group_without_a_member(void **state) {

@@ -119,10 +119,10 @@ static void restorable_table_is_deleted_after_archiving(void **state) {
     held[0].leader = false; /* a new leader will be elected */
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
-    held[1].rolled_back = true; /* an old copy of a disk has brought back a deleted replica */
+    held[1].cannot_vote = true; /* an old copy of a disk has brought back a deleted replica */
     plan_step(&s, &out);
     assert_int_equal(out.count, 2);
-    held[1].rolled_back = false;
+    held[1].cannot_vote = false;
     s.replica_count = 1; /* a single replica is being deleted or can never lead */
     plan_step(&s, &out);
     assert_int_equal(out.count, 1);
