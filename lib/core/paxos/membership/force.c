@@ -76,11 +76,14 @@ static uint64_t next_generation(const struct paxos *p) {
     return (now > seen ? now : seen) + 1;
 }
 
+/* The child of a split or merge inherits its configuration's generation, but its first term is in
+ * generation 0. A snapshot is therefore outdated only once the log has a later generation too. */
 bool paxos_may_install(const struct paxos *p, const struct paxos_mark *at) {
     if (at->index <= p->commit)
         return at->index <= p->log.base.index || paxos__log_holds(&p->log, at);
-    return generation_of_round(paxos_ballot_round(at->ballot)) >=
-           paxos_generation(paxos__config(p)->version);
+    const uint64_t generation = paxos_ballot_generation(at->ballot);
+    return generation >= paxos_generation(paxos__config(p)->version) ||
+           generation >= paxos_ballot_generation(paxos__last(p).ballot);
 }
 
 /* ---- starting a forced campaign */

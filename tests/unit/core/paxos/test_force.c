@@ -260,6 +260,26 @@ static void test_snapshot_of_old_generation_is_rejected(void **state) {
     paxos_free(r.p);
 }
 
+/* The parent of this child was recovered or restored before it was split. */
+static void test_snapshot_of_a_childs_first_term_is_accepted(void **state) {
+    (void)state;
+    struct quorum_config config = group_of(3);
+    config.version = 2ull << PAXOS_GENERATION_VERSION_BITS;
+    const struct paxos_mark split = {5, paxos_ballot(2ull << PAXOS_GENERATION_ROUND_BITS, 2), 55};
+    const struct paxos_mark at = {9, paxos_child_ballot(split.ballot), 77};
+    const struct paxos_recovery rec = {.config = &config,
+                                       .base = paxos_child_base(&split, GID),
+                                       .archived = split.index,
+                                       .promised = at.ballot,
+                                       .log_only = true};
+    const struct paxos_params params = {
+        .group_id = GID, .replica_id = 1, .seed = 1, .now_ns = ORIGIN, .recovery = &rec};
+    struct paxos *p = NULL;
+    assert_int_equal(paxos_new(&params, &p), TC_OK);
+    assert_true(paxos_may_install(p, &at));
+    paxos_free(p);
+}
+
 /* A replica that sees a later generation than its configuration's has been abandoned. */
 static void test_abandoned_replica_does_not_campaign(void **state) {
     (void)state;
@@ -288,6 +308,7 @@ int run_force_tests(void) {
         cmocka_unit_test(test_a_stray_log_behind_a_snapshot),
         cmocka_unit_test(test_diverged_tree_is_detected),
         cmocka_unit_test(test_snapshot_of_old_generation_is_rejected),
+        cmocka_unit_test(test_snapshot_of_a_childs_first_term_is_accepted),
         cmocka_unit_test(test_abandoned_replica_does_not_campaign),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
