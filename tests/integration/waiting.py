@@ -51,5 +51,5 @@ def wait_for_restore_point(read_age):
 
     def is_later():
         elapsed, age = time.monotonic() - began, read_age()
-        return age is not None and age + 1 < elapsed  # the reported age can be up to a second old
+        return age is not None and age + 4 < elapsed  # the age is rounded, and updated every 2 s after queries of up to 1 s
     wait_for("a later restore point", 90, is_later, interval=0.3)
