@@ -1,5 +1,7 @@
 #include "files.h"
 
+#include "admin/directory.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -111,16 +113,19 @@ bool files_become_owner(const char *directory) {
     snprintf(parent, sizeof parent, "%s", directory);
     if (geteuid() != 0)
         return true;
-    if (stat(parent, &is) != 0) {
+    while (stat(parent, &is) != 0) {
         char *slash = strrchr(parent, '/');
         if (slash == NULL || slash == parent)
-            return true;
-        *slash = 0;
-        if (stat(parent, &is) != 0)
             return true; /* the caller creates it, or reports why it cannot */
+        *slash = 0;
     }
     if (is.st_uid == 0 || (setegid(is.st_gid) == 0 && seteuid(is.st_uid) == 0))
         return true;
     fprintf(stderr, "tercet: cannot switch to the user that owns %s\n", parent);
     return false;
+}
+
+bool files_create_as_owner(const char *directory) {
+    return files_become_owner(directory) &&
+           (directory_create_all(directory) || report_errno("create", directory) == TC_OK);
 }

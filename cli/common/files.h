@@ -30,9 +30,11 @@ TC_MUST_USE tc_err files_replace(const char *directory, const char *name, struct
  * Errors: those of files_read and files_replace. */
 TC_MUST_USE tc_err files_copy(const char *from, const char *to, const char *name);
 bool files_exists(const char *directory, const char *name);
-/* If this process runs as root, switch to the owner of the directory, or of its parent if it does
- * not exist. Daemons could not read files that root creates there. */
+/* If this process runs as root, switch to the owner of the directory, or of its nearest ancestor
+ * that exists. Daemons could not read files that root creates there. */
 bool files_become_owner(const char *directory);
+/* Do that, and then create the directory and its missing ancestors. */
+bool files_create_as_owner(const char *directory);
 /* Check `text`, which was read from the named file. Returns TC_EINVAL if it contains zero bytes, as
  * a UTF-16 file does. */
 TC_MUST_USE tc_err files_check_text(const char *directory, const char *name, struct tc_buf *text);

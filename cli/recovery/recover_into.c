@@ -1,6 +1,7 @@
 #include "recover_into.h"
 
 #include "cli/common/connect.h"
+#include "cli/common/files.h"
 #include "cli/common/root_key.h"
 #include "cli/local/layout.h"
 #include "cli/local/process.h"
@@ -135,9 +136,9 @@ static void count_name(void *user, const char *name) {
 
 static int open_store(struct restore *r) {
     size_t names = 0;
-    tc_err err = tc_fs_mkdir(&r->node.fs.fs, r->directory);
-    if (err == TC_EEXISTS)
-        err = tc_fs_list(&r->node.fs.fs, r->directory, count_name, &names);
+    if (!files_create_as_owner(r->directory))
+        return 1;
+    tc_err err = tc_fs_list(&r->node.fs.fs, r->directory, count_name, &names);
     if (names > 0 && r->to.group_id_count == 0)
         return usage_error(
             "the node's directory is not empty. To recover from the data in it, use "

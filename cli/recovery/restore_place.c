@@ -188,7 +188,7 @@ static bool find_machine(const char *config, const struct restore_place_options 
     if (!read_config(config, ret) || !same_archive(o->archive, ret->archive, config) ||
         !is_cluster_stopped(config) || !is_empty_or_resumable(ret->directory, ret->node) ||
         !cli_root_key_open(o->root_key, config, /* local_directory= */ NULL, &ret->root_key) ||
-        !files_become_owner(ret->directory))
+        !files_create_as_owner(ret->directory))
         return false;
     if (o->root_key)
         fprintf(stderr,

@@ -46,8 +46,8 @@ def wipe(datacenter, *hosts):
 
 
 def erase_cluster(datacenter):
-    """Leave only the archive and the installed packages."""
-    on(datacenter, datacenter.machines, "systemctl stop 'tercet@*' && rm -rf /etc/tercet /var/lib/tercet/*")
+    """Leave only the archive, and machines on which the package has just been installed."""
+    on(datacenter, datacenter.machines, "systemctl stop 'tercet@*' && rm -rf /etc/tercet /var/lib/tercet && dpkg-reconfigure tercet")
     execute(datacenter, "rm -r cluster")
 
 

@@ -131,3 +131,11 @@ def test_a_restore_point_in_the_future_does_not_advance_the_time(lost, tmp_path)
     done = restore(other, "--until", str(int(time.time()) + 86400))
     assert done.returncode == 0, done.stderr
     assert max(complete_ms(done.stdout), time_floor_ms(other, 1)) < time.time() * 1000
+
+
+def test_a_new_machine_needs_no_data_directory(lost, tmp_path):
+    other, config = lost.copy(tmp_path / "data"), tmp_path / "tercet.conf"
+    config.write_text(f"node = storage-a\nzone = a\ndata = {tmp_path}/var/lib/tercet/storage\nrpc-listen = 127.0.0.1:{other.port}\n"
+                      f"storage = 127.0.0.1:{other.port}\narchive = dir:{other.data}/archive\nroot-key = development\n")
+    assert "Restored 3 tables" in other.tercet("restore", "--config", config).stdout
+    assert (tmp_path / "var/lib/tercet/storage/store").exists()
