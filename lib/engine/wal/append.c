@@ -79,7 +79,7 @@ static tc_err check_space(struct wal *w, uint64_t extra_bytes, bool urgent) {
     if (!urgent && !one_batch)
         return TC_EBUSY;
     if (!urgent)
-        return unused >= 2 ? TC_OK : TC_EFULL;
+        return unused >= WAL_RESERVED_SEGMENTS ? TC_OK : TC_EFULL;
     if (!one_batch)
         return unused >= segments_for(w, batch) ? TC_OK : TC_EFULL;
     const struct wal_slot *s = wal__current(w);

@@ -249,8 +249,8 @@ static void finish_recovery(struct recovery *r) {
     wal__reuse(w);
 }
 
-/* After a restart, the log normally starts a new segment. If none is available, it could never
- * write the records that free one, so it continues in the newest segment instead. The rest of that
+/* After a restart, the log normally starts a new segment. If only the reserved ones are left, a few
+ * restarts would use them up, so it continues in the newest segment instead. The rest of that
  * segment is zeroed first, because the remains of a torn batch would have the same generation as
  * new batches.
  *
@@ -262,7 +262,7 @@ static tc_err resume_if_full(struct recovery *r) {
     if (w->report.identity_lost)
         return TC_OK;
     TC_TRY(wal__slot_reserve(w));
-    if (w->order_count < w->slot_count && !w->grow_failed)
+    if (w->order_count + WAL_RESERVED_SEGMENTS < w->slot_count && !w->grow_failed)
         return TC_OK;
     if (w->order_count == 0)
         return TC_EFULL;

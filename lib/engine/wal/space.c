@@ -60,13 +60,16 @@ void wal__reuse(struct wal *w) {
 }
 
 struct wal_space wal_space(const struct wal *w) {
+    const struct wal_slot *s = w->has_current ? &w->slots[w->order[w->order_count - 1]] : NULL;
+    const uint64_t rest_bytes = s ? s->size_bytes - s->append_offset : 0;
     return (struct wal_space){
         .used_bytes = w->order_count * w->opts.segment_bytes,
         .spare_bytes = w->free_count * w->opts.segment_bytes,
         .max_bytes = w->slot_count * w->opts.segment_bytes,
+        .free_bytes = rest_bytes + wal__slots_unused(w) * w->opts.segment_bytes,
         .queued_bytes = w->queue.bytes,
         .cached_bytes = w->index.cached_bytes,
-        .no_room = wal__slots_unused(w) < 2,
+        .no_room = wal__slots_unused(w) < WAL_RESERVED_SEGMENTS,
         .pressure = w->order_count >= w->slot_count - w->slot_count / 4,
     };
 }

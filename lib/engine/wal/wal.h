@@ -66,6 +66,7 @@ enum {
     WAL_SEGMENT_BYTES_MIN = 64 * 1024,
     WAL_SEGMENT_BYTES_MAX = 1024 * 1024 * 1024,
     WAL_SEGMENTS_MAX = 4096,
+    WAL_RESERVED_SEGMENTS = 2, /* only urgent records may use them */
 };
 
 enum wal_type {
@@ -267,6 +268,7 @@ struct wal_space {
     uint64_t used_bytes;  /* total size of the segments in use */
     uint64_t spare_bytes; /* total size of the free segments */
     uint64_t max_bytes;
+    uint64_t free_bytes; /* in the current segment and all unused ones, including the reserve */
     uint64_t queued_bytes;
     uint64_t cached_bytes;
     bool no_room;  /* the log or its disk is full, so non-urgent appends are rejected */

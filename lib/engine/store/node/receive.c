@@ -17,7 +17,8 @@
 #include "engine/store/snapshot/snapshot.h"
 
 enum {
-    EARLY_BYTES_MAX = 16 << 10, /* per replica */
+    EARLY_BYTES_MAX = 16 << 10,  /* per replica */
+    RECORD_OVERHEAD_BYTES = 256, /* at most, for the header, the frames and encryption */
 };
 
 /* The sender and receiver that a message claims. */
@@ -97,14 +98,35 @@ static void learn_sender(const struct store *s, struct replica *r,
     store__members_learn(r, m->sender, /* logged= */ false);
 }
 
+/* A leader serves reads only after it has committed its LEAD entry, and with it the undecided
+ * writes of earlier terms. Entries other than writes are rare and small. */
+static bool may_use_reserve(const struct paxos_msg *msg, const struct paxos_entry *e) {
+    return e->type != PAXOS_WRITE || (e->ballot < msg->ballot && e->index > msg->commit);
+}
+
+/* The entries must fit in the next batch, and leave half a segment for state records. */
+static bool fits_reserve(const struct store *s, const struct paxos_msg *msg) {
+    uint64_t bytes = store__log_bytes_coming(s);
+    for (size_t i = 0; i < msg->entry_count; i++) {
+        if (!may_use_reserve(msg, &msg->entries[i]))
+            return false;
+        bytes += RECORD_OVERHEAD_BYTES + msg->entries[i].body_len;
+    }
+    return bytes <= 2 * s->runtime.queue_max_bytes &&
+           bytes + s->options.segment_bytes / 2 <= wal_space(s->wal).free_bytes;
+}
+
 /* A message without room is dropped and will be resent. The repair of a damaged entry may use
- * the log's reserve, one at a time, because that entry pins its segment until it is repaired. It
- * leaves room for a state record. first_bytes is at least the size of the first entry's body. */
-static bool has_room(const struct store *s, uint32_t type, size_t entry_count, size_t first_bytes) {
-    if (entry_count == 0 || store__log_has_room(s))
+ * all of the log's reserve, one at a time, because that entry pins its segment until it is
+ * repaired. It leaves room for a state record. */
+static bool has_room(const struct store *s, const struct paxos_msg *msg) {
+    if (msg->entry_count == 0 || store__log_has_room(s) || fits_reserve(s, msg))
         return true;
-    return type == PAXOS_FETCHED && store__log_bytes_coming(s) == 0 &&
-           wal_fits_urgent(s->wal, first_bytes + WAL_STATE_BYTES_MAX);
+    uint64_t bytes = WAL_STATE_BYTES_MAX;
+    for (size_t i = 0; i < msg->entry_count; i++)
+        bytes += msg->entries[i].body_len;
+    return msg->type == PAXOS_FETCHED && store__log_bytes_coming(s) == 0 &&
+           wal_fits_urgent(s->wal, bytes);
 }
 
 static void deliver_message(struct replica *r, const struct paxos_msg *msg) {
@@ -116,6 +138,16 @@ static void deliver_message(struct replica *r, const struct paxos_msg *msg) {
     store__staleness_heard(r, msg->commit);
 }
 
+/* Deliver and release the message that has just been decoded. Return false if it was dropped. */
+static bool deliver_decoded(struct replica *r) {
+    const struct store *s = r->store;
+    const bool fits = has_room(s, &s->group.wire_in->msg);
+    if (fits)
+        deliver_message(r, &s->group.wire_in->msg);
+    store__wire_in_deinit(s->group.wire_in);
+    return fits;
+}
+
 static tc_err receive_packed(struct store *s, struct tc_slice bytes, uint32_t ends,
                              struct ends *stores) {
     struct store_packed p;
@@ -125,13 +157,10 @@ static tc_err receive_packed(struct store *s, struct tc_slice bytes, uint32_t en
         return TC_EPENDING;
     stores->from = p.head.from;
     stores->to = p.head.to;
-    if (r == NULL || !is_addressed_to(r, stores) ||
-        !has_room(s, p.head.type, p.head.entry_count, bytes.len))
+    if (r == NULL || !is_addressed_to(r, stores))
         return TC_ENOTFOUND;
     TC_TRY(store__pack_take(&p, s->group.wire_in));
-    deliver_message(r, &s->group.wire_in->msg);
-    store__wire_in_deinit(s->group.wire_in);
-    return TC_OK;
+    return deliver_decoded(r) ? TC_OK : TC_EFULL;
 }
 
 /* A damaged or misdirected message does not affect the others in the same batch. */
@@ -163,20 +192,15 @@ void store_receive(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
     struct replica *r = find_member(s, msg->group_id);
     struct ends ends = {msg->from, msg->to, proto_slice(msg->from_store),
                         proto_slice(msg->to_store)};
-    size_t first_bytes = msg->n_entries > 0 ? msg->entries[0]->body.len : 0;
     if (r)
         learn_sender(s, r, msg);
     else if (keep_early(s, msg->group_id, msg))
         return;
-    if (r == NULL || !is_addressed_to(r, &ends) ||
-        !has_room(s, msg->type, msg->n_entries, first_bytes) ||
-        store__wire_in_init(s->group.wire_in, msg) != TC_OK) {
+    if (r && is_addressed_to(r, &ends) && store__wire_in_init(s->group.wire_in, msg) == TC_OK &&
+        deliver_decoded(r))
+        s->counters.messages_in++;
+    else
         s->counters.messages_dropped++;
-        return;
-    }
-    s->counters.messages_in++;
-    deliver_message(r, &s->group.wire_in->msg);
-    store__wire_in_deinit(s->group.wire_in);
 }
 
 /* ---- snapshot chunks and their acknowledgments */

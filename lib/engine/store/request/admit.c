@@ -16,10 +16,6 @@
 #include "engine/store/runtime/disk.h"
 #include "engine/store/runtime/runtime.h"
 
-enum {
-    LOG_RESERVE_SEGMENTS = 2, /* reserved for decided entries and for trimming */
-};
-
 tc_err store__admit_route(const struct replica *r, uint64_t epoch, struct tc_slice key) {
     if (r == NULL)
         return TC_EMOVED;
@@ -124,7 +120,7 @@ tc_err store__admit_read(struct replica *r, bool consistent) {
 
 bool store__admit_log_is_full(const struct store *s, uint64_t more_segments) {
     const struct wal_space space = wal_space(s->wal);
-    const uint64_t more_bytes = (more_segments + LOG_RESERVE_SEGMENTS) * s->options.segment_bytes;
+    const uint64_t more_bytes = (more_segments + WAL_RESERVED_SEGMENTS) * s->options.segment_bytes;
     return space.no_room || space.used_bytes + more_bytes >= space.max_bytes;
 }
 

@@ -135,12 +135,59 @@ static void the_log_follows_the_load(void **state) {
     cluster_deinit(&c);
 }
 
+static uint64_t log_bytes(struct cluster *c, int n) {
+    Tercet__Pb__NodeInfoReply *info = cluster_info(c, n);
+    const uint64_t bytes = info->wal_bytes;
+    tercet__pb__node_info_reply__free_unpacked(info, NULL);
+    return bytes;
+}
+
+/* Nothing is archived, so the logs fill up. They then restart with a limit of `segments`. */
+static void restart_full_logs(uint64_t segments) {
+    static struct cluster c;
+    static char value[VALUE_BYTES];
+    struct store_options o = store_options_default();
+    memset(value, 'x', sizeof value - 1);
+    o.segment_bytes = STORE_SEGMENT;
+    o.wal_max_bytes = 10 * STORE_SEGMENT;
+    o.archive_required = true;
+    cluster_init(&c, 32, &o);
+    cluster_create_group(&c);
+    cluster_put(&c, 9, "kept");
+    const struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 1, .value = value};
+    while (cluster_do(&c, cluster_wait_leader(&c), &put) != TC_EFULL)
+        cluster_run(&c, 100);
+    c.options.wal_max_bytes = segments * STORE_SEGMENT;
+    for (int restart = 0; restart < 3 * NODES; restart++) {
+        const int n = restart % NODES;
+        cluster_stop(&c, n, /* power_loss= */ restart % 2 == 0);
+        cluster_start(&c, n);
+        cluster_run(&c, 3000);
+        assert_string_equal(cluster_get(&c, 9), "kept");
+        assert_int_equal(log_bytes(&c, n), 8 * STORE_SEGMENT);
+    }
+    cluster_deinit(&c);
+}
+
+static void restarts_leave_the_reserve_of_a_full_log(void **state) {
+    (void)state;
+    restart_full_logs(10);
+}
+
+static void elections_may_use_the_reserve(void **state) {
+    (void)state;
+    restart_full_logs(9);
+    restart_full_logs(8);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_crash_at_any_step_of_a_deletion_loses_nothing),
         cmocka_unit_test(segments_that_were_used_meanwhile_are_kept),
         cmocka_unit_test(a_segment_is_deleted_only_after_the_log_says_so),
         cmocka_unit_test(the_log_follows_the_load),
+        cmocka_unit_test(restarts_leave_the_reserve_of_a_full_log),
+        cmocka_unit_test(elections_may_use_the_reserve),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
