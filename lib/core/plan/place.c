@@ -27,6 +27,8 @@ static bool zone_used(const struct plan_snapshot *s, const uint32_t *chosen, uin
  * position in the list. */
 static bool goes_before(const struct plan_placer *p, uint32_t node, uint32_t other) {
     const struct plan_node *a = &p->s->nodes[node], *b = &p->s->nodes[other];
+    if (a->alive != b->alive)
+        return a->alive;
     if (p->held[node] != p->held[other])
         return p->held[node] < p->held[other];
     if (a->replica_count != b->replica_count)
@@ -36,12 +38,23 @@ static bool goes_before(const struct plan_placer *p, uint32_t node, uint32_t oth
     return tc_slice_cmp(a->store, b->store) < 0;
 }
 
+static bool is_allowed_at_level(const struct plan_snapshot *s, uint32_t node) {
+    return !s->small || node < CLUSTER_SMALL_STORES_MAX;
+}
+
+/* The other members form a quorum, so the last one may be on a known store that is down. */
+static bool may_be_member(const struct plan_snapshot *s, uint32_t node, uint32_t position) {
+    const struct plan_node *n = &s->nodes[node];
+    if (n->alive || position < PLAN_REPLICAS_PER_GROUP - 1)
+        return plan__accepts_replicas(s, node);
+    return n->store.len > 0 && !n->draining && is_allowed_at_level(s, node);
+}
+
 /* Return the best node in a zone that has not been chosen yet, or PLAN_NODE_NONE. */
 static uint32_t pick_node(const struct plan_placer *p, const uint32_t *chosen, uint32_t count) {
     uint32_t best = PLAN_NODE_NONE;
     for (uint32_t i = 0; i < p->s->node_count; i++)
-        if (plan__accepts_replicas(p->s, i) &&
-            (best == PLAN_NODE_NONE || goes_before(p, i, best)) &&
+        if (may_be_member(p->s, i, count) && (best == PLAN_NODE_NONE || goes_before(p, i, best)) &&
             !zone_used(p->s, chosen, count, p->s->nodes[i].zone))
             best = i;
     return best;
@@ -62,7 +75,7 @@ bool plan_is_unplaced(const struct plan_snapshot *s, uint64_t group_id) {
 
 bool plan__accepts_replicas(const struct plan_snapshot *s, uint32_t node) {
     const struct plan_node *n = &s->nodes[node];
-    return n->alive && !n->draining && !n->full && (!s->small || node < CLUSTER_SMALL_STORES_MAX);
+    return n->alive && !n->draining && !n->full && is_allowed_at_level(s, node);
 }
 
 /* Why a node accepts no replicas. Of several nodes, the one with the first cause is reported. */

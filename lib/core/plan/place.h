@@ -2,8 +2,9 @@
  *
  * A group's replicas go to three zones. In each, the placer prefers the node with the fewest
  * replicas of this table, so that the table's load is spread even if one node is nearly empty.
- * Among those it prefers the node with the fewest replicas overall. Nodes that are unreachable,
- * draining or full are never chosen.
+ * Among those it prefers the node with the fewest replicas overall. Nodes that are draining or full
+ * get no replica. If only two zones have a usable node, the last member is an unreachable node of a
+ * third zone. The group starts without that replica, and its leader replaces it like a lost one.
  *
  * The module does no I/O. The snapshot must outlive the placer.
  */
@@ -19,7 +20,7 @@ struct plan_placer {
 
 /* Start from the replicas that the table already has. Pass 0 for a new table. */
 void plan_placer_init(struct plan_placer *p, const struct plan_snapshot *s, uint64_t table_id);
-/* Choose the nodes of the next group. Return false if fewer than three zones have a usable node. */
+/* Choose the nodes of the next group. Return false if there are not enough zones. */
 bool plan_placer_pick(const struct plan_placer *p, uint32_t ret_nodes[PLAN_REPLICAS_PER_GROUP]);
 /* Count a group that was placed on these nodes. */
 void plan_placer_add(struct plan_placer *p, const uint32_t nodes[PLAN_REPLICAS_PER_GROUP]);

@@ -16,13 +16,21 @@ static bool may_hold_unreported(const struct plan_snapshot *s, struct tc_slice n
     return false;
 }
 
+/* Return the highest number of members of one of the table's groups that may be unreported. */
+static uint32_t most_hidden_members(const struct plan_snapshot *s, uint64_t table_id) {
+    uint32_t most = 0;
+    for (uint32_t i = 0; i < s->partition_count; i++) {
+        const struct plan_partition *p = &s->partitions[i];
+        uint32_t count = 0;
+        for (uint32_t k = 0; p->table_id == table_id && k < PLAN_REPLICAS_PER_GROUP; k++)
+            count += may_hold_unreported(s, p->nodes[k]);
+        most = count > most ? count : most;
+    }
+    return most;
+}
+
 bool plan__hidden_replicas(const struct plan_snapshot *s, uint64_t table_id) {
-    for (uint32_t i = 0; i < s->partition_count; i++)
-        for (uint32_t k = 0; k < PLAN_REPLICAS_PER_GROUP; k++)
-            if (s->partitions[i].table_id == table_id &&
-                may_hold_unreported(s, s->partitions[i].nodes[k]))
-                return true;
-    return false;
+    return most_hidden_members(s, table_id) > 0;
 }
 
 bool plan__delete_reported_replicas(const struct plan_snapshot *s, uint64_t table_id,
@@ -43,7 +51,7 @@ bool plan__delete_reported_replicas(const struct plan_snapshot *s, uint64_t tabl
 
 bool plan__delete_replicas(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out) {
     return table_id == 0 || (plan__delete_reported_replicas(s, table_id, out) &&
-                             !plan__hidden_replicas(s, table_id));
+                             2 * most_hidden_members(s, table_id) < PLAN_REPLICAS_PER_GROUP);
 }
 
 /* Return true if the table's last writes may not be archived yet. A leaderless group is waited for
@@ -138,10 +146,9 @@ static void close_groups(const struct plan_snapshot *s, uint32_t table, struct p
 }
 
 /* Delete every replica of the table and its indexes, whether or not the catalog lists it, because a
- * replica may have moved since its record was written. The table's records are removed only after
- * every node that they name has confirmed, so an unreachable node's replicas are deleted when it
- * returns. A node that was replaced while it was down is not waited for; the table IDs are kept
- * until it returns. */
+ * replica may have moved since its record was written. The table's records are removed once no
+ * group can have a quorum. If a node is unreachable, the table IDs are kept as dropped, so that its
+ * replicas are deleted when it returns. */
 void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
     if (t->closing) {

@@ -102,7 +102,7 @@ bool plan__delete_reported_replicas(const struct plan_snapshot *s, uint64_t tabl
 /* Return true if, according to the catalog, an unreachable node may hold a replica of the table. */
 bool plan__hidden_replicas(const struct plan_snapshot *s, uint64_t table_id);
 /* Plan the deletion of the table's reported replicas. Return true if no node reports a replica and
- * no unreachable node may hold one. Always return true for table ID 0.
+ * the unreachable nodes hold no quorum. Always return true for table ID 0.
  */
 bool plan__delete_replicas(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out);
 void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_out *out);

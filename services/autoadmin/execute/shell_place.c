@@ -21,19 +21,23 @@ static tc_err create_replica(struct catalog *system, uint32_t node, const Tercet
     return err;
 }
 
-/* Fill in a group's members from `nodes`, rotated by `turn`, with each node's current store id. */
+/* Fill in a group's members from `nodes`, with each node's current or last known store id. The
+ * reachable ones come first, rotated by `turn`. */
 static void fill_members(const struct catalog *system, const struct shell_view *v,
                          const uint32_t *nodes, uint64_t turn, Tercet__Pb__Member *members) {
+    const uint32_t last = PLAN_REPLICAS_PER_GROUP - 1;
+    const uint32_t reachable = last + (v->reports[nodes[last]] != NULL);
     for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++) {
-        uint32_t node = nodes[(i + turn) % PLAN_REPLICAS_PER_GROUP];
+        const uint32_t node = nodes[i < reachable ? (i + turn) % reachable : i];
         const Tercet__Pb__NodeInfoReply *r = v->reports[node];
-        TC_ASSERT(r != NULL); /* the plan uses only reachable nodes */
+        const Tercet__Pb__DirectoryNode *d = r ? NULL : shell_view_recorded(v, system, node);
+        TC_ASSERT(r != NULL || (i == last && d != NULL));
         tercet__pb__member__init(&members[i]);
         members[i].replica_id = i + 1;
-        members[i].node = r->node;
-        members[i].zone = r->zone;
+        members[i].node = r ? r->node : d->node;
+        members[i].zone = r ? r->zone : d->zone;
         members[i].addr = (char *)(uintptr_t)system->addrs[node];
-        members[i].store_uuid = r->store_uuid;
+        members[i].store_uuid = r ? r->store_uuid : d->store_uuid;
     }
 }
 

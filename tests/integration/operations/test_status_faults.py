@@ -179,15 +179,15 @@ def test_halted_placement_is_explained_once(own_cluster):
         return [line for log in (cluster.data / "log").glob("autoadmin*.log") for line in log.read_text().splitlines() if text in line]
 
     def halted():
-        return [(s["halted_node"], "unreachable" in s["halted"]) for s in map(cluster.status, cluster.nodes("autoadmin")) if s["halted_zone"]]
+        return [(s["halted_node"], "draining" in s["halted"]) for s in map(cluster.status, cluster.nodes("autoadmin")) if s["halted_zone"]]
 
-    cluster.kill("storage-c")
+    cluster.tercet("drain", "storage-c", "--data", cluster.data)
     make_table(db, "waiting", wait=False)
     wait_for("the cause in /status", 60, lambda: halted() == [("storage-c", True)])
     let_time_pass(2, "further rounds must not log the halt again")
     [line] = logged("placement halted")
-    assert "storage-c" in line and "is unreachable; start it" in line
-    cluster.one("start", "storage-c")
+    assert "storage-c" in line and "is draining; add a node" in line
+    cluster.tercet("drain", "storage-c", "--cancel", "--data", cluster.data)
     wait_for("the table", 60, lambda: db.describe_table(TableName="waiting")["Table"]["TableStatus"] == "ACTIVE")
     wait_for("the end of the halt", 60, lambda: len(logged("placement is no longer halted")) == 1)
     assert halted() == []

@@ -102,7 +102,7 @@ def test_a_split_and_a_deletion_that_the_survivor_missed_are_completed(archiving
     wait_for("the split is done", 60, lambda: sum(r["table"] == "split" and r["gid"] != parent for r in leaders(archiving)) == 2)
     goals = {r["gid"]: r["commit"] for r in leaders(archiving) if r["gid"] in (1, parent)}
     wait_for("the split is archived", 60, lambda: not unarchived(leaders(archiving), goals))
-    assert tables(archiving)["deleted"] == "DELETING"
+    wait_for("the deletion", 60, lambda: "deleted" not in tables(archiving))  # the survivor still has its replica
 
     lose_two_disks_and_recover(archiving)
     assert db.scan(TableName="split", ConsistentRead=True)["Count"] == 20

@@ -57,7 +57,7 @@ static void placed_table_gets_replicas_then_becomes_active(void **state) {
     assert_int_equal(out.actions[0].type, PLAN_SET_ACTIVE);
 }
 
-static void deletion_waits_for_an_unreachable_node(void **state) {
+static void deletion_waits_for_an_unreachable_quorum(void **state) {
     (void)state;
     struct plan_snapshot s = three_nodes();
     struct plan_table t = {.table_id = 100, .status = PLAN_DELETING};
@@ -76,14 +76,14 @@ static void deletion_waits_for_an_unreachable_node(void **state) {
     assert_int_equal(out.actions[0].type, PLAN_DELETE_REPLICA);
     assert_int_equal(out.actions[0].node_index, 3);
     s.replica_count = 0;
-    nodes[2].alive = false;
+    nodes[1].alive = nodes[2].alive = false;
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     nodes[2].name = S(""); /* unreachable since startup, and not in the store directory */
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     nodes[2].name = S("sc");
-    nodes[2].alive = true;
+    nodes[1].alive = nodes[2].alive = true;
     plan_step(&s, &out);
     assert_int_equal(out.actions[0].type, PLAN_DROP_TABLE);
     assert_false(out.actions[0].node_silent);
@@ -466,7 +466,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(new_table_is_recorded_before_it_is_created),
         cmocka_unit_test(placed_table_gets_replicas_then_becomes_active),
-        cmocka_unit_test(deletion_waits_for_an_unreachable_node),
+        cmocka_unit_test(deletion_waits_for_an_unreachable_quorum),
         cmocka_unit_test(a_drained_node_loses_its_replica_of_a_forgotten_table),
         cmocka_unit_test(a_replica_of_a_retired_parent_is_deleted_and_a_new_child_is_not),
         cmocka_unit_test(replica_of_a_dropped_table_goes_when_its_node_returns),

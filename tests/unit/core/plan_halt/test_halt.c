@@ -1,4 +1,4 @@
-/* What the planner reports when it cannot place a new group. */
+/* When the planner cannot place a new group, and what it reports then. */
 #include "../plan/nodes.h"
 
 static void halts_for(const struct plan_snapshot *s, uint32_t node, const char *text) {
@@ -31,9 +31,47 @@ static void halted_placement_names_its_cause(void **state) {
     halts_for(&s, 0, "slow");
 }
 
+static void the_last_member_may_be_in_a_zone_that_is_down(void **state) {
+    (void)state;
+    struct plan_snapshot s = three_nodes();
+    struct plan_table t = {.name = S("t"), .status = PLAN_CREATING, .wcu = 1, .rcu = 1};
+    nodes[0].store = S("a1");
+    nodes[1].store = S("b1");
+    nodes[0].alive = false;
+    halts(&s); /* the bootstrap needs every node */
+    s.tables_read = true;
+    s.tables = &t;
+    s.table_count = 1;
+    plan_step(&s, &out);
+    assert_true(out.count == 1 && out.actions[0].type == PLAN_PLACE);
+    assert_int_equal(out.actions[0].nodes[2], 0);
+    nodes[0].draining = true;
+    halts_for(&s, 0, "draining");
+    nodes[0].draining = false;
+    nodes[1].alive = false;
+    halts_for(&s, 0, "unreachable");
+}
+
+static void a_running_node_is_preferred_even_if_it_has_more_replicas(void **state) {
+    (void)state;
+    struct plan_snapshot s = three_nodes();
+    struct plan_table t = {.name = S("t"), .status = PLAN_CREATING, .wcu = 1, .rcu = 1};
+    s.tables_read = true;
+    s.tables = &t;
+    s.table_count = 1;
+    s.node_count = 4;
+    nodes[2].store = S("c1");
+    nodes[2].alive = false;
+    nodes[3].replica_count = 1000;
+    plan_step(&s, &out);
+    assert_true(out.count == 1 && out.actions[0].nodes[2] == 3);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(halted_placement_names_its_cause),
+        cmocka_unit_test(the_last_member_may_be_in_a_zone_that_is_down),
+        cmocka_unit_test(a_running_node_is_preferred_even_if_it_has_more_replicas),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -116,7 +116,9 @@ static void deletion_does_not_wait_for_lost_stores(void **state) {
     table.status = PLAN_DELETING;
     s.replica_count = 0;
     assert_true(plans(&s, PLAN_DROP_TABLE));
-    nodes[1].alive = false;
+    nodes[0].alive = false;
+    assert_true(plans(&s, PLAN_DROP_TABLE) && out.actions[0].node_silent);
+    nodes[1].alive = false; /* these two could still serve */
     assert_false(plans(&s, PLAN_DROP_TABLE));
     nodes[1].draining = true;
     assert_true(plans(&s, PLAN_DROP_TABLE));
