@@ -86,6 +86,7 @@ void offers__respond(struct rpc_conn *conn, uint64_t id, const struct intake_rep
     reply.archived = r->archived;
     reply.archived_chain = r->archived_chain;
     reply.archived_ballot = r->archived_ballot;
+    reply.archive_is_lost = r->archive_is_lost;
     reply.archived_ms = r->archived_ms;
     reply.verify = ranges;
     reply.n_verify = r->verify_first != 0;

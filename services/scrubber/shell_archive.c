@@ -249,7 +249,8 @@ void owner_follow_restore(struct work *w) {
     if (w->store == NULL || archive_timeline_check(w->store, &w->timeline, &restored) != TC_OK ||
         !restored)
         return;
-    DAEMON_INFO(w->config.log, "the cluster was restored, verifying its archive again: archive=%s",
+    DAEMON_INFO(w->config.log,
+                "the archive was rewound or replaced, verifying it again: archive=%s",
                 w->config.options->archive);
     scrub_verified_forget(w->verified, 0);
     scrub_schedule_reset(w->schedule);

@@ -5,11 +5,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define KEY "timeline/current"
-
 tc_err archive_timeline_check(struct objstore *o, struct archive_timeline *t, bool *ret_changed) {
     struct tc_buf content = {0};
-    tc_err err = objstore_get(o, KEY, &content);
+    tc_err err = objstore_get(o, ARCHIVE_TIMELINE_KEY, &content);
     uint64_t hash = err == TC_OK ? tc_hash64(tc_buf_slice(&content), 0) : 0;
     tc_buf_deinit(&content);
     if (err != TC_OK && err != TC_ENOTFOUND && err != TC_ECORRUPT)
@@ -21,7 +19,7 @@ tc_err archive_timeline_check(struct objstore *o, struct archive_timeline *t, bo
 
 tc_err archive_timeline_begin(struct objstore *o, uint64_t nonce) {
     char text[64];
-    (void)snprintf(text, sizeof text, "timeline %016" PRIx64 ", started by a restore\n", nonce);
-    TC_TRY(objstore_remove(o, KEY));
-    return objstore_put(o, KEY, tc_slice_str(text));
+    (void)snprintf(text, sizeof text, "timeline %016" PRIx64 "\n", nonce);
+    TC_TRY(objstore_remove(o, ARCHIVE_TIMELINE_KEY));
+    return objstore_put(o, ARCHIVE_TIMELINE_KEY, tc_slice_str(text));
 }

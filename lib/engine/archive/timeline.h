@@ -1,11 +1,11 @@
 /* archive timeline: lets a process with cached archive state detect that `tercet restore` has
- * rewound the archive.
+ * rewound the archive, or that an archiver has replaced a lost one.
  *
  * The archive only grows, except when a restore discards everything after its restore point or
- * starts from an older copy. Every restore ends by replacing the object "timeline/current" with
- * new random content. When a process finds that this content has changed, the process must drop
- * what it has cached: manifests, bundle tails, and its record of verified objects. The content
- * is never parsed.
+ * starts from an older copy. A restore or replacement therefore rewrites the object
+ * "timeline/current" with new random content. When a process finds that this content has changed,
+ * the process must drop what it has cached: manifests, bundle tails, and its record of verified
+ * objects. The content is never parsed.
  *
  * The calls block, and follow the threading rules of the object store.
  */
@@ -13,6 +13,8 @@
 #define TC_ENGINE_ARCHIVE_TIMELINE_H
 
 #include "objstore/objstore.h"
+
+#define ARCHIVE_TIMELINE_KEY "timeline/current"
 
 /* What a process read from "timeline/current" at its last check. Zero it before the first check. */
 struct archive_timeline {

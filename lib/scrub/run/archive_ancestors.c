@@ -150,6 +150,8 @@ static tc_err merge_parents(const struct ancestry *l, struct ancestor *g) {
 static tc_err begin_reference(const struct ancestry *l, struct ancestor *g) {
     if (g->reference != NULL)
         return TC_OK;
+    if (g->m.parent_group_id == 0 && g->m.base_index > 0)
+        return TC_ENOTFOUND; /* this archive replaces a lost one, and has no snapshot */
     if (g->m.parent_group_id == 0)
         return new_reference(l, g->m.group_id, &g->reference);
     TC_TRY(take_reference(l, find_group(l, g->m.parent_group_id), g->m.group_id, &g->reference));
@@ -212,6 +214,7 @@ void scrub__rebuild_from_ancestors(struct scrub_run *p, const struct archive_man
         err = TC_ECORRUPT;
     }
     ancestry_deinit(&l);
+    p->lacks_beginning = err == TC_ENOTFOUND && m->snapshot_count == 0;
     if (p->scratch_err != TC_OK)
         scrub__abandon_for_scratch_file(p, p->scratch_err);
     else if (err != TC_OK)

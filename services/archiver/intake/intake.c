@@ -231,6 +231,8 @@ void intake__record_problem(struct intake_group *g, const struct intake_offer *o
 static tc_err process_entries(struct intake *in, struct intake_group *g,
                               const struct intake_offer *o) {
     const struct archive_segment *s = &o->segment;
+    if (intake__replaces_lost(g, o))
+        return intake__start_replacement(in, g, o);
     if (!intake__joins_parent(g, o)) {
         in->counters.holes_refused++;
         return TC_OK;
@@ -368,7 +370,8 @@ static tc_err process_admitted(struct intake *in, const struct intake_offer *o,
     memcpy(before, g->problem, sizeof before);
     TC_TRY(process_range(in, g, o));
     bool offers = o->segment.first != 0 && o->segment.entries.len > 0;
-    struct intake_reply reply = {.waits = offers && g->pending.last != 0};
+    struct intake_reply reply = {.waits = offers && g->pending.last != 0,
+                                 .archive_is_lost = intake__replaces_lost(g, o)};
     if (g->manifest.version != 0 && !reply.waits) {
         fill_reply(in, g, o->replica_id, offers ? o->segment.last : 0, &reply);
     } else if (o->parent_group_id != 0 && !reply.waits) {

@@ -93,6 +93,7 @@ struct intake_reply {
     /* The archive may be another cluster's, so its last index does not prove that the replica was
      * rolled back. */
     bool unproven;
+    bool archive_is_lost; /* the leader may start a new archive at any index */
 };
 
 #define INTAKE_COUNTERS(X)                                                                         \

@@ -66,3 +66,22 @@ tc_err intake__check_listing(struct intake *in, struct intake_group *g,
     report_short_listing(in, g, o);
     return TC_EUNAVAILABLE;
 }
+
+bool intake__replaces_lost(const struct intake_group *g, const struct intake_offer *o) {
+    return g->archive_is_lost && g->manifest.version == 0 && o->known_archived != 0;
+}
+
+/* The new archive numbers its bundles from 1 again. A new timeline makes running daemons drop what
+ * they remember of the old one. */
+tc_err intake__start_replacement(struct intake *in, struct intake_group *g,
+                                 const struct intake_offer *o) {
+    if (!in->began_timeline) {
+        TC_TRY(archive_timeline_begin(in->store, /* nonce= */ o->segment.chain_after));
+        bool changed = false; /* this process has cached nothing of the old archive */
+        TC_TRY(archive_timeline_check(in->store, &in->timeline, &changed));
+        in->began_timeline = true;
+    }
+    struct intake_offer first = *o;
+    first.parent_group_id = first.right_group_id = 0;
+    return intake__archive_segment(in, g, &first);
+}

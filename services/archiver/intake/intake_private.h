@@ -54,6 +54,7 @@ struct intake {
     struct objstore *store;
     bool compress;
     bool begins_anew;
+    bool began_timeline;   /* for the replacement of a lost archive */
     uint32_t format_level; /* the highest that an admitted offer has reported */
     bool requires_owner;
     enum objstore_encryption encryption; /* the strictest demand of any admitted upload */
@@ -156,6 +157,13 @@ void intake__note_rejection(const struct intake_group *g, const struct intake_of
  *   Errors   TC_EUNAVAILABLE  the store lists less; those of archive_manifest_load */
 TC_MUST_USE tc_err intake__check_listing(struct intake *in, struct intake_group *g,
                                          const struct intake_offer *o);
+/* Return true if the group had an archive that was declared lost, and has no new one yet. */
+bool intake__replaces_lost(const struct intake_group *g, const struct intake_offer *o);
+/* Store the offered entries as the start of the new archive. It has no ancestors, so it can be
+ * restored only after the scrubber has added a snapshot from the replicas.
+ *   Errors   those of intake__archive_segment and archive_timeline_begin */
+TC_MUST_USE tc_err intake__start_replacement(struct intake *in, struct intake_group *g,
+                                             const struct intake_offer *o);
 
 /* ---- intake_compare.c */
 /* Read and verify one archived segment. ret_segment borrows from `object` and `scratch`.

@@ -239,6 +239,13 @@ static void process_response(struct replica *r, const Tercet__Pb__SegmentReply *
     }
     store__rollback_archive_end(r, reply);
     store__hold_archiver_responded(r, now_ns);
+    if (reply->archive_is_lost) {
+        TC_PROBE("store: a lost archive is replaced");
+        r->archive.archived = r->status.archived; /* earlier entries may be trimmed at any time */
+        r->archive.end_known = true;
+        note_problem(r, reply, /* same= */ true);
+        return;
+    }
     bool same = same_log(r, reply);
     r->archive.end_known = same;
     note_problem(r, reply, same);
