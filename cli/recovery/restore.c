@@ -58,8 +58,14 @@ static void print_summary(const struct cluster_restore *r, uint64_t began_ms) {
     printf("Restored %zu tables with %s items, %s, in %" PRIu64 ".%" PRIu64 " s\n",
            cluster_restore_table_count(r), progress_count(r->state.sum.items).text,
            progress_bytes(r->state.sum.bytes).text, took_ms / 1000, took_ms % 1000 / 100);
-    printf("Complete up to  %s%s\n", restore_time_text(at_ms, until),
-           r->is_estimate ? ", as far as is known" : "");
+    if (r->short_groups > 0)
+        printf("Not complete    %zu groups, named above, lack writes from before %s.\n"
+               "Transactions with them may be applied in part, and indexes may differ from their "
+               "tables.\n",
+               r->short_groups, restore_time_text(at_ms, until));
+    else
+        printf("Complete up to  %s%s\n", restore_time_text(at_ms, until),
+               r->is_estimate ? ", as far as is known" : "");
     if (last_ms > at_ms)
         printf("Lost            all later writes. The archive had writes up to %s, so at least "
                "%" PRIu64 ".%" PRIu64 " s are lost\n",
@@ -134,7 +140,8 @@ static const struct command_option restore_options[] = {
      .help = "Restore point in UTC, such as 2026-12-24T14:03:07. Default: the latest time up to "
              "which the archive is known to be complete."},
     {"--allow-partial", .alias = "--partly", .flag = &options.partly,
-     .help = "Continue even if some groups cannot be restored. The output lists them."},
+     .help = "Continue even if some groups cannot be restored, or lack their last writes. The "
+             "output lists them."},
     {"--data", .value = "DIR", .text = &options.place.data,
      .help = "Restore the local cluster in this directory, creating it if necessary. Default: "
              "$TERCET_LOCAL_DIR, or ~/.local/share/tercet."},
@@ -158,9 +165,8 @@ const struct command restore_command = {
         "needs the root key, and the restored cluster is encrypted too.\n\n"
         "The restored cluster continues to use the same archive, and everything archived after the "
         "restore point is discarded. See docs/runbooks/lost-everything.md.",
-    .exit_status =
-        "  0\tEverything was restored, except for the groups that --allow-partial skipped.\n"
-        "  1\tThe restore did not finish.",
+    .exit_status = "  0\tEverything was restored, except for what --allow-partial skipped.\n"
+                   "  1\tThe restore did not finish.",
     .options = restore_options,
     .run = run_restore,
 };

@@ -10,6 +10,7 @@
 #include "recovery/reporter.h"
 #include "recovery/restore_identities.h"
 #include "recovery/restore_point.h"
+#include "recovery/restore_proof.h"
 #include "recovery/restore_time.h"
 #include "recovery/restore_timeline.h"
 #include "restore/restore_points/restore_points.h"
@@ -90,7 +91,12 @@ static tc_err load_timeline(struct cluster_restore *j, uint64_t group_id,
 static tc_err create_timeline(struct cluster_restore *j, const Tercet__Pb__Partition *p,
                               const char *table, struct reference *from, struct tc_buf *object) {
     struct restore_records records = {0};
-    struct restore_timeline line = {.partition = p, .table = table, .at_ms = j->state.at_ms};
+    const struct archive_position *latest =
+        archive_positions_find(&j->groups.positions, p->group_id);
+    struct restore_timeline line = {.partition = p,
+                                    .table = table,
+                                    .at_ms = j->state.at_ms,
+                                    .used_generation = latest ? latest->generation : 0};
     tc_err err = p->group_id == SYSTEM_GID ? make_system_records(j, from, &records) : TC_OK;
     line.mutations = records.mutations;
     line.mutation_count = records.count;
@@ -243,15 +249,11 @@ static bool restore_all_groups(struct cluster_restore *j) {
                                         .before_import = apply_timeline,
                                         .on_result = record_result,
                                         .user = j};
-    tc_err err = restore_points_newest(j->node.archive, &j->groups.complete_ms);
-    if (err != TC_OK && err != TC_ENOTFOUND) {
-        recovery_error(j->node.reporter, "the archive cannot be read: %s",
-                       objstore_error_text(j->node.archive, err));
+    if (!restore_proof_load(j))
         return false;
-    }
     j->group_count = 0;
     const bool has_system = restore_groups_system(&j->groups);
-    if (lacks_access(j) || !has_system || !restore_identities_prepare(j))
+    if (lacks_access(j) || !has_system || !restore_proof_check(j) || !restore_identities_prepare(j))
         return false;
     j->group_count = count_groups(&j->groups);
     report_progress(j, j->group_count);
@@ -293,11 +295,9 @@ static bool resume_or_begin(struct cluster_restore *j) {
                       s->groups.count, restore_time_text(s->at_ms, text));
         return true;
     }
-    struct restore_point moment;
-    if (!restore_point_choose(&j->node, j->until_ms, &moment))
-        return false;
-    j->is_estimate = !moment.is_known;
-    return restore_state_begin(s, j->node.directory, j->node.archive_url, moment.at_ms);
+    uint64_t at_ms = 0;
+    return restore_point_choose(&j->node, j->until_ms, &at_ms) &&
+           restore_state_begin(s, j->node.directory, j->node.archive_url, at_ms);
 }
 
 /* During a split or merge the system records do not name the groups that hold the items. If the

@@ -22,7 +22,7 @@
 struct cluster_restore {
     struct offline_node node;
     uint64_t until_ms;       /* the requested restore point; 0: the latest one */
-    bool allows_partial;     /* continue although some groups cannot be restored */
+    bool allows_partial;     /* continue although some groups are lost or incomplete */
     bool is_archive_private; /* no other cluster can be writing to the archive */
     /* Append the first segment of a group's new timeline (restore_timeline.h) to the group's
      * archive. On failure, describe the error in `why`. */
@@ -31,6 +31,7 @@ struct cluster_restore {
 
     /* Results. `state` also holds the restore point and the totals. */
     struct restore_state state;
+    size_t short_groups; /* restored, but their logs end before the restore point */
     size_t lost_groups;
     struct tc_buf incomplete; /* the names of the tables of those groups, separated by commas */
     bool is_estimate;         /* the archive is not known to be complete up to the restore point */

@@ -89,7 +89,8 @@ static struct reference *new_group(struct restore_groups *r, uint64_t group_id) 
     char path[TC_FS_PATH_MAX];
     struct reference_opts opts = {.group_id = group_id};
     struct reference *from = NULL;
-    if (!r->is_young || !has_no_objects(r, group_id))
+    const struct archive_position *archived = archive_positions_find(&r->positions, group_id);
+    if (!r->is_young || (archived && archived->index > 0) || !has_no_objects(r, group_id))
         return NULL;
     (void)snprintf(path, sizeof path, "%s/reference-%" PRIu64, r->dir, group_id);
     const tc_err err = reference_new(r->fs, path, &opts, &from);
@@ -327,6 +328,7 @@ void restore_groups_deinit(struct restore_groups *r) {
     for (size_t i = 0; i < restore_groups_table_count(r); i++)
         tercet__pb__table_descriptor__free_unpacked(tables[i], NULL);
     tc_map_deinit(&r->partitions);
+    archive_positions_deinit(&r->positions);
     tc_buf_deinit(&r->tables);
     tc_buf_deinit(&r->identity_head);
 }

@@ -7,6 +7,7 @@
 #define TC_RECOVERY_RESTORE_GROUPS_H
 
 #include "base/map.h"
+#include "engine/archive/positions.h"
 #include "proto/common.pb-c.h"
 #include "proto/table.pb-c.h"
 #include "scrub/run/run.h"
@@ -39,6 +40,7 @@ struct restore_groups {
      * created just before the archive ends. In all other cases such a group is lost. */
     bool may_be_new;
     uint64_t complete_ms; /* the archive is known to be complete up to then; 0: not known */
+    struct archive_positions positions; /* of that restore point; owned by this struct */
     /* Selects the groups to restore. NULL selects all. */
     bool (*is_wanted)(void *user, uint64_t group_id);
     /* Called before a group is written to the store, to apply entries that are not in the

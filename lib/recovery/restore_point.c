@@ -62,8 +62,7 @@ static bool estimate_restore_point(const struct offline_node *n, uint64_t *ret_m
     return *ret_ms != 0;
 }
 
-bool restore_point_choose(const struct offline_node *n, uint64_t until_ms,
-                          struct restore_point *ret) {
+bool restore_point_choose(const struct offline_node *n, uint64_t until_ms, uint64_t *ret_ms) {
     uint64_t complete_ms = 0;
     char text[RESTORE_TIME_BYTES];
     tc_err err = restore_points_newest(n->archive, &complete_ms);
@@ -82,9 +81,8 @@ bool restore_point_choose(const struct offline_node *n, uint64_t until_ms,
                       "--until is in the future by this machine's clock; restoring to %s instead.",
                       restore_time_text(until_ms, text));
     }
-    ret->at_ms = until_ms ? until_ms : complete_ms;
-    ret->is_known = err == TC_OK && ret->at_ms <= complete_ms;
-    if (ret->at_ms > complete_ms)
+    *ret_ms = until_ms ? until_ms : complete_ms;
+    if (*ret_ms > complete_ms)
         recovery_note(n->reporter,
                       "The archive is only known to be complete up to %s. After that time, some "
                       "tables may be missing more writes than others.",
@@ -155,7 +153,7 @@ static bool stays_unchanged(const struct offline_node *n, const struct activity 
             continue;
         recovery_error(n->reporter,
                        "a running cluster is writing to %s, so nothing was done. To rehearse a "
-                       "restore while it runs, copy the archive and restore from the copy",
+                       "restore while it runs, use `tercet archive copy` and restore from the copy",
                        n->archive_url);
         return false;
     }

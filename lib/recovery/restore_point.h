@@ -6,15 +6,9 @@
 #include "engine/archive/tails.h"
 #include "recovery/offline_node.h"
 
-struct restore_point {
-    uint64_t at_ms;
-    bool is_known; /* the archive is known to be complete up to at_ms, for all groups */
-};
-
 /* Choose the restore point. until_ms is the requested time, or 0 for the latest recorded restore
  * point. */
-bool restore_point_choose(const struct offline_node *n, uint64_t until_ms,
-                          struct restore_point *ret);
+bool restore_point_choose(const struct offline_node *n, uint64_t until_ms, uint64_t *ret_ms);
 /* Return false if a running cluster writes to the archive, or if the archive is empty or
  * unreadable. If the archive has recent writes, the call watches it for up to 15 s to see whether
  * it still changes. */

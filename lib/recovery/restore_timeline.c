@@ -79,9 +79,10 @@ static tc_err append_writes(struct timeline_builder *m, const struct restore_tim
 }
 
 /* Choose a ballot above every ballot that the group's replicas have promised. */
-static tc_err new_ballot(const Tercet__Pb__Partition *p, uint64_t before, uint64_t *ret_ballot) {
-    uint64_t used = paxos_ballot_generation(before);
-    uint64_t epochs = paxos_generation(p->epoch);
+static tc_err new_ballot(const struct restore_timeline *line, uint64_t before,
+                         uint64_t *ret_ballot) {
+    uint64_t used = max_u64(paxos_ballot_generation(before), line->used_generation);
+    uint64_t epochs = paxos_generation(line->partition->epoch);
     uint64_t generation = (used > epochs ? used : epochs) + 1;
     if (generation + 1 >= PAXOS_GENERATIONS_MAX) /* the restored replica needs one more */
         return TC_ELIMIT;
@@ -95,7 +96,7 @@ tc_err restore_timeline_create(const struct restore_timeline *l, struct referenc
     const Tercet__Pb__Partition *p = l->partition;
     struct paxos_mark before = reference_mark(from);
     struct timeline_builder m = {.from = from, .group_id = p->group_id};
-    TC_TRY(new_ballot(p, before.ballot, &m.ballot));
+    TC_TRY(new_ballot(l, before.ballot, &m.ballot));
     tc_err err = append_entry(&m, PAXOS_LEAD, TC_SLICE_EMPTY);
     if (err == TC_OK)
         err = append_writes(&m, l);

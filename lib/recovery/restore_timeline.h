@@ -26,7 +26,8 @@ struct system_record;
 struct restore_timeline {
     const Tercet__Pb__Partition *partition;
     const char *table;
-    uint64_t at_ms;                         /* the timestamp of the writes */
+    uint64_t at_ms;           /* the timestamp of the writes */
+    uint64_t used_generation; /* by the part of the log that is discarded; 0: not known */
     const struct entry_mutation *mutations; /* borrowed */
     size_t mutation_count;
 };

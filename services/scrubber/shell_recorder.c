@@ -117,13 +117,35 @@ static void warn_not_recorded(struct recorder *m, struct tc_slice why) {
                 TC_SLICE_ARGS(why));
 }
 
+/* Once any node has the format level in force, all nodes report their positions. */
+static tc_err merge_positions(const struct scrub_nodes *nodes, struct archive_positions *ret) {
+    struct tc_buf reported = {0};
+    bool is_in_force = false;
+    for (size_t i = 0; i < nodes->count; i++) {
+        const Tercet__Pb__NodeInfoReply *info = nodes->node[i].info;
+        if (info == NULL)
+            continue;
+        is_in_force |= info->format_level_in_force >= ARCHIVE_POSITIONS_LEVEL;
+        tc_buf_append_slice(&reported, proto_slice(info->archived_positions));
+    }
+    const tc_err err =
+        archive_positions_merge(is_in_force ? tc_buf_slice(&reported) : TC_SLICE_EMPTY, ret);
+    tc_buf_deinit(&reported);
+    return err;
+}
+
 /* A cluster restore replaces the stored restore points, so the cached ones are dropped after it. */
-static tc_err store_restore_point(struct recorder *m, uint64_t ms) {
+static tc_err store_restore_point(struct recorder *m, const struct scrub_nodes *nodes,
+                                  uint64_t ms) {
+    struct archive_positions positions = {0};
     bool restored = false;
     TC_TRY(archive_timeline_check(m->store, &m->timeline, &restored));
     if (restored)
         m->kept = (struct restore_points_stored){0};
-    return restore_points_put(m->store, ms, &m->kept);
+    TC_TRY(merge_positions(nodes, &positions));
+    const tc_err err = restore_points_put(m->store, ms, &positions, &m->kept);
+    archive_positions_deinit(&positions);
+    return err;
 }
 
 static void record_restore_point(struct recorder *m, const struct scrub_nodes *nodes, uint64_t ms) {
@@ -132,7 +154,7 @@ static void record_restore_point(struct recorder *m, const struct scrub_nodes *n
     uint64_t bundle = m->tails->number;
     tc_err err = scrub_owns_archive(&env, nodes, &why);
     __atomic_store_n(&m->owns_archive, err == TC_OK, __ATOMIC_RELAXED);
-    if (err == TC_OK && (err = store_restore_point(m, ms)) != TC_OK)
+    if (err == TC_OK && (err = store_restore_point(m, nodes, ms)) != TC_OK)
         tc_buf_append_str(&why, objstore_error_text(m->store, err));
     __atomic_store_n(&m->writes_archive, err == TC_OK, __ATOMIC_RELAXED);
     if (err != TC_OK)

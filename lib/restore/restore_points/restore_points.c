@@ -7,11 +7,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PREFIX "moments/"
-#define TEXT   "every write up to this millisecond is in the archive\n"
+#define TEXT "every write up to this millisecond is in the archive\n"
 
 enum {
-    KEY_BYTES = 40,
+    LOAD_TRIES = 5, /* a scrubber deletes each restore point within seconds */
+    COMPRESS_GROUPS_MIN = 256,
     ZONES_PER_GROUP = 3,
     PAGE_MAX = 64,
 };
@@ -56,8 +56,8 @@ struct page {
     size_t count;
 };
 
-static void key_of(uint64_t ms, char key[KEY_BYTES]) {
-    (void)snprintf(key, KEY_BYTES, PREFIX "%020" PRIu64, ms);
+static void key_of(uint64_t ms, char key[RESTORE_POINTS_KEY_BYTES]) {
+    (void)snprintf(key, RESTORE_POINTS_KEY_BYTES, RESTORE_POINTS_PREFIX "%020" PRIu64, ms);
 }
 
 static void add_listed_point(void *user, const char *key, uint64_t size_bytes) {
@@ -65,7 +65,8 @@ static void add_listed_point(void *user, const char *key, uint64_t size_bytes) {
     uint64_t ms = 0;
     int used = 0;
     (void)size_bytes;
-    if (sscanf(key, PREFIX "%20" SCNu64 "%n", &ms, &used) != 1 || key[used] != 0 || ms == 0)
+    if (sscanf(key, RESTORE_POINTS_PREFIX "%20" SCNu64 "%n", &ms, &used) != 1 || key[used] != 0 ||
+        ms == 0)
         return;
     if (p->count == PAGE_MAX) { /* keep the newest ones */
         memmove(&p->ms[0], &p->ms[1], sizeof p->ms - sizeof p->ms[0]);
@@ -76,11 +77,12 @@ static void add_listed_point(void *user, const char *key, uint64_t size_bytes) {
 
 /* List the newest PAGE_MAX restore points in ascending order. */
 static tc_err list_points(struct objstore *store, struct page *ret) {
-    char after[KEY_BYTES] = "";
+    char after[RESTORE_POINTS_KEY_BYTES] = "";
     *ret = (struct page){0};
     for (bool more = true; more;) {
         uint64_t last = ret->count ? ret->ms[ret->count - 1] : 0;
-        TC_TRY(objstore_list(store, PREFIX, after[0] ? after : NULL, add_listed_point, ret, &more));
+        TC_TRY(objstore_list(store, RESTORE_POINTS_PREFIX, after[0] ? after : NULL,
+                             add_listed_point, ret, &more));
         if (ret->count == 0 || ret->ms[ret->count - 1] == last)
             break;
         key_of(ret->ms[ret->count - 1], after);
@@ -89,7 +91,7 @@ static tc_err list_points(struct objstore *store, struct page *ret) {
 }
 
 static tc_err delete_point(struct objstore *store, uint64_t ms) {
-    char key[KEY_BYTES];
+    char key[RESTORE_POINTS_KEY_BYTES];
     key_of(ms, key);
     return objstore_remove(store, key);
 }
@@ -104,14 +106,45 @@ static tc_err adopt_stored_points(struct objstore *store, struct restore_points_
     return TC_OK;
 }
 
-tc_err restore_points_put(struct objstore *store, uint64_t ms, struct restore_points_stored *kept) {
-    char key[KEY_BYTES];
+void restore_points_encode(uint64_t ms, const struct archive_positions *positions,
+                           char ret_key[RESTORE_POINTS_KEY_BYTES], struct tc_buf *out) {
+    key_of(ms, ret_key);
+    if (positions->count > 0)
+        archive_positions_encode(positions, positions->count >= COMPRESS_GROUPS_MIN, out);
+    else
+        tc_buf_append_str(out, TEXT);
+}
+
+/* Another scrubber may have stored the same time with other positions, which prove it as well. */
+static tc_err put_point(struct objstore *store, uint64_t ms,
+                        const struct archive_positions *positions) {
+    char key[RESTORE_POINTS_KEY_BYTES];
+    struct tc_buf object = {0};
+    restore_points_encode(ms, positions, key, &object);
+    const tc_err err = objstore_put(store, key, tc_buf_slice(&object));
+    tc_buf_deinit(&object);
+    return err == TC_EEXISTS ? TC_OK : err;
+}
+
+static tc_err get_positions(struct objstore *store, uint64_t ms, struct archive_positions *ret) {
+    char key[RESTORE_POINTS_KEY_BYTES];
+    struct tc_buf object = {0};
+    key_of(ms, key);
+    tc_err err = objstore_get(store, key, &object);
+    if (err == TC_OK && !tc_slice_eq(tc_buf_slice(&object), TC_SLICE_LIT(TEXT)))
+        err = archive_positions_decode(tc_buf_slice(&object), ret);
+    tc_buf_deinit(&object);
+    return err;
+}
+
+tc_err restore_points_put(struct objstore *store, uint64_t ms,
+                          const struct archive_positions *positions,
+                          struct restore_points_stored *kept) {
     if (kept->ms[1] == 0)
         TC_TRY(adopt_stored_points(store, kept));
     if (ms <= kept->ms[1])
         return TC_OK;
-    key_of(ms, key);
-    TC_TRY(objstore_put(store, key, TC_SLICE_LIT(TEXT)));
+    TC_TRY(put_point(store, ms, positions));
     uint64_t old_ms = kept->ms[0];
     kept->ms[0] = kept->ms[1];
     kept->ms[1] = ms;
@@ -127,16 +160,35 @@ tc_err restore_points_newest(struct objstore *store, uint64_t *ret_ms) {
     return TC_OK;
 }
 
+tc_err restore_points_load(struct objstore *store, uint64_t *ret_ms,
+                           struct archive_positions *ret_positions) {
+    tc_err err = TC_ENOTFOUND;
+    *ret_positions = (struct archive_positions){0};
+    for (int tries = 0; err == TC_ENOTFOUND && tries < LOAD_TRIES; tries++) {
+        TC_TRY(restore_points_newest(store, ret_ms));
+        err = get_positions(store, *ret_ms, ret_positions);
+    }
+    return err == TC_ENOTFOUND ? TC_EUNAVAILABLE : err;
+}
+
+/* The positions stay valid, because every log that the restore shortens gets a new generation. */
+static tc_err backdate_point(struct objstore *store, uint64_t from_ms, uint64_t to_ms) {
+    struct archive_positions positions = {0};
+    tc_err err = get_positions(store, from_ms, &positions);
+    if (err == TC_OK || err == TC_ECORRUPT)
+        err = put_point(store, to_ms, &positions);
+    archive_positions_deinit(&positions);
+    return err;
+}
+
 tc_err restore_points_rewind(struct objstore *store, uint64_t ms) {
     struct page p;
-    char key[KEY_BYTES];
-    key_of(ms, key);
     TC_TRY(list_points(store, &p));
     if (p.count == 0)
         return TC_OK;
     /* Store the new restore point first, so that one exists at all times. */
     if (p.ms[p.count - 1] > ms)
-        TC_TRY(objstore_put(store, key, TC_SLICE_LIT(TEXT)));
+        TC_TRY(backdate_point(store, p.ms[p.count - 1], ms));
     for (size_t i = p.count; i-- > 0 && p.ms[i] > ms;)
         TC_TRY(delete_point(store, p.ms[i]));
     return TC_OK;

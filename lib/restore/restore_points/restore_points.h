@@ -3,7 +3,8 @@
  * The archived logs alone do not show this time. A log that ends early may belong to an idle group,
  * or may be missing its last seconds. The scrubber (shell_recorder.h) therefore stores the time
  * every few seconds as the object "moments/<ms, 20 digits>". `tercet restore` restores a cluster to
- * the newest of these.
+ * the newest of these. From format level 4 on, the object names the log position that each group
+ * must reach, so that a reader can verify the claim.
  *
  * Each storage node reports up to what time its own logs are archived. An acknowledged write is in
  * the logs of at least two zones, so the restore point can be computed even while one zone is
@@ -16,12 +17,16 @@
 #define TC_RESTORE_RESTORE_POINTS_RESTORE_POINTS_H
 
 #include "base/err.h"
+#include "engine/archive/positions.h"
 
 #include <stddef.h>
 #include <stdint.h>
 
+#define RESTORE_POINTS_PREFIX "moments/"
+
 enum {
     RESTORE_POINTS_ZONE_BYTES = 33,
+    RESTORE_POINTS_KEY_BYTES = 40,
 };
 
 struct objstore;
@@ -40,17 +45,28 @@ uint64_t restore_points_compute(const struct restore_points_node *nodes, size_t 
 struct restore_points_stored {
     uint64_t ms[2];
 };
-/* Store a restore point, and delete all older ones except the previous one.
+/* Store a restore point, and delete all older ones except the previous one. `positions` must be
+ * empty below ARCHIVE_POSITIONS_LEVEL.
  *
  * Errors  those of objstore; the call may be retried
  */
 TC_MUST_USE tc_err restore_points_put(struct objstore *store, uint64_t ms,
+                                      const struct archive_positions *positions,
                                       struct restore_points_stored *kept);
 /* Get the newest stored restore point.
  *
  * Errors  TC_ENOTFOUND; those of objstore_list
  */
 TC_MUST_USE tc_err restore_points_newest(struct objstore *store, uint64_t *ret_ms);
+/* Also get its positions, which are empty if it was stored without any. The caller frees them.
+ *
+ * Errors  TC_ENOTFOUND; TC_ECORRUPT, after setting *ret_ms; those of objstore
+ */
+TC_MUST_USE tc_err restore_points_load(struct objstore *store, uint64_t *ret_ms,
+                                       struct archive_positions *ret_positions);
+/* Format the key of a restore point, and append its content. */
+void restore_points_encode(uint64_t ms, const struct archive_positions *positions,
+                           char ret_key[RESTORE_POINTS_KEY_BYTES], struct tc_buf *out);
 /* Make `ms` the latest restore point by deleting all later ones. Call this when a restore rewinds
  * the archive to `ms`.
  * Errors  those of objstore */

@@ -1,7 +1,8 @@
-/* The restore plan of a backup. */
+/* The restore plan of a backup, and the restore point of a cluster. */
 #include "golden.h"
 
 #include "engine/archive/plan.h"
+#include "engine/archive/positions.h"
 #include "proto/bytes.h"
 #include "restore/plan/plan.h"
 
@@ -55,7 +56,22 @@ static void test_restore_plan(void **state) {
     tc_buf_deinit(&object);
 }
 
+static void test_restore_point(void **state) {
+    struct archive_position at[] = {{1, 0, 70000}, {101, 2, 9}, {1800000000, 0, 0}};
+    struct archive_positions decoded;
+    struct tc_buf object = {0};
+    (void)state;
+    archive_positions_encode(&(struct archive_positions){at, 3}, /* compress= */ false, &object);
+    golden_same("archive/archive-positions-v1", tc_buf_slice(&object));
+    OK(archive_positions_decode(tc_buf_slice(&object), &decoded));
+    assert_int_equal(decoded.count, 3);
+    assert_memory_equal(decoded.at, at, sizeof at);
+    archive_positions_deinit(&decoded);
+    tc_buf_deinit(&object);
+}
+
 int plan_formats(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_restore_plan)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_restore_plan),
+                                       cmocka_unit_test(test_restore_point)};
     return cmocka_run_group_tests_name("plan", tests, NULL, NULL);
 }

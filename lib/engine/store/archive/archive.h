@@ -21,6 +21,9 @@ void store__archive_hurry(struct replica *r, uint64_t index);
 /* Fill in the fields that identify this cluster's archive: the cluster id, and the index and chain
  * hash of an archived entry in the system group's log. */
 void store__archive_identify(const struct store *s, Tercet__Pb__NodeInfoReply *reply);
+/* Add the time and the positions up to which this node's logs are archived, and pack the reply. */
+void store__archive_append_report(struct store *s, Tercet__Pb__NodeInfoReply *reply,
+                                  struct tc_buf *out);
 /* Note the time of the oldest unarchived entry, which had to be read from the disk. */
 void store__archive_time_fetched(struct replica *r);
 

@@ -1,5 +1,8 @@
 /* Computes the time up to which everything in this node's logs is archived. The scrubber combines
  * the results of all nodes into a restore point (services/scrubber/shell_recorder.h). */
+#include "base/minmax.h"
+#include "core/paxos/ballot.h"
+#include "engine/archive/positions.h"
 #include "engine/store/archive/archive.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/group/hybrid_time.h"
@@ -30,10 +33,13 @@ static bool is_new_group(const struct replica *r, uint64_t archived) {
     return archived <= r->desc->base_index && r->status.last.index > r->desc->base_index;
 }
 
+static uint64_t archived_index(const struct replica *r) {
+    return max_u64(r->archive.archived, r->status.archived);
+}
+
 /* Return the index of the first entry that still needs archiving, or 0. */
 static uint64_t first_waiting(const struct replica *r) {
-    uint64_t archived =
-        r->archive.archived > r->status.archived ? r->archive.archived : r->status.archived;
+    const uint64_t archived = archived_index(r);
     if (is_new_group(r, archived))
         return r->desc->base_index + 1;
     uint64_t at = archived + 1;
@@ -74,4 +80,29 @@ uint64_t store_archived_until_ms(struct store *s) {
         least_ms = ms < least_ms ? ms : least_ms;
     }
     return least_ms;
+}
+
+/* The base of a child's log is in its parents' archive. */
+static struct archive_position archived_position(const struct replica *r) {
+    const uint64_t index = archived_index(r);
+    if (r->desc->parent_group_id != 0 && index <= r->desc->base_index)
+        return (struct archive_position){.group_id = r->group_id};
+    const struct paxos_entry *e = paxos_entry_at(r->paxos, index);
+    return (struct archive_position){
+        .group_id = r->group_id,
+        .generation = paxos_ballot_generation(e ? e->ballot : r->status.base.ballot),
+        .index = index};
+}
+
+void store__archive_append_report(struct store *s, Tercet__Pb__NodeInfoReply *reply,
+                                  struct tc_buf *out) {
+    struct tc_buf positions = {0};
+    reply->archived_ms = store_archived_until_ms(s); /* 0 if a replica has no log */
+    for (size_t i = 0; reply->archived_ms != 0 && i < s->replica_count; i++) {
+        const struct archive_position p = archived_position(s->replicas[i]);
+        archive_position_encode(&p, &positions);
+    }
+    reply->archived_positions = proto_bytes(tc_buf_slice(&positions));
+    proto_append(out, &reply->base);
+    tc_buf_deinit(&positions);
 }

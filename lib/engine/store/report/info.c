@@ -345,8 +345,7 @@ void store_node_info_request(struct store *s, const Tercet__Pb__NodeInfoRequest 
     uint64_t known = req->known_digest;
     fill_node(s, &reply);
     if (req->archived) {
-        reply.archived_ms = store_archived_until_ms(s);
-        proto_append(out, &reply.base);
+        store__archive_append_report(s, &reply, out);
         return;
     }
     if (req->since) {

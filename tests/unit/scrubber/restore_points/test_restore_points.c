@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+#include "core/paxos/ballot.h"
+#include "engine/archive/manifest.h"
 #include "env/sim/sim.h"
 #include "objstore/objstore.h"
 
@@ -61,6 +63,7 @@ static void test_objects(void **state) {
     struct sim_fs *s = sim_fs_new(1);
     struct objstore *o = NULL;
     struct restore_points_stored kept = {0}, next = {0};
+    const struct archive_positions none = {0};
     uint64_t ms = 0;
     OK(tc_fs_mkdir(sim_fs_fs(s), "store"));
     OK(objstore_dir_new(sim_fs_fs(s), "store", &o));
@@ -68,12 +71,12 @@ static void test_objects(void **state) {
     OK(restore_points_rewind(o, 5));
     assert_int_equal(count_objects(o), 0);
     for (uint64_t i = 1; i <= 10; i++)
-        OK(restore_points_put(o, i * 1000, &kept));
-    OK(restore_points_put(o, 9500, &kept)); /* older than the newest: ignored */
+        OK(restore_points_put(o, i * 1000, &none, &kept));
+    OK(restore_points_put(o, 9500, &none, &kept)); /* older than the newest: ignored */
     OK(restore_points_newest(o, &ms));
     assert_int_equal(ms, 10000);
     assert_int_equal(count_objects(o), 2);
-    OK(restore_points_put(o, 11000, &next)); /* another scrubber takes over */
+    OK(restore_points_put(o, 11000, &none, &next)); /* another scrubber takes over */
     assert_int_equal(count_objects(o), 2);
     OK(restore_points_rewind(o, 10500));
     OK(restore_points_newest(o, &ms));
@@ -86,9 +89,55 @@ static void test_objects(void **state) {
     sim_fs_free(s);
 }
 
+static void test_positions(void **state) {
+    (void)state;
+    static const struct archive_position reported[] = {
+        {9, 0, 50}, {7, 0, 3}, {9, 1, 20}, {7, 0, 4}};
+    struct sim_fs *s = sim_fs_new(1);
+    struct objstore *o = NULL;
+    struct archive_positions merged, loaded;
+    struct tc_buf encoded = {0};
+    uint64_t ms = 0;
+    OK(tc_fs_mkdir(sim_fs_fs(s), "store"));
+    OK(objstore_dir_new(sim_fs_fs(s), "store", &o));
+    for (size_t i = 0; i < 4; i++)
+        archive_position_encode(&reported[i], &encoded);
+    assert_int_equal(archive_positions_merge(tc_slice(encoded.data, 4), &merged), TC_ECORRUPT);
+    OK(archive_positions_merge(tc_buf_slice(&encoded), &merged));
+    OK(restore_points_put(o, 2000, &merged, &(struct restore_points_stored){0}));
+    OK(restore_points_rewind(o, 1000));
+    OK(restore_points_load(o, &ms, &loaded));
+    assert_true(ms == 1000 && loaded.count == 2 && archive_positions_find(&loaded, 8) == NULL);
+    assert_int_equal(archive_positions_find(&loaded, 7)->index, 4);
+    assert_int_equal(archive_positions_find(&loaded, 9)->index, 20);
+    archive_positions_deinit(&merged);
+    archive_positions_deinit(&loaded);
+    tc_buf_deinit(&encoded);
+    objstore_free(o);
+    sim_fs_free(s);
+}
+
+static bool reaches_index_20_of_generation_1(uint64_t generation, uint64_t last) {
+    struct archive_segment_ref segment = {
+        .last = last,
+        .last_ballot = paxos_ballot(generation << PAXOS_GENERATION_ROUND_BITS | 1, 1)};
+    return archive_position_is_reached(
+        &(struct archive_position){.generation = 1, .index = 20},
+        &(struct archive_manifest){.segments = &segment, .segment_count = 1});
+}
+
+static void test_reached_positions(void **state) {
+    (void)state;
+    assert_true(reaches_index_20_of_generation_1(1, 20));
+    assert_false(reaches_index_20_of_generation_1(1, 19));
+    assert_false(reaches_index_20_of_generation_1(0, 50)); /* from before a recovery */
+    assert_true(reaches_index_20_of_generation_1(2, 10));  /* rewound by a restore */
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_nodes),
-                                       cmocka_unit_test(test_unknown_zones),
-                                       cmocka_unit_test(test_objects)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_nodes), cmocka_unit_test(test_unknown_zones),
+        cmocka_unit_test(test_objects), cmocka_unit_test(test_positions),
+        cmocka_unit_test(test_reached_positions)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

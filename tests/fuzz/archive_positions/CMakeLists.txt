@@ -1,0 +1,1 @@
+tc_fuzz(archive_positions LINK engine_archive)
