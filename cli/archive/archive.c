@@ -3,9 +3,12 @@
 #include "admin/groups.h"
 #include "admin/records.h"
 #include "archive_backups.h"
+#include "archive_copy.h"
 #include "base/map.h"
 #include "base/sort.h"
 #include "cli/commands.h"
+#include "cli/common/connect.h"
+#include "cli/common/root_key.h"
 #include "cli/common/view.h"
 #include "emit/emit.h"
 #include "proto/scrubber.pb-c.h"
@@ -18,6 +21,7 @@
 static struct {
     const char *delete_backup;
     const char *accept_backup;
+    struct archive_copy_options copy;
 } options;
 
 /* All groups of one table, or of one global index. */
@@ -208,7 +212,7 @@ static int report_archive(struct view *v, bool json) {
     return err != TC_OK || damaged > 0;
 }
 
-static int run_archive(const struct command_call *call) {
+static int run_on_cluster(const struct command_call *call) {
     struct view v;
     int code = 1;
     if (options.delete_backup && options.accept_backup) {
@@ -229,20 +233,44 @@ static int run_archive(const struct command_call *call) {
     return code;
 }
 
+static int run_archive(const struct command_call *call) {
+    const bool copies = call->arg_count > 0;
+    if (copies && strcmp(call->args[0], "copy") != 0)
+        return command_usage_error(call, "unexpected argument '%s'", call->args[0]);
+    if (!command_check_form(call, copies ? COMMAND_SECOND_FORM : COMMAND_FIRST_FORM))
+        return COMMAND_EXIT_USAGE;
+    if (!copies)
+        return connect_and_run(call, COMMAND_READS_CLUSTER, run_on_cluster);
+    if (call->arg_count != 3)
+        return command_usage_error(call, "copy needs the URLs of the archive and of its copy");
+    return archive_copy_command(call->args[1], call->args[2], &options.copy);
+}
+
 static const struct command_option archive_option_table[] = {
     {"--delete-backup", .value = "ID", .text = &options.delete_backup,
      .help = "Delete the backup with this id or ARN, even if it is a system backup."},
     {"--accept-backup", .value = "ID", .text = &options.accept_backup,
      .help = "Make a backup available although a lost quorum may have cost it its last writes."},
+    {"--prune", .flag = &options.copy.prune, .form = COMMAND_SECOND_FORM,
+     .help = "With copy: delete the objects that the archive no longer needs from the copy."},
+    {"--verify", .flag = &options.copy.verify, .form = COMMAND_SECOND_FORM,
+     .help =
+         "With copy: also read the objects that the copy already has, and replace damaged ones."},
+    {"--allow-partial", .flag = &options.copy.allow_partial, .form = COMMAND_SECOND_FORM,
+     .help = "With copy: update the copy even if older history is damaged. The command still "
+             "exits with 1."},
+    {"--root-key", .value = "URLS", .text = &options.copy.root_key, .form = COMMAND_SECOND_FORM,
+     .help = CLI_ROOT_KEY_HELP},
     {0},
 };
 
 const struct command archive_command = {
     .name = "archive",
-    .summary = "Show each table's archive, backups and earliest restore point.",
+    .summary = "Show each table's archive and backups, or copy the archive.",
     .usage = "archive [options]\n"
              "archive --delete-backup ID [options]\n"
-             "archive --accept-backup ID [options]",
+             "archive --accept-backup ID [options]\n"
+             "archive copy FROM_URL TO_URL [--prune] [--verify]",
     .description = "Show what the archive holds for each table. Sizes come from each group's last "
                    "full scrub, and are shown as ? until the first full scrub has run. Groups that "
                    "were split, merged or dropped are not counted. Each scrubber knows the sizes "
@@ -256,11 +284,16 @@ const struct command archive_command = {
                    "the table's creation.\n"
                    "\n"
                    "A second table lists every backup and point-in-time recovery window, with the "
-                   "time of its last successful test restore.",
+                   "time of its last successful test restore.\n"
+                   "\n"
+                   "`copy` brings a second archive up to the latest restore point of the first, "
+                   "while the cluster keeps running. It can be interrupted and repeated, and "
+                   "transfers only new objects. See docs/operating/off-site-copy.md.",
     .exit_status = "  0\tSuccess.\n"
                    "  1\tA backup or recovery window is damaged, a storage node is unreachable, or "
                    "the command failed.",
     .options = archive_option_table,
-    .access = COMMAND_READS_CLUSTER,
+    .args_max = 3,
+    .access = COMMAND_CONNECTS_ITSELF,
     .run = run_archive,
 };

@@ -6,6 +6,7 @@
 #include "engine/store/store_import.h"
 #include "objstore/encrypted/manage.h"
 #include "recovery/reporter.h"
+#include "restore/copy/copy.h"
 
 #include <stdlib.h>
 #include <sys/random.h>
@@ -37,6 +38,8 @@ bool offline_node_open_archive(struct offline_node *n, bool is_shared) {
     }
     n->tails = archive_tails_new(n->archive);
     err = objstore_encryption_check(n->archive);
+    if (err == TC_OK)
+        err = archive_copy_finish(n->archive);
     if (err != TC_OK)
         recovery_error(n->reporter, "the archive %s cannot be read: %s%s", n->archive_url,
                        objstore_error_text(n->archive, err), err == TC_EKEY ? KEY_ADVICE : "");

@@ -26,9 +26,9 @@ struct offline_node {
     struct store *store;
 };
 
-/* Open the archive and its key ring. Call this before the other functions. S3 credentials come from
- * the URL, or from TERCET_S3_KEY_ID and TERCET_S3_SECRET. is_shared is passed on as
- * objstore_url_env.shared. */
+/* Open the archive and its key ring, and complete an interrupted update of a copy. Call this before
+ * the other functions. S3 credentials come from the URL, or from TERCET_S3_KEY_ID and
+ * TERCET_S3_SECRET. is_shared is passed on as objstore_url_env.shared. */
 bool offline_node_open_archive(struct offline_node *n, bool is_shared);
 /* Lock the directory until this process exits. Failures are logged to standard error, with the same
  * messages as when a daemon fails to lock its directory. */

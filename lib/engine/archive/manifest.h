@@ -203,5 +203,8 @@ TC_MUST_USE tc_err archive_manifest_store_appended(struct objstore *o, struct ar
 
 void archive_manifest_key(uint64_t group_id, uint64_t version,
                           char ret_key[ARCHIVE_OBJECT_KEY_BYTES]);
+/* Format the key of sealed run i of one of the manifest's lists. */
+void archive_manifest_run_key(const struct archive_manifest *m, size_t list, size_t i,
+                              char ret_key[ARCHIVE_OBJECT_KEY_BYTES]);
 
 #endif

@@ -172,3 +172,8 @@ tc_err manifest__read_runs(struct objstore *o, const struct archive_manifest *kn
     archive_manifest_deinit(&inlined);
     return err == TC_OK ? archive_manifest_check(m, NULL) : err;
 }
+
+void archive_manifest_run_key(const struct archive_manifest *m, size_t list, size_t i,
+                              char ret_key[ARCHIVE_OBJECT_KEY_BYTES]) {
+    manifest__run_key(m->group_id, &m->runs[list].at[i], ret_key);
+}

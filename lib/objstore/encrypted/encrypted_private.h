@@ -4,6 +4,7 @@
 
 #include "objstore/encrypted/format.h"
 #include "objstore/encrypted/manage.h"
+#include "objstore/walk.h"
 
 #include <pthread.h>
 
@@ -83,13 +84,8 @@ TC_MUST_USE tc_err versions__erase_outdated(struct objstore *o, uint64_t first_k
 
 /* ---- walk.c: listings of the inner store */
 
-/* May use the store. An error ends the walk and is its result. */
-typedef tc_err walk_visit(void *user, const char *key, uint64_t size_bytes);
-
-TC_MUST_USE tc_err walk__prefix(struct objstore *o, const char *prefix, walk_visit *visit,
-                                void *user);
 /* Visit the objects that hold the archive's data. */
-TC_MUST_USE tc_err walk__data(struct objstore *o, walk_visit *visit, void *user);
+TC_MUST_USE tc_err walk__data(struct objstore *o, objstore_walk_visit *visit, void *user);
 /* Read an object's ring id, which is 0 if it is plain. Errors: TC_ENOTFOUND, TC_ECORRUPT. */
 TC_MUST_USE tc_err walk__ring_id(struct objstore *o, const char *key, uint64_t *ret_ring_id);
 

@@ -69,6 +69,33 @@ tc_err objstore_encryption_repair(struct objstore *o, uint32_t *ret_rewritten) {
                            "two archives were mixed");
 }
 
+/* ---- copies of the archive */
+
+/* The copy's own ring is not unwrapped, because its root key may have been destroyed. */
+static tc_err check_same_ring(struct objstore *copy, const struct held_ring *held) {
+    struct stored_ring s = {0};
+    const tc_err err = versions__find_newest(copy, &s);
+    struct data_sample sample = {.exists = s.stored.len > 0, .ring_id = s.record.ring_id};
+    tc_buf_deinit(&s.stored);
+    TC_TRY(err);
+    if (!sample.exists)
+        TC_TRY(walk__sample(copy, &sample));
+    return sample.exists && sample.ring_id != held->record.ring_id ? TC_EEXISTS : TC_OK;
+}
+
+tc_err objstore_encryption_share(struct objstore *o, struct objstore *copy) {
+    struct encrypted_store *e = encrypted__begin(copy);
+    const struct held_ring *held = NULL;
+    uint32_t written = 0;
+    const tc_err err = manage__require_ring(encrypted__begin(o), &held);
+    if (err != TC_OK)
+        return encrypted__fail(e, err, "the archive's key ring is unreadable: %s",
+                               objstore_error_text(o, err));
+    TC_TRY(check_same_ring(e->inner, held));
+    TC_TRY(versions__store(e->inner, held->record.version, tc_buf_slice(&held->stored), &written));
+    return repair_newest(e, &written);
+}
+
 /* ---- new versions */
 
 /* Wrap the ring, unless record.wrapped is set, and store it. Errors: those of versions__store. */

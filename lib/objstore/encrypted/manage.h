@@ -34,6 +34,11 @@ TC_MUST_USE tc_err objstore_encryption_rotate(struct objstore *o);
 /* Wrap the ring with the first root key, and erase all earlier versions. Errors: as above. */
 TC_MUST_USE tc_err objstore_encryption_rewrap(struct objstore *o);
 
+/* Store the newest ring of the encrypted archive `o` in `copy`, and erase the outdated ones there.
+ * The same root keys then open both. objstore_error_text describes a failure for `copy`.
+ *   Errors   TC_EEXISTS  `copy` has plain objects, or another ring */
+TC_MUST_USE tc_err objstore_encryption_share(struct objstore *o, struct objstore *copy);
+
 /* The caller zeroes the struct and sets the fields up to `user`. */
 struct objstore_migration {
     /* No daemon is using the archive. Needed only if an S3 server lacks conditional overwrites. */

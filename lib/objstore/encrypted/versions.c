@@ -94,7 +94,7 @@ static tc_err note_version(void *user, const char *key, uint64_t size_bytes) {
 
 /* The successor is requested after the read, since a rewrap may have just erased this version. */
 tc_err versions__find_newest(struct objstore *o, struct stored_ring *ret) {
-    TC_TRY(walk__prefix(o, COMMON_PREFIX, note_version, &ret->version));
+    TC_TRY(objstore_walk(o, COMMON_PREFIX, note_version, &ret->version));
     for (;; ret->version++) {
         if (ret->version != 0)
             TC_TRY(read_version(o, ret));
@@ -179,12 +179,12 @@ static tc_err visit_outdated(void *user, const char *key, uint64_t size_bytes) {
 
 tc_err versions__count_outdated(struct objstore *o, uint64_t first_kept, uint32_t *ret_count) {
     struct outdated d = {.first_kept = first_kept};
-    TC_TRY(walk__prefix(o, COMMON_PREFIX, visit_outdated, &d));
+    TC_TRY(objstore_walk(o, COMMON_PREFIX, visit_outdated, &d));
     *ret_count = d.count;
     return TC_OK;
 }
 
 tc_err versions__erase_outdated(struct objstore *o, uint64_t first_kept) {
     struct outdated d = {.erase_in = o, .first_kept = first_kept};
-    return first_kept > 1 ? walk__prefix(o, COMMON_PREFIX, visit_outdated, &d) : TC_OK;
+    return first_kept > 1 ? objstore_walk(o, COMMON_PREFIX, visit_outdated, &d) : TC_OK;
 }

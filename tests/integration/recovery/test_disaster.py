@@ -264,7 +264,7 @@ def test_only_the_bucket_is_left(request, tmp_path, monkeypatch):
         next(run, None)  # deletes the entire data directory
         other = Cluster(tmp_path / "data", cluster.port, cluster.env)
         with monkeypatch.context() as patch:  # an archive that is unreadable at first may belong to a running cluster
-            denied = iter([""] * 4 + ["403 AccessDenied"] * 2)  # the first four requests load the key ring
+            denied = iter([""] * 5 + ["403 AccessDenied"] * 2)  # the first five requests open the archive
             patch.setattr(mock.store.plan, "choose", lambda kind: next(denied, ""))
             unchecked = restore(other, "--archive", mock.url, "--port", str(cluster.port))
         assert unchecked.returncode == 1, unchecked.stdout

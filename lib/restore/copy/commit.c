@@ -1,0 +1,101 @@
+/* Replaces the target's bundles, manifests and restore point together.
+ *
+ * A newer manifest may have been trimmed past the target's restore point, so none may appear alone.
+ * They are staged, and one object then commits them. Whoever finds that object moves them into
+ * place, which can be repeated. */
+#include "objstore/walk.h"
+#include "restore/copy/copy_private.h"
+
+#include <stdio.h>
+
+#define STAGED_PREFIX "copy/staged/"
+#define RUNNING_KEY   "copy/running"
+#define COMMIT_KEY    "copy/committed"
+
+enum {
+    KEY_BYTES = OBJSTORE_KEY_BYTES_MAX + 1,
+};
+
+struct removal {
+    struct objstore *store;
+    const char *kept_key;
+};
+
+static tc_err remove_unless_kept(void *user, const char *key, uint64_t size_bytes) {
+    const struct removal *r = user;
+    (void)size_bytes;
+    return strcmp(key, r->kept_key) == 0 ? TC_OK : objstore_remove(r->store, key);
+}
+
+/* Delete the other versions of a manifest, or the other restore points. */
+static tc_err remove_siblings(struct objstore *o, const char *key) {
+    char prefix[KEY_BYTES];
+    const char *slash = strrchr(key, '/');
+    if (slash == NULL)
+        return TC_ECORRUPT;
+    (void)snprintf(prefix, sizeof prefix, "%.*s", (int)(slash + 1 - key), key);
+    if (strcmp(prefix, ARCHIVE_BUNDLE_PREFIX) == 0)
+        return TC_OK;
+    return objstore_walk(o, prefix, remove_unless_kept, &(struct removal){o, key});
+}
+
+struct move {
+    struct objstore *store;
+    char prefix[KEY_BYTES];
+    struct tc_buf object;
+};
+
+static tc_err move_into_place(void *user, const char *staged_key, uint64_t size_bytes) {
+    struct move *m = user;
+    const char *key = staged_key + strlen(m->prefix);
+    (void)size_bytes;
+    tc_buf_clear(&m->object);
+    TC_TRY(objstore_get(m->store, staged_key, &m->object));
+    TC_TRY(copy__overwrite(m->store, key, tc_buf_slice(&m->object)));
+    TC_TRY(remove_siblings(m->store, key));
+    return objstore_remove(m->store, staged_key);
+}
+
+static tc_err move_committed(struct move *m) {
+    const tc_err err = objstore_get(m->store, COMMIT_KEY, &m->object);
+    if (err != TC_OK)
+        return err == TC_ENOTFOUND ? TC_OK : err;
+    TC_TRY(objstore_sync(m->store, COMMIT_KEY));
+    (void)snprintf(m->prefix, sizeof m->prefix, STAGED_PREFIX "%.*s/",
+                   TC_SLICE_ARGS(tc_buf_slice(&m->object)));
+    TC_TRY(objstore_walk(m->store, m->prefix, move_into_place, m));
+    return objstore_remove(m->store, COMMIT_KEY);
+}
+
+tc_err archive_copy_finish(struct objstore *target) {
+    struct move m = {.store = target};
+    const tc_err err = move_committed(&m);
+    tc_buf_deinit(&m.object);
+    return err;
+}
+
+tc_err copy__begin(struct copy_pass *p) {
+    struct objstore *target = p->copy->target;
+    TC_TRY(copy__overwrite(target, RUNNING_KEY, tc_slice_str(p->id)));
+    TC_TRY(archive_copy_finish(target));
+    return objstore_walk(target, STAGED_PREFIX, remove_unless_kept, &(struct removal){target, ""});
+}
+
+tc_err copy__stage(struct copy_pass *p, const char *key) {
+    char staged_key[KEY_BYTES];
+    (void)snprintf(staged_key, sizeof staged_key, STAGED_PREFIX "%s/%s", p->id, key);
+    return objstore_put(p->copy->target, staged_key, tc_buf_slice(&p->object));
+}
+
+tc_err copy__check_turn(struct copy_pass *p) {
+    TC_TRY(copy__read(p, p->copy->target, RUNNING_KEY, /* crc= */ NULL));
+    if (tc_slice_eq(tc_buf_slice(&p->object), tc_slice_str(p->id)))
+        return TC_OK;
+    return copy__fail(p->copy, TC_EBUSY, "another run has taken over this copy; run one at a time");
+}
+
+tc_err copy__commit(struct copy_pass *p) {
+    TC_TRY(copy__check_turn(p));
+    TC_TRY(objstore_put(p->copy->target, COMMIT_KEY, tc_slice_str(p->id)));
+    return archive_copy_finish(p->copy->target);
+}

@@ -1,0 +1,164 @@
+/* The steps of a run. The restore point is read first, then the bundles, then the manifests. Each
+ * of these has at least what the previous one relies on. */
+#include "restore/copy/copy.h"
+
+#include "objstore/walk.h"
+#include "restore/copy/copy_private.h"
+#include "restore/plan/plan.h"
+#include "restore/restore_points/restore_points.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define DAYS_PREFIX "availability/days/"
+
+enum {
+    /* Trimming can overtake a long pass. The next one has less to copy. */
+    PASSES_MAX = 3,
+};
+
+/* ---- copying */
+
+static tc_err check_target_is_older(struct copy_pass *p) {
+    const tc_err err = restore_points_newest(p->copy->target, &p->previous_ms);
+    if (p->previous_ms > p->copy->point_ms)
+        return copy__fail(p->copy, TC_EEXISTS,
+                          "the copy is newer than the archive; check both locations");
+    return err == TC_ENOTFOUND ? TC_OK : err;
+}
+
+static tc_err load_point(struct copy_pass *p) {
+    struct archive_copy *c = p->copy;
+    const tc_err err = restore_points_load(c->source, &c->point_ms, &p->positions);
+    if (err == TC_ENOTFOUND)
+        return copy__fail(
+            c, err,
+            "the archive has no restore point; check its location, and that a scrubber runs");
+    return copy__check(c, c->source, err);
+}
+
+static tc_err stage_point(struct copy_pass *p) {
+    char key[RESTORE_POINTS_KEY_BYTES];
+    tc_buf_clear(&p->object);
+    restore_points_encode(p->copy->point_ms, &p->positions, key, &p->object);
+    return copy__stage(p, key);
+}
+
+static tc_err stage_bundles(struct copy_pass *p) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    TC_TRY(copy__check(p->copy, p->copy->source, archive_tails_refresh(p->tails)));
+    TC_TRY(copy__list(p, ARCHIVE_BUNDLE_PREFIX));
+    for (uint64_t number = p->tails->floor; number != 0 && number <= p->tails->number; number++) {
+        archive_bundle_key(number, key);
+        TC_TRY(copy__staged_object(p, key));
+    }
+    archive_bundle_key(p->tails->damaged, key);
+    if (p->tails->damaged != 0 && p->copy->defects.len == 0)
+        tc_buf_printf(&p->copy->defects, "%s is missing or damaged\n", key);
+    p->lacks_point = p->copy->defects.len > 0;
+    return TC_OK;
+}
+
+static tc_err copy_listed(void *user, const char *key, uint64_t size_bytes) {
+    (void)size_bytes;
+    return copy__object(user, key, /* crc= */ NULL);
+}
+
+static tc_err copy_prefix(struct copy_pass *p, const char *prefix) {
+    TC_TRY(copy__list(p, prefix));
+    return copy__check(p->copy, p->copy->source,
+                       objstore_walk(p->copy->source, prefix, copy_listed, p));
+}
+
+static tc_err copy_and_stage(struct copy_pass *p) {
+    TC_TRY(load_point(p));
+    TC_TRY(copy__claim(p));
+    TC_TRY(copy__begin(p));
+    TC_TRY(check_target_is_older(p));
+    TC_TRY(stage_bundles(p));
+    TC_TRY(copy__groups(p));
+    TC_TRY(copy__plans(p));
+    TC_TRY(copy_prefix(p, COPY_IDENTITY_PREFIX));
+    TC_TRY(copy_prefix(p, DAYS_PREFIX));
+    TC_TRY(stage_point(p));
+    return copy__claim(p); /* either archive may have been restored meanwhile */
+}
+
+/* ---- deleting */
+
+static tc_err remove_obsolete_bundle(void *user, const char *key, uint64_t size_bytes) {
+    const struct copy_pass *p = user;
+    char floor[ARCHIVE_OBJECT_KEY_BYTES];
+    (void)size_bytes;
+    archive_bundle_key(p->tails->floor, floor);
+    return strcmp(key, floor) < 0 ? objstore_remove(p->copy->target, key) : TC_OK;
+}
+
+/* Another run's new objects are not among the needed ones. */
+static tc_err prune_object(void *user, const char *key, uint64_t size_bytes) {
+    struct copy_pass *p = user;
+    (void)size_bytes;
+    if (tc_map_get(&p->needed, tc_slice_str(key)))
+        return TC_OK;
+    TC_TRY(copy__check_turn(p));
+    p->copy->pruned++;
+    return objstore_remove(p->copy->target, key);
+}
+
+static tc_err prune_manifest(void *user, const char *key, uint64_t size_bytes) {
+    return strstr(key, "/manifest/") ? prune_object(user, key, size_bytes) : TC_OK;
+}
+
+/* Plans and manifests go before the objects that they list. */
+static tc_err prune_target(struct copy_pass *p) {
+    struct objstore *target = p->copy->target;
+    TC_TRY(objstore_walk(target, RESTORE_PLAN_PREFIX, prune_object, p));
+    TC_TRY(objstore_walk(target, "groups/", prune_manifest, p));
+    TC_TRY(objstore_walk(target, "groups/", prune_object, p));
+    return objstore_walk(target, DAYS_PREFIX, prune_object, p);
+}
+
+/* ---- the run */
+
+static tc_err run_pass(struct copy_pass *p, bool accepts_defects) {
+    struct archive_copy *c = p->copy;
+    TC_TRY(copy_and_stage(p));
+    if (c->defects.len > 0 && (!accepts_defects || (p->lacks_point && p->previous_ms != 0)))
+        return TC_OK;
+    TC_TRY(copy__commit(p));
+    if (c->defects.len > 0)
+        return copy__fail(c, TC_ECORRUPT, "the copy was updated, but it has the archive's defects");
+    TC_TRY(copy__confirm(p));
+    TC_TRY(objstore_walk(c->target, ARCHIVE_BUNDLE_PREFIX, remove_obsolete_bundle, p));
+    return c->prunes ? prune_target(p) : TC_OK;
+}
+
+static void pass_deinit(struct copy_pass *p) {
+    archive_positions_deinit(&p->positions);
+    archive_tails_free(p->tails);
+    tc_map_deinit(&p->present);
+    tc_map_deinit(&p->needed);
+    tc_map_deinit(&p->ancestors);
+    tc_buf_deinit(&p->object);
+}
+
+tc_err archive_copy_run(struct archive_copy *c) {
+    for (uint64_t pass = 1; pass <= PASSES_MAX; pass++) {
+        struct copy_pass p = {.copy = c, .tails = archive_tails_new(c->source)};
+        (void)snprintf(p.id, sizeof p.id, "%016" PRIx64, c->run_id + pass);
+        tc_buf_clear(&c->defects);
+        const tc_err err =
+            run_pass(&p, /* accepts_defects= */ c->allows_partial && pass == PASSES_MAX);
+        pass_deinit(&p);
+        if (err != TC_OK || c->defects.len == 0)
+            return copy__check(c, c->target, err); /* errors of the source are already described */
+    }
+    return copy__fail(c, TC_ECORRUPT,
+                      "the archive has defects, so the copy keeps its previous "
+                      "restore point; see docs/operating/off-site-copy.md");
+}
+
+void archive_copy_deinit(struct archive_copy *c) {
+    tc_buf_deinit(&c->defects);
+    tc_buf_deinit(&c->why);
+}

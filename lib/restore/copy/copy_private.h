@@ -1,0 +1,80 @@
+/* State and functions that the files of restore/copy share. */
+#ifndef TC_RESTORE_COPY_COPY_PRIVATE_H
+#define TC_RESTORE_COPY_COPY_PRIVATE_H
+
+#include "base/map.h"
+#include "engine/archive/positions.h"
+#include "engine/archive/tails.h"
+#include "restore/copy/copy.h"
+
+#define COPY_IDENTITY_PREFIX "identity/"
+
+/* One attempt to copy a restore point. A set of keys maps each key to the pass. */
+struct copy_pass {
+    struct archive_copy *copy;
+    char id[17]; /* names its staged objects */
+    struct archive_positions positions;
+    struct archive_tails *tails; /* of the source */
+    struct tc_map present;       /* the target's keys under the prefix that was listed last */
+    struct tc_map needed;        /* the keys that pruning keeps */
+    struct tc_map ancestors;     /* the ids of the ended groups that the restore point needs */
+    struct tc_buf object;        /* the one that was read last */
+    uint64_t previous_ms;        /* the target's restore point; 0: none */
+    bool lacks_point; /* a defect affects the new restore point, and not only older history */
+    uint64_t groups_done;
+    uint64_t group_count;
+};
+
+/* ---- objects.c: single objects. A defect of the source is recorded, and is not an error. */
+
+/* Return `err`. If it is the first error, describe it in c->why as a failure of the store `o`. */
+TC_MUST_USE tc_err copy__check(struct archive_copy *c, struct objstore *o, tc_err err);
+/* The same, for an error with its own text. */
+TC_MUST_USE tc_err copy__fail(struct archive_copy *c, tc_err err, const char *why);
+/* Take the result of reading `what` from the source. Record absence or damage as a defect. */
+TC_MUST_USE tc_err copy__note_read(struct copy_pass *p, const char *what, tc_err err);
+/* Read an object into p->object. `crc` is its expected checksum, or NULL.
+ *   Errors   those of objstore_get */
+TC_MUST_USE tc_err copy__read(struct copy_pass *p, struct objstore *o, const char *key,
+                              const uint32_t *crc);
+/* Store an object in place of any other with its key. */
+TC_MUST_USE tc_err copy__overwrite(struct objstore *o, const char *key, struct tc_slice bytes);
+/* List the target. The following functions take only keys under the last such prefix. */
+TC_MUST_USE tc_err copy__list(struct copy_pass *p, const char *prefix);
+/* Protect the key from pruning, and report whether the target has the object. */
+TC_MUST_USE tc_err copy__has(struct copy_pass *p, const char *key, const uint32_t *crc,
+                             bool *ret_has);
+/* Store p->object in the target. */
+TC_MUST_USE tc_err copy__store(struct copy_pass *p, const char *key);
+/* Copy the object unless the target has it. */
+TC_MUST_USE tc_err copy__object(struct copy_pass *p, const char *key, const uint32_t *crc);
+/* The same, for an object that must not appear before the commit. */
+TC_MUST_USE tc_err copy__staged_object(struct copy_pass *p, const char *key);
+
+/* ---- claim.c */
+
+/* Mark an empty target as a copy of the source, and give it the source's key ring.
+ *   Errors   TC_EEXISTS  it is something else */
+TC_MUST_USE tc_err copy__claim(struct copy_pass *p);
+
+/* ---- groups.c */
+
+/* Copy what each manifest lists, stage the manifests, and compare them with the restore point. */
+TC_MUST_USE tc_err copy__groups(struct copy_pass *p);
+/* Copy the restore plans of backups, and what they list. */
+TC_MUST_USE tc_err copy__plans(struct copy_pass *p);
+/* Compare the target with the restore point, after the commit. */
+TC_MUST_USE tc_err copy__confirm(struct copy_pass *p);
+
+/* ---- commit.c: these return the errors of the target undescribed. */
+
+/* Take over the target from any other pass, and delete what that pass has staged. */
+TC_MUST_USE tc_err copy__begin(struct copy_pass *p);
+/* Stage p->object. */
+TC_MUST_USE tc_err copy__stage(struct copy_pass *p, const char *key);
+/* Errors   TC_EBUSY  another pass has taken over */
+TC_MUST_USE tc_err copy__check_turn(struct copy_pass *p);
+/* Commit the staged objects, and move them into place. */
+TC_MUST_USE tc_err copy__commit(struct copy_pass *p);
+
+#endif

@@ -1,0 +1,100 @@
+/* Reads, verifies and stores single objects. */
+#include "base/crc32c.h"
+#include "objstore/walk.h"
+#include "restore/copy/copy_private.h"
+
+tc_err copy__check(struct archive_copy *c, struct objstore *o, tc_err err) {
+    if (err != TC_OK && c->why.len == 0)
+        tc_buf_printf(&c->why, "cannot %s: %s",
+                      o == c->source ? "read the archive" : "update the copy",
+                      objstore_error_text(o, err));
+    return err;
+}
+
+tc_err copy__fail(struct archive_copy *c, tc_err err, const char *why) {
+    tc_buf_append_str(&c->why, why);
+    return err;
+}
+
+tc_err copy__note_read(struct copy_pass *p, const char *what, tc_err err) {
+    if (err != TC_ENOTFOUND && err != TC_ECORRUPT)
+        return copy__check(p->copy, p->copy->source, err);
+    tc_buf_printf(&p->copy->defects, "%s is %s\n", what,
+                  err == TC_ENOTFOUND ? "missing" : "damaged");
+    return TC_OK;
+}
+
+tc_err copy__read(struct copy_pass *p, struct objstore *o, const char *key, const uint32_t *crc) {
+    if (p->copy->progress)
+        p->copy->progress(p->copy->user, p->groups_done, p->group_count);
+    tc_buf_clear(&p->object);
+    TC_TRY(objstore_get(o, key, &p->object));
+    return crc && tc_crc32c(0, p->object.data, p->object.len) != *crc ? TC_ECORRUPT : TC_OK;
+}
+
+tc_err copy__overwrite(struct objstore *o, const char *key, struct tc_slice bytes) {
+    const tc_err err = objstore_put(o, key, bytes);
+    if (err != TC_EEXISTS)
+        return err;
+    TC_TRY(objstore_remove(o, key));
+    return objstore_put(o, key, bytes);
+}
+
+static tc_err note_present(void *user, const char *key, uint64_t size_bytes) {
+    struct copy_pass *p = user;
+    (void)size_bytes;
+    (void)tc_map_put(&p->present, tc_slice_str(key), p);
+    return TC_OK;
+}
+
+tc_err copy__list(struct copy_pass *p, const char *prefix) {
+    tc_map_deinit(&p->present);
+    p->present = (struct tc_map){0};
+    return copy__check(p->copy, p->copy->target,
+                       objstore_walk(p->copy->target, prefix, note_present, p));
+}
+
+tc_err copy__has(struct copy_pass *p, const char *key, const uint32_t *crc, bool *ret_has) {
+    struct archive_copy *c = p->copy;
+    if (c->prunes)
+        (void)tc_map_put(&p->needed, tc_slice_str(key), p);
+    *ret_has = tc_map_get(&p->present, tc_slice_str(key)) != NULL;
+    const tc_err err = *ret_has && c->verifies ? copy__read(p, c->target, key, crc) : TC_OK;
+    if (err != TC_ECORRUPT)
+        return copy__check(c, c->target, err);
+    *ret_has = false;
+    return TC_OK;
+}
+
+static tc_err count_written(struct copy_pass *p, const char *key, tc_err err) {
+    struct archive_copy *c = p->copy;
+    TC_TRY(copy__check(c, c->target, err));
+    c->objects++;
+    c->bytes += p->object.len;
+    c->repaired += tc_map_get(&p->present, tc_slice_str(key)) != NULL;
+    return TC_OK;
+}
+
+tc_err copy__store(struct copy_pass *p, const char *key) {
+    return count_written(p, key, copy__overwrite(p->copy->target, key, tc_buf_slice(&p->object)));
+}
+
+static tc_err copy_unless_present(struct copy_pass *p, const char *key, const uint32_t *crc,
+                                  bool stages) {
+    bool has = false;
+    TC_TRY(copy__has(p, key, crc, &has));
+    if (has)
+        return TC_OK;
+    const tc_err err = copy__read(p, p->copy->source, key, crc);
+    if (err != TC_OK)
+        return copy__note_read(p, key, err);
+    return stages ? count_written(p, key, copy__stage(p, key)) : copy__store(p, key);
+}
+
+tc_err copy__object(struct copy_pass *p, const char *key, const uint32_t *crc) {
+    return copy_unless_present(p, key, crc, /* stages= */ false);
+}
+
+tc_err copy__staged_object(struct copy_pass *p, const char *key) {
+    return copy_unless_present(p, key, /* crc= */ NULL, /* stages= */ true);
+}

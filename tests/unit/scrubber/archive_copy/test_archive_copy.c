@@ -1,0 +1,285 @@
+/* Copies an archive in which each round adds one entry to each of two groups. */
+#include "base/crc32c.h"
+#include "engine/archive/manifest.h"
+#include "engine/archive/timeline.h"
+#include "env/sim/sim.h"
+#include "restore/copy/copy.h"
+#include "restore/restore_points/restore_points.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define OK(call) assert_int_equal((call), TC_OK)
+
+enum {
+    GROUPS = 2,
+};
+
+struct side {
+    struct sim_fs *disk;
+    struct objstore *store;
+};
+
+static struct side source, target;
+static uint64_t rounds;
+
+static void side_open(struct side *s, uint64_t seed) {
+    s->disk = sim_fs_new(seed);
+    OK(tc_fs_mkdir(sim_fs_fs(s->disk), "a"));
+    OK(objstore_dir_new(sim_fs_fs(s->disk), "a", &s->store));
+}
+
+static int close_both(void **state) {
+    (void)state;
+    objstore_free(source.store);
+    objstore_free(target.store);
+    sim_fs_free(source.disk);
+    sim_fs_free(target.disk);
+    return 0;
+}
+
+/* The copy does not decode segments, so each holds its own key. */
+static const char *segment_key(uint64_t group_id, uint64_t index) {
+    static char key[ARCHIVE_OBJECT_KEY_BYTES];
+    archive_segment_key(group_id, index, index, /* chain= */ index, key);
+    return key;
+}
+
+static void add_entry(uint64_t group_id, uint64_t index) {
+    const char *key = segment_key(group_id, index);
+    struct archive_manifest m = {.group_id = group_id, .sealed = true};
+    const struct archive_segment_ref ref = {.first = index,
+                                            .last = index,
+                                            .chain_before = index - 1,
+                                            .chain_after = index,
+                                            .crc = tc_crc32c(0, key, strlen(key))};
+    if (index > 1)
+        OK(archive_manifest_load(source.store, group_id, &m));
+    OK(objstore_put(source.store, key, tc_slice_str(key)));
+    OK(archive_manifest_add_segment(&m, &ref));
+    OK(archive_manifest_store(source.store, &m));
+    archive_manifest_deinit(&m);
+}
+
+static void add_round(void) {
+    struct archive_position at[GROUPS];
+    rounds++;
+    for (uint64_t i = 0; i < GROUPS; i++) {
+        at[i] = (struct archive_position){.group_id = i + 1, .index = rounds};
+        add_entry(i + 1, rounds);
+    }
+    OK(restore_points_put(source.store, /* ms= */ rounds, &(struct archive_positions){at, GROUPS},
+                          &(struct restore_points_stored){0}));
+}
+
+static tc_err run(struct archive_copy *c) {
+    static uint64_t runs;
+    c->source = source.store;
+    c->target = target.store;
+    c->run_id = ++runs << 8;
+    const tc_err err = archive_copy_run(c);
+    assert_true((err == TC_OK) == (c->why.len == 0));
+    archive_copy_deinit(c);
+    return err;
+}
+
+#define COPY(...) run(&(struct archive_copy){__VA_ARGS__})
+
+/* The target has round 1, and the source has round 2. */
+static int open_both(void **state) {
+    static uint64_t seed;
+    (void)state;
+    rounds = 0;
+    side_open(&source, 1);
+    side_open(&target, ++seed);
+    add_round();
+    OK(COPY(0));
+    add_round();
+    return 0;
+}
+
+static bool target_has(const char *key) {
+    struct tc_buf object = {0};
+    const bool has = objstore_get(target.store, key, &object) == TC_OK &&
+                     tc_slice_eq(tc_buf_slice(&object), tc_slice_str(key));
+    tc_buf_deinit(&object);
+    return has;
+}
+
+/* Return the round that a restore would find. Every manifest must be of that round. */
+static uint64_t restorable_round(void) {
+    uint64_t round = 0;
+    OK(archive_copy_finish(target.store));
+    OK(restore_points_newest(target.store, &round));
+    for (uint64_t group_id = 1; group_id <= GROUPS; group_id++) {
+        struct archive_manifest m = {0};
+        OK(archive_manifest_load(target.store, group_id, &m));
+        assert_int_equal(m.segment_count, round);
+        for (uint64_t index = 1; index <= round; index++)
+            assert_true(target_has(segment_key(group_id, index)));
+        archive_manifest_deinit(&m);
+    }
+    return round;
+}
+
+static void a_power_failure_at_any_step_leaves_one_of_the_two_points(void **state) {
+    uint64_t outcomes[3] = {0};
+    for (uint64_t step = 0, finished = 0; !finished; step++) {
+        open_both(state);
+        sim_fs_crash_after(target.disk, step);
+        finished = COPY(.prunes = true) == TC_OK;
+        sim_fs_crash(target.disk);
+        objstore_free(target.store);
+        OK(objstore_dir_open(sim_fs_fs(target.disk), "a", /* seed= */ 1, &target.store));
+        if (step % 2 == 0 || finished) { /* otherwise the next run cleans up */
+            const uint64_t round = restorable_round();
+            assert_in_range(round, 1 + finished, 2);
+            outcomes[round]++;
+        }
+        add_round();
+        OK(COPY(0));
+        assert_int_equal(restorable_round(), 3);
+        close_both(state);
+    }
+    assert_true(outcomes[1] > 1 && outcomes[2] > 1);
+}
+
+static void only_new_objects_are_copied(void **state) {
+    (void)state;
+    struct archive_copy c = {0};
+    while (rounds < 520) /* the manifests get sealed runs */
+        add_round();
+    OK(COPY(.prunes = true));
+    add_round();
+    OK(run(&c));
+    assert_int_equal(c.objects, 2 * GROUPS);
+    assert_int_equal(restorable_round(), rounds);
+}
+
+static void a_missing_object_leaves_the_previous_point(void **state) {
+    (void)state;
+    OK(objstore_remove(source.store, segment_key(2, 2)));
+    assert_int_equal(COPY(.prunes = true, .allows_partial = true), TC_ECORRUPT);
+    assert_int_equal(restorable_round(), 1);
+}
+
+static void an_ended_group_keeps_its_newer_manifest(void **state) {
+    (void)state;
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    uint64_t bytes = 0;
+    add_entry(9, 1);
+    add_entry(9, 2);
+    OK(COPY(0));
+    add_round();
+    archive_manifest_key(9, 2, key);
+    OK(objstore_remove(source.store, key));
+    assert_int_equal(COPY(0), TC_ECORRUPT);
+    assert_int_equal(restorable_round(), 2);
+    assert_int_equal(COPY(.prunes = true, .allows_partial = true), TC_ECORRUPT);
+    assert_int_equal(restorable_round(), 3);
+    OK(objstore_head(target.store, key, &bytes));
+}
+
+static void a_target_with_other_files_is_left_alone(void **state) {
+    (void)state;
+    objstore_free(target.store);
+    sim_fs_free(target.disk);
+    side_open(&target, 1);
+    OK(objstore_put(target.store, "backups/home.tar", TC_SLICE_LIT("backups/home.tar")));
+    assert_int_equal(COPY(.prunes = true), TC_EEXISTS);
+    assert_true(target_has("backups/home.tar"));
+}
+
+static void a_missing_manifest_leaves_the_previous_point(void **state) {
+    (void)state;
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    for (uint64_t version = 2; version > 0; version--) {
+        archive_manifest_key(2, version, key);
+        OK(objstore_remove(source.store, key));
+        assert_int_equal(COPY(.prunes = true, .allows_partial = true), TC_ECORRUPT);
+        assert_int_equal(restorable_round(), 1);
+    }
+}
+
+static void the_copy_keeps_what_the_source_has_lost(void **state) {
+    (void)state;
+    OK(objstore_remove(source.store, segment_key(1, 1)));
+    OK(COPY(.prunes = true, .verifies = true));
+    assert_int_equal(restorable_round(), 2);
+}
+
+static void verification_repairs_the_copy(void **state) {
+    (void)state;
+    struct archive_copy c = {.verifies = true};
+    OK(objstore_remove(target.store, segment_key(1, 1)));
+    OK(objstore_put(target.store, segment_key(1, 1), TC_SLICE_LIT("other bytes")));
+    OK(run(&c));
+    assert_int_equal(c.repaired, 1);
+    assert_int_equal(restorable_round(), 2);
+}
+
+static void only_pruning_deletes_a_group(void **state) {
+    (void)state;
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    add_entry(9, 1);
+    OK(COPY(0));
+    archive_manifest_key(9, 1, key);
+    OK(objstore_remove(source.store, key));
+    OK(COPY(0));
+    assert_true(target_has(segment_key(9, 1)));
+    OK(COPY(.prunes = true));
+    assert_false(target_has(segment_key(9, 1)));
+    assert_int_equal(restorable_round(), 2);
+}
+
+static void only_a_copy_of_this_source_is_changed(void **state) {
+    (void)state;
+    struct objstore *const stores[] = {source.store, target.store};
+    for (size_t i = 0; i < 2; i++) {
+        OK(archive_timeline_begin(stores[i], 7));
+        assert_int_equal(COPY(0), TC_EEXISTS);
+        OK(objstore_remove(stores[i], ARCHIVE_TIMELINE_KEY));
+    }
+    OK(objstore_put(target.store, "identity/owner", TC_SLICE_LIT("one cluster")));
+    OK(objstore_put(source.store, "identity/owner", TC_SLICE_LIT("another cluster")));
+    assert_int_equal(COPY(0), TC_EEXISTS);
+    assert_int_equal(restorable_round(), 1);
+    struct archive_copy backward = {.source = target.store, .target = source.store};
+    assert_int_equal(archive_copy_run(&backward), TC_EEXISTS);
+    archive_copy_deinit(&backward);
+}
+
+static void overtake_once(void *user, uint64_t done, uint64_t total) {
+    (void)user, (void)total;
+    if (done < GROUPS || rounds > 2)
+        return;
+    add_round();
+    OK(COPY(0));
+}
+
+static void an_overtaken_run_commits_nothing(void **state) {
+    (void)state;
+    assert_int_equal(COPY(.prunes = true, .progress = overtake_once), TC_EBUSY);
+    assert_int_equal(restorable_round(), 3);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, open_both, close_both)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_power_failure_at_any_step_leaves_one_of_the_two_points),
+        TEST(only_new_objects_are_copied),
+        TEST(a_missing_object_leaves_the_previous_point),
+        TEST(a_missing_manifest_leaves_the_previous_point),
+        TEST(the_copy_keeps_what_the_source_has_lost),
+        TEST(an_ended_group_keeps_its_newer_manifest),
+        TEST(a_target_with_other_files_is_left_alone),
+        TEST(verification_repairs_the_copy),
+        TEST(only_pruning_deletes_a_group),
+        TEST(only_a_copy_of_this_source_is_changed),
+        TEST(an_overtaken_run_commits_nothing),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
