@@ -1,33 +1,60 @@
-"""A cluster that has lost its entire archive rebuilds it from the replicas (docs/runbooks/archive-down.md)."""
+"""A cluster that has lost its entire archive rebuilds it from the replicas, by the steps in docs/runbooks/archive-down.md alone."""
 import shutil
-import subprocess
 
-from conftest import BIN, connectable, make_table, start, wait_for
-from test_archive_owner import QUICK, keys_of, write
+import pytest
 
-ARCHIVE_USERS = ("archiver-a", "scrubber-a", "backup-a", "streams-a")
+from conftest import make_table, start, wait_for
+from test_archive_owner import QUICK, keys_of, wait_for_restore_point, why_not_ready, write
 
 
-def test_a_trimmed_group_is_backed_up_again(request):
-    for cluster in start(request, env=QUICK | {"TERCET_CHECKPOINT_INTERVAL_MS": "1s"}):
-        db, keys = cluster.client(), {str(n) for n in range(300)}
-        write(db, make_table(db, "things"), keys)
-        wait_for("the log is trimmed", 90, lambda c=cluster: all(r["base"] > 200 for _, r in c.replicas("things")))
+def restart_archiver(cluster, resets):
+    cluster.one("stop", "archiver-a")
+    cluster.env["TERCET_RESET_LOST_ARCHIVE"] = str(resets).lower()
+    cluster.one("start", "archiver-a")
+    cluster.wait_until_listening("archiver-a")
 
-        cluster.kill(*ARCHIVE_USERS)
-        shutil.rmtree(cluster.data / "archive")
-        (cluster.data / "archive").mkdir()
-        for node in ARCHIVE_USERS:
-            subprocess.run([BIN / "tercet", "local", "start", node, "--data", cluster.data], env=cluster.env | {"TERCET_BEGIN_ANEW": "true"}, check=True)
-        write(db, "things", ["later"])
-        wait_for("the archiver and the scrubber to listen", 60,
-                 lambda c=cluster: all(connectable(d["rpc_port"]) for d in c.ps() if d["node"] in ("archiver-a", "scrubber-a")))
-        cluster.scrub()  # stores the snapshots
-        assert cluster.scrub()[0] == 0
 
-        arn = db.create_backup(TableName="things", BackupName="new")["BackupDetails"]["BackupArn"]
-        wait_for("the backup is available", 60,
-                 lambda d=db, a=arn: d.describe_backup(BackupArn=a)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
-        db.restore_table_from_backup(BackupArn=arn, TargetTableName="copy")
-        db.get_waiter("table_exists").wait(TableName="copy", WaiterConfig={"Delay": 1, "MaxAttempts": 60})
-        assert keys_of(db, "copy") == keys | {"later"}
+def back_up(db, table):
+    arn = db.create_backup(TableName=table, BackupName="new")["BackupDetails"]["BackupArn"]
+    wait_for("the backup is available", 60,
+             lambda: db.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
+    return arn
+
+
+def restored_keys(db, arn, table):
+    db.restore_table_from_backup(BackupArn=arn, TargetTableName=table)
+    db.get_waiter("table_exists").wait(TableName=table, WaiterConfig={"Delay": 1, "MaxAttempts": 60})
+    return keys_of(db, table)
+
+
+@pytest.fixture
+def trimming(request):
+    yield from start(request, env=QUICK | {"TERCET_CHECKPOINT_INTERVAL_MS": "1s"})
+
+
+def test_trimmed_groups_and_children_of_a_split_are_backed_up_again(trimming):
+    cluster, db, keys = trimming, trimming.client(), {str(n) for n in range(700)}
+    tables = [make_table(db, "whole"), make_table(db, "divided")]
+    cluster.tercet("split", str(cluster.replicas("divided")[0][1]["gid"]), "--data", cluster.data)
+    for table in tables:
+        write(db, table, keys)
+    old_backup = back_up(db, "divided")
+    assert cluster.scrub()[0] == 0  # the scrubber has read the bundles
+    wait_for("the logs are trimmed", 90, lambda: all(r["base"] > 200 for t in tables for _, r in cluster.replicas(t)))
+
+    cluster.one("stop", "archiver-a")
+    shutil.move(cluster.data / "archive", cluster.data / "lost")
+    cluster.one("start", "archiver-a")
+    cluster.wait_until_listening("archiver-a")
+    for table in tables:
+        write(db, table, ["later"])
+    wait_for("the archiver to reject the empty archive", 60, lambda: "storage nodes know" in why_not_ready(cluster, "archiver-a"))
+
+    restart_archiver(cluster, resets=True)
+    db.delete_backup(BackupArn=old_backup)
+    assert any(cluster.scrub()[0] == 0 for _ in range(3)), cluster.tercet("scrub", "--data", cluster.data, check=False).stdout
+    restart_archiver(cluster, resets=False)
+    for table in tables:
+        assert restored_keys(db, back_up(db, table), f"{table}-copy") == keys | {"later"}
+    wait_for_restore_point(cluster.data / "archive")
+    cluster.tercet("archive", "copy", f"dir:{cluster.data}/archive", f"dir:{cluster.data}/copy", "--data", cluster.data)

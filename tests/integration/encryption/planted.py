@@ -20,6 +20,7 @@ MARK = "_a_marked_value_"  # the values share it, which makes the search faster
 KINDS = ("partition key", "sort key", "index key", "attribute name", "value", "binary", "transaction", "statement", "deleted",
          "imported", "tag")
 TABLES = ("planted", "planted/global", "planted/local", "restored", "imported")
+ARCHIVE_USERS = ("archiver-a", "scrubber-a", "backup-a", "streams-a")
 # Small tables get snapshots and checkpoints, and the archive follows closely.
 EAGER = {"TERCET_BUNDLE_AGE_MS": "200ms", "TERCET_MOMENT_INTERVAL_MS": "300ms", "TERCET_SNAPSHOT_BYTES": "1",
          "TERCET_CHECKPOINT_INTERVAL_MS": "1s"}

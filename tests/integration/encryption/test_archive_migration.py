@@ -4,9 +4,8 @@ import os
 import pytest
 
 from conftest import Cluster, free_base, start, wait_for
-from planted import EAGER, KINDS, files_of, plain_objects, plant, search
+from planted import ARCHIVE_USERS, EAGER, KINDS, files_of, plain_objects, plant, search
 from s3.mock_s3 import KEY_ID, SECRET, MockS3
-from test_archive_lost import ARCHIVE_USERS
 from test_encryption_guide import summary
 from test_planted import new_key
 from test_released import COMMITS, check_backups, content, unpack

@@ -10,8 +10,7 @@ import boto3
 import pytest
 
 from conftest import REGION, Cluster, file_sizes, start, wait_for
-from planted import EAGER, TABLES, catching_files, files_of, plain_objects, plant, scratch_files, search, wait_until_active
-from test_archive_lost import ARCHIVE_USERS
+from planted import ARCHIVE_USERS, EAGER, TABLES, catching_files, files_of, plain_objects, plant, scratch_files, search, wait_until_active
 from test_archive_owner import wait_for_restore_point, why_not_ready
 from test_released import content
 

@@ -1,7 +1,8 @@
-/* Lost disks, handled as docs/runbooks/lost-quorum.md and lost-everything.md describe. */
+/* Lost zones and disks, handled as the pages in docs/runbooks describe. */
 #include "base/minmax.h"
 #include "base/probe.h"
 #include "sim/suite/lifetime/act_triggers.h"
+#include "sim/suite/lifetime/object_store.h"
 #include "sim/suite/lifetime/world.h"
 
 #include <inttypes.h>
@@ -50,6 +51,23 @@ static void check_tables(void) {
         life_check_table(life.tables[i]);
     life_check_backup_list();
     life_check_identities();
+}
+
+/* Tables are created, changed and deleted while a zone's storage node is down, at times for days.
+ */
+void life_act_lose_zone(void) {
+    static void (*const actions[])(void) = {life_act_create_table,  life_act_delete_table,
+                                            life_act_change_index,  life_act_transact,
+                                            life_act_create_backup, life_act_restore_backup};
+    prepare_disaster();
+    life_stop(life_storage_node(life_below(3)));
+    for (uint32_t n = 2 + life_below(3); n > 0 && life_ok(); n--)
+        actions[life_below(sizeof actions / sizeof *actions)]();
+    if (life_one_in(3) && !life.suite->swarm.streams) /* their records would expire unread */
+        life_skip(3 * LIFE_DAY_MS);
+    life_heal();
+    life_await_healing();
+    check_tables();
 }
 
 void life_lose_other_disks(size_t survivor) {
@@ -162,11 +180,14 @@ void life_await_archive(void) {
 }
 
 /* Only the storage nodes, replicators and autoadmin are stopped; the archiver and all others keep
- * running. */
+ * running, unless the archive is lost too. */
 void life_act_restore_cluster(void) {
     prepare_disaster();
     const uint64_t written_ms = life_now_ms();
+    const bool uses_copy = life_action_is_enabled(life_act_copy_archive);
     life_await_archive();
+    if (uses_copy)
+        life_copy_archive();
     for (uint32_t n = life_below(4); n > 0; n--) {
         life_act_write();
         life_act_transact();
@@ -178,6 +199,11 @@ void life_act_restore_cluster(void) {
     uint64_t safe_ms = life_now_ms() - ARCHIVE_LAG_MS;
     if (may_have_backlog()) /* from the writes after the wait */
         safe_ms = min_u64(safe_ms, max_u64(written_ms, restore_point_ms()));
+    if (uses_copy) {
+        life_try_copy_archive();
+        life_switch_to_copy();
+        safe_ms = written_ms;
+    }
     life_lose_all_disks();
     life_sleep_ms(QUIET_MS);
     life_skip(LIFE_HOUR_MS / 4);

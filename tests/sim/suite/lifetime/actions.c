@@ -37,6 +37,9 @@ static const struct action {
     {"restart daemons", 4, 55, life_act_restart},
     {"object store outage", 2, 45, life_act_outage},
     {"roll back a disk", 2, 60, life_act_roll_back_disk},
+    {"lose a zone", 2, 40, life_act_lose_zone},
+    {"copy the archive", 2, 50, life_act_copy_archive},
+    {"lose the archive", 2, 50, life_act_lose_archive},
     {"recover", 1, 30, life_act_recover},
     {"restore the cluster", 2, 30, life_act_restore_cluster},
     /* The remaining actions need a second region. */

@@ -9,7 +9,14 @@ struct archive_store {
     struct objstore *dir;
     struct objstore *s3;   /* NULL until the first failure */
     struct objstore *last; /* the one that got the last request */
+    bool is_copy;
 };
+
+static uint32_t copy_changes_left = UINT32_MAX;
+
+void life_interrupt_copy_after(uint32_t changes) {
+    copy_changes_left = changes;
+}
 
 static struct archive_store *archive_of(struct objstore *o) {
     return TC_CONTAINER(o, struct archive_store, store);
@@ -23,7 +30,17 @@ static struct objstore *choose_store(struct objstore *o) {
     return a->last;
 }
 
+static tc_err count_change(struct objstore *o) {
+    if (!archive_of(o)->is_copy)
+        return TC_OK;
+    if (copy_changes_left == 0)
+        return TC_EIO;
+    copy_changes_left--;
+    return TC_OK;
+}
+
 static tc_err put_object(struct objstore *o, const char *key, struct tc_slice bytes) {
+    TC_TRY(count_change(o));
     return objstore_put(choose_store(o), key, bytes);
 }
 
@@ -46,6 +63,7 @@ static tc_err list_objects(struct objstore *o, const char *prefix, const char *a
 }
 
 static tc_err remove_object(struct objstore *o, const char *key) {
+    TC_TRY(count_change(o));
     return objstore_remove(choose_store(o), key);
 }
 
@@ -95,6 +113,7 @@ tc_err __wrap_objstore_dir_open(struct tc_fs *fs, const char *dir, uint64_t seed
     struct archive_store *a = calloc(1, sizeof *a);
     TC_ASSERT(a != NULL);
     *a = (struct archive_store){.store = {&ops}, .dir = *ret_store, .last = *ret_store};
+    a->is_copy = strcmp(dir, LIFE_COPY_DIRECTORY) == 0;
     *ret_store = &a->store;
     return TC_OK;
 }

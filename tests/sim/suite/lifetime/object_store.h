@@ -23,6 +23,24 @@ void life_job_begin(void);
  * has returned a permanent error, and the job does not blame its input. */
 bool life_job_was_refused(const struct life_call *c);
 
+/* ---- archive_store.c */
+
+#define LIFE_COPY_DIRECTORY "archive-copy"
+
+/* Let this many further puts and removals in the archive's copy succeed, and fail the others. */
+void life_interrupt_copy_after(uint32_t changes);
+
+/* ---- act_archive.c */
+
+void life_act_copy_archive(void);
+void life_act_lose_archive(void);
+/* Run `tercet archive copy`, which must succeed. */
+void life_copy_archive(void);
+/* Run it again, and usually interrupt it. */
+void life_try_copy_archive(void);
+/* Lose the archive, and put its copy in its place. */
+void life_switch_to_copy(void);
+
 /* ---- bucket.c */
 
 void life_bucket_serve(const struct s3_request *req, struct s3_response *response);

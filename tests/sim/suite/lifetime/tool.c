@@ -24,6 +24,13 @@ const char *life_tool_cluster(void) {
     return options;
 }
 
+const char *life_tool_scrubber(void) {
+    static char address[32];
+    snprintf(address, sizeof address, "127.0.0.1:%u",
+             wire_port(life.suite, suite_proc_find(life.suite, "scrubber-a")->id, 0));
+    return address;
+}
+
 static void set_arguments(const char *line) {
     tc_buf_clear(&tool->args);
     tool->arg_count = 0;

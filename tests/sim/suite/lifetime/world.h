@@ -91,6 +91,7 @@ int life_tool(struct tc_buf *ret_output, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 /* The options with which the command finds the cluster. */
 const char *life_tool_cluster(void);
+const char *life_tool_scrubber(void);
 
 /* ---- check.c */
 
@@ -260,6 +261,7 @@ void life_check_identities(void);
 
 /* ---- act_disasters.c */
 
+void life_act_lose_zone(void);
 void life_act_recover(void);
 void life_act_restore_cluster(void);
 /* Return true if every group has three replicas. */

@@ -1,0 +1,95 @@
+"""Restores from copies that are made while the cluster runs (docs/operating/off-site-copy.md)."""
+import concurrent.futures
+import re
+import shutil
+import threading
+import time
+
+import pytest
+
+from conftest import Cluster, file_sizes, free_base, make_table, start
+from test_archive_lost import back_up, restored_keys
+from test_archive_owner import QUICK, keys_of, wait_for_restore_point
+from test_disaster import complete_ms
+from test_restore_missing import restore, transfer
+
+
+@pytest.fixture(scope="module")
+def bank(request):
+    for cluster in start(request, env=QUICK):
+        for table in ("debits", "credits"):
+            make_table(cluster.client(), table)
+        transfer(cluster.client(), "first-transfer")
+        cluster.settle()
+        yield cluster
+
+
+@pytest.fixture
+def elsewhere(bank, tmp_path):
+    """A cluster that has never run."""
+    other = Cluster(tmp_path, free_base(), bank.env)
+    yield other
+    other.discard()
+
+
+def copy(bank, other, *args):
+    return bank.tercet("archive", "copy", f"dir:{bank.data}/archive", f"dir:{other.data}/archive", "--data", bank.data, *args, check=False)
+
+
+def transfer_until(db, stop):
+    acknowledged = {}
+    while not stop.wait(0.02):
+        key = str(len(acknowledged))
+        transfer(db, key)
+        acknowledged[key] = time.time() * 1000
+    return acknowledged
+
+
+def test_a_copy_has_whole_transactions_and_the_backups(bank, elsewhere):
+    db, stop = bank.client(), threading.Event()
+    backed_up, arn = keys_of(db, "debits"), back_up(db, "debits")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        writer = pool.submit(transfer_until, db, stop)
+        try:
+            wait_for_restore_point(bank.data / "archive")
+            runs = [copy(bank, elsewhere)]
+            bank.tercet("split", str(bank.replicas("credits")[0][1]["gid"]), "--data", bank.data)
+            bank.scrub()
+            wait_for_restore_point(bank.data / "archive")
+            runs.append(copy(bank, elsewhere, "--prune", "--verify"))
+        finally:
+            stop.set()
+    assert [r.returncode for r in runs] == [0, 0], runs
+    assert not any(b"debits" in path.read_bytes() for path in file_sizes(elsewhere.data / "archive"))
+
+    done = restore(elsewhere)
+    assert done.returncode == 0 and complete_ms(done.stdout) == complete_ms(runs[1].stdout), done
+    elsewhere.up()
+    restored = elsewhere.client()
+    promised = {key for key, ms in writer.result().items() if ms < complete_ms(done.stdout)}
+    assert promised and promised <= keys_of(restored, "debits") == keys_of(restored, "credits")
+    assert restored_keys(restored, arn, "from-backup") == backed_up
+    refused = copy(bank, elsewhere)
+    assert refused.returncode == 1 and "the target is the archive of a cluster" in refused.stderr
+
+
+@pytest.mark.parametrize("remedy", ["--until", "--allow-partial"])
+def test_a_restore_point_that_is_newer_than_the_logs_is_rejected(bank, elsewhere, remedy):
+    """A tool that copies in key order reads the restore point last."""
+    transfer(bank.client(), "copied")
+    wait_for_restore_point(bank.data / "archive")
+    bank.one("stop", "scrubber-a")
+    bank.one("stop", "archiver-a")
+    shutil.copytree(bank.data / "archive", elsewhere.data / "archive")
+    bank.up()
+    transfer(bank.client(), f"not copied before {remedy}")
+    wait_for_restore_point(bank.data / "archive")
+    bank.one("stop", "scrubber-a")
+    shutil.copytree(bank.data / "archive/moments", elsewhere.data / "archive/moments", dirs_exist_ok=True)
+    bank.up()
+
+    refused = restore(elsewhere)
+    assert refused.returncode == 1 and "of debits is incomplete" in refused.stderr, refused
+    done = restore(elsewhere, remedy, *re.findall(f"{remedy} '(.*)'", refused.stderr))
+    assert done.returncode == 0, done.stderr
+    assert ("Complete up to" if remedy == "--until" else "Not complete") in done.stdout
