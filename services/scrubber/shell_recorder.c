@@ -117,7 +117,7 @@ static void warn_not_recorded(struct recorder *m, struct tc_slice why) {
                 TC_SLICE_ARGS(why));
 }
 
-/* Once any node has the format level in force, all nodes report their positions. */
+/* Once any node has reached the format level, all nodes report their positions. */
 static tc_err merge_positions(const struct scrub_nodes *nodes, struct archive_positions *ret) {
     struct tc_buf reported = {0};
     bool is_in_force = false;

@@ -1,7 +1,7 @@
 /* Replaces the target's bundles, manifests and restore point together.
  *
  * A newer manifest may have been trimmed past the target's restore point, so none may appear alone.
- * They are staged, and one object then commits them. Whoever finds that object moves them into
+ * They are staged, and one object then commits them. Any process that finds it moves them into
  * place, which can be repeated. */
 #include "objstore/walk.h"
 #include "restore/copy/copy_private.h"
