@@ -12,7 +12,8 @@ static void print_warnings(const struct plan *p) {
         fprintf(stderr,
                 "tercet init: warning: there are no S3 credentials, so the daemons that use the "
                 "archive\ncannot start. Run this command again with --s3-credentials FILE, "
-                "unless you set TERCET_S3_KEY_ID\nand TERCET_S3_SECRET for those services.\n\n");
+                "unless the environment of those\nservices provides a key or a role "
+                "(docs/operating/object-storage.md).\n\n");
     if (!plan_is_s3(p->archive))
         fprintf(stderr,
                 "tercet init: warning: the archive is a directory on %s. Archiving, scrubbing, "

@@ -1,2 +1,3 @@
-tc_library(objstore LINK sigv4 base curl expat)
+find_package(Threads REQUIRED)
+tc_library(objstore LINK sigv4 crypto core_json base curl expat Threads::Threads)
 add_subdirectory(encrypted)

@@ -1,10 +1,15 @@
 #include "objstore/credentials.h"
 
-#include "base/buf.h"
+#include "crypto/secret.h"
+#include "objstore/role.h"
 
 #include <stdio.h>
 
 #define RELOAD_INTERVAL_NS UINT64_C(1000000000)
+
+/* The environment names one role for the process. With one cache, a store that is opened during an
+ * outage of the provider has a key too. */
+static struct objstore_role process_role = ROLE_INITIALIZER;
 
 /* ---- parsing */
 
@@ -69,44 +74,50 @@ bool objstore_credentials_parse(struct tc_slice text, const char *profile,
 
 /* ---- the file */
 
-static tc_err read_file(const struct objstore_credentials *c, struct archive_key *ret) {
+tc_err role__read_file(struct tc_fs *fs, const char *path, struct tc_buf *ret_text) {
     struct tc_file *f = NULL;
-    struct tc_buf text = {0};
     uint64_t size = 0;
-    TC_TRY(tc_fs_open(c->fs, c->file, TC_FS_READ_ONLY, &f));
+    TC_TRY(tc_fs_open(fs, path, TC_FS_READ_ONLY, &f));
     tc_err err = tc_file_size(f, &size);
     if (err == TC_OK && size > OBJSTORE_CREDENTIALS_FILE_BYTES_MAX)
         err = TC_EINVAL;
     if (err == TC_OK && size > 0)
-        err = tc_file_read_at(f, 0, tc_buf_extend(&text, (size_t)size), (size_t)size);
+        err = tc_file_read_at(f, 0, tc_buf_extend(ret_text, (size_t)size), (size_t)size);
     tc_file_close(f);
-    if (err == TC_OK && !objstore_credentials_parse(tc_buf_slice(&text), c->profile, ret))
-        err = TC_ENOTFOUND;
-    if (text.len > 0)
-        explicit_bzero(text.data, text.len);
-    tc_buf_deinit(&text);
     return err;
 }
 
 /* If the file is partly written or briefly missing, the previous key is kept. */
-bool objstore_credentials_reload(struct objstore_credentials *c) {
-    struct archive_key k = {0};
-    if (!c->file[0])
-        return false;
+static tc_err read_profile(struct objstore_credentials *c) {
+    struct tc_buf text = {0};
     c->read_ns = tc_clock_mono_ns(c->clock);
-    bool changed = read_file(c, &k) == TC_OK &&
-                   (strcmp(k.id, c->key.id) != 0 || strcmp(k.secret, c->key.secret) != 0 ||
-                    strcmp(k.token, c->key.token) != 0);
-    if (changed)
-        c->key = k;
-    explicit_bzero(&k, sizeof k);
+    tc_err err = role__read_file(c->fs, c->file, &text);
+    if (err == TC_OK && !objstore_credentials_parse(tc_buf_slice(&text), c->profile, &c->key))
+        err = TC_ENOTFOUND;
+    crypto_wipe_buf(&text);
+    return err;
+}
+
+/* ---- renewal */
+
+bool objstore_credentials_reload(struct objstore_credentials *c) {
+    struct archive_key old = c->key;
+    if (c->role)
+        TC_IGNORE(role__update(c, /* rejected= */ true));
+    else if (c->file[0])
+        TC_IGNORE(read_profile(c));
+    bool changed = strcmp(old.id, c->key.id) != 0 || strcmp(old.secret, c->key.secret) != 0 ||
+                   strcmp(old.token, c->key.token) != 0;
+    explicit_bzero(&old, sizeof old);
     return changed;
 }
 
-const struct archive_key *objstore_credentials_current(struct objstore_credentials *c) {
+tc_err objstore_credentials_refresh(struct objstore_credentials *c) {
+    if (c->role)
+        return role__update(c, /* rejected= */ false);
     if (c->file[0] && tc_clock_mono_ns(c->clock) - c->read_ns >= RELOAD_INTERVAL_NS)
-        (void)objstore_credentials_reload(c);
-    return &c->key;
+        TC_IGNORE(read_profile(c));
+    return TC_OK;
 }
 
 void objstore_credentials_wipe(struct objstore_credentials *c) {
@@ -119,9 +130,9 @@ static bool is_set(const char *text) {
     return text != NULL && text[0] != 0;
 }
 
-static const char *get_variable(const struct objstore_credentials_config *config,
-                                const char *name) {
-    return config->variable ? config->variable(name) : NULL;
+const char *role__variable(const struct objstore_credentials *c, const char *name) {
+    const char *value = c->variable ? c->variable(name) : NULL;
+    return value ? value : "";
 }
 
 static bool copy_string(const char *from, char *to, size_t cap) {
@@ -140,24 +151,27 @@ static tc_err from_file(struct objstore_credentials *c, const char *file, const 
     if (!copy_string(file, c->file, sizeof c->file) ||
         !copy_string(is_set(profile) ? profile : "default", c->profile, sizeof c->profile))
         return TC_EINVAL;
-    c->read_ns = tc_clock_mono_ns(c->clock);
-    return read_file(c, &c->key);
+    return read_profile(c);
 }
 
 tc_err objstore_credentials_find(const struct objstore_credentials_config *config,
                                  struct objstore_credentials *ret) {
-    *ret = (struct objstore_credentials){.fs = config->fs, .clock = config->clock};
-    const char *id = get_variable(config, "AWS_ACCESS_KEY_ID");
-    const char *secret = get_variable(config, "AWS_SECRET_ACCESS_KEY");
-    const char *file = get_variable(config, "AWS_SHARED_CREDENTIALS_FILE");
+    *ret = (struct objstore_credentials){
+        .fs = config->fs, .clock = config->clock, .variable = config->variable};
+    const char *id = role__variable(ret, "AWS_ACCESS_KEY_ID");
+    const char *secret = role__variable(ret, "AWS_SECRET_ACCESS_KEY");
+    const char *file = role__variable(ret, "AWS_SHARED_CREDENTIALS_FILE");
     if (is_set(config->file))
         return from_file(ret, config->file, config->profile);
     if (is_set(config->key_id) && is_set(config->secret))
         return set_fixed_key(&ret->key, config->key_id, config->secret,
-                             get_variable(config, "TERCET_S3_SESSION_TOKEN"));
+                             role__variable(ret, "TERCET_S3_SESSION_TOKEN"));
     if (is_set(id) && is_set(secret))
-        return set_fixed_key(&ret->key, id, secret, get_variable(config, "AWS_SESSION_TOKEN"));
+        return set_fixed_key(&ret->key, id, secret, role__variable(ret, "AWS_SESSION_TOKEN"));
     if (is_set(file))
-        return from_file(ret, file, get_variable(config, "AWS_PROFILE"));
-    return TC_EINVAL;
+        return from_file(ret, file, role__variable(ret, "AWS_PROFILE"));
+    if (role__kind(ret) == ROLE_NONE)
+        return TC_EINVAL;
+    ret->role = &process_role;
+    return TC_OK;
 }

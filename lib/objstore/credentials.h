@@ -1,14 +1,16 @@
-/* S3 credentials: finds the key that signs requests.
+/* AWS credentials: finds the key that signs requests to S3 and KMS.
  *
  * The first of these sources that is set is used:
  *   1. credentials=FILE in the archive's URL, with profile=NAME
  *   2. TERCET_S3_KEY_ID, TERCET_S3_SECRET and, for a session, TERCET_S3_SESSION_TOKEN
  *   3. AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN
  *   4. the file AWS_SHARED_CREDENTIALS_FILE, profile AWS_PROFILE
+ *   5. a role, for the web identity in AWS_WEB_IDENTITY_TOKEN_FILE
+ *   6. a role, from AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or AWS_CONTAINER_CREDENTIALS_FULL_URI
  * A file has the format of ~/.aws/credentials: a [profile] line, then aws_access_key_id,
  * aws_secret_access_key, aws_session_token. The file in use is reloaded once a second, so that an
- * external tool can renew a role's credentials. This module never fetches credentials over the
- * network.
+ * external tool can renew it. A role's key is fetched at its first use, is shared by the whole
+ * process, and is renewed before it expires. No instance metadata service is ever contacted.
  *
  * The struct holds secrets, which objstore_credentials_wipe overwrites. It is not thread-safe.
  */
@@ -23,6 +25,7 @@ enum {
     OBJSTORE_TOKEN_BYTES_MAX = 4096,
     OBJSTORE_PROFILE_BYTES_MAX = 64,
     OBJSTORE_CREDENTIALS_FILE_BYTES_MAX = 256 * 1024,
+    OBJSTORE_CREDENTIALS_WHY_BYTES = 768,
 };
 
 struct archive_key {
@@ -38,6 +41,9 @@ struct objstore_credentials {
     char file[TC_FS_PATH_MAX]; /* empty if the key is not from a file */
     char profile[OBJSTORE_PROFILE_BYTES_MAX];
     uint64_t read_ns;
+    const char *(*variable)(const char *name);
+    struct objstore_role *role; /* NULL if the key is not that of a role */
+    char why[OBJSTORE_CREDENTIALS_WHY_BYTES];
 };
 
 struct objstore_credentials_config {
@@ -50,14 +56,17 @@ struct objstore_credentials_config {
     const char *(*variable)(const char *name); /* reads the environment; may be NULL */
 };
 
-/* Find the credentials.
+/* Choose the source, without using the network.
  *   Errors   TC_EINVAL  no source is set, or a value is too long
  *            TC_ENOTFOUND, TC_EIO  the file cannot be read, or lacks the profile */
 TC_MUST_USE tc_err objstore_credentials_find(const struct objstore_credentials_config *config,
                                              struct objstore_credentials *ret);
-/* Return the current key, after reloading the file if that is due. */
-const struct archive_key *objstore_credentials_current(struct objstore_credentials *c);
-/* Reload the file immediately. Return true if the key has changed. */
+/* Bring c->key up to date before it signs a request. This may block for one HTTP call. It fails
+ * only if a role has no valid key, and c->why then has the cause.
+ *   Errors   TC_EAUTH  the role is misconfigured or denied, and has never worked
+ *            TC_EUNAVAILABLE  a later call may succeed */
+TC_MUST_USE tc_err objstore_credentials_refresh(struct objstore_credentials *c);
+/* Look for a new key after a server has rejected c->key. Return true if the key has changed. */
 bool objstore_credentials_reload(struct objstore_credentials *c);
 void objstore_credentials_wipe(struct objstore_credentials *c);
 

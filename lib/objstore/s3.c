@@ -299,7 +299,8 @@ static bool apply_config(struct objstore_s3 *s, const struct objstore_s3_config 
                 copy_string(s->ca_file, sizeof s->ca_file, c->ca_file);
     s->shared = c->shared;
     if (!fits || !s3__text_ok(s, s->prefix) || !objstore_key_ok(s->bucket) ||
-        strchr(s->bucket, '/') || !*s->region || !*c->credentials->key.id)
+        strchr(s->bucket, '/') || !*s->region ||
+        (!*c->credentials->key.id && !c->credentials->role))
         return false;
     s->credentials = *c->credentials;
     s->virtual_host = c->virtual_host;

@@ -110,9 +110,9 @@ TC_MUST_USE tc_err s3__list(struct objstore *o, const char *prefix, const char *
 /* ---- s3_http.c */
 
 /* Make one attempt, of at most timeout_ms. Clears response->body first, and sets s->why on failure.
- *   Errors   TC_EUNAVAILABLE  no connection, so the request had no effect
+ *   Errors   TC_EUNAVAILABLE  no connection or no credentials, so the request had no effect
  *            TC_ECLOSED, TC_ETIMEOUT  the outcome is unknown
- *            TC_EAUTH  the server's certificate is not trusted
+ *            TC_EAUTH  the server's certificate is not trusted, or the role is denied
  *            TC_ELIMIT  the response is too long */
 TC_MUST_USE tc_err s3__exchange(struct objstore_s3 *s, const struct s3_request *req,
                                 const struct s3_target *to, uint64_t timeout_ms,

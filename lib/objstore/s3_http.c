@@ -155,7 +155,12 @@ static bool append_curl_header(struct curl_slist **list, const char *name, struc
 
 static tc_err sign_request(struct objstore_s3 *s, const struct s3_request *req,
                            const struct s3_target *to, struct curl_slist **list) {
-    const struct archive_key *key = objstore_credentials_current(&s->credentials);
+    const tc_err err = objstore_credentials_refresh(&s->credentials);
+    if (err != TC_OK) {
+        (void)snprintf(s->why, sizeof s->why, "%s", s->credentials.why);
+        return err;
+    }
+    const struct archive_key *key = &s->credentials.key;
     struct headers h = {0};
     signed_headers(to, key, req, &h);
     add_terms(s, req, &h);

@@ -59,7 +59,7 @@ static tc_err attempt_request(struct objstore_s3 *s, const struct s3_request *re
     }
 }
 
-/* Return true if the credentials file has a new key, which is worth another attempt. */
+/* Return true if the credentials have a new key, which is worth another attempt. */
 static bool credentials_renewed(struct objstore_s3 *s, tc_err err, uint32_t tried) {
     return err == TC_EAUTH && tried == 0 && objstore_credentials_reload(&s->credentials);
 }

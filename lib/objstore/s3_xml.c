@@ -6,6 +6,12 @@
 #include <stdio.h>
 #include <string.h>
 
+struct search {
+    const char *name;
+    size_t count;
+    char text[S3_TOKEN_BYTES_MAX + 1];
+};
+
 /* Parser state for one document, including the text and depth of the open element. */
 struct document {
     XML_Parser parser;
@@ -15,7 +21,8 @@ struct document {
     char *why;
     char text[S3_TOKEN_BYTES_MAX + 1];
     size_t len;
-    struct s3_error *error; /* exactly one of error and page is set */
+    struct s3_error *error; /* exactly one of error, search and page is set */
+    struct search *search;
     struct s3_page *page;
     const char *prefix;
     /* For a page only: */
@@ -52,7 +59,7 @@ static void on_begin(void *user, const char *name, const char **attributes) {
     struct document *d = user;
     const char *root = d->page ? "ListBucketResult" : "Error";
     d->len = 0;
-    if (++d->depth == 1 && strcmp(name, root) != 0)
+    if (++d->depth == 1 && !d->search && strcmp(name, root) != 0)
         stop_parsing(d, "the response is not a bucket listing");
     if (d->depth == 2 && strcmp(name, "Contents") == 0) {
         d->in_contents = true;
@@ -175,6 +182,10 @@ static void on_end(void *user, const char *name) {
     if (d->stopped)
         return;
     d->text[d->len] = 0;
+    if (d->search && strcmp(name, d->search->name) == 0) {
+        d->search->count++;
+        memcpy(d->search->text, d->text, d->len + 1);
+    }
     if (d->error && d->depth == 2)
         set_error_field(d->error, name, d->text);
     else if (d->page && d->depth == 3 && d->in_contents)
@@ -212,6 +223,18 @@ bool s3_xml_error(struct tc_slice body, struct s3_error *ret_error) {
         return false;
     *ret_error = e;
     return true;
+}
+
+bool s3_xml_text(struct tc_slice body, const char *name, char *ret_text, size_t cap) {
+    struct search s = {.name = name};
+    struct document d = {.search = &s};
+    const bool found =
+        parse_document(&d, body) && s.count == 1 && s.text[0] && strlen(s.text) < cap;
+    if (found)
+        memcpy(ret_text, s.text, strlen(s.text) + 1);
+    explicit_bzero(s.text, sizeof s.text); /* it may be a secret */
+    explicit_bzero(d.text, sizeof d.text);
+    return found;
 }
 
 static const char *find_inconsistency(const struct document *d) {

@@ -1,4 +1,4 @@
-/* s3_xml: parses S3's XML responses, which are an error or one page of a listing.
+/* s3_xml: parses S3's errors and listings, and finds single values in the responses of STS.
  *
  * The functions use expat and do no I/O. A document is rejected if it is truncated, has another
  * root element, has a DOCTYPE or has an overlong text. No part of a rejected page is returned.
@@ -26,6 +26,10 @@ struct s3_error {
 
 /* Parse the body, and return true if it is a complete <Error> document. */
 bool s3_xml_error(struct tc_slice body, struct s3_error *ret_error);
+
+/* Copy the text of the element `name`, at any depth and under any root. Return false unless there
+ * is exactly one such element, and its text is not empty and fits. */
+bool s3_xml_text(struct tc_slice body, const char *name, char *ret_text, size_t cap);
 
 /* <ListBucketResult> of ListObjectsV2. */
 struct s3_page {

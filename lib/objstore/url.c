@@ -59,7 +59,7 @@ static bool parse_query(char *text, struct s3_url *u) {
     return true;
 }
 
-/* getenv is safe here, because programs open their stores while they start. */
+/* getenv is safe here, because programs change their environment only while they start. */
 static const char *read_environment(const char *name) {
     return getenv(name);
 }

@@ -5,7 +5,7 @@
  *                       [&credentials=FILE[&profile=NAME]]
  *
  * The URL contains no credentials, so that command lines and process lists show no secret. They
- * come from the environment or from a file (credentials.h).
+ * come from the environment, a file or a role (credentials.h).
  */
 #ifndef TC_OBJSTORE_URL_H
 #define TC_OBJSTORE_URL_H

@@ -15,27 +15,26 @@ static const char *read_environment(const char *name) {
     return getenv(name);
 }
 
-static tc_err find_credentials(struct rootkey__call *c, struct archive_key *ret_key) {
-    struct posix_fs fs;
-    struct posix_clock clock;
-    struct objstore_credentials found;
-    posix_fs_init(&fs);
-    posix_clock_init(&clock);
-    struct objstore_credentials_config config = {.fs = &fs.fs,
-                                                 .clock = &clock.clock,
+static tc_err find_credentials(struct rootkey__call *c, struct tc_fs *fs, struct tc_clock *clock,
+                               struct objstore_credentials *ret) {
+    struct objstore_credentials_config config = {.fs = fs,
+                                                 .clock = clock,
                                                  .file = c->url->credentials,
                                                  .profile = c->url->profile,
                                                  .variable = read_environment};
-    tc_err err = objstore_credentials_find(&config, &found);
-    if (err == TC_OK)
-        *ret_key = found.key;
-    else if (found.file[0])
-        tc_buf_printf(c->why, "cannot read the profile [%s] from %s", found.profile, found.file);
+    if (objstore_credentials_find(&config, ret) == TC_OK &&
+        objstore_credentials_refresh(ret) == TC_OK)
+        return TC_OK;
+    if (ret->role)
+        tc_buf_append_str(c->why, ret->why);
+    else if (ret->file[0])
+        tc_buf_printf(c->why, "cannot read the profile [%s] from %s", ret->profile, ret->file);
     else
-        tc_buf_append_str(c->why, "there are no credentials for KMS; add credentials=FILE to the "
-                                  "URL, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
-    objstore_credentials_wipe(&found);
-    return err == TC_OK ? TC_OK : TC_EUNAVAILABLE;
+        tc_buf_append_str(c->why,
+                          "there are no credentials for KMS; add credentials=FILE to the "
+                          "URL, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or provide "
+                          "web identity or container credentials");
+    return TC_EUNAVAILABLE;
 }
 
 static tc_err add_signed_headers(struct rootkey__call *c, const char *target,
@@ -87,20 +86,33 @@ static bool is_about_the_key(struct tc_slice type) {
     return false;
 }
 
-/* Complete and send a request whose first member is already written. */
-static tc_err send_request(struct rootkey__call *c, const char *target) {
-    struct archive_key key;
-    tc_buf_printf(&c->request, ",\"KeyId\":\"%s\",\"EncryptionContext\":" ENCRYPTION_CONTEXT "}",
-                  c->url->key);
-    TC_TRY(find_credentials(c, &key));
-    tc_err err = add_signed_headers(c, target, &key);
-    crypto_wipe(&key, sizeof key);
-    TC_TRY(err);
+static tc_err sign_and_post(struct rootkey__call *c, const char *target,
+                            struct objstore_credentials *credentials) {
+    TC_TRY(add_signed_headers(c, target, &credentials->key));
     TC_TRY(rootkey__call_post(c, "/"));
     if (c->status == ROOTKEY__HTTP_OK)
         return TC_OK;
     rootkey__call_explain(c, (const char *const[]){"__type", "message", "Message", NULL});
-    return is_about_the_key(rootkey__call_string(c, "__type")) ? TC_EKEY : TC_EUNAVAILABLE;
+    if (is_about_the_key(rootkey__call_string(c, "__type")))
+        return TC_EKEY;
+    (void)objstore_credentials_reload(credentials); /* replaces a revoked session for later calls */
+    return TC_EUNAVAILABLE;
+}
+
+/* Complete and send a request whose first member is already written. */
+static tc_err send_request(struct rootkey__call *c, const char *target) {
+    struct posix_fs fs;
+    struct posix_clock clock;
+    struct objstore_credentials credentials;
+    posix_fs_init(&fs);
+    posix_clock_init(&clock);
+    tc_buf_printf(&c->request, ",\"KeyId\":\"%s\",\"EncryptionContext\":" ENCRYPTION_CONTEXT "}",
+                  c->url->key);
+    tc_err err = find_credentials(c, &fs.fs, &clock.clock, &credentials);
+    if (err == TC_OK)
+        err = sign_and_post(c, target, &credentials);
+    objstore_credentials_wipe(&credentials);
+    return err;
 }
 
 static tc_err wrap(const struct crypto_root_key *k, struct crypto_random *random,

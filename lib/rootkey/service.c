@@ -2,15 +2,13 @@
 
 #include "base/assert.h"
 #include "core/json/json.h"
+#include "objstore/http_call.h"
 
 #include <curl/curl.h>
 #include <stdlib.h>
 
 enum {
-    TIMEOUT_MS = 5000,
-    BODY_BYTES_MAX = 32768,
     RESPONSE_DEPTH_MAX = 16,
-    QUOTED_BYTES_MAX = 300,
 };
 
 struct service_key {
@@ -35,8 +33,7 @@ const struct rootkey_url *rootkey__service_url(const struct crypto_root_key *k) 
 
 struct rootkey__call rootkey__call_begin(const struct crypto_root_key *k, struct tc_buf *ret_why) {
     struct rootkey__call c = {.url = rootkey__service_url(k), .why = ret_why};
-    tc_buf_reserve(&c.request, BODY_BYTES_MAX);
-    tc_buf_reserve(&c.response, BODY_BYTES_MAX);
+    tc_buf_reserve(&c.request, OBJSTORE_HTTP_BODY_BYTES_MAX);
     return c;
 }
 
@@ -49,17 +46,12 @@ void rootkey__call_end(struct rootkey__call *c) {
     tc_arena_deinit(&c->arena);
 }
 
-static bool is_printable(uint8_t c) {
-    return c >= ' ' && c <= '~';
-}
-
 tc_err rootkey__call_header(struct rootkey__call *c, struct tc_slice name, struct tc_slice value) {
-    for (size_t i = 0; i < value.len; i++)
-        if (!is_printable(value.data[i])) {
-            tc_buf_printf(c->why, "the value for %.*s must be one line of ASCII text",
-                          TC_SLICE_ARGS(name));
-            return TC_EUNAVAILABLE;
-        }
+    if (!objstore_http_is_printable(value)) {
+        tc_buf_printf(c->why, "the value for %.*s must be one line of ASCII text",
+                      TC_SLICE_ARGS(name));
+        return TC_EUNAVAILABLE;
+    }
     struct tc_buf line = {0};
     tc_buf_printf(&line, "%.*s: %.*s%c", TC_SLICE_ARGS(name), TC_SLICE_ARGS(value), 0);
     c->headers = curl_slist_append(c->headers, (const char *)line.data);
@@ -68,47 +60,19 @@ tc_err rootkey__call_header(struct rootkey__call *c, struct tc_slice name, struc
     return TC_OK;
 }
 
-static size_t receive(char *bytes, size_t size, size_t count, void *user) {
-    struct tc_buf *response = user;
-    if (size * count > BODY_BYTES_MAX - response->len)
-        return 0;
-    tc_buf_append(response, bytes, size * count);
-    return size * count;
-}
-
-/* The text ends up in logs and on terminals. */
-static void append_foreign_text(struct tc_buf *why, struct tc_slice text) {
-    if (text.len > 0)
-        tc_buf_append_str(why, ": ");
-    for (size_t i = 0; i < text.len && i < QUOTED_BYTES_MAX; i++)
-        tc_buf_append_u8(why,
-                         is_printable(text.data[i]) && text.data[i] != '"' ? text.data[i] : ' ');
-}
-
 tc_err rootkey__call_post(struct rootkey__call *c, const char *path) {
-    char url[3 * ROOTKEY_PART_BYTES], error[CURL_ERROR_SIZE] = "";
-    CURL *curl = curl_easy_init();
-    TC_ASSERT(curl != NULL);
+    char url[3 * ROOTKEY_PART_BYTES];
     snprintf(url, sizeof url, "%s%s", c->url->endpoint, path);
-    curl_easy_setopt(curl, CURLOPT_URL, url);
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_PROXY, "");
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)TIMEOUT_MS);
-    curl_easy_setopt(curl, CURLOPT_HTTPHEADER, c->headers);
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, (const char *)c->request.data);
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE, (long)c->request.len);
-    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive);
-    curl_easy_setopt(curl, CURLOPT_WRITEDATA, &c->response);
-    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, error);
-    if (c->url->ca[0])
-        curl_easy_setopt(curl, CURLOPT_CAINFO, c->url->ca);
-    CURLcode code = curl_easy_perform(curl);
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &c->status);
-    curl_easy_cleanup(curl);
-    if (code == CURLE_OK)
+    const struct objstore_http_request request = {.url = url,
+                                                  .ca_file = c->url->ca,
+                                                  .headers = c->headers,
+                                                  .body = tc_buf_slice(&c->request)};
+    const struct objstore_http_result result = objstore_http_call(&request, &c->response);
+    c->status = result.status;
+    if (c->status != 0)
         return TC_OK;
     tc_buf_printf(c->why, "the key service at %s is unreachable", c->url->endpoint);
-    append_foreign_text(c->why, tc_slice_str(error[0] ? error : curl_easy_strerror(code)));
+    objstore_http_quote(c->why, tc_slice_str(result.error));
     return TC_EUNAVAILABLE;
 }
 
@@ -168,5 +132,5 @@ tc_err rootkey__call_wrapped(struct rootkey__call *c, const char *path,
 void rootkey__call_explain(struct rootkey__call *c, const char *const *paths) {
     tc_buf_printf(c->why, "the key service at %s returned status %ld", c->url->endpoint, c->status);
     for (; *paths; paths++)
-        append_foreign_text(c->why, rootkey__call_string(c, *paths));
+        objstore_http_quote(c->why, rootkey__call_string(c, *paths));
 }

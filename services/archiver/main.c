@@ -52,7 +52,7 @@ static tc_err report_bad_url(struct archiver *a, tc_err err) {
         err == TC_EINVAL
             ? "set --archive to dir:PATH, or to s3://BUCKET?endpoint=URL with credentials in "
               "TERCET_S3_KEY_ID and TERCET_S3_SECRET, AWS_ACCESS_KEY_ID "
-              "and AWS_SECRET_ACCESS_KEY, or a credentials file"
+              "and AWS_SECRET_ACCESS_KEY, a credentials file, a web identity or a container agent"
             : "check that the archive directory can be created, or that the credentials file is "
               "readable and has the profile";
     DAEMON_ERROR(a->daemon.log, "cannot use the archive: url=%s err=%s help=\"%s\"",

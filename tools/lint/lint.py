@@ -21,7 +21,7 @@ LAYERS = {
     "core": ["base"],
     "emit": ["core", "base"],
     "env": ["core", "base"],
-    "objstore": ["env", "crypto", "base", "sigv4"],
+    "objstore": ["env", "core", "crypto", "base", "sigv4"],
     "rootkey": ["objstore", "env", "core", "crypto", "sigv4", "base"],
     "webid": ["env", "core", "base"],
     "iam": ["core", "crypto", "base", "proto"],

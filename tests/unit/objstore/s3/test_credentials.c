@@ -34,9 +34,9 @@ static const char *variable(const char *name) {
     return NULL;
 }
 
-static void write_file(struct tc_fs *fs, const char *text) {
+void write_text(struct tc_fs *fs, const char *path, const char *text) {
     struct tc_file *f = NULL;
-    OK(tc_fs_open(fs, "keys", TC_FS_CREATE, &f));
+    OK(tc_fs_open(fs, path, TC_FS_CREATE, &f));
     OK(tc_file_truncate(f, 0));
     OK(tc_file_write_at(f, 0, text, strlen(text)));
     tc_file_close(f);
@@ -47,7 +47,7 @@ void test_credentials_order(void **state) {
     struct sim_fs *disk = sim_fs_new(1);
     struct sim_clock clock;
     sim_clock_init(&clock, 1, 1);
-    write_file(sim_fs_fs(disk), FILE_TEXT);
+    write_text(sim_fs_fs(disk), "keys", FILE_TEXT);
     static const char *const NONE[] = {NULL};
     static const char *const ALL[] = {"AWS_ACCESS_KEY_ID",
                                       "env",
@@ -60,8 +60,9 @@ void test_credentials_order(void **state) {
                                       "AWS_SHARED_CREDENTIALS_FILE",
                                       "keys",
                                       NULL};
-    static const char *const SHARED[] = {"AWS_SHARED_CREDENTIALS_FILE", "keys", "AWS_PROFILE",
-                                         "other", NULL};
+    static const char *const SHARED[] = {
+        "AWS_SHARED_CREDENTIALS_FILE", "keys",  "AWS_PROFILE", "other",
+        "AWS_WEB_IDENTITY_TOKEN_FILE", "token", NULL};
     struct objstore_credentials c;
     struct objstore_credentials_config config = {
         .fs = sim_fs_fs(disk), .clock = &clock.clock, .variable = variable};
@@ -70,6 +71,7 @@ void test_credentials_order(void **state) {
     variables = SHARED;
     OK(objstore_credentials_find(&config, &c));
     assert_string_equal(c.key.id, "second");
+    assert_null(c.role);
     variables = ALL;
     OK(objstore_credentials_find(&config, &c));
     assert_string_equal(c.key.id, "env");
@@ -89,26 +91,34 @@ void test_credentials_order(void **state) {
     sim_fs_free(disk);
 }
 
+static const char *current_id(struct objstore_credentials *c) {
+    OK(objstore_credentials_refresh(c));
+    return c->key.id;
+}
+
 void test_credentials_file_is_read_again(void **state) {
     (void)state;
     struct sim_fs *disk = sim_fs_new(1);
     struct sim_clock clock;
     sim_clock_init(&clock, 1, 1);
-    write_file(sim_fs_fs(disk), "[default]\naws_access_key_id=a\naws_secret_access_key=b\n");
+    write_text(sim_fs_fs(disk), "keys",
+               "[default]\naws_access_key_id=a\naws_secret_access_key=b\n");
     struct objstore_credentials c;
     struct objstore_credentials_config config = {
         .fs = sim_fs_fs(disk), .clock = &clock.clock, .file = "keys"};
     OK(objstore_credentials_find(&config, &c));
     /* Partly written. */
-    write_file(sim_fs_fs(disk), "[default]\naws_access_key_id=new\naws_secret");
+    write_text(sim_fs_fs(disk), "keys", "[default]\naws_access_key_id=new\naws_secret");
     clock.now_ns += 2000000000;
-    assert_string_equal(objstore_credentials_current(&c)->id, "a");
-    write_file(sim_fs_fs(disk), "[default]\naws_access_key_id=new\naws_secret_access_key=b\n");
-    assert_string_equal(objstore_credentials_current(&c)->id, "a"); /* not reloaded yet */
+    assert_string_equal(current_id(&c), "a");
+    write_text(sim_fs_fs(disk), "keys",
+               "[default]\naws_access_key_id=new\naws_secret_access_key=b\n");
+    assert_string_equal(current_id(&c), "a"); /* not reloaded yet */
     clock.now_ns += 2000000000;
-    assert_string_equal(objstore_credentials_current(&c)->id, "new");
+    assert_string_equal(current_id(&c), "new");
     assert_false(objstore_credentials_reload(&c));
-    write_file(sim_fs_fs(disk), "[default]\naws_access_key_id=newer\naws_secret_access_key=b\n");
+    write_text(sim_fs_fs(disk), "keys",
+               "[default]\naws_access_key_id=newer\naws_secret_access_key=b\n");
     assert_true(objstore_credentials_reload(&c));
     objstore_credentials_wipe(&c);
     sim_fs_free(disk);

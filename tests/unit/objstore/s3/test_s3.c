@@ -462,6 +462,11 @@ int main(void) {
         cmocka_unit_test(test_redirect_is_followed_once),
         cmocka_unit_test(test_redirect_to_another_host_is_rejected),
         cmocka_unit_test(test_session),
+        cmocka_unit_test(test_role_addresses),
+        cmocka_unit_test(test_role_responses),
+        cmocka_unit_test(test_role_renewal),
+        cmocka_unit_test(test_role_failures),
+        cmocka_unit_test(test_role_is_shared_by_threads),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

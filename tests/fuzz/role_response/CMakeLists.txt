@@ -1,0 +1,1 @@
+tc_fuzz(role_response LINK objstore)
