@@ -75,6 +75,22 @@ def test_only_routers_get_a_token_for_web_identity():
     assert args["--oidc-key-sources"].startswith("https://issuer;keys-url=") and args["--kms-key-names"] == "alias/a,alias/b"
 
 
+def test_a_role_replaces_the_s3_secret():
+    def users(objects):
+        return {name.split("-")[1] for name, s in objects["StatefulSet"].items() if s["spec"]["template"]["spec"].get("serviceAccountName") == "aws"}
+
+    annotations, no_secret = {"eks.amazonaws.com/role-arn": "arn"}, {"s3": REQUIRED["s3"] | {"secretName": ""}}
+    created = render(no_secret | {"serviceAccount": {"name": "aws", "annotations": annotations}})
+    assert created["ServiceAccount"]["aws"]["metadata"]["annotations"] == annotations
+    assert users(created) == {"archiver", "scrubber", "backup", "streams"}
+    assert not re.search('AWS_SHARED_CREDENTIALS_FILE|"name": "s3"', json.dumps(created))
+    existing = render(no_secret | {"serviceAccount": {"name": "aws", "create": False}, "encryption": {"rootKey": "aws-kms:arn", "secretName": ""}})
+    assert "aws" not in existing["ServiceAccount"] and users(existing) == users(created) | {"storage", "router", "trigger"}
+    assert render({"serviceAccount": None}) == render({}), "the values of an earlier release have no serviceAccount"
+    assert "S3 needs credentials" in template(no_secret).stderr
+    assert "needs serviceAccount.name" in template({"serviceAccount": {"annotations": annotations}}).stderr
+
+
 def test_pods_are_distributed_over_the_zones():
     four = zones("a", "b", "c", "d")
     four[1]["storageReplicas"] = 3

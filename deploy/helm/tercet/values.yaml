@@ -30,8 +30,14 @@ webIdentity:
 
 s3:
   archive: "" # required: s3://BUCKET/PREFIX?endpoint=URL[&region=NAME][&ca=/s3/ca.crt]
-  secretName: tercet-s3 # mounted at /s3; key: credentials, in the format of ~/.aws/credentials
+  secretName: tercet-s3 # mounted at /s3; key: credentials, in the format of ~/.aws/credentials; empty: use the role of serviceAccount
   allowedBuckets: [] # the buckets of the same server that clients may use for exports and imports
+
+# The service account of the pods that use S3 or KMS, through which EKS gives them an IAM role.
+serviceAccount:
+  name: "" # empty: the namespace's default account
+  create: true # false: the named account already exists
+  annotations: {} # such as eks.amazonaws.com/role-arn
 
 # The Service for clients: HTTPS to the routers.
 service:

@@ -6,6 +6,8 @@
 {{- $usesKeys := has $component (list "router" "trigger") }}
 {{- $usesRootKey := and $.Values.encryption.rootKey (or $usesS3 $usesKeys (eq $component "storage")) }}
 {{- $mountsRootKey := and $usesRootKey $.Values.encryption.secretName }}
+{{- $mountsS3 := and $usesS3 $.Values.s3.secretName }}
+{{- $usesKms := and $usesRootKey (contains "aws-kms:" $.Values.encryption.rootKey) }}
 {{- $usesScratch := has $component (list "scrubber" "backup") }}
 ---
 apiVersion: apps/v1
@@ -29,6 +31,9 @@ spec:
       annotations: {{ toJson . }}
       {{- end }}
     spec:
+      {{- if and (or $usesS3 $usesKms) ($.Values.serviceAccount).name }}
+      serviceAccountName: {{ quote $.Values.serviceAccount.name }}
+      {{- end }}
       automountServiceAccountToken: {{ and (eq $component "router") (ne $.Values.webIdentity.kubernetesIssuer "") }}
       terminationGracePeriodSeconds: {{ add 60 ($values.shutdownDelaySeconds | default 0) }}
       {{- with merge (dict) $set.nodeSelector ($values.nodeSelector | default dict) }}
@@ -47,7 +52,7 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            {{- if $usesS3 }}
+            {{- if $mountsS3 }}
             - {name: AWS_SHARED_CREDENTIALS_FILE, value: /s3/credentials}
             {{- end }}
             {{- if or $usesRootKey (eq $component "replicator") }}
@@ -107,7 +112,7 @@ spec:
             {{- if or $usesScratch (eq $component "storage") }}
             - {name: data, mountPath: /var/lib/tercet}
             {{- end }}
-            {{- if $usesS3 }}
+            {{- if $mountsS3 }}
             - {name: s3, mountPath: /s3, readOnly: true}
             {{- end }}
             {{- if $mountsRootKey }}
@@ -126,7 +131,7 @@ spec:
         {{- if $usesScratch }}
         - {name: data, emptyDir: {}}
         {{- end }}
-        {{- if $usesS3 }}
+        {{- if $mountsS3 }}
         - name: s3
           secret: {secretName: {{ quote $.Values.s3.secretName }}, defaultMode: 0440}
         {{- end }}

@@ -1,6 +1,9 @@
 {{- /* Checks of the values in addition to values.schema.json. This file renders nothing. */}}
 {{- $_ := required "image.repository is required: where you have pushed the image of docker/Dockerfile" .Values.image.repository }}
 {{- $_ := required "s3.archive is required, such as s3://BUCKET/PREFIX?endpoint=URL" .Values.s3.archive }}
+{{- if not (or .Values.s3.secretName (.Values.serviceAccount).name) }}
+  {{- fail "S3 needs credentials: set s3.secretName, or serviceAccount.name for a role" }}
+{{- end }}
 {{- if ne (empty .Values.region.name) (empty .Values.region.address) }}
   {{- fail "region.name and region.address must be set together" }}
 {{- end }}
