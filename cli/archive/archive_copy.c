@@ -10,6 +10,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 struct job {
@@ -17,6 +18,8 @@ struct job {
     struct daemon_archive source, target;
     struct crypto_root *root_key;
     struct progress progress;
+    struct posix_fs fs;
+    char scratch_dir[TC_FS_PATH_MAX];
 };
 
 static void print_progress(void *user, uint64_t done, uint64_t total) {
@@ -90,9 +93,24 @@ static void print_summary(const struct job *j) {
            now_ms > c->point_ms ? (now_ms - c->point_ms) / 1000 : 0);
 }
 
+/* Only a large catalog needs the directory, so its absence is reported only then. */
+static tc_err run_with_scratch(struct job *j) {
+    const char *tmp = getenv("TMPDIR");
+    (void)snprintf(j->scratch_dir, sizeof j->scratch_dir, "%s/tercet-copy-%016" PRIx64,
+                   tmp && tmp[0] ? tmp : "/tmp", j->copy.run_id);
+    posix_fs_init(&j->fs);
+    j->copy.scratch_fs = &j->fs.fs;
+    j->copy.scratch_dir = j->scratch_dir;
+    const bool has_dir = tc_fs_mkdir(&j->fs.fs, j->scratch_dir) == TC_OK;
+    const tc_err err = archive_copy_run(&j->copy);
+    if (has_dir)
+        TC_IGNORE(tc_fs_unlink(&j->fs.fs, j->scratch_dir)); /* it is empty */
+    return err;
+}
+
 static bool copy_and_report(struct job *j) {
     progress_begin(&j->progress, /* count= */ 0, /* done= */ 0);
-    const tc_err err = archive_copy_run(&j->copy);
+    const tc_err err = run_with_scratch(j);
     progress_clear(&j->progress);
     if (err == TC_OK)
         print_summary(j);

@@ -1,1 +1,1 @@
-tc_library(restore_copy LINK restore_plan restore_points scrub_run engine_archive objstore_encrypted proto base)
+tc_library(restore_copy LINK restore_plan restore_points scrub_run engine_archive engine_reference engine_system core_index objstore_encrypted proto base)

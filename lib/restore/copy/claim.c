@@ -36,7 +36,8 @@ static tc_err reject_timeline(void *user, const char *key, uint64_t size_bytes) 
 static tc_err reject_content(void *user, const char *key, uint64_t size_bytes) {
     struct archive_copy *c = user;
     (void)size_bytes;
-    if (c->is_encrypted && strncmp(key, "keys", strlen("keys")) == 0)
+    if (c->is_encrypted && (tc_slice_has_prefix(tc_slice_str(key), TC_SLICE_LIT("keys/")) ||
+                            tc_slice_has_prefix(tc_slice_str(key), TC_SLICE_LIT("keys-copy/"))))
         return TC_OK;
     tc_buf_printf(&c->why, "the target is not a copy, and contains %s; choose an empty location",
                   key);

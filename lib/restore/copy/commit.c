@@ -21,13 +21,14 @@ struct removal {
     const char *kept_key;
 };
 
-static tc_err remove_unless_kept(void *user, const char *key, uint64_t size_bytes) {
+static tc_err remove_if_older(void *user, const char *key, uint64_t size_bytes) {
     const struct removal *r = user;
     (void)size_bytes;
-    return strcmp(key, r->kept_key) == 0 ? TC_OK : objstore_remove(r->store, key);
+    return strcmp(key, r->kept_key) >= 0 ? TC_OK : objstore_remove(r->store, key);
 }
 
-/* Delete the other versions of a manifest, or the other restore points. */
+/* Delete the older versions of a manifest, or the older restore points. Newer ones exist if another
+ * run has finished while this process was paused. */
 static tc_err remove_siblings(struct objstore *o, const char *key) {
     char prefix[KEY_BYTES];
     const char *slash = strrchr(key, '/');
@@ -36,7 +37,7 @@ static tc_err remove_siblings(struct objstore *o, const char *key) {
     (void)snprintf(prefix, sizeof prefix, "%.*s", (int)(slash + 1 - key), key);
     if (strcmp(prefix, ARCHIVE_BUNDLE_PREFIX) == 0)
         return TC_OK;
-    return objstore_walk(o, prefix, remove_unless_kept, &(struct removal){o, key});
+    return objstore_walk(o, prefix, remove_if_older, &(struct removal){o, key});
 }
 
 struct move {
@@ -74,11 +75,19 @@ tc_err archive_copy_finish(struct objstore *target) {
     return err;
 }
 
+/* After a takeover, the listing may include what the newer run has staged. */
+static tc_err remove_abandoned(void *user, const char *key, uint64_t size_bytes) {
+    struct copy_pass *p = user;
+    (void)size_bytes;
+    TC_TRY(copy__check_turn(p));
+    return objstore_remove(p->copy->target, key);
+}
+
 tc_err copy__begin(struct copy_pass *p) {
     struct objstore *target = p->copy->target;
     TC_TRY(copy__overwrite(target, RUNNING_KEY, tc_slice_str(p->id)));
     TC_TRY(archive_copy_finish(target));
-    return objstore_walk(target, STAGED_PREFIX, remove_unless_kept, &(struct removal){target, ""});
+    return objstore_walk(target, STAGED_PREFIX, remove_abandoned, p);
 }
 
 tc_err copy__stage(struct copy_pass *p, const char *key) {
@@ -97,5 +106,7 @@ tc_err copy__check_turn(struct copy_pass *p) {
 tc_err copy__commit(struct copy_pass *p) {
     TC_TRY(copy__check_turn(p));
     TC_TRY(objstore_put(p->copy->target, COMMIT_KEY, tc_slice_str(p->id)));
+    /* A run that took over just before the commit may be deleting the staged objects. */
+    TC_TRY(copy__check_turn(p));
     return archive_copy_finish(p->copy->target);
 }

@@ -126,11 +126,13 @@ static tc_err run_pass(struct copy_pass *p, bool accepts_defects) {
     if (c->defects.len > 0 && (!accepts_defects || (p->lacks_point && p->previous_ms != 0)))
         return TC_OK;
     TC_TRY(copy__commit(p));
+    p->has_committed = true;
     if (c->defects.len > 0)
-        return copy__fail(c, TC_ECORRUPT, "the copy was updated, but it has the archive's defects");
+        return TC_OK;
     TC_TRY(copy__confirm(p));
     TC_TRY(objstore_walk(c->target, ARCHIVE_BUNDLE_PREFIX, remove_obsolete_bundle, p));
-    return c->prunes ? prune_target(p) : TC_OK;
+    TC_TRY(copy__check_catalog(p));
+    return c->prunes && c->defects.len == 0 ? prune_target(p) : TC_OK;
 }
 
 static void pass_deinit(struct copy_pass *p) {
@@ -139,20 +141,25 @@ static void pass_deinit(struct copy_pass *p) {
     tc_map_deinit(&p->present);
     tc_map_deinit(&p->needed);
     tc_map_deinit(&p->ancestors);
+    tc_map_deinit(&p->plans);
     tc_buf_deinit(&p->object);
 }
 
 tc_err archive_copy_run(struct archive_copy *c) {
+    bool has_committed = false;
     for (uint64_t pass = 1; pass <= PASSES_MAX; pass++) {
         struct copy_pass p = {.copy = c, .tails = archive_tails_new(c->source)};
         (void)snprintf(p.id, sizeof p.id, "%016" PRIx64, c->run_id + pass);
         tc_buf_clear(&c->defects);
         const tc_err err =
             run_pass(&p, /* accepts_defects= */ c->allows_partial && pass == PASSES_MAX);
+        has_committed |= p.has_committed;
         pass_deinit(&p);
         if (err != TC_OK || c->defects.len == 0)
             return copy__check(c, c->target, err); /* errors of the source are already described */
     }
+    if (has_committed)
+        return copy__fail(c, TC_ECORRUPT, "the copy was updated, but it has the archive's defects");
     return copy__fail(c, TC_ECORRUPT,
                       "the archive has defects, so the copy keeps its previous "
                       "restore point; see docs/operating/off-site-copy.md");

@@ -22,6 +22,12 @@ struct archive_copy {
     bool verifies;     /* read the objects that the target already has, and replace damaged ones */
     bool prunes;       /* delete the objects that the source no longer needs */
     bool allows_partial; /* move to the new restore point although older history has defects */
+    /* For the scratch file of a large catalog. If scratch_fs is NULL, the catalog is not read, and
+     * a backup whose plan is lost goes unnoticed. */
+    struct tc_fs *scratch_fs;
+    const char *scratch_dir;
+    /* Called before each object is read. It returns false to end the run. May be NULL. */
+    bool (*may_continue)(void *user);
     /* Called after each object, with the number of groups done. May be NULL. */
     void (*progress)(void *user, uint64_t done, uint64_t total);
     void *user;
@@ -39,6 +45,7 @@ struct archive_copy {
  *          TC_ENOTFOUND  the source has no restore point
  *          TC_ECORRUPT   the source has defects
  *          TC_EBUSY      another run has taken over the target
+ *          TC_ECLOSED    may_continue has returned false
  *          those of objstore */
 TC_MUST_USE tc_err archive_copy_run(struct archive_copy *c);
 void archive_copy_deinit(struct archive_copy *c);

@@ -18,9 +18,11 @@ struct copy_pass {
     struct tc_map present;       /* the target's keys under the prefix that was listed last */
     struct tc_map needed;        /* the keys that pruning keeps */
     struct tc_map ancestors;     /* the ids of the ended groups that the restore point needs */
+    struct tc_map plans;         /* the keys of the plans that were handled */
     struct tc_buf object;        /* the one that was read last */
     uint64_t previous_ms;        /* the target's restore point; 0: none */
     bool lacks_point; /* a defect affects the new restore point, and not only older history */
+    bool has_committed;
     uint64_t groups_done;
     uint64_t group_count;
 };
@@ -33,6 +35,8 @@ TC_MUST_USE tc_err copy__check(struct archive_copy *c, struct objstore *o, tc_er
 TC_MUST_USE tc_err copy__fail(struct archive_copy *c, tc_err err, const char *why);
 /* Take the result of reading `what` from the source. Record absence or damage as a defect. */
 TC_MUST_USE tc_err copy__note_read(struct copy_pass *p, const char *what, tc_err err);
+/* Report progress, and return false if the run must end. */
+bool copy__may_continue(const struct copy_pass *p);
 /* Read an object into p->object. `crc` is its expected checksum, or NULL.
  *   Errors   those of objstore_get */
 TC_MUST_USE tc_err copy__read(struct copy_pass *p, struct objstore *o, const char *key,
@@ -63,8 +67,16 @@ TC_MUST_USE tc_err copy__claim(struct copy_pass *p);
 TC_MUST_USE tc_err copy__groups(struct copy_pass *p);
 /* Copy the restore plans of backups, and what they list. */
 TC_MUST_USE tc_err copy__plans(struct copy_pass *p);
+/* The same for one plan, which only the target may still have. */
+TC_MUST_USE tc_err copy__plan(struct copy_pass *p, const char *key);
 /* Compare the target with the restore point, after the commit. */
 TC_MUST_USE tc_err copy__confirm(struct copy_pass *p);
+
+/* ---- catalog.c */
+
+/* After the commit, protect every backup in the target's catalog from pruning, and record a defect
+ * for each one that the target lacks. */
+TC_MUST_USE tc_err copy__check_catalog(struct copy_pass *p);
 
 /* ---- commit.c: these return the errors of the target undescribed. */
 

@@ -70,7 +70,7 @@ static tc_err copy_listed_snapshot(struct copy_pass *p, uint64_t group_id,
 
 /* ---- the proof that a group can be restored */
 
-/* Load a manifest, and add the tail without reading newer bundles. */
+/* Unlike archive_log_load, this reads no newer bundles, which the target would not get. */
 static tc_err load_log(struct archive_tails *tails, uint64_t group_id,
                        struct archive_manifest *ret) {
     TC_TRY(archive_manifest_load(tails->store, group_id, ret));
@@ -279,18 +279,24 @@ static tc_err copy_planned_group(struct copy_pass *p, const Tercet__Pb__PlanGrou
 }
 
 /* A plan is stored after its objects, so a plan in the target needs no further look. */
-static tc_err copy_plan(void *user, const char *key, uint64_t size_bytes) {
-    struct copy_pass *p = user;
+tc_err copy__plan(struct copy_pass *p, const char *key) {
     struct archive_copy *c = p->copy;
     Tercet__Pb__RestorePlan *plan = NULL;
     const size_t defects_before = c->defects.len;
     bool has = false;
-    (void)size_bytes;
+    if (tc_map_put(&p->plans, tc_slice_str(key), p) != NULL)
+        return TC_OK;
     TC_TRY(copy__list(p, key));
     TC_TRY(copy__has(p, key, /* crc= */ NULL, &has));
     if (has && !c->verifies && !c->prunes)
         return TC_OK;
     tc_err err = restore_plan_load(c->source, key, &plan);
+    if (err == TC_ECORRUPT && has && restore_plan_load(c->target, key, &plan) == TC_OK)
+        err = TC_OK;
+    if (err == TC_ECORRUPT) {
+        tc_buf_printf(&c->defects, "%s is missing or damaged\n", key);
+        return TC_OK;
+    }
     if (err != TC_OK)
         return copy__note_read(p, key, err);
     for (size_t i = 0; err == TC_OK && i < plan->n_groups; i++)
@@ -300,6 +306,11 @@ static tc_err copy_plan(void *user, const char *key, uint64_t size_bytes) {
         return err;
     TC_TRY(copy__list(p, key));
     return copy__object(p, key, /* crc= */ NULL);
+}
+
+static tc_err copy_plan(void *user, const char *key, uint64_t size_bytes) {
+    (void)size_bytes;
+    return copy__plan(user, key);
 }
 
 tc_err copy__plans(struct copy_pass *p) {

@@ -24,9 +24,16 @@ tc_err copy__note_read(struct copy_pass *p, const char *what, tc_err err) {
     return TC_OK;
 }
 
+bool copy__may_continue(const struct copy_pass *p) {
+    const struct archive_copy *c = p->copy;
+    if (c->progress)
+        c->progress(c->user, p->groups_done, p->group_count);
+    return c->may_continue == NULL || c->may_continue(c->user);
+}
+
 tc_err copy__read(struct copy_pass *p, struct objstore *o, const char *key, const uint32_t *crc) {
-    if (p->copy->progress)
-        p->copy->progress(p->copy->user, p->groups_done, p->group_count);
+    if (!copy__may_continue(p))
+        return copy__fail(p->copy, TC_ECLOSED, "the run was interrupted");
     tc_buf_clear(&p->object);
     TC_TRY(objstore_get(o, key, &p->object));
     return crc && tc_crc32c(0, p->object.data, p->object.len) != *crc ? TC_ECORRUPT : TC_OK;

@@ -1,5 +1,6 @@
 """Restores from copies that are made while the cluster runs (docs/operating/off-site-copy.md)."""
 import concurrent.futures
+import pathlib
 import re
 import shutil
 import threading
@@ -7,7 +8,7 @@ import time
 
 import pytest
 
-from conftest import Cluster, file_sizes, free_base, make_table, start
+from conftest import Cluster, file_sizes, free_base, make_table, start, wait_for
 from test_archive_lost import back_up, restored_keys
 from test_archive_owner import QUICK, keys_of, wait_for_restore_point
 from test_disaster import complete_ms
@@ -71,6 +72,36 @@ def test_a_copy_has_whole_transactions_and_the_backups(bank, elsewhere):
     assert restored_keys(restored, arn, "from-backup") == backed_up
     refused = copy(bank, elsewhere)
     assert refused.returncode == 1 and "the target is the archive of a cluster" in refused.stderr
+
+
+def test_a_lost_plan_is_reported_and_not_pruned(bank, tmp_path):
+    def run(source, target, *args):
+        return bank.tercet("archive", "copy", f"dir:{source}", f"dir:{tmp_path / target}", "--data", bank.data, *args, check=False)
+
+    pattern = f"backups/{back_up(bank.client(), 'credits').rsplit('/', 1)[1]}-*"
+    wait_for("the plan", 60, lambda: list((bank.data / "archive").glob(pattern)))
+    wait_for("its record", 60, lambda: not bank.status("backup-a")["running"])
+    wait_for_restore_point(bank.data / "archive")
+    source = tmp_path / "source"  # the cluster would replace a plan in its own archive
+    assert run(bank.data / "archive", "source").returncode == run(source, "earlier").returncode == 0
+    next(source.glob(pattern)).unlink()
+
+    assert run(source, "earlier", "--prune", "--verify").returncode == 0
+    assert list((tmp_path / "earlier").glob(pattern))
+    later = run(source, "later")
+    assert later.returncode == 1 and "backup new of table credits cannot be restored from the copy" in later.stderr
+
+
+def test_the_commands_of_the_guide(bank, elsewhere, tmp_path_factory):
+    guide = (pathlib.Path(__file__).parents[3] / "docs/operating/off-site-copy.md").read_text()
+    remote, keys = tmp_path_factory.mktemp("remote"), keys_of(bank.client(), "debits")
+    for example, actual in {"/var/lib/tercet": bank.data, "/mnt/remote": remote, "/srv/rehearsal-archive": remote / "rehearsal",
+                            "/srv/rehearsal": elsewhere.data, "--port 9000": f"--port {elsewhere.port}"}.items():
+        guide = guide.replace(example, str(actual))
+    wait_for_restore_point(bank.data / "archive")
+    for command in re.findall(r"^    tercet (.*)", guide, re.M):
+        bank.tercet(*command.split(), *(["--data", bank.data] if command.startswith("archive") else []))
+    assert keys_of(elsewhere.client(), "debits") == keys
 
 
 @pytest.mark.parametrize("remedy", ["--until", "--allow-partial"])

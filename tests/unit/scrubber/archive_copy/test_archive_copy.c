@@ -265,11 +265,41 @@ static void an_overtaken_run_commits_nothing(void **state) {
     assert_int_equal(restorable_round(), 3);
 }
 
+/* A second run starts and finishes while the first one is paused before a put. */
+static const struct objstore_ops *plain_ops;
+static uint64_t puts_until_pause;
+
+static tc_err put_after_pause(struct objstore *o, const char *key, struct tc_slice bytes) {
+    if (puts_until_pause-- == 0) {
+        o->ops = plain_ops;
+        add_round();
+        OK(COPY(0));
+    }
+    return plain_ops->put(o, key, bytes);
+}
+
+static void a_paused_run_does_not_undo_a_newer_one(void **state) {
+    for (uint64_t step = 0, finished = 0; !finished; step++) {
+        open_both(state);
+        plain_ops = target.store->ops;
+        struct objstore_ops pausing = *plain_ops;
+        pausing.put = put_after_pause;
+        target.store->ops = &pausing;
+        puts_until_pause = step;
+        (void)COPY(.prunes = true);
+        finished = target.store->ops != plain_ops;
+        target.store->ops = plain_ops;
+        assert_int_equal(restorable_round(), rounds);
+        close_both(state);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_both, close_both)
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_power_failure_at_any_step_leaves_one_of_the_two_points),
+        cmocka_unit_test(a_paused_run_does_not_undo_a_newer_one),
         TEST(only_new_objects_are_copied),
         TEST(a_missing_object_leaves_the_previous_point),
         TEST(a_missing_manifest_leaves_the_previous_point),
