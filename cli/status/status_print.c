@@ -83,6 +83,8 @@ static void print_summary(const struct status *s, const struct status_summary *m
                m->led_groups, m->short_groups, m->leaderless_replicas);
     print_daemons(s);
     print_age("restore point", m->restore_point_age_s, "old", "unknown");
+    if (m->keeps_copy)
+        print_age("off-site copy", m->copy_age_s, "old", "no complete copy is known");
     print_age("full scrub", m->scrub_age_s, "ago", "none since the scrubbers started");
     print_age("test restore", m->verification_age_s, "ago", "none recorded");
     if (begin_line("disks", m->fullest_disk_percent, "unknown"))
@@ -168,6 +170,7 @@ static void print_json(const struct status *s, const struct status_summary *m) {
     emit_rounded("groups_lacking_replica", m->short_groups);
     emit_rounded("replicas_without_leader", m->leaderless_replicas);
     emit_rounded("restore_point_age_s", m->restore_point_age_s);
+    emit_rounded("off_site_copy_age_s", m->copy_age_s);
     emit_rounded("full_scrub_age_s", m->scrub_age_s);
     emit_rounded("test_restore_age_s", m->verification_age_s);
     emit_rounded("fullest_disk_percent", m->fullest_disk_percent);

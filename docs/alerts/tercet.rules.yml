@@ -337,6 +337,27 @@ groups:
         annotations:
           summary: "A backup, restore, export or import has made no progress for {{ $value | humanizeDuration }}"
           runbook: docs/runbooks/job-stalled.md
+      - alert: TercetBackupOverdue
+        expr: max by (table, backup) (tercet_backup_schedule_overdue_seconds) > 900
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Backup {{ $labels.backup }} of table {{ $labels.table }} has been overdue for {{ $value | humanizeDuration }}"
+          runbook: docs/runbooks/job-stalled.md
+      - alert: TercetCopyFails
+        expr: max_over_time(tercet_backup_copy_failing[5m]) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot update the off-site copy"
+          runbook: docs/runbooks/copy-behind.md
+      - alert: TercetCopyOld
+        expr: tercet_backup_copy_overdue_seconds > 900
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The off-site copy of {{ $labels.instance }} has been overdue for {{ $value | humanizeDuration }}"
+          runbook: docs/runbooks/copy-behind.md
       - alert: TercetRestoreFailed
         expr: increase(tercet_backup_restores_failed_total[1h]) > 0 or increase(tercet_scrubber_restores_failed_total[1h]) > 0
         labels: {severity: ticket}

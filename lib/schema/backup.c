@@ -33,6 +33,15 @@ Tercet__Pb__BackupRecord *schema_system_backup(const Tercet__Pb__TableDescriptor
     return r;
 }
 
+bool schema_backup_is_scheduled(const Tercet__Pb__BackupRecord *b) {
+    return !b->system &&
+           tc_slice_has_prefix(tc_slice_str(b->name), TC_SLICE_LIT(SCHEMA_SCHEDULED_PREFIX));
+}
+
+uint64_t schema_backup_created_ms(const Tercet__Pb__BackupRecord *b) {
+    return b->at_ms - SCHEMA_CLOCK_SKEW_MS;
+}
+
 bool schema_backup_is_incomplete(const Tercet__Pb__BackupRecord *b) {
     return b->replan_ms == SCHEMA_BACKUP_NEVER_MS;
 }

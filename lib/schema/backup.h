@@ -15,6 +15,9 @@ enum {
 /* Follows the `damage` of such a backup if its restore plan could not be created. */
 #define SCHEMA_BACKUP_NO_PLAN_TEXT "; its other writes cannot be restored either"
 
+/* Begins the name of a scheduled backup. CreateBackup accepts no name with a dollar sign. */
+#define SCHEMA_SCHEDULED_PREFIX "scheduled$"
+
 /* Return the id of a backup, export or import: "<created_ms>-<8 hex digits>". The suffix 0 is
  * reserved for system backups. If an id is in use, try the next millisecond. */
 char *schema_record_id(uint64_t created_ms, uint32_t suffix, struct tc_arena *arena);
@@ -26,6 +29,11 @@ Tercet__Pb__BackupRecord *schema_backup(const Tercet__Pb__TableDescriptor *d, st
  * becomes DELETING, or autoadmin may drop the unarchived log. */
 Tercet__Pb__BackupRecord *schema_system_backup(const Tercet__Pb__TableDescriptor *d,
                                                uint64_t now_ms, struct tc_arena *arena);
+/* Return true if a schedule created the backup. Its id then has the start of its period in place of
+ * its creation time. */
+bool schema_backup_is_scheduled(const Tercet__Pb__BackupRecord *b);
+/* Return the now_ms from which the record was built. */
+uint64_t schema_backup_created_ms(const Tercet__Pb__BackupRecord *b);
 /* Return true if the backup has failed because it may lack acknowledged writes. It then stays
  * CREATING, with the reason in `damage`, until an operator deletes or accepts it. */
 bool schema_backup_is_incomplete(const Tercet__Pb__BackupRecord *b);

@@ -191,6 +191,13 @@ static const struct rule rules[] = {
      "# restores have failed in the last hour", READ_JOB_LOG("TercetRestoreFailed")},
     {"tercet_scrubber_restores_failed_total", HOUR_INCREASE, 0,
      "# restores have failed in the last hour", READ_JOB_LOG("TercetRestoreFailed")},
+    {"tercet_backup_copy_failing", GAUGE, 0, "its last update of the off-site copy failed",
+     FOLLOW("TercetCopyFails", "copy-behind")},
+    {"tercet_backup_copy_overdue_seconds", GAUGE, 900, "the off-site copy has been overdue for # s",
+     FOLLOW("TercetCopyOld", "copy-behind")},
+    {"tercet_backup_schedule_overdue_seconds", GAUGE, 900,
+     "backup {backup} of table {table} has been overdue for # s",
+     READ_JOB_LOG("TercetBackupOverdue")},
     {"tercet_streams_damaged_reads_total", HOUR_INCREASE, 0,
      "# reads of a stream found a damaged or missing log in the last hour",
      FOLLOW("TercetStreamDamaged", "streams")},
@@ -381,6 +388,15 @@ static void warn_of_drains(struct status *s, const struct status_daemon *d) {
                            "{node} is being drained and accepts no replicas", one);
 }
 
+static void warn_of_unmatched_schedules(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice unmatched = {
+        "", "Correct or remove that entry of --backup-schedules.", "docs/using/backups.md"};
+    const char *text = d->report->metrics;
+    for (struct sample one; samples_next(&text, "tercet_backup_schedule_unmatched", &one);)
+        add_sample_finding(s, d, false, &unmatched,
+                           "the backup schedule for {selector} selects no table", one);
+}
+
 /* Only a warning, because any new consumer that starts at the oldest record has a high age. */
 static void warn_of_slow_consumers(struct status *s, const struct status_daemon *d) {
     static const struct status_advice behind = FOLLOW("TercetIteratorAgeHigh", "streams");
@@ -440,5 +456,6 @@ void status_check_reports(struct status *s) {
     check_each(s, check_unscrubbed);
     check_each(s, check_uncompared);
     check_each(s, warn_of_drains);
+    check_each(s, warn_of_unmatched_schedules);
     check_each(s, warn_of_slow_consumers);
 }

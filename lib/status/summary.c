@@ -30,6 +30,17 @@ static double restore_point_age_s(const struct status *s) {
     return newest_s;
 }
 
+static double copy_age_s(const struct status *s) {
+    double newest_s = NAN;
+    for (size_t i = 0; i < s->daemon_count; i++) {
+        const char *metrics = s->daemons[i].report ? s->daemons[i].report->metrics : "";
+        struct sample age;
+        if (samples_next(&metrics, "tercet_backup_copy_age_seconds", &age) && age.value >= 0)
+            newest_s = fmin(newest_s, age.value);
+    }
+    return newest_s;
+}
+
 static double certificate_days(const struct status *s) {
     double first_s = NAN;
     for (size_t i = 0; i < s->daemon_count; i++) {
@@ -83,6 +94,8 @@ struct status_summary status_summarize(const struct status *s) {
         .short_groups = if_known(led, status_range(s, "tercet_storage_groups_short").sum),
         .led_groups = if_known(led, led.sum),
         .restore_point_age_s = restore_point_age_s(s),
+        .copy_age_s = copy_age_s(s),
+        .keeps_copy = status_range(s, "tercet_backup_copy_enabled").max > 0,
         .scrub_age_s = age_s(s, "tercet_scrubber_deep_pass_end_seconds"),
         .verification_age_s = age_s(s, "tercet_scrubber_test_restore_last_seconds"),
         .fullest_disk_percent = if_known(disk, disk.max / 10),

@@ -11,6 +11,8 @@ struct status_summary {
     double fullest_disk_percent, largest_clock_offset_s, certificate_days;
     double jobs_running, jobs_waiting;
     double streams, iterator_age_s, trigger_iterator_age_s;
+    double copy_age_s;
+    bool keeps_copy; /* a daemon is configured to keep an off-site copy */
     const char *fullest_node;
 };
 

@@ -12,6 +12,7 @@ struct backup {
     struct daemon_root_key root_key;
     struct daemon_archive archive;
     struct backup_options options;
+    struct backup_schedules schedules;
     struct backup_metrics metrics;
     struct daemon_rpc rpc;
     struct jobs_options jobs_options;
@@ -30,6 +31,7 @@ static void write_status(void *user, struct tc_buf *ret_json) {
 
 static tc_err check_options(void *user, struct tc_buf *ret_problem) {
     struct backup *b = user;
+    const char *copy = b->options.archive_copy;
     if (b->daemon.common.data[0] == 0)
         tc_buf_append_str(ret_problem, "--data: a directory for scratch files is required");
     else if (b->options.storage.count == 0)
@@ -37,7 +39,11 @@ static tc_err check_options(void *user, struct tc_buf *ret_problem) {
     else if (b->options.archive[0] == 0)
         tc_buf_append_str(ret_problem,
                           "--archive must be dir:PATH or s3://BUCKET/PREFIX?endpoint=URL");
-    else
+    else if (copy[0] && strncmp(copy, "dir:", 4) != 0 && strncmp(copy, "s3://", 5) != 0)
+        tc_buf_append_str(ret_problem,
+                          "--archive-copy must be dir:PATH or s3://BUCKET/PREFIX?endpoint=URL");
+    else if (backup_schedules_parse(tc_slice_str(b->options.backup_schedules), &b->schedules,
+                                    ret_problem))
         (void)jobs_check_buckets(b->options.buckets, b->options.allowed_buckets, ret_problem);
     return ret_problem->len ? TC_EINVAL : TC_OK;
 }
@@ -49,22 +55,30 @@ static tc_err start_backup_daemon(struct backup *b) {
     daemon_health_listen(&b->rpc.health, b->rpc.rpc);
     daemon_archive_init(&b->archive, b->options.archive, b->root_key.root);
     TC_TRY(daemon_archive_watch(&b->archive, d->log, DAEMON_ARCHIVE_READS_RING));
-    b->jobs_options = (struct jobs_options){.storage = &b->options.storage,
-                                            .archive = &b->archive,
-                                            .buckets = b->options.buckets,
-                                            .allowed_buckets = b->options.allowed_buckets,
-                                            .workers = b->options.workers,
-                                            .apply_wait_ms = b->options.apply_wait_ms,
-                                            .archive_wait_ms = b->options.archive_wait_ms};
+    b->jobs_options = (struct jobs_options){
+        .storage = &b->options.storage,
+        .archive = &b->archive,
+        .buckets = b->options.buckets,
+        .allowed_buckets = b->options.allowed_buckets,
+        .workers = b->options.workers,
+        .apply_wait_ms = b->options.apply_wait_ms,
+        .archive_wait_ms = b->options.archive_wait_ms,
+        .schedules = b->schedules.count ? &b->schedules : NULL,
+        .copy_url = b->options.archive_copy[0] ? b->options.archive_copy : NULL,
+        .copy_interval_ms = b->options.archive_copy_interval_ms,
+        .root_key = b->root_key.root};
     const struct jobs_config config = {.rpc = b->rpc.rpc,
                                        .log = d->log,
                                        .options = &b->jobs_options,
                                        .role = JOBS_REGISTERED,
                                        .dir = d->common.data,
                                        .node = d->node,
+                                       .schedule_overdue = b->metrics.schedule_overdue_seconds,
+                                       .schedule_unmatched = b->metrics.schedule_unmatched,
                                        .observe = backup_metrics_count,
                                        .user = &b->metrics};
     TC_TRY(jobs_start(&config, &b->runner));
+    daemon_metric_set(b->metrics.copy_enabled, b->jobs_options.copy_url != NULL);
     backup_metrics_watch(&b->metrics, b->runner);
     return TC_OK;
 }

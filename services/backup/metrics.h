@@ -18,7 +18,20 @@
       "Unfinished jobs that are waiting for a worker or a retry, or that another daemon is "       \
       "running.")                                                                                  \
     X(GAUGE, job_stalled_seconds, "seconds", "",                                                   \
-      "Longest time for which a job has been failing, or running without progress.")
+      "Longest time for which a job has been failing, or running without progress.")               \
+    X(GAUGE, copy_enabled, "", "", "1 if this daemon is configured to keep an off-site copy.")     \
+    X(GAUGE, copy_failing, "", "", "1 if this daemon's last update of the off-site copy failed.")  \
+    X(GAUGE, copy_age_seconds, "seconds", "",                                                      \
+      "Age of the newest restore point that this daemon has seen in the off-site copy, or -1 if "  \
+      "it has seen none.")                                                                         \
+    X(GAUGE, copy_overdue_seconds, "seconds", "",                                                  \
+      "Time by which the age of the off-site copy exceeds three update intervals. Without a "      \
+      "copy, the daemon's uptime counts as the age.")                                              \
+    X(GAUGE, schedule_overdue_seconds, "seconds", "table,backup",                                  \
+      "Time for which a scheduled backup has been due but not available. Both labels are * while " \
+      "the schedules cannot be checked.")                                                          \
+    X(GAUGE, schedule_unmatched, "", "selector",                                                   \
+      "1 for each backup schedule that selects no table.")
 
 DAEMON_METRICS(backup_metrics, "backup", BACKUP_METRICS)
 

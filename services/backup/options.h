@@ -11,6 +11,14 @@
     X(STRING, archive, "", 0, 1024, "URL",                                                         \
       "location of the archive, as given to the archiver: dir:PATH or "                            \
       "s3://BUCKET/PREFIX?endpoint=URL")                                                           \
+    X(STRING, archive_copy, "", 0, 1024, "URL",                                                    \
+      "location of an off-site copy of the archive to keep current, in the form of --archive; "    \
+      "must be the same for every tercet-backup; if empty, no copy is made")                       \
+    X(DURATION, archive_copy_interval_ms, "15m", 1000, 604800000, "ms",                            \
+      "interval between updates of the off-site copy")                                             \
+    X(STRING, backup_schedules, "", 0, 4096, "schedule;...",                                       \
+      "backups to create periodically and how many to keep, such as `every 1d keep 7 table "       \
+      "music; every 1h keep 24 tag env=prod`; must be the same for every tercet-backup")           \
     X(STRING, buckets, "", 0, 1024, "URL",                                                         \
       "location of the buckets for exports, imports and bulk puts, either dir:PATH (one "          \
       "directory per "                                                                             \

@@ -22,8 +22,24 @@ static int64_t read_stalled_ns(void *runner) {
     return (int64_t)jobs_stats(runner).stalled_ms * 1000000;
 }
 
+static int64_t read_copy_failing(void *runner) {
+    return jobs_copy_stats(runner).is_failing;
+}
+
+static int64_t read_copy_age_ns(void *runner) {
+    const struct jobs_copy_stats copy = jobs_copy_stats(runner);
+    return (copy.has_point ? (int64_t)copy.age_ms : -1000) * 1000000;
+}
+
+static int64_t read_copy_overdue_ns(void *runner) {
+    return (int64_t)jobs_copy_stats(runner).overdue_ms * 1000000;
+}
+
 void backup_metrics_watch(struct backup_metrics *m, struct job_runner *runner) {
     daemon_metric_set_read(m->jobs_running, read_running, runner);
     daemon_metric_set_read(m->jobs_waiting, read_waiting, runner);
     daemon_metric_set_read(m->job_stalled_seconds, read_stalled_ns, runner);
+    daemon_metric_set_read(m->copy_failing, read_copy_failing, runner);
+    daemon_metric_set_read(m->copy_age_seconds, read_copy_age_ns, runner);
+    daemon_metric_set_read(m->copy_overdue_seconds, read_copy_overdue_ns, runner);
 }

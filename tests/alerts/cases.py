@@ -25,7 +25,7 @@ GAUGES = {
                  "regions_differing_groups": 0,
                  "regions_not_compared_groups": 0},
     "replicator": {"floor_age_seconds": 40, "stalled_tables": 0, "certificate_end_seconds": 9000000},
-    "backup": {"job_stalled_seconds": 0},
+    "backup": {"job_stalled_seconds": 0, "copy_failing": 0, "copy_overdue_seconds": 0},
     "streams": {"iterator_age_seconds": 1, "stalled_streams": 0},
     "autoadmin": {"holder": 1, "halted": 0, "heal_halted": 0, "groups_blocked": 0},
 }
@@ -82,6 +82,7 @@ def healthy():
         all_series[metric("canary-a", "inconsistent_total", router=node)] = "0"
     all_series[ROOT_KEY_FAILING] = "0"
     all_series[metric("scrubber-a", "backup_damaged", table="t", backup="b")] = "0"
+    all_series[metric("backup-a", "schedule_overdue_seconds", table="t", backup="scheduled$1d")] = "0"
     all_series[metric("scrubber-a", "window_damaged", table="t")] = "0"
     for name in ("iterator_age_seconds", "delivery_failures_total", "batches_dropped_total", "shards_lost_total"):
         all_series[metric("trigger-a", name, trigger="t")] = "0"
@@ -181,6 +182,10 @@ CASES = {
     "nobody knows whether the archive is whole": ({metric("scrubber-a", "moment_seconds"): "0+60"}, {10: "", 18: "TercetMomentOld"}),
     "a job keeps failing": ({metric("backup-a", "job_stalled_seconds"): "0+60"}, {10: "", 18: "TercetJobStalled"}),
     "a job in the scrubber keeps failing": ({metric("scrubber-a", "job_stalled_seconds"): "0+60"}, {10: "", 18: "TercetJobStalled"}),
+    "the off-site copy fails": ({metric("backup-a", "copy_failing"): "1"}, {10: "", 16: "TercetCopyFails"}),
+    "the off-site copy is old": ({metric("backup-a", "copy_overdue_seconds"): "0+60"}, {10: "", 22: "TercetCopyOld"}),
+    "a scheduled backup is overdue": (
+        {metric("backup-a", "schedule_overdue_seconds", table="t", backup="scheduled$1d"): "0+60"}, {10: "", 22: "TercetBackupOverdue"}),
     "a restore failed": ({metric("backup-a", "restores_failed_total"): "1"}, {1: "TercetRestoreFailed"}),
     "tercet-backup was removed": ({process("backup-a", "up"): None, process("backup-a", "process_ready"): None}, {2: "", 12: "TercetNoJobRunner"}),
     "the scrubber runs the jobs": (

@@ -196,18 +196,21 @@ static void salvage_backup(struct jobs *j, struct job_record *r,
     tc_buf_deinit(&damage);
 }
 
-/* Delete an expired backup, unless a restore from it is still in progress. */
-static void expire_backup(struct jobs *j, const struct job_record *r,
-                          const Tercet__Pb__BackupRecord *b) {
+bool jobs__delete_unused_backup(struct jobs *j, const struct job_record *r) {
     struct tc_arena arena;
     struct catalog_records tables = {0};
     tc_arena_init(&arena, RECORDS_BYTES_MAX);
     bool keep = catalog_read(&j->catalog, SYSTEM_KIND_TABLE, &arena, &tables) != TC_OK;
     for (size_t i = 0; i < tables.count && !keep; i++)
         keep = schema_is_restoring_from(tables.at[i].data, r->name);
-    if (!keep && jobs__delete(j, r) == TC_OK)
-        DAEMON_INFO(j->config.log, "system backup expired: table=%s", b->table->name);
     tc_arena_deinit(&arena);
+    return !keep && jobs__delete(j, r) == TC_OK;
+}
+
+static void expire_backup(struct jobs *j, const struct job_record *r,
+                          const Tercet__Pb__BackupRecord *b) {
+    if (jobs__delete_unused_backup(j, r))
+        DAEMON_INFO(j->config.log, "system backup expired: table=%s", b->table->name);
 }
 
 void jobs__backup(struct jobs *j, struct job_record *r, Tercet__Pb__BackupRecord *b) {

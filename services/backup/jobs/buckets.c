@@ -79,6 +79,11 @@ static bool find_archive(const char *archive_url, const char *location,
     return !is_inside;
 }
 
+static bool overlaps_copy(const char *copy_url, const char *location) {
+    char prefix[TRANSFER_NAME_BYTES_MAX + 1];
+    return copy_url && (!find_archive(copy_url, location, prefix) || prefix[0] != 0);
+}
+
 /* ---- opening */
 
 static tc_err open_bucket(struct jobs *j, const char *location, bool create, const char *reserved,
@@ -120,6 +125,8 @@ tc_err jobs__open_bucket(struct jobs *j, const char *bucket, bool create,
                            ret_why);
     if (is_valid && !find_archive(j->config.options->archive->url, path, reserved))
         return deny_access(bucket, "it is reserved for the cluster's archive", ret_code, ret_why);
+    if (is_valid && overlaps_copy(j->config.options->copy_url, path))
+        return deny_access(bucket, "it is reserved for the off-site copy", ret_code, ret_why);
     tc_err err = is_valid ? open_bucket(j, path, create, reserved, ret_place) : TC_EINVAL;
     /* Opening an S3 bucket sends no request, so it can fail only because of our own settings. */
     if (is_valid && s3 && err != TC_OK)

@@ -8,13 +8,16 @@
  * from its checkpoint. See docs/internals/protocols/jobs.md.
  *
  * One thread scans for jobs and another renews leases. JOBS_QUICK_WORKERS threads run quick steps,
- * and `options.workers` threads run long steps. The functions below may be called from any thread.
+ * and `options.workers` threads run long steps. Backup schedules and the off-site copy each have a
+ * thread if they are configured. The functions below may be called from any thread.
  */
 #ifndef TC_SERVICES_BACKUP_JOBS_H
 #define TC_SERVICES_BACKUP_JOBS_H
 
+#include "backup/schedule/schedule.h"
 #include "daemon/archive/archive.h"
 #include "daemon/log.h"
+#include "daemon/metrics.h"
 #include "daemon/options.h"
 #include "rpc/rpc.h"
 
@@ -31,6 +34,10 @@ struct jobs_options {
     uint64_t workers;               /* for long jobs, 1 to JOBS_WORKERS_MAX */
     uint64_t apply_wait_ms;
     uint64_t archive_wait_ms;
+    const struct backup_schedules *schedules; /* NULL: none */
+    const char *copy_url;                     /* of the off-site copy; NULL: none */
+    uint64_t copy_interval_ms;
+    const struct crypto_root *root_key; /* for the copy; may be NULL */
 };
 
 enum jobs_role {
@@ -66,6 +73,8 @@ struct jobs_config {
     enum jobs_role role;
     const char *dir;  /* must exist; each worker gets a scratch directory below it */
     const char *node; /* name of this daemon */
+    /* Gauge families of backup/metrics.h, which are required with options->schedules. */
+    struct daemon_metric *schedule_overdue, *schedule_unmatched;
     /* Called with the runner's lock held, so it must not call the runner. */
     void (*observe)(void *user, const struct jobs_event *event);
     void *user;
@@ -76,6 +85,14 @@ struct jobs_stats {
     uint64_t running;
     uint64_t waiting;    /* includes jobs that another process runs */
     uint64_t stalled_ms; /* the longest time that a job has made no progress here */
+};
+
+/* All fields are zero if no off-site copy is configured. */
+struct jobs_copy_stats {
+    bool is_failing;
+    bool has_point;
+    uint64_t age_ms; /* of the copy's restore point; without one, the time since the start */
+    uint64_t overdue_ms;
 };
 
 struct job_runner;
@@ -97,6 +114,7 @@ void jobs_free(struct job_runner *r);
 /* Return false and append the reason if the runner cannot reach the system tables. */
 bool jobs_ready(struct job_runner *r, struct tc_buf *ret_why);
 struct jobs_stats jobs_stats(struct job_runner *r);
+struct jobs_copy_stats jobs_copy_stats(struct job_runner *r);
 /* Append the JSON object of /status. */
 void jobs_status(struct job_runner *r, struct tc_buf *ret_json);
 

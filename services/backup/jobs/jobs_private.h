@@ -102,6 +102,8 @@ TC_MUST_USE tc_err jobs__fill_ticket(struct jobs *j, const char *addr, uint64_t 
 /* Return the step that jobs__backup would run next. A quick step runs without a lease, so several
  * daemons may run it at the same time. */
 enum job_need jobs__backup_needs(const Tercet__Pb__BackupRecord *b, uint64_t now_ms);
+/* Delete a backup, unless a restore from it is in progress. Return true if it was deleted. */
+bool jobs__delete_unused_backup(struct jobs *j, const struct job_record *r);
 /* Open the backup or the point in time that a table is restored from. Errors: as
  * restore_history_open. */
 TC_MUST_USE tc_err jobs__open_source(struct jobs *j, const Tercet__Pb__TableSource *s,

@@ -7,12 +7,13 @@
 
 #include <stdio.h>
 
-const struct job_kind_info jobs__kinds[JOB_KINDS] = {
+const struct job_kind_info jobs__kinds[JOB_KIND_COPY + 1] = {
     [JOB_KIND_BACKUP] = {"backup", SYSTEM_KIND_BACKUP, &tercet__pb__backup_record__descriptor},
     [JOB_KIND_RESTORE] = {"restore", SYSTEM_KIND_TABLE, &tercet__pb__table_descriptor__descriptor},
     [JOB_KIND_EXPORT] = {"export", SYSTEM_KIND_EXPORT, &tercet__pb__export_record__descriptor},
     [JOB_KIND_IMPORT] = {"import", SYSTEM_KIND_IMPORT, &tercet__pb__import_record__descriptor},
     [JOB_KIND_BULK] = {"bulk", SYSTEM_KIND_BULK, &tercet__pb__bulk_record__descriptor},
+    [JOB_KIND_COPY] = {.name = "copy"},
 };
 
 ProtobufCMessage *jobs__unpack(enum job_kind kind, struct tc_slice data) {

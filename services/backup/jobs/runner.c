@@ -83,6 +83,14 @@ static void *worker_thread(void *user) {
 
 /* ---- starting and stopping */
 
+static tc_err create_copier(struct job_runner *r) {
+    TC_TRY(jobs__new(r, JOB_NEED_LONG, r->worker_count + 1, &r->copier));
+    r->copy_job = (struct job){.kind = JOB_KIND_COPY, .name = "archive", .step.table = "*"};
+    r->copier->job = &r->copy_job;
+    r->workers[r->worker_count++] = r->copier;
+    return TC_OK;
+}
+
 static tc_err create_all(struct job_runner *r) {
     TC_TRY(jobs__new(r, JOB_NEED_NONE, 0, &r->scanner));
     TC_TRY(jobs__new(r, JOB_NEED_NONE, 0, &r->keeper));
@@ -92,7 +100,9 @@ static tc_err create_all(struct job_runner *r) {
         r->worker_count++;
         r->queue.workers[serves]++;
     }
-    return TC_OK;
+    if (r->config.options->schedules)
+        TC_TRY(jobs__new(r, JOB_NEED_NONE, 0, &r->scheduler));
+    return r->config.options->copy_url ? create_copier(r) : TC_OK;
 }
 
 static tc_err start_thread(struct jobs *j, void *(*run)(void *)) {
@@ -102,7 +112,10 @@ static tc_err start_thread(struct jobs *j, void *(*run)(void *)) {
 
 static tc_err start_all(struct job_runner *r) {
     for (size_t i = 0; i < r->worker_count; i++)
-        TC_TRY(start_thread(r->workers[i], worker_thread));
+        TC_TRY(start_thread(r->workers[i],
+                            r->workers[i] == r->copier ? jobs__copier_thread : worker_thread));
+    if (r->scheduler)
+        TC_TRY(start_thread(r->scheduler, jobs__scheduler_thread));
     TC_TRY(start_thread(r->keeper, jobs__keeper_thread));
     return start_thread(r->scanner, jobs__scan_thread);
 }
@@ -130,6 +143,8 @@ tc_err jobs_start(const struct jobs_config *config, struct job_runner **ret_runn
 static void for_each_thread(struct job_runner *r, void (*visit)(struct jobs *j)) {
     for (size_t i = 0; i < r->worker_count; i++)
         visit(r->workers[i]);
+    if (r->scheduler)
+        visit(r->scheduler);
     if (r->keeper)
         visit(r->keeper);
     if (r->scanner)

@@ -13,18 +13,29 @@ enum job_kind {
     JOB_KIND_EXPORT,
     JOB_KIND_IMPORT,
     JOB_KIND_BULK,
-    JOB_KINDS,
+    JOB_KINDS, /* that have records */
+    JOB_KIND_COPY = JOB_KINDS,
+};
+
+struct copy_state {
+    uint64_t started_ms; /* monotonic; 0: no copier runs */
+    uint64_t point_ms;   /* the copy's restore point; 0: none is known */
+    bool is_failing;
 };
 
 struct job_runner {
     struct jobs_config config;
     struct jobs *scanner, *keeper;
-    struct jobs *workers[JOBS_QUICK_WORKERS + JOBS_WORKERS_MAX];
+    struct jobs *scheduler; /* may be NULL */
+    struct jobs *copier;    /* may be NULL; otherwise the last worker, which runs only copy_job */
+    struct jobs *workers[JOBS_QUICK_WORKERS + JOBS_WORKERS_MAX + 1];
     size_t worker_count;
 
     pthread_mutex_t lock; /* guards what follows, and the job and lease of each worker */
     pthread_cond_t work[JOB_NEED_LONG + 1]; /* signaled when a job is due; one per job_need */
     struct job_queue queue;
+    struct job copy_job; /* not in the queue */
+    struct copy_state copy;
     bool stopping;
     bool enabled;
     uint64_t scanned_ms;    /* time of the last scan without a failed read; 0: none */
@@ -63,7 +74,7 @@ struct job_kind_info {
     const ProtobufCMessageDescriptor *type;
 };
 
-extern const struct job_kind_info jobs__kinds[JOB_KINDS];
+extern const struct job_kind_info jobs__kinds[JOB_KIND_COPY + 1];
 
 /* Decode a record. Return NULL if it is damaged. */
 ProtobufCMessage *jobs__unpack(enum job_kind kind, struct tc_slice data);
@@ -75,6 +86,14 @@ void jobs__run(struct jobs *j, enum job_kind kind, struct job_record *r, Protobu
 /* ---- scan.c */
 
 void *jobs__scan_thread(void *scanner);
+
+/* ---- scheduler.c */
+
+void *jobs__scheduler_thread(void *scheduler);
+
+/* ---- copier.c */
+
+void *jobs__copier_thread(void *copier);
 
 /* ---- lease.c */
 

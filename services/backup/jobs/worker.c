@@ -40,9 +40,10 @@ static void set_low_priority(struct jobs *j, bool low) {
 
 bool jobs__may_continue(struct jobs *j) {
     struct job_runner *r = j->runner;
-    /* A bulk operation is paced instead. If it starved, it would not notice a cancellation. */
-    if (j->serves == JOB_NEED_LONG && j->job->kind != JOB_KIND_BULK && !j->low_priority &&
-        own_cpu_ns() > j->cpu_ns + LOW_PRIORITY_CPU_MS * UINT64_C(1000000))
+    /* A bulk operation is paced instead. If it starved, it would not notice a cancellation. The
+     * off-site copy has to keep up with a busy cluster. */
+    if (j->serves == JOB_NEED_LONG && j->job->kind != JOB_KIND_BULK && j != r->copier &&
+        !j->low_priority && own_cpu_ns() > j->cpu_ns + LOW_PRIORITY_CPU_MS * UINT64_C(1000000))
         set_low_priority(j, true);
     for (;;) {
         pthread_mutex_lock(&r->lock);

@@ -5,6 +5,11 @@
 #include "router/api/backups/api_write_recovery.h"
 #include "schema/recovery.h"
 
+static uint64_t creation_time_ms(const Tercet__Pb__BackupRecord *r, struct tc_slice id) {
+    return schema_backup_is_scheduled(r) ? schema_backup_created_ms(r)
+                                         : exec__record_created_ms(id);
+}
+
 /* Build the description of a backup. It points into the request's arena and into r. */
 static struct api_backup describe_backup(struct exec_op *op, const Tercet__Pb__BackupRecord *r,
                                          struct tc_slice id) {
@@ -19,7 +24,7 @@ static struct api_backup describe_backup(struct exec_op *op, const Tercet__Pb__B
         .damage = tc_slice_str(r->damage),
         .verified_ms = r->verified_ms,
         .system = r->system,
-        .created_ms = exec__record_created_ms(id),
+        .created_ms = creation_time_ms(r, id),
         .expires_ms = r->expires_ms,
         .bytes = r->bytes,
         .items = r->items,
@@ -188,7 +193,7 @@ static bool list_backup(struct exec_op *op, const struct system_record *record) 
     Tercet__Pb__BackupRecord *r = unpack_backup(op, record->data);
     if (r == NULL)
         return false;
-    bool listed = is_listed(op->req->input, r, exec__record_created_ms(record->name));
+    bool listed = is_listed(op->req->input, r, creation_time_ms(r, record->name));
     if (listed) {
         struct listed *l = op->substep;
         struct api_backup b = describe_backup(op, r, record->name);

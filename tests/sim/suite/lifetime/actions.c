@@ -4,6 +4,7 @@
  * does nothing if it does not apply, and must tolerate faults that other actions have started. */
 #include "base/assert.h"
 #include "sim/suite/lifetime/act_encryption.h"
+#include "sim/suite/lifetime/act_schedules.h"
 #include "sim/suite/lifetime/object_store.h"
 #include "sim/suite/lifetime/world.h"
 
@@ -24,6 +25,7 @@ static const struct action {
     {"create a backup", 7, 85, life_act_create_backup},
     {"delete a backup", 1, 50, life_act_delete_backup},
     {"restore a backup", 2, 70, life_act_restore_backup},
+    {"schedule backups", 2, 50, life_act_schedule_backups},
     {"switch PITR", 4, 70, life_act_switch_pitr},
     {"restore to a point in time", 2, 85, life_act_restore_point},
     {"export and import", 2, 50, life_act_export_import},

@@ -1,0 +1,1 @@
+tc_fuzz(backup_schedule LINK backup_schedule)

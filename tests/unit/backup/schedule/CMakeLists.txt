@@ -1,0 +1,1 @@
+tc_test(backup_schedule LINK backup_schedule)
