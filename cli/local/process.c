@@ -16,6 +16,7 @@
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -177,6 +178,16 @@ int process_run_in_session(int (*fn)(void *user), void *user, size_t sessions) {
         if (errno != EINTR)
             return 1;
     return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
+}
+
+pid_t process_fork_dependent(void) {
+    (void)fflush(NULL);
+    const pid_t parent = getpid(), child = fork();
+    if (child < 0)
+        fprintf(stderr, "tercet: cannot start a process: %s\n", strerrordesc_np(errno));
+    if (child == 0 && (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent))
+        _exit(1);
+    return child;
 }
 
 struct variables {

@@ -24,6 +24,8 @@ enum {
     PROCESS_DENIED = 77,
 };
 int process_run_in_session(int (*fn)(void *user), void *user, size_t sessions);
+/* Like fork, but the child is killed when the calling thread ends. A failure is printed. */
+pid_t process_fork_dependent(void);
 /* Start a daemon in the background, appending its output to DIR/log/NODE.log. Call this only
  * from the function given to process_run_in_session. */
 TC_MUST_USE tc_err process_start(const struct layout *l, const struct layout_daemon *d);

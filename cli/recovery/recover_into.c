@@ -9,7 +9,7 @@
 #include "env/fs.h"
 #include "recovery/offline_node.h"
 #include "recovery/reporter.h"
-#include "recovery/restore_groups.h"
+#include "recovery/restore_proof.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -90,7 +90,12 @@ static int restore_all_groups(struct restore *r) {
                                         .on_result = print_group,
                                         .user = r};
     printf("%6s %-20s %s\n", "GROUP", "TABLE", "COMPLETE UNTIL");
-    if (!restore_groups_system(&r->groups))
+    struct restore_proof proof = {.node = &r->node,
+                                  .groups = &r->groups,
+                                  .group_ids = r->to.group_ids,
+                                  .group_id_count = r->to.group_id_count};
+    if (!restore_proof_load(&proof) || !restore_groups_system(&r->groups) ||
+        !restore_proof_check(&proof))
         return 1;
     for (size_t i = 0; i < restore_groups_table_count(&r->groups); i++)
         (void)restore_groups_restore_table(&r->groups, restore_groups_table(&r->groups, i));
@@ -100,7 +105,13 @@ static int restore_all_groups(struct restore *r) {
            "Start this storage node, and then the others with empty data directories. `tercet heal "
            "--watch` shows the replicas being rebuilt\n",
            r->done, r->directory, r->failed);
-    return r->failed ? 1 : 0;
+    if (proof.verdict == RESTORE_INCOMPLETE)
+        printf("Not complete: the groups named above lack writes that had been archived. Put the "
+               "missing objects back, and restore into an empty directory, or accept the loss by "
+               "starting the node\n");
+    else if (proof.verdict != RESTORE_COMPLETE)
+        printf("Not verified: the archive does not prove that it still has the end of every log\n");
+    return r->failed > 0 || proof.verdict > RESTORE_UNPROVABLE ? 1 : 0;
 }
 
 /* ---- finding the node and the archive */

@@ -10,6 +10,7 @@
 #include "daemon/daemon.h"
 #include "engine/store/store_import.h"
 #include "env/posix/posix.h"
+#include "recovery/restore_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,12 +73,47 @@ static const char *make_absolute(const char *archive, char to[LAYOUT_PATH_BYTES_
     return to;
 }
 
+/* A parallel restore resumes as one. Its first node is the last to finish. */
+static bool choose_nodes(const struct layout *l, bool is_parallel, struct restore_place *ret) {
+    struct restore_state first;
+    for (size_t i = 0; i < l->count; i++)
+        if (strcmp(l->daemons[i].kind, "storage") == 0)
+            restore_place_add_local(ret, l, &l->daemons[i]);
+    const bool was_parallel =
+        restore_state_open(ret->nodes[0].directory, &first) && first.part_count > 1;
+    const bool is_ending = was_parallel && first.is_rewinding;
+    restore_state_close(&first);
+    for (size_t i = 0; i < ret->node_count; i++) {
+        struct restore_node *n = &ret->nodes[i];
+        const bool is_unfinished = files_exists(n->directory, STORE_IMPORT_DIRECTORY);
+        is_parallel |= was_parallel || (i > 0 && is_unfinished);
+        n->is_restored = is_ending && !is_unfinished;
+        if (n->is_restored && !files_exists(n->directory, "store")) {
+            fprintf(stderr,
+                    "tercet restore: %s has lost its part of the restore; empty the directories of "
+                    "all nodes\n",
+                    n->name);
+            return false;
+        }
+        if (!n->is_restored && !is_empty_or_resumable(n->directory, n->name))
+            return false;
+    }
+    if (!is_parallel)
+        ret->node_count = 1;
+    return true;
+}
+
 static bool find_local(const struct restore_place_options *o, struct restore_place *ret) {
     struct layout l = {0};
-    char archive[LAYOUT_PATH_BYTES_MAX + 4], directory[LAYOUT_PATH_BYTES_MAX + 64];
-    const struct layout_daemon *to = NULL;
+    char archive[LAYOUT_PATH_BYTES_MAX + 4];
     const struct local_options local = {
         .data = o->data, .port = o->port, .archive = make_absolute(o->archive, archive)};
+    if (o->is_part) {
+        fprintf(
+            stderr,
+            "tercet restore: --part is for several machines; use --parallel for a local cluster\n");
+        return false;
+    }
     if (!local_open_or_create(&l, &local))
         return false;
     if (local_count_running(&l) > 0) {
@@ -88,20 +124,8 @@ static bool find_local(const struct restore_place_options *o, struct restore_pla
                 local_count_running(&l), local_data_option(&l));
         return false;
     }
-    for (size_t i = 0; i < l.count; i++) {
-        if (strcmp(l.daemons[i].kind, "storage") != 0)
-            continue;
-        to = to ? to : &l.daemons[i];
-        snprintf(directory, sizeof directory, "%s/%s", l.data, l.daemons[i].node);
-        if (!is_empty_or_resumable(directory, l.daemons[i].node))
-            return false;
-    }
-    if (to == NULL)
+    if (!choose_nodes(&l, o->is_parallel, ret))
         return false;
-    snprintf(ret->directory, sizeof ret->directory, "%s/%s", l.data, to->node);
-    snprintf(ret->node, sizeof ret->node, "%s", to->node);
-    snprintf(ret->zone, sizeof ret->zone, "%c", to->zone);
-    snprintf(ret->address, sizeof ret->address, "127.0.0.1:%u", to->rpc_port);
     snprintf(ret->archive, sizeof ret->archive, "%s", l.archive);
     ret->is_archive_private = is_within(l.archive, l.data);
     snprintf(ret->next, sizeof ret->next, "    tercet local up%s", local_data_option(&l));
@@ -172,11 +196,12 @@ static bool read_config(const char *config, struct restore_place *ret) {
                 config);
     read = read && common.data[0] && common.node[0];
     if (read) {
-        snprintf(ret->directory, sizeof ret->directory, "%s", common.data);
-        snprintf(ret->node, sizeof ret->node, "%s", common.node);
-        snprintf(ret->zone, sizeof ret->zone, "%s", common.zone);
+        struct restore_node *n = &ret->nodes[ret->node_count++];
+        snprintf(n->directory, sizeof n->directory, "%s", common.data);
+        snprintf(n->name, sizeof n->name, "%s", common.node);
+        snprintf(n->zone, sizeof n->zone, "%s", common.zone);
         snprintf(ret->archive, sizeof ret->archive, "%s", own.archive);
-        snprintf(ret->address, sizeof ret->address, "%s",
+        snprintf(n->address, sizeof n->address, "%s",
                  own.rpc_advertise.count ? own.rpc_advertise.items[0] : common.rpc_listen.items[0]);
     }
     daemon_options_deinit(&parser);
@@ -185,10 +210,16 @@ static bool read_config(const char *config, struct restore_place *ret) {
 
 static bool find_machine(const char *config, const struct restore_place_options *o,
                          struct restore_place *ret) {
+    const struct restore_node *n = &ret->nodes[0];
+    if (o->is_parallel) {
+        fprintf(stderr, "tercet restore: --parallel is for a local cluster; give each machine its "
+                        "own --part\n");
+        return false;
+    }
     if (!read_config(config, ret) || !same_archive(o->archive, ret->archive, config) ||
-        !is_cluster_stopped(config) || !is_empty_or_resumable(ret->directory, ret->node) ||
+        !is_cluster_stopped(config) || !is_empty_or_resumable(n->directory, n->name) ||
         !cli_root_key_open(o->root_key, config, /* local_directory= */ NULL, &ret->root_key) ||
-        !files_create_as_owner(ret->directory))
+        !files_create_as_owner(n->directory))
         return false;
     if (o->root_key)
         fprintf(stderr,
@@ -197,7 +228,7 @@ static bool find_machine(const char *config, const struct restore_place_options 
                 config);
     snprintf(ret->next, sizeof ret->next,
              "    systemctl start tercet@storage tercet@autoadmin tercet@memds tercet@router\n\n"
-             "and once it serves, do the same on the other machines, whose disks must be empty.\n"
+             "Once the cluster serves, do the same on any other machines, with empty disks.\n"
              "If any memds or router still runs, first stop all of them: their caches are newer "
              "than the restore point.");
     return true;

@@ -29,3 +29,12 @@ tc_err objstore_walk(struct objstore *o, const char *prefix, objstore_walk_visit
     tc_buf_deinit(&page);
     return err;
 }
+
+static tc_err remove_object(void *user, const char *key, uint64_t size_bytes) {
+    (void)size_bytes;
+    return objstore_remove(user, key);
+}
+
+tc_err objstore_remove_all(struct objstore *o, const char *prefix) {
+    return objstore_walk(o, prefix, remove_object, o);
+}

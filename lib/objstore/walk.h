@@ -10,5 +10,7 @@ typedef tc_err objstore_walk_visit(void *user, const char *key, uint64_t size_by
 /* Keys that objstore_key_ok rejects are skipped. */
 TC_MUST_USE tc_err objstore_walk(struct objstore *o, const char *prefix, objstore_walk_visit *visit,
                                  void *user);
+/* Remove every object whose key begins with `prefix`. */
+TC_MUST_USE tc_err objstore_remove_all(struct objstore *o, const char *prefix);
 
 #endif

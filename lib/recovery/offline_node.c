@@ -25,7 +25,14 @@ uint64_t offline_node_random(void *user) {
     return getrandom(&bits, sizeof bits, 0) == (ssize_t)sizeof bits ? bits : posix_mono_ns();
 }
 
-bool offline_node_open_archive(struct offline_node *n, bool is_shared) {
+static bool report_unreadable(const struct offline_node *n, tc_err err) {
+    if (err != TC_OK)
+        recovery_error(n->reporter, "the archive %s cannot be read: %s%s", n->archive_url,
+                       objstore_error_text(n->archive, err), err == TC_EKEY ? KEY_ADVICE : "");
+    return err == TC_OK;
+}
+
+bool offline_node_read_archive(struct offline_node *n, bool is_shared) {
     posix_fs_init(&n->fs);
     posix_clock_init(&n->clock);
     daemon_archive_init(&n->access, n->archive_url, n->root_key);
@@ -37,13 +44,12 @@ bool offline_node_open_archive(struct offline_node *n, bool is_shared) {
         return false;
     }
     n->tails = archive_tails_new(n->archive);
-    err = objstore_encryption_check(n->archive);
-    if (err == TC_OK)
-        err = archive_copy_finish(n->archive);
-    if (err != TC_OK)
-        recovery_error(n->reporter, "the archive %s cannot be read: %s%s", n->archive_url,
-                       objstore_error_text(n->archive, err), err == TC_EKEY ? KEY_ADVICE : "");
-    return err == TC_OK;
+    return report_unreadable(n, objstore_encryption_check(n->archive));
+}
+
+bool offline_node_open_archive(struct offline_node *n, bool is_shared) {
+    return offline_node_read_archive(n, is_shared) &&
+           report_unreadable(n, archive_copy_finish(n->archive));
 }
 
 bool offline_node_lock(const struct offline_node *n) {

@@ -30,6 +30,8 @@ struct offline_node {
  * the other functions. S3 credentials come from the URL, or from TERCET_S3_KEY_ID and
  * TERCET_S3_SECRET. is_shared is passed on as objstore_url_env.shared. */
 bool offline_node_open_archive(struct offline_node *n, bool is_shared);
+/* The same, but leave a copy as it is, so that nothing is written. */
+bool offline_node_read_archive(struct offline_node *n, bool is_shared);
 /* Lock the directory until this process exits. Failures are logged to standard error, with the same
  * messages as when a daemon fails to lock its directory. */
 bool offline_node_lock(const struct offline_node *n);

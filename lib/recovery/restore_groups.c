@@ -199,6 +199,8 @@ static void collect_record(struct restore_groups *r, const struct system_record 
     if (tc_slice_eq(record->kind, tc_slice_str(SYSTEM_KIND_IDENTITY)) &&
         tc_slice_eq(record->name, tc_slice_str(REGISTRY_HEAD_NAME)))
         tc_buf_append_slice(&r->identity_head, d);
+    if (tc_slice_eq(record->kind, tc_slice_str(SYSTEM_KIND_LEVEL)))
+        r->format_level = record->version;
     if (!tc_slice_eq(record->kind, tc_slice_str(SYSTEM_KIND_TABLE)))
         return;
     void *message = tercet__pb__table_descriptor__unpack(NULL, d.len, d.data);
@@ -231,6 +233,12 @@ bool restore_groups_restore_system(struct restore_groups *r) {
     return restored;
 }
 
+static tc_err note_listed(void *user, const char *table, uint64_t group_id) {
+    (void)table;
+    (void)tc_map_put(user, tc_map_u64_key(&group_id), user);
+    return TC_OK;
+}
+
 bool restore_groups_system(struct restore_groups *r) {
     struct reference *from = find_archive_end(r) ? restore_system_group(r) : NULL;
     if (from == NULL)
@@ -244,7 +252,9 @@ bool restore_groups_system(struct restore_groups *r) {
             collect_record(r, &record);
     tc_buf_deinit(&key);
     reference_free(from);
-    return err == TC_EEND || report_lost(r, SYSTEM_GID, "system", tc_err_text(err));
+    if (err == TC_EEND)
+        err = restore_groups_each(r, note_listed, &r->listed);
+    return err == TC_OK || report_lost(r, SYSTEM_GID, "system", tc_err_text(err));
 }
 
 size_t restore_groups_table_count(const struct restore_groups *r) {
@@ -253,6 +263,29 @@ size_t restore_groups_table_count(const struct restore_groups *r) {
 
 const Tercet__Pb__TableDescriptor *restore_groups_table(const struct restore_groups *r, size_t i) {
     return ((Tercet__Pb__TableDescriptor **)(void *)r->tables.data)[i];
+}
+
+static tc_err visit_table(const Tercet__Pb__TableDescriptor *d, restore_groups_visit *visit,
+                          void *user) {
+    for (size_t i = 0; i < d->n_group_ids; i++)
+        TC_TRY(visit(user, d->name, d->group_ids[i]));
+    for (size_t k = 0; k < d->n_indexes; k++)
+        for (size_t i = 0; i < d->indexes[k]->n_group_ids; i++)
+            TC_TRY(visit(user, d->name, d->indexes[k]->group_ids[i]));
+    return TC_OK;
+}
+
+tc_err restore_groups_each(const struct restore_groups *r, restore_groups_visit *visit,
+                           void *user) {
+    TC_TRY(visit(user, "system", SYSTEM_GID));
+    for (size_t i = 0; i < restore_groups_table_count(r); i++)
+        if (restore_groups_table(r, i)->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING)
+            TC_TRY(visit_table(restore_groups_table(r, i), visit, user));
+    return TC_OK;
+}
+
+bool restore_groups_lists(const struct restore_groups *r, uint64_t group_id) {
+    return tc_map_get(&r->listed, tc_map_u64_key(&group_id)) != NULL;
 }
 
 /* ---- a table */
@@ -328,6 +361,7 @@ void restore_groups_deinit(struct restore_groups *r) {
     for (size_t i = 0; i < restore_groups_table_count(r); i++)
         tercet__pb__table_descriptor__free_unpacked(tables[i], NULL);
     tc_map_deinit(&r->partitions);
+    tc_map_deinit(&r->listed);
     archive_positions_deinit(&r->positions);
     tc_buf_deinit(&r->tables);
     tc_buf_deinit(&r->identity_head);

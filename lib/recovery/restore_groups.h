@@ -55,6 +55,8 @@ struct restore_groups {
     struct tc_map partitions;    /* group id -> Tercet__Pb__Partition */
     struct tc_buf tables;        /* Tercet__Pb__TableDescriptor *[] */
     struct tc_buf identity_head; /* a packed IdentityHead */
+    struct tc_map listed;        /* private: see restore_groups_lists */
+    uint64_t format_level;       /* 0: never raised */
     uint64_t end_ms;             /* the newest archived write of the system group */
     bool is_young;               /* private: these groups may have no archive yet */
     bool counts;                 /* private: these groups hold items */
@@ -72,6 +74,13 @@ struct reference *restore_groups_rebuild(struct restore_groups *r, uint64_t grou
                                          uint64_t at_ms, struct tc_buf *ret_why);
 size_t restore_groups_table_count(const struct restore_groups *r);
 const Tercet__Pb__TableDescriptor *restore_groups_table(const struct restore_groups *r, size_t i);
+/* Visit the system group, and then the groups of all tables that are not being deleted, in the
+ * order of the catalog. An error ends the visits and is returned. */
+typedef tc_err restore_groups_visit(void *user, const char *table, uint64_t group_id);
+TC_MUST_USE tc_err restore_groups_each(const struct restore_groups *r, restore_groups_visit *visit,
+                                       void *user);
+/* Return true if restore_groups_each visits the group. */
+bool restore_groups_lists(const struct restore_groups *r, uint64_t group_id);
 /* Restore all groups of a table and its global indexes. Returns false if any group fails; the
  * others are still attempted. */
 bool restore_groups_restore_table(struct restore_groups *r, const Tercet__Pb__TableDescriptor *d);

@@ -71,8 +71,8 @@ bool restore_identities_prepare(struct cluster_restore *j) {
     }
     /* Rewinding the archive would discard a newer ring that a retry may be able to read. */
     const char *unreadable = objstore_access_failure(j->node.archive);
-    const bool may_continue =
-        check_root_key(&j->node, ring) || newest || (j->allows_partial && !unreadable);
+    j->lacks_secrets = !check_root_key(&j->node, ring);
+    const bool may_continue = !j->lacks_secrets || newest || (j->allows_partial && !unreadable);
     if (!may_continue && unreadable)
         recovery_error(j->node.reporter, "%s", unreadable);
     else if (!may_continue)

@@ -1,122 +1,161 @@
 #include "recovery/restore_proof.h"
 
 #include "base/minmax.h"
+#include "engine/reference/reference.h"
+#include "engine/system/system.h"
 #include "recovery/restore_point.h"
 #include "recovery/restore_time.h"
 #include "restore/restore_points/restore_points.h"
 
 #include <inttypes.h>
 
-struct proof {
-    struct cluster_restore *restore;
-    uint64_t ends_ms; /* the time of the last write in the log that ends earliest */
-};
-
-static bool report_unreadable(const struct cluster_restore *j, tc_err err) {
-    const char *why = objstore_access_failure(j->node.archive);
-    recovery_error(j->node.reporter, "the archive cannot be verified: %s",
-                   why ? why : objstore_error_text(j->node.archive, err));
+static bool report_unreadable(const struct offline_node *n, tc_err err) {
+    const char *why = objstore_access_failure(n->archive);
+    recovery_error(n->reporter, "the archive cannot be verified: %s",
+                   why ? why : objstore_error_text(n->archive, err));
     return false;
 }
 
-/* A restore that has begun to rewind the archive can only be completed. */
-static bool may_lack_proof(const struct cluster_restore *j) {
-    return j->allows_partial || j->state.is_rewinding;
+bool restore_proof_load(struct restore_proof *p) {
+    const tc_err err =
+        restore_points_load(p->node->archive, &p->groups->complete_ms, &p->groups->positions);
+    p->point_err = err;
+    return err == TC_OK || err == TC_ENOTFOUND || err == TC_ECORRUPT ||
+           report_unreadable(p->node, err);
 }
 
-bool restore_proof_load(struct cluster_restore *j) {
-    struct restore_groups *g = &j->groups;
-    const tc_err err = restore_points_load(j->node.archive, &g->complete_ms, &g->positions);
-    j->is_estimate = err != TC_OK || j->state.at_ms > g->complete_ms;
-    if (err == TC_ECORRUPT && !may_lack_proof(j)) {
-        recovery_error(j->node.reporter,
-                       "the restore point " RESTORE_POINTS_PREFIX "%020" PRIu64
-                       " is damaged, so the "
-                       "archive cannot be verified. Add --allow-partial to restore what it has",
-                       g->complete_ms);
-        return false;
+static void lower_verdict(struct restore_proof *p, enum restore_verdict verdict) {
+    if (verdict > p->verdict)
+        p->verdict = verdict;
+}
+
+static uint64_t needed_ms(const struct restore_groups *g) {
+    return g->at_ms == UINT64_MAX ? g->complete_ms : g->at_ms;
+}
+
+/* ---- a group without a position */
+
+/* A manifest has only the times of writes, so it shows neither a split nor a scrub marker. */
+static bool has_later_entry(struct restore_groups *g, uint64_t group_id) {
+    struct tc_buf why = {0};
+    struct reference *r = restore_groups_rebuild(g, group_id, UINT64_MAX, &why);
+    const bool found = r && (reference_is_sealed(r) || reference_times(r).mark_ms > needed_ms(g));
+    reference_free(r);
+    tc_buf_deinit(&why);
+    return found;
+}
+
+struct check {
+    struct restore_proof *proof;
+    struct restore_groups newest; /* the catalog at the end of the archive, read on demand */
+    bool has_newest;
+};
+
+static bool select_none(void *user, uint64_t group_id) {
+    (void)user, (void)group_id;
+    return false;
+}
+
+static void ignore_result(void *user, const struct restore_result *t) {
+    (void)user, (void)t;
+}
+
+static bool was_deleted_later(struct check *c, uint64_t group_id) {
+    const struct restore_groups *g = c->proof->groups;
+    if (c->newest.archive == NULL) {
+        c->newest = (struct restore_groups){.archive = g->archive,
+                                            .tails = g->tails,
+                                            .fs = g->fs,
+                                            .dir = g->dir,
+                                            .at_ms = UINT64_MAX,
+                                            .is_wanted = select_none,
+                                            .on_result = ignore_result};
+        c->has_newest = restore_groups_system(&c->newest);
     }
-    if (err != TC_OK && err != TC_ENOTFOUND && err != TC_ECORRUPT)
-        return report_unreadable(j, err);
-    if (g->positions.count == 0)
-        recovery_note(
-            j->node.reporter,
-            "The archive records no log positions. If it was copied by "
-            "another tool while its cluster was running, writes may be missing unnoticed.");
-    return true;
+    return c->has_newest && !restore_groups_lists(&c->newest, group_id);
 }
 
-static void check_log(struct proof *p, const char *table, const struct archive_manifest *m) {
-    struct cluster_restore *j = p->restore;
+/* Groups that are restored to the end of their logs may be newer than the restore point, or may
+ * have been lost while the rest of the cluster recorded further points. */
+static void check_without_position(struct check *c, const char *table, uint64_t group_id) {
+    struct restore_proof *p = c->proof;
+    if (has_later_entry(p->groups, group_id))
+        return;
+    const bool is_to_end = p->groups->at_ms == UINT64_MAX;
+    const bool is_deleted = !is_to_end && was_deleted_later(c, group_id);
+    recovery_note(
+        p->node->reporter, "group %" PRIu64 " of %s cannot be verified, because %s", group_id,
+        table, is_deleted ? "it was deleted later" : "no node had it at the latest restore point");
+    lower_verdict(p, is_to_end || is_deleted ? RESTORE_UNPROVABLE : RESTORE_PROOF_MISSING);
+}
+
+/* ---- all groups */
+
+static void check_log(struct check *c, const char *table, const struct archive_manifest *m) {
+    struct restore_proof *p = c->proof;
     const struct archive_position *needed =
-        archive_positions_find(&j->groups.positions, m->group_id);
+        archive_positions_find(&p->groups->positions, m->group_id);
     const uint64_t newest_ms = restore_point_newest_write(m);
     char text[RESTORE_TIME_BYTES];
     uint64_t chain = 0;
-    if (newest_ms > j->state.at_ms || (needed && archive_position_is_reached(needed, m)))
+    if (newest_ms > p->groups->at_ms || (needed && archive_position_is_reached(needed, m)))
         return;
     if (needed == NULL) {
-        recovery_note(j->node.reporter,
-                      "group %" PRIu64 " of %s cannot be verified, because no node "
-                      "had it at the latest restore point",
-                      m->group_id, table);
-        j->is_estimate = true;
+        if (newest_ms <= needed_ms(p->groups))
+            check_without_position(c, table, m->group_id);
         return;
     }
-    recovery_note(j->node.reporter,
+    recovery_note(p->node->reporter,
                   "group %" PRIu64 " of %s is incomplete: its log ends at index %" PRIu64
                   " (last write: %s), but the restore point needs index %" PRIu64,
                   m->group_id, table, archive_manifest_last(m, &chain),
                   restore_time_text(newest_ms, text), needed->index);
     p->ends_ms = min_u64(p->ends_ms, newest_ms);
-    j->short_groups++;
+    lower_verdict(p, RESTORE_INCOMPLETE);
 }
 
-static tc_err check_groups(struct proof *p, const char *table, const uint64_t *group_ids,
-                           size_t count) {
-    const struct offline_node *n = &p->restore->node;
-    for (size_t i = 0; i < count; i++) {
-        struct archive_manifest m = {0};
-        const tc_err err = archive_log_load(n->archive, n->tails, group_ids[i], &m);
-        if (err == TC_OK)
-            check_log(p, table, &m);
-        else if (err != TC_ENOTFOUND && err != TC_ECORRUPT)
-            return err;
-        archive_manifest_deinit(&m);
-    }
-    return TC_OK;
+static bool is_selected(const struct restore_proof *p, uint64_t group_id) {
+    for (size_t i = 0; i < p->group_id_count; i++)
+        if (p->group_ids[i] == group_id)
+            return true;
+    return p->group_id_count == 0;
 }
 
-static tc_err check_all_groups(struct proof *p) {
-    const struct restore_groups *g = &p->restore->groups;
-    const uint64_t system = SYSTEM_GID;
-    TC_TRY(check_groups(p, "system", &system, 1));
-    for (size_t i = 0; i < restore_groups_table_count(g); i++) {
-        const Tercet__Pb__TableDescriptor *d = restore_groups_table(g, i);
-        if (d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
-            continue;
-        TC_TRY(check_groups(p, d->name, d->group_ids, d->n_group_ids));
-        for (size_t k = 0; k < d->n_indexes; k++)
-            TC_TRY(check_groups(p, d->name, d->indexes[k]->group_ids, d->indexes[k]->n_group_ids));
-    }
-    return TC_OK;
+static tc_err check_group(void *user, const char *table, uint64_t group_id) {
+    struct check *c = user;
+    const struct offline_node *n = c->proof->node;
+    struct archive_manifest m = {0};
+    if (!is_selected(c->proof, group_id))
+        return TC_OK;
+    const tc_err err = archive_log_load(n->archive, n->tails, group_id, &m);
+    if (err == TC_OK)
+        check_log(c, table, &m);
+    archive_manifest_deinit(&m);
+    return err == TC_ENOTFOUND || err == TC_ECORRUPT ? TC_OK : err;
 }
 
-bool restore_proof_check(struct cluster_restore *j) {
-    struct proof p = {.restore = j, .ends_ms = UINT64_MAX};
-    char text[RESTORE_TIME_BYTES];
-    j->short_groups = 0;
-    const tc_err err = j->groups.positions.count > 0 ? check_all_groups(&p) : TC_OK;
-    if (err != TC_OK)
-        return report_unreadable(j, err);
-    if (j->short_groups == 0 || may_lack_proof(j))
+static void judge_without_positions(struct restore_proof *p) {
+    const bool is_damaged = p->point_err == TC_ECORRUPT;
+    recovery_note(p->node->reporter, "The archive cannot be verified, because %s.",
+                  is_damaged ? "its latest restore point in " RESTORE_POINTS_PREFIX " is damaged"
+                  : p->point_err == TC_ENOTFOUND
+                      ? "it has no restore point in " RESTORE_POINTS_PREFIX
+                      : "its restore point has no log positions, which begin with format level 4");
+    p->verdict = is_damaged || p->groups->format_level >= ARCHIVE_POSITIONS_LEVEL
+                     ? RESTORE_PROOF_MISSING
+                     : RESTORE_UNPROVABLE;
+}
+
+bool restore_proof_check(struct restore_proof *p) {
+    struct check c = {.proof = p};
+    p->ends_ms = UINT64_MAX;
+    if (p->groups->positions.count == 0) {
+        judge_without_positions(p);
         return true;
-    if (p.ends_ms > 1)
-        recovery_note(j->node.reporter, "These logs are complete for --until '%s'.",
-                      restore_time_text(p.ends_ms - 1, text));
-    recovery_error(j->node.reporter,
-                   "the archive lacks log entries of the groups listed above, as a copy does that "
-                   "was not made by `tercet archive copy`. Put the missing objects back, choose an "
-                   "earlier time, or accept incomplete transactions with --allow-partial");
-    return false;
+    }
+    p->verdict =
+        needed_ms(p->groups) > p->groups->complete_ms ? RESTORE_UNPROVABLE : RESTORE_COMPLETE;
+    const tc_err err = restore_groups_each(p->groups, check_group, &c);
+    restore_groups_deinit(&c.newest);
+    return err == TC_OK || report_unreadable(p->node, err);
 }

@@ -33,11 +33,22 @@ static void note_group(struct restore_state *s, uint64_t group_id, const struct 
     s->sum.newest_ms = d->newest_ms > s->sum.newest_ms ? d->newest_ms : s->sum.newest_ms;
 }
 
+static void parse_settings(struct restore_state *s, const char *line) {
+    struct restore_state parsed = *s;
+    char end = 0;
+    if (sscanf(line, "settings %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 "%c",
+               &parsed.verdict, &parsed.undo_id, &parsed.part, &parsed.part_count,
+               &parsed.session_id, &end) == 6 &&
+        end == '\n')
+        *s = parsed;
+}
+
 /* An incomplete line from an interrupted run is ignored. */
 static void parse_progress_line(struct restore_state *s, const char *line) {
     struct restore_done d;
     uint64_t group_id = 0;
     char end = 0;
+    parse_settings(s, line);
     if (sscanf(line, "group %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 "%c", &group_id, &d.items,
                &d.bytes, &d.newest_ms, &end) == 5 &&
         end == '\n')
@@ -62,7 +73,7 @@ static bool sync_progress(const struct restore_state *s) {
 
 bool restore_state_open(const char *directory, struct restore_state *ret) {
     char line[RESTORE_ARCHIVE_BYTES + 16];
-    *ret = (struct restore_state){0};
+    *ret = (struct restore_state){.part = 1, .part_count = 1};
     int len = snprintf(ret->dir, sizeof ret->dir, "%s/" STORE_IMPORT_DIRECTORY, directory);
     if (len >= (int)sizeof ret->dir)
         return false;
@@ -127,6 +138,12 @@ bool restore_state_add(struct restore_state *s, uint64_t group_id, const struct 
     fprintf(s->file, "group %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", group_id, d->items,
             d->bytes, d->newest_ms);
     return fflush(s->file) == 0;
+}
+
+bool restore_state_save(const struct restore_state *s) {
+    fprintf(s->file, "settings %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n",
+            s->verdict, s->undo_id, s->part, s->part_count, s->session_id);
+    return sync_progress(s);
 }
 
 bool restore_state_end(struct restore_state *s) {

@@ -31,6 +31,12 @@ struct restore_state {
     struct tc_map groups;    /* group_id -> struct restore_done */
     struct restore_done sum; /* totals over all groups; newest_ms is the maximum */
     FILE *file;
+
+    /* The caller sets these, and calls restore_state_save. */
+    uint64_t verdict; /* an enum restore_verdict, for the logs from which the groups were loaded */
+    uint64_t undo_id; /* of the history that the restore discards; 0: none is kept */
+    uint64_t part, part_count;
+    uint64_t session_id; /* see restore_parts.h */
 };
 
 /* Load the progress that an earlier run left in the directory, if there is any. */
@@ -39,6 +45,7 @@ bool restore_state_open(const char *directory, struct restore_state *ret);
 bool restore_state_begin(struct restore_state *s, const char *directory, const char *archive,
                          uint64_t at_ms);
 bool restore_state_add(struct restore_state *s, uint64_t group_id, const struct restore_done *d);
+bool restore_state_save(const struct restore_state *s);
 bool restore_state_end(struct restore_state *s);
 /* Remove the progress files, so that a storage node may open the directory. */
 bool restore_state_finish(struct restore_state *s, const char *directory);

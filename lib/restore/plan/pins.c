@@ -1,11 +1,17 @@
 #include "restore/plan/pins.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "base/mutant.h"
+#include "objstore/walk.h"
 #include "restore/plan/plan.h"
 #include "scrub/run/unused.h"
 
+#include <stdio.h>
 #include <stdlib.h>
+
+#define UNDO_PLANS RESTORE_PLAN_PREFIX PINS_UNDO_NAME
+#define UNDO_MS    (PINS_UNDO_DAYS * UINT64_C(86400000))
 
 struct pins__plan {
     uint64_t table_id; /* 0: the plan is damaged */
@@ -134,6 +140,26 @@ static bool is_unused(void *user, const char *key) {
     return plan != NULL && !c->rules->is_needed(c->rules->user, key, plan->table_id);
 }
 
+tc_err pins_remove_plan(struct objstore *store, const char *key) {
+    if (tc_slice_has_prefix(tc_slice_str(key), TC_SLICE_LIT(UNDO_PLANS))) {
+        char prefix[OBJSTORE_KEY_BYTES_MAX + 1];
+        const char *id = key + strlen(UNDO_PLANS);
+        (void)snprintf(prefix, sizeof prefix, PINS_UNDO_PREFIX "%.*s/", (int)strcspn(id, "-"), id);
+        TC_TRY(objstore_remove_all(store, prefix));
+    }
+    TC_TRY(objstore_remove(store, key));
+    return unused_clear(store, key);
+}
+
+static bool has_undo_plan(const struct pins *p) {
+    struct tc_slice key;
+    void *value;
+    for (size_t at = 0; tc_map_next(&p->plans, &at, &key, &value);)
+        if (tc_slice_has_prefix(key, TC_SLICE_LIT(UNDO_PLANS)))
+            return true;
+    return false;
+}
+
 static tc_err collect_plan(struct objstore *store, const char *key,
                            const struct pins_rules *rules) {
     uint64_t since_ms = 0;
@@ -141,8 +167,7 @@ static tc_err collect_plan(struct objstore *store, const char *key,
     TC_TRY(unused_since(store, key, UNUSED_ANY_STATE, rules->now_ms, &since_ms, &is_new));
     if (is_new || rules->now_ms - since_ms < rules->keep_ms)
         return TC_OK;
-    TC_TRY(objstore_remove(store, key));
-    return unused_clear(store, key);
+    return pins_remove_plan(store, key);
 }
 
 tc_err pins_collect(const struct pins *p, struct objstore *store, const struct pins_rules *rules) {
@@ -151,12 +176,15 @@ tc_err pins_collect(const struct pins *p, struct objstore *store, const struct p
     size_t at = 0;
     struct tc_slice name;
     void *value;
+    struct pins_rules extended = *rules;
+    if (has_undo_plan(p))
+        extended.keep_ms = max_u64(rules->keep_ms, UNDO_MS);
     TC_TRY(unused_retain(store, RESTORE_PLAN_PREFIX, is_unused, &c));
     while (tc_map_next(&p->plans, &at, &name, &value)) {
         memcpy(key, name.data, name.len);
         key[name.len] = 0;
         if (is_unused(&c, key))
-            TC_TRY(collect_plan(store, key, rules));
+            TC_TRY(collect_plan(store, key, &extended));
     }
     return TC_OK;
 }

@@ -13,6 +13,15 @@
 #include "base/map.h"
 #include "engine/archive/trim.h"
 
+/* The plan of the backup id "undo-<id>" pins a history that a cluster restore has discarded. The
+ * manifests of that history are under "undo/<id>/", and are deleted with the plan. */
+#define PINS_UNDO_NAME   "undo-"
+#define PINS_UNDO_PREFIX "undo/"
+
+enum {
+    PINS_UNDO_DAYS = 7,
+};
+
 struct pins {
     struct tc_map plans;  /* object key -> struct pins__plan */
     struct tc_map groups; /* group id -> struct tc_buf of struct archive_extent */
@@ -35,8 +44,10 @@ struct pins_rules {
     uint64_t keep_ms; /* delay after a plan is first found unneeded (lib/scrub/run/unused.h) */
 };
 /* Delete the plans that have been unneeded for at least rules->keep_ms. The next refresh drops
- * their pins. */
+ * their pins. While a discarded history is kept, the delay is at least PINS_UNDO_DAYS, because any
+ * plan may belong to one of its backups. */
 TC_MUST_USE tc_err pins_collect(const struct pins *p, struct objstore *store,
                                 const struct pins_rules *rules);
+TC_MUST_USE tc_err pins_remove_plan(struct objstore *store, const char *key);
 
 #endif

@@ -121,6 +121,32 @@ def test_a_restore_point_that_is_newer_than_the_logs_is_rejected(bank, elsewhere
 
     refused = restore(elsewhere)
     assert refused.returncode == 1 and "of debits is incomplete" in refused.stderr, refused
+    into = elsewhere.tercet("recover", "--into", "storage-b", "--data", elsewhere.data, check=False)
+    assert into.returncode == 1 and "of debits is incomplete" in into.stderr and "Not complete" in into.stdout, into
+    shutil.rmtree(elsewhere.data / "storage-b")
     done = restore(elsewhere, remedy, *re.findall(f"{remedy} '(.*)'", refused.stderr))
     assert done.returncode == 0, done.stderr
     assert ("Complete up to" if remedy == "--until" else "Not complete") in done.stdout
+
+
+def test_a_resumed_restore_remembers_that_a_rewound_log_was_short(bank, elsewhere):
+    bank.one("stop", "scrubber-a")
+    for zone in "abc":
+        bank.one("stop", f"canary-{zone}")
+    bank.wait_until_archived()
+    bank.one("stop", "archiver-a")
+    shutil.copytree(bank.data / "archive", elsewhere.data / "archive")
+    bank.one("start", "archiver-a")
+    bank.one("start", "scrubber-a")
+    make_table(bank.client(), "only-in-the-system-log")
+    wait_for_restore_point(bank.data / "archive")
+    bank.one("stop", "scrubber-a")
+    shutil.copytree(bank.data / "archive/moments", elsewhere.data / "archive/moments", dirs_exist_ok=True)
+    bank.up()
+
+    (elsewhere.data / "archive/timeline").symlink_to("nowhere")
+    failed = restore(elsewhere, "--allow-partial")
+    assert "of system is incomplete" in failed.stderr and "the archive could not be written" in failed.stderr, failed
+    (elsewhere.data / "archive/timeline").unlink()
+    done = restore(elsewhere, "--allow-partial")
+    assert done.returncode == 0 and "Not complete" in done.stdout and "Complete up to" not in done.stdout, done

@@ -128,7 +128,7 @@ def stop_restores(cluster):
 
 
 def complete_ms(text):
-    found = re.search(r"Complete up to +(\S+ \S+) UTC", text)
+    found = re.search(r"(?:Complete up to|Restored as of) +(\S+ \S+) UTC", text)
     return datetime.datetime.strptime(found[1] + "+0000", "%Y-%m-%d %H:%M:%S.%f%z").timestamp() * 1000
 
 
@@ -225,7 +225,7 @@ def test_every_restore_point_is_consistent(request, tmp_path):
         archive = other.data / "archive"  # no other cluster can write to this private copy
         shutil.copytree(cluster.data / "archive", archive)
         text = datetime.datetime.fromtimestamp(until, datetime.UTC).strftime("%Y-%m-%dT%H:%M:%S.%f")[:-3]
-        done = restore(other, "--archive", f"dir:{archive}", "--until", text, "--port", str(cluster.port))
+        done = restore(other, "--archive", f"dir:{archive}", "--until", text, "--port", str(cluster.port), *["--parallel"] * (i % 2))
         assert done.returncode == 0
         complete = complete_ms(done.stdout)
         assert until * 1000 - 3000 < complete <= until * 1000  # slightly earlier if a group was being split at that time

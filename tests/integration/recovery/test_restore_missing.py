@@ -1,12 +1,14 @@
 """`tercet restore` on copies of one archive: how it handles groups whose history is missing, and which timestamps it sets."""
+import concurrent.futures
 import shutil
 import time
 
 import pytest
 
-from conftest import Cluster, make_table, start, wait_for
+from conftest import Cluster, free_base, make_table, start, wait_for
 from store_keys import read_descriptor
-from test_disaster import complete_ms
+from test_disaster import STORAGE, complete_ms
+from test_released import COMMITS, unpack
 
 
 class Lost:
@@ -71,7 +73,7 @@ def test_internal_tables_without_history_are_created_again(lost, tmp_path):
     assert "a transaction that a client retries may run twice" in refused.stderr
     done = restore(other, "--partly")
     assert done.returncode == 0, done.stderr
-    assert "Incomplete      divided" in done.stdout
+    assert "Incomplete      divided" in done.stdout and "Complete up to" not in done.stdout
     try:
         other.up()
         db = other.client()
@@ -130,7 +132,65 @@ def test_a_restore_point_in_the_future_does_not_advance_the_time(lost, tmp_path)
     other = lost.copy(tmp_path / "data")
     done = restore(other, "--until", str(int(time.time()) + 86400))
     assert done.returncode == 0, done.stderr
+    assert "Not verified" in done.stdout and "Complete up to" not in done.stdout
     assert max(complete_ms(done.stdout), time_floor_ms(other, 1)) < time.time() * 1000
+
+
+def test_an_archive_without_its_restore_point_needs_consent(lost, tmp_path):
+    other = lost.copy(tmp_path / "data")
+    until = ("--until", str(int(time.time()) - 1) + ".999")
+    shutil.rmtree(other.data / "archive/moments")
+    refused = restore(other, *until)
+    assert refused.returncode == 1 and "it has no restore point" in refused.stderr, refused
+    done = restore(other, *until, "--allow-partial")
+    assert done.returncode == 0 and "Not verified" in done.stdout and "Complete up to" not in done.stdout, done
+
+
+def restored_groups(other):
+    return [{int(p.stem.split("-")[1], 16) for p in other.data.glob(f"storage-{zone}/replica-*.tree")} for zone in "abc"]
+
+
+def test_a_parallel_restore_resumes_after_each_failure(lost, tmp_path):
+    other = lost.copy(tmp_path / "data")
+    for table in ("debits", "credits"):  # neighbors in the catalog, so at least one is not in part 1
+        (lost.objects(other, table) / "manifest").rename(tmp_path / table)
+    refused = restore(other, "--parallel")
+    assert refused.returncode == 1 and all((other.data / f"storage-{zone}/restoring").exists() for zone in "abc"), refused
+    for table in ("debits", "credits"):
+        (tmp_path / table).rename(lost.objects(other, table) / "manifest")
+    (other.data / "archive/timeline").symlink_to("nowhere")
+    assert "the archive could not be written" in restore(other).stderr
+    (other.data / "archive/timeline").unlink()
+    done = restore(other)
+    assert "Restored 3 tables with 3 items" in done.stdout and "Complete up to" in done.stdout, done
+    a, b, c = restored_groups(other)
+    assert a and b and c and len(a | b | c) == len(a) + len(b) + len(c) and a | b | c >= set(lost.groups.values())
+
+
+def test_each_machine_loads_its_part(lost, tmp_path):
+    other = lost.copy(tmp_path / "data")
+
+    def run_part(zone, part):
+        config, address = tmp_path / f"{zone}.conf", f"127.0.0.1:{other.port + 100 + 'abcd'.index(zone)}"
+        config.write_text(f"node = storage-{zone}\nzone = {zone}\ndata = {other.data}/storage-{zone}\nrpc-listen = {address}\n"
+                          f"storage = {address}\narchive = dir:{other.data}/archive\nroot-key = development\n")
+        return other.tercet("restore", "--config", config, "--part", f"{part}/3", check=False)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        early = [pool.submit(run_part, "b", 2), pool.submit(run_part, "a", 1)]
+        wait_for("the claim of part 2", 60, lambda: list(other.data.glob("archive/restoring/*/2.node")))
+        duplicate = run_part("d", 2)
+        assert not any(run.done() for run in early) and not (other.data / "archive/timeline").exists()
+        runs = [run_part("c", 3), *(run.result() for run in early)]
+    assert duplicate.returncode == 1 and "its own number" in duplicate.stderr, duplicate
+    assert [run.returncode for run in runs] == [0, 0, 0], runs
+    sizes = [len(groups) for groups in restored_groups(other)]
+    assert 0 < min(sizes) >= max(sizes) - 1
+    try:
+        other.up()
+        transfer(other.client(), "after")
+        assert other.client().scan(TableName="credits", ConsistentRead=True)["Count"] == 2
+    finally:
+        other.discard()
 
 
 def test_a_new_machine_needs_no_data_directory(lost, tmp_path):
@@ -139,3 +199,12 @@ def test_a_new_machine_needs_no_data_directory(lost, tmp_path):
                       f"storage = 127.0.0.1:{other.port}\narchive = dir:{other.data}/archive\nroot-key = development\n")
     assert "Restored 3 tables" in other.tercet("restore", "--config", config).stdout
     assert (tmp_path / "var/lib/tercet/storage/store").exists()
+
+
+@pytest.mark.parametrize("commit", COMMITS)
+def test_the_archive_of_a_release_is_restored_without_a_claim(commit, tmp_path):
+    unpack(commit, tmp_path)
+    for node in STORAGE:
+        shutil.rmtree(tmp_path / node)
+    done = restore(Cluster(tmp_path, free_base()), "--until", str(int(time.time())))
+    assert done.returncode == 0 and "Not verified" in done.stdout and "Complete up to" not in done.stdout, done

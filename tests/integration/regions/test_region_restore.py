@@ -79,6 +79,7 @@ def test_a_restored_region_resurrects_no_item(own_regions):
     for node in STORAGE:
         shutil.rmtree(east.data / node)
     put(west, "added", "new")
+    assert "The drill passed" in east.run("restore", "--drill", "--scratch", east.data, "--port", str(east.port + 50)).stdout
     done = east.run("restore", "--until", f"{restore_point:.3f}")
     assert "shared is a global table" in done.stderr and "`tercet region detach shared`" in done.stderr, done.stderr
     east.up()

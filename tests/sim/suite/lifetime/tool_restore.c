@@ -15,9 +15,10 @@ static struct tc_map lines; /* group id -> struct tc_buf */
 
 bool restore_place_find(const struct restore_place_options *o, struct restore_place *ret) {
     (void)o;
-    *ret = (struct restore_place){
-        .archive = "dir:archive", .directory = "d", .node = "storage-a", .zone = "a"};
-    snprintf(ret->address, sizeof ret->address, "127.0.0.1:%u",
+    *ret = (struct restore_place){.archive = "dir:archive",
+                                  .nodes = {{.directory = "d", .name = "storage-a", .zone = "a"}},
+                                  .node_count = 1};
+    snprintf(ret->nodes[0].address, sizeof ret->nodes[0].address, "127.0.0.1:%u",
              wire_port(suite_current, suite_proc_find(suite_current, "storage-a")->id, 0));
     ret->root_key = life_root_new();
     return true;
@@ -84,6 +85,11 @@ bool restore_state_add(struct restore_state *s, uint64_t group_id, const struct 
     s->sum.items += d->items;
     s->sum.bytes += d->bytes;
     s->sum.newest_ms = d->newest_ms > s->sum.newest_ms ? d->newest_ms : s->sum.newest_ms;
+    return true;
+}
+
+bool restore_state_save(const struct restore_state *s) {
+    (void)s;
     return true;
 }
 

@@ -217,6 +217,39 @@ static void a_plan_needs_nothing_but_what_it_pins(void **state) {
     }
 }
 
+static bool is_never_needed(void *user, const char *key, uint64_t table_id) {
+    (void)user, (void)key, (void)table_id;
+    return false;
+}
+
+static void a_discarded_history_keeps_all_plans_until_it_expires(void **state) {
+    static struct family f;
+    char key[OBJSTORE_KEY_BYTES_MAX + 1];
+    struct pins pins = {0};
+    Tercet__Pb__RestorePlan *plan = NULL;
+    uint64_t size = 0;
+    (void)state;
+    family_simulate(&f, 1, 0);
+    store_plan(&f, FAMILY_STEPS, key);
+    assert_int_equal(restore_plan_load(f.store, key, &plan), TC_OK);
+    assert_int_equal(restore_plan_store(f.store, TC_SLICE_LIT(PINS_UNDO_NAME "5"), plan, key),
+                     TC_OK);
+    assert_int_equal(objstore_put(f.store, PINS_UNDO_PREFIX "5/1", TC_SLICE_LIT("kept")), TC_OK);
+    assert_int_equal(pins_refresh(&pins, f.store), TC_OK);
+    for (uint64_t day = 0; day <= PINS_UNDO_DAYS; day++) {
+        const struct pins_rules rules = {.is_needed = is_never_needed,
+                                         .now_ms = 1 + day * 86400000};
+        assert_int_equal(pins_collect(&pins, f.store, &rules), TC_OK);
+        assert_int_equal(pins_refresh(&pins, f.store), TC_OK);
+        assert_int_equal(pins.plans.count, day < PINS_UNDO_DAYS ? 2 : 0);
+        assert_int_equal(objstore_head(f.store, PINS_UNDO_PREFIX "5/1", &size),
+                         day < PINS_UNDO_DAYS ? TC_OK : TC_ENOTFOUND);
+    }
+    restore_plan_free(plan);
+    pins_deinit(&pins);
+    family_deinit(&f);
+}
+
 /* Every group is trimmed as far as the window and one older backup allow. */
 static void trimming_keeps_what_restores_read(void **state) {
     static struct family f;
@@ -252,6 +285,7 @@ int main(void) {
         cmocka_unit_test(damaged_snapshots_are_bypassed),
         cmocka_unit_test(tails_may_become_segments_during_a_read),
         cmocka_unit_test(a_plan_needs_nothing_but_what_it_pins),
+        cmocka_unit_test(a_discarded_history_keeps_all_plans_until_it_expires),
         cmocka_unit_test(trimming_keeps_what_restores_read),
         cmocka_unit_test(a_missing_segment_is_reported),
     };

@@ -1,0 +1,14 @@
+/* Run the parts of a local cluster's restore, other than part 1, in child processes. They end with
+ * this process, which must have no other threads or children. */
+#ifndef TC_CLI_RECOVERY_RESTORE_LOCAL_PARTS_H
+#define TC_CLI_RECOVERY_RESTORE_LOCAL_PARTS_H
+
+#include "restore_place.h"
+
+bool restore_local_parts_start(const struct restore_place *place);
+/* Return false if a part has failed. `user` is ignored. */
+bool restore_local_parts_are_running(void *user);
+/* Wait for all parts, and return true if they succeeded. */
+bool restore_local_parts_wait(void);
+
+#endif

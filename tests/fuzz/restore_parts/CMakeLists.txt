@@ -1,0 +1,1 @@
+tc_fuzz(restore_parts LINK recovery)

@@ -1,0 +1,69 @@
+"""A mistaken `tercet restore --until` is undone after the restored cluster has written to the archive and trimmed it."""
+import re
+import time
+
+from conftest import free_base, make_table, start, wait_for
+from test_archive_lost import back_up, restored_keys
+from test_archive_owner import QUICK, keys_of, wait_for_restore_point, write
+from test_disaster import lose_everything
+
+TRIMMING = {"TERCET_SNAPSHOT_BYTES": "1", "TERCET_TRIM_WINDOW_MS": "0", "TERCET_TRIM_DELAY_MS": "0", "TERCET_TRIM_ENDED_MS": "0"}
+
+
+def restore(cluster, *args, check=True):
+    done = cluster.tercet("restore", "--data", cluster.data, *args, check=check)
+    return done.stdout + done.stderr
+
+
+def stop_when_archived(cluster):
+    wait_for_restore_point(cluster.data / "archive")
+    lose_everything(cluster)
+
+
+def start_and_scrub(cluster):
+    cluster.up()
+    wait_for("three copies of every group", 90, lambda: all(c == [3, 3] for c in cluster.copies().values()))
+    wait_for("a clean scrub", 120, lambda: cluster.scrub()[0] == 0)
+
+
+def test_undo(request):
+    for cluster in start(request, env=QUICK):
+        db = cluster.client()
+        write(db, make_table(db, "orders"), ["early"])
+        cluster.settle()
+        until = f"{time.time():.3f}"
+        write(db, make_table(db, "newer"), ["late"])
+        write(db, "orders", ["late"])
+        backup = back_up(db, "orders")
+        stop_when_archived(cluster)
+
+        original = re.search(r"Kept .* --undo (\d+)", restore(cluster, "--until", until))[1]
+        usual, cluster.env = cluster.env, cluster.env | TRIMMING
+        start_and_scrub(cluster)
+        assert keys_of(db, "orders") == {"early"} and db.list_tables()["TableNames"] == ["orders"]
+        for _ in range(4):
+            write(db, "orders", ["mistaken"])
+            wait_for_restore_point(cluster.data / "archive")
+            cluster.scrub()
+        assert cluster.metrics("scrubber-a")["tercet_scrubber_archive_deleted_total"] > 0
+        stop_when_archived(cluster)
+        cluster.env = usual
+        restore(cluster, "--drill", "--scratch", cluster.data, "--port", str(free_base()))
+
+        assert f"--undo {original} has the history" in restore(cluster, "--undo", "1", check=False)
+        obstacle = cluster.data / "archive/moments" / f"{int(original):020}"
+        obstacle.mkdir()
+        mistaken = re.search(r"for --undo (\d+)", restore(cluster, "--undo", original, check=False))[1]
+        obstacle.rmdir()
+        assert "was interrupted" in restore(cluster, check=False)
+        restore(cluster, "--undo", original)
+        assert "Complete up to" in restore(cluster, "--parallel")
+        start_and_scrub(cluster)
+        assert keys_of(db, "orders") == restored_keys(db, backup, "from-backup") == {"early", "late"}
+        assert keys_of(db, "newer") == {"late"}
+        stop_when_archived(cluster)
+
+        restore(cluster, "--undo", mistaken)
+        restore(cluster)
+        cluster.up()
+        assert keys_of(db, "orders") == {"early", "mistaken"}
