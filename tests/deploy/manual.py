@@ -17,9 +17,9 @@ SCALING, UPGRADING = ROOT / "docs/operating/scaling.md", ROOT / "docs/operating/
 A, B, C, B2, SUCCESSOR = (f"10.0.0.{n}" for n in range(1, 6))
 
 
-def blocks(page, heading):
+def blocks(page, heading, level=2):
     """Return the indented code blocks of one section of a page."""
-    section = re.search(rf"^## {re.escape(heading)}\n(.*?)(?=^## |\Z)", page.read_text(), re.M | re.S)[1]
+    section = re.search(rf"^#{{{level}}} {re.escape(heading)}\n(.*?)(?=^#{{2,{level}}} |\Z)", page.read_text(), re.M | re.S)[1]
     found = re.findall(r"(?<=\n\n)(?:    .*\n)+", "\n" + section)
     assert found, f"'{heading}' has no commands"
     return found
@@ -64,7 +64,7 @@ class Ledger:
         self.thread.start()
 
     def client(self, host=C, service="dynamodb", access_key=None):
-        key, secret = access_key or (self.directory / C / "credentials").read_text().split()[0].split(":")
+        key, secret = access_key or (self.directory / host / "credentials").read_text().split()[0].split(":")
         return boto3.Session().client(service, endpoint_url=f"https://{host}:8000", verify=str(self.directory / "ca.crt"), region_name="us-east-1",
                                       aws_access_key_id=key, aws_secret_access_key=secret, config=Config(retries={"mode": "standard", "max_attempts": 8}))
 

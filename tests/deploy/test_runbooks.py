@@ -3,6 +3,7 @@ import json
 import re
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from botocore.exceptions import ClientError
 from commands import run, wait_for
@@ -18,7 +19,7 @@ ROOT_KEY = "/etc/tercet/root.key"
 RUN_ELSEWHERE = {"certificates", "failover", "lost-region", "replication-lag", "regions-differ"}  # by test_guide.py and tests/integration/regions
 NOT_RUN = {(page.stem, command.split("  #")[0].split(" # ")[0].strip()) for page in (ROOT / "docs/runbooks").glob("*.md")
            for command in re.findall(r"^ {4,}((?:tercet|systemctl|journalctl|curl|du|tail|grep) .*)$", page.read_text(), re.M)
-           if page.stem not in RUN_ELSEWHERE and not command.startswith("tercet local")}
+           if page.stem not in RUN_ELSEWHERE and not command.startswith(("tercet local", "tercet init"))}  # `tercet init` runs on the workstation
 COMMANDS = frozenset(NOT_RUN)
 
 
@@ -219,12 +220,19 @@ def test_lost_quorum(datacenter, ledger):
 
 def test_lost_everything(datacenter, ledger):
     book, services = Runbook(datacenter, "lost-everything"), "tercet@storage tercet@autoadmin tercet@memds tercet@router tercet@streams tercet@trigger"
+    began = time.time()
     with ledger.paused():
         wait_until_archived(datacenter)
+        on(datacenter, [B], "tercet restore --drill")
         for host in (A, B, C):
             book.run(host, f"systemctl stop {services}")
         wipe(datacenter, A, B, C)
-        book.run(A, "tercet restore", "Restored")
+        mistake = datacenter.ssh(A, f"tercet restore --until {int(began) - 1}")
+        undo_id = re.search(r"--undo (\d+)", mistake.stdout)
+        assert undo_id, mistake
+        wipe(datacenter, A)
+        book.run(A, "tercet restore --undo 1798120987250", example=("1798120987250", undo_id[1]))
+        book.run(A, "tercet restore", "Complete up to")
         book.run(A, f"systemctl start {services}")
         wait_for("the first machine serves", 60, lambda: datacenter.ssh(A, "tercet health 7203").returncode == 0)
         for host in (B, C):
@@ -277,6 +285,34 @@ def test_lost_everything_but_a_backup_of_the_root_key(datacenter, ledger):
         ledger.db = ledger.client()  # the authority and the access key are new
     ledger.check()
     on(datacenter, [A], "tercet encryption status")
+
+
+def test_lost_everything_on_new_machines(datacenter, ledger):
+    """Only the archive and a backup of the root key survive."""
+    book, old, new = Runbook(datacenter, "lost-everything"), list(datacenter.machines), ["10.0.0.11", "10.0.0.12", "10.0.0.13"]
+    install, credentials, _ = blocks(GUIDE, "Install three machines")
+    put_key, init = blocks(ROOT / "docs/runbooks/lost-everything.md", "Restore onto new machines", level=3)
+    with ledger.paused():
+        wait_until_archived(datacenter)
+        (datacenter.home / "backup.key").write_text(datacenter.ssh(A, "cat /etc/tercet/old.key || cat " + ROOT_KEY).stdout)
+        execute(datacenter, "rm -r cluster s3-credentials")
+        for host in old:
+            datacenter.machines[host].power_off()
+        datacenter.boot(*new)
+        execute(datacenter, install.replace(f"{A} {B} {C}", " ".join(new)) + credentials + put_key)
+        start = install_only(datacenter, init)
+        with ThreadPoolExecutor() as pool:
+            said = list(pool.map(lambda i: book.run(new[i], "tercet restore --part 1/3", example=("1/3", f"{i + 1}/3")), range(3)))
+        assert "Complete up to" in said[0]
+        execute(datacenter, start)
+        book.run(new[0], "tercet heal --watch")
+        book.run(new[0], "tercet scrub")
+        ledger.db = ledger.client(new[2])
+    ledger.check(new[1])
+    ledger.stop()
+    for host in new:
+        datacenter.machines.pop(host).power_off()
+    datacenter.boot(*old)
 
 
 def test_lost_key_of_the_secrets(datacenter, ledger):
