@@ -49,6 +49,38 @@ static struct tc_slice pack_partition(struct tc_buf *out, const Tercet__Pb__Part
     return tc_buf_slice(out);
 }
 
+/* m->scratch holds the record's key. The tombstone sorts after every leader round of the epoch that
+ * this node knows. */
+static tc_err remove_record(struct map *m, const struct perkle_record *r, uint64_t now_ms,
+                            struct map_counts *counts) {
+    const struct perkle_record tombstone = {
+        .key = tc_buf_slice(&m->scratch),
+        .version = {r->version.major, UINT64_MAX},
+        .dead_until_ms = now_ms + MAP_TOMBSTONE_MS,
+    };
+    return put_record(m, &tombstone, now_ms, counts);
+}
+
+/* An older group that starts inside the range of a partition with a leader was merged into it, and
+ * this node has missed its removal. `key` is the partition's key in the tree. */
+static tc_err remove_ancestors(struct map *m, const Tercet__Pb__Partition *p, struct tc_slice key,
+                               uint64_t now_ms, struct map_counts *counts) {
+    const struct tc_slice table = tc_slice(key.data, MAP__PARTITION_START_AT);
+    struct perkle_record r;
+    while (perkle_ceiling(&m->tree, key, /* strict= */ true, PERKLE_LIVE, &r) &&
+           tc_slice_has_prefix(r.key, table) &&
+           (p->end.len == 0 ||
+            tc_slice_cmp(tc_slice_from(r.key, table.len), proto_slice(p->end)) < 0)) {
+        tc_buf_clear(&m->scratch);
+        tc_buf_append_slice(&m->scratch, r.key);
+        key = tc_buf_slice(&m->scratch);
+        if (r.version.major < p->epoch &&
+            map__varint_field(r.value, MAP__PARTITION_GID) < p->group_id)
+            TC_TRY(remove_record(m, &r, now_ms, counts));
+    }
+    return TC_OK;
+}
+
 static tc_err put_partition(struct map *m, const Tercet__Pb__Partition *p, uint64_t now_ms,
                             struct map_counts *counts) {
     struct tc_buf key = {0};
@@ -58,7 +90,10 @@ static tc_err put_partition(struct map *m, const Tercet__Pb__Partition *p, uint6
         .value = pack_partition(&m->scratch, p),
         .version = {p->epoch, p->leader_round},
     };
-    const tc_err err = put_record(m, &r, now_ms, counts);
+    const uint64_t refused = counts->refused;
+    tc_err err = put_record(m, &r, now_ms, counts);
+    if (counts->refused == refused && p->leader_round > 0)
+        err = remove_ancestors(m, p, r.key, now_ms, counts);
     tc_buf_deinit(&key);
     return err;
 }
@@ -71,19 +106,13 @@ static bool is_removed(const Tercet__Pb__PushRequest *push, uint64_t group_id) {
     return false;
 }
 
-/* Replace the record by a tombstone if its group was removed. m->scratch holds its key. The
- * tombstone sorts after every leader round of the epoch that this node knows. */
+/* Replace the record by a tombstone if its group was removed. m->scratch holds its key. */
 static tc_err remove_if_named(struct map *m, const Tercet__Pb__PushRequest *push,
                               const struct perkle_record *r, uint64_t now_ms,
                               struct map_counts *counts) {
     if (r->dead_until_ms != 0 || !is_removed(push, map__varint_field(r->value, MAP__PARTITION_GID)))
         return TC_OK;
-    const struct perkle_record tombstone = {
-        .key = tc_buf_slice(&m->scratch),
-        .version = {r->version.major, UINT64_MAX},
-        .dead_until_ms = now_ms + MAP_TOMBSTONE_MS,
-    };
-    return put_record(m, &tombstone, now_ms, counts);
+    return remove_record(m, r, now_ms, counts);
 }
 
 /* Earlier releases name only the group ids, so all partitions are scanned for them. */

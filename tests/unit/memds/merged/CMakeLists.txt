@@ -1,0 +1,1 @@
+tc_test(memds_merged LINK memds_map)
