@@ -94,8 +94,10 @@ static tc_err connect_catalog(struct share *s) {
     return TC_OK;
 }
 
+/* The other scrubbers skip the groups of a registered one, so it must do all the work for them. */
 static bool can_scrub(const struct share *s) {
-    return recorder_writes_archive(s->recorder) &&
+    const struct scrubber_options *o = s->config.options;
+    return o->trim && o->snapshot_bytes > 0 && recorder_writes_archive(s->recorder) &&
            daemon_metric_value(s->config.metrics->scratch_failing) == 0;
 }
 

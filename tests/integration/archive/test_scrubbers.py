@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from conftest import Cluster, http_get, make_table, start, wait_for
+from waiting import let_time_pass
 
 TIMERS = {"TERCET_QUICK_INTERVAL_MS": "300ms", "TERCET_DEEP_INTERVAL_MS": "300ms", "TERCET_TAKEOVER_MS": "2s",
           "TERCET_RESTORE_POINT_INTERVAL_MS": "200ms", "TERCET_BUNDLE_AGE_MS": "200ms", "TERCET_BUNDLE_WAIT_MS": "50ms"}
@@ -28,10 +29,20 @@ class Scrubbers:
         own = {"--node": "scrubber-b", "--data": str(cluster.data / "scrubber-b"), "--rpc-listen": self.second_address,
                "--admin-listen": f"127.0.0.1:{self.admin_ports[1]}"}
         assert own.keys() <= set(command), command
-        command = [own.get(option, value) for option, value in zip(["", *command], command, strict=False)]
+        self.command = [own.get(option, value) for option, value in zip(["", *command], command, strict=False)]
         (cluster.data / "scrubber-b").mkdir()
-        with open(cluster.data / "log/scrubber-b.log", "w") as log:
-            self.second = subprocess.Popen(command, env=cluster.env, stdout=log, stderr=log)
+        self.start_second({})
+
+    def start_second(self, env: dict[str, str]) -> None:
+        with open(self.cluster.data / "log/scrubber-b.log", "a") as log:
+            self.second = subprocess.Popen(self.command, env={**self.cluster.env, **env}, stdout=log, stderr=log)
+
+    def restart_second(self, env: dict[str, str]) -> None:
+        self.second.kill()
+        self.second.wait()
+        wait_for("the registration to expire", 30, lambda: self.status(0)["scrubbers"] == 1)
+        self.start_second(env)
+        wait_for("the second scrubber to see the first", 30, lambda: self.status(1)["scrubbers"] == 2)
 
     def status(self, which: int) -> dict[str, Any]:
         try:
@@ -133,6 +144,15 @@ def test_a_scrubber_without_scratch_space_is_not_ready_and_is_replaced(scrubbers
     assert scrubbers.why_not_ready(1) and not scrubbers.why_not_ready(0)
     away.rename(cluster.data / "scrubber-b")
     wait_for("the second scrubber is back", 30, lambda: not scrubbers.why_not_ready(1) and scrubbers.status(0)["scrubbers"] == 2)
+
+
+def test_a_scrubber_that_does_not_maintain_the_archive_gets_no_share(scrubbers: Scrubbers) -> None:
+    for env in ({"TERCET_TRIM": "false"}, {"TERCET_SNAPSHOT_BYTES": "0"}):
+        scrubbers.restart_second(env)
+        let_time_pass(2, "the second scrubber must not register")
+        assert scrubbers.status(0)["scrubbers"] == 1
+    scrubbers.restart_second({})
+    wait_for("both scrubbers", 30, lambda: scrubbers.status(0)["scrubbers"] == 2)
 
 
 def test_two_scrubbers_share_the_groups_and_one_takes_over(scrubbers: Scrubbers) -> None:
