@@ -22,13 +22,19 @@ static bool zone_used(const struct plan_snapshot *s, const uint32_t *chosen, uin
     return false;
 }
 
+/* Lower is better. A node that is down or full may recover, whereas a draining one is leaving. */
+static unsigned rank_of(const struct plan_node *n) {
+    const unsigned unavailable = !n->alive || n->full;
+    return n->draining ? 2 + unavailable : unavailable;
+}
+
 /* Two concurrent planners must bootstrap the same groups, whichever other nodes they have
  * discovered and in whatever order. Ties are therefore broken by seed status and store UUID, not by
  * position in the list. */
 static bool goes_before(const struct plan_placer *p, uint32_t node, uint32_t other) {
     const struct plan_node *a = &p->s->nodes[node], *b = &p->s->nodes[other];
-    if (a->alive != b->alive)
-        return a->alive;
+    if (rank_of(a) != rank_of(b))
+        return rank_of(a) < rank_of(b);
     if (p->held[node] != p->held[other])
         return p->held[node] < p->held[other];
     if (a->replica_count != b->replica_count)
@@ -42,12 +48,13 @@ static bool is_allowed_at_level(const struct plan_snapshot *s, uint32_t node) {
     return !s->small || node < CLUSTER_SMALL_STORES_MAX;
 }
 
-/* The other members form a quorum, so the last one may be on a known store that is down. */
+/* The other members form a quorum, so the last one may be on any known store. The bootstrap
+ * needs all three. */
 static bool may_be_member(const struct plan_snapshot *s, uint32_t node, uint32_t position) {
-    const struct plan_node *n = &s->nodes[node];
-    if (n->alive || position < PLAN_REPLICAS_PER_GROUP - 1)
-        return plan__accepts_replicas(s, node);
-    return n->store.len > 0 && !n->draining && is_allowed_at_level(s, node);
+    if (plan__accepts_replicas(s, node))
+        return true;
+    return s->tables_read && position == PLAN_REPLICAS_PER_GROUP - 1 &&
+           s->nodes[node].store.len > 0 && is_allowed_at_level(s, node);
 }
 
 /* Return the best node in a zone that has not been chosen yet, or PLAN_NODE_NONE. */

@@ -2,9 +2,10 @@
  *
  * A group's replicas go to three zones. In each, the placer prefers the node with the fewest
  * replicas of this table, so that the table's load is spread even if one node is nearly empty.
- * Among those it prefers the node with the fewest replicas overall. Nodes that are draining or full
- * get no replica. If only two zones have a usable node, the last member is an unreachable node of a
- * third zone. The group starts without that replica, and its leader replaces it like a lost one.
+ * Among those it prefers the node with the fewest replicas overall. A node that is unreachable,
+ * full or draining is chosen only as the last member, and only if just two zones have a usable
+ * node. If it is unreachable or full, the group starts without that replica, and its leader
+ * replaces it like a lost one. A draining node keeps the replica until another node can take it.
  *
  * The module does no I/O. The snapshot must outlive the placer.
  */

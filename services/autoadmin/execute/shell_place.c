@@ -22,13 +22,14 @@ static tc_err create_replica(struct catalog *system, uint32_t node, const Tercet
 }
 
 /* Fill in a group's members from `nodes`, with each node's current or last known store id. The
- * reachable ones come first, rotated by `turn`. */
+ * usable ones come first, rotated by `turn`. */
 static void fill_members(const struct catalog *system, const struct shell_view *v,
                          const uint32_t *nodes, uint64_t turn, Tercet__Pb__Member *members) {
     const uint32_t last = PLAN_REPLICAS_PER_GROUP - 1;
-    const uint32_t reachable = last + (v->reports[nodes[last]] != NULL);
+    const struct plan_node *n = &v->snapshot.nodes[nodes[last]];
+    const uint32_t usable = last + (n->alive && !n->full && !n->draining);
     for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++) {
-        const uint32_t node = nodes[i < reachable ? (i + turn) % reachable : i];
+        const uint32_t node = nodes[i < usable ? (i + turn) % usable : i];
         const Tercet__Pb__NodeInfoReply *r = v->reports[node];
         const Tercet__Pb__DirectoryNode *d = r ? NULL : shell_view_recorded(v, system, node);
         TC_ASSERT(r != NULL || (i == last && d != NULL));

@@ -58,3 +58,15 @@ def test_starts_on_a_full_disk(cluster, disk):
         assert starting.wait(60) == 0
     assert "is healthy" in cluster.tercet("status", "--wait", "100", "--data", cluster.data).stdout
     assert cluster.scrub()[0] == 0 and db.scan(TableName="things", ConsistentRead=True)["Count"] == 3
+
+
+def test_a_table_is_created_while_the_only_node_of_a_zone_is_full(cluster, disk):
+    db = cluster.client()
+    cluster.settle()
+    fill(disk, 24 << 20)
+    cluster.expect_alerts("TercetDiskNoNewReplicas")
+    db.put_item(TableName=make_table(db, "things"), Item={"pk": {"S": "first"}})
+    assert sorted(node for node, _ in cluster.replicas("things")) == ["storage-a", "storage-c"]
+    (disk / "filler").unlink()
+    cluster.settle()
+    assert len(cluster.replicas("things")) == 3 and cluster.scrub()[0] == 0

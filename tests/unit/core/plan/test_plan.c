@@ -225,7 +225,7 @@ static void draining_node_is_given_nothing_new(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.actions[0].type, PLAN_PLACE);
     assert_int_equal(out.actions[0].nodes[2], 3);
-    nodes[3].full = true;
+    nodes[1].full = nodes[3].full = true;
     halts(&s);
 }
 

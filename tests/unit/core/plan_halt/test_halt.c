@@ -45,9 +45,6 @@ static void the_last_member_may_be_in_a_zone_that_is_down(void **state) {
     plan_step(&s, &out);
     assert_true(out.count == 1 && out.actions[0].type == PLAN_PLACE);
     assert_int_equal(out.actions[0].nodes[2], 0);
-    nodes[0].draining = true;
-    halts_for(&s, 0, "draining");
-    nodes[0].draining = false;
     nodes[1].alive = false;
     halts_for(&s, 0, "unreachable");
 }
@@ -67,11 +64,40 @@ static void a_running_node_is_preferred_even_if_it_has_more_replicas(void **stat
     assert_true(out.count == 1 && out.actions[0].nodes[2] == 3);
 }
 
+static uint32_t last_member(const struct plan_snapshot *s) {
+    plan_step(s, &out);
+    assert_true(out.count == 1 && out.actions[0].type == PLAN_PLACE);
+    return out.actions[0].nodes[2];
+}
+
+static void full_and_draining_nodes_are_the_last_resort(void **state) {
+    (void)state;
+    struct plan_snapshot s = three_nodes();
+    struct plan_table t = {.name = S("t"), .status = PLAN_CREATING, .wcu = 1, .rcu = 1};
+    nodes[2].store = S("c1");
+    nodes[3].store = S("c2");
+    nodes[2].draining = true;
+    halts_for(&s, 2, "draining"); /* the bootstrap needs three usable nodes */
+    s.tables_read = true;
+    s.tables = &t;
+    s.table_count = 1;
+    assert_int_equal(last_member(&s), 2);
+    s.node_count = 4;
+    nodes[3].full = true;
+    nodes[3].replica_count = 1000;
+    assert_int_equal(last_member(&s), 3);
+    nodes[3].draining = true;
+    assert_int_equal(last_member(&s), 2);
+    nodes[0].full = true;
+    halts_for(&s, 0, "nearly full");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(halted_placement_names_its_cause),
         cmocka_unit_test(the_last_member_may_be_in_a_zone_that_is_down),
         cmocka_unit_test(a_running_node_is_preferred_even_if_it_has_more_replicas),
+        cmocka_unit_test(full_and_draining_nodes_are_the_last_resort),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
