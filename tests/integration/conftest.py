@@ -21,6 +21,8 @@ sys.path.extend(sorted({str(p.parent) for p in pathlib.Path(__file__).resolve().
 
 BIN = pathlib.Path(os.environ["TERCET_BIN"])
 KEY, SECRET, REGION = "tercet", "tercet-local-secret", "us-east-1"
+# The zone whose daemons are killed as soon as a cluster has started. Only zone c has no daemon of which there is just one.
+DOWN_ZONE = "c" if os.environ.get("TERCET_TEST_ZONE_DOWN") == "1" else None
 
 
 def free_base(clusters=1):
@@ -59,7 +61,25 @@ class Cluster:
     def up(self, *args):
         done = self.tercet("local", "up", "--data", self.data, "--port", str(self.port), *args, check=False)
         assert done.returncode == 0, done.stderr + self.logs()
+        if DOWN_ZONE:
+            self.wait_for_directory()
+            self.kill(*self.down_zone_nodes())
         return done.stdout
+
+    def down_zone_nodes(self):
+        return [d["node"] for d in self.ps() if d["zone"] == DOWN_ZONE]
+
+    @contextlib.contextmanager
+    def all_zones(self):
+        """Run the daemons of DOWN_ZONE during a command whose purpose is to check every node."""
+        nodes = self.down_zone_nodes()
+        for node in nodes:
+            self.one("start", node)
+            self.wait_until_listening(node)
+        if nodes:
+            self.settle()
+        yield
+        self.kill(*nodes)
 
     def down(self):
         self.tercet("local", "down", "--data", self.data, check=False)
@@ -117,7 +137,7 @@ class Cluster:
 
     def replicas(self, table):
         """(node, /status entry) of every replica of the table."""
-        ports = [(d["node"], d["admin_port"]) for d in self.ps() if d["daemon"] == "tercet-storage"]
+        ports = [(d["node"], d["admin_port"]) for d in self.ps() if d["daemon"] == "tercet-storage" and d["zone"] != DOWN_ZONE]
         return [(n, r) for n, port in ports for r in json.loads(http_get(port, "/status"))["replicas"] if r["table"] == table]
 
     def partitions(self):

@@ -5,6 +5,7 @@
 #   --cluster            all other files
 #   TERCET_SCALE=N       the number of packages that the survival tests load (default 1500; 0 loads all)
 #   TERCET_TEST_JOBS=N   the number of files that run concurrently, from 1 to 8 (default 2)
+#   TERCET_TEST_ZONE_DOWN=1   for the files of --api: kill every daemon of zone c as soon as a cluster has started
 set -euo pipefail
 cd "$(dirname "$0")"
 build=$(realpath "../../${1:?usage: run.sh BUILD_DIR}" 2>/dev/null || realpath "$1")

@@ -30,6 +30,7 @@ Long steps (./dev test --rest; ./dev test --full runs both groups)
   upgrade      a rolling upgrade from the last release and back, under load; needs root
 
 Steps that run only when named
+  outage       the api step with one zone down from the start
   clients      the Go and Java SDKs, PynamoDB, ElectroDB, the AWS CLI, Terraform and a browser
   s3           the archive against a real S3 server; needs Go
   kafka        triggers against a real Kafka 4 broker; needs Java
@@ -83,6 +84,8 @@ step_api() {
   build release
   tests/integration/run.sh build/release --api
 }
+
+step_outage() { TERCET_TEST_ZONE_DOWN=1 step_api; }
 
 step_chart() {
   command -v micromamba >/dev/null || { echo "chart: skipped: install micromamba, which is needed to install Helm"; return; }

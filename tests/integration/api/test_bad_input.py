@@ -119,4 +119,4 @@ def test_slow_client_is_cut_off_and_others_go_on(cluster):
 
 
 def test_every_daemon_still_runs(cluster):
-    assert all(d["running"] for d in cluster.ps())
+    assert [d["node"] for d in cluster.ps() if not d["running"]] == cluster.down_zone_nodes()

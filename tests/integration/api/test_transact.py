@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from botocore.exceptions import ClientError
 
-from conftest import make_table, start, wait_for
+from conftest import DOWN_ZONE, make_table, start, wait_for
 from test_bad_input import signed_head
 
 
@@ -346,7 +346,9 @@ def kill_a_router(cluster, tables, sent):
 
 
 def left_locked(cluster, tables):
-    locked = json.loads(cluster.tercet("transactions", "--json", "--data", cluster.data).stdout)
+    done = cluster.tercet("transactions", "--json", "--data", cluster.data, check=False)
+    assert done.returncode == (1 if DOWN_ZONE else 0), done.stderr  # 1 reports an unreachable node
+    locked = json.loads(done.stdout)
     assert {r["table"] for r in locked} <= set(tables) and all("-" in r["item"] for r in locked)
     return locked
 

@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from conftest import count_rows, make_table, start, wait_for
+from conftest import DOWN_ZONE, count_rows, make_table, start, wait_for
 from workload import Crew
 
 SPLITS = int(os.environ.get("TERCET_SPLITS", "12"))  # a third of them are merges
@@ -98,7 +98,7 @@ def leaves(cluster, table):
 def settled(cluster, table):
     open_groups = leaves(cluster, table)
     rows = [r for _, r in cluster.replicas(table) if r["gid"] in open_groups]
-    return len(rows) == 3 * len(open_groups) and all(r["state"] == "ok" for r in rows)
+    return len(rows) == (2 if DOWN_ZONE else 3) * len(open_groups) and all(r["state"] == "ok" for r in rows)
 
 
 def orders(cluster):
