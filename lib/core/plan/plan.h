@@ -159,7 +159,7 @@ struct plan_table {
     uint64_t rcu;
     uint64_t wcu;
     bool restorable;   /* it can be restored after deletion, so deletion waits for the archive */
-    bool has_captures; /* a stream or Kinesis destination is not DISABLED */
+    bool has_captures; /* even a DISABLED stream or destination may have unarchived records */
     bool closing;      /* DELETING: its transactions need its groups (core/plan/close.h) */
     uint64_t stuck_group_id;    /* the group that has kept it closing for a long time; 0: none */
     bool enabling;              /* a capture is ENABLING, so a new table stays CREATING */

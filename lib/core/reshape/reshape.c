@@ -150,8 +150,11 @@ static struct reshape_action next_when_retiring(const struct reshape_view *v) {
 
 /* ---- closed operations */
 
-/* If the table was deleted, remove any child record that was written after the deletion. */
+/* If the table was deleted, remove any child record that was written after the deletion. Until
+ * then, the table's stream needs those records to find the children's logs. */
 static struct reshape_action next_when_closed(const struct reshape_view *v) {
+    if (v->table_deleting)
+        return wait_for("");
     for (uint32_t i = 0; v->table_goes && i < v->child_count; i++)
         if (v->children[i].recorded)
             return make_action(RESHAPE_FORGET_CHILD, i);

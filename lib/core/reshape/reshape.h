@@ -81,6 +81,7 @@ struct reshape_view {
     bool reserved;        /* the children's IDs are stored in the record */
     bool table_serves;    /* the table is ACTIVE or UPDATING */
     bool table_goes;      /* the table is being deleted or no longer exists */
+    bool table_deleting;  /* the table is being deleted, and still has its record */
     bool moving;          /* merge: a move of a parent's replica is in progress */
     bool aligned;         /* merge: both parents' members are on the same nodes */
     bool leader_covered;  /* merge: the left leader's node also holds the right group */

@@ -48,14 +48,6 @@ static struct tc_slice schema_of(struct shell_view *v, const Tercet__Pb__TableDe
     return schema;
 }
 
-/* The archive already has the end of a DISABLED capture. */
-static bool has_captures(const Tercet__Pb__TableDescriptor *d) {
-    for (size_t i = 0; i < d->n_captures; i++)
-        if (d->captures[i]->state != TERCET__PB__CAPTURE_STATE__CAPTURE_DISABLED)
-            return true;
-    return false;
-}
-
 static struct plan_table table_of(struct shell_view *v, struct tc_slice name,
                                   const Tercet__Pb__TableDescriptor *d) {
     struct plan_index *indexes = NULL;
@@ -72,7 +64,7 @@ static struct plan_table table_of(struct shell_view *v, struct tc_slice name,
                                .rcu = d->rcu,
                                .wcu = d->wcu,
                                .restorable = d->recovery,
-                               .has_captures = has_captures(d),
+                               .has_captures = d->n_captures > 0,
                                .partitions_wanted = d->partitions_wanted,
                                .group_ids = d->group_ids,
                                .group_id_count = (uint32_t)d->n_group_ids,

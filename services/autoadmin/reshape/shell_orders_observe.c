@@ -83,14 +83,15 @@ static struct reshape_group observe_group(const struct shell_view *v, uint64_t g
 struct reshape_view shell_order_observe(const struct shell_order *o, const struct shell_view *v) {
     const Tercet__Pb__ReshapeOrder *m = &o->message;
     const struct owner owner = find_owner(v, m->table_id);
-    bool goes = model_table(v->model, m->table_id) == NULL ||
-                owner_has(&owner, TERCET__PB__TABLE_STATUS__TABLE_DELETING);
+    bool deleting = owner_has(&owner, TERCET__PB__TABLE_STATUS__TABLE_DELETING);
+    bool goes = deleting || model_table(v->model, m->table_id) == NULL;
     struct reshape_view seen = {
         .kind = (enum reshape_kind)m->kind,
         .step = (enum reshape_step)m->step,
         .step_age_ms = reshape_age_ms(m->step_ms, posix_wall_ms()),
         .reserved = m->n_children > 0,
         .table_goes = goes,
+        .table_deleting = deleting,
         .table_serves =
             owner.table && !goes && !owner_has(&owner, TERCET__PB__TABLE_STATUS__TABLE_CREATING),
         .nodes_answer = true,
