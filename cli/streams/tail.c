@@ -30,6 +30,7 @@ struct tail {
     char arn[TRIGGER_ARN_BYTES];
     struct tc_buf readers; /* of struct reader; none is an ancestor of another */
     uint64_t printed;
+    bool missed_records;
 };
 
 static struct reader *reader_at(const struct tail *t, size_t index) {
@@ -44,7 +45,8 @@ static struct tc_slice response(const struct tail *t) {
     return tc_buf_slice(&t->call.response);
 }
 
-/* Send and clear the call's body. Errors: TC_ESTALE (the iterator has expired), TC_EIO (printed) */
+/* Send and clear the call's body. Errors: TC_ESTALE (the iterator has expired); TC_ENOTFOUND
+ * (records are lost) and TC_EIO, which are printed */
 static tc_err request(struct tail *t, const char *operation) {
     t->call.operation = operation;
     client_send_and_wait(t->client, &t->call);
@@ -56,7 +58,7 @@ static tc_err request(struct tail *t, const char *operation) {
         return TC_ESTALE;
     fprintf(stderr, "tercet streams: %s at %s failed: %s%s%s\n", operation,
             client_endpoint(t->client), f.name, f.name[0] ? ": " : "", f.text);
-    return TC_EIO;
+    return strcmp(f.name, "TrimmedDataAccessException") == 0 ? TC_ENOTFOUND : TC_EIO;
 }
 
 static tc_err find_stream(struct tail *t, const char *table) {
@@ -92,12 +94,27 @@ static tc_err list_shards(struct tail *t, const char *parent, struct tc_buf *sha
     return TC_OK;
 }
 
-static tc_err locate(struct tail *t, struct reader *r) {
+static tc_err request_iterator(struct tail *t, struct reader *r) {
     trigger_put_locate(&t->call.body, t->arn, r->shard.id, &r->position);
     if (r->position.latest) /* if this iterator expires, the next one must not skip records */
         r->position = (struct trigger_position){.time_s = posix_wall_ms() / 1000};
     TC_TRY(request(t, "GetShardIterator"));
     return trigger_parse_iterator(response(t), r->iterator);
+}
+
+/* Continue after lost records. The reader gets no iterator if its shard has none after them. */
+static tc_err pass_gap(struct tail *t, struct reader *r) {
+    fprintf(stderr, "tercet streams: records of %s are lost; continuing after them\n", r->shard.id);
+    t->missed_records = r->position.horizon = true;
+    r->iterator[0] = '\0';
+    const tc_err err = request_iterator(t, r);
+    r->position.horizon = false;
+    return err == TC_ENOTFOUND ? TC_OK : err;
+}
+
+static tc_err locate(struct tail *t, struct reader *r) {
+    const tc_err err = request_iterator(t, r);
+    return err == TC_ENOTFOUND ? pass_gap(t, r) : err;
 }
 
 /* Start to read the listed shards, except those that will be reached from a listed ancestor. */
@@ -125,6 +142,8 @@ static tc_err add_readers(struct tail *t, const char *parent, bool latest) {
 static tc_err print_page(struct tail *t, struct reader *r) {
     trigger_put_read(&t->call.body, r->iterator);
     tc_err err = request(t, "GetRecords");
+    if (err == TC_ENOTFOUND)
+        return pass_gap(t, r);
     if (err != TC_OK)
         return err == TC_ESTALE ? locate(t, r) : err;
     struct tc_arena arena = {0};
@@ -152,7 +171,8 @@ static tc_err follow(struct tail *t, const char *table) {
         const uint64_t printed = t->printed;
         for (size_t i = 0; i < reader_count(t);) {
             struct reader *r = reader_at(t, i);
-            TC_TRY(print_page(t, r));
+            if (r->iterator[0])
+                TC_TRY(print_page(t, r));
             if (r->iterator[0]) {
                 i++;
                 continue;
@@ -184,7 +204,7 @@ static int run_streams(const struct command_call *call) {
     client_call_deinit(t.client, &t.call);
     client_free(t.client);
     tc_buf_deinit(&t.readers);
-    return err == TC_EEND ? 0 : 1;
+    return err == TC_EEND && !t.missed_records ? 0 : 1;
 }
 
 static const struct command_option streams_option_table[] = {
@@ -204,7 +224,7 @@ const struct command streams_command = {
                    "runs until it is interrupted or the stream is disabled.\n"
                    "\n" ENDPOINT_CREDENTIALS_HELP,
     .exit_status = "  0\tThe stream has ended, or --limit was reached.\n"
-                   "  1\tThe table has no stream, or the stream could not be read.",
+                   "  1\tThe table has no stream, or the stream could not be read completely.",
     .options = streams_option_table,
     .shared_options = endpoint_option_table,
     .args_min = 2,

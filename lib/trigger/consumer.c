@@ -79,15 +79,15 @@ void trigger_put_locate(struct tc_buf *out, const char *arn, const char *shard_i
     trigger_json_put(out, "{\"StreamArn\":", arn);
     trigger_json_put(out, ",\"ShardId\":", shard_id);
     tc_buf_append_str(out, ",\"ShardIteratorType\":");
-    if (position->after.text[0])
+    if (position->horizon)
+        tc_buf_append_str(out, "\"TRIM_HORIZON\"");
+    else if (position->after.text[0])
         trigger_json_put(out,
                          "\"AFTER_SEQUENCE_NUMBER\",\"SequenceNumber\":", position->after.text);
     else if (position->latest)
         tc_buf_append_str(out, "\"LATEST\"");
-    else if (position->time_s)
-        tc_buf_printf(out, "\"AT_TIMESTAMP\",\"Timestamp\":%" PRIu64, position->time_s);
     else
-        tc_buf_append_str(out, "\"TRIM_HORIZON\"");
+        tc_buf_printf(out, "\"AT_TIMESTAMP\",\"Timestamp\":%" PRIu64, position->time_s);
     tc_buf_append_str(out, "}");
 }
 

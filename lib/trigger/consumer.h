@@ -52,8 +52,9 @@ TC_MUST_USE tc_err trigger_parse_listing(struct tc_slice response, struct trigge
 
 /* ---- GetShardIterator */
 
-/* The first field that is set applies. If none is set, the position is TRIM_HORIZON. */
+/* The first field that is set applies. If none is set, the position is the shard's start. */
 struct trigger_position {
+    bool horizon; /* TRIM_HORIZON, which passes over lost records without an error */
     struct trigger_sequence after;
     bool latest;
     uint64_t time_s;

@@ -39,7 +39,7 @@ enum trigger_action {
     TRIGGER_READ,    /* get the records at `iterator`                 -> trigger_task_read */
     TRIGGER_DELIVER, /* send trigger_task_batch to the sink           -> trigger_task_delivered */
     TRIGGER_REPORT,  /* report that trigger_task_batch is dropped     -> trigger_task_reported */
-    TRIGGER_ALARM,   /* tell the operator that records have expired; there is no result */
+    TRIGGER_ALARM,   /* tell the operator that records are lost; there is no result */
     TRIGGER_END,     /* cancel the actions in flight, and free the task */
 };
 
@@ -100,7 +100,7 @@ uint64_t trigger_task_age_ms(const struct trigger_task *t, const struct trigger_
 
 /* TC_ECONDITION means that the row has changed. After any other error the write is repeated. */
 void trigger_task_saved(struct trigger_task *t, tc_err err, uint64_t now_ms);
-/* The result of LOCATE is a page without records. TC_ENOTFOUND means that the shard has expired,
+/* The result of LOCATE is a page without records. TC_ENOTFOUND means that records are gone,
  * and TC_ESTALE that the iterator was rejected. `page` is not used after an error. */
 void trigger_task_read(struct trigger_task *t, tc_err err, const struct trigger_page *page,
                        uint64_t now_ms);

@@ -185,9 +185,10 @@ static void raise_alarm(const struct job *j) {
     const struct trigger_shard *s = &j->task.shard;
     count(j, c->metrics.shards_lost_total, 1);
     DAEMON_ERROR(c->log,
-                 "a shard expired before it was delivered completely; "
+                 "records expired or were lost before they were delivered; "
                  "resynchronize the receiver from the table: trigger=%s stream=%s shard=%s",
-                 j->pool->name, j->arn, j->task.at_end ? s->key.shard_id : s->parent);
+                 j->pool->name, j->arn,
+                 j->task.at_end || j->task.position.horizon ? s->key.shard_id : s->parent);
 }
 
 static void perform(struct job *j, enum trigger_action action, const struct trigger_conditions *c) {
