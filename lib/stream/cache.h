@@ -17,14 +17,16 @@ struct stream_head {
     uint64_t archived;
     bool from_archive;
     /* only from a replica */
+    uint64_t trimmed;
     bool current;
     bool sealed;
     bool settled;
     struct capture_row row;
     /* only from the archive */
-    bool doubtful; /* an unreadable bundle may hold later entries */
-    uint64_t base_index;
-    uint64_t base_chain;
+    bool doubtful;   /* an unreadable bundle may hold later entries */
+    bool has_parent; /* `base` is where a split or merge began the log */
+    struct paxos_mark base;
+    uint64_t last_cut; /* where the shard's last range without segments begins; 0: none */
 };
 
 /* Consecutive entries whose checksums and chain hashes have been verified. */

@@ -116,8 +116,9 @@ static tc_err check_shards(struct check *c) {
     const struct stream_state *state = &c->stream->state;
     struct stream_task *t = c->task;
     tc_err result = TC_OK;
-    for (uint64_t n = state->count ? state->shards[0].number : 1;
-         n < stream_state_next_number(state); n++) {
+    uint64_t n = 0;
+    for (const struct stream_shard *next; (next = stream_state_after(state, n)) != NULL;) {
+        n = next->number;
         struct stream_task step = {.service = t->service, .env = t->env, .user = t->user};
         struct stream_shard shard;
         tc_err err = TC_OK;

@@ -41,6 +41,10 @@ struct stream_env {
     void (*wake)(void *user);
     /* A shard was closed although its end is not in the log, so its last records may be lost. */
     void (*report_cut)(void *user, const char *stream, const char *shard_id);
+    /* A consumer has missed records of the shard, because they are permanently lost. */
+    void (*report_gap)(void *user, const char *table, const char *shard_id);
+    /* Return the generation of the system group's leader. */
+    tc_err (*system_generation)(void *user, uint64_t *ret_generation);
 };
 
 #endif

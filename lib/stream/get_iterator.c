@@ -8,6 +8,7 @@ struct seek {
     struct stream *stream;
     struct stream_shard shard;
     struct stream_iterator iterator;
+    bool in_gap;
 };
 
 /* Move past every acknowledged write, which may be beyond the shard's end. */
@@ -44,17 +45,45 @@ static enum stream_side side_of_second(const void *second, const struct archive_
 
 /* Move to the first record of that second or a later one. */
 static tc_err seek_second(struct seek *s, uint64_t second) {
-    struct archive_entry e;
+    struct stream_found found;
     if (second <= s->shard.earliest_s)
         return TC_OK;
     TC_TRY(seek_latest(s));
     tc_err err = stream__log_search(s->task, &s->shard, s->iterator.next.index - 1, side_of_second,
-                                    &second, &e);
-    if (err != TC_OK)
+                                    &second, &found);
+    if (err != TC_OK && (err != TC_EEND || found.gap == 0))
         return err == TC_EEND ? TC_OK : err;
-    s->iterator.next.index = e.index;
+    s->iterator.next.index = found.gap != 0 ? found.gap : found.entry.index;
     s->iterator.chain = 0;
     return TC_OK;
+}
+
+/* Consumers resume at TRIM_HORIZON after a TrimmedDataAccessException, so it must lie after the
+ * shard's gaps. In an outage it is the shard's start, from where nothing is skipped. */
+static tc_err seek_horizon(struct seek *s) {
+    uint64_t index = stream__log_after_gaps(s->task, &s->shard);
+    if (index != 0 && s->shard.closed_by == 0) { /* the gap may be beyond the shard's end */
+        TC_TRY(stream__publish_end(s->task, s->stream, &s->shard));
+        (void)stream__copy_shard(s->task, s->stream, s->shard.number, &s->shard);
+        if (s->shard.closed_by != 0)
+            index = stream__log_after_gaps(s->task, &s->shard);
+    }
+    if (index == 0)
+        return TC_OK;
+    s->iterator.next.index = index;
+    s->iterator.chain = 0;
+    s->in_gap = s->shard.closed_by != 0 && index >= s->shard.last_index;
+    if (!s->in_gap)
+        s->task->env->report_gap(s->task->user, s->stream->table, s->shard.id);
+    return TC_OK;
+}
+
+/* Other failures are left to GetRecords. */
+static bool is_in_gap(const struct seek *s, uint64_t index) {
+    struct stream_entries entries;
+    struct stream_head head;
+    return (s->shard.closed_by == 0 || index < s->shard.last_index) &&
+           stream__log_read(s->task, &s->shard, index, &entries, &head) == TC_ESTALE;
 }
 
 /* A number beyond the shard's end is valid, because a recovery may have dropped that record. */
@@ -64,6 +93,7 @@ static bool seek_sequence(struct seek *s, const char *sequence, bool after) {
         next->index <= s->shard.after_index)
         return false;
     next->number += after;
+    s->in_gap = is_in_gap(s, next->index);
     s->iterator.chain = 0;
     return true;
 }
@@ -98,10 +128,16 @@ static tc_err get_iterator(struct seek *s, const Tercet__Pb__GetIteratorRequest 
         TC_TRY(seek_latest(s));
     } else if (type == TERCET__PB__ITERATOR_TYPE__ITERATOR_AT_TIMESTAMP) {
         TC_TRY(seek_second(s, request->timestamp_ms / 1000));
-    } else if (type != TERCET__PB__ITERATOR_TYPE__ITERATOR_TRIM_HORIZON &&
-               !seek_sequence(s, request->sequence,
+    } else if (type == TERCET__PB__ITERATOR_TYPE__ITERATOR_TRIM_HORIZON) {
+        TC_TRY(seek_horizon(s));
+    } else if (!seek_sequence(s, request->sequence,
                               type == TERCET__PB__ITERATOR_TYPE__ITERATOR_AFTER_SEQUENCE)) {
         reply->fault = TERCET__PB__STREAM_FAULT__FAULT_SEQUENCE_INVALID;
+        return TC_OK;
+    }
+    if (s->in_gap || s->shard.lost) {
+        reply->fault = TERCET__PB__STREAM_FAULT__FAULT_TRIMMED;
+        s->task->env->report_gap(s->task->user, s->stream->table, s->shard.id);
         return TC_OK;
     }
     reply->token = stream__alloc(s->task, STREAM_TOKEN_BYTES, 1);

@@ -20,7 +20,9 @@ struct reader {
     struct stream_iterator iterator;
     struct stream_batch batch;
     uint64_t scanned_bytes;
-    bool saw_end; /* the log shows that the shard ends at or before the position */
+    bool saw_end;        /* the log shows that the shard ends at or before the position */
+    bool saw_generation; /* it does so by a later generation */
+    bool in_gap;
 };
 
 static bool is_finished(const struct reader *r) {
@@ -71,6 +73,7 @@ static tc_err read_entries(struct reader *r, struct stream_entries entries) {
         if (side == STREAM_AFTER && !is_intact(&e))
             return discard_cached_log(r);
         r->saw_end = side == STREAM_AFTER;
+        r->saw_generation = paxos_ballot_generation(e.ballot) > r->shard.generation;
         if (r->saw_end)
             break;
         if ((it->chain != 0 && it->chain != chain) ||
@@ -104,14 +107,24 @@ static tc_err read_log(struct reader *r) {
         tc_err err = stream__log_read(r->task, &r->shard, r->iterator.next.index, &entries, &head);
         if (err == TC_EEND) {
             r->saw_end = !stream__head_is_inside(&r->shard, &head);
+            r->saw_generation = head.generation > r->shard.generation;
             break;
         }
+        r->in_gap = err == TC_ESTALE;
         TC_TRY(err);
         TC_TRY(read_entries(r, entries));
         if (head.current && head.last < r->iterator.next.index)
             break;
     }
-    return r->saw_end && r->shard.closed_by != 0 ? report_mismatch(r) : TC_OK;
+    if (!r->saw_end || r->shard.closed_by == 0)
+        return TC_OK;
+    r->in_gap = r->iterator.next.index < r->shard.gap_end; /* only this cache has the entry */
+    if (r->in_gap)
+        return TC_ESTALE;
+    if (!r->saw_generation || r->shard.inherited)
+        return report_mismatch(r);
+    r->iterator.next.index = r->shard.last_index; /* a recovery has dropped the rest of the shard */
+    return TC_OK;
 }
 
 /* Load the shard from the journal, or set reply->fault. */
@@ -127,9 +140,10 @@ static tc_err refresh_shard(struct reader *r, Tercet__Pb__GetRecordsReply *reply
     }
     TC_TRY(err);
     if (!stream__copy_shard(r->task, r->stream, number, &r->shard))
-        reply->fault = state->deleted_through > 0 && number < stream_state_next_number(state)
-                           ? TERCET__PB__STREAM_FAULT__FAULT_TRIMMED
-                           : TERCET__PB__STREAM_FAULT__FAULT_NO_SHARD;
+        reply->fault =
+            state->deleted_through > 0 && state->count > 0 && number < state->shards[0].number
+                ? TERCET__PB__STREAM_FAULT__FAULT_TRIMMED
+                : TERCET__PB__STREAM_FAULT__FAULT_NO_SHARD;
     else if (stream__is_expired(r->stream, &r->shard))
         reply->fault = TERCET__PB__STREAM_FAULT__FAULT_TRIMMED;
     return TC_OK;
@@ -167,7 +181,9 @@ static tc_err read_shard(struct reader *r, Tercet__Pb__GetRecordsReply *reply) {
         g->failing_until_ms = g->used_ms + FAILURE_PAUSE_MS;
     }
     TC_TRY(explain_stop(r, reply));
-    return is_finished(r) || reply->fault != TERCET__PB__STREAM_FAULT__FAULT_NONE ? TC_OK : err;
+    return is_finished(r) || r->in_gap || reply->fault != TERCET__PB__STREAM_FAULT__FAULT_NONE
+               ? TC_OK
+               : err;
 }
 
 static tc_err open_reader(struct reader *r, const Tercet__Pb__GetRecordsRequest *request,
@@ -196,8 +212,13 @@ static tc_err get_records(struct reader *r, const Tercet__Pb__GetRecordsRequest 
     if (reply->fault != TERCET__PB__STREAM_FAULT__FAULT_NONE)
         return TC_OK;
     stream__batch_init(&r->batch, r->task, r->stream, request->limit, reply);
-    TC_TRY(read_shard(r, reply));
-    if (!is_finished(r)) {
+    if (!r->shard.lost)
+        TC_TRY(read_shard(r, reply));
+    if (reply->fault == TERCET__PB__STREAM_FAULT__FAULT_NONE && reply->n_records == 0 &&
+        (r->shard.lost || (r->in_gap && !is_finished(r)))) {
+        reply->fault = TERCET__PB__STREAM_FAULT__FAULT_TRIMMED;
+        r->task->env->report_gap(r->task->user, r->stream->table, r->shard.id);
+    } else if (!is_finished(r)) {
         r->iterator.issued_ms = request->now_ms;
         reply->next_token = stream__alloc(r->task, STREAM_TOKEN_BYTES, 1);
         stream_token_format(&r->iterator, tc_slice_str(r->stream->name.text), reply->next_token);

@@ -144,16 +144,28 @@ tc_err stream__refresh_or_create(struct stream_task *t, struct stream *stream) {
     return stream__refresh(t, stream); /* another daemon may have created it meanwhile */
 }
 
+tc_err stream__read_level(struct stream_task *t, uint64_t *ret_level) {
+    struct system_record found;
+    TC_TRY(stream__get_record(t, SYSTEM_KIND_LEVEL, "formats", &found));
+    *ret_level = found.version;
+    return TC_OK;
+}
+
 tc_err stream__publish(struct stream_task *t, struct stream *stream,
                        Tercet__Pb__JournalRecord *record) {
     const struct stream_state *state = &stream->state;
-    uint64_t now_ms;
+    uint64_t now_ms, level;
+    TC_TRY(stream__read_level(t, &level));
+    if (level >= STREAM_JOURNAL_LEVEL &&
+        t->env->system_generation(t->user, &record->system_generation) != TC_OK)
+        return STREAM_FAIL(t, TC_EUNAVAILABLE, "the system group has no leader");
     TC_TRY(t->env->cluster_ms(t->user, &now_ms));
     for (int attempt = 0; attempt < PUBLISH_ATTEMPTS; attempt++) {
         TC_TRY(stream__refresh(t, stream));
         record->time_ms = max_u64(now_ms, state->last_ms + 1);
         for (size_t i = 0; i < record->n_opened; i++)
-            record->opened[i]->number = stream_state_next_number(state) + i;
+            record->opened[i]->number =
+                stream_state_next_number(state, record->system_generation) + i;
         const bool obsolete = record->closed ? stream_state_find(state, record->closed) == NULL
                                              : stream->record->capture->state != STREAM_ENABLING;
         if (obsolete || !stream_state_accepts(state, record))

@@ -13,27 +13,47 @@ struct stream_group *stream__log_group(struct stream_task *t, const struct strea
 
 /* ---- fetching */
 
+/* A closed shard's group has neither replicas nor a manifest. That is damage, unless the archive
+ * was replaced, in which case the system group's manifest starts late. */
+static tc_err explain_missing_group(struct stream_task *t, struct stream_fetch *f) {
+    struct archive_manifest m = {0};
+    bool doubtful;
+    if (t->env->load_manifest(t->user, SYSTEM_GID, &m, &doubtful) != TC_OK)
+        return TC_EUNAVAILABLE;
+    const bool replaced = m.base_index > 0;
+    archive_manifest_deinit(&m);
+    f->resumes_at = max_u64(f->shard->last_index, f->first + 1);
+    return replaced ? TC_ESTALE : TC_ECORRUPT;
+}
+
 static tc_err fetch_from_any(struct stream_task *t, struct stream_fetch *f) {
-    const tc_err replica_err = stream__fetch_from_replicas(t, f);
-    if (replica_err == TC_OK)
+    if (stream__fetch_from_replicas(t, f) == TC_OK)
         return TC_OK;
-    tc_err err = stream__fetch_from_archive(t, f);
-    if (err == TC_ENOTFOUND)
-        return TC_ECORRUPT; /* every shard starts at an archived position */
+    const bool closed = f->shard->closed_by != 0;
+    const tc_err err = stream__fetch_from_archive(t, f);
+    if (err == TC_ENOTFOUND && f->deleted)
+        return closed && f->first != 0 ? explain_missing_group(t, f) : TC_ECORRUPT;
+    if (err == TC_ENOTFOUND || err == TC_ESTALE)
+        return TC_EUNAVAILABLE;
     if (err != TC_OK || f->first == 0 || f->page.entries.len > 0)
         return err;
-    const bool was_archived = replica_err == TC_ESTALE || f->shard->closed_by != 0;
-    return was_archived || f->head.doubtful ? TC_ECORRUPT : TC_EUNAVAILABLE;
+    if (f->cut)
+        return f->dropped ? TC_ESTALE : TC_EUNAVAILABLE;
+    if (f->head.generation > f->shard->generation) /* the shard ends before the entry */
+        return TC_OK;
+    /* While the group has replicas, the archive may yet get the entry, or a cut in its place. */
+    return (closed && f->deleted) || f->head.doubtful ? TC_ECORRUPT : TC_EUNAVAILABLE;
 }
 
 static tc_err fetch(struct stream_task *t, struct stream_fetch *f, enum stream_head_source source) {
     struct stream_group *g = f->group;
     const uint64_t began_ms = stream__mono_ms(t);
     f->leader_only = source == STREAM_HEAD_LEADER;
+    f->relocate = source == STREAM_HEAD_PLACED;
     g->users++;
-    tc_err err = source == STREAM_HEAD_ANY      ? fetch_from_any(t, f)
+    tc_err err = source == STREAM_HEAD_ARCHIVE  ? stream__fetch_from_archive(t, f)
                  : source == STREAM_HEAD_LEADER ? stream__fetch_from_replicas(t, f)
-                                                : stream__fetch_from_archive(t, f);
+                                                : fetch_from_any(t, f);
     g->users--;
     if (err != TC_OK) {
         tc_buf_deinit(&f->page.entries);
@@ -42,7 +62,8 @@ static tc_err fetch(struct stream_task *t, struct stream_fetch *f, enum stream_h
                                "the archived log of group %" PRIu64
                                " is missing or damaged at index %" PRIu64,
                                g->id, f->first);
-        return STREAM_FAIL(t, err, "cannot read the log of group %" PRIu64, g->id);
+        return STREAM_FAIL(t, err, "cannot read the log of group %" PRIu64 "%s", g->id,
+                           f->dropped ? " from the archive, and no replica has it" : "");
     }
     if (f->head.generation != g->head.generation)
         stream_cache_forget_log(&t->service->cache, g);
@@ -57,6 +78,28 @@ tc_err stream__log_head(struct stream_task *t, const struct stream_shard *shard,
     TC_TRY(fetch(t, &f, source));
     *ret_head = f.head;
     return TC_OK;
+}
+
+uint64_t stream__log_after_gaps(struct stream_task *t, const struct stream_shard *shard) {
+    struct stream_shard range = *shard; /* the part that only the archive can have */
+    struct stream_head head;
+    range.last_index = shard->closed_by != 0 ? shard->last_index : UINT64_MAX;
+    tc_err err = stream__log_head(t, &range, STREAM_HEAD_ANY, &head);
+    if (err == TC_OK && !head.from_archive)
+        range.last_index = min_u64(range.last_index, head.trimmed + 1);
+    if (range.last_index <= shard->after_index + 1)
+        return 0;
+    if (err == TC_OK && !head.from_archive)
+        err = stream__log_head(t, &range, STREAM_HEAD_ARCHIVE, &head);
+    if (err == TC_OK ? head.last_cut == 0 : err != TC_ECORRUPT)
+        return 0;
+    struct stream_fetch f = {.group = stream__log_group(t, shard),
+                             .shard = shard,
+                             .first = err == TC_OK ? head.last_cut : shard->after_index + 1};
+    err = fetch(t, &f, STREAM_HEAD_ANY);
+    if (err == TC_OK)
+        tc_buf_deinit(&f.page.entries);
+    return err == TC_ESTALE ? f.resumes_at : 0;
 }
 
 /* ---- reading */
@@ -102,6 +145,7 @@ tc_err stream__log_read(struct stream_task *t, const struct stream_shard *shard,
     tc_err err = fetch(t, &f, STREAM_HEAD_ANY);
     g->fetching = 0;
     *ret_head = f.head;
+    *ret_entries = (struct stream_entries){.from_archive = f.dropped, .resumes_at = f.resumes_at};
     if (err != TC_OK || f.page.entries.len == 0)
         return err != TC_OK ? err : TC_EEND;
     *(f.head.from_archive ? &s->stats.archive_pages : &s->stats.replica_pages) += 1;
@@ -112,30 +156,59 @@ tc_err stream__log_read(struct stream_task *t, const struct stream_shard *shard,
 
 /* ---- searching */
 
+/* Read from *next on, after moving it past any gap. No entries are returned if that leaves the
+ * range. */
+static tc_err read_past_gaps(struct stream_task *t, const struct stream_shard *range,
+                             uint64_t *next, struct stream_entries *ret_entries) {
+    struct stream_head head;
+    for (; *next < range->last_index; *next = ret_entries->resumes_at) {
+        const tc_err err = stream__log_read(t, range, *next, ret_entries, &head);
+        if (err == TC_EEND)
+            return STREAM_FAIL(t, TC_EUNAVAILABLE, "group %" PRIu64 " was recovered meanwhile",
+                               range->group_id);
+        if (err != TC_ESTALE)
+            return err;
+    }
+    return TC_OK;
+}
+
 tc_err stream__log_search(struct stream_task *t, const struct stream_shard *shard, uint64_t last,
-                          stream_side_fn *side, const void *user, struct archive_entry *ret_entry) {
+                          stream_side_fn *side, const void *user, struct stream_found *ret_found) {
     struct stream_shard range = *shard;
     struct stream_entries entries = {0};
-    struct stream_head head;
+    struct archive_entry *e = &ret_found->entry;
+    *ret_found = (struct stream_found){0};
     range.last_index = last + 1; /* replicas that lack an entry up to `last` are then skipped */
     /* No entry up to `low` is STREAM_AFTER. Only speed depends on `high`. */
     uint64_t low = shard->after_index, high = last + 1;
     for (uint64_t step = FIRST_STEP; low + FIRST_STEP < high; step *= STEP_FACTOR) {
         step = min_u64(step, (high - low) / 2);
         enum stream_side found = STREAM_UNKNOWN;
-        TC_TRY(stream__log_read(t, &range, high - step, &entries, &head));
-        while (found == STREAM_UNKNOWN && archive_entry_next(&entries.rest, ret_entry))
-            found = side(user, ret_entry);
+        uint64_t probe = high - step;
+        TC_TRY(read_past_gaps(t, &range, &probe, &entries));
+        while (found == STREAM_UNKNOWN && archive_entry_next(&entries.rest, e))
+            found = side(user, e);
         if (found == STREAM_BEFORE)
-            low = ret_entry->index;
+            low = e->index;
         else
             high -= step;
     }
-    while (low < last) {
-        TC_TRY(stream__log_read(t, &range, low + 1, &entries, &head));
-        for (; low < last && archive_entry_next(&entries.rest, ret_entry); low++)
-            if (side(user, ret_entry) == STREAM_AFTER)
+    for (uint64_t next = low + 1; next <= last;) {
+        const uint64_t wanted = next;
+        TC_TRY(read_past_gaps(t, &range, &next, &entries));
+        if (next != wanted) {
+            ret_found->gap = wanted;
+            ret_found->gap_end = next;
+        }
+        ret_found->chain_before = entries.chain_before;
+        for (; next <= last && archive_entry_next(&entries.rest, e); next++) {
+            const enum stream_side found = side(user, e);
+            if (found == STREAM_AFTER)
                 return TC_OK;
+            if (found == STREAM_BEFORE)
+                ret_found->gap = ret_found->gap_end = 0;
+            ret_found->chain_before = e->chain;
+        }
     }
     return TC_EEND;
 }

@@ -132,6 +132,13 @@ tc_err stream__get_record(struct stream_task *t, const char *kind, const char *n
     return TC_OK;
 }
 
+tc_err stream__get_placement(struct stream_task *t, uint64_t group_id,
+                             struct system_record *ret_record) {
+    char name[24];
+    (void)snprintf(name, sizeof name, "%020" PRIu64, group_id);
+    return stream__get_record(t, SYSTEM_KIND_PARTITION, name, ret_record);
+}
+
 tc_err stream__write_record(struct stream_task *t, const char *kind, const char *name,
                             uint64_t expected, const ProtobufCMessage *message) {
     struct tc_buf packed = {0};

@@ -69,6 +69,8 @@ void *stream__copy(struct stream_task *t, const ProtobufCMessage *message);
 /* Read one system record. If it does not exist, *ret_record is zeroed. */
 TC_MUST_USE tc_err stream__get_record(struct stream_task *t, const char *kind, const char *name,
                                       struct system_record *ret_record);
+TC_MUST_USE tc_err stream__get_placement(struct stream_task *t, uint64_t group_id,
+                                         struct system_record *ret_record);
 TC_MUST_USE tc_err stream__read_records(struct stream_task *t, const char *kind, const char *first,
                                         const char *last, struct stream_records *ret_records);
 /* Errors include TC_ESTALE: the stored version is not `expected`. */

@@ -1,11 +1,9 @@
-/* Finds the entry that ends a shard, and derives the shard's children from it. */
-#include "stream/shards.h"
-
-#include "core/key/key.h"
+/* Finds where a shard ends in the log, and publishes that. */
+#include "stream/ending.h"
 
 /* ---- recognizing the end */
 
-static bool writes_capture_row(const struct entry_write *w, struct tc_slice *ret_value) {
+bool stream__writes_capture_row(const struct entry_write *w, struct tc_slice *ret_value) {
     struct entry_iter it = entry_iter(w);
     struct entry_mutation m;
     if (!entry_next(&it, &m) || !tc_slice_eq(m.key, capture_row_key()))
@@ -26,7 +24,8 @@ enum stream_side stream__side_of(const struct stream_shard *shard, const struct 
         return STREAM_AFTER;
     if (e->type != PAXOS_WRITE)
         return STREAM_UNKNOWN;
-    if (entry_write_decode(e->body, ret_write) != TC_OK || writes_capture_row(ret_write, &row))
+    if (entry_write_decode(e->body, ret_write) != TC_OK ||
+        stream__writes_capture_row(ret_write, &row))
         return STREAM_AFTER;
     const bool same_period = ret_write->period != 0 && ret_write->period <= shard->after_index;
     return same_period ? STREAM_BEFORE : STREAM_AFTER;
@@ -42,106 +41,9 @@ bool stream__head_is_inside(const struct stream_shard *shard, const struct strea
            head->row.count > 0 && head->row.index <= shard->after_index;
 }
 
-/* ---- deriving the children */
-
-struct ending {
-    struct stream_task *task;
-    const struct stream_shard *shard;
-    struct stream_head head;
-    struct archive_entry entry;
-    Tercet__Pb__JournalRecord record;
-    Tercet__Pb__ShardStart children[2], *list[2];
-};
-
-/* Add a child with the parent's range, which starts right after the parent's end. */
-static Tercet__Pb__ShardStart *add_child(struct ending *e, uint64_t group_id, uint64_t end_ms) {
-    Tercet__Pb__ShardStart *child = &e->children[e->record.n_opened];
-    e->list[e->record.n_opened++] = child;
-    tercet__pb__shard_start__init(child);
-    child->start = proto_bytes(e->shard->start);
-    child->end = proto_bytes(e->shard->end);
-    child->group_id = group_id;
-    child->generation = paxos_ballot_generation(e->entry.ballot);
-    child->after_index = e->entry.index;
-    child->after_chain = e->entry.chain;
-    child->period_ms = e->shard->period_ms;
-    child->earliest_s = max_u64(e->shard->earliest_s, end_ms / 1000) + 1;
-    child->parent_id = stream__strdup(e->task, e->shard->id);
-    return child;
-}
-
-static tc_err follow_capture_row(struct ending *e, uint64_t capture_id) {
-    struct entry_write w;
-    struct tc_slice value;
-    struct capture_row row;
-    TC_TRY(entry_write_decode(e->entry.body, &w));
-    if (!writes_capture_row(&w, &value))
-        return TC_ECORRUPT;
-    TC_TRY(capture_row_decode(value, &row));
-    const uint64_t time_ms = w.hlc_ns / STREAM_MS_NS;
-    if (capture_row_has(&row, capture_id))
-        add_child(e, e->shard->group_id, time_ms)->period_ms = time_ms;
-    return TC_OK;
-}
-
-static tc_err follow_split(struct ending *e) {
-    struct entry_split split;
-    TC_TRY(entry_split_decode(e->entry.body, &split));
-    const bool has_left = tc_slice_cmp(e->shard->start, split.key) < 0;
-    const bool has_right = key_in_range(split.key, TC_SLICE_EMPTY, e->shard->end);
-    if (has_left)
-        add_child(e, split.group_ids[0], split.hlc_ns / STREAM_MS_NS);
-    if (has_right)
-        add_child(e, split.group_ids[1], split.hlc_ns / STREAM_MS_NS);
-    if (has_left && has_right)
-        e->children[0].end = e->children[1].start = proto_bytes(split.key);
-    return TC_OK;
-}
-
-static tc_err follow_entry(struct ending *e, uint64_t capture_id) {
-    struct entry_seal seal;
-    struct entry_merge merge;
-    switch (e->entry.type) {
-    case PAXOS_SPLIT:
-        return follow_split(e);
-    case PAXOS_SEAL:
-        TC_TRY(entry_seal_decode(e->entry.body, &seal));
-        if (!TC_MUTANT("stream-merge-drops-right-shard"))
-            add_child(e, seal.merged_group_id, seal.hlc_ns / STREAM_MS_NS);
-        return TC_OK;
-    case PAXOS_MERGE:
-        TC_TRY(entry_merge_decode(e->entry.body, &merge));
-        add_child(e, merge.merged_group_id, merge.hlc_ns / STREAM_MS_NS);
-        return TC_OK;
-    default:
-        return follow_capture_row(e, capture_id);
-    }
-}
-
-/* A child in a new group starts at the base of that group's archived log. */
-static tc_err start_at_bases(struct ending *e, bool table_exists) {
-    size_t missing = 0;
-    for (size_t i = 0; i < e->record.n_opened; i++) {
-        Tercet__Pb__ShardStart *child = &e->children[i];
-        const struct stream_shard successor = {.group_id = child->group_id};
-        struct stream_head head;
-        tc_err err = stream__log_head(e->task, &successor, STREAM_HEAD_ARCHIVE, &head);
-        if (err == TC_ENOTFOUND) {
-            missing++;
-            continue;
-        }
-        TC_TRY(err);
-        child->generation = 0; /* see paxos_child_ballot */
-        child->after_index = head.base_index;
-        child->after_chain = head.base_chain;
-    }
-    if (missing > 0 && table_exists)
-        return STREAM_FAIL(e->task, TC_EPENDING,
-                           "the successor of group %" PRIu64 " is not archived yet",
-                           e->shard->group_id);
-    if (missing == e->record.n_opened) /* the table was deleted in the middle of the operation */
-        e->record.n_opened = 0;
-    return TC_OK;
+static enum stream_side side_of_generation(const void *shard, const struct archive_entry *e) {
+    return is_newer_generation(shard, paxos_ballot_generation(e->ballot)) ? STREAM_AFTER
+                                                                          : STREAM_BEFORE;
 }
 
 static enum stream_side side_of_first_write(const void *user, const struct archive_entry *e) {
@@ -149,55 +51,158 @@ static enum stream_side side_of_first_write(const void *user, const struct archi
     return e->type == PAXOS_WRITE ? STREAM_AFTER : STREAM_UNKNOWN;
 }
 
-/* A generation's first entry has no time, so take that of its first write, or else the present. */
-static tc_err find_recovery_time(const struct ending *e, uint64_t *ret_ms) {
-    struct stream_task *t = e->task;
-    struct stream_shard rest = *e->shard;
-    struct archive_entry first;
+/* Return true for a valid write that leaves the capture row alone. */
+static bool is_plain_write(const struct archive_entry *e, struct entry_write *ret_write) {
+    struct tc_slice row;
+    return e->type == PAXOS_WRITE && entry_write_decode(e->body, ret_write) == TC_OK &&
+           !stream__writes_capture_row(ret_write, &row);
+}
+
+static bool is_uncaptured(const struct archive_entry *e) {
     struct entry_write w;
-    rest.after_index = e->entry.index;
-    tc_err err = stream__log_search(t, &rest, e->head.last, side_of_first_write, NULL, &first);
-    if (err != TC_OK)
-        return err == TC_EEND ? t->env->cluster_ms(t->user, ret_ms) : err;
-    TC_TRY(entry_write_decode(first.body, &w));
-    *ret_ms = w.hlc_ns / STREAM_MS_NS;
+    return is_plain_write(e, &w) && w.period == 0;
+}
+
+static enum stream_side side_of_uncaptured_end(const void *shard, const struct archive_entry *e) {
+    return is_uncaptured(e) && side_of_generation(shard, e) == STREAM_BEFORE
+               ? STREAM_UNKNOWN
+               : side_of_end(shard, e);
+}
+
+/* ---- searching */
+
+/* Only sources of the head's generation are used, so that a search stays on one timeline. */
+static tc_err search_log(const struct ending *e, uint64_t after_index, stream_side_fn *side,
+                         struct stream_found *ret_found) {
+    struct stream_shard range = *e->shard;
+    range.after_index = after_index;
+    range.generation = max_u64(range.generation, e->head.generation);
+    TC_TRY(stream__log_search(e->task, &range, e->head.last, side, e->shard, ret_found));
+    if (paxos_ballot_generation(ret_found->entry.ballot) > e->head.generation)
+        return STREAM_FAIL(e->task, TC_EPENDING, "group %" PRIu64 " was recovered meanwhile",
+                           range.group_id);
     return TC_OK;
 }
 
-static tc_err derive_children(struct ending *e, const struct stream *stream,
-                              const struct stream_table *table) {
-    struct stream_task *t = e->task;
-    if (is_newer_generation(e->shard, paxos_ballot_generation(e->entry.ballot))) {
-        uint64_t end_ms = 0;
-        TC_TRY(find_recovery_time(e, &end_ms));
-        if (table->capture == NULL || !table->capture->rewound)
-            add_child(e, e->shard->group_id, end_ms);
+tc_err stream__find_write(const struct ending *e, uint64_t after_index,
+                          struct stream_found *ret_found) {
+    return search_log(e, after_index, side_of_first_write, ret_found);
+}
+
+/* Set e->entry to the first STREAM_AFTER entry, or else to the position after the head. */
+static tc_err move_to_first(struct ending *e, uint64_t after_index, stream_side_fn *side) {
+    struct stream_found found;
+    const tc_err err = search_log(e, after_index, side, &found);
+    e->after_gap = found.gap != 0;
+    e->record.gap_end = found.gap_end;
+    if (err == TC_EEND) {
+        e->entry = (struct archive_entry){.index = e->head.last + 1};
+        e->generation = e->head.generation;
+        e->chain_before = e->head.last_chain;
         return TC_OK;
     }
-    if (follow_entry(e, stream->capture_id) != TC_OK)
-        return STREAM_FAIL(t, TC_ECORRUPT,
-                           "entry %" PRIu64 " of group %" PRIu64 " does not continue %s",
-                           e->entry.index, e->shard->group_id, e->shard->id);
-    if (e->entry.type == PAXOS_WRITE && e->record.n_opened == 0 && table->wanted)
-        return STREAM_FAIL(t, TC_ECORRUPT, "group %" PRIu64 " has ended a stream that is enabled",
+    TC_TRY(err);
+    e->entry = found.entry;
+    e->entry.body = tc_arena_dup(&e->task->arena, found.entry.body);
+    e->generation = paxos_ballot_generation(found.entry.ballot);
+    e->chain_before = found.chain_before;
+    return TC_OK;
+}
+
+/* The entry is the first end on the replica. Return true if the trimmed log cannot have an earlier
+ * one. */
+static bool excludes_earlier_end(const struct ending *e) {
+    struct entry_write w = {.period = e->head.row.index};
+    if (is_newer_generation(e->shard, e->generation) && e->entry.index == e->head.trimmed + 1)
+        return false;
+    if (e->entry.type == PAXOS_WRITE && entry_write_decode(e->entry.body, &w) != TC_OK)
+        return false;
+    return w.period != 0 && w.period <= e->shard->after_index;
+}
+
+/* Search the replica's part of the log first, because the archive may be down. */
+static tc_err search_end(struct ending *e) {
+    if (e->head.trimmed > e->shard->after_index) {
+        TC_TRY(move_to_first(e, e->head.trimmed, side_of_end));
+        if (excludes_earlier_end(e))
+            return TC_OK;
+    }
+    return move_to_first(e, e->shard->after_index, side_of_end);
+}
+
+/* ---- positions that a recovery has dropped */
+
+static bool is_start_dropped(const struct ending *e) {
+    return is_newer_generation(e->shard, e->generation) &&
+           e->entry.index <= e->shard->after_index + 1 &&
+           e->chain_before != e->shard->after_chain && !TC_MUTANT("stream-trusts-dropped-start");
+}
+
+/* The shard is empty, and its child starts earlier in the log, where the new generation does. */
+static tc_err search_generation(struct ending *e) {
+    const uint64_t base = e->head.from_archive ? e->head.base.index : e->head.trimmed;
+    TC_TRY(move_to_first(e, base, side_of_generation));
+    if (base > 0 && e->entry.index == base + 1) {
+        const struct stream_shard group = {.group_id = e->shard->group_id};
+        struct stream_head archive;
+        const tc_err err = stream__log_head(e->task, &group, STREAM_HEAD_ARCHIVE, &archive);
+        TC_TRY(err == TC_ENOTFOUND ? TC_EPENDING : err);
+        TC_TRY(move_to_first(e, archive.has_parent ? archive.base.index : 0, side_of_generation));
+    }
+    e->record.lost = e->after_gap;
+    return TC_OK;
+}
+
+/* A recovery has dropped the capture's first row, and the group has accepted writes before it wrote
+ * another. The shard then stands for those writes. Anywhere else, such a write is damage. */
+static tc_err skip_uncaptured(struct ending *e) {
+    struct stream_found first;
+    TC_TRY(stream__find_write(e, e->shard->after_index, &first));
+    if (first.entry.index != e->entry.index)
+        return TC_OK;
+    e->record.lost = true;
+    return move_to_first(e, e->entry.index, side_of_uncaptured_end);
+}
+
+/* ---- classifying the end */
+
+/* No readable entry ends the shard. Errors include TC_EEND: none ever will. */
+static tc_err end_at_head(struct ending *e) {
+    struct stream_task *t = e->task;
+    const bool captured = capture_row_has(&e->head.row, e->stream->capture_id);
+    if (e->head.doubtful)
+        return STREAM_FAIL(t, TC_ECORRUPT, "the end of %s may be in an unreadable bundle",
+                           e->shard->id);
+    if (e->head.from_archive && e->table.descriptor == NULL) /* the group had lost its quorum */
+        return TC_EEND;
+    if (e->head.from_archive || e->head.sealed)
+        return STREAM_FAIL(t, TC_EUNAVAILABLE, "group %" PRIu64 " has no current replica",
                            e->shard->group_id);
-    return paxos_entry_seals(e->entry.type) ? start_at_bases(e, table->descriptor != NULL) : TC_OK;
+    if (captured ? !e->after_gap : e->table.wanted)
+        return STREAM_FAIL(t, TC_EPENDING, "group %" PRIu64 " has not continued %s yet",
+                           e->shard->group_id, e->shard->id);
+    e->kind = captured ? ENDING_GAP : ENDING_DISABLED;
+    return TC_OK;
+}
+
+static tc_err find_end(struct ending *e) {
+    struct entry_write w;
+    TC_TRY(search_end(e));
+    if (is_start_dropped(e))
+        TC_TRY(search_generation(e));
+    else if (!e->after_gap && is_uncaptured(&e->entry))
+        TC_TRY(skip_uncaptured(e));
+    if (e->entry.index > e->head.last)
+        return end_at_head(e);
+    const bool recovered = is_newer_generation(e->shard, e->generation);
+    if (e->after_gap && (recovered || is_plain_write(&e->entry, &w)))
+        e->kind = ENDING_GAP;
+    else
+        e->kind = recovered ? ENDING_GENERATION : ENDING_ENTRY;
+    return TC_OK;
 }
 
 /* ---- publishing */
-
-/* A replica may never learn that its last entries were archived, so ask the archive too. */
-static tc_err require_archived(struct ending *e) {
-    struct stream_head head = e->head;
-    if (head.archived < e->entry.index)
-        TC_TRY(stream__log_head(e->task, e->shard, STREAM_HEAD_ARCHIVE, &head));
-    if (head.generation > e->head.generation) /* the entry may be from an abandoned replica */
-        stream_cache_set_partition(stream__log_group(e->task, e->shard), NULL);
-    else if (head.archived >= e->entry.index &&
-             head.generation >= paxos_ballot_generation(e->entry.ballot))
-        return TC_OK;
-    return STREAM_FAIL(e->task, TC_EPENDING, "the end of %s is not archived yet", e->shard->id);
-}
 
 tc_err stream__publish_cut(struct stream_task *t, struct stream *stream,
                            const struct stream_shard *shard, uint64_t index) {
@@ -212,32 +217,21 @@ tc_err stream__publish_cut(struct stream_task *t, struct stream *stream,
 
 tc_err stream__publish_end(struct stream_task *t, struct stream *stream,
                            const struct stream_shard *shard) {
-    struct ending e = {.task = t, .shard = shard, .record = TERCET__PB__JOURNAL_RECORD__INIT};
-    struct stream_head head;
-    struct stream_table table;
-    TC_TRY(stream__log_head(t, shard, STREAM_HEAD_ANY, &head));
-    if (stream__head_is_inside(shard, &head))
+    struct ending e = {
+        .task = t, .stream = stream, .shard = shard, .record = TERCET__PB__JOURNAL_RECORD__INIT};
+    TC_TRY(stream__log_head(t, shard, STREAM_HEAD_ANY, &e.head));
+    if (stream__head_is_inside(shard, &e.head) && capture_row_has(&e.head.row, stream->capture_id))
         return TC_OK;
-    TC_TRY(stream__read_table(t, stream, &table));
-    if (table.descriptor == NULL) /* the archive is complete only from this time on */
-        TC_TRY(stream__log_head(t, shard, STREAM_HEAD_ARCHIVE, &head));
-    tc_err err = stream__log_search(t, shard, head.last, side_of_end, shard, &e.entry);
-    if (err == TC_EEND && head.doubtful)
-        return STREAM_FAIL(t, TC_ECORRUPT, "the end of %s may be in an unreadable bundle",
-                           shard->id);
-    if (err == TC_EEND && table.descriptor == NULL) /* the group had lost its quorum */
-        return stream__publish_cut(t, stream, shard, head.last + 1);
-    if (err == TC_EEND)
-        return STREAM_FAIL(t, TC_EUNAVAILABLE, "group %" PRIu64 " has no current replica",
-                           shard->group_id);
+    TC_TRY(stream__read_table(t, stream, &e.table));
+    TC_TRY(stream__log_head(t, shard, STREAM_HEAD_PLACED, &e.head));
+    const tc_err err = find_end(&e);
+    if (err == TC_EEND && e.table.descriptor == NULL)
+        return stream__publish_cut(t, stream, shard, e.head.last + 1);
     TC_TRY(err);
-    e.entry.body = tc_arena_dup(&t->arena, e.entry.body);
     e.record.closed = shard->number;
-    e.record.last_index = e.entry.index;
+    e.record.last_index = max_u64(e.entry.index, shard->after_index + 1);
     e.record.opened = e.list;
-    e.head = head;
-    TC_TRY(require_archived(&e));
-    TC_TRY(derive_children(&e, stream, &table));
+    TC_TRY(stream__derive_children(&e));
     TC_TRY(stream__find_last_record(t, shard, &e.record));
     return stream__publish(t, stream, &e.record);
 }

@@ -5,7 +5,6 @@
 #include "core/key/key.h"
 
 enum {
-    ENDING_LEVEL = 4, /* older daemons would describe the same shard with another number */
     FIRST_STEP = 8,
     /* Consumers wait for the search, and hours of log may have no record of the shard. */
     PAGES_MAX = 128,
@@ -33,7 +32,8 @@ static void note_records(struct search *s, const struct archive_entry *e) {
     }
 }
 
-/* Read the entries in [next, end). Errors include TC_ELIMIT: the search has read too much. */
+/* Read the entries in [next, end). Errors include TC_ELIMIT: the search has read too much, or
+ * would have to wait for the archive. */
 static tc_err read_entries(struct search *s, uint64_t next, uint64_t end) {
     while (next < end) {
         struct stream_entries entries = {0};
@@ -41,7 +41,9 @@ static tc_err read_entries(struct search *s, uint64_t next, uint64_t end) {
         struct archive_entry e;
         if (++s->pages > PAGES_MAX || s->bytes > BYTES_MAX)
             return TC_ELIMIT;
-        TC_TRY(stream__log_read(s->task, &s->shard, next, &entries, &head));
+        const tc_err err = stream__log_read(s->task, &s->shard, next, &entries, &head);
+        if (err != TC_OK)
+            return entries.from_archive ? TC_ELIMIT : err;
         for (; next < end && archive_entry_next(&entries.rest, &e); next++) {
             s->bytes += ARCHIVE_ENTRY_HEADER_BYTES + e.body.len;
             note_records(s, &e);
@@ -53,15 +55,17 @@ static tc_err read_entries(struct search *s, uint64_t next, uint64_t end) {
 tc_err stream__find_last_record(struct stream_task *t, const struct stream_shard *shard,
                                 Tercet__Pb__JournalRecord *record) {
     struct search s = {.task = t, .shard = *shard};
-    struct system_record level;
+    uint64_t level;
     const uint64_t first = shard->after_index + 1;
-    TC_TRY(stream__get_record(t, SYSTEM_KIND_LEVEL, "formats", &level));
-    if (level.version < ENDING_LEVEL)
+    const uint64_t on_replica = stream__log_group(t, shard)->head.trimmed + 1;
+    TC_TRY(stream__read_level(t, &level));
+    if (level < STREAM_JOURNAL_LEVEL)
         return TC_OK;
     s.shard.last_index = record->last_index; /* replicas that lack an entry are then skipped */
     for (uint64_t end = record->last_index, step = FIRST_STEP; end > first && s.index == 0;
          step *= 2) {
-        const uint64_t from = end - min_u64(step, end - first);
+        const uint64_t lowest = on_replica < end ? max_u64(first, on_replica) : first;
+        const uint64_t from = end - min_u64(step, end - lowest);
         const tc_err err = read_entries(&s, from, end);
         if (err == TC_ELIMIT || err == TC_ECORRUPT)
             return TC_OK;

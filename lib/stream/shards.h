@@ -17,7 +17,7 @@ enum stream_side stream__side_of(const struct stream_shard *shard, const struct 
 bool stream__head_is_inside(const struct stream_shard *shard, const struct stream_head *head);
 
 /* Set the ending position in the record that closes the shard. It stays unknown below format level
- * 4, and if the last record is far from the end or the log is damaged. */
+ * 4, and if the last record is far from the end or the log cannot be read there. */
 TC_MUST_USE tc_err stream__find_last_record(struct stream_task *t, const struct stream_shard *shard,
                                             Tercet__Pb__JournalRecord *record);
 /* If the open shard has ended in the log, publish its end and its children. */

@@ -1,11 +1,14 @@
 /* Finds a group's replicas, and reads its log from the one that is disturbed least. */
 #include "stream/source.h"
 
-#include <stdio.h>
-
 enum {
     PAGE_BYTES = 1 << 20,
     AVOID_MS = 10000,
+};
+
+/* The members that were asked, and those among them that lack the entry or the group. */
+struct survey {
+    struct stream_replicas tried, trimmed, absent;
 };
 
 static bool contains(const struct stream_replicas *set, const Tercet__Pb__Member *m) {
@@ -26,9 +29,7 @@ static bool insert(struct stream_replicas *set, const Tercet__Pb__Member *m) {
 static tc_err read_placement(struct stream_task *t, uint64_t group_id,
                              Tercet__Pb__Partition **ret_partition) {
     struct system_record record;
-    char name[24];
-    (void)snprintf(name, sizeof name, "%020" PRIu64, group_id);
-    TC_TRY(stream__get_record(t, SYSTEM_KIND_PARTITION, name, &record));
+    TC_TRY(stream__get_placement(t, group_id, &record));
     if (record.version != 0)
         *ret_partition = tercet__pb__partition__unpack(NULL, record.data.len, record.data.data);
     return TC_OK;
@@ -38,7 +39,7 @@ static tc_err read_placement(struct stream_task *t, uint64_t group_id,
 static tc_err locate_group(struct stream_task *t, const struct stream_fetch *f) {
     Tercet__Pb__Partition *p = NULL;
     TC_TRY(read_placement(t, f->group->id, &p));
-    if (p == NULL && f->shard->parent_group_id != 0 && f->shard->parent_group_id != f->group->id)
+    if (p == NULL && f->shard->parent_group_id != 0)
         TC_TRY(read_placement(t, f->shard->parent_group_id, &p));
     stream_cache_set_partition(f->group, p);
     return TC_OK;
@@ -89,18 +90,22 @@ static tc_err take_reply(struct stream_fetch *f, const Tercet__Pb__ReadLogReply 
                                    .last_chain = reply->last_chain,
                                    .generation = paxos_ballot_generation(reply->last_ballot),
                                    .archived = reply->archived,
+                                   .trimmed = reply->trimmed,
                                    .current = reply->current ||
                                               TC_MUTANT("stream-polls-isolated-follower"),
                                    .sealed = reply->sealed,
                                    .settled = reply->captures_settled};
     TC_TRY(capture_row_decode(proto_slice(reply->capture_row), &f->head.row));
-    if (f->head.generation < f->shard->generation || reply->last < f->shard->after_index)
+    /* A recovery may have dropped the positions at which the shard starts and ends. */
+    const bool recovered = f->head.generation > f->shard->generation;
+    if (f->head.generation < f->shard->generation ||
+        (!recovered && reply->last < f->shard->after_index))
         return TC_EBUSY;
     if (reply->entries.len > 0)
         return take_page(f, reply);
     if (!f->head.current)
         return TC_EUNAVAILABLE;
-    const bool exists = f->first <= reply->last || f->first < f->shard->last_index;
+    const bool exists = f->first <= reply->last || (!recovered && f->first < f->shard->last_index);
     return f->first != 0 && exists ? TC_EBUSY : TC_OK;
 }
 
@@ -126,13 +131,15 @@ static tc_err ask_member(struct stream_task *t, struct stream_fetch *f,
     }
     if (err == TC_OK)
         err = take_reply(f, reply);
+    else if (err == TC_ESTALE)
+        stream__note_resumption(f, reply->trimmed + 1);
     tercet__pb__read_log_reply__free_unpacked(reply, NULL);
     return err;
 }
 
-/* Ask the members that are not in *tried, and add them to it. */
-static tc_err ask_members(struct stream_task *t, struct stream_fetch *f,
-                          struct stream_replicas *tried) {
+/* Ask the members that have not been tried yet. */
+static tc_err ask_members(struct stream_task *t, struct stream_fetch *f, struct survey *survey) {
+    struct stream_replicas *tried = &survey->tried;
     struct stream_group *g = f->group;
     tc_err result = TC_EUNAVAILABLE;
     for (const Tercet__Pb__Member *m; (m = choose_member(t, f, tried)) && insert(tried, m);) {
@@ -140,7 +147,10 @@ static tc_err ask_members(struct stream_task *t, struct stream_fetch *f,
         tc_err err = ask_member(t, f, m);
         if (err == TC_OK)
             return TC_OK;
+        if (err == TC_ENOTFOUND)
+            (void)insert(&survey->absent, m);
         if (err == TC_ESTALE) {
+            (void)insert(&survey->trimmed, m);
             result = err;
         } else if (err != TC_ENOTLEADER && err != TC_EBUSY) {
             (void)insert(&g->avoided, m);
@@ -150,13 +160,27 @@ static tc_err ask_members(struct stream_task *t, struct stream_fetch *f,
     return result;
 }
 
+static void weigh_survey(struct stream_fetch *f, const struct survey *survey) {
+    const Tercet__Pb__Partition *p = f->group->partition;
+    const size_t count = p ? p->n_members : 0;
+    size_t trimmed = 0, absent = 0;
+    for (size_t i = 0; i < count; i++) {
+        trimmed += contains(&survey->trimmed, p->members[i]);
+        absent += contains(&survey->absent, p->members[i]);
+    }
+    f->dropped = 2 * trimmed > count || trimmed + absent == count;
+    f->deleted = absent == count && (p == NULL || p->group_id == f->group->id);
+}
+
 tc_err stream__fetch_from_replicas(struct stream_task *t, struct stream_fetch *f) {
-    struct stream_replicas tried = {0};
+    struct survey survey = {0};
     if (stream__mono_ms(t) >= f->group->avoided_until_ms)
         f->group->avoided.count = 0;
-    tc_err err = ask_members(t, f, &tried);
-    if (err != TC_EUNAVAILABLE)
-        return err;
-    TC_TRY(locate_group(t, f));
-    return ask_members(t, f, &tried);
+    tc_err err = f->relocate ? TC_EUNAVAILABLE : ask_members(t, f, &survey);
+    if (err == TC_EUNAVAILABLE) {
+        TC_TRY(locate_group(t, f));
+        err = ask_members(t, f, &survey);
+    }
+    weigh_survey(f, &survey);
+    return err;
 }

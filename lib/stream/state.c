@@ -2,12 +2,17 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "core/stream/position.h"
 #include "proto/bytes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+enum {
+    NUMBERS_SKIPPED = 1 << 20, /* more than a month's shards of the largest table */
+};
 
 struct stream_name stream_name(const char *table, uint64_t capture_id) {
     struct stream_name name;
@@ -34,14 +39,28 @@ void stream_state_deinit(struct stream_state *s) {
     *s = (struct stream_state){0};
 }
 
-uint64_t stream_state_next_number(const struct stream_state *s) {
-    return s->count > 0 ? s->shards[s->count - 1].number + 1 : 1;
+uint64_t stream_state_next_number(const struct stream_state *s, uint64_t system_generation) {
+    const uint64_t recoveries =
+        system_generation - min_u64(system_generation, s->system_generation);
+    const uint64_t last = s->count > 0 ? s->shards[s->count - 1].number : 0;
+    return last + 1 + min_u64(recoveries, UINT32_MAX) * NUMBERS_SKIPPED;
+}
+
+struct stream_shard *stream_state_after(const struct stream_state *s, uint64_t number) {
+    size_t low = 0, high = s->count;
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+        if (s->shards[middle].number <= number)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low < s->count ? &s->shards[low] : NULL;
 }
 
 struct stream_shard *stream_state_find(const struct stream_state *s, uint64_t number) {
-    if (s->count == 0 || number < s->shards[0].number || number >= stream_state_next_number(s))
-        return NULL;
-    return &s->shards[number - s->shards[0].number];
+    struct stream_shard *shard = number > 0 ? stream_state_after(s, number - 1) : NULL;
+    return shard && shard->number == number ? shard : NULL;
 }
 
 size_t stream_state_after_id(const struct stream_state *s, const char *id) {
@@ -63,7 +82,8 @@ static bool are_consecutive(const struct stream_state *s, const Tercet__Pb__Jour
     for (size_t i = 0; i < r->n_opened; i++) {
         const Tercet__Pb__ShardStart *o = r->opened[i];
         const bool start_known = s->count > 0 || s->deleted_through == 0;
-        const uint64_t first = start_known ? stream_state_next_number(s) : r->opened[0]->number;
+        const uint64_t first =
+            start_known ? stream_state_next_number(s, r->system_generation) : r->opened[0]->number;
         if (o->number != first + i || o->number == 0 || o->number > UINT32_MAX ||
             o->group_id == 0 || strlen(o->parent_id) >= STREAM_SHARD_ID_BYTES)
             return false;
@@ -100,7 +120,7 @@ bool stream_state_accepts(const struct stream_state *s, const Tercet__Pb__Journa
 /* ---- applying */
 
 static void open_shard(struct stream_state *s, const Tercet__Pb__ShardStart *o,
-                       uint64_t parent_group_id) {
+                       uint64_t parent_number, uint64_t parent_group_id) {
     if (s->count == s->cap) {
         s->cap = s->cap ? 2 * s->cap : 4;
         s->shards = realloc(s->shards, s->cap * sizeof *s->shards);
@@ -111,6 +131,7 @@ static void open_shard(struct stream_state *s, const Tercet__Pb__ShardStart *o,
                                    .start = tc_arena_dup(&s->keys, proto_slice(o->start)),
                                    .end = tc_arena_dup(&s->keys, proto_slice(o->end)),
                                    .group_id = o->group_id,
+                                   .parent_number = parent_number,
                                    .parent_group_id = parent_group_id,
                                    .generation = o->generation,
                                    .after_index = o->after_index,
@@ -124,23 +145,39 @@ static void open_shard(struct stream_state *s, const Tercet__Pb__ShardStart *o,
     s->open_count++;
 }
 
+static void mark_inherited(const struct stream_state *s, struct stream_shard *last) {
+    for (struct stream_shard *shard = last;
+         shard && shard->group_id == last->group_id && shard->generation == last->generation;
+         shard = stream_state_find(s, shard->parent_number))
+        shard->inherited = true;
+}
+
 tc_err stream_state_apply(struct stream_state *s, const Tercet__Pb__JournalRecord *r) {
     if (!stream_state_accepts(s, r))
         return TC_ECORRUPT;
     s->last_record++;
     s->last_ms = r->time_ms;
     struct stream_shard *parent = stream_state_find(s, r->closed);
-    const uint64_t parent_group_id = parent ? parent->group_id : 0;
+    const uint64_t parent_number = parent ? parent->number : 0;
+    uint64_t parent_group_id = 0;
     if (parent) {
         parent->closed_by = s->last_record;
         parent->closed_ms = r->time_ms;
         parent->last_index = r->last_index;
         parent->ending_index = r->ending_index ? r->ending_index : r->last_index;
         parent->ending_number = r->ending_index ? r->ending_number : STREAM_NUMBER_MAX;
+        parent->gap_end = r->gap_end;
+        parent->lost = r->lost;
         s->open_count--;
+        const bool ends_group = r->n_opened > 0 && r->opened[0]->group_id != parent->group_id;
+        parent_group_id = ends_group ? parent->group_id : parent->parent_group_id;
+        if (ends_group)
+            mark_inherited(s, parent);
     }
+    if (r->n_opened > 0)
+        s->system_generation = r->system_generation;
     for (size_t i = 0; i < r->n_opened; i++)
-        open_shard(s, r->opened[i], parent_group_id);
+        open_shard(s, r->opened[i], parent_number, parent_group_id);
     s->ending = s->ending || r->n_opened == 0;
     if (r->closed == 0) {
         s->rooted_end = s->shards[s->count - 1].end;

@@ -27,7 +27,8 @@ struct stream_shard {
     char parent_id[STREAM_SHARD_ID_BYTES];
     struct tc_slice start, end;
     uint64_t group_id;
-    uint64_t parent_group_id; /* 0: none, or unknown */
+    uint64_t parent_number;   /* 0: none */
+    uint64_t parent_group_id; /* the group before this one; 0: none, or unknown */
     uint64_t generation;
     uint64_t after_index;
     uint64_t after_chain;
@@ -38,6 +39,9 @@ struct stream_shard {
     uint64_t closed_ms;
     uint64_t last_index;                  /* the entry that ends the shard; it has no records */
     uint64_t ending_index, ending_number; /* no record of the shard is after this position */
+    uint64_t gap_end;                     /* see JournalRecord */
+    bool lost;                            /* see JournalRecord */
+    bool inherited;      /* its writes are in a successor group, so no recovery undoes them */
     uint64_t checked_ms; /* not from the journal: when a check last found the shard open */
 };
 
@@ -45,6 +49,7 @@ struct stream_state {
     uint64_t deleted_through;
     uint64_t last_record;
     uint64_t last_ms;
+    uint64_t system_generation;
     struct stream_shard *shards; /* by number, which is also the order of their ids */
     size_t count, cap;
     size_t open_count;
@@ -64,8 +69,11 @@ bool stream_state_accepts(const struct stream_state *s, const Tercet__Pb__Journa
 /* Apply the next record. Errors: TC_ECORRUPT (it is not accepted; `s` is unchanged) */
 TC_MUST_USE tc_err stream_state_apply(struct stream_state *s,
                                       const Tercet__Pb__JournalRecord *record);
-/* The number of the next shard to open. */
-uint64_t stream_state_next_number(const struct stream_state *s);
+/* The number of the next shard to open. A recovery of the system group may have dropped journal
+ * records, so each new generation skips the numbers that those may have used. */
+uint64_t stream_state_next_number(const struct stream_state *s, uint64_t system_generation);
+/* Return the first shard with a higher number, or NULL. */
+struct stream_shard *stream_state_after(const struct stream_state *s, uint64_t number);
 /* Return the shard or NULL. The pointer is valid until `s` changes. */
 struct stream_shard *stream_state_find(const struct stream_state *s, uint64_t number);
 /* Return the position in s->shards of the first shard whose id sorts after `id`. */

@@ -41,12 +41,13 @@ struct shell_archive {
     struct daemon_archive *access;
     pthread_mutex_t lock; /* guards the next three fields; never taken while shell.lock is held */
     uint64_t loaded_ms;
-    struct objstore *store;
-    struct archive_tails *tails;
+    struct objstore *store;      /* NULL until it could be opened */
+    struct archive_tails *tails; /* NULL until a manifest is loaded */
 
     size_t users;
     uint64_t used_ms; /* when a read last ended, or began while there were no users */
     enum archive_ownership ownership;
+    bool unreachable; /* at the last check */
 };
 
 struct shell {
@@ -104,6 +105,7 @@ tc_err shell_write_record(void *thread, const struct system_record *record);
 tc_err shell_delete_record(void *thread, const char *kind, struct tc_slice name, uint64_t version);
 tc_err shell_read_log(void *thread, const Tercet__Pb__Member *member,
                       const Tercet__Pb__ReadLogRequest *request, struct tc_buf *ret_reply);
+tc_err shell_system_generation(void *thread, uint64_t *ret_generation);
 tc_err shell_cluster_ms(void *thread, uint64_t *ret_ms);
 /* Close the catalog's connections until they are needed again, to save their heartbeats. */
 void shell_disconnect(struct shell *s);
@@ -117,6 +119,8 @@ void shell_drop_bundles(struct shell *s);
 /* Errors, described in t->problem: TC_ENOTFOUND if no cluster has written to the archive, and
  * TC_EUNAVAILABLE if it is unreadable or belongs to another cluster. */
 TC_MUST_USE tc_err shell_check_archive(struct stream_task *t);
+/* Return true if the object store fails or hangs. That is an outage, not a wrong configuration. */
+bool shell_archive_is_down(const struct shell *s);
 
 /* ---- shell_metrics.c; the first three functions are called without the lock */
 

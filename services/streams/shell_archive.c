@@ -59,10 +59,13 @@ tc_err shell_check_archive(struct stream_task *t) {
     if (read_cluster_id(t, &cluster_id) != TC_OK)
         return report_archive(t, TC_EUNAVAILABLE,
                               "its identity in the system tables is unreadable");
-    if (enter_archive(thread) != TC_OK)
+    if (enter_archive(thread) != TC_OK) {
+        thread->shell->archive.unreachable = true;
         return report_archive(t, TC_EUNAVAILABLE, "it does not respond");
+    }
     tc_err err = archive_identity_find(thread->archive, cluster_id, &ownership);
     leave_archive(thread->shell);
+    thread->shell->archive.unreachable = err != TC_OK && err != TC_EKEY;
     if (err != TC_OK) {
         (void)snprintf(t->problem, sizeof t->problem, "cannot read the archive: %s",
                        objstore_error_text(thread->archive, err));
@@ -80,9 +83,18 @@ tc_err shell_check_archive(struct stream_task *t) {
     return TC_OK;
 }
 
+bool shell_archive_is_down(const struct shell *s) {
+    const struct shell_archive *a = &s->archive;
+    return a->unreachable || (a->users > 0 && shell_now_ms() >= a->used_ms + TURN_MS);
+}
+
 /* In the wrong archive, a log would seem to be damaged or to have ended. */
 static tc_err require_own_archive(struct shell_thread *thread) {
-    if (thread->shell->archive.ownership == ARCHIVE_OURS)
+    const struct shell_archive *a = &thread->shell->archive;
+    const bool is_confirmed = a->ownership == ARCHIVE_OURS && !a->unreachable;
+    if (!is_confirmed && a->users > 0 && shell_archive_is_down(thread->shell))
+        return TC_EUNAVAILABLE; /* in an outage, one waiting thread is enough */
+    if (a->ownership == ARCHIVE_OURS)
         return TC_OK;
     struct stream_task t = shell_task(thread);
     tc_err err = shell_check_archive(&t);
@@ -97,8 +109,13 @@ tc_err shell_load_manifest(void *user, uint64_t group_id, struct archive_manifes
     TC_TRY(require_own_archive(thread));
     TC_TRY(enter_archive(thread));
     pthread_mutex_lock(&a->lock);
-    tc_err err = archive_log_load(a->store, a->tails, group_id, ret_manifest);
-    *ret_doubtful = a->tails->damaged != 0;
+    tc_err err = TC_EUNAVAILABLE;
+    if (a->store || daemon_archive_open(a->access, &a->store) == TC_OK) {
+        if (a->tails == NULL)
+            a->tails = archive_tails_new(a->store);
+        err = archive_log_load(a->store, a->tails, group_id, ret_manifest);
+        *ret_doubtful = a->tails->damaged != 0;
+    }
     a->loaded_ms = shell_now_ms();
     pthread_mutex_unlock(&a->lock);
     leave_archive(thread->shell);
@@ -109,7 +126,7 @@ void shell_drop_bundles(struct shell *s) {
     struct shell_archive *a = &s->archive;
     pthread_mutex_unlock(&s->lock);
     pthread_mutex_lock(&a->lock);
-    if (a->tails->damaged != 0 || shell_now_ms() >= a->loaded_ms + BUNDLES_UNUSED_MS)
+    if (a->tails && (a->tails->damaged != 0 || shell_now_ms() >= a->loaded_ms + BUNDLES_UNUSED_MS))
         archive_tails_clear(a->tails);
     pthread_mutex_unlock(&a->lock);
     pthread_mutex_lock(&s->lock);

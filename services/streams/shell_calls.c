@@ -27,12 +27,16 @@ static struct shell *shell_of(const struct stream_task *t) {
     return ((struct shell_thread *)t->user)->shell;
 }
 
+/* A new stream needs a cluster that has an archive, but that archive need not be up. */
 static tc_err require_archive(struct stream_task *t) {
+    const struct shell *s = shell_of(t);
+    if (s->archive.ownership == ARCHIVE_OURS || shell_archive_is_down(s))
+        return TC_OK;
     const uint64_t until_ms = shell_now_ms() + NEW_ARCHIVE_MS;
     tc_err err;
     while ((err = shell_check_archive(t)) == TC_ENOTFOUND && shell_now_ms() < until_ms)
         shell_pause(t->user, NEW_ARCHIVE_PAUSE_MS);
-    return err;
+    return shell_archive_is_down(s) ? TC_OK : err;
 }
 
 static tc_err serve_settle(struct stream_task *t, const void *request, void *reply) {

@@ -113,6 +113,23 @@ tc_err shell_read_log(void *user, const Tercet__Pb__Member *member,
     return call_read_log(thread, addr ? addr : member->addr, request, ret_reply);
 }
 
+tc_err shell_system_generation(void *user, uint64_t *ret_generation) {
+    struct shell_thread *thread = user;
+    const char *leader = thread->shell->cluster.catalog.leader;
+    Tercet__Pb__ReadLogRequest request = TERCET__PB__READ_LOG_REQUEST__INIT;
+    struct tc_buf packed = {0};
+    request.group_id = SYSTEM_GID;
+    const tc_err err = leader ? call_read_log(thread, leader, &request, &packed) : TC_EUNAVAILABLE;
+    Tercet__Pb__ReadLogReply *reply =
+        tercet__pb__read_log_reply__unpack(NULL, packed.len, packed.data);
+    tc_buf_deinit(&packed);
+    if (reply == NULL)
+        return TC_EUNAVAILABLE;
+    *ret_generation = paxos_ballot_generation(reply->last_ballot);
+    tercet__pb__read_log_reply__free_unpacked(reply, NULL);
+    return err;
+}
+
 tc_err shell_cluster_ms(void *user, uint64_t *ret_ms) {
     struct shell_thread *thread = user;
     struct shell_cluster *c = &thread->shell->cluster;

@@ -49,6 +49,16 @@ static void report_cut(void *user, const char *stream, const char *shard_id) {
         stream, shard_id, "consumers may have missed its last records; check their copies");
 }
 
+static void report_gap(void *user, const char *table, const char *shard_id) {
+    const struct shell_thread *thread = user;
+    struct shell *s = thread->shell;
+    daemon_metric_add(s->metrics.damaged_reads_total, 1);
+    DAEMON_ERROR(
+        s->daemon->log,
+        "a consumer has missed records that are permanently lost: table=%s shard=%s help=\"%s\"",
+        table, shard_id, "the stream continues; rebuild the consumer's copy from a Scan");
+}
+
 struct stream_task shell_task(struct shell_thread *thread) {
     static const struct stream_env env = {.read_records = shell_read_records,
                                           .write_record = shell_write_record,
@@ -61,7 +71,9 @@ struct stream_task shell_task(struct shell_thread *thread) {
                                           .mono_ms = read_mono_ms,
                                           .pause = shell_pause,
                                           .wake = wake_checker,
-                                          .report_cut = report_cut};
+                                          .report_cut = report_cut,
+                                          .report_gap = report_gap,
+                                          .system_generation = shell_system_generation};
     return (struct stream_task){.service = thread->shell->service, .env = &env, .user = thread};
 }
 
@@ -164,13 +176,12 @@ static tc_err start_threads(struct shell *s, size_t count, void *(*run)(void *),
 tc_err shell_start(struct shell *s, struct rpc *rpc) {
     s->rpc = rpc;
     tc_err err = daemon_archive_open(s->archive.access, &s->archive.store);
-    if (err != TC_OK) {
+    if (err != TC_OK && err != TC_EIO) { /* a directory that fails is opened again when needed */
         DAEMON_ERROR(s->daemon->log, "cannot open the archive: archive=\"%s\" err=%s help=\"%s\"",
                      s->options.archive, tc_err_name(err),
                      "use the archiver's --archive and credentials");
         return err;
     }
-    s->archive.tails = archive_tails_new(s->archive.store);
     shell_open_catalog(s);
     s->threads = calloc(s->options.workers + CHECKERS + 1, sizeof *s->threads);
     TC_ASSERT(s->threads != NULL);

@@ -16,7 +16,8 @@ enum {
 };
 
 struct daemon_archive_watcher {
-    struct objstore *store;
+    struct daemon_archive *archive;
+    struct objstore *store; /* NULL while a directory cannot be opened */
     struct daemon_log *log;
     struct daemon_worker *worker;
     uint64_t check_ns;  /* when the next check is due */
@@ -64,6 +65,8 @@ bool daemon_archive_ready(struct daemon_archive *a, struct tc_buf *ret_why) {
 
 /* An unreachable archive is reported by the threads that need it. */
 static tc_err check_ring(struct daemon_archive_watcher *w) {
+    if (w->store == NULL)
+        TC_TRY(daemon_archive_open(w->archive, &w->store));
     tc_err err = objstore_encryption_check(w->store);
     if (err == TC_EKEY && !w->lacks_key)
         DAEMON_ERROR(w->log, "an encryption key is missing: why=\"%s\"",
@@ -109,7 +112,10 @@ tc_err daemon_archive_watch(struct daemon_archive *a, struct daemon_log *log,
     TC_ASSERT(w != NULL);
     w->log = log;
     w->repair_ns = duty == DAEMON_ARCHIVE_REPAIRS_RING ? 0 : UINT64_MAX;
-    TC_TRY(daemon_archive_open(a, &w->store));
+    w->archive = a;
+    const tc_err err = daemon_archive_open(a, &w->store);
+    if (err != TC_OK && err != TC_EIO)
+        return err;
     const struct daemon_worker_config worker = {
         .name = "archive-keys", .count_max = 1, .run = watch_ring, .user = w};
     return daemon_worker_start(&worker, &w->worker);

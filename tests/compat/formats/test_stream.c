@@ -85,6 +85,9 @@ static void test_journal_record(void **state) {
     assert_golden_message("stream/journal-record-v1", &record.base);
     record.ending_index = 75;
     record.ending_number = 2;
+    record.lost = true;
+    record.system_generation = 1;
+    record.gap_end = 70;
     assert_golden_message("stream/journal-record-v2", &record.base);
     stream_state_init(&shards, 3);
     OK(stream_state_apply(&shards, &record));

@@ -130,6 +130,7 @@ def test_splits_and_merges_keep_the_number_of_shards_small(quick):
 
 
 def test_a_stream_continues_after_a_lost_quorum(quick):
+    """The recovery drops whole shards, together with their journal records."""
     db = quick.client()
     table = make_table(db, "orders", StreamSpecification=STREAM)
     stream = Stream(quick, table)
@@ -137,10 +138,15 @@ def test_a_stream_continues_after_a_lost_quorum(quick):
     write(db, table, ["kept"])
     quick.wait_until_archived()
     quick.one("stop", "storage-a")
-    quick.kill("archiver-a")
+    quick.kill("archiver-a", "storage-b", "storage-c")
+    quick.env["TERCET_SHARD_AGE_MS"] = "2s"
+    for node in ("storage-b", "storage-c"):
+        quick.one("start", node)
+    wait_for("a shard that the survivor does not know", 90, lambda: len(stream.describe()["Shards"]) > 2)
     write(db, table, ["lost"])
     before = stream.expect(["kept", "lost"])
     quick.kill("storage-b", "storage-c")
+    del quick.env["TERCET_SHARD_AGE_MS"]
     for node in ("storage-a", "archiver-a"):
         quick.one("start", node)
     wait_for_stable_plan(quick, *LOST)

@@ -76,11 +76,11 @@ def test_a_lost_segment_fails_reads_until_it_is_restored(cluster, db):
     wait_for("all records are readable", 120, lambda: outcome() == 3)
 
 
-def test_a_stream_stalls_without_an_archiver(cluster, db):
+def test_a_stream_stalls_without_a_quorum(cluster, db):
     streams = take_control(cluster, "streams-a")
     cluster.wait_until_listening("streams-a")
-    cluster.kill("archiver-a")
-    make_table(db, "waiting", wait=False, StreamSpecification=STREAM)
+    make_table(db, "waiting", StreamSpecification=STREAM)
+    cluster.kill("storage-b", "storage-c")
 
     def advance_clock():
         streams.step("monotonic", HOUR_NS // 60)

@@ -30,6 +30,7 @@ struct outcome consumer_list(struct consumer *c, struct daemon *d) {
         TC_ASSERT(c->count < SHARDS_MAX);
         COPY(c->leases[c->count].id, reply.shards[i]->id);
         COPY(c->leases[c->count].parent_id, reply.shards[i]->parent_id);
+        COPY(c->leases[c->count].first, reply.shards[i]->first_sequence);
         c->count++;
     }
     task_end(&t);
@@ -44,7 +45,7 @@ struct outcome consumer_seek(struct lease *l, struct daemon *d, Tercet__Pb__Iter
     request.stream = &stream;
     request.shard_id = l->id;
     request.type = type;
-    request.sequence = l->checkpoint;
+    request.sequence = l->checkpoint[0] ? l->checkpoint : l->first;
     request.timestamp_ms = timestamp_ms;
     request.now_ms = world.now_ms;
     tc_err err = stream_get_iterator(&t, &request, &reply);
@@ -66,6 +67,7 @@ static void take_record(struct consumer *c, struct lease *l, const Tercet__Pb__C
     c->newest[v->key] = number;
     c->records++;
     v->seen = true;
+    l->told = false;
     l->version = number;
     COPY(l->checkpoint, r->sequence);
 }
@@ -81,7 +83,7 @@ static void require_children(struct lease *l, struct daemon *d) {
     task_end(&t);
 }
 
-void consumer_check_endings(struct consumer *c, struct daemon *d, bool exact) {
+void consumer_check_endings(struct consumer *c, struct daemon *d, enum expected_ending expected) {
     for (size_t i = 0; i < c->count; i++) {
         Tercet__Pb__DescribeStreamRequest request = TERCET__PB__DESCRIBE_STREAM_REQUEST__INIT;
         Tercet__Pb__DescribeStreamReply reply = TERCET__PB__DESCRIBE_STREAM_REPLY__INIT;
@@ -97,7 +99,12 @@ void consumer_check_endings(struct consumer *c, struct daemon *d, bool exact) {
             const Tercet__Pb__ShardInfo *s = reply.shards[0];
             const int order =
                 strcmp(s->last_sequence, l->version ? l->checkpoint : s->first_sequence);
-            world_require(exact ? order == 0 : order > 0, "a shard has a wrong ending number");
+            struct stream_position end = {0};
+            (void)stream_sequence_parse(tc_slice_str(s->last_sequence), &end);
+            const bool may_be_after = expected != ENDS_AT_LAST_RECORD || world.dropped[end.index];
+            world_require(order == 0 ? expected != ENDS_AFTER_LAST_RECORD
+                                     : order > 0 && may_be_after,
+                          "a shard has a wrong ending number");
         }
         task_end(&t);
     }
@@ -116,7 +123,8 @@ struct outcome consumer_read(struct consumer *c, struct lease *l, struct daemon 
     if (err == TC_OK && reply.fault == TERCET__PB__STREAM_FAULT__FAULT_NONE) {
         world_require(reply.n_records <= limit, "a page exceeds its limit");
         for (size_t i = 0; i < reply.n_records; i++)
-            take_record(c, l, reply.records[i]);
+            if (!l->told || strcmp(reply.records[i]->sequence, l->checkpoint) > 0)
+                take_record(c, l, reply.records[i]);
         COPY(l->token, reply.next_token);
         l->finished = l->token[0] == '\0';
     }
@@ -133,6 +141,28 @@ static void require_no_fault(struct outcome o) {
     world_require(o.err != TC_ECORRUPT, "a request reports damage");
 }
 
+/* Return true if the response reports lost records. The consumer then resumes at the horizon. */
+static bool note_loss(struct consumer *c, struct lease *l, struct outcome o) {
+    if (!world.has_gaps || o.fault != TERCET__PB__STREAM_FAULT__FAULT_TRIMMED) {
+        require_no_fault(o);
+        return false;
+    }
+    c->losses++;
+    l->told = true;
+    l->token[0] = '\0';
+    return true;
+}
+
+static void resume(struct consumer *c, struct lease *l) {
+    Tercet__Pb__IteratorType type = TERCET__PB__ITERATOR_TYPE__ITERATOR_TRIM_HORIZON;
+    const bool told = l->told;
+    if (!told && l->checkpoint[0])
+        type = TERCET__PB__ITERATOR_TYPE__ITERATOR_AFTER_SEQUENCE;
+    else if (!told && world.has_gaps)
+        type = TERCET__PB__ITERATOR_TYPE__ITERATOR_AT_SEQUENCE;
+    l->finished = note_loss(c, l, consumer_seek(l, any_daemon(), type, 0)) && told;
+}
+
 void consumer_step(struct consumer *c, uint32_t limit) {
     require_no_fault(consumer_list(c, any_daemon()));
     for (struct lease *l = c->leases; l < c->leases + c->count; l++) {
@@ -140,13 +170,9 @@ void consumer_step(struct consumer *c, uint32_t limit) {
         if (l->finished || (parent && !parent->finished))
             continue;
         if (l->token[0] == '\0' || chance(10))
-            require_no_fault(consumer_seek(l, any_daemon(),
-                                           l->checkpoint[0]
-                                               ? TERCET__PB__ITERATOR_TYPE__ITERATOR_AFTER_SEQUENCE
-                                               : TERCET__PB__ITERATOR_TYPE__ITERATOR_TRIM_HORIZON,
-                                           0));
+            resume(c, l);
         if (l->token[0] != '\0')
-            require_no_fault(consumer_read(c, l, any_daemon(), limit));
+            (void)note_loss(c, l, consumer_read(c, l, any_daemon(), limit));
         if (l->finished && table_state() == TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLED)
             require_children(l, any_daemon());
     }

@@ -5,6 +5,7 @@
 #include "proto/bytes.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 /* Let other things happen, and sometimes fail. */
 static tc_err yield(void) {
@@ -97,14 +98,19 @@ static tc_err read_log(void *user, const Tercet__Pb__Member *member,
     (void)user;
     const uint32_t replica = member->replica_id / WORLD_REPLICA_ID_STEP;
     world.reads[replica]++;
+    if (g->down)
+        return TC_EUNAVAILABLE;
     if (g->deleted)
         return TC_ENOTFOUND;
     if (request->leader_only && (replica != 3 || g->sealed))
         return TC_ENOTLEADER;
     reply.current = replica != 1 || g->isolated_at == 0;
     reply.last = reply.current ? g->last : g->isolated_at;
-    if (first != 0 && first <= min_u64(g->trimmed, reply.last))
+    reply.trimmed = min_u64(g->trimmed, reply.last);
+    if (first != 0 && first <= reply.trimmed) {
+        proto_append(ret_reply, &reply.base);
         return TC_ESTALE;
+    }
     const struct log_entry *last = group_entry(g, reply.last);
     if (first != 0 && first <= reply.last) {
         encode_entries(g, first, min_u64(reply.last, first + 6), &entries);
@@ -126,15 +132,17 @@ static tc_err read_log(void *user, const Tercet__Pb__Member *member,
     return yield();
 }
 
-static tc_err load_manifest(void *user, uint64_t group_id, struct archive_manifest *m,
-                            bool *ret_doubtful) {
-    const struct group *g = &world.groups[group_id - 1];
-    (void)user;
-    TC_TRY(yield());
-    *ret_doubtful = world.bundle_damaged;
-    *m = (struct archive_manifest){.base_index = g->base.index, .base_chain = g->base.chain};
-    for (uint64_t at = g->base.index; at < g->archived; at += SEGMENT_ENTRIES) {
-        const struct log_entry *last = group_entry(g, min_u64(at + SEGMENT_ENTRIES, g->archived));
+static tc_err reach_archive(void) {
+    if (world.archive_down)
+        return TC_EUNAVAILABLE;
+    const tc_err err = yield();
+    return world.has_outages ? err : TC_OK;
+}
+
+static tc_err add_segments(struct archive_manifest *m, const struct group *g, uint64_t after,
+                           uint64_t end) {
+    for (uint64_t at = after; at < end; at += SEGMENT_ENTRIES) {
+        const struct log_entry *last = group_entry(g, min_u64(at + SEGMENT_ENTRIES, end));
         const struct archive_segment_ref ref = {.first = at + 1,
                                                 .last = last->e.index,
                                                 .chain_before = group_entry(g, at)->e.chain,
@@ -142,13 +150,35 @@ static tc_err load_manifest(void *user, uint64_t group_id, struct archive_manife
                                                 .last_ballot = last->e.ballot};
         TC_TRY(archive_manifest_add_segment(m, &ref));
     }
-    return m->segment_count > 0 ? TC_OK : TC_ENOTFOUND;
+    return TC_OK;
+}
+
+static tc_err load_manifest(void *user, uint64_t group_id, struct archive_manifest *m,
+                            bool *ret_doubtful) {
+    const struct group *g = &world.groups[group_id - 1];
+    (void)user;
+    TC_TRY(reach_archive());
+    const uint64_t base = g->starts_late ? g->cut_last : g->base.index;
+    if (g->archived == g->base.index)
+        return TC_ENOTFOUND;
+    *ret_doubtful = world.bundle_damaged;
+    *m = (struct archive_manifest){.base_index = base,
+                                   .base_chain = group_entry(g, base)->e.chain,
+                                   .parent_group_id = base > 0 && !g->starts_late};
+    if (g->cut_last <= base)
+        return add_segments(m, g, base, g->archived);
+    TC_TRY(add_segments(m, g, base, g->cut_first - 1));
+    m->cuts = malloc(sizeof *m->cuts);
+    m->cuts[m->cut_count++] =
+        (struct archive_cut){g->cut_first, g->cut_last, group_entry(g, g->cut_first - 1)->e.chain,
+                             group_entry(g, g->cut_last)->e.chain};
+    return add_segments(m, g, g->cut_last, g->archived);
 }
 
 static tc_err read_segment(void *user, uint64_t group_id, const struct archive_segment_ref *ref,
                            struct tc_buf *ret_entries) {
     (void)user;
-    TC_TRY(yield());
+    TC_TRY(reach_archive());
     world.reads[0]++;
     if (ref->first <= world.missing_index && world.missing_index <= ref->last)
         return TC_ENOTFOUND;
@@ -184,6 +214,19 @@ static void report_cut(void *user, const char *stream, const char *shard_id) {
     world.cut_count++;
 }
 
+static void report_gap(void *user, const char *table, const char *shard_id) {
+    (void)user;
+    (void)table;
+    (void)shard_id;
+    world_require(world.has_gaps, "a gap is reported although there is none");
+}
+
+static tc_err system_generation(void *user, uint64_t *ret_generation) {
+    (void)user;
+    *ret_generation = world.system_generation;
+    return yield();
+}
+
 void daemon_restart(struct daemon *d) {
     const struct stream_options options = {.zone = "",
                                            .cache_bytes = d == world.daemons ? 1 << 20 : 4096,
@@ -194,9 +237,10 @@ void daemon_restart(struct daemon *d) {
 }
 
 struct stream_task task_begin(struct daemon *d) {
-    static const struct stream_env env = {read_records,  write_record, delete_record, read_log,
-                                          load_manifest, read_segment, cluster_ms,    mono_ms,
-                                          mono_ms,       pause_ms,     wake,          report_cut};
+    static const struct stream_env env = {
+        read_records, write_record, delete_record, read_log,         load_manifest,
+        read_segment, cluster_ms,   mono_ms,       mono_ms,          pause_ms,
+        wake,         report_cut,   report_gap,    system_generation};
     d->busy = true;
     return (struct stream_task){.service = d->service, .env = &env, .user = d};
 }

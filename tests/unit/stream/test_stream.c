@@ -20,6 +20,11 @@ static struct group *const group = &world.groups[0];
 
 /* ---- random runs */
 
+static void raise_level(unsigned level) {
+    for (unsigned i = 0; i < level; i++)
+        record_put(SYSTEM_KIND_LEVEL, TC_SLICE_LIT("formats"), TC_SLICE_EMPTY);
+}
+
 static void run_with_faults(int rounds, uint64_t read_one_in) {
     world.faults = true;
     for (int i = 0; i < rounds; i++) {
@@ -33,8 +38,10 @@ static void run_with_faults(int rounds, uint64_t read_one_in) {
             daemon_restart(d);
         if (chance(60))
             world_catch_up();
+        if (world.has_outages && chance(world.archive_down ? 150 : 30))
+            world.archive_down = !world.archive_down;
     }
-    world.faults = false;
+    world.faults = world.archive_down = false;
 }
 
 static void read_everything(void) {
@@ -44,15 +51,17 @@ static void read_everything(void) {
     for (int i = 0; i < 40; i++, world.now_ms += 200)
         consumer_step(&consumer, 1000);
     for (const struct version *v = world.versions; v <= world.versions + world.version_count; v++)
-        world_require(v->seen || v->lost || !v->owed, "a record is missing");
+        world_require(v->seen || v->lost || !v->owed || (v->trimmed && consumer.losses > 0),
+                      "a record is missing");
 }
 
 static const char *run_seed(uint64_t seed) {
     memset(&consumer, 0, sizeof consumer);
     world_init(seed, seed % 8 == 0 ? 40 : 1 + seed % 3);
     const unsigned level = seed % 5 == 0 ? 3 : 4;
-    for (unsigned i = 0; i < level; i++)
-        record_put(SYSTEM_KIND_LEVEL, TC_SLICE_LIT("formats"), TC_SLICE_EMPTY);
+    raise_level(level);
+    world.has_outages = seed % 4 >= 2;
+    world.has_gaps = seed % 7 < 2 && level >= 4;
     run_with_faults(500, seed % 2 ? 3 : 40);
     read_everything();
     world_require(table_state() == STATE(ENABLED), "the stream is not enabled");
@@ -62,7 +71,10 @@ static const char *run_seed(uint64_t seed) {
     world_require(table_state() == STATE(DISABLED), "the stream is not disabled");
     for (size_t i = 0; i < consumer.count; i++)
         world_require(consumer.leases[i].finished, "a shard of a disabled stream has no end");
-    consumer_check_endings(&consumer, first, /* exact= */ level >= 4);
+    consumer_check_endings(&consumer, first,
+                           level < 4                             ? ENDS_AFTER_LAST_RECORD
+                           : world.has_outages || world.has_gaps ? ENDS_EITHER_WAY
+                                                                 : ENDS_AT_LAST_RECORD);
     world_deinit();
     return world.violation;
 }
@@ -81,7 +93,7 @@ static void every_mutant_is_caught(void **state) {
         "stream-page-skips-rest-of-entry", "stream-ends-before-journal",
         "stream-stale-journal-not-found",  "stream-reads-past-period",
         "stream-archive-skips-entry",      "stream-polls-isolated-follower",
-        "stream-crosses-generation"};
+        "stream-crosses-generation",       "stream-trusts-dropped-start"};
     (void)state;
     for (size_t i = 0; i < sizeof mutants / sizeof mutants[0]; i++) {
         uint64_t seed = 1;
@@ -110,6 +122,8 @@ static int enable_stream(void **state) {
 static int end_test(void **state) {
     (void)state;
     world_deinit();
+    if (world.violation)
+        print_error("%s\n", world.violation);
     return world.violation != NULL;
 }
 
@@ -276,8 +290,185 @@ static void polls_share_one_request_to_a_follower(void **state) {
     assert_memory_equal(world.reads, ((uint64_t[]){0, 1, 0, 0}), sizeof world.reads);
 }
 
+/* ---- without the archive */
+
+/* The archive is down from before the stream is enabled. */
+static int enable_in_outage(void **state) {
+    (void)state;
+    memset(&consumer, 0, sizeof consumer);
+    world_init(1, 1);
+    raise_level(4);
+    group->archived = group->last;
+    world.archive_down = true;
+    read_everything();
+    return table_state() != STATE(ENABLED);
+}
+
+static void write_periods(int count) {
+    for (int i = 0; i < count; i++) {
+        group_write(group);
+        group_rotate(group);
+        group_write(group);
+    }
+}
+
+static void restart_daemons(void) {
+    for (size_t i = 0; i < DAEMONS; i++)
+        daemon_restart(&world.daemons[i]);
+}
+
+static void a_stream_lives_and_ends_in_an_outage(void **state) {
+    (void)state;
+    for (int i = 0; i < 1000; i++)
+        world_step();
+    restart_daemons();
+    read_everything();
+    assert_true(world.group_count > 10);
+    table_update(STATE(DISABLING), /* rewound= */ false);
+    read_everything();
+    assert_int_equal(table_state(), STATE(DISABLED));
+    consumer_check_endings(&consumer, first, ENDS_AT_LAST_RECORD);
+}
+
+static void a_shard_ends_although_its_start_is_only_in_the_archive(void **state) {
+    (void)state;
+    for (int i = 0; i < 100; i++)
+        group_write(group);
+    read_everything();
+    group->trimmed = group->archived = group->last;
+    write_periods(1);
+    restart_daemons();
+    assert_int_equal(daemon_check(first), TC_OK);
+    assert_int_equal(consumer_read(&consumer, root, first, 1000).err, TC_OK);
+    assert_true(root->finished);
+    read_everything();
+}
+
+static void older_daemons_get_only_archived_positions(void **state) {
+    (void)state;
+    raise_level(3);
+    write_periods(1);
+    pass_hours(0);
+    consumer_step(&consumer, 1000);
+    assert_int_equal(consumer.count, 1);
+    read_everything();
+    assert_int_equal(consumer.count, 2);
+}
+
+static void a_recovery_drops_published_shards(void **state) {
+    (void)state;
+    group_write(group);
+    group->archived = group->last;
+    write_periods(3);
+    read_everything();
+    group_recover(group);
+    group_write(group);
+    read_everything();
+    assert_int_equal(consumer.count, 5);
+    memset(&consumer, 0, sizeof consumer);
+    restart_daemons();
+    read_everything();
+    uint64_t surviving = 0;
+    for (uint64_t i = 1; i <= world.version_count; i++)
+        surviving += !world.versions[i].lost;
+    assert_int_equal(consumer.records, surviving);
+}
+
+static void a_dropped_split_is_repeated_with_the_same_ids(void **state) {
+    (void)state;
+    group->archived = group->last;
+    group_split(group);
+    read_everything();
+    assert_int_equal(consumer.count, 1);
+    while (world.group_count > 1)
+        free(world.groups[--world.group_count].log);
+    group_recover(group);
+    group_write(group);
+    group_split(group);
+    table_update(STATE(ENABLED), /* rewound= */ false);
+    group_write(&world.groups[1]);
+    read_everything();
+    assert_int_equal(consumer.records, world.version_count);
+}
+
+static void writes_after_a_dropped_capture_row_are_reported(void **state) {
+    (void)state;
+    world.has_gaps = true;
+    group_recover(group);
+    group_write(group);
+    for (uint64_t i = 1; i <= world.version_count; i++)
+        world.versions[i].trimmed = true;
+    world_catch_up();
+    group_write(group);
+    read_everything();
+    assert_true(consumer.losses > 0);
+}
+
+static void a_dropped_journal_record_gives_up_its_numbers(void **state) {
+    const struct stream_name name = stream_name(table_name, CAPTURE_ID);
+    const struct stream_name second = stream_journal_name(&name, 2);
+    (void)state;
+    group->archived = group->last;
+    write_periods(1);
+    read_everything();
+    const struct lease dropped = consumer.leases[1];
+    consumer.leases[1].finished = true;
+    record_delete(record_find(SYSTEM_KIND_SHARD, tc_slice_str(second.text)));
+    world.system_generation++;
+    group_recover(group);
+    group_write(group);
+    read_everything();
+    assert_true(strcmp(consumer.leases[2].first, dropped.checkpoint) > 0);
+}
+
+/* ---- gaps */
+
+static void read_across_gap(void) {
+    write_periods(2);
+    group_make_gap(group);
+    group_write(group);
+    restart_daemons();
+    assert_int_equal(consumer_read(&consumer, root, first, 1000).err, TC_EUNAVAILABLE);
+    world.archive_down = false;
+    group->down = true;
+    for (int i = 0; i < 5; i++, world.now_ms += 1000)
+        consumer_step(&consumer, 1000); /* it fails the test if it is told of a gap */
+    group->down = false;
+    world.has_gaps = true;
+    read_everything();
+    assert_true(consumer.losses > 0);
+    assert_true(world.versions[world.version_count].seen);
+}
+
+static void a_stream_continues_after_a_cut(void **state) {
+    (void)state;
+    write_and_trim(3);
+    read_across_gap();
+}
+
+static void a_stream_continues_in_a_replaced_archive(void **state) {
+    (void)state;
+    group->starts_late = true;
+    read_across_gap();
+}
+
+static void a_stream_can_end_in_a_gap(void **state) {
+    (void)state;
+    group_write(group);
+    table_update(STATE(DISABLING), /* rewound= */ false);
+    world_catch_up();
+    group_make_gap(group);
+    group_write(group);
+    world.archive_down = false;
+    world.has_gaps = true;
+    read_everything();
+    assert_int_equal(table_state(), STATE(DISABLED));
+    assert_int_equal(consumer.records, 0);
+}
+
 int main(void) {
-#define DIRECTED(name) cmocka_unit_test_setup_teardown(name, enable_stream, end_test)
+#define DIRECTED(name)  cmocka_unit_test_setup_teardown(name, enable_stream, end_test)
+#define IN_OUTAGE(name) cmocka_unit_test_setup_teardown(name, enable_in_outage, end_test)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_change_is_read_once_and_in_order),
         cmocka_unit_test(every_mutant_is_caught),
@@ -290,6 +481,16 @@ int main(void) {
         DIRECTED(an_enabled_stream_never_ends_silently),
         DIRECTED(searches_read_few_segments),
         DIRECTED(polls_share_one_request_to_a_follower),
+        DIRECTED(older_daemons_get_only_archived_positions),
+        IN_OUTAGE(a_stream_lives_and_ends_in_an_outage),
+        IN_OUTAGE(a_shard_ends_although_its_start_is_only_in_the_archive),
+        IN_OUTAGE(a_recovery_drops_published_shards),
+        IN_OUTAGE(a_dropped_split_is_repeated_with_the_same_ids),
+        IN_OUTAGE(writes_after_a_dropped_capture_row_are_reported),
+        IN_OUTAGE(a_dropped_journal_record_gives_up_its_numbers),
+        IN_OUTAGE(a_stream_continues_after_a_cut),
+        IN_OUTAGE(a_stream_continues_in_a_replaced_archive),
+        IN_OUTAGE(a_stream_can_end_in_a_gap),
     };
     return cmocka_run_group_tests_name("stream", tests, NULL, NULL);
 }

@@ -115,18 +115,17 @@ Tercet__Pb__Partition *group_partition(const struct group *g) {
     return &p;
 }
 
-static uint64_t add_group(size_t low, size_t high, uint64_t base, struct capture_row row) {
+static void add_group(size_t low, size_t high, struct paxos_mark base, struct capture_row row) {
     struct group *g = &world.groups[world.group_count++];
     char name[24];
     *g = (struct group){.id = world.group_count, .low = low, .high = high, .row = row};
-    g->base = (struct paxos_mark){.index = base, .chain = tc_prng_u64(&world.random)};
-    g->last = g->archived = g->trimmed = base;
+    g->base = base;
+    g->last = g->archived = g->trimmed = base.index;
     g->log = calloc(1, sizeof *g->log);
     g->log[0] = (struct log_entry){.e.chain = g->base.chain, .row = row};
     append(g, PAXOS_LEAD, TC_SLICE_EMPTY);
     snprintf(name, sizeof name, "%020" PRIu64, g->id);
     put_message(SYSTEM_KIND_PARTITION, name, &group_partition(g)->base);
-    return g->id;
 }
 
 static struct tc_slice item_of(uint64_t version) {
@@ -180,6 +179,7 @@ void group_rotate(struct group *g) {
 void group_recover(struct group *g) {
     for (; g->last > g->archived; g->last--) {
         const struct log_entry *e = group_entry(g, g->last);
+        world.dropped[g->last] = true;
         for (uint64_t i = 0; i < e->versions; i++)
             world.versions[e->first_version + i].lost = true;
     }
@@ -189,14 +189,33 @@ void group_recover(struct group *g) {
     append(g, PAXOS_LEAD, TC_SLICE_EMPTY);
 }
 
-static void split(struct group *g) {
+void group_make_gap(struct group *g) {
+    TC_ASSERT(g->cut_last == 0 && g->archived < g->last && !g->sealed);
+    g->cut_first = g->starts_late ? g->base.index + 1 : g->archived + 1;
+    g->cut_last = g->archived = g->trimmed = g->last;
+    g->isolated_at = 0;
+    for (uint64_t index = g->cut_first; index <= g->cut_last; index++) {
+        const struct log_entry *e = group_entry(g, index);
+        for (uint64_t i = 0; i < e->versions; i++)
+            world.versions[e->first_version + i].trimmed = true;
+    }
+    append(g, PAXOS_LEAD, TC_SLICE_EMPTY);
+}
+
+static struct paxos_mark mark_of(const struct log_entry *e) {
+    return (struct paxos_mark){e->e.index, e->e.ballot, e->e.chain};
+}
+
+void group_split(struct group *g) {
     struct tc_buf body = {0};
     const size_t at = tc_prng_between(&world.random, g->low + 1, g->high - 1);
-    struct entry_split s = {.hlc_ns = world.now_ms * 1000000, .key = bound(at)};
-    s.group_ids[0] = add_group(g->low, at, g->last + 1, g->row);
-    s.group_ids[1] = add_group(at, g->high, g->last + 1, g->row);
+    const struct entry_split s = {.hlc_ns = world.now_ms * 1000000,
+                                  .key = bound(at),
+                                  .group_ids = {world.group_count + 1, world.group_count + 2}};
     entry_split_encode(&s, &body);
-    append(g, PAXOS_SPLIT, keep(&body));
+    const struct paxos_mark end = mark_of(append(g, PAXOS_SPLIT, keep(&body)));
+    add_group(g->low, at, paxos_child_base(&end, s.group_ids[0]), g->row);
+    add_group(at, g->high, paxos_child_base(&end, s.group_ids[1]), g->row);
 }
 
 static struct group *group_of_key(size_t key) {
@@ -219,14 +238,14 @@ static void merge(struct group *left, struct group *right) {
     struct capture_row row;
     capture_row_merge(encode_row(&left->row), encode_row(&right->row), &b);
     TC_ASSERT(capture_row_decode(keep(&b), &row) == TC_OK);
-    const uint64_t id =
-        add_group(left->low, right->high, max_u64(left->last, right->last) + 1, row);
+    const uint64_t id = world.group_count + 1;
     entry_seal_encode(&(struct entry_seal){now_ns, left->id, id}, &b);
-    const uint64_t chain = append(right, PAXOS_SEAL, keep(&b))->e.chain;
-    entry_merge_encode(
-        &(struct entry_merge){now_ns, id, 2, right->id, right->last, chain, bound(right->high)},
-        &b);
-    append(left, PAXOS_MERGE, keep(&b));
+    const struct paxos_mark seal = mark_of(append(right, PAXOS_SEAL, keep(&b)));
+    entry_merge_encode(&(struct entry_merge){now_ns, id, 2, right->id, right->last, seal.chain,
+                                             bound(right->high)},
+                       &b);
+    const struct paxos_mark end = mark_of(append(left, PAXOS_MERGE, keep(&b)));
+    add_group(left->low, right->high, paxos_merged_base(&end, &seal, id), row);
 }
 
 /* ---- time passing */
@@ -235,7 +254,7 @@ static void reshape(struct group *g) {
     if (chance(2) && g->high < KEYS)
         merge(g, group_of_key(g->high));
     else if (g->high - g->low > 1)
-        split(g);
+        group_split(g);
     table_update(table_state(), /* rewound= */ false);
 }
 
@@ -251,8 +270,12 @@ void world_step(void) {
         group_recover(g);
     else if (chance(60))
         g->isolated_at = g->last;
+    else if (world.has_gaps && g->cut_last == 0 && g->archived < g->last && chance(30))
+        group_make_gap(g);
     else
         group_write(g);
+    if (world.archive_down)
+        return;
     if (chance(2))
         any->archived = any->last;
     if (chance(10)) {
@@ -265,7 +288,8 @@ void world_catch_up(void) {
     for (struct group *g = world.groups; g < world.groups + world.group_count; g++) {
         if (!g->sealed && is_wanted() != (g->row.count > 0))
             group_rotate(g);
-        g->archived = g->last;
+        if (!world.archive_down)
+            g->archived = g->last;
     }
 }
 
@@ -286,7 +310,8 @@ void world_init(uint64_t seed, size_t group_count) {
     }
     qsort(world.keys, KEYS, sizeof world.keys[0], compare_keys);
     for (size_t i = 0; i < group_count; i++)
-        add_group(KEYS * i / group_count, KEYS * (i + 1) / group_count, 0, (struct capture_row){0});
+        add_group(KEYS * i / group_count, KEYS * (i + 1) / group_count,
+                  (struct paxos_mark){.chain = i + 1}, (struct capture_row){0});
     table_update(TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLING, /* rewound= */ false);
     for (size_t i = 0; i < DAEMONS; i++)
         daemon_restart(&world.daemons[i]);

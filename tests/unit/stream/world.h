@@ -37,7 +37,9 @@ struct group {
     struct log_entry *log;
     uint64_t last, archived, trimmed;
     uint64_t isolated_at; /* replica 1 has heard nothing after this index; 0: it is connected */
-    bool sealed, deleted;
+    uint64_t cut_first, cut_last; /* the archive lacks these entries; 0: none */
+    bool starts_late;             /* its manifest starts after the cut */
+    bool sealed, deleted, down;
 };
 
 struct record {
@@ -63,8 +65,9 @@ struct world {
     /* Every captured change has the next version number, from 1. */
     struct version {
         size_t key;
-        bool owed; /* it was made while the stream was enabled */
-        bool lost; /* a recovery dropped it */
+        bool owed;    /* it was made while the stream was enabled */
+        bool lost;    /* a recovery dropped it */
+        bool trimmed; /* it is in a gap */
         bool seen;
     } versions[VERSIONS_MAX];
     uint64_t version_count;
@@ -74,7 +77,11 @@ struct world {
         bool busy;
     } daemons[DAEMONS];
     bool faults;
-    bool catalog_down;
+    bool catalog_down, archive_down;
+    bool has_outages; /* requests to the archive may fail, and it is down most of the time */
+    bool dropped[VERSIONS_MAX]; /* by index: a recovery has dropped such an entry of some group */
+    bool has_gaps;              /* groups drop entries that are not archived */
+    uint64_t system_generation;
     bool bundle_damaged;
     unsigned cut_count; /* shards that were closed without their end */
     uint64_t cluster_ahead_ms;
@@ -98,7 +105,12 @@ struct log_entry *group_entry(const struct group *g, uint64_t index);
 Tercet__Pb__Partition *group_partition(const struct group *g);
 void group_write(struct group *g);
 void group_rotate(struct group *g);
+/* Drop the entries that are not archived, and begin a generation. */
 void group_recover(struct group *g);
+/* Lose the entries that are not archived, from the replicas too. A group can have one gap. */
+void group_make_gap(struct group *g);
+/* The table's record changes only with table_update. */
+void group_split(struct group *g);
 /* Make one random change to a group. */
 void world_step(void);
 /* Let all leaders and the archiver finish their work. */
@@ -123,13 +135,15 @@ tc_err daemon_check(struct daemon *d);
 struct consumer {
     struct lease {
         char id[STREAM_SHARD_ID_BYTES], parent_id[STREAM_SHARD_ID_BYTES];
+        char first[STREAM_SEQUENCE_BYTES];
         char token[STREAM_TOKEN_BYTES], checkpoint[STREAM_SEQUENCE_BYTES];
-        uint64_t version; /* of the record at the checkpoint */
-        bool finished;
+        uint64_t version;    /* of the record at the checkpoint */
+        bool finished, told; /* `told`: its position was trimmed */
     } leases[SHARDS_MAX];
     size_t count;
     uint64_t newest[KEYS];
     uint64_t records;
+    uint64_t losses; /* responses that reported trimmed records */
 };
 
 struct outcome {
@@ -141,9 +155,13 @@ struct outcome consumer_list(struct consumer *c, struct daemon *d);
 struct outcome consumer_seek(struct lease *l, struct daemon *d, Tercet__Pb__IteratorType type,
                              uint64_t timestamp_ms);
 struct outcome consumer_read(struct consumer *c, struct lease *l, struct daemon *d, uint32_t limit);
-/* All shards are finished. Each must end with its last record if `exact`, and otherwise after it.
- */
-void consumer_check_endings(struct consumer *c, struct daemon *d, bool exact);
+enum expected_ending {
+    ENDS_AT_LAST_RECORD, /* unless a recovery has dropped the ending position */
+    ENDS_AFTER_LAST_RECORD,
+    ENDS_EITHER_WAY,
+};
+/* All shards must be finished. */
+void consumer_check_endings(struct consumer *c, struct daemon *d, enum expected_ending expected);
 /* Read once from each shard whose parent is finished, through random daemons. */
 void consumer_step(struct consumer *c, uint32_t limit);
 

@@ -54,6 +54,7 @@ static void describe_replica(const struct replica *r, struct response *a) {
                       r->status.seal_index <= min_u64(last.index, r->group.committed);
     a->reply.current = a->reply.sealed || store__staleness_allows_reads(r);
     a->reply.archived = r->status.archived;
+    a->reply.trimmed = r->status.base.index;
     a->reply.captures_settled = store__period_is_settled(r);
     if (r->request.capture.row)
         capture_row_encode(r->request.capture.row, &a->row);

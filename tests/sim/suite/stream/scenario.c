@@ -130,6 +130,37 @@ static void isolate_node(struct suite *s) {
     suite_net_heal(s);
 }
 
+static void restart_readers(struct suite *s) {
+    for (uint32_t i = 0; i < s->proc_count; i++)
+        if (suite_proc_is(&s->procs[i], "streams")) {
+            suite_proc_kill(&s->procs[i], /* power= */ false);
+            suite_proc_start(&s->procs[i]);
+        }
+}
+
+static const char *pending_child(const struct flow_stream *w) {
+    for (size_t i = 0; i < w->feed->shard_count; i++)
+        if (w->feed->shards[i]->parent)
+            return NULL;
+    return "a shard to end";
+}
+
+/* The outage begins before the tables exist, so no record is only in the archive. */
+static void begin_archive_outage(struct suite *s) {
+    suite_run_for(s, 5 * SUITE_S);
+    suite_trace(s, "---- the object store is down");
+    suite_here()->archive_down_until_ns = UINT64_MAX;
+}
+
+static void finish_archive_outage(struct suite *s) {
+    const char *when = "while the archive is down";
+    restart_readers(s);
+    await_streams(s, TIMEOUT_NS, when, pending_child);
+    await_streams(s, TIMEOUT_NS, when, pending_records);
+    suite_trace(s, "---- the object store is up");
+    suite_here()->archive_down_until_ns = 0;
+}
+
 /* fault.c seldom picks these daemons, and has no outages of the object store. */
 static void disturb_readers(struct suite *s, void *arg) {
     if (s->faults_ended)
@@ -150,10 +181,12 @@ static void disturb_readers(struct suite *s, void *arg) {
 }
 
 static void run_faults(struct suite *s) {
+    suite_reshape_begin(s);
+    if (suite_here()->archive_down_until_ns != 0)
+        finish_archive_outage(s);
     for (size_t i = 0; i < FLOW_TABLES; i++)
         flow_owner_switch_later(&flow.tables[i]);
     flow.tables[1].delete_ns = feed_now_ns() + tc_prng_below(&prng, s->swarm.faults_ns);
-    suite_reshape_begin(s);
     suite_run_for(s, 5 * SUITE_S); /* under heavy faults, few splits and merges finish */
     suite_faults_begin(s);
     disturb_readers(s, NULL);
@@ -203,11 +236,7 @@ static void check_streams(struct suite *s) {
  * still return the same records (invariants 4 and 6). */
 static void read_again(struct suite *s) {
     suite_trace(s, "---- all streams are read again");
-    for (uint32_t i = 0; i < s->proc_count; i++)
-        if (suite_proc_is(&s->procs[i], "streams")) {
-            suite_proc_kill(&s->procs[i], /* power= */ false);
-            suite_proc_start(&s->procs[i]);
-        }
+    restart_readers(s);
     for (struct flow_stream *w = flow.streams; w < flow.streams + flow.stream_count; w++)
         w->late = feed_consumer_start(w->feed, POLL_NS, 200);
     await_streams(s, TIMEOUT_NS, "after the archive was trimmed", pending_consumers);
@@ -233,6 +262,8 @@ void suite_streams_run(struct suite *s) {
     seek_prng = sim_stream(s->seed, "stream seeks", 0);
     adapt_swarm(s);
     suite_layout(s);
+    if (s->seed % 3 == 1)
+        begin_archive_outage(s);
     flow = (struct flow){
         .tables = {{.name = "kept"}, {.name = "deleted", .starts_with_stream = true}}};
     for (size_t i = 0; i < FLOW_TABLES; i++)
