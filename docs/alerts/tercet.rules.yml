@@ -178,6 +178,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is rejecting writes because its log is full"
           runbook: docs/runbooks/full-disk.md
+      - alert: TercetArchiveGap
+        expr: tercet_storage_replicas_with_archive_gap > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has groups that cannot be restored, because their archived logs have a gap"
+          runbook: docs/runbooks/archive-down.md
+      - alert: TercetArchiveSkipped
+        expr: increase(tercet_storage_unarchived_dropped_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped log entries that restores and streams will lack"
+          runbook: docs/runbooks/archive-down.md
       - alert: TercetDiskSlow
         expr: tercet_storage_disk_slow == 1
         for: 1m

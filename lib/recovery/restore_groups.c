@@ -107,7 +107,8 @@ struct reference *restore_groups_rebuild(struct restore_groups *r, uint64_t grou
                                   .fs = r->fs,
                                   .dir = r->dir,
                                   .store = r->archive,
-                                  .tails = r->tails};
+                                  .tails = r->tails,
+                                  .positions = at_ms <= r->complete_ms ? &r->positions : NULL};
     return scrub_rebuild_group_at(&env, group_id, at_ms, ret_why);
 }
 

@@ -135,14 +135,25 @@ static tc_err read_error(const struct activity *s) {
     return s->log_err == TC_ENOTFOUND || s->log_err == TC_ECORRUPT ? TC_OK : s->log_err;
 }
 
+/* An idle cluster says so in a restore point before it pauses. */
+static int watch_ms(const struct offline_node *n) {
+    struct archive_positions positions = {0};
+    uint64_t ms = 0;
+    const tc_err err = restore_points_load(n->archive, &ms, &positions);
+    const bool may_be_idle = err == TC_OK ? positions.is_idle : err != TC_ENOTFOUND;
+    archive_positions_deinit(&positions);
+    return may_be_idle ? ARCHIVE_IDLE_MS + WATCH_MS : WATCH_MS;
+}
+
 /* The last read decides, because it would show every write since the first one. */
 static bool stays_unchanged(const struct offline_node *n, const struct activity *before) {
     tc_err err = TC_OK;
     const uint64_t began_ms = max_u64(posix_wall_ms(), before->bundled_ms);
+    const int total_ms = watch_ms(n);
     uint64_t bundle = before->bundle;
     recovery_note(n->reporter, "Checking for %d s whether a cluster still writes to this archive",
-                  WATCH_MS / 1000);
-    for (int waited_ms = 0; waited_ms < WATCH_MS; waited_ms += WATCH_PAUSE_MS) {
+                  total_ms / 1000);
+    for (int waited_ms = 0; waited_ms < total_ms; waited_ms += WATCH_PAUSE_MS) {
         admin_sleep_ms(WATCH_PAUSE_MS);
         struct activity now = read_activity(n);
         err = read_error(&now);

@@ -10,8 +10,8 @@
  * point. */
 bool restore_point_choose(const struct offline_node *n, uint64_t until_ms, uint64_t *ret_ms);
 /* Return false if a running cluster writes to the archive, or if the archive is empty or
- * unreadable. If the archive has recent writes, the call watches it for up to 15 s to see whether
- * it still changes. */
+ * unreadable. If the archive has recent writes, the call watches it to see whether it still
+ * changes: for up to 15 s, or 135 s if the cluster was idle. */
 bool restore_point_check_archive_idle(const struct offline_node *n);
 /* Return the time of a group's newest archived write, or 0 if there is none. */
 uint64_t restore_point_newest_write(const struct archive_manifest *m);

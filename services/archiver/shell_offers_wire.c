@@ -69,6 +69,7 @@ tc_err offers__submit(struct offers *o, const Tercet__Pb__SegmentOffer *m,
         .known_archived = m->known_archived,
         .format_level = m->format_level,
         .awaited = m->awaited,
+        .allows_gap = m->allows_gap,
         .guards_election = m->guards_election,
         .encryption = encryption_of(m),
     };
@@ -86,7 +87,8 @@ void offers__respond(struct rpc_conn *conn, uint64_t id, const struct intake_rep
     reply.archived = r->archived;
     reply.archived_chain = r->archived_chain;
     reply.archived_ballot = r->archived_ballot;
-    reply.archive_is_lost = r->archive_is_lost;
+    reply.accepts_gap = r->accepts_gap;
+    reply.needs_snapshot = r->needs_snapshot;
     reply.archived_ms = r->archived_ms;
     reply.verify = ranges;
     reply.n_verify = r->verify_first != 0;

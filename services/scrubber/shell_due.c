@@ -22,7 +22,9 @@ static struct scrub_subject group_subject(const struct work *w, const struct scr
         const Tercet__Pb__ReplicaInfo *r = replicas.at[i].info;
         s.position = max_u64(s.position, r->applied);
         s.items = max_u64(s.items, r->item_count);
-        s.is_suspect |= tc_slice_has_prefix(tc_slice_str(r->state), TC_SLICE_LIT("damaged"));
+        s.is_suspect |= tc_slice_has_prefix(tc_slice_str(r->state), TC_SLICE_LIT("damaged")) ||
+                        r->archive_needs_snapshot;
+        s.ignores_writes = r->is_canary;
     }
     return s;
 }

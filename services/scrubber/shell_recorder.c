@@ -1,6 +1,7 @@
 #include "scrubber/shell_recorder.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "catalog/stores.h"
 #include "daemon/rpc/stop_token.h"
 #include "daemon/worker.h"
@@ -34,8 +35,9 @@ struct recorder {
     struct archive_timeline timeline;
     struct catalog_stores stores;
     struct tc_map known; /* address -> struct restore_points_node; remembers each node's zone */
-    struct tc_buf request;
     struct restore_points_stored kept;
+    bool is_idle;        /* the newest stored restore point says so, and it still holds */
+    uint64_t covered_ms; /* that point lacks only routine writes up to this time */
     uint64_t began_ms;
     uint64_t found_ns;
     uint64_t warned_ns;
@@ -81,24 +83,35 @@ static struct restore_points_node describe_node(struct recorder *m, const struct
         tc_map_put(&m->known, tc_slice_str(node->addr), n);
     }
     n->archived_ms = node->info ? node->info->archived_ms : 0;
+    const bool may_idle =
+        node->info && node->info->format_level_in_force >= ARCHIVE_POSITIONS_LEVEL;
+    n->idle_ms = may_idle ? node->info->idle_ms : 0;
     if (node->info)
         (void)snprintf(n->zone, sizeof n->zone, "%s", node->info->zone);
     return *n;
 }
 
 /* Query the nodes, and return the restore point that their responses prove, or 0. */
-static uint64_t query_nodes(struct recorder *m, struct scrub_nodes *ret_nodes) {
+static uint64_t query_nodes(struct recorder *m, struct scrub_nodes *ret_nodes, bool *ret_is_idle) {
     size_t count = m->stores.count;
     struct scrub_node *nodes = calloc(count + 1, sizeof *nodes);
     struct restore_points_node *reports = calloc(count + 1, sizeof *reports);
     TC_ASSERT(nodes != NULL && reports != NULL);
     for (size_t i = 0; i < count; i++)
         nodes[i].addr = m->stores.addrs[i];
-    nodes_ask_all(m->stop_token, m->config.rpc, tc_buf_slice(&m->request), REQUEST_TIMEOUT_MS,
-                  nodes, count);
+    Tercet__Pb__NodeInfoRequest request = TERCET__PB__NODE_INFO_REQUEST__INIT;
+    struct tc_buf packed = {0};
+    request.archived = true;
+    request.cluster_is_idle = m->is_idle;
+    proto_append(&packed, &request.base);
+    nodes_ask_all(m->stop_token, m->config.rpc, tc_buf_slice(&packed), REQUEST_TIMEOUT_MS, nodes,
+                  count);
+    tc_buf_deinit(&packed);
     for (size_t i = 0; i < count; i++)
         reports[i] = describe_node(m, &nodes[i]);
     uint64_t ms = restore_points_compute(reports, count);
+    *ret_is_idle = ms > ARCHIVE_HELD_MS &&
+                   restore_points_is_idle(reports, count, m->kept.ms[1], posix_wall_ms());
     free(reports);
     *ret_nodes = (struct scrub_nodes){.count = count, .node = nodes};
     return ms;
@@ -135,26 +148,32 @@ static tc_err merge_positions(const struct scrub_nodes *nodes, struct archive_po
 }
 
 /* A cluster restore replaces the stored restore points, so the cached ones are dropped after it. */
-static tc_err store_restore_point(struct recorder *m, const struct scrub_nodes *nodes,
-                                  uint64_t ms) {
+static tc_err store_restore_point(struct recorder *m, const struct scrub_nodes *nodes, uint64_t ms,
+                                  bool is_idle) {
     struct archive_positions positions = {0};
     bool restored = false;
     TC_TRY(archive_timeline_check(m->store, &m->timeline, &restored));
-    if (restored)
+    if (restored) {
         m->kept = (struct restore_points_stored){0};
+        m->covered_ms = 0;
+    }
     TC_TRY(merge_positions(nodes, &positions));
+    positions.is_idle = is_idle;
+    const bool is_new = ms > m->kept.ms[1];
     const tc_err err = restore_points_put(m->store, ms, &positions, &m->kept);
+    m->is_idle = is_idle && is_new && err == TC_OK;
     archive_positions_deinit(&positions);
     return err;
 }
 
-static void record_restore_point(struct recorder *m, const struct scrub_nodes *nodes, uint64_t ms) {
+static void record_restore_point(struct recorder *m, const struct scrub_nodes *nodes, uint64_t ms,
+                                 bool is_idle) {
     const struct scrub_env env = {.store = m->store, .tails = m->tails};
     struct tc_buf why = {0};
     uint64_t bundle = m->tails->number;
     tc_err err = scrub_owns_archive(&env, nodes, &why);
     __atomic_store_n(&m->owns_archive, err == TC_OK, __ATOMIC_RELAXED);
-    if (err == TC_OK && (err = store_restore_point(m, nodes, ms)) != TC_OK)
+    if (err == TC_OK && (err = store_restore_point(m, nodes, ms, is_idle)) != TC_OK)
         tc_buf_append_str(&why, objstore_error_text(m->store, err));
     __atomic_store_n(&m->writes_archive, err == TC_OK, __ATOMIC_RELAXED);
     if (err != TC_OK)
@@ -167,21 +186,33 @@ static void record_restore_point(struct recorder *m, const struct scrub_nodes *n
 
 static void update_age_gauge(const struct recorder *m) {
     uint64_t now_ms = posix_wall_ms();
-    uint64_t last_ms = m->kept.ms[1] ? m->kept.ms[1] : m->began_ms;
+    uint64_t last_ms = m->kept.ms[1] ? max_u64(m->kept.ms[1], m->covered_ms) : m->began_ms;
     int64_t ago_ms = last_ms < now_ms ? (int64_t)(now_ms - last_ms) : 0;
     daemon_metric_set(m->config.metrics->moment_seconds, ago_ms * MS_NS); /* exported in seconds */
     daemon_metric_set(m->config.metrics->restore_point_known, m->kept.ms[1] != 0);
 }
 
+static void run_round(struct recorder *m) {
+    const uint64_t began_ms = posix_wall_ms();
+    struct scrub_nodes nodes;
+    bool is_idle = false;
+    const uint64_t ms = query_nodes(m, &nodes, &is_idle);
+    m->is_idle = m->is_idle && is_idle;
+    if (m->is_idle)
+        m->covered_ms = began_ms - REQUEST_TIMEOUT_MS;
+    if (ms != 0 && (!m->is_idle || ms > m->kept.ms[1] + ARCHIVE_IDLE_MS / 4))
+        record_restore_point(m, &nodes, ms == ARCHIVE_HELD_MS ? m->kept.ms[1] : ms, is_idle);
+    scrub_nodes_deinit(&nodes);
+}
+
 static void *run_recorder_thread(void *user) {
     struct recorder *m = user;
     while (stop_token_sleep_period(m->stop_token, m->config.options->restore_point_interval_ms)) {
+        const bool was_idle = m->is_idle;
         find_nodes(m);
-        struct scrub_nodes nodes;
-        uint64_t ms = query_nodes(m, &nodes);
-        if (ms != 0)
-            record_restore_point(m, &nodes, ms);
-        scrub_nodes_deinit(&nodes);
+        run_round(m);
+        if (was_idle && !m->is_idle) /* the other nodes must stop deferring their entries */
+            run_round(m);
         update_age_gauge(m);
     }
     return NULL;
@@ -201,7 +232,6 @@ static void recorder_free(struct recorder *m) {
     archive_tails_free(m->tails);
     objstore_free(m->store);
     stop_token_unref(m->stop_token);
-    tc_buf_deinit(&m->request);
     forget_nodes(&m->known);
     catalog_stores_deinit(&m->stores);
     free(m);
@@ -225,9 +255,6 @@ tc_err recorder_start(const struct run_config *config, struct recorder **ret_rec
     m->stop_token = stop_token_new();
     catalog_stores_init(&m->stores, config->rpc, config->options->storage.items,
                         config->options->storage.count);
-    Tercet__Pb__NodeInfoRequest request = TERCET__PB__NODE_INFO_REQUEST__INIT;
-    request.archived = true;
-    proto_append(&m->request, &request.base);
     tc_err err = open_archive(m);
     if (err == TC_OK && pthread_create(&m->thread, NULL, run_recorder_thread, m) != 0)
         err = TC_EUNAVAILABLE;

@@ -248,6 +248,14 @@ static void keep_index_results(struct work *w, const struct scrub_nodes *nodes) 
     tc_buf_deinit(&listed);
 }
 
+static bool needs_snapshot(const struct scrub_nodes *nodes, uint64_t group_id) {
+    const struct scrub_replicas replicas = scrub_nodes_group(nodes, group_id);
+    for (size_t i = 0; i < replicas.count; i++)
+        if (replicas.at[i].info->archive_needs_snapshot)
+            return true;
+    return false;
+}
+
 static void run_quick(struct work *w, struct scrub_nodes *nodes, bool shows_progress) {
     static const struct work_request quick = {.depth = SCRUB_QUICK};
     const struct pass pass = begin_pass(w, nodes);
@@ -262,6 +270,8 @@ static void run_quick(struct work *w, struct scrub_nodes *nodes, bool shows_prog
             progress_next(&w->progress, group_id);
         if (work_claims(w, group_id) && !keep_idle_result(w, nodes, group_id))
             work_scrub_group(w, nodes, group_id, &quick);
+        if (needs_snapshot(nodes, group_id)) /* the restore point waits for a deep run */
+            w->deep_ns = 0;
     }
     keep_index_results(w, nodes);
     end_pass(w, &pass, SCRUB_QUICK, /* covers_all= */ true);

@@ -33,6 +33,8 @@
       "requests throttled because this node or one of its followers is overloaded")                \
     X(COUNTER, refused_full_total, "", "",                                                         \
       "writes rejected because the log is full, which happens when archiving falls behind")        \
+    X(COUNTER, unarchived_dropped_total, "", "",                                                   \
+      "log entries that a full log has dropped before they were archived (--allow-archive-gaps)")  \
     X(COUNTER, refused_disk_total, "", "",                                                         \
       "writes rejected because the disk is full; deletes are still accepted")                      \
     X(COUNTER, disk_leaders_given_total, "", "",                                                   \
@@ -81,6 +83,8 @@
       "replicas fenced because a member of their group voted from an old copy of its data")        \
     X(GAUGE, replicas_behind_archive, "", "",                                                      \
       "replicas whose groups lack log entries that the archive has")                               \
+    X(GAUGE, replicas_with_archive_gap, "", "",                                                    \
+      "replicas whose groups cannot be restored until the archive has a snapshot after a gap")     \
     X(GAUGE, heals_running, "", "",                                                                \
       "groups led by this node that are changing their members or healing a replica")              \
     X(GAUGE, log_replicas, "", "", "replicas on this node that store only the log")                \

@@ -90,7 +90,7 @@ METHOD(system_changes, SystemChangesRequest) {
 
 METHOD(scrub_mark, ScrubMarkRequest) {
     a->later = true;
-    store_scrub_mark(s->store, a->token, req->group_id);
+    store_scrub_mark(s->store, a->token, req->group_id, req->unhurried);
     return TC_OK;
 }
 

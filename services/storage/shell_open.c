@@ -73,6 +73,7 @@ static struct store_options store_options_of(struct shell *s) {
     to.segment_offer_bytes = o->segment_bytes;
     to.shard_age_ms = o->shard_age_ms;
     to.bundle_age_ms = o->bundle_age_ms;
+    to.allows_archive_gaps = o->allow_archive_gaps;
     to.archive_required = o->archiver.count > 0;
     to.lease_ms = o->lease_ms;
     to.dead_ms = o->replace_after_ms;

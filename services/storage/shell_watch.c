@@ -57,6 +57,7 @@ void shell_watch(struct shell *s, uint64_t now_ns) {
     daemon_metric_set(s->metrics->replicas_rolled_back, (int64_t)w->rolled_back);
     daemon_metric_set(s->metrics->replicas_diverged, (int64_t)w->diverged);
     daemon_metric_set(s->metrics->replicas_behind_archive, (int64_t)w->behind_archive);
+    daemon_metric_set(s->metrics->replicas_with_archive_gap, (int64_t)w->archive_gaps);
     daemon_metric_set(s->metrics->replicas_leaderless, (int64_t)w->leaderless);
     daemon_metric_set(s->metrics->leaderless_seconds, (int64_t)(w->leaderless_ms * 1000000));
     log_leadership_change(s, SHELL_LEADER_LOST, &w->lost, now_ns);

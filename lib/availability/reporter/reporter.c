@@ -5,6 +5,7 @@
 #include "daemon/discovery.h"
 #include "daemon/rpc/stop_token.h"
 #include "daemon/worker.h"
+#include "engine/system/system.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
 
@@ -19,12 +20,14 @@ enum {
     SEND_MS = 10000,
     LAST_SEND_MS = 1000,
     WARN_AFTER_MS = 600000,
+    ROUTINE_INTERVALS = 15, /* between reports that add only successful probes of canaries */
 };
 
 struct hour {
     uint32_t number; /* since 1970 */
     uint64_t id;     /* new whenever the slot is reused, because a clock can return to an hour */
     uint64_t counted, acknowledged;
+    uint64_t notable; /* `counted` as of the last request that was no such probe */
     struct availability_tally tally;
 };
 
@@ -37,7 +40,8 @@ struct availability_reporter {
     uint64_t next_id;
     uint32_t newest; /* the hour of the latest request */
     uint32_t sequence;
-    size_t scrubber; /* index of the scrubber to try first */
+    uint32_t intervals; /* in which all due reports were sent */
+    size_t scrubber;    /* index of the scrubber to try first */
     uint64_t warn_ns;
 };
 
@@ -54,6 +58,8 @@ void availability_reporter_count(struct availability_reporter *r, struct tc_slic
         *h = (struct hour){.number = number, .id = r->next_id++, .tally.day = number / 24};
     }
     h->counted++;
+    if (failed || !tc_slice_has_prefix(table, TC_SLICE_LIT(SYSTEM_TABLE_PREFIX)))
+        h->notable = h->counted;
     r->newest = number;
     struct availability_count sum = availability_tally_add(
         &h->tally, r->config.source, table, window, (struct availability_count){1, failed});
@@ -73,7 +79,8 @@ static struct hour take_report(struct availability_reporter *r, struct hour *h,
     struct tc_buf counts = {0};
     pthread_mutex_lock(&r->lock);
     struct hour taken = {.number = h->number, .id = h->id, .counted = h->counted};
-    if (h->counted > h->acknowledged) {
+    const bool sends_probes = r->intervals % ROUTINE_INTERVALS == 0 || h->number != r->newest;
+    if ((sends_probes ? h->counted : h->notable) > h->acknowledged) {
         availability_tally_pack(&h->tally, /* as_totals= */ false, &counts);
     } else if (h->number != r->newest) {
         availability_tally_deinit(&h->tally);
@@ -147,9 +154,12 @@ static void *run_reporter(void *user) {
             daemon_metric_sweep(r->config.failing_ppm);
             sweep_ns = now_ns + TICK_MS * MS_NS;
         }
-        if (now_ns >= send_ns && send_all(r, /* is_last= */ false) == TC_OK)
+        if (now_ns >= send_ns && send_all(r, /* is_last= */ false) == TC_OK) {
             send_ns = now_ns + interval_ms * MS_NS;
+            r->intervals++;
+        }
     }
+    r->intervals = 0;
     TC_IGNORE(send_all(r, /* is_last= */ true)); /* it has logged a failure */
     return NULL;
 }

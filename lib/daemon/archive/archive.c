@@ -12,7 +12,7 @@
 
 enum {
     CHECK_INTERVAL_S = 5,
-    REPAIR_INTERVAL_S = 60,
+    REPAIR_INTERVAL_S = 300,
 };
 
 struct daemon_archive_watcher {

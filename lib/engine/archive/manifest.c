@@ -74,6 +74,29 @@ tc_err archive_manifest_add_segment(struct archive_manifest *m,
     return TC_OK;
 }
 
+tc_err archive_manifest_add_gap(struct archive_manifest *m, uint64_t last, uint64_t chain) {
+    struct archive_cut gap = {.last = last, .chain_after = chain};
+    gap.first = archive_manifest_last(m, &gap.chain_before) + 1;
+    TC_ASSERT(gap.first <= gap.last);
+    if (m->cut_count == ARCHIVE_CUTS_MAX)
+        return TC_ELIMIT;
+    m->cuts = realloc(m->cuts, (m->cut_count + 1) * sizeof *m->cuts);
+    TC_ASSERT(m->cuts != NULL);
+    m->cuts[m->cut_count++] = gap;
+    return TC_OK;
+}
+
+uint64_t archive_manifest_last_missing(const struct archive_manifest *m) {
+    if (m->cut_count > 0)
+        return m->cuts[m->cut_count - 1].last;
+    return m->parent_group_id == 0 ? m->base_index : 0;
+}
+
+bool archive_manifest_needs_snapshot(const struct archive_manifest *m) {
+    const uint64_t newest = m->snapshot_count > 0 ? m->snapshots[m->snapshot_count - 1].index : 0;
+    return newest < archive_manifest_last_missing(m);
+}
+
 static bool snapshot_fits(const struct archive_manifest *m, const struct archive_snapshot_ref *s) {
     uint64_t chain = 0;
     uint64_t last = archive_manifest_last(m, &chain);

@@ -89,7 +89,8 @@ struct archive_snapshot_ref {
     uint32_t crc; /* CRC32C of the index object */
 };
 
-/* A log range whose segments were trimmed because no restore point needs them (trim.h). */
+/* A log range whose segments were trimmed because no restore point needs them (trim.h), or a gap,
+ * which was never archived. */
 struct archive_cut {
     uint64_t first;
     uint64_t last;
@@ -159,6 +160,14 @@ const struct archive_segment_ref *archive_manifest_find(const struct archive_man
  *   Errors   TC_ESTALE  its first index or chain hash does not continue the log; TC_ELIMIT */
 TC_MUST_USE tc_err archive_manifest_add_segment(struct archive_manifest *m,
                                                 const struct archive_segment_ref *s);
+/* Append a cut up to `last`, which must be beyond the end of the log.
+ *   Errors   TC_ELIMIT */
+TC_MUST_USE tc_err archive_manifest_add_gap(struct archive_manifest *m, uint64_t last,
+                                            uint64_t chain);
+/* Return the highest index that is neither in a segment nor in a parent's log, or 0. */
+uint64_t archive_manifest_last_missing(const struct archive_manifest *m);
+/* Return true if there is such an index, and no snapshot at or above it. */
+bool archive_manifest_needs_snapshot(const struct archive_manifest *m);
 /* Append a snapshot.
  *   Errors   TC_ESTALE  it is not after the last snapshot, or does not match the log; TC_ELIMIT */
 TC_MUST_USE tc_err archive_manifest_add_snapshot(struct archive_manifest *m,

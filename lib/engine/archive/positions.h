@@ -5,8 +5,9 @@
  *
  *   offset  0  u64  magic "TERCPOS1"
  *           8  u32  version 1
- *          12  u32  codec (0 none, 1 zstd) | u32 zero | u64 bytes as encoded | u64 bytes as stored
- *          36       the positions
+ *          12  u32  flags: 1 if the cluster is idle
+ *          16  u32  codec (0 none, 1 zstd) | u32 zero | u64 bytes as encoded | u64 bytes as stored
+ *          40       the positions
  *              footer as in a segment, magic "SOPC"
  *
  * The functions do no I/O. A zeroed struct archive_positions is empty.
@@ -21,6 +22,8 @@ struct archive_manifest;
 
 enum {
     ARCHIVE_POSITIONS_LEVEL = 4, /* the format level from which restore points have positions */
+    ARCHIVE_IDLE_MS = 120000,    /* an idle cluster adds to its archive once in this period */
+    ARCHIVE_HELD_MS = 1, /* a node reports this time to keep the restore point from advancing */
 };
 
 /* A recovery or restore may shorten a log, so positions are ordered by generation first. */
@@ -33,6 +36,7 @@ struct archive_position {
 struct archive_positions {
     struct archive_position *at; /* ordered by group id */
     size_t count;
+    bool is_idle; /* the cluster may write nothing more for ARCHIVE_IDLE_MS */
 };
 
 static inline void archive_position_encode(const struct archive_position *p, struct tc_buf *out) {

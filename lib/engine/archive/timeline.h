@@ -15,6 +15,8 @@
 #include "objstore/objstore.h"
 
 #define ARCHIVE_TIMELINE_KEY "timeline/current"
+/* An archive with this object and no timeline is a copy (lib/restore/copy). */
+#define ARCHIVE_COPY_RUN_KEY "copy/running"
 
 /* What a process read from "timeline/current" at its last check. Zero it before the first check. */
 struct archive_timeline {

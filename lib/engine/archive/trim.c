@@ -231,7 +231,7 @@ bool archive_trim_needs_parents(const struct archive_manifest *m,
 }
 
 uint64_t archive_trim_restorable_ms(const struct archive_manifest *m) {
-    uint64_t cut = m->cut_count > 0 ? m->cuts[m->cut_count - 1].last : 0;
+    uint64_t cut = archive_manifest_last_missing(m);
     for (size_t i = 0; i < m->snapshot_count && cut > 0; i++)
         if (m->snapshots[i].index >= cut)
             return m->snapshots[i].wall_ms;

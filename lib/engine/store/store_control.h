@@ -108,8 +108,9 @@ void store_status_json(struct store *s, struct tc_buf *out);
 
 /* ---- scrubs and bulk loads */
 
-/* Log a scrub marker. The response is an effect with this token (a packed ScrubMarkReply). */
-void store_scrub_mark(struct store *s, uint64_t token, uint64_t group_id);
+/* Log a scrub marker. The response is an effect with this token (a packed ScrubMarkReply).
+ * Unless `unhurried` is set, the marker is archived without delay. */
+void store_scrub_mark(struct store *s, uint64_t token, uint64_t group_id, bool unhurried);
 /* Bulk-load at most STORE_FILL_MAX items of a new table in one entry. The response is a
  * FillReply. Every item is stored, even beyond the item collection limit. An item that is not
  * valid for an index is left out of that index.

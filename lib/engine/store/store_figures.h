@@ -30,6 +30,7 @@ struct store;
     X(throttled, "requests throttled by a partition's throughput limit")                           \
     X(throttled_node, "requests throttled because this node or a follower's node is overloaded")   \
     X(refused_full, "writes rejected because the log is full")                                     \
+    X(unarchived_dropped, "log entries dropped although they were not archived")                   \
     X(refused_disk, "writes rejected because the disk is full")                                    \
     X(disk_leaders_given, "leaderships transferred because the disk is full, slow or failing")     \
     X(messages_in, "messages accepted from peers")                                                 \
@@ -179,6 +180,7 @@ struct store_watch {
     size_t rolled_back;        /* replicas that are fenced until their leaders replace them */
     size_t diverged;           /* replicas that are fenced until an operator decides */
     size_t behind_archive;     /* replicas whose groups lack entries that the archive has */
+    size_t archive_gaps;       /* replicas whose groups cannot be restored because of a gap */
     struct store_change lost;  /* groups that became leaderless */
     struct store_change found; /* groups that have a leader again */
     struct store_change taken; /* groups that this node started to lead */

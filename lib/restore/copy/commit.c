@@ -3,13 +3,13 @@
  * A newer manifest may have been trimmed past the target's restore point, so none may appear alone.
  * They are staged, and one object then commits them. Any process that finds it moves them into
  * place, which can be repeated. */
+#include "engine/archive/timeline.h"
 #include "objstore/walk.h"
 #include "restore/copy/copy_private.h"
 
 #include <stdio.h>
 
 #define STAGED_PREFIX "copy/staged/"
-#define RUNNING_KEY   "copy/running"
 #define COMMIT_KEY    "copy/committed"
 
 enum {
@@ -85,7 +85,7 @@ static tc_err remove_abandoned(void *user, const char *key, uint64_t size_bytes)
 
 tc_err copy__begin(struct copy_pass *p) {
     struct objstore *target = p->copy->target;
-    TC_TRY(copy__overwrite(target, RUNNING_KEY, tc_slice_str(p->id)));
+    TC_TRY(copy__overwrite(target, ARCHIVE_COPY_RUN_KEY, tc_slice_str(p->id)));
     TC_TRY(archive_copy_finish(target));
     return objstore_walk(target, STAGED_PREFIX, remove_abandoned, p);
 }
@@ -97,7 +97,7 @@ tc_err copy__stage(struct copy_pass *p, const char *key) {
 }
 
 tc_err copy__check_turn(struct copy_pass *p) {
-    TC_TRY(copy__read(p, p->copy->target, RUNNING_KEY, /* crc= */ NULL));
+    TC_TRY(copy__read(p, p->copy->target, ARCHIVE_COPY_RUN_KEY, /* crc= */ NULL));
     if (tc_slice_eq(tc_buf_slice(&p->object), tc_slice_str(p->id)))
         return TC_OK;
     return copy__fail(p->copy, TC_EBUSY, "another run has taken over this copy; run one at a time");

@@ -143,7 +143,13 @@ static tc_err find_loss(struct restore_history *p, struct lineage *m, bool *ret_
     if (vanished)
         TC_TRY(restore_history__read_tables(p, ret_why));
     *ret_found = vanished ? p->format_level >= FINAL_SCHEMA_LEVEL : loss != LINEAGE_LOSS_NONE;
-    if (*ret_found)
+    if (loss == LINEAGE_LOSS_GAP)
+        tc_buf_printf(
+            ret_why,
+            "acknowledged writes may be missing, because the archived log of group %" PRIu64
+            " has a gap at the restore point; see docs/runbooks/archive-down.md",
+            group_id);
+    else if (*ret_found)
         tc_buf_printf(ret_why,
                       "acknowledged writes may be missing, because group %" PRIu64
                       " lost %s before the restore point was archived; see "

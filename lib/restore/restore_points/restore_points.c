@@ -14,6 +14,7 @@ enum {
     COMPRESS_GROUPS_MIN = 256,
     ZONES_PER_GROUP = 3,
     PAGE_MAX = 64,
+    IDLE_MARGIN_MS = ARCHIVE_IDLE_MS / 2, /* for clock skew and uploads */
 };
 
 /* ---- computing the restore point */
@@ -47,6 +48,15 @@ uint64_t restore_points_compute(const struct restore_points_node *nodes, size_t 
         unreachable += zone_is_unreachable(nodes, count, i);
     }
     return unreachable <= (zones >= ZONES_PER_GROUP) ? least_ms : 0;
+}
+
+bool restore_points_is_idle(const struct restore_points_node *nodes, size_t count,
+                            uint64_t stored_ms, uint64_t now_ms) {
+    const uint64_t age_ms = now_ms > stored_ms ? now_ms - stored_ms : 0;
+    for (size_t i = 0; i < count; i++)
+        if (nodes[i].idle_ms < ARCHIVE_IDLE_MS || nodes[i].idle_ms < age_ms + IDLE_MARGIN_MS)
+            return false;
+    return count > 0 && age_ms < ARCHIVE_IDLE_MS + IDLE_MARGIN_MS;
 }
 
 /* ---- objects */
@@ -175,6 +185,7 @@ tc_err restore_points_load(struct objstore *store, uint64_t *ret_ms,
 static tc_err backdate_point(struct objstore *store, uint64_t from_ms, uint64_t to_ms) {
     struct archive_positions positions = {0};
     tc_err err = get_positions(store, from_ms, &positions);
+    positions.is_idle = false;
     if (err == TC_OK || err == TC_ECORRUPT)
         err = put_point(store, to_ms, &positions);
     archive_positions_deinit(&positions);

@@ -34,11 +34,17 @@ struct objstore;
 struct restore_points_node {
     char zone[RESTORE_POINTS_ZONE_BYTES]; /* "": not known, because the node has never responded */
     uint64_t archived_ms;                 /* 0: the node is unreachable or does not know */
+    uint64_t idle_ms;                     /* how long the node has had only routine writes */
 };
 
 /* Return the latest time up to which the nodes' reports prove the archive complete, or 0 if they
  * prove no such time. */
 uint64_t restore_points_compute(const struct restore_points_node *nodes, size_t count);
+
+/* Return true if all nodes are idle, and the restore point stored_ms is recent and has all their
+ * writes but routine ones (engine/store/archive/idle.h). */
+bool restore_points_is_idle(const struct restore_points_node *nodes, size_t count,
+                            uint64_t stored_ms, uint64_t now_ms);
 
 /* The two newest stored restore points, oldest first. If the struct is zeroed, restore_points_put
  * first loads the newest one from the archive. */

@@ -98,6 +98,8 @@ enum lineage_loss {
     LINEAGE_LOSS_VANISHED,
     /* The group was recovered or restored from a log that does not reach the restore point. */
     LINEAGE_LOSS_RECOVERED,
+    /* The log has a gap between the snapshot and the first entry after the restore point. */
+    LINEAGE_LOSS_GAP,
 };
 /* Check whether the groups may have lost writes that a job requested at requested_ms must include.
  * An earlier recovery does not count, because the table already lacked its lost writes then. The
@@ -109,6 +111,13 @@ enum lineage_loss {
 TC_MUST_USE tc_err lineage_find_loss(struct lineage *m, uint64_t requested_ms,
                                      enum lineage_loss *ret_loss, uint64_t *ret_group_id,
                                      struct tc_buf *ret_why);
+
+/* Raise *from_ms until the archive has every later write of the groups and their ancestors.
+ *
+ * Errors  TC_ENOTFOUND  a gap has no snapshot yet; those of the archive
+ */
+TC_MUST_USE tc_err lineage_skip_missing_log(struct lineage *m, uint64_t *from_ms,
+                                            struct tc_buf *ret_why);
 
 /* Visit the table's writes after the restore point, up to until_ms, following later splits and
  * merges. Writes to one key are visited in order. An error from `visit` stops the walk and is

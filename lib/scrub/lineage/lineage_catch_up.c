@@ -19,6 +19,13 @@ static tc_err check_archived(const struct lineage *m, uint64_t group_id) {
     return err;
 }
 
+/* A table is deleted even while a zone is down. */
+static bool is_deleted(struct lineage *m, const struct scrub_nodes *nodes, uint64_t group_id) {
+    const size_t unreachable = scrub_nodes_unreachable(nodes, /* ret_text= */ NULL);
+    return !is_held(nodes, group_id) && (unreachable == 0 || (2 * unreachable < nodes->count &&
+                                                              lineage__is_closed(m, group_id)));
+}
+
 /* Record the groups that no node holds any more. Their archived logs will not grow, but may be
  * incomplete (lineage_find_loss). Only groups that existed before the nodes were queried are
  * considered. */
@@ -35,15 +42,14 @@ static tc_err find_deleted_groups(struct lineage *m, const struct lineage_config
             check_archived(m, config->group_ids[i]) == TC_OK)
             tc_buf_append(&known, &config->group_ids[i], sizeof group_id);
     scrub__nodes_query_again(m->p->env, config->nodes, &nodes);
-    tc_err err = TC_OK;
-    if (!is_held(&nodes, m->lagging_group_id))
-        err = scrub_nodes_unreachable(&nodes, ret_why) > 0 ? TC_EUNAVAILABLE : archived;
-    bool all_responded = scrub_nodes_unreachable(&nodes, NULL) == 0;
-    for (size_t i = 0; all_responded && i < known.len; i += sizeof group_id) {
+    for (size_t i = 0; i < known.len; i += sizeof group_id) {
         memcpy(&group_id, known.data + i, sizeof group_id);
-        if (!is_held(&nodes, group_id) && !lineage__is_gone(m, group_id))
+        if (!lineage__is_gone(m, group_id) && is_deleted(m, &nodes, group_id))
             tc_buf_append(&m->deleted_groups, &group_id, sizeof group_id);
     }
+    tc_err err = TC_OK;
+    if (!is_held(&nodes, m->lagging_group_id) && !lineage__is_gone(m, m->lagging_group_id))
+        err = scrub_nodes_unreachable(&nodes, ret_why) > 0 ? TC_EUNAVAILABLE : archived;
     scrub_nodes_deinit(&nodes);
     tc_buf_deinit(&known);
     return err;

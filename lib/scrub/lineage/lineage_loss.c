@@ -84,6 +84,14 @@ static tc_err read_log(struct lineage *m, uint64_t requested_ms, uint64_t group_
     return err;
 }
 
+bool lineage__is_closed(struct lineage *m, uint64_t group_id) {
+    struct evidence v = {0};
+    for (size_t n = 0; n < LINEAGE_GROUPS_MAX && group_id != 0 && !v.closed; n++)
+        if (read_log(m, m->at_ms, group_id, &v, /* ret_parent_id= */ &group_id) != TC_OK)
+            return false;
+    return v.closed;
+}
+
 static enum lineage_loss loss_of(const struct evidence *v) {
     if (v->generation > v->known_generation)
         return LINEAGE_LOSS_RECOVERED;
@@ -110,12 +118,27 @@ static tc_err check_group(struct lineage *m, uint64_t requested_ms, uint64_t gro
     return TC_OK;
 }
 
+/* A gap in an ancestor's log is found when the log is read. */
+static bool has_gap(const struct lineage__group *g) {
+    const struct archive_manifest *a = &g->m;
+    const uint64_t from = a->snapshot_count > 0 ? a->snapshots[0].index : 0;
+    for (size_t i = 0; i < a->cut_count; i++)
+        if (a->cuts[i].last > from && a->cuts[i].first <= g->log_end)
+            return true;
+    return a->parent_group_id == 0 && from < a->base_index;
+}
+
 tc_err lineage_find_loss(struct lineage *m, uint64_t requested_ms, enum lineage_loss *ret_loss,
                          uint64_t *ret_group_id, struct tc_buf *ret_why) {
     *ret_loss = LINEAGE_LOSS_NONE;
     for (size_t i = 0; i < m->count; i++) {
         const struct lineage__group *g = m->groups[i];
         enum lineage_loss loss = LINEAGE_LOSS_NONE;
+        if (g->holds && has_gap(g)) {
+            *ret_loss = LINEAGE_LOSS_GAP;
+            *ret_group_id = g->m.group_id;
+            return TC_OK;
+        }
         if (!g->holds || g->next[0] != 0 || (g->continues_later && g->generation == 0))
             continue;
         tc_err err = check_group(m, max_u64(requested_ms, m->at_ms), g->m.group_id, &loss);

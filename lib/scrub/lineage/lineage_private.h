@@ -65,6 +65,10 @@ static inline bool lineage__needs_parents(const struct lineage__group *g) {
     return g->m.snapshot_count == 0 && g->m.parent_group_id != 0;
 }
 
+/* ---- lineage_loss.c */
+/* Return true if the group's archived log is known to have the final schema of a deleted table. */
+bool lineage__is_closed(struct lineage *m, uint64_t group_id);
+
 /* ---- lineage_catch_up.c */
 /* Have scrub markers logged and archived, to complete the archived log of m->lagging_group_id. Set
  * `again` if this was tried before: the group may then have been deleted, or the log's time may

@@ -159,6 +159,8 @@ static tc_err begin_reference(const struct ancestry *l, struct ancestor *g) {
 }
 
 tc_err scrub__replay_log(struct scrub_run *p, const struct archive_manifest *m, uint64_t last) {
+    if (!archive_manifest_covers(m, reference_mark(p->reference).index, last))
+        return TC_ENOTFOUND;
     for (size_t i = 0; i < m->segment_count && m->segments[i].first <= last; i++) {
         if (m->segments[i].last <= reference_mark(p->reference).index)
             continue;

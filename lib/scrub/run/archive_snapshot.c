@@ -120,10 +120,11 @@ tc_err scrub__check_snapshots(struct scrub_run *p, const struct archive_manifest
             result = err;
     }
     if (p->reference && m->parent_group_id != 0 &&
+        archive_manifest_covers(m, m->base_index, p->index) &&
         reference_mark(p->reference).index < m->base_index)
         scrub__rebuild_from_ancestors(p, m);
     if (p->reference && !archive_manifest_covers(m, reference_mark(p->reference).index, p->index)) {
-        p->lacks_beginning = m->snapshot_count == 0;
+        p->lacks_beginning = archive_manifest_needs_snapshot(m);
         scrub__abandon_reference(
             p, "the start of the log is not archived and there is no intact snapshot");
     }

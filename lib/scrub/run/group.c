@@ -107,6 +107,7 @@ static struct attempt check_once(const struct scrub_env *env, const struct scrub
     struct scrub_run *p = scrub__run_new(env, group_id);
     p->out->group_id = group_id;
     p->compares = true;
+    p->is_quick = depth == SCRUB_QUICK;
     if (!scrub__collect_replicas(p, nodes))
         scrub__set_check(p, "vectors", TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN,
                          "no reachable storage node holds the group");

@@ -2,6 +2,7 @@
  * serves to recover a group that has lost every replica, and to go back in time. */
 #include "base/assert.h"
 #include "core/entry/entry.h"
+#include "engine/archive/positions.h"
 #include "engine/archive/trim.h"
 #include "scrub/run/archive_private.h"
 
@@ -45,7 +46,9 @@ static void report_problem(const struct scrub_run *p, struct tc_buf *ret_problem
         tc_buf_printf(ret_problem, "%s: %s", g->findings[i]->copy, g->findings[i]->what);
         return;
     }
-    tc_buf_append_str(ret_problem, "the archived log cannot be replayed to its end");
+    tc_buf_append_str(ret_problem, p->lacks_beginning
+                                       ? "its archived log has a gap, and no snapshot after it"
+                                       : "the archived log cannot be replayed to its end");
 }
 
 struct scrub__entry_info scrub__read_entry(const struct archive_entry *e) {
@@ -130,6 +133,16 @@ static tc_err find_index(struct scrub_run *p, const struct archive_manifest *m, 
     return TC_OK;
 }
 
+/* A gap has no times, so only a position shows that it is after the restore point. */
+static uint64_t stop_before_gap(const struct scrub_env *env, const struct archive_manifest *m,
+                                uint64_t index) {
+    const struct archive_position *needed =
+        env->positions ? archive_positions_find(env->positions, m->group_id) : NULL;
+    const struct archive_segment_ref *at = needed ? archive_manifest_find(m, needed->index) : NULL;
+    return at && index > at->last && !archive_manifest_covers(m, at->last, index) ? at->last
+                                                                                  : index;
+}
+
 /* An at_ms of UINT64_MAX rebuilds the whole log. */
 static struct reference *rebuild_group(const struct scrub_env *env, uint64_t group_id,
                                        uint64_t at_ms, struct tc_buf *ret_problem) {
@@ -138,6 +151,7 @@ static struct reference *rebuild_group(const struct scrub_env *env, uint64_t gro
     tc_err err = scrub__load_manifest(p, group_id, &m);
     if (err == TC_OK)
         err = find_index(p, &m, at_ms, &p->index);
+    p->index = stop_before_gap(env, &m, p->index);
     archive_manifest_deinit(&m);
     if (err != TC_OK) {
         tc_buf_append_str(ret_problem, err == TC_ENOTFOUND ? "nothing is archived for this group"

@@ -3,10 +3,18 @@
  * The rows are read while writes continue, so each row has its value from some time after the run's
  * scrub marker. Log entries store whole rows, so replaying the archived log from that marker to a
  * second one yields exactly the rows at the second marker. The result is used only if its content
- * checksums and chain hash equal those of every replica.
+ * checksums and chain hash equal those of every replica that responds, which must be a majority.
  */
 #include "proto/bytes.h"
 #include "scrub/run/archive_private.h"
+
+/* The leader comes first, and is spared if possible. */
+static const struct scrub_run_replica *source_of(const struct scrub_run *p) {
+    size_t i = p->replica_count - 1;
+    while (i > 0 && !p->replica[i].has_vector)
+        i--;
+    return &p->replica[i];
+}
 
 /* Copy the rows that follow the key in `after`, and advance it. Return TC_EEND after the last page.
  */
@@ -14,8 +22,7 @@ static tc_err copy_page(struct scrub_run *p, struct tc_buf *after) {
     Tercet__Pb__ScrubRowsRequest request = TERCET__PB__SCRUB_ROWS_REQUEST__INIT;
     request.group_id = p->group_id;
     request.after = proto_bytes(tc_buf_slice(after));
-    const struct scrub_run_replica *follower = &p->replica[p->replica_count - 1];
-    TC_TRY(scrub__call_replica(p, follower, "/tercet.Storage/ScrubRows", &request.base,
+    TC_TRY(scrub__call_replica(p, source_of(p), "/tercet.Storage/ScrubRows", &request.base,
                                SCRUB_DEADLINE_MS, &p->object));
     Tercet__Pb__ScrubRowsReply *page =
         tercet__pb__scrub_rows_reply__unpack(NULL, p->object.len, p->object.data);
@@ -34,7 +41,7 @@ static tc_err copy_page(struct scrub_run *p, struct tc_buf *after) {
 }
 
 static tc_err copy_rows(struct scrub_run *p) {
-    const struct paxos_mark first_mark = {.index = p->index, .chain = p->replica[0].copy.chain};
+    const struct paxos_mark first_mark = {.index = p->index, .chain = source_of(p)->copy.chain};
     struct tc_buf after = {0};
     tc_err err = TC_OK;
     while (err == TC_OK && (err = copy_page(p, &after)) == TC_OK)
@@ -49,15 +56,17 @@ static tc_err copy_rows(struct scrub_run *p) {
 
 /* Return an upper bound for the time of every row: the time of the newest write if the manifest has
  * it, or else that of the scrub marker. The manifest lacks it for a group that has only its
- * parents' rows, and for a segment that a restore has truncated. */
+ * parents' rows, for a gap, and for a segment that a restore has truncated. */
 static uint64_t newest_write_ms(const struct scrub_run *p, const struct archive_manifest *m) {
     const struct archive_snapshot_ref none = {0};
     const struct archive_snapshot_ref *snapshot =
         m->snapshot_count > 0 ? &m->snapshots[m->snapshot_count - 1] : &none;
-    uint64_t ms = snapshot->wall_ms, mark_ms = reference_times(p->reference).mark_ms;
+    const uint64_t missing = archive_manifest_last_missing(m);
+    uint64_t ms = snapshot->index >= missing ? snapshot->wall_ms : 0,
+             mark_ms = reference_times(p->reference).mark_ms;
     for (size_t i = 0; i < m->segment_count && m->segments[i].first <= p->index; i++) {
         const struct archive_segment_ref *s = &m->segments[i];
-        if (s->last > snapshot->index && s->last_ms != 0)
+        if (s->last > snapshot->index && s->last > missing && s->last_ms != 0)
             ms = s->last_ms > s->first_ms ? s->last_ms : 0;
     }
     if (ms != 0)
@@ -77,7 +86,7 @@ static tc_err replay_to_second_mark(struct scrub_run *p, struct archive_manifest
         reference_snapshot_time(p->reference, newest_write_ms(p, m));
     scrub__finish_reference(p);
     scrub__compare_vectors(p);
-    return scrub__is_clean(p, "vectors") && scrub__is_clean(p, "reference") ? TC_OK : TC_ESTALE;
+    return p->majority_agrees && scrub__is_clean(p, "reference") ? TC_OK : TC_ESTALE;
 }
 
 tc_err scrub__copy_replica(const struct scrub_run *from, struct archive_manifest *m,

@@ -54,6 +54,7 @@ struct scrub_retention {
     bool frozen; /* remove nothing, because it is not known what a backup needs */
 };
 
+struct archive_positions;
 struct archive_tails;
 struct objstore;
 struct regions_session;
@@ -99,6 +100,8 @@ struct scrub_env {
     /* A snapshot is due when the log archived since the newest snapshot has reached both this size
      * and the size of that snapshot. 0 disables snapshots. */
     uint64_t snapshot_bytes;
+    /* Optional: positions that include every write up to the time of scrub_rebuild_group_at. */
+    const struct archive_positions *positions;
     bool short_keys_only; /* the format level is below ARCHIVE_LONG_KEYS_LEVEL */
     /* Get what the archive must retain for a group. Return false if that is not known, in which
      * case everything is retained. NULL disables trimming. */

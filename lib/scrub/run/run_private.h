@@ -37,6 +37,7 @@ struct scrub_run {
     struct regions_session *regions;        /* NULL: the table is not known to be global */
     struct scrub_run_replica replica[SCRUB_REPLICAS_MAX];
     size_t replica_count;
+    bool majority_agrees;        /* most replicas have responded, and no copies differ */
     bool replica_moved;          /* a node no longer has a replica that it reported */
     uint64_t index;              /* log index of the scrub marker; 0: none could be logged */
     struct reference *reference; /* the reference replica at index; NULL: could not be built */
@@ -52,7 +53,8 @@ struct scrub_run {
     struct scrub_verified_prefix known; /* archive objects that need not be read again */
     struct tc_buf damaged;   /* struct archive_garbage[]: damaged segments and snapshots */
     size_t archive_findings; /* including those beyond SCRUB_FINDINGS_MAX */
-    bool lacks_beginning; /* archiving began after the log was trimmed, and there is no snapshot */
+    bool lacks_beginning;    /* the log has a gap, and there is no snapshot after it */
+    bool is_quick;           /* the run does not read the archive */
     /* Index of the newest snapshot; 0 after a read error other than damage. */
     uint64_t read_snapshot;
     struct tc_buf object; /* buffer for reading archive objects */

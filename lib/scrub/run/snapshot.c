@@ -219,7 +219,7 @@ static tc_err store_snapshot(struct scrub_run *p, struct scrub_run *source,
                              struct archive_manifest *m) {
     struct archive_snapshot_ref ref;
     TC_ASSERT(reference_mark(source->reference).index == source->index);
-    TC_ASSERT(scrub__is_clean(source, "vectors") && scrub__is_clean(source, "reference"));
+    TC_ASSERT(source->majority_agrees && scrub__is_clean(source, "reference"));
     TC_TRY(put_objects(source, p, m, &ref));
     TC_TRY(add_to_manifest(source, &ref, m));
     scrub__report_archive(p, m);
@@ -256,11 +256,11 @@ static tc_err snapshot_replicas(struct scrub_run *p, struct archive_manifest *m)
 void scrub__write_snapshot(struct scrub_run *p) {
     struct archive_manifest m = {0};
     tc_err err = TC_OK;
-    if (p->env->snapshot_bytes == 0 || !scrub__is_clean(p, "vectors"))
+    if (p->env->snapshot_bytes == 0 || !p->majority_agrees)
         return;
     if (p->reference == NULL && (p->archive_findings > 0 || p->lacks_beginning))
         err = snapshot_replicas(p, &m);
-    else if (p->reference && !reference_is_sealed(p->reference) && scrub__is_clean(p, "reference"))
+    else if (p->reference && !reference_is_sealed(p->reference) && scrub__is_clean(p, "vectors"))
         err = snapshot_reference(p, &m);
     const bool superseded = /* another scrubber has listed a newer snapshot meanwhile */
         err == TC_ESTALE && m.snapshot_count > 0 &&

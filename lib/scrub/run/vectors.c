@@ -13,6 +13,7 @@
 static tc_err request_marker(struct scrub_run *p) {
     Tercet__Pb__ScrubMarkRequest request = TERCET__PB__SCRUB_MARK_REQUEST__INIT;
     request.group_id = p->group_id;
+    request.unhurried = p->is_quick;
     struct tc_buf reply = {0};
     tc_err err = TC_ENOTLEADER;
     for (size_t i = 0; i < p->replica_count && p->index == 0; i++) {
@@ -175,6 +176,7 @@ void scrub__compare_vectors(struct scrub_run *p) {
     compare_copies(live.copy, live.count, &v);
     set_comparison_check(p, "vectors", v.equal, live.count);
     compare_copies(all.copy, all.count, &v);
+    p->majority_agrees = v.equal && 2 * live.count > p->replica_count;
     if (p->reference)
         set_comparison_check(p, "reference", v.equal, all.count);
     if (v.equal)

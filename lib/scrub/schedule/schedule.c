@@ -105,7 +105,8 @@ static bool is_old(const struct scrub_schedule *s, const struct record *r, uint6
 static enum urgency urgency_of(const struct scrub_schedule *s, struct record *r,
                                const struct scrub_subject *subject, uint64_t now_ms) {
     if (r->urgency == CHANGED || r->is_damaged || subject->is_suspect ||
-        (r->has_failed && !subject->delays_retry) || has_enough_backlog(s, r, subject))
+        (r->has_failed && !subject->delays_retry) ||
+        (!subject->ignores_writes && has_enough_backlog(s, r, subject)))
         return CHANGED;
     return r->urgency == ROUTINE || is_old(s, r, now_ms) ? ROUTINE : NOT_DUE;
 }

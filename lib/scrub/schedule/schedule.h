@@ -33,6 +33,7 @@ struct scrub_subject {
     uint64_t position; /* changes with every write; for a group, its last log index */
     uint64_t items;
     uint32_t written_percent; /* due when this much of it has been written; 0: after any write */
+    bool ignores_writes;      /* new writes alone do not make it due */
     bool is_suspect;          /* a node reports that its replica is damaged */
     bool delays_retry;        /* a check that did not run would fail again now */
 };

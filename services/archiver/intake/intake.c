@@ -82,10 +82,8 @@ void intake_free(struct intake *in) {
     free(in);
 }
 
-/* Only this process knows that an operator has declared a group's archive lost. */
 static bool may_forget(const struct intake_group *g) {
-    return g->idle_sweeps > (g->problem[0] ? PROBLEM_SWEEPS : 1) && g->pending.last == 0 &&
-           !g->archive_is_lost;
+    return g->idle_sweeps > (g->problem[0] ? PROBLEM_SWEEPS : 1) && g->pending.last == 0;
 }
 
 void intake__forget_idle(struct intake *in, uint64_t now_ms) {
@@ -231,8 +229,9 @@ void intake__record_problem(struct intake_group *g, const struct intake_offer *o
 static tc_err process_entries(struct intake *in, struct intake_group *g,
                               const struct intake_offer *o) {
     const struct archive_segment *s = &o->segment;
-    if (intake__replaces_lost(g, o))
-        return intake__start_replacement(in, g, o);
+    TC_TRY(intake__announce_replacement(in, g, o));
+    if (intake__follows_gap(in, g, o))
+        return intake__archive_segment(in, g, o);
     if (!intake__joins_parent(g, o)) {
         in->counters.holes_refused++;
         return TC_OK;
@@ -337,6 +336,7 @@ tc_err intake_finish_reply(struct intake *in, uint64_t group_id, uint32_t replic
     struct intake_group *g = NULL;
     struct intake_reply reply = {0};
     TC_TRY(intake__load_group(in, group_id, &g));
+    TC_TRY(intake__needs_snapshot(in, g, &reply.needs_snapshot));
     if (g->manifest.version == 0 || intake__archived_end(in, g, &reply.archived_chain) < last)
         return TC_ESTALE;
     fill_reply(in, g, replica_id, last, &reply);
@@ -363,6 +363,7 @@ static tc_err process_admitted(struct intake *in, const struct intake_offer *o,
     TC_TRY(intake__refresh(in, g, o));
     TC_TRY(intake__check_listing(in, g, o));
     in->counters.offers++;
+    in->expects_gaps |= intake__allows_gap(in, o);
     if (o->format_level > in->format_level)
         in->format_level = o->format_level;
     const uint64_t differed = in->counters.replicas_differ;
@@ -371,7 +372,8 @@ static tc_err process_admitted(struct intake *in, const struct intake_offer *o,
     TC_TRY(process_range(in, g, o));
     bool offers = o->segment.first != 0 && o->segment.entries.len > 0;
     struct intake_reply reply = {.waits = offers && g->pending.last != 0,
-                                 .archive_is_lost = intake__replaces_lost(g, o)};
+                                 .accepts_gap = intake__accepts_gap(in, g, o)};
+    TC_TRY(intake__needs_snapshot(in, g, &reply.needs_snapshot));
     if (g->manifest.version != 0 && !reply.waits) {
         fill_reply(in, g, o->replica_id, offers ? o->segment.last : 0, &reply);
     } else if (o->parent_group_id != 0 && !reply.waits) {

@@ -71,6 +71,7 @@ struct intake_offer {
     uint64_t known_archived; /* highest index that the replica knows is archived, or 0 */
     uint32_t format_level;   /* the cluster's format level, as known to the replica */
     bool awaited;            /* a caller waits for these entries, or for the log's current end */
+    bool allows_gap;         /* known_archived may include entries that a full log has dropped */
     bool guards_election;    /* a query for which other archivers' bundles are read first */
     enum objstore_encryption encryption; /* what the node's own encryption demands of the archive */
 };
@@ -93,7 +94,8 @@ struct intake_reply {
     /* The archive may be another cluster's, so its last index does not prove that the replica was
      * rolled back. */
     bool unproven;
-    bool archive_is_lost; /* the leader may start a new archive at any index */
+    bool accepts_gap;    /* the leader may continue the archive at any later index */
+    bool needs_snapshot; /* the group cannot be restored until it has a new snapshot */
 };
 
 #define INTAKE_COUNTERS(X)                                                                         \
@@ -126,8 +128,8 @@ struct intake_counters {
 
 /* The store is borrowed and must outlive the intake. */
 struct intake *intake_new(struct objstore *store, bool compress);
-/* Let a group start a new archive even though storage nodes know of an earlier archive that is
- * missing from the object store. This is for an operator who knows that the old archive is lost. */
+/* Let a group continue after a gap, even though storage nodes know of archived entries that are
+ * missing from the object store. This is for an operator who knows that those entries are lost. */
 void intake_reset_lost_archive(struct intake *in);
 /* Admit only offers from the cluster that owns the archive (identity.h), and do not modify the
  * archive before such an offer has arrived. Call this whenever the offers come from a running

@@ -4,6 +4,8 @@
  * timelines diverge. The objects remain in the store, but are no longer listed. */
 #include "archiver/intake/intake_private.h"
 
+#include "core/paxos/paxos.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,20 +56,25 @@ static tc_err truncate_segment(struct intake *in, struct intake_group *g,
     return err == TC_ENOTFOUND ? TC_ECORRUPT : err;
 }
 
-/* A trimmed log can be read only from a snapshot that contains the trimmed entries. */
-static bool is_readable_at(const struct archive_manifest *m, uint64_t index) {
-    if (m->cut_count == 0)
-        return true;
-    for (size_t i = 0; i < m->snapshot_count && m->snapshots[i].index <= index; i++)
-        if (m->snapshots[i].index >= m->cuts[m->cut_count - 1].last)
-            return true;
-    return false;
+/* If the log ends in a cut afterwards, the group needs a new snapshot, as after any gap. */
+static void rewind_cuts(struct archive_manifest *m, uint64_t index, uint64_t chain) {
+    while (m->cut_count > 0 && m->cuts[m->cut_count - 1].first > index)
+        m->cut_count--;
+    if (m->cut_count > 0 && m->cuts[m->cut_count - 1].last > index) {
+        m->cuts[m->cut_count - 1].last = index;
+        m->cuts[m->cut_count - 1].chain_after = chain;
+    }
+    if (index < m->base_index) { /* the archive began late */
+        m->base_index = index;
+        m->base_chain = chain;
+    }
 }
 
-static tc_err rewind_manifest(struct intake *in, struct intake_group *g, uint64_t index) {
+static tc_err rewind_manifest(struct intake *in, struct intake_group *g,
+                              const struct archive_segment *next) {
     struct archive_manifest *m = &g->manifest;
-    if (!is_readable_at(m, index))
-        return TC_ENOTFOUND;
+    const uint64_t index = next->first - 1;
+    rewind_cuts(m, index, next->chain_before);
     while (m->segment_count > 0 && m->segments[m->segment_count - 1].first > index)
         m->segment_count--;
     if (m->segment_count > 0 && m->segments[m->segment_count - 1].last > index)
@@ -77,14 +84,15 @@ static tc_err rewind_manifest(struct intake *in, struct intake_group *g, uint64_
     return archive_manifest_store(in->store, m);
 }
 
-static tc_err explain_if_trimmed(struct intake *in, const struct intake_offer *o, tc_err err) {
-    if (err == TC_ENOTFOUND)
-        (void)snprintf(in->why, sizeof in->why,
-                       "the recovered log of group %" PRIu64
-                       " cannot continue the archive at index %" PRIu64
-                       ", which was trimmed: if this persists, see docs/reference/known-issues.md",
-                       o->segment.group_id, o->segment.first);
-    return err;
+/* Return true if the offer ends in a later generation than the archive. This decides where the
+ * chain hashes have been trimmed. */
+static bool is_later_generation(const struct archive_manifest *m, const struct intake_offer *o) {
+    struct tc_slice rest = o->segment.entries;
+    uint64_t ballot = 0;
+    for (struct archive_entry e; archive_entry_next(&rest, &e);)
+        ballot = e.ballot;
+    const uint64_t archived = m->segment_count ? m->segments[m->segment_count - 1].last_ballot : 0;
+    return paxos_ballot_generation(ballot) > paxos_ballot_generation(archived);
 }
 
 tc_err intake__follow_fork(struct intake *in, struct intake_group *g,
@@ -93,15 +101,19 @@ tc_err intake__follow_fork(struct intake *in, struct intake_group *g,
     if (o->forced_index == 0 || g->manifest.version == 0)
         return TC_OK;
     TC_TRY(intake__compact_tail(in, g)); /* bundles cannot be rewound */
-    TC_TRY(explain_if_trimmed(in, o, check_diverged(in, g, o, &diverged)));
+    tc_err err = check_diverged(in, g, o, &diverged);
+    if (err == TC_ENOTFOUND)
+        diverged = is_later_generation(&g->manifest, o);
+    else
+        TC_TRY(err);
     if (!diverged)
         return TC_OK;
     memset(g->replicas, 0, sizeof g->replicas);   /* they verified the old timeline */
     archive_tails_forget(in->tails, g->group_id); /* the tail could continue the rewound log */
-    tc_err err = rewind_manifest(in, g, o->segment.first - 1);
+    err = rewind_manifest(in, g, &o->segment);
     if (err != TC_OK) {
         intake__drop_manifest(g);
-        return err == TC_EEXISTS ? TC_ESTALE : explain_if_trimmed(in, o, err);
+        return err == TC_EEXISTS ? TC_ESTALE : err;
     }
     g->known = o->segment.first - 1;
     in->counters.lines_given_up++;

@@ -7,10 +7,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* Return the last index that the store lists. For a child that has no archive yet, that is the end
- * of its parents' logs. */
-static uint64_t listed_end(const struct intake *in, const struct intake_group *g,
-                           const struct intake_offer *o) {
+uint64_t intake__listed_end(const struct intake *in, const struct intake_group *g,
+                            const struct intake_offer *o) {
     uint64_t chain = 0;
     if (g->manifest.version != 0)
         return intake__archived_end(in, g, &chain);
@@ -19,7 +17,7 @@ static uint64_t listed_end(const struct intake *in, const struct intake_group *g
 
 static void report_short_listing(struct intake *in, struct intake_group *g,
                                  const struct intake_offer *o) {
-    if (listed_end(in, g, o) >= g->known)
+    if (intake__listed_end(in, g, o) >= g->known)
         (void)snprintf(in->why, sizeof in->why,
                        "the object store is empty, but storage nodes know of archived entries, so "
                        "no archive is started for group %" PRIu64
@@ -37,7 +35,7 @@ static void report_short_listing(struct intake *in, struct intake_group *g,
                        "the object store lists an archive of group %" PRIu64 " up to index %" PRIu64
                        ", but storage nodes know that it was archived up to index %" PRIu64
                        ": check for missing objects",
-                       g->group_id, listed_end(in, g, o), g->known);
+                       g->group_id, intake__listed_end(in, g, o), g->known);
     (void)snprintf(g->problem, sizeof g->problem, "%s", in->why);
     in->counters.listings_refused++;
     intake__drop_manifest(g);
@@ -53,35 +51,17 @@ tc_err intake__check_listing(struct intake *in, struct intake_group *g,
                              const struct intake_offer *o) {
     if (o->known_archived > g->known)
         g->known = o->known_archived;
-    g->archive_is_lost |= in->begins_anew && g->manifest.version == 0;
-    if (g->archive_is_lost || (listed_end(in, g, o) >= g->known && !may_be_wrong_bucket(in, g)))
+    if (intake__listed_end(in, g, o) >= g->known && !may_be_wrong_bucket(in, g))
         return TC_OK;
     /* Another archiver may have extended the log, or the listing may have caught up. */
     TC_TRY(intake__reload(in, g));
     if (o->known_archived > g->known) /* the reload may have reset it */
         g->known = o->known_archived;
-    if (listed_end(in, g, o) >= g->known && !may_be_wrong_bucket(in, g))
+    if (intake__listed_end(in, g, o) >= g->known && !may_be_wrong_bucket(in, g))
         return TC_OK;
-    in->missed_archive |= listed_end(in, g, o) < g->known;
+    if (intake__allows_gap(in, o))
+        return TC_OK;
+    in->missed_archive |= intake__listed_end(in, g, o) < g->known;
     report_short_listing(in, g, o);
     return TC_EUNAVAILABLE;
-}
-
-bool intake__replaces_lost(const struct intake_group *g, const struct intake_offer *o) {
-    return g->archive_is_lost && g->manifest.version == 0 && o->known_archived != 0;
-}
-
-/* The new archive numbers its bundles from 1 again. A new timeline makes running daemons drop what
- * they remember of the old one. */
-tc_err intake__start_replacement(struct intake *in, struct intake_group *g,
-                                 const struct intake_offer *o) {
-    if (!in->began_timeline) {
-        TC_TRY(archive_timeline_begin(in->store, /* nonce= */ o->segment.chain_after));
-        bool changed = false; /* this process has cached nothing of the old archive */
-        TC_TRY(archive_timeline_check(in->store, &in->timeline, &changed));
-        in->began_timeline = true;
-    }
-    struct intake_offer first = *o;
-    first.parent_group_id = first.right_group_id = 0;
-    return intake__archive_segment(in, g, &first);
 }

@@ -31,7 +31,7 @@ struct intake_group {
     uint64_t known; /* highest index that a replica reported as archived */
     /* The generation of the manifest's last ballot, as of the most recent load. */
     uint64_t generation;
-    bool archive_is_lost; /* an operator has declared the old archive lost */
+    bool has_whole_ancestry; /* its parents can be rebuilt up to the start of its log */
     /* Entries pending for the next bundle; last is 0 if there are none. */
     struct archive_segment pending;
     struct tc_buf pending_entries;
@@ -54,6 +54,7 @@ struct intake {
     struct objstore *store;
     bool compress;
     bool begins_anew;
+    bool expects_gaps;     /* an admitted offer has allowed them */
     bool began_timeline;   /* for the replacement of a lost archive */
     uint32_t format_level; /* the highest that an admitted offer has reported */
     bool requires_owner;
@@ -157,13 +158,28 @@ void intake__note_rejection(const struct intake_group *g, const struct intake_of
  *   Errors   TC_EUNAVAILABLE  the store lists less; those of archive_manifest_load */
 TC_MUST_USE tc_err intake__check_listing(struct intake *in, struct intake_group *g,
                                          const struct intake_offer *o);
-/* Return true if the group had an archive that was declared lost, and has no new one yet. */
-bool intake__replaces_lost(const struct intake_group *g, const struct intake_offer *o);
-/* Store the offered entries as the start of the new archive. It has no ancestors, so it can be
- * restored only after the scrubber has added a snapshot from the replicas.
- *   Errors   those of intake__archive_segment and archive_timeline_begin */
-TC_MUST_USE tc_err intake__start_replacement(struct intake *in, struct intake_group *g,
-                                             const struct intake_offer *o);
+/* Return the last index that the store lists. For a child that has no archive yet, that is the end
+ * of its parents' logs. */
+uint64_t intake__listed_end(const struct intake *in, const struct intake_group *g,
+                            const struct intake_offer *o);
+
+/* ---- intake_gap.c */
+/* Return true if the archive may lack entries that the replica counts as archived. */
+bool intake__allows_gap(const struct intake *in, const struct intake_offer *o);
+/* Return true if it may, and does. */
+bool intake__accepts_gap(const struct intake *in, const struct intake_group *g,
+                         const struct intake_offer *o);
+/* Return true if the offered entries may be stored although earlier ones are missing. */
+bool intake__follows_gap(const struct intake *in, const struct intake_group *g,
+                         const struct intake_offer *o);
+/* Call this before an upload is stored.
+ *   Errors   those of archive_timeline_begin */
+TC_MUST_USE tc_err intake__announce_replacement(struct intake *in, const struct intake_group *g,
+                                                const struct intake_offer *o);
+/* Find out whether a gap in the log of the group or of an ancestor prevents the group's restore.
+ *   Errors   those of intake__load_group */
+TC_MUST_USE tc_err intake__needs_snapshot(struct intake *in, struct intake_group *g,
+                                          bool *ret_needs);
 
 /* ---- intake_compare.c */
 /* Read and verify one archived segment. ret_segment borrows from `object` and `scratch`.
@@ -202,9 +218,9 @@ bool intake__joins_parent(struct intake_group *g, const struct intake_offer *o);
 TC_MUST_USE tc_err intake__put_segment(struct intake *in, struct intake_group *g,
                                        const struct archive_segment *s,
                                        struct archive_segment_ref *ret_ref);
-/* Store the offered entries, which continue the archived log, as a new segment. Invalid entries are
- * counted and recorded as the group's problem, and are not an error.
- *   Errors   TC_ESTALE  another archiver won the race; the manifest will be reloaded */
+/* Store the offered entries, which continue the archived log or follow a gap, as a new segment.
+ * Invalid entries are counted and recorded as the group's problem, and are not an error. Errors
+ * TC_ESTALE  another archiver won the race; the manifest will be reloaded */
 TC_MUST_USE tc_err intake__archive_segment(struct intake *in, struct intake_group *g,
                                            const struct intake_offer *o);
 

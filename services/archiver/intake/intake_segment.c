@@ -55,11 +55,6 @@ tc_err intake__put_segment(struct intake *in, struct intake_group *g,
 }
 
 static void set_table_info(struct archive_manifest *m, const struct archive_segment *s) {
-    if (m->version == 0) {
-        m->group_id = s->group_id;
-        m->base_index = s->first - 1;
-        m->base_chain = s->chain_before;
-    }
     m->table_id = s->table_id;
     tc_buf_clear(&m->table);
     tc_buf_clear(&m->start);
@@ -69,7 +64,10 @@ static void set_table_info(struct archive_manifest *m, const struct archive_segm
     tc_buf_append_slice(&m->end, s->end);
 }
 
-static void note_parents(struct archive_manifest *m, const struct intake_offer *o) {
+static void begin_manifest(struct archive_manifest *m, const struct intake_offer *o) {
+    m->group_id = o->segment.group_id;
+    m->base_index = o->parent_group_id ? o->base_index : o->segment.first - 1;
+    m->base_chain = o->parent_group_id ? o->base_chain : o->segment.chain_before;
     m->parent_group_id = o->parent_group_id;
     if (o->right_group_id == 0)
         return;
@@ -140,7 +138,10 @@ tc_err intake__compact_tail(struct intake *in, struct intake_group *g) {
 static tc_err publish_segment(struct intake *in, struct intake_group *g,
                               const struct intake_offer *o, const struct archive_segment_ref *ref) {
     if (g->manifest.version == 0)
-        note_parents(&g->manifest, o);
+        begin_manifest(&g->manifest, o);
+    uint64_t chain = 0;
+    if (archive_manifest_last(&g->manifest, &chain) < ref->first - 1)
+        TC_TRY(archive_manifest_add_gap(&g->manifest, ref->first - 1, ref->chain_before));
     set_table_info(&g->manifest, &o->segment);
     TC_TRY(archive_manifest_add_segment(&g->manifest, ref));
     return store_manifest(in, g);

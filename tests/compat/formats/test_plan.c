@@ -61,7 +61,8 @@ static void test_restore_point(void **state) {
     struct archive_positions decoded;
     struct tc_buf object = {0};
     (void)state;
-    archive_positions_encode(&(struct archive_positions){at, 3}, /* compress= */ false, &object);
+    archive_positions_encode(&(struct archive_positions){.at = at, .count = 3},
+                             /* compress= */ false, &object);
     golden_same("archive/archive-positions-v1", tc_buf_slice(&object));
     OK(archive_positions_decode(tc_buf_slice(&object), &decoded));
     assert_int_equal(decoded.count, 3);

@@ -58,3 +58,31 @@ def test_trimmed_groups_and_children_of_a_split_are_backed_up_again(trimming):
         assert restored_keys(db, back_up(db, table), f"{table}-copy") == keys | {"later"}
     wait_for_restore_point(cluster.data / "archive")
     cluster.tercet("archive", "copy", f"dir:{cluster.data}/archive", f"dir:{cluster.data}/copy", "--data", cluster.data)
+
+
+def test_the_off_site_copy_takes_over_with_its_backups_while_a_node_is_down(trimming):
+    cluster, db, keys = trimming, trimming.client(), {str(n) for n in range(400)}
+    archive, copy = cluster.data / "archive", cluster.data / "copy"
+    write(db, make_table(db, "things"), ["early"])
+    old_backup = back_up(db, "things")
+    wait_for("the backup's plan", 30, lambda: any(archive.glob("backups/*")))
+    wait_for_restore_point(archive)
+    cluster.tercet("archive", "copy", f"dir:{archive}", f"dir:{copy}", "--data", cluster.data)
+    write(db, "things", keys)
+    wait_for("the log is trimmed", 90, lambda: all(r["base"] > 200 for _, r in cluster.replicas("things")))
+
+    cluster.kill("storage-c", "archiver-a", "scrubber-a", "backup-a")
+    shutil.rmtree(archive)
+    shutil.move(copy, archive)
+    write(db, "things", ["later"])
+    cluster.one("start", "archiver-a")
+    cluster.wait_until_listening("archiver-a")
+    wait_for("the archiver to reject the copy", 60, lambda: "names a copy" in why_not_ready(cluster, "archiver-a"))
+    restart_archiver(cluster, resets=True)
+    cluster.expect_alerts("TercetArchiveGap")
+    for node in ("scrubber-a", "backup-a"):
+        cluster.one("start", node)
+    wait_for_restore_point(archive)
+    assert any(archive.glob("groups/*/snapshot/*/index")), "the restore point waits for a snapshot"
+    assert restored_keys(db, old_backup, "old") == {"early"}
+    assert restored_keys(db, back_up(db, "things"), "new") == keys | {"early", "later"}

@@ -47,6 +47,7 @@ class Store:
         self.used_without_owner: set[str] = set()  # the keys and prefixes of requests that named no expected owner
         self.honors_if_match = True
         self.requests = 0
+        self.served: list[tuple[str, str]] = []  # the initial of each request's kind (L for a listing), and its key or prefix
         self.lock = threading.Lock()
         self.ports: list[int] = []
 
@@ -89,9 +90,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         store = self.server.store
         bucket, _, self.key = urllib.parse.unquote(path).lstrip("/").partition("/")
         self.query = dict(urllib.parse.parse_qsl(query))
+        kind = {"PUT": "P", "DELETE": "D", "HEAD": "H"}.get(self.command, "G" if self.key else "L")
         with store.lock:
             store.requests += 1
-        kind = {"PUT": "P", "DELETE": "D", "HEAD": "H"}.get(self.command, "G" if self.key else "L")
+            store.served.append((kind, self.key or self.query.get("prefix", "")))
         fault = store.plan.choose(kind) if self.server.server_port == store.ports[0] else ""
         if fault and self.misbehave(fault):
             return

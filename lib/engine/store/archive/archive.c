@@ -5,6 +5,8 @@
 #include "base/minmax.h"
 #include "base/probe.h"
 #include "engine/store/archive/fork_point.h"
+#include "engine/store/archive/gap.h"
+#include "engine/store/archive/idle.h"
 #include "engine/store/archive/offer.h"
 #include "engine/store/archive/restore.h"
 #include "engine/store/cluster/directory.h"
@@ -25,6 +27,7 @@ enum {
     QUERY_RETRY_MS = 1000,
     QUERY_PAUSE_MS = 5000,    /* interval between a follower's queries */
     QUERY_BUNDLED_MS = 30000, /* the same with bundles, which grow the archive every few seconds */
+    QUERY_GAP_MS = 3000,      /* for any replica, while a gap may hold back the restore point */
     QUERY_SPREAD_S = 64,      /* spreads the rare queries of many groups */
     QUERY_IDLE_MS = 600000,   /* the interval when there was nothing to verify */
     LEADS_MAX = 64,
@@ -62,13 +65,17 @@ static uint64_t offer_age_ns(const struct replica *r) {
 /* Return true if the unarchived entries are old or large enough, or are needed urgently. */
 static bool segment_due(struct replica *r, uint64_t now_ns) {
     const struct store_options *o = &r->store->options;
+    if (r->archive.gap.is_open)
+        return true;
     if (r->archive.archived >= r->archive.urgent_index && only_lead_entries_pending(r)) {
         r->archive.since_ns = 0;
         return false;
     }
     if (r->archive.since_ns == 0)
         r->archive.since_ns = now_ns;
-    if (now_ns >= r->archive.since_ns + offer_age_ns(r) || store__offer_is_awaited(r))
+    const bool is_old = now_ns >= r->archive.since_ns + offer_age_ns(r) &&
+                        !store__idle_defers(r->store, r->archive.since_ns, now_ns);
+    if (is_old || store__offer_is_awaited(r))
         return true;
     uint64_t bytes = 0;
     for (uint64_t at = r->archive.archived + 1; at <= r->group.committed; at++) {
@@ -84,8 +91,9 @@ static bool segment_due(struct replica *r, uint64_t now_ns) {
  * otherwise. */
 static bool query_due(struct replica *r, uint64_t now_ns) {
     uint64_t soon_ms = store__offer_has_bundles(r) ? QUERY_BUNDLED_MS : QUERY_PAUSE_MS;
-    uint64_t soon_ns = now_ns + soon_ms * STORE_MS_NS;
-    if (r->status.archived > r->archive.archived && r->archive.query_ns > soon_ns)
+    const bool suspects_gap = store__gap_is_suspected(r, now_ns);
+    uint64_t soon_ns = now_ns + (suspects_gap ? QUERY_GAP_MS : soon_ms) * STORE_MS_NS;
+    if ((suspects_gap || r->status.archived > r->archive.archived) && r->archive.query_ns > soon_ns)
         r->archive.query_ns = soon_ns;
     return !r->archive.end_known || now_ns >= r->archive.query_ns;
 }
@@ -104,8 +112,11 @@ static bool build_next_offer(struct replica *r, uint64_t now_ns, struct tc_buf *
         return false;
     if (r->archive.end_known && r->archive.verify_first && store__offer_pack_verify(r, out))
         return true;
-    if (r->archive.end_known && leads)
-        return segment_due(r, now_ns) && store__offer_pack_entries(r, out);
+    if (r->archive.end_known && leads && segment_due(r, now_ns) &&
+        store__offer_pack_entries(r, out))
+        return true;
+    if (r->archive.end_known && leads && !store__gap_is_suspected(r, now_ns))
+        return false;
     if (!query_due(r, now_ns))
         return false;
     r->archive.query_ns = now_ns + (uint64_t)QUERY_PAUSE_MS * STORE_MS_NS;
@@ -116,7 +127,8 @@ static bool build_next_offer(struct replica *r, uint64_t now_ns, struct tc_buf *
 /* Track one unarchived entry and when it was committed. Once it is archived, the latest entry
  * takes its place. The reported lag is thus always the age of an entry that is still waiting. */
 static void update_archive_lag(struct replica *r, uint64_t now_ns) {
-    bool waits = store__group_leads(r) && !only_lead_entries_pending(r);
+    bool waits = store__group_leads(r) && !only_lead_entries_pending(r) &&
+                 !store__idle_defers(r->store, r->archive.since_ns, now_ns);
     if (!waits)
         r->archive.late_ns = 0;
     else if (r->archive.late_ns == 0 || r->archive.archived >= r->archive.late_index) {
@@ -239,9 +251,10 @@ static void process_response(struct replica *r, const Tercet__Pb__SegmentReply *
     }
     store__rollback_archive_end(r, reply);
     store__hold_archiver_responded(r, now_ns);
-    if (reply->archive_is_lost) {
-        TC_PROBE("store: a lost archive is replaced");
-        r->archive.archived = r->status.archived; /* earlier entries may be trimmed at any time */
+    store__gap_note_response(r, reply);
+    if (reply->accepts_gap && reply->archived < r->status.base.index) {
+        TC_PROBE("store: the archive continues after a gap");
+        r->archive.archived = store__gap_end(r);
         r->archive.end_known = true;
         note_problem(r, reply, /* same= */ true);
         return;

@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "base/mutant.h"
 #include "core/paxos/archive_end.h"
+#include "engine/store/archive/gap.h"
 #include "engine/store/archive/restore.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/cluster/keys.h"
@@ -37,6 +38,7 @@ static void fill_common(const struct replica *r, Tercet__Pb__SegmentOffer *o) {
      * proves nothing either, because it is in the parents' archive. */
     bool known = r->store->options.archive_required && r->status.archived > r->desc->base_index;
     o->known_archived = known ? r->status.archived : 0;
+    o->allows_gap = store__gap_is_allowed(r->store);
     o->parent_group_id = r->desc->parent_group_id;
     if (o->parent_group_id) {
         o->base_index = r->desc->base_index;

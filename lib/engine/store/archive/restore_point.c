@@ -4,6 +4,7 @@
 #include "core/paxos/ballot.h"
 #include "engine/archive/positions.h"
 #include "engine/store/archive/archive.h"
+#include "engine/store/archive/gap.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
@@ -49,6 +50,8 @@ static uint64_t first_waiting(const struct replica *r) {
 }
 
 static uint64_t replica_restore_point_ms(struct replica *r, uint64_t now_ms) {
+    if (store__gap_is_suspected(r, store__now_ns(r->store)))
+        return ARCHIVE_HELD_MS;
     uint64_t first = first_waiting(r);
     if (first == 0 || first != r->archive.pending_index) {
         const struct paxos_entry *e = first ? paxos_entry_at(r->paxos, first) : NULL;

@@ -5,6 +5,15 @@
 #include "base/list.h"
 #include "core/paxos/paxos.h"
 
+/* See gap.h. */
+struct replica_gap {
+    uint64_t seen_index; /* status.archived, when it was last looked at */
+    uint64_t stalled_ns; /* since then, committed entries have waited behind that index; 0: none */
+    bool is_confirmed;   /* the archiver has responded since entries could last have been dropped */
+    bool is_open;        /* the archive ends before entries that count as archived */
+    bool needs_snapshot; /* the archive has continued after a gap */
+};
+
 struct replica_archive {
     struct tc_list link; /* in store_archive.offers */
     uint64_t archived;   /* last archived index, as reported by the archiver or the leader */
@@ -30,12 +39,16 @@ struct replica_archive {
     uint32_t rejected_pages;    /* consecutive fetched pages that Paxos rejected */
     struct paxos_mark rejected; /* the archive's end, if this leader's log does not contain it */
     bool forks;                 /* the next entries replace an abandoned timeline */
-    char problem[192];          /* for operators; empty if there is none */
+    uint64_t unhurried_index;   /* a scrub marker for whose archiving nobody waits */
+    struct replica_gap gap;
+    char problem[192];                     /* for operators; empty if there is none */
     struct store_lost_quorum *lost_quorum; /* NULL unless an operator has started a recovery */
 };
 
 struct store_archive {
-    struct tc_list offers; /* replicas that may have something for the archiver */
+    struct tc_list offers;  /* replicas that may have something for the archiver */
+    uint64_t idle_since_ns; /* see idle.h; 0: a write that is not routine has just been applied */
+    uint64_t idle_until_ns; /* a scrubber's word that the cluster is idle holds until then */
 };
 
 #endif

@@ -1,5 +1,6 @@
 /* Routes the events of the lower layers (runtime/hooks.h) to the higher ones. */
 #include "engine/store/archive/archive.h"
+#include "engine/store/archive/idle.h"
 #include "engine/store/archive/restore.h"
 #include "engine/store/global/row.h"
 #include "engine/store/global/sweep.h"
@@ -111,6 +112,7 @@ static void on_write_applied(struct replica *r, const struct entry_write *w, uin
     if (r->tails.news_index != 0)
         store__tails_written(r, w, index);
     store__changes_written(r, w, index);
+    store__idle_note_write(r, w);
 }
 
 static void on_apply_finished(struct replica *r) {
@@ -122,7 +124,8 @@ static tc_err apply_scrub(struct replica *r, const struct paxos_entry *e, struct
     uint64_t hlc_ns = 0;
     TC_TRY(entry_scrub_decode(body, &hlc_ns));
     TC_TRY(store__scrub_remember(r, e));
-    r->archive.urgent_index = e->index;
+    if (e->index != r->archive.unhurried_index)
+        r->archive.urgent_index = e->index;
     return TC_OK;
 }
 

@@ -15,6 +15,7 @@
 #include "engine/store/runtime/wire.h"
 #include "engine/store/snapshot/learner.h"
 #include "engine/store/snapshot/snapshot.h"
+#include "engine/system/system.h"
 
 enum {
     EARLY_BYTES_MAX = 16 << 10,  /* per replica */
@@ -99,16 +100,20 @@ static void learn_sender(const struct store *s, struct replica *r,
 }
 
 /* A leader serves reads only after it has committed its LEAD entry, and with it the undecided
- * writes of earlier terms. Entries other than writes are rare and small. */
-static bool may_use_reserve(const struct paxos_msg *msg, const struct paxos_entry *e) {
-    return e->type != PAXOS_WRITE || (e->ballot < msg->ballot && e->index > msg->commit);
+ * writes of earlier terms. Entries other than writes are rare and small. Tables are deleted by
+ * writes of the system group. */
+static bool may_use_reserve(const struct replica *r, const struct paxos_msg *msg,
+                            const struct paxos_entry *e) {
+    return e->type != PAXOS_WRITE || r->group_id == SYSTEM_GID ||
+           (e->ballot < msg->ballot && e->index > msg->commit);
 }
 
 /* The entries must fit in the next batch, and leave half a segment for state records. */
-static bool fits_reserve(const struct store *s, const struct paxos_msg *msg) {
+static bool fits_reserve(const struct replica *r, const struct paxos_msg *msg) {
+    const struct store *s = r->store;
     uint64_t bytes = store__log_bytes_coming(s);
     for (size_t i = 0; i < msg->entry_count; i++) {
-        if (!may_use_reserve(msg, &msg->entries[i]))
+        if (!may_use_reserve(r, msg, &msg->entries[i]))
             return false;
         bytes += RECORD_OVERHEAD_BYTES + msg->entries[i].body_len;
     }
@@ -119,8 +124,9 @@ static bool fits_reserve(const struct store *s, const struct paxos_msg *msg) {
 /* A message without room is dropped and will be resent. The repair of a damaged entry may use
  * all of the log's reserve, one at a time, because that entry pins its segment until it is
  * repaired. It leaves room for a state record. */
-static bool has_room(const struct store *s, const struct paxos_msg *msg) {
-    if (msg->entry_count == 0 || store__log_has_room(s) || fits_reserve(s, msg))
+static bool has_room(const struct replica *r, const struct paxos_msg *msg) {
+    const struct store *s = r->store;
+    if (msg->entry_count == 0 || store__log_has_room(s) || fits_reserve(r, msg))
         return true;
     uint64_t bytes = WAL_STATE_BYTES_MAX;
     for (size_t i = 0; i < msg->entry_count; i++)
@@ -141,7 +147,7 @@ static void deliver_message(struct replica *r, const struct paxos_msg *msg) {
 /* Deliver and release the message that has just been decoded. Return false if it was dropped. */
 static bool deliver_decoded(struct replica *r) {
     const struct store *s = r->store;
-    const bool fits = has_room(s, &s->group.wire_in->msg);
+    const bool fits = has_room(r, &s->group.wire_in->msg);
     if (fits)
         deliver_message(r, &s->group.wire_in->msg);
     store__wire_in_deinit(s->group.wire_in);

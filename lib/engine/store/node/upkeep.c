@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "base/mutant.h"
 #include "base/period.h"
+#include "engine/store/archive/gap.h"
 #include "engine/store/global/row.h"
 #include "engine/store/global/sweep.h"
 #include "engine/store/group/group.h"
@@ -97,6 +98,7 @@ void store__upkeep_replica(struct replica *r, uint64_t now_ns) {
     store__checkpoint_maybe(r, now_ns);
     store__checkpoint_report(r);
     assume_archived(r);
+    store__gap_tick(r, now_ns);
     store__log_trimmed(r);
     trim_log(r);
     store__heal_tick(r, now_ns);

@@ -4,6 +4,8 @@
 #include "base/assert.h"
 #include "core/index/index.h"
 #include "engine/store/archive/archive.h"
+#include "engine/store/archive/gap.h"
+#include "engine/store/archive/idle.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/cluster/keys.h"
 #include "engine/store/group/group.h"
@@ -114,6 +116,8 @@ static void fill_state(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
                  : r->status.role == PAXOS_CANDIDATE ? TERCET__PB__REPLICA_ROLE__REPLICA_CANDIDATE
                                                      : TERCET__PB__REPLICA_ROLE__REPLICA_FOLLOWER;
     info->archive_waits = store__archive_waits(r);
+    info->archive_needs_snapshot = store__gap_exists(r) && r->archive.end_known;
+    info->is_canary = store__idle_is_canary(r);
     info->capturing = store__period_may_be_open(r);
     info->last = r->status.last.index;
     info->commit = r->status.commit;
@@ -255,7 +259,7 @@ static void pack_replica(struct replica *r, bool tells_keys, struct tc_buf *out)
 static bool is_idle(const struct replica *r) {
     return tc_list_empty(&r->schedule.active_link) && r->state == REPLICA_OK &&
            r->group.seal == NULL && r->index.outbox == NULL && r->jobs_out == 0 &&
-           !store__archive_waits(r);
+           !store__archive_waits(r) && !store__gap_exists(r);
 }
 
 /* Few groups change between two requests, so the packed info of idle ones is cached. */
@@ -345,6 +349,7 @@ void store_node_info_request(struct store *s, const Tercet__Pb__NodeInfoRequest 
     uint64_t known = req->known_digest;
     fill_node(s, &reply);
     if (req->archived) {
+        reply.idle_ms = store__idle_query(s, req->cluster_is_idle);
         store__archive_append_report(s, &reply, out);
         return;
     }

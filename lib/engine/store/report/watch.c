@@ -1,4 +1,5 @@
 /* Counts the groups without a leader. Every replica takes part, so no leader is needed. */
+#include "engine/store/archive/gap.h"
 #include "engine/store/group/group.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/schedule/schedule.h"
@@ -67,11 +68,12 @@ void store_watch(struct store *s, struct store_watch *w) {
         return;
     s->report.watched_ns = now_ns;
     w->leaderless = w->leaderless_ms = 0;
-    w->rolled_back = w->diverged = w->behind_archive = 0;
+    w->rolled_back = w->diverged = w->behind_archive = w->archive_gaps = 0;
     for (size_t i = 0; i < s->replica_count; i++) {
         watch_leader(s->replicas[i], now_ns, w);
         watch_term(s->replicas[i], w);
         store__rollback_watch(s->replicas[i], w);
+        w->archive_gaps += store__gap_exists(s->replicas[i]);
     }
 }
 

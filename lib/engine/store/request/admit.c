@@ -134,7 +134,8 @@ tc_err store__admit_room(struct replica *r, bool deletes) {
     TC_TRY(store__disk_admit_write(s, deletes || system));
     if (r->data.schema_unknown)
         return TC_EUNAVAILABLE;
-    if (store__admit_log_is_full(s, /* more_segments= */ 0)) {
+    const bool fits_reserve = wal_space(s->wal).free_bytes > s->options.segment_bytes;
+    if (store__admit_log_is_full(s, /* more_segments= */ 0) && !(system && fits_reserve)) {
         s->counters.refused_full++;
         return TC_EFULL;
     }

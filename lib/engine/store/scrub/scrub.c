@@ -93,7 +93,7 @@ static tc_err propose_marker(struct replica *r, uint64_t *ret_index) {
     return err;
 }
 
-void store_scrub_mark(struct store *s, uint64_t token, uint64_t group_id) {
+void store_scrub_mark(struct store *s, uint64_t token, uint64_t group_id, bool unhurried) {
     struct replica *r = store__find(s, group_id);
     if (r == NULL || r->data.waits.count >= STORE_WAITING_COUNT_MAX) {
         store__reply(s, token, r ? TC_EBUSY : TC_ENOTFOUND, NULL);
@@ -101,6 +101,7 @@ void store_scrub_mark(struct store *s, uint64_t token, uint64_t group_id) {
     }
     uint64_t index = 0;
     tc_err err = propose_marker(r, &index);
+    r->archive.unhurried_index = unhurried ? index : 0;
     if (err == TC_OK)
         store__defer_scrub_response(r, token, index);
     else

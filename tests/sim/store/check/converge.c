@@ -62,7 +62,7 @@ static void request_marker(struct world *w, const struct world_group *g, struct 
             continue;
         c->token = ((uint64_t)1 << 63) | w->now_ns << 5 | (uint64_t)(g - w->groups);
         world_node_set_clock(n);
-        store_scrub_mark(n->store, c->token, g->group_id);
+        store_scrub_mark(n->store, c->token, g->group_id, /* unhurried= */ false);
         world_node_pump(n);
         return;
     }

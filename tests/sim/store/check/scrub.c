@@ -23,7 +23,7 @@ static void request_marker(struct world *w, uint32_t group, struct world_scrub *
     s->asked_ns = w->now_ns;
     tc_buf_clear(&s->vector);
     world_node_set_clock(n);
-    store_scrub_mark(n->store, s->token, g->group_id);
+    store_scrub_mark(n->store, s->token, g->group_id, /* unhurried= */ false);
     world_node_pump(n);
 }
 

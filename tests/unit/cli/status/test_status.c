@@ -57,6 +57,8 @@ static const struct fault {
     {"TercetDiskNoLeaders", "storage", "tercet_storage_disk_fill 2"},
     {"TercetDiskNoWrites", "storage", "tercet_storage_disk_fill 3"},
     {"TercetLogFull", "storage", "tercet_storage_refused_full_total 1"},
+    {"TercetArchiveGap", "storage", "tercet_storage_replicas_with_archive_gap 1"},
+    {"TercetArchiveSkipped", "storage", "tercet_storage_unarchived_dropped_total 1"},
     {"TercetDiskSlow", "storage", "tercet_storage_disk_slow 1"},
     {"TercetDiskHangs", "storage", "tercet_storage_disk_write_outstanding_ms 5001"},
     {"TercetDiskFailed", "storage", "tercet_storage_disk_errors_day 1"},

@@ -13,8 +13,10 @@ enum {
 };
 
 /* Offer one entry of a new timeline after index `at`. */
-static tc_err fork_at(struct world *w, uint64_t at, struct intake_reply *ret) {
-    struct paxos_entry e = {.index = at + 1, .ballot = UINT64_C(1) << 40, .type = 1};
+static tc_err offer_fork(struct world *w, uint64_t at, uint64_t generation,
+                         struct intake_reply *ret) {
+    const uint64_t ballot = paxos_ballot(generation << PAXOS_GENERATION_ROUND_BITS | 1 << 16, 0);
+    struct paxos_entry e = {.index = at + 1, .ballot = ballot, .type = 1};
     struct tc_buf entries = {0};
     uint64_t before = w->logs[GROUP].chain[at];
     e.body_crc = tc_crc32c(0, "", 0);
@@ -40,8 +42,14 @@ static tc_err fork_at(struct world *w, uint64_t at, struct intake_reply *ret) {
     tc_err err = intake_handle_offer(w->in[0], &o, ret);
     if (err == TC_OK)
         assert_string_equal(ret->problem, "");
-    assert_true(err != TC_OK || (ret->archived == at + 1 && ret->archived_chain == e.chain));
     tc_buf_deinit(&entries);
+    TC_TRY(err);
+    return ret->archived == at + 1 && ret->archived_chain == e.chain ? TC_OK : TC_ECONFLICT;
+}
+
+static tc_err fork_at(struct world *w, uint64_t at, struct intake_reply *ret) {
+    const tc_err err = offer_fork(w, at, /* generation= */ 0, ret);
+    assert_int_not_equal(err, TC_ECONFLICT);
     return err;
 }
 
@@ -92,11 +100,16 @@ void test_fork_of_a_trimmed_log(void **state) {
     OK(archive_manifest_store(w->honest, &m));
     archive_manifest_deinit(&m);
     world_restart(w, 0);
-    for (uint64_t at = 49; at < 60; at++) {
-        assert_int_equal(fork_at(w, at, &reply), TC_ENOTFOUND);
-        assert_non_null(strstr(intake_error_text(w->in[0], TC_ENOTFOUND), "trimmed"));
-    }
     OK(fork_at(w, 60, &reply));
+    assert_false(reply.needs_snapshot);
+    OK(fork_at(w, 55, &reply));
+    assert_true(reply.needs_snapshot);
+    assert_int_equal(offer_fork(w, 40, /* generation= */ 0, &reply), TC_ECONFLICT);
+    OK(offer_fork(w, 40, /* generation= */ 1, &reply));
+    assert_true(reply.needs_snapshot);
+    OK(archive_manifest_load(w->honest, GROUP, &m));
+    assert_int_equal(archive_manifest_last_missing(&m), 40);
+    archive_manifest_deinit(&m);
     world_free(w);
 }
 

@@ -420,7 +420,7 @@ static void equal_replicas_have_equal_scrub_checksums(void **state) {
     for (int i = 0; i < 40; i++)
         cluster_put(&c, i, "value");
     uint64_t token = ++c.next_token, sums[NODES][512];
-    store_scrub_mark(c.nodes[cluster_leader(&c)].store, token, GID);
+    store_scrub_mark(c.nodes[cluster_leader(&c)].store, token, GID, /* unhurried= */ false);
     const struct reply *r = cluster_wait(&c, token);
     assert_int_equal(r->err, TC_OK);
     Tercet__Pb__ScrubMarkReply *mark =

@@ -165,7 +165,7 @@ static void a_log_whose_time_falls_is_applied_and_reported(void **state) {
 
 static tc_err scrub_mark(struct cluster *c, int n, uint64_t group_id) {
     uint64_t token = ++c->next_token;
-    store_scrub_mark(c->nodes[n].store, token, group_id);
+    store_scrub_mark(c->nodes[n].store, token, group_id, /* unhurried= */ false);
     return cluster_wait(c, token)->err;
 }
 

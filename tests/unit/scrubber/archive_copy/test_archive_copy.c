@@ -70,7 +70,8 @@ static void add_round(void) {
         at[i] = (struct archive_position){.group_id = i + 1, .index = rounds};
         add_entry(i + 1, rounds);
     }
-    OK(restore_points_put(source.store, /* ms= */ rounds, &(struct archive_positions){at, GROUPS},
+    OK(restore_points_put(source.store, /* ms= */ rounds,
+                          &(struct archive_positions){.at = at, .count = GROUPS},
                           &(struct restore_points_stored){0}));
 }
 

@@ -18,7 +18,7 @@
 
 static void test_nodes(void **state) {
     (void)state;
-    struct restore_points_node n[] = {{"a", 700}, {"b", 500}, {"c", 600}, {"a", 650}};
+    struct restore_points_node n[] = {{"a", 700, 0}, {"b", 500, 0}, {"c", 600, 0}, {"a", 650, 0}};
     assert_int_equal(restore_points_compute(n, 0), 0);
     assert_int_equal(restore_points_compute(n, 4),
                      500); /* the oldest time of all responding nodes */
@@ -37,7 +37,7 @@ static void test_nodes(void **state) {
 
 static void test_unknown_zones(void **state) {
     (void)state;
-    struct restore_points_node n[] = {{"a", 700}, {"b", 500}, {"", 0}, {"", 0}};
+    struct restore_points_node n[] = {{"a", 700, 0}, {"b", 500, 0}, {"", 0, 0}, {"", 0, 0}};
     assert_int_equal(restore_points_compute(n, 3), 500);
     assert_int_equal(restore_points_compute(n, 4), 0); /* they may be in two other zones */
     assert_int_equal(restore_points_compute(n, 2), 500);
@@ -134,10 +134,23 @@ static void test_reached_positions(void **state) {
     assert_true(reaches_index_20_of_generation_1(2, 10));  /* rewound by a restore */
 }
 
+static void test_idle(void **state) {
+    const uint64_t now_ms = 9000000, period_ms = ARCHIVE_IDLE_MS;
+    struct restore_points_node n[] = {{"a", 1, 5 * period_ms}, {"b", 1, period_ms}};
+    (void)state;
+    assert_true(restore_points_is_idle(n, 2, now_ms - 5000, now_ms));
+    assert_false(
+        restore_points_is_idle(n, 2, now_ms - period_ms, now_ms)); /* it may lack a write */
+    assert_true(restore_points_is_idle(n, 1, now_ms - period_ms, now_ms));
+    assert_false(restore_points_is_idle(n, 1, now_ms - 2 * period_ms, now_ms)); /* an outage */
+    n[1].idle_ms--;
+    assert_false(restore_points_is_idle(n, 2, now_ms, now_ms));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_nodes), cmocka_unit_test(test_unknown_zones),
-        cmocka_unit_test(test_objects), cmocka_unit_test(test_positions),
-        cmocka_unit_test(test_reached_positions)};
+        cmocka_unit_test(test_nodes),     cmocka_unit_test(test_unknown_zones),
+        cmocka_unit_test(test_idle),      cmocka_unit_test(test_objects),
+        cmocka_unit_test(test_positions), cmocka_unit_test(test_reached_positions)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
