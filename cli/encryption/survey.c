@@ -1,6 +1,7 @@
 #include "survey.h"
 
 #include "base/assert.h"
+#include "cli/common/archive_url.h"
 #include "cli/common/files.h"
 #include "cli/common/printable.h"
 #include "engine/archive/identity.h"
@@ -11,14 +12,9 @@
 
 /* ---- the daemons */
 
-static bool uses_archive(const char *role) {
-    return strcmp(role, "archiver") == 0 || strcmp(role, "scrubber") == 0 ||
-           strcmp(role, "backup") == 0 || strcmp(role, "streams") == 0;
-}
-
 static bool uses_root_key(const char *role) {
-    return uses_archive(role) || strcmp(role, "storage") == 0 || strcmp(role, "router") == 0 ||
-           strcmp(role, "trigger") == 0;
+    return archive_is_used_by(role) || strcmp(role, "storage") == 0 ||
+           strcmp(role, "router") == 0 || strcmp(role, "trigger") == 0;
 }
 
 /* Return why the daemon could not follow a change, or NULL. */
@@ -44,7 +40,7 @@ bool survey_check_daemons(const struct survey *s, bool archive_is_offline) {
     for (size_t i = 0; i < s->daemons.daemon_count; i++) {
         const struct status_daemon *d = &s->daemons.daemons[i];
         const char *obstacle = uses_root_key(d->role) ? find_obstacle(d, s->root) : NULL;
-        if (archive_is_offline && uses_archive(d->role))
+        if (archive_is_offline && archive_is_used_by(d->role))
             obstacle = d->report ? "is running; stop it for --archive-offline" : NULL;
         if (obstacle)
             printable_fprintf(stderr, "tercet encryption: %s %s\n", d->node, obstacle);
@@ -54,18 +50,6 @@ bool survey_check_daemons(const struct survey *s, bool archive_is_offline) {
 }
 
 /* ---- the archive */
-
-/* Return "" if the cluster has no archive, and NULL if that is unknown. */
-static const char *find_archive_url(const struct status *daemons) {
-    bool is_known = daemons->is_complete;
-    for (size_t i = 0; i < daemons->daemon_count; i++) {
-        const struct status_daemon *d = &daemons->daemons[i];
-        if (d->report && d->report->archive[0])
-            return d->report->archive;
-        is_known = is_known && (d->report || !uses_archive(d->role));
-    }
-    return is_known ? "" : NULL;
-}
 
 /* Return why the archive cannot be opened, or NULL. Opening would create a missing directory. */
 static const char *open_archive(struct survey *s, const char *url) {
@@ -157,7 +141,7 @@ bool survey_refresh(struct survey *s) {
 bool survey_open(struct survey *s) {
     if (!status_gather(s->cluster, &s->daemons))
         return false;
-    const char *url = s->archive_url ? s->archive_url : find_archive_url(&s->daemons);
+    const char *url = s->archive_url ? s->archive_url : archive_find_url(&s->daemons);
     s->state.has_archive = url == NULL || url[0];
     if (s->state.has_archive)
         set_archive_problem(s, open_archive(s, url));

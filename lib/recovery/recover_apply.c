@@ -146,8 +146,10 @@ bool recover_apply(struct recovery *r, bool *ret_complete) {
         report_failures(r);
         return false;
     }
-    if (done == first)
+    if (done == first) {
+        recover_report_jobs(r->cluster, &r->groups, r->options.reporter);
         done += recover_range(r, first, possible);
+    }
     report_failures(r);
     *ret_complete = done == r->plan.count && ids_are_safe;
     return recover_children(r);

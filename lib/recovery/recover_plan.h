@@ -83,6 +83,10 @@ uint64_t recover_skip_ids(struct cluster *c, const struct groups *g,
 bool recover_refill(struct cluster *c, const struct groups *g, const struct recover_plan *plan,
                     const struct recovery_reporter *reporter, size_t *ret_count);
 
+/* Report the backups, exports and restores that have yet to read their tables. */
+void recover_report_jobs(struct cluster *c, const struct groups *g,
+                         const struct recovery_reporter *reporter);
+
 /* ---- recover_call.c */
 
 /* Request the state of the group's replica on that node. Unless `apply` is NULL, also make the

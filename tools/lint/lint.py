@@ -36,7 +36,7 @@ LAYERS = {
     "restore": ["scrub", "engine", "objstore", "env", "core", "base", "proto"],
     "availability": ["daemon", "rpc", "engine", "objstore", "base", "proto"],
     "apiclient": ["sigv4", "env", "core", "base"],
-    "admin": ["catalog", "emit", "daemon", "rpc", "engine", "env", "core", "base", "proto"],
+    "admin": ["scrub", "catalog", "emit", "daemon", "rpc", "engine", "env", "core", "base", "proto"],
     "status": ["admin", "catalog", "schema", "daemon", "rpc", "engine", "env", "core", "crypto", "base", "proto"],
     "recovery": ["admin", "restore", "scrub", "schema", "daemon", "rpc", "engine", "objstore", "env", "core", "base",
                  "identity", "crypto", "proto"],

@@ -2,8 +2,8 @@
  *
  * A checkpoint is taken only when no put is in flight, so its position, counts and output files
  * describe exactly the same records. */
+#include "admin/writer/writer.h"
 #include "backup/bulk/condition.h"
-#include "backup/bulk/writer.h"
 #include "backup/jobs/bulk_private.h"
 #include "base/assert.h"
 #include "base/hash.h"

@@ -1,4 +1,4 @@
-#include "backup/bulk/leaders.h"
+#include "admin/writer/leaders.h"
 
 #include "core/key/key.h"
 #include "proto/bytes.h"

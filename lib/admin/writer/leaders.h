@@ -2,8 +2,8 @@
  * The daemons that run jobs are not configured with memds addresses, so they cannot use lib/route.
  *
  * Used by one thread. To initialize, zero the struct and set the first two fields. */
-#ifndef TC_SERVICES_BACKUP_BULK_LEADERS_H
-#define TC_SERVICES_BACKUP_BULK_LEADERS_H
+#ifndef TC_ADMIN_WRITER_LEADERS_H
+#define TC_ADMIN_WRITER_LEADERS_H
 
 #include "base/map.h"
 #include "rpc/peer.h"

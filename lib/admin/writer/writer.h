@@ -1,4 +1,4 @@
-/* Sends puts to a table's partitions, many at a time and at a limited rate.
+/* Sends puts and deletes to a table's partitions, many at a time and at a limited rate.
  *
  * The requests are the same as a router's. Each is retried with its request ID until a leader has
  * applied or rejected it. Puts of the same key are applied in the order in which they were added.
@@ -6,10 +6,10 @@
  * One thread uses the writer, and all callbacks run on that thread. It keeps `window` puts and
  * their responses in memory.
  */
-#ifndef TC_SERVICES_BACKUP_BULK_WRITER_H
-#define TC_SERVICES_BACKUP_BULK_WRITER_H
+#ifndef TC_ADMIN_WRITER_WRITER_H
+#define TC_ADMIN_WRITER_WRITER_H
 
-#include "backup/bulk/leaders.h"
+#include "admin/writer/leaders.h"
 
 enum {
     BULK_WINDOW_MAX = 256,

@@ -1,4 +1,4 @@
-#include "backup/bulk/writer.h"
+#include "admin/writer/writer.h"
 
 #include "base/assert.h"
 #include "base/minmax.h"
@@ -89,7 +89,8 @@ static size_t put_bytes(const struct bulk_put *put) {
 }
 
 static uint64_t item_units(const struct bulk_put *put) {
-    return capacity_units(item_size_bytes(proto_slice(put->request->item)), CAPACITY_WRITE_BYTES);
+    const struct tc_slice item = proto_slice(put->request->item);
+    return capacity_units(item.len ? item_size_bytes(item) : 0, CAPACITY_WRITE_BYTES);
 }
 
 uint64_t bulk_table_units(const struct bulk_put *put, const Tercet__Pb__ItemReply *reply) {

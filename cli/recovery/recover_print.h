@@ -1,0 +1,28 @@
+/* Prints the plan of `tercet recover` on standard output. */
+#ifndef TC_CLI_RECOVERY_RECOVER_PRINT_H
+#define TC_CLI_RECOVERY_RECOVER_PRINT_H
+
+#include "recovery/recover_apply.h"
+
+enum {
+    RECOVER_PLAN_ID_BYTES = 20,
+};
+
+struct recover_job {
+    struct recovery recovery;
+    uint64_t *gone; /* groups that no node has */
+    size_t gone_count;
+    bool json;
+};
+
+const char *recover_plan_id_text(const struct recover_plan *p, char text[RECOVER_PLAN_ID_BYTES]);
+/* Return the time up to which all groups of the plan are complete, or 0 if that is unknown. */
+uint64_t recover_oldest_ms(const struct recover_plan *p);
+
+void recover_print_text(const struct recover_job *j);
+void recover_print_json(const struct recover_job *j);
+/* Print only the plan's table, or only the groups that no node has. */
+void recover_print_groups(const struct recovery *r);
+void recover_print_gone(const struct recover_job *j);
+
+#endif

@@ -1,0 +1,205 @@
+#include "recover_transactions.h"
+
+#include "cli/common/archive_url.h"
+#include "cli/common/root_key.h"
+#include "cli/status/status.h"
+#include "core/key/key.h"
+#include "emit/emit.h"
+#include "recovery/offline_node.h"
+#include "recovery/recover_torn.h"
+#include "recovery/restore_time.h"
+#include "schema/keys.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define MS_NS   UINT64_C(1000000)
+#define COMMAND "    tercet recover --transactions %" PRIu64
+
+enum {
+    PLAN_ID_BYTES = 12,
+};
+
+/* ---- output */
+
+/* On the command line, a second stands for its end. */
+static uint64_t second_before(uint64_t ms) {
+    return ms < 2000 ? 1 : (ms + 1) / 1000 - 1;
+}
+
+void recover_transactions_remind(uint64_t since_ms) {
+    fprintf(stderr,
+            "tercet recover: warning: transactions may be applied in part, and were not checked. "
+            "When all groups serve and are archived, run this where the archive is "
+            "accessible:\n\n" COMMAND "\n\n",
+            second_before(since_ms));
+}
+
+static const char *plan_id_text(const struct recover_torn *r, char text[PLAN_ID_BYTES]) {
+    (void)snprintf(text, PLAN_ID_BYTES, "%08" PRIx32, r->plan_id);
+    return text;
+}
+
+/* Print to `text`, or as JSON if that is NULL. */
+static void print_part(const struct recover_torn *r, const struct torn_part *p, FILE *text) {
+    const Tercet__Pb__TableDescriptor *d = recover_torn_table(r, p->table_id);
+    struct tc_buf key = {0};
+    key_append_text(&key, tc_buf_slice(&p->key), schema_key_type(d->keys[d->n_keys - 1]));
+    if (text) {
+        fprintf(text, "    %s  %s  %.*s\n", p->state == TORN_APPLIED ? "applied" : "missing",
+                d->name, TC_SLICE_ARGS(tc_buf_slice(&key)));
+    } else {
+        emit_object(NULL);
+        emit_text("table", d->name);
+        emit_slice("key", tc_buf_slice(&key));
+        emit_bool("applied", p->state == TORN_APPLIED);
+        emit_end();
+    }
+    tc_buf_deinit(&key);
+}
+
+static void print_json(const struct recover_torn *r) {
+    const struct torn *t = &r->search.result;
+    char id[PLAN_ID_BYTES];
+    emit_object(NULL);
+    emit_text("plan", plan_id_text(r, id));
+    emit_uint("since_ms", r->search.since_ms);
+    emit_array("transactions");
+    for (size_t i = 0; i < t->found_count; i++) {
+        emit_object(NULL);
+        emit_uint("time_ms", t->found[i]->time_ns / MS_NS);
+        emit_bool("torn", t->found[i]->is_torn);
+        emit_array("items");
+        for (size_t k = 0; k < t->found[i]->part_count; k++)
+            print_part(r, &t->found[i]->parts[k], /* text= */ NULL);
+        emit_end();
+        emit_end();
+    }
+    emit_end();
+    emit_end();
+}
+
+static void print_text(const struct recover_torn *r, uint64_t since_ms, FILE *to) {
+    const struct torn *t = &r->search.result;
+    char time[RESTORE_TIME_BYTES], id[PLAN_ID_BYTES];
+    size_t torn = 0;
+    if (t->found_count == 0) {
+        fprintf(to, "Every transaction since %s is applied completely or not at all\n",
+                restore_time_text(r->search.since_ms, time));
+        return;
+    }
+    for (size_t i = 0; i < t->found_count; i++) {
+        const struct torn_transaction *x = t->found[i];
+        torn += x->is_torn;
+        fprintf(to, "%s  %s\n", restore_time_text(x->time_ns / MS_NS, time),
+                x->is_torn ? "applied in part" : "complete, but builds on one of the above");
+        for (size_t k = 0; k < x->part_count; k++)
+            print_part(r, &x->parts[k], to);
+    }
+    fprintf(
+        to,
+        "\n%zu transactions are applied in part, and %zu later ones build on them. Correct their "
+        "items yourself, or undo all of these transactions. That returns %zu items to their "
+        "earlier "
+        "values, and discards every later write to them:\n\n" COMMAND " --apply %s\n\n",
+        torn, t->found_count - torn, t->items.count, second_before(since_ms), plan_id_text(r, id));
+}
+
+/* ---- the command */
+
+static bool undo_in_scratch_directory(struct recover_torn *r, const char *parent) {
+    char path[TC_FS_PATH_MAX];
+    struct posix_fs fs;
+    posix_fs_init(&fs);
+    (void)snprintf(path, sizeof path, "%s/tercet-recover-%016" PRIx64, parent,
+                   offline_node_random(NULL));
+    const mode_t mask = umask(077);
+    const tc_err err = tc_fs_mkdir(&fs.fs, path);
+    (void)umask(mask);
+    if (err != TC_OK) {
+        recovery_error(r->reporter, "cannot create %s: %s; choose another --directory", path,
+                       tc_err_text(err));
+        return false;
+    }
+    const bool is_done = recover_torn_undo(r, &fs.fs, path);
+    TC_IGNORE(tc_fs_unlink(&fs.fs, path)); /* at worst, an empty directory remains */
+    return is_done;
+}
+
+/* Clients may build on an item until it is undone, so the logs are searched again afterwards. */
+static bool apply_plan(struct recover_torn *r, const struct recover_transactions_options *o) {
+    char id[PLAN_ID_BYTES];
+    if (strcmp(plan_id_text(r, id), o->apply) != 0) {
+        recovery_error(r->reporter,
+                       "%s is not the current plan, so nothing was changed. If clients keep "
+                       "writing these items, stop them first",
+                       o->apply);
+        return true;
+    }
+    if (!undo_in_scratch_directory(r, o->directory ? o->directory : "/var/tmp"))
+        return false;
+    recovery_note(r->reporter, "%zu transactions undone, in %zu items",
+                  r->search.result.found_count, r->search.result.items.count);
+    return recover_torn_find(r, o->since_ms);
+}
+
+static bool find_and_print(struct recover_torn *r, const struct recover_transactions_options *o) {
+    char time[RESTORE_TIME_BYTES];
+    recovery_note(r->reporter, "Checking the transactions in the archived logs");
+    if (!recover_torn_find(r, o->since_ms) ||
+        (o->apply && r->search.result.found_count > 0 && !apply_plan(r, o)))
+        return false;
+    if (r->search.since_ms > o->since_ms + 1000 && r->search.since_ms > TORN_MARGIN_NS / MS_NS)
+        recovery_note(r->reporter,
+                      "The archive no longer has all logs from before %s, so earlier transactions "
+                      "are not checked",
+                      restore_time_text(r->search.since_ms, time));
+    if (o->json && !o->follows_recovery)
+        print_json(r);
+    else
+        print_text(r, o->since_ms, o->json ? stderr : stdout);
+    return true;
+}
+
+/* Return NULL unless the daemons report an archive that may be accessible here. */
+static const char *discover_archive(const struct cluster *c, struct status *daemons) {
+    const char *url = status_gather(c, daemons) ? archive_find_url(daemons) : NULL;
+    if (url == NULL || url[0] == 0)
+        return NULL;
+    return strncmp(url, "dir:", strlen("dir:")) != 0 || access(url + strlen("dir:"), R_OK) == 0
+               ? url
+               : NULL;
+}
+
+int recover_transactions(struct cluster *c, const struct recover_transactions_options *o,
+                         const struct recovery_reporter *reporter) {
+    struct recover_torn r = {.cluster = c, .reporter = reporter};
+    struct status daemons = {0};
+    struct crypto_root *root = NULL;
+    struct daemon_archive access = {0};
+    const char *url = o->archive ? o->archive : discover_archive(c, &daemons);
+    bool is_open = url && cli_root_key_open(o->root_key, c->config, c->local_directory, &root);
+    if (is_open) {
+        daemon_archive_init(&access, url, root);
+        access.is_shared = true;
+        is_open = daemon_archive_open(&access, &r.archive) == TC_OK;
+    }
+    const bool is_checked = is_open && find_and_print(&r, o);
+    const bool is_good =
+        is_open ? is_checked && r.search.result.found_count == 0 : o->follows_recovery;
+    if (!is_checked && o->follows_recovery)
+        recover_transactions_remind(o->since_ms);
+    else if (!is_open)
+        recovery_error(reporter, "the archive is not accessible; run this command where an "
+                                 "archiver runs, or give --archive and its credentials");
+    recover_torn_deinit(&r);
+    objstore_free(r.archive);
+    daemon_archive_deinit(&access);
+    crypto_root_free(root);
+    status_deinit(&daemons);
+    return is_good ? 0 : 1;
+}

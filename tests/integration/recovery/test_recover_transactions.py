@@ -1,0 +1,82 @@
+"""`tercet recover` lists the transactions that lost writes have torn, and undoes them when asked to."""
+import os
+import re
+import shutil
+
+import pytest
+
+from conftest import make_table, start, wait_for
+from test_recover import LOST, recover, wait_for_stable_plan
+
+
+@pytest.fixture
+def lagging(request):
+    """Entries are archived only when a megabyte of them is waiting, or when a scrub needs them."""
+    yield from start(request, env={"TERCET_SEGMENT_AGE_MS": "10m", "TERCET_BUNDLE_AGE_MS": "10m", "TERCET_SEGMENT_BYTES": "1M"})
+
+
+def transfer(db, source, target):
+    db.transact_write_items(TransactItems=[
+        {"Update": {"TableName": table, "Key": {"pk": {"S": key}}, "UpdateExpression": "ADD v :v", "ExpressionAttributeValues": {":v": {"N": amount}}}}
+        for (table, key), amount in ((source, "-1"), (target, "1"))])
+
+
+def balances(db):
+    return {(t, i["pk"]["S"]): int(i["v"]["N"]) for t in ("kept", "lost") for i in db.scan(TableName=t, ConsistentRead=True)["Items"] if "v" in i}
+
+
+def lose_the_end_of_one_log(cluster, db):
+    cluster.kill("storage-a")
+    transfer(db, ("kept", "a"), ("lost", "a"))  # the decision survives
+    transfer(db, ("lost", "b"), ("kept", "new"))  # only the other item survives
+    transfer(db, ("kept", "c"), ("kept", "d"))
+    balances(db)  # a consistent read commits the locks
+
+    def leader():
+        return next(r for r in cluster.partitions() if r["table"] == "kept" and r["role"] == "leader")
+    needed = leader()["commit"]
+    for _ in range(4):
+        db.put_item(TableName="kept", Item={"pk": {"S": "document"}, "body": {"B": os.urandom(390000)}})
+    wait_for("one log is archived", 30, lambda: leader()["archived"] >= needed)
+    cluster.kill("storage-b", "storage-c")
+    for node in ("storage-b", "storage-c"):
+        shutil.rmtree(cluster.data / node)
+    cluster.one("start", "storage-a")
+    wait_for_stable_plan(cluster, *LOST)
+
+
+def test_torn_transactions_are_listed_and_undone(lagging):
+    cluster, db = lagging, lagging.client()
+    for table in ("kept", "lost"):
+        make_table(db, table, BillingMode="PROVISIONED", ProvisionedThroughput={"ReadCapacityUnits": 300, "WriteCapacityUnits": 800})
+    transfer(db, ("kept", "a"), ("lost", "a"))
+    assert cluster.scrub()[0] == 0
+    cluster.kill("scrubber-a", "backup-a")
+    db.create_backup(TableName="lost", BackupName="waiting")
+    cluster.settle()
+    lose_the_end_of_one_log(cluster, db)
+
+    code, _, report = recover(cluster, *LOST, "--apply", recover(cluster, *LOST)[1]["plan"])
+    assert code == 1 and "2 transactions are applied in part" in report, report
+    assert re.search(r"The backup \S+ of lost as of .* is unfinished", report)
+    assert balances(db)["kept", "a"] == -2, "a surviving write is discarded only on request"
+    since, outdated = re.search(r"tercet recover --transactions (\d+) --apply (\w+)", report).groups()
+
+    transfer(db, ("kept", "a"), ("lost", "e"))
+    transfer(db, ("kept", "c"), ("lost", "a"))
+    before = balances(db)
+    code, plan, report = recover(cluster, "--transactions", since, "--apply", outdated)
+    assert code == 1 and "not the current plan" in report and balances(db) == before
+    assert [(t["torn"], sorted((i["table"], i["key"], i["applied"]) for i in t["items"])) for t in plan["transactions"]] == [
+        (True, [("kept", "a", True), ("lost", "a", False)]),
+        (True, [("kept", "new", True), ("lost", "b", False)]),
+        (False, [("kept", "a", True), ("lost", "e", True)])]
+
+    db.delete_item(TableName="kept", Key={"pk": {"S": "new"}})
+    code, after, report = recover(cluster, "--transactions", since, "--apply", plan["plan"])
+    assert code == 0 and after["transactions"] == [], report
+    assert balances(db) == {("kept", "a"): -1, ("lost", "a"): 2, ("kept", "c"): -2, ("kept", "d"): 1}
+
+    transfer(db, ("kept", "a"), ("lost", "a"))
+    assert recover(cluster, "--transactions", "1", "--apply", plan["plan"])[0] == 0
+    assert balances(db)["kept", "a"] == -2, "a repeated undo changes nothing"

@@ -1,0 +1,1 @@
+tc_test(scrubber_torn LINK restore_torn)
