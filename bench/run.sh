@@ -5,6 +5,7 @@
 #   compare OLD_BUILD  CPU per operation of this build and of another (a directory that contains bin/)
 #   node-lost          a storage node is killed under load; prints figures and draws a plot
 #   idle-groups        the cost of 10,000 idle groups; prints figures and draws a plot
+#   idle-requests [OLD] the monthly object store requests of an idle cluster
 #   busy-restart       10,000 idle tables are restarted alongside busy loops
 #   memory             a table grows far beyond a node's memory
 #   create             the time to create a table
@@ -16,6 +17,7 @@
 #   partiql            the CPU cost of a key lookup through PartiQL compared with GetItem
 #   policies           the CPU cost of a GetItem by an IAM user and by a role session compared with the root user
 #   restore            imports, exports and restores, and their effect on other tables
+#   restore-rate [OLD] the rate of a table restore, and its memory at ten times the data
 #   streams [OLD]      the delay of records, the CPU cost of a stream and its consumers, and catching up from the archive
 #   regions            global tables: replication latency, a link at the full write rate, and a backfill under writes
 #   cold-reads [OLD]   a cached table beside tables that are read from a slow disk
@@ -35,6 +37,7 @@ case $what in
   compare) exec /usr/bin/python3 bench/macro/compare.py "${2:?the other build: a folder with bin/}" build/release "${@:3}" ;;
   node-lost) exec /usr/bin/python3 bench/macro/node_lost.py build/release ;;
   idle-groups) exec /usr/bin/python3 bench/macro/idle_groups.py build/release "${@:2}" ;;
+  idle-requests) PYTHONPATH=tests/integration exec /usr/bin/python3 bench/macro/idle_requests.py build/release "${@:2}" ;;
   busy-restart) exec /usr/bin/python3 bench/macro/busy_restart.py build/release "${@:2}" ;;
   memory) exec /usr/bin/python3 bench/macro/memory.py build/release "${@:2}" ;;
   create) exec /usr/bin/python3 bench/macro/create.py build/release "${@:2}" ;;
@@ -43,7 +46,7 @@ case $what in
   encryption) exec /usr/bin/python3 bench/macro/encryption.py build/release "${@:2}" ;;
   transactions) exec /usr/bin/python3 bench/macro/transactions.py build/release "${@:2}" ;;
   restore) exec /usr/bin/python3 bench/macro/restore.py build/release "${@:2}" ;;
-  cold-reads | growth | scrub | low-load | control-plane | large-cluster | scale | streams | regions | partiql | policies | checksums)
+  restore-rate | cold-reads | growth | scrub | low-load | control-plane | large-cluster | scale | streams | regions | partiql | policies | checksums)
     exec /usr/bin/python3 "bench/macro/${what//-/_}.py" build/release "${@:2}" ;;
   console) PYTHONPATH=tests/console exec "$(tests/console/install.sh python)/bin/python" bench/macro/console.py build/release "${@:2}" ;;
   peers) exec /usr/bin/python3 bench/peers/main.py build/release "${@:2}" ;;

@@ -5,7 +5,7 @@
 #include <zstd.h>
 
 enum {
-    LEVEL = 3,
+    LEVEL = 2, /* level 3 saves about 5 % on text, and can take four times as long */
 };
 
 uint32_t archive__pack(struct tc_slice plain, struct tc_buf *out) {

@@ -15,7 +15,8 @@
 #define METHOD "/tercet.Storage/Fill"
 
 enum {
-    BATCH_ITEMS = 100,
+    BATCH_ITEMS = STORE_FILL_MAX,
+    SAFE_ITEMS = 100, /* per request: what all releases accept, and what hardly delays clients */
     BATCH_BYTES = 1 << 20,
     SMALL_REQUESTS =
         100, /* small requests sent to a busy node before a full batch is tried again */
@@ -26,10 +27,15 @@ enum {
     LOST_MAX = 600, /* five minutes without a leader */
 };
 
+/* A key or an item in a batch. */
+struct piece {
+    size_t end; /* offset in batch.bytes */
+    uint64_t checksum;
+};
+
 struct batch {
     struct tc_buf bytes;
-    size_t ends[BATCH_ITEMS * 2]; /* end offsets of the keys and items in `bytes` */
-    uint64_t checksums[BATCH_ITEMS * 2];
+    struct tc_buf pieces; /* struct piece[] */
     size_t count;
     bool rising; /* the keys are in ascending order */
 };
@@ -55,7 +61,8 @@ struct loader {
     size_t part_count;
     size_t bytes; /* total size of all batches */
     uint64_t written;
-    bool is_damaged; /* a batch has changed in memory, so the source must be read again */
+    size_t request_items; /* BATCH_ITEMS, or SAFE_ITEMS once a larger request has been rejected */
+    bool is_damaged;      /* a batch has changed in memory, so the source must be read again */
     struct tc_buf why;
 };
 
@@ -103,6 +110,7 @@ tc_err loader_open(struct jobs *j, const Tercet__Pb__TableDescriptor *d, struct 
     TC_ASSERT(l != NULL);
     l->jobs = j;
     l->table = d;
+    l->request_items = BATCH_ITEMS;
     l->part_count = d->n_group_ids;
     l->parts = calloc(d->n_group_ids + 1, sizeof *l->parts);
     TC_ASSERT(l->parts != NULL);
@@ -117,6 +125,12 @@ tc_err loader_open(struct jobs *j, const Tercet__Pb__TableDescriptor *d, struct 
     return TC_OK;
 }
 
+static void clear_batch(struct batch *b) {
+    tc_buf_deinit(&b->bytes);
+    tc_buf_deinit(&b->pieces);
+    b->count = 0;
+}
+
 void loader_free(struct loader *l) {
     if (l == NULL)
         return;
@@ -128,8 +142,8 @@ void loader_free(struct loader *l) {
         tc_buf_deinit(&reply);
         tc_buf_deinit(&p->start);
         tc_buf_deinit(&p->end);
-        tc_buf_deinit(&p->batches[0].bytes);
-        tc_buf_deinit(&p->batches[1].bytes);
+        clear_batch(&p->batches[0]);
+        clear_batch(&p->batches[1]);
     }
     tc_buf_deinit(&l->why);
     free(l->parts);
@@ -163,9 +177,18 @@ static tc_err back_off(struct loader *l, const struct part *p, tc_err err, int *
 
 /* ---- batches */
 
+static const struct piece *piece_at(const struct batch *b, size_t i) {
+    return (const struct piece *)(const void *)b->pieces.data + i;
+}
+
 static struct tc_slice batch_slice(const struct batch *b, size_t i) {
-    size_t from = i ? b->ends[i - 1] : 0;
-    return tc_slice(b->bytes.data + from, b->ends[i] - from);
+    size_t from = i ? piece_at(b, i - 1)->end : 0;
+    return tc_slice(b->bytes.data + from, piece_at(b, i)->end - from);
+}
+
+static void add_piece(struct batch *b, struct tc_slice bytes, uint64_t checksum) {
+    tc_buf_append_slice(&b->bytes, bytes);
+    tc_buf_append(&b->pieces, &(struct piece){b->bytes.len, checksum}, sizeof(struct piece));
 }
 
 /* Returns false if the batch is damaged. */
@@ -184,14 +207,14 @@ static bool pack_request(const struct part *p, const struct batch *b, size_t fir
     req.n_keys = req.n_items = count;
     proto_checksum_append(out, &req.base);
     for (size_t i = 2 * first; i < 2 * (first + count); i++)
-        if (!tc_checksum_verify(batch_slice(b, i), b->checksums[i], "item to be loaded"))
+        if (!tc_checksum_verify(batch_slice(b, i), piece_at(b, i)->checksum, "item to be loaded"))
             return false;
     return true;
 }
 
 /* Return how many of the `left` remaining items go into the next request. */
-static size_t next_count(struct part *p, size_t left) {
-    size_t max = p->small_requests > 0 ? STORE_FILL_SERVING : BATCH_ITEMS;
+static size_t next_count(const struct loader *l, struct part *p, size_t left) {
+    size_t max = p->small_requests > 0 ? STORE_FILL_SERVING : l->request_items;
     p->small_requests -= p->small_requests > 0;
     return left < max ? left : max;
 }
@@ -270,6 +293,10 @@ static tc_err write_items(struct loader *l, struct part *p, const struct batch *
             tc_buf_append_str(&l->why, "an item in memory does not match its checksum");
             return TC_EUNAVAILABLE;
         }
+        if (count > SAFE_ITEMS && (err == TC_EINVAL || err == TC_ELIMIT || err == TC_EBUSY)) {
+            l->request_items = SAFE_ITEMS;
+            return write_batch(l, p, b, first, count);
+        }
         if (err == TC_ELIMIT && count > 1) { /* too large together with their index rows */
             TC_TRY(write_batch(l, p, b, first, count / 2));
             return write_batch(l, p, b, first + count / 2, count - count / 2);
@@ -288,7 +315,7 @@ static tc_err write_batch(struct loader *l, struct part *p, const struct batch *
                           size_t count) {
     tc_err err = TC_OK;
     for (size_t done = 0, now = 0; done < count && err == TC_OK; done += now) {
-        now = p->call ? p->call_count : next_count(p, count - done);
+        now = p->call ? p->call_count : next_count(l, p, count - done);
         err = write_items(l, p, b, first + done, now);
     }
     return err;
@@ -302,10 +329,9 @@ static struct batch *other_batch(struct part *p) {
 static tc_err finish_batch(struct loader *l, struct part *p) {
     struct batch *b = other_batch(p);
     tc_err err = write_batch(l, p, b, 0, b->count);
-    b->count = 0;
     TC_ASSERT(l->bytes >= b->bytes.len);
     l->bytes -= b->bytes.len;
-    tc_buf_deinit(&b->bytes);
+    clear_batch(b);
     return err;
 }
 
@@ -317,7 +343,7 @@ static tc_err flush_batch(struct loader *l, struct part *p) {
     struct batch *b = p->next;
     p->next = other_batch(p);
     if (b->count > 0) /* a failure is retried when the batch is finished */
-        TC_IGNORE(send_request(l, p, b, 0, next_count(p, b->count)));
+        TC_IGNORE(send_request(l, p, b, 0, next_count(l, p, b->count)));
     return TC_OK;
 }
 
@@ -367,7 +393,8 @@ tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
         tc_buf_append_str(&l->why, "no partition of the new table covers the key of an item");
         return TC_EINVAL;
     }
-    if (p->next->count == BATCH_ITEMS || p->next->bytes.len + key.len + item.len > BATCH_BYTES ||
+    const size_t count_max = p->next->rising ? l->request_items : SAFE_ITEMS; /* for has_key */
+    if (p->next->count >= count_max || p->next->bytes.len + key.len + item.len > BATCH_BYTES ||
         has_key(p->next, key))
         TC_TRY(flush_batch(l, p));
     if (l->bytes + key.len + item.len > ALL_BYTES)
@@ -375,11 +402,8 @@ tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
     struct batch *b = p->next;
     TC_ASSERT(b->count < BATCH_ITEMS);
     l->bytes += key.len + item.len;
-    memcpy(&b->checksums[2 * b->count], checksums, sizeof checksums);
-    tc_buf_append_slice(&b->bytes, key);
-    b->ends[2 * b->count] = b->bytes.len;
-    tc_buf_append_slice(&b->bytes, item);
-    b->ends[2 * b->count + 1] = b->bytes.len;
+    add_piece(b, key, checksums[0]);
+    add_piece(b, item, checksums[1]);
     b->rising = b->count == 0 || b->rising;
     b->count++;
     return TC_OK;

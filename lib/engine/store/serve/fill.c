@@ -25,14 +25,25 @@ enum {
     SERVING_RATE = 4000000,         /* bytes per second while the node serves clients */
     BUSY_RATE = 20000000,           /* bytes per second while its threads wait for a CPU */
     SERVING_MS = 50,                /* the node counts as serving for this long after a request */
+    UNUSED_MS = 10000,              /* and as having no clients after this long */
     ITEM_COST = 1000,               /* overhead in bytes charged per item */
     PAGE_BYTES = 2 << 20,           /* per checksum page, including ITEM_COST */
     SERVING_PAGE_BYTES = 128 << 10, /* the same while clients send requests to this node */
 };
 
-static bool is_serving(const struct store *s) {
+static bool had_client_within(const struct store *s, uint64_t ms) {
     return s->request.last_client_ns != 0 &&
-           store__now_ns(s) < s->request.last_client_ns + SERVING_MS * (uint64_t)STORE_MS_NS;
+           store__now_ns(s) < s->request.last_client_ns + ms * STORE_MS_NS;
+}
+
+static bool is_serving(const struct store *s) {
+    return had_client_within(s, SERVING_MS);
+}
+
+/* A load uses up the CPU by itself, which matters only if the node has clients. */
+static bool needs_pacing(const struct store *s) {
+    return store__overload_share(s) < FAIR_ALL || is_serving(s) ||
+           (!store__schedule_has_spare_time(s) && had_client_within(s, UNUSED_MS));
 }
 
 /* Even on a busy node, a small table loads immediately and a large one makes progress. */
@@ -40,9 +51,7 @@ static bool may_fill_now(const struct replica *r, size_t count) {
     const struct store *s = r->store;
     if (r->data.aux.outbox_count > OUTBOX_ROWS_MAX || (is_serving(s) && count > STORE_FILL_SERVING))
         return false;
-    return (store__overload_share(s) == FAIR_ALL && store__schedule_has_spare_time(s) &&
-            !is_serving(s)) ||
-           store__now_ns(s) >= s->serve.fill_ns;
+    return !needs_pacing(s) || store__now_ns(s) >= s->serve.fill_ns;
 }
 
 /* Delay the next batch according to the size of this one. */
