@@ -96,6 +96,8 @@ static void add_common_args(struct suite_proc *p) {
 static void add_storage_args(struct suite_proc *p) {
     suite_proc_arg(p, "--wal-segment-bytes=16M");
     suite_proc_arg(p, "--wal-max-bytes=128M");
+    if (p->suite->swarm.archive_gaps)
+        suite_proc_arg(p, "--allow-archive-gaps=true");
     suite_proc_arg(p, "--cache-bytes=1M");
     suite_proc_arg(p, "--runs-from-bytes=%s", p->suite->seed % 4 == 0 ? "4M" : "96K");
     suite_proc_arg(p, "--checkpoint-bytes=64K");

@@ -253,6 +253,7 @@ struct suite_swarm {
     uint32_t partition_bytes;    /* above which autoadmin splits a group; 0: the default */
     uint32_t triggers;           /* tercet-trigger daemons in the first region */
     uint32_t replicators;        /* in each region */
+    bool archive_gaps;           /* a full log drops unarchived entries */
     bool timed;      /* storage nodes have correct wall clocks, so log timestamps are true */
     uint32_t stores; /* in each storage process */
     uint32_t local_projection, global_projection; /* 0: ALL, 1: INCLUDE, 2: KEYS_ONLY */

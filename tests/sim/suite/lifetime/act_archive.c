@@ -123,6 +123,16 @@ static void scrub_until_clean(void) {
     tc_buf_deinit(&out);
 }
 
+static void await_operations(void) {
+    struct tc_buf out = {0};
+    const uint64_t since_ns = life.suite->now_ns;
+    while (
+        (life_tool(&out, "operations --json %s", life_tool_cluster()) != 0 || says(&out, "step")) &&
+        life_poll(since_ns, "a split or merge does not finish in a new archive"))
+        life_sleep_ms(1000);
+    tc_buf_deinit(&out);
+}
+
 /* The model has no lost backups or stream records, so the cluster must have neither. */
 void life_act_lose_archive(void) {
     bool had_pitr[LIFE_TABLES_MAX] = {0};
@@ -145,6 +155,7 @@ void life_act_lose_archive(void) {
     life_sleep_ms(life_below(3000));
     restart_archivers(/* resets= */ true);
     scrub_until_clean();
+    await_operations();
     restart_archivers(/* resets= */ false);
     for (size_t i = 0; i < life.table_count; i++)
         if (had_pitr[i])

@@ -32,7 +32,7 @@ void life_await_healing(void) {
         life_sleep_ms(QUIET_MS);
 }
 
-static void prepare_disaster(void) {
+void life_prepare_disaster(void) {
     life_heal();
     (void)life_streamed_table();
     life_await_healing();
@@ -46,7 +46,7 @@ static void lose_disk(struct suite_proc *p) {
     life.suite->fault_count++;
 }
 
-static void check_tables(void) {
+void life_check_tables(void) {
     for (size_t i = 0; i < life.table_count; i++)
         life_check_table(life.tables[i]);
     life_check_backup_list();
@@ -59,7 +59,7 @@ void life_act_lose_zone(void) {
     static void (*const actions[])(void) = {life_act_create_table,  life_act_delete_table,
                                             life_act_change_index,  life_act_transact,
                                             life_act_create_backup, life_act_restore_backup};
-    prepare_disaster();
+    life_prepare_disaster();
     life_stop(life_storage_node(life_below(3)));
     for (uint32_t n = 2 + life_below(3); n > 0 && life_ok(); n--)
         actions[life_below(sizeof actions / sizeof *actions)]();
@@ -67,7 +67,7 @@ void life_act_lose_zone(void) {
         life_skip(3 * LIFE_DAY_MS);
     life_heal();
     life_await_healing();
-    check_tables();
+    life_check_tables();
 }
 
 void life_lose_other_disks(size_t survivor) {
@@ -97,7 +97,7 @@ void life_recover_from(size_t survivor, const char *options) {
  * is still CREATING then could become DAMAGED (docs/using/backups.md). */
 void life_act_recover(void) {
     size_t survivor = life_below(3);
-    prepare_disaster();
+    life_prepare_disaster();
     life_await_backups();
     life_sleep_ms(QUIET_MS);
     uint64_t lost_ms = life_now_ms();
@@ -105,7 +105,7 @@ void life_act_recover(void) {
     life_recover_from(survivor, "");
     life_heal();
     life_await_healing();
-    check_tables();
+    life_check_tables();
     life_streams_recovered(lost_ms);
 }
 
@@ -156,8 +156,7 @@ static void note_restore_point(void *user, const char *name) {
     *(uint64_t *)user = strtoull(name, NULL, 10);
 }
 
-/* The latest restore point in the archive, or 0. */
-static uint64_t restore_point_ms(void) {
+uint64_t life_restore_point_ms(void) {
     uint64_t ms = 0;
     struct tc_fs *fs = sim_fs_fs(suite_here()->archive_fs);
     return tc_fs_list(fs, "archive/moments", note_restore_point, &ms) == TC_OK ? ms : 0;
@@ -173,16 +172,17 @@ void life_await_archive(void) {
     const uint64_t written_ms = life_now_ms(), since_ns = life.suite->now_ns;
     uint64_t before_ms;
     do {
-        before_ms = restore_point_ms();
+        before_ms = life_restore_point_ms();
         life_sleep_ms(ARCHIVE_LAG_MS);
-    } while (may_have_backlog() && restore_point_ms() > before_ms &&
-             restore_point_ms() < written_ms && life_poll(since_ns, "the archive stays behind"));
+    } while (may_have_backlog() && life_restore_point_ms() > before_ms &&
+             life_restore_point_ms() < written_ms &&
+             life_poll(since_ns, "the archive stays behind"));
 }
 
 /* Only the storage nodes, replicators and autoadmin are stopped; the archiver and all others keep
  * running, unless the archive is lost too. */
 void life_act_restore_cluster(void) {
-    prepare_disaster();
+    life_prepare_disaster();
     const uint64_t written_ms = life_now_ms();
     const bool uses_copy = life_action_is_enabled(life_act_copy_archive);
     life_await_archive();
@@ -198,7 +198,7 @@ void life_act_restore_cluster(void) {
             life_check_table(life.tables[i]);
     uint64_t safe_ms = life_now_ms() - ARCHIVE_LAG_MS;
     if (may_have_backlog()) /* from the writes after the wait */
-        safe_ms = min_u64(safe_ms, max_u64(written_ms, restore_point_ms()));
+        safe_ms = min_u64(safe_ms, max_u64(written_ms, life_restore_point_ms()));
     if (uses_copy) {
         life_try_copy_archive();
         life_switch_to_copy();
@@ -216,7 +216,7 @@ void life_act_restore_cluster(void) {
     for (size_t i = 0; i < life.table_count; i++)
         if (life.tables[i]->is_global)
             await_fill(life.tables[i]);
-    check_tables();
+    life_check_tables();
     life_triggers_restored(safe_ms);
     life_streams_restored(safe_ms);
 }

@@ -91,6 +91,19 @@ void life_create_table(const char *name, unsigned indexes) {
     life_call_deinit(&c);
 }
 
+void life_create_scratch_table(char ret_name[LIFE_NAME_BYTES]) {
+    struct life_call c = {0};
+    life_new_name(ret_name, "scratch");
+    life_call_start(&c, "CreateTable",
+                    "{'TableName':'%s','BillingMode':'PAY_PER_REQUEST',"
+                    "'KeySchema':[{'AttributeName':'k','KeyType':'HASH'}],"
+                    "'AttributeDefinitions':[{'AttributeName':'k','AttributeType':'N'}]}",
+                    ret_name);
+    (void)life_call_require(&c, "ResourceInUse");
+    (void)life_await_table(ret_name, "created");
+    life_call_deinit(&c);
+}
+
 /* A local index keeps the items of a partition key together, so it is rarer with splits by size. */
 static unsigned draw_indexes(void) {
     if (life_profile.all_indexes && life.names == 0)

@@ -42,6 +42,9 @@ static const struct action {
     {"lose a zone", 2, 40, life_act_lose_zone},
     {"copy the archive", 2, 50, life_act_copy_archive},
     {"lose the archive", 2, 50, life_act_lose_archive},
+    {"long archive outage", 2, 40, life_act_long_outage},
+    {"fill the log", 2, 20, life_act_fill_log},
+    {"recover under transactions", 2, 35, life_act_recover_under_transactions},
     {"recover", 1, 30, life_act_recover},
     {"restore the cluster", 2, 30, life_act_restore_cluster},
     /* The remaining actions need a second region. */

@@ -123,6 +123,7 @@ void suite_lifetime_run(struct suite *s) {
     life_init(s);
     s->swarm.replicators = s->seed % 5 != 2 ? 0 : s->seed % 3 == 0 ? 2 : 1;
     life_actions_choose();
+    s->swarm.archive_gaps = life_one_in(2);
     life_encryption_init();
     life_profile_draw();
     s->swarm.streams = s->swarm.replicators > 0 || life_action_is_enabled(life_act_switch_stream);

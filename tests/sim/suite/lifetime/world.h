@@ -26,10 +26,11 @@ struct life {
     size_t table_count;
     struct life_backup backups[LIFE_BACKUPS_MAX];
     size_t backup_count;
-    uint32_t names;               /* tables and backups named so far */
-    uint32_t stamps;              /* write requests so far */
-    uint64_t enabled;             /* bit i: this seed uses row i of the table of actions */
-    bool wrong_types;             /* items may have numbers where indexes need strings */
+    uint32_t names;   /* tables and backups named so far */
+    uint32_t stamps;  /* write requests so far */
+    uint64_t enabled; /* bit i: this seed uses row i of the table of actions */
+    bool wrong_types; /* items may have numbers where indexes need strings */
+    bool has_filled_log;
     bool disturbed;               /* a fault was injected since the last idle period */
     char warning[LIFE_WHY_BYTES]; /* the last one about the archive, to explain a failure */
 };
@@ -157,6 +158,8 @@ void life_act_check_table(void);
 void life_create_table(const char *name, unsigned indexes);
 void life_enable_ttl(const char *name);
 void life_request_index(struct life_call *c, const char *name, unsigned index, bool adds);
+/* Create a table outside the model, whose key is the number k. */
+void life_create_scratch_table(char ret_name[LIFE_NAME_BYTES]);
 /* Delete a table of the model. */
 void life_delete_table(struct life_table *t);
 /* The same, but create another table if it was the last one. */
@@ -264,6 +267,12 @@ void life_check_identities(void);
 void life_act_lose_zone(void);
 void life_act_recover(void);
 void life_act_restore_cluster(void);
+/* End all faults, and wait until the groups are healed. */
+void life_prepare_disaster(void);
+/* Check all tables, the list of backups, and the identities. */
+void life_check_tables(void);
+/* The latest restore point in the archive, or 0. */
+uint64_t life_restore_point_ms(void);
 /* Return true if every group has three replicas. */
 bool life_is_healed(void);
 /* Wait until that is so. */
@@ -278,6 +287,15 @@ void life_recover_from(size_t survivor, const char *options);
 void life_lose_all_disks(void);
 /* Run `tercet restore` after that, and start the first node. until_ms 0 means the latest point. */
 void life_restore_cluster(uint64_t until_ms);
+
+/* ---- act_torn.c */
+
+void life_act_recover_under_transactions(void);
+
+/* ---- act_full_log.c */
+
+void life_act_long_outage(void);
+void life_act_fill_log(void);
 
 /* ---- act_failover.c */
 
