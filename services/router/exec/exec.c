@@ -17,11 +17,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-enum {
-    /* Below this format level, an older autoadmin may activate a table before it is loaded. */
-    LOADED_TABLES_LEVEL = 2,
-};
-
 struct exec_op *exec__op_new(struct exec *e, struct api_request *req) {
     /* Decoding is finished, so lift the arena's limit. Later allocations are bounded by the request
      * limits (see exec_legacy.c for the exception) and must not fail just because decoding used
@@ -275,17 +270,10 @@ static void run_operation(struct exec_op *op) {
     exec__run_in_region(op, run[req->op->op]);
 }
 
-static bool loads_new_table(const struct api_request *req) {
-    return req->op->op == API_OP_IMPORT || req->op->op == API_OP_RESTORE_BACKUP ||
-           req->op->op == API_OP_RESTORE_POINT;
-}
-
 static void check_format_level(struct exec_op *op) {
     if (op->req->has_nul_in_schema)
         exec__require_level(op, SCHEMA_NUL_NAMES_LEVEL, "Attribute names that contain U+0000",
                             run_operation);
-    else if (loads_new_table(op->req))
-        exec__require_level(op, LOADED_TABLES_LEVEL, "Restores and imports", run_operation);
     else
         run_operation(op);
 }
