@@ -14,7 +14,8 @@ FAILOVER_S = 30
 def test_install(datacenter, ledger):
     follow(datacenter, GUIDE, "Check the health")
     roles = [d["role"] for d in assert_healthy(datacenter)["daemons"]]
-    assert len(set(roles)) == 11 and all(roles.count(role) >= 2 for role in roles)
+    packaged = {path.name.removeprefix("tercet-") for path in datacenter.work.glob("package/usr/bin/tercet-*")}
+    assert set(roles) == packaged - {"replicator"} and all(roles.count(role) >= 2 for role in roles)
     assert datacenter.ssh(A, "tercet health").stdout == "ready\n"
     assert datacenter.ssh(A, "stat -c %U /proc/$(systemctl show --value -p MainPID tercet@router)/task").stdout == "tercet\n"
     assert datacenter.ssh(A, "runuser -u nobody -- cat /etc/tercet/node.key").returncode != 0
