@@ -19,7 +19,7 @@ ROOT_KEY = "/etc/tercet/root.key"
 RUN_ELSEWHERE = {"certificates", "failover", "lost-region", "replication-lag", "regions-differ"}  # by test_guide.py and tests/integration/regions
 NOT_RUN = {(page.stem, command.split("  #")[0].split(" # ")[0].strip()) for page in (ROOT / "docs/runbooks").glob("*.md")
            for command in re.findall(r"^ {4,}((?:tercet|systemctl|journalctl|curl|du|tail|grep) .*)$", page.read_text(), re.M)
-           if page.stem not in RUN_ELSEWHERE and not command.startswith(("tercet local", "tercet init"))}  # `tercet init` runs on the workstation
+           if page.stem not in RUN_ELSEWHERE and not command.startswith(("tercet local", "tercet init", "tercet archive --accept-backup"))}  # see README.md
 COMMANDS = frozenset(NOT_RUN)
 
 

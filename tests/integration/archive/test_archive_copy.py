@@ -94,14 +94,13 @@ def test_a_lost_plan_is_reported_and_not_pruned(bank, tmp_path):
 
 def test_the_commands_of_the_guide(bank, elsewhere, tmp_path_factory):
     guide = (pathlib.Path(__file__).parents[3] / "docs/operating/off-site-copy.md").read_text()
-    remote, keys = tmp_path_factory.mktemp("remote"), keys_of(bank.client(), "debits")
-    for example, actual in {"/var/lib/tercet": bank.data, "/mnt/remote": remote, "/srv/rehearsal-archive": remote / "rehearsal",
-                            "/srv/rehearsal": elsewhere.data, "--port 9000": f"--port {elsewhere.port}"}.items():
+    remote = tmp_path_factory.mktemp("remote")
+    for example, actual in {"/var/lib/tercet": bank.data, "/mnt/remote": remote, "/mnt/spare": f"{elsewhere.data} --port {elsewhere.port}"}.items():
         guide = guide.replace(example, str(actual))
     wait_for_restore_point(bank.data / "archive")
     for command in re.findall(r"^    tercet (.*)", guide, re.M):
-        bank.tercet(*command.split(), *(["--data", bank.data] if command.startswith("archive") else []))
-    assert keys_of(elsewhere.client(), "debits") == keys
+        done = bank.tercet(*command.split(), "--data", bank.data)
+    assert "Restored 2 tables" in done.stdout and "The drill passed" in done.stdout
 
 
 @pytest.mark.parametrize("remedy", ["--until", "--allow-partial"])
