@@ -58,7 +58,7 @@ static tc_err copy_key(void *user, const char *key, uint64_t size_bytes) {
     return TC_OK;
 }
 
-/* Set h->plan_key. A copy of the archive has the plan, but not the rest of the history. */
+/* Set h->plan_key. The restore point is kept last, so a history without it is incomplete. */
 static tc_err find_plan(struct history *h) {
     char prefix[KEY_BYTES];
     const tc_err err = read_kept(h, POINT_SLOT);

@@ -53,6 +53,7 @@ tc_err copy__check_catalog(struct copy_pass *p) {
                                   .fs = c->scratch_fs,
                                   .dir = c->scratch_dir,
                                   .store = c->target,
+                                  .positions = &p->positions,
                                   .tails = archive_tails_new(c->target)};
     struct tc_buf problem = {0};
     struct reference *catalog = scrub_rebuild_group_at(&env, SYSTEM_GID, c->point_ms, &problem);

@@ -3,6 +3,7 @@
 #include "engine/archive/trim.h"
 #include "objstore/walk.h"
 #include "restore/copy/copy_private.h"
+#include "restore/plan/pins.h"
 #include "restore/plan/plan.h"
 #include "scrub/run/run.h"
 
@@ -104,13 +105,25 @@ static tc_err check_parent(struct ancestry *a, uint64_t group_id, uint64_t end) 
     return err;
 }
 
+/* A restore stops at the group's position if a gap follows. */
+static uint64_t last_needed(const struct copy_pass *p, const struct archive_manifest *m,
+                            uint64_t snapshot) {
+    const struct archive_position *needed = archive_positions_find(&p->positions, m->group_id);
+    uint64_t chain = 0;
+    return needed && needed->index >= snapshot && archive_manifest_find(m, needed->index)
+               ? needed->index
+               : archive_manifest_last(m, &chain);
+}
+
 /* Errors   TC_ENOTFOUND  no snapshot and log lead up to the restore point */
 static tc_err check_history(struct ancestry *a, const struct archive_manifest *m) {
     const struct archive_extent e = archive_extent_at(m, a->at_ms, /* index_max= */ UINT64_MAX);
     const bool needs_parents = e.snapshot == 0 && m->parent_group_id != 0;
+    const bool is_ancestor = a->seen.count > 0;
     uint64_t chain = 0;
-    if (!archive_manifest_covers(m, needs_parents ? m->base_index : e.snapshot,
-                                 archive_manifest_last(m, &chain)))
+    const uint64_t last =
+        is_ancestor ? archive_manifest_last(m, &chain) : last_needed(a->pass, m, e.snapshot);
+    if (!archive_manifest_covers(m, needs_parents ? m->base_index : e.snapshot, last))
         return TC_ENOTFOUND;
     if (!needs_parents)
         return TC_OK;
@@ -308,8 +321,11 @@ tc_err copy__plan(struct copy_pass *p, const char *key) {
     return copy__object(p, key, /* crc= */ NULL);
 }
 
+/* A discarded history cannot be brought back in a copy, so its snapshots would be useless. */
 static tc_err copy_plan(void *user, const char *key, uint64_t size_bytes) {
     (void)size_bytes;
+    if (tc_slice_has_prefix(tc_slice_str(key), TC_SLICE_LIT(RESTORE_PLAN_PREFIX PINS_UNDO_NAME)))
+        return TC_OK;
     return copy__plan(user, key);
 }
 

@@ -211,6 +211,29 @@ static void the_copy_keeps_what_the_source_has_lost(void **state) {
     assert_int_equal(restorable_round(), 2);
 }
 
+/* A gap holds the restore point back until the group has a snapshot. */
+static void only_a_gap_before_the_point_is_a_defect(void **state) {
+    (void)state;
+    struct archive_manifest m = {0};
+    OK(archive_manifest_load(source.store, 2, &m));
+    OK(archive_manifest_add_gap(&m, /* last= */ 3, /* chain= */ 3));
+    OK(archive_manifest_store(source.store, &m));
+    archive_manifest_deinit(&m);
+    OK(COPY(0));
+    assert_int_equal(restorable_round(), 2);
+    add_entry(1, ++rounds);
+    add_round();
+    assert_int_equal(COPY(0), TC_ECORRUPT);
+    assert_int_equal(restorable_round(), 2);
+}
+
+static void damage_in_a_discarded_history_is_no_defect(void **state) {
+    (void)state;
+    OK(objstore_put(source.store, "backups/undo-5-00000000", TC_SLICE_LIT("damaged")));
+    OK(COPY(0));
+    assert_int_equal(restorable_round(), 2);
+}
+
 static void verification_repairs_the_copy(void **state) {
     (void)state;
     struct archive_copy c = {.verifies = true};
@@ -307,6 +330,8 @@ int main(void) {
         TEST(the_copy_keeps_what_the_source_has_lost),
         TEST(an_ended_group_keeps_its_newer_manifest),
         TEST(a_target_with_other_files_is_left_alone),
+        TEST(only_a_gap_before_the_point_is_a_defect),
+        TEST(damage_in_a_discarded_history_is_no_defect),
         TEST(verification_repairs_the_copy),
         TEST(only_pruning_deletes_a_group),
         TEST(only_a_copy_of_this_source_is_changed),
