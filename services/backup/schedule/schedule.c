@@ -171,10 +171,8 @@ struct backup_decision backup_schedule_decide(const struct backup_schedule *s,
     for (uint32_t proven = 0; first_kept > 0 && proven < s->keep;)
         proven += series[--first_kept].state == SCHEDULED_PROVEN;
     const uint64_t due_ms = next_due_ms(s, series, count);
-    return (struct backup_decision){
-        .creates =
-            series[count - 1].created_ms /
-                    s->period_ms<period, .delete_count = first_kept, .overdue_ms = now_ms> due_ms
-                ? now_ms - due_ms
-                : 0};
+    const bool creates = series[count - 1].created_ms / s->period_ms < period;
+    return (struct backup_decision){.creates = creates,
+                                    .delete_count = first_kept,
+                                    .overdue_ms = now_ms > due_ms ? now_ms - due_ms : 0};
 }
