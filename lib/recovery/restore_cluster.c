@@ -15,6 +15,7 @@
 
 enum {
     TRIES_MAX = 20,
+    USUAL_LAG_MS = 30000, /* of the latest restore point behind the archived writes */
 };
 
 static bool fail_restore(const struct cluster_restore *j, const char *why) {
@@ -156,9 +157,12 @@ static bool restore_with_retries(struct cluster_restore *j) {
 }
 
 /* The few writes after the latest restore point are not known to be consistent, so they alone are
- * no reason to keep a history. */
+ * no reason to keep a history. A stopped scrubber or a gap can hold that point back for days. */
 static bool keep_later_history(struct cluster_restore *j) {
-    if (j->is_drill || j->state.is_rewinding || j->state.at_ms >= j->groups.complete_ms)
+    const struct restore_state *s = &j->state;
+    const uint64_t point_ms = j->groups.complete_ms;
+    const bool is_point_old = point_ms != 0 && s->sum.newest_ms > s->at_ms + USUAL_LAG_MS;
+    if (j->is_drill || s->is_rewinding || (s->at_ms >= point_ms && !is_point_old))
         return true;
     return restore_undo_keep(&j->node, &j->state.undo_id) && restore__save(j);
 }

@@ -1,18 +1,25 @@
 """A mistaken `tercet restore --until` is undone after the restored cluster has written to the archive and trimmed it."""
 import re
+import shutil
 import time
 
 from conftest import free_base, make_table, start, wait_for
 from test_archive_lost import back_up, restored_keys
-from test_archive_owner import QUICK, keys_of, wait_for_restore_point, write
+from test_archive_owner import QUICK, keys_of, wait_for_restore_point, wait_until_table_is_archived, write
 from test_disaster import lose_everything
 
+USUAL_LAG_S = 30
 TRIMMING = {"TERCET_SNAPSHOT_BYTES": "1", "TERCET_TRIM_WINDOW_MS": "0", "TERCET_TRIM_DELAY_MS": "0", "TERCET_TRIM_ENDED_MS": "0"}
 
 
 def restore(cluster, *args, check=True):
     done = cluster.tercet("restore", "--data", cluster.data, *args, check=check)
     return done.stdout + done.stderr
+
+
+def lose_disks(cluster):
+    for directory in cluster.data.glob("storage-?"):
+        shutil.rmtree(directory)
 
 
 def stop_when_archived(cluster):
@@ -67,3 +74,23 @@ def test_undo(request):
         restore(cluster)
         cluster.up()
         assert keys_of(db, "orders") == {"early", "mistaken"}
+
+
+def test_the_writes_after_an_old_restore_point_are_kept(request):
+    for cluster in start(request, env=QUICK):
+        db = cluster.client()
+        write(db, make_table(db, "orders"), ["early"])
+        wait_for_restore_point(cluster.data / "archive")
+        cluster.kill("scrubber-a")
+        time.sleep(USUAL_LAG_S + 1)
+        write(db, "orders", ["late"])
+        until = f"{time.time():.3f}"
+        wait_until_table_is_archived(cluster, "orders")
+        cluster.down()
+        lose_disks(cluster)
+
+        summary = restore(cluster)
+        assert "with 1 items" in summary and "Kept" in summary, summary
+        lose_disks(cluster)
+        restore(cluster, "--undo", re.search(r"Kept .* --undo (\d+)", summary)[1])
+        assert "with 2 items" in restore(cluster, "--until", until)
