@@ -186,10 +186,10 @@ groups:
           summary: "{{ $labels.instance }} has groups that cannot be restored, because their archived logs have a gap"
           runbook: docs/runbooks/archive-down.md
       - alert: TercetArchiveSkipped
-        expr: increase(tercet_storage_unarchived_dropped_total[1h]) > 0
+        expr: increase(tercet_storage_unarchived_dropped_total[1h]) > 0 or increase(tercet_archiver_gaps_total[1h]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has dropped log entries that restores and streams will lack"
+          summary: "{{ $labels.instance }} has skipped log entries that restores and streams will lack"
           runbook: docs/runbooks/archive-down.md
       - alert: TercetDiskSlow
         expr: tercet_storage_disk_slow == 1

@@ -31,6 +31,7 @@
     X(COUNTER, listings_refused_total, "", "",                                                     \
       "object store listings rejected because they lack entries that a storage node knows to be "  \
       "archived")                                                                                  \
+    X(COUNTER, gaps_total, "", "", "uploads that continue an archived log after a gap")            \
     X(COUNTER, lines_given_up_total, "", "",                                                       \
       "times that a restore or forced recovery discarded the end of a group's archived log")       \
     X(COUNTER, restores_seen_total, "", "",                                                        \

@@ -38,6 +38,8 @@ struct recorder {
     struct restore_points_stored kept;
     bool is_idle;        /* the newest stored restore point says so, and it still holds */
     uint64_t covered_ms; /* that point lacks only routine writes up to this time */
+    bool may_be_idle;    /* according to the last query */
+    uint64_t floor_ms;   /* for restore_points_skip_gap */
     uint64_t began_ms;
     uint64_t found_ns;
     uint64_t warned_ns;
@@ -110,6 +112,8 @@ static uint64_t query_nodes(struct recorder *m, struct scrub_nodes *ret_nodes, b
     for (size_t i = 0; i < count; i++)
         reports[i] = describe_node(m, &nodes[i]);
     uint64_t ms = restore_points_compute(reports, count);
+    ms = restore_points_skip_gap(&m->floor_ms, ms, m->kept.ms[1], posix_wall_ms());
+    m->may_be_idle = restore_points_may_be_idle(reports, count);
     *ret_is_idle = ms > ARCHIVE_HELD_MS &&
                    restore_points_is_idle(reports, count, m->kept.ms[1], posix_wall_ms());
     free(reports);
@@ -158,7 +162,7 @@ static tc_err store_restore_point(struct recorder *m, const struct scrub_nodes *
         m->covered_ms = 0;
     }
     TC_TRY(merge_positions(nodes, &positions));
-    positions.is_idle = is_idle;
+    positions.is_idle = m->may_be_idle;
     const bool is_new = ms > m->kept.ms[1];
     const tc_err err = restore_points_put(m->store, ms, &positions, &m->kept);
     m->is_idle = is_idle && is_new && err == TC_OK;

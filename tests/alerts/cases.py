@@ -31,7 +31,7 @@ GAUGES = {
 }
 COUNTERS = {
     "storage": ["refused_disk_total", "refused_full_total", "log_rot_total", "damage_found_total"],
-    "archiver": ["listings_refused_total", "replicas_differ_total", "archive_damaged_total"],
+    "archiver": ["gaps_total", "listings_refused_total", "replicas_differ_total", "archive_damaged_total"],
     "router": ["failed_total", "audit_failed_total"],
     "backup": ["restores_failed_total"],
     "streams": ["damaged_reads_total"],
@@ -164,6 +164,7 @@ CASES = {
     "no log space": (storage("refused_full_total", "0+60"), {2: "TercetLogFull"}),
     "a gap has no snapshot": (storage("replicas_with_archive_gap", "2"), {0: "", 2: "TercetArchiveGap"}),
     "a full log drops entries": (storage("unarchived_dropped_total", "0+60"), {2: "TercetArchiveSkipped"}),
+    "the archiver accepts a gap": ({metric("archiver-a", "gaps_total"): "0+60"}, {2: "TercetArchiveSkipped"}),
     "a disk is slow": (storage("disk_slow", "1"), {2: "TercetDiskSlow"}),
     "a disk hangs": (storage("disk_write_outstanding_ms", "6000"), {0: "TercetDiskHangs"}),
     "a disk failed": (storage("disk_errors_day", "1"), {0: "TercetDiskFailed"}),

@@ -14,6 +14,8 @@ enum {
     COMPRESS_GROUPS_MIN = 256,
     ZONES_PER_GROUP = 3,
     PAGE_MAX = 64,
+    GAP_STALL_MS = 15000, /* a gap stalls the restore point for longer, unlike a new replica */
+    QUERY_SKEW_MS = 5000, /* between the queries of two scrubbers */
     IDLE_MARGIN_MS = ARCHIVE_IDLE_MS / 2, /* for clock skew and uploads */
 };
 
@@ -48,6 +50,24 @@ uint64_t restore_points_compute(const struct restore_points_node *nodes, size_t 
         unreachable += zone_is_unreachable(nodes, count, i);
     }
     return unreachable <= (zones >= ZONES_PER_GROUP) ? least_ms : 0;
+}
+
+uint64_t restore_points_skip_gap(uint64_t *floor_ms, uint64_t ms, uint64_t stored_ms,
+                                 uint64_t now_ms) {
+    if (ms == ARCHIVE_HELD_MS && stored_ms + GAP_STALL_MS < now_ms)
+        *floor_ms = UINT64_MAX;
+    if (ms <= ARCHIVE_HELD_MS)
+        return ms;
+    if (*floor_ms > now_ms)
+        *floor_ms = now_ms;
+    return ms < *floor_ms ? ARCHIVE_HELD_MS : ms;
+}
+
+bool restore_points_may_be_idle(const struct restore_points_node *nodes, size_t count) {
+    for (size_t i = 0; i < count; i++)
+        if (nodes[i].archived_ms != 0 && nodes[i].idle_ms + QUERY_SKEW_MS < ARCHIVE_IDLE_MS)
+            return false;
+    return true;
 }
 
 bool restore_points_is_idle(const struct restore_points_node *nodes, size_t count,

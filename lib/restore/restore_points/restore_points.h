@@ -41,6 +41,13 @@ struct restore_points_node {
  * prove no such time. */
 uint64_t restore_points_compute(const struct restore_points_node *nodes, size_t count);
 
+/* Return the computed time `ms`, or ARCHIVE_HELD_MS if it may precede the snapshots that closed a
+ * gap. *floor_ms is the state between calls, and starts as 0. */
+uint64_t restore_points_skip_gap(uint64_t *floor_ms, uint64_t ms, uint64_t stored_ms,
+                                 uint64_t now_ms);
+
+/* Return true if any scrubber may find the cluster idle, even one that reaches more nodes. */
+bool restore_points_may_be_idle(const struct restore_points_node *nodes, size_t count);
 /* Return true if all nodes are idle, and the restore point stored_ms is recent and has all their
  * writes but routine ones (engine/store/archive/idle.h). */
 bool restore_points_is_idle(const struct restore_points_node *nodes, size_t count,

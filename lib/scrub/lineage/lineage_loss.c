@@ -118,7 +118,6 @@ static tc_err check_group(struct lineage *m, uint64_t requested_ms, uint64_t gro
     return TC_OK;
 }
 
-/* A gap in an ancestor's log is found when the log is read. */
 static bool has_gap(const struct lineage__group *g) {
     const struct archive_manifest *a = &g->m;
     const uint64_t from = a->snapshot_count > 0 ? a->snapshots[0].index : 0;
@@ -128,15 +127,33 @@ static bool has_gap(const struct lineage__group *g) {
     return a->parent_group_id == 0 && from < a->base_index;
 }
 
+/* Return the group or required ancestor whose log has a gap, or 0. An unreadable ancestor is
+ * reported when its log is read. */
+static uint64_t find_gap(struct lineage *m, uint64_t group_id, struct tc_map *visited) {
+    struct lineage__group *g = NULL;
+    if (group_id == 0 || tc_map_put(visited, tc_map_u64_key(&group_id), m) != NULL ||
+        lineage__group(m, group_id, &g) != TC_OK)
+        return 0;
+    if (has_gap(g))
+        return group_id;
+    if (!lineage__needs_parents(g))
+        return 0;
+    const uint64_t left_id = find_gap(m, g->m.parent_group_id, visited);
+    return left_id != 0 ? left_id : find_gap(m, g->m.right_group_id, visited);
+}
+
 tc_err lineage_find_loss(struct lineage *m, uint64_t requested_ms, enum lineage_loss *ret_loss,
                          uint64_t *ret_group_id, struct tc_buf *ret_why) {
     *ret_loss = LINEAGE_LOSS_NONE;
     for (size_t i = 0; i < m->count; i++) {
         const struct lineage__group *g = m->groups[i];
         enum lineage_loss loss = LINEAGE_LOSS_NONE;
-        if (g->holds && has_gap(g)) {
+        struct tc_map visited = {0};
+        const uint64_t gap_id = g->holds ? find_gap(m, g->m.group_id, &visited) : 0;
+        tc_map_deinit(&visited);
+        if (gap_id != 0) {
             *ret_loss = LINEAGE_LOSS_GAP;
-            *ret_group_id = g->m.group_id;
+            *ret_group_id = gap_id;
             return TC_OK;
         }
         if (!g->holds || g->next[0] != 0 || (g->continues_later && g->generation == 0))

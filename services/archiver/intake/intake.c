@@ -230,8 +230,10 @@ static tc_err process_entries(struct intake *in, struct intake_group *g,
                               const struct intake_offer *o) {
     const struct archive_segment *s = &o->segment;
     TC_TRY(intake__announce_replacement(in, g, o));
-    if (intake__follows_gap(in, g, o))
+    if (intake__follows_gap(in, g, o)) {
+        in->counters.gaps++; /* a request that fails may have been applied */
         return intake__archive_segment(in, g, o);
+    }
     if (!intake__joins_parent(g, o)) {
         in->counters.holes_refused++;
         return TC_OK;

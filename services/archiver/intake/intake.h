@@ -114,6 +114,7 @@ struct intake_reply {
     X(entries_refused, "uploads rejected because an entry failed validation")                      \
     X(holes_refused, "uploads that do not continue the archived log")                              \
     X(listings_refused, "listings rejected because storage nodes know of a longer archive")        \
+    X(gaps, "uploads that continue an archived log after a gap")                                   \
     X(lines_given_up, "timelines discarded after a restore or forced recovery")                    \
     X(restores_seen, "restores after which the cached state of the archive was dropped")           \
     X(foreign_offers, "offers rejected because the archive belongs to another cluster")            \

@@ -59,8 +59,10 @@ tc_err intake__check_listing(struct intake *in, struct intake_group *g,
         g->known = o->known_archived;
     if (intake__listed_end(in, g, o) >= g->known && !may_be_wrong_bucket(in, g))
         return TC_OK;
-    if (intake__allows_gap(in, o))
+    if (intake__allows_gap(in, o)) {
+        g->known = intake__listed_end(in, g, o); /* the leader may still have the entries */
         return TC_OK;
+    }
     in->missed_archive |= intake__listed_end(in, g, o) < g->known;
     report_short_listing(in, g, o);
     return TC_EUNAVAILABLE;

@@ -219,8 +219,9 @@ TC_MUST_USE tc_err intake__put_segment(struct intake *in, struct intake_group *g
                                        const struct archive_segment *s,
                                        struct archive_segment_ref *ret_ref);
 /* Store the offered entries, which continue the archived log or follow a gap, as a new segment.
- * Invalid entries are counted and recorded as the group's problem, and are not an error. Errors
- * TC_ESTALE  another archiver won the race; the manifest will be reloaded */
+ * Invalid entries are counted and recorded as the group's problem, and are not an error.
+ *
+ *   Errors   TC_ESTALE  another archiver won the race; the manifest will be reloaded */
 TC_MUST_USE tc_err intake__archive_segment(struct intake *in, struct intake_group *g,
                                            const struct intake_offer *o);
 

@@ -108,7 +108,7 @@ static bool build_next_offer(struct replica *r, uint64_t now_ns, struct tc_buf *
                                out)) /* the group is blocked on this, so load does not matter */
         return true;
     if (!store__schedule_has_spare_time(r->store) && (!leads || only_lead_entries_pending(r)) &&
-        !store__hold_needs_query(r, now_ns))
+        !store__hold_needs_query(r, now_ns) && !store__gap_is_suspected(r, now_ns))
         return false;
     if (r->archive.end_known && r->archive.verify_first && store__offer_pack_verify(r, out))
         return true;

@@ -56,6 +56,7 @@ struct rig {
     uint64_t known;  /* the index that replicas report as archived */
     uint64_t forced; /* the index of a forced recovery that replicas report */
     uint32_t level;  /* format level; bundles need 2 */
+    bool allows_gap;
 };
 
 static struct rig rig_make(void) {
@@ -92,6 +93,7 @@ static tc_err send_offer(struct rig *r, const struct log *l, uint32_t replica_id
         .node = tc_slice_str(node),
         .replica_id = replica_id,
         .known_archived = r->known,
+        .allows_gap = r->allows_gap,
         .forced_index = r->forced,
         .forced_chain = l->chain[r->forced],
         .format_level = r->level,
@@ -297,7 +299,12 @@ void test_intake_rejects_an_empty_store(void **state) {
     r.known = 31; /* more than is archived */
     assert_int_equal(send_offer(&r, &l, 1, 31, 40, true, &reply), TC_EUNAVAILABLE);
     OK(intake_handle_offer(r.in, &fresh, &reply)); /* only one group is rejected, not the store */
+    r.allows_gap = true; /* only a follower has the option, and has dropped an entry */
+    OK(send_offer(&r, &l, 2, 0, 0, false, &reply));
+    r.allows_gap = false;
     r.known = 30;
+    OK(send_offer(&r, &l, 1, 31, 40, true, &reply));
+    assert_int_equal(reply.archived, 40);
     rig_free(&r);
 }
 

@@ -145,12 +145,34 @@ static void test_idle(void **state) {
     assert_false(restore_points_is_idle(n, 1, now_ms - 2 * period_ms, now_ms)); /* an outage */
     n[1].idle_ms--;
     assert_false(restore_points_is_idle(n, 2, now_ms, now_ms));
+    assert_true(restore_points_may_be_idle(n, 2)); /* another scrubber may ask a moment later */
+    n[1].idle_ms = 0;
+    assert_false(restore_points_may_be_idle(n, 2));
+    n[1].archived_ms = 0; /* another scrubber may reach the node */
+    assert_true(restore_points_may_be_idle(n, 2));
+}
+
+static void test_gap(void **state) {
+    const uint64_t held = ARCHIVE_HELD_MS;
+    uint64_t floor_ms = 0;
+    (void)state;
+    assert_int_equal(restore_points_skip_gap(&floor_ms, held, 1000, 6000), held);
+    assert_int_equal(restore_points_skip_gap(&floor_ms, 3000, 1000, 8000), 3000); /* no stall */
+    assert_int_equal(restore_points_skip_gap(&floor_ms, held, 3000, 60000), held);
+    assert_int_equal(restore_points_skip_gap(&floor_ms, 0, 3000, 62000), 0);
+    /* The snapshots exist, but another group's backlog begins before them. */
+    assert_int_equal(restore_points_skip_gap(&floor_ms, 30000, 3000, 70000), held);
+    assert_int_equal(restore_points_skip_gap(&floor_ms, 69000, 3000, 74000), held);
+    assert_int_equal(restore_points_skip_gap(&floor_ms, 71000, 3000, 76000), 71000);
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_nodes),     cmocka_unit_test(test_unknown_zones),
-        cmocka_unit_test(test_idle),      cmocka_unit_test(test_objects),
-        cmocka_unit_test(test_positions), cmocka_unit_test(test_reached_positions)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_nodes),
+                                       cmocka_unit_test(test_unknown_zones),
+                                       cmocka_unit_test(test_idle),
+                                       cmocka_unit_test(test_gap),
+                                       cmocka_unit_test(test_objects),
+                                       cmocka_unit_test(test_positions),
+                                       cmocka_unit_test(test_reached_positions)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

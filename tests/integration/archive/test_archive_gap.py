@@ -1,0 +1,72 @@
+"""With --allow-archive-gaps, writes outlast an archive outage, and whatever lacks them reports it."""
+import pytest
+from botocore.exceptions import ClientError
+
+from conftest import make_table, start, wait_for
+from test_archive_lost import back_up, restored_keys
+from test_archive_owner import wait_for_restore_point, write
+from test_stream_recovery import QUICK, STREAM, Stream, groups_of
+
+SMALL_LOG = {"TERCET_WAL_MAX_BYTES": "128M", "TERCET_WAL_SEGMENT_BYTES": "16M", "TERCET_ALLOW_ARCHIVE_GAPS": "true"}
+
+
+@pytest.fixture
+def cluster(request):
+    yield from start(request, env=QUICK | SMALL_LOG)
+
+
+def overflow_log(cluster, table):
+    """Write more than the log holds. Each entry has the old and the new image."""
+    db = cluster.client(retries={"total_max_attempts": 1})
+
+    def put(n):
+        try:
+            return db.put_item(TableName=table, Item={"pk": {"S": "large"}, "v": {"S": str(n % 10) * 390_000}})
+        except ClientError:
+            return None
+
+    for n in range(180):
+        wait_for("room in the log", 90, lambda n=n: put(n), interval=0.5)
+
+
+def test_a_gap_before_a_split_is_reported_by_streams_and_backups(cluster):
+    db = cluster.client()
+    table = make_table(db, "orders", StreamSpecification=STREAM)
+    stream = Stream(cluster, table)
+    write(db, table, ["before"])
+    before = back_up(db, table)
+    [shard] = stream.describe()["Shards"]
+    iterator = stream.api.get_shard_iterator(StreamArn=stream.arn, ShardId=shard["ShardId"], ShardIteratorType="LATEST")["ShardIterator"]
+
+    cluster.kill("archiver-a", "scrubber-a", "autoadmin-a")  # autoadmin would split the hot partition too early
+    overflow_log(cluster, table)
+    [parent] = groups_of(cluster, table)
+    cluster.one("start", "autoadmin-a")
+
+    def split():
+        cluster.tercet("split", str(parent), "--data", cluster.data, check=False)
+        return len(groups_of(cluster, table)) > 1
+
+    wait_for("the split", 90, split)
+    during = db.create_backup(TableName=table, BackupName="during")["BackupDetails"]["BackupArn"]
+    cluster.one("start", "archiver-a")
+    write(db, table, ["after"])
+
+    def status():
+        return db.describe_backup(BackupArn=during)["BackupDescription"]["BackupDetails"]["BackupStatus"]
+
+    wait_for("the backup to end", 90, lambda: status() != "CREATING")
+    assert status() == "DAMAGED"
+    with pytest.raises(ClientError, match="has a gap"):
+        db.restore_table_from_backup(BackupArn=during, TargetTableName="never")
+    assert cluster.metrics("archiver-a")["tercet_archiver_gaps_total"] > 0
+    cluster.expect_alerts("TercetArchiveGap", "TercetArchiveSkipped")
+    with pytest.raises(ClientError, match="TrimmedDataAccessException"):
+        while iterator:
+            iterator = stream.api.get_records(ShardIterator=iterator).get("NextShardIterator")
+    wait_for("the record after the gap", 60, lambda: "after" in dict(stream.read()))
+
+    cluster.one("start", "scrubber-a")
+    wait_for_restore_point(cluster.data / "archive")
+    assert restored_keys(db, before, "old") == {"before"}
+    assert restored_keys(db, back_up(db, table), "new") == {"before", "large", "after"}
