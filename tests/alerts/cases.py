@@ -30,7 +30,7 @@ GAUGES = {
     "autoadmin": {"holder": 1, "halted": 0, "heal_halted": 0, "groups_blocked": 0},
 }
 COUNTERS = {
-    "storage": ["refused_disk_total", "refused_full_total", "log_rot_total", "damage_found_total"],
+    "storage": ["refused_disk_total", "refused_full_total", "unarchived_dropped_total", "log_rot_total", "damage_found_total"],
     "archiver": ["gaps_total", "listings_refused_total", "replicas_differ_total", "archive_damaged_total"],
     "router": ["failed_total", "audit_failed_total"],
     "backup": ["restores_failed_total"],
