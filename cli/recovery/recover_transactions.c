@@ -109,6 +109,22 @@ static void print_text(const struct recover_torn *r, uint64_t since_ms, FILE *to
         torn, t->found_count - torn, t->items.count, second_before(since_ms), plan_id_text(r, id));
 }
 
+/* Another region returns lost writes as single items, which the search cannot attribute. */
+static void warn_of_global_table(const struct recover_torn *r) {
+    const struct torn *t = &r->search.result;
+    for (size_t i = 0; i < t->found_count; i++)
+        for (size_t k = 0; k < t->found[i]->part_count; k++) {
+            const struct torn_part *p = &t->found[i]->parts[k];
+            if (p->state == TORN_MISSING && recover_torn_table(r, p->table_id)->global) {
+                recovery_error(r->reporter,
+                               "warning: read the missing items of global tables first. If another "
+                               "region has sent them back, their transactions are complete, and an "
+                               "undo would tear them in every region");
+                return;
+            }
+        }
+}
+
 /* ---- the command */
 
 static bool undo_in_scratch_directory(struct recover_torn *r, const char *parent) {
@@ -162,6 +178,7 @@ static bool find_and_print(struct recover_torn *r, const struct recover_transact
         print_json(r);
     else
         print_text(r, o->since_ms, o->json ? stderr : stdout);
+    warn_of_global_table(r);
     return true;
 }
 
@@ -181,6 +198,7 @@ int recover_transactions(struct cluster *c, const struct recover_transactions_op
     struct status daemons = {0};
     struct crypto_root *root = NULL;
     struct daemon_archive access = {0};
+    (void)fflush(stdout); /* the search may be long, and may be interrupted */
     const char *url = o->archive ? o->archive : discover_archive(c, &daemons);
     bool is_open = url && cli_root_key_open(o->root_key, c->config, c->local_directory, &root);
     if (is_open) {
@@ -189,8 +207,7 @@ int recover_transactions(struct cluster *c, const struct recover_transactions_op
         is_open = daemon_archive_open(&access, &r.archive) == TC_OK;
     }
     const bool is_checked = is_open && find_and_print(&r, o);
-    const bool is_good =
-        is_open ? is_checked && r.search.result.found_count == 0 : o->follows_recovery;
+    const bool is_good = is_checked ? r.search.result.found_count == 0 : o->follows_recovery;
     if (!is_checked && o->follows_recovery)
         recover_transactions_remind(o->since_ms);
     else if (!is_open)

@@ -9,8 +9,8 @@ struct recover_transactions_options {
     uint64_t since_ms;
     const char *apply, *archive, *root_key, *directory; /* each may be NULL */
     bool json;
-    /* The check follows `recover --apply`, which has printed the JSON document and succeeds without
-     * an archive. */
+    /* The check follows `recover --apply`, which has printed the JSON document and succeeds even if
+     * the check cannot run. */
     bool follows_recovery;
 };
 

@@ -18,7 +18,9 @@ enum {
     ELECTION_WAIT_MS = 5000,
     ARCHIVE_WAIT_MS = 60000,
     CLOCK_SKEW_MS = 500, /* the search must include the writes that precede it */
+    LOG_AHEAD_MS_MAX = 2000,
     UNDO_WINDOW = 32,
+    PROGRESS_TABLES = 50,
     PROGRESS_BYTES = 256 << 20,
 };
 
@@ -95,9 +97,30 @@ static tc_err list_tables(struct recover_torn *r) {
     return s->tables ? TC_OK : TC_ENOMEM;
 }
 
+/* The search ends at the local time. Entries of a log that is ahead of it would seem lost. */
+static tc_err check_log_time(void *user, size_t table, uint64_t newest_ms, struct tc_buf *why) {
+    const struct recover_torn *r = user;
+    const uint64_t now_ms = posix_wall_ms();
+    if ((table + 1) % PROGRESS_TABLES == 0)
+        recovery_note(r->reporter, "%zu of %zu tables archived", table + 1, r->search.table_count);
+    if (newest_ms <= now_ms + LOG_AHEAD_MS_MAX)
+        return TC_OK;
+    tc_buf_printf(
+        why,
+        "the log of %s is %" PRIu64
+        " s ahead of this machine's clock; correct the clock, or wait that long if it is right",
+        r->search.tables[table]->name, (newest_ms - now_ms) / 1000);
+    return TC_EUNAVAILABLE;
+}
+
 bool recover_torn_find(struct recover_torn *r, uint64_t since_ms) {
     struct tc_buf why = {0};
     recover_torn_deinit(r);
+    if (since_ms > posix_wall_ms() + LOG_AHEAD_MS_MAX) {
+        tc_buf_append_str(
+            &why, "the time is in the future; give it in UTC, and check this machine's clock");
+        return report_result(r, TC_EINVAL, "check", &why);
+    }
     r->env = (struct scrub_env){.ask = call_node,
                                 .pause = sleep_and_continue,
                                 .on_read = show_progress,
@@ -106,7 +129,8 @@ bool recover_torn_find(struct recover_torn *r, uint64_t since_ms) {
                                 .tails = archive_tails_new(r->archive),
                                 .election_wait_ms = ELECTION_WAIT_MS,
                                 .archive_wait_ms = ARCHIVE_WAIT_MS};
-    r->search = (struct torn_search){.env = &r->env, .nodes = &r->nodes, .since_ms = since_ms};
+    r->search = (struct torn_search){
+        .env = &r->env, .nodes = &r->nodes, .since_ms = since_ms, .on_archived = check_log_time};
     tc_err err = list_tables(r);
     if (err == TC_OK)
         err = query_nodes(r, &r->nodes);
@@ -150,23 +174,24 @@ static bool may_send(void *user) {
 static tc_err check_response(void *user, const struct bulk_put *put, tc_err result,
                              const Tercet__Pb__ItemReply *reply) {
     const struct recover_torn *r = user;
-    (void)put;
     if (result != TC_OK)
-        recovery_error(r->reporter, "an item's earlier value was rejected: %s", reply->message);
+        recovery_error(r->reporter,
+                       "%s has rejected an item's earlier value: %s. The undo is incomplete: "
+                       "remove the cause, and run it again",
+                       recover_torn_table(r, put->index)->name, reply->message);
     return result;
 }
 
 static tc_err undo_item(struct bulk_writer *w, const struct torn_item *item) {
     Tercet__Pb__ItemRequest request = TERCET__PB__ITEM_REQUEST__INIT;
-    uint8_t id[ENTRY_REQUEST_ID_BYTES] = TORN_UNDO_PREFIX;
-    const uint64_t random = offline_node_random(NULL);
-    memcpy(id + sizeof id - sizeof random, &random, sizeof random);
+    uint8_t id[ENTRY_REQUEST_ID_BYTES];
+    torn_undo_id(item, (uint32_t)offline_node_random(NULL), id);
     request.request_id = proto_bytes(tc_slice(id, sizeof id));
     request.op =
         item->before.len ? TERCET__PB__ITEM_OP__ITEM_PUT : TERCET__PB__ITEM_OP__ITEM_DELETE;
     request.key = proto_bytes(tc_buf_slice(&item->key));
     request.item = proto_bytes(tc_buf_slice(&item->before));
-    return bulk_writer_add(w, &(struct bulk_put){.request = &request});
+    return bulk_writer_add(w, &(struct bulk_put){.index = item->table_id, .request = &request});
 }
 
 static tc_err undo_table(struct recover_torn *r, uint64_t table_id) {

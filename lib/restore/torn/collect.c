@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define UNDO_PREFIX TC_SLICE_LIT("undo")
+
 enum {
     PART_OVERHEAD_BYTES = 256,
     SPLIT_FINISH_BYTES = 1 << 20, /* a larger FINISH may remove its lock in a second entry */
@@ -116,6 +118,27 @@ void torn_deinit(struct torn *t) {
 
 /* ---- log entries */
 
+void torn_undo_id(const struct torn_item *item, uint32_t random,
+                  uint8_t ret_id[ENTRY_REQUEST_ID_BYTES]) {
+    struct tc_buf id = {0};
+    tc_buf_append_slice(&id, UNDO_PREFIX);
+    tc_buf_append_u32(&id, random);
+    tc_buf_append_u64(&id, item->since_ns);
+    TC_ASSERT(id.len == ENTRY_REQUEST_ID_BYTES);
+    memcpy(ret_id, id.data, id.len);
+    tc_buf_deinit(&id);
+}
+
+static void note_undo(struct torn *t, uint64_t table_id, struct tc_slice key,
+                      const struct entry_write *w) {
+    const struct tc_slice id = tc_slice(w->request_id, sizeof w->request_id);
+    if (!tc_slice_has_prefix(id, UNDO_PREFIX))
+        return;
+    struct tc_reader since = tc_reader(tc_slice_from(id, id.len - sizeof(uint64_t)));
+    const struct torn__undo undo = {.since_ns = tc_reader_u64(&since), .time_ns = w->hlc_ns};
+    tc_buf_append(&torn__item(t, table_id, key)->undone, &undo, sizeof undo);
+}
+
 static void resolve_lock(struct torn *t, uint64_t table_id, struct tc_slice key,
                          enum torn_state state) {
     struct item_name name;
@@ -172,8 +195,7 @@ tc_err torn_add_write(struct torn *t, uint64_t table_id, const struct entry_writ
     struct entry_mutation first, m;
     if (!entry_next(&it, &first))
         return TC_OK;
-    if (memcmp(w->request_id, TORN_UNDO_PREFIX, strlen(TORN_UNDO_PREFIX)) == 0)
-        tc_buf_append(&torn__item(t, table_id, first.key)->undone, &w->hlc_ns, sizeof w->hlc_ns);
+    note_undo(t, table_id, first.key, w);
     if (w->mutations.len > SPLIT_FINISH_BYTES)
         resolve_lock(t, table_id, first.key, TORN_APPLIED);
     for (it = entry_iter(w); entry_next(&it, &m);) {

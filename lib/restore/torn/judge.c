@@ -32,10 +32,16 @@ static bool is_missing(const struct torn *t, const struct torn_transaction *x,
     return !p->is_check && !takes_effect(p) && has_table(t, p->table_id) && !is_superseded(x, p);
 }
 
-static bool was_undone(const struct torn_item *item, uint64_t after_ns, uint64_t before_ns) {
-    const uint64_t *times = (const void *)item->undone.data;
-    for (size_t i = 0; i < item->undone.len / sizeof *times; i++)
-        if (times[i] > after_ns && times[i] < before_ns)
+static bool may_precede_logs(const struct torn *t, const struct torn_transaction *x,
+                             const struct torn_part *p) {
+    return p->time_ns == 0 && x->is_decided && x->time_ns < t->since_ns;
+}
+
+static bool was_undone(const struct torn_item *item, uint64_t write_ns, uint64_t before_ns) {
+    const struct torn__undo *undos = (const void *)item->undone.data;
+    for (size_t i = 0; i < item->undone.len / sizeof *undos; i++)
+        if (undos[i].since_ns <= write_ns && write_ns < undos[i].time_ns &&
+            undos[i].time_ns < before_ns)
             return true;
     return false;
 }
@@ -58,11 +64,10 @@ static void judge_transaction(struct torn *t, struct torn_transaction *x) {
             (struct txn_part){x->primary_table_id, tc_buf_slice(&x->primary_key), /* lock= */ 0});
     for (const struct torn_part *p = x->parts; p < x->parts + x->part_count; p++) {
         has_effect |= takes_effect(p);
-        lacks_part |= is_missing(t, x, p);
+        lacks_part |= is_missing(t, x, p) && !may_precede_logs(t, x, p);
         overwrites |= takes_effect(p) && discards(item_of(t, p), p->time_ns);
     }
-    /* The locks of an earlier decision may precede the logs. */
-    x->is_torn = has_effect && lacks_part && (!x->is_decided || x->time_ns >= t->since_ns);
+    x->is_torn = has_effect && lacks_part;
     x->is_dependent = !x->is_torn && (x->is_dependent || overwrites);
     for (const struct torn_part *p = x->parts; p < x->parts + x->part_count; p++)
         if ((x->is_torn || x->is_dependent) && takes_effect(p) &&

@@ -43,17 +43,20 @@ static tc_err visit_writes(struct table_reader *r, uint64_t from_ms, uint64_t un
 
 /* ---- finding the transactions */
 
-static tc_err await_log(const struct table_reader *r, struct tc_buf *why) {
-    struct torn_search *s = r->search;
-    struct lineage_config config = config_at(r, s->until_ms);
+static tc_err await_log(struct torn_search *s, size_t table, struct tc_buf *why) {
+    struct lineage_config config =
+        config_at(&(struct table_reader){s, s->tables[table]}, s->until_ms);
     struct lineage *m = NULL;
-    uint64_t from_ms = s->since_ms - MARGIN_MS;
+    uint64_t from_ms = s->since_ms - MARGIN_MS, newest_ms = 0;
     config.nodes = s->nodes;
     TC_TRY(lineage_open(&config, &m, why));
-    const tc_err err = lineage_skip_missing_log(m, &from_ms, why);
+    tc_err err = lineage_skip_missing_log(m, &from_ms, why);
     s->since_ms = from_ms + MARGIN_MS;
+    if (err == TC_OK)
+        err = lineage_find_newest(m, &newest_ms, why);
     lineage_free(m);
-    return err;
+    return err == TC_OK && s->on_archived ? s->on_archived(s->env->user, table, newest_ms, why)
+                                          : err;
 }
 
 static tc_err collect_write(void *user, const struct entry_write *w) {
@@ -62,13 +65,22 @@ static tc_err collect_write(void *user, const struct entry_write *w) {
     return t->part_bytes < MEMORY_BYTES_MAX ? torn_add_write(t, r->table->table_id, w) : TC_ELIMIT;
 }
 
+/* The search may begin decades before the first table. That time is added to the first period. */
+static uint64_t periods_begin_ms(const struct torn_search *s) {
+    uint64_t created_ms = s->until_ms;
+    for (size_t i = 0; i < s->table_count; i++)
+        created_ms = min_u64(created_ms, s->tables[i]->created_ms);
+    return min_u64(max_u64(created_ms, s->since_ms - MARGIN_MS), s->until_ms);
+}
+
 static tc_err read_periods(struct torn_search *s, uint64_t period_ms, struct tc_buf *why) {
     torn_deinit(&s->result);
     s->result.since_ns = s->since_ms * MS_NS;
     for (size_t i = 0; i < s->table_count; i++)
         torn_add_table(&s->result, s->tables[i]->table_id);
-    for (uint64_t at_ms = s->since_ms - MARGIN_MS; at_ms < s->until_ms; at_ms += period_ms) {
-        const uint64_t end_ms = min_u64(at_ms + period_ms, s->until_ms);
+    uint64_t end_ms = periods_begin_ms(s);
+    for (uint64_t at_ms = s->since_ms - MARGIN_MS; at_ms < s->until_ms; at_ms = end_ms) {
+        end_ms = min_u64(end_ms + period_ms, s->until_ms);
         for (size_t i = 0; i < s->table_count; i++)
             TC_TRY(visit_writes(&(struct table_reader){s, s->tables[i]}, at_ms, end_ms,
                                 collect_write, why));
@@ -82,8 +94,8 @@ static tc_err read_periods(struct torn_search *s, uint64_t period_ms, struct tc_
 tc_err torn_search_run(struct torn_search *s, struct tc_buf *why) {
     s->since_ms = max_u64(s->since_ms, MARGIN_MS);
     for (size_t i = 0; i < s->table_count; i++)
-        TC_TRY(await_log(&(struct table_reader){s, s->tables[i]}, why));
-    uint64_t period_ms = MARGIN_MS + s->until_ms - min_u64(s->since_ms, s->until_ms);
+        TC_TRY(await_log(s, i, why));
+    uint64_t period_ms = MARGIN_MS + s->until_ms - periods_begin_ms(s);
     tc_err err;
     while ((err = read_periods(s, period_ms, why)) == TC_ELIMIT && period_ms > MARGIN_MS) {
         period_ms /= PERIOD_DIVISOR;

@@ -16,6 +16,9 @@ struct torn_search {
     uint64_t
         since_ms; /* no earlier write was lost; raised if the logs do not reach back that far */
     uint64_t until_ms;
+    /* Optional. Called with env->user when tables[table] is archived up to until_ms, with the time
+     * of its newest entry. An error ends the search. */
+    tc_err (*on_archived)(void *user, size_t table, uint64_t newest_ms, struct tc_buf *why);
     struct torn result; /* the caller calls torn_deinit, also after an error */
 };
 

@@ -12,8 +12,6 @@
 #include "core/entry/entry.h"
 #include "core/txn/txn.h"
 
-/* A write whose request id has this prefix returns its item to the value before item.since_ns. */
-#define TORN_UNDO_PREFIX "txn-undo"
 /* A transaction is decided within this time of its first lock. */
 #define TORN_MARGIN_NS TXN_FENCING_TOKEN_NS
 
@@ -50,7 +48,7 @@ struct torn_item {
     uint64_t table_id;
     struct tc_buf key;
     uint64_t since_ns;    /* its writes from this time on are discarded; 0: none */
-    struct tc_buf undone; /* uint64_t[]: the times of earlier undo writes */
+    struct tc_buf undone; /* struct torn__undo[]: earlier undo writes */
     struct tc_buf before; /* for the caller: its value before since_ns; empty if it had none */
 };
 
@@ -77,6 +75,10 @@ void torn_end_period(struct torn *t, uint64_t until_ns);
 void torn_finish(struct torn *t);
 /* Returns NULL if the item is not among them. */
 struct torn_item *torn_find_item(const struct torn *t, uint64_t table_id, struct tc_slice key);
+/* Make the request id of the write that returns the item to its value before since_ns. Later
+ * searches recognize it. Layout: "undo" | u32 random | u64 since_ns */
+void torn_undo_id(const struct torn_item *item, uint32_t random,
+                  uint8_t ret_id[ENTRY_REQUEST_ID_BYTES]);
 void torn_deinit(struct torn *t);
 
 #endif

@@ -4,6 +4,11 @@
 
 #include "restore/torn/torn.h"
 
+/* A write at time_ns that discarded the item's writes from since_ns on. */
+struct torn__undo {
+    uint64_t since_ns, time_ns;
+};
+
 /* Find or add an item. */
 struct torn_item *torn__item(struct torn *t, uint64_t table_id, struct tc_slice key);
 void torn__free_item(struct torn_item *item);

@@ -119,6 +119,13 @@ TC_MUST_USE tc_err lineage_find_loss(struct lineage *m, uint64_t requested_ms,
 TC_MUST_USE tc_err lineage_skip_missing_log(struct lineage *m, uint64_t *from_ms,
                                             struct tc_buf *ret_why);
 
+/* Raise *newest_ms to the time of the newest archived entry of the groups.
+ *
+ * Errors  those of the archive
+ */
+TC_MUST_USE tc_err lineage_find_newest(struct lineage *m, uint64_t *newest_ms,
+                                       struct tc_buf *ret_why);
+
 /* Visit the table's writes after the restore point, up to until_ms, following later splits and
  * merges. Writes to one key are visited in order. An error from `visit` stops the walk and is
  * returned.

@@ -1,4 +1,4 @@
-/* Finds the time from which a table's archived logs are continuous. */
+/* Finds the times between which a table's archived logs are continuous. */
 #include "base/minmax.h"
 #include "engine/archive/trim.h"
 #include "scrub/lineage/lineage_private.h"
@@ -48,5 +48,30 @@ tc_err lineage_skip_missing_log(struct lineage *m, uint64_t *from_ms, struct tc_
             err = visit_group(&w, m->groups[i]->m.group_id);
     tc_map_deinit(&w.visited);
     *from_ms = w.from_ms;
+    return err == TC_OK ? TC_OK : lineage__explain(m, err, ret_why);
+}
+
+/* The manifest has the times of writes, but not those of scrub markers. */
+static tc_err find_newest_entry(struct lineage *m, uint64_t group_id, uint64_t *newest_ms) {
+    struct archive_manifest a = {0};
+    struct archive_segment s;
+    struct archive_entry e;
+    uint64_t ms = 0;
+    tc_err err = scrub__load_manifest(m->p, group_id, &a);
+    for (size_t i = a.segment_count; err == TC_OK && ms == 0 && i > 0; i--) {
+        err = scrub__load_segment(m->p, &a, &a.segments[i - 1], &s);
+        while (err == TC_OK && archive_entry_next(&s.entries, &e))
+            ms = max_u64(ms, scrub__read_entry(&e).at_ms);
+    }
+    archive_manifest_deinit(&a);
+    *newest_ms = max_u64(*newest_ms, ms);
+    return err;
+}
+
+tc_err lineage_find_newest(struct lineage *m, uint64_t *newest_ms, struct tc_buf *ret_why) {
+    tc_err err = TC_OK;
+    for (size_t i = 0; i < m->count && err == TC_OK; i++)
+        if (m->groups[i]->holds)
+            err = find_newest_entry(m, m->groups[i]->m.group_id, newest_ms);
     return err == TC_OK ? TC_OK : lineage__explain(m, err, ret_why);
 }

@@ -1,12 +1,18 @@
 """`tercet recover` lists the transactions that lost writes have torn, and undoes them when asked to."""
 import os
+import pathlib
 import re
 import shutil
+import sys
+import time
 
 import pytest
 
-from conftest import make_table, start, wait_for
+from conftest import BIN, Cluster, make_table, start, wait_for
 from test_recover import LOST, recover, wait_for_stable_plan
+
+sys.path.append(str(pathlib.Path(__file__).parents[2] / "chaos"))
+from control import Control  # noqa: E402
 
 
 @pytest.fixture
@@ -80,3 +86,25 @@ def test_torn_transactions_are_listed_and_undone(lagging):
     transfer(db, ("kept", "a"), ("lost", "a"))
     assert recover(cluster, "--transactions", "1", "--apply", plan["plan"])[0] == 0
     assert balances(db)["kept", "a"] == -2, "a repeated undo changes nothing"
+
+
+def test_a_search_that_cannot_run_gives_no_verdict_and_fails_no_recovery(lagging, tmp_path):
+    cluster, db = lagging, lagging.client()
+    for table in ("kept", "lost"):
+        make_table(db, table, BillingMode="PROVISIONED", ProvisionedThroughput={"ReadCapacityUnits": 300, "WriteCapacityUnits": 800})
+    transfer(db, ("kept", "a"), ("lost", "a"))
+    cluster.kill("scrubber-a")
+    cluster.settle()
+    lose_the_end_of_one_log(cluster, db)
+    code, _, report = recover(cluster, *LOST, "--archive", f"dir:{tmp_path}", "--apply", recover(cluster, *LOST)[1]["plan"])
+    assert code == 0 and "were not checked" in report, report
+
+    code, plan, report = recover(cluster, "--transactions", str(int(time.time()) + 3600))
+    assert (code, plan) == (1, None) and "in the future" in report, report
+
+    assert len(recover(cluster, "--transactions", "1")[1]["transactions"]) == 2
+    clock = Control(tmp_path / "clock")
+    clock.step("realtime", -600 * 10**9)
+    late = Cluster(cluster.data, cluster.port, {"LD_PRELOAD": str(BIN.parent / "chaos/chaos_shim.so"), "TERCET_CHAOS_CONTROL": str(clock.path)})
+    code, plan, report = recover(late, "--transactions", "1")
+    assert (code, plan) == (1, None) and "ahead of this machine's clock" in report, report

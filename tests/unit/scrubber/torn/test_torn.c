@@ -38,6 +38,20 @@ struct world {
     bool is_check[TRANSACTIONS][PARTS];
 };
 
+static void world_init(struct world *w, uint64_t seed) {
+    *w = (struct world){.prng = tc_prng(seed), .now_ns = STEP_NS};
+    memset(w->lost_from_ns, 0xff, sizeof w->lost_from_ns);
+    for (uint8_t i = 0; i < (uint8_t)ITEMS; i++)
+        key_append_hash(&w->keys[i], (struct item_value){.type = ITEM_B, .body = tc_slice(&i, 1)});
+}
+
+static void world_deinit(struct world *w) {
+    for (size_t i = 0; i < w->entry_count; i++)
+        tc_buf_deinit(&w->log[i].body);
+    for (size_t i = 0; i < ITEMS; i++)
+        tc_buf_deinit(&w->keys[i]);
+}
+
 /* Return the entry's time, or 0 if it is lost. */
 static uint64_t log_entry(struct world *w, uint32_t item, struct entry_write write,
                           const struct entry_mutation *m, size_t count) {
@@ -163,17 +177,18 @@ static void undo(struct world *w, const struct torn *t, uint32_t item_count) {
             if (w->items[i / PARTS][i % PARTS] == item &&
                 w->applied_ns[i / PARTS][i % PARTS] >= found->since_ns)
                 w->applied_ns[i / PARTS][i % PARTS] = 0;
-        if (found)
-            (void)log_entry(w, item, (struct entry_write){.request_id = TORN_UNDO_PREFIX}, &m, 1);
+        if (found) {
+            struct entry_write write = {0};
+            torn_undo_id(found, item, write.request_id);
+            (void)log_entry(w, item, write, &m, 1);
+        }
     }
 }
 
 /* The first undo is interrupted. */
 static bool run_seed(uint64_t seed) {
     static struct world w;
-    w = (struct world){.prng = tc_prng(seed), .now_ns = STEP_NS};
-    for (uint8_t i = 0; i < ITEMS; i++)
-        key_append_hash(&w.keys[i], (struct item_value){.type = ITEM_B, .body = tc_slice(&i, 1)});
+    world_init(&w, seed);
     run_disaster(&w);
     const bool was_torn = torn_in_fact(&w) != 0;
     for (int round = 0; round < 3; round++) {
@@ -184,10 +199,7 @@ static bool run_seed(uint64_t seed) {
         undo(&w, &t, round == 0 ? (uint32_t)tc_prng_below(&w.prng, ITEMS) : ITEMS);
         torn_deinit(&t);
     }
-    for (size_t i = 0; i < w.entry_count; i++)
-        tc_buf_deinit(&w.log[i].body);
-    for (size_t i = 0; i < ITEMS; i++)
-        tc_buf_deinit(&w.keys[i]);
+    world_deinit(&w);
     return was_torn;
 }
 
@@ -199,9 +211,48 @@ static void exactly_the_torn_transactions_are_found_and_an_undo_leaves_none(void
     assert_in_range(torn_seeds, 150, 299);
 }
 
+static void an_undo_from_too_late_a_time_hides_no_earlier_transaction(void **state) {
+    static struct world w;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 100; seed++) {
+        world_init(&w, seed);
+        run_disaster(&w);
+        struct torn t = {.since_ns = 160 * STEP_NS};
+        (void)search(&w, &t);
+        undo(&w, &t, ITEMS);
+        torn_deinit(&t);
+        assert_int_equal(search(&w, &t), torn_in_fact(&w));
+        undo(&w, &t, ITEMS);
+        assert_int_equal(torn_in_fact(&w), 0);
+        torn_deinit(&t);
+        world_deinit(&w);
+    }
+}
+
+/* The commit of the lock is the first lost write, and the outcome has expired since. */
+static void a_discarded_lock_tears_a_decision_from_before_the_loss(void **state) {
+    static struct world w;
+    struct txn_outcome outcome = {.txid = {1}, .part_count = 1};
+    struct tc_buf row[2] = {0};
+    (void)state;
+    world_init(&w, 1);
+    w.items[0][1] = 1;
+    outcome.parts[0] = prepare(&w, 0, 1);
+    index_outcome_key(outcome.txid, tc_buf_slice(&w.keys[0]), &row[0]);
+    txn_outcome_encode(&outcome, &row[1]);
+    struct torn t = {.since_ns = log_row(&w, 0, /* with_item= */ true, row) + 1};
+    w.now_ns += 900 * STEP_NS;
+    finish(&w, 0, 1, /* commits= */ false);
+    assert_int_equal(search(&w, &t), 1);
+    torn_deinit(&t);
+    world_deinit(&w);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(exactly_the_torn_transactions_are_found_and_an_undo_leaves_none),
+        cmocka_unit_test(an_undo_from_too_late_a_time_hides_no_earlier_transaction),
+        cmocka_unit_test(a_discarded_lock_tears_a_decision_from_before_the_loss),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
