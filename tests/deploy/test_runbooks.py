@@ -98,6 +98,7 @@ def test_read_only_commands(datacenter, ledger):
     book.run(B, "tercet status", "streams", codes=(0, 1))
     book.run(B, "tercet trigger list")
     book.run(B, "journalctl -u tercet@streams -u tercet@trigger -n 50", "streams|trigger")
+    Runbook(datacenter, "copy-behind").run(B, "journalctl -u tercet@backup -n 50")
 
 
 def test_key_change(datacenter, ledger):
