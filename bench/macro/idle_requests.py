@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Count the object store requests of an empty, idle local cluster, and price them for a month of 30 days.
 
-The archive is in a mock S3 server on loopback. If an older build is given, it runs at the same time. The default period holds one deep scrub run.
+The archive is in a mock S3 server on loopback. If an older build is given, it runs at the same time. The default period holds all work that
+is done more than once an hour.
 
-Usage: ./dev bench idle-requests [OLD_BUILD] [--settle 180] [--seconds 620]
+Usage: ./dev bench idle-requests [OLD_BUILD] [--settle 180] [--seconds 1800]
 TERCET_BENCH_PORT: first port of the clusters; TERCET_BENCH_DIR: their data directory.
 """
 import argparse
@@ -52,7 +53,7 @@ def main() -> None:
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("builds", type=pathlib.Path, nargs="+")
     p.add_argument("--settle", type=int, default=180, help="seconds before the count begins")
-    p.add_argument("--seconds", type=int, default=620)
+    p.add_argument("--seconds", type=int, default=1800)
     args = p.parse_args()
     with contextlib.ExitStack() as stack:
         stores = [start_cluster(stack, build, PORT + 500 * i).store for i, build in enumerate(args.builds)]

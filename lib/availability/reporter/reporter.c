@@ -20,7 +20,7 @@ enum {
     SEND_MS = 10000,
     LAST_SEND_MS = 1000,
     WARN_AFTER_MS = 600000,
-    ROUTINE_INTERVALS = 15, /* between reports that add only successful probes of canaries */
+    ROUTINE_INTERVALS = 30, /* between reports that add only successful probes of canaries */
 };
 
 struct hour {

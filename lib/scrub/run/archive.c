@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "base/mutant.h"
 #include "engine/archive/trim.h"
 #include "env/fs.h"
@@ -14,6 +15,10 @@
 #define CLEAN   TERCET__PB__SCRUB_STATE__SCRUB_CLEAN
 #define DAMAGED TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED
 #define NOT_RUN TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN
+
+enum {
+    LOAD_INTERVAL_MS_MAX = 800,
+};
 
 void scrub__abandon_reference(struct scrub_run *p, const char *why) {
     reference_free(p->reference);
@@ -93,8 +98,14 @@ static bool replicas_are_gone(const struct scrub_run *p) {
 }
 
 tc_err scrub__wait_for_archive(struct scrub_run *p, struct archive_manifest *m) {
+    uint32_t load_ms = 0; /* each load costs two listings, so the loads become rarer */
+    tc_err err = TC_OK;
     for (uint32_t waited_ms = 0;; waited_ms += SCRUB_POLL_MS) {
-        tc_err err = scrub__load_manifest(p, p->group_id, m);
+        if (waited_ms >= min_u64(load_ms, p->env->archive_wait_ms)) {
+            archive_manifest_deinit(m);
+            err = scrub__load_manifest(p, p->group_id, m);
+            load_ms = waited_ms + (uint32_t)min_u64(waited_ms, LOAD_INTERVAL_MS_MAX);
+        }
         bool covers = err == TC_OK && last_archived_index(m) >= p->index;
         bool lags = err == TC_ENOTFOUND || (err == TC_OK && !covers);
         bool has_marker = p->index != 0 || TC_MUTANT("scrub-waits-for-ended-group");
@@ -109,7 +120,6 @@ tc_err scrub__wait_for_archive(struct scrub_run *p, struct archive_manifest *m) 
             scrub__report_wait_end(p);
             return err;
         }
-        archive_manifest_deinit(m);
     }
 }
 
