@@ -46,17 +46,22 @@ static const char *plan_id_text(const struct recover_torn *r, char text[PLAN_ID_
 
 /* Print to `text`, or as JSON if that is NULL. */
 static void print_part(const struct recover_torn *r, const struct torn_part *p, FILE *text) {
+    static const char *const names[] = {
+        [TORN_APPLIED] = "applied", [TORN_MISSING] = "missing", [TORN_UNKNOWN] = "unknown"};
     const Tercet__Pb__TableDescriptor *d = recover_torn_table(r, p->table_id);
     struct tc_buf key = {0};
     key_append_text(&key, tc_buf_slice(&p->key), schema_key_type(d->keys[d->n_keys - 1]));
     if (text) {
-        fprintf(text, "    %s  %s  %.*s\n", p->state == TORN_APPLIED ? "applied" : "missing",
-                d->name, TC_SLICE_ARGS(tc_buf_slice(&key)));
+        fprintf(text, "    %s  %s  %.*s\n", names[p->state], d->name,
+                TC_SLICE_ARGS(tc_buf_slice(&key)));
     } else {
         emit_object(NULL);
         emit_text("table", d->name);
         emit_slice("key", tc_buf_slice(&key));
-        emit_bool("applied", p->state == TORN_APPLIED);
+        if (p->state == TORN_UNKNOWN)
+            emit_null("applied");
+        else
+            emit_bool("applied", p->state == TORN_APPLIED);
         emit_end();
     }
     tc_buf_deinit(&key);
@@ -156,6 +161,12 @@ static bool apply_plan(struct recover_torn *r, const struct recover_transactions
                        o->apply);
         return true;
     }
+    if (r->search.result.has_unknown_part) {
+        recovery_error(r->reporter,
+                       "nothing was changed, because the logs do not show whether some items were "
+                       "written. Give an earlier time, or correct the items yourself");
+        return true;
+    }
     if (!undo_in_scratch_directory(r, o->directory ? o->directory : "/var/tmp"))
         return false;
     recovery_note(r->reporter, "%zu transactions undone, in %zu items",
@@ -172,7 +183,7 @@ static bool find_and_print(struct recover_torn *r, const struct recover_transact
     if (r->search.since_ms > o->since_ms + 1000 && r->search.since_ms > TORN_MARGIN_NS / MS_NS)
         recovery_note(r->reporter,
                       "The archive no longer has all logs from before %s, so earlier transactions "
-                      "are not checked",
+                      "are checked only among the other tables",
                       restore_time_text(r->search.since_ms, time));
     if (o->json && !o->follows_recovery)
         print_json(r);

@@ -29,8 +29,11 @@ static struct tc_slice name_of(uint64_t table_id, struct tc_slice key, struct it
 
 /* ---- items, transactions and parts */
 
-void torn_add_table(struct torn *t, uint64_t table_id) {
-    (void)tc_map_put(&t->tables, tc_map_u64_key(&table_id), t);
+void torn_add_table(struct torn *t, uint64_t table_id, uint64_t from_ns) {
+    uint64_t *copy = malloc(sizeof *copy);
+    TC_ASSERT(copy != NULL);
+    *copy = from_ns;
+    free(tc_map_put(&t->tables, tc_map_u64_key(&table_id), copy));
 }
 
 struct torn_item *torn_find_item(const struct torn *t, uint64_t table_id, struct tc_slice key) {
@@ -108,6 +111,8 @@ void torn_deinit(struct torn *t) {
         torn__free_item(value);
     for (size_t i = 0; i < t->found_count; i++)
         torn__free_transaction(t, t->found[i]);
+    for (size_t at = 0; tc_map_next(&t->tables, &at, &key, &value);)
+        free(value);
     free((void *)t->found);
     tc_map_deinit(&t->tables);
     tc_map_deinit(&t->open);

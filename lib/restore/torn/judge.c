@@ -32,9 +32,14 @@ static bool is_missing(const struct torn *t, const struct torn_transaction *x,
     return !p->is_check && !takes_effect(p) && has_table(t, p->table_id) && !is_superseded(x, p);
 }
 
+/* Return true if a missing part's lock, or the decision, may be in a log before it was read. */
 static bool may_precede_logs(const struct torn *t, const struct torn_transaction *x,
                              const struct torn_part *p) {
-    return p->time_ns == 0 && x->is_decided && x->time_ns < t->since_ns;
+    const uint64_t table_id = x->is_decided ? p->table_id : x->primary_table_id;
+    const uint64_t *from_ns = tc_map_get(&t->tables, tc_map_u64_key(&table_id));
+    if (!x->is_decided)
+        return from_ns != NULL && x->time_ns <= *from_ns;
+    return p->time_ns == 0 && x->time_ns < *from_ns + TORN_MARGIN_NS;
 }
 
 static bool was_undone(const struct torn_item *item, uint64_t write_ns, uint64_t before_ns) {
@@ -120,17 +125,20 @@ void torn_end_period(struct torn *t, uint64_t until_ns) {
     tc_buf_deinit(&list);
 }
 
-/* Leave only applied and missing parts. Return false if none is applied any more. */
+/* Leave only the parts that write. Return false if none is applied any more. */
 static bool reduce_parts(struct torn *t, struct torn_transaction *x) {
-    bool remains = false;
+    bool remains = false, has_unknown = false;
     size_t kept = 0;
     for (struct torn_part *p = x->parts; p < x->parts + x->part_count; p++)
         p->is_check = !takes_effect(p) && !is_missing(t, x, p);
     for (struct torn_part *p = x->parts; p < x->parts + x->part_count; p++) {
         const bool stays = takes_effect(p) && !was_undone(item_of(t, p), p->time_ns, UINT64_MAX);
-        p->state = stays ? TORN_APPLIED : TORN_MISSING;
+        const bool is_unknown = !p->is_check && !takes_effect(p) && may_precede_logs(t, x, p);
+        p->state = stays ? TORN_APPLIED : is_unknown ? TORN_UNKNOWN : TORN_MISSING;
+        has_unknown |= is_unknown;
         remains |= stays;
-        x->is_torn |= !stays && !p->is_check; /* an undo may have been interrupted */
+        x->is_torn |=
+            p->state == TORN_MISSING && !p->is_check; /* an undo may have been interrupted */
         if (p->is_check)
             torn__free_part(t, p);
         else
@@ -138,6 +146,7 @@ static bool reduce_parts(struct torn *t, struct torn_transaction *x) {
     }
     x->part_count = kept;
     x->is_dependent = !x->is_torn;
+    t->has_unknown_part |= remains && has_unknown;
     return remains;
 }
 

@@ -1,9 +1,12 @@
 #include "restore/torn/search.h"
 
+#include "base/assert.h"
 #include "base/minmax.h"
 #include "core/key/key.h"
 #include "engine/reference/reference.h"
 #include "scrub/lineage/lineage.h"
+
+#include <stdlib.h>
 
 #define MS_NS     UINT64_C(1000000)
 #define MARGIN_MS (TORN_MARGIN_NS / MS_NS)
@@ -43,15 +46,15 @@ static tc_err visit_writes(struct table_reader *r, uint64_t from_ms, uint64_t un
 
 /* ---- finding the transactions */
 
-static tc_err await_log(struct torn_search *s, size_t table, struct tc_buf *why) {
+static tc_err await_log(struct torn_search *s, size_t table, uint64_t *from_ms,
+                        struct tc_buf *why) {
     struct lineage_config config =
         config_at(&(struct table_reader){s, s->tables[table]}, s->until_ms);
     struct lineage *m = NULL;
-    uint64_t from_ms = s->since_ms - MARGIN_MS, newest_ms = 0;
+    uint64_t newest_ms = 0;
     config.nodes = s->nodes;
     TC_TRY(lineage_open(&config, &m, why));
-    tc_err err = lineage_skip_missing_log(m, &from_ms, why);
-    s->since_ms = from_ms + MARGIN_MS;
+    tc_err err = lineage_skip_missing_log(m, from_ms, why);
     if (err == TC_OK)
         err = lineage_find_newest(m, &newest_ms, why);
     lineage_free(m);
@@ -73,17 +76,18 @@ static uint64_t periods_begin_ms(const struct torn_search *s) {
     return min_u64(max_u64(created_ms, s->since_ms - MARGIN_MS), s->until_ms);
 }
 
-static tc_err read_periods(struct torn_search *s, uint64_t period_ms, struct tc_buf *why) {
+static tc_err read_periods(struct torn_search *s, const uint64_t *from_ms, uint64_t period_ms,
+                           struct tc_buf *why) {
     torn_deinit(&s->result);
-    s->result.since_ns = s->since_ms * MS_NS;
     for (size_t i = 0; i < s->table_count; i++)
-        torn_add_table(&s->result, s->tables[i]->table_id);
+        torn_add_table(&s->result, s->tables[i]->table_id, (from_ms[i] + 1) * MS_NS - 1);
     uint64_t end_ms = periods_begin_ms(s);
     for (uint64_t at_ms = s->since_ms - MARGIN_MS; at_ms < s->until_ms; at_ms = end_ms) {
         end_ms = min_u64(end_ms + period_ms, s->until_ms);
         for (size_t i = 0; i < s->table_count; i++)
-            TC_TRY(visit_writes(&(struct table_reader){s, s->tables[i]}, at_ms, end_ms,
-                                collect_write, why));
+            if (from_ms[i] < end_ms)
+                TC_TRY(visit_writes(&(struct table_reader){s, s->tables[i]},
+                                    max_u64(at_ms, from_ms[i]), end_ms, collect_write, why));
         torn_end_period(&s->result, end_ms * MS_NS);
     }
     torn_finish(&s->result);
@@ -91,16 +95,28 @@ static tc_err read_periods(struct torn_search *s, uint64_t period_ms, struct tc_
 }
 
 /* Each period loads the manifests again, so the periods are as long as memory allows. */
-tc_err torn_search_run(struct torn_search *s, struct tc_buf *why) {
-    s->since_ms = max_u64(s->since_ms, MARGIN_MS);
-    for (size_t i = 0; i < s->table_count; i++)
-        TC_TRY(await_log(s, i, why));
+static tc_err read_tables(struct torn_search *s, uint64_t *from_ms, struct tc_buf *why) {
+    for (size_t i = 0; i < s->table_count; i++) {
+        from_ms[i] = s->since_ms - MARGIN_MS;
+        TC_TRY(await_log(s, i, &from_ms[i], why));
+    }
     uint64_t period_ms = MARGIN_MS + s->until_ms - periods_begin_ms(s);
     tc_err err;
-    while ((err = read_periods(s, period_ms, why)) == TC_ELIMIT && period_ms > MARGIN_MS) {
+    while ((err = read_periods(s, from_ms, period_ms, why)) == TC_ELIMIT && period_ms > MARGIN_MS) {
         period_ms /= PERIOD_DIVISOR;
         tc_buf_clear(why);
     }
+    return err;
+}
+
+tc_err torn_search_run(struct torn_search *s, struct tc_buf *why) {
+    uint64_t *from_ms = calloc(s->table_count + 1, sizeof *from_ms);
+    TC_ASSERT(from_ms != NULL);
+    s->since_ms = max_u64(s->since_ms, MARGIN_MS);
+    const tc_err err = read_tables(s, from_ms, why);
+    for (size_t i = 0; i < s->table_count; i++)
+        s->since_ms = max_u64(s->since_ms, from_ms[i] + MARGIN_MS);
+    free(from_ms);
     return err;
 }
 

@@ -13,8 +13,9 @@ struct torn_search {
     const struct scrub_nodes *nodes;
     Tercet__Pb__TableDescriptor **tables;
     size_t table_count;
-    uint64_t
-        since_ms; /* no earlier write was lost; raised if the logs do not reach back that far */
+    /* No earlier write was lost. The search raises this to the time from which it is complete, if
+     * some logs do not reach back that far. */
+    uint64_t since_ms;
     uint64_t until_ms;
     /* Optional. Called with env->user when tables[table] is archived up to until_ms, with the time
      * of its newest entry. An error ends the search. */

@@ -3,7 +3,7 @@
  *
  * The caller passes in the writes of all tables, period by period. Within a period, only the writes
  * to the same key must be in order. The functions do no I/O. Memory: the transactions of one period
- * and the results, on the heap. To initialize, zero the struct and set since_ns.
+ * and the results, on the heap. To initialize, zero the struct.
  */
 #ifndef TC_RESTORE_TORN_TORN_H
 #define TC_RESTORE_TORN_TORN_H
@@ -19,6 +19,7 @@ enum torn_state {
     TORN_LOCKED,
     TORN_APPLIED,
     TORN_MISSING, /* the lock was discarded, or is in no log */
+    TORN_UNKNOWN, /* after torn_finish: it may be in a part of a log that was not read */
 };
 
 struct torn_part {
@@ -53,8 +54,7 @@ struct torn_item {
 };
 
 struct torn {
-    uint64_t since_ns;    /* the logs begin TORN_MARGIN_NS earlier */
-    struct tc_map tables; /* the ids of the tables whose logs are passed in */
+    struct tc_map tables; /* table id -> uint64_t: the time at which its logs begin */
     struct tc_map open;   /* txid -> struct torn_transaction, until it has been judged */
     struct tc_map locks;  /* table id and key -> the transaction that holds the lock */
     struct tc_map items;  /* table id and key -> struct torn_item */
@@ -62,11 +62,13 @@ struct torn {
      * first, with only the parts that write. */
     struct torn_transaction **found;
     size_t found_count;
-    size_t part_bytes; /* approximate memory of all transactions */
+    bool has_unknown_part; /* undoing the items could tear one of those transactions */
+    size_t part_bytes;     /* approximate memory of all transactions */
 };
 
-/* Parts in other tables, which have been deleted, are ignored. */
-void torn_add_table(struct torn *t, uint64_t table_id);
+/* Declare that the table's writes after from_ns will be added. Parts in other tables, which have
+ * been deleted, are ignored. */
+void torn_add_table(struct torn *t, uint64_t table_id, uint64_t from_ns);
 /* Errors   TC_ECORRUPT  a lock or outcome is malformed */
 TC_MUST_USE tc_err torn_add_write(struct torn *t, uint64_t table_id, const struct entry_write *w);
 /* Call this when all writes up to until_ns have been added, to release memory. */

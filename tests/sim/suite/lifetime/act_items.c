@@ -91,6 +91,10 @@ static bool finish_writes(struct life_call *c, const struct write *writes, size_
     const struct write *forbidden = find_forbidden(writes, count);
     bool applied =
         life_call_wait(c) || (count == 1 && c->retried && life_call_contains(c, "DuplicateItem"));
+    /* TTL may have deleted what the first attempt of an UPDATE wrote. */
+    applied |=
+        count == 1 && c->retried && life_call_contains(c, "ConditionalCheckFailed") &&
+        life_model_due_ms(writes[0].table, &writes[0].item) <= life_now_ms() + LIFE_CLOCK_ERROR_MS;
     if (!applied && forbidden && life_call_contains(c, "Validation")) {
         struct life_content content;
         applied = c->retried && life_scan(forbidden->table->name, -1, &content) &&

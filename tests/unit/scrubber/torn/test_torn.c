@@ -25,6 +25,7 @@ enum {
 struct world {
     struct tc_prng prng;
     uint64_t now_ns;
+    uint64_t begins_ns[TABLES];    /* earlier entries are trimmed */
     uint64_t lost_from_ns[TABLES]; /* UINT64_MAX: the log is complete */
     struct tc_buf keys[ITEMS];
     struct {
@@ -152,13 +153,14 @@ static uint64_t search(struct world *w, struct torn *t) {
     uint64_t torn = 0;
     struct entry_write write;
     for (uint32_t table = 0; table < TABLES; table++)
-        torn_add_table(t, 1 + table);
+        torn_add_table(t, 1 + table, w->begins_ns[table]);
     for (uint64_t period = 0; period <= w->now_ns / period_ns; period++) {
         for (size_t i = 0; i < TABLES * w->entry_count; i++) {
             assert_int_equal(
                 entry_write_decode(tc_buf_slice(&w->log[i % w->entry_count].body), &write), TC_OK);
             if (w->log[i % w->entry_count].table == i / w->entry_count &&
-                write.hlc_ns / period_ns == period)
+                write.hlc_ns / period_ns == period &&
+                write.hlc_ns > w->begins_ns[i / w->entry_count])
                 assert_int_equal(torn_add_write(t, 1 + i / w->entry_count, &write), TC_OK);
         }
         torn_end_period(t, (period + 1) * period_ns - 1);
@@ -217,10 +219,13 @@ static void an_undo_from_too_late_a_time_hides_no_earlier_transaction(void **sta
     for (uint64_t seed = 1; seed <= 100; seed++) {
         world_init(&w, seed);
         run_disaster(&w);
-        struct torn t = {.since_ns = 160 * STEP_NS};
+        struct torn t = {0};
+        for (uint32_t table = 0; table < TABLES; table++)
+            w.begins_ns[table] = 100 * STEP_NS;
         (void)search(&w, &t);
         undo(&w, &t, ITEMS);
         torn_deinit(&t);
+        memset(w.begins_ns, 0, sizeof w.begins_ns);
         assert_int_equal(search(&w, &t), torn_in_fact(&w));
         undo(&w, &t, ITEMS);
         assert_int_equal(torn_in_fact(&w), 0);
@@ -240,7 +245,8 @@ static void a_discarded_lock_tears_a_decision_from_before_the_loss(void **state)
     outcome.parts[0] = prepare(&w, 0, 1);
     index_outcome_key(outcome.txid, tc_buf_slice(&w.keys[0]), &row[0]);
     txn_outcome_encode(&outcome, &row[1]);
-    struct torn t = {.since_ns = log_row(&w, 0, /* with_item= */ true, row) + 1};
+    struct torn t = {0};
+    assert_in_range(log_row(&w, 0, /* with_item= */ true, row), 1, TORN_MARGIN_NS);
     w.now_ns += 900 * STEP_NS;
     finish(&w, 0, 1, /* commits= */ false);
     assert_int_equal(search(&w, &t), 1);
@@ -248,11 +254,31 @@ static void a_discarded_lock_tears_a_decision_from_before_the_loss(void **state)
     world_deinit(&w);
 }
 
+static void a_trimmed_log_hides_only_the_transactions_of_its_table(void **state) {
+    static struct world w;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 100; seed++) {
+        struct torn t = {0};
+        uint64_t elsewhere = (UINT64_C(1) << TRANSACTIONS) - 1;
+        world_init(&w, seed);
+        run_disaster(&w);
+        for (uint32_t i = 0; i < TRANSACTIONS * PARTS; i++)
+            elsewhere &= ~((uint64_t)(w.items[i / PARTS][i % PARTS] % TABLES == 0) << i / PARTS);
+        w.begins_ns[0] = tc_prng_below(&w.prng, 200) * STEP_NS;
+        const uint64_t found = search(&w, &t);
+        assert_int_equal(found & elsewhere, torn_in_fact(&w) & elsewhere);
+        assert_int_equal(found & ~torn_in_fact(&w), 0);
+        torn_deinit(&t);
+        world_deinit(&w);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(exactly_the_torn_transactions_are_found_and_an_undo_leaves_none),
         cmocka_unit_test(an_undo_from_too_late_a_time_hides_no_earlier_transaction),
         cmocka_unit_test(a_discarded_lock_tears_a_decision_from_before_the_loss),
+        cmocka_unit_test(a_trimmed_log_hides_only_the_transactions_of_its_table),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
