@@ -161,7 +161,7 @@ static bool reload_and_continues(struct intake *in, struct intake_group *g,
 tc_err intake__archive_segment(struct intake *in, struct intake_group *g,
                                const struct intake_offer *o) {
     const struct archive_segment *s = &o->segment;
-    struct archive_segment_ref ref;
+    struct archive_segment_ref ref = {0};
     if (!intake__entries_ok(in, g, o))
         return TC_OK;
     tc_err err = store_tail(in, g);
