@@ -397,3 +397,18 @@ def test_a_drain_that_keeps_groups_from_healing_is_named(cluster):
         wait_for(f"{command} names the drain", 30, lambda c=command, h=hint: h in cluster.tercet(c, "--data", cluster.data, check=False).stdout)
     cluster.tercet("drain", "storage-a", "--cancel", "--data", cluster.data)
     cluster.tercet("heal", "--watch", "--data", cluster.data)
+
+
+def test_periodic_backups_that_cannot_run(cluster, tmp_path):
+    (tmp_path / "file").touch()
+    backup = take_control(cluster, "backup-a", TERCET_BACKUP_SCHEDULES="every 3s keep 1 table things", TERCET_ARCHIVE_COPY=f"dir:{tmp_path}/file/copy",
+                          TERCET_ARCHIVE_COPY_INTERVAL_MS="2s")
+    wait_for("a scheduled backup", 60, lambda: cluster.client().list_backups(TableName="things")["BackupSummaries"])
+    cluster.kill("storage-b", "storage-c")
+
+    def advance_clock():
+        backup.step("monotonic", HOUR_NS // 60)
+        return cluster.metrics("backup-a").get('tercet_backup_schedule_overdue_seconds{table="*",backup="*"}', 0) > 1000
+    wait_for("the backup is reported as overdue", 60, advance_clock, interval=0.3)
+    cluster.expect_alerts("TercetBackupOverdue", "TercetCopyOld")
+    kill_all(cluster)
