@@ -62,6 +62,8 @@ static void ignore_result(void *user, const struct restore_result *t) {
 
 static bool was_deleted_later(struct check *c, uint64_t group_id) {
     const struct restore_groups *g = c->proof->groups;
+    if (archive_positions_is_removed(&g->positions, group_id))
+        return true;
     if (c->newest.archive == NULL) {
         c->newest = (struct restore_groups){.archive = g->archive,
                                             .tails = g->tails,

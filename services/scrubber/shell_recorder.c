@@ -36,6 +36,7 @@ struct recorder {
     struct catalog_stores stores;
     struct tc_map known; /* address -> struct restore_points_node; remembers each node's zone */
     struct restore_points_stored kept;
+    struct archive_positions previous; /* of the last round */
     bool is_idle;        /* the newest stored restore point says so, and it still holds */
     uint64_t covered_ms; /* that point lacks only routine writes up to this time */
     bool may_be_idle;    /* according to the last query */
@@ -162,11 +163,14 @@ static tc_err store_restore_point(struct recorder *m, const struct scrub_nodes *
         m->covered_ms = 0;
     }
     TC_TRY(merge_positions(nodes, &positions));
+    if (positions.count > 0)
+        archive_positions_mark_removed(&positions, &m->previous, ms, posix_wall_ms());
     positions.is_idle = m->may_be_idle;
     const bool is_new = ms > m->kept.ms[1];
     const tc_err err = restore_points_put(m->store, ms, &positions, &m->kept);
     m->is_idle = is_idle && is_new && err == TC_OK;
-    archive_positions_deinit(&positions);
+    archive_positions_deinit(&m->previous);
+    m->previous = positions;
     return err;
 }
 
@@ -233,6 +237,7 @@ bool recorder_writes_archive(const struct recorder *m) {
 /* ---- starting and stopping */
 
 static void recorder_free(struct recorder *m) {
+    archive_positions_deinit(&m->previous);
     archive_tails_free(m->tails);
     objstore_free(m->store);
     stop_token_unref(m->stop_token);

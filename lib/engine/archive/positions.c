@@ -69,10 +69,42 @@ tc_err archive_positions_merge(struct tc_slice encoded, struct archive_positions
     return TC_OK;
 }
 
-const struct archive_position *archive_positions_find(const struct archive_positions *all,
-                                                      uint64_t group_id) {
+static const struct archive_position *find_entry(const struct archive_positions *all,
+                                                 uint64_t group_id) {
     const struct archive_position key = {.group_id = group_id};
     return tc_search(&key, all->at, all->count, sizeof key, by_group_id);
+}
+
+void archive_positions_mark_removed(struct archive_positions *all,
+                                    const struct archive_positions *previous, uint64_t point_ms,
+                                    uint64_t now_ms) {
+    struct tc_buf list = {0};
+    for (size_t i = 0; i < all->count; i++)
+        tc_buf_append(&list, &all->at[i], sizeof *all->at);
+    for (size_t i = 0; i < previous->count; i++) {
+        const struct archive_position *old = &previous->at[i];
+        const struct archive_position mark = {
+            .group_id = old->group_id,
+            .generation = ARCHIVE_GROUP_REMOVED,
+            .index = old->generation == ARCHIVE_GROUP_REMOVED ? old->index : now_ms};
+        if (mark.index >= point_ms && find_entry(all, old->group_id) == NULL)
+            tc_buf_append(&list, &mark, sizeof mark);
+    }
+    free(all->at);
+    all->at = (void *)list.data;
+    all->count = list.len / sizeof *all->at;
+    tc_sort(all->at, all->count, sizeof *all->at, by_group_id);
+}
+
+bool archive_positions_is_removed(const struct archive_positions *all, uint64_t group_id) {
+    const struct archive_position *p = find_entry(all, group_id);
+    return p && p->generation == ARCHIVE_GROUP_REMOVED;
+}
+
+const struct archive_position *archive_positions_find(const struct archive_positions *all,
+                                                      uint64_t group_id) {
+    const struct archive_position *p = find_entry(all, group_id);
+    return p && p->generation != ARCHIVE_GROUP_REMOVED ? p : NULL;
 }
 
 void archive_positions_deinit(struct archive_positions *all) {

@@ -33,6 +33,10 @@ struct archive_position {
     uint64_t index;      /* 0: the group is so new that nothing needs to be archived */
 };
 
+/* In place of a generation: the nodes removed the group so recently that the catalog may still list
+ * it at the restore point. The index is the time at which it was first missed, in milliseconds. */
+#define ARCHIVE_GROUP_REMOVED UINT64_MAX
+
 struct archive_positions {
     struct archive_position *at; /* ordered by group id */
     size_t count;
@@ -54,7 +58,13 @@ bool archive_position_is_reached(const struct archive_position *p,
 /* Decode positions that come in any order, and keep the highest of each group.
  *   Errors   TC_ECORRUPT; `ret` is unchanged */
 TC_MUST_USE tc_err archive_positions_merge(struct tc_slice encoded, struct archive_positions *ret);
-/* Return the group's position, or NULL. */
+/* Add an ARCHIVE_GROUP_REMOVED for each group that only `previous` has, unless it was first missed
+ * before the restore point. */
+void archive_positions_mark_removed(struct archive_positions *all,
+                                    const struct archive_positions *previous, uint64_t point_ms,
+                                    uint64_t now_ms);
+bool archive_positions_is_removed(const struct archive_positions *all, uint64_t group_id);
+/* Return the group's position, or NULL. A removed group has none. */
 const struct archive_position *archive_positions_find(const struct archive_positions *all,
                                                       uint64_t group_id);
 void archive_positions_deinit(struct archive_positions *all);

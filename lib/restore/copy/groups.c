@@ -168,7 +168,7 @@ tc_err copy__confirm(struct copy_pass *p) {
     struct archive_tails *tails = archive_tails_new(p->copy->target);
     tc_err err = archive_tails_refresh(tails);
     for (size_t i = 0; err == TC_OK && i < p->positions.count; i++)
-        if (p->positions.at[i].index > 0)
+        if (p->positions.at[i].index > 0 && p->positions.at[i].generation != ARCHIVE_GROUP_REMOVED)
             err = confirm_position(tails, &p->positions.at[i]);
     archive_tails_free(tails);
     if (err == TC_ENOTFOUND || err == TC_ECORRUPT)
@@ -229,6 +229,7 @@ static tc_err copy_log(struct copy_pass *p, const struct archive_manifest *m, bo
 /* Return true if a restore to the new point may read the group. */
 static bool is_in_use(const struct copy_pass *p, uint64_t group_id) {
     return p->positions.count == 0 || archive_positions_find(&p->positions, group_id) != NULL ||
+           archive_positions_is_removed(&p->positions, group_id) ||
            tc_map_get(&p->ancestors, tc_map_u64_key(&group_id)) != NULL;
 }
 
@@ -268,8 +269,9 @@ tc_err copy__groups(struct copy_pass *p) {
     const uint64_t *ids = (const void *)listed.data;
     p->group_count = listed.len / sizeof *ids;
     for (size_t i = 0; err == TC_OK && i < p->positions.count; i++)
-        err = copy_group(p, p->positions.at[i].group_id,
-                         /* is_required= */ p->positions.at[i].index > 0);
+        if (p->positions.at[i].generation != ARCHIVE_GROUP_REMOVED)
+            err = copy_group(p, p->positions.at[i].group_id,
+                             /* is_required= */ p->positions.at[i].index > 0);
     for (size_t i = 0; err == TC_OK && i < listed.len / sizeof *ids; i++)
         if (archive_positions_find(&p->positions, ids[i]) == NULL)
             err = copy_group(p, ids[i], /* is_required= */ false);

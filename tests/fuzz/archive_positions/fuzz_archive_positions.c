@@ -15,7 +15,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     const tc_err err = archive_positions_decode(tc_buf_slice(&object), &second);
     TC_ASSERT(err == TC_OK && second.count == first.count);
     for (size_t i = 0; i < first.count; i++) {
-        TC_ASSERT(archive_positions_find(&second, first.at[i].group_id) == &second.at[i]);
+        const bool is_removed = archive_positions_is_removed(&second, first.at[i].group_id);
+        TC_ASSERT(archive_positions_find(&second, first.at[i].group_id) ==
+                  (is_removed ? NULL : &second.at[i]));
         TC_ASSERT(memcmp(&first.at[i], &second.at[i], sizeof *first.at) == 0);
     }
     archive_positions_deinit(&first);

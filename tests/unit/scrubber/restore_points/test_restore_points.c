@@ -166,13 +166,45 @@ static void test_gap(void **state) {
     assert_int_equal(restore_points_skip_gap(&floor_ms, 71000, 3000, 76000), 71000);
 }
 
+/* Replace `all` with the positions of a round in which the nodes report groups first to 3. */
+static void report_groups(struct archive_positions *all, uint64_t first, uint64_t point_ms,
+                          uint64_t now_ms) {
+    struct archive_positions next;
+    struct tc_buf reported = {0}, object = {0};
+    for (uint64_t id = first; id <= 3; id++)
+        archive_position_encode(&(struct archive_position){.group_id = id, .index = 7}, &reported);
+    OK(archive_positions_merge(tc_buf_slice(&reported), &next));
+    archive_positions_mark_removed(&next, all, point_ms, now_ms);
+    archive_positions_encode(&next, false, &object);
+    archive_positions_deinit(all);
+    OK(archive_positions_decode(tc_buf_slice(&object), all));
+    archive_positions_deinit(&next);
+    tc_buf_deinit(&object);
+    tc_buf_deinit(&reported);
+}
+
+static void test_removed_groups(void **state) {
+    (void)state;
+    struct archive_positions all = {0};
+    report_groups(&all, 1, 1000, 5000);
+    report_groups(&all, 3, 3000, 7000);
+    assert_true(archive_positions_is_removed(&all, 2));
+    assert_null(archive_positions_find(&all, 2));
+    assert_false(archive_positions_is_removed(&all, 3));
+    report_groups(&all, 2, 6000, 9000); /* group 2 was only unreachable */
+    assert_int_equal(archive_positions_find(&all, 2)->index, 7);
+    assert_true(archive_positions_is_removed(&all, 1));
+    report_groups(&all, 2, 8000, 11000); /* a catalog that lists group 1 now shows a loss */
+    assert_false(archive_positions_is_removed(&all, 1));
+    assert_int_equal(all.count, 2);
+    archive_positions_deinit(&all);
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_nodes),
-                                       cmocka_unit_test(test_unknown_zones),
-                                       cmocka_unit_test(test_idle),
-                                       cmocka_unit_test(test_gap),
-                                       cmocka_unit_test(test_objects),
-                                       cmocka_unit_test(test_positions),
-                                       cmocka_unit_test(test_reached_positions)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_nodes),          cmocka_unit_test(test_unknown_zones),
+        cmocka_unit_test(test_idle),           cmocka_unit_test(test_gap),
+        cmocka_unit_test(test_removed_groups), cmocka_unit_test(test_objects),
+        cmocka_unit_test(test_positions),      cmocka_unit_test(test_reached_positions)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
