@@ -13,8 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define RUNNING_PREFIX PINS_UNDO_PREFIX "running/"
-
 enum {
     KEY_BYTES = OBJSTORE_KEY_BYTES_MAX + 1,
     POINT_SLOT = 0, /* the restore point is stored like the manifest of a group with this id */
@@ -202,7 +200,7 @@ static tc_err read_manifests(struct history *h, const Tercet__Pb__RestorePlan *p
 static tc_err replace_history(struct history *h, const Tercet__Pb__RestorePlan *plan) {
     struct objstore *o = h->node->archive;
     char key[KEY_BYTES];
-    (void)snprintf(key, sizeof key, RUNNING_PREFIX "%" PRIu64, h->id);
+    (void)snprintf(key, sizeof key, PINS_UNDO_RUNNING_PREFIX "%" PRIu64, h->id);
     TC_TRY(objstore_put(o, key, TC_SLICE_LIT("tercet restore --undo has not finished\n")));
     TC_TRY(read_manifests(h, plan, /* replaces= */ true));
     TC_TRY(objstore_remove_all(o, ARCHIVE_BUNDLE_PREFIX));
@@ -211,7 +209,7 @@ static tc_err replace_history(struct history *h, const Tercet__Pb__RestorePlan *
     (void)snprintf(key, sizeof key, RESTORE_POINTS_PREFIX "%020" PRIu64, h->id);
     TC_TRY(objstore_put(o, key, tc_buf_slice(&h->object)));
     TC_TRY(archive_timeline_begin(o, offline_node_random(NULL)));
-    TC_TRY(objstore_remove_all(o, RUNNING_PREFIX));
+    TC_TRY(objstore_remove_all(o, PINS_UNDO_RUNNING_PREFIX));
     return pins_remove_plan(o, h->plan_key);
 }
 
@@ -246,7 +244,7 @@ static bool load_history(struct history *h, Tercet__Pb__RestorePlan **ret_plan) 
 }
 
 static bool find_unfinished(const struct offline_node *n, char ret_key[KEY_BYTES]) {
-    const tc_err err = objstore_walk(n->archive, RUNNING_PREFIX, copy_key, ret_key);
+    const tc_err err = objstore_walk(n->archive, PINS_UNDO_RUNNING_PREFIX, copy_key, ret_key);
     return report_failure(n, "list the archive", err);
 }
 
@@ -271,6 +269,6 @@ bool restore_undo_check_finished(const struct offline_node *n) {
     if (key[0])
         recovery_error(n->reporter,
                        "`tercet restore --undo %s` was interrupted; run it again first",
-                       key + strlen(RUNNING_PREFIX));
+                       key + strlen(PINS_UNDO_RUNNING_PREFIX));
     return key[0] == 0;
 }

@@ -6,6 +6,7 @@
 #include "objstore/encrypted/manage.h"
 #include "objstore/walk.h"
 #include "restore/copy/copy_private.h"
+#include "restore/plan/pins.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -58,11 +59,23 @@ static tc_err compare_owners(struct copy_pass *p) {
     return is_same ? TC_OK : TC_EEXISTS;
 }
 
+static tc_err reject_unfinished_undo(void *user, const char *key, uint64_t size_bytes) {
+    struct archive_copy *c = user;
+    (void)size_bytes;
+    tc_buf_printf(&c->why,
+                  "`tercet restore --undo %s` has not finished in the archive; finish it first",
+                  key + strlen(PINS_UNDO_RUNNING_PREFIX));
+    return TC_ESTALE;
+}
+
 static tc_err claim_target(struct copy_pass *p) {
     struct archive_copy *c = p->copy;
     struct archive_timeline timeline = {0};
     struct origin origin = {0};
     bool changed = false;
+    TC_TRY(
+        copy__check(c, c->source,
+                    objstore_walk(c->source, PINS_UNDO_RUNNING_PREFIX, reject_unfinished_undo, c)));
     TC_TRY(copy__check(c, c->source, archive_timeline_check(c->source, &timeline, &changed)));
     (void)snprintf(origin.key, sizeof origin.key, ORIGIN_PREFIX "%016" PRIx64, timeline.hash);
     TC_TRY(objstore_walk(c->target, ARCHIVE_TIMELINE_KEY, reject_timeline, c));

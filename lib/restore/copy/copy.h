@@ -45,6 +45,7 @@ struct archive_copy {
  *          TC_ENOTFOUND  the source has no restore point
  *          TC_ECORRUPT   the source has defects
  *          TC_EBUSY      another run has taken over the target
+ *          TC_ESTALE     an undo of a restore has not finished in the source
  *          TC_ECLOSED    may_continue has returned false
  *          those of objstore */
 TC_MUST_USE tc_err archive_copy_run(struct archive_copy *c);

@@ -17,6 +17,8 @@
  * manifests of that history are under "undo/<id>/", and are deleted with the plan. */
 #define PINS_UNDO_NAME   "undo-"
 #define PINS_UNDO_PREFIX "undo/"
+/* An object with this prefix exists while the archive has parts of two histories. */
+#define PINS_UNDO_RUNNING_PREFIX PINS_UNDO_PREFIX "running/"
 
 enum {
     PINS_UNDO_DAYS = 7,

@@ -318,6 +318,26 @@ static void a_paused_run_does_not_undo_a_newer_one(void **state) {
     }
 }
 
+static void an_unfinished_undo_is_not_copied(void **state) {
+    (void)state;
+    OK(objstore_put(source.store, "undo/running/7", TC_SLICE_LIT("running")));
+    assert_int_equal(COPY(.allows_partial = true), TC_ESTALE);
+    assert_int_equal(restorable_round(), 1);
+}
+
+static void a_removed_group_need_not_be_archived(void **state) {
+    (void)state;
+    struct archive_position at[] = {
+        {1, 0, 3}, {2, ARCHIVE_GROUP_REMOVED, 9000}, {3, ARCHIVE_GROUP_REMOVED, 9000}};
+    add_entry(1, 3);
+    add_entry(2, 3);
+    OK(restore_points_put(source.store, /* ms= */ 3,
+                          &(struct archive_positions){.at = at, .count = 3},
+                          &(struct restore_points_stored){0}));
+    OK(COPY(0));
+    assert_int_equal(restorable_round(), 3);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_both, close_both)
 
 int main(void) {
@@ -336,6 +356,8 @@ int main(void) {
         TEST(only_pruning_deletes_a_group),
         TEST(only_a_copy_of_this_source_is_changed),
         TEST(an_overtaken_run_commits_nothing),
+        TEST(an_unfinished_undo_is_not_copied),
+        TEST(a_removed_group_need_not_be_archived),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
