@@ -5,6 +5,10 @@
 #include "sim/suite/client/linearizability.h"
 #include "sim/suite/suite.h"
 
+enum {
+    SUITE_PAGE_TIME_LIMIT_MS = 4000, /* after this time, the router reads no further partition */
+};
+
 enum suite_outcome {
     OUTCOME_OK,
     OUTCOME_CONDITION_FAILED, /* its condition was false */

@@ -3,7 +3,6 @@
 #include "sim/suite/lifetime/world.h"
 
 enum {
-    PAGE_TIME_LIMIT_MS = 4000, /* after this time, the router reads no further partition */
     FULL_PAGE_BYTES = API_RESPONSE_PAGE_BYTES_MAX - ITEM_BYTES_MAX, /* the next item may not fit */
 };
 
@@ -32,7 +31,7 @@ static bool request_next_page(struct life_call *c, size_t common_bytes) {
     suite_json_protect(&key, life_call_get(c, "LastEvaluatedKey"));
     if (token.len == 0 && key.len == 0)
         return false;
-    if (c->span.until_ms - c->span.from_ms < PAGE_TIME_LIMIT_MS &&
+    if (c->span.until_ms - c->span.from_ms < SUITE_PAGE_TIME_LIMIT_MS &&
         c->response.len < FULL_PAGE_BYTES)
         suite_fail(suite_current, "a page of %s ends after %zu bytes", c->operation,
                    c->response.len);

@@ -19,7 +19,8 @@ static struct round {
     bool pitr_was_reset; /* recovery was switched off and on */
     uint32_t number, done;
     uint64_t at_ms;
-    uint32_t table; /* the table being worked on */
+    uint64_t scan_ns; /* when the last Scan was sent */
+    uint32_t table;   /* the table being worked on */
     char names[LEDGER_TABLES][24];
     struct ledger_state state;
 } current;
@@ -66,12 +67,13 @@ static void scan_table(struct suite *s, void *arg);
 
 static void on_scanned(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct suite *s = user;
-    if (outcome != OUTCOME_OK) {
+    const bool is_short = outcome == OUTCOME_OK && suite_contains(body, "LastEvaluatedKey");
+    if (is_short && s->now_ns - current.scan_ns < SUITE_PAGE_TIME_LIMIT_MS * SUITE_MS)
+        suite_fail(s, "a restored table has more than one page");
+    if (outcome != OUTCOME_OK || is_short) {
         pause_then(s, scan_table);
         return;
     }
-    if (suite_contains(body, "LastEvaluatedKey"))
-        suite_fail(s, "a restored table has more than one page");
     suite_ledger_read(&current.state, current.table, body);
     if (next_table()) {
         scan_table(s, NULL);
@@ -84,6 +86,7 @@ static void on_scanned(void *user, enum suite_outcome outcome, struct tc_slice b
 
 static void scan_table(struct suite *s, void *arg) {
     (void)arg;
+    current.scan_ns = s->now_ns;
     call_on_table(s, "Scan", ",\"ConsistentRead\":true", on_scanned);
 }
 
