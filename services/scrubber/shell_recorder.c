@@ -152,6 +152,20 @@ static tc_err merge_positions(const struct scrub_nodes *nodes, struct archive_po
     return err;
 }
 
+/* While a node does not respond, a group that nobody has may only be unreachable. */
+static void mark_removed_groups(struct recorder *m, const struct scrub_nodes *nodes, uint64_t ms,
+                                struct archive_positions *positions) {
+    uint64_t stored_ms = 0, now_ms = posix_wall_ms();
+    if (m->previous.count == 0) { /* a failure costs only the marks */
+        archive_positions_deinit(&m->previous);
+        TC_IGNORE(restore_points_load(m->store, &stored_ms, &m->previous));
+    }
+    for (size_t i = 0; i < nodes->count; i++)
+        if (nodes->node[i].info == NULL)
+            now_ms = 0;
+    archive_positions_mark_removed(positions, &m->previous, ms, now_ms);
+}
+
 /* A cluster restore replaces the stored restore points, so the cached ones are dropped after it. */
 static tc_err store_restore_point(struct recorder *m, const struct scrub_nodes *nodes, uint64_t ms,
                                   bool is_idle) {
@@ -164,7 +178,7 @@ static tc_err store_restore_point(struct recorder *m, const struct scrub_nodes *
     }
     TC_TRY(merge_positions(nodes, &positions));
     if (positions.count > 0)
-        archive_positions_mark_removed(&positions, &m->previous, ms, posix_wall_ms());
+        mark_removed_groups(m, nodes, ms, &positions);
     positions.is_idle = m->may_be_idle;
     const bool is_new = ms > m->kept.ms[1];
     const tc_err err = restore_points_put(m->store, ms, &positions, &m->kept);

@@ -59,7 +59,7 @@ bool archive_position_is_reached(const struct archive_position *p,
  *   Errors   TC_ECORRUPT; `ret` is unchanged */
 TC_MUST_USE tc_err archive_positions_merge(struct tc_slice encoded, struct archive_positions *ret);
 /* Add an ARCHIVE_GROUP_REMOVED for each group that only `previous` has, unless it was first missed
- * before the restore point. */
+ * before the restore point. With a now_ms of 0, only existing marks are kept. */
 void archive_positions_mark_removed(struct archive_positions *all,
                                     const struct archive_positions *previous, uint64_t point_ms,
                                     uint64_t now_ms);
