@@ -258,7 +258,7 @@ static const struct command_option restore_options[] = {
      .help = "Load this machine's share of the data. Run the parts 1/N to N/N at the same time, "
              "each on its own machine."},
     {"--undo", .value = "ID", .number = &options.undo_id, .min = 1, .max = UINT64_MAX,
-     .help = "Return the archive to the history that a restore with --until discarded. That "
+     .help = "Return the archive to the history that an earlier restore has discarded. That "
              "restore printed the id; an unknown id lists the known ones."},
     {"--drill", .flag = &options.drill,
      .help = "Restore into a scratch cluster, verify it and delete it. The archive is only read, "

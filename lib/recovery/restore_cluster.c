@@ -1,6 +1,7 @@
 #include "recovery/restore_cluster.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "engine/archive/timeline.h"
 #include "recovery/refill.h"
 #include "recovery/restore_identities.h"
@@ -161,7 +162,8 @@ static bool restore_with_retries(struct cluster_restore *j) {
 static bool keep_later_history(struct cluster_restore *j) {
     const struct restore_state *s = &j->state;
     const uint64_t point_ms = j->groups.complete_ms;
-    const bool is_point_old = point_ms != 0 && s->sum.newest_ms > s->at_ms + USUAL_LAG_MS;
+    const bool is_point_old =
+        point_ms != 0 && max_u64(s->sum.newest_ms, j->groups.end_ms) > s->at_ms + USUAL_LAG_MS;
     if (j->is_drill || s->is_rewinding || (s->at_ms >= point_ms && !is_point_old))
         return true;
     return restore_undo_keep(&j->node, &j->state.undo_id) && restore__save(j);

@@ -77,18 +77,18 @@ static bool was_deleted_later(struct check *c, uint64_t group_id) {
     return c->has_newest && !restore_groups_lists(&c->newest, group_id);
 }
 
-/* Groups that are restored to the end of their logs may be newer than the restore point, or may
+/* Groups that are restored past the restore point may be newer than that point, or may
  * have been lost while the rest of the cluster recorded further points. */
 static void check_without_position(struct check *c, const char *table, uint64_t group_id) {
     struct restore_proof *p = c->proof;
     if (has_later_entry(p->groups, group_id))
         return;
-    const bool is_to_end = p->groups->at_ms == UINT64_MAX;
-    const bool is_deleted = !is_to_end && was_deleted_later(c, group_id);
+    const bool is_past_point = p->groups->at_ms > p->groups->complete_ms;
+    const bool is_deleted = !is_past_point && was_deleted_later(c, group_id);
     recovery_note(
         p->node->reporter, "group %" PRIu64 " of %s cannot be verified, because %s", group_id,
         table, is_deleted ? "it was deleted later" : "no node had it at the latest restore point");
-    lower_verdict(p, is_to_end || is_deleted ? RESTORE_UNPROVABLE : RESTORE_PROOF_MISSING);
+    lower_verdict(p, is_past_point || is_deleted ? RESTORE_UNPROVABLE : RESTORE_PROOF_MISSING);
 }
 
 /* ---- all groups */

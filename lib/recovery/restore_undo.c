@@ -13,6 +13,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define TIMELINE_SLOT UINT64_MAX /* like POINT_SLOT, for the hash of the timeline */
+
 enum {
     KEY_BYTES = OBJSTORE_KEY_BYTES_MAX + 1,
     POINT_SLOT = 0, /* the restore point is stored like the manifest of a group with this id */
@@ -142,14 +144,37 @@ static tc_err store_plan(struct history *h) {
     return restore_plan_store(h->node->archive, tc_slice_str(name), &plan, h->plan_key);
 }
 
+/* Timelines share a restore point if no scrubber has run between two restores. A point also holds
+ * for every earlier time, so this lowers h->id until no other timeline has it. */
+static tc_err choose_id(struct history *h, uint64_t timeline) {
+    for (;; h->id--) {
+        h->plan_key[0] = 0;
+        TC_TRY(find_plan(h));
+        if (h->plan_key[0] == 0)
+            return TC_OK;
+        const tc_err err = read_kept(h, TIMELINE_SLOT);
+        if (err != TC_OK && err != TC_ENOTFOUND && err != TC_ECORRUPT)
+            return err;
+        struct tc_reader kept = tc_reader(tc_buf_slice(&h->object));
+        if (err == TC_OK && tc_reader_u64(&kept) == timeline && tc_reader_ok(&kept))
+            return TC_OK;
+    }
+}
+
 static tc_err keep_history(struct history *h, const struct archive_positions *positions) {
     char key[RESTORE_POINTS_KEY_BYTES];
-    TC_TRY(find_plan(h));
+    struct archive_timeline timeline = {0};
+    bool changed = false;
+    TC_TRY(archive_timeline_check(h->node->archive, &timeline, &changed));
+    TC_TRY(choose_id(h, timeline.hash));
     if (h->plan_key[0])
         return TC_OK;
     recovery_note(h->node->reporter, "Keeping the current history, for --undo %" PRIu64, h->id);
     TC_TRY(keep_groups(h));
     TC_TRY(store_plan(h));
+    tc_buf_clear(&h->object);
+    tc_buf_append_u64(&h->object, timeline.hash);
+    TC_TRY(write_kept(h, TIMELINE_SLOT));
     tc_buf_clear(&h->object);
     restore_points_encode(h->id, positions, key, &h->object);
     return write_kept(h, POINT_SLOT);

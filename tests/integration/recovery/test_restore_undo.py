@@ -82,6 +82,7 @@ def test_the_writes_after_an_old_restore_point_are_kept(request):
         write(db, make_table(db, "orders"), ["early"])
         wait_for_restore_point(cluster.data / "archive")
         cluster.kill("scrubber-a")
+        make_table(db, "newer-than-the-point")
         time.sleep(USUAL_LAG_S + 1)
         write(db, "orders", ["late"])
         until = f"{time.time():.3f}"
@@ -92,5 +93,10 @@ def test_the_writes_after_an_old_restore_point_are_kept(request):
         summary = restore(cluster)
         assert "with 1 items" in summary and "Kept" in summary, summary
         lose_disks(cluster)
-        restore(cluster, "--undo", re.search(r"Kept .* --undo (\d+)", summary)[1])
+        original = re.search(r"Kept .* --undo (\d+)", summary)[1]
+        replaced = re.search(r"for --undo (\d+)", restore(cluster, "--undo", original))[1]
+        assert replaced != original  # although both histories have the same restore point
         assert "with 2 items" in restore(cluster, "--until", until)
+        lose_disks(cluster)
+        restore(cluster, "--undo", replaced)
+        assert "with 1 items" in restore(cluster, "--until", until)
