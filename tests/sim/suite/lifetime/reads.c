@@ -1,5 +1,6 @@
 /* Reads of whole tables and indexes, page by page. */
 #include "core/item/item.h"
+#include "sim/suite/client/client.h"
 #include "sim/suite/lifetime/world.h"
 
 enum {
