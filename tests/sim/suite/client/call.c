@@ -15,12 +15,14 @@ struct call {
     bool may_be_rejected; /* the caller decides whether a rejection is a failure */
     suite_call_fn done;
     void *user;
+    uint64_t connected_ns; /* true time of the last attempt to reach a router */
     bool finished;
 };
 
 const struct suite_key suite_root_user = {.id = "tercet", .secret = "tercet-local-secret"};
 
 static struct sigv4 *signer;
+static const struct call *finishing;
 
 static bool is_streams_operation(const char *operation) {
     return strcmp(operation, "ListStreams") == 0 || strcmp(operation, "DescribeStream") == 0 ||
@@ -120,9 +122,14 @@ static void finish_call(struct call *c, enum suite_outcome outcome, struct tc_sl
     if (outcome != OUTCOME_OK)
         suite_trace(c->suite, "client  request to %s %.*s, response %.*s", suite_here()->name,
                     TC_SLICE_ARGS(tc_buf_slice(&c->body)), TC_SLICE_ARGS(body));
+    finishing = c;
     c->done(c->user, outcome, body);
     tc_buf_deinit(&c->head);
     tc_buf_deinit(&c->body);
+}
+
+uint64_t suite_call_connected_ns(void) {
+    return finishing->connected_ns;
 }
 
 static void on_response(void *user, const struct suite_response *a) {
@@ -139,6 +146,7 @@ static void on_timeout(struct suite *s, void *arg) {
 /* Try each router in turn. If none is listening, retry shortly. */
 static void send_to_router(struct suite *s, void *arg) {
     struct call *c = arg;
+    c->connected_ns = suite_true_ns(s);
     uint64_t first = tc_prng_below(&s->balancer_prng, s->proc_count);
     for (uint32_t i = 0; i < s->proc_count && !c->finished; i++) {
         struct suite_proc *p = &s->procs[(first + i) % s->proc_count];

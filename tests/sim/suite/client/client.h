@@ -23,6 +23,8 @@ enum suite_outcome {
 typedef void (*suite_call_fn)(void *user, enum suite_outcome c, struct tc_slice body);
 void suite_call(struct suite *s, const char *operation, struct tc_slice body, suite_call_fn done,
                 void *user);
+/* Within `done`: return the true time before which no router had the request. */
+uint64_t suite_call_connected_ns(void);
 /* Like suite_call, with another timeout. The router may still be working when it expires. */
 void suite_call_with_timeout(struct suite *s, uint64_t timeout_ns, const char *operation,
                              struct tc_slice body, suite_call_fn done, void *user);

@@ -96,6 +96,10 @@ static void acknowledge(const struct request *q, uint32_t key, struct tc_slice b
 
 static void on_written(void *user, enum suite_outcome outcome, struct tc_slice body) {
     struct request *q = user;
+    /* A crash fixes the versions only of requests that had reached a router. */
+    for (uint32_t key = 0; key < LIFE_KEYS; key++)
+        if (q->writes[key] && q->writes[key]->applied_ns < suite_call_connected_ns())
+            q->writes[key]->applied_ns = ORDER_NEVER;
     for (uint32_t key = 0; key < LIFE_KEYS; key++)
         if (q->writes[key] && outcome == OUTCOME_OK)
             acknowledge(q, key, body);
