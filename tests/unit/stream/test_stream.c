@@ -432,7 +432,7 @@ static void read_across_gap(void) {
     world.archive_down = false;
     group->down = true;
     for (int i = 0; i < 5; i++, world.now_ms += 1000)
-        consumer_step(&consumer, 1000); /* it fails the test if it is told of a gap */
+        consumer_step(&consumer, 1000); /* a reported gap fails the test */
     group->down = false;
     world.has_gaps = true;
     read_everything();

@@ -40,7 +40,7 @@ static bool is_serving(const struct store *s) {
     return had_client_within(s, SERVING_MS);
 }
 
-/* A load uses up the CPU by itself, which matters only if the node has clients. */
+/* A bulk load alone can saturate the CPU, which matters only if the node has clients. */
 static bool needs_pacing(const struct store *s) {
     return store__overload_share(s) < FAIR_ALL || is_serving(s) ||
            (!store__schedule_has_spare_time(s) && had_client_within(s, UNUSED_MS));

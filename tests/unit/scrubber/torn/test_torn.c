@@ -106,7 +106,7 @@ static void transact(struct world *w, uint32_t x) {
     for (uint32_t part = 1; part < PARTS; part++) {
         w->items[x][part] =
             (w->items[x][part - 1] + 1 + (uint32_t)tc_prng_below(&w->prng, 6)) % ITEMS;
-        /* A lost check cannot be told from a lost write. */
+        /* A lost check is indistinguishable from a lost write. */
         const bool is_safe = w->lost_from_ns[w->items[x][part] % TABLES] == UINT64_MAX;
         w->is_check[x][part] = is_safe && tc_prng_below(&w->prng, 5) == 0;
         if (is_safe && tc_prng_below(&w->prng, 5) == 0) { /* an attempt meets a conflict */
