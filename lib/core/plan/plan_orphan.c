@@ -1,8 +1,9 @@
 /* Orphan replicas, whose group ended while their node was outside the cluster.
  *
- * Deletions, splits and merges do not wait for a node that was drained and forgotten. If the node
- * returns, its replica finds no leader and no other member. The replica's log is never archived,
- * which holds back the restore point of the whole cluster. */
+ * Splits and merges do not wait for an unreachable node, and deletions keep no record for a node
+ * that was drained and forgotten. If the node returns, its replica finds no leader and no other
+ * member. The replica's log is never archived, which holds back the restore point of the whole
+ * cluster. */
 #include "core/key/key.h"
 #include "core/plan/plan_private.h"
 

@@ -117,6 +117,21 @@ static bool has_all_replicas(const struct reshape_group *g) {
     return retired || (g->led && g->members > 0 && g->present == g->members);
 }
 
+static bool children_are_complete(const struct reshape_view *v) {
+    for (uint32_t i = 0; i < v->child_count; i++)
+        if (!has_all_replicas(&v->children[i]))
+            return false;
+    return true;
+}
+
+/* Without its record, a parent's leaderless replica is deleted as soon as its node returns. */
+static bool may_orphan_parents(const struct reshape_view *v) {
+    for (uint32_t i = 0; i < v->parent_count; i++)
+        if (v->parents[i].hidden)
+            return false;
+    return children_are_complete(v);
+}
+
 static struct reshape_action delete_copies(const struct reshape_view *v, uint32_t index) {
     struct reshape_action a = make_action(RESHAPE_DELETE_COPIES, index);
     a.sole = v->parents[index].holders == 1 && v->nodes_answer;
@@ -134,13 +149,12 @@ static struct reshape_action next_when_retiring(const struct reshape_view *v) {
             continue;
         if (v->step_age_ms < RESHAPE_REPEAT_MS)
             return wait_for("keeping the parent for 30 s for client retries");
-        for (uint32_t k = 0; k < v->child_count; k++)
-            if (!has_all_replicas(&v->children[k]))
-                return wait_for("a new group is missing a replica, which may have to be copied "
-                                "from the parent");
+        if (!children_are_complete(v))
+            return wait_for("a new group is missing a replica, which may have to be copied "
+                            "from the parent");
         return delete_copies(v, i);
     }
-    if (!v->nodes_answer)
+    if (!v->nodes_answer && !may_orphan_parents(v))
         return wait_for("an unreachable storage node may still hold a replica of the parent");
     for (uint32_t i = 0; i < v->parent_count; i++)
         if (v->parents[i].recorded)

@@ -22,8 +22,9 @@
  *   parent.
  * - A parent's replica is deleted only if that replica knows that the parent's log is archived. The
  *   last replica is exempt, because it has no peer left from which to learn that.
- * - A parent's record is removed only after every configured node has reported that it holds no
- *   replica of that parent.
+ * - A parent's record is removed only when no node reports a replica of it. If a node is
+ *   unreachable, the children must also have all their replicas, and the parent must be unable to
+ *   regain a quorum. A replica that returns later is deleted as an orphan (core/plan).
  * - An operation ends as REFUSED when its log entry can never be chosen, or when its table is
  *   deleted, which also deletes all replicas.
  *
@@ -69,6 +70,7 @@ struct reshape_group {
     uint32_t durable; /* members that are reachable and have their own B-tree */
     uint32_t present; /* members whose node reports a fully built replica */
     uint32_t holders; /* nodes that report a replica, member or not */
+    bool hidden;      /* a majority of its recorded members is unreachable */
     bool sealed;      /* a node reports that its log is sealed */
     bool recorded;    /* it has a placement record */
     bool listed;      /* its table's record lists it */

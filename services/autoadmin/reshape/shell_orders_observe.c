@@ -64,6 +64,14 @@ static bool is_listed(const struct owner *owner, uint64_t group_id) {
     return false;
 }
 
+static bool is_hidden(const struct shell_view *v, const struct plan_partition *p) {
+    uint32_t responding = 0;
+    for (uint32_t i = 0; i < v->snapshot.node_count; i++)
+        for (uint32_t k = 0; v->snapshot.nodes[i].alive && k < PLAN_REPLICAS_PER_GROUP; k++)
+            responding += tc_slice_eq(v->snapshot.nodes[i].name, p->nodes[k]);
+    return 2 * responding < PLAN_REPLICAS_PER_GROUP;
+}
+
 static struct reshape_group observe_group(const struct shell_view *v, uint64_t group_id,
                                           const struct owner *owner) {
     struct reshape_group g = {0};
@@ -76,6 +84,7 @@ static struct reshape_group observe_group(const struct shell_view *v, uint64_t g
     for (uint32_t i = span.first; i < span.end; i++) /* an applied seal is committed */
         g.sealed = g.sealed || census_is_retired(v->infos[i]);
     g.recorded = shell_view_partition(v, group_id, &at);
+    g.hidden = g.recorded && is_hidden(v, &v->snapshot.partitions[at]);
     g.listed = is_listed(owner, group_id);
     return g;
 }

@@ -86,7 +86,9 @@ static bool keeps_parents(const char *state_of_last) {
                     .parents = parents,
                     .n_children = 1},
         .children = {MERGED}};
-    const struct shell_view view = {.snapshot.replicas = replicas, .infos = infos};
+    const struct plan_partition record = {0};
+    const struct shell_view view = {.snapshot = {.replicas = replicas, .partitions = &record},
+                                    .infos = infos};
     const struct reshape_view seen = shell_order_observe(&order, &view);
     return reshape_next(&seen).type == RESHAPE_WAIT;
 }

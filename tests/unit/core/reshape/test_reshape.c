@@ -125,18 +125,6 @@ static void a_parent_stays_while_a_child_lacks_a_replica(void **state) {
     expect(&v, RESHAPE_DELETE_COPIES);
 }
 
-static void the_record_of_a_parent_outlives_its_replicas(void **state) {
-    (void)state;
-    struct reshape_view v = at(RESHAPE_RETIRING);
-    v.parents[0].holders = 0;
-    v.nodes_answer = false;
-    expect(&v, RESHAPE_WAIT);
-    v.nodes_answer = true;
-    expect(&v, RESHAPE_FORGET_PARENT);
-    v.parents[0].recorded = false;
-    expect_enter(&v, RESHAPE_DONE);
-}
-
 /* ---- merges */
 
 static struct reshape_view merge_at(enum reshape_step step) {
@@ -485,7 +473,6 @@ int main(void) {
         cmocka_unit_test(a_child_counts_when_a_majority_has_its_tree),
         cmocka_unit_test(the_table_names_children_after_their_records),
         cmocka_unit_test(a_parent_stays_while_a_child_lacks_a_replica),
-        cmocka_unit_test(the_record_of_a_parent_outlives_its_replicas),
         cmocka_unit_test(right_group_is_aligned_before_sealing),
         cmocka_unit_test(left_group_moves_to_a_sealed_right_group),
         cmocka_unit_test(both_parents_are_retired),

@@ -48,8 +48,30 @@ static void a_lost_seal_is_repeated(void **state) {
     assert_int_equal(reshape_next(&v).type, RESHAPE_ASK);
 }
 
+static void a_parent_keeps_its_record_while_it_may_be_needed(void **state) {
+    (void)state;
+    const struct reshape_group child = {
+        .led = true, .members = 3, .present = 3, .holders = 3, .recorded = true, .listed = true};
+    struct reshape_view v = {.step = RESHAPE_RETIRING,
+                             .nodes_answer = false,
+                             .parents = {{.recorded = true}},
+                             .parent_count = 1,
+                             .children = {child, child},
+                             .child_count = 2};
+    assert_int_equal(reshape_next(&v).type, RESHAPE_FORGET_PARENT);
+    v.children[1].led = false; /* the unreachable node may have the last copy of its items */
+    assert_int_equal(reshape_next(&v).type, RESHAPE_WAIT);
+    v.children[1].led = v.parents[0].hidden = true;
+    assert_int_equal(reshape_next(&v).type, RESHAPE_WAIT);
+    v.nodes_answer = true;
+    assert_int_equal(reshape_next(&v).type, RESHAPE_FORGET_PARENT);
+    v.parents[0].recorded = false;
+    assert_int_equal(reshape_next(&v).step, RESHAPE_DONE);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_parent_keeps_its_record_while_it_may_be_needed),
         cmocka_unit_test(a_lost_split_is_repeated),
         cmocka_unit_test(a_lost_seal_is_repeated),
     };
