@@ -74,17 +74,15 @@ static bool find_lowest_key(const struct compare_key_list *copies, size_t count,
 /* Compare the copies at one key and advance past it. Return true if they differ. */
 static bool compare_key(const struct compare_key_list *copies, size_t count, size_t *at,
                         struct compare_key_result *k) {
-    uint64_t hash[COMPARE_COPIES_MAX] = {0};
     struct agreement b = {.count = count};
     bool equal = true;
     for (size_t i = 0; i < count; i++) {
         k->absent[i] = at[i] >= copies[i].count || !tc_slice_eq(copies[i].keys[at[i]], k->key);
-        if (!k->absent[i])
-            hash[i] = copies[i].hashes[at[i]++];
+        k->hash[i] = k->absent[i] ? 0 : copies[i].hashes[at[i]++];
     }
     for (size_t i = 0; i < count; i++)
         for (size_t j = 0; j < count; j++) {
-            b.same[i][j] = k->absent[i] == k->absent[j] && hash[i] == hash[j];
+            b.same[i][j] = k->absent[i] == k->absent[j] && k->hash[i] == k->hash[j];
             equal &= b.same[i][j];
         }
     size_t truth = find_majority(&b);

@@ -44,8 +44,9 @@ struct compare_key_list {
 struct compare_key_result {
     struct tc_slice key;
     bool decided;
-    bool bad[COMPARE_COPIES_MAX];    /* the copy differs from the majority; only if decided */
-    bool absent[COMPARE_COPIES_MAX]; /* this copy does not have the key */
+    bool bad[COMPARE_COPIES_MAX];      /* the copy differs from the majority; only if decided */
+    bool absent[COMPARE_COPIES_MAX];   /* this copy does not have the key */
+    uint64_t hash[COMPARE_COPIES_MAX]; /* 0 if the key is absent */
 };
 
 /* Call `visit`, in key order, for every key whose item is not the same in all copies. */

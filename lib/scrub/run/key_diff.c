@@ -1,20 +1,23 @@
 #include "scrub/run/run_private.h"
 
 #include "base/assert.h"
+#include "base/map.h"
+#include "base/minmax.h"
 
 #include <stdlib.h>
 
 /* Finds the individual keys that differ, given the buckets whose checksums differ.
  *
- * Replicas list their current keys, which may be newer than the scrub marker. The lists are
- * compared only if all have the same log index, and the reference is included only if that is the
- * marker's index. A group under constant writes is tried a few times. After that, the finding for
- * the whole copy, which counts the differing buckets, has to suffice.
+ * Replicas list their current keys, so the reference is included only if nothing was written since
+ * the scrub marker. Lists of different log indexes may show a key before and after a write. A key
+ * is then reported only if every replica shows the same item in ROUNDS rounds. A round counts only
+ * if all replicas have reached the highest index of the previous one, which rules out mere lag.
  */
 
 enum {
     BUCKETS_MAX = 4,
-    ATTEMPTS_MAX = 5,
+    ROUNDS = 5,
+    ATTEMPTS_MAX = 2 * ROUNDS,
     KEYS_MAX = 50,
 };
 
@@ -33,6 +36,10 @@ struct bucket_comparison {
     size_t count;
     bool has_reference; /* the last list is the reference's */
     size_t reported;
+    uint64_t low_index, high_index; /* of the replicas' lists */
+    int round;
+    struct tc_map earlier;  /* the differences that all earlier rounds found */
+    struct tc_map repeated; /* those that this round found again */
 };
 
 static void keys_deinit(struct keys *k) {
@@ -104,23 +111,26 @@ static void comparison_deinit(struct bucket_comparison *r) {
     r->has_reference = false;
 }
 
-/* Fetch the bucket's keys from all copies. Return false if a replica fails or the lists are not of
- * the same log index. */
+static bool is_at_marker(const struct bucket_comparison *r) {
+    return r->low_index == r->p->index && r->high_index == r->p->index;
+}
+
+/* Fetch the bucket's keys from all copies. Return false if a replica fails. */
 static bool fetch_key_lists(struct bucket_comparison *r, uint32_t bucket) {
     struct scrub_run *p = r->p;
-    uint64_t index = 0;
+    r->low_index = UINT64_MAX;
+    r->high_index = 0;
     for (size_t i = 0; i < p->replica_count; i++) {
         struct keys *k = &r->list[r->count];
         if (!p->replica[i].has_vector)
             continue;
         if (request_bucket(p, &p->replica[i], bucket, k) != TC_OK)
             return false;
-        if (index != 0 && k->reply->index != index)
-            return false;
-        index = k->reply->index;
+        r->low_index = min_u64(r->low_index, k->reply->index);
+        r->high_index = max_u64(r->high_index, k->reply->index);
         r->name[r->count++] = p->replica[i].name;
     }
-    if (p->reference && index == p->index)
+    if (p->reference && is_at_marker(r))
         add_reference(r, bucket);
     return r->count > 1;
 }
@@ -151,11 +161,46 @@ static void report_key(void *user, const struct compare_key_result *key) {
         f->key = scrub__dup_bytes(key->key);
 }
 
+static void report_key_if_repeated(void *user, const struct compare_key_result *key) {
+    struct bucket_comparison *r = user;
+    struct tc_buf difference = {0};
+    tc_buf_append(&difference, key->hash, r->count * sizeof key->hash[0]);
+    tc_buf_append_slice(&difference, key->key);
+    if (r->round == 1 || tc_map_get(&r->earlier, tc_buf_slice(&difference))) {
+        tc_map_put(&r->repeated, tc_buf_slice(&difference), r); /* any value but NULL */
+        if (r->round == ROUNDS)
+            report_key(r, key);
+    }
+    tc_buf_deinit(&difference);
+}
+
 static void compare_key_lists(struct bucket_comparison *r) {
     struct compare_key_list lists[COMPARE_COPIES_MAX];
     for (size_t i = 0; i < r->count; i++)
         lists[i] = (struct compare_key_list){r->list[i].count, r->list[i].keys, r->list[i].hashes};
-    compare_bucket(lists, r->count, report_key, r);
+    compare_bucket(lists, r->count,
+                   r->low_index == r->high_index ? report_key : report_key_if_repeated, r);
+    tc_map_deinit(&r->earlier);
+    r->earlier = r->repeated;
+    r->repeated = (struct tc_map){0};
+}
+
+static void search_bucket(struct bucket_comparison *r, uint32_t bucket) {
+    const struct scrub_env *env = r->p->env;
+    uint64_t reached_index = 0;
+    r->round = 0;
+    for (int attempt = 0; attempt < ATTEMPTS_MAX && r->round < ROUNDS; attempt++) {
+        comparison_deinit(r);
+        if (attempt > 0 && !env->pause(env->user, SCRUB_POLL_MS))
+            return;
+        if (!fetch_key_lists(r, bucket) || r->low_index < reached_index)
+            continue;
+        reached_index = r->high_index;
+        r->round++;
+        compare_key_lists(r);
+        if (r->earlier.count == 0)
+            return;
+    }
 }
 
 void scrub__find_differing_keys(struct scrub_run *p, const struct compare_result *v) {
@@ -165,14 +210,8 @@ void scrub__find_differing_keys(struct scrub_run *p, const struct compare_result
         if (!v->bucket[b])
             continue;
         done++;
-        bool ok = false;
-        for (int attempt = 0; attempt < ATTEMPTS_MAX && !ok; attempt++) {
-            comparison_deinit(&r);
-            ok = (attempt == 0 || p->env->pause(p->env->user, SCRUB_POLL_MS)) &&
-                 fetch_key_lists(&r, b);
-        }
-        if (ok)
-            compare_key_lists(&r);
+        search_bucket(&r, b);
     }
     comparison_deinit(&r);
+    tc_map_deinit(&r.earlier);
 }

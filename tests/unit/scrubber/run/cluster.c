@@ -127,6 +127,8 @@ static tc_err serve_bucket(struct cluster *c, struct cluster_node *n, struct tc_
     for (size_t i = 0; i < b.count; i++)
         free(b.keys[i].data);
     tercet__pb__scrub_bucket_request__free_unpacked(r, NULL);
+    if (c->after_page)
+        c->after_page(c);
     return TC_OK;
 }
 

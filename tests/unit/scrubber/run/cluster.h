@@ -53,7 +53,7 @@ struct cluster {
     uint64_t period; /* of new entries, whose change lists stay empty */
     const char *addrs[CLUSTER_NODES];
     struct scrub_env env;
-    void (*after_page)(struct cluster *c); /* called when a page of rows has been read */
+    void (*after_page)(struct cluster *c); /* called when a page of rows or keys has been read */
     uint64_t paused_ms;
     uint64_t elected_ms;  /* no scrub marker is logged until the run has paused this long */
     uint64_t deleted_ms;  /* all replicas are deleted once the run has paused this long; 0: never */

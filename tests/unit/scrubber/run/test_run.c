@@ -51,6 +51,35 @@ static void a_wrong_item_is_reported(void **state) {
     clean_up(&c, g);
 }
 
+static const uint32_t damaged_key = 77;
+
+static uint32_t bucket_of(uint32_t key) {
+    return btree_item_hash(tc_slice(&key, sizeof key), TC_SLICE_EMPTY).bucket;
+}
+
+static void write_to_the_damaged_bucket(struct cluster *c) {
+    char value[24];
+    uint32_t key = damaged_key + 1;
+    while (bucket_of(key) != bucket_of(damaged_key))
+        key++;
+    snprintf(value, sizeof value, "%llu", (unsigned long long)c->index);
+    cluster_put(c, key, value);
+}
+
+static void a_wrong_item_is_reported_under_constant_writes(void **state) {
+    (void)state;
+    struct cluster c;
+    cluster_init(&c);
+    assert_int_equal(btree_put(c.node[2].tree, tc_slice(&damaged_key, 4), TC_SLICE_LIT("?")),
+                     TC_OK);
+    c.after_page = write_to_the_damaged_bucket;
+    Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
+    assert_int_equal(g->n_findings, 2); /* the copy and its key, but not the key that is written */
+    assert_string_equal(g->findings[1]->copy, "node-c rid 3");
+    assert_memory_equal(g->findings[1]->key.data, &damaged_key, 4);
+    clean_up(&c, g);
+}
+
 static void a_bad_page_is_reported(void **state) {
     (void)state;
     struct cluster c;
@@ -391,6 +420,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(healthy_group_is_clean),
         cmocka_unit_test(a_wrong_item_is_reported),
+        cmocka_unit_test(a_wrong_item_is_reported_under_constant_writes),
         cmocka_unit_test(a_bad_page_is_reported),
         cmocka_unit_test(an_unreachable_node_is_not_clean),
         cmocka_unit_test(without_a_leader_nothing_is_compared),
