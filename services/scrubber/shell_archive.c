@@ -16,11 +16,22 @@ enum {
     PLANS_LEVEL = 3, /* from this format level on, all daemons restore backups from their plans */
 };
 
+/* Unlike the other checks, these two also run while a replica is unreachable. */
+static bool matches_archive(const Tercet__Pb__ScrubGroup *g) {
+    size_t clean = 0;
+    for (size_t i = 0; i < g->n_checks; i++) {
+        const Tercet__Pb__ScrubCheck *c = g->checks[i];
+        if (strcmp(c->name, "archive") == 0 || strcmp(c->name, "reference") == 0)
+            clean += c->state == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
+    }
+    return clean == 2 && scrub_group_state(g) != TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED;
+}
+
 void archive_report_changes(struct work *w, const Tercet__Pb__ScrubGroup *g) {
     const Tercet__Pb__ScrubArchive *a = g->archive;
     struct scrubber_metrics *m = w->config.metrics;
     if (g->group_id == SYSTEM_GID)
-        w->system_is_clean = scrub_group_state(g) == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
+        w->system_is_clean = matches_archive(g);
     if (a == NULL)
         return;
     if (a->written_bytes > 0) {
@@ -162,7 +173,8 @@ static void report_ended_groups(struct work *w, const struct scrub_ended_counts 
                     objstore_error_text(w->store, err));
 }
 
-static void sweep_groups(struct work *w, struct scrub_nodes *nodes) {
+static void sweep_groups(struct work *w, struct scrub_nodes *nodes,
+                         const Tercet__Pb__Directory *directory) {
     struct rules rules = {.work = w, .nodes = nodes};
     struct scrub_ended_counts counts;
     uint64_t now_ns = daemon_now_ns();
@@ -174,6 +186,7 @@ static void sweep_groups(struct work *w, struct scrub_nodes *nodes) {
                                         .retention = get_ended_retention,
                                         .on_manifest = keep_comparing_replicas,
                                         .user = &rules,
+                                        .directory = directory,
                                         .keep_ms =
                                             o->deleted_retention_ms + restore_point_age_ms(w),
                                         .prunes = w->records.level >= PLANS_LEVEL};
@@ -217,8 +230,12 @@ void archive_sweep(struct work *w, struct scrub_nodes *nodes, const struct work_
     }
     if (w->env.retention == NULL || !w->system_is_clean || !w->owns_archive)
         return;
-    sweep_plans(w);
-    sweep_groups(w, nodes);
+    Tercet__Pb__Directory *directory = records_directory(&w->stores);
+    if (scrub_nodes_show_all_groups(nodes, directory)) {
+        sweep_plans(w);
+        sweep_groups(w, nodes, directory);
+    }
+    tercet__pb__directory__free_unpacked(directory, NULL);
 }
 
 /* ---- ownership of the archive */

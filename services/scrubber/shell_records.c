@@ -99,6 +99,20 @@ tc_err records_renew(struct records *r, const struct catalog_stores *stores, uin
     return fresh ? TC_OK : records_read(r, stores);
 }
 
+Tercet__Pb__Directory *records_directory(const struct catalog_stores *stores) {
+    struct catalog c;
+    struct tc_arena arena = {0};
+    struct catalog_records all = {0};
+    Tercet__Pb__Directory *directory = NULL;
+    if (catalog_init(&c, stores->rpc, stores->addrs, stores->count) != TC_OK)
+        return NULL;
+    if (catalog_read(&c, SYSTEM_KIND_DIRECTORY, &arena, &all) == TC_OK && all.count > 0)
+        directory = tercet__pb__directory__unpack(NULL, all.at[0].data.len, all.at[0].data.data);
+    tc_arena_deinit(&arena);
+    catalog_deinit(&c);
+    return directory;
+}
+
 /* ---- groups in the catalog */
 
 static void add_groups(struct tc_map *groups, const uint64_t *group_ids, size_t count) {

@@ -9,6 +9,7 @@
 
 #include "base/map.h"
 #include "catalog/stores.h"
+#include "proto/storage.pb-c.h"
 #include "restore/plan/pins.h"
 #include "scrubber/retention/retention.h"
 
@@ -35,6 +36,9 @@ TC_MUST_USE tc_err records_read(struct records *r, const struct catalog_stores *
  * Errors  as records_read; ret_groups is then empty
  */
 TC_MUST_USE tc_err records_groups(const struct catalog_stores *stores, struct tc_map *ret_groups);
+/* Return the node directory, or NULL if it cannot be read. The caller frees it with free_unpacked.
+ */
+Tercet__Pb__Directory *records_directory(const struct catalog_stores *stores);
 /* Read the records again unless they were read within the last age_max_ms. */
 TC_MUST_USE tc_err records_renew(struct records *r, const struct catalog_stores *stores,
                                  uint64_t age_max_ms);

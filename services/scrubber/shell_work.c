@@ -320,7 +320,7 @@ static void run_deep(struct work *w, struct scrub_nodes *nodes, const struct wor
         is_finished = due_scrub_all(w, nodes);
     if (covers_all) /* the run has retried every group that failed before */
         daemon_metric_set(w->config.metrics->scratch_failing, w->scratch_failed);
-    if (covers_all && pass.all_responded && !work_is_stopping(w))
+    if (covers_all && !work_is_stopping(w))
         archive_sweep(w, nodes, what);
     end_pass(w, &pass, SCRUB_DEEP, covers_all);
     if (covers_all && is_finished && !work_is_stopping(w))

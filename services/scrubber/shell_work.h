@@ -24,7 +24,7 @@ struct work {
     struct scrub_verified *verified; /* recently verified archive objects */
     struct records records;          /* format level and retention, from the system tables */
     uint64_t swept_ns;               /* when ended groups were last collected; 0: never */
-    bool system_is_clean;            /* the last deep scrub of group 1 was clean */
+    bool system_is_clean;            /* group 1 matched its archive in the last deep scrub */
     uint64_t restore_point_ms;       /* the latest restore point of the whole cluster */
     bool shared; /* the store supports put-if-absent, which concurrent writers need */
     struct scrub_env env;

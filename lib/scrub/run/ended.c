@@ -195,11 +195,13 @@ static tc_err decide_ended_group(struct collection *r, struct archived_group *e)
     return TC_OK;
 }
 
+/* The catalog alone is no proof, because a recovered system group may have lost a table's record.
+ */
 static tc_err choose_retained(struct collection *r) {
-    bool all_responded = scrub_nodes_unreachable(r->nodes, /* ret_text= */ NULL) == 0;
+    const bool shows_all = scrub_nodes_show_all_groups(r->nodes, r->rules->directory);
     for (size_t i = 0; i < r->count; i++) {
         struct archived_group *e = &r->at[i];
-        e->ended = !r->rules->in_catalog(r->rules->user, e->group_id) && all_responded &&
+        e->ended = !r->rules->in_catalog(r->rules->user, e->group_id) && shows_all &&
                    scrub_nodes_group(r->nodes, e->group_id).count == 0;
         e->stays = !e->ended;
         if (e->ended)

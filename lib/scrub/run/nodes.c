@@ -255,6 +255,40 @@ size_t scrub_nodes_unreachable(const struct scrub_nodes *n, struct tc_buf *ret_t
     return count;
 }
 
+static const char *listed_zone(const Tercet__Pb__Directory *directory, const char *addr) {
+    for (size_t i = 0; directory && i < directory->n_nodes; i++)
+        if (strcmp(directory->nodes[i]->addr, addr) == 0)
+            return directory->nodes[i]->zone;
+    return NULL;
+}
+
+static bool two_other_zones_responded(const struct scrub_nodes *n, const char *down_zone) {
+    const char *first = NULL;
+    for (size_t i = 0; i < n->count; i++) {
+        const Tercet__Pb__NodeInfoReply *info = n->node[i].info;
+        if (info == NULL || strcmp(info->zone, down_zone) == 0)
+            continue;
+        if (first && strcmp(info->zone, first) != 0)
+            return true;
+        first = info->zone;
+    }
+    return false;
+}
+
+bool scrub_nodes_show_all_groups(const struct scrub_nodes *n,
+                                 const Tercet__Pb__Directory *directory) {
+    const char *down_zone = NULL;
+    for (size_t i = 0; i < n->count; i++) {
+        if (n->node[i].info)
+            continue;
+        const char *zone = listed_zone(directory, n->node[i].addr);
+        if (zone == NULL || (down_zone && strcmp(zone, down_zone) != 0))
+            return false;
+        down_zone = zone;
+    }
+    return down_zone == NULL || two_other_zones_responded(n, down_zone);
+}
+
 tc_err scrub__call_replica(const struct scrub_run *p, const struct scrub_run_replica *r,
                            const char *method, const ProtobufCMessage *request,
                            uint32_t deadline_ms, struct tc_buf *ret_reply) {

@@ -67,5 +67,10 @@ uint64_t scrub_nodes_idle_index(const struct scrub_nodes *n, uint64_t group_id);
 /* Return the number of nodes that did not respond. If ret_text is not NULL, append a message that
  * lists the first few of them. */
 size_t scrub_nodes_unreachable(const struct scrub_nodes *n, struct tc_buf *ret_text);
+/* Return true if every group that can form a quorum has a replica on a node that responded. That
+ * holds if all nodes responded, or if two zones did and `directory`, which may be NULL, shows that
+ * the other nodes are all in a third. */
+bool scrub_nodes_show_all_groups(const struct scrub_nodes *n,
+                                 const Tercet__Pb__Directory *directory);
 
 #endif

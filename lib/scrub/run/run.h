@@ -191,7 +191,8 @@ struct scrub_ended_rules {
      * NULL. */
     bool (*on_manifest)(void *user);
     void *user;
-    uint64_t keep_ms; /* minimum retention after the group's newest write */
+    const Tercet__Pb__Directory *directory; /* for scrub_nodes_show_all_groups */
+    uint64_t keep_ms;                       /* minimum retention after the group's newest write */
     /* If a restore plan pins some of a group's objects, allow the group's other objects to be
      * deleted. This is unsafe before format level 3, where backups are restored from the group's
      * manifest. */

@@ -190,10 +190,45 @@ static void a_large_report_is_fetched_completely_or_not_at_all(void **state) {
     }
 }
 
+/* Each letter is the zone of a node. A capital is an unreachable node, and '?' is one that the
+ * directory does not list. */
+static bool show_all_groups(const char *zones) {
+    enum {
+        COUNT_MAX = 6
+    };
+    char addrs[COUNT_MAX][2] = {{0}}, names[COUNT_MAX][2] = {{0}};
+    struct scrub_node all[COUNT_MAX];
+    Tercet__Pb__NodeInfoReply infos[COUNT_MAX];
+    Tercet__Pb__DirectoryNode listed[COUNT_MAX], *list[COUNT_MAX];
+    Tercet__Pb__Directory directory = {.nodes = list};
+    const struct scrub_nodes nodes = {.count = strlen(zones), .node = all};
+    for (size_t i = 0; i < nodes.count; i++) {
+        addrs[i][0] = (char)('0' + i);
+        names[i][0] = (char)(zones[i] | ('a' - 'A'));
+        infos[i] = (Tercet__Pb__NodeInfoReply){.zone = names[i]};
+        listed[i] = (Tercet__Pb__DirectoryNode){.addr = addrs[i], .zone = names[i]};
+        all[i] = (struct scrub_node){addrs[i], zones[i] >= 'a' ? &infos[i] : NULL};
+        if (zones[i] != '?')
+            list[directory.n_nodes++] = &listed[i];
+    }
+    return scrub_nodes_show_all_groups(&nodes, &directory);
+}
+
+static void two_complete_zones_show_all_groups(void **state) {
+    (void)state;
+    assert_true(show_all_groups("abc"));
+    assert_true(show_all_groups("abcC"));
+    assert_true(show_all_groups("abCCCC"));
+    assert_false(show_all_groups("aabBcC"));
+    assert_false(show_all_groups("aacC"));
+    assert_false(show_all_groups("abc?"));
+}
+
 int nodes_tests(void);
 
 int nodes_tests(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(two_complete_zones_show_all_groups),
         cmocka_unit_test(every_replica_is_found_by_group_and_table),
         cmocka_unit_test(an_outage_does_not_cause_a_query_for_every_group),
         cmocka_unit_test(a_large_report_is_fetched_completely_or_not_at_all),
