@@ -183,6 +183,8 @@ static void plan_and_act(struct autoadmin *a, struct shell_view *v,
                          const struct shell_limits *limits, uint64_t now_ns) {
     if (a->catalog_available) {
         tc_err err = shell_directory_publish(&a->directory, &a->system, v, limits, now_ns);
+        if (v->directory == NULL) /* the first directory may list a node that is not discovered */
+            a->stores_ns = 0;
         if (err == TC_ELIMIT)
             DAEMON_ERROR(a->daemon.log,
                          "the node directory exceeds 400 KB, so the stores do not learn of new "
@@ -268,7 +270,8 @@ static void poll_and_act(struct autoadmin *a, uint64_t now_ns) {
     struct shell_orders orders = {0};
     shell_view_init(&v, &a->observer, &limits, now_ns);
     update_lease(a, v.snapshot.tables_read);
-    const struct model_focus_request request = {.survey = is_survey_due(a, now_ns),
+    const struct model_focus_request request = {.system = v.directory == NULL,
+                                                .survey = is_survey_due(a, now_ns),
                                                 .balance = a->balancing || a->healing,
                                                 .count_interval_ns =
                                                     a->options.count_interval_ms * 1000000u,

@@ -155,7 +155,7 @@ class Cluster:
         return out
 
     def wait_for_directory(self):
-        """Wait until autoadmin has recorded the nodes. It knows neither the name nor the zone of a node that stops earlier."""
+        """Wait until autoadmin has recorded the nodes. Until then, it knows only the stopped nodes of the system group."""
         wait_for("the node directory", 60, lambda: any(self.status(n)["directory_version"] for n in self.nodes("autoadmin")))
 
     def settle(self):

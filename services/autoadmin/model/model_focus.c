@@ -232,6 +232,8 @@ void model_focus_begin(struct model *m, const struct model_focus_request *q,
         return;
     }
     m->steered = false;
+    if (q->system)
+        add_group(m, f, model_group(m, SYSTEM_GID));
     take_queue(m, f, &m->urgent, take_table);
     take_troubled(m, s, f);
     for (uint32_t i = 0; i < s->order_count; i++)

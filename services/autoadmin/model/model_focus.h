@@ -20,6 +20,7 @@ enum {
 };
 
 struct model_focus_request {
+    bool system; /* examine the system group even if it needs nothing */
     bool survey;
     bool balance; /* look for groups to balance, even if this is no survey */
     uint64_t count_interval_ns;

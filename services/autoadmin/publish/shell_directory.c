@@ -1,6 +1,7 @@
 #include "shell_directory.h"
 
 #include "../observe/shell_encryption.h"
+#include "../observe/shell_groups.h"
 #include "base/minmax.h"
 #include "catalog/fan.h"
 #include "env/posix/posix.h"
@@ -49,15 +50,44 @@ static void draft_node(struct draft *d, const struct catalog *c, const struct sh
     d->list[d->directory.n_nodes++] = n;
 }
 
+static bool lists_member(const struct draft *d, const Tercet__Pb__Member *m) {
+    for (size_t i = 0; i < d->directory.n_nodes; i++)
+        if (strcmp(d->nodes[i].node, m->node) == 0 || strcmp(d->nodes[i].addr, m->addr) == 0)
+            return true;
+    return false;
+}
+
+/* If a node stops between the bootstrap and the first directory, only the system group knows its
+ * zone, without which no table could be placed. */
+static void draft_system_members(struct draft *d, const struct shell_view *v) {
+    const struct shell_span span = shell_groups_replicas(v, SYSTEM_GID);
+    const Tercet__Pb__Partition *p = span.first < span.end ? v->infos[span.first]->partition : NULL;
+    for (size_t i = 0; p && i < p->n_members && i < PLAN_REPLICAS_PER_GROUP; i++) {
+        const Tercet__Pb__Member *m = p->members[i];
+        if (lists_member(d, m))
+            continue;
+        Tercet__Pb__DirectoryNode *n = &d->nodes[d->directory.n_nodes];
+        tercet__pb__directory_node__init(n);
+        n->node = m->node;
+        n->zone = m->zone;
+        n->addr = m->addr;
+        n->store_uuid = m->store_uuid;
+        n->state = TERCET__PB__DIRECTORY_STATE__DIRECTORY_DOWN;
+        d->list[d->directory.n_nodes++] = n;
+    }
+}
+
 static void draft_fill(struct draft *d, const struct catalog *c, struct shell_view *v,
                        const struct shell_limits *limits) {
-    d->nodes = shell_view_alloc(v, c->addr_count, sizeof *d->nodes);
-    d->list = shell_view_alloc(v, c->addr_count, sizeof(void *));
+    d->nodes = shell_view_alloc(v, c->addr_count + PLAN_REPLICAS_PER_GROUP, sizeof *d->nodes);
+    d->list = shell_view_alloc(v, c->addr_count + PLAN_REPLICAS_PER_GROUP, sizeof(void *));
     tercet__pb__directory__init(&d->directory);
     d->directory.nodes = d->list;
     d->directory.heals_per_node = limits->pace.changes_per_node_max;
     for (size_t i = 0; i < c->addr_count; i++)
         draft_node(d, c, v, i);
+    if (v->directory == NULL)
+        draft_system_members(d, v);
 }
 
 static bool same_node(const Tercet__Pb__DirectoryNode *a, const Tercet__Pb__DirectoryNode *b) {
