@@ -98,7 +98,7 @@
       "the node still knows about the failures after a restart")                                   \
     X(ALIAS, suspect_dir, "disk_failure_dir", 0, 0, "", "")                                        \
     X(DURATION, drain_ms, "5s", 0, 600000, "ms",                                                   \
-      "time allowed at shutdown for transferring leaderships to other nodes")
+      "time allowed at shutdown for transferring leaderships and starting checkpoints")
 
 DAEMON_OPTIONS(storage_options, "Storage", STORAGE_OPTIONS)
 

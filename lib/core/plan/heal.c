@@ -125,14 +125,19 @@ static struct need need_of(const struct plan_round *h, const struct plan_group *
 
 /* ---- planning the change */
 
-/* Transfer leadership before the leader is removed, preferably to a member that is not draining. */
+static bool sheds_leaderships(const struct plan_snapshot *s, const struct plan_member *m) {
+    return m->node_index != PLAN_NODE_NONE && s->nodes[m->node_index].leads_not;
+}
+
+/* Transfer leadership before the leader is removed, preferably to a member that can keep it. */
 static bool plan_transfer(struct plan_round *h, const struct plan_group *g) {
     const struct plan_member *best = NULL;
     for (uint32_t i = 0; i < g->member_count; i++) {
         const struct plan_member *m = &g->members[i];
         if (m->replica_id == g->leader_replica_id || m->log || !plan__is_reachable(m))
             continue;
-        if (best == NULL || on_draining(h->s, best))
+        if (best == NULL || on_draining(h->s, best) ||
+            (sheds_leaderships(h->s, best) && !on_draining(h->s, m)))
             best = m;
     }
     if (best == NULL) {

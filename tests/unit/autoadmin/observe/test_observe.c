@@ -118,6 +118,11 @@ static void a_store_that_asks_for_it_is_drained(void **state) {
     reports[B1].disk_drain = text("");
     reports[A1].disk_drain = text("the disk has been slow for too long"); /* a1 is the leader */
     assert_int_equal(only(PLAN_TRANSFER)->leader_node, A1);
+    reports[B1].disk_slow = true;
+    assert_int_equal(only(PLAN_TRANSFER)->replica_id, 3);
+    reports[B1].disk_slow = false;
+    reports[C1].disk_fill = 2; /* no leaders */
+    assert_int_equal(only(PLAN_TRANSFER)->replica_id, 2);
 }
 
 /* A store that accepts no replicas is never chosen, whatever the reason. */

@@ -393,6 +393,8 @@ void cluster_report_directory(struct cluster *c, uint64_t version) {
         zone[i][1] = 0;
         nodes[i].node = nodes[i].addr = addr[i];
         nodes[i].zone = zone[i];
+        if (c->nodes[i].full)
+            nodes[i].state = TERCET__PB__DIRECTORY_STATE__DIRECTORY_FULL;
         nodes[i].store_uuid =
             (ProtobufCBinaryData){.len = STORE_UUID_BYTES, .data = c->nodes[i].uuid};
         pointers[i] = &nodes[i];

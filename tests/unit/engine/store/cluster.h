@@ -34,6 +34,7 @@ struct node {
     struct tc_list inbox;
     uint8_t uuid[STORE_UUID_BYTES];
     bool cut;                  /* partitioned: no message arrives or leaves */
+    bool full;                 /* the directory lists it as full */
     bool reads_hang;           /* the reader threads make no progress */
     bool saves_hang;           /* no small file is saved */
     uint64_t background_syncs; /* made by jobs and log batches, and not by the store thread */
