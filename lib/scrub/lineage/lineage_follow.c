@@ -67,6 +67,14 @@ static bool skips_no_write(const struct follower *f, const struct archive_manife
     return false;
 }
 
+static bool has_child(const struct lineage *m, uint64_t group_id) {
+    for (size_t i = 0; i < m->count; i++)
+        if (m->groups[i]->m.parent_group_id == group_id ||
+            m->groups[i]->m.right_group_id == group_id)
+            return true;
+    return false;
+}
+
 static tc_err read_log(struct follower *f, const struct archive_manifest *a) {
     size_t first = scrub__find_segment_at(a, f->m->at_ms);
     f->seen_ms = f->m->at_ms;
@@ -84,6 +92,8 @@ static tc_err read_log(struct follower *f, const struct archive_manifest *a) {
         if (err != TC_ECORRUPT || !scrub__segment_is_covered(a, ref, f->m->at_ms))
             TC_TRY(err);
     }
+    if (!f->over && has_child(f->m, a->group_id))
+        note_gap(f); /* the log ends before its split or merge */
     for (size_t i = 0; i < 2 && f->next[i] != 0; i++) {
         tc_err err = add_log(f, f->next[i]);
         if (err != TC_ENOTFOUND)
@@ -103,11 +113,28 @@ static struct archive_manifest *next_log(const struct follower *f) {
     return next;
 }
 
+static bool lacks_end(const struct lineage *m, uint64_t group_id) {
+    const struct lineage__group *g = lineage__find_group(m, group_id);
+    return g != NULL && g->next[0] == 0;
+}
+
+/* A group seems to exist at the restore point if its parent's log breaks off before that point. The
+ * missing end of that log may have later writes. */
+static bool may_be_newer(const struct lineage *m, const struct lineage__group *g) {
+    return !m->planned && !g->has_writes && lineage__needs_parents(g) &&
+           (lacks_end(m, g->m.parent_group_id) || lacks_end(m, g->m.right_group_id));
+}
+
 static tc_err follow_logs(struct follower *f) {
     struct archive_manifest *a = NULL;
-    for (size_t i = 0; i < f->m->count; i++)
-        if (f->m->groups[i]->holds)
-            TC_TRY(add_log(f, f->m->groups[i]->m.group_id));
+    for (size_t i = 0; i < f->m->count; i++) {
+        const struct lineage__group *g = f->m->groups[i];
+        if (!g->holds)
+            continue;
+        TC_TRY(add_log(f, g->m.group_id));
+        if (may_be_newer(f->m, g) && f->m->at_ms < f->complete_ms)
+            f->complete_ms = f->m->at_ms;
+    }
     while ((a = next_log(f)) != NULL) {
         struct archive_manifest log = *a; /* reading it adds its successors, which moves f->logs */
         *a = (struct archive_manifest){.group_id = log.group_id};

@@ -279,6 +279,54 @@ static void trimming_keeps_what_restores_read(void **state) {
     }
 }
 
+static tc_err ignore_write(void *user, const struct entry_write *w) {
+    (void)user, (void)w;
+    return TC_OK;
+}
+
+static uint64_t follow_from(struct family *f, uint64_t at_ms) {
+    uint64_t group_ids[FAMILY_GROUPS_MAX], complete_ms = 0;
+    struct tc_buf why = {0};
+    struct lineage *m = NULL;
+    const size_t count = family_groups_at(f, FAMILY_STEPS, group_ids);
+    assert_int_equal(open_at(f, group_ids, count, at_ms, &m, &why), TC_OK);
+    assert_int_equal(lineage_follow(m, FAMILY_STEPS, ignore_write, NULL, &complete_ms, &why),
+                     TC_OK);
+    lineage_free(m);
+    tc_buf_deinit(&why);
+    return complete_ms;
+}
+
+static void delete_bundles(const struct family *f) {
+    struct tc_buf keys = {0};
+    assert_int_equal(unused_list_keys(f->store, "bundles/", &keys), TC_OK);
+    for (size_t at = 0; at < keys.len; at += strlen((char *)keys.data + at) + 1)
+        assert_int_equal(objstore_remove(f->store, (char *)keys.data + at), TC_OK);
+    tc_buf_deinit(&keys);
+}
+
+static void a_parent_log_that_ends_before_its_split_is_incomplete(void **state) {
+    static struct family f;
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct archive_manifest m = {0};
+        family_simulate(&f, seed, 0);
+        family_fold(&f);
+        delete_bundles(&f);
+        for (uint64_t at_ms = 0; at_ms < FAMILY_STEPS; at_ms += 37)
+            assert_int_equal(follow_from(&f, at_ms), FAMILY_STEPS);
+        assert_int_equal(archive_manifest_load(f.store, 1, &m), TC_OK);
+        while (m.segment_count > 0 &&
+               m.segments[m.segment_count - 1].last >= f.groups[2].m.base_index)
+            m.segment_count--;
+        assert_int_equal(archive_manifest_store(f.store, &m), TC_OK);
+        archive_manifest_deinit(&m);
+        assert_true(follow_from(&f, 0) <= f.groups[1].ended_ms);
+        assert_true(follow_from(&f, f.groups[1].ended_ms - 1) <= f.groups[1].ended_ms);
+        family_deinit(&f);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_restore_point_can_be_read),
@@ -288,6 +336,7 @@ int main(void) {
         cmocka_unit_test(a_discarded_history_keeps_all_plans_until_it_expires),
         cmocka_unit_test(trimming_keeps_what_restores_read),
         cmocka_unit_test(a_missing_segment_is_reported),
+        cmocka_unit_test(a_parent_log_that_ends_before_its_split_is_incomplete),
     };
     return cmocka_run_group_tests_name("lineage", tests, NULL, NULL);
 }
