@@ -1,4 +1,5 @@
 /* `tercet recover`: options and output. lib/recovery plans and performs the recovery. */
+#include "base/minmax.h"
 #include "cli/commands.h"
 #include "cli/common/connect.h"
 #include "cli/common/root_key.h"
@@ -22,7 +23,7 @@ static struct {
     struct command_list lost, groups;
     const char *apply, *accept_rollback, *transactions;
     uint64_t transactions_ms;
-    bool without_archive, skip_ids, refill;
+    bool without_archive, skip_ids, refill, accept_transactions;
     struct recover_into_options into;
 } options;
 
@@ -62,16 +63,64 @@ static bool check_gone(struct recover_job *j) {
     return j->gone_count == 0;
 }
 
-static int check_transactions(const struct recover_job *j, uint64_t since_ms) {
-    const struct recover_transactions_options o = {
-        .since_ms = since_ms,
-        .apply = options.transactions ? options.apply : NULL,
-        .archive = options.into.archive,
-        .root_key = options.into.root_key,
-        .directory = options.into.directory,
-        .json = j->json,
-        .follows_recovery = options.transactions == NULL};
-    return recover_transactions(j->recovery.cluster, &o, &reporter);
+static bool prepare_check(const struct recover_job *j, struct recover_transactions_options *ret) {
+    *ret = (struct recover_transactions_options){.apply = options.apply,
+                                                 .archive = options.into.archive,
+                                                 .root_key = options.into.root_key,
+                                                 .directory = options.into.directory,
+                                                 .json = j->json};
+    return recover_pending_read(j->recovery.cluster, &reporter, &ret->pending);
+}
+
+static int check_from_given_time(const struct recover_job *j) {
+    struct recover_transactions_options o;
+    if (!prepare_check(j, &o))
+        return 1;
+    o.since_ms = options.transactions_ms;
+    return recover_transactions(j->recovery.cluster, &o, &reporter) == RECOVER_CHECK_PASSED ? 0 : 1;
+}
+
+static int check_after_recovery(const struct recover_job *j, uint64_t complete_ms) {
+    struct recover_transactions_options o;
+    if (!prepare_check(j, &o)) {
+        recover_transactions_remind(complete_ms);
+        return 1;
+    }
+    o.since_ms = o.pending.version ? min_u64(o.pending.since_ms, complete_ms) : complete_ms;
+    o.apply = NULL; /* the plan that was applied did not show an undo */
+    o.follows_recovery = true;
+    return recover_transactions(j->recovery.cluster, &o, &reporter) == RECOVER_CHECK_PASSED ? 0 : 1;
+}
+
+/* Every group has a quorum, so the next plan is the undo that a pending check finds. */
+static int check_if_pending(const struct recover_job *j) {
+    struct recover_transactions_options o;
+    const bool is_read = prepare_check(j, &o), is_done = is_read && o.pending.version == 0;
+    enum recover_check result = RECOVER_CHECK_NO_RESULT;
+    o.since_ms = o.pending.since_ms;
+    if (is_read && !is_done)
+        result = recover_transactions(j->recovery.cluster, &o, &reporter);
+    if (j->json && result == RECOVER_CHECK_NO_RESULT)
+        recover_print_json(j);
+    else if (is_done)
+        recover_print_text(j);
+    return is_done || result == RECOVER_CHECK_PASSED ? 0 : 1;
+}
+
+static int accept_transactions(const struct recover_job *j) {
+    struct recover_pending pending;
+    if (!recover_pending_read(j->recovery.cluster, &reporter, &pending) ||
+        !recover_pending_clear(j->recovery.cluster, &reporter, pending))
+        return 1;
+    if (j->json) {
+        emit_object(NULL);
+        emit_uint("accepted", pending.version != 0);
+        emit_end();
+    } else {
+        printf("%s\n", pending.version ? "The transaction check has ended, and no item was changed"
+                                       : "No transaction check is pending");
+    }
+    return 0;
 }
 
 static int apply_plan(struct recover_job *j) {
@@ -85,13 +134,14 @@ static int apply_plan(struct recover_job *j) {
         return 1;
     }
     const uint64_t complete_ms = recover_oldest_ms(&j->recovery.plan);
+    const bool can_check = !options.without_archive && recover_has_archive(&j->recovery.plan);
     const bool is_done = recover_apply(&j->recovery, &is_complete) && check_gone(j) && is_complete;
     if (is_done && !j->json)
         printf("All groups were recovered, with one replica each. %s`tercet heal --watch` shows "
                "the replicas being rebuilt\n",
                j->recovery.options.lost_count > 0 ? "Start the lost nodes with empty disks; " : "");
-    if (is_done && !options.without_archive)
-        return check_transactions(j, complete_ms);
+    if (is_done && can_check)
+        return check_after_recovery(j, complete_ms);
     recover_transactions_remind(complete_ms);
     return is_done ? 0 : 1;
 }
@@ -146,6 +196,8 @@ static int update_catalog_after_rollback(struct recover_job *j, size_t fenced) {
         recover_report_jobs(j->recovery.cluster, &j->recovery.groups, &reporter);
     /* A rollback starts no new generation, so a global table's groups cannot detect their loss. */
     bool is_marked = !skips || refill_all(j, /* ret_count= */ NULL);
+    bool is_recorded =
+        !skips || recover_pending_add(j->recovery.cluster, &reporter, /* since_ms= */ 0);
     if (!responds)
         recovery_error(&reporter,
                        "no storage node responds any more; run `tercet recover "
@@ -162,7 +214,7 @@ static int update_catalog_after_rollback(struct recover_job *j, size_t fenced) {
         printf("No ids were skipped, because the system group has no quorum yet: continue with "
                "docs/runbooks/rolled-back.md\n");
     }
-    return responds && is_marked && (!skips || next_id != 0) ? 0 : 1;
+    return responds && is_marked && is_recorded && (!skips || next_id != 0) ? 0 : 1;
 }
 
 static int accept_rollback(struct recover_job *j, const char *name) {
@@ -192,7 +244,9 @@ static int plan_and_apply(struct recover_job *j) {
         return 1;
     }
     if (options.transactions)
-        return check_transactions(j, options.transactions_ms);
+        return check_from_given_time(j);
+    if (options.accept_transactions)
+        return accept_transactions(j);
     if (options.accept_rollback)
         return accept_rollback(j, options.accept_rollback);
     groups_of(j->recovery.cluster, &j->recovery.groups);
@@ -204,14 +258,14 @@ static int plan_and_apply(struct recover_job *j) {
     if (!recover_plan_make(j->recovery.cluster, &j->recovery.groups, &j->recovery.options,
                            &j->recovery.plan))
         return 2;
+    if (j->recovery.plan.count == 0 && j->gone_count == 0)
+        return check_if_pending(j);
     bool as_planned = options.apply && strtoull(options.apply, NULL, 16) == j->recovery.plan.id;
     if (j->json)
         recover_print_json(j);
     else if (!as_planned || j->recovery.plan.count == 0)
         recover_print_text(j);
-    if (j->recovery.plan.count == 0)
-        return j->gone_count ? 1 : 0;
-    return options.apply ? apply_plan(j) : 1;
+    return options.apply && j->recovery.plan.count > 0 ? apply_plan(j) : 1;
 }
 
 static int recover_quorums(const struct command_call *call) {
@@ -252,17 +306,18 @@ static int run_recover(const struct command_call *call) {
     if (options.transactions && !restore_time_parse(options.transactions, &options.transactions_ms))
         return command_usage_error(call,
                                    "--transactions takes a time in UTC, like 2026-12-24T14:03:07");
-    if (options.transactions ? options.lost.count > 0 || options.without_archive
-                             : options.into.directory != NULL)
+    if (options.transactions && (options.lost.count > 0 || options.without_archive))
         return command_usage_error(
-            call, options.transactions
-                      ? "--transactions cannot be combined with --lost or --without-archive"
-                      : "--directory needs --into or --transactions");
-    bool plans = options.apply != NULL || options.lost.count > 0 || options.transactions != NULL;
-    if (plans + (options.accept_rollback != NULL) + options.skip_ids + options.refill > 1)
+            call, "--transactions cannot be combined with --lost or --without-archive");
+    bool plans =
+        options.apply || options.lost.count > 0 || options.transactions || options.into.directory;
+    if (plans + (options.accept_rollback != NULL) + options.accept_transactions + options.skip_ids +
+            options.refill >
+        1)
         return command_usage_error(
-            call, "--accept-rollback, --skip-ids and --refill cannot be "
-                  "combined with each other, or with --lost, --transactions or --apply");
+            call,
+            "--accept-rollback, --accept-transactions, --skip-ids and --refill cannot be combined "
+            "with each other, or with --lost, --transactions, --directory or --apply");
     return connect_and_run(call, COMMAND_CHANGES_CLUSTER, recover_quorums);
 }
 
@@ -271,12 +326,16 @@ static const struct command_option recover_options[] = {
      .help = "Declare a disk lost, by the name of its node or by its id. May be repeated."},
     {"--apply", .value = "PLAN", .text = &options.apply,
      .help = "Apply the plan with this id. Writes that only the lost replicas had cannot "
-             "be recovered, and the lost disks must never be used again."},
+             "be recovered, and the lost disks must never be used again. A plan that lists "
+             "transactions undoes them."},
     {"--without-archive", .flag = &options.without_archive,
      .help = "Do not wait for an unreachable archiver, and do not use the archive's log entries."},
     {"--transactions", .value = "TIME", .text = &options.transactions,
      .help = "List the transactions since TIME (UTC, or Unix seconds) that lost writes have left "
              "applied in part. With --apply, undo them and the transactions that build on them."},
+    {"--accept-transactions", .flag = &options.accept_transactions,
+     .help = "End the transaction check that a recovery has left pending, and keep all items as "
+             "they are."},
     {"--accept-rollback", .value = "NODE", .text = &options.accept_rollback,
      .help = "Let the replicas on NODE that were fenced because their data was rolled back vote "
              "again with that data. Acknowledged writes that these replicas lack may be lost: read "
@@ -304,7 +363,7 @@ static const struct command_option recover_options[] = {
              ", or the keys of the local cluster or of this machine."},
     {"--directory", .alias = "--folder", .value = "DIR", .text = &options.into.directory,
      .form = COMMAND_BOTH_FORMS,
-     .help = "With --into: the node's data directory. With --transactions: where to keep scratch "
+     .help = "With --into: the node's data directory. For an undo: where to keep scratch "
              "files, instead of /var/tmp."},
     {"--zone", .value = "ZONE", .text = &options.into.zone, .form = COMMAND_SECOND_FORM,
      .help = "With --into: the node's zone."},
@@ -318,6 +377,7 @@ const struct command recover_command = {
     .summary = "Recover groups that have permanently lost a majority of their disks.",
     .usage = "recover [--lost NODE|DISK]... [--without-archive] [--apply PLAN] [options]\n"
              "recover --transactions TIME [--apply PLAN] [options]\n"
+             "recover --accept-transactions [options]\n"
              "recover --accept-rollback NODE [options]\n"
              "recover --skip-ids [options]\n"
              "recover --refill [options]\n"
@@ -328,6 +388,8 @@ const struct command recover_command = {
         "--apply, the command changes nothing: it prints a plan that shows what is left "
         "of each group, and the time up to which its data is complete. If the disks may come "
         "back, start their nodes instead. See docs/runbooks/lost-quorum.md.\n\n"
+        "If a recovery has left transactions applied in part, the next plan lists them and offers "
+        "to undo them.\n\n"
         "With --into, restore groups from the archive into the empty data directory of "
         "one storage node. Each group is restored up to its own last archived write. Stop all "
         "storage nodes first, or they may bootstrap a new cluster. Add --group if only "
@@ -335,7 +397,7 @@ const struct command recover_command = {
         "restore`, which restores all groups to the same point in time.",
     .exit_status = "  0\tEvery group has a quorum, or the requested recovery succeeded.\n"
                    "  1\tSome groups have no quorum, the recovery failed, or transactions are "
-                   "applied in part.",
+                   "applied in part or could not be checked.",
     .options = recover_options,
     .access = COMMAND_CONNECTS_ITSELF,
     .run = run_recover,

@@ -9,18 +9,14 @@
 #include "env/fs.h"
 #include "recovery/offline_node.h"
 #include "recovery/reporter.h"
+#include "recovery/restore_point.h"
 #include "recovery/restore_proof.h"
+#include "recovery/restore_time.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-#include <time.h>
 #include <unistd.h>
-
-enum {
-    TIME_BYTES = 40,
-};
 
 struct restore {
     struct recover_into_options to;
@@ -42,28 +38,20 @@ static int usage_error(const char *why) {
 /* ---- restoring */
 
 /* Format the time up to which the group's archive is complete. */
-static const char *complete_text(struct restore *r, uint64_t group_id, char text[TIME_BYTES]) {
+static const char *complete_text(struct restore *r, uint64_t group_id,
+                                 char text[RESTORE_TIME_BYTES]) {
     struct archive_manifest m = {0};
-    uint64_t ms = 0;
     const tc_err err = archive_log_load(r->node.archive, r->node.tails, group_id, &m);
     if (err != TC_OK && err != TC_ENOTFOUND)
         return "restored; the time of its last write cannot be read";
-    for (size_t i = m.segment_count; i > 0 && ms == 0; i--)
-        ms = m.segments[i - 1].last_ms;
-    if (ms == 0 && m.snapshot_count > 0)
-        ms = m.snapshots[m.snapshot_count - 1].wall_ms;
+    const uint64_t ms = restore_point_newest_write(&m);
     archive_manifest_deinit(&m);
-    time_t seconds = (time_t)(ms / 1000);
-    struct tm tm;
-    if (ms == 0 || gmtime_r(&seconds, &tm) == NULL)
-        return "no archived writes";
-    strftime(text, TIME_BYTES, "%Y-%m-%d %H:%M:%S UTC", &tm);
-    return text;
+    return ms == 0 ? "no archived writes" : restore_time_text(ms, text);
 }
 
 static void print_group(void *user, const struct restore_result *t) {
     struct restore *r = user;
-    char text[TIME_BYTES];
+    char text[RESTORE_TIME_BYTES];
     r->failed += t->why != NULL;
     r->done += t->why == NULL;
     printf("%6" PRIu64 " %-20s %s\n", t->group_id, t->table,

@@ -2,23 +2,10 @@
 
 #include "emit/emit.h"
 #include "engine/system/system.h"
+#include "recovery/restore_time.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
-
-enum {
-    TIME_BYTES = 40,
-};
-
-static const char *time_text(uint64_t wall_ms, char text[TIME_BYTES]) {
-    time_t seconds = (time_t)(wall_ms / 1000);
-    struct tm tm;
-    if (wall_ms == 0 || gmtime_r(&seconds, &tm) == NULL)
-        return "unknown";
-    strftime(text, TIME_BYTES, "%Y-%m-%d %H:%M:%S UTC", &tm);
-    return text;
-}
 
 const char *recover_plan_id_text(const struct recover_plan *p, char text[RECOVER_PLAN_ID_BYTES]) {
     snprintf(text, RECOVER_PLAN_ID_BYTES, "%08" PRIx64, p->id);
@@ -37,7 +24,7 @@ static uint64_t from_archive(const struct recover_group *g) {
 }
 
 void recover_print_groups(const struct recovery *r) {
-    char text[TIME_BYTES];
+    char text[RESTORE_TIME_BYTES];
     printf("%6s %-20s %-14s %10s %12s  %s\n", "GROUP", "TABLE", "RECOVER FROM", "ENTRY",
            "FROM ARCHIVE", "COMPLETE UNTIL");
     for (size_t i = 0; i < r->plan.count; i++) {
@@ -48,19 +35,11 @@ void recover_print_groups(const struct recovery *r) {
             continue;
         }
         printf("%-14s %10" PRIu64 " %12" PRIu64 "  %s", r->cluster->reports[g->node]->node,
-               g->reply->last, from_archive(g), time_text(g->reply->complete_ms, text));
+               g->reply->last, from_archive(g), restore_time_text(g->reply->complete_ms, text));
         for (size_t k = 0; k < g->absent_count; k++)
             printf("; without %s, which has no replica", g->absent[k]);
         printf("%s%s\n", g->why_not[0] ? "; " : "", g->why_not);
     }
-}
-
-uint64_t recover_oldest_ms(const struct recover_plan *p) {
-    uint64_t oldest = UINT64_MAX;
-    for (size_t i = 0; i < p->count; i++)
-        if (p->at[i].reply && p->at[i].reply->complete_ms < oldest)
-            oldest = p->at[i].reply->complete_ms;
-    return oldest == UINT64_MAX ? 0 : oldest;
 }
 
 static bool has_recoverable_group(const struct recover_plan *p) {
@@ -83,8 +62,23 @@ void recover_print_gone(const struct recover_job *j) {
     printf("\n\n");
 }
 
+static void print_restore_command(const struct recover_plan *p) {
+    size_t count = 0;
+    for (size_t i = 0; i < p->count; i++) {
+        if (!p->at[i].needs_restore)
+            continue;
+        if (count++ == 0)
+            printf("\nSome groups must be restored from the archive. Stop a node that has no "
+                   "replica of them, and run:\n\n"
+                   "    tercet recover --into NODE");
+        printf(" --group %" PRIu64, p->at[i].group->group_id);
+    }
+    if (count > 0)
+        printf("\n");
+}
+
 void recover_print_text(const struct recover_job *j) {
-    char text[TIME_BYTES];
+    char text[RESTORE_TIME_BYTES];
     recover_print_gone(j);
     if (j->recovery.plan.count == 0 && j->gone_count > 0)
         return;
@@ -96,12 +90,13 @@ void recover_print_text(const struct recover_job *j) {
     printf("%zu of %zu groups have lost their quorum\n", j->recovery.plan.count,
            j->recovery.groups.count);
     recover_print_groups(&j->recovery);
+    print_restore_command(&j->recovery.plan);
     uint64_t oldest = recover_oldest_ms(&j->recovery.plan);
     printf("\n"
            "Writes that were acknowledged up to COMPLETE UNTIL are preserved. Later writes may be "
            "lost");
     if (oldest)
-        printf(": in the worst case, all writes after %s.\n", time_text(oldest, text));
+        printf(": in the worst case, all writes after %s.\n", restore_time_text(oldest, text));
     else
         printf(". Where that time is unknown, any write may be lost.\n");
     if (j->recovery.options.without_archive)

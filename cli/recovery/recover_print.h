@@ -16,8 +16,6 @@ struct recover_job {
 };
 
 const char *recover_plan_id_text(const struct recover_plan *p, char text[RECOVER_PLAN_ID_BYTES]);
-/* Return the time up to which all groups of the plan are complete, or 0 if that is unknown. */
-uint64_t recover_oldest_ms(const struct recover_plan *p);
 
 void recover_print_text(const struct recover_job *j);
 void recover_print_json(const struct recover_job *j);

@@ -1,5 +1,6 @@
 #include "recover_transactions.h"
 
+#include "base/minmax.h"
 #include "cli/common/archive_url.h"
 #include "cli/common/root_key.h"
 #include "cli/status/status.h"
@@ -19,6 +20,7 @@
 
 #define MS_NS   UINT64_C(1000000)
 #define COMMAND "    tercet recover --transactions %" PRIu64
+#define ACCEPT  "    tercet recover --accept-transactions\n\n"
 
 enum {
     PLAN_ID_BYTES = 12,
@@ -50,10 +52,15 @@ static void print_part(const struct recover_torn *r, const struct torn_part *p, 
         [TORN_APPLIED] = "applied", [TORN_MISSING] = "missing", [TORN_UNKNOWN] = "unknown"};
     const Tercet__Pb__TableDescriptor *d = recover_torn_table(r, p->table_id);
     struct tc_buf key = {0};
+    char time[RESTORE_TIME_BYTES];
     key_append_text(&key, tc_buf_slice(&p->key), schema_key_type(d->keys[d->n_keys - 1]));
     if (text) {
-        fprintf(text, "    %s  %s  %.*s\n", names[p->state], d->name,
+        fprintf(text, "    %s  %s  %.*s", names[p->state], d->name,
                 TC_SLICE_ARGS(tc_buf_slice(&key)));
+        if (p->rewritten_ns != 0)
+            fprintf(text, "  (written again at %s)",
+                    restore_time_text(p->rewritten_ns / MS_NS, time));
+        fprintf(text, "\n");
     } else {
         emit_object(NULL);
         emit_text("table", d->name);
@@ -62,16 +69,23 @@ static void print_part(const struct recover_torn *r, const struct torn_part *p, 
             emit_null("applied");
         else
             emit_bool("applied", p->state == TORN_APPLIED);
+        if (p->rewritten_ns != 0)
+            emit_uint("rewritten_ms", p->rewritten_ns / MS_NS);
         emit_end();
     }
     tc_buf_deinit(&key);
 }
 
+/* The document has all keys of a recovery plan, because it can take the place of one. */
 static void print_json(const struct recover_torn *r) {
     const struct torn *t = &r->search.result;
     char id[PLAN_ID_BYTES];
     emit_object(NULL);
     emit_text("plan", plan_id_text(r, id));
+    emit_bool("possible", t->found_count > 0 && !t->has_unknown_part);
+    emit_uint_array("groups", NULL, 0);
+    emit_uint_array("gone", NULL, 0);
+    emit_bool("complete", !r->search.is_partial);
     emit_uint("since_ms", r->search.since_ms);
     emit_array("transactions");
     for (size_t i = 0; i < t->found_count; i++) {
@@ -88,9 +102,33 @@ static void print_json(const struct recover_torn *r) {
     emit_end();
 }
 
-static void print_text(const struct recover_torn *r, uint64_t since_ms, FILE *to) {
+static bool is_pending_check(const struct recover_transactions_options *o) {
+    return o->pending.version != 0 && o->since_ms == o->pending.since_ms;
+}
+
+static void print_undo(const struct recover_torn *r, const struct recover_transactions_options *o,
+                       FILE *to) {
+    char id[PLAN_ID_BYTES];
+    if (r->search.result.has_unknown_part) {
+        fprintf(to, "They cannot be undone, because the logs may not show all of their items. "
+                    "Correct the items yourself.\n");
+        return;
+    }
+    fprintf(to,
+            "Correct their items yourself, or undo all of these transactions. That returns %zu "
+            "items to their earlier values, and discards every later write to them:\n\n",
+            r->search.result.items.count);
+    if (is_pending_check(o))
+        fprintf(to, "    tercet recover");
+    else
+        fprintf(to, COMMAND, second_before(o->since_ms));
+    fprintf(to, " --apply %s\n\n", plan_id_text(r, id));
+}
+
+static void print_text(const struct recover_torn *r, const struct recover_transactions_options *o,
+                       FILE *to) {
     const struct torn *t = &r->search.result;
-    char time[RESTORE_TIME_BYTES], id[PLAN_ID_BYTES];
+    char time[RESTORE_TIME_BYTES];
     size_t torn = 0;
     if (t->found_count == 0) {
         fprintf(to, "Every transaction since %s is applied completely or not at all\n",
@@ -105,13 +143,9 @@ static void print_text(const struct recover_torn *r, uint64_t since_ms, FILE *to
         for (size_t k = 0; k < x->part_count; k++)
             print_part(r, &x->parts[k], to);
     }
-    fprintf(
-        to,
-        "\n%zu transactions are applied in part, and %zu later ones build on them. Correct their "
-        "items yourself, or undo all of these transactions. That returns %zu items to their "
-        "earlier "
-        "values, and discards every later write to them:\n\n" COMMAND " --apply %s\n\n",
-        torn, t->found_count - torn, t->items.count, second_before(since_ms), plan_id_text(r, id));
+    fprintf(to, "\n%zu transactions are applied in part, and %zu later ones build on them. ", torn,
+            t->found_count - torn);
+    print_undo(r, o, to);
 }
 
 /* Another region returns lost writes as single items, which the search cannot attribute. */
@@ -176,19 +210,21 @@ static bool apply_plan(struct recover_torn *r, const struct recover_transactions
 
 static bool find_and_print(struct recover_torn *r, const struct recover_transactions_options *o) {
     char time[RESTORE_TIME_BYTES];
-    recovery_note(r->reporter, "Checking the transactions in the archived logs");
+    if (!o->json)
+        recovery_note(r->reporter, "Checking the transactions in the archived logs");
     if (!recover_torn_find(r, o->since_ms) ||
         (o->apply && r->search.result.found_count > 0 && !apply_plan(r, o)))
         return false;
-    if (r->search.since_ms > o->since_ms + 1000 && r->search.since_ms > TORN_MARGIN_NS / MS_NS)
-        recovery_note(r->reporter,
-                      "The archive no longer has all logs from before %s, so earlier transactions "
-                      "are checked only among the other tables",
-                      restore_time_text(r->search.since_ms, time));
     if (o->json && !o->follows_recovery)
         print_json(r);
     else
-        print_text(r, o->since_ms, o->json ? stderr : stdout);
+        print_text(r, o, o->json ? stderr : stdout);
+    (void)fflush(stdout);
+    if (r->search.is_partial)
+        recovery_error(r->reporter,
+                       "the check is incomplete: the archive no longer has all logs from before "
+                       "%s. If earlier writes were lost, verify their transactions yourself",
+                       restore_time_text(r->search.since_ms, time));
     warn_of_global_table(r);
     return true;
 }
@@ -203,8 +239,27 @@ static const char *discover_archive(const struct cluster *c, struct status *daem
                : NULL;
 }
 
-int recover_transactions(struct cluster *c, const struct recover_transactions_options *o,
-                         const struct recovery_reporter *reporter) {
+static enum recover_check conclude(const struct recover_torn *r,
+                                   const struct recover_transactions_options *o, bool is_checked) {
+    if (is_checked && r->search.result.found_count == 0 && !r->search.is_partial) {
+        const bool covers =
+            o->pending.version != 0 &&
+            r->search.since_ms <= max_u64(o->pending.since_ms, TORN_MARGIN_NS / MS_NS);
+        return !covers || recover_pending_clear(r->cluster, r->reporter, o->pending)
+                   ? RECOVER_CHECK_PASSED
+                   : RECOVER_CHECK_FAILED;
+    }
+    if (!is_checked && (o->follows_recovery || is_pending_check(o)))
+        recover_transactions_remind(o->since_ms);
+    if (o->pending.version != 0)
+        fprintf(stderr, "`tercet recover` repeats this check until it passes. To keep the items as "
+                        "they are, run:\n\n" ACCEPT);
+    return is_checked ? RECOVER_CHECK_FAILED : RECOVER_CHECK_NO_RESULT;
+}
+
+enum recover_check recover_transactions(struct cluster *c,
+                                        const struct recover_transactions_options *o,
+                                        const struct recovery_reporter *reporter) {
     struct recover_torn r = {.cluster = c, .reporter = reporter};
     struct status daemons = {0};
     struct crypto_root *root = NULL;
@@ -217,17 +272,14 @@ int recover_transactions(struct cluster *c, const struct recover_transactions_op
         access.is_shared = true;
         is_open = daemon_archive_open(&access, &r.archive) == TC_OK;
     }
-    const bool is_checked = is_open && find_and_print(&r, o);
-    const bool is_good = is_checked ? r.search.result.found_count == 0 : o->follows_recovery;
-    if (!is_checked && o->follows_recovery)
-        recover_transactions_remind(o->since_ms);
-    else if (!is_open)
+    if (!is_open)
         recovery_error(reporter, "the archive is not accessible; run this command where an "
                                  "archiver runs, or give --archive and its credentials");
+    const enum recover_check result = conclude(&r, o, is_open && find_and_print(&r, o));
     recover_torn_deinit(&r);
     objstore_free(r.archive);
     daemon_archive_deinit(&access);
     crypto_root_free(root);
     status_deinit(&daemons);
-    return is_good ? 0 : 1;
+    return result;
 }

@@ -3,6 +3,7 @@
 #include "admin/clock.h"
 #include "admin/cluster.h"
 #include "cli/commands.h"
+#include "recovery/recover_pending.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +15,16 @@ enum {
 
 static struct { uint64_t wait_s; } options;
 
+/* No daemon reports this record. While a group has no leader, the catalog may not respond. */
+static void warn_of_pending_check(struct cluster *c, struct status *s) {
+    static const struct status_advice advice = {.alert = "",
+                                                .action = "Run `tercet recover` to list them.",
+                                                .runbook = "docs/runbooks/lost-quorum.md"};
+    if (status_summarize(s).leaderless_replicas < 1 && recover_pending_exists(c))
+        status_add(s, /* is_problem= */ false, &advice,
+                   "a recovery may have left transactions applied in part");
+}
+
 static int run_status(const struct command_call *call) {
     struct cluster *c = call->cluster;
     static struct status s;
@@ -23,6 +34,7 @@ static int run_status(const struct command_call *call) {
         status_check(&s);
         bool healthy = status_problem_count(&s) == 0;
         if (healthy || admin_now_ms() >= until_ms) {
+            warn_of_pending_check(c, &s);
             status_print(&s, call->json);
             status_deinit(&s);
             return healthy ? 0 : 1;

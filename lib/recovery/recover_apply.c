@@ -2,6 +2,7 @@
 
 #include "admin/clock.h"
 #include "engine/system/system.h"
+#include "recovery/recover_pending.h"
 #include "recovery/reporter.h"
 
 #include <inttypes.h>
@@ -146,11 +147,15 @@ bool recover_apply(struct recovery *r, bool *ret_complete) {
         report_failures(r);
         return false;
     }
+    bool is_recorded = true;
     if (done == first) {
+        if (possible > first && recover_has_archive(&r->plan))
+            is_recorded =
+                recover_pending_add(r->cluster, r->options.reporter, recover_oldest_ms(&r->plan));
         recover_report_jobs(r->cluster, &r->groups, r->options.reporter);
         done += recover_range(r, first, possible);
     }
     report_failures(r);
-    *ret_complete = done == r->plan.count && ids_are_safe;
+    *ret_complete = done == r->plan.count && ids_are_safe && is_recorded;
     return recover_children(r);
 }

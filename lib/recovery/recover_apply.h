@@ -19,11 +19,12 @@ struct recovery {
 /* Recover the groups of r->plan, starting with the system group. Then recover the child groups,
  * which are created by splits and merges in the recovered logs. Replaces r->groups and r->plan.
  * Without the archive, no other group is recovered until recover_refill has succeeded.
- * Failures go to r->options.reporter.
+ * If the cluster has an archive, a transaction check is recorded before any table is recovered
+ * (recover_pending.h). Failures go to r->options.reporter.
  *
  * Returns false if some child groups remain unrecovered, or if no node responds any more.
- * *ret_complete is set if all groups of the original plan were recovered and, if the plan included
- * the system group, recover_skip_ids succeeded. */
+ * *ret_complete is set if all groups of the original plan were recovered, that check was recorded
+ * and, if the plan included the system group, recover_skip_ids succeeded. */
 bool recover_apply(struct recovery *r, bool *ret_complete);
 
 #endif

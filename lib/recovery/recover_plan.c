@@ -74,6 +74,18 @@ bool recover_has_quorum(const struct cluster *c, uint64_t group_id,
     return 2 * responding > p->n_members;
 }
 
+/* Log replicas can form a quorum, but none of them can lead. */
+static bool has_voter_with_data(const struct cluster *c, uint64_t group_id,
+                                const Tercet__Pb__Partition *p) {
+    size_t node = 0;
+    for (size_t i = 0; i < p->n_members; i++) {
+        const Tercet__Pb__ReplicaInfo *r = replica_of(c, group_id, p->members[i], &node);
+        if (r && strcmp(r->state, "log") != 0)
+            return true;
+    }
+    return false;
+}
+
 /* ---- the best surviving replica */
 
 static bool is_newer(const Tercet__Pb__RecoverReply *a, const Tercet__Pb__RecoverReply *b) {
@@ -202,6 +214,13 @@ static void classify_absent(struct cluster *c, const struct recover_options *o,
     }
 }
 
+static void require_restore(struct recover_group *g, const char *why) {
+    g->needs_restore = true;
+    snprintf(g->why_not, sizeof g->why_not,
+             "%s: restore it from the archive with --into NODE --group %" PRIu64, why,
+             g->group->group_id);
+}
+
 static void classify_members(struct cluster *c, const struct recover_options *o,
                              struct listed_groups *listed, struct recover_group *g) {
     const Tercet__Pb__Partition *p = voters_of(g);
@@ -224,10 +243,7 @@ static void classify_members(struct cluster *c, const struct recover_options *o,
                      m->node, m->node);
     }
     if (g->reply == NULL && g->why_not[0] == 0)
-        snprintf(g->why_not, sizeof g->why_not,
-                 "no intact replica is left: restore it from the archive with --into NODE --group "
-                 "%" PRIu64,
-                 g->group->group_id);
+        require_restore(g, "no intact replica is left");
 }
 
 /* ---- the end of the archive */
@@ -279,9 +295,7 @@ static void check_replica(const struct recover_options *o, struct recover_group 
         g->reply->waits[0] == 0 || g->why_not[0])
         return;
     if (strcmp(g->reply->waits, LOST_QUORUM_CONFLICT_TEXT) != 0)
-        snprintf(g->why_not, sizeof g->why_not,
-                 "%s: restore it from the archive with --into NODE --group %" PRIu64,
-                 g->reply->waits, g->group->group_id);
+        require_restore(g, g->reply->waits);
     else if (!o->without_archive)
         snprintf(g->why_not, sizeof g->why_not,
                  "%s: --without-archive discards them in all groups; read "
@@ -359,7 +373,8 @@ static void find_groups(struct cluster *c, const struct groups *g, struct recove
         if (group->leader && recover_has_quorum(c, group->group_id, group->members))
             continue;
         find_best_replica(c, &found);
-        if (!recover_has_quorum(c, group->group_id, voters_of(&found)))
+        if (!recover_has_quorum(c, group->group_id, voters_of(&found)) ||
+            (found.reply == NULL && !has_voter_with_data(c, group->group_id, group->members)))
             p->at[p->count++] = found;
         else if (found.reply)
             tercet__pb__recover_reply__free_unpacked(found.reply, NULL);
@@ -370,7 +385,7 @@ bool recover_plan_make(struct cluster *c, const struct groups *g, const struct r
                        struct recover_plan *ret_plan) {
     *ret_plan = (struct recover_plan){.at = calloc(g->count + 1, sizeof *ret_plan->at)};
     find_groups(c, g, ret_plan);
-    if (!o->checked && !check_lost(c, ret_plan, o))
+    if (!o->checked && ret_plan->count > 0 && !check_lost(c, ret_plan, o))
         return false;
     struct listed_groups listed = {.groups = g};
     for (size_t i = 0; i < ret_plan->count; i++)
@@ -392,6 +407,21 @@ bool recover_plan_possible(const struct recover_plan *p) {
         if (p->at[i].why_not[0])
             return false;
     return p->count > 0;
+}
+
+uint64_t recover_oldest_ms(const struct recover_plan *p) {
+    uint64_t oldest = UINT64_MAX;
+    for (size_t i = 0; i < p->count; i++)
+        if (p->at[i].reply && p->at[i].reply->complete_ms < oldest)
+            oldest = p->at[i].reply->complete_ms;
+    return oldest == UINT64_MAX ? 0 : oldest;
+}
+
+bool recover_has_archive(const struct recover_plan *p) {
+    for (size_t i = 0; i < p->count; i++)
+        if (p->at[i].reply && p->at[i].reply->archive != TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_NONE)
+            return true;
+    return false;
 }
 
 void recover_plan_free(struct recover_plan *p) {

@@ -32,6 +32,7 @@ struct recover_group {
     /* The nodes of those lost members that respond. The names belong to cluster.reports. */
     const char *absent[QUORUM_VOTERS_MAX];
     size_t absent_count;
+    bool needs_restore;              /* only the archive can bring the group back */
     char why_not[RECOVER_WHY_BYTES]; /* why the group cannot be recovered; "" if it can */
 };
 
@@ -60,6 +61,10 @@ void recover_listing_deinit(struct recover_listing *l);
  * holds the catalog. The caller frees *ret_group_ids. */
 size_t recover_find_missing(struct cluster *c, const struct groups *g, uint64_t **ret_group_ids);
 bool recover_plan_possible(const struct recover_plan *p);
+/* Return the time up to which all groups of the plan are complete, or 0 if that is unknown. */
+uint64_t recover_oldest_ms(const struct recover_plan *p);
+/* Return true if the nodes of the plan archive their logs. */
+bool recover_has_archive(const struct recover_plan *p);
 /* Return true if a majority of p's members respond and are not fenced. */
 bool recover_has_quorum(const struct cluster *c, uint64_t group_id, const Tercet__Pb__Partition *p);
 /* Return the report of the node that has this store, or NULL. */

@@ -113,6 +113,16 @@ static tc_err check_log_time(void *user, size_t table, uint64_t newest_ms, struc
     return TC_EUNAVAILABLE;
 }
 
+static uint32_t plan_id_of(const struct torn *t) {
+    uint64_t id = 0;
+    for (size_t i = 0; i < t->found_count; i++) {
+        for (size_t k = 0; k < t->found[i]->part_count; k++)
+            id += t->found[i]->parts[k].rewritten_ns;
+        id = tc_hash64(tc_slice(t->found[i]->txid, TXN_ID_BYTES), id);
+    }
+    return (uint32_t)id;
+}
+
 bool recover_torn_find(struct recover_torn *r, uint64_t since_ms) {
     struct tc_buf why = {0};
     recover_torn_deinit(r);
@@ -140,9 +150,7 @@ bool recover_torn_find(struct recover_torn *r, uint64_t since_ms) {
     admin_sleep_ms(CLOCK_SKEW_MS);
     if (err == TC_OK)
         err = torn_search_run(&r->search, &why);
-    for (size_t i = 0; i < r->search.result.found_count; i++)
-        r->plan_id = (uint32_t)tc_hash64(tc_slice(r->search.result.found[i]->txid, TXN_ID_BYTES),
-                                         r->plan_id);
+    r->plan_id = plan_id_of(&r->search.result);
     return report_result(r, err, "check", &why);
 }
 

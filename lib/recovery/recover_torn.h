@@ -16,7 +16,7 @@ struct recover_torn {
     const struct recovery_reporter *reporter;
 
     struct torn_search search;
-    uint32_t plan_id; /* a hash of the transactions that were found */
+    uint32_t plan_id; /* a hash of the transactions that were found, and of their rewrites */
 
     struct records records;
     struct scrub_env env;

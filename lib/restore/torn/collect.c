@@ -144,6 +144,14 @@ static void note_undo(struct torn *t, uint64_t table_id, struct tc_slice key,
     tc_buf_append(&torn__item(t, table_id, key)->undone, &undo, sizeof undo);
 }
 
+bool torn_is_plain_write(const struct entry_write *w) {
+    struct entry_mutation m;
+    for (struct entry_iter it = entry_iter(w); entry_next(&it, &m);)
+        if (index_key_kind(m.key) == INDEX_KIND_LOCK || index_key_kind(m.key) == INDEX_KIND_OUTCOME)
+            return false;
+    return !tc_slice_has_prefix(tc_slice(w->request_id, sizeof w->request_id), UNDO_PREFIX);
+}
+
 static void resolve_lock(struct torn *t, uint64_t table_id, struct tc_slice key,
                          enum torn_state state) {
     struct item_name name;

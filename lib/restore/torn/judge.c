@@ -42,6 +42,18 @@ static bool may_precede_logs(const struct torn *t, const struct torn_transaction
     return p->time_ns == 0 && x->time_ns < *from_ns + TORN_MARGIN_NS;
 }
 
+/* Only the decision names all parts. Without it, any trimmed log may have had another one. */
+static bool may_have_unseen_part(const struct torn *t, const struct torn_transaction *x) {
+    struct tc_slice table_id;
+    void *value;
+    for (size_t at = 0; !x->is_decided && tc_map_next(&t->tables, &at, &table_id, &value);) {
+        const uint64_t from_ns = *(const uint64_t *)value;
+        if (from_ns > t->from_ns && x->time_ns < from_ns + TORN_MARGIN_NS)
+            return true;
+    }
+    return false;
+}
+
 static bool was_undone(const struct torn_item *item, uint64_t write_ns, uint64_t before_ns) {
     const struct torn__undo *undos = (const void *)item->undone.data;
     for (size_t i = 0; i < item->undone.len / sizeof *undos; i++)
@@ -127,7 +139,7 @@ void torn_end_period(struct torn *t, uint64_t until_ns) {
 
 /* Leave only the parts that write. Return false if none is applied any more. */
 static bool reduce_parts(struct torn *t, struct torn_transaction *x) {
-    bool remains = false, has_unknown = false;
+    bool remains = false, has_unknown = may_have_unseen_part(t, x);
     size_t kept = 0;
     for (struct torn_part *p = x->parts; p < x->parts + x->part_count; p++)
         p->is_check = !takes_effect(p) && !is_missing(t, x, p);

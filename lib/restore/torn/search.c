@@ -19,6 +19,7 @@ enum {
 struct table_reader {
     struct torn_search *search;
     const Tercet__Pb__TableDescriptor *table;
+    struct tc_map last_parts; /* find_rewrites: key -> the newest torn_part on that item */
 };
 
 static struct lineage_config config_at(const struct table_reader *r, uint64_t at_ms) {
@@ -49,7 +50,7 @@ static tc_err visit_writes(struct table_reader *r, uint64_t from_ms, uint64_t un
 static tc_err await_log(struct torn_search *s, size_t table, uint64_t *from_ms,
                         struct tc_buf *why) {
     struct lineage_config config =
-        config_at(&(struct table_reader){s, s->tables[table]}, s->until_ms);
+        config_at(&(struct table_reader){.search = s, .table = s->tables[table]}, s->until_ms);
     struct lineage *m = NULL;
     uint64_t newest_ms = 0;
     config.nodes = s->nodes;
@@ -79,6 +80,7 @@ static uint64_t periods_begin_ms(const struct torn_search *s) {
 static tc_err read_periods(struct torn_search *s, const uint64_t *from_ms, uint64_t period_ms,
                            struct tc_buf *why) {
     torn_deinit(&s->result);
+    s->result.from_ns = (s->since_ms - MARGIN_MS + 1) * MS_NS - 1;
     for (size_t i = 0; i < s->table_count; i++)
         torn_add_table(&s->result, s->tables[i]->table_id, (from_ms[i] + 1) * MS_NS - 1);
     uint64_t end_ms = periods_begin_ms(s);
@@ -86,7 +88,7 @@ static tc_err read_periods(struct torn_search *s, const uint64_t *from_ms, uint6
         end_ms = min_u64(end_ms + period_ms, s->until_ms);
         for (size_t i = 0; i < s->table_count; i++)
             if (from_ms[i] < end_ms)
-                TC_TRY(visit_writes(&(struct table_reader){s, s->tables[i]},
+                TC_TRY(visit_writes(&(struct table_reader){.search = s, .table = s->tables[i]},
                                     max_u64(at_ms, from_ms[i]), end_ms, collect_write, why));
         torn_end_period(&s->result, end_ms * MS_NS);
     }
@@ -109,13 +111,54 @@ static tc_err read_tables(struct torn_search *s, uint64_t *from_ms, struct tc_bu
     return err;
 }
 
+static tc_err note_rewrite(void *user, const struct entry_write *w) {
+    const struct table_reader *r = user;
+    struct entry_mutation m;
+    for (struct entry_iter it = entry_iter(w); entry_next(&it, &m);) {
+        struct torn_part *p = tc_map_get(&r->last_parts, m.key);
+        if (p != NULL && torn_is_plain_write(w))
+            p->rewritten_ns = w->hlc_ns;
+    }
+    return TC_OK;
+}
+
+/* Set rewritten_ns in the parts of one table. Their items are known only after the first pass. */
+static tc_err find_rewrites(struct torn_search *s, size_t table, uint64_t from_ms,
+                            struct tc_buf *why) {
+    struct table_reader r = {.search = s, .table = s->tables[table]};
+    const struct torn *t = &s->result;
+    for (size_t i = 0; i < t->found_count; i++)
+        for (size_t k = 0; k < t->found[i]->part_count; k++) {
+            struct torn_part *p = &t->found[i]->parts[k];
+            if (p->table_id == r.table->table_id)
+                (void)tc_map_put(&r.last_parts, tc_buf_slice(&p->key), p);
+        }
+    if (r.last_parts.count == 0)
+        return TC_OK;
+    const tc_err err = visit_writes(&r, max_u64(from_ms + 1, t->found[0]->time_ns / MS_NS) - 1,
+                                    s->until_ms, note_rewrite, why);
+    for (size_t i = 0; i < t->found_count; i++)
+        for (size_t k = 0; k < t->found[i]->part_count; k++) {
+            struct torn_part *p = &t->found[i]->parts[k];
+            const struct torn_part *last = tc_map_get(&r.last_parts, tc_buf_slice(&p->key));
+            if (p->table_id == r.table->table_id)
+                p->rewritten_ns =
+                    last->rewritten_ns > t->found[i]->time_ns ? last->rewritten_ns : 0;
+        }
+    tc_map_deinit(&r.last_parts);
+    return err;
+}
+
 tc_err torn_search_run(struct torn_search *s, struct tc_buf *why) {
     uint64_t *from_ms = calloc(s->table_count + 1, sizeof *from_ms);
     TC_ASSERT(from_ms != NULL);
     s->since_ms = max_u64(s->since_ms, MARGIN_MS);
-    const tc_err err = read_tables(s, from_ms, why);
-    for (size_t i = 0; i < s->table_count; i++)
+    tc_err err = read_tables(s, from_ms, why);
+    for (size_t i = 0; err == TC_OK && i < s->table_count; i++) {
+        err = find_rewrites(s, i, from_ms[i], why);
+        s->is_partial |= from_ms[i] + MARGIN_MS > s->since_ms;
         s->since_ms = max_u64(s->since_ms, from_ms[i] + MARGIN_MS);
+    }
     free(from_ms);
     return err;
 }
@@ -176,7 +219,7 @@ static tc_err read_rows_at(struct table_reader *r, uint64_t at_ms, struct tc_buf
 
 tc_err torn_search_read_items(struct torn_search *s, const Tercet__Pb__TableDescriptor *d,
                               struct tc_buf *why) {
-    struct table_reader r = {s, d};
+    struct table_reader r = {.search = s, .table = d};
     const struct torn_item *item;
     uint64_t first_ms = UINT64_MAX, last_ms = 0;
     for (size_t at = 0; (item = next_item(&r, &at)) != NULL;) {

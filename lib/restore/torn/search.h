@@ -20,6 +20,7 @@ struct torn_search {
     /* Optional. Called with env->user when tables[table] is archived up to until_ms, with the time
      * of its newest entry. An error ends the search. */
     tc_err (*on_archived)(void *user, size_t table, uint64_t newest_ms, struct tc_buf *why);
+    bool is_partial;    /* the search has raised since_ms */
     struct torn result; /* the caller calls torn_deinit, also after an error */
 };
 

@@ -25,8 +25,9 @@ enum torn_state {
 struct torn_part {
     uint64_t table_id;
     struct tc_buf key;
-    uint64_t lock;    /* 0: the decision itself writes the item */
-    uint64_t time_ns; /* of the lock, or else of the decision */
+    uint64_t lock;         /* 0: the decision itself writes the item */
+    uint64_t time_ns;      /* of the lock, or else of the decision */
+    uint64_t rewritten_ns; /* of the item's last later write outside a transaction; 0: none */
     enum torn_state state;
     bool is_check;     /* known to be a ConditionCheck */
     bool is_committed; /* the decision names it */
@@ -54,6 +55,7 @@ struct torn_item {
 };
 
 struct torn {
+    uint64_t from_ns;     /* set by the caller: a table whose logs begin later was trimmed */
     struct tc_map tables; /* table id -> uint64_t: the time at which its logs begin */
     struct tc_map open;   /* txid -> struct torn_transaction, until it has been judged */
     struct tc_map locks;  /* table id and key -> the transaction that holds the lock */
@@ -77,6 +79,8 @@ void torn_end_period(struct torn *t, uint64_t until_ns);
 void torn_finish(struct torn *t);
 /* Returns NULL if the item is not among them. */
 struct torn_item *torn_find_item(const struct torn *t, uint64_t table_id, struct tc_slice key);
+/* Return true if the write belongs neither to a transaction nor to an undo. */
+bool torn_is_plain_write(const struct entry_write *w);
 /* Make the request id of the write that returns the item to its value before since_ns. Later
  * searches recognize it. Layout: "undo" | u32 random | u64 since_ns */
 void torn_undo_id(const struct torn_item *item, uint32_t random,

@@ -172,6 +172,8 @@ def test_archiving_resumes_after_a_recovery_without_the_archive(archiving):
     archiving.one("start", "archiver-a")
     wait_for("the entries written after the recovery are archived", 60, lambda: not unarchived(led(archiving).values(), goals))
     assert archiving.metrics("archiver-a")["tercet_archiver_lines_given_up_total"] > 0
+    code, plan, said = recover(archiving)
+    assert (code, plan["transactions"]) == (0, []), said
     for node in ("storage-b", "storage-c"):
         archiving.one("start", node)
     wait_for("three copies of every group", 90, lambda: all(c == [3, 3] for c in archiving.copies().values()))

@@ -66,12 +66,14 @@ def test_torn_transactions_are_listed_and_undone(lagging):
     assert code == 1 and "2 transactions are applied in part" in report, report
     assert re.search(r"The backup \S+ of lost as of .* is unfinished", report)
     assert balances(db)["kept", "a"] == -2, "a surviving write is discarded only on request"
-    since, outdated = re.search(r"tercet recover --transactions (\d+) --apply (\w+)", report).groups()
+    outdated = re.search(r"tercet recover --apply (\w+)", report)[1]
+    code, plan, _ = recover(cluster, *LOST)
+    assert (code, plan["plan"], plan["possible"], plan["groups"], plan["gone"]) == (1, outdated, True, [], []), "the undo is the next plan"
 
     transfer(db, ("kept", "a"), ("lost", "e"))
     transfer(db, ("kept", "c"), ("lost", "a"))
     before = balances(db)
-    code, plan, report = recover(cluster, "--transactions", since, "--apply", outdated)
+    code, plan, report = recover(cluster, "--apply", outdated)
     assert code == 1 and "not the current plan" in report and balances(db) == before
     assert [(t["torn"], sorted((i["table"], i["key"], i["applied"]) for i in t["items"])) for t in plan["transactions"]] == [
         (True, [("kept", "a", True), ("lost", "a", False)]),
@@ -79,16 +81,20 @@ def test_torn_transactions_are_listed_and_undone(lagging):
         (False, [("kept", "a", True), ("lost", "e", True)])]
 
     db.delete_item(TableName="kept", Key={"pk": {"S": "new"}})
-    code, after, report = recover(cluster, "--transactions", since, "--apply", plan["plan"])
+    code, plan, report = recover(cluster, "--apply", plan["plan"])
+    assert code == 1 and "not the current plan" in report, "the plan did not show that write"
+    assert [i["key"] for t in plan["transactions"] for i in t["items"] if "rewritten_ms" in i] == ["new"]
+    code, after, report = recover(cluster, "--apply", plan["plan"])
     assert code == 0 and after["transactions"] == [], report
     assert balances(db) == {("kept", "a"): -1, ("lost", "a"): 2, ("kept", "c"): -2, ("kept", "d"): 1}
+    assert "transactions" not in recover(cluster)[1], "the check is no longer pending"
 
     transfer(db, ("kept", "a"), ("lost", "a"))
     assert recover(cluster, "--transactions", "1", "--apply", plan["plan"])[0] == 0
     assert balances(db)["kept", "a"] == -2, "a repeated undo changes nothing"
 
 
-def test_a_search_that_cannot_run_gives_no_verdict_and_fails_no_recovery(lagging, tmp_path):
+def test_a_search_that_cannot_run_stays_pending_until_it_is_accepted(lagging, tmp_path):
     cluster, db = lagging, lagging.client()
     for table in ("kept", "lost"):
         make_table(db, table, BillingMode="PROVISIONED", ProvisionedThroughput={"ReadCapacityUnits": 300, "WriteCapacityUnits": 800})
@@ -97,7 +103,9 @@ def test_a_search_that_cannot_run_gives_no_verdict_and_fails_no_recovery(lagging
     cluster.settle()
     lose_the_end_of_one_log(cluster, db)
     code, _, report = recover(cluster, *LOST, "--archive", f"dir:{tmp_path}", "--apply", recover(cluster, *LOST)[1]["plan"])
-    assert code == 0 and "were not checked" in report, report
+    assert code == 1 and "were not checked" in report, report
+    code, plan, _ = recover(cluster, "--archive", f"dir:{tmp_path}")
+    assert (code, plan["possible"], plan["groups"]) == (1, False, [])
 
     code, plan, report = recover(cluster, "--transactions", str(int(time.time()) + 3600))
     assert (code, plan) == (1, None) and "in the future" in report, report
@@ -108,3 +116,10 @@ def test_a_search_that_cannot_run_gives_no_verdict_and_fails_no_recovery(lagging
     late = Cluster(cluster.data, cluster.port, {"LD_PRELOAD": str(BIN.parent / "chaos/chaos_shim.so"), "TERCET_CHAOS_CONTROL": str(clock.path)})
     code, plan, report = recover(late, "--transactions", "1")
     assert (code, plan) == (1, None) and "ahead of this machine's clock" in report, report
+
+    def status():
+        return cluster.tercet("status", "--data", cluster.data, check=False).stdout
+    before = balances(db)
+    wait_for("the status names the check", 30, lambda: "applied in part" in status())
+    assert recover(cluster, "--accept-transactions")[:2] == (0, {"accepted": 1})
+    assert recover(cluster)[0] == 0 and "applied in part" not in status() and balances(db) == before

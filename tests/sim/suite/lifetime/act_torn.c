@@ -69,28 +69,41 @@ static int count_torn(struct tc_slice json) {
     return count;
 }
 
+/* Return true if the exit status is right for a check that has found `torn` transactions. */
+static bool reports(int status, const struct tc_buf *out, int torn) {
+    const struct tc_slice json = tc_buf_slice(out);
+    return suite_json_get(json, "transactions").len > 0 && count_torn(json) == torn &&
+           status == (torn > 0 || suite_json_is(json, "complete", "false"));
+}
+
+static void undo(const char *command, struct tc_buf *out) {
+    char plan[20];
+    TC_PROBE("lifetime: torn transactions are undone");
+    snprintf(plan, sizeof plan, "0%.*s", TC_SLICE_ARGS(suite_json_get(tc_buf_slice(out), "plan")));
+    TC_IGNORE(tc_fs_mkdir(sim_fs_fs(life_storage_node(0)->fs), "scratch")); /* it may exist */
+    if (!reports(life_tool(out, "%s --apply=%s", command, plan + 1), out, 0))
+        suite_fail(life.suite, "tercet recover undoes nothing: %.*s",
+                   TC_SLICE_ARGS(tc_buf_slice(out)));
+}
+
 static void list_and_undo(const struct ledger *l, uint64_t since_ms) {
     const int torn = __builtin_popcount(read_accounts(l).torn);
     struct tc_buf out = {0};
-    char command[240], plan[20];
+    char command[240];
     snprintf(command, sizeof command,
-             "recover --transactions %" PRIu64
+             "recover --json --transactions %" PRIu64
              " --archive dir:archive --root-key=sim --directory scratch %s",
              since_ms / 1000 - 1, life_tool_cluster());
-    if (life_tool(&out, "%s --json", command) != (torn > 0) ||
-        count_torn(tc_buf_slice(&out)) != torn)
+    if (!reports(life_tool(&out, "%s", command), &out, torn))
         suite_fail(life.suite, "%d transactions are torn, but tercet recover says: %.*s", torn,
                    TC_SLICE_ARGS(tc_buf_slice(&out)));
-    snprintf(plan, sizeof plan, "0%.*s", TC_SLICE_ARGS(suite_json_get(tc_buf_slice(&out), "plan")));
-    if (torn > 0) {
-        TC_PROBE("lifetime: torn transactions are undone");
-        TC_IGNORE(tc_fs_mkdir(sim_fs_fs(life_storage_node(0)->fs), "scratch")); /* it may exist */
-        if (life_tool(&out, "%s --apply=%s", command, plan + 1) != 0)
-            suite_fail(life.suite, "tercet recover undoes nothing: %.*s",
-                       TC_SLICE_ARGS(tc_buf_slice(&out)));
-    }
+    /* A recent gap in any table's log could hide an item, and then no undo is offered. */
+    const bool is_refused = suite_json_is(tc_buf_slice(&out), "complete", "false") &&
+                            suite_json_is(tc_buf_slice(&out), "possible", "false");
+    if (torn > 0 && !is_refused)
+        undo(command, &out);
     const struct findings after = read_accounts(l);
-    if (after.torn != 0 || (~after.applied & ((1U << SAFE_TRANSACTIONS) - 1)) != 0)
+    if ((after.torn != 0 && !is_refused) || (~after.applied & ((1U << SAFE_TRANSACTIONS) - 1)) != 0)
         suite_fail(life.suite, "after the undo, transactions %#x are applied and %#x are torn",
                    after.applied, after.torn);
     tc_buf_deinit(&out);

@@ -19,7 +19,7 @@ enum {
 };
 
 static uint64_t group_id, active_group_id, creating_group_id, last_index;
-static bool b_has_parent, b_has_lost_promises;
+static bool b_has_parent, b_has_lost_promises, only_logs_survive;
 static Tercet__Pb__ArchiveKnown archive;
 
 static int reset(void **state) {
@@ -27,7 +27,7 @@ static int reset(void **state) {
     group_id = GID;
     active_group_id = creating_group_id = 0;
     last_index = 7;
-    b_has_parent = b_has_lost_promises = false;
+    b_has_parent = b_has_lost_promises = only_logs_survive = false;
     archive = TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END;
     return 0;
 }
@@ -51,7 +51,8 @@ tc_err __wrap_recover_call(struct cluster *c, const struct recover_group *g, siz
 
 /* Node b responds. `why_not` is the start of the expected reason, or "" if the plan is possible. */
 static void expect_plan(bool c_responds, const char *why_not, size_t lost_count) {
-    char names[NODES][2] = {"a", "b", "c"}, state[] = "ok";
+    char names[NODES][2] = {"a", "b", "c"}, ok[] = "ok", log_only[] = "log";
+    char *state = only_logs_survive ? log_only : ok;
     Tercet__Pb__Member members[NODES], *member_list[NODES];
     Tercet__Pb__NodeInfoReply nodes[NODES], *reports[NODES];
     Tercet__Pb__Partition partition = TERCET__PB__PARTITION__INIT;
@@ -84,11 +85,11 @@ static void expect_plan(bool c_responds, const char *why_not, size_t lost_count)
     Tercet__Pb__ReplicaInfo on_b = replica, *b_replicas[] = {&on_b};
     char lost_state[] = STORE_DAMAGED_TEXT STORE_LOST_TEXT;
     b_partition.group_id = b_has_parent ? PARENT_GID : group_id;
-    on_b.state = b_has_parent ? state : lost_state;
+    on_b.state = b_has_lost_promises ? lost_state : state;
     on_b.partition = &b_partition;
     on_b.replica_id = 2;
     nodes[1].replicas = b_replicas;
-    nodes[1].n_replicas = b_has_parent || b_has_lost_promises;
+    nodes[1].n_replicas = b_has_parent || b_has_lost_promises || only_logs_survive;
     assert_true(recover_plan_make(&cluster, &groups, &(struct recover_options){0}, &plan));
     assert_int_equal(plan.count, 1);
     assert_memory_equal(plan.at[0].why_not, why_not, strlen(why_not));
@@ -96,7 +97,7 @@ static void expect_plan(bool c_responds, const char *why_not, size_t lost_count)
     assert_int_equal(plan.at[0].lost_count, lost_count);
     assert_int_equal(plan.at[0].absent_count, lost_count);
     if (lost_count > 0)
-        assert_string_equal(plan.at[0].absent[0], b_has_parent ? "c" : "b");
+        assert_string_equal(plan.at[0].absent[0], b_has_parent || only_logs_survive ? "c" : "b");
     recover_plan_free(&plan);
     groups_free(&groups);
 }
@@ -158,6 +159,14 @@ static void a_replica_that_has_lost_its_promises_is_no_voter(void **state) {
     expect_plan(/* c_responds= */ true, "", 2);
 }
 
+static void a_quorum_of_log_replicas_must_be_restored(void **state) {
+    (void)state;
+    active_group_id = GID;
+    only_logs_survive = true;
+    expect_plan(/* c_responds= */ false, "c is unreachable", 0);
+    expect_plan(/* c_responds= */ true, "no intact replica is left", 1);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(an_active_group_continues_without_absent_replicas, reset),
@@ -168,6 +177,7 @@ int main(void) {
         cmocka_unit_test_setup(a_new_child_waits_only_for_nodes_that_have_its_parent, reset),
         cmocka_unit_test_setup(a_new_group_is_left_to_autoadmin_until_it_has_started, reset),
         cmocka_unit_test_setup(a_replica_that_has_lost_its_promises_is_no_voter, reset),
+        cmocka_unit_test_setup(a_quorum_of_log_replicas_must_be_restored, reset),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -273,12 +273,35 @@ static void a_trimmed_log_hides_only_the_transactions_of_its_table(void **state)
     }
 }
 
+/* Only the decision names all parts, and it may be lost. */
+static void an_undo_that_could_miss_a_trimmed_part_is_refused(void **state) {
+    static struct world w;
+    size_t undone = 0;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 500; seed++) {
+        struct torn t = {0};
+        world_init(&w, seed);
+        run_disaster(&w);
+        w.begins_ns[0] = tc_prng_below(&w.prng, 200) * STEP_NS;
+        const uint64_t found = search(&w, &t);
+        if (found != 0 && !t.has_unknown_part) {
+            undo(&w, &t, ITEMS);
+            assert_int_equal(found & torn_in_fact(&w), 0);
+            undone++;
+        }
+        torn_deinit(&t);
+        world_deinit(&w);
+    }
+    assert_true(undone > 50);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(exactly_the_torn_transactions_are_found_and_an_undo_leaves_none),
         cmocka_unit_test(an_undo_from_too_late_a_time_hides_no_earlier_transaction),
         cmocka_unit_test(a_discarded_lock_tears_a_decision_from_before_the_loss),
         cmocka_unit_test(a_trimmed_log_hides_only_the_transactions_of_its_table),
+        cmocka_unit_test(an_undo_that_could_miss_a_trimmed_part_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
