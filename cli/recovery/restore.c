@@ -138,9 +138,10 @@ static bool restore_and_report(struct job *j) {
     const bool has_local_parts = j->place.node_count > 1;
     if (has_local_parts) {
         r->part_count = j->place.node_count;
+        r->on_session = restore_local_parts_release;
         r->may_wait = restore_local_parts_are_running;
     }
-    if (!restore_local_parts_start(&j->place) || !cluster_restore_run(r) ||
+    if ((has_local_parts && !restore_local_parts_start(&j->place)) || !cluster_restore_run(r) ||
         (has_local_parts && !restore_local_parts_wait()) ||
         !restore_place_remember_key(&options.place, &j->place))
         return false;

@@ -3,9 +3,14 @@
 #include "cli/local/process.h"
 #include "print_message.h"
 #include "recovery/restore_cluster.h"
+#include "recovery/restore_parts.h"
 
+#include <errno.h>
+#include <sys/eventfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+static int gate = -1; /* a semaphore, which each part takes once */
 
 static void print_message(void *user, bool is_error, const char *text) {
     (void)user;
@@ -17,12 +22,20 @@ static bool run_part(const struct restore_place *place, size_t index) {
     struct cluster_restore r = {.node = restore_place_node(place, index, &reporter),
                                 .part = index + 1,
                                 .part_count = place->node_count};
+    eventfd_t taken = 0;
+    if (eventfd_read(gate, &taken) != 0)
+        return false;
     const bool is_done = cluster_restore_run(&r) && cluster_restore_finish(&r);
     cluster_restore_deinit(&r);
     return is_done;
 }
 
 bool restore_local_parts_start(const struct restore_place *place) {
+    gate = eventfd(0, EFD_SEMAPHORE | EFD_CLOEXEC);
+    if (gate < 0) {
+        fprintf(stderr, "tercet restore: cannot start the parts: %s\n", strerrordesc_np(errno));
+        return false;
+    }
     for (size_t i = 1; i < place->node_count; i++) {
         if (place->nodes[i].is_restored)
             continue;
@@ -33,6 +46,11 @@ bool restore_local_parts_start(const struct restore_place *place) {
             return false;
     }
     return true;
+}
+
+void restore_local_parts_release(void *user) {
+    (void)user;
+    (void)eventfd_write(gate, RESTORE_PARTS_MAX); /* fails only if the counter overflows */
 }
 
 static bool collect_parts(int wait_options) {

@@ -30,6 +30,9 @@ struct cluster_restore {
     /* Append the first segment of a group's new timeline (restore_timeline.h) to the group's
      * archive. On failure, describe the error in `why`. */
     tc_err (*archive_segment)(void *user, struct tc_slice object, struct tc_buf *why);
+    /* Called whenever the archive has this restore's session, so that the other parts cannot find
+     * that of an earlier one. May be NULL. */
+    void (*on_session)(void *user);
     /* Return false to stop waiting for the other parts. May be NULL. */
     bool (*may_wait)(void *user);
     void *user;

@@ -37,12 +37,18 @@ bool restore__check_session(struct cluster_restore *j, bool *ret_is_current) {
     return report_failure(j, err);
 }
 
-bool restore__open_session(struct cluster_restore *j) {
-    if (j->state.session_id != 0)
-        return true;
+static bool create_session(struct cluster_restore *j) {
     const struct restore_session s = {offline_node_random(NULL) | 1, j->state.at_ms, j->part_count};
     j->state.session_id = s.id;
     return restore__save(j) && report_failure(j, restore_session_put(j->node.archive, &s));
+}
+
+bool restore__open_session(struct cluster_restore *j) {
+    if (j->state.session_id == 0 && !create_session(j))
+        return false;
+    if (j->on_session)
+        j->on_session(j->user);
+    return true;
 }
 
 static tc_err adopt_report(struct cluster_restore *j, struct tc_slice report) {

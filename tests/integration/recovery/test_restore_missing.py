@@ -167,6 +167,18 @@ def test_a_parallel_restore_resumes_after_each_failure(lost, tmp_path):
     assert a and b and c and len(a | b | c) == len(a) + len(b) + len(c) and a | b | c >= set(lost.groups.values())
 
 
+def test_a_parallel_restore_starts_again_with_empty_directories(lost, tmp_path):
+    other = lost.copy(tmp_path / "data")
+    manifest = lost.objects(other, "debits") / "manifest"
+    manifest.rename(tmp_path / "manifest")
+    assert restore(other, "--parallel").returncode == 1
+    (tmp_path / "manifest").rename(manifest)
+    for node in STORAGE:
+        shutil.rmtree(other.data / node)
+    done = restore(other, "--parallel")
+    assert done.returncode == 0 and "Complete up to" in done.stdout, done
+
+
 def test_each_machine_loads_its_part(lost, tmp_path):
     other = lost.copy(tmp_path / "data")
 
