@@ -98,17 +98,21 @@ static struct reference *new_group(struct restore_groups *r, uint64_t group_id) 
     return err == TC_OK ? from : NULL;
 }
 
+struct scrub_env restore_groups_env(struct restore_groups *r, uint64_t at_ms) {
+    return (struct scrub_env){.pause = sleep_and_continue,
+                              .wall_ms = wall_ms,
+                              .on_scratch_error = note_local_error,
+                              .user = r,
+                              .fs = r->fs,
+                              .dir = r->dir,
+                              .store = r->archive,
+                              .tails = r->tails,
+                              .positions = at_ms <= r->complete_ms ? &r->positions : NULL};
+}
+
 struct reference *restore_groups_rebuild(struct restore_groups *r, uint64_t group_id,
                                          uint64_t at_ms, struct tc_buf *ret_why) {
-    const struct scrub_env env = {.pause = sleep_and_continue,
-                                  .wall_ms = wall_ms,
-                                  .on_scratch_error = note_local_error,
-                                  .user = r,
-                                  .fs = r->fs,
-                                  .dir = r->dir,
-                                  .store = r->archive,
-                                  .tails = r->tails,
-                                  .positions = at_ms <= r->complete_ms ? &r->positions : NULL};
+    const struct scrub_env env = restore_groups_env(r, at_ms);
     return scrub_rebuild_group_at(&env, group_id, at_ms, ret_why);
 }
 

@@ -68,6 +68,8 @@ bool restore_groups_system(struct restore_groups *r);
 /* Restore the system group. Use this if restore_groups_system skipped it because is_wanted returned
  * false. */
 bool restore_groups_restore_system(struct restore_groups *r);
+/* Return an environment for reading the archive as of at_ms. It refers to `r`. */
+struct scrub_env restore_groups_env(struct restore_groups *r, uint64_t at_ms);
 /* Rebuild a group as of any time, without restoring it. The caller frees the result before the next
  * call. Returns NULL and appends the reason on failure. */
 struct reference *restore_groups_rebuild(struct restore_groups *r, uint64_t group_id,

@@ -5,6 +5,7 @@
 #include "recovery/restore_point.h"
 #include "recovery/restore_private.h"
 #include "recovery/restore_timeline.h"
+#include "scrub/lineage/lineage.h"
 
 #include <inttypes.h>
 
@@ -28,6 +29,30 @@ static tc_err needs_new_timeline(struct cluster_restore *j, uint64_t group_id,
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
+static bool is_table_proved(const struct cluster_restore *j, uint64_t table_id) {
+    for (size_t i = 0; i < restore_groups_table_count(&j->groups); i++) {
+        const Tercet__Pb__TableDescriptor *d = restore_groups_table(&j->groups, i);
+        if (d->table_id == table_id && d->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING)
+            return j->state.verdict == RESTORE_COMPLETE && j->lost_groups == 0;
+    }
+    return false;
+}
+
+/* The proof covers a log that has no entry after the backup, but not a gap or an earlier recovery.
+ */
+static tc_err check_backup(void *user, const Tercet__Pb__BackupRecord *b, bool *ret_is_complete) {
+    struct cluster_restore *j = user;
+    enum lineage_loss loss = LINEAGE_LOSS_NONE;
+    *ret_is_complete = false;
+    if (b->at_ms > j->state.at_ms || !is_table_proved(j, b->table->table_id))
+        return TC_OK;
+    const struct scrub_env env = restore_groups_env(&j->groups, b->at_ms);
+    const tc_err err = lineage_find_archived_loss(&env, b->table->group_ids, b->table->n_group_ids,
+                                                  b->at_ms, &loss);
+    *ret_is_complete = err == TC_OK && loss <= LINEAGE_LOSS_VANISHED;
+    return err == TC_ENOTFOUND || err == TC_ECORRUPT || err == TC_ELIMIT ? TC_OK : err;
+}
+
 static tc_err make_system_records(struct cluster_restore *j, struct reference *from,
                                   struct restore_records *ret) {
     struct tc_buf ids = {0};
@@ -39,6 +64,8 @@ static tc_err make_system_records(struct cluster_restore *j, struct reference *f
         .table_ids = tc_buf_slice(&j->reset_ids),
         .version = j->groups.end_ms,
         .identity_head = j->identity_head.version ? &j->identity_head : NULL,
+        .check_backup = check_backup,
+        .user = j,
         .now_s = posix_wall_ms() / 1000,
         .random = offline_node_random(NULL),
         .used_capture_id =

@@ -166,6 +166,17 @@ static tc_err put_record(struct restore_records *r, const char *kind, const char
     return err;
 }
 
+static tc_err replace_record(struct restore_records *r, const char *kind,
+                             const struct system_record *s, const ProtobufCMessage *message) {
+    struct tc_buf data = {0};
+    char name[SYSTEM_NAME_BYTES_MAX + 1];
+    (void)snprintf(name, sizeof name, "%.*s", TC_SLICE_ARGS(s->name));
+    proto_append(&data, message);
+    const tc_err err = put_record(r, kind, name, s->version + 1, tc_buf_slice(&data));
+    tc_buf_deinit(&data);
+    return err;
+}
+
 static bool is_reset(struct restore_reset reset, uint64_t table_id) {
     for (size_t at = 0; at < reset.table_ids.len; at += sizeof table_id)
         if (memcmp(reset.table_ids.data + at, &table_id, sizeof table_id) == 0)
@@ -244,18 +255,29 @@ static tc_err fail_bulk_operation(struct restore_records *r, const struct system
     tc_err err = TC_OK;
     if (stored && !bulk_has_ended(stored)) {
         Tercet__Pb__BulkRecord failed = *stored;
-        struct tc_buf data = {0};
-        char name[SYSTEM_NAME_BYTES_MAX + 1];
-        (void)snprintf(name, sizeof name, "%.*s", TC_SLICE_ARGS(s->name));
         failed.state = TERCET__PB__BULK_STATE__BULK_FAILED;
         failed.failure_code = code;
         failed.failure_text = text;
         failed.n_objects = 0;
-        proto_append(&data, &failed.base);
-        err = put_record(r, SYSTEM_KIND_BULK, name, s->version + 1, tc_buf_slice(&data));
-        tc_buf_deinit(&data);
+        err = replace_record(r, SYSTEM_KIND_BULK, s, &failed.base);
     }
     bulk_free(stored);
+    return err;
+}
+
+static tc_err finish_backup(struct restore_records *r, const struct system_record *s,
+                            struct restore_reset reset) {
+    Tercet__Pb__BackupRecord *b =
+        tercet__pb__backup_record__unpack(NULL, s->data.len, s->data.data);
+    bool is_complete = false;
+    tc_err err = TC_OK;
+    if (b && b->table && b->state == TERCET__PB__BACKUP_STATE__BACKUP_CREATING && b->damage[0] == 0)
+        err = reset.check_backup(reset.user, b, &is_complete);
+    if (err == TC_OK && is_complete) {
+        b->state = TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE;
+        err = replace_record(r, SYSTEM_KIND_BACKUP, s, &b->base);
+    }
+    tercet__pb__backup_record__free_unpacked(b, NULL);
     return err;
 }
 
@@ -276,6 +298,8 @@ tc_err restore_records_make(struct reference *system, uint64_t first_free,
             err = update_table(ret, &s, reset);
         if (tc_slice_eq(s.kind, TC_SLICE_LIT(SYSTEM_KIND_BULK)))
             err = fail_bulk_operation(ret, &s);
+        if (tc_slice_eq(s.kind, TC_SLICE_LIT(SYSTEM_KIND_BACKUP)) && reset.check_backup)
+            err = finish_backup(ret, &s, reset);
         if (tc_slice_eq(s.kind, TC_SLICE_LIT(SYSTEM_KIND_COUNTER)) && s.version > first_free)
             first_free = s.version; /* the counter never decreases */
     }

@@ -13,6 +13,7 @@
 #include "base/arena.h"
 #include "core/entry/entry.h"
 #include "proto/common.pb-c.h"
+#include "proto/recovery.pb-c.h"
 
 enum {
     /* The author of the entries. No replica has this ID, because the restored replica gets a higher
@@ -52,6 +53,10 @@ struct restore_reset {
     uint64_t now_s;           /* Unix time */
     /* Replaces the restored head, unless it is NULL (restore_identities.h). */
     const struct system_record *identity_head;
+    /* Report whether a backup that is CREATING has all its writes. If so, it becomes AVAILABLE,
+     * because tercet-backup would take the new timeline for a lost quorum. May be NULL. */
+    tc_err (*check_backup)(void *user, const Tercet__Pb__BackupRecord *b, bool *ret_is_complete);
+    void *user;
 };
 
 /* Changes to the system records: pending split, merge and move requests are deleted, and so are

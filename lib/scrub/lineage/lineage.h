@@ -101,6 +101,14 @@ enum lineage_loss {
     /* The log has a gap between the snapshot and the first entry after the restore point. */
     LINEAGE_LOSS_GAP,
 };
+/* Do what lineage_find_loss does for the logs as they are archived, without a cluster. A log that
+ * has no entry after at_ms then counts as LINEAGE_LOSS_VANISHED.
+ *
+ * Errors  as lineage_open
+ */
+TC_MUST_USE tc_err lineage_find_archived_loss(const struct scrub_env *env,
+                                              const uint64_t *group_ids, size_t group_count,
+                                              uint64_t at_ms, enum lineage_loss *ret_loss);
 /* Check whether the groups may have lost writes that a job requested at requested_ms must include.
  * An earlier recovery does not count, because the table already lacked its lost writes then. The
  * highest loss is returned, and *ret_group_id is set if there is one. `m` must come from

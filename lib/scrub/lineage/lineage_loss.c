@@ -168,3 +168,18 @@ tc_err lineage_find_loss(struct lineage *m, uint64_t requested_ms, enum lineage_
     }
     return TC_OK;
 }
+
+tc_err lineage_find_archived_loss(const struct scrub_env *env, const uint64_t *group_ids,
+                                  size_t group_count, uint64_t at_ms, enum lineage_loss *ret_loss) {
+    const struct lineage_config config = {
+        .env = env, .group_ids = group_ids, .group_count = group_count, .at_ms = at_ms};
+    struct lineage *m = NULL;
+    struct tc_buf why = {0};
+    uint64_t group_id = 0;
+    tc_err err = lineage_open(&config, &m, &why);
+    if (err == TC_OK)
+        err = lineage_find_loss(m, at_ms, ret_loss, &group_id, &why);
+    lineage_free(m);
+    tc_buf_deinit(&why);
+    return err;
+}
