@@ -96,12 +96,13 @@ static void print_progress(void *user, uint64_t done, uint64_t total) {
     progress_update(&d->progress, d->copy.objects, done);
 }
 
-static bool run_copy(struct drill *d, const struct offline_node *from,
-                     const struct offline_node *to) {
+static bool run_copy(struct drill *d, const struct offline_node *from, struct offline_node *to) {
     d->copy = (struct archive_copy){.source = from->archive,
                                     .target = to->archive,
                                     .run_id = offline_node_random(NULL),
                                     .is_encrypted = objstore_keys_has_ring(from->access.keys),
+                                    .scratch_fs = &to->fs.fs,
+                                    .scratch_dir = d->scratch.data,
                                     .progress = print_progress,
                                     .user = d};
     d->progress = (struct progress){.verb = "copying", .unit = "objects"};

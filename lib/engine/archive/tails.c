@@ -303,19 +303,24 @@ static tc_err drop_obsolete_entries(struct archive_tails *t) {
     return archive_tails_refresh(t);
 }
 
-tc_err archive_log_load(struct objstore *o, struct archive_tails *t, uint64_t group_id,
-                        struct archive_manifest *ret_manifest) {
-    bool restored = false;
-    if (t != NULL) {
-        TC_TRY(archive_timeline_check(o, &t->timeline, &restored));
-        if (restored)
-            archive_tails_clear(t);
-        TC_TRY(archive_tails_refresh(t));
-        TC_TRY(drop_obsolete_entries(t));
-    }
-    TC_TRY(archive_manifest_load(o, group_id, ret_manifest));
-    const struct archive_tail *tail = t ? archive_tails_find(t, group_id) : NULL;
+tc_err archive_log_load_known(const struct archive_tails *t, uint64_t group_id,
+                              struct archive_manifest *ret_manifest) {
+    TC_TRY(archive_manifest_load(t->store, group_id, ret_manifest));
+    const struct archive_tail *tail = archive_tails_find(t, group_id);
     if (tail != NULL)
         (void)archive_tail_join(tail, ret_manifest);
     return TC_OK;
+}
+
+tc_err archive_log_load(struct objstore *o, struct archive_tails *t, uint64_t group_id,
+                        struct archive_manifest *ret_manifest) {
+    bool restored = false;
+    if (t == NULL)
+        return archive_manifest_load(o, group_id, ret_manifest);
+    TC_TRY(archive_timeline_check(o, &t->timeline, &restored));
+    if (restored)
+        archive_tails_clear(t);
+    TC_TRY(archive_tails_refresh(t));
+    TC_TRY(drop_obsolete_entries(t));
+    return archive_log_load_known(t, group_id, ret_manifest);
 }

@@ -104,5 +104,8 @@ TC_MUST_USE tc_err archive_tail_store_segment(struct objstore *o, struct archive
  *   Errors   those of archive_manifest_load and archive_tails_refresh */
 TC_MUST_USE tc_err archive_log_load(struct objstore *o, struct archive_tails *t, uint64_t group_id,
                                     struct archive_manifest *ret_manifest);
+/* The same, with only the bundles that `t` has already applied. */
+TC_MUST_USE tc_err archive_log_load_known(const struct archive_tails *t, uint64_t group_id,
+                                          struct archive_manifest *ret_manifest);
 
 #endif

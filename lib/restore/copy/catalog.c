@@ -1,5 +1,5 @@
-/* Compares the copy with its own catalog. A listing of the archive cannot tell the plan of a
- * deleted backup from one that was lost. */
+/* Reads the catalog as of the restore point. A listing of the archive cannot tell the plan of a
+ * deleted backup from one that was lost, or a retired group from one that a restore needs. */
 #include "core/index/index_aux.h"
 #include "engine/reference/reference.h"
 #include "engine/system/system.h"
@@ -12,7 +12,7 @@ static bool continue_after_read(void *user, uint64_t bytes) {
     return copy__may_continue(user);
 }
 
-/* The copy does not change meanwhile, so waiting would not help. */
+/* The restore point is already archived, so waiting would not help. */
 static bool skip_pause(void *user, uint32_t ms) {
     (void)ms;
     return copy__may_continue(user);
@@ -42,31 +42,71 @@ static tc_err check_record(void *user, struct tc_slice key, struct tc_slice item
     return err;
 }
 
-tc_err copy__check_catalog(struct copy_pass *p) {
-    struct archive_copy *c = p->copy;
-    if (c->scratch_fs == NULL)
-        return TC_OK;
+static tc_err read_catalog(struct copy_pass *p, struct objstore *o,
+                           tc_err (*visit)(void *pass, struct tc_slice key, struct tc_slice item),
+                           struct tc_buf *ret_problem) {
+    const struct archive_copy *c = p->copy;
     const struct scrub_env env = {.pause = skip_pause,
                                   .wall_ms = point_ms,
                                   .on_read = continue_after_read,
                                   .user = p,
                                   .fs = c->scratch_fs,
                                   .dir = c->scratch_dir,
-                                  .store = c->target,
+                                  .store = o,
                                   .positions = &p->positions,
-                                  .tails = archive_tails_new(c->target)};
+                                  .tails = archive_tails_new(o)};
+    struct reference *catalog = scrub_rebuild_group_at(&env, SYSTEM_GID, c->point_ms, ret_problem);
+    const tc_err err =
+        catalog ? reference_rows(catalog, TC_SLICE_EMPTY, TC_SLICE_EMPTY, visit, p) : TC_EIO;
+    reference_free(catalog);
+    archive_tails_free(env.tails);
+    return err;
+}
+
+tc_err copy__check_catalog(struct copy_pass *p) {
+    struct archive_copy *c = p->copy;
     struct tc_buf problem = {0};
-    struct reference *catalog = scrub_rebuild_group_at(&env, SYSTEM_GID, c->point_ms, &problem);
-    tc_err err = TC_EIO;
-    if (catalog)
-        err = reference_rows(catalog, TC_SLICE_EMPTY, TC_SLICE_EMPTY, check_record, p);
-    else
+    const tc_err err = c->scratch_fs ? read_catalog(p, c->target, check_record, &problem) : TC_OK;
+    if (problem.len > 0)
         tc_buf_printf(&c->why,
                       "cannot read the catalog in the copy: %.*s; if the copy is damaged, repair "
                       "it with --verify",
                       TC_SLICE_ARGS(tc_buf_slice(&problem)));
-    reference_free(catalog);
     tc_buf_deinit(&problem);
-    archive_tails_free(env.tails);
     return err;
+}
+
+/* ---- the groups that a restore loads */
+
+static void list_groups(struct copy_pass *p, const uint64_t *group_ids, size_t count) {
+    for (size_t i = 0; i < count; i++)
+        (void)tc_map_put(&p->listed, tc_map_u64_key(&group_ids[i]), p);
+}
+
+static tc_err list_table(void *pass, struct tc_slice key, struct tc_slice item) {
+    struct system_record r;
+    if (index_key_kind(key) != INDEX_KIND_ITEM || !system_key_is_of(key, SYSTEM_KIND_TABLE))
+        return TC_OK;
+    TC_TRY(system_decode(item, &r));
+    Tercet__Pb__TableDescriptor *d =
+        tercet__pb__table_descriptor__unpack(NULL, r.data.len, r.data.data);
+    if (d == NULL)
+        return TC_ECORRUPT;
+    if (d->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING) {
+        list_groups(pass, d->group_ids, d->n_group_ids);
+        for (size_t i = 0; i < d->n_indexes; i++)
+            list_groups(pass, d->indexes[i]->group_ids, d->indexes[i]->n_group_ids);
+    }
+    tercet__pb__table_descriptor__free_unpacked(d, NULL);
+    return TC_OK;
+}
+
+bool copy__is_retired(struct copy_pass *p, uint64_t group_id) {
+    if (p->listed.count == 0 && p->copy->scratch_fs) {
+        struct tc_buf problem = {0};
+        list_groups(p, &(uint64_t){SYSTEM_GID}, 1);
+        p->has_listed_all = read_catalog(p, p->source, list_table, &problem) == TC_OK;
+        tc_buf_deinit(&problem);
+    }
+    return p->has_listed_all && tc_map_get(&p->listed, tc_map_u64_key(&group_id)) == NULL;
 }

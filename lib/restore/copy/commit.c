@@ -57,13 +57,21 @@ static tc_err move_into_place(void *user, const char *staged_key, uint64_t size_
     return objstore_remove(m->store, staged_key);
 }
 
+tc_err copy__find_committed(struct objstore *o, char ret_prefix[KEY_BYTES]) {
+    struct tc_buf id = {0};
+    const tc_err err = objstore_get(o, COMMIT_KEY, &id);
+    if (err == TC_OK)
+        (void)snprintf(ret_prefix, KEY_BYTES, STAGED_PREFIX "%.*s/",
+                       TC_SLICE_ARGS(tc_buf_slice(&id)));
+    tc_buf_deinit(&id);
+    return err;
+}
+
 static tc_err move_committed(struct move *m) {
-    const tc_err err = objstore_get(m->store, COMMIT_KEY, &m->object);
+    const tc_err err = copy__find_committed(m->store, m->prefix);
     if (err != TC_OK)
         return err == TC_ENOTFOUND ? TC_OK : err;
     TC_TRY(objstore_sync(m->store, COMMIT_KEY));
-    (void)snprintf(m->prefix, sizeof m->prefix, STAGED_PREFIX "%.*s/",
-                   TC_SLICE_ARGS(tc_buf_slice(&m->object)));
     TC_TRY(objstore_walk(m->store, m->prefix, move_into_place, m));
     return objstore_remove(m->store, COMMIT_KEY);
 }

@@ -4,13 +4,10 @@
 
 #include "objstore/walk.h"
 #include "restore/copy/copy_private.h"
-#include "restore/plan/plan.h"
 #include "restore/restore_points/restore_points.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-
-#define DAYS_PREFIX "availability/days/"
 
 enum {
     /* Trimming can overtake a long pass. The next one has less to copy. */
@@ -29,7 +26,7 @@ static tc_err check_target_is_older(struct copy_pass *p) {
 
 static tc_err load_point(struct copy_pass *p) {
     struct archive_copy *c = p->copy;
-    const tc_err err = restore_points_load(c->source, &c->point_ms, &p->positions);
+    const tc_err err = restore_points_load(p->source, &c->point_ms, &p->positions);
     if (err == TC_ENOTFOUND)
         return copy__fail(
             c, err,
@@ -79,7 +76,7 @@ static tc_err copy_and_stage(struct copy_pass *p) {
     TC_TRY(copy__groups(p));
     TC_TRY(copy__plans(p));
     TC_TRY(copy_prefix(p, COPY_IDENTITY_PREFIX));
-    TC_TRY(copy_prefix(p, DAYS_PREFIX));
+    TC_TRY(copy_prefix(p, COPY_DAYS_PREFIX));
     TC_TRY(stage_point(p));
     return copy__claim(p); /* either archive may have been restored meanwhile */
 }
@@ -94,34 +91,12 @@ static tc_err remove_obsolete_bundle(void *user, const char *key, uint64_t size_
     return strcmp(key, floor) < 0 ? objstore_remove(p->copy->target, key) : TC_OK;
 }
 
-/* Another run's new objects are not among the needed ones. */
-static tc_err prune_object(void *user, const char *key, uint64_t size_bytes) {
-    struct copy_pass *p = user;
-    (void)size_bytes;
-    if (tc_map_get(&p->needed, tc_slice_str(key)))
-        return TC_OK;
-    TC_TRY(copy__check_turn(p));
-    p->copy->pruned++;
-    return objstore_remove(p->copy->target, key);
-}
-
-static tc_err prune_manifest(void *user, const char *key, uint64_t size_bytes) {
-    return strstr(key, "/manifest/") ? prune_object(user, key, size_bytes) : TC_OK;
-}
-
-/* Plans and manifests go before the objects that they list. */
-static tc_err prune_target(struct copy_pass *p) {
-    struct objstore *target = p->copy->target;
-    TC_TRY(objstore_walk(target, RESTORE_PLAN_PREFIX, prune_object, p));
-    TC_TRY(objstore_walk(target, "groups/", prune_manifest, p));
-    TC_TRY(objstore_walk(target, "groups/", prune_object, p));
-    return objstore_walk(target, DAYS_PREFIX, prune_object, p);
-}
-
 /* ---- the run */
 
 static tc_err run_pass(struct copy_pass *p, bool accepts_defects) {
     struct archive_copy *c = p->copy;
+    TC_TRY(copy__check(c, c->source, copy__open_view(&p->view, c->source, &p->source)));
+    p->tails = archive_tails_new(p->source);
     TC_TRY(copy_and_stage(p));
     if (c->defects.len > 0 && (!accepts_defects || (p->lacks_point && p->previous_ms != 0)))
         return TC_OK;
@@ -132,7 +107,7 @@ static tc_err run_pass(struct copy_pass *p, bool accepts_defects) {
     TC_TRY(copy__confirm(p));
     TC_TRY(objstore_walk(c->target, ARCHIVE_BUNDLE_PREFIX, remove_obsolete_bundle, p));
     TC_TRY(copy__check_catalog(p));
-    return c->prunes && c->defects.len == 0 ? prune_target(p) : TC_OK;
+    return c->prunes && c->defects.len == 0 ? copy__prune(p) : TC_OK;
 }
 
 static void pass_deinit(struct copy_pass *p) {
@@ -140,7 +115,10 @@ static void pass_deinit(struct copy_pass *p) {
     archive_tails_free(p->tails);
     tc_map_deinit(&p->present);
     tc_map_deinit(&p->needed);
+    tc_map_deinit(&p->copied);
+    tc_map_deinit(&p->absent);
     tc_map_deinit(&p->ancestors);
+    tc_map_deinit(&p->listed);
     tc_map_deinit(&p->plans);
     tc_buf_deinit(&p->object);
 }
@@ -148,7 +126,7 @@ static void pass_deinit(struct copy_pass *p) {
 tc_err archive_copy_run(struct archive_copy *c) {
     bool has_committed = false;
     for (uint64_t pass = 1; pass <= PASSES_MAX; pass++) {
-        struct copy_pass p = {.copy = c, .tails = archive_tails_new(c->source)};
+        struct copy_pass p = {.copy = c};
         (void)snprintf(p.id, sizeof p.id, "%016" PRIx64, c->run_id + pass);
         tc_buf_clear(&c->defects);
         const tc_err err =

@@ -8,20 +8,33 @@
 #include "restore/copy/copy.h"
 
 #define COPY_IDENTITY_PREFIX "identity/"
+#define COPY_DAYS_PREFIX     "availability/days/"
+
+struct copy_view {
+    struct objstore store;
+    struct objstore *inner;
+    char prefix[OBJSTORE_KEY_BYTES_MAX + 1]; /* of the staged objects */
+};
 
 /* One attempt to copy a restore point. A set of keys maps each key to the pass. */
 struct copy_pass {
     struct archive_copy *copy;
+    struct objstore *source; /* copy->source, or `view` */
+    struct copy_view view;
     char id[17]; /* names its staged objects */
     struct archive_positions positions;
     struct archive_tails *tails; /* of the source */
     struct tc_map present;       /* the target's keys under the prefix that was listed last */
     struct tc_map needed;        /* the keys that pruning keeps */
+    struct tc_map copied;        /* the ids of the groups that have a manifest in the source */
+    struct tc_map absent;        /* the ids of the others that pruning keeps */
     struct tc_map ancestors;     /* the ids of the ended groups that the restore point needs */
+    struct tc_map listed;        /* the ids of the groups in the catalog, read on demand */
     struct tc_map plans;         /* the keys of the plans that were handled */
     struct tc_buf object;        /* the one that was read last */
     uint64_t previous_ms;        /* the target's restore point; 0: none */
     bool lacks_point; /* a defect affects the new restore point, and not only older history */
+    bool has_listed_all;
     bool has_committed;
     uint64_t groups_done;
     uint64_t group_count;
@@ -55,6 +68,14 @@ TC_MUST_USE tc_err copy__object(struct copy_pass *p, const char *key, const uint
 /* The same, for an object that must not appear before the commit. */
 TC_MUST_USE tc_err copy__staged_object(struct copy_pass *p, const char *key);
 
+/* ---- view.c */
+
+/* Return `o`, or a store in `v` if `o` is a copy whose last run was interrupted after its commit.
+ * That store includes the staged objects. It has only get and list, and `o` describes their
+ * errors. */
+TC_MUST_USE tc_err copy__open_view(struct copy_view *v, struct objstore *o,
+                                   struct objstore **ret_store);
+
 /* ---- claim.c */
 
 /* Mark an empty target as a copy of the source, and give it the source's key ring.
@@ -77,9 +98,20 @@ TC_MUST_USE tc_err copy__confirm(struct copy_pass *p);
 /* After the commit, protect every backup in the target's catalog from pruning, and record a defect
  * for each one that the target lacks. */
 TC_MUST_USE tc_err copy__check_catalog(struct copy_pass *p);
+/* Return true if the source's catalog is readable, and a restore would not load the group. Nodes
+ * report the position of a split, merged or deleted group until they have removed it. */
+bool copy__is_retired(struct copy_pass *p, uint64_t group_id);
+
+/* ---- prune.c */
+
+/* Delete what a pass without defects has not needed. */
+TC_MUST_USE tc_err copy__prune(struct copy_pass *p);
 
 /* ---- commit.c: these return the errors of the target undescribed. */
 
+/* Get the prefix of the staged objects that are committed. Errors   TC_ENOTFOUND  there are none */
+TC_MUST_USE tc_err copy__find_committed(struct objstore *o,
+                                        char ret_prefix[OBJSTORE_KEY_BYTES_MAX + 1]);
 /* Take over the target from any other pass, and delete what that pass has staged. */
 TC_MUST_USE tc_err copy__begin(struct copy_pass *p);
 /* Stage p->object. */

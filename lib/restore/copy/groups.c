@@ -1,4 +1,5 @@
-/* Copies the objects that manifests and restore plans list, verified by the listed checksums. */
+/* Copies the objects that manifests and restore plans list, verified by the listed checksums.
+ * It reads no bundles after those that were staged, because the target would not get them. */
 #include "engine/archive/snapshot.h"
 #include "engine/archive/trim.h"
 #include "objstore/walk.h"
@@ -71,16 +72,6 @@ static tc_err copy_listed_snapshot(struct copy_pass *p, uint64_t group_id,
 
 /* ---- the proof that a group can be restored */
 
-/* Unlike archive_log_load, this reads no newer bundles, which the target would not get. */
-static tc_err load_log(struct archive_tails *tails, uint64_t group_id,
-                       struct archive_manifest *ret) {
-    TC_TRY(archive_manifest_load(tails->store, group_id, ret));
-    const struct archive_tail *tail = archive_tails_find(tails, group_id);
-    if (tail)
-        (void)archive_tail_join(tail, ret);
-    return TC_OK;
-}
-
 /* One group's log, and those of the ancestors that a rebuild at at_ms reads. */
 struct ancestry {
     struct copy_pass *pass;
@@ -98,7 +89,7 @@ static tc_err check_parent(struct ancestry *a, uint64_t group_id, uint64_t end) 
     if (group_id == 0 || tc_map_put(&a->seen, tc_map_u64_key(&group_id), a) != NULL)
         return TC_OK;
     (void)tc_map_put(&a->pass->ancestors, tc_map_u64_key(&group_id), a->pass);
-    TC_TRY(load_log(a->pass->tails, group_id, &m));
+    TC_TRY(archive_log_load_known(a->pass->tails, group_id, &m));
     const tc_err err =
         archive_manifest_last(&m, &chain) < end ? TC_ENOTFOUND : check_history(a, &m);
     archive_manifest_deinit(&m);
@@ -152,13 +143,15 @@ static tc_err check_log(struct copy_pass *p, const struct archive_manifest *m) {
         err = TC_ENOTFOUND;
     if (err != TC_ENOTFOUND && err != TC_ECORRUPT)
         return copy__check(p->copy, p->copy->source, err);
-    note_group_defect(p, m->group_id, "has no snapshot or log that leads up to the restore point");
+    if (!copy__is_retired(p, m->group_id))
+        note_group_defect(p, m->group_id,
+                          "has no snapshot or log that leads up to the restore point");
     return TC_OK;
 }
 
 static tc_err confirm_position(struct archive_tails *tails, const struct archive_position *needed) {
     struct archive_manifest m = {0};
-    TC_TRY(load_log(tails, needed->group_id, &m));
+    TC_TRY(archive_log_load_known(tails, needed->group_id, &m));
     const bool is_reached = archive_position_is_reached(needed, &m);
     archive_manifest_deinit(&m);
     return is_reached ? TC_OK : TC_ECORRUPT;
@@ -236,6 +229,7 @@ static bool is_in_use(const struct copy_pass *p, uint64_t group_id) {
 /* The manifest comes first, because the source keeps only its newest versions. */
 static tc_err copy_listed_objects(struct copy_pass *p, const struct archive_manifest *m) {
     const size_t defects_before = p->copy->defects.len;
+    (void)tc_map_put(&p->copied, tc_map_u64_key(&m->group_id), p);
     TC_TRY(copy_manifest(p, m));
     TC_TRY(copy_log(p, m, /* current= */ true));
     p->lacks_point |= p->copy->defects.len > defects_before && is_in_use(p, m->group_id);
@@ -249,7 +243,7 @@ static tc_err copy_group(struct copy_pass *p, uint64_t group_id, bool is_require
     char what[64];
     (void)snprintf(what, sizeof what, "the manifest of group %" PRIu64, group_id);
     TC_TRY(list_group(p, group_id));
-    tc_err err = load_log(p->tails, group_id, &m);
+    tc_err err = archive_log_load_known(p->tails, group_id, &m);
     p->groups_done += p->groups_done < p->group_count;
     if (err == TC_ENOTFOUND && !is_required)
         return TC_OK;
@@ -264,8 +258,7 @@ static tc_err copy_group(struct copy_pass *p, uint64_t group_id, bool is_require
 /* The groups of the restore point are copied even if the listing omits them. */
 tc_err copy__groups(struct copy_pass *p) {
     struct tc_buf listed = {0};
-    tc_err err =
-        copy__check(p->copy, p->copy->source, scrub_archived_groups(p->copy->source, &listed));
+    tc_err err = copy__check(p->copy, p->copy->source, scrub_archived_groups(p->source, &listed));
     const uint64_t *ids = (const void *)listed.data;
     p->group_count = listed.len / sizeof *ids;
     for (size_t i = 0; err == TC_OK && i < p->positions.count; i++)

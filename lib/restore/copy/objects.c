@@ -92,7 +92,7 @@ static tc_err copy_unless_present(struct copy_pass *p, const char *key, const ui
     TC_TRY(copy__has(p, key, crc, &has));
     if (has)
         return TC_OK;
-    const tc_err err = copy__read(p, p->copy->source, key, crc);
+    const tc_err err = copy__read(p, stages ? p->source : p->copy->source, key, crc);
     if (err != TC_OK)
         return copy__note_read(p, key, err);
     return stages ? count_written(p, key, copy__stage(p, key)) : copy__store(p, key);

@@ -79,7 +79,7 @@ def test_nothing_is_written_and_no_recorded_address_is_contacted(original, drill
 
 
 @pytest.mark.parametrize(("removed", "report"), [("moments", "no restore point"), ("bundles", "lacks the end of its log"),
-                                                 ("backups", "of debits cannot be restored")])
+                                                 ("backups", "debits cannot be restored")])
 def test_a_defect_fails_the_drill(original, drill, tmp_path, removed, report):
     original.down()
     shutil.copytree(original.data / "archive", tmp_path / "archive", ignore=shutil.ignore_patterns(removed))

@@ -125,6 +125,20 @@ static uint64_t restorable_round(void) {
     return round;
 }
 
+/* Copy the target without changing it, as a drill does, and return the round of the result. */
+static uint64_t rehearsed_round(void) {
+    const struct side original = source, copy = target;
+    source = copy;
+    side_open(&target, 1);
+    OK(COPY(0));
+    const uint64_t round = restorable_round();
+    objstore_free(target.store);
+    sim_fs_free(target.disk);
+    source = original;
+    target = copy;
+    return round;
+}
+
 static void a_power_failure_at_any_step_leaves_one_of_the_two_points(void **state) {
     uint64_t outcomes[3] = {0};
     for (uint64_t step = 0, finished = 0; !finished; step++) {
@@ -135,7 +149,8 @@ static void a_power_failure_at_any_step_leaves_one_of_the_two_points(void **stat
         objstore_free(target.store);
         OK(objstore_dir_open(sim_fs_fs(target.disk), "a", /* seed= */ 1, &target.store));
         if (step % 2 == 0 || finished) { /* otherwise the next run cleans up */
-            const uint64_t round = restorable_round();
+            const uint64_t round = rehearsed_round();
+            assert_int_equal(restorable_round(), round);
             assert_in_range(round, 1 + finished, 2);
             outcomes[round]++;
         }
@@ -244,18 +259,29 @@ static void verification_repairs_the_copy(void **state) {
     assert_int_equal(restorable_round(), 2);
 }
 
-static void only_pruning_deletes_a_group(void **state) {
+static void advance_to_day(uint64_t day) {
+    struct archive_position at[GROUPS] = {{1, 0, rounds}, {2, 0, rounds}};
+    OK(restore_points_put(source.store, day * 86400000,
+                          &(struct archive_positions){.at = at, .count = GROUPS},
+                          &(struct restore_points_stored){0}));
+}
+
+static void a_group_is_pruned_35_days_after_its_manifest(void **state) {
     (void)state;
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     add_entry(9, 1);
     OK(COPY(0));
     archive_manifest_key(9, 1, key);
     OK(objstore_remove(source.store, key));
-    OK(COPY(0));
-    assert_true(target_has(segment_key(9, 1)));
-    OK(COPY(.prunes = true));
+    for (uint64_t day = 100; day <= 135; day++) {
+        advance_to_day(day);
+        OK(COPY(.prunes = day < 135));
+        assert_true(target_has(segment_key(9, 1)));
+    }
+    struct archive_copy c = {.prunes = true};
+    OK(run(&c));
+    assert_int_equal(c.pruned, 3); /* the manifest, the segment and the time of the absence */
     assert_false(target_has(segment_key(9, 1)));
-    assert_int_equal(restorable_round(), 2);
 }
 
 static void only_a_copy_of_this_source_is_changed(void **state) {
@@ -353,7 +379,7 @@ int main(void) {
         TEST(only_a_gap_before_the_point_is_a_defect),
         TEST(damage_in_a_discarded_history_is_no_defect),
         TEST(verification_repairs_the_copy),
-        TEST(only_pruning_deletes_a_group),
+        TEST(a_group_is_pruned_35_days_after_its_manifest),
         TEST(only_a_copy_of_this_source_is_changed),
         TEST(an_overtaken_run_commits_nothing),
         TEST(an_unfinished_undo_is_not_copied),
