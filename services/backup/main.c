@@ -66,6 +66,7 @@ static tc_err start_backup_daemon(struct backup *b) {
         .schedules = b->schedules.count ? &b->schedules : NULL,
         .copy_url = b->options.archive_copy[0] ? b->options.archive_copy : NULL,
         .copy_interval_ms = b->options.archive_copy_interval_ms,
+        .copy_prune_interval_ms = b->options.archive_copy_prune_interval_ms,
         .root_key = b->root_key.root};
     const struct jobs_config config = {.rpc = b->rpc.rpc,
                                        .log = d->log,

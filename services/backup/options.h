@@ -16,6 +16,9 @@
       "must be the same for every tercet-backup; if empty, no copy is made")                       \
     X(DURATION, archive_copy_interval_ms, "15m", 1000, 604800000, "ms",                            \
       "interval between updates of the off-site copy")                                             \
+    X(DURATION, archive_copy_prune_interval_ms, "0", 0, 31536000000, "ms",                         \
+      "interval between deletions of expired history from the off-site copy; if 0, the daemon "    \
+      "deletes none and the copy keeps growing")                                                   \
     X(STRING, backup_schedules, "", 0, 4096, "schedule;...",                                       \
       "backups to create periodically and how many to keep, such as `every 1d keep 7 table "       \
       "music; every 1h keep 24 tag env=prod`; must be the same for every tercet-backup")           \

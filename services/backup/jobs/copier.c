@@ -2,8 +2,8 @@
  *
  * The copy's restore point is the only shared state. A daemon skips its turn if another one has
  * advanced that point. It never skips after its start or after a failure, so neither a restart nor
- * another daemon hides a fault. It never prunes, because the archive may lack an object by
- * accident.
+ * another daemon hides a fault. If pruning is enabled, the first update prunes, so that restarts
+ * cannot postpone it.
  */
 #include "backup/jobs/runner_private.h"
 #include "base/minmax.h"
@@ -26,7 +26,8 @@ enum {
 struct copier {
     struct jobs *jobs;
     struct copy_state state;
-    bool has_succeeded; /* in its latest turn */
+    bool has_succeeded;    /* in its latest turn */
+    uint64_t prune_due_ms; /* monotonic */
 };
 
 static void publish_state(const struct copier *c) {
@@ -96,14 +97,18 @@ static tc_err check_source(struct jobs *j, struct archive_copy *run) {
 }
 
 static tc_err update_copy(struct copier *c, struct archive_copy *run) {
+    const uint64_t prune_interval_ms = c->jobs->config.options->copy_prune_interval_ms;
     TC_TRY(check_source(c->jobs, run));
+    run->prunes = prune_interval_ms != 0 && jobs__mono_ms() >= c->prune_due_ms;
     crypto_random_fill(crypto_random_system(), &run->run_id, sizeof run->run_id);
     TC_TRY(archive_copy_run(run));
+    if (run->prunes)
+        c->prune_due_ms = jobs__mono_ms() + prune_interval_ms;
     c->state.point_ms = run->point_ms;
     DAEMON_INFO(c->jobs->config.log,
-                "updated the off-site copy: point_ms=%" PRIu64 " objects=%" PRIu64
-                " bytes=%" PRIu64,
-                run->point_ms, run->objects, run->bytes);
+                "updated the off-site copy: point_ms=%" PRIu64 " objects=%" PRIu64 " bytes=%" PRIu64
+                " pruned=%" PRIu64,
+                run->point_ms, run->objects, run->bytes, run->pruned);
     return TC_OK;
 }
 

@@ -37,6 +37,7 @@ struct jobs_options {
     const struct backup_schedules *schedules; /* NULL: none */
     const char *copy_url;                     /* of the off-site copy; NULL: none */
     uint64_t copy_interval_ms;
+    uint64_t copy_prune_interval_ms;    /* 0: never */
     const struct crypto_root *root_key; /* for the copy; may be NULL */
 };
 

@@ -26,7 +26,7 @@ def mock():
 @pytest.fixture(scope="module")
 def cluster(request, mock):
     env = {"TERCET_S3_KEY_ID": KEY_ID, "TERCET_S3_SECRET": SECRET, "TERCET_ARCHIVE_COPY": mock.url, "TERCET_ARCHIVE_COPY_INTERVAL_MS": "2s",
-           "TERCET_BUCKETS": f"s3:?endpoint=http://127.0.0.1:{mock.store.ports[0]}",
+           "TERCET_ARCHIVE_COPY_PRUNE_INTERVAL_MS": "4s", "TERCET_BUCKETS": f"s3:?endpoint=http://127.0.0.1:{mock.store.ports[0]}",
            "TERCET_BACKUP_SCHEDULES": "every 3s keep 2 tag env=prod; every 9999d keep 1 table music; every 1d keep 1 table misspelled"}
     for started in start(request, env=QUICK | env):
         db = started.client()
@@ -115,6 +115,18 @@ def test_an_export_cannot_write_to_the_copy(cluster):
     arn = start_export(db, "music")
     message = wait_for("the export to fail", 60, lambda: db.describe_export(ExportArn=arn)["ExportDescription"].get("FailureMessage"))
     assert f"{BUCKET} is denied: it is reserved for the off-site copy" in message
+
+
+def test_the_daemon_prunes_the_copy(cluster):
+    """Plans are deleted from the archive only a long time after their backups, so the test deletes one."""
+    db = cluster.client()
+    arn = back_up(db, "music")
+    [plan] = wait_for("the plan", 60, lambda: list(cluster.data.glob(f"archive/backups/{arn.split('/')[-1]}*")))
+    updates = logged(cluster, "backup-a", "updated the off-site copy")
+    wait_for("an entire update", 60, lambda: logged(cluster, "backup-a", "updated the off-site copy") > updates + 1)
+    db.delete_backup(BackupArn=arn)
+    plan.unlink()
+    wait_for("the plan to be pruned", 60, lambda: logged(cluster, "backup-a", "pruned=0") < logged(cluster, "backup-a", "pruned="))
 
 
 def test_the_copy_outlives_the_archive(cluster, mock, tmp_path):
