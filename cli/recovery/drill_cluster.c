@@ -7,6 +7,7 @@
 #include "cli/common/files.h"
 #include "cli/common/root_key.h"
 #include "cli/local/process.h"
+#include "schema/backup.h"
 #include "scrub/run/run.h"
 
 #include <errno.h>
@@ -199,6 +200,20 @@ static size_t count_scrubbed(const Tercet__Pb__ScrubRunReply *r) {
     return count;
 }
 
+/* A gap cannot be repaired, and does not keep the cluster from being restored. */
+static bool check_restore(const Tercet__Pb__ScrubRestore *t) {
+    if (strcmp(t->why, SCHEMA_WINDOW_GAP_TEXT) == 0) {
+        printf("Gap             in the recovery window of %s; its latest time was tested instead\n",
+               t->table);
+        return true;
+    }
+    if (t->state != CLEAN)
+        fprintf(stderr, "%s%s of %s cannot be restored: %s\n",
+                t->backup_id[0] ? "backup " : "the recovery window", t->backup_id, t->table,
+                t->why);
+    return t->state == CLEAN;
+}
+
 static bool check_reply(const Tercet__Pb__ScrubRunReply *r, size_t group_count) {
     bool is_clean = r->problem[0] == 0 && count_scrubbed(r) == group_count;
     if (!is_clean)
@@ -206,14 +221,8 @@ static bool check_reply(const Tercet__Pb__ScrubRunReply *r, size_t group_count) 
                 r->problem);
     for (size_t i = 0; i < r->n_groups; i++)
         is_clean &= check_group(r->groups[i]);
-    for (size_t i = 0; i < r->n_restores; i++) {
-        const Tercet__Pb__ScrubRestore *t = r->restores[i];
-        if (t->state != CLEAN)
-            fprintf(stderr, "%s%s of %s cannot be restored: %s\n",
-                    t->backup_id[0] ? "backup " : "the recovery window", t->backup_id, t->table,
-                    t->why);
-        is_clean &= t->state == CLEAN;
-    }
+    for (size_t i = 0; i < r->n_restores; i++)
+        is_clean &= check_restore(r->restores[i]);
     if (is_clean)
         printf("Verified        %zu groups, and %zu backups and recovery windows\n", group_count,
                r->n_restores);

@@ -14,6 +14,10 @@ enum {
 #define SCHEMA_BACKUP_NEVER_MS UINT64_MAX
 /* Follows the `damage` of such a backup if its restore plan could not be created. */
 #define SCHEMA_BACKUP_NO_PLAN_TEXT "; its other writes cannot be restored either"
+/* The `damage` of a recovery window whose test has failed only because of a gap. */
+#define SCHEMA_WINDOW_GAP_TEXT                                                                     \
+    "the archive has a gap at the tested time, but the latest time can be restored; see "          \
+    "docs/runbooks/archive-down.md"
 
 /* Begins the name of a scheduled backup. CreateBackup accepts no name with a dollar sign. */
 #define SCHEMA_SCHEDULED_PREFIX "scheduled$"

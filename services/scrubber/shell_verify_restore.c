@@ -4,6 +4,7 @@
 #include "proto/bytes.h"
 #include "restore/history/history.h"
 #include "schema/backup.h"
+#include "scrub/lineage/lineage.h"
 #include "scrubber/shell_verify_private.h"
 
 #include <inttypes.h>
@@ -79,6 +80,30 @@ static struct result known_damage(const Tercet__Pb__BackupRecord *b) {
     return out;
 }
 
+static bool has_gap(struct work *w, const uint64_t *group_ids, size_t count, uint64_t at_ms) {
+    enum lineage_loss loss = LINEAGE_LOSS_NONE;
+    return lineage_find_archived_loss(&w->env, group_ids, count, at_ms, &loss) == TC_OK &&
+           loss == LINEAGE_LOSS_GAP;
+}
+
+static bool failed_in_gap(struct work *w, const struct subject *s, const struct result *r) {
+    return r->err == TC_ENOTFOUND &&
+           (has_gap(w, s->table->group_ids, s->table->n_group_ids, r->at_ms) ||
+            has_gap(w, &(uint64_t){SYSTEM_GID}, 1, r->at_ms));
+}
+
+/* A gap stays in the window for weeks, and must not hide later damage meanwhile. */
+static struct result restore_after_gap(struct work *w, const struct subject *s, uint64_t gap_ms,
+                                       uint64_t last_ms) {
+    struct result out = restore_at(w, s, last_ms);
+    if (out.err != TC_OK)
+        return out;
+    tc_buf_deinit(&out.why);
+    out = (struct result){.err = TC_ENOTFOUND, .at_ms = gap_ms};
+    tc_buf_append(&out.why, SCHEMA_WINDOW_GAP_TEXT, sizeof SCHEMA_WINDOW_GAP_TEXT);
+    return out;
+}
+
 /* A replica of a global table has no restore points during a fill. If the chosen point is in one,
  * the end of the window is tested instead. */
 static struct result run_test_restore(struct work *w, const struct subject *s) {
@@ -89,10 +114,12 @@ static struct result run_test_restore(struct work *w, const struct subject *s) {
     if (s->backup)
         return restore_at(w, s, s->backup->at_ms);
     struct result chosen = restore_at(w, s, choose_point(s, now_ms));
-    if (chosen.err != TC_EINVAL || !verify__window(s->table, now_ms, &first_ms, &last_ms))
+    const bool is_in_gap = failed_in_gap(w, s, &chosen);
+    if ((chosen.err != TC_EINVAL && !is_in_gap) ||
+        !verify__window(s->table, now_ms, &first_ms, &last_ms))
         return chosen;
     tc_buf_deinit(&chosen.why);
-    return restore_at(w, s, last_ms);
+    return is_in_gap ? restore_after_gap(w, s, chosen.at_ms, last_ms) : restore_at(w, s, last_ms);
 }
 
 /* ---- recording the result */

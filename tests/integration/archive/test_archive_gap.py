@@ -2,7 +2,7 @@
 import pytest
 from botocore.exceptions import ClientError
 
-from conftest import make_table, start, wait_for
+from conftest import free_base, make_table, start, wait_for
 from test_archive_lost import back_up, restored_keys
 from test_archive_owner import wait_for_restore_point, write
 from test_stream_recovery import QUICK, STREAM, Stream, groups_of
@@ -32,6 +32,7 @@ def overflow_log(cluster, table):
 def test_a_gap_before_a_split_is_reported_by_streams_and_backups(cluster):
     db = cluster.client()
     table = make_table(db, "orders", StreamSpecification=STREAM)
+    db.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
     stream = Stream(cluster, table)
     write(db, table, ["before"])
     before = back_up(db, table)
@@ -70,3 +71,11 @@ def test_a_gap_before_a_split_is_reported_by_streams_and_backups(cluster):
     wait_for_restore_point(cluster.data / "archive")
     assert restored_keys(db, before, "old") == {"before"}
     assert restored_keys(db, back_up(db, table), "new") == {"before", "large", "after"}
+
+    # A scrub tests a random time in the recovery window. Later ones, including the drill's, repeat a time that has failed.
+    db.delete_backup(BackupArn=during)
+    wait_for("a test restore to meet the gap", 120, lambda: cluster.scrub() and "DAMAGED" in cluster.tercet(
+        "archive", "--data", cluster.data, check=False).stdout)
+    wait_for_restore_point(cluster.data / "archive")
+    drill = cluster.tercet("restore", "--drill", "--data", cluster.data, "--scratch", cluster.data, "--port", str(free_base()), check=False)
+    assert drill.returncode == 0 and "Gap             in the recovery window of orders" in drill.stdout, drill.stdout + drill.stderr
