@@ -136,8 +136,11 @@ static const struct layout_daemon *find_exited(const struct layout *l) {
 }
 
 /* A client's first request may enable a stream, so tercet-streams must be listening. Its failure
- * does not hold up the cluster, which serves everything else without it. */
+ * does not hold up the cluster, which serves everything else without it. The same holds for a
+ * storage node, which a ready router does not need if it was just added. */
 static bool is_starting(const struct layout *l, const struct layout_daemon *d) {
+    if (strcmp(d->kind, "storage") == 0)
+        return !process_port_taken(d->admin_port) && process_find(l, d) != 0;
     if (strcmp(d->kind, "streams") == 0)
         return !process_port_taken(d->rpc_port) && process_find(l, d) != 0;
     return strcmp(d->kind, "router") == 0 && !process_http_ok(d->admin_port, "/readyz");
@@ -178,8 +181,9 @@ static bool wait_ready(const struct layout *l) {
         }
         if (now_ms > check_ms) {
             check_ms = now_ms + READY_CHECK_MS;
-            fprintf(stderr, "tercet local: %s is waiting for its storage nodes (%llu s so far)\n",
-                    d->node, (unsigned long long)(now_ms - began_ms) / 1000);
+            fprintf(stderr, "tercet local: %s is %s (%llu s so far)\n", d->node,
+                    strcmp(d->kind, "router") == 0 ? "waiting for its storage nodes" : "starting",
+                    (unsigned long long)(now_ms - began_ms) / 1000);
         }
         admin_sleep_ms(20);
     }

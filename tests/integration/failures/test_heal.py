@@ -218,6 +218,8 @@ def test_cluster_grows_while_it_runs(own_cluster):
     with Load(own_cluster) as load:
         load.wait_for_progress()
         own_cluster.up("--nodes-per-zone", "2")
+        for node in ("storage-a2", "storage-b2", "storage-c2"):
+            assert own_cluster.status(node)
         wait_for("the directory to name six nodes", 30, lambda: [n["state"] for n in json.loads(
             own_cluster.tercet("nodes", "--json", "--data", own_cluster.data, check=False).stdout)] == ["up"] * 6)
         own_cluster.tercet("drain", "storage-b", "--data", own_cluster.data)

@@ -207,7 +207,6 @@ def test_a_forgotten_system_replica_is_not_created_again(archiving):
         return [g["absent"] for g in plan["groups"] if g["gid"] == 1]
 
     cluster.up("--nodes-per-zone", "2")
-    cluster.wait_until_listening("storage-c2")  # the copy must have the identity of the store
     cluster.kill("storage-a2", "storage-b2", "storage-c2")
     shutil.copytree(directory, old)
     launch(cluster, "storage-c2")
