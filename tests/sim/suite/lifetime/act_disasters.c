@@ -11,6 +11,7 @@
 enum {
     ARCHIVE_LAG_MS = 4000, /* with the options of layout.c, older writes survive a restore */
     QUIET_MS = 1000,
+    MISTAKE_MS = 500, /* well within the trim window of layout.c */
 };
 
 static const char *const nodes[] = {"storage-a", "storage-b", "storage-c"};
@@ -185,6 +186,32 @@ void life_await_archive(void) {
              life_poll(since_ns, "the archive stays behind"));
 }
 
+static void note_commit(void *user, const char *name) {
+    *(bool *)user |= strcmp(name, "committed") == 0;
+}
+
+/* The latest restore point of an interrupted copy may be staged, where life_restore_point_ms does
+ * not find it. */
+static bool has_staged_point(void) {
+    bool found = false;
+    struct tc_fs *fs = sim_fs_fs(suite_here()->archive_fs);
+    return tc_fs_list(fs, "archive/copy", note_commit, &found) == TC_OK && found;
+}
+
+/* Restore to too early a time, and take that back before any node starts. */
+static void restore_by_mistake(void) {
+    struct tc_buf out = {0};
+    const uint64_t point_ms = life_restore_point_ms(), until_ms = point_ms - MISTAKE_MS;
+    int code =
+        life_tool(&out, "restore --until %" PRIu64 ".%03" PRIu64, until_ms / 1000, until_ms % 1000);
+    sim_fs_wipe(life_storage_node(0)->fs);
+    if (code == 0)
+        code = life_tool(&out, "restore --undo %" PRIu64, point_ms);
+    if (code != 0 || life_restore_point_ms() != point_ms)
+        suite_fail(life.suite, "a restore is not undone: %.*s", TC_SLICE_ARGS(tc_buf_slice(&out)));
+    tc_buf_deinit(&out);
+}
+
 /* Only the storage nodes, replicators and autoadmin are stopped; the archiver and all others keep
  * running, unless the archive is lost too. */
 void life_act_restore_cluster(void) {
@@ -213,6 +240,8 @@ void life_act_restore_cluster(void) {
     life_lose_all_disks();
     life_sleep_ms(QUIET_MS);
     life_skip(LIFE_HOUR_MS / 4);
+    if (life_one_in(3) && !has_staged_point())
+        restore_by_mistake();
     life_restore_cluster(0);
     for (size_t i = 0; i < life.table_count; i++)
         if (!life.tables[i]->is_global)

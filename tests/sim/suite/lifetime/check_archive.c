@@ -9,6 +9,7 @@
 #include "objstore/encrypted/manage.h"
 #include "objstore/url.h"
 #include "proto/stream.pb-c.h"
+#include "restore/plan/pins.h"
 #include "sim/suite/admin/task.h"
 #include "sim/suite/lifetime/act_encryption.h"
 #include "sim/suite/lifetime/world.h"
@@ -31,6 +32,7 @@ struct walk {
     void (*check)(struct walk *w, const char *key);
     struct tc_buf keys; /* of one page, each ended by a zero */
     uint64_t group_id;  /* of the last key */
+    bool keeps_history; /* an earlier key was the plan of a history that a restore has discarded */
     bool is_done;
 };
 
@@ -211,6 +213,7 @@ static void check_snapshot_is_recent(const struct archive_manifest *m) {
 static void check_old_log(struct walk *w, const char *key) {
     struct archive_manifest m = {0};
     struct life_span span;
+    w->keeps_history |= strstr(key, "backups/" PINS_UNDO_NAME) == key;
     if (!enter_group(w, key, &m))
         return;
     /* A group that has ended is deleted as a whole, and the newest segment always stays. The
@@ -218,7 +221,8 @@ static void check_old_log(struct walk *w, const char *key) {
     bool trimmed = life_group_table(w->group_id) != NULL;
     if (trimmed)
         check_snapshot_is_recent(&m);
-    for (size_t i = 0; trimmed && i + 2 < m.segment_count; i++) {
+    /* A kept history pins all logs. check_leftover verifies that it expires. */
+    for (size_t i = 0; trimmed && !w->keeps_history && i + 2 < m.segment_count; i++) {
         const struct archive_snapshot_ref *snapshot = find_replacement(&m, i, &span);
         if (m.segments[i].last_ms != 0 && snapshot != NULL &&
             snapshot->wall_ms + RECENT_MS < life_now_ms() && !has_backup_in(span))
