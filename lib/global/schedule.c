@@ -1,5 +1,6 @@
 /* Finds the global tables, and works on each when it is due. */
 #include "base/minmax.h"
+#include "base/mutant.h"
 #include "global/lease.h"
 #include "global/round/round.h"
 #include "global/shares.h"
@@ -64,7 +65,8 @@ static tc_err work_on(struct global_task *t, struct global_table *table, bool ru
     /* The shares depend on the number of groups, and a round tells the other instances. */
     if (r.state && table->descriptor && table->descriptor->n_group_ids != r.descriptor->n_group_ids)
         runs_round = true;
-    if (r.progress_record.version == 0) /* the owner learns of the table from that record */
+    /* The owner learns of the table from its progress record. */
+    if (r.progress_record.version == 0 && !TC_MUTANT("global-new-table-waits-for-owner"))
         runs_round = true;
     global__table_set_descriptor(table, r.state ? r.descriptor : NULL);
     if (r.state == NULL || r.former_id != 0)

@@ -13,7 +13,7 @@ set_tests_properties(sim_global PROPERTIES LABELS sim TIMEOUT 300)
 foreach(script replay slow-fill late-rows late-floor slow-clock fast-peer reused-version lost-rows
         test-copy all-restored last-copy lost-membership
         old-restore lost-removal lost-invitation unread-log busy-exchange equal-times long-absence late-expiry
-        older-peer)
+        older-peer quick-restart)
     add_test(NAME sim_global_${script} COMMAND tercet-sim-global --scenario ${script} --seeds 3)
     set_tests_properties(sim_global_${script} PROPERTIES LABELS sim TIMEOUT 300)
 endforeach()

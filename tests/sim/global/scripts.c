@@ -357,6 +357,33 @@ static void lost_membership(void) {
     require_all_items(b);
 }
 
+/* ---- replicators */
+
+static void add_b(void *arg) {
+    (void)arg;
+    operator_add(a, b);
+}
+
+/* A replicator stops just after it has made the table global, and returns within its lease. In some
+ * seeds, the other replicator owns the table and does not know of it. */
+static void quick_restart(void) {
+    const unsigned slot = world.seed % REPLICATORS_MAX;
+    a->replicator_count = REPLICATORS_MAX;
+    replicator_start(a, 1);
+    task_sleep(FEW_ROUNDS_MS);
+    struct replicator *other = a->replicators[!slot];
+    a->replicators[!slot] = NULL; /* it runs, but gets no request */
+    task_start(add_b, NULL);
+    while (state_of(a) == NULL)
+        task_sleep(1);
+    a->replicators[!slot] = other;
+    replicator_kill(a, slot);
+    replicator_start(a, slot);
+    task_sleep(6 * FEW_ROUNDS_MS);
+    if (b->table == NULL)
+        fail("no replicator has begun to create the replica");
+}
+
 script_fn *script_named(const char *name) {
     static const struct {
         const char *name;
@@ -372,7 +399,7 @@ script_fn *script_named(const char *name) {
         {"test-copy", test_copy},       {"all-restored", all_restored},
         {"last-copy", last_copy},       {"lost-membership", lost_membership},
         {"long-absence", long_absence}, {"late-expiry", late_expiry},
-        {"older-peer", older_peer},
+        {"older-peer", older_peer},     {"quick-restart", quick_restart},
     };
     for (size_t i = 0; name != NULL && i < sizeof scripts / sizeof scripts[0]; i++)
         if (strcmp(scripts[i].name, name) == 0)

@@ -84,17 +84,25 @@ static void check_accepted(const struct life_call *c, const struct write *w) {
                        c->operation);
 }
 
+/* Return true if an earlier attempt of a statement explains why the client's retry has failed. An
+ * INSERT then finds its own item. An UPDATE finds none if TTL has deleted what it wrote. */
+static bool failed_after_own_attempt(const struct life_call *c, const struct write *w) {
+    if (!c->retried || strcmp(c->operation, "ExecuteStatement") != 0 || w->item.stamp == 0)
+        return false;
+    if (life_model_item(w->table, w->key).stamp == 0)
+        return life_call_contains(c, "DuplicateItem");
+    struct life_content content;
+    return life_call_contains(c, "ConditionalCheckFailed") &&
+           life_model_due_ms(w->table, &w->item) <= c->span.until_ms + LIFE_CLOCK_ERROR_MS &&
+           life_scan(w->table->name, -1, &content) && content.items[w->key].stamp == 0;
+}
+
 /* Wait for a request and record its writes. An index may reject it, possibly after an earlier
  * attempt has succeeded. Return true if it took effect. */
 static bool finish_writes(struct life_call *c, const struct write *writes, size_t count,
                           uint32_t request) {
     const struct write *forbidden = find_forbidden(writes, count);
-    bool applied =
-        life_call_wait(c) || (count == 1 && c->retried && life_call_contains(c, "DuplicateItem"));
-    /* TTL may have deleted what the first attempt of an UPDATE wrote. */
-    applied |=
-        count == 1 && c->retried && life_call_contains(c, "ConditionalCheckFailed") &&
-        life_model_due_ms(writes[0].table, &writes[0].item) <= life_now_ms() + LIFE_CLOCK_ERROR_MS;
+    bool applied = life_call_wait(c) || (count == 1 && failed_after_own_attempt(c, writes));
     if (!applied && forbidden && life_call_contains(c, "Validation")) {
         struct life_content content;
         applied = c->retried && life_scan(forbidden->table->name, -1, &content) &&
