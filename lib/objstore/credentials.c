@@ -120,6 +120,13 @@ tc_err objstore_credentials_refresh(struct objstore_credentials *c) {
     return TC_OK;
 }
 
+void objstore_credentials_set_reporter(objstore_renewal_reporter *report, void *user) {
+    pthread_mutex_lock(&process_role.lock);
+    process_role.report = report;
+    process_role.report_user = user;
+    pthread_mutex_unlock(&process_role.lock);
+}
+
 void objstore_credentials_wipe(struct objstore_credentials *c) {
     explicit_bzero(&c->key, sizeof c->key);
 }
@@ -152,6 +159,14 @@ static tc_err from_file(struct objstore_credentials *c, const char *file, const 
         !copy_string(is_set(profile) ? profile : "default", c->profile, sizeof c->profile))
         return TC_EINVAL;
     return read_profile(c);
+}
+
+void objstore_credentials_use_role(const struct objstore_credentials_config *config,
+                                   struct objstore_credentials *ret) {
+    *ret = (struct objstore_credentials){.fs = config->fs,
+                                         .clock = config->clock,
+                                         .variable = config->variable,
+                                         .role = &process_role};
 }
 
 tc_err objstore_credentials_find(const struct objstore_credentials_config *config,

@@ -1,4 +1,4 @@
-/* AWS credentials: finds the key that signs requests to S3 and KMS.
+/* AWS credentials: finds the key that signs requests to S3, KMS and Kinesis.
  *
  * The first of these sources that is set is used:
  *   1. credentials=FILE in the archive's URL, with profile=NAME
@@ -61,6 +61,9 @@ struct objstore_credentials_config {
  *            TC_ENOTFOUND, TC_EIO  the file cannot be read, or lacks the profile */
 TC_MUST_USE tc_err objstore_credentials_find(const struct objstore_credentials_config *config,
                                              struct objstore_credentials *ret);
+/* Choose among sources 5 and 6 only. If neither is set, every refresh fails and says so. */
+void objstore_credentials_use_role(const struct objstore_credentials_config *config,
+                                   struct objstore_credentials *ret);
 /* Bring c->key up to date before it signs a request. This may block for one HTTP call. It fails
  * only if a role has no valid key, and c->why then has the cause.
  *   Errors   TC_EAUTH  the role is misconfigured or denied, and has never worked
@@ -69,6 +72,12 @@ TC_MUST_USE tc_err objstore_credentials_refresh(struct objstore_credentials *c);
 /* Look for a new key after a server has rejected c->key. Return true if the key has changed. */
 bool objstore_credentials_reload(struct objstore_credentials *c);
 void objstore_credentials_wipe(struct objstore_credentials *c);
+
+/* A role's key could not be renewed, and is valid for left_s more seconds. No request fails until
+ * then, so only this call shows the problem. It comes at most every 30 seconds, on any thread. */
+typedef void objstore_renewal_reporter(void *user, const char *why, uint64_t left_s);
+/* Set the reporter of the process. NULL removes it. */
+void objstore_credentials_set_reporter(objstore_renewal_reporter *report, void *user);
 
 /* Parse a profile's key from a file's text. Return false if the key is missing, incomplete or too
  * long. */

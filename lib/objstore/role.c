@@ -32,6 +32,8 @@ static void record_failure(struct objstore_role *r, tc_err err, struct tc_slice 
     /* A role that has worked was not mistyped, so it is likely to work again. */
     r->err = r->expires_ns > 0 ? TC_EUNAVAILABLE : err;
     snprintf(r->why, sizeof r->why, "%.*s", TC_SLICE_ARGS(why));
+    if (r->report && r->last_fetch_ns < r->expires_ns)
+        r->report(r->report_user, r->why, (r->expires_ns - r->last_fetch_ns) / SECOND_NS);
 }
 
 /* Releases the lock during the request. */

@@ -73,6 +73,8 @@ struct objstore_role {
     uint64_t backoff_ns;
     tc_err err; /* the result of the last fetch, which `why` describes */
     char why[OBJSTORE_CREDENTIALS_WHY_BYTES];
+    objstore_renewal_reporter *report; /* may be NULL; called with the lock held */
+    void *report_user;
 };
 
 #define ROLE_INITIALIZER                                                                           \

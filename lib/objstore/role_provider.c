@@ -88,5 +88,7 @@ static const char *find_agent(const struct objstore_credentials *c, struct role_
 
 const char *role__provider(const struct objstore_credentials *c, struct role_provider *ret) {
     *ret = (struct role_provider){.kind = role__kind(c)};
+    if (ret->kind == ROLE_NONE)
+        return "the process has no role; set AWS_WEB_IDENTITY_TOKEN_FILE or " FULL_URI;
     return ret->kind == ROLE_WEB_IDENTITY ? find_sts(c, ret) : find_agent(c, ret);
 }

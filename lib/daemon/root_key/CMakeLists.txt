@@ -1,1 +1,1 @@
-tc_library(daemon_root_key LINK daemon rootkey)
+tc_library(daemon_root_key LINK daemon rootkey objstore)

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "daemon/worker.h"
+#include "objstore/credentials.h"
 #include "rootkey/rootkey.h"
 
 enum {
@@ -76,8 +77,17 @@ static tc_err open_root(struct daemon_extension *e, struct daemon *d, struct tc_
     return err;
 }
 
+/* Every daemon that uses a role, for any service, has this extension. */
+static void log_failed_renewal(void *log, const char *why, uint64_t left_s) {
+    DAEMON_WARN(log,
+                "cannot renew the role's credentials; requests to AWS will fail when they expire: "
+                "expires_in_s=%llu why=\"%s\"",
+                (unsigned long long)left_s, why);
+}
+
 static tc_err start_probes(struct daemon_extension *e) {
     struct daemon_root_key *k = root_key_of(e);
+    objstore_credentials_set_reporter(log_failed_renewal, k->daemon->log);
     if (k->root == NULL)
         return TC_OK;
     for (size_t i = 0; i < k->root->count; i++)
@@ -97,6 +107,7 @@ static tc_err start_probes(struct daemon_extension *e) {
 
 static void close_root(struct daemon_extension *e) {
     struct daemon_root_key *k = root_key_of(e);
+    objstore_credentials_set_reporter(NULL, NULL);
     if (k->prober)
         daemon_worker_stop(k->prober);
     for (size_t i = 0; i < CRYPTO_ROOT_KEYS_MAX; i++)

@@ -129,9 +129,17 @@ static void expect_at(struct rig *r, uint64_t now_s, tc_err err, const char *tex
     HAS(err == TC_OK ? r->c.key.id : r->c.why, text);
 }
 
+static void note_report(void *reports, const char *why, uint64_t left_s) {
+    HAS(why, "cannot get web identity credentials");
+    tc_buf_printf(reports, "%u ", (unsigned)left_s);
+}
+
 void test_role_renewal(void **state) {
     (void)state;
     struct rig *r = rig_new();
+    struct tc_buf reports = {0};
+    r->role.report = note_report;
+    r->role.report_user = &reports;
     SET(WEB, "AWS_ENDPOINT_URL_STS", r->url);
     reply(r, "200 OK", XML("first"));
     reply(r, "503 Unavailable", "");
@@ -161,6 +169,8 @@ void test_role_renewal(void **state) {
     HAS(r->server.requests[0].data,
         "&RoleArn=arn%3Arole%2Fa%2Bb&RoleSessionName=tercet&WebIdentityToken=a%26b");
     HAS(r->server.requests[2].data, "WebIdentityToken=rotated");
+    assert_true(tc_slice_eq(tc_buf_slice(&reports), TC_SLICE_LIT("900 1 ")));
+    tc_buf_deinit(&reports);
     rig_free(r);
 }
 
