@@ -88,6 +88,7 @@ uint64_t plan_close_step(struct plan_close *c, const struct plan_snapshot *s, st
         c->give_up_ns = later_ns;
     c->done = wait == WAIT_NONE || now_ns >= c->give_up_ns;
     t->closing = !c->done;
+    t->may_hide = c->done && now_ns >= c->report_ns;
     t->stuck_group_id = t->closing && now_ns >= c->report_ns ? group_id : 0;
     return c->done ? group_id : 0;
 }

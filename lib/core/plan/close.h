@@ -21,8 +21,9 @@ struct plan_close {
     bool done;           /* stays set, because partly deleted groups have no leaders to ask */
 };
 
-/* Set t->closing and t->stuck_group_id. The snapshot must have all groups of the table, and
- * t->schema must be its final schema. Returns a group that this call has given up on, or 0. */
+/* Set t->closing, t->may_hide and t->stuck_group_id. The snapshot must have all groups of the
+ * table, and t->schema must be its final schema. Returns a group that this call has given up on, or
+ * 0. */
 uint64_t plan_close_step(struct plan_close *c, const struct plan_snapshot *s, struct plan_table *t,
                          uint64_t now_ns);
 

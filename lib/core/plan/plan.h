@@ -161,6 +161,7 @@ struct plan_table {
     bool restorable;   /* it can be restored after deletion, so deletion waits for the archive */
     bool has_captures; /* even a DISABLED stream or destination may have unarchived records */
     bool closing;      /* DELETING: its transactions need its groups (core/plan/close.h) */
+    bool may_hide;     /* DELETING: it has waited long, and can become a tombstone */
     uint64_t stuck_group_id;    /* the group that has kept it closing for a long time; 0: none */
     bool enabling;              /* a capture is ENABLING, so a new table stays CREATING */
     uint32_t partitions_wanted; /* 0: derive the count from its throughput at creation */
@@ -297,6 +298,7 @@ enum plan_action_type {
     PLAN_SET_ACTIVE,     /* mark a CREATING or UPDATING table as ACTIVE */
     PLAN_DELETE_REPLICA, /* delete the replica of group_id on node_index */
     PLAN_DROP_TABLE,     /* remove a table's records; remember its ID if a node is unreachable */
+    PLAN_HIDE_TABLE,     /* replace a DELETING table's record with a tombstone */
     PLAN_FORGET_DROPPED, /* forget dropped_ids[dropped_index]: no node has a replica of it */
     PLAN_CHANGE_REPLICA, /* ask leader_node to replace replica_id with one on node_index */
     PLAN_HEAL_REPLICA,   /* ask leader_node to promote the log replica replica_id */

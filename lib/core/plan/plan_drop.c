@@ -145,6 +145,24 @@ static void close_groups(const struct plan_snapshot *s, uint32_t table, struct p
     out->blocked_group_id = s->tables[table].stuck_group_id;
 }
 
+/* Free the name of a table whose groups must stay. Each group must have the final schema first, or
+ * a router with an old record could write to it instead of to a new table of that name. */
+static void hide_table(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
+    const struct plan_table *t = &s->tables[table];
+    if (!t->may_hide || 2 * most_hidden_members(s, t->table_id) > PLAN_REPLICAS_PER_GROUP)
+        return;
+    for (uint32_t i = 0; i < s->replica_count; i++) {
+        if (s->replicas[i].table_id != t->table_id)
+            continue;
+        const struct plan_group *g = plan__find_group(s, s->replicas[i].group_id);
+        if (g == NULL || (!g->retired && !plan__has_current_schema(t, g)))
+            return;
+    }
+    struct plan_action *a = plan__add(out, PLAN_HIDE_TABLE);
+    if (a)
+        a->table_index = table;
+}
+
 /* Delete every replica of the table and its indexes, whether or not the catalog lists it, because a
  * replica may have moved since its record was written. The table's records are removed once no
  * group can have a quorum. If a node is unreachable, the table IDs are kept as dropped, so that its
@@ -156,8 +174,10 @@ void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_o
         return;
     }
     if (!end_captures(s, table, out) || awaits_recovery(s, t, out) ||
-        awaits_final_schema(s, table, out) || awaits_archive(s, t))
+        awaits_final_schema(s, table, out) || awaits_archive(s, t)) {
+        hide_table(s, table, out);
         return;
+    }
     bool gone = plan__delete_replicas(s, t->table_id, out);
     for (uint32_t i = 0; i < t->index_count; i++)
         gone = plan__delete_replicas(s, t->indexes[i].table_id, out) && gone;

@@ -1,5 +1,6 @@
 #include "global/serve/quota.h"
 
+#include "engine/system/tombstone.h"
 #include "schema/settings.h"
 #include "schema/usage.h"
 
@@ -10,6 +11,7 @@ static tc_err add_other_tables(struct global_replica *r, struct schema_usage *to
     TC_TRY(global__read_records(r->task, SYSTEM_KIND_TABLE, "", "", &tables));
     for (size_t i = 0; i < tables.count; i++)
         if (!tc_slice_eq(tables.at[i].name, tc_slice_str(r->name)) &&
+            !system_is_tombstone(tables.at[i].name) &&
             schema_usage_add_record(total, tables.at[i].data) != TC_OK)
             return GLOBAL_FAIL(r->task, TC_ECORRUPT, "the record of another table is damaged");
     return TC_OK;

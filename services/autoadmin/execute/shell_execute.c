@@ -20,6 +20,7 @@ const char *shell_action_name(enum plan_action_type type) {
         [PLAN_SET_ACTIVE] = "set_active",
         [PLAN_DELETE_REPLICA] = "delete_replica",
         [PLAN_DROP_TABLE] = "drop_table",
+        [PLAN_HIDE_TABLE] = "hide_table",
         [PLAN_CHANGE_REPLICA] = "change_replica",
         [PLAN_HEAL_REPLICA] = "heal_replica",
         [PLAN_TRANSFER] = "transfer",
@@ -129,6 +130,8 @@ tc_err shell_execute(struct catalog *system, const struct shell_view *v,
         return delete_replica(system, a);
     case PLAN_DROP_TABLE:
         return shell_drop_table(system, v, a);
+    case PLAN_HIDE_TABLE:
+        return shell_hide_table(system, v, a);
     case PLAN_FORGET_DROPPED:
         return shell_forget_dropped(system, v, a);
     case PLAN_CHANGE_REPLICA:

@@ -54,6 +54,8 @@ TC_MUST_USE tc_err shell_drop_index(struct catalog *system, const struct shell_v
                                     const struct plan_action *a);
 TC_MUST_USE tc_err shell_drop_table(struct catalog *system, const struct shell_view *v,
                                     const struct plan_action *a);
+TC_MUST_USE tc_err shell_hide_table(struct catalog *system, const struct shell_view *v,
+                                    const struct plan_action *a);
 TC_MUST_USE tc_err shell_unplace(struct catalog *system, const struct shell_view *v,
                                  const struct plan_action *a);
 TC_MUST_USE tc_err shell_unplace_index(struct catalog *system, const struct shell_view *v,

@@ -1,6 +1,7 @@
 /* Actions that update the catalog records of tables, indexes and schemas, from creation to
  * deletion. */
 #include "base/assert.h"
+#include "engine/system/tombstone.h"
 #include "shell_execute_private.h"
 
 static const Tercet__Pb__TableStatus ACTIVE = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
@@ -152,6 +153,22 @@ tc_err shell_drop_table(struct catalog *system, const struct shell_view *v,
     if (count) /* if this fails, the next pass deletes the record */
         TC_IGNORE(catalog_delete(system, SYSTEM_KIND_COUNT, count->name, count->version));
     return TC_OK;
+}
+
+/* The tombstone is written first, so that the groups always have a table record. It already exists
+ * if this is a retry. */
+tc_err shell_hide_table(struct catalog *system, const struct shell_view *v,
+                        const struct plan_action *a) {
+    struct shell_table t;
+    TC_TRY(shell_table_copy(v, a->table_index, &t));
+    struct system_tombstone_name name = system_tombstone_name(t.d.table_id);
+    t.d.name = name.text;
+    t.d.version = t.record->version;
+    const tc_err err = shell_write_record(system, SYSTEM_KIND_TABLE, tc_slice_str(name.text),
+                                          t.d.version, 0, &t.d.base);
+    if (err != TC_OK && err != TC_ESTALE)
+        return err;
+    return catalog_delete(system, SYSTEM_KIND_TABLE, t.record->name, t.record->version);
 }
 
 tc_err shell_drop_index(struct catalog *system, const struct shell_view *v,

@@ -119,10 +119,22 @@ tc_err model__put_table(struct model *m, struct model_table **t, const struct sy
     return TC_OK;
 }
 
+/* A table and its tombstone briefly share their ids, which stay with the record that remains. Both
+ * are DELETING, and therefore urgent. */
+static void return_ids(struct model *m, uint64_t table_id) {
+    for (struct tc_list *at = m->urgent.next; at != &m->urgent; at = at->next) {
+        struct model_table *t = TC_CONTAINER(at, struct model_table, link);
+        for (uint32_t i = 0; t->table_id == table_id && i < t->id_count; i++)
+            model__set_owner(m, t->ids[i], t);
+    }
+}
+
 void model__delete_table(struct model *m, struct model_table *t) {
     release_ids(m, t);
     tc_list_remove(&t->link);
     tc_list_remove(&t->order);
+    if (t->deleting)
+        return_ids(m, t->table_id);
     forget_shards(&t->shards);
     free(t);
 }

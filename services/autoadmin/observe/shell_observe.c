@@ -1,6 +1,7 @@
 /* Builds one round's view. */
 #include "base/assert.h"
 #include "base/sort.h"
+#include "engine/system/tombstone.h"
 #include "proto/recovery.pb-c.h"
 #include "schema/backup.h"
 #include "shell_encryption.h"
@@ -119,10 +120,10 @@ static bool is_backup_pending(struct shell_view *v, struct catalog *c) {
     return false;
 }
 
+/* A table and its tombstone can both be in the view. */
 static void mark_source(struct shell_view *v, uint64_t table_id) {
-    const struct model_table *t = table_id ? model_table(v->model, table_id) : NULL;
-    if (t && t->focus_at != 0)
-        v->tables[t->focus_at - 1].restorable = true;
+    for (uint32_t i = 0; table_id != 0 && i < v->snapshot.table_count; i++)
+        v->tables[i].restorable |= v->tables[i].table_id == table_id;
 }
 
 /* A restore or export needs the end of its source's log, even if point-in-time recovery has been
@@ -158,6 +159,7 @@ static bool close_deleted_tables(struct shell_view *v, const struct shell_observ
                         "deleting a table whose transactions may not be finished or archived; run "
                         "tercet transactions to see the affected items: table=%.*s gid=%llu",
                         TC_SLICE_ARGS(t->name), (unsigned long long)group_id);
+        t->may_hide &= v->format_level >= SYSTEM_TOMBSTONE_LEVEL && !system_is_tombstone(t->name);
         any = any || !t->closing;
     }
     return any;

@@ -1,6 +1,7 @@
 #include "engine/store/request/admit.h"
 
 #include "base/mutant.h"
+#include "core/index/final.h"
 #include "core/item/capacity.h"
 #include "core/key/key.h"
 #include "engine/store/group/group.h"
@@ -148,6 +149,9 @@ tc_err store__admit_write(struct replica *r, bool deletes) {
 }
 
 tc_err store__admit_client(struct replica *r, bool writes) {
+    if (writes && r->data.schema && index_version_is_final(r->data.schema->version) &&
+        !TC_MUTANT("closed-group-decides"))
+        return TC_EEND;
     if (store__replication_is_absent(r))
         return TC_OK;
     if (store__replication_load(r) != TC_OK)

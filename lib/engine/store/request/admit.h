@@ -25,7 +25,7 @@ TC_MUST_USE tc_err store__admit_read(struct replica *r, bool consistent);
 TC_MUST_USE tc_err store__admit_write(struct replica *r, bool deletes);
 /* Check that the phase of a global table's group allows a client's read or write. This may read
  * the replication row, so the caller asks whether the request parks.
- *   Errors   TC_EEND         the replica is not filled yet, or is being deleted
+ *   Errors   TC_EEND         the replica is not filled yet, or it or its table is being deleted
  *            TC_ENOTLEADER   this follower is not filled yet, but its leader may be
  *            TC_EUNAVAILABLE the row cannot be read now */
 TC_MUST_USE tc_err store__admit_client(struct replica *r, bool writes);

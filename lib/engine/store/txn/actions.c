@@ -313,8 +313,6 @@ void store__txn_decide(struct txn_op *op) {
     }
     if (err == TC_OK)
         err = store__admit_client(op->r, /* writes= */ true);
-    if (err == TC_OK && store__txn_close_rejects(op->r, op->req))
-        err = TC_EEND;
     if (err == TC_EEND) /* the coordinator cancels, so no duplicate may commit */
         txn_fencing_fence(passes, op->req->token.data);
     for (size_t i = 0; i < op->req->n_actions && err == TC_OK; i++)

@@ -48,13 +48,6 @@ static const struct txn_closing *closing_of(const struct replica *r) {
     return c && c->schema_version == r->data.schema->version ? c : NULL;
 }
 
-bool store__txn_close_rejects(const struct replica *r, const Tercet__Pb__TxnRequest *decide) {
-    for (size_t i = 0; is_closed(r) && i < decide->n_parts; i++)
-        if (decide->parts[i]->table_id != r->desc->partition->table_id)
-            return !TC_MUTANT("closed-group-decides");
-    return false;
-}
-
 /* The outcomes of a sealed group belong to its successors. */
 bool store__txn_close_has_work(const struct replica *r) {
     if (!is_closed(r) || !store__group_leads(r) || r->group.seal || !may_have_outcomes(r))

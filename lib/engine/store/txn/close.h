@@ -10,8 +10,6 @@
 
 #include "engine/store/txn/txn.h"
 
-/* Return true if the group is closed and the DECIDE has a lock in another table. */
-bool store__txn_close_rejects(const struct replica *r, const Tercet__Pb__TxnRequest *decide);
 /* Return true if the replica leads a closed group and may have parts left to finish. */
 bool store__txn_close_has_work(const struct replica *r);
 void store__txn_close_tick(struct replica *r, uint64_t now_ns);

@@ -5,6 +5,7 @@
 #include "router/exec/records/exec_record.h"
 
 #include "engine/system/system.h"
+#include "engine/system/tombstone.h"
 #include "schema/usage.h"
 
 #include <inttypes.h>
@@ -24,7 +25,7 @@ struct quota {
 
 static tc_err add_record(struct exec_walk *w, const struct system_record *r) {
     struct quota *q = w->user;
-    if (tc_slice_eq(r->name, tc_slice_str(q->wanted->name)))
+    if (tc_slice_eq(r->name, tc_slice_str(q->wanted->name)) || system_is_tombstone(r->name))
         return TC_OK;
     return schema_usage_add_record(&q->others, r->data);
 }

@@ -126,6 +126,17 @@ static void deletion_waits_for_the_end_of_the_shards(void **state) {
     expect_plan(3, PLAN_DELETE_REPLICA);
 }
 
+static void a_table_that_waits_for_the_archive_frees_its_name(void **state) {
+    (void)state;
+    setup(PLAN_DELETING);
+    table.may_hide = replicas[0].unarchived = true;
+    expect_plan(1, PLAN_HIDE_TABLE);
+    table.schema_version++;
+    expect_plan(1, PLAN_SET_SCHEMA);
+    lose_leader(2);
+    expect_plan(0, PLAN_HIDE_TABLE);
+}
+
 static void a_retired_parent_only_needs_to_be_archived(void **state) {
     (void)state;
     setup(PLAN_DELETING);
@@ -248,6 +259,7 @@ int main(void) {
         cmocka_unit_test(a_new_table_is_not_placed_again),
         cmocka_unit_test(the_first_schema_gets_a_version),
         cmocka_unit_test(deletion_waits_for_the_end_of_the_shards),
+        cmocka_unit_test(a_table_that_waits_for_the_archive_frees_its_name),
         cmocka_unit_test(a_retired_parent_only_needs_to_be_archived),
         cmocka_unit_test(deletion_waits_only_for_a_possible_leader),
         cmocka_unit_test(deletion_waits_for_transactions_and_says_so),

@@ -69,9 +69,11 @@ bool commit_outlives_its_primary(void) {
 }
 
 bool closed_group_decides_only_after_reopening(void) {
+    const struct attempt prepared = lock_in_other_table(1, X);
     set_schema(index_final_version(0));
     restart_leader();
-    struct attempt a = lock_in_other_table(1, X);
+    struct attempt a = begin_attempt(1, 1); /* with a token of the new leader */
+    a.lock = prepared.lock;
     Tercet__Pb__TxnRequest decide = step_of(&a, TERCET__PB__TXN_STEP__TXN_DECIDE);
     Tercet__Pb__TxnPart *part = &a.lock;
     decide.parts = &part;
