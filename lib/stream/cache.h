@@ -26,7 +26,6 @@ struct stream_head {
     bool doubtful;   /* an unreadable bundle may hold later entries */
     bool has_parent; /* `base` is where a split or merge began the log */
     struct paxos_mark base;
-    uint64_t last_cut; /* where the shard's last range without segments begins; 0: none */
 };
 
 /* Consecutive entries whose checksums and chain hashes have been verified. */

@@ -8,7 +8,7 @@ struct seek {
     struct stream *stream;
     struct stream_shard shard;
     struct stream_iterator iterator;
-    bool in_gap;
+    uint64_t gap_end; /* the position is in a gap, which ends before this index; 0: it is not */
 };
 
 /* Move past every acknowledged write, which may be beyond the shard's end. */
@@ -58,32 +58,36 @@ static tc_err seek_second(struct seek *s, uint64_t second) {
     return TC_OK;
 }
 
-/* Consumers resume at TRIM_HORIZON after a TrimmedDataAccessException, so it must lie after the
- * shard's gaps. In an outage it is the shard's start, from where nothing is skipped. */
-static tc_err seek_horizon(struct seek *s) {
-    uint64_t index = stream__log_after_gaps(s->task, &s->shard);
-    if (index != 0 && s->shard.closed_by == 0) { /* the gap may be beyond the shard's end */
-        TC_TRY(stream__publish_end(s->task, s->stream, &s->shard));
-        (void)stream__copy_shard(s->task, s->stream, s->shard.number, &s->shard);
-        if (s->shard.closed_by != 0)
-            index = stream__log_after_gaps(s->task, &s->shard);
-    }
-    if (index == 0)
-        return TC_OK;
-    s->iterator.next.index = index;
-    s->iterator.chain = 0;
-    s->in_gap = s->shard.closed_by != 0 && index >= s->shard.last_index;
-    if (!s->in_gap)
-        s->task->env->report_gap(s->task->user, s->stream->table, s->shard.id);
-    return TC_OK;
+static bool is_past_end(const struct seek *s, uint64_t index) {
+    return s->shard.closed_by != 0 && index >= s->shard.last_index;
 }
 
-/* Other failures are left to GetRecords. */
-static bool is_in_gap(const struct seek *s, uint64_t index) {
+/* Return the first index after the entry's gap, or 0. Other failures are left to GetRecords. */
+static uint64_t find_gap_end(const struct seek *s, uint64_t index) {
     struct stream_entries entries;
     struct stream_head head;
-    return (s->shard.closed_by == 0 || index < s->shard.last_index) &&
-           stream__log_read(s->task, &s->shard, index, &entries, &head) == TC_ESTALE;
+    if (is_past_end(s, index) ||
+        stream__log_read(s->task, &s->shard, index, &entries, &head) != TC_ESTALE)
+        return 0;
+    return entries.resumes_at;
+}
+
+/* Move to the shard's oldest entry that still exists. GetRecords reports any later gap. */
+static tc_err seek_horizon(struct seek *s) {
+    const uint64_t index = find_gap_end(s, s->iterator.next.index);
+    if (index == 0)
+        return TC_OK;
+    if (s->shard.closed_by == 0) { /* the gap may reach beyond the shard's end */
+        TC_TRY(stream__publish_end(s->task, s->stream, &s->shard));
+        (void)stream__copy_shard(s->task, s->stream, s->shard.number, &s->shard);
+    }
+    s->iterator.next.index = index;
+    s->iterator.chain = 0;
+    if (is_past_end(s, index))
+        s->gap_end = index;
+    else
+        s->task->env->report_gap(s->task->user, s->stream->table, s->shard.id);
+    return TC_OK;
 }
 
 /* A number beyond the shard's end is valid, because a recovery may have dropped that record. */
@@ -93,7 +97,9 @@ static bool seek_sequence(struct seek *s, const char *sequence, bool after) {
         next->index <= s->shard.after_index)
         return false;
     next->number += after;
-    s->in_gap = is_in_gap(s, next->index);
+    if (next->number > STREAM_NUMBER_MAX && next->index < UINT64_MAX)
+        *next = (struct stream_position){next->shard, next->index + 1, 0};
+    s->gap_end = find_gap_end(s, next->index);
     s->iterator.chain = 0;
     return true;
 }
@@ -135,9 +141,9 @@ static tc_err get_iterator(struct seek *s, const Tercet__Pb__GetIteratorRequest 
         reply->fault = TERCET__PB__STREAM_FAULT__FAULT_SEQUENCE_INVALID;
         return TC_OK;
     }
-    if (s->in_gap || s->shard.lost) {
+    if (s->gap_end != 0 || s->shard.lost) {
         reply->fault = TERCET__PB__STREAM_FAULT__FAULT_TRIMMED;
-        s->task->env->report_gap(s->task->user, s->stream->table, s->shard.id);
+        reply->resume_after = stream__report_loss(s->task, s->stream, &s->shard, s->gap_end);
         return TC_OK;
     }
     reply->token = stream__alloc(s->task, STREAM_TOKEN_BYTES, 1);

@@ -22,7 +22,7 @@ struct reader {
     uint64_t scanned_bytes;
     bool saw_end;        /* the log shows that the shard ends at or before the position */
     bool saw_generation; /* it does so by a later generation */
-    bool in_gap;
+    uint64_t gap_end;    /* records from the position up to this index are lost; 0: none are */
 };
 
 static bool is_finished(const struct reader *r) {
@@ -99,6 +99,17 @@ static tc_err read_entries(struct reader *r, struct stream_entries entries) {
     return TC_OK;
 }
 
+/* A recovery has dropped the rest of the shard. */
+static tc_err pass_dropped_end(struct reader *r) {
+    const tc_err err =
+        r->shard.final ? stream__check_dropped_end(r->task, r->stream, &r->shard) : TC_OK;
+    if (err == TC_OK)
+        r->iterator.next.index = r->shard.last_index;
+    else if (err == TC_ESTALE)
+        r->gap_end = r->shard.last_index;
+    return err == TC_EPENDING ? TC_OK : err;
+}
+
 static tc_err read_log(struct reader *r) {
     const uint64_t until_ms = stream__mono_ms(r->task) + SCAN_MS_MAX;
     while (can_continue(r) && (r->scanned_bytes == 0 || stream__mono_ms(r->task) < until_ms)) {
@@ -110,7 +121,7 @@ static tc_err read_log(struct reader *r) {
             r->saw_generation = head.generation > r->shard.generation;
             break;
         }
-        r->in_gap = err == TC_ESTALE;
+        r->gap_end = err == TC_ESTALE ? entries.resumes_at : 0;
         TC_TRY(err);
         TC_TRY(read_entries(r, entries));
         if (head.current && head.last < r->iterator.next.index)
@@ -118,13 +129,11 @@ static tc_err read_log(struct reader *r) {
     }
     if (!r->saw_end || r->shard.closed_by == 0)
         return TC_OK;
-    r->in_gap = r->iterator.next.index < r->shard.gap_end; /* only this cache has the entry */
-    if (r->in_gap)
+    if (r->iterator.next.index < r->shard.gap_end) { /* only this cache has the entry */
+        r->gap_end = r->shard.gap_end;
         return TC_ESTALE;
-    if (!r->saw_generation || r->shard.inherited)
-        return report_mismatch(r);
-    r->iterator.next.index = r->shard.last_index; /* a recovery has dropped the rest of the shard */
-    return TC_OK;
+    }
+    return r->saw_generation && !r->shard.inherited ? pass_dropped_end(r) : report_mismatch(r);
 }
 
 /* Load the shard from the journal, or set reply->fault. */
@@ -181,7 +190,7 @@ static tc_err read_shard(struct reader *r, Tercet__Pb__GetRecordsReply *reply) {
         g->failing_until_ms = g->used_ms + FAILURE_PAUSE_MS;
     }
     TC_TRY(explain_stop(r, reply));
-    return is_finished(r) || r->in_gap || reply->fault != TERCET__PB__STREAM_FAULT__FAULT_NONE
+    return is_finished(r) || r->gap_end != 0 || reply->fault != TERCET__PB__STREAM_FAULT__FAULT_NONE
                ? TC_OK
                : err;
 }
@@ -215,9 +224,9 @@ static tc_err get_records(struct reader *r, const Tercet__Pb__GetRecordsRequest 
     if (!r->shard.lost)
         TC_TRY(read_shard(r, reply));
     if (reply->fault == TERCET__PB__STREAM_FAULT__FAULT_NONE && reply->n_records == 0 &&
-        (r->shard.lost || (r->in_gap && !is_finished(r)))) {
+        (r->shard.lost || (r->gap_end != 0 && !is_finished(r)))) {
         reply->fault = TERCET__PB__STREAM_FAULT__FAULT_TRIMMED;
-        r->task->env->report_gap(r->task->user, r->stream->table, r->shard.id);
+        reply->resume_after = stream__report_loss(r->task, r->stream, &r->shard, r->gap_end);
     } else if (!is_finished(r)) {
         r->iterator.issued_ms = request->now_ms;
         reply->next_token = stream__alloc(r->task, STREAM_TOKEN_BYTES, 1);

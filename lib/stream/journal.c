@@ -1,6 +1,8 @@
 #include "stream/journal.h"
 
 #include "base/hash.h"
+#include "core/stream/position.h"
+#include "engine/system/tombstone.h"
 #include "schema/capture.h"
 
 enum {
@@ -31,11 +33,21 @@ bool stream__is_expired(const struct stream *stream, const struct stream_shard *
            shard->closed_by <= stream->record->expired_through;
 }
 
-tc_err stream__read_table(struct stream_task *t, const struct stream *stream,
-                          struct stream_table *ret_table) {
+char *stream__report_loss(struct stream_task *t, const struct stream *stream,
+                          const struct stream_shard *shard, uint64_t gap_end) {
+    char sequence[STREAM_SEQUENCE_BYTES] = "";
+    t->env->report_gap(t->user, stream->table, shard->id);
+    if (!shard->lost)
+        stream_sequence_format(
+            (struct stream_position){shard->number, gap_end - 1, STREAM_NUMBER_MAX}, sequence);
+    return stream__strdup(t, sequence);
+}
+
+static tc_err read_named_table(struct stream_task *t, const struct stream *stream, const char *name,
+                               struct stream_table *ret_table) {
     struct system_record found;
     *ret_table = (struct stream_table){0};
-    TC_TRY(stream__get_record(t, SYSTEM_KIND_TABLE, stream->table, &found));
+    TC_TRY(stream__get_record(t, SYSTEM_KIND_TABLE, name, &found));
     if (found.version == 0)
         return TC_OK;
     Tercet__Pb__TableDescriptor *d =
@@ -46,6 +58,17 @@ tc_err stream__read_table(struct stream_task *t, const struct stream *stream,
     Tercet__Pb__Capture *capture = schema_find_capture(d, stream->capture_id);
     if (capture || (stream->record && stream->record->table_id == d->table_id))
         *ret_table = (struct stream_table){d, capture, capture && schema_wants_capture(d, capture)};
+    return TC_OK;
+}
+
+tc_err stream__read_table(struct stream_task *t, const struct stream *stream,
+                          struct stream_table *ret_table) {
+    TC_TRY(read_named_table(t, stream, stream->table, ret_table));
+    if (ret_table->descriptor || stream->record == NULL)
+        return TC_OK;
+    const struct system_tombstone_name name = system_tombstone_name(stream->record->table_id);
+    TC_TRY(read_named_table(t, stream, name.text, ret_table));
+    ret_table->capture = NULL; /* the stream record may have a newer policy and newer tags */
     return TC_OK;
 }
 

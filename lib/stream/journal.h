@@ -26,6 +26,10 @@ TC_MUST_USE tc_err stream__publish(struct stream_task *t, struct stream *stream,
 bool stream__copy_shard(struct stream_task *t, const struct stream *stream, uint64_t number,
                         struct stream_shard *ret_shard);
 bool stream__is_expired(const struct stream *stream, const struct stream_shard *shard);
+/* Report that a consumer has reached lost records, which end before the index gap_end. Return the
+ * sequence number after which it can resume, or "" if the whole shard is lost. */
+char *stream__report_loss(struct stream_task *t, const struct stream *stream,
+                          const struct stream_shard *shard, uint64_t gap_end);
 
 /* The stream's table and capture, in the task's arena. */
 struct stream_table {

@@ -80,28 +80,6 @@ tc_err stream__log_head(struct stream_task *t, const struct stream_shard *shard,
     return TC_OK;
 }
 
-uint64_t stream__log_after_gaps(struct stream_task *t, const struct stream_shard *shard) {
-    struct stream_shard range = *shard; /* the part that only the archive can have */
-    struct stream_head head;
-    range.last_index = shard->closed_by != 0 ? shard->last_index : UINT64_MAX;
-    tc_err err = stream__log_head(t, &range, STREAM_HEAD_ANY, &head);
-    if (err == TC_OK && !head.from_archive)
-        range.last_index = min_u64(range.last_index, head.trimmed + 1);
-    if (range.last_index <= shard->after_index + 1)
-        return 0;
-    if (err == TC_OK && !head.from_archive)
-        err = stream__log_head(t, &range, STREAM_HEAD_ARCHIVE, &head);
-    if (err == TC_OK ? head.last_cut == 0 : err != TC_ECORRUPT)
-        return 0;
-    struct stream_fetch f = {.group = stream__log_group(t, shard),
-                             .shard = shard,
-                             .first = err == TC_OK ? head.last_cut : shard->after_index + 1};
-    err = fetch(t, &f, STREAM_HEAD_ANY);
-    if (err == TC_OK)
-        tc_buf_deinit(&f.page.entries);
-    return err == TC_ESTALE ? f.resumes_at : 0;
-}
-
 /* ---- reading */
 
 static struct stream_entries entries_from(const struct stream_page *page, uint64_t first) {

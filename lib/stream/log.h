@@ -30,8 +30,6 @@ enum stream_head_source {
 /* Request the end of the log. The result is never a cached one. */
 TC_MUST_USE tc_err stream__log_head(struct stream_task *t, const struct stream_shard *shard,
                                     enum stream_head_source source, struct stream_head *ret_head);
-/* Return the first index after the shard's last gap, or 0 if no gap can be proved now. */
-uint64_t stream__log_after_gaps(struct stream_task *t, const struct stream_shard *shard);
 /* Return the group's cache entry, which is valid until the task yields. */
 struct stream_group *stream__log_group(struct stream_task *t, const struct stream_shard *shard);
 

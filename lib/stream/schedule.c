@@ -1,6 +1,7 @@
 /* Decides which stream to check next, and finds new streams. */
 #include "stream/check.h"
 
+#include "engine/system/tombstone.h"
 #include "schema/capture.h"
 #include "stream/journal.h"
 
@@ -104,7 +105,8 @@ tc_err stream_discover(struct stream_task *t) {
         Tercet__Pb__TableDescriptor *d =
             tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
         for (size_t k = 0; d && k < d->n_captures; k++)
-            if (schema_capture_is_changing(d->captures[k]))
+            if (schema_capture_is_changing(d->captures[k]) &&
+                !system_is_tombstone(found.at[i].name))
                 maintain_stream(t, d->name, d->captures[k]->id);
         tercet__pb__table_descriptor__free_unpacked(d, NULL);
     }

@@ -228,7 +228,7 @@ static tc_err require_archived(struct ending *e, uint64_t level) {
                                                     : "archived or recorded by autoadmin");
 }
 
-static tc_err add_children(struct ending *e) {
+static tc_err add_children(struct ending *e, uint64_t level) {
     struct stream_task *t = e->task;
     const bool rewound =
         e->table.capture && e->table.capture->rewound && e->generation > e->shard->generation;
@@ -241,10 +241,14 @@ static tc_err add_children(struct ending *e) {
     if (e->entry.type != PAXOS_WRITE || e->record.n_opened > 0 || !e->table.wanted)
         return TC_OK;
     TC_TRY(stream__read_table(t, e->stream, &e->table)); /* it may have just been disabled */
-    if (e->table.wanted)
+    if (!e->table.wanted)
+        return TC_OK;
+    if (level < STREAM_JOURNAL_LEVEL)
         return STREAM_FAIL(t, TC_ECORRUPT, "group %" PRIu64 " has ended a stream that is enabled",
                            e->shard->group_id);
-    return TC_OK;
+    /* A recovery has rewound the catalog or the group's schema. The group will get the capture
+     * again, and the child stands for the writes until then. */
+    return continue_in_group(e);
 }
 
 tc_err stream__derive_children(struct ending *e) {
@@ -252,7 +256,7 @@ tc_err stream__derive_children(struct ending *e) {
     bool is_final = true;
     uint64_t level;
     TC_TRY(stream__read_level(e->task, &level));
-    TC_TRY(add_children(e));
+    TC_TRY(add_children(e, level));
     if (ends_group)
         TC_TRY(are_successors_recorded(e, &is_final));
     const bool needs_archive = level < STREAM_JOURNAL_LEVEL || !is_final;

@@ -153,8 +153,9 @@ static tc_err search_generation(struct ending *e) {
     return TC_OK;
 }
 
-/* A recovery has dropped the capture's first row, and the group has accepted writes before it wrote
- * another. The shard then stands for those writes. Anywhere else, such a write is damage. */
+/* A recovery has left the group without the capture row, and the group has accepted writes before
+ * it wrote another. The shard then stands for those writes. Anywhere else, such a write is damage.
+ */
 static tc_err skip_uncaptured(struct ending *e) {
     struct stream_found first;
     TC_TRY(stream__find_write(e, e->shard->after_index, &first));
@@ -162,6 +163,36 @@ static tc_err skip_uncaptured(struct ending *e) {
         return TC_OK;
     e->record.lost = true;
     return move_to_first(e, e->entry.index, side_of_uncaptured_end);
+}
+
+static bool drops_capture(const struct archive_entry *e, uint64_t capture_id) {
+    struct entry_write w;
+    struct tc_slice value;
+    struct capture_row row;
+    return entry_write_decode(e->body, &w) == TC_OK && stream__writes_capture_row(&w, &value) &&
+           capture_row_decode(value, &row) == TC_OK && !capture_row_has(&row, capture_id);
+}
+
+/* Until the group ends the capture again, any write may finish a transaction that was acknowledged
+ * while the stream was enabled. */
+tc_err stream__check_dropped_end(struct stream_task *t, const struct stream *stream,
+                                 const struct stream_shard *shard) {
+    struct ending e = {.task = t, .stream = stream, .shard = shard};
+    struct stream_found first;
+    TC_TRY(stream__log_head(t, shard, STREAM_HEAD_PLACED, &e.head));
+    if (!is_newer_generation(shard, e.head.generation))
+        return TC_EPENDING;
+    TC_TRY(search_generation(&e));
+    const tc_err err = stream__find_write(&e, e.entry.index - 1, &first);
+    if (err != TC_OK && err != TC_EEND)
+        return err;
+    if (e.after_gap || first.gap != 0)
+        return TC_ESTALE;
+    if (err == TC_OK)
+        return drops_capture(&first.entry, stream->capture_id) ? TC_OK : TC_ESTALE;
+    if (e.head.from_archive || e.head.sealed) /* the log may continue elsewhere */
+        return TC_ESTALE;
+    return capture_row_has(&e.head.row, stream->capture_id) ? TC_EPENDING : TC_OK;
 }
 
 /* ---- classifying the end */

@@ -23,6 +23,11 @@ TC_MUST_USE tc_err stream__find_last_record(struct stream_task *t, const struct 
 /* If the open shard has ended in the log, publish its end and its children. */
 TC_MUST_USE tc_err stream__publish_end(struct stream_task *t, struct stream *stream,
                                        const struct stream_shard *shard);
+/* A recovery has dropped the end of a final shard, so no shard covers the new generation.
+ *   Errors   TC_ESTALE    that generation has changes which the stream lacks
+ *            TC_EPENDING  it may yet get some */
+TC_MUST_USE tc_err stream__check_dropped_end(struct stream_task *t, const struct stream *stream,
+                                             const struct stream_shard *shard);
 /* Close the shard before this entry, without children. */
 TC_MUST_USE tc_err stream__publish_cut(struct stream_task *t, struct stream *stream,
                                        const struct stream_shard *shard, uint64_t index);

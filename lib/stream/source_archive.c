@@ -9,14 +9,6 @@ enum {
     SEGMENTS_KEPT = 256, /* a reader that catches up loads the manifest once for this many */
 };
 
-static uint64_t find_last_cut(const struct archive_manifest *m, const struct stream_shard *shard) {
-    const uint64_t first = shard->after_index + 1;
-    for (size_t i = m->cut_count; i-- > 0;)
-        if (m->cuts[i].last >= first && m->cuts[i].first < shard->last_index)
-            return max_u64(m->cuts[i].first, first);
-    return m->base_index >= first ? first : 0;
-}
-
 static uint64_t end_of_cut(const struct archive_manifest *m, uint64_t index) {
     uint64_t next = max_u64(index, m->base_index + 1);
     for (size_t i = 0; i < m->cut_count && m->cuts[i].first <= next; i++)
@@ -24,9 +16,8 @@ static uint64_t end_of_cut(const struct archive_manifest *m, uint64_t index) {
     return next;
 }
 
-static struct stream_head head_of(const struct archive_manifest *m,
-                                  const struct stream_shard *shard) {
-    struct stream_head head = {.from_archive = true, .last_cut = find_last_cut(m, shard)};
+static struct stream_head head_of(const struct archive_manifest *m) {
+    struct stream_head head = {.from_archive = true};
     head.has_parent = m->parent_group_id != 0;
     head.base = (struct paxos_mark){.index = m->base_index, .chain = m->base_chain};
     head.last = head.archived = archive_manifest_last(m, &head.last_chain);
@@ -61,7 +52,7 @@ static void keep_segments(struct stream_group *g, const struct archive_manifest 
 static tc_err read_by_manifest(struct stream_task *t, struct stream_fetch *f,
                                const struct archive_manifest *m) {
     struct archive_segment tail;
-    f->head = head_of(m, f->shard);
+    f->head = head_of(m);
     if (f->first == 0 || f->first > f->head.last)
         return TC_OK;
     const struct archive_segment_ref *ref = archive_manifest_find(m, f->first);

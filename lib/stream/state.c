@@ -145,11 +145,13 @@ static void open_shard(struct stream_state *s, const Tercet__Pb__ShardStart *o,
     s->open_count++;
 }
 
-static void mark_inherited(const struct stream_state *s, struct stream_shard *last) {
+static void mark_line(const struct stream_state *s, struct stream_shard *last, bool inherited) {
     for (struct stream_shard *shard = last;
          shard && shard->group_id == last->group_id && shard->generation == last->generation;
-         shard = stream_state_find(s, shard->parent_number))
-        shard->inherited = true;
+         shard = stream_state_find(s, shard->parent_number)) {
+        shard->inherited = inherited;
+        shard->final = !inherited;
+    }
 }
 
 tc_err stream_state_apply(struct stream_state *s, const Tercet__Pb__JournalRecord *r) {
@@ -171,8 +173,8 @@ tc_err stream_state_apply(struct stream_state *s, const Tercet__Pb__JournalRecor
         s->open_count--;
         const bool ends_group = r->n_opened > 0 && r->opened[0]->group_id != parent->group_id;
         parent_group_id = ends_group ? parent->group_id : parent->parent_group_id;
-        if (ends_group)
-            mark_inherited(s, parent);
+        if (ends_group || r->n_opened == 0)
+            mark_line(s, parent, /* inherited= */ ends_group);
     }
     if (r->n_opened > 0)
         s->system_generation = r->system_generation;

@@ -42,6 +42,7 @@ struct stream_shard {
     uint64_t gap_end;                     /* see JournalRecord */
     bool lost;                            /* see JournalRecord */
     bool inherited;      /* its writes are in a successor group, so no recovery undoes them */
+    bool final;          /* its line of shards ends in the same group and generation */
     uint64_t checked_ms; /* not from the journal: when a check last found the shard open */
 };
 

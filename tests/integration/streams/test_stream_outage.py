@@ -24,6 +24,7 @@ def hanging(request):
         for cluster in start(request, "--archive", mock.url, env=QUICK | {"TERCET_S3_KEY_ID": KEY_ID, "TERCET_S3_SECRET": SECRET}):
             cluster.wait_until_archived()
             mock.store.plan.forced = "silence"
+            cluster.s3 = mock.store
             yield cluster
             mock.store.plan.forced = ""
 
@@ -49,8 +50,24 @@ def test_streams_work_while_the_object_store_hangs(hanging):
     assert sorted(key for key, _ in stream.read()) == keys
 
     wait_for("the table to be active", 90, lambda: db.describe_table(TableName=table)["Table"]["TableStatus"] == "ACTIVE")
+    old_groups = set(groups_of(cluster, table))
     db.delete_table(TableName=table)
-    wait_for("the operations to be canceled", 90, lambda: "retiring" not in cluster.tercet("operations", "--data", cluster.data).stdout)
+    wait_for("the table to be gone", 90, lambda: not db.list_tables()["TableNames"])
+    restart(cluster, "streams-a")
+    restart(cluster, "autoadmin-a")
+    make_table(db, table, StreamSpecification=STREAM)
+    write(db, table, ["new"])
+    assert db.scan(TableName=table, ConsistentRead=True)["Count"] == 1
+    Stream(cluster, table).expect(["new"])
+    assert sorted(key for key, _ in stream.read()) == keys
+
+    def has_tombstone():
+        return "deleted:" in cluster.tercet("tables", "--all", "--data", cluster.data).stdout
+
+    assert has_tombstone()
+    cluster.s3.plan.forced = ""
+    wait_for("the old groups to be archived and deleted", 120, lambda: not has_tombstone())
+    assert not old_groups & set(groups_of(cluster, table))
     restart(cluster, "streams-a")
     assert sorted(key for key, _ in stream.read()) == keys
 

@@ -45,11 +45,13 @@ struct outcome consumer_seek(struct lease *l, struct daemon *d, Tercet__Pb__Iter
     request.stream = &stream;
     request.shard_id = l->id;
     request.type = type;
-    request.sequence = l->checkpoint[0] ? l->checkpoint : l->first;
+    request.sequence = l->gap_end[0] ? l->gap_end : l->checkpoint[0] ? l->checkpoint : l->first;
     request.timestamp_ms = timestamp_ms;
     request.now_ms = world.now_ms;
     tc_err err = stream_get_iterator(&t, &request, &reply);
     COPY(l->token, reply.token);
+    if (reply.fault == TERCET__PB__STREAM_FAULT__FAULT_TRIMMED)
+        COPY(l->gap_end, reply.resume_after);
     task_end(&t);
     return (struct outcome){err, reply.fault};
 }
@@ -67,7 +69,7 @@ static void take_record(struct consumer *c, struct lease *l, const Tercet__Pb__C
     c->newest[v->key] = number;
     c->records++;
     v->seen = true;
-    l->told = false;
+    l->gap_end[0] = '\0';
     l->version = number;
     COPY(l->checkpoint, r->sequence);
 }
@@ -123,10 +125,11 @@ struct outcome consumer_read(struct consumer *c, struct lease *l, struct daemon 
     if (err == TC_OK && reply.fault == TERCET__PB__STREAM_FAULT__FAULT_NONE) {
         world_require(reply.n_records <= limit, "a page exceeds its limit");
         for (size_t i = 0; i < reply.n_records; i++)
-            if (!l->told || strcmp(reply.records[i]->sequence, l->checkpoint) > 0)
-                take_record(c, l, reply.records[i]);
+            take_record(c, l, reply.records[i]);
         COPY(l->token, reply.next_token);
         l->finished = l->token[0] == '\0';
+    } else if (reply.fault == TERCET__PB__STREAM_FAULT__FAULT_TRIMMED) {
+        COPY(l->gap_end, reply.resume_after);
     }
     task_end(&t);
     return (struct outcome){err, reply.fault};
@@ -141,26 +144,23 @@ static void require_no_fault(struct outcome o) {
     world_require(o.err != TC_ECORRUPT, "a request reports damage");
 }
 
-/* Return true if the response reports lost records. The consumer then resumes at the horizon. */
-static bool note_loss(struct consumer *c, struct lease *l, struct outcome o) {
+static void note_loss(struct consumer *c, struct lease *l, struct outcome o) {
     if (!world.has_gaps || o.fault != TERCET__PB__STREAM_FAULT__FAULT_TRIMMED) {
         require_no_fault(o);
-        return false;
+        return;
     }
     c->losses++;
-    l->told = true;
     l->token[0] = '\0';
-    return true;
+    l->finished = l->gap_end[0] == '\0';
 }
 
 static void resume(struct consumer *c, struct lease *l) {
     Tercet__Pb__IteratorType type = TERCET__PB__ITERATOR_TYPE__ITERATOR_TRIM_HORIZON;
-    const bool told = l->told;
-    if (!told && l->checkpoint[0])
+    if (l->checkpoint[0] || l->gap_end[0])
         type = TERCET__PB__ITERATOR_TYPE__ITERATOR_AFTER_SEQUENCE;
-    else if (!told && world.has_gaps)
+    else if (world.has_gaps)
         type = TERCET__PB__ITERATOR_TYPE__ITERATOR_AT_SEQUENCE;
-    l->finished = note_loss(c, l, consumer_seek(l, any_daemon(), type, 0)) && told;
+    note_loss(c, l, consumer_seek(l, any_daemon(), type, 0));
 }
 
 void consumer_step(struct consumer *c, uint32_t limit) {
@@ -172,7 +172,7 @@ void consumer_step(struct consumer *c, uint32_t limit) {
         if (l->token[0] == '\0' || chance(10))
             resume(c, l);
         if (l->token[0] != '\0')
-            (void)note_loss(c, l, consumer_read(c, l, any_daemon(), limit));
+            note_loss(c, l, consumer_read(c, l, any_daemon(), limit));
         if (l->finished && table_state() == TERCET__PB__CAPTURE_STATE__CAPTURE_ENABLED)
             require_children(l, any_daemon());
     }

@@ -7,20 +7,13 @@
 #include <cmocka.h>
 
 #include "base/mutant.h"
-#include "world.h"
+#include "fixture.h"
 
-#define STATE(name) TERCET__PB__CAPTURE_STATE__CAPTURE_##name
-#define FAULT(name) TERCET__PB__STREAM_FAULT__FAULT_##name
-#define FROM(name)  TERCET__PB__ITERATOR_TYPE__ITERATOR_##name
-
-static struct consumer consumer;
-static struct lease *const root = &consumer.leases[0];
-static struct daemon *const first = &world.daemons[0];
-static struct group *const group = &world.groups[0];
+struct consumer consumer;
 
 /* ---- random runs */
 
-static void raise_level(unsigned level) {
+void raise_level(unsigned level) {
     for (unsigned i = 0; i < level; i++)
         record_put(SYSTEM_KIND_LEVEL, TC_SLICE_LIT("formats"), TC_SLICE_EMPTY);
 }
@@ -44,7 +37,7 @@ static void run_with_faults(int rounds, uint64_t read_one_in) {
     world.faults = world.archive_down = false;
 }
 
-static void read_everything(void) {
+void read_everything(void) {
     world_catch_up();
     for (int i = 0; i < 4; i++)
         TC_IGNORE(daemon_check(&world.daemons[i % DAEMONS])); /* the callers check the state */
@@ -119,7 +112,7 @@ static int enable_stream(void **state) {
     return consumer_seek(root, first, FROM(TRIM_HORIZON), 0).err;
 }
 
-static int end_test(void **state) {
+int end_test(void **state) {
     (void)state;
     world_deinit();
     if (world.violation)
@@ -127,10 +120,18 @@ static int end_test(void **state) {
     return world.violation != NULL;
 }
 
-static void write_and_trim(int count) {
+void write_and_trim(int count) {
     for (int i = 0; i < count; i++, world.now_ms += 100)
         group_write(group);
     group->trimmed = group->archived = group->last;
+}
+
+void write_periods(int count) {
+    for (int i = 0; i < count; i++) {
+        group_write(group);
+        group_rotate(group);
+        group_write(group);
+    }
 }
 
 static void pass_hours(uint64_t hours) {
@@ -290,60 +291,6 @@ static void polls_share_one_request_to_a_follower(void **state) {
     assert_memory_equal(world.reads, ((uint64_t[]){0, 1, 0, 0}), sizeof world.reads);
 }
 
-/* ---- without the archive */
-
-/* The archive is down from before the stream is enabled. */
-static int enable_in_outage(void **state) {
-    (void)state;
-    memset(&consumer, 0, sizeof consumer);
-    world_init(1, 1);
-    raise_level(4);
-    group->archived = group->last;
-    world.archive_down = true;
-    read_everything();
-    return table_state() != STATE(ENABLED);
-}
-
-static void write_periods(int count) {
-    for (int i = 0; i < count; i++) {
-        group_write(group);
-        group_rotate(group);
-        group_write(group);
-    }
-}
-
-static void restart_daemons(void) {
-    for (size_t i = 0; i < DAEMONS; i++)
-        daemon_restart(&world.daemons[i]);
-}
-
-static void a_stream_lives_and_ends_in_an_outage(void **state) {
-    (void)state;
-    for (int i = 0; i < 1000; i++)
-        world_step();
-    restart_daemons();
-    read_everything();
-    assert_true(world.group_count > 10);
-    table_update(STATE(DISABLING), /* rewound= */ false);
-    read_everything();
-    assert_int_equal(table_state(), STATE(DISABLED));
-    consumer_check_endings(&consumer, first, ENDS_AT_LAST_RECORD);
-}
-
-static void a_shard_ends_although_its_start_is_only_in_the_archive(void **state) {
-    (void)state;
-    for (int i = 0; i < 100; i++)
-        group_write(group);
-    read_everything();
-    group->trimmed = group->archived = group->last;
-    write_periods(1);
-    restart_daemons();
-    assert_int_equal(daemon_check(first), TC_OK);
-    assert_int_equal(consumer_read(&consumer, root, first, 1000).err, TC_OK);
-    assert_true(root->finished);
-    read_everything();
-}
-
 static void older_daemons_get_only_archived_positions(void **state) {
     (void)state;
     raise_level(3);
@@ -355,120 +302,8 @@ static void older_daemons_get_only_archived_positions(void **state) {
     assert_int_equal(consumer.count, 2);
 }
 
-static void a_recovery_drops_published_shards(void **state) {
-    (void)state;
-    group_write(group);
-    group->archived = group->last;
-    write_periods(3);
-    read_everything();
-    group_recover(group);
-    group_write(group);
-    read_everything();
-    assert_int_equal(consumer.count, 5);
-    memset(&consumer, 0, sizeof consumer);
-    restart_daemons();
-    read_everything();
-    uint64_t surviving = 0;
-    for (uint64_t i = 1; i <= world.version_count; i++)
-        surviving += !world.versions[i].lost;
-    assert_int_equal(consumer.records, surviving);
-}
-
-static void a_dropped_split_is_repeated_with_the_same_ids(void **state) {
-    (void)state;
-    group->archived = group->last;
-    group_split(group);
-    read_everything();
-    assert_int_equal(consumer.count, 1);
-    while (world.group_count > 1)
-        free(world.groups[--world.group_count].log);
-    group_recover(group);
-    group_write(group);
-    group_split(group);
-    table_update(STATE(ENABLED), /* rewound= */ false);
-    group_write(&world.groups[1]);
-    read_everything();
-    assert_int_equal(consumer.records, world.version_count);
-}
-
-static void writes_after_a_dropped_capture_row_are_reported(void **state) {
-    (void)state;
-    world.has_gaps = true;
-    group_recover(group);
-    group_write(group);
-    for (uint64_t i = 1; i <= world.version_count; i++)
-        world.versions[i].trimmed = true;
-    world_catch_up();
-    group_write(group);
-    read_everything();
-    assert_true(consumer.losses > 0);
-}
-
-static void a_dropped_journal_record_gives_up_its_numbers(void **state) {
-    const struct stream_name name = stream_name(table_name, CAPTURE_ID);
-    const struct stream_name second = stream_journal_name(&name, 2);
-    (void)state;
-    group->archived = group->last;
-    write_periods(1);
-    read_everything();
-    const struct lease dropped = consumer.leases[1];
-    consumer.leases[1].finished = true;
-    record_delete(record_find(SYSTEM_KIND_SHARD, tc_slice_str(second.text)));
-    world.system_generation++;
-    group_recover(group);
-    group_write(group);
-    read_everything();
-    assert_true(strcmp(consumer.leases[2].first, dropped.checkpoint) > 0);
-}
-
-/* ---- gaps */
-
-static void read_across_gap(void) {
-    write_periods(2);
-    group_make_gap(group);
-    group_write(group);
-    restart_daemons();
-    assert_int_equal(consumer_read(&consumer, root, first, 1000).err, TC_EUNAVAILABLE);
-    world.archive_down = false;
-    group->down = true;
-    for (int i = 0; i < 5; i++, world.now_ms += 1000)
-        consumer_step(&consumer, 1000); /* a reported gap fails the test */
-    group->down = false;
-    world.has_gaps = true;
-    read_everything();
-    assert_true(consumer.losses > 0);
-    assert_true(world.versions[world.version_count].seen);
-}
-
-static void a_stream_continues_after_a_cut(void **state) {
-    (void)state;
-    write_and_trim(3);
-    read_across_gap();
-}
-
-static void a_stream_continues_in_a_replaced_archive(void **state) {
-    (void)state;
-    group->starts_late = true;
-    read_across_gap();
-}
-
-static void a_stream_can_end_in_a_gap(void **state) {
-    (void)state;
-    group_write(group);
-    table_update(STATE(DISABLING), /* rewound= */ false);
-    world_catch_up();
-    group_make_gap(group);
-    group_write(group);
-    world.archive_down = false;
-    world.has_gaps = true;
-    read_everything();
-    assert_int_equal(table_state(), STATE(DISABLED));
-    assert_int_equal(consumer.records, 0);
-}
-
 int main(void) {
-#define DIRECTED(name)  cmocka_unit_test_setup_teardown(name, enable_stream, end_test)
-#define IN_OUTAGE(name) cmocka_unit_test_setup_teardown(name, enable_in_outage, end_test)
+#define DIRECTED(name) cmocka_unit_test_setup_teardown(name, enable_stream, end_test)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_change_is_read_once_and_in_order),
         cmocka_unit_test(every_mutant_is_caught),
@@ -482,15 +317,6 @@ int main(void) {
         DIRECTED(searches_read_few_segments),
         DIRECTED(polls_share_one_request_to_a_follower),
         DIRECTED(older_daemons_get_only_archived_positions),
-        IN_OUTAGE(a_stream_lives_and_ends_in_an_outage),
-        IN_OUTAGE(a_shard_ends_although_its_start_is_only_in_the_archive),
-        IN_OUTAGE(a_recovery_drops_published_shards),
-        IN_OUTAGE(a_dropped_split_is_repeated_with_the_same_ids),
-        IN_OUTAGE(writes_after_a_dropped_capture_row_are_reported),
-        IN_OUTAGE(a_dropped_journal_record_gives_up_its_numbers),
-        IN_OUTAGE(a_stream_continues_after_a_cut),
-        IN_OUTAGE(a_stream_continues_in_a_replaced_archive),
-        IN_OUTAGE(a_stream_can_end_in_a_gap),
     };
-    return cmocka_run_group_tests_name("stream", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("stream", tests, NULL, NULL) + run_outage_tests();
 }

@@ -137,8 +137,9 @@ struct consumer {
         char id[STREAM_SHARD_ID_BYTES], parent_id[STREAM_SHARD_ID_BYTES];
         char first[STREAM_SEQUENCE_BYTES];
         char token[STREAM_TOKEN_BYTES], checkpoint[STREAM_SEQUENCE_BYTES];
-        uint64_t version;    /* of the record at the checkpoint */
-        bool finished, told; /* `told`: its position was trimmed */
+        uint64_t version;                    /* of the record at the checkpoint */
+        char gap_end[STREAM_SEQUENCE_BYTES]; /* of a gap after the checkpoint */
+        bool finished;
     } leases[SHARDS_MAX];
     size_t count;
     uint64_t newest[KEYS];

@@ -133,6 +133,14 @@ static void on_unknown_stream_table(struct route_call *call, tc_err err,
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
 }
 
+/* Triggers and the console take the sequence number from this message. */
+static void fail_at_gap(struct exec_op *op, const char *resume_after) {
+    exec__fail(op, API_TRIMMED_DATA_ACCESS,
+               "The data you are trying to access has been trimmed. To skip the lost records, "
+               "continue with AFTER_SEQUENCE_NUMBER %s",
+               resume_after);
+}
+
 static void fail_with_fault(struct exec_op *op, Tercet__Pb__StreamFault fault) {
     const struct reading *r = op->state;
     if (fault == TERCET__PB__STREAM_FAULT__FAULT_NO_STREAM)
@@ -258,7 +266,9 @@ void exec__describe_stream(struct exec_op *op) {
 static void respond_with_iterator(struct exec_op *op, const void *message) {
     const struct reading *r = op->state;
     const Tercet__Pb__GetIteratorReply *reply = message;
-    if (reply->fault)
+    if (reply->resume_after[0])
+        fail_at_gap(op, reply->resume_after);
+    else if (reply->fault)
         fail_with_fault(op, reply->fault);
     else
         complete_if_valid(op, exec__write_iterator(op->req->out, &r->stream, reply));
@@ -302,6 +312,8 @@ static void respond_with_records(struct exec_op *op, const void *message) {
     const Tercet__Pb__GetRecordsReply *reply = message;
     if (reply->fault == TERCET__PB__STREAM_FAULT__FAULT_ITERATOR_EXPIRED)
         fail_expired(op, reply->issued_ms);
+    else if (reply->resume_after[0])
+        fail_at_gap(op, reply->resume_after);
     else if (reply->fault)
         fail_with_fault(op, reply->fault);
     else

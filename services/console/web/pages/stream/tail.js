@@ -102,8 +102,9 @@ export class Tail {
   /** After a long pause, the iterator, the records or the whole shard may have expired. @param {Shard} shard @param {unknown} error */
   recover(shard, error) {
     const type = error instanceof ApiError && error.type;
-    if (type === "TrimmedDataAccessException") shard.from = { ShardIteratorType: "TRIM_HORIZON" };
-    else if (type === "ResourceNotFoundException") shard.ended = true;
+    const gapEnd = error instanceof ApiError && /AFTER_SEQUENCE_NUMBER (\d+)/.exec(error.message)?.[1];
+    if (gapEnd) shard.from = { ShardIteratorType: "AFTER_SEQUENCE_NUMBER", SequenceNumber: gapEnd };
+    else if (type === "TrimmedDataAccessException" || type === "ResourceNotFoundException") shard.ended = true;
     else if (type !== "ExpiredIteratorException") throw error;
     this.hasGap ||= type !== "ExpiredIteratorException" || shard.from.ShardIteratorType === "LATEST";
     shard.iterator = undefined;
