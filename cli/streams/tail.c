@@ -102,14 +102,18 @@ static tc_err request_iterator(struct tail *t, struct reader *r) {
     return trigger_parse_iterator(response(t), r->iterator);
 }
 
-/* Continue after lost records. The reader gets no iterator if its shard has none after them. */
+/* Continue after the lost records that the last response reports. The reader gets no iterator if
+ * nothing is left of its shard. */
 static tc_err pass_gap(struct tail *t, struct reader *r) {
+    tc_err err = TC_ENOTFOUND;
     fprintf(stderr, "tercet streams: records of %s are lost; continuing after them\n", r->shard.id);
-    t->missed_records = r->position.horizon = true;
+    t->missed_records = true;
     r->iterator[0] = '\0';
-    const tc_err err = request_iterator(t, r);
-    r->position.horizon = false;
-    return err == TC_ENOTFOUND ? TC_OK : err;
+    while (err == TC_ENOTFOUND) {
+        r->position.after = trigger_parse_gap_end(response(t));
+        err = r->position.after.text[0] ? request_iterator(t, r) : TC_OK;
+    }
+    return err;
 }
 
 static tc_err locate(struct tail *t, struct reader *r) {

@@ -53,7 +53,8 @@ const struct command_option trigger_create_option_table[] = {
      .help = "The endpoint that serves the Kinesis stream ARN."},
     {"--credentials-file", .value = "FILE", .text = &options.credentials_file,
      .form = COMMAND_SECOND_FORM,
-     .help = "The access key for Kinesis, as one line of the form ID:SECRET."},
+     .help = "The access key for Kinesis, as one line of the form ID:SECRET. Default: the web "
+             "identity or container credentials of tercet-trigger."},
     {"--endpoint-ca", .value = "FILE", .text = &options.ca_file, .form = COMMAND_SECOND_FORM,
      .help =
          "Certificate authority of the trigger's HTTPS URLs. Default: the system's authorities."},
@@ -176,6 +177,8 @@ static const char *apply_files(Tercet__Pb__TriggerRecord *d) {
     char *rest = files.credentials;
     d->kinesis_key_id = trim(strsep(&rest, ":"));
     d->kinesis_secret = or_empty(rest && !strpbrk(rest, "\r\n") ? trim(rest) : NULL);
+    if (options.credentials_file && d->kinesis_secret[0] == '\0')
+        return "--credentials-file must have one line of the form ID:SECRET";
     d->kafka_properties = files.properties;
     for (rest = files.kafka; rest;) {
         char *line = trim(strsep(&rest, "\r\n"));

@@ -8,7 +8,10 @@
 #include <stdio.h>
 #include <time.h>
 
+#define GAP_END_MARKER "AFTER_SEQUENCE_NUMBER "
+
 enum {
+    MESSAGE_BYTES = 512,
     SECOND_DIGITS_MAX = 11,
     MICROSECOND_DIGITS = 6,
 };
@@ -79,9 +82,7 @@ void trigger_put_locate(struct tc_buf *out, const char *arn, const char *shard_i
     trigger_json_put(out, "{\"StreamArn\":", arn);
     trigger_json_put(out, ",\"ShardId\":", shard_id);
     tc_buf_append_str(out, ",\"ShardIteratorType\":");
-    if (position->horizon)
-        tc_buf_append_str(out, "\"TRIM_HORIZON\"");
-    else if (position->after.text[0])
+    if (position->after.text[0])
         trigger_json_put(out,
                          "\"AFTER_SEQUENCE_NUMBER\",\"SequenceNumber\":", position->after.text);
     else if (position->latest)
@@ -97,6 +98,19 @@ tc_err trigger_parse_iterator(struct tc_slice response, char ret_iterator[TRIGGE
 }
 
 /* ---- GetRecords */
+
+struct trigger_sequence trigger_parse_gap_end(struct tc_slice response) {
+    struct trigger_sequence end = {0};
+    const struct tc_slice value = trigger_json_get(trigger_json_document(response), "message");
+    char message[MESSAGE_BYTES];
+    const char *marker =
+        trigger_json_copy(value, message, sizeof message) ? strstr(message, GAP_END_MARKER) : NULL;
+    const char *number = marker ? marker + strlen(GAP_END_MARKER) : "";
+    const size_t len = strspn(number, "0123456789");
+    if (len < sizeof end.text)
+        memcpy(end.text, number, len);
+    return end;
+}
 
 void trigger_put_read(struct tc_buf *out, const char *iterator) {
     trigger_json_put(out, "{\"ShardIterator\":", iterator);

@@ -54,7 +54,6 @@ TC_MUST_USE tc_err trigger_parse_listing(struct tc_slice response, struct trigge
 
 /* The first field that is set applies. If none is set, the position is the shard's start. */
 struct trigger_position {
-    bool horizon; /* TRIM_HORIZON, which passes over lost records without an error */
     struct trigger_sequence after;
     bool latest;
     uint64_t time_s;
@@ -78,7 +77,12 @@ struct trigger_page {
     struct trigger_record *records;
     size_t count;
     char next[TRIGGER_ITERATOR_BYTES]; /* empty: the shard has ended */
+    struct trigger_sequence gap_end;   /* only after an error; see trigger_parse_gap_end */
 };
+
+/* Return the sequence number after which a TrimmedDataAccessException says to continue. It is empty
+ * if nothing is left of the shard. */
+struct trigger_sequence trigger_parse_gap_end(struct tc_slice response);
 
 void trigger_put_read(struct tc_buf *out, const char *iterator);
 TC_MUST_USE tc_err trigger_parse_page(struct tc_slice response, struct tc_arena *arena,

@@ -58,8 +58,10 @@ static const char *check_kinesis(const char *name, const Tercet__Pb__TriggerReco
         return "with --kinesis, the name must be arn:aws:kinesis:REGION:ACCOUNT:stream/NAME";
     if (!is_url(d->endpoint, /* may_have_path= */ false))
         return "--kinesis must be http://HOST[:PORT] or https://HOST[:PORT]";
-    if (!consists_of(d->kinesis_key_id, NAME_CHARACTERS, 128) || d->kinesis_secret[0] == '\0')
-        return "--kinesis needs a --credentials-file with one line of the form ID:SECRET";
+    const bool has_key = d->kinesis_key_id[0] || d->kinesis_secret[0];
+    if (has_key &&
+        (!consists_of(d->kinesis_key_id, NAME_CHARACTERS, 128) || d->kinesis_secret[0] == '\0'))
+        return "--credentials-file must have one line of the form ID:SECRET";
     if (d->batch_size > TRIGGER_KINESIS_BATCH_SIZE_MAX)
         return "with --kinesis, --batch-size must be at most 500";
     return NULL;

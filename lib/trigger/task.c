@@ -292,19 +292,20 @@ void trigger_task_saved(struct trigger_task *t, tc_err err, uint64_t now_ms) {
     }
 }
 
-/* After lost records, delivery resumes at the horizon. An expired shard has none. */
-static void fail_read(struct trigger_task *t, enum trigger_action action, tc_err err,
+/* Delivery resumes after lost records, unless nothing is left of the shard. */
+static void fail_read(struct trigger_task *t, tc_err err, const struct trigger_page *page,
                       uint64_t now_ms) {
-    const bool is_lost = err == TC_ENOTFOUND;
-    const bool has_no_horizon = is_lost && t->position.horizon && action == TRIGGER_LOCATE;
+    const bool is_lost = err == TC_ENOTFOUND, resumes = is_lost && page->gap_end.text[0];
     if (err == TC_ESTALE || is_lost)
         t->iterator[0] = '\0';
-    t->alarm = is_lost && !has_no_horizon;
-    t->position.horizon |= is_lost;
+    if (resumes)
+        t->position.after = page->gap_end;
+    t->alarm = is_lost;
+    t->passed_gap |= resumes;
     /* A restore or a recovery can end a shard before a position that was already read. */
     bool is_past_end =
         t->shard.last.text[0] && strcmp(t->position.after.text, t->shard.last.text) >= 0;
-    t->at_end = has_no_horizon || is_past_end;
+    t->at_end = (is_lost && !resumes) || is_past_end;
     t->read_due_ms = now_ms + backoff_ms(t, t->read_failures++, READ_BACKOFF_MS_MAX);
 }
 
@@ -314,7 +315,7 @@ void trigger_task_read(struct trigger_task *t, tc_err err, const struct trigger_
     TC_ASSERT(action == TRIGGER_LOCATE || action == TRIGGER_READ);
     t->in_flight = TRIGGER_IDLE;
     if (err != TC_OK) {
-        fail_read(t, action, err, now_ms);
+        fail_read(t, err, page, now_ms);
         return;
     }
     memcpy(t->iterator, page->next, strlen(page->next) + 1);
@@ -331,11 +332,8 @@ void trigger_task_read(struct trigger_task *t, tc_err err, const struct trigger_
     if (t->queue.len == 0)
         t->window_ends_ms = now_ms + t->config.definition->window_ms;
     for (const struct trigger_record *r = page->records; r < page->records + page->count; r++) {
-        if (t->position.horizon && !precedes(&t->position.after, &r->sequence))
-            continue; /* in an outage, the horizon is the shard's start */
         enqueue(t, *r);
         t->position.after = r->sequence;
-        t->position.horizon = false;
     }
     if (t->queue.len == 0)
         t->checkpoint = t->position.after;

@@ -79,6 +79,7 @@ struct trigger_task {
     size_t batch_count;      /* the batch is a prefix of the queue; 0: none is formed */
     uint32_t attempts;       /* failed deliveries of the batch that count toward its limit */
     uint32_t send_failures;  /* consecutive, for the backoff */
+    bool passed_gap;         /* records of this shard were lost */
     const char *dropped_for; /* Lambda's name of the condition; NULL: the batch is not dropped */
     enum trigger_action in_flight;
 };
@@ -101,7 +102,7 @@ uint64_t trigger_task_age_ms(const struct trigger_task *t, const struct trigger_
 /* TC_ECONDITION means that the row has changed. After any other error the write is repeated. */
 void trigger_task_saved(struct trigger_task *t, tc_err err, uint64_t now_ms);
 /* The result of LOCATE is a page without records. TC_ENOTFOUND means that records are gone,
- * and TC_ESTALE that the iterator was rejected. `page` is not used after an error. */
+ * and TC_ESTALE that the iterator was rejected. After an error, only page->gap_end is used. */
 void trigger_task_read(struct trigger_task *t, tc_err err, const struct trigger_page *page,
                        uint64_t now_ms);
 /* Acknowledged records leave the batch, so a retry sends only the others. */

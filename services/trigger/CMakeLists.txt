@@ -1,3 +1,3 @@
 find_package(CURL REQUIRED)
 tc_daemon(tercet-trigger LINK trigger apiclient catalog schema daemon daemon_rpc
-    daemon_root_key identity_admin sigv4 CURL::libcurl rdkafka base)
+    daemon_root_key identity_admin objstore sigv4 CURL::libcurl rdkafka base)

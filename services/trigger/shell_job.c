@@ -65,6 +65,8 @@ static void finish_read(struct job *j, uint64_t now_ms) {
         err = j->task.in_flight == TRIGGER_LOCATE ? trigger_parse_iterator(response, page.next)
                                                   : trigger_parse_page(response, &arena, &page);
         err = api_check_parsed(c, &j->read, err);
+    } else if (err == TC_ENOTFOUND) {
+        page.gap_end = trigger_parse_gap_end(response);
     }
     trigger_task_read(&j->task, err, &page, now_ms);
     tc_arena_deinit(&arena);
@@ -146,6 +148,26 @@ void job_collect(struct job *j, uint64_t now_ms) {
 
 /* ---- actions */
 
+/* A renewal of the role's key can outlast the shard's lease. */
+static void start_kinesis(struct job *j, struct trigger_batch batch) {
+    struct job_pool *p = j->pool;
+    const struct trigger_kinesis_format format = {p->name, j->task.shard.key.table,
+                                                  j->task.shard.microseconds};
+    const bool uses_role = p->definition->kinesis_key_id[0] == '\0';
+    struct archive_key key;
+    struct sink_outcome failure = {.records.cause = TRIGGER_CAUSE_RECEIVER,
+                                   .problem = {"the provider of the role's key is too slow"}};
+    if (uses_role &&
+        (!sink_get_role_key(&key, &failure.problem) || context_now_ms() >= j->task.ends_ms)) {
+        finish_delivery(j, failure, context_now_ms());
+    } else {
+        trigger_put_kinesis(&j->send.body, batch, &format);
+        sink_start_kinesis(&p->http, &j->send, p->definition, trigger_kinesis_arn(p->name).region,
+                           uses_role ? &key : NULL);
+    }
+    explicit_bzero(&key, sizeof key);
+}
+
 static void start_delivery(struct job *j) {
     struct job_pool *p = j->pool;
     const Tercet__Pb__TriggerRecord *d = p->definition;
@@ -153,11 +175,7 @@ static void start_delivery(struct job *j) {
     if (d->sink == TERCET__PB__TRIGGER_SINK__SINK_KAFKA) {
         j->messages = kafka_batch_new(batch, j->arn);
     } else if (d->sink == TERCET__PB__TRIGGER_SINK__SINK_KINESIS) {
-        const struct trigger_kinesis_arn arn = trigger_kinesis_arn(p->name);
-        const struct trigger_kinesis_format format = {p->name, j->task.shard.key.table,
-                                                      j->task.shard.microseconds};
-        trigger_put_kinesis(&j->send.body, batch, &format);
-        sink_start_kinesis(&p->http, &j->send, d, arn.region);
+        start_kinesis(j, batch);
     } else {
         trigger_put_event(&j->send.body, batch, j->arn);
         sink_start_webhook(&p->http, &j->send, d, d->endpoint);
@@ -188,7 +206,7 @@ static void raise_alarm(const struct job *j) {
                  "records expired or were lost before they were delivered; "
                  "resynchronize the receiver from the table: trigger=%s stream=%s shard=%s",
                  j->pool->name, j->arn,
-                 j->task.at_end || j->task.position.horizon ? s->key.shard_id : s->parent);
+                 j->task.at_end || j->task.passed_gap ? s->key.shard_id : s->parent);
 }
 
 static void perform(struct job *j, enum trigger_action action, const struct trigger_conditions *c) {

@@ -6,6 +6,7 @@
 
 #include <inttypes.h>
 #include <openssl/hmac.h>
+#include <stdlib.h>
 
 #define KINESIS_CONTENT_TYPE "application/x-amz-json-1.1"
 #define KINESIS_TARGET       "Kinesis_20131202.PutRecords"
@@ -56,7 +57,8 @@ void sink_start_webhook(struct http *h, struct http_call *call, const Tercet__Pb
 }
 
 void sink_start_kinesis(struct http *h, struct http_call *call, const Tercet__Pb__TriggerRecord *d,
-                        struct tc_slice region) {
+                        struct tc_slice region, const struct archive_key *role) {
+    const char *token = role ? role->token : "";
     const char *authority = strchr(d->endpoint, '/') + 2;
     char host[512];
     snprintf(host, sizeof host, "%.*s", (int)strcspn(authority, "/"), authority);
@@ -64,15 +66,18 @@ void sink_start_kinesis(struct http *h, struct http_call *call, const Tercet__Pb
         {TC_SLICE_LIT("host"), tc_slice_str(host)},
         {TC_SLICE_LIT("content-type"), TC_SLICE_LIT(KINESIS_CONTENT_TYPE)},
         {TC_SLICE_LIT("x-amz-target"), TC_SLICE_LIT(KINESIS_TARGET)},
+        {TC_SLICE_LIT("x-amz-security-token"), tc_slice_str(token)},
     };
     const struct sigv4_request request = {.method = TC_SLICE_LIT("POST"),
                                           .path = TC_SLICE_LIT("/"),
                                           .headers = headers,
-                                          .header_count = sizeof headers / sizeof *headers,
+                                          .header_count =
+                                              sizeof headers / sizeof *headers - (token[0] ? 0 : 1),
                                           .body = tc_buf_slice(&call->body)};
     const struct sigv4_sign_params params = {
         .request = &request,
-        .credentials = {tc_slice_str(d->kinesis_key_id), tc_slice_str(d->kinesis_secret)},
+        .credentials = {tc_slice_str(role ? role->id : d->kinesis_key_id),
+                        tc_slice_str(role ? role->secret : d->kinesis_secret)},
         .region = region,
         .service = TC_SLICE_LIT("kinesis"),
         .now_s = posix_wall_ms() / 1000};
@@ -83,9 +88,34 @@ void sink_start_kinesis(struct http *h, struct http_call *call, const Tercet__Pb
     http_add_header(call, "Host", host);
     http_add_header(call, "Content-Type", KINESIS_CONTENT_TYPE);
     http_add_header(call, "X-Amz-Target", KINESIS_TARGET);
+    if (token[0])
+        http_add_header(call, "X-Amz-Security-Token", token);
     http_add_header(call, "X-Amz-Date", signature.amz_date);
     http_add_header(call, "Authorization", signature.authorization);
     http_start(h, call);
+}
+
+static const char *read_environment(const char *name) {
+    return getenv(name);
+}
+
+bool sink_get_role_key(struct archive_key *ret_key, struct http_problem *ret_problem) {
+    struct posix_fs fs;
+    struct posix_clock clock;
+    struct objstore_credentials c;
+    posix_fs_init(&fs);
+    posix_clock_init(&clock);
+    const struct objstore_credentials_config config = {
+        .fs = &fs.fs, .clock = &clock.clock, .variable = read_environment};
+    objstore_credentials_use_role(&config, &c);
+    const bool has_key = objstore_credentials_refresh(&c) == TC_OK;
+    if (has_key)
+        *ret_key = c.key;
+    else
+        snprintf(ret_problem->text, sizeof ret_problem->text, "%.*s",
+                 (int)sizeof ret_problem->text - 1, c.why);
+    objstore_credentials_wipe(&c);
+    return has_key;
 }
 
 static struct sink_outcome failed_request(const struct http_call *call) {

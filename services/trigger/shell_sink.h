@@ -2,6 +2,7 @@
 #ifndef TC_SERVICES_TRIGGER_SHELL_SINK_H
 #define TC_SERVICES_TRIGGER_SHELL_SINK_H
 
+#include "objstore/credentials.h"
 #include "shell_http.h"
 #include "trigger/definition.h"
 #include "trigger/event.h"
@@ -14,9 +15,11 @@ struct sink_outcome {
 /* Send call->body, signed with the trigger's secret if it has one. */
 void sink_start_webhook(struct http *h, struct http_call *call, const Tercet__Pb__TriggerRecord *d,
                         const char *url);
-/* Send call->body as a PutRecords request. */
+/* Send call->body as a PutRecords request. If `role` is NULL, the trigger's own key signs it. */
 void sink_start_kinesis(struct http *h, struct http_call *call, const Tercet__Pb__TriggerRecord *d,
-                        struct tc_slice region);
+                        struct tc_slice region, const struct archive_key *role);
+/* Get the key of the process's role, which the caller wipes. This blocks during a renewal. */
+bool sink_get_role_key(struct archive_key *ret_key, struct http_problem *ret_problem);
 
 struct sink_outcome sink_webhook_outcome(const struct http_call *call, struct trigger_batch batch);
 /* The result points to ret_stored. */

@@ -82,10 +82,10 @@ def test_a_role_replaces_the_s3_secret():
     annotations, no_secret = {"eks.amazonaws.com/role-arn": "arn"}, {"s3": REQUIRED["s3"] | {"secretName": ""}}
     created = render(no_secret | {"serviceAccount": {"name": "aws", "annotations": annotations}})
     assert created["ServiceAccount"]["aws"]["metadata"]["annotations"] == annotations
-    assert users(created) == {"archiver", "scrubber", "backup", "streams"}
+    assert users(created) == {"archiver", "scrubber", "backup", "streams", "trigger"}
     assert not re.search('AWS_SHARED_CREDENTIALS_FILE|"name": "s3"', json.dumps(created))
     existing = render(no_secret | {"serviceAccount": {"name": "aws", "create": False}, "encryption": {"rootKey": "aws-kms:arn", "secretName": ""}})
-    assert "aws" not in existing["ServiceAccount"] and users(existing) == users(created) | {"storage", "router", "trigger"}
+    assert "aws" not in existing["ServiceAccount"] and users(existing) == users(created) | {"storage", "router"}
     assert render({"serviceAccount": None}) == render({}), "the values of an earlier release have no serviceAccount"
     assert "S3 needs credentials" in template(no_secret).stderr
     assert "needs serviceAccount.name" in template({"serviceAccount": {"annotations": annotations}}).stderr

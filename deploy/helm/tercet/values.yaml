@@ -33,7 +33,7 @@ s3:
   secretName: tercet-s3 # mounted at /s3; key: credentials, in the format of ~/.aws/credentials; empty: use the role of serviceAccount
   allowedBuckets: [] # the buckets of the same server that clients may use for exports and imports
 
-# The service account of the pods that use S3 or KMS, through which EKS gives them an IAM role.
+# The service account of the pods that use S3, KMS or Kinesis, through which EKS gives them an IAM role.
 serviceAccount:
   name: "" # empty: the namespace's default account
   create: true # false: the named account already exists

@@ -29,6 +29,8 @@ static void fuzz_page(struct tc_slice input) {
         trigger_put_failure(&out, batch, &(struct trigger_failure){"t", "arn", "s", "c", 1, 1});
         check_json(&out);
     }
+    page.gap_end = trigger_parse_gap_end(input);
+    TC_ASSERT(strlen(page.gap_end.text) < sizeof page.gap_end.text);
     TC_IGNORE(trigger_parse_iterator(input, page.next)); /* either result is fine */
     tc_arena_deinit(&arena);
 }

@@ -1,4 +1,5 @@
-"""A cluster without a static key reaches S3 and KMS through a role. Every server is a mock on the loopback interface."""
+"""A cluster without a static key reaches S3, KMS and Kinesis through a role. Every server is a mock on the loopback interface."""
+import contextlib
 import http.server
 import json
 import os
@@ -9,12 +10,16 @@ import time
 import urllib.parse
 
 import pytest
+from botocore.auth import SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
 
 from conftest import BIN, make_table, start, wait_for
 from key_service import KeyService
 from s3.mock_s3 import MockS3
 from test_archive import QUICK
 from test_archive_s3 import ready
+from trigger_receivers import Webhook
 
 ROLE = "arn:aws:iam::111122223333:role/tercet"
 FORM = {"Action": "AssumeRoleWithWebIdentity", "Version": "2011-06-15", "RoleArn": ROLE, "RoleSessionName": "a+b@c"}
@@ -85,6 +90,33 @@ def test_botocore_accepts_the_mock(provider, tmp_path):
         assert subprocess.check_output([sys.executable, "-c", script], env=env, text=True).strip() in provider.s3.store.keys
 
 
+@pytest.fixture
+def container_cluster(request, provider):
+    yield from start(request, env=provider.container | {"no_proxy": "127.0.0.1"})
+
+
+def test_a_kinesis_trigger_signs_with_the_role(container_cluster, provider):
+    cluster, table = container_cluster, make_table(container_cluster.client(), "role")
+    accepted, provider.token = provider.token, "another"
+    db, arn = cluster.client(), "arn:aws:kinesis:us-east-1:000000000000:stream/role"
+    with contextlib.closing(Webhook(lambda request: (200, {}, json.dumps({"Records": [{"SequenceNumber": "1"}] * len(request["Records"])})))) as kinesis:
+        cluster.tercet("trigger", "create", arn, "--kinesis", kinesis.url, "--data", cluster.data)
+        db.enable_kinesis_streaming_destination(TableName=table, StreamArn=arn)
+        wait_for("the denial to be logged", 60, lambda: db.put_item(TableName=table, Item={"pk": {"S": os.urandom(8).hex()}})
+                 and "returned status 403: unknown pod" in cluster.logs(1000))
+        assert not kinesis.events
+        provider.token = accepted
+        wait_for("a delivery", 60, lambda: kinesis.events)
+    headers, body = kinesis.last_request
+    key = headers["Authorization"].partition("Credential=")[2].partition("/")[0]
+    secret, token = provider.s3.store.keys[key]
+    assert headers["X-Amz-Security-Token"] == token
+    signed = {name: headers[name] for name in ("Host", "Content-Type", "X-Amz-Date", "X-Amz-Security-Token", "X-Amz-Target")}
+    request, signer = AWSRequest("POST", kinesis.url, signed, body), SigV4Auth(Credentials(key, secret), "kinesis", "us-east-1")
+    request.context["timestamp"] = headers["X-Amz-Date"]
+    assert headers["Authorization"].endswith(signer.signature(signer.string_to_sign(request, signer.canonical_request(request)), request))
+
+
 def test_a_cluster_runs_on_a_role(role_cluster, provider, tmp_path):
     cluster, db = role_cluster, role_cluster.client()
     table = make_table(db, "role")
@@ -102,6 +134,7 @@ def test_a_cluster_runs_on_a_role(role_cluster, provider, tmp_path):
     provider.file.write_text(provider.token)
     cluster.wait_until_archived()
     logs = "".join(path.read_text(errors="replace") for path in cluster.data.rglob("*.log"))
+    assert "cannot renew the role's credentials" in logs
     assert cause in logs and "hush" not in logs and provider.kms.secret not in logs
 
     def copy(token):

@@ -4,7 +4,8 @@ import shutil
 import pytest
 from botocore.exceptions import ClientError
 
-from conftest import make_table, start
+from conftest import KEY, make_table, start
+from conftest import SECRET as ROOT_SECRET
 from s3.mock_s3 import KEY_ID, SECRET, MockS3
 from test_archive_owner import write
 from test_stream_recovery import QUICK, STREAM, Stream, capacity, groups_of, merge_all
@@ -98,6 +99,10 @@ def test_consumers_are_told_of_a_lost_archive_and_continue(cluster, db):
     write(db, table, ["after"])
     wait_for("the gap to be reported", 90, lambda: read_start() == "TrimmedDataAccessException")
     assert stream.read()[-1][0] == "after"
+    cluster.env |= {"AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": ROOT_SECRET, "no_proxy": "127.0.0.1"}
+    tail = cluster.tercet("streams", "tail", table, "--from-start", "--limit", "1", "--endpoint", cluster.endpoints[0], check=False)
+    assert "are lost" in tail.stderr
+    assert "INSERT" in tail.stdout  # the first record varies, because the replicas are still trimming their logs
 
     webhook = Webhook()
     try:

@@ -52,6 +52,7 @@ class Webhook:
         event = json.loads(body)
         text = headers.get("X-Tercet-Timestamp", "").encode() + b"." + body
         self.signed.append(headers["X-Tercet-Signature"] == hmac.new(SIGNING_SECRET.encode(), text, "sha256").hexdigest())
+        self.last_request = headers, body
         self.events.append(event)
         response = self.respond(event)
         if response is None:

@@ -31,7 +31,7 @@ spec:
       annotations: {{ toJson . }}
       {{- end }}
     spec:
-      {{- if and (or $usesS3 $usesKms) ($.Values.serviceAccount).name }}
+      {{- if and (or $usesS3 $usesKms (eq $component "trigger")) ($.Values.serviceAccount).name }}
       serviceAccountName: {{ quote $.Values.serviceAccount.name }}
       {{- end }}
       automountServiceAccountToken: {{ and (eq $component "router") (ne $.Values.webIdentity.kubernetesIssuer "") }}
