@@ -89,6 +89,7 @@ void offers__respond(struct rpc_conn *conn, uint64_t id, const struct intake_rep
     reply.archived_ballot = r->archived_ballot;
     reply.accepts_gap = r->accepts_gap;
     reply.needs_snapshot = r->needs_snapshot;
+    reply.restorable_from_ms = r->restorable_from_ms;
     reply.archived_ms = r->archived_ms;
     reply.verify = ranges;
     reply.n_verify = r->verify_first != 0;

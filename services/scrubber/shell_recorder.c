@@ -40,7 +40,6 @@ struct recorder {
     bool is_idle;        /* the newest stored restore point says so, and it still holds */
     uint64_t covered_ms; /* that point lacks only routine writes up to this time */
     bool may_be_idle;    /* according to the last query */
-    uint64_t floor_ms;   /* for restore_points_skip_gap */
     uint64_t began_ms;
     uint64_t found_ns;
     uint64_t warned_ns;
@@ -86,6 +85,7 @@ static struct restore_points_node describe_node(struct recorder *m, const struct
         tc_map_put(&m->known, tc_slice_str(node->addr), n);
     }
     n->archived_ms = node->info ? node->info->archived_ms : 0;
+    n->restorable_from_ms = node->info ? node->info->restorable_from_ms : 0;
     const bool may_idle =
         node->info && node->info->format_level_in_force >= ARCHIVE_POSITIONS_LEVEL;
     n->idle_ms = may_idle ? node->info->idle_ms : 0;
@@ -113,7 +113,6 @@ static uint64_t query_nodes(struct recorder *m, struct scrub_nodes *ret_nodes, b
     for (size_t i = 0; i < count; i++)
         reports[i] = describe_node(m, &nodes[i]);
     uint64_t ms = restore_points_compute(reports, count);
-    ms = restore_points_skip_gap(&m->floor_ms, ms, m->kept.ms[1], posix_wall_ms());
     m->may_be_idle = restore_points_may_be_idle(reports, count);
     *ret_is_idle = ms > ARCHIVE_HELD_MS &&
                    restore_points_is_idle(reports, count, m->kept.ms[1], posix_wall_ms());

@@ -1,5 +1,6 @@
 #include "restore/restore_points/restore_points.h"
 
+#include "base/minmax.h"
 #include "objstore/objstore.h"
 
 #include <inttypes.h>
@@ -14,8 +15,7 @@ enum {
     COMPRESS_GROUPS_MIN = 256,
     ZONES_PER_GROUP = 3,
     PAGE_MAX = 64,
-    GAP_STALL_MS = 15000, /* a gap stalls the restore point for longer, unlike a new replica */
-    QUERY_SKEW_MS = 5000, /* between the queries of two scrubbers */
+    QUERY_SKEW_MS = 5000,                 /* between the queries of two scrubbers */
     IDLE_MARGIN_MS = ARCHIVE_IDLE_MS / 2, /* for clock skew and uploads */
 };
 
@@ -39,28 +39,20 @@ static bool zone_is_unreachable(const struct restore_points_node *nodes, size_t 
 
 uint64_t restore_points_compute(const struct restore_points_node *nodes, size_t count) {
     size_t zones = 0, unreachable = 0;
-    uint64_t least_ms = 0;
+    uint64_t least_ms = 0, from_ms = 0;
     for (size_t i = 0; i < count; i++) {
         uint64_t ms = nodes[i].archived_ms;
         if (ms != 0 && (least_ms == 0 || ms < least_ms))
             least_ms = ms;
+        from_ms = max_u64(from_ms, nodes[i].restorable_from_ms);
         if (!is_first_of_zone(nodes, i))
             continue;
         zones++;
         unreachable += zone_is_unreachable(nodes, count, i);
     }
-    return unreachable <= (zones >= ZONES_PER_GROUP) ? least_ms : 0;
-}
-
-uint64_t restore_points_skip_gap(uint64_t *floor_ms, uint64_t ms, uint64_t stored_ms,
-                                 uint64_t now_ms) {
-    if (ms == ARCHIVE_HELD_MS && stored_ms + GAP_STALL_MS < now_ms)
-        *floor_ms = UINT64_MAX;
-    if (ms <= ARCHIVE_HELD_MS)
-        return ms;
-    if (*floor_ms > now_ms)
-        *floor_ms = now_ms;
-    return ms < *floor_ms ? ARCHIVE_HELD_MS : ms;
+    if (unreachable > (zones >= ZONES_PER_GROUP))
+        return 0;
+    return least_ms < from_ms ? ARCHIVE_HELD_MS : least_ms;
 }
 
 bool restore_points_may_be_idle(const struct restore_points_node *nodes, size_t count) {

@@ -35,16 +35,12 @@ struct restore_points_node {
     char zone[RESTORE_POINTS_ZONE_BYTES]; /* "": not known, because the node has never responded */
     uint64_t archived_ms;                 /* 0: the node is unreachable or does not know */
     uint64_t idle_ms;                     /* how long the node has had only routine writes */
+    uint64_t restorable_from_ms; /* an earlier time may lie in a gap of one of its groups */
 };
 
 /* Return the latest time up to which the nodes' reports prove the archive complete, or 0 if they
- * prove no such time. */
+ * prove no such time. The result is ARCHIVE_HELD_MS if that time may lie in a gap. */
 uint64_t restore_points_compute(const struct restore_points_node *nodes, size_t count);
-
-/* Return the computed time `ms`, or ARCHIVE_HELD_MS if it may precede the snapshots that closed a
- * gap. *floor_ms is the state between calls, and starts as 0. */
-uint64_t restore_points_skip_gap(uint64_t *floor_ms, uint64_t ms, uint64_t stored_ms,
-                                 uint64_t now_ms);
 
 /* Return true if any scrubber may find the cluster idle, even one that reaches more nodes. */
 bool restore_points_may_be_idle(const struct restore_points_node *nodes, size_t count);

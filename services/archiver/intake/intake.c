@@ -338,7 +338,7 @@ tc_err intake_finish_reply(struct intake *in, uint64_t group_id, uint32_t replic
     struct intake_group *g = NULL;
     struct intake_reply reply = {0};
     TC_TRY(intake__load_group(in, group_id, &g));
-    TC_TRY(intake__needs_snapshot(in, g, &reply.needs_snapshot));
+    TC_TRY(intake__describe_gaps(in, g, &reply));
     if (g->manifest.version == 0 || intake__archived_end(in, g, &reply.archived_chain) < last)
         return TC_ESTALE;
     fill_reply(in, g, replica_id, last, &reply);
@@ -375,7 +375,7 @@ static tc_err process_admitted(struct intake *in, const struct intake_offer *o,
     bool offers = o->segment.first != 0 && o->segment.entries.len > 0;
     struct intake_reply reply = {.waits = offers && g->pending.last != 0,
                                  .accepts_gap = intake__accepts_gap(in, g, o)};
-    TC_TRY(intake__needs_snapshot(in, g, &reply.needs_snapshot));
+    TC_TRY(intake__describe_gaps(in, g, &reply));
     if (g->manifest.version != 0 && !reply.waits) {
         fill_reply(in, g, o->replica_id, offers ? o->segment.last : 0, &reply);
     } else if (o->parent_group_id != 0 && !reply.waits) {

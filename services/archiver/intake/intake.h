@@ -94,8 +94,9 @@ struct intake_reply {
     /* The archive may be another cluster's, so its last index does not prove that the replica was
      * rolled back. */
     bool unproven;
-    bool accepts_gap;    /* the leader may continue the archive at any later index */
-    bool needs_snapshot; /* the group cannot be restored until it has a new snapshot */
+    bool accepts_gap;            /* the leader may continue the archive at any later index */
+    bool needs_snapshot;         /* the group cannot be restored until it has a new snapshot */
+    uint64_t restorable_from_ms; /* otherwise, no later time lies in a gap */
 };
 
 #define INTAKE_COUNTERS(X)                                                                         \

@@ -31,7 +31,8 @@ struct intake_group {
     uint64_t known; /* highest index that a replica reported as archived */
     /* The generation of the manifest's last ballot, as of the most recent load. */
     uint64_t generation;
-    bool has_whole_ancestry; /* its parents can be rebuilt up to the start of its log */
+    bool has_start_ms;
+    uint64_t start_ms; /* gaps in its ancestors' logs affect no restore from this time on */
     /* Entries pending for the next bundle; last is 0 if there are none. */
     struct archive_segment pending;
     struct tc_buf pending_entries;
@@ -176,10 +177,10 @@ bool intake__follows_gap(const struct intake *in, const struct intake_group *g,
  *   Errors   those of archive_timeline_begin */
 TC_MUST_USE tc_err intake__announce_replacement(struct intake *in, const struct intake_group *g,
                                                 const struct intake_offer *o);
-/* Find out whether a gap in the log of the group or of an ancestor prevents the group's restore.
+/* Set needs_snapshot and restorable_from_ms from the logs of the group and its ancestors.
  *   Errors   those of intake__load_group */
-TC_MUST_USE tc_err intake__needs_snapshot(struct intake *in, struct intake_group *g,
-                                          bool *ret_needs);
+TC_MUST_USE tc_err intake__describe_gaps(struct intake *in, struct intake_group *g,
+                                         struct intake_reply *reply);
 
 /* ---- intake_compare.c */
 /* Read and verify one archived segment. ret_segment borrows from `object` and `scratch`.

@@ -13,7 +13,7 @@
 static void forget_replicas(struct intake_group *g) {
     memset(g->replicas, 0, sizeof g->replicas);
     g->known = 0;
-    g->has_whole_ancestry = false;
+    g->has_start_ms = false;
     g->problem[0] = 0;
 }
 

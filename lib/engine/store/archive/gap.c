@@ -97,6 +97,7 @@ void store__gap_note_response(struct replica *r, const Tercet__Pb__SegmentReply 
     g->is_confirmed = g->is_confirmed || has_all;
     g->is_open = !has_all && (g->is_open || reply->accepts_gap);
     g->needs_snapshot = reply->needs_snapshot;
+    g->restorable_from_ms = reply->restorable_from_ms;
 }
 
 /* A group that has ended gets no snapshot. Its successors need one instead. */
@@ -104,7 +105,18 @@ bool store__gap_exists(const struct replica *r) {
     return r->archive.gap.is_open || (r->archive.gap.needs_snapshot && r->status.seal_index == 0);
 }
 
+/* The right group of a merge ends some time before its successor begins. */
+static bool has_successor(const struct replica *r) {
+    for (size_t i = 0; i < r->store->replica_count; i++) {
+        const struct replica *next = r->store->replicas[i];
+        if (next->desc->parent_group_id == r->group_id || next->desc->right_group_id == r->group_id)
+            return true;
+    }
+    return false;
+}
+
 bool store__gap_is_suspected(const struct replica *r, uint64_t now_ns) {
-    return store__gap_exists(r) || (store__gap_is_allowed(r->store) &&
-                                    (!r->archive.gap.is_confirmed || has_jumped(r, now_ns)));
+    return store__gap_exists(r) || (r->archive.gap.needs_snapshot && !has_successor(r)) ||
+           (store__gap_is_allowed(r->store) &&
+            (!r->archive.gap.is_confirmed || has_jumped(r, now_ns)));
 }

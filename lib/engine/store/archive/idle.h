@@ -11,6 +11,8 @@
 #include "core/entry/entry.h"
 #include "engine/store/store_private.h"
 
+/* Return true for the tables of the canaries, and for that of the triggers' leases. A checkpoint
+ * that a disaster loses only causes a second delivery. */
 bool store__idle_is_canary(const struct replica *r);
 void store__idle_note_write(struct replica *r, const struct entry_write *w);
 /* Process a scrubber's query. Return for how many milliseconds all writes have been routine. */

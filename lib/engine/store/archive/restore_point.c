@@ -104,6 +104,8 @@ void store__archive_append_report(struct store *s, Tercet__Pb__NodeInfoReply *re
     for (size_t i = 0; reply->archived_ms != 0 && i < s->replica_count; i++) {
         const struct archive_position p = archived_position(s->replicas[i]);
         archive_position_encode(&p, &positions);
+        reply->restorable_from_ms =
+            max_u64(reply->restorable_from_ms, s->replicas[i]->archive.gap.restorable_from_ms);
     }
     reply->archived_positions = proto_bytes(tc_buf_slice(&positions));
     proto_append(out, &reply->base);

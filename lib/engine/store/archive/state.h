@@ -12,6 +12,7 @@ struct replica_gap {
     bool is_confirmed;   /* the archiver has responded since entries could last have been dropped */
     bool is_open;        /* the archive ends before entries that count as archived */
     bool needs_snapshot; /* the archive has continued after a gap */
+    uint64_t restorable_from_ms; /* the time of the snapshot that closed the last one */
 };
 
 struct replica_archive {

@@ -102,6 +102,7 @@ void test_fork_of_a_trimmed_log(void **state) {
     world_restart(w, 0);
     OK(fork_at(w, 60, &reply));
     assert_false(reply.needs_snapshot);
+    assert_int_equal(reply.restorable_from_ms, 1);
     OK(fork_at(w, 55, &reply));
     assert_true(reply.needs_snapshot);
     assert_int_equal(offer_fork(w, 40, /* generation= */ 0, &reply), TC_ECONFLICT);

@@ -18,7 +18,8 @@
 
 static void test_nodes(void **state) {
     (void)state;
-    struct restore_points_node n[] = {{"a", 700, 0}, {"b", 500, 0}, {"c", 600, 0}, {"a", 650, 0}};
+    struct restore_points_node n[] = {
+        {"a", 700, 0, 0}, {"b", 500, 0, 0}, {"c", 600, 0, 0}, {"a", 650, 0, 0}};
     assert_int_equal(restore_points_compute(n, 0), 0);
     assert_int_equal(restore_points_compute(n, 4),
                      500); /* the oldest time of all responding nodes */
@@ -37,7 +38,8 @@ static void test_nodes(void **state) {
 
 static void test_unknown_zones(void **state) {
     (void)state;
-    struct restore_points_node n[] = {{"a", 700, 0}, {"b", 500, 0}, {"", 0, 0}, {"", 0, 0}};
+    struct restore_points_node n[] = {
+        {"a", 700, 0, 0}, {"b", 500, 0, 0}, {"", 0, 0, 0}, {"", 0, 0, 0}};
     assert_int_equal(restore_points_compute(n, 3), 500);
     assert_int_equal(restore_points_compute(n, 4), 0); /* they may be in two other zones */
     assert_int_equal(restore_points_compute(n, 2), 500);
@@ -136,7 +138,7 @@ static void test_reached_positions(void **state) {
 
 static void test_idle(void **state) {
     const uint64_t now_ms = 9000000, period_ms = ARCHIVE_IDLE_MS;
-    struct restore_points_node n[] = {{"a", 1, 5 * period_ms}, {"b", 1, period_ms}};
+    struct restore_points_node n[] = {{"a", 1, 5 * period_ms, 0}, {"b", 1, period_ms, 0}};
     (void)state;
     assert_true(restore_points_is_idle(n, 2, now_ms - 5000, now_ms));
     assert_false(
@@ -153,17 +155,16 @@ static void test_idle(void **state) {
 }
 
 static void test_gap(void **state) {
-    const uint64_t held = ARCHIVE_HELD_MS;
-    uint64_t floor_ms = 0;
+    struct restore_points_node n[] = {
+        {.zone = "a", .archived_ms = 75000, .restorable_from_ms = 70000},
+        {.zone = "b", .archived_ms = 30000}, /* its backlog begins in the other node's gap */
+    };
     (void)state;
-    assert_int_equal(restore_points_skip_gap(&floor_ms, held, 1000, 6000), held);
-    assert_int_equal(restore_points_skip_gap(&floor_ms, 3000, 1000, 8000), 3000); /* no stall */
-    assert_int_equal(restore_points_skip_gap(&floor_ms, held, 3000, 60000), held);
-    assert_int_equal(restore_points_skip_gap(&floor_ms, 0, 3000, 62000), 0);
-    /* The snapshots exist, but another group's backlog begins before them. */
-    assert_int_equal(restore_points_skip_gap(&floor_ms, 30000, 3000, 70000), held);
-    assert_int_equal(restore_points_skip_gap(&floor_ms, 69000, 3000, 74000), held);
-    assert_int_equal(restore_points_skip_gap(&floor_ms, 71000, 3000, 76000), 71000);
+    assert_int_equal(restore_points_compute(n, 2), ARCHIVE_HELD_MS);
+    n[1].archived_ms = 70000;
+    assert_int_equal(restore_points_compute(n, 2), 70000);
+    n[1].archived_ms = 0;
+    assert_int_equal(restore_points_compute(n, 2), 0);
 }
 
 /* Replace `all` with the positions of a round in which the nodes report groups first to 3. */
