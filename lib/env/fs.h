@@ -37,6 +37,7 @@ enum tc_fs_flags {
     TC_FS_DSYNC = 8,     /* data and file size are durable when each write returns */
     TC_FS_READ_ONLY = 16,
     TC_FS_SCRATCH = 32, /* the file is not needed after a crash, so sync may do nothing */
+    TC_FS_BULK = 64, /* writes will be large, so tc_file_prewrite need only allocate the blocks */
 };
 
 struct tc_file;
@@ -190,6 +191,7 @@ TC_MUST_USE static inline tc_err tc_file_truncate(struct tc_file *f, uint64_t si
 
 /* Extend the file to size_bytes with blocks that are allocated, zeroed and synced, so that later
  * writes to them cannot run out of space or change metadata. Existing content is preserved.
+ * With TC_FS_BULK, the first write to a block may change metadata.
  *   Errors   TC_EFULL, TC_EIO: the file may have grown
  */
 TC_MUST_USE static inline tc_err tc_file_prewrite(struct tc_file *f, uint64_t size_bytes) {

@@ -7,6 +7,10 @@
 
 #include <stdlib.h>
 
+enum {
+    MEAN_BATCHES = 16,
+};
+
 static bool reserve_write_buffer(struct wal *w, uint64_t bytes) {
     struct wal_batch *b = &w->batch;
     if (bytes <= b->memory_bytes)
@@ -128,6 +132,8 @@ struct wal_batch *wal_batch_take(struct wal *w) {
         w->failed = true;
         return NULL;
     }
+    w->mean_batch_bytes = (w->mean_batch_bytes * (MEAN_BATCHES - 1) + bytes) / MEAN_BATCHES;
+    b->is_bulk = wal__is_bulk(w);
     fill_batch_headers(w, bytes);
     w->slots[b->slot].append_offset += bytes;
     TC_ASSERT(w->slots[b->slot].append_offset <= w->slots[b->slot].size_bytes);
@@ -185,7 +191,8 @@ static tc_err encode_record(const struct wal_batch *b, const struct wal_queued *
 
 static tc_err begin_segment(struct wal_batch *b) {
     if (b->file == NULL)
-        TC_TRY(wal__segment_create(b->fs, b->dir, b->path, b->header.segment_bytes, &b->file));
+        TC_TRY(wal__segment_create(b->fs, b->dir, b->path, b->header.segment_bytes, b->is_bulk,
+                                   &b->file));
     TC_ASSERT(b->file != NULL);
     memset(b->memory, 0, WAL_BLOCK_BYTES);
     wal__segment_encode(&b->header, b->memory);

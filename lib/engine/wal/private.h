@@ -92,6 +92,7 @@ struct wal_batch {
     struct tc_file *file;         /* NULL: the writer creates it, and wal_batch_done adopts it */
     struct crypto_cipher *cipher; /* NULL for a plain batch */
     bool begins_segment;
+    bool is_bulk; /* for wal__segment_create */
     struct wal_segment_header header;
     char path[TC_FS_PATH_MAX];
     const char *dir;
@@ -129,6 +130,7 @@ struct wal {
     struct wal_queue queue;
     struct wal_batch batch;
     bool batch_out;
+    uint64_t mean_batch_bytes; /* a moving average */
     struct wal_prepare *prepare_out;
     struct tc_file *mark;
     uint64_t mark_turn;
@@ -148,6 +150,7 @@ struct wal_prepare {
     uint32_t slot;
     uint64_t segment_bytes;
     struct tc_file *file;
+    bool is_bulk;            /* for wal__segment_create */
     bool deletes;            /* delete `file` instead of creating it */
     uint32_t key_generation; /* of the file to delete */
     tc_err err;
@@ -160,7 +163,9 @@ void wal__segment_path(const char *dir, uint32_t slot, char *to, size_t cap);
 void wal__slot_path(const struct wal *w, uint32_t slot, char *to, size_t cap);
 /* Create and preallocate a segment file, and sync its directory. */
 TC_MUST_USE tc_err wal__segment_create(struct tc_fs *fs, const char *dir, const char *path,
-                                       uint64_t bytes, struct tc_file **ret_file);
+                                       uint64_t bytes, bool is_bulk, struct tc_file **ret_file);
+/* Return true if the batches are so large that zeroing a new segment costs more than it saves. */
+bool wal__is_bulk(const struct wal *w);
 /* Remove a slot's file, because it is incomplete or does not have the configured size. */
 void wal__slot_discard(struct wal *w, uint32_t slot);
 void wal__slot_free(struct wal *w, uint32_t slot);

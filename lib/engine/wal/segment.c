@@ -10,6 +10,7 @@
 
 enum {
     SPARE_COUNT = 1, /* free segments that are never deleted */
+    BULK_BATCH_BYTES = 256 << 10,
 };
 
 tc_err wal__slots_init(struct wal *w) {
@@ -37,10 +38,15 @@ void wal__slot_path(const struct wal *w, uint32_t slot, char *to, size_t cap) {
     wal__segment_path(w->dir, slot, to, cap);
 }
 
+bool wal__is_bulk(const struct wal *w) {
+    return w->mean_batch_bytes >= BULK_BATCH_BYTES;
+}
+
 tc_err wal__segment_create(struct tc_fs *fs, const char *dir, const char *path, uint64_t bytes,
-                           struct tc_file **ret_file) {
+                           bool is_bulk, struct tc_file **ret_file) {
+    const unsigned flags = TC_FS_CREATE | TC_FS_DIRECT | TC_FS_DSYNC | (is_bulk ? TC_FS_BULK : 0);
     struct tc_file *f = NULL;
-    TC_TRY(tc_fs_open(fs, path, TC_FS_CREATE | TC_FS_DIRECT | TC_FS_DSYNC, &f));
+    TC_TRY(tc_fs_open(fs, path, flags, &f));
     uint64_t old_bytes = 0;
     tc_err err = tc_file_size(f, &old_bytes);
     if (err == TC_OK && old_bytes > 0)
@@ -135,6 +141,7 @@ static struct wal_prepare *prepare_new(struct wal *w, uint32_t slot) {
     wal__slot_path(w, slot, p->path, sizeof p->path);
     p->slot = slot;
     p->segment_bytes = w->opts.segment_bytes;
+    p->is_bulk = wal__is_bulk(w);
     w->prepare_out = p;
     return p;
 }
@@ -214,7 +221,8 @@ static tc_err delete_segment(struct wal_prepare *p) {
 
 void wal_prepare_run(struct wal_prepare *p) {
     p->err = p->deletes ? delete_segment(p)
-                        : wal__segment_create(p->fs, p->dir, p->path, p->segment_bytes, &p->file);
+                        : wal__segment_create(p->fs, p->dir, p->path, p->segment_bytes, p->is_bulk,
+                                              &p->file);
 }
 
 tc_err wal_prepare_done(struct wal *w, struct wal_prepare *p) {
@@ -242,8 +250,8 @@ tc_err wal__slot_reserve(struct wal *w) {
         return TC_OK;
     char path[TC_FS_PATH_MAX];
     wal__slot_path(w, slot, path, sizeof path);
-    tc_err err =
-        wal__segment_create(w->fs, w->dir, path, w->opts.segment_bytes, &w->slots[slot].file);
+    tc_err err = wal__segment_create(w->fs, w->dir, path, w->opts.segment_bytes,
+                                     /* is_bulk= */ false, &w->slots[slot].file);
     w->grow_failed = err == TC_EFULL;
     if (err != TC_OK)
         return w->grow_failed ? TC_OK : err;

@@ -18,6 +18,7 @@ struct posix_file {
     int fd;
     bool direct;
     bool scratch;
+    bool bulk;
     uint64_t buffered_bytes; /* bytes written since the last writeback; atomic */
 };
 
@@ -136,11 +137,12 @@ static tc_err prewrite_file(struct tc_file *f, uint64_t size_bytes) {
         return TC_OK;
     /* Allocate all the space first, to detect a full disk before writing anything. If the file
      * system lacks fallocate, the writes below allocate it. */
-    if (fallocate(posix_file_of(f)->fd, 0, (off_t)from, (off_t)(size_bytes - from)) != 0 &&
-        errno != EOPNOTSUPP)
+    const bool is_allocated =
+        fallocate(posix_file_of(f)->fd, 0, (off_t)from, (off_t)(size_bytes - from)) == 0;
+    if (!is_allocated && errno != EOPNOTSUPP)
         return posix__err(errno);
     uint64_t aligned = (from + TC_FS_BLOCK_BYTES - 1) / TC_FS_BLOCK_BYTES * TC_FS_BLOCK_BYTES;
-    if (aligned < size_bytes)
+    if (aligned < size_bytes && !(is_allocated && posix_file_of(f)->bulk))
         TC_TRY(write_zeros(f, aligned, size_bytes));
     return sync_file(f);
 }
@@ -196,7 +198,8 @@ tc_err posix__open(struct tc_fs *fs, const char *path, unsigned flags, struct tc
     *p = (struct posix_file){.file = {.ops = &FILE_OPS},
                              .fd = fd,
                              .direct = direct,
-                             .scratch = (flags & TC_FS_SCRATCH) != 0};
+                             .scratch = (flags & TC_FS_SCRATCH) != 0,
+                             .bulk = (flags & TC_FS_BULK) != 0};
     *ret_file = &p->file;
     return TC_OK;
 }

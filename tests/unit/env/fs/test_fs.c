@@ -78,8 +78,8 @@ static void check_bytes(const struct world *w) {
     OK(tc_fs_unlink(w->fs, path_in_root(w, "bytes")));
 }
 
-static void check_prewrite(const struct world *w) {
-    struct tc_file *f = open_ok(w, "pre", TC_FS_CREATE);
+static void check_prewrite(const struct world *w, unsigned flags) {
+    struct tc_file *f = open_ok(w, "pre", TC_FS_CREATE | flags);
     OK(tc_file_write_at(f, 0, "keep", 4));
     OK(tc_file_prewrite(f, 3 << 20));
     OK(tc_file_prewrite(f, 1 << 20));
@@ -167,7 +167,8 @@ static void check_names(const struct world *w) {
 static void check_all(const struct world *w) {
     check_open(w);
     check_bytes(w);
-    check_prewrite(w);
+    check_prewrite(w, /* flags= */ 0);
+    check_prewrite(w, TC_FS_BULK);
     check_direct(w);
     check_names(w);
     struct tc_fs_space space = {0};
