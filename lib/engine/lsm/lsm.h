@@ -153,6 +153,7 @@ TC_MUST_USE tc_err lsm_checkpoint(struct lsm *t, const struct btree_stamp *stamp
 struct lsm_merge_limits {
     uint64_t room_bytes; /* disk space for the result; the inputs are deleted only afterwards */
     bool runs_only;      /* do not rewrite the base */
+    bool is_loading;     /* much more data will follow, so rewrite the base only to return space */
 };
 
 /* Start the merge that is due, if any. It is cheap to call when none is.

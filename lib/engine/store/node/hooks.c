@@ -26,6 +26,7 @@
 #include "engine/store/schedule/schedule.h"
 #include "engine/store/scrub/scrub.h"
 #include "engine/store/serve/complete.h"
+#include "engine/store/snapshot/compaction.h"
 #include "engine/store/snapshot/snapshot.h"
 #include "engine/store/stream/period.h"
 #include "engine/store/txn/txn.h"
@@ -113,6 +114,7 @@ static void on_write_applied(struct replica *r, const struct entry_write *w, uin
         store__tails_written(r, w, index);
     store__changes_written(r, w, index);
     store__idle_note_write(r, w);
+    store__compaction_note_write(r, w);
 }
 
 static void on_apply_finished(struct replica *r) {

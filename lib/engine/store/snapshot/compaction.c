@@ -22,6 +22,8 @@ enum {
     BASE_REWRITES_MAX = 2, /* they take long, and must leave turns for the runs */
     STEP_PAGES_MAX = 256,
     RETRY_MS = 1000,
+    BULK_ENTRY_BYTES = 64 << 10,
+    BULK_PAUSE_MS = 10000, /* a bulk load may pause this long to read its source */
     DELETION_WAIT_MS = 120000,
     SMALL_REWRITE_BYTES = 1 << 20,
     RESERVED_SHARE = 100, /* this fraction of the disk is left to the log and to checkpoints */
@@ -121,6 +123,12 @@ static void step_done(struct store *s, struct store_job *j) {
 
 /* ---- starting */
 
+void store__compaction_note_write(struct replica *r, const struct entry_write *w) {
+    if (w->mutations.len >= BULK_ENTRY_BYTES && w->mutation_count > 1)
+        r->snapshot.loading_until_ns =
+            store__now_ns(r->store) + (uint64_t)BULK_PAUSE_MS * STORE_MS_NS;
+}
+
 static uint64_t room_bytes(const struct replica *r) {
     const struct store *s = r->store;
     struct tc_fs_space space = {0};
@@ -134,8 +142,9 @@ static uint64_t room_bytes(const struct replica *r) {
 
 static tc_err begin_merge(struct replica *r, struct lsm_merge **ret_merge) {
     struct store *s = r->store;
-    struct lsm_merge_limits limits = {.runs_only = s->snapshot.compactions.base_rewrites >=
-                                                   BASE_REWRITES_MAX};
+    struct lsm_merge_limits limits = {
+        .runs_only = s->snapshot.compactions.base_rewrites >= BASE_REWRITES_MAX,
+        .is_loading = store__now_ns(s) < r->snapshot.loading_until_ns};
     /* Without room nothing starts, but the result tells whether to ask the file system. */
     if (lsm_merge_begin(r->tree, &limits, ret_merge) == TC_EEND)
         return TC_EEND;

@@ -7,8 +7,11 @@
 #ifndef TC_ENGINE_STORE_SNAPSHOT_COMPACTION_H
 #define TC_ENGINE_STORE_SNAPSHOT_COMPACTION_H
 
+#include "core/entry/entry.h"
 #include "engine/store/store_private.h"
 
+/* While large entries with several rows arrive, the base is not rewritten merely for its growth. */
+void store__compaction_note_write(struct replica *r, const struct entry_write *w);
 /* Allow runs if the cluster's format level does, and start a compaction if one is due. */
 void store__compaction_maybe(struct replica *r, uint64_t now_ns);
 /* Start a compaction that rewrites one outdated file. Large files are rewritten one at a time, with

@@ -15,6 +15,7 @@ struct replica_snapshot {
     struct snapshot_incoming *incoming; /* NULL unless a snapshot is being received */
     uint64_t request_ns;                /* when a damaged replica next requests a snapshot */
     uint64_t compaction_ns;             /* earliest retry of a compaction that lacked room */
+    uint64_t loading_until_ns;          /* a bulk load is assumed to continue until then */
     uint32_t load_generation; /* oldest key generation of any tree file that is not in r->tree */
     bool rewriting;           /* a compaction is rewriting an outdated file */
 };

@@ -159,6 +159,19 @@ static void runs_are_bounded_and_merge_during_a_long_merge(void **state) {
     rig_deinit(&r);
 }
 
+static void policy_rewrites_a_loading_base_only_for_space(void **state) {
+    (void)state;
+    struct lsm_merge_limits limits = {.room_bytes = UINT64_MAX};
+    struct lsm_layer_size layers[] = {{.file_bytes = 1000, .bytes = 1000, .live_bytes = 1000},
+                                      {.file_bytes = 1000, .bytes = 1000, .live_bytes = 2000}};
+    struct lsm_choice choice;
+    assert_int_equal(lsm_policy_choose(layers, 2, 1, &limits, &choice), TC_OK);
+    limits.is_loading = true;
+    assert_int_equal(lsm_policy_choose(layers, 2, 1, &limits, &choice), TC_EEND);
+    layers[1].live_bytes = 900;
+    assert_int_equal(lsm_policy_choose(layers, 2, 1, &limits, &choice), TC_OK);
+}
+
 /* Whatever the sizes, a congested tree has a merge to do. */
 static void policy_relieves_any_congestion(void **state) {
     (void)state;
@@ -316,6 +329,7 @@ static int run_one_form(void) {
         cmocka_unit_test(memory_is_counted_and_released),
         cmocka_unit_test(runs_are_bounded_and_merge_during_a_long_merge),
         cmocka_unit_test(policy_relieves_any_congestion),
+        cmocka_unit_test(policy_rewrites_a_loading_base_only_for_space),
         cmocka_unit_test(cold_calls_are_repeated_without_blocking),
         cmocka_unit_test(skipped_tombstones_are_not_read_again),
         cmocka_unit_test(long_stretches_of_tombstones_are_crossed_in_steps),
