@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Compare the rate of table restores between two builds, and this build's memory at ten times the data.
 
-Each build's local cluster imports ITEMS items of 900 bytes, backs the table up, and restores the backup ROUNDS times without other load.
+Each build's local cluster imports ITEMS items, backs the table up, and restores the backup ROUNDS times without other load.
 A restore lasts from its request until the table is ACTIVE. Memory is the peak of tercet-backup, which is restarted first.
 
-Usage: ./dev bench restore-rate [OLD_BUILD] [--items 300000] [--rounds 3] [--no-tenfold]
+Usage: ./dev bench restore-rate [OLD_BUILD] [--items 300000] [--item-bytes 900] [--rounds 3] [--no-tenfold]
 TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: its data directory (about 10 GB for a million items).
 """
 import argparse
@@ -48,9 +48,15 @@ def make_backup(cluster: Cluster) -> str:
     return arn
 
 
+def written_mb(cluster: Cluster) -> float:
+    """Return what the daemons have written to disk, without files that they deleted in time."""
+    counters = (dict(re.findall(r"(\w+): (\d+)", pathlib.Path(f"/proc/{d['pid']}/io").read_text())) for d in cluster.daemons)
+    return sum(int(c["write_bytes"]) - int(c["cancelled_write_bytes"]) for c in counters) / 1e6
+
+
 def restore_once(cluster: Cluster, arn: str, table: str, items: int) -> float:
     wait(lambda: is_quiet(cluster))
-    before, began = cluster.cpu(), time.monotonic()
+    before, before_mb, began = cluster.cpu(), written_mb(cluster), time.monotonic()
     cluster.db.restore_table_from_backup(BackupArn=arn, TargetTableName=table)
     wait(lambda: cluster.status(table) == "ACTIVE")
     rate = items / (time.monotonic() - began)
@@ -58,17 +64,17 @@ def restore_once(cluster: Cluster, arn: str, table: str, items: int) -> float:
     peak_kb = int(re.findall(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{cluster.backup}/status").read_text())[0])
     if f"table={table} from=first items={items} " not in (cluster.data / "log/backup-a.log").read_text():
         raise SystemExit("the restored table has the wrong number of items")
-    print(f"| {cluster.build} | {items:,} | {rate:,.0f} | {used} | {peak_kb / 1000:.0f} |", flush=True)
+    print(f"| {cluster.build} | {items:,} | {rate:,.0f} | {used} | {written_mb(cluster) - before_mb:,.0f} | {peak_kb / 1000:.0f} |", flush=True)
     delete(cluster, table)
     return rate
 
 
-def measure(build: pathlib.Path, generator: pathlib.Path, items: int, rounds: int) -> float:
+def measure(build: pathlib.Path, generator: pathlib.Path, items: int, item_bytes: int, rounds: int) -> float:
     """Return the median rate in items per second."""
     with tempfile.TemporaryDirectory(prefix="restore-", dir=os.environ.get("TERCET_BENCH_DIR")) as data:
         source = pathlib.Path(data, "buckets/source")
         source.mkdir(parents=True)
-        subprocess.run([generator, source, str(items), str(ITEM_BYTES)], check=True)
+        subprocess.run([generator, source, str(items), str(item_bytes)], check=True)
         # Scrubs would compete with some rounds and not with others.
         os.environ.update(TERCET_BUCKETS=f"dir:{data}/buckets", TERCET_QUICK_INTERVAL_MS="24h")
         cluster = Cluster(build, pathlib.Path(data))
@@ -84,15 +90,16 @@ def main() -> None:
     p.add_argument("build", type=pathlib.Path)
     p.add_argument("old", type=pathlib.Path, nargs="?")
     p.add_argument("--items", type=int, default=300_000)
+    p.add_argument("--item-bytes", type=int, default=ITEM_BYTES)
     p.add_argument("--rounds", type=int, default=3)
     p.add_argument("--no-tenfold", action="store_true", help="skip the restore of ten times the items")
     args = p.parse_args()
     generator = args.build / "bench/bench_items"
-    print("| Build | Items | Items/s | CPU seconds | tercet-backup, MB |\n|---|---|---|---|---|", flush=True)
-    old_rate = measure(args.old, generator, args.items, args.rounds) if args.old else None
-    rate = measure(args.build, generator, args.items, args.rounds)
+    print("| Build | Items | Items/s | CPU seconds | Written, MB | tercet-backup, MB |\n|---|---|---|---|---|---|", flush=True)
+    old_rate = measure(args.old, generator, args.items, args.item_bytes, args.rounds) if args.old else None
+    rate = measure(args.build, generator, args.items, args.item_bytes, args.rounds)
     if not args.no_tenfold:
-        measure(args.build, generator, 10 * args.items, rounds=1)
+        measure(args.build, generator, 10 * args.items, args.item_bytes, rounds=1)
     if old_rate:
         print(f"\nrate relative to {args.old}: {rate / old_rate:.2f}")
 

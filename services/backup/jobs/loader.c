@@ -17,7 +17,9 @@
 enum {
     BATCH_ITEMS = STORE_FILL_MAX,
     SAFE_ITEMS = 100, /* per request: what all releases accept, and what hardly delays clients */
+    SAFE_REQUESTS = 1000, /* of that size must succeed in a row before a larger one is tried */
     BATCH_BYTES = 1 << 20,
+    BATCHES = 5, /* per partition: one is filled while the others are written */
     SMALL_REQUESTS =
         100, /* small requests sent to a busy node before a full batch is tried again */
     ALL_BYTES = 64 << 20, /* limit for all batches together, however many partitions there are */
@@ -37,19 +39,20 @@ struct batch {
     struct tc_buf bytes;
     struct tc_buf pieces; /* struct piece[] */
     size_t count;
-    bool rising; /* the keys are in ascending order */
+    bool rising;       /* the keys are in ascending order */
+    struct call *call; /* NULL: no request is in flight */
+    size_t call_count; /* items in that request */
+    uint64_t call_ticket;
 };
 
-/* A partition of the table. While one batch is being written to it, the next one is filled. */
+/* A partition of the table. */
 struct part {
     uint64_t group_id;
     const char *addr; /* address of its leader; borrowed from jobs.stores */
     struct tc_buf start, end;
-    struct batch batches[2];
-    struct batch *next; /* the batch that is being filled */
-    struct call *call;  /* the request that writes the other batch; NULL: none in flight */
-    size_t call_count;  /* items in that request */
-    uint64_t ticket;    /* the Fill ticket from its leader */
+    struct batch batches[BATCHES]; /* a ring */
+    size_t finished, started;      /* numbers of batches */
+    uint64_t ticket;               /* the Fill ticket from its leader */
     bool has_ticket;
     size_t small_requests; /* upcoming requests to keep small, because the node is busy */
 };
@@ -61,7 +64,7 @@ struct loader {
     size_t part_count;
     size_t bytes; /* total size of all batches */
     uint64_t written;
-    size_t request_items; /* BATCH_ITEMS, or SAFE_ITEMS once a larger request has been rejected */
+    size_t safe_requests; /* upcoming requests to send singly, with at most SAFE_ITEMS */
     bool is_damaged;      /* a batch has changed in memory, so the source must be read again */
     struct tc_buf why;
 };
@@ -110,12 +113,11 @@ tc_err loader_open(struct jobs *j, const Tercet__Pb__TableDescriptor *d, struct 
     TC_ASSERT(l != NULL);
     l->jobs = j;
     l->table = d;
-    l->request_items = BATCH_ITEMS;
     l->part_count = d->n_group_ids;
     l->parts = calloc(d->n_group_ids + 1, sizeof *l->parts);
     TC_ASSERT(l->parts != NULL);
     for (size_t i = 0; i < d->n_group_ids; i++)
-        l->parts[i] = (struct part){.group_id = d->group_ids[i], .next = &l->parts[i].batches[0]};
+        l->parts[i].group_id = d->group_ids[i];
     tc_err err = d->table_id != 0 && l->part_count > 0 ? find_leaders(l) : TC_EUNAVAILABLE;
     if (err != TC_OK) {
         loader_free(l);
@@ -126,9 +128,13 @@ tc_err loader_open(struct jobs *j, const Tercet__Pb__TableDescriptor *d, struct 
 }
 
 static void clear_batch(struct batch *b) {
+    struct tc_buf reply = {0};
+    if (b->call)
+        (void)stop_token_call_end(b->call, &reply); /* the job has failed */
+    tc_buf_deinit(&reply);
     tc_buf_deinit(&b->bytes);
     tc_buf_deinit(&b->pieces);
-    b->count = 0;
+    *b = (struct batch){0};
 }
 
 void loader_free(struct loader *l) {
@@ -136,14 +142,10 @@ void loader_free(struct loader *l) {
         return;
     for (size_t i = 0; i < l->part_count; i++) {
         struct part *p = &l->parts[i];
-        struct tc_buf reply = {0};
-        if (p->call)
-            (void)stop_token_call_end(p->call, &reply); /* the job has failed */
-        tc_buf_deinit(&reply);
         tc_buf_deinit(&p->start);
         tc_buf_deinit(&p->end);
-        clear_batch(&p->batches[0]);
-        clear_batch(&p->batches[1]);
+        for (size_t k = 0; k < BATCHES; k++)
+            clear_batch(&p->batches[k]);
     }
     tc_buf_deinit(&l->why);
     free(l->parts);
@@ -212,17 +214,21 @@ static bool pack_request(const struct part *p, const struct batch *b, size_t fir
     return true;
 }
 
+static size_t request_items(const struct loader *l) {
+    return l->safe_requests > 0 ? SAFE_ITEMS : BATCH_ITEMS;
+}
+
 /* Return how many of the `left` remaining items go into the next request. */
 static size_t next_count(const struct loader *l, struct part *p, size_t left) {
-    size_t max = p->small_requests > 0 ? STORE_FILL_SERVING : l->request_items;
+    size_t max = p->small_requests > 0 ? STORE_FILL_SERVING : request_items(l);
     p->small_requests -= p->small_requests > 0;
     return left < max ? left : max;
 }
 
-static tc_err send_request(struct loader *l, struct part *p, const struct batch *b, size_t first,
+static tc_err send_request(struct loader *l, struct part *p, struct batch *b, size_t first,
                            size_t count) {
     struct tc_buf request = {0};
-    TC_ASSERT(p->call == NULL && first + count <= b->count);
+    TC_ASSERT(b->call == NULL && first + count <= b->count);
     if (p->addr == NULL)
         return TC_EUNAVAILABLE;
     if (!p->has_ticket)
@@ -234,27 +240,31 @@ static tc_err send_request(struct loader *l, struct part *p, const struct batch 
         return TC_EUNAVAILABLE;
     }
     tc_err err = stop_token_call_begin(l->jobs->stop_token, l->jobs->config.rpc, p->addr, METHOD,
-                                       tc_buf_slice(&request), CALL_MS, &p->call);
+                                       tc_buf_slice(&request), CALL_MS, &b->call);
     tc_buf_deinit(&request);
-    p->call_count = count;
+    b->call_count = count;
+    b->call_ticket = p->ticket;
     return err;
 }
 
 /* Wait for the response to the request in flight. TC_EUNSUPPORTED means that the leader runs an
  * older release and has dropped items. */
-static tc_err await_response(struct loader *l, struct part *p) {
+static tc_err await_response(struct loader *l, struct part *p, struct batch *b) {
     struct tc_buf reply = {0};
-    tc_err err = stop_token_call_end(p->call, &reply);
-    p->call = NULL;
+    tc_err err = stop_token_call_end(b->call, &reply);
+    b->call = NULL;
     /* A request that failed may still arrive. A new ticket keeps it from being applied later. */
-    p->has_ticket = err == TC_OK || err == TC_EBUSY || err == TC_EFULL;
+    if (err != TC_OK && err != TC_EBUSY && err != TC_EFULL && b->call_ticket == p->ticket)
+        p->has_ticket = false;
+    if (err == TC_OK && l->safe_requests > 0)
+        l->safe_requests--;
     Tercet__Pb__FillReply *response =
         err == TC_OK ? tercet__pb__fill_reply__unpack(NULL, reply.len, reply.data) : NULL;
     if (err == TC_OK && response == NULL)
         err = TC_ECORRUPT;
     if (response) {
         err = response->n_refused > 0 ? TC_EUNSUPPORTED : TC_OK;
-        l->written += err == TC_OK ? p->call_count : 0;
+        l->written += err == TC_OK ? b->call_count : 0;
         tercet__pb__fill_reply__free_unpacked(response, NULL);
     }
     tc_buf_deinit(&reply);
@@ -275,16 +285,16 @@ static tc_err report_rejection(struct loader *l, const struct part *p, tc_err er
 }
 
 /* Write the items, retrying as needed. The request for the first of them may be in flight. */
-static tc_err write_batch(struct loader *l, struct part *p, const struct batch *b, size_t first,
+static tc_err write_batch(struct loader *l, struct part *p, struct batch *b, size_t first,
                           size_t count);
 
 /* Write the items in one request, or in several if the node rejects it as too large. */
-static tc_err write_items(struct loader *l, struct part *p, const struct batch *b, size_t first,
+static tc_err write_items(struct loader *l, struct part *p, struct batch *b, size_t first,
                           size_t count) {
     for (int lost = 0;;) {
-        tc_err err = p->call ? TC_OK : send_request(l, p, b, first, count);
+        tc_err err = b->call ? TC_OK : send_request(l, p, b, first, count);
         if (err == TC_OK)
-            err = await_response(l, p);
+            err = await_response(l, p, b);
         if (!jobs__may_continue(l->jobs))
             return TC_ECLOSED;
         if (err == TC_OK)
@@ -293,10 +303,10 @@ static tc_err write_items(struct loader *l, struct part *p, const struct batch *
             tc_buf_append_str(&l->why, "an item in memory does not match its checksum");
             return TC_EUNAVAILABLE;
         }
-        if (count > SAFE_ITEMS && (err == TC_EINVAL || err == TC_ELIMIT || err == TC_EBUSY)) {
-            l->request_items = SAFE_ITEMS;
+        if (err == TC_EINVAL || err == TC_ELIMIT || err == TC_EBUSY)
+            l->safe_requests = SAFE_REQUESTS;
+        if (count > request_items(l))
             return write_batch(l, p, b, first, count);
-        }
         if (err == TC_ELIMIT && count > 1) { /* too large together with their index rows */
             TC_TRY(write_batch(l, p, b, first, count / 2));
             return write_batch(l, p, b, first + count / 2, count - count / 2);
@@ -311,37 +321,51 @@ static tc_err write_items(struct loader *l, struct part *p, const struct batch *
     }
 }
 
-static tc_err write_batch(struct loader *l, struct part *p, const struct batch *b, size_t first,
+static tc_err write_batch(struct loader *l, struct part *p, struct batch *b, size_t first,
                           size_t count) {
     tc_err err = TC_OK;
     for (size_t done = 0, now = 0; done < count && err == TC_OK; done += now) {
-        now = p->call ? p->call_count : next_count(l, p, count - done);
+        now = b->call ? b->call_count : next_count(l, p, count - done);
         err = write_items(l, p, b, first + done, now);
     }
     return err;
 }
 
-static struct batch *other_batch(struct part *p) {
-    return p->next == &p->batches[0] ? &p->batches[1] : &p->batches[0];
+static struct batch *open_batch(struct part *p) {
+    return &p->batches[p->started % BATCHES];
 }
 
-/* Finish writing the batch in flight, and empty it. */
-static tc_err finish_batch(struct loader *l, struct part *p) {
-    struct batch *b = other_batch(p);
-    tc_err err = write_batch(l, p, b, 0, b->count);
-    TC_ASSERT(l->bytes >= b->bytes.len);
-    l->bytes -= b->bytes.len;
-    clear_batch(b);
-    return err;
+static struct tc_slice last_key(const struct batch *b) {
+    return batch_slice(b, 2 * (b->count - 1));
 }
 
-/* Finish the batch in flight and start sending the next one. */
+/* Finish writing the oldest batches, until at most `left` are in flight. */
+static tc_err finish_batches(struct loader *l, struct part *p, size_t left) {
+    while (p->started - p->finished > left) {
+        struct batch *b = &p->batches[p->finished % BATCHES];
+        TC_TRY(write_batch(l, p, b, 0, b->count));
+        TC_ASSERT(l->bytes >= b->bytes.len);
+        l->bytes -= b->bytes.len;
+        clear_batch(b);
+        p->finished++;
+    }
+    return TC_OK;
+}
+
+/* Requests can overtake each other, so the batches in flight must not share a key. */
+static bool may_overlap(const struct loader *l, const struct part *p, const struct batch *b) {
+    const struct batch *before = &p->batches[(p->started + BATCHES - 1) % BATCHES];
+    return l->safe_requests == 0 && before->rising && b->rising &&
+           tc_slice_cmp(last_key(before), batch_slice(b, 0)) < 0;
+}
+
+/* Start sending the open batch. */
 static tc_err flush_batch(struct loader *l, struct part *p) {
-    TC_TRY(finish_batch(l, p));
+    struct batch *b = open_batch(p);
+    TC_TRY(finish_batches(l, p, may_overlap(l, p, b) ? BATCHES - 2 : 0));
     if (!jobs__may_continue(l->jobs)) /* another worker may have finished this table by now */
         return TC_ECLOSED;
-    struct batch *b = p->next;
-    p->next = other_batch(p);
+    p->started++;
     if (b->count > 0) /* a failure is retried when the batch is finished */
         TC_IGNORE(send_request(l, p, b, 0, next_count(l, p, b->count)));
     return TC_OK;
@@ -352,17 +376,15 @@ static tc_err flush_all(struct loader *l) {
     for (size_t i = 0; i < l->part_count && err == TC_OK; i++)
         err = flush_batch(l, &l->parts[i]);
     for (size_t i = 0; i < l->part_count && err == TC_OK; i++)
-        err = finish_batch(l, &l->parts[i]);
+        err = finish_batches(l, &l->parts[i], /* left= */ 0);
     return err;
 }
 
 /* Of two items with the same key the later one must win, so they cannot share a batch. */
 static bool has_key(struct batch *b, struct tc_slice key) {
-    if (b->count == 0)
-        b->rising = true;
-    else if (b->rising && tc_slice_cmp(batch_slice(b, 2 * (b->count - 1)), key) < 0)
+    if (b->rising && tc_slice_cmp(last_key(b), key) < 0)
         return false;
-    b->rising = b->count == 0;
+    b->rising = false;
     for (size_t i = 0; i < b->count; i++)
         if (tc_slice_eq(batch_slice(b, 2 * i), key))
             return true;
@@ -393,13 +415,13 @@ tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
         tc_buf_append_str(&l->why, "no partition of the new table covers the key of an item");
         return TC_EINVAL;
     }
-    const size_t count_max = p->next->rising ? l->request_items : SAFE_ITEMS; /* for has_key */
-    if (p->next->count >= count_max || p->next->bytes.len + key.len + item.len > BATCH_BYTES ||
-        has_key(p->next, key))
+    struct batch *b = open_batch(p);
+    const size_t count_max = b->rising ? request_items(l) : SAFE_ITEMS; /* for has_key */
+    if (b->count >= count_max || b->bytes.len + key.len + item.len > BATCH_BYTES || has_key(b, key))
         TC_TRY(flush_batch(l, p));
     if (l->bytes + key.len + item.len > ALL_BYTES)
         TC_TRY(flush_all(l));
-    struct batch *b = p->next;
+    b = open_batch(p);
     TC_ASSERT(b->count < BATCH_ITEMS);
     l->bytes += key.len + item.len;
     add_piece(b, key, checksums[0]);
