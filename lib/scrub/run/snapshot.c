@@ -227,13 +227,6 @@ static tc_err store_snapshot(struct scrub_run *p, struct scrub_run *source,
     return TC_OK;
 }
 
-static tc_err snapshot_reference(struct scrub_run *p, struct archive_manifest *m) {
-    TC_TRY(scrub__load_manifest(p, p->group_id, m));
-    scrub__report_archive(p, m);
-    bool is_due = p->snapshot_is_due && scrub__snapshot_is_due(p, m);
-    return is_due ? store_snapshot(p, p, m) : TC_OK;
-}
-
 /* Without this snapshot, every later restore point would depend on what the archive has lost. */
 static tc_err snapshot_replicas(struct scrub_run *p, struct archive_manifest *m) {
     struct scrub_run *copy = NULL;
@@ -253,6 +246,19 @@ static tc_err snapshot_replicas(struct scrub_run *p, struct archive_manifest *m)
     return err;
 }
 
+/* The small tables of the canaries always use the replicas, so that a fault in that path shows
+ * before a disaster needs it. */
+static tc_err snapshot_if_due(struct scrub_run *p, struct archive_manifest *m) {
+    TC_TRY(scrub__load_manifest(p, p->group_id, m));
+    scrub__report_archive(p, m);
+    if (!p->snapshot_is_due || !scrub__snapshot_is_due(p, m))
+        return TC_OK;
+    if (p->replica[0].info == NULL || !p->replica[0].info->is_canary)
+        return store_snapshot(p, p, m);
+    archive_manifest_deinit(m);
+    return snapshot_replicas(p, m);
+}
+
 void scrub__write_snapshot(struct scrub_run *p) {
     struct archive_manifest m = {0};
     tc_err err = TC_OK;
@@ -261,7 +267,7 @@ void scrub__write_snapshot(struct scrub_run *p) {
     if (p->reference == NULL && (p->archive_findings > 0 || p->lacks_beginning))
         err = snapshot_replicas(p, &m);
     else if (p->reference && !reference_is_sealed(p->reference) && scrub__is_clean(p, "vectors"))
-        err = snapshot_reference(p, &m);
+        err = snapshot_if_due(p, &m);
     const bool superseded = /* another scrubber has listed a newer snapshot meanwhile */
         err == TC_ESTALE && m.snapshot_count > 0 &&
         m.snapshots[m.snapshot_count - 1].index > p->index;
