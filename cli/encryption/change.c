@@ -19,7 +19,7 @@ enum {
     POLL_MS_MIN = 250,
     POLL_MS_MAX = 5000,
     REPORT_INTERVAL_MS = 5000,
-    RESTORE_POINT_SLACK_MS = 3000, /* scrubbers update its age every 2 s, after a query of 1 s */
+    RESTORE_POINT_SLACK_MS = 3000, /* scrubbers of older releases report an age this stale */
     /* The extra hour is for clock skew, and for routers that are late to unwrap the new key. */
     OLD_SESSIONS_MS = (STS_SESSION_S_MAX + 3600) * 1000,
 };

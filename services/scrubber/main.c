@@ -44,6 +44,11 @@ static bool check_ready(void *user, struct tc_buf *ret_why) {
     return !failing;
 }
 
+static void update_metrics(void *user) {
+    const struct scrubber *s = user;
+    recorder_update_age(s->recorder);
+}
+
 static tc_err check_options(void *user, struct tc_buf *ret_problem) {
     struct scrubber *s = user;
     if (s->daemon.common.data[0] == 0)
@@ -136,6 +141,7 @@ int main(int argc, char **argv) {
         .keeps_files = true,
         .ready = check_ready,
         .status = write_status,
+        .on_metrics_read = update_metrics,
         .user = &s,
     };
     int code = 0;
@@ -144,6 +150,7 @@ int main(int argc, char **argv) {
     code = run_scrubber(&s);
     int left = daemon_teardown(&s.daemon);
     jobs_free(s.fallback.runner);
+    recorder_free(s.recorder);
     board_free(s.board);
     return code != 0 ? code : left;
 }

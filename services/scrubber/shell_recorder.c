@@ -40,7 +40,7 @@ struct recorder {
     bool is_idle;        /* the newest stored restore point says so, and it still holds */
     uint64_t covered_ms; /* that point lacks only routine writes up to this time */
     bool may_be_idle;    /* according to the last query */
-    uint64_t began_ms;
+    uint64_t newest_ms;  /* atomic: the time whose age is exported; at first, that of the start */
     uint64_t found_ns;
     uint64_t warned_ns;
     bool owns_archive;   /* atomic */
@@ -205,12 +205,19 @@ static void record_restore_point(struct recorder *m, const struct scrub_nodes *n
     tc_buf_deinit(&why);
 }
 
-static void update_age_gauge(const struct recorder *m) {
-    uint64_t now_ms = posix_wall_ms();
-    uint64_t last_ms = m->kept.ms[1] ? max_u64(m->kept.ms[1], m->covered_ms) : m->began_ms;
+static void publish_restore_point(struct recorder *m) {
+    if (m->kept.ms[1] != 0)
+        __atomic_store_n(&m->newest_ms, max_u64(m->kept.ms[1], m->covered_ms), __ATOMIC_RELAXED);
+    recorder_update_age(m);
+    daemon_metric_set(m->config.metrics->restore_point_known, m->kept.ms[1] != 0);
+}
+
+void recorder_update_age(const struct recorder *m) {
+    if (m == NULL)
+        return;
+    uint64_t last_ms = __atomic_load_n(&m->newest_ms, __ATOMIC_RELAXED), now_ms = posix_wall_ms();
     int64_t ago_ms = last_ms < now_ms ? (int64_t)(now_ms - last_ms) : 0;
     daemon_metric_set(m->config.metrics->moment_seconds, ago_ms * MS_NS); /* exported in seconds */
-    daemon_metric_set(m->config.metrics->restore_point_known, m->kept.ms[1] != 0);
 }
 
 static void run_round(struct recorder *m) {
@@ -234,7 +241,7 @@ static void *run_recorder_thread(void *user) {
         run_round(m);
         if (was_idle && !m->is_idle) /* the other nodes must stop deferring their entries */
             run_round(m);
-        update_age_gauge(m);
+        publish_restore_point(m);
     }
     return NULL;
 }
@@ -249,13 +256,16 @@ bool recorder_writes_archive(const struct recorder *m) {
 
 /* ---- starting and stopping */
 
-static void recorder_free(struct recorder *m) {
+static void release_resources(struct recorder *m) {
     archive_positions_deinit(&m->previous);
     archive_tails_free(m->tails);
     objstore_free(m->store);
     stop_token_unref(m->stop_token);
     forget_nodes(&m->known);
     catalog_stores_deinit(&m->stores);
+}
+
+void recorder_free(struct recorder *m) {
     free(m);
 }
 
@@ -273,7 +283,7 @@ tc_err recorder_start(const struct run_config *config, struct recorder **ret_rec
     struct recorder *m = calloc(1, sizeof *m);
     TC_ASSERT(m != NULL);
     m->config = *config;
-    m->began_ms = posix_wall_ms();
+    m->newest_ms = posix_wall_ms();
     m->stop_token = stop_token_new();
     catalog_stores_init(&m->stores, config->rpc, config->options->storage.items,
                         config->options->storage.count);
@@ -281,7 +291,8 @@ tc_err recorder_start(const struct run_config *config, struct recorder **ret_rec
     if (err == TC_OK && pthread_create(&m->thread, NULL, run_recorder_thread, m) != 0)
         err = TC_EUNAVAILABLE;
     if (err != TC_OK) {
-        recorder_free(m);
+        release_resources(m);
+        free(m);
         return err;
     }
     *ret_recorder = m;
@@ -298,5 +309,5 @@ void recorder_stop(struct recorder *m) {
         return;
     recorder_halt(m);
     pthread_join(m->thread, NULL);
-    recorder_free(m);
+    release_resources(m);
 }

@@ -19,9 +19,13 @@ TC_MUST_USE tc_err recorder_start(const struct run_config *config, struct record
 bool recorder_owns_archive(const struct recorder *m);
 /* Return true if the last attempt to record a restore point succeeded. Thread-safe. */
 bool recorder_writes_archive(const struct recorder *m);
-/* recorder_halt signals the thread to stop. recorder_stop also joins the thread and frees `m`. NULL
- * is a no-op for both. */
+/* Set the gauge of the restore point's age, which grows even while the thread waits for the object
+ * store. Thread-safe, and allowed until recorder_free. NULL is a no-op. */
+void recorder_update_age(const struct recorder *m);
+/* recorder_halt signals the thread to stop, and recorder_stop also joins it. recorder_free must
+ * follow. NULL is a no-op for all three. */
 void recorder_halt(struct recorder *m);
 void recorder_stop(struct recorder *m);
+void recorder_free(struct recorder *m);
 
 #endif

@@ -170,7 +170,11 @@ def test_everything_is_lost_under_load(default_age):
         let_time_pass(8, "a live cluster is recognized by several updates of its restore point")
         assert "this cluster is running" in restore(cluster).stderr
         let_time_pass(12, "the data loss is measured in a steady state, after more than LOST_MAX_S of load")
-        assert 0.1 < cluster.metrics("scrubber-a")["tercet_scrubber_moment_seconds"] < LOST_MAX_S
+        ages = set()
+        for _ in range(4):
+            ages.add(cluster.metrics("scrubber-a")["tercet_scrubber_moment_seconds"])
+            let_time_pass(0.01, "the age must also grow between the scrubber's rounds")
+        assert len(ages) > 2 and all(0.1 < age < LOST_MAX_S for age in ages)
         lost_ms = lose_everything(cluster)
     until = complete_ms(stop_restores(cluster))
     print(f"{len(shop.written)} orders, {len(shop.transfers)} transfers, {(lost_ms - until) / 1000:.1f} s lost")
