@@ -6,7 +6,6 @@
 #include "base/reader.h"
 #include "env/posix/posix.h"
 
-#define KIND "recovery"
 #define NAME TC_SLICE_LIT("transactions")
 
 enum {
@@ -22,7 +21,7 @@ typedef tc_err operation(struct catalog *catalog, struct tc_arena *arena,
 static tc_err read_record(struct catalog *catalog, struct tc_arena *arena,
                           struct recover_pending *p) {
     struct system_record record;
-    TC_TRY(catalog_get(catalog, KIND, NAME, arena, &record));
+    TC_TRY(catalog_get(catalog, SYSTEM_KIND_RECOVERY, NAME, arena, &record));
     struct tc_reader data = tc_reader(record.data);
     *p = (struct recover_pending){.version = record.version, .since_ms = tc_reader_u64(&data)};
     return TC_OK;
@@ -39,8 +38,9 @@ static tc_err write_record(struct catalog *catalog, struct tc_arena *arena,
     TC_TRY(read_record(catalog, arena, &old));
     tc_buf_append_u64(&data, old.version ? min_u64(old.since_ms, p->since_ms) : p->since_ms);
     /* The version of a deleted record must not be used again. */
-    const struct system_record record = {
-        TC_SLICE_LIT(KIND), NAME, max_u64(old.version + 1, posix_wall_ms()), tc_buf_slice(&data)};
+    const struct system_record record = {TC_SLICE_LIT(SYSTEM_KIND_RECOVERY), NAME,
+                                         max_u64(old.version + 1, posix_wall_ms()),
+                                         tc_buf_slice(&data)};
     const tc_err err = catalog_write(catalog, &record, old.version);
     tc_buf_deinit(&data);
     return err;
@@ -52,8 +52,9 @@ static tc_err delete_record(struct catalog *catalog, struct tc_arena *arena,
     TC_TRY(read_record(catalog, arena, &stored));
     if (stored.version == 0)
         return TC_OK;
-    return stored.version == p->version ? catalog_delete(catalog, KIND, NAME, p->version)
-                                        : TC_ESTALE;
+    return stored.version == p->version
+               ? catalog_delete(catalog, SYSTEM_KIND_RECOVERY, NAME, p->version)
+               : TC_ESTALE;
 }
 
 static tc_err retry(struct cluster *c, operation *run, struct recover_pending *p,

@@ -33,6 +33,7 @@
  *   "worker"     "archive"    holder of the global job lease that older scrubbers use
  *   "service"    "backup"     name of the first tercet-backup; scrubbers leave the jobs to it
  *   "scrubber"   node name    empty; the scrubber keeps incrementing v (from format level 3)
+ *   "recovery"   "transactions"  a pending check of `tercet recover` (recovery/recover_pending.h)
  *   "stream"     hash/id      StreamRecord (stream.proto)
  *   "shard"      hash/id/n    JournalRecord (stream.proto)
  *   "trigger"    name         an operator's definition of a trigger (trigger.proto)
@@ -92,6 +93,7 @@ enum {
 #define SYSTEM_KIND_WORKER     "worker"
 #define SYSTEM_KIND_SERVICE    "service"
 #define SYSTEM_KIND_SCRUBBER   "scrubber"
+#define SYSTEM_KIND_RECOVERY   "recovery"
 #define SYSTEM_KIND_STREAM     "stream"
 #define SYSTEM_KIND_SHARD      "shard"
 #define SYSTEM_KIND_TRIGGER    "trigger"
