@@ -35,6 +35,8 @@ struct recorder {
     struct archive_timeline timeline;
     struct catalog_stores stores;
     struct tc_map known; /* address -> struct restore_points_node; remembers each node's zone */
+    struct tc_map
+        unreachable; /* the addresses of the nodes that did not contribute to `previous` */
     struct restore_points_stored kept;
     struct archive_positions previous; /* of the last round */
     bool is_idle;        /* the newest stored restore point says so, and it still holds */
@@ -151,7 +153,7 @@ static tc_err merge_positions(const struct scrub_nodes *nodes, struct archive_po
     return err;
 }
 
-/* While a node does not respond, a group that nobody has may only be unreachable. */
+/* A group that no node reports may only be unreachable if a node has just stopped responding. */
 static void mark_removed_groups(struct recorder *m, const struct scrub_nodes *nodes, uint64_t ms,
                                 struct archive_positions *positions) {
     uint64_t stored_ms = 0, now_ms = posix_wall_ms();
@@ -159,9 +161,13 @@ static void mark_removed_groups(struct recorder *m, const struct scrub_nodes *no
         archive_positions_deinit(&m->previous);
         TC_IGNORE(restore_points_load(m->store, &stored_ms, &m->previous));
     }
-    for (size_t i = 0; i < nodes->count; i++)
-        if (nodes->node[i].info == NULL)
+    for (size_t i = 0; i < nodes->count; i++) {
+        const struct tc_slice addr = tc_slice_str(nodes->node[i].addr);
+        if (nodes->node[i].info)
+            (void)tc_map_del(&m->unreachable, addr);
+        else if (tc_map_put(&m->unreachable, addr, m) == NULL)
             now_ms = 0;
+    }
     archive_positions_mark_removed(positions, &m->previous, ms, now_ms);
 }
 
@@ -262,6 +268,7 @@ static void release_resources(struct recorder *m) {
     objstore_free(m->store);
     stop_token_unref(m->stop_token);
     forget_nodes(&m->known);
+    tc_map_deinit(&m->unreachable);
     catalog_stores_deinit(&m->stores);
 }
 
