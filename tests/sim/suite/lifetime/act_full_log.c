@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 enum {
+    STREAMS_WITHOUT_ARCHIVE_LEVEL = 4,
     ITEM_BYTES = 390000,
     PUTS = 300,        /* more than fit in the log of layout.c */
     BLOCKED_MS = 8000, /* a put that takes this long is being rejected */
@@ -18,15 +19,22 @@ static void stop_archiving(void) {
     life_stop_kind("archiver");
 }
 
+/* At lower format levels, the end of a shard waits for the archive. */
+static void read_streams_without_archive(void) {
+    if (life_format_level() >= STREAMS_WITHOUT_ARCHIVE_LEVEL)
+        life_act_read_streams();
+}
+
 void life_act_long_outage(void) {
     stop_archiving();
     life_act_write();
     life_act_transact();
-    life_act_read_streams();
+    read_streams_without_archive();
     life_skip(life.suite->swarm.streams ? 5 * LIFE_HOUR_MS : 3 * LIFE_DAY_MS); /* records expire */
     life_act_write();
-    life_act_read_streams();
+    read_streams_without_archive();
     life_heal();
+    life_act_read_streams();
     life_await_healing();
     life_check_tables();
 }
