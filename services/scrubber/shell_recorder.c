@@ -35,8 +35,7 @@ struct recorder {
     struct archive_timeline timeline;
     struct catalog_stores stores;
     struct tc_map known; /* address -> struct restore_points_node; remembers each node's zone */
-    struct tc_map
-        unreachable; /* the addresses of the nodes that did not contribute to `previous` */
+    struct tc_map unreachable; /* the addresses that did not contribute to `previous` */
     struct restore_points_stored kept;
     struct archive_positions previous; /* of the last round */
     bool is_idle;        /* the newest stored restore point says so, and it still holds */

@@ -65,15 +65,6 @@ def check_new_jobs_are_rejected(db):
             call(**parameters)
 
 
-def check_loads_are_rejected(db):
-    """The autoadmin of the first release would activate the table before its items are loaded."""
-    db.update_continuous_backups(TableName="orders", PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
-    with pytest.raises(db.exceptions.ClientError, match="Restores require format level 2"):
-        db.restore_table_to_point_in_time(SourceTableName="orders", TargetTableName="restored", UseLatestRestorableTime=True)
-    with pytest.raises(db.exceptions.ClientError, match="Imports require format level 2"):
-        db.import_table(S3BucketSource={"S3Bucket": "dumps"}, TableCreationParameters=creation("imported"), InputFormat="CSV")
-
-
 def check_backups(db, backups, prefix):
     """Restore every backup into a new table and compare its content."""
     arns = {b["BackupName"]: b["BackupArn"] for b in db.list_backups(BackupType="USER")["BackupSummaries"]}
@@ -106,8 +97,6 @@ def test_released_data_opens_intact(commit, tmp_path):
                 with pytest.raises(db.exceptions.ClientError, match=r"ValidationException.*tercet upgrade finalize"):
                     db.update_table(TableName="orders", StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
                 check_new_jobs_are_rejected(db)
-                if commit.startswith("1bad699"):
-                    check_loads_are_rejected(db)
             db.put_item(TableName="orders", Item={**key, "state": {"S": "new"}, "day": {"S": "2027-01-01"}})
             db.delete_item(TableName="orders", Key=key)
             with cluster.all_zones():

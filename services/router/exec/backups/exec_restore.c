@@ -3,7 +3,6 @@
 #include "router/exec/backups/exec_recovery.h"
 
 #include "router/api/api_arn.h"
-#include "router/exec/records/exec_level.h"
 #include "router/exec/tables/exec_encryption.h"
 
 #include <stdlib.h>
@@ -65,10 +64,6 @@ static void check_quota(struct exec_op *op) {
     exec__check_quota(op, op->state, /* creating= */ true, write_table);
 }
 
-static void check_format_level(struct exec_op *op) {
-    exec__require_level(op, EXEC_TABLE_SOURCE_LEVEL, "Restores", check_quota);
-}
-
 /* The source of a restore. `record` is the backup's id, or empty. */
 struct origin {
     Tercet__Pb__SourceKind kind;
@@ -90,7 +85,7 @@ static void create_target_table(struct exec_op *op, Tercet__Pb__TableDescriptor 
     if (error)
         exec__fail(op, error, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
     else
-        exec__require_encryption(op, in->sse, check_format_level);
+        exec__require_encryption(op, in->sse, check_quota);
 }
 
 /* ---- from a backup */

@@ -4,11 +4,6 @@
 
 #include "router/exec/exec_private.h"
 
-enum {
-    /* An older autoadmin activates a restored or imported table before its items are loaded. */
-    EXEC_TABLE_SOURCE_LEVEL = 2,
-};
-
 /* Call `then` if the cluster's format level is at least `level`, or else respond with an error.
  * `features` is a static plural noun for its message, such as "Streams". */
 void exec__require_level(struct exec_op *op, unsigned level, const char *features,

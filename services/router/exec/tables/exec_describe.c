@@ -27,11 +27,15 @@ static void add_throughput(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms
     t->warm_growing = warm.growing;
 }
 
-/* RestoreSummary is reported only while the restore is in progress. */
+/* RestoreSummary is reported only while the restore is in progress. The autoadmin of release
+ * 1bad699 activates a table before its items are loaded. */
 static void add_source(const Tercet__Pb__TableDescriptor *d, struct api_table_description *t) {
     const Tercet__Pb__TableSource *s = d->source;
-    if (s == NULL || d->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING ||
-        s->kind == TERCET__PB__SOURCE_KIND__SOURCE_IMPORT)
+    if (s == NULL || s->kind == TERCET__PB__SOURCE_KIND__SOURCE_IMPORT)
+        return;
+    const bool is_active_early = d->status == TERCET__PB__TABLE_STATUS__TABLE_ACTIVE &&
+                                 s->state == TERCET__PB__SOURCE_STATE__SOURCE_FILLING;
+    if (d->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING && !is_active_early)
         return;
     t->restored_table = tc_slice_str(s->table);
     t->restored_backup = tc_slice_str(s->record);

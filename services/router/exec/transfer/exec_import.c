@@ -271,7 +271,7 @@ void exec__import(struct exec_op *op) {
     if (in->format == API_FORMAT_ION)
         exec__require_level(op, EXEC_ION_AND_FILTER_LEVEL, "Ion imports", check_encryption);
     else
-        exec__require_level(op, EXEC_TABLE_SOURCE_LEVEL, "Imports", check_encryption);
+        check_encryption(op);
 }
 
 /* ---- DescribeImport, ListImports */
