@@ -4,6 +4,7 @@
 #include "cli/commands.h"
 #include "cli/common/view.h"
 #include "emit/emit.h"
+#include "engine/system/census.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -82,6 +83,8 @@ static void print_replica_json(const struct row *r, const struct view *v) {
     emit_uint("schema_version", i->schema_version);
     emit_uint("outbox", i->outbox_count);
     emit_text("state", i->state);
+    emit_uint("parent", i->parent_group_id);
+    emit_bool("retired", census_is_retired(i));
     emit_end();
 }
 

@@ -19,6 +19,7 @@ static struct group {
     uint64_t id;
     uint64_t table_id;
     uint64_t items, bytes;
+    bool has_parent, is_retired;
     char table[2 * LIFE_NAME_BYTES];
 } groups[GROUPS_MAX];
 static size_t group_count;
@@ -39,6 +40,8 @@ void life_groups_refresh(void) {
         g->table_id = suite_json_u64(row, "table_id");
         g->items = suite_json_u64(row, "items");
         g->bytes = suite_json_u64(row, "bytes");
+        g->has_parent = suite_json_u64(row, "parent") != 0;
+        g->is_retired = suite_json_is(row, "retired", "true");
         snprintf(g->table, sizeof g->table, "%.*s", TC_SLICE_ARGS(suite_json_get(row, "table")));
     }
     tc_buf_deinit(&out);
@@ -107,14 +110,15 @@ static const struct group *find_oversized(const struct life_table *t) {
         life_profile.one_partition_key ? LIFE_KEYS : LIFE_KEYS / LIFE_PARTITION_KEYS;
     const uint64_t together = t->indexes >> LIFE_LOCAL & 1 ? collection : 1;
     const struct group *found = NULL;
-    size_t filled = 0;
+    size_t filled = 0, children = 0;
     life_groups_refresh();
     for (const struct group *g = groups; g < groups + group_count; g++) {
-        if (strcmp(g->table, t->name) != 0)
+        if (strcmp(g->table, t->name) != 0 || g->is_retired)
             continue;
-        if (count_siblings(g) > 2 * LIFE_KEYS) /* including the children of unfinished splits */
-            suite_fail(life.suite, "%d items are in %zu partitions of %s", LIFE_KEYS,
-                       count_siblings(g), t->name);
+        children += g->has_parent; /* a restored table begins with its source's partition count */
+        if (children > 2 * LIFE_KEYS)
+            suite_fail(life.suite, "splits have put %d items into %zu partitions of %s", LIFE_KEYS,
+                       children, t->name);
         if (g->bytes > life.suite->swarm.partition_bytes && g->items > together)
             found = g;
         filled += g->items > 0;
