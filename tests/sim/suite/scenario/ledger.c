@@ -15,7 +15,6 @@ enum {
 };
 
 #define RETRY_NS       (100 * SUITE_MS)
-#define OUTAGE_NS      (3 * SUITE_S)  /* this long without a write counts as an outage */
 #define LATE_CREATE_NS (60 * SUITE_S) /* how late a create attempt may still arrive */
 
 enum part_kind {
@@ -339,32 +338,14 @@ void suite_ledger_read(struct ledger_state *state, uint32_t table, struct tc_sli
     }
 }
 
-/* Return the latest send time of a write that may be visible at at_ns. After all storage nodes
- * were down, the first writes may get timestamps from before the outage
- * (docs/reference/known-issues.md). A restore to a time during the outage may therefore include
- * writes that were in flight when it ended. */
-static uint64_t latest_at(uint64_t at_ns, uint64_t clock_error_ns) {
-    uint64_t from_ns = 0, to_ns = UINT64_MAX;
-    for (uint32_t i = 0; i < LEDGER_ITEMS; i++)
-        for (size_t k = 1; k < ledger.items[i].count; k++) {
-            uint64_t done_ns = ledger.items[i].changes[k].to_ns;
-            if (done_ns <= at_ns && done_ns > from_ns)
-                from_ns = done_ns;
-            if (done_ns > at_ns && done_ns < to_ns)
-                to_ns = done_ns;
-        }
-    bool is_outage = to_ns != UINT64_MAX && to_ns - from_ns > OUTAGE_NS;
-    return is_outage && to_ns > at_ns + clock_error_ns ? to_ns : at_ns + clock_error_ns;
-}
-
 /* Find the range of changes that may have been the item's newest at at_ns. */
 static void range_at(const struct item *i, uint64_t at_ns, uint64_t clock_error_ns,
-                     uint64_t latest_ns, size_t *ret_first, size_t *ret_last) {
+                     size_t *ret_first, size_t *ret_last) {
     *ret_first = *ret_last = 0;
     for (size_t k = 1; k < i->count; k++) {
         if (i->changes[k].to_ns + clock_error_ns <= at_ns)
             *ret_first = k;
-        if (i->changes[k].from_ns <= latest_ns)
+        if (i->changes[k].from_ns <= at_ns + clock_error_ns)
             *ret_last = k;
     }
 }
@@ -421,13 +402,12 @@ static bool is_atomic(const struct shown *all, uint32_t item, char *text, size_t
 bool suite_ledger_matches(const struct ledger_state *state, uint64_t at_ns, uint64_t clock_error_ns,
                           char *text, size_t max) {
     struct shown shown[LEDGER_ITEMS];
-    uint64_t latest_ns = latest_at(at_ns, clock_error_ns);
     int64_t money = 0;
     for (uint32_t i = 0; i < LEDGER_ITEMS; i++) {
         const struct item *item = &ledger.items[i];
         size_t first, last;
         money += state->rows[i].money;
-        range_at(item, at_ns, clock_error_ns, latest_ns, &first, &last);
+        range_at(item, at_ns, clock_error_ns, &first, &last);
         if (find_change(item, &state->rows[i], first, last, &shown[i]))
             continue;
         snprintf(text, max,
