@@ -183,6 +183,13 @@ static int refill(struct recover_job *j) {
     return 0;
 }
 
+static bool has_archive(const struct cluster *c) {
+    for (size_t i = 0; i < c->storage_count; i++)
+        if (c->reports[i] && c->reports[i]->system_archived != 0)
+            return true;
+    return false;
+}
+
 /* The cluster allocates ids as soon as the system group has a leader, for example in splits. */
 static int update_catalog_after_rollback(struct recover_job *j, size_t fenced) {
     bool responds = cluster_request_reports(j->recovery.cluster) > 0;
@@ -196,8 +203,8 @@ static int update_catalog_after_rollback(struct recover_job *j, size_t fenced) {
         recover_report_jobs(j->recovery.cluster, &j->recovery.groups, &reporter);
     /* A rollback starts no new generation, so a global table's groups cannot detect their loss. */
     bool is_marked = !skips || refill_all(j, /* ret_count= */ NULL);
-    bool is_recorded =
-        !skips || recover_pending_add(j->recovery.cluster, &reporter, /* since_ms= */ 0);
+    bool is_recorded = !skips || !has_archive(j->recovery.cluster) ||
+                       recover_pending_add(j->recovery.cluster, &reporter, /* since_ms= */ 0);
     if (!responds)
         recovery_error(&reporter,
                        "no storage node responds any more; run `tercet recover "
