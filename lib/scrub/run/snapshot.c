@@ -246,6 +246,14 @@ static tc_err snapshot_replicas(struct scrub_run *p, struct archive_manifest *m)
     return err;
 }
 
+/* A node of an older release does not set the flag, and may be unable to send its rows. */
+static bool is_canary_everywhere(const struct scrub_run *p) {
+    for (size_t i = 0; i < p->replica_count; i++)
+        if (p->replica[i].info == NULL || !p->replica[i].info->is_canary)
+            return false;
+    return true;
+}
+
 /* The small tables of the canaries always use the replicas, so that a fault in that path shows
  * before a disaster needs it. */
 static tc_err snapshot_if_due(struct scrub_run *p, struct archive_manifest *m) {
@@ -253,7 +261,7 @@ static tc_err snapshot_if_due(struct scrub_run *p, struct archive_manifest *m) {
     scrub__report_archive(p, m);
     if (!p->snapshot_is_due || !scrub__snapshot_is_due(p, m))
         return TC_OK;
-    if (p->replica[0].info == NULL || !p->replica[0].info->is_canary)
+    if (!is_canary_everywhere(p))
         return store_snapshot(p, p, m);
     archive_manifest_deinit(m);
     return snapshot_replicas(p, m);
