@@ -49,6 +49,7 @@ uint64_t store_shutdown_begin(struct store *s) {
 static bool needs_checkpoint(const struct replica *r, uint64_t began_ns) {
     return r->state == REPLICA_OK && r->status.role != PAXOS_LEADER && r->group.seal == NULL &&
            r->data.checkpoint.last_ns < began_ns &&
+           r->data.checkpoint.retry_ns <= store__now_ns(r->store) &&
            r->data.checkpoint.log_bytes >= REPLAY_BYTES_MIN;
 }
 
