@@ -172,6 +172,32 @@ tc_err restore_history_wait_backup(const struct scrub_env *env, const struct scr
     return err;
 }
 
+static tc_err require_no_lost_end(struct restore_history *p, const Tercet__Pb__TableDescriptor *d,
+                                  struct tc_buf *ret_why) {
+    enum lineage_loss loss = LINEAGE_LOSS_NONE;
+    struct lineage *m = NULL;
+    uint64_t group_id = 0;
+    TC_TRY(restore_history__open_lineage(p, d, &m, ret_why));
+    const tc_err err = lineage_find_lost_end(m, p->at_ms, &loss, &group_id, ret_why);
+    lineage_free(m);
+    return loss == LINEAGE_LOSS_NONE ? err : TC_ENOTFOUND;
+}
+
+tc_err restore_history_skip_gap(const struct scrub_env *env, const struct scrub_nodes *nodes,
+                                const Tercet__Pb__BackupRecord *b, uint64_t later_ms,
+                                struct tc_buf *ret_why) {
+    struct restore_history p = {.env = env, .nodes = nodes, .at_ms = b->at_ms};
+    struct lineage *m = NULL;
+    TC_TRY(require_no_lost_end(&p, b->table, ret_why));
+    p.at_ms = later_ms;
+    TC_TRY(restore_history__open_lineage(&p, b->table, &m, ret_why));
+    const bool has_gap = lineage_find_gap(m) != 0;
+    lineage_free(m);
+    if (!has_gap)
+        return TC_OK;
+    return scrub_nodes_table(nodes, b->table->table_id).count > 0 ? TC_EUNAVAILABLE : TC_ENOTFOUND;
+}
+
 void restore_history_require_complete(struct restore_history *p, uint64_t requested_ms) {
     p->requested_ms = requested_ms;
 }

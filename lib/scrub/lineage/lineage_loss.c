@@ -142,20 +142,31 @@ static uint64_t find_gap(struct lineage *m, uint64_t group_id, struct tc_map *vi
     return left_id != 0 ? left_id : find_gap(m, g->m.right_group_id, visited);
 }
 
+uint64_t lineage_find_gap(struct lineage *m) {
+    struct tc_map visited = {0};
+    uint64_t gap_id = 0;
+    for (size_t i = 0; i < m->count && gap_id == 0; i++)
+        if (m->groups[i]->holds)
+            gap_id = find_gap(m, m->groups[i]->m.group_id, &visited);
+    tc_map_deinit(&visited);
+    return gap_id;
+}
+
 tc_err lineage_find_loss(struct lineage *m, uint64_t requested_ms, enum lineage_loss *ret_loss,
                          uint64_t *ret_group_id, struct tc_buf *ret_why) {
+    *ret_group_id = lineage_find_gap(m);
+    if (*ret_group_id == 0)
+        return lineage_find_lost_end(m, requested_ms, ret_loss, ret_group_id, ret_why);
+    *ret_loss = LINEAGE_LOSS_GAP;
+    return TC_OK;
+}
+
+tc_err lineage_find_lost_end(struct lineage *m, uint64_t requested_ms, enum lineage_loss *ret_loss,
+                             uint64_t *ret_group_id, struct tc_buf *ret_why) {
     *ret_loss = LINEAGE_LOSS_NONE;
     for (size_t i = 0; i < m->count; i++) {
         const struct lineage__group *g = m->groups[i];
         enum lineage_loss loss = LINEAGE_LOSS_NONE;
-        struct tc_map visited = {0};
-        const uint64_t gap_id = g->holds ? find_gap(m, g->m.group_id, &visited) : 0;
-        tc_map_deinit(&visited);
-        if (gap_id != 0) {
-            *ret_loss = LINEAGE_LOSS_GAP;
-            *ret_group_id = gap_id;
-            return TC_OK;
-        }
         if (!g->holds || g->next[0] != 0 || (g->continues_later && g->generation == 0))
             continue;
         tc_err err = check_group(m, max_u64(requested_ms, m->at_ms), g->m.group_id, &loss);

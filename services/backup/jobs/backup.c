@@ -6,6 +6,7 @@
  */
 #include "schema/backup.h"
 #include "backup/jobs/jobs_private.h"
+#include "base/minmax.h"
 #include "restore/plan/plan.h"
 #include "schema/recovery.h"
 
@@ -72,6 +73,7 @@ struct step_result {
     char *damage;    /* empty: none */
     char *plan;      /* NULL: no new plan */
     bool incomplete; /* the damage is that acknowledged writes may be missing */
+    uint64_t at_ms;  /* a new restore point; 0: none */
     struct restore_history_totals totals;
 };
 
@@ -79,6 +81,7 @@ static tc_err write_result(struct jobs *j, struct job_record *r,
                            const Tercet__Pb__BackupRecord *before, const struct step_result *f) {
     Tercet__Pb__BackupRecord b = *before;
     b.damage = f->damage;
+    b.at_ms = f->at_ms ? f->at_ms : b.at_ms;
     bool creating = b.state == TERCET__PB__BACKUP_STATE__BACKUP_CREATING;
     b.replan_ms =
         f->damage[0] ? jobs__now_ms(j) + (creating ? RETRY_AFTER_MS : REPLAN_AFTER_MS) : 0;
@@ -136,6 +139,16 @@ static tc_err make_plan(struct jobs *j, const struct job_record *r,
     return err == TC_OK || !restore_history_is_damage(err) ? err : TC_EUNAVAILABLE;
 }
 
+/* A system backup is the only copy of its table, so it waits for the snapshot after a gap. */
+static tc_err skip_gap(struct jobs *j, const Tercet__Pb__BackupRecord *b, struct step_result *f,
+                       struct tc_buf *why) {
+    const uint64_t later_ms = max_u64(jobs__now_ms(j) + SCHEMA_CLOCK_SKEW_MS, b->at_ms);
+    const tc_err err = restore_history_skip_gap(&j->env, &j->nodes, b, later_ms, why);
+    f->incomplete = restore_history_is_damage(err);
+    f->at_ms = later_ms;
+    return err;
+}
+
 static tc_err run_step(struct jobs *j, const struct job_record *r,
                        const Tercet__Pb__BackupRecord *b, struct step_result *f,
                        struct tc_buf *why) {
@@ -146,7 +159,8 @@ static tc_err run_step(struct jobs *j, const struct job_record *r,
     if (b->state == TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE || schema_backup_is_incomplete(b))
         return make_plan(j, r, b, f, why);
     f->plan = NULL;
-    return restore_history_wait_backup(&j->env, &j->nodes, b, &f->incomplete, why);
+    TC_TRY(restore_history_wait_backup(&j->env, &j->nodes, b, &f->incomplete, why));
+    return f->incomplete && b->system ? skip_gap(j, b, f, why) : TC_OK;
 }
 
 static void advance_backup(struct jobs *j, struct job_record *r,

@@ -79,3 +79,23 @@ def test_a_gap_before_a_split_is_reported_by_streams_and_backups(cluster):
     wait_for_restore_point(cluster.data / "archive")
     drill = cluster.tercet("restore", "--drill", "--data", cluster.data, "--scratch", cluster.data, "--port", str(free_base()), check=False)
     assert drill.returncode == 0 and "Gap             in the recovery window of orders" in drill.stdout, drill.stdout + drill.stderr
+
+
+def test_a_table_that_is_deleted_in_a_gap_keeps_its_items_in_the_system_backup(cluster):
+    db = cluster.client()
+    table = make_table(db, "orders", StreamSpecification=STREAM)
+    db.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+    write(db, table, ["before"])
+    wait_for_restore_point(cluster.data / "archive")
+    cluster.kill("archiver-a")
+    write(db, table, ["during"])
+    overflow_log(cluster, table)
+    db.delete_table(TableName=table)
+    cluster.one("start", "archiver-a")
+
+    def finished_backups():
+        return [b for b in db.list_backups(BackupType="SYSTEM")["BackupSummaries"] if b["BackupStatus"] != "CREATING"]
+
+    [backup] = wait_for("the system backup", 120, finished_backups)
+    assert backup["BackupStatus"] == "AVAILABLE" and cluster.metrics("archiver-a")["tercet_archiver_gaps_total"] > 0
+    assert restored_keys(db, backup["BackupArn"], "again") == {"before", "during", "large"}
