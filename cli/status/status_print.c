@@ -108,6 +108,20 @@ static void print_summary(const struct status *s, const struct status_summary *m
     printf("\n");
 }
 
+/* Problems come first. They do not displace the warnings, which often have another cause. */
+static void print_findings(const struct status *s) {
+    size_t problems = 0, warnings = 0, omitted = 0;
+    for (size_t i = 0; i < s->finding_count; i++) {
+        const struct status_finding *f = &s->findings[i];
+        if ((f->is_problem ? ++problems : ++warnings) > FINDINGS_SHOWN_MAX)
+            omitted++;
+        else
+            printf("%s%s: %s\n", i ? "" : "\n", f->is_problem ? "Problem" : "Warning", f->text);
+    }
+    if (omitted > 0)
+        printf("There are %zu more, which --json lists.\n", omitted);
+}
+
 static void print_text(const struct status *s, const struct status_summary *m) {
     size_t problems = status_problem_count(s);
     if (problems == 0)
@@ -120,11 +134,7 @@ static void print_text(const struct status *s, const struct status_summary *m) {
         printf("\n");
         region_health_print(s->replication, GLOBAL_TABLES_SHOWN_MAX);
     }
-    for (size_t i = 0; i < s->finding_count && i < FINDINGS_SHOWN_MAX; i++)
-        printf("%s%s: %s\n", i ? "" : "\n", s->findings[i].is_problem ? "Problem" : "Warning",
-               s->findings[i].text);
-    if (s->finding_count > FINDINGS_SHOWN_MAX)
-        printf("There are %zu more, which --json lists.\n", s->finding_count - FINDINGS_SHOWN_MAX);
+    print_findings(s);
     if (s->finding_count > 0)
         printf("\n"
                "To resolve the first one: %s\n"
