@@ -89,10 +89,12 @@ static int restore_all_groups(struct restore *r) {
         (void)restore_groups_restore_table(&r->groups, restore_groups_table(&r->groups, i));
     if (r->done + r->failed < r->to.group_id_count)
         return usage_error("--group names a group that is not in the archived system tables");
-    printf("Restored %zu groups into %s; %zu failed. Writes later than COMPLETE UNTIL are lost.\n"
-           "Start this storage node, and then the others with empty data directories. `tercet heal "
-           "--watch` shows the replicas being rebuilt\n",
-           r->done, r->directory, r->failed);
+    printf(
+        "Restored %zu groups into %s; %zu failed. Writes later than COMPLETE UNTIL are lost.\n"
+        "Start this storage node, and %s. `tercet heal --watch` shows the replicas being rebuilt\n",
+        r->done, r->directory, r->failed,
+        r->to.group_id_count > 0 ? "leave the data of the others in place"
+                                 : "then the others with empty data directories");
     if (proof.verdict == RESTORE_INCOMPLETE)
         printf("Not complete: the groups named above lack writes that had been archived. Put the "
                "missing objects back, and restore into an empty directory, or accept the loss by "
