@@ -130,6 +130,10 @@ static void print_text(const struct recover_torn *r, const struct recover_transa
     const struct torn *t = &r->search.result;
     char time[RESTORE_TIME_BYTES];
     size_t torn = 0;
+    if (t->found_count == 0 && r->search.since_ms <= TORN_MARGIN_NS / MS_NS) {
+        fprintf(to, "Every transaction is applied completely or not at all\n");
+        return;
+    }
     if (t->found_count == 0) {
         fprintf(to, "Every transaction since %s is applied completely or not at all\n",
                 restore_time_text(r->search.since_ms, time));
@@ -221,10 +225,11 @@ static bool find_and_print(struct recover_torn *r, const struct recover_transact
         print_text(r, o, o->json ? stderr : stdout);
     (void)fflush(stdout);
     if (r->search.is_partial)
-        recovery_error(r->reporter,
-                       "the check is incomplete: the archive no longer has all logs from before "
-                       "%s. If earlier writes were lost, verify their transactions yourself",
-                       restore_time_text(r->search.since_ms, time));
+        recovery_error(
+            r->reporter,
+            "the check is incomplete: some logs from before %s were trimmed, or belong to a "
+            "deleted table. If earlier writes were lost, verify their transactions yourself",
+            restore_time_text(r->search.since_ms, time));
     warn_of_global_table(r);
     return true;
 }

@@ -84,6 +84,9 @@ static void judge_transaction(struct torn *t, struct torn_transaction *x) {
         lacks_part |= is_missing(t, x, p) && !may_precede_logs(t, x, p);
         overwrites |= takes_effect(p) && discards(item_of(t, p), p->time_ns);
     }
+    if (has_effect && !x->is_decided && !has_table(t, x->primary_table_id) &&
+        x->time_ns > t->unchecked_ns)
+        t->unchecked_ns = x->time_ns;
     x->is_torn = has_effect && lacks_part;
     x->is_dependent = !x->is_torn && (x->is_dependent || overwrites);
     for (const struct torn_part *p = x->parts; p < x->parts + x->part_count; p++)

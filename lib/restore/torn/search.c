@@ -159,6 +159,10 @@ tc_err torn_search_run(struct torn_search *s, struct tc_buf *why) {
         s->is_partial |= from_ms[i] + MARGIN_MS > s->since_ms;
         s->since_ms = max_u64(s->since_ms, from_ms[i] + MARGIN_MS);
     }
+    if (s->result.unchecked_ns / MS_NS >= s->since_ms) {
+        s->is_partial = true;
+        s->since_ms = s->result.unchecked_ns / MS_NS + 1;
+    }
     free(from_ms);
     return err;
 }

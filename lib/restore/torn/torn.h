@@ -65,6 +65,7 @@ struct torn {
     struct torn_transaction **found;
     size_t found_count;
     bool has_unknown_part; /* undoing the items could tear one of those transactions */
+    uint64_t unchecked_ns; /* the time of the last transaction that a deleted table decided */
     size_t part_bytes;     /* approximate memory of all transactions */
 };
 

@@ -295,8 +295,31 @@ static void an_undo_that_could_miss_a_trimmed_part_is_refused(void **state) {
     assert_true(undone > 50);
 }
 
+/* Only the decision shows whether the part that has survived is the whole transaction. */
+static void a_decision_in_a_deleted_table_leaves_the_check_incomplete(void **state) {
+    static struct world w;
+    struct torn t = {0};
+    (void)state;
+    world_init(&w, 1);
+    w.items[0][1] = 1;
+    (void)prepare(&w, 0, 1);
+    finish(&w, 0, 1, /* commits= */ true);
+    torn_add_table(&t, 2, /* from_ns= */ 0);
+    for (size_t i = 0; i < w.entry_count; i++) {
+        struct entry_write write;
+        assert_int_equal(entry_write_decode(tc_buf_slice(&w.log[i].body), &write), TC_OK);
+        assert_int_equal(torn_add_write(&t, 2, &write), TC_OK);
+    }
+    torn_finish(&t);
+    assert_int_equal(t.found_count, 0);
+    assert_in_range(t.unchecked_ns, STEP_NS, w.now_ns);
+    torn_deinit(&t);
+    world_deinit(&w);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_decision_in_a_deleted_table_leaves_the_check_incomplete),
         cmocka_unit_test(exactly_the_torn_transactions_are_found_and_an_undo_leaves_none),
         cmocka_unit_test(an_undo_from_too_late_a_time_hides_no_earlier_transaction),
         cmocka_unit_test(a_discarded_lock_tears_a_decision_from_before_the_loss),
