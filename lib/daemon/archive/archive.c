@@ -91,12 +91,18 @@ static void repair_ring(struct daemon_archive_watcher *w) {
                     objstore_error_text(w->store, err));
 }
 
+/* Without any copy of the ring, a daemon that starts cannot use the archive. */
+static bool is_repair_due(const struct daemon_archive_watcher *w, uint64_t now_ns) {
+    return now_ns >= w->repair_ns ||
+           (w->repair_ns != UINT64_MAX && objstore_keys_needs_repair(w->archive->keys));
+}
+
 static uint64_t watch_ring(void *user, void **entries, size_t count, uint64_t now_ns) {
     struct daemon_archive_watcher *w = user;
     (void)entries, (void)count;
     if (now_ns < w->check_ns)
         return w->check_ns;
-    if (check_ring(w) == TC_OK && now_ns >= w->repair_ns) {
+    if (check_ring(w) == TC_OK && is_repair_due(w, now_ns)) {
         repair_ring(w);
         w->repair_ns = now_ns + REPAIR_INTERVAL_S * S_NS;
     }

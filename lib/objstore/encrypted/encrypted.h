@@ -41,6 +41,8 @@ void objstore_keys_free(struct objstore_keys *keys);
 bool objstore_keys_usable(struct objstore_keys *keys, struct tc_buf *ret_why);
 /* Return true if a ring has been read, which shows that the archive is encrypted. */
 bool objstore_keys_has_ring(struct objstore_keys *keys);
+/* Return true if the archive lacked that ring when it was last read. */
+bool objstore_keys_needs_repair(struct objstore_keys *keys);
 /* Return true if the ring, when it was last read, showed that plain objects may be left. */
 bool objstore_keys_is_migrating(struct objstore_keys *keys);
 

@@ -62,6 +62,13 @@ static const struct held_ring *current_ring(struct objstore_keys *k) {
     return held;
 }
 
+bool objstore_keys_needs_repair(struct objstore_keys *keys) {
+    pthread_mutex_lock(&keys->lock);
+    const bool is_missing = keys->held != NULL && keys->lease_ns == 0;
+    pthread_mutex_unlock(&keys->lock);
+    return is_missing;
+}
+
 bool objstore_keys_has_ring(struct objstore_keys *k) {
     return current_ring(k) != NULL;
 }
