@@ -75,13 +75,22 @@ uint64_t store__gap_end(const struct replica *r) {
     return max_u64(r->status.base.index, min_u64(r->status.archived, first_kept(r) - 1));
 }
 
+void store__gap_note_pause(struct store *s, uint64_t last_tick_ns, uint64_t now_ns) {
+    if (now_ns > last_tick_ns + (uint64_t)DOUBT_AFTER_MS * STORE_MS_NS)
+        s->archive.resumed_ns = now_ns;
+}
+
+static bool has_waited_for_archive(const struct replica *r, uint64_t now_ns) {
+    return has_stalled_for(r, DROP_AFTER_MS, now_ns) &&
+           now_ns >= r->store->archive.resumed_ns + (uint64_t)DROP_AFTER_MS * STORE_MS_NS;
+}
+
 void store__gap_tick(struct replica *r, uint64_t now_ns) {
     if (!store__gap_is_allowed(r->store))
         return;
     note_progress(r, now_ns);
     const uint64_t kept = min_u64(r->group.reported, first_kept(r));
-    if (kept <= r->status.archived + 1 || !has_stalled_for(r, DROP_AFTER_MS, now_ns) ||
-        !needs_space(r))
+    if (kept <= r->status.archived + 1 || !has_waited_for_archive(r, now_ns) || !needs_space(r))
         return;
     TC_PROBE("store: a full log drops unarchived entries");
     r->store->counters.unarchived_dropped += kept - 1 - r->status.archived;

@@ -11,6 +11,8 @@
 #include "engine/store/store_private.h"
 
 bool store__gap_is_allowed(const struct store *s);
+/* Call this before each tick. The time for which a machine was suspended is no stall. */
+void store__gap_note_pause(struct store *s, uint64_t last_tick_ns, uint64_t now_ns);
 /* Drop unarchived entries if the log needs their space. */
 void store__gap_tick(struct replica *r, uint64_t now_ns);
 /* Return the index after which a leader continues an archive that ends below the log's base. */

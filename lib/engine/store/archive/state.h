@@ -50,6 +50,7 @@ struct store_archive {
     struct tc_list offers;  /* replicas that may have something for the archiver */
     uint64_t idle_since_ns; /* see idle.h; 0: a write that is not routine has just been applied */
     uint64_t idle_until_ns; /* a scrubber's report of an idle cluster expires then */
+    uint64_t resumed_ns;    /* when the store last continued after a long pause; see gap.h */
 };
 
 #endif

@@ -1,6 +1,7 @@
 /* Runs the periodic work of the replicas that the scheduler selects (schedule/schedule.h). */
 #include "base/assert.h"
 #include "engine/store/archive/archive.h"
+#include "engine/store/archive/gap.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
 #include "engine/store/group/seal.h"
@@ -132,6 +133,7 @@ static void recheck_replicas(struct store *s, uint64_t now_ns) {
 
 void store__tick_replicas(struct store *s, uint64_t now_ns) {
     struct store_schedule *d = &s->schedule;
+    store__gap_note_pause(s, d->ticked_ns, now_ns);
     d->ticked_ns = now_ns;
     store__schedule_measure_cpu(s, now_ns);
     recheck_replicas(s, now_ns);
