@@ -108,6 +108,7 @@ struct plan_replica {
     bool unsplit;     /* it is hot, but a split would not help (one hot item, or moving load) */
     uint64_t here_ms; /* how long it has been on this node, as far as the process knows */
     bool unarchived;  /* leader only: it has writes that are not archived yet */
+    bool has_gap;     /* its archive cannot be restored until it has a new snapshot */
     /* The leader of a large partition reports one of these two, once it has read its items. */
     bool indivisible;           /* no split key has items on both sides */
     struct tc_slice median_key; /* a split before this key divides its size most evenly */

@@ -65,7 +65,8 @@ static bool awaits_archive(const struct plan_snapshot *s, const struct plan_tabl
         if (r->table_id != t->table_id)
             continue;
         const struct plan_replica *leader = plan__leader(s, r->group_id);
-        if (leader ? leader->unarchived : plan__may_elect(s, r->group_id) || hidden)
+        if (leader ? leader->unarchived || leader->has_gap
+                   : plan__may_elect(s, r->group_id) || hidden)
             return true;
     }
     return false;

@@ -189,13 +189,17 @@ tc_err restore_history_skip_gap(const struct scrub_env *env, const struct scrub_
     struct restore_history p = {.env = env, .nodes = nodes, .at_ms = b->at_ms};
     struct lineage *m = NULL;
     TC_TRY(require_no_lost_end(&p, b->table, ret_why));
+    const struct scrub_replicas replicas = scrub_nodes_table(nodes, b->table->table_id);
+    for (size_t i = 0; i < replicas.count; i++)
+        if (replicas.at[i].info->archive_needs_snapshot || replicas.at[i].info->archive_waits)
+            return TC_EUNAVAILABLE;
     p.at_ms = later_ms;
     TC_TRY(restore_history__open_lineage(&p, b->table, &m, ret_why));
     const bool has_gap = lineage_find_gap(m) != 0;
     lineage_free(m);
     if (!has_gap)
         return TC_OK;
-    return scrub_nodes_table(nodes, b->table->table_id).count > 0 ? TC_EUNAVAILABLE : TC_ENOTFOUND;
+    return replicas.count > 0 ? TC_EUNAVAILABLE : TC_ENOTFOUND;
 }
 
 void restore_history_require_complete(struct restore_history *p, uint64_t requested_ms) {

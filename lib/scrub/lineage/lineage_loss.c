@@ -50,6 +50,14 @@ static void note_entry(const struct lineage *m, uint64_t requested_ms,
     v->continues = at_ms > m->at_ms;
 }
 
+/* The skipped or trimmed entries before a segment predate the request. Those of a gap may not. */
+static uint64_t skipped_generation(const struct lineage *m, const struct archive_manifest *a,
+                                   size_t segment, const struct archive_entry *first) {
+    if (!m->has_gap)
+        return paxos_ballot_generation(first->ballot);
+    return segment > 0 ? paxos_ballot_generation(a->segments[segment - 1].last_ballot) : 0;
+}
+
 static tc_err read_segments(struct lineage *m, uint64_t requested_ms,
                             const struct archive_manifest *a, struct evidence *v) {
     const uint64_t from_ms = m->at_ms - min_u64(m->at_ms, FINAL_SCHEMA_MARGIN_MS);
@@ -63,8 +71,8 @@ static tc_err read_segments(struct lineage *m, uint64_t requested_ms,
             continue;
         TC_TRY(err);
         while (!v->continues && archive_entry_next(&s.entries, &e)) {
-            if (e.index != next_index) /* the skipped or trimmed entries predate the request */
-                v->known_generation = paxos_ballot_generation(e.ballot);
+            if (e.index != next_index)
+                v->known_generation = skipped_generation(m, a, i, &e);
             next_index = e.index + 1;
             note_entry(m, requested_ms, &e, v);
         }
@@ -164,6 +172,7 @@ tc_err lineage_find_loss(struct lineage *m, uint64_t requested_ms, enum lineage_
 tc_err lineage_find_lost_end(struct lineage *m, uint64_t requested_ms, enum lineage_loss *ret_loss,
                              uint64_t *ret_group_id, struct tc_buf *ret_why) {
     *ret_loss = LINEAGE_LOSS_NONE;
+    m->has_gap = lineage_find_gap(m) != 0;
     for (size_t i = 0; i < m->count; i++) {
         const struct lineage__group *g = m->groups[i];
         enum lineage_loss loss = LINEAGE_LOSS_NONE;

@@ -85,7 +85,8 @@ static struct plan_replica replica_of(size_t node, const Tercet__Pb__ReplicaInfo
         .indivisible = r->indivisible,
         .warm = r->warm_ago_ms > 0 && r->warm_ago_ms < limits->merge_after_ms,
         .room_key = proto_slice(r->room_key),
-        .unarchived = r->archive_waits || r->archive_needs_snapshot,
+        .unarchived = r->archive_waits,
+        .has_gap = r->archive_needs_snapshot,
         .unsplit = unsplit,
         .here_ms = r->here_ms,
         .split_key = splits ? proto_slice(r->split_key) : TC_SLICE_EMPTY};

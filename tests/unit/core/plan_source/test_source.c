@@ -130,6 +130,10 @@ static void restorable_table_is_deleted_after_archiving(void **state) {
     s.replica_count = 2;
     held[0].leader = true;
     held[0].unarchived = false;
+    held[0].has_gap = true;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    held[0].has_gap = false;
     plan_step(&s, &out);
     assert_int_equal(out.count, 2);
     t.restorable = false;
