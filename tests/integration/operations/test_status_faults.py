@@ -184,10 +184,11 @@ def test_halted_placement_is_explained_once(own_cluster):
     for node in ("storage-b", "storage-c"):
         cluster.tercet("drain", node, "--data", cluster.data)
     make_table(db, "waiting", wait=False)
-    wait_for("the cause in /status", 60, lambda: halted() == [("storage-b", True)])
+    # Autoadmin names the draining node that it discovered first.
+    wait_for("the cause in /status", 60, lambda: halted() in ([("storage-b", True)], [("storage-c", True)]))
     let_time_pass(2, "further rounds must not log the halt again")
     [line] = logged("placement halted")
-    assert "storage-b" in line and "is draining; add a node" in line
+    assert halted()[0][0] in line and "is draining; add a node" in line
     cluster.tercet("drain", "storage-b", "--cancel", "--data", cluster.data)  # two usable zones are enough
     wait_for("the table", 60, lambda: db.describe_table(TableName="waiting")["Table"]["TableStatus"] == "ACTIVE")
     wait_for("the end of the halt", 60, lambda: len(logged("placement is no longer halted")) == 1)
