@@ -29,6 +29,20 @@ def overflow_log(cluster, table):
         wait_for("room in the log", 90, lambda n=n: put(n), interval=0.5)
 
 
+def read_shard(stream, shard, **position):
+    """Return the keys of a closed shard's records, with None for each reported gap. A gap grows while the replicas trim their logs."""
+    keys = []
+    try:
+        iterator = stream.api.get_shard_iterator(StreamArn=stream.arn, ShardId=shard["ShardId"], **position)["ShardIterator"]
+        while iterator:
+            page = stream.api.get_records(ShardIterator=iterator)
+            keys += [record["dynamodb"]["Keys"]["pk"]["S"] for record in page["Records"]]
+            iterator = page.get("NextShardIterator")
+    except stream.api.exceptions.TrimmedDataAccessException as gap:
+        keys += [None, *read_shard(stream, shard, ShardIteratorType="AFTER_SEQUENCE_NUMBER", SequenceNumber=str(gap).split()[-1])]
+    return keys
+
+
 def test_a_gap_before_a_split_is_reported_by_streams_and_backups(cluster):
     db = cluster.client()
     table = make_table(db, "orders", StreamSpecification=STREAM)
@@ -37,7 +51,6 @@ def test_a_gap_before_a_split_is_reported_by_streams_and_backups(cluster):
     write(db, table, ["before"])
     before = back_up(db, table)
     [shard] = stream.describe()["Shards"]
-    iterator = stream.api.get_shard_iterator(StreamArn=stream.arn, ShardId=shard["ShardId"], ShardIteratorType="LATEST")["ShardIterator"]
 
     cluster.kill("archiver-a", "scrubber-a", "autoadmin-a")  # autoadmin would split the hot partition too early
     overflow_log(cluster, table)
@@ -62,10 +75,9 @@ def test_a_gap_before_a_split_is_reported_by_streams_and_backups(cluster):
         db.restore_table_from_backup(BackupArn=during, TargetTableName="never")
     assert cluster.metrics("archiver-a")["tercet_archiver_gaps_total"] > 0
     cluster.expect_alerts("TercetArchiveGap", "TercetArchiveSkipped")
-    with pytest.raises(ClientError, match="TrimmedDataAccessException"):
-        while iterator:
-            iterator = stream.api.get_records(ShardIterator=iterator).get("NextShardIterator")
-    wait_for("the record after the gap", 60, lambda: "after" in dict(stream.read()))
+    keys = read_shard(stream, shard, ShardIteratorType="TRIM_HORIZON")
+    assert keys[0] == "before" and None in keys
+    wait_for("the record after the gap", 60, lambda: "after" in dict(stream.read(skipped=shard["ShardId"])))
 
     cluster.one("start", "scrubber-a")
     wait_for_restore_point(cluster.data / "archive")

@@ -39,10 +39,12 @@ class Stream:
     def wait_until(self, status):
         wait_for(f"the stream to be {status}", 90, lambda: self.describe()["StreamStatus"] == status)
 
-    def read(self):
-        """Return (key, sequence number) of the records that are available now."""
+    def read(self, skipped=None):
+        """Return (key, sequence number) of the records that are available now, except in the shard with the id `skipped`."""
         records = []
         for shard in self.describe()["Shards"]:
+            if shard["ShardId"] == skipped:
+                continue
             iterator = self.api.get_shard_iterator(StreamArn=self.arn, ShardId=shard["ShardId"], ShardIteratorType="TRIM_HORIZON")["ShardIterator"]
             while iterator:
                 page = self.api.get_records(ShardIterator=iterator)
