@@ -71,6 +71,7 @@ static void merge_report(struct group *g, const struct reported *r) {
         g->members = p;
     if (g->busiest == NULL || r->info->load_permille > g->busiest->load_permille)
         g->busiest = r->info;
+    g->report_count++;
     if (r->info->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER ||
         (g->leader && g->leader->partition->leader_round >= p->leader_round))
         return;
