@@ -14,7 +14,7 @@ import botocore.credentials
 import botocore.exceptions
 import pytest
 
-from conftest import KEY, REGION, SECRET, make_table, start, wait_for
+from conftest import DOWN_ZONE, KEY, REGION, SECRET, make_table, start, wait_for
 from waiting import stays_true
 
 GOLDEN = pathlib.Path(__file__).parents[1] / "golden"
@@ -411,6 +411,8 @@ def test_quotas(small):
     body = {"TableName": "another", "AttributeDefinitions": [{"AttributeName": "k", "AttributeType": "S"}],
             "KeySchema": [{"AttributeName": "k", "KeyType": "HASH"}]}
     assert db.describe_limits()["AccountMaxReadCapacityUnits"] == 50
+    if DOWN_ZONE:  # its canary may have been killed before it created its table
+        call(small, "CreateTable", body | {"TableName": f"tercet-canary-{DOWN_ZONE}", "BillingMode": "PAY_PER_REQUEST"})
     for zone in "abc":  # they count, and are not listed
         wait_for("a canary's table is there", 20, lambda: call(small, "DescribeTable", {"TableName": f"tercet-canary-{zone}"})[0] == 200)  # noqa: B023
     make_table(db, "one", **units(20))
