@@ -70,8 +70,8 @@ TC_MUST_USE tc_err copy__staged_object(struct copy_pass *p, const char *key);
 
 /* ---- view.c */
 
-/* Return `o`, or a store in `v` if `o` is a copy whose last run was interrupted after its commit.
- * That store includes the staged objects. It has only get and list, and `o` describes their
+/* Return `o`, or a store in `v` if `o` is a copy with committed objects that are still staged.
+ * That store includes those objects. It has only get and list, and `o` describes their
  * errors. */
 TC_MUST_USE tc_err copy__open_view(struct copy_view *v, struct objstore *o,
                                    struct objstore **ret_store);
