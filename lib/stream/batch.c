@@ -74,6 +74,19 @@ static uint64_t time_us_of(const struct stream_batch *b, const struct stream_sha
     return max_u64(time_us / SECOND_US, shard->earliest_s) * SECOND_US;
 }
 
+bool stream__batch_lacks_images(const struct stream_batch *b, const struct stream_shard *shard,
+                                const struct entry_write *w, size_t entry_bytes) {
+    if (!schema_view_has_old(b->reply->view) || entry_bytes > PAXOS_BODY_BYTES_MAX / 2)
+        return false;
+    struct entry_change_iter it = entry_change_iter(w);
+    struct entry_change change;
+    while (entry_change_next(&it, &change))
+        if (change.kind != ENTRY_INSERT && change.old_image.len == 0 &&
+            key_in_range(change.mutation.key, shard->start, shard->end))
+            return true;
+    return false;
+}
+
 tc_err stream__batch_add(struct stream_batch *b, const struct stream_shard *shard,
                          const struct entry_write *w, struct stream_position *position) {
     Tercet__Pb__GetRecordsReply *reply = b->reply;

@@ -22,6 +22,11 @@ struct stream_batch {
 /* The stream must have a record, which is copied. */
 void stream__batch_init(struct stream_batch *b, struct stream_task *t, const struct stream *stream,
                         uint32_t limit, Tercet__Pb__GetRecordsReply *reply);
+/* Return true if the write was logged without old images that the shard's records need. That
+ * happens if a recovery has brought back an earlier capture row. A write that fills half an entry
+ * is exempt, because it may have had no room for the image (docs/reference/limits.md). */
+bool stream__batch_lacks_images(const struct stream_batch *b, const struct stream_shard *shard,
+                                const struct entry_write *w, size_t entry_bytes);
 /* Add the shard's records in the write, from *position on, and advance the position. If a record
  * does not fit, set b->full. The first record always fits. Errors: TC_ECORRUPT */
 TC_MUST_USE tc_err stream__batch_add(struct stream_batch *b, const struct stream_shard *shard,

@@ -59,6 +59,22 @@ static tc_err discard_cached_log(struct reader *r) {
                        r->shard.group_id);
 }
 
+/* The entry lacks old images. It forms a gap with the cached entries after it that do so too. */
+static tc_err stop_at_missing_images(struct reader *r, struct archive_entry e,
+                                     struct stream_entries entries) {
+    struct entry_write w;
+    do {
+        if (!is_intact(&e)) {
+            r->gap_end = 0;
+            return discard_cached_log(r);
+        }
+        r->gap_end = e.index + 1;
+    } while (archive_entry_next(&entries.rest, &e) &&
+             stream__side_of(&r->shard, &e, &w) == STREAM_BEFORE &&
+             stream__batch_lacks_images(&r->batch, &r->shard, &w, e.body.len));
+    return TC_ESTALE;
+}
+
 static tc_err read_entries(struct reader *r, struct stream_entries entries) {
     struct stream_iterator *it = &r->iterator;
     struct archive_entry e;
@@ -79,6 +95,9 @@ static tc_err read_entries(struct reader *r, struct stream_entries entries) {
         if ((it->chain != 0 && it->chain != chain) ||
             paxos_ballot_generation(e.ballot) < r->shard.generation)
             return report_mismatch(r);
+        if (side == STREAM_BEFORE &&
+            stream__batch_lacks_images(&r->batch, &r->shard, &w, e.body.len))
+            return stop_at_missing_images(r, e, entries);
         const struct stream_position start = it->next;
         const size_t record_count = r->batch.reply->n_records;
         const tc_err err =

@@ -66,6 +66,7 @@ static void take_record(struct consumer *c, struct lease *l, const Tercet__Pb__C
     world_require(tc_slice_eq(key.body, tc_slice_str(world.keys[v->key].name)), "a key is wrong");
     world_require(number > c->newest[v->key], "a record is repeated or out of order");
     world_require(strcmp(r->sequence, l->checkpoint) > 0, "a sequence number does not rise");
+    world_require(r->old_image.len > 0, "an old image is missing");
     c->newest[v->key] = number;
     c->records++;
     v->seen = true;

@@ -168,6 +168,20 @@ static void a_stream_continues_if_the_catalog_forgets_its_end(void **state) {
     assert_true(consumer.losses > 0);
 }
 
+static void writes_without_old_images_are_reported(void **state) {
+    (void)state;
+    group->archived = group->last;
+    group_recover(group);
+    group_write(group);
+    world.omits_old_images = world.has_gaps = true;
+    group_write(group);
+    group_write(group);
+    world.omits_old_images = false;
+    group_write(group);
+    read_everything();
+    assert_int_equal(consumer.losses, 1);
+}
+
 /* ---- gaps */
 
 static void read_across_gap(void) {
@@ -244,6 +258,7 @@ int run_outage_tests(void) {
         IN_OUTAGE(the_horizon_is_before_a_later_gap),
         IN_OUTAGE(a_write_after_a_dropped_end_is_reported),
         IN_OUTAGE(a_dropped_end_alone_loses_nothing),
+        IN_OUTAGE(writes_without_old_images_are_reported),
         IN_OUTAGE(a_stream_continues_if_the_catalog_forgets_its_end),
     };
     return cmocka_run_group_tests_name("stream outages", tests, NULL, NULL);

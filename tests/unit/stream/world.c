@@ -55,7 +55,7 @@ void table_update(Tercet__Pb__CaptureState state, bool rewound) {
     key.name = proto_bytes(TC_SLICE_LIT("k"));
     key.type = (char[]){"S"};
     capture.id = CAPTURE_ID;
-    capture.view = TERCET__PB__CAPTURE_VIEW__VIEW_NEW_IMAGE;
+    capture.view = TERCET__PB__CAPTURE_VIEW__VIEW_NEW_AND_OLD_IMAGES;
     capture.state = state;
     capture.rewound = rewound;
     d.name = table_name;
@@ -147,9 +147,13 @@ void group_write(struct group *g) {
     TC_ASSERT(first + count < VERSIONS_MAX);
     for (uint32_t i = 0; i < count; i++) {
         const size_t key = tc_prng_between(&world.random, g->low, g->high - 1);
-        const struct entry_change change = {
-            .number = i, .kind = ENTRY_MODIFY, .cause = ENTRY_BY_CLIENT};
-        world.versions[++world.version_count] = (struct version){.key = key, .owed = owed};
+        const struct entry_change change = {.number = i,
+                                            .kind = ENTRY_MODIFY,
+                                            .cause = ENTRY_BY_CLIENT,
+                                            .old_image = world.omits_old_images ? TC_SLICE_EMPTY
+                                                                                : item_of(0)};
+        world.versions[++world.version_count] =
+            (struct version){.key = key, .owed = owed, .trimmed = world.omits_old_images};
         mutations[i] =
             (struct entry_mutation){ENTRY_PUT, world.keys[key].stored, item_of(first + i)};
         if (w.period != 0)

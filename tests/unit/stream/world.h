@@ -76,6 +76,7 @@ struct world {
         struct stream_service *service;
         bool busy;
     } daemons[DAEMONS];
+    bool omits_old_images; /* the groups write under the capture row of an earlier stream */
     bool faults;
     bool catalog_down, archive_down;
     bool has_outages; /* requests to the archive may fail, and it is down most of the time */
