@@ -112,6 +112,11 @@ struct trigger_sequence trigger_parse_gap_end(struct tc_slice response) {
     return end;
 }
 
+bool trigger_is_gap_end_unknown(struct tc_slice response) {
+    return tc_slice_eq(trigger_json_get(trigger_json_document(response), "message"),
+                       TC_SLICE_LIT("\"The data you are trying to access has been trimmed\""));
+}
+
 void trigger_put_read(struct tc_buf *out, const char *iterator) {
     trigger_json_put(out, "{\"ShardIterator\":", iterator);
     tc_buf_append_str(out, "}");

@@ -78,11 +78,15 @@ struct trigger_page {
     size_t count;
     char next[TRIGGER_ITERATOR_BYTES]; /* empty: the shard has ended */
     struct trigger_sequence gap_end;   /* only after an error; see trigger_parse_gap_end */
+    bool gap_end_unknown;              /* likewise; see trigger_is_gap_end_unknown */
 };
 
 /* Return the sequence number after which a TrimmedDataAccessException says to continue. It is empty
- * if nothing is left of the shard. */
+ * if the response names none. */
 struct trigger_sequence trigger_parse_gap_end(struct tc_slice response);
+/* Return true for the error of an older router, which is the same for a gap and an expired shard.
+ */
+bool trigger_is_gap_end_unknown(struct tc_slice response);
 
 void trigger_put_read(struct tc_buf *out, const char *iterator);
 TC_MUST_USE tc_err trigger_parse_page(struct tc_slice response, struct tc_arena *arena,

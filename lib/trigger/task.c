@@ -292,20 +292,23 @@ void trigger_task_saved(struct trigger_task *t, tc_err err, uint64_t now_ms) {
     }
 }
 
-/* Delivery resumes after lost records, unless nothing is left of the shard. */
+/* Delivery resumes after lost records, unless nothing is left of the shard. If the router does not
+ * say which is the case, the read and the alarm are repeated until one does or the shard expires.
+ */
 static void fail_read(struct trigger_task *t, tc_err err, const struct trigger_page *page,
                       uint64_t now_ms) {
     const bool is_lost = err == TC_ENOTFOUND, resumes = is_lost && page->gap_end.text[0];
+    const bool waits = is_lost && page->gap_end_unknown && !t->shard.expired;
     if (err == TC_ESTALE || is_lost)
         t->iterator[0] = '\0';
     if (resumes)
         t->position.after = page->gap_end;
     t->alarm = is_lost;
-    t->passed_gap |= resumes;
+    t->passed_gap |= resumes || waits;
     /* A restore or a recovery can end a shard before a position that was already read. */
     bool is_past_end =
         t->shard.last.text[0] && strcmp(t->position.after.text, t->shard.last.text) >= 0;
-    t->at_end = (is_lost && !resumes) || is_past_end;
+    t->at_end = (is_lost && !resumes && !waits) || is_past_end;
     t->read_due_ms = now_ms + backoff_ms(t, t->read_failures++, READ_BACKOFF_MS_MAX);
 }
 

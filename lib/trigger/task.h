@@ -102,7 +102,7 @@ uint64_t trigger_task_age_ms(const struct trigger_task *t, const struct trigger_
 /* TC_ECONDITION means that the row has changed. After any other error the write is repeated. */
 void trigger_task_saved(struct trigger_task *t, tc_err err, uint64_t now_ms);
 /* The result of LOCATE is a page without records. TC_ENOTFOUND means that records are gone,
- * and TC_ESTALE that the iterator was rejected. After an error, only page->gap_end is used. */
+ * and TC_ESTALE that the iterator was rejected. After an error, only the page's gap is used. */
 void trigger_task_read(struct trigger_task *t, tc_err err, const struct trigger_page *page,
                        uint64_t now_ms);
 /* Acknowledged records leave the batch, so a retry sends only the others. */

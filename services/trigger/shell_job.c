@@ -67,7 +67,12 @@ static void finish_read(struct job *j, uint64_t now_ms) {
         err = api_check_parsed(c, &j->read, err);
     } else if (err == TC_ENOTFOUND) {
         page.gap_end = trigger_parse_gap_end(response);
+        page.gap_end_unknown = trigger_is_gap_end_unknown(response);
     }
+    if (page.gap_end_unknown && !j->task.shard.expired)
+        DAEMON_WARN(c->log,
+                    "delivery waits at lost records; upgrade the routers: trigger=%s shard=%s",
+                    j->pool->name, j->task.shard.key.shard_id);
     trigger_task_read(&j->task, err, &page, now_ms);
     tc_arena_deinit(&arena);
     http_reset(&j->pool->http, &j->read.http);

@@ -31,6 +31,7 @@ static void fuzz_page(struct tc_slice input) {
     }
     page.gap_end = trigger_parse_gap_end(input);
     TC_ASSERT(strlen(page.gap_end.text) < sizeof page.gap_end.text);
+    TC_ASSERT(!trigger_is_gap_end_unknown(input) || page.gap_end.text[0] == 0);
     TC_IGNORE(trigger_parse_iterator(input, page.next)); /* either result is fine */
     tc_arena_deinit(&arena);
 }

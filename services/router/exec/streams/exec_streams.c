@@ -141,6 +141,7 @@ static void fail_at_gap(struct exec_op *op, const char *resume_after) {
                resume_after);
 }
 
+/* The advice for a trimmed shard tells triggers that this router would have named a gap's end. */
 static void fail_with_fault(struct exec_op *op, Tercet__Pb__StreamFault fault) {
     const struct reading *r = op->state;
     if (fault == TERCET__PB__STREAM_FAULT__FAULT_NO_STREAM)
@@ -150,7 +151,8 @@ static void fail_with_fault(struct exec_op *op, Tercet__Pb__StreamFault fault) {
                    "Requested resource not found: Shard does not exist");
     else if (fault == TERCET__PB__STREAM_FAULT__FAULT_TRIMMED)
         exec__fail(op, API_TRIMMED_DATA_ACCESS,
-                   "The data you are trying to access has been trimmed");
+                   "The data you are trying to access has been trimmed. Nothing is left of this "
+                   "shard, so continue with its children");
     else if (fault == TERCET__PB__STREAM_FAULT__FAULT_ITERATOR_INVALID)
         exec__fail(op, API_VALIDATION, "Invalid ShardIterator");
     else if (fault == TERCET__PB__STREAM_FAULT__FAULT_SEQUENCE_INVALID)

@@ -224,6 +224,8 @@ static void only_known_faults_are_client_errors(void **state) {
                 "while right now it is Mon Nov 18 14:36:44 UTC 2024 which is further in the "
                 "future than the tolerated delay of 900000 milliseconds.");
     assert_int_equal(error_after(TC_OK, FAULT(TRIMMED)), API_TRIMMED_DATA_ACCESS);
+    expect_text("The data you are trying to access has been trimmed. Nothing is left of this "
+                "shard, so continue with its children");
     assert_int_equal(error_after(TC_OK, FAULT(NO_SHARD)), API_RESOURCE_NOT_FOUND);
     assert_int_equal(error_after(TC_ENOTFOUND, FAULT(NO_SHARD)), API_INTERNAL_SERVER_ERROR);
     assert_int_equal(error_after(TC_OK, (Tercet__Pb__StreamFault)99), API_INTERNAL_SERVER_ERROR);

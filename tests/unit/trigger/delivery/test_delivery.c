@@ -40,8 +40,32 @@ static void mutants_are_caught(void **state) {
     assert_true(finds_violation("trigger-resends-stored-records"));
 }
 
+#define TRIMMED(advice)                                                                            \
+    "{\"message\":\"The data you are trying to access has been trimmed" advice "\"}"
+
+static struct trigger_task task_after_loss(const char *response, bool expired) {
+    const struct trigger_page page = {.gap_end = trigger_parse_gap_end(tc_slice_str(response)),
+                                      .gap_end_unknown =
+                                          trigger_is_gap_end_unknown(tc_slice_str(response))};
+    struct trigger_task t = {
+        .shard.expired = expired, .prng = tc_prng(1), .in_flight = TRIGGER_READ};
+    trigger_task_read(&t, TC_ENOTFOUND, &page, /* now_ms= */ 0);
+    assert_true(t.alarm);
+    return t;
+}
+
+static void a_shard_is_skipped_only_if_nothing_is_left(void **state) {
+    (void)state;
+    assert_false(task_after_loss(TRIMMED(""), /* expired= */ false).at_end);
+    assert_true(task_after_loss(TRIMMED(""), /* expired= */ true).at_end);
+    assert_true(task_after_loss(TRIMMED(". Nothing is left"), /* expired= */ false).at_end);
+    assert_false(
+        task_after_loss(TRIMMED(". AFTER_SEQUENCE_NUMBER 17"), /* expired= */ false).at_end);
+}
+
 int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {cmocka_unit_test(guarantees_hold),
+                                       cmocka_unit_test(a_shard_is_skipped_only_if_nothing_is_left),
                                        cmocka_unit_test(mutants_are_caught)};
     if (argc == 3) {
         first_seed = strtoull(argv[1], NULL, 10);
