@@ -100,6 +100,7 @@ struct plan_replica {
     bool cannot_vote; /* it has lost its promises for good, by a rollback or by damage */
     bool has_entries; /* its log has had an entry, or damage may hide one */
     bool has_items;
+    bool closed;      /* it has applied the final schema of its table */
     bool partial;     /* the snapshot may lack other groups with its table ID */
     bool over_rate;   /* demand exceeds the partition limit, so it is using burst capacity */
     bool large;       /* it exceeds the size limit of a partition */

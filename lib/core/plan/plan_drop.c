@@ -146,7 +146,17 @@ static void close_groups(const struct plan_snapshot *s, uint32_t table, struct p
     out->blocked_group_id = s->tables[table].stuck_group_id;
 }
 
-/* Free the name of a table whose groups must stay. Each group must have the final schema first, or
+/* Return true if a leaderless group may yet elect a leader that lacks the final schema. */
+static bool may_reopen(const struct plan_snapshot *s, const struct plan_table *t,
+                       uint64_t group_id) {
+    for (uint32_t i = 0; i < s->replica_count; i++)
+        if (s->replicas[i].group_id == group_id && s->replicas[i].closed)
+            return false;
+    return (plan__may_elect(s, group_id) || plan__hidden_replicas(s, t->table_id)) &&
+           !plan__any_lost(s, &group_id, 1);
+}
+
+/* Free the name of a table whose groups must stay. Each group must be closed to writes first, or
  * a router with an old record could write to it instead of to a new table of that name. */
 static void hide_table(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
@@ -156,7 +166,8 @@ static void hide_table(const struct plan_snapshot *s, uint32_t table, struct pla
         if (s->replicas[i].table_id != t->table_id)
             continue;
         const struct plan_group *g = plan__find_group(s, s->replicas[i].group_id);
-        if (g == NULL || (!g->retired && !plan__has_current_schema(t, g)))
+        if (g ? !g->retired && !plan__has_current_schema(t, g)
+              : may_reopen(s, t, s->replicas[i].group_id))
             return;
     }
     struct plan_action *a = plan__add(out, PLAN_HIDE_TABLE);
