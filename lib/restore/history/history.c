@@ -113,6 +113,7 @@ tc_err restore_history__open_lineage(struct restore_history *p,
                                           .group_ids = d->group_ids,
                                           .group_count = d->n_group_ids,
                                           .at_ms = p->at_ms,
+                                          .lost_ancestor_is_gap = p->lost_ancestor_is_gap,
                                           .retained = p->backup && d == p->backup->table};
     if (p->plan == NULL || !config.retained)
         return lineage_open(&config, ret_lineage, ret_why);
@@ -164,6 +165,7 @@ tc_err restore_history_wait_backup(const struct scrub_env *env, const struct scr
     struct restore_history *p = restore_history__new(env, nodes, b->at_ms);
     struct lineage *m = NULL;
     p->requested_ms = b->at_ms;
+    p->lost_ancestor_is_gap = b->system; /* only a system backup can skip a gap */
     tc_err err = restore_history__open_lineage(p, b->table, &m, ret_why);
     if (err == TC_OK)
         err = find_loss(p, m, ret_incomplete, ret_why);
@@ -186,7 +188,8 @@ static tc_err require_no_lost_end(struct restore_history *p, const Tercet__Pb__T
 tc_err restore_history_skip_gap(const struct scrub_env *env, const struct scrub_nodes *nodes,
                                 const Tercet__Pb__BackupRecord *b, uint64_t later_ms,
                                 struct tc_buf *ret_why) {
-    struct restore_history p = {.env = env, .nodes = nodes, .at_ms = b->at_ms};
+    struct restore_history p = {
+        .env = env, .nodes = nodes, .at_ms = b->at_ms, .lost_ancestor_is_gap = true};
     struct lineage *m = NULL;
     TC_TRY(require_no_lost_end(&p, b->table, ret_why));
     const struct scrub_replicas replicas = scrub_nodes_table(nodes, b->table->table_id);

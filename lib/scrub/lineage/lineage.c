@@ -69,6 +69,7 @@ tc_err lineage_open(const struct lineage_config *config, struct lineage **ret_li
     struct lineage *m = lineage__new(
         config->env, config->group_count > 0 ? config->group_ids[0] : 0, config->at_ms);
     m->retained = config->retained;
+    m->lost_ancestor_is_gap = config->lost_ancestor_is_gap;
     m->nodes = config->nodes;
     m->table_id = config->table_id;
     m->as_archived = config->nodes == NULL;

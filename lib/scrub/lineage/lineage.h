@@ -40,6 +40,8 @@ struct lineage_config {
      * entries that were trimmed after the restore point's extent (engine/archive/trim.h) are then
      * known to contain no write that the restore point needs. */
     bool retained;
+    /* A required ancestor that the archive lacks is no error, and lineage_find_gap reports it. */
+    bool lost_ancestor_is_gap;
 };
 
 /* Find the groups that held the data of config->group_ids at the end of millisecond at_ms. These

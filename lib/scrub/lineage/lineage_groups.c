@@ -152,7 +152,8 @@ static tc_err parent_of(struct lineage *m, const struct lineage__group *g, uint6
                         struct lineage__group **ret) {
     tc_err err = parent_id != 0 ? lineage__group(m, parent_id, ret) : TC_OK;
     bool collected = err == TC_ENOTFOUND || err == TC_ECORRUPT || m->lagging_group_id == parent_id;
-    if (err == TC_OK || lineage__needs_parents(g) || !collected)
+    const bool is_gap = err == TC_ENOTFOUND && m->lost_ancestor_is_gap;
+    if (err == TC_OK || (lineage__needs_parents(g) && !is_gap) || !collected)
         return err;
     m->lagging_group_id = 0;
     return TC_OK;

@@ -135,13 +135,15 @@ static bool has_gap(const struct lineage__group *g) {
     return a->parent_group_id == 0 && from < a->base_index;
 }
 
-/* Return the group or required ancestor whose log has a gap, or 0. An unreadable ancestor is
- * reported when its log is read. */
+/* Return the group or required ancestor whose log has a gap, or 0. By default, an unreadable
+ * ancestor is reported when its log is read. */
 static uint64_t find_gap(struct lineage *m, uint64_t group_id, struct tc_map *visited) {
     struct lineage__group *g = NULL;
-    if (group_id == 0 || tc_map_put(visited, tc_map_u64_key(&group_id), m) != NULL ||
-        lineage__group(m, group_id, &g) != TC_OK)
+    if (group_id == 0 || tc_map_put(visited, tc_map_u64_key(&group_id), m) != NULL)
         return 0;
+    const tc_err err = lineage__group(m, group_id, &g);
+    if (err != TC_OK)
+        return err == TC_ENOTFOUND && m->lost_ancestor_is_gap ? group_id : 0;
     if (has_gap(g))
         return group_id;
     if (!lineage__needs_parents(g))

@@ -31,6 +31,7 @@ struct lineage {
     uint64_t at_ms;
     bool as_archived;                /* logs need not prove that they are complete */
     bool retained;                   /* as in lineage_config */
+    bool lost_ancestor_is_gap;       /* as in lineage_config */
     bool has_gap;                    /* set and used by lineage_find_lost_end */
     bool planned;                    /* only the groups of a restore plan may be read */
     const struct scrub_nodes *nodes; /* NULL if as_archived */

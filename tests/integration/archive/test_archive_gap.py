@@ -1,4 +1,6 @@
 """With --allow-archive-gaps, writes outlast an archive outage, and whatever lacks them reports it."""
+import shutil
+
 import pytest
 from botocore.exceptions import ClientError
 
@@ -93,6 +95,10 @@ def test_a_gap_before_a_split_is_reported_by_streams_and_backups(cluster):
     assert drill.returncode == 0 and "Gap             in the recovery window of orders" in drill.stdout, drill.stdout + drill.stderr
 
 
+def finished_system_backups(db):
+    return [b for b in db.list_backups(BackupType="SYSTEM")["BackupSummaries"] if b["BackupStatus"] != "CREATING"]
+
+
 def test_a_table_that_is_deleted_in_a_gap_keeps_its_items_in_the_system_backup(cluster):
     db = cluster.client()
     table = make_table(db, "orders", StreamSpecification=STREAM)
@@ -104,10 +110,27 @@ def test_a_table_that_is_deleted_in_a_gap_keeps_its_items_in_the_system_backup(c
     overflow_log(cluster, table)
     db.delete_table(TableName=table)
     cluster.one("start", "archiver-a")
-
-    def finished_backups():
-        return [b for b in db.list_backups(BackupType="SYSTEM")["BackupSummaries"] if b["BackupStatus"] != "CREATING"]
-
-    [backup] = wait_for("the system backup", 120, finished_backups)
+    [backup] = wait_for("the system backup", 120, lambda: finished_system_backups(db))
     assert backup["BackupStatus"] == "AVAILABLE" and cluster.metrics("archiver-a")["tercet_archiver_gaps_total"] > 0
     assert restored_keys(db, backup["BackupArn"], "again") == {"before", "during", "large"}
+
+
+def test_a_split_table_that_is_deleted_after_a_lost_archive_keeps_its_items(cluster):
+    db = cluster.client()
+    table = make_table(db, "orders")
+    db.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+    keys = [str(n) for n in range(20)]
+    write(db, table, keys)
+    parent = min(groups_of(cluster, table))
+    cluster.tercet("split", str(parent), "--data", cluster.data)
+    wait_for("the parent to be deleted", 90, lambda: parent not in groups_of(cluster, table))
+    cluster.kill("archiver-a", "scrubber-a")
+    shutil.move(cluster.data / "archive", cluster.data / "lost")
+    write(db, table, ["during"])
+    db.delete_table(TableName=table)
+    cluster.env |= {"TERCET_RESET_LOST_ARCHIVE": "true", "TERCET_QUICK_INTERVAL_MS": "5s"}
+    cluster.one("start", "archiver-a")
+    cluster.one("start", "scrubber-a")
+    [backup] = wait_for("the system backup", 120, lambda: finished_system_backups(db))
+    assert backup["BackupStatus"] == "AVAILABLE"
+    assert restored_keys(db, backup["BackupArn"], "again") == {*keys, "during"}
