@@ -52,18 +52,8 @@ static uint64_t estimate_remaining_s(struct watch *w, uint64_t group_id, uint64_
     return eta_s;
 }
 
-/* A node can return with an empty disk before the leader has missed it. */
-static bool has_empty_member(const struct cluster *c, const struct group *g) {
-    for (size_t i = 0; g->report_count < GROUPS_REPLICAS && i < g->members->n_members; i++) {
-        const size_t node = groups_node(c, g->members->members[i]->node);
-        if (node != SIZE_MAX && groups_reported(c->reports[node], g->group_id) == NULL)
-            return true;
-    }
-    return false;
-}
-
-static bool is_fully_replicated(const struct cluster *c, const struct group *g) {
-    return g->leader && g->storage_count >= GROUPS_REPLICAS && !has_empty_member(c, g);
+static bool is_fully_replicated(const struct group *g) {
+    return g->leader && g->storage_count >= GROUPS_REPLICAS;
 }
 
 static void print_text(const struct repair *l, uint64_t eta_s, const struct records *r) {
@@ -115,7 +105,7 @@ static void print_lines(const struct cluster *c, struct watch *w, const struct g
                "NODE", "DONE", "TOTAL", "ETA", "STORAGE");
 
     for (size_t i = 0; i < g->count; i++) {
-        if (is_fully_replicated(c, &g->at[i]))
+        if (is_fully_replicated(&g->at[i]))
             continue;
         struct repair l = repair_describe(c, &g->at[i]);
         uint64_t eta_s = repair_is_running(l.group)
@@ -169,7 +159,7 @@ static bool check_groups(struct cluster *c, struct watch *w, bool measure_rate) 
     }
     size_t degraded = 0;
     for (size_t i = 0; i < g.count; i++)
-        degraded += !is_fully_replicated(c, &g.at[i]);
+        degraded += !is_fully_replicated(&g.at[i]);
     TC_IGNORE(records_open(&r, c, &g)); /* the records only supply names and drain marks */
     print_lines(c, w, &g, &r, degraded);
     if (degraded > 0 && !options.json)

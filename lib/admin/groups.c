@@ -67,11 +67,10 @@ const char *group_kind_name(enum group_kind kind) {
 
 static void merge_report(struct group *g, const struct reported *r) {
     const Tercet__Pb__Partition *p = r->info->partition;
-    if (g->members == NULL || p->epoch > g->members->epoch)
+    if (p->epoch > g->members->epoch)
         g->members = p;
     if (g->busiest == NULL || r->info->load_permille > g->busiest->load_permille)
         g->busiest = r->info;
-    g->report_count++;
     if (r->info->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER ||
         (g->leader && g->leader->partition->leader_round >= p->leader_round))
         return;
@@ -79,25 +78,41 @@ static void merge_report(struct group *g, const struct reported *r) {
     g->leader_node = r->node;
 }
 
-static void count_storage(struct group *g) {
-    if (g->leader)
-        g->members = g->leader->partition; /* the leader's membership is authoritative */
-    for (size_t i = 0; i < g->members->n_members; i++) {
-        const Tercet__Pb__Member *m = g->members->members[i];
-        g->storage_count += m->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE &&
-                            group_member_responds(g, m->replica_id);
-    }
+static bool is_among(const struct reported *reports, size_t count, uint32_t replica_id) {
+    for (size_t i = 0; i < count; i++)
+        if (reports[i].info->replica_id == replica_id)
+            return true;
+    return false;
 }
 
-static void merge_reports(const struct reported *all, size_t count, struct groups *g) {
-    for (size_t i = 0; i < count; i++) {
-        const Tercet__Pb__Partition *p = all[i].info->partition;
-        if (g->count == 0 || g->at[g->count - 1].group_id != p->group_id)
-            g->at[g->count++] = (struct group){.group_id = p->group_id, .table_id = p->table_id};
-        merge_report(&g->at[g->count - 1], &all[i]);
+/* Combine the reports of one group. */
+static struct group merge_group(const struct cluster *c, const struct reported *reports,
+                                size_t count) {
+    const Tercet__Pb__Partition *p = reports->info->partition;
+    struct group g = {.group_id = p->group_id, .table_id = p->table_id, .members = p};
+    for (size_t i = 0; i < count; i++)
+        merge_report(&g, &reports[i]);
+    if (g.leader)
+        g.members = g.leader->partition; /* the leader's membership is authoritative */
+    for (size_t i = 0; i < g.members->n_members; i++) {
+        const Tercet__Pb__Member *m = g.members->members[i];
+        if (m->role != TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE ||
+            !group_member_responds(&g, m->replica_id))
+            continue;
+        /* A node can return with an empty disk before the leader has missed it. */
+        g.storage_count +=
+            is_among(reports, count, m->replica_id) || groups_node(c, m->node) == SIZE_MAX;
     }
-    for (size_t i = 0; i < g->count; i++)
-        count_storage(&g->at[i]);
+    return g;
+}
+
+static void merge_reports(const struct cluster *c, const struct reported *all, size_t count,
+                          struct groups *g) {
+    for (size_t first = 0, end = 0; first < count; first = end) {
+        while (end < count && by_group_id(&all[first], &all[end]) == 0)
+            end++;
+        g->at[g->count++] = merge_group(c, &all[first], end - first);
+    }
 }
 
 void groups_of(const struct cluster *c, struct groups *ret_groups) {
@@ -113,7 +128,7 @@ void groups_of(const struct cluster *c, struct groups *ret_groups) {
                 all[at++] = (struct reported){c->reports[i]->replicas[k], i};
     if (at) {
         tc_sort(all, at, sizeof *all, by_group_id);
-        merge_reports(all, at, ret_groups);
+        merge_reports(c, all, at, ret_groups);
     }
     free(all);
 }

@@ -19,7 +19,6 @@ struct group {
     const Tercet__Pb__Partition *members;   /* the newest membership reported */
     const Tercet__Pb__ReplicaInfo *busiest; /* the replica with the highest load */
     unsigned storage_count;                 /* storage replicas that the leader can reach */
-    unsigned report_count;                  /* nodes that report a replica */
 };
 
 struct groups {

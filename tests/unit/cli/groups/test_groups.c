@@ -97,6 +97,19 @@ static void unreachable_member_does_not_count(void **state) {
     groups_free(&g);
 }
 
+static void member_on_an_empty_node_does_not_count(void **state) {
+    (void)state;
+    struct groups g;
+    reports[1].n_replicas = 0;
+    groups_of(&c, &g);
+    assert_int_equal(g.at[0].storage_count, 1);
+    groups_free(&g);
+    c.reports[1] = NULL; /* only the leader can reach the node */
+    groups_of(&c, &g);
+    assert_int_equal(g.at[0].storage_count, 2);
+    groups_free(&g);
+}
+
 static void member_counts_only_after_it_has_responded_to_a_new_leader(void **state) {
     (void)state;
     struct groups g;
@@ -167,6 +180,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(leader_members_and_kinds),
         TEST(unreachable_member_does_not_count),
+        TEST(member_on_an_empty_node_does_not_count),
         TEST(member_counts_only_after_it_has_responded_to_a_new_leader),
         TEST(of_two_leaders_the_newer_counts),
         TEST(no_member_counts_without_a_leader),
