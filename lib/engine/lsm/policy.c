@@ -23,7 +23,8 @@ static tc_err choose_base(const struct lsm_layer_size *layers, uint32_t count, u
         return TC_EEND;
     const struct lsm_layer_size *newest = &layers[to - 1];
     bool grown = stored - layers[0].bytes >= max_u64(layers[0].bytes / 2, least_bytes);
-    if ((!grown || limits->is_loading) && stored <= 2 * newest->live_bytes)
+    bool can_wait = limits->is_loading && stored <= newest->live_bytes + newest->live_bytes / 4;
+    if ((!grown || can_wait) && stored <= 2 * newest->live_bytes)
         return TC_EEND;
     /* Large items can leave half of each page unused. */
     uint64_t cells = newest->live_bytes + newest->live_count * ITEM_OVERHEAD_BYTES;

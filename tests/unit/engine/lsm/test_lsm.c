@@ -168,7 +168,7 @@ static void policy_rewrites_a_loading_base_only_for_space(void **state) {
     assert_int_equal(lsm_policy_choose(layers, 2, 1, &limits, &choice), TC_OK);
     limits.is_loading = true;
     assert_int_equal(lsm_policy_choose(layers, 2, 1, &limits, &choice), TC_EEND);
-    layers[1].live_bytes = 900;
+    layers[1].live_bytes = 1500; /* large overwrites look like a load */
     assert_int_equal(lsm_policy_choose(layers, 2, 1, &limits, &choice), TC_OK);
 }
 
