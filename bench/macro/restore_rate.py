@@ -2,7 +2,8 @@
 """Compare the rate of table restores between two builds, and this build's memory at ten times the data.
 
 Each build's local cluster imports ITEMS items, backs the table up, and restores the backup ROUNDS times without other load.
-A restore lasts from its request until the table is ACTIVE. Memory is the peak of tercet-backup, which is restarted first.
+A restore lasts from its request until the table is ACTIVE. Memory is a process's peak: tercet-backup is restarted
+before the restores, and the figure of the largest storage node includes the import.
 
 Usage: ./dev bench restore-rate [OLD_BUILD] [--items 300000] [--item-bytes 900] [--rounds 3] [--no-tenfold]
 TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: its data directory (about 10 GB for a million items).
@@ -44,7 +45,6 @@ def make_backup(cluster: Cluster) -> str:
     cluster.tercet("stop", "backup-a")
     cluster.tercet("start", "backup-a")
     cluster.daemons = json.loads(cluster.tercet("ps", "--json"))
-    cluster.backup = next(d["pid"] for d in cluster.daemons if d["daemon"] == "tercet-backup")
     return arn
 
 
@@ -54,6 +54,11 @@ def written_mb(cluster: Cluster) -> float:
     return sum(int(c["write_bytes"]) - int(c["cancelled_write_bytes"]) for c in counters) / 1e6
 
 
+def peak_mb(cluster: Cluster, daemon: str) -> float:
+    statuses = (pathlib.Path(f"/proc/{d['pid']}/status").read_text() for d in cluster.daemons if d["daemon"] == daemon)
+    return max(int(re.findall(r"VmHWM:\s*(\d+)", status)[0]) for status in statuses) / 1000
+
+
 def restore_once(cluster: Cluster, arn: str, table: str, items: int) -> float:
     wait(lambda: is_quiet(cluster))
     before, before_mb, began = cluster.cpu(), written_mb(cluster), time.monotonic()
@@ -61,10 +66,10 @@ def restore_once(cluster: Cluster, arn: str, table: str, items: int) -> float:
     wait(lambda: cluster.status(table) == "ACTIVE")
     rate = items / (time.monotonic() - began)
     used = ", ".join(f"{daemon} {spent:.1f}" for daemon, spent in (cluster.cpu() - before).most_common(3))
-    peak_kb = int(re.findall(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{cluster.backup}/status").read_text())[0])
+    peaks = " | ".join(f"{peak_mb(cluster, daemon):.0f}" for daemon in ("tercet-backup", "tercet-storage"))
     if f"table={table} from=first items={items} " not in (cluster.data / "log/backup-a.log").read_text():
         raise SystemExit("the restored table has the wrong number of items")
-    print(f"| {cluster.build} | {items:,} | {rate:,.0f} | {used} | {written_mb(cluster) - before_mb:,.0f} | {peak_kb / 1000:.0f} |", flush=True)
+    print(f"| {cluster.build} | {items:,} | {rate:,.0f} | {used} | {written_mb(cluster) - before_mb:,.0f} | {peaks} |", flush=True)
     delete(cluster, table)
     return rate
 
@@ -95,7 +100,7 @@ def main() -> None:
     p.add_argument("--no-tenfold", action="store_true", help="skip the restore of ten times the items")
     args = p.parse_args()
     generator = args.build / "bench/bench_items"
-    print("| Build | Items | Items/s | CPU seconds | Written, MB | tercet-backup, MB |\n|---|---|---|---|---|---|", flush=True)
+    print("| Build | Items | Items/s | CPU seconds | Written, MB | tercet-backup, MB | tercet-storage, MB |\n|---|---|---|---|---|---|---|", flush=True)
     old_rate = measure(args.old, generator, args.items, args.item_bytes, args.rounds) if args.old else None
     rate = measure(args.build, generator, args.items, args.item_bytes, args.rounds)
     if not args.no_tenfold:
