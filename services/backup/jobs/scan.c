@@ -26,7 +26,7 @@ static const struct {
     uint32_t full_ms;   /* base interval between full scans */
     uint32_t per_record_ms;
 } intervals[JOB_KINDS] = {
-    [JOB_KIND_BACKUP] = {TICK_MS, 5000, 10}, [JOB_KIND_RESTORE] = {0, 1000, 2},
+    [JOB_KIND_BACKUP] = {TICK_MS, 5000, 10}, [JOB_KIND_RESTORE] = {0, TICK_MS, 2},
     [JOB_KIND_EXPORT] = {1000, 5000, 10},    [JOB_KIND_IMPORT] = {1000, 5000, 10},
     [JOB_KIND_BULK] = {1000, 5000, 10},
 };
