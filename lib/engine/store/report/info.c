@@ -115,8 +115,9 @@ static void fill_state(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     info->role = r->status.role == PAXOS_LEADER      ? TERCET__PB__REPLICA_ROLE__REPLICA_LEADER
                  : r->status.role == PAXOS_CANDIDATE ? TERCET__PB__REPLICA_ROLE__REPLICA_CANDIDATE
                                                      : TERCET__PB__REPLICA_ROLE__REPLICA_FOLLOWER;
+    const bool may_owe_gap = !r->archive.end_known || r->archive.gap.is_open;
     info->archive_waits =
-        store__archive_waits(r) || (r->status.role == PAXOS_LEADER && !r->archive.end_known &&
+        store__archive_waits(r) || (r->status.role == PAXOS_LEADER && may_owe_gap &&
                                     store__gap_is_suspected(r, store__now_ns(r->store)));
     info->archive_needs_snapshot = store__gap_exists(r) && r->archive.end_known;
     info->is_canary = store__idle_is_canary(r);
