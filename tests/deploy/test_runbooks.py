@@ -1,6 +1,7 @@
 """Run each runbook's commands on a cluster that has the fault that the runbook describes."""
 import json
 import re
+import shutil
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -18,8 +19,8 @@ DATA = "/var/lib/tercet/storage"
 ROOT_KEY = "/etc/tercet/root.key"
 RUN_ELSEWHERE = {"certificates", "failover", "lost-region", "replication-lag", "regions-differ"}  # by test_guide.py and tests/integration/regions
 NOT_RUN = {(page.stem, command.split("  #")[0].split(" # ")[0].strip()) for page in (ROOT / "docs/runbooks").glob("*.md")
-           for command in re.findall(r"^ {4,}((?:tercet|systemctl|journalctl|curl|du|tail|grep) .*)$", page.read_text(), re.M)
-           if page.stem not in RUN_ELSEWHERE and not command.startswith(("tercet local", "tercet init", "tercet archive --accept-backup"))}  # see README.md
+           for command in re.findall(r"^ {4,}((?:tercet|systemctl|journalctl|curl|du|tail|grep|sed) .*)$", page.read_text(), re.M)
+           if page.stem not in RUN_ELSEWHERE and not re.search("tercet local|tercet init|--accept-backup|--apply 5f0c11a2", command)}  # see README.md
 COMMANDS = frozenset(NOT_RUN)
 
 
@@ -148,6 +149,29 @@ def test_archive_down(datacenter, ledger):
     ledger.check()
 
 
+def test_lost_archive(datacenter, ledger):
+    """The later tests restore the cluster from the new archive."""
+    book = Runbook(datacenter, "archive-down")
+    ledger.back_up(B, 60)
+    for host in (A, B):
+        book.run(host, "systemctl stop tercet@archiver")
+    shutil.rmtree((datacenter.buckets / "tercet-archive/prod").rename(datacenter.work / "lost"))
+    for host in (A, B):
+        book.run(host, r"sed -i '/^\[archiver\]/a reset-lost-archive = true' /etc/tercet/tercet.conf")
+        book.run(host, "systemctl start tercet@archiver")
+    ledger.client().delete_backup(BackupArn=ledger.backup_arn)
+    for _ in range(2):
+        book.run(A, "tercet scrub", codes=(0, 1))
+    book.run(A, "tercet scrub")
+    book.run(A, "tercet operations", "[Nn]o ")
+    for host in (A, B):
+        book.run(host, "sed -i '/^reset-lost-archive/d' /etc/tercet/tercet.conf")
+        book.run(host, "systemctl restart tercet@archiver")
+    ledger.back_up(B, 60)
+    ledger.check_backup(B)
+    assert_healthy(datacenter)
+
+
 def test_daemon_down(datacenter, ledger):
     book = Runbook(datacenter, "daemon-down")
     for _ in range(3):
@@ -206,7 +230,7 @@ def test_rolled_back(datacenter, ledger):
 
 
 def test_lost_quorum(datacenter, ledger):
-    book = Runbook(datacenter, "lost-quorum")
+    book, began = Runbook(datacenter, "lost-quorum"), time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
     with ledger.paused():
         wait_until_archived(datacenter)
         wipe(datacenter, B, C)
@@ -216,6 +240,8 @@ def test_lost_quorum(datacenter, ledger):
         for host in (B, C):
             book.run(host, "systemctl start tercet@storage")
         book.run(A, "tercet heal --watch")
+        book.run(A, "tercet recover --transactions 2026-12-24T14:03:07", example=("2026-12-24T14:03:07", began))
+        book.run(A, "tercet recover --accept-transactions", "No transaction check is pending")
     ledger.check()
 
 
