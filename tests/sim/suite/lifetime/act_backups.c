@@ -110,6 +110,23 @@ static void restore_backup(const struct life_backup *b) {
     life_call_deinit(&c);
 }
 
+bool life_restore_succeeds(const char *table, const char *reason) {
+    const uint64_t since_ns = life.suite->now_ns;
+    struct life_call c = {0};
+    while (life_call(&c, "DescribeTable", "{'TableName':'%s'}", table) &&
+           !life_call_contains(&c, "\"ACTIVE\"") &&
+           life_poll(since_ns, "the restore of %s does not end", table)) {
+    }
+    const bool succeeds = c.ok;
+    if (!life_call_contains(&c, "ResourceNotFound"))
+        (void)life_call_require(&c, /* already= */ NULL);
+    if (!succeeds && !(strstr(life.restore_failure, table) && strstr(life.restore_failure, reason)))
+        suite_fail(life.suite, "the restore of %s fails without saying \"%s\": %s", table, reason,
+                   life.restore_failure);
+    life_call_deinit(&c);
+    return succeeds;
+}
+
 void life_retire_backup(size_t i) {
     const struct life_backup *b = &life.backups[i];
     struct life_call c = {0};

@@ -62,10 +62,11 @@ void life_act_lose_zone(void) {
                                             life_act_create_backup, life_act_restore_backup};
     life_prepare_disaster();
     life_stop(life_storage_node(life_below(3)));
-    for (uint32_t n = 2 + life_below(3); n > 0 && life_ok(); n--)
+    for (uint32_t n = 2 + life_below(3); n > 0 && life_ok(); n--) {
+        if (n == 1 && life_one_in(2) && !life.suite->swarm.streams) /* records would expire */
+            life_skip(3 * LIFE_DAY_MS);
         actions[life_below(sizeof actions / sizeof *actions)]();
-    if (life_one_in(3) && !life.suite->swarm.streams) /* their records would expire unread */
-        life_skip(3 * LIFE_DAY_MS);
+    }
     life_heal();
     life_await_healing();
     life_check_tables();
@@ -146,6 +147,11 @@ void life_lose_all_disks(void) {
     life_stop_kind("replicator");
 }
 
+void life_start_restored_cluster(void) {
+    life_start(life_storage_node(0));
+    life_start(suite_proc_find(life.suite, "autoadmin-a"));
+}
+
 void life_restore_cluster(uint64_t until_ms) {
     struct tc_buf out = {0};
     char until[48] = "";
@@ -154,8 +160,7 @@ void life_restore_cluster(uint64_t until_ms) {
                  until_ms % 1000);
     if (life_tool(&out, "restore%s", until) != 0)
         suite_fail(life.suite, "tercet restore fails: %.*s", TC_SLICE_ARGS(tc_buf_slice(&out)));
-    life_start(life_storage_node(0));
-    life_start(suite_proc_find(life.suite, "autoadmin-a"));
+    life_start_restored_cluster();
     tc_buf_deinit(&out);
 }
 
@@ -218,8 +223,12 @@ void life_act_restore_cluster(void) {
     life_prepare_disaster();
     const uint64_t written_ms = life_now_ms();
     const bool uses_copy = life_action_is_enabled(life_act_copy_archive);
+    const bool is_first_copy = uses_copy && life_one_in(3);
+    bool may_be_rejected = false;
     life_await_archive();
-    if (uses_copy)
+    if (is_first_copy)
+        life_discard_copy();
+    else if (uses_copy)
         life_copy_archive();
     for (uint32_t n = life_below(4); n > 0; n--) {
         life_act_write();
@@ -233,16 +242,19 @@ void life_act_restore_cluster(void) {
     if (may_have_backlog()) /* from the writes after the wait */
         safe_ms = min_u64(safe_ms, max_u64(written_ms, life_restore_point_ms()));
     if (uses_copy) {
-        life_try_copy_archive();
-        life_switch_to_copy();
+        may_be_rejected = !life_try_copy_archive() && is_first_copy;
+        life_switch_to_copy(/* keeps_original= */ may_be_rejected);
         safe_ms = written_ms;
     }
     life_lose_all_disks();
     life_sleep_ms(QUIET_MS);
     life_skip(LIFE_HOUR_MS / 4);
-    if (life_one_in(3) && !has_staged_point())
+    if (life_one_in(3) && !may_be_rejected && !has_staged_point())
         restore_by_mistake();
-    life_restore_cluster(0);
+    if (may_be_rejected)
+        life_restore_first_copy();
+    else
+        life_restore_cluster(0);
     for (size_t i = 0; i < life.table_count; i++)
         if (!life.tables[i]->is_global)
             roll_back(life.tables[i], safe_ms);

@@ -45,10 +45,19 @@ static void start_put(struct life_call *c, const char *table, uint32_t number) {
                     table, number % 2, number, ITEM_BYTES, "");
 }
 
+/* Unlike life_check_table, this waits for no writes of TTL or of indexes. */
+static void check_items(const struct life_table *t) {
+    struct life_content content;
+    char why[LIFE_WHY_BYTES];
+    const uint64_t from_ms = life_now_ms();
+    if (life_scan(t->name, /* index= */ -1, &content) &&
+        !life_model_allows(t, (struct life_span){from_ms, life_now_ms()}, &content, why))
+        suite_fail(life.suite, "table %s is wrong while the log is full: %s", t->name, why);
+}
+
 /* Reads, elections and DeleteTable work with a full log. */
 static void reject_writes(const char *table) {
     struct life_call c = {.done = true};
-    struct life_content content;
     for (uint32_t number = 0; number < PUTS && c.done && life_ok(); number++) {
         start_put(&c, table, number);
         for (uint32_t ms = 0; ms < BLOCKED_MS && !c.done; ms += 10)
@@ -59,7 +68,7 @@ static void reject_writes(const char *table) {
                    TC_SLICE_ARGS(tc_buf_slice(&c.response)));
     TC_PROBE("lifetime: a full log rejects writes");
     life_stop_for(life_storage_node(life_below(3)), life_below(2000));
-    (void)life_scan(life_any_table()->name, /* index= */ -1, &content);
+    check_items(life_any_table());
     (void)life_drop_table(table);
     (void)life_call_wait(&c);
     life_act_write();
@@ -71,7 +80,7 @@ static void reject_writes(const char *table) {
 static bool restore_succeeds(const char *table, uint64_t at_ms, uint32_t expected) {
     const uint64_t since_ns = life.suite->now_ns;
     struct life_call c = {0};
-    char copy[LIFE_NAME_BYTES], number[16];
+    char copy[LIFE_NAME_BYTES];
     life_new_name(copy, "scratch");
     while (!life_call(&c, "RestoreTableToPointInTime",
                       "{'SourceTableName':'%s','TargetTableName':'%s','RestoreDateTime':%" PRIu64
@@ -81,20 +90,16 @@ static bool restore_succeeds(const char *table, uint64_t at_ms, uint32_t expecte
            life_poll(since_ns, "a restore is rejected: %.*s",
                      TC_SLICE_ARGS(tc_buf_slice(&c.response)))) {
     }
-    while (life_call(&c, "DescribeTable", "{'TableName':'%s'}", copy) &&
-           !life_call_contains(&c, "\"ACTIVE\"") &&
-           life_poll(since_ns, "a restore of a table with a gap does not end")) {
-    }
-    const bool succeeds = c.ok;
-    snprintf(number, sizeof number, "%u", expected);
-    if (succeeds) {
+    const bool succeeds = life_restore_succeeds(copy, "gap");
+    for (uint32_t write = expected - 1; succeeds && write <= expected; write++) {
         (void)life_call(&c, "GetItem",
                         "{'TableName':'%s','Key':{'k':{'N':'%u'}},'ConsistentRead':true}", copy,
-                        expected % 2);
-        if (!tc_slice_eq(life_call_get(&c, "Item.n.N"), tc_slice_str(number)))
-            suite_fail(life.suite, "a restored table lacks write %u", expected);
-        (void)life_drop_table(copy);
+                        write % 2);
+        if (suite_json_u64(tc_buf_slice(&c.response), "Item.n.N") != write)
+            suite_fail(life.suite, "a restored table lacks write %u", write);
     }
+    if (succeeds)
+        (void)life_drop_table(copy);
     life_call_deinit(&c);
     return succeeds;
 }

@@ -22,6 +22,7 @@ struct ledger {
 struct findings {
     uint32_t applied; /* to any account */
     uint32_t torn;
+    uint32_t bits[ACCOUNTS];
 };
 
 static void transact(struct ledger *l, uint32_t number) {
@@ -47,18 +48,20 @@ static void transact(struct ledger *l, uint32_t number) {
 
 static struct findings read_accounts(const struct ledger *l) {
     struct life_call c = {0};
-    uint32_t applied = 0, missing = 0;
+    struct findings f = {0};
+    uint32_t missing = 0;
     for (uint32_t account = 0; account < ACCOUNTS; account++) {
         (void)life_call(&c, "GetItem",
                         "{'TableName':'%s','Key':{'k':{'N':'%u'}},'ConsistentRead':true}",
                         l->tables[account % 2], account);
         (void)life_call_require(&c, /* already= */ NULL);
-        const uint32_t bits = (uint32_t)suite_json_u64(tc_buf_slice(&c.response), "Item.v.N");
-        applied |= bits;
-        missing |= bits ^ l->written[account];
+        f.bits[account] = (uint32_t)suite_json_u64(tc_buf_slice(&c.response), "Item.v.N");
+        f.applied |= f.bits[account];
+        missing |= f.bits[account] ^ l->written[account];
     }
     life_call_deinit(&c);
-    return (struct findings){applied, applied & missing};
+    f.torn = f.applied & missing;
+    return f;
 }
 
 static int count_torn(struct tc_slice json) {
@@ -76,6 +79,32 @@ static bool reports(int status, const struct tc_buf *out, int torn) {
            status == (torn > 0 || suite_json_is(json, "complete", "false"));
 }
 
+/* Return the transactions that a listed one can be: it must name each account that has the write as
+ * applied, and no other. */
+static uint32_t match_items(const struct ledger *l, const struct findings *f,
+                            struct tc_slice items) {
+    uint32_t matches = f->torn, listed = 0;
+    for (struct tc_slice item; (item = suite_json_next(&items)).len > 0;) {
+        const uint64_t account = suite_json_u64(item, "key") % ACCOUNTS;
+        listed |= 1U << account;
+        matches &= suite_json_is(item, "table", l->tables[account % 2]) ? l->written[account] : 0;
+        matches &= suite_json_is(item, "applied", "true") ? f->bits[account] : ~f->bits[account];
+    }
+    for (uint32_t account = 0; account < ACCOUNTS; account++)
+        if ((listed >> account & 1) == 0)
+            matches &= ~f->bits[account];
+    return matches;
+}
+
+static bool lists_items(const struct ledger *l, const struct findings *f, struct tc_slice json) {
+    struct tc_slice rest = suite_json_get(json, "transactions"), one;
+    uint32_t matched = 0;
+    while ((one = suite_json_next(&rest)).len > 0)
+        if (suite_json_is(one, "torn", "true"))
+            matched |= match_items(l, f, suite_json_get(one, "items"));
+    return matched == f->torn;
+}
+
 static void undo(const char *command, struct tc_buf *out) {
     char plan[20];
     TC_PROBE("lifetime: torn transactions are undone");
@@ -87,14 +116,16 @@ static void undo(const char *command, struct tc_buf *out) {
 }
 
 static void list_and_undo(const struct ledger *l, uint64_t since_ms) {
-    const int torn = __builtin_popcount(read_accounts(l).torn);
+    const struct findings before = read_accounts(l);
+    const int torn = __builtin_popcount(before.torn);
     struct tc_buf out = {0};
     char command[240];
     snprintf(command, sizeof command,
              "recover --json --transactions %" PRIu64
              " --archive dir:archive --root-key=sim --directory scratch %s",
              since_ms / 1000 - 1, life_tool_cluster());
-    if (!reports(life_tool(&out, "%s", command), &out, torn))
+    if (!reports(life_tool(&out, "%s", command), &out, torn) ||
+        !lists_items(l, &before, tc_buf_slice(&out)))
         suite_fail(life.suite, "%d transactions are torn, but tercet recover says: %.*s", torn,
                    TC_SLICE_ARGS(tc_buf_slice(&out)));
     /* A recent gap in any table's log could hide an item, and then no undo is offered. */

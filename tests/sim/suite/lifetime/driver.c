@@ -20,10 +20,13 @@ void suite_lifetime_log(struct suite_proc *p, enum daemon_log_level level, const
     bool runs_jobs = strcmp(p->kind, "scrubber") == 0 || strcmp(p->kind, "backup") == 0;
     if (runs_jobs && level <= DAEMON_LOG_WARN)
         snprintf(life.warning, sizeof life.warning, "%s", text);
+    if (runs_jobs && strstr(text, "restore failed, the new table"))
+        snprintf(life.restore_failure, sizeof life.restore_failure, "%s", text);
     if (runs_jobs && level == DAEMON_LOG_INFO)
         life_note_stored_snapshot(p->region, text);
-    /* No fault of this scenario damages data. */
-    if (level == DAEMON_LOG_ERROR && strstr(text, "damage"))
+    /* No fault of this scenario damages data, except for one backup in a lost archive. */
+    const bool is_expected = strstr(text, "table=scratch-") && strstr(text, "plan is missing");
+    if (level == DAEMON_LOG_ERROR && strstr(text, "damage") && !is_expected)
         suite_fail(p->suite, "%s reports: %s", p->label, text);
 }
 

@@ -36,10 +36,14 @@ void life_act_copy_archive(void);
 void life_act_lose_archive(void);
 /* Run `tercet archive copy`, which must succeed. */
 void life_copy_archive(void);
-/* Run it again, and usually interrupt it. */
-void life_try_copy_archive(void);
+/* Run it, and usually interrupt it. Returns true if it has finished. */
+bool life_try_copy_archive(void);
+void life_discard_copy(void);
 /* Lose the archive, and put its copy in its place. */
-void life_switch_to_copy(void);
+void life_switch_to_copy(bool keeps_original);
+/* Restore the cluster from a copy whose first run was interrupted. If the command rejects that
+ * copy, use the original, which must have been kept. */
+void life_restore_first_copy(void);
 
 /* ---- bucket.c */
 

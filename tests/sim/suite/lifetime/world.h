@@ -31,8 +31,9 @@ struct life {
     uint64_t enabled; /* bit i: this seed uses row i of the table of actions */
     bool wrong_types; /* items may have numbers where indexes need strings */
     bool has_filled_log;
-    bool disturbed;               /* a fault was injected since the last idle period */
-    char warning[LIFE_WHY_BYTES]; /* the last one about the archive, to explain a failure */
+    bool disturbed;                       /* a fault was injected since the last idle period */
+    char warning[LIFE_WHY_BYTES];         /* the last one about the archive, to explain a failure */
+    char restore_failure[LIFE_WHY_BYTES]; /* the last such message */
 };
 
 extern struct life life;
@@ -181,6 +182,9 @@ void life_act_restore_backup(void);
 void life_add_backup(const struct life_backup *b);
 /* Wait until no backup is CREATING. */
 void life_await_backups(void);
+/* Wait for the restore of a table outside the model. If it fails, the table must disappear, and the
+ * daemon's message must contain `reason`. */
+bool life_restore_succeeds(const char *table, const char *reason);
 /* Check that ListBackups returns the model's backups, and forget expired ones. */
 void life_check_backup_list(void);
 /* Restore backup i and check the result, then delete it unless it is a system backup. */
@@ -287,6 +291,7 @@ void life_recover_from(size_t survivor, const char *options);
 void life_lose_all_disks(void);
 /* Run `tercet restore` after that, and start the first node. until_ms 0 means the latest point. */
 void life_restore_cluster(uint64_t until_ms);
+void life_start_restored_cluster(void);
 
 /* ---- act_torn.c */
 
