@@ -113,7 +113,9 @@ struct trigger_sequence trigger_parse_gap_end(struct tc_slice response) {
 }
 
 bool trigger_is_gap_end_unknown(struct tc_slice response) {
-    return tc_slice_eq(trigger_json_get(trigger_json_document(response), "message"),
+    const struct tc_slice error = trigger_json_document(response);
+    return trigger_json_get(error, "TercetShardEnded").len == 0 &&
+           tc_slice_eq(trigger_json_get(error, "message"),
                        TC_SLICE_LIT("\"The data you are trying to access has been trimmed\""));
 }
 

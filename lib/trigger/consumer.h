@@ -84,8 +84,7 @@ struct trigger_page {
 /* Return the sequence number after which a TrimmedDataAccessException says to continue. It is empty
  * if the response names none. */
 struct trigger_sequence trigger_parse_gap_end(struct tc_slice response);
-/* Return true for the error of an older router, which is the same for a gap and an expired shard.
- */
+/* Return true for the error of an older router, which is the same for a gap and a lost shard. */
 bool trigger_is_gap_end_unknown(struct tc_slice response);
 
 void trigger_put_read(struct tc_buf *out, const char *iterator);

@@ -141,7 +141,7 @@ static void fail_at_gap(struct exec_op *op, const char *resume_after) {
                resume_after);
 }
 
-/* The advice for a trimmed shard tells triggers that this router would have named a gap's end. */
+/* TercetShardEnded tells triggers that this router would have named a gap's end. */
 static void fail_with_fault(struct exec_op *op, Tercet__Pb__StreamFault fault) {
     const struct reading *r = op->state;
     if (fault == TERCET__PB__STREAM_FAULT__FAULT_NO_STREAM)
@@ -150,9 +150,9 @@ static void fail_with_fault(struct exec_op *op, Tercet__Pb__StreamFault fault) {
         exec__fail(op, API_RESOURCE_NOT_FOUND,
                    "Requested resource not found: Shard does not exist");
     else if (fault == TERCET__PB__STREAM_FAULT__FAULT_TRIMMED)
-        exec__fail(op, API_TRIMMED_DATA_ACCESS,
-                   "The data you are trying to access has been trimmed. Nothing is left of this "
-                   "shard, so continue with its children");
+        exec__fail_with(op, API_TRIMMED_DATA_ACCESS,
+                        TC_SLICE_LIT("The data you are trying to access has been trimmed"),
+                        TC_SLICE_LIT(",\"TercetShardEnded\":true"));
     else if (fault == TERCET__PB__STREAM_FAULT__FAULT_ITERATOR_INVALID)
         exec__fail(op, API_VALIDATION, "Invalid ShardIterator");
     else if (fault == TERCET__PB__STREAM_FAULT__FAULT_SEQUENCE_INVALID)

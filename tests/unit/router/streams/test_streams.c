@@ -196,10 +196,10 @@ uint64_t __wrap_route_wall_ms(struct route *r) {
 void __wrap_api_fail_with(struct api_request *req, enum api_error error, struct tc_slice message,
                           struct tc_slice more_members) {
     (void)req;
-    assert_int_equal(more_members.len, 0);
     client_error = error;
     tc_buf_clear(&text);
     tc_buf_append_slice(&text, message);
+    tc_buf_append_slice(&text, more_members);
 }
 
 static enum api_error error_after(tc_err err, Tercet__Pb__StreamFault fault) {
@@ -224,8 +224,7 @@ static void only_known_faults_are_client_errors(void **state) {
                 "while right now it is Mon Nov 18 14:36:44 UTC 2024 which is further in the "
                 "future than the tolerated delay of 900000 milliseconds.");
     assert_int_equal(error_after(TC_OK, FAULT(TRIMMED)), API_TRIMMED_DATA_ACCESS);
-    expect_text("The data you are trying to access has been trimmed. Nothing is left of this "
-                "shard, so continue with its children");
+    expect_text("The data you are trying to access has been trimmed,\"TercetShardEnded\":true");
     assert_int_equal(error_after(TC_OK, FAULT(NO_SHARD)), API_RESOURCE_NOT_FOUND);
     assert_int_equal(error_after(TC_ENOTFOUND, FAULT(NO_SHARD)), API_INTERNAL_SERVER_ERROR);
     assert_int_equal(error_after(TC_OK, (Tercet__Pb__StreamFault)99), API_INTERNAL_SERVER_ERROR);

@@ -40,8 +40,8 @@ static void mutants_are_caught(void **state) {
     assert_true(finds_violation("trigger-resends-stored-records"));
 }
 
-#define TRIMMED(advice)                                                                            \
-    "{\"message\":\"The data you are trying to access has been trimmed" advice "\"}"
+#define TRIMMED(advice, members)                                                                   \
+    "{\"message\":\"The data you are trying to access has been trimmed" advice "\"" members "}"
 
 static struct trigger_task task_after_loss(const char *response, bool expired) {
     const struct trigger_page page = {.gap_end = trigger_parse_gap_end(tc_slice_str(response)),
@@ -56,11 +56,12 @@ static struct trigger_task task_after_loss(const char *response, bool expired) {
 
 static void a_shard_is_skipped_only_if_nothing_is_left(void **state) {
     (void)state;
-    assert_false(task_after_loss(TRIMMED(""), /* expired= */ false).at_end);
-    assert_true(task_after_loss(TRIMMED(""), /* expired= */ true).at_end);
-    assert_true(task_after_loss(TRIMMED(". Nothing is left"), /* expired= */ false).at_end);
+    assert_false(task_after_loss(TRIMMED("", ""), /* expired= */ false).at_end);
+    assert_true(task_after_loss(TRIMMED("", ""), /* expired= */ true).at_end);
+    assert_true(
+        task_after_loss(TRIMMED("", ",\"TercetShardEnded\":true"), /* expired= */ false).at_end);
     assert_false(
-        task_after_loss(TRIMMED(". AFTER_SEQUENCE_NUMBER 17"), /* expired= */ false).at_end);
+        task_after_loss(TRIMMED(". AFTER_SEQUENCE_NUMBER 17", ""), /* expired= */ false).at_end);
 }
 
 int main(int argc, char **argv) {
