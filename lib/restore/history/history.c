@@ -174,24 +174,28 @@ tc_err restore_history_wait_backup(const struct scrub_env *env, const struct scr
     return err;
 }
 
-static tc_err require_no_lost_end(struct restore_history *p, const Tercet__Pb__TableDescriptor *d,
-                                  struct tc_buf *ret_why) {
+/* Returns TC_ENOTFOUND if writes are lost without a gap, because no snapshot will follow. */
+static tc_err find_lost_end(struct restore_history *p, const Tercet__Pb__TableDescriptor *d,
+                            bool *ret_found, struct tc_buf *ret_why) {
     enum lineage_loss loss = LINEAGE_LOSS_NONE;
     struct lineage *m = NULL;
     uint64_t group_id = 0;
     TC_TRY(restore_history__open_lineage(p, d, &m, ret_why));
-    const tc_err err = lineage_find_lost_end(m, p->at_ms, &loss, &group_id, ret_why);
+    tc_err err = lineage_find_lost_end(m, p->at_ms, &loss, &group_id, ret_why);
+    *ret_found = loss != LINEAGE_LOSS_NONE;
+    if (*ret_found && lineage_find_gap(m) == 0)
+        err = TC_ENOTFOUND;
     lineage_free(m);
-    return loss == LINEAGE_LOSS_NONE ? err : TC_ENOTFOUND;
+    return err;
 }
 
 tc_err restore_history_skip_gap(const struct scrub_env *env, const struct scrub_nodes *nodes,
                                 const Tercet__Pb__BackupRecord *b, uint64_t later_ms,
-                                struct tc_buf *ret_why) {
+                                bool *ret_incomplete, struct tc_buf *ret_why) {
     struct restore_history p = {
         .env = env, .nodes = nodes, .at_ms = b->at_ms, .lost_ancestor_is_gap = true};
     struct lineage *m = NULL;
-    TC_TRY(require_no_lost_end(&p, b->table, ret_why));
+    TC_TRY(find_lost_end(&p, b->table, ret_incomplete, ret_why));
     const struct scrub_replicas replicas = scrub_nodes_table(nodes, b->table->table_id);
     for (size_t i = 0; i < replicas.count; i++)
         if (replicas.at[i].info->archive_needs_snapshot || replicas.at[i].info->archive_waits)

@@ -71,6 +71,7 @@ TC_MUST_USE tc_err restore_history_wait_backup(const struct scrub_env *env,
                                                bool *ret_incomplete, struct tc_buf *ret_why);
 /* Check whether a deleted table's incomplete backup can use the restore point later_ms instead.
  * The table has had no writes since, so the snapshot that closes a gap has the same items.
+ * *ret_incomplete is set if a recovery may have cost that snapshot some writes too.
  *
  * Errors  TC_ENOTFOUND     it cannot, now or later
  *         TC_EUNAVAILABLE  the groups are waiting for that snapshot; those of restore_history_open
@@ -78,7 +79,7 @@ TC_MUST_USE tc_err restore_history_wait_backup(const struct scrub_env *env,
 TC_MUST_USE tc_err restore_history_skip_gap(const struct scrub_env *env,
                                             const struct scrub_nodes *nodes,
                                             const Tercet__Pb__BackupRecord *b, uint64_t later_ms,
-                                            struct tc_buf *ret_why);
+                                            bool *ret_incomplete, struct tc_buf *ret_why);
 /* Make restore_history_items fail with TC_ENOTFOUND if a group may have lost writes from before the
  * restore point, unless it had been recovered by requested_ms. 0 disables the check. */
 void restore_history_require_complete(struct restore_history *p, uint64_t requested_ms);

@@ -143,9 +143,12 @@ static tc_err make_plan(struct jobs *j, const struct job_record *r,
 static tc_err skip_gap(struct jobs *j, const Tercet__Pb__BackupRecord *b, struct step_result *f,
                        struct tc_buf *why) {
     const uint64_t later_ms = max_u64(jobs__now_ms(j) + SCHEMA_CLOCK_SKEW_MS, b->at_ms);
-    const tc_err err = restore_history_skip_gap(&j->env, &j->nodes, b, later_ms, why);
-    f->incomplete = restore_history_is_damage(err);
-    f->at_ms = later_ms;
+    const tc_err err =
+        restore_history_skip_gap(&j->env, &j->nodes, b, later_ms, &f->incomplete, why);
+    if (err == TC_OK)
+        f->at_ms = later_ms;
+    else
+        f->incomplete = restore_history_is_damage(err);
     return err;
 }
 
@@ -173,7 +176,8 @@ static void advance_backup(struct jobs *j, struct job_record *r,
         tc_buf_append_str(&why, tc_err_text(err));
     tc_buf_append_u8(&why, 0);
     if (restore_history_is_damage(err) || f.incomplete)
-        f = (struct step_result){.damage = (char *)why.data, .incomplete = f.incomplete};
+        f = (struct step_result){
+            .damage = (char *)why.data, .incomplete = f.incomplete, .at_ms = f.at_ms};
     if (err != TC_OK && f.damage[0] == 0) {
         if (err != TC_ECLOSED)
             DAEMON_WARN(j->config.log,

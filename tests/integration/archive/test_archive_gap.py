@@ -7,6 +7,8 @@ from botocore.exceptions import ClientError
 from conftest import free_base, make_table, start, wait_for
 from test_archive_lost import back_up, restored_keys
 from test_archive_owner import wait_for_restore_point, write
+from test_lost_writes import lose_disks
+from test_recover import LOST, recover, wait_for_stable_plan
 from test_stream_recovery import QUICK, STREAM, Stream, groups_of
 
 SMALL_LOG = {"TERCET_WAL_MAX_BYTES": "128M", "TERCET_WAL_SEGMENT_BYTES": "16M", "TERCET_ALLOW_ARCHIVE_GAPS": "true"}
@@ -112,6 +114,30 @@ def test_a_table_that_is_deleted_in_a_gap_keeps_its_items_in_the_system_backup(c
     cluster.one("start", "archiver-a")
     [backup] = wait_for("the system backup", 120, lambda: finished_system_backups(db))
     assert backup["BackupStatus"] == "AVAILABLE" and cluster.metrics("archiver-a")["tercet_archiver_gaps_total"] > 0
+    assert restored_keys(db, backup["BackupArn"], "again") == {"before", "during", "large"}
+
+
+def test_a_system_backup_with_a_recovery_in_its_gap_can_be_accepted(cluster):
+    db = cluster.client()
+    table = make_table(db, "orders", StreamSpecification=STREAM)
+    db.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+    write(db, table, ["before"])
+    wait_for_restore_point(cluster.data / "archive")
+    cluster.kill("archiver-a")
+    overflow_log(cluster, table)
+    write(db, table, ["during"])
+    cluster.kill("autoadmin-a")  # its final schema would prove the log complete
+    db.delete_table(TableName=table)
+    cluster.settle()
+    lose_disks(cluster, ["storage-b", "storage-c"])
+    options = (*LOST, "--without-archive")
+    wait_for_stable_plan(cluster, *options)
+    assert recover(cluster, *options, "--apply", recover(cluster, *options)[1]["plan"])[0] == 0
+    for daemon in ("storage-b", "storage-c", "archiver-a", "autoadmin-a"):
+        cluster.one("start", daemon)
+    [backup] = wait_for("the system backup", 120, lambda: finished_system_backups(db))
+    assert backup["BackupStatus"] == "DAMAGED"
+    cluster.tercet("archive", "--accept-backup", backup["BackupArn"], "--data", cluster.data)
     assert restored_keys(db, backup["BackupArn"], "again") == {"before", "during", "large"}
 
 
