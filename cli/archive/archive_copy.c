@@ -41,22 +41,8 @@ static bool open_root_key(const char *option, struct crypto_root **ret_root) {
     return cli_root_key_open(option, config, data, ret_root);
 }
 
-static void ignore_name(void *user, const char *name) {
-    (void)user, (void)name;
-}
-
-/* Opening would create a missing directory. */
-static tc_err check_exists(const struct daemon_archive *a) {
-    struct posix_fs fs;
-    posix_fs_init(&fs);
-    const bool is_directory = strncmp(a->url, "dir:", strlen("dir:")) == 0;
-    return is_directory ? tc_fs_list(&fs.fs, a->url + strlen("dir:"), ignore_name, NULL) : TC_OK;
-}
-
-static bool open_archive(struct daemon_archive *a, bool must_exist, struct objstore **ret_store) {
-    tc_err err = must_exist ? check_exists(a) : TC_OK;
-    if (err == TC_OK)
-        err = daemon_archive_open(a, ret_store);
+static bool open_archive(struct daemon_archive *a, struct objstore **ret_store) {
+    const tc_err err = daemon_archive_open(a, ret_store);
     if (err != TC_OK)
         fprintf(stderr,
                 "tercet archive: cannot open %s: %s. Give dir:PATH in an existing directory, or "
@@ -69,14 +55,15 @@ static bool open_archives(struct job *j, const char *source_url, const char *tar
     struct archive_copy *c = &j->copy;
     daemon_archive_init(&j->source, source_url, j->root_key);
     daemon_archive_init(&j->target, target_url, j->root_key);
-    if (!open_archive(&j->source, /* must_exist= */ true, &c->source))
+    j->source.must_exist = true;
+    if (!open_archive(&j->source, &c->source))
         return false;
     const tc_err err = objstore_encryption_check(c->source);
     if (err != TC_OK)
         fprintf(stderr, "tercet archive: cannot read %s: %s\n", source_url,
                 objstore_error_text(c->source, err));
     c->is_encrypted = objstore_keys_has_ring(j->source.keys);
-    return err == TC_OK && open_archive(&j->target, /* must_exist= */ false, &c->target);
+    return err == TC_OK && open_archive(&j->target, &c->target);
 }
 
 static void print_summary(const struct job *j) {

@@ -8,11 +8,16 @@ enum {
     URL_BYTES_MAX = 1024,
 };
 
+static void ignore_name(void *user, const char *name) {
+    (void)user, (void)name;
+}
+
 static tc_err open_dir(const char *path, const struct objstore_url_env *env,
                        struct objstore **ret_store) {
     if (path[0] == 0)
         return TC_EINVAL;
-    tc_err err = tc_fs_mkdir(env->fs, path);
+    tc_err err =
+        env->must_exist ? tc_fs_list(env->fs, path, ignore_name, NULL) : tc_fs_mkdir(env->fs, path);
     if (err != TC_OK && err != TC_EEXISTS)
         return err;
     return objstore_dir_open(env->fs, path, env->seed, ret_store);

@@ -19,11 +19,12 @@ struct objstore_url_env {
     const char *secret;     /* TERCET_S3_SECRET */
     uint64_t seed;          /* seeds retry jitter and temporary file names */
     bool shared;            /* S3: as in objstore_s3_config */
+    bool must_exist;        /* a missing directory is not created */
 };
 
 /* Open the store. Free it with objstore_free.
  *   Errors   TC_EINVAL  the URL is invalid, or S3 credentials are missing
- *            TC_ENOTFOUND, TC_EIO  the directory cannot be created, or the credentials file is
+ *            TC_ENOTFOUND, TC_EIO  the directory cannot be opened, or the credentials file is
  *              unreadable or lacks the profile */
 TC_MUST_USE tc_err objstore_url_open(const char *url, const struct objstore_url_env *env,
                                      struct objstore **ret_store);

@@ -50,7 +50,8 @@ tc_err daemon_archive_open(struct daemon_archive *a, struct objstore **ret_store
                                    .clock = &a->clock.clock,
                                    .key_id = getenv("TERCET_S3_KEY_ID"),
                                    .secret = getenv("TERCET_S3_SECRET"),
-                                   .shared = a->is_shared};
+                                   .shared = a->is_shared,
+                                   .must_exist = a->must_exist};
     crypto_random_fill(crypto_random_system(), &env.seed, sizeof env.seed);
     TC_TRY(objstore_url_open(a->url, &env, &inner));
     *ret_store = objstore_encrypted_new(inner, a->keys);

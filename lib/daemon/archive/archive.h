@@ -12,7 +12,8 @@
 
 struct daemon_archive {
     const char *url;
-    bool is_shared; /* objstore_url_env.shared; may be set after daemon_archive_init */
+    bool is_shared;  /* objstore_url_env.shared; may be set after daemon_archive_init */
+    bool must_exist; /* likewise objstore_url_env.must_exist */
     struct objstore_keys *keys;
 
     /* private */

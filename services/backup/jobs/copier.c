@@ -148,6 +148,7 @@ static void take_turn(struct copier *c) {
                                .may_continue = holds_lease,
                                .user = j};
     daemon_archive_init(&target, o->copy_url, o->root_key);
+    target.must_exist = true; /* or a lost mount would move the copy to the local disk */
     tc_err err = daemon_archive_open(&target, &run.target);
     if (err == TC_OK)
         err = update_if_due(c, &run);

@@ -401,8 +401,7 @@ def test_a_drain_that_keeps_groups_from_healing_is_named(cluster):
 
 
 def test_periodic_backups_that_cannot_run(cluster, tmp_path):
-    (tmp_path / "file").touch()
-    backup = take_control(cluster, "backup-a", TERCET_BACKUP_SCHEDULES="every 3s keep 1 table things", TERCET_ARCHIVE_COPY=f"dir:{tmp_path}/file/copy",
+    backup = take_control(cluster, "backup-a", TERCET_BACKUP_SCHEDULES="every 3s keep 1 table things", TERCET_ARCHIVE_COPY=f"dir:{tmp_path}/unmounted",
                           TERCET_ARCHIVE_COPY_INTERVAL_MS="2s")
     wait_for("a scheduled backup", 60, lambda: cluster.client().list_backups(TableName="things")["BackupSummaries"])
     cluster.kill("storage-b", "storage-c")
@@ -412,4 +411,5 @@ def test_periodic_backups_that_cannot_run(cluster, tmp_path):
         return cluster.metrics("backup-a").get('tercet_backup_schedule_overdue_seconds{table="*",backup="*"}', 0) > 1000
     wait_for("the backup is reported as overdue", 60, advance_clock, interval=0.3)
     cluster.expect_alerts("TercetBackupOverdue", "TercetCopyOld")
+    assert not (tmp_path / "unmounted").exists()
     kill_all(cluster)

@@ -62,6 +62,7 @@ static bool configure_daemons(const struct life_table *t) {
         has_daemon = true;
         life_stop(p);
         if (t) {
+            TC_IGNORE(tc_fs_mkdir(sim_fs_fs(p->fs), LIFE_COPY_DIRECTORY)); /* it may exist */
             plain_len[p->id] = p->args.len;
             suite_proc_arg(p, "--backup-schedules=every 4s keep %d table %s", KEEP, t->name);
             suite_proc_arg(p, "--archive-copy=dir:" LIFE_COPY_DIRECTORY);
