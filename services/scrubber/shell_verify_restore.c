@@ -5,6 +5,7 @@
 #include "restore/history/history.h"
 #include "schema/backup.h"
 #include "scrub/lineage/lineage.h"
+#include "scrub/run/owner.h"
 #include "scrubber/shell_verify_private.h"
 
 #include <inttypes.h>
@@ -122,6 +123,21 @@ static struct result run_test_restore(struct work *w, const struct subject *s) {
     return is_in_gap ? restore_after_gap(w, s, chosen.at_ms, last_ms) : restore_at(w, s, last_ms);
 }
 
+/* A missing mount or a wrong location says nothing about the backups in the real archive. */
+static void confirm_damage(struct work *w, struct result *result) {
+    struct scrub_nodes nodes;
+    struct tc_buf why = {0};
+    scrub_nodes_query(&w->env, w->stores.addrs, w->stores.count, &nodes);
+    if (scrub_owns_archive(&w->env, &nodes, &why) != TC_OK) {
+        result->err = TC_EUNAVAILABLE;
+        tc_buf_clear(&result->why);
+        tc_buf_append_slice(&result->why, tc_buf_slice(&why));
+        tc_buf_append_u8(&result->why, 0);
+    }
+    tc_buf_deinit(&why);
+    scrub_nodes_deinit(&nodes);
+}
+
 /* ---- recording the result */
 
 static tc_err write_result(struct round *r, const struct subject *s, const char *kind,
@@ -234,6 +250,8 @@ static void append_reply(const struct round *r, const struct subject *s,
 
 void verify__test(struct round *r, struct subject *s) {
     struct result result = run_test_restore(r->work, s);
+    if (r->work->store && restore_history_is_damage(result.err))
+        confirm_damage(r->work, &result);
     Tercet__Pb__ScrubState state = result.err == TC_OK ? TERCET__PB__SCRUB_STATE__SCRUB_CLEAN
                                    : restore_history_is_damage(result.err)
                                        ? TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED

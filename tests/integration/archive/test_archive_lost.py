@@ -86,3 +86,16 @@ def test_the_off_site_copy_takes_over_with_its_backups_while_a_node_is_down(trim
     assert any(archive.glob("groups/*/snapshot/*/index")), "the restore point waits for a snapshot"
     assert restored_keys(db, old_backup, "old") == {"early"}
     assert restored_keys(db, back_up(db, "things"), "new") == keys | {"early", "later"}
+
+
+def test_a_missing_mount_does_not_mark_backups_as_damaged(trimming):
+    cluster, db, archive = trimming, trimming.client(), trimming.data / "archive"
+    write(db, make_table(db, "things"), ["early"])
+    cluster.kill("scrubber-a")
+    arn = back_up(db, "things")
+    wait_for("the backup's plan", 30, lambda: any(archive.glob("backups/*")))
+    cluster.kill("archiver-a")
+    archive.rename(cluster.data / "unmounted")
+    cluster.one("start", "scrubber-a")
+    wait_for("a test restore", 60, lambda: "test restore" in (cluster.data / "log/scrubber-a.log").read_text())
+    assert db.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE"
