@@ -118,6 +118,9 @@ static bool run_copy(struct drill *d, const struct offline_node *from, struct of
                 TC_SLICE_ARGS(tc_buf_slice(&d->copy.defects)));
     else
         fprintf(stderr, "tercet restore: %.*s\n", TC_SLICE_ARGS(tc_buf_slice(&d->copy.why)));
+    if (err == TC_EFULL)
+        fprintf(stderr, "The drill's copy is in %s. Give --scratch a directory with more space.\n",
+                d->scratch.data);
     archive_copy_deinit(&d->copy);
     return err == TC_OK;
 }

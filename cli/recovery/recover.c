@@ -313,6 +313,8 @@ static int run_recover(const struct command_call *call) {
     if (options.transactions && !restore_time_parse(options.transactions, &options.transactions_ms))
         return command_usage_error(call,
                                    "--transactions takes a time in UTC, like 2026-12-24T14:03:07");
+    if (options.transactions && !strchr(options.transactions, '.')) /* include all of that second */
+        options.transactions_ms -= options.transactions_ms % 1000;
     if (options.transactions && (options.lost.count > 0 || options.without_archive))
         return command_usage_error(
             call, "--transactions cannot be combined with --lost or --without-archive");

@@ -123,7 +123,7 @@ static void list_and_undo(const struct ledger *l, uint64_t since_ms) {
     snprintf(command, sizeof command,
              "recover --json --transactions %" PRIu64
              " --archive dir:archive --root-key=sim --directory scratch %s",
-             since_ms / 1000 - 1, life_tool_cluster());
+             since_ms / 1000, life_tool_cluster());
     if (!reports(life_tool(&out, "%s", command), &out, torn) ||
         !lists_items(l, &before, tc_buf_slice(&out)))
         suite_fail(life.suite, "%d transactions are torn, but tercet recover says: %.*s", torn,
