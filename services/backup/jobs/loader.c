@@ -4,6 +4,7 @@
 #include "backup/jobs/stored.h"
 #include "base/assert.h"
 #include "base/checksum.h"
+#include "base/minmax.h"
 #include "core/key/key.h"
 #include "engine/store/store.h"
 #include "proto/bytes.h"
@@ -23,6 +24,7 @@ enum {
     SMALL_REQUESTS =
         100, /* small requests sent to a busy node before a full batch is tried again */
     ALL_BYTES = 64 << 20, /* limit for all batches together, however many partitions there are */
+    PARALLEL_CHECKSUMS = 4,
     CALL_MS = 10000,
     BUSY_MS = 5, /* retry delay while a node is busy */
     LOST_MS = 500,
@@ -433,27 +435,42 @@ tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
 
 /* ---- verification */
 
-static tc_err add_stored(struct loader *l, const struct part *p, struct transfer_checksum *sum) {
-    struct stored s = {.jobs = l->jobs, .table = l->table, .group_id = p->group_id, .sum = sum};
-    tc_err err = TC_OK;
-    for (int lost = 0; err == TC_OK && !s.done;) {
-        err = p->addr ? stored_next(&s, p->addr) : TC_EUNAVAILABLE;
+static tc_err add_page(struct loader *l, const struct part *p, struct stored *s) {
+    for (int lost = 0;;) {
+        const tc_err err = p->addr ? stored_next(s, p->addr) : TC_EUNAVAILABLE;
         if (!jobs__may_continue(l->jobs))
-            err = TC_ECLOSED;
-        else if (err != TC_OK)
-            err = back_off(l, p, err, &lost);
-        else
-            lost = 0;
+            return TC_ECLOSED;
+        if (err == TC_OK)
+            return TC_OK;
+        TC_TRY(back_off(l, p, err, &lost));
     }
-    stored_deinit(&s);
+}
+
+/* Add up to PARALLEL_CHECKSUMS partitions, beginning with `first`. */
+static tc_err add_stored(struct loader *l, size_t first, struct transfer_checksum *sum) {
+    const struct part *parts = &l->parts[first];
+    const size_t count = min_u64(l->part_count - first, PARALLEL_CHECKSUMS);
+    struct stored s[PARALLEL_CHECKSUMS];
+    tc_err err = TC_OK;
+    for (size_t i = 0; i < count; i++)
+        s[i] = (struct stored){
+            .jobs = l->jobs, .table = l->table, .group_id = parts[i].group_id, .sum = sum};
+    for (size_t i = 0, left = count; left > 0 && err == TC_OK; i = (i + 1) % count) {
+        if (s[i].done)
+            continue;
+        err = add_page(l, &parts[i], &s[i]);
+        left -= s[i].done;
+    }
+    for (size_t i = 0; i < count; i++)
+        stored_deinit(&s[i]);
     return err;
 }
 
 tc_err loader_finish(struct loader *l, const struct transfer_checksum *expected) {
     struct transfer_checksum stored = {0};
     TC_TRY(flush_all(l));
-    for (size_t i = 0; i < l->part_count; i++)
-        TC_TRY(add_stored(l, &l->parts[i], &stored));
+    for (size_t i = 0; i < l->part_count; i += PARALLEL_CHECKSUMS)
+        TC_TRY(add_stored(l, i, &stored));
     if (transfer_checksum_eq(&stored, expected)) {
         TC_TRY(jobs__await_indexes(l->jobs, l->table));
         jobs__await_followers(l->jobs, l->table);

@@ -27,14 +27,22 @@ static void add_page(struct stored *s, const struct transfer_checksum *page, str
 
 /* ---- computed by the leader */
 
-static tc_err next_checksum(struct stored *s, const char *addr) {
-    const struct scrub_env *env = &s->jobs->env;
+static tc_err request_checksum(struct stored *s, const char *addr) {
     Tercet__Pb__FillChecksumRequest req = TERCET__PB__FILL_CHECKSUM_REQUEST__INIT;
-    struct tc_buf request = {0}, response = {0};
+    struct tc_buf request = {0};
     req.group_id = s->group_id;
     req.after = proto_bytes(tc_buf_slice(&s->after));
     proto_append(&request, &req.base);
-    tc_err err = env->ask(env->user, addr, METHOD, tc_buf_slice(&request), CALL_MS, &response);
+    const tc_err err = stop_token_call_begin(s->jobs->stop_token, s->jobs->config.rpc, addr, METHOD,
+                                             tc_buf_slice(&request), CALL_MS, &s->call);
+    tc_buf_deinit(&request);
+    return err;
+}
+
+static tc_err await_checksum(struct stored *s) {
+    struct tc_buf response = {0};
+    const tc_err err = stop_token_call_end(s->call, &response);
+    s->call = NULL;
     Tercet__Pb__FillChecksumReply *r =
         err == TC_OK ? tercet__pb__fill_checksum_reply__unpack(NULL, response.len, response.data)
                      : NULL;
@@ -43,9 +51,17 @@ static tc_err next_checksum(struct stored *s, const char *addr) {
                  proto_slice(r->next));
         tercet__pb__fill_checksum_reply__free_unpacked(r, NULL);
     }
-    tc_buf_deinit(&request);
     tc_buf_deinit(&response);
     return err == TC_OK && r == NULL ? TC_ECORRUPT : err;
+}
+
+static tc_err next_checksum(struct stored *s, const char *addr) {
+    if (s->call == NULL)
+        TC_TRY(request_checksum(s, addr));
+    TC_TRY(await_checksum(s));
+    if (!s->done)
+        TC_IGNORE(request_checksum(s, addr)); /* the next call repeats it */
+    return TC_OK;
 }
 
 /* ---- computed here, from the items */
@@ -126,6 +142,8 @@ tc_err stored_next(struct stored *s, const char *addr) {
 }
 
 void stored_deinit(struct stored *s) {
+    if (s->call)
+        (void)await_checksum(s); /* the job has failed */
     rpc_peer_close(s->peer);
     tc_buf_deinit(&s->after);
 }

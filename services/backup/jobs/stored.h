@@ -11,6 +11,7 @@
 #include "proto/table.pb-c.h"
 #include "transfer/tally.h"
 
+struct call;
 struct jobs;
 struct rpc_peer;
 
@@ -22,11 +23,13 @@ struct stored {
     struct transfer_checksum *sum; /* each page is added to it */
     bool done;
     struct tc_buf after;   /* the last key of the previous page */
+    struct call *call;     /* the request for the next page, if it is in flight */
     struct rpc_peer *peer; /* open while the leader is a node without FillChecksum */
 };
 
 /* Read the next page from the leader at `addr`. After an error nothing has been added, and the call
- * may be retried, even with another leader.
+ * may be retried, even with another leader. The leader then starts on the following page, so a
+ * caller that takes turns among partitions reads them in parallel.
  *
  * Errors  TC_ETHROTTLED, TC_EBUSY  retry shortly; after other errors, find the leader again
  */
