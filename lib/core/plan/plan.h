@@ -92,6 +92,7 @@ struct plan_replica {
     uint32_t node_index;
     uint64_t group_id;
     uint64_t table_id;
+    uint64_t schema_version; /* that it has applied */
     uint64_t epoch;
     struct tc_slice start;    /* the first key in its range */
     uint64_t parent_group_id; /* the group that it was split or merged from; 0: none */
@@ -100,7 +101,6 @@ struct plan_replica {
     bool cannot_vote; /* it has lost its promises for good, by a rollback or by damage */
     bool has_entries; /* its log has had an entry, or damage may hide one */
     bool has_items;
-    bool closed;      /* it has applied the final schema of its table */
     bool partial;     /* the snapshot may lack other groups with its table ID */
     bool over_rate;   /* demand exceeds the partition limit, so it is using burst capacity */
     bool large;       /* it exceeds the size limit of a partition */

@@ -146,14 +146,14 @@ static void close_groups(const struct plan_snapshot *s, uint32_t table, struct p
     out->blocked_group_id = s->tables[table].stuck_group_id;
 }
 
-/* Return true if a leaderless group may yet elect a leader that lacks the final schema. */
-static bool may_reopen(const struct plan_snapshot *s, const struct plan_table *t,
-                       uint64_t group_id) {
+/* Return true if any leader that the group may elect has the final schema. */
+static bool is_closed(const struct plan_snapshot *s, const struct plan_table *t,
+                      uint64_t group_id) {
     for (uint32_t i = 0; i < s->replica_count; i++)
-        if (s->replicas[i].group_id == group_id && s->replicas[i].closed)
-            return false;
-    return (plan__may_elect(s, group_id) || plan__hidden_replicas(s, t->table_id)) &&
-           !plan__any_lost(s, &group_id, 1);
+        if (s->replicas[i].group_id == group_id &&
+            s->replicas[i].schema_version == t->schema_version)
+            return true;
+    return false;
 }
 
 /* Free the name of a table whose groups must stay. Each group must be closed to writes first, or
@@ -167,7 +167,7 @@ static void hide_table(const struct plan_snapshot *s, uint32_t table, struct pla
             continue;
         const struct plan_group *g = plan__find_group(s, s->replicas[i].group_id);
         if (g ? !g->retired && !plan__has_current_schema(t, g)
-              : may_reopen(s, t, s->replicas[i].group_id))
+              : !is_closed(s, t, s->replicas[i].group_id))
             return;
     }
     struct plan_action *a = plan__add(out, PLAN_HIDE_TABLE);

@@ -2,7 +2,6 @@
 
 #include "base/sort.h"
 #include "core/heat/heat.h"
-#include "core/index/final.h"
 #include "engine/store/state_text.h"
 #include "proto/bytes.h"
 #include "shell_observe_private.h"
@@ -78,7 +77,7 @@ static struct plan_replica replica_of(size_t node, const Tercet__Pb__ReplicaInfo
             strstr(r->state, STORE_ROLLED_BACK_TEXT) || strstr(r->state, STORE_LOST_TEXT),
         .has_entries = r->last > 0 || strstr(r->state, STORE_DAMAGED_TEXT) != NULL,
         .has_items = r->item_count > 0,
-        .closed = index_version_is_final(r->schema_version),
+        .schema_version = r->schema_version,
         .over_rate = r->over_rate,
         .large = limits->partition_bytes > 0 && r->item_bytes > limits->partition_bytes,
         .cold = limits->merge_after_ms > 0 && r->cold_ms >= limits->merge_after_ms &&

@@ -135,11 +135,11 @@ static void a_table_that_waits_for_the_archive_frees_its_name(void **state) {
     expect_plan(1, PLAN_SET_SCHEMA);
     lose_leader(2);
     expect_plan(0, PLAN_HIDE_TABLE); /* a new leader would accept writes */
-    replicas[1].closed = true;
+    replicas[1].schema_version = table.schema_version;
     expect_plan(1, PLAN_HIDE_TABLE);
 }
 
-static void a_group_without_a_quorum_does_not_hold_the_name(void **state) {
+static void an_open_group_without_a_quorum_holds_the_name(void **state) {
     (void)state;
     setup(PLAN_DELETING);
     table.may_hide = s.backup_pending = true;
@@ -149,7 +149,7 @@ static void a_group_without_a_quorum_does_not_hold_the_name(void **state) {
     expect_plan(0, PLAN_HIDE_TABLE); /* the node may return */
     nodes[2].alive = true;
     nodes[2].store = S("new c");
-    expect_plan(1, PLAN_HIDE_TABLE);
+    expect_plan(0, PLAN_HIDE_TABLE); /* after a recovery, it would accept writes */
 }
 
 static void a_retired_parent_only_needs_to_be_archived(void **state) {
@@ -275,7 +275,7 @@ int main(void) {
         cmocka_unit_test(the_first_schema_gets_a_version),
         cmocka_unit_test(deletion_waits_for_the_end_of_the_shards),
         cmocka_unit_test(a_table_that_waits_for_the_archive_frees_its_name),
-        cmocka_unit_test(a_group_without_a_quorum_does_not_hold_the_name),
+        cmocka_unit_test(an_open_group_without_a_quorum_holds_the_name),
         cmocka_unit_test(a_retired_parent_only_needs_to_be_archived),
         cmocka_unit_test(deletion_waits_only_for_a_possible_leader),
         cmocka_unit_test(deletion_waits_for_transactions_and_says_so),
