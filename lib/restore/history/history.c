@@ -189,6 +189,13 @@ static tc_err find_lost_end(struct restore_history *p, const Tercet__Pb__TableDe
     return err;
 }
 
+static bool may_hide_group(const struct scrub_nodes *nodes) {
+    struct tc_buf names = {0};
+    const size_t count = scrub_nodes_unreachable(nodes, &names);
+    tc_buf_deinit(&names);
+    return count > 1;
+}
+
 tc_err restore_history_skip_gap(const struct scrub_env *env, const struct scrub_nodes *nodes,
                                 const Tercet__Pb__BackupRecord *b, uint64_t later_ms,
                                 bool *ret_incomplete, struct tc_buf *ret_why) {
@@ -204,9 +211,15 @@ tc_err restore_history_skip_gap(const struct scrub_env *env, const struct scrub_
     TC_TRY(restore_history__open_lineage(&p, b->table, &m, ret_why));
     const bool has_gap = lineage_find_gap(m) != 0;
     lineage_free(m);
-    if (!has_gap)
-        return TC_OK;
-    return replicas.count > 0 ? TC_EUNAVAILABLE : TC_ENOTFOUND;
+    if (has_gap)
+        return replicas.count > 0 || may_hide_group(nodes) ? TC_EUNAVAILABLE : TC_ENOTFOUND;
+    if (*ret_incomplete) {
+        tc_buf_clear(ret_why);
+        tc_buf_append_str(ret_why, "acknowledged writes may be missing, because a group lost its "
+                                   "quorum while the archive was down; see "
+                                   "docs/runbooks/lost-quorum.md");
+    }
+    return TC_OK;
 }
 
 void restore_history_require_complete(struct restore_history *p, uint64_t requested_ms) {
