@@ -250,7 +250,8 @@ static void append_reply(const struct round *r, const struct subject *s,
 
 void verify__test(struct round *r, struct subject *s) {
     struct result result = run_test_restore(r->work, s);
-    if (r->work->store && restore_history_is_damage(result.err))
+    const bool was_read = !(s->backup && schema_backup_is_incomplete(s->backup));
+    if (was_read && r->work->store && restore_history_is_damage(result.err))
         confirm_damage(r->work, &result);
     Tercet__Pb__ScrubState state = result.err == TC_OK ? TERCET__PB__SCRUB_STATE__SCRUB_CLEAN
                                    : restore_history_is_damage(result.err)
