@@ -163,7 +163,7 @@ def test_lost_archive(datacenter, ledger):
     for _ in range(2):
         book.run(A, "tercet scrub", codes=(0, 1))
     book.run(A, "tercet scrub")
-    book.run(A, "tercet operations", "[Nn]o ")
+    book.run(A, "tercet operations", r"WAITS FOR\n\Z")
     for host in (A, B):
         book.run(host, "sed -i '/^reset-lost-archive/d' /etc/tercet/tercet.conf")
         book.run(host, "systemctl restart tercet@archiver")
