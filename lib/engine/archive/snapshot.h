@@ -15,6 +15,9 @@
  *           per part: lenbytes first key, u64 items, u64 object bytes, u32 CRC32C of the object
  *           footer as in a segment, magic "XNSC"
  *
+ * The configuration is empty, or holds a u64: the generation that the group inherited from its
+ * parent, if no ballot in its log shows that yet. Earlier releases ignore it.
+ *
  * The content checksums are those of the replica's B-tree (engine/btree) at that index, so a
  * restored copy can be compared with what every replica held. The functions do no I/O. Decoders
  * verify everything, and return views into the caller's bytes or into `scratch`. A part holds at

@@ -5,6 +5,7 @@
  * of the log. A recovery shows as a new generation in the ballots, and the first timestamp of that
  * generation gives its time (docs/internals/protocols/recover.md). */
 #include "base/minmax.h"
+#include "base/reader.h"
 #include "core/index/final.h"
 #include "core/index/index.h"
 #include "core/paxos/ballot.h"
@@ -80,6 +81,24 @@ static tc_err read_segments(struct lineage *m, uint64_t requested_ms,
     return TC_OK;
 }
 
+/* The ancestors may be gone once a group has a snapshot, which therefore records their generation.
+ * Damage is reported when the items are read. */
+static tc_err read_inherited(struct lineage *m, const struct archive_manifest *a,
+                             struct evidence *v) {
+    for (size_t i = 0; i < a->snapshot_count && v->generation > v->known_generation &&
+                       paxos_ballot_generation(a->snapshots[i].ballot) == 0;
+         i++) {
+        struct scrub__snapshot_reader r;
+        const tc_err err = scrub__snapshot_open(&r, m->p, a->group_id, &a->snapshots[i]);
+        struct tc_reader config = tc_reader(err == TC_OK ? r.snapshot.config : TC_SLICE_EMPTY);
+        v->known_generation = max_u64(v->known_generation, tc_reader_u64(&config));
+        scrub__snapshot_close(&r);
+        if (err != TC_OK && err != TC_ECORRUPT)
+            return err;
+    }
+    return TC_OK;
+}
+
 static tc_err read_log(struct lineage *m, uint64_t requested_ms, uint64_t group_id,
                        struct evidence *ret_evidence, uint64_t *ret_parent_id) {
     struct archive_manifest a = {0};
@@ -87,6 +106,8 @@ static tc_err read_log(struct lineage *m, uint64_t requested_ms, uint64_t group_
     tc_err err = scrub__load_manifest(m->p, group_id, &a);
     if (err == TC_OK)
         err = read_segments(m, requested_ms, &a, ret_evidence);
+    if (err == TC_OK)
+        err = read_inherited(m, &a, ret_evidence);
     *ret_parent_id = a.parent_group_id;
     archive_manifest_deinit(&a);
     return err;

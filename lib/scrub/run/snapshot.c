@@ -136,6 +136,7 @@ static tc_err put_index(struct snapshot_writer *w, const struct archive_manifest
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     const struct paxos_mark at = reference_mark(p->reference);
     const struct btree_sums *sums = &p->reference_copy.sums;
+    const uint64_t inherited = p->replica[0].info ? p->replica[0].info->inherited_generation : 0;
     const struct archive_snapshot s = {.group_id = p->group_id,
                                        .table_id = m->table_id,
                                        .index = at.index,
@@ -143,6 +144,8 @@ static tc_err put_index(struct snapshot_writer *w, const struct archive_manifest
                                        .chain = at.chain,
                                        .wall_ms = reference_times(p->reference).write_ms,
                                        .item_count = w->totals.item_count,
+                                       .config =
+                                           tc_slice(&inherited, inherited ? sizeof inherited : 0),
                                        .sums = tc_slice(sums->sum, sizeof sums->sum),
                                        .part_count = w->part,
                                        .parts = tc_buf_slice(&w->parts)};

@@ -135,6 +135,9 @@ static void fill_reshape(struct replica *r, Tercet__Pb__ReplicaInfo *info,
                          struct info_parts *parts) {
     info->parent_group_id = r->desc->parent_group_id;
     info->right_group_id = r->desc->right_group_id;
+    if (r->paxos && r->status.role == PAXOS_LEADER &&
+        paxos_ballot_generation(r->status.ballot) == 0)
+        info->inherited_generation = paxos_generation(paxos_config(r->paxos)->version);
     if (r->paxos && store__split_fill(r, &parts->split, parts->children))
         info->split = &parts->split;
     if (r->paxos && store__merge_fill_seal(r, &parts->seal))

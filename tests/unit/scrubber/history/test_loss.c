@@ -1,6 +1,8 @@
 /* Tests the detection of writes that a lost quorum may have cost a backup, export or restore. */
+#include "base/crc32c.h"
 #include "core/index/final.h"
 #include "core/index/index.h"
+#include "engine/archive/snapshot.h"
 #include "engine/system/system.h"
 #include "proto/bytes.h"
 #include "rig.h"
@@ -110,6 +112,40 @@ static void an_inherited_generation_is_not_a_recovery(void **state) {
     assert_true(is_incomplete(r, at_ms));
 }
 
+static void store_empty_snapshot(struct rig *r, struct fake_archive_log *l, uint64_t inherited) {
+    const struct archive_snapshot s = {.group_id = l->group_id,
+                                       .table_id = l->table_id,
+                                       .index = l->stored.index,
+                                       .ballot = l->stored.ballot,
+                                       .chain = l->stored.chain,
+                                       .config = tc_slice(&inherited, sizeof inherited)};
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    struct tc_buf object = {0};
+    archive_snapshot_key(s.group_id, s.index, key);
+    assert_int_equal(archive_snapshot_encode(&s, &object), TC_OK);
+    assert_int_equal(objstore_put(r->archive.store, key, tc_buf_slice(&object)), TC_OK);
+    const struct archive_snapshot_ref ref = {.index = s.index,
+                                             .ballot = s.ballot,
+                                             .chain = s.chain,
+                                             .crc = tc_crc32c(0, object.data, object.len)};
+    assert_int_equal(archive_manifest_add_snapshot(&l->manifest, &ref), TC_OK);
+    assert_int_equal(archive_manifest_store(r->archive.store, &l->manifest), TC_OK);
+    tc_buf_deinit(&object);
+}
+
+static void a_snapshot_keeps_the_generation_of_lost_ancestors(void **state) {
+    struct rig *r = *state;
+    fake_archive_mark(&r->archive, r->group);
+    fake_archive_archive(&r->archive, r->group);
+    store_empty_snapshot(r, r->group, /* inherited= */ 1);
+    uint64_t at_ms = write_two(r, r->group);
+    r->group->generation = 1; /* an ordinary election */
+    assert_false(is_incomplete(r, at_ms));
+    at_ms = write_two(r, r->group);
+    recover(r, r->group);
+    assert_true(is_incomplete(r, at_ms));
+}
+
 static void a_child_that_is_recovered_with_its_parent_fails(void **state) {
     struct rig *r = *state;
     struct fake_archive_log *halves[2];
@@ -182,6 +218,8 @@ int loss_tests(void) {
         BOTH(only_a_backup_in_the_gap_of_a_recovery_fails),
         BOTH(a_surviving_marker_proves_a_backup_complete),
         BOTH(an_inherited_generation_is_not_a_recovery),
+        cmocka_unit_test_setup_teardown(a_snapshot_keeps_the_generation_of_lost_ancestors, setup,
+                                        teardown),
         BOTH(a_child_that_is_recovered_with_its_parent_fails),
         BOTH(a_group_without_replicas_needs_its_final_schema),
         BOTH(a_deletion_by_an_older_release_needs_no_final_schema),
