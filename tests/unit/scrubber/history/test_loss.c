@@ -127,6 +127,7 @@ static void store_empty_snapshot(struct rig *r, struct fake_archive_log *l, uint
     const struct archive_snapshot_ref ref = {.index = s.index,
                                              .ballot = s.ballot,
                                              .chain = s.chain,
+                                             .part_count = 1,
                                              .crc = tc_crc32c(0, object.data, object.len)};
     assert_int_equal(archive_manifest_add_snapshot(&l->manifest, &ref), TC_OK);
     assert_int_equal(archive_manifest_store(r->archive.store, &l->manifest), TC_OK);
