@@ -70,7 +70,7 @@ def wait_until_archived(datacenter, seconds=60):
     wait_for("the restore point has advanced", seconds, is_newer)
 
 
-def recover(book, code=0):
+def recover(book):
     lost = "tercet recover --lost storage-b --lost storage-c"
 
     def show_plan():
@@ -82,7 +82,7 @@ def recover(book, code=0):
         time.sleep(5)
         return first == show_plan() and first
     plan = wait_for("the plan has stopped changing", 60, lasting_plan)
-    return Runbook(book.datacenter, "lost-quorum").run(A, f"{lost} --apply 0083ccc2", codes=(code,), example=("0083ccc2", plan))
+    Runbook(book.datacenter, "lost-quorum").run(A, f"{lost} --apply 0083ccc2", example=("0083ccc2", plan))
 
 
 def test_read_only_commands(datacenter, ledger):
@@ -149,29 +149,6 @@ def test_archive_down(datacenter, ledger):
     ledger.check()
 
 
-def test_lost_archive(datacenter, ledger):
-    """The later tests restore the cluster from the new archive."""
-    book = Runbook(datacenter, "archive-down")
-    ledger.back_up(B, 60)
-    for host in (A, B):
-        book.run(host, "systemctl stop tercet@archiver")
-    shutil.rmtree((datacenter.buckets / "tercet-archive/prod").rename(datacenter.work / "lost"))
-    for host in (A, B):
-        book.run(host, r"sed -i '/^\[archiver\]/a reset-lost-archive = true' /etc/tercet/tercet.conf")
-        book.run(host, "systemctl start tercet@archiver")
-    ledger.client().delete_backup(BackupArn=ledger.backup_arn)
-    for _ in range(2):
-        book.run(A, "tercet scrub", codes=(0, 1))
-    book.run(A, "tercet scrub")
-    book.run(A, "tercet operations", r"WAITS FOR\n\Z")
-    for host in (A, B):
-        book.run(host, "sed -i '/^reset-lost-archive/d' /etc/tercet/tercet.conf")
-        book.run(host, "systemctl restart tercet@archiver")
-    ledger.back_up(B, 60)
-    ledger.check_backup(B)
-    assert_healthy(datacenter)
-
-
 def test_daemon_down(datacenter, ledger):
     book = Runbook(datacenter, "daemon-down")
     for _ in range(3):
@@ -205,7 +182,7 @@ def test_lost_node_and_lost_disk(datacenter, ledger):
 
 
 def test_rolled_back(datacenter, ledger):
-    book, began = Runbook(datacenter, "rolled-back"), time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime())
+    book = Runbook(datacenter, "rolled-back")
     snapshot, revert = f"rm -rf /root/old && cp -a {DATA} /root/old", f"rm -rf {DATA} && mv /root/old {DATA}"
     on(datacenter, [B], f"systemctl stop tercet@storage && {snapshot} && systemctl start tercet@storage")
     assert_healthy(datacenter)
@@ -223,9 +200,7 @@ def test_rolled_back(datacenter, ledger):
         on(datacenter, [A], f"systemctl stop tercet@storage && {revert} && systemctl start tercet@storage")
         time.sleep(5)
         book.run(A, "tercet recover --accept-rollback storage-a")
-        said = recover(book, code=1)  # the check is incomplete, because the archive was replaced and lacks the oldest logs
-        assert re.search("Every transaction since (.*) UTC is applied", said)[1] < began
-        Runbook(datacenter, "lost-quorum").run(A, "tercet recover --accept-transactions", "check has ended")
+        recover(book)
         on(datacenter, (B, C), "systemctl start tercet@storage")
         book.run(A, "tercet heal --watch")
     ledger.check()
@@ -243,7 +218,31 @@ def test_lost_quorum(datacenter, ledger):
             book.run(host, "systemctl start tercet@storage")
         book.run(A, "tercet heal --watch")
         book.run(A, "tercet recover --transactions 2026-12-24T14:03:07", example=("2026-12-24T14:03:07", began))
+        book.run(A, "tercet recover --accept-transactions", "No transaction check is pending")
     ledger.check()
+
+
+def test_lost_archive(datacenter, ledger):
+    """The later tests restore the cluster from the new archive."""
+    book = Runbook(datacenter, "archive-down")
+    ledger.back_up(B, 60)
+    for host in (A, B):
+        book.run(host, "systemctl stop tercet@archiver")
+    shutil.rmtree((datacenter.buckets / "tercet-archive/prod").rename(datacenter.work / "lost"))
+    for host in (A, B):
+        book.run(host, r"sed -i '/^\[archiver\]/a reset-lost-archive = true' /etc/tercet/tercet.conf")
+        book.run(host, "systemctl start tercet@archiver")
+    ledger.client().delete_backup(BackupArn=ledger.backup_arn)
+    for _ in range(2):
+        book.run(A, "tercet scrub", codes=(0, 1))
+    book.run(A, "tercet scrub")
+    book.run(A, "tercet operations", r"WAITS FOR\n\Z")
+    for host in (A, B):
+        book.run(host, "sed -i '/^reset-lost-archive/d' /etc/tercet/tercet.conf")
+        book.run(host, "systemctl restart tercet@archiver")
+    ledger.back_up(B, 60)
+    ledger.check_backup(B)
+    assert_healthy(datacenter)
 
 
 def test_lost_everything(datacenter, ledger):
