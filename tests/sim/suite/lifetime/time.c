@@ -63,24 +63,34 @@ void life_skip(uint64_t ms) {
     life_sleep_ms(ELECTIONS_MS);
 }
 
-static bool is_busy(const struct suite_proc *scrubber) {
+static bool is_busy(const struct suite_proc *scrubber, uint64_t *ret_done) {
     struct suite_query q = {.caller = "router-a", .deadline_ms = 2000};
     Tercet__Pb__ScrubProgressReply *reply = NULL;
     if (suite_query_run(life.suite, &q, scrubber->name, "/tercet.Scrubber/Progress"))
         reply = tercet__pb__scrub_progress_reply__unpack(NULL, q.reply.len, q.reply.data);
     bool busy = reply == NULL || reply->running;
+    *ret_done = reply ? reply->done : 0;
     if (reply)
         tercet__pb__scrub_progress_reply__free_unpacked(reply, NULL);
     suite_query_deinit(&q);
     return busy;
 }
 
-static bool scrubber_is_busy(void) {
+/* A run takes about a second for each group, so the timeout counts from its latest progress. */
+static void await_scrubbers(void) {
     const struct suite *s = life.suite;
-    for (uint32_t i = 0; i < s->proc_count; i++)
-        if (suite_proc_is_local(&s->procs[i], "scrubber") && is_busy(&s->procs[i]))
-            return true;
-    return false;
+    uint64_t since_ns = s->now_ns, most_done[SUITE_PROCS_MAX] = {0};
+    for (bool busy = true; busy && life_poll(since_ns, "the scrubber does not finish its run");) {
+        busy = false;
+        for (uint32_t i = 0; i < s->proc_count && !busy; i++) {
+            uint64_t done = 0;
+            busy = suite_proc_is_local(&s->procs[i], "scrubber") && is_busy(&s->procs[i], &done);
+            if (done > most_done[i]) {
+                most_done[i] = done;
+                since_ns = s->now_ns;
+            }
+        }
+    }
 }
 
 void life_idle(uint64_t ms) {
@@ -97,7 +107,5 @@ void life_idle(uint64_t ms) {
     }
     life.disturbed = false;
     life_skip(ms);
-    uint64_t since_ns = life.suite->now_ns;
-    while (life_poll(since_ns, "the scrubber does not finish its run") && scrubber_is_busy()) {
-    }
+    await_scrubbers();
 }
