@@ -73,8 +73,18 @@ static void run_lifetime(void) {
     }
 }
 
+/* Retention counts from the restore point, and a simulated day can be too short for a new one. */
+static void await_restore_point(void) {
+    const uint64_t since_ns = life.suite->now_ns;
+    while (life_restore_point_ms() + LIFE_HOUR_MS < life_now_ms() &&
+           life_poll(since_ns, "the restore point does not advance")) {
+    }
+}
+
 static void let_scrubber_clean_up(void) {
     for (int i = 0; i < CLEANUP_ROUNDS; i++) {
+        if (i > 0)
+            await_restore_point();
         if (i == CLEANUP_ROUNDS - 1)
             life_note_snapshots();
         life_idle(LIFE_DAY_MS + LIFE_HOUR_MS);
