@@ -355,12 +355,12 @@ static bool is_data_directory(const struct transfer_found *all, const char *pref
     return true;
 }
 
-/* Credentials may be limited to the prefix, so a file that they may not read counts as absent. */
-static tc_err check_file_exists(struct transfer_found *f, struct transfer_place *place,
-                                const char *name, bool *ret_exists) {
+/* Set *ret_status to TC_OK if the file exists. Credentials may be limited to the prefix, so a file
+ * that they may not read is no error. */
+static tc_err probe_file(struct transfer_found *f, struct transfer_place *place, const char *name,
+                         tc_err *ret_status) {
     uint64_t bytes = 0;
-    tc_err err = transfer_place_size(place, name, &bytes);
-    *ret_exists = err == TC_OK;
+    const tc_err err = *ret_status = transfer_place_size(place, name, &bytes);
     if (err == TC_OK || err == TC_ENOTFOUND || err == TC_EAUTH || err == TC_EINVAL)
         return TC_OK;
     return fail_find(f, err, "%s: %s", name, transfer_place_why(place, err));
@@ -374,15 +374,17 @@ static tc_err find_by_listing(struct transfer_found *f, struct transfer_place *p
     char name[TRANSFER_NAME_BYTES_MAX + sizeof TRANSFER_SUMMARY];
     const char *first = transfer_found_name(all, 0);
     size_t len = 0;
-    bool has_summary = false;
+    tc_err started = TC_ENOTFOUND, summary = TC_ENOTFOUND;
     if (is_data_directory(all, prefix, &len)) {
         (void)snprintf(name, sizeof name, "%.*s_started", (int)len, first);
-        TC_TRY(check_file_exists(f, place, name, &all->unfinished));
+        TC_TRY(probe_file(f, place, name, &started));
         (void)snprintf(name, sizeof name, "%.*s" TRANSFER_SUMMARY, (int)len, first);
-        TC_TRY(check_file_exists(f, place, name, &has_summary));
+        TC_TRY(probe_file(f, place, name, &summary));
     }
-    if (!has_summary) {
+    if (summary != TC_OK) {
         *f = *all;
+        f->unfinished = started == TC_OK;
+        f->summary_is_denied = summary == TC_EAUTH;
         *all = (struct transfer_found){0};
         return apply_pipeline_manifest(f, place);
     }

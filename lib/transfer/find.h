@@ -47,6 +47,7 @@ struct transfer_found {
     struct transfer_link link; /* if has_manifest */
     bool skips_unfinished;     /* the prefix also has an unfinished export, which is left out */
     bool unfinished; /* the files are the data directory of an export that has not finished */
+    bool summary_is_denied; /* `unfinished` may be wrong, because the manifest is unreadable */
     size_t unlisted; /* files under the prefix that are left out because the manifest lacks them */
     char first_unlisted[256]; /* for messages; may be truncated */
     char why[512];

@@ -272,6 +272,12 @@ static tc_err find_files(struct import_job *x) {
     }
     if (!f->unfinished)
         return TC_OK;
+    if (f->summary_is_denied) {
+        tc_buf_append_str(&x->why,
+                          "the export may not have finished, and access to its " TRANSFER_SUMMARY
+                          " is denied; allow reading that file");
+        return classify_source_error(x, TC_EAUTH, /* why= */ "", "S3AccessDenied");
+    }
     x->code = BAD_FILE;
     tc_buf_append_str(
         &x->why, "the files belong to an export that has not finished: it has no " TRANSFER_SUMMARY
