@@ -311,20 +311,12 @@ static void check_availability(struct walk *w, const char *key) {
 
 static void check_leftover(struct walk *w, const char *key) {
     check_availability(w, key);
-    if ((group_of(key) != 0 && !is_internal(group_of(key))) || strstr(key, "backups/") == key)
+    if ((group_of(key) != 0 && !is_internal(group_of(key))) || strstr(key, "backups/") == key ||
+        strstr(key, "unused/") == key)
         suite_fail(life.suite, "the archive keeps %s, weeks after the last table and backup", key);
 }
 
-static void check_marker(struct walk *w, const char *key) {
-    (void)w;
-    if (strstr(key, "unused/") == key)
-        suite_fail(life.suite, "the archive keeps %s, a day after its data", key);
-}
-
-/* The scrubber removes the marker of a group with bundled entries one run after the group. */
 void life_check_archive_is_empty(void) {
     life_check_archive_is_trimmed();
     walk_archive(check_leftover);
-    life_idle(LIFE_DAY_MS + LIFE_HOUR_MS);
-    walk_archive(check_marker);
 }

@@ -11,7 +11,9 @@
 enum {
     DAYS = 400,
     ACTIONS_MAX = 8,    /* between two idle periods */
-    CLEANUP_ROUNDS = 3, /* daily rounds of the scrubber until unneeded objects are gone */
+    /* The scrubber's first daily run marks a deleted backup's plan. The second may begin before
+     * that day's restore point, so the third deletes the plan, and the fourth trims its log. */
+    CLEANUP_ROUNDS = 4,
 };
 
 struct life life;
