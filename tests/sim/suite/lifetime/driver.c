@@ -10,7 +10,7 @@
 
 enum {
     DAYS = 400,
-    ACTIONS_MAX = 8,    /* between two idle periods */
+    ACTIONS_MAX = 8, /* between two idle periods */
     /* The scrubber's first daily run marks a deleted backup's plan. The second may begin before
      * that day's restore point, so the third deletes the plan, and the fourth trims its log. */
     CLEANUP_ROUNDS = 4,
