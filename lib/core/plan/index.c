@@ -131,7 +131,7 @@ static void drop_index(const struct plan_snapshot *s, uint32_t table, uint32_t i
         return;
     struct plan_action *a = add_index_action(out, PLAN_DROP_INDEX, table, index);
     if (a)
-        a->node_silent = x->table_id != 0 && !plan__all_reachable(s);
+        a->node_silent = x->table_id != 0 && !plan__sees_all_replicas(s);
 }
 
 /* Return the first index that is not ACTIVE. Indexes change one at a time because each change

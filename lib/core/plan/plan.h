@@ -82,6 +82,7 @@ struct plan_node {
     bool leads_not; /* its disk is slow or nearly full, so it sheds leaderships */
     bool full;      /* accepts no new replicas because its disk is slow or nearly full */
     bool bad_disk;  /* its disk is slow or has had write errors */
+    bool creates_replicas; /* which it does not report yet */
     uint32_t replica_count;
     uint64_t uptime_ms; /* of its process; 0 if not reported */
     uint32_t busy;      /* utilization over the last minute, in permille */
@@ -342,7 +343,7 @@ struct plan_action {
     uint32_t leader_node; /* CHANGE_REPLICA, HEAL_REPLICA, TRANSFER, SET_SCHEMA */
     uint32_t order_index;
     uint32_t dropped_index;
-    bool node_silent; /* DROP_TABLE, DROP_INDEX: a configured node is unreachable */
+    bool node_silent; /* DROP_TABLE, DROP_INDEX: a node may have an unreported replica */
 };
 
 struct plan_out {

@@ -197,14 +197,15 @@ void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_o
     if (a == NULL)
         return;
     a->table_index = table;
-    a->node_silent = t->table_id != 0 && !plan__all_reachable(s);
+    a->node_silent = t->table_id != 0 && !plan__sees_all_replicas(s);
 }
 
 void plan__dropped(const struct plan_snapshot *s, struct plan_out *out) {
     for (uint32_t i = 0; i < s->dropped_count; i++) {
         /* No table can have an ID below PLAN_FIRST_ID, so such a record has no replicas. */
         if (s->dropped_ids[i] >= PLAN_FIRST_ID &&
-            (!plan__delete_reported_replicas(s, s->dropped_ids[i], out) || !plan__all_reachable(s)))
+            (!plan__delete_reported_replicas(s, s->dropped_ids[i], out) ||
+             !plan__sees_all_replicas(s)))
             continue;
         struct plan_action *a = plan__add(out, PLAN_FORGET_DROPPED);
         if (a)

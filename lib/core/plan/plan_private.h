@@ -14,7 +14,8 @@ const struct plan_group *plan__find_group(const struct plan_snapshot *s, uint64_
 /* Return the group's member on that node, or NULL. */
 const struct plan_member *plan__member_on(const struct plan_group *g, uint32_t node);
 bool plan__find_node(const struct plan_snapshot *s, struct tc_slice name, uint32_t *ret_node);
-bool plan__all_reachable(const struct plan_snapshot *s);
+/* Return true if every node has responded, and none is still creating a replica. */
+bool plan__sees_all_replicas(const struct plan_snapshot *s);
 /* Return how many reachable nodes have a replica of the group. */
 uint32_t plan__holders(const struct plan_snapshot *s, uint64_t group_id);
 /* Return true if the reachable nodes have enough voting replicas of the group to elect a leader. */

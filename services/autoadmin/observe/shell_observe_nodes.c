@@ -67,6 +67,7 @@ static struct plan_node node_of(const struct shell_view *v, const Tercet__Pb__No
                                       r->disk_slow,
                               .bad_disk = r->disk_slow || r->disk_drain[0],
                               .leads_not = r->disk_fill > 1 || r->disk_slow,
+                              .creates_replicas = r->creates_replicas,
                               .uptime_ms = r->uptime_ms,
                               .busy = r->busy_permille};
 }

@@ -301,6 +301,7 @@ static void fill_node(struct store *s, Tercet__Pb__NodeInfoReply *reply) {
     struct store_disk disk = store_disk(s);
     reply->disk_fill = (uint32_t)disk.fill;
     reply->disk_slow = disk.slow;
+    reply->creates_replicas = s->descriptors.creating_count > 0;
     if (disk.drain)
         reply->disk_drain = (char *)(uintptr_t)disk.drain;
     reply->directory_version = s->cluster.directory->pb ? s->cluster.directory->pb->version : 0;
