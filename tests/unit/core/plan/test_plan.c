@@ -189,29 +189,6 @@ static void replica_of_a_dropped_table_goes_when_its_node_returns(void **state) 
     assert_int_equal(out.actions[0].type, PLAN_FORGET_DROPPED);
 }
 
-static void a_replica_that_is_still_being_created_keeps_the_dropped_id(void **state) {
-    (void)state;
-    struct plan_snapshot s = three_nodes();
-    struct plan_table t = {.table_id = 100, .status = PLAN_DELETING};
-    struct plan_partition p = {.group_id = 101,
-                               .table_id = 100,
-                               .nodes = {S("sa"), S("sb"), S("sc")},
-                               .replica_ids = {1, 2, 3}};
-    nodes[0].creates_replicas = true;
-    read_table(&s, &t, &p);
-    plan_step(&s, &out);
-    assert_int_equal(out.actions[0].type, PLAN_DROP_TABLE);
-    assert_true(out.actions[0].node_silent);
-    s.table_count = s.partition_count = 0;
-    s.dropped_ids = &t.table_id;
-    s.dropped_count = 1;
-    plan_step(&s, &out);
-    assert_int_equal(out.count, 0);
-    nodes[0].creates_replicas = false;
-    plan_step(&s, &out);
-    assert_int_equal(out.actions[0].type, PLAN_FORGET_DROPPED);
-}
-
 /* Replica 3 was replaced while the table was being created, and its node has since deleted it. */
 static void stale_record_creates_nothing(void **state) {
     (void)state;
@@ -502,7 +479,6 @@ int main(void) {
         cmocka_unit_test(index_is_deleted_only_after_leaving_every_schema),
         cmocka_unit_test(changed_schema_gets_a_version_and_reaches_every_group),
         cmocka_unit_test(table_and_indexes_are_created_and_deleted_together),
-        cmocka_unit_test(a_replica_that_is_still_being_created_keeps_the_dropped_id),
         cmocka_unit_test(lease_is_taken_only_after_it_expires),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -125,6 +125,21 @@ static void deletion_does_not_wait_for_lost_stores(void **state) {
     assert_true(out.actions[0].node_silent);
 }
 
+static void a_replica_that_is_being_created_keeps_the_dropped_id(void **state) {
+    (void)state;
+    struct plan_snapshot s = two_disks_lost();
+    table.status = PLAN_DELETING;
+    s.replica_count = 0;
+    nodes[0].creates_replicas = true;
+    assert_true(plans(&s, PLAN_DROP_TABLE) && out.actions[0].node_silent);
+    s.table_count = s.partition_count = 0;
+    s.dropped_ids = &table.table_id;
+    s.dropped_count = 1;
+    assert_false(plans(&s, PLAN_FORGET_DROPPED));
+    nodes[0].creates_replicas = false;
+    assert_true(plans(&s, PLAN_FORGET_DROPPED));
+}
+
 static void a_started_group_gets_no_replica_with_an_old_id(void **state) {
     (void)state;
     struct plan_snapshot s = two_disks_lost();
@@ -194,6 +209,7 @@ int main(void) {
         cmocka_unit_test(deletion_does_not_wait_for_lost_stores),
         cmocka_unit_test(a_started_group_gets_no_replica_with_an_old_id),
         cmocka_unit_test(the_catalog_can_show_that_a_group_has_started),
+        cmocka_unit_test(a_replica_that_is_being_created_keeps_the_dropped_id),
         cmocka_unit_test(a_full_plan_does_not_start_a_group_without_a_member),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
