@@ -4,6 +4,8 @@
 #include "base/probe.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/seal.h"
+#include "engine/store/replica/descriptor.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/system/system.h"
 
@@ -114,8 +116,11 @@ bool store__gap_exists(const struct replica *r) {
     return r->archive.gap.is_open || (r->archive.gap.needs_snapshot && r->status.seal_index == 0);
 }
 
-/* The right group of a merge ends some time before its successor begins. */
+/* The right group of a merge ends some time before its successor begins, and a successor may
+ * be deleted or moved before its parent. */
 static bool has_successor(const struct replica *r) {
+    if (r->group.seal && store__desc_deleted_id(r->store, r->group.seal->group_ids[0]) != 0)
+        return true;
     for (size_t i = 0; i < r->store->replica_count; i++) {
         const struct replica *next = r->store->replicas[i];
         if (next->desc->parent_group_id == r->group_id || next->desc->right_group_id == r->group_id)
