@@ -115,6 +115,7 @@ static void delete_everything(void) {
     suite_trace(life.suite, "---- delete everything");
     while (life.table_count > 0 && life_ok())
         life_delete_table(life.tables[0]);
+    life_idle(LIFE_DAY_MS + LIFE_HOUR_MS); /* this run may begin before the groups are deleted */
     life_idle(LIFE_DAY_MS + LIFE_HOUR_MS); /* the scrubber notices that the groups have ended */
     life_idle((LIFE_RETENTION_DAYS + 2) * LIFE_DAY_MS);
     let_scrubber_clean_up();
