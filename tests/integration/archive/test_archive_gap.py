@@ -19,18 +19,29 @@ def cluster(request):
     yield from start(request, env=QUICK | SMALL_LOG)
 
 
-def overflow_log(cluster, table):
-    """Write more than the log holds. Each entry has the old and the new image."""
-    db = cluster.client(retries={"total_max_attempts": 1})
+def make_orders(db):
+    table = make_table(db, "orders", StreamSpecification=STREAM)
+    db.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+    write(db, table, ["before"])
+    return table
 
-    def put(n):
+
+def put_when_there_is_room(db, table, key, value=""):
+    """A full log keeps each entry for 30 s, which is longer than the SDK retries."""
+    def put():
         try:
-            return db.put_item(TableName=table, Item={"pk": {"S": "large"}, "v": {"S": str(n % 10) * 390_000}})
+            return db.put_item(TableName=table, Item={"pk": {"S": key}, "v": {"S": value}})
         except ClientError:
             return None
 
+    wait_for("room in the log", 90, put, interval=0.5)
+
+
+def overflow_log(cluster, table):
+    """Write more than the log holds, which may leave it full. Each entry has the old and the new image."""
+    db = cluster.client(retries={"total_max_attempts": 1})
     for n in range(180):
-        wait_for("room in the log", 90, lambda n=n: put(n), interval=0.5)
+        put_when_there_is_room(db, table, "large", str(n % 10) * 390_000)
 
 
 def read_shard(stream, shard, **position):
@@ -49,10 +60,8 @@ def read_shard(stream, shard, **position):
 
 def test_a_gap_before_a_split_is_reported_by_streams_and_backups(cluster):
     db = cluster.client()
-    table = make_table(db, "orders", StreamSpecification=STREAM)
-    db.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+    table = make_orders(db)
     stream = Stream(cluster, table)
-    write(db, table, ["before"])
     before = back_up(db, table)
     [shard] = stream.describe()["Shards"]
 
@@ -68,7 +77,7 @@ def test_a_gap_before_a_split_is_reported_by_streams_and_backups(cluster):
     wait_for("the split", 90, split)
     during = db.create_backup(TableName=table, BackupName="during")["BackupDetails"]["BackupArn"]
     cluster.one("start", "archiver-a")
-    write(db, table, ["after"])
+    put_when_there_is_room(db, table, "after")
 
     def status():
         return db.describe_backup(BackupArn=during)["BackupDescription"]["BackupDetails"]["BackupStatus"]
@@ -103,9 +112,7 @@ def finished_system_backups(db):
 
 def test_a_table_that_is_deleted_in_a_gap_keeps_its_items_in_the_system_backup(cluster):
     db = cluster.client()
-    table = make_table(db, "orders", StreamSpecification=STREAM)
-    db.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
-    write(db, table, ["before"])
+    table = make_orders(db)
     wait_for_restore_point(cluster.data / "archive")
     cluster.kill("archiver-a")
     write(db, table, ["during"])
@@ -119,13 +126,11 @@ def test_a_table_that_is_deleted_in_a_gap_keeps_its_items_in_the_system_backup(c
 
 def test_a_system_backup_with_a_recovery_in_its_gap_can_be_accepted(cluster):
     db = cluster.client()
-    table = make_table(db, "orders", StreamSpecification=STREAM)
-    db.update_continuous_backups(TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
-    write(db, table, ["before"])
+    table = make_orders(db)
     wait_for_restore_point(cluster.data / "archive")
     cluster.kill("archiver-a")
     overflow_log(cluster, table)
-    write(db, table, ["during"])
+    put_when_there_is_room(db, table, "during")
     cluster.kill("autoadmin-a")  # its final schema would prove the log complete
     db.delete_table(TableName=table)
     cluster.settle()
