@@ -42,10 +42,11 @@ static bool open_root_key(const char *option, struct crypto_root **ret_root) {
 }
 
 static bool open_archive(struct daemon_archive *a, struct objstore **ret_store) {
+    a->must_exist = true; /* or a lost mount would move the copy to the local disk */
     const tc_err err = daemon_archive_open(a, ret_store);
     if (err != TC_OK)
         fprintf(stderr,
-                "tercet archive: cannot open %s: %s. Give dir:PATH in an existing directory, or "
+                "tercet archive: cannot open %s: %s. Give dir:PATH of an existing directory, or "
                 "s3://BUCKET/PREFIX?endpoint=URL with credentials\n",
                 a->url, tc_err_text(err));
     return err == TC_OK;
@@ -55,7 +56,6 @@ static bool open_archives(struct job *j, const char *source_url, const char *tar
     struct archive_copy *c = &j->copy;
     daemon_archive_init(&j->source, source_url, j->root_key);
     daemon_archive_init(&j->target, target_url, j->root_key);
-    j->source.must_exist = true;
     if (!open_archive(&j->source, &c->source))
         return false;
     const tc_err err = objstore_encryption_check(c->source);

@@ -16,6 +16,7 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -56,6 +57,10 @@ bool drill_cluster_prepare(struct drill_cluster *c, uint16_t port, struct restor
     struct layout *l = c->layout;
     snprintf(l->archive, sizeof l->archive, "dir:%.*s/archive", LAYOUT_PATH_BYTES_MAX - 16,
              l->data);
+    if (mkdir(l->archive + strlen("dir:"), 0700) != 0) {
+        fprintf(stderr, "tercet restore: cannot create %s: %s\n", l->archive, strerror(errno));
+        return false;
+    }
     for (l->count = 0; l->count < DRILL_DAEMONS; l->count++) {
         struct layout_daemon *d = &l->daemons[l->count];
         *d = (struct layout_daemon){.kind = kinds[l->count], .zone = 'a'};

@@ -37,10 +37,11 @@ bool offline_node_read_archive(struct offline_node *n, bool is_shared) {
     posix_clock_init(&n->clock);
     daemon_archive_init(&n->access, n->archive_url, n->root_key);
     n->access.is_shared = is_shared;
+    n->access.must_exist = true;
     tc_err err = daemon_archive_open(&n->access, &n->archive);
     if (err != TC_OK) {
-        recovery_error(n->reporter, "the archive %s cannot be opened: %s", n->archive_url,
-                       tc_err_text(err));
+        recovery_error(n->reporter, "the archive %s cannot be opened: %s. Check its URL",
+                       n->archive_url, tc_err_text(err));
         return false;
     }
     n->tails = archive_tails_new(n->archive);

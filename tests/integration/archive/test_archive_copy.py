@@ -34,6 +34,7 @@ def elsewhere(bank, tmp_path):
 
 
 def copy(bank, other, *args):
+    (other.data / "archive").mkdir(exist_ok=True)
     return bank.tercet("archive", "copy", f"dir:{bank.data}/archive", f"dir:{other.data}/archive", "--data", bank.data, *args, check=False)
 
 
@@ -76,6 +77,7 @@ def test_a_copy_has_whole_transactions_and_the_backups(bank, elsewhere):
 
 def test_a_lost_plan_is_reported_and_not_pruned(bank, tmp_path):
     def run(source, target, *args):
+        (tmp_path / target).mkdir(exist_ok=True)
         return bank.tercet("archive", "copy", f"dir:{source}", f"dir:{tmp_path / target}", "--data", bank.data, *args, check=False)
 
     pattern = f"backups/{back_up(bank.client(), 'credits').rsplit('/', 1)[1]}-*"
@@ -92,12 +94,19 @@ def test_a_lost_plan_is_reported_and_not_pruned(bank, tmp_path):
     assert later.returncode == 1 and "backup new of table credits cannot be restored from the copy" in later.stderr
 
 
+def test_a_missing_directory_is_not_created(bank, elsewhere):
+    missing = elsewhere.data / "archive"
+    for done in (bank.tercet("archive", "copy", f"dir:{bank.data}/archive", f"dir:{missing}", "--data", bank.data, check=False), restore(elsewhere)):
+        assert done.returncode == 1 and str(missing) in done.stderr and not missing.exists(), done
+
+
 def test_the_commands_of_the_guide(bank, elsewhere, tmp_path_factory):
     guide = (pathlib.Path(__file__).parents[3] / "docs/operating/off-site-copy.md").read_text()
     remote = tmp_path_factory.mktemp("remote")
     for example, actual in {"/var/lib/tercet": bank.data, "/mnt/remote": remote, "/mnt/spare": f"{elsewhere.data} --port {elsewhere.port}"}.items():
         guide = guide.replace(example, str(actual))
     wait_for_restore_point(bank.data / "archive")
+    pathlib.Path(*re.findall(r"^    mkdir (.*)", guide, re.M)).mkdir()
     for command in re.findall(r"^    tercet (.*)", guide, re.M):
         done = bank.tercet(*command.split(), "--data", bank.data)
     assert "Restored 2 tables" in done.stdout and "The drill passed" in done.stdout

@@ -57,6 +57,7 @@ def test_trimmed_groups_and_children_of_a_split_are_backed_up_again(trimming):
     for table in tables:
         assert restored_keys(db, back_up(db, table), f"{table}-copy") == keys | {"later"}
     wait_for_restore_point(cluster.data / "archive")
+    (cluster.data / "copy").mkdir()
     cluster.tercet("archive", "copy", f"dir:{cluster.data}/archive", f"dir:{cluster.data}/copy", "--data", cluster.data)
 
 
@@ -67,6 +68,7 @@ def test_the_off_site_copy_takes_over_with_its_backups_while_a_node_is_down(trim
     old_backup = back_up(db, "things")
     wait_for("the backup's plan", 30, lambda: any(archive.glob("backups/*")))
     wait_for_restore_point(archive)
+    copy.mkdir()
     cluster.tercet("archive", "copy", f"dir:{archive}", f"dir:{copy}", "--data", cluster.data)
     write(db, "things", keys)
     wait_for("the log is trimmed", 90, lambda: all(r["base"] > 200 for _, r in cluster.replicas("things")))

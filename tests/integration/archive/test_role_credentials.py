@@ -138,6 +138,7 @@ def test_a_cluster_runs_on_a_role(role_cluster, provider, tmp_path):
     assert cause in logs and "hush" not in logs and provider.kms.secret not in logs
 
     def copy(token):
+        (tmp_path / "copy").mkdir(exist_ok=True)
         command = [BIN / "tercet", "archive", "copy", provider.s3.url, f"dir:{tmp_path}/copy", "--root-key", provider.kms.kms_url().partition("&")[0]]
         return subprocess.run(command, env=provider.container | {"AWS_CONTAINER_AUTHORIZATION_TOKEN": token}, capture_output=True, text=True, timeout=120)
 

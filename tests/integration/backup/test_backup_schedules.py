@@ -136,6 +136,7 @@ def test_the_copy_outlives_the_archive(cluster, mock, tmp_path):
     shutil.move(cluster.data / "archive", cluster.data / "lost")
     cluster.expect_alerts("TercetCopyFails")
     other = Cluster(tmp_path, cluster.port, QUICK | {"TERCET_S3_KEY_ID": KEY_ID, "TERCET_S3_SECRET": SECRET})
+    (tmp_path / "archive").mkdir()
     cluster.tercet("archive", "copy", mock.url, f"dir:{tmp_path}/archive", "--data", cluster.data)
     cluster.discard()
     try:

@@ -55,6 +55,8 @@ static bool says(const struct tc_buf *output, const char *text) {
 
 static bool run_copy(struct tc_buf *ret_output) {
     static const char *const options[] = {"", " --prune", " --prune", " --verify"};
+    struct sim_fs *disk = suite_here()->archive_fs;
+    TC_IGNORE(tc_fs_mkdir(sim_fs_fs(disk), LIFE_COPY_DIRECTORY)); /* it may exist */
     return life_tool(ret_output,
                      "archive copy dir:archive dir:" LIFE_COPY_DIRECTORY " --root-key=sim%s",
                      options[life_below(4)]) == 0;
