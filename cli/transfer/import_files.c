@@ -85,7 +85,9 @@ static bool add_found_files(struct import_files *f, struct transfer_place *place
                           "tercet import: %s: skipping files that are not part of the export (%zu, "
                           "such as %s); import them by name if you need them\n",
                           argument, found.unlisted, found.first_unlisted);
-    if (found.unfinished)
+    if (found.summary_is_denied)
+        printable_fprintf(stderr, "tercet import: %s: " TRANSFER_UNVERIFIED_TEXT "\n", argument);
+    else if (found.unfinished)
         printable_fprintf(
             stderr, "tercet import: %s: the export has not finished, so items may be missing\n",
             argument);

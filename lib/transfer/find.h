@@ -16,6 +16,9 @@
 #include "transfer/io/place.h"
 #include "transfer/layout.h"
 
+#define TRANSFER_UNVERIFIED_TEXT                                                                   \
+    "access to the manifest is denied, so missing items cannot be detected"
+
 enum {
     TRANSFER_FILES_MAX = 1000000,
     TRANSFER_OWN_NAME_BYTES_MAX = 255,   /* NAME_MAX */

@@ -59,6 +59,9 @@ static tc_err list_input(struct bulk_job *x) {
     TC_TRY(read_etags(x, &x->etags));
     x->code = bulk_input_accept(x->r, &x->found, &x->etags, &x->why);
     x->listed = x->code == NULL;
+    if (x->listed && x->found.summary_is_denied)
+        DAEMON_WARN(x->jobs->config.log, TRANSFER_UNVERIFIED_TEXT ": table=%s",
+                    x->r->request->table);
     return x->listed ? TC_OK : TC_EINVAL;
 }
 

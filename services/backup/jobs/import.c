@@ -270,6 +270,8 @@ static tc_err find_files(struct import_job *x) {
             "skipping files that are not part of the export: table=%s count=%zu first=\"%s\"",
             x->table->name, f->unlisted, f->first_unlisted);
     }
+    if (f->summary_is_denied && !f->unfinished)
+        DAEMON_WARN(x->jobs->config.log, TRANSFER_UNVERIFIED_TEXT ": table=%s", x->table->name);
     if (!f->unfinished)
         return TC_OK;
     if (f->summary_is_denied) {

@@ -222,6 +222,17 @@ def check_stopped_export(run, tmp_path, table):
     assert not state.exists()
 
 
+def test_an_unreadable_manifest_is_reported(db, table, run):
+    put_all(db, table, ITEMS[:10])
+    with MockS3() as mock:
+        endpoint = f"?endpoint=http://127.0.0.1:{mock.store.ports[0]}"
+        run("export", table, "--to", f"s3://{BUCKET}/{endpoint}")
+        mock.store.denied = {key for key in mock.store.objects if "/data/" not in key}
+        [data] = {key.rpartition("/")[0] for key in mock.store.objects.keys() - mock.store.denied}
+        output = run("import", f"s3://{BUCKET}/{data}/{endpoint}", "--table", table)
+        assert "10 rows" in output and "missing items cannot be detected" in output
+
+
 def test_buckets(db, table, run):
     put_all(db, table, ITEMS[:100])
     with MockS3() as mock:

@@ -45,6 +45,7 @@ class Store:
         self.encryption: dict[str, tuple[str, str]] = {}  # key -> (algorithm, KMS key) of its last put
         self.cannot_encrypt: dict[str, int] = {}  # top-level folder -> 200 to ignore a request for encryption, or 501 to reject it
         self.used_without_owner: set[str] = set()  # the keys and prefixes of requests that named no expected owner
+        self.denied: set[str] = set()  # keys to which access is denied
         self.honors_if_match = True
         self.requests = 0
         self.served: list[tuple[str, str]] = []  # the initial of each request's kind (L for a listing), and its key or prefix
@@ -102,6 +103,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.error(400 if code in {"AuthorizationHeaderMalformed", "InvalidToken"} else 403, code, f"<Region>{REGION}</Region>")
         elif bucket != store.bucket:
             self.error(404, "NoSuchBucket")
+        elif self.key in store.denied:
+            self.error(403, "AccessDenied")
         elif rejection := self.check_terms():
             self.error(*rejection)
         else:
