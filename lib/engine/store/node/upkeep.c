@@ -228,6 +228,18 @@ static void copy_forward(struct store *s) {
     store__job_add(s, NULL, &c->job);
 }
 
+/* Leave at most a quarter of the log without a checkpoint, so that the rest can become garbage. */
+static void checkpoint_busy_groups(struct store *s, uint64_t now_ns) {
+    const uint64_t quarter_bytes = wal_space(s->wal).used_bytes / 4;
+    for (size_t i = 0; i < s->replica_count; i++) {
+        struct replica *r = s->replicas[i];
+        if (r->data.checkpoint.log_bytes > quarter_bytes / s->replica_count) {
+            r->data.checkpoint.wanted = true;
+            store__schedule_touch(r, now_ns);
+        }
+    }
+}
+
 /* When the log is filling up, request checkpoints from the groups in its oldest segment, and
  * copy their live entries forward. */
 static void relieve_pressure(struct store *s, uint64_t now_ns) {
@@ -244,6 +256,8 @@ static void relieve_pressure(struct store *s, uint64_t now_ns) {
     }
     if (mostly_dead(s))
         copy_forward(s);
+    else if (store__admit_log_is_full(s, /* more_segments= */ 1))
+        checkpoint_busy_groups(s, now_ns);
 }
 
 /* The damaged state records of a lost replica cannot be copied, so they are replaced. */

@@ -1,7 +1,8 @@
-/* Limits on the writes that a store admits in one round, and on the memory of its B-trees. */
+/* Limits on the writes that a store admits in one round, on its log, and on its B-trees' memory. */
 #include "cluster.h"
 
 #include "engine/btree/pool.h"
+#include "engine/store/node/node.h"
 #include "engine/store/store_private.h"
 
 #include <stdio.h>
@@ -120,12 +121,50 @@ static void memory_stays_within_the_budget(void **state) {
     cluster_deinit(&c);
 }
 
+/* An idle group that cannot trim keeps the oldest segment, as in an outage of the archive. */
+static void a_full_log_does_not_wait_for_a_periodic_checkpoint(void **state) {
+    (void)state;
+    static struct cluster c;
+    const uint64_t retry_window_ms = STORE_DEDUP_KEEP_NS / STORE_MS_NS + 5000;
+    struct store_options o = store_options_default();
+    o.segment_bytes = SEGMENT_BYTES;
+    o.wal_max_bytes = 8 * SEGMENT_BYTES;
+    o.archive_required = false;
+    o.checkpoint_bytes = 1 << 30;
+    o.checkpoint_ms = 3600000;
+    cluster_init(&c, 43, &o);
+    cluster_create_group(&c);
+    cluster_create_group_as(&c, GID + 1);
+    cluster_run(&c, 10000); /* until both groups have logged an election */
+    int leader = cluster_wait_leader(&c);
+    char *value = large_value();
+    for (int i = 0; i <= SEGMENT_BYTES / VALUE_BYTES; i++)
+        cluster_put(&c, 0, value);
+    cluster_stop(&c, leader, /* power_loss= */ false); /* to replace the group's state records */
+    cluster_start(&c, leader);
+    leader = cluster_wait_leader(&c);
+    for (int i = 0; i < NODES; i++) {
+        store__find(c.nodes[i].store, GID + 1)->data.checkpoint.retry_ns = UINT64_MAX;
+        store__find(c.nodes[i].store, GID)->data.checkpoint.wanted = true;
+    }
+    cluster_run(&c, retry_window_ms);
+
+    const struct op put = {.op = PUT, .value = value};
+    while (store_counters(c.nodes[leader].store)->refused_full == 0)
+        TC_IGNORE(cluster_do(&c, leader, &put)); /* only the log's size matters */
+    cluster_run(&c, retry_window_ms);
+    assert_int_equal(cluster_do(&c, leader, &put), TC_OK);
+    free(value);
+    cluster_deinit(&c);
+}
+
 int bound_tests(void);
 
 int bound_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(memory_stays_within_the_budget),
         cmocka_unit_test(a_round_admits_only_writes_that_fit_the_log),
+        cmocka_unit_test(a_full_log_does_not_wait_for_a_periodic_checkpoint),
     };
     return cmocka_run_group_tests_name("bounds", tests, NULL, NULL);
 }
