@@ -48,7 +48,7 @@ bool local_resolve(const char *path, char ret[LAYOUT_PATH_BYTES_MAX]);
  * exits. Returns false after printing an error. */
 bool local_open_locked(struct layout *l, const char *data);
 /* Like local_open_locked, but create the cluster if there is none. The options also apply to an
- * existing cluster if it is stopped. */
+ * existing cluster if it is stopped. Nothing is saved until local_prepare is called. */
 bool local_open_or_create(struct layout *l, const struct local_options *o);
 
 /* Start every daemon that is not running, and wait until the clusters are ready. Returns the exit

@@ -175,5 +175,5 @@ bool local_open_locked(struct layout *l, const char *data) {
 bool local_open_or_create(struct layout *l, const struct local_options *o) {
     int code;
     return local_set_paths(l, o->data) && !local_defer_to_foreground(l, "change", &code) &&
-           local_lock_cluster(l) && local_load_layout(l, o) && local_prepare(l);
+           local_lock_cluster(l) && local_load_layout(l, o);
 }

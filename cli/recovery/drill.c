@@ -75,12 +75,6 @@ static bool find_source(struct drill *d) {
         fprintf(stderr, "tercet restore: no cluster with an archive was found; give --archive\n");
         return false;
     }
-    /* Opening would create a missing directory. */
-    if (strncmp(d->source_url, "dir:", 4) == 0 && access(d->source_url + 4, R_OK) != 0) {
-        fprintf(stderr, "tercet restore: cannot read %s: %s\n", d->source_url,
-                strerrordesc_np(errno));
-        return false;
-    }
     return cli_root_key_open(d->root_key_urls, /* config= */ NULL, /* local_directory= */ NULL,
                              &d->place.root_key);
 }

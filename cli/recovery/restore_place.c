@@ -124,7 +124,7 @@ static bool find_local(const struct restore_place_options *o, struct restore_pla
                 local_count_running(&l), local_data_option(&l));
         return false;
     }
-    if (!choose_nodes(&l, o->is_parallel, ret))
+    if (!choose_nodes(&l, o->is_parallel, ret) || !local_prepare(&l))
         return false;
     snprintf(ret->archive, sizeof ret->archive, "%s", l.archive);
     ret->is_archive_private = is_within(l.archive, l.data);
@@ -227,7 +227,9 @@ static bool find_machine(const char *config, const struct restore_place_options 
                 "on every machine\n",
                 config);
     snprintf(ret->next, sizeof ret->next,
-             "    systemctl start tercet@storage tercet@autoadmin tercet@memds tercet@router\n\n"
+             "    systemctl start tercet@storage tercet@autoadmin tercet@memds tercet@router "
+             "tercet@streams tercet@trigger\n\n"
+             "Start autoadmin, memds, streams and trigger only where they ran before.\n"
              "Once the cluster serves, do the same on any other machines, with empty disks.\n"
              "If any memds or router still runs, first stop all of them: their caches are newer "
              "than the restore point.");

@@ -95,9 +95,18 @@ def test_a_lost_plan_is_reported_and_not_pruned(bank, tmp_path):
 
 
 def test_a_missing_directory_is_not_created(bank, elsewhere):
-    missing = elsewhere.data / "archive"
-    for done in (bank.tercet("archive", "copy", f"dir:{bank.data}/archive", f"dir:{missing}", "--data", bank.data, check=False), restore(elsewhere)):
+    missing = elsewhere.data / "unmounted"
+    for done in (bank.tercet("archive", "copy", f"dir:{bank.data}/archive", f"dir:{missing}", "--data", bank.data, check=False),
+                 elsewhere.tercet("restore", "--archive", f"dir:{missing}", "--data", elsewhere.data, "--port", str(elsewhere.port), check=False)):
         assert done.returncode == 1 and str(missing) in done.stderr and not missing.exists(), done
+
+
+def test_a_refused_restore_keeps_the_archive_setting(elsewhere):
+    elsewhere.up()
+    elsewhere.tercet("local", "down", "--data", elsewhere.data)
+    before = (elsewhere.data / "cluster.conf").read_text()
+    refused = elsewhere.tercet("restore", "--archive", f"dir:{elsewhere.data}/copy", "--data", elsewhere.data, check=False)
+    assert refused.returncode == 1 and (elsewhere.data / "cluster.conf").read_text() == before
 
 
 def test_the_commands_of_the_guide(bank, elsewhere, tmp_path_factory):
