@@ -124,8 +124,11 @@ bool shell_view_fetch_reports(struct shell_view *v, const struct shell_observer 
     while (request_next_groups(v, o, ids, first, large_bytes, &calls))
         first += GROUPS_PER_CALL;
     for (uint32_t i = 0; i < count; i++) {
+        const bool was_creating = v->reports[i] && v->reports[i]->creates_replicas;
         if (ids[i].len > 0)
             v->reports[i] = take_response(v, o, &calls.responses[i]);
+        if (v->reports[i] && was_creating) /* this round has not asked about those replicas */
+            v->reports[i]->creates_replicas = true;
         tc_buf_deinit(&ids[i]);
     }
     return first > 0;
