@@ -91,6 +91,11 @@ const char *bulk_input_accept(Tercet__Pb__BulkRecord *r, struct transfer_found *
                                    "objects were added, removed or changed; start a new operation");
         return "InputChanged";
     }
+    if (found->unfinished && found->summary_is_denied) {
+        tc_buf_append_str(ret_why, "The export may not have finished, and access to its manifest "
+                                   "is denied; allow reading that file");
+        return "S3AccessDenied";
+    }
     if (!check_exports(found, etags->left_out, ret_why))
         return "InvalidInputFile";
     if (found->count == 0 && !found->has_manifest) {
