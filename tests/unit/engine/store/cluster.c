@@ -460,7 +460,7 @@ int cluster_leader(struct cluster *c) {
         if (c->nodes[i].store)
             store_replica_counts(c->nodes[i].store, &led, &all);
         struct op read = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = 1, .consistent = true};
-        const tc_err err = led == 1 ? cluster_do(c, i, &read) : TC_ENOTLEADER;
+        const tc_err err = led > 0 ? cluster_do(c, i, &read) : TC_ENOTLEADER;
         if (err == TC_OK || err == TC_EEND) /* the latter: a global table is being filled */
             return i;
     }
