@@ -127,8 +127,8 @@ static void a_full_log_does_not_wait_for_a_periodic_checkpoint(void **state) {
     static struct cluster c;
     const uint64_t retry_window_ms = STORE_DEDUP_KEEP_NS / STORE_MS_NS + 5000;
     struct store_options o = store_options_default();
-    o.segment_bytes = SEGMENT_BYTES;
-    o.wal_max_bytes = 8 * SEGMENT_BYTES;
+    o.segment_bytes = SEGMENT_BYTES / 4;
+    o.wal_max_bytes = 16 * o.segment_bytes;
     o.archive_required = false;
     o.checkpoint_bytes = 1 << 30;
     o.checkpoint_ms = 3600000;
@@ -138,7 +138,7 @@ static void a_full_log_does_not_wait_for_a_periodic_checkpoint(void **state) {
     cluster_run(&c, 10000); /* until both groups have logged an election */
     int leader = cluster_wait_leader(&c);
     char *value = large_value();
-    for (int i = 0; i <= SEGMENT_BYTES / VALUE_BYTES; i++)
+    for (uint64_t i = 0; i <= o.segment_bytes / VALUE_BYTES; i++)
         cluster_put(&c, 0, value);
     cluster_stop(&c, leader, /* power_loss= */ false); /* to replace the group's state records */
     cluster_start(&c, leader);
