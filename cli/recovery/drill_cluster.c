@@ -58,7 +58,8 @@ bool drill_cluster_prepare(struct drill_cluster *c, uint16_t port, struct restor
     snprintf(l->archive, sizeof l->archive, "dir:%.*s/archive", LAYOUT_PATH_BYTES_MAX - 16,
              l->data);
     if (mkdir(l->archive + strlen("dir:"), 0700) != 0) {
-        fprintf(stderr, "tercet restore: cannot create %s: %s\n", l->archive, strerror(errno));
+        fprintf(stderr, "tercet restore: cannot create %s: %s\n", l->archive,
+                strerrordesc_np(errno));
         return false;
     }
     for (l->count = 0; l->count < DRILL_DAEMONS; l->count++) {
