@@ -31,7 +31,8 @@ tc_err reference_new(struct tc_fs *fs, const char *path, const struct reference_
     TC_TRY(rowset_new(fs, path, &(struct rowset_opts){.buffer_bytes = opts->buffer_bytes}, &set));
     struct reference_rows *rows = malloc(sizeof *rows);
     TC_ASSERT(rows != NULL);
-    *rows = (struct reference_rows){.fs = fs, .buffer_bytes = opts->buffer_bytes, .set = set};
+    *rows = (struct reference_rows){
+        .fs = fs, .buffer_bytes = opts->buffer_bytes, .set = set, .observer = opts->observer};
     *ret_ref = new_reference(rows, opts);
     return TC_OK;
 }

@@ -22,13 +22,20 @@
 struct tc_fs;
 struct reference;
 
+/* Told the size of each row that is added. It must not use that reference. */
+struct reference_observer {
+    void (*on_row)(void *user, size_t bytes); /* may be NULL */
+    void *user;
+};
+
 struct reference_opts {
     uint64_t group_id;
     /* Discard rows whose owner (index_key_owner) is outside [start, end), because they would be
      * lost in a later split anyway. An empty `end` means no upper bound. */
     struct tc_slice start;
     struct tc_slice end;
-    size_t buffer_bytes; /* memory for sorting; 0: the default of engine/rowset */
+    size_t buffer_bytes;                /* memory for sorting; 0: the default of engine/rowset */
+    struct reference_observer observer; /* also for the references that share the rows */
 };
 
 /* Create an empty reference at log index 0. `path` names a scratch file in an existing

@@ -15,6 +15,7 @@ struct reference_rows {
     struct tc_fs *fs;
     size_t buffer_bytes;
     struct rowset *set;
+    struct reference_observer observer;
     uint32_t uses;
 };
 

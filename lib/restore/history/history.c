@@ -233,7 +233,15 @@ struct walk {
     struct tc_map locks; /* item key -> struct restore_history_lock */
     restore_history_visit *visit;
     void *user;
+    struct reference *rows; /* the family that is being visited, or NULL */
+    struct tc_buf key;      /* its last visited row */
+    int64_t due_bytes;      /* read from the next family, less those visited meanwhile */
+    tc_err err;             /* ended the visits */
 };
+
+void restore_history_read_ahead(struct restore_history *p) {
+    p->reads_ahead = true;
+}
 
 void restore_history_watch_locks(struct restore_history *p, restore_history_visit_lock *locked,
                                  void *user) {
@@ -258,8 +266,7 @@ struct restore_history_totals restore_history_totals(const struct restore_histor
 }
 
 /* Locked items are held back, because their value is known only once the locks are decided. */
-static tc_err visit_row(void *user, struct tc_slice key, struct tc_slice item) {
-    struct walk *w = user;
+static tc_err visit_row(struct walk *w, struct tc_slice key, struct tc_slice item) {
     if (index_key_kind(key) != INDEX_KIND_ITEM)
         return TC_OK;
     struct restore_history_lock *l = w->locks.count ? tc_map_get(&w->locks, key) : NULL;
@@ -294,18 +301,50 @@ static tc_err visit_locked(const struct walk *w, uint64_t table_id) {
     return TC_OK;
 }
 
+static void visit_next_row(struct walk *w) {
+    struct tc_slice item = TC_SLICE_EMPTY;
+    tc_err err = reference_next(w->rows, &w->key, &item);
+    if (err == TC_OK)
+        err = visit_row(w, tc_buf_slice(&w->key), item);
+    w->due_bytes -= (int64_t)(w->key.len + item.len);
+    if (err == TC_OK)
+        return;
+    w->err = err == TC_EEND ? TC_OK : err;
+    reference_free(w->rows);
+    w->rows = NULL;
+    tc_buf_deinit(&w->key);
+}
+
+static void keep_pace(void *user, size_t read_bytes) {
+    struct walk *w = user;
+    w->due_bytes += (int64_t)read_bytes;
+    while (w->rows && w->due_bytes > 0)
+        visit_next_row(w);
+}
+
+static tc_err finish_family(struct walk *w) {
+    while (w->rows)
+        visit_next_row(w);
+    w->due_bytes = 0;
+    return w->err;
+}
+
 static tc_err visit_groups(struct walk *w, struct lineage *m, uint64_t table_id,
                            struct tc_buf *ret_why) {
-    struct reference *rows = NULL;
-    tc_err err = TC_OK;
-    while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK) {
-        err = restore_history__collect_locks(w->history, &w->locks, rows);
-        if (err == TC_OK && w->history->plan == NULL)
-            err = restore_history__locks_decide(&w->locks, table_id, table_id, m, rows);
-        if (err == TC_OK)
-            err = reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, visit_row, w);
+    lineage_observe(m, (struct reference_observer){keep_pace, w});
+    for (;;) {
+        struct reference *rows = NULL;
+        const tc_err err = lineage_next(m, &rows, ret_why);
+        TC_TRY(finish_family(w));
+        if (err != TC_OK)
+            return err == TC_EEND ? TC_OK : err;
+        TC_TRY(restore_history__collect_locks(w->history, &w->locks, rows));
+        if (w->history->plan == NULL)
+            TC_TRY(restore_history__locks_decide(&w->locks, table_id, table_id, m, rows));
+        w->rows = reference_new_shared(rows, /* group_id= */ 0);
+        if (!w->history->reads_ahead)
+            TC_TRY(finish_family(w));
     }
-    return err == TC_EEND ? TC_OK : err;
 }
 
 static tc_err walk_table(struct walk *w, struct lineage *m, uint64_t table_id,

@@ -83,6 +83,10 @@ TC_MUST_USE tc_err restore_history_skip_gap(const struct scrub_env *env,
 /* Make restore_history_items fail with TC_ENOTFOUND if a group may have lost writes from before the
  * restore point, unless it had been recovered by requested_ms. 0 disables the check. */
 void restore_history_require_complete(struct restore_history *p, uint64_t requested_ms);
+/* Read each partition while the items of the previous one are visited. This keeps a visitor's
+ * requests in flight, and needs scratch space for two partitions. The order of visits is the same.
+ */
+void restore_history_read_ahead(struct restore_history *p);
 
 /* Return the table's record at the restore point (borrowed), or NULL if the table did not exist. */
 const Tercet__Pb__TableDescriptor *restore_history_table(const struct restore_history *p,

@@ -13,10 +13,11 @@ struct restore_history {
     const struct scrub_env *env;
     const struct scrub_nodes *nodes;
     uint64_t at_ms;
-    struct tc_buf tables;             /* Tercet__Pb__TableDescriptor *[] */
-    bool lost_ancestor_is_gap;        /* as in lineage_config */
-    bool has_tables;                  /* the system tables have been read */
-    uint64_t format_level;            /* at the restore point, if has_tables is set */
+    struct tc_buf tables;      /* Tercet__Pb__TableDescriptor *[] */
+    bool lost_ancestor_is_gap; /* as in lineage_config */
+    bool has_tables;           /* the system tables have been read */
+    uint64_t format_level;     /* at the restore point, if has_tables is set */
+    bool reads_ahead;
     uint64_t requested_ms;            /* see restore_history_require_complete; 0: no check */
     Tercet__Pb__BackupRecord *backup; /* NULL for a point-in-time restore */
     Tercet__Pb__RestorePlan *plan;    /* the plan to follow; NULL: read the manifests */

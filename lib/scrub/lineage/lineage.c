@@ -129,6 +129,10 @@ void lineage_filter(struct lineage *m,
     }
 }
 
+void lineage_observe(struct lineage *m, struct reference_observer observer) {
+    m->observer = observer;
+}
+
 /* ---- choosing a family */
 
 static tc_err require_group(struct lineage *m, uint64_t group_id) {
@@ -221,7 +225,7 @@ static struct reference *any_reference(const struct lineage *m) {
 
 static tc_err begin_empty(struct lineage *m, struct lineage__group *g) {
     char path[TC_FS_PATH_MAX];
-    struct reference_opts opts = {.group_id = g->m.group_id};
+    struct reference_opts opts = {.group_id = g->m.group_id, .observer = m->observer};
     struct reference *other = any_reference(m);
     if (other) {
         g->reference = reference_new_shared(other, g->m.group_id);

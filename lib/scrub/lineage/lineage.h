@@ -79,6 +79,8 @@ void lineage_free(struct lineage *m);
 void lineage_filter(struct lineage *m,
                     bool (*is_asked)(void *user, struct tc_slice start, struct tc_slice end),
                     void *user);
+/* Report the rows that lineage_next reads from now on. */
+void lineage_observe(struct lineage *m, struct reference_observer observer);
 /* Read the next family and return its rows, which are valid until the next call.
  *
  * Errors  TC_EEND  no family is left; those of lineage_open and of the scratch file

@@ -29,8 +29,9 @@ struct lineage__group {
 struct lineage {
     struct scrub_run *p; /* reads objects and collects findings */
     uint64_t at_ms;
-    bool as_archived;                /* logs need not prove that they are complete */
-    bool retained;                   /* as in lineage_config */
+    bool as_archived; /* logs need not prove that they are complete */
+    bool retained;    /* as in lineage_config */
+    struct reference_observer observer;
     bool lost_ancestor_is_gap;       /* as in lineage_config */
     bool has_gap;                    /* set and used by lineage_find_lost_end */
     bool planned;                    /* only the groups of a restore plan may be read */
