@@ -3,6 +3,7 @@
 #include "daemon/archive/archive.h"
 #include "daemon/daemon.h"
 #include "daemon/process/directory_lock.h"
+#include "daemon/process/heap.h"
 #include "daemon/root_key/root_key.h"
 #include "daemon/rpc/daemon_rpc.h"
 
@@ -150,6 +151,7 @@ int main(int argc, char **argv) {
         .user = &a,
     };
     int code = 0;
+    daemon_heap_reuse_large_buffers();
     if (!daemon_setup(&a.daemon, &spec, argc, argv, &code))
         return code;
     tc_err err = run_archiver(&a);

@@ -2,6 +2,7 @@
 #include "pings.h"
 #include "shell.h"
 
+#include "daemon/process/heap.h"
 #include "daemon/root_key/root_key.h"
 #include "daemon/rpc/daemon_rpc.h"
 
@@ -232,6 +233,7 @@ int main(int argc, char **argv) {
         .user = &st,
     };
     int code = 0;
+    daemon_heap_reuse_large_buffers();
     if (!daemon_setup(&st.daemon, &spec, argc, argv, &code))
         return code;
     tc_err err = start_storage(&st);

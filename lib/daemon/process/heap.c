@@ -1,0 +1,18 @@
+#include "daemon/process/heap.h"
+
+#include <malloc.h>
+
+/* glibc raises the two thresholds to these values by itself if it sees large enough blocks. */
+enum {
+    MMAP_BYTES = 32 << 20,
+    TRIM_BYTES = 2 * MMAP_BYTES,
+    PAD_BYTES = 16 << 20,
+};
+
+void daemon_heap_reuse_large_buffers(void) {
+    /* NOLINTBEGIN(concurrency-mt-unsafe): the process has one thread */
+    (void)mallopt(M_MMAP_THRESHOLD, MMAP_BYTES);
+    (void)mallopt(M_TRIM_THRESHOLD, TRIM_BYTES);
+    (void)mallopt(M_TOP_PAD, PAD_BYTES);
+    /* NOLINTEND(concurrency-mt-unsafe) */
+}

@@ -1,0 +1,10 @@
+/* Settings of the C library's allocator. */
+#ifndef TC_DAEMON_PROCESS_HEAP_H
+#define TC_DAEMON_PROCESS_HEAP_H
+
+/* Keep up to 64 MiB of freed memory in each of the allocator's arenas. Otherwise a daemon that
+ * passes megabytes of log through short-lived buffers takes a page fault for each of their pages.
+ * Call this before starting threads. */
+void daemon_heap_reuse_large_buffers(void);
+
+#endif
