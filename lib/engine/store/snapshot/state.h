@@ -16,6 +16,7 @@ struct replica_snapshot {
     uint64_t request_ns;                /* when a damaged replica next requests a snapshot */
     uint64_t compaction_ns;             /* earliest retry of a compaction that lacked room */
     uint32_t load_generation; /* oldest key generation of any tree file that is not in r->tree */
+    bool was_loaded;          /* it has taken part in a bulk load since the store started */
     bool rewriting;           /* a compaction is rewriting an outdated file */
 };
 
