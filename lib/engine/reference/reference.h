@@ -22,9 +22,10 @@
 struct tc_fs;
 struct reference;
 
-/* Told the size of each row that is added. It must not use that reference. */
+/* Told the size of each row that is added. It must not use that reference. If it returns
+ * false, the call that adds the row fails with TC_ECLOSED. */
 struct reference_observer {
-    void (*on_row)(void *user, size_t bytes); /* may be NULL */
+    bool (*on_row)(void *user, size_t bytes); /* may be NULL */
     void *user;
 };
 

@@ -49,8 +49,9 @@ tc_err reference__put(struct reference *r, struct tc_slice key, struct tc_slice 
         tc_buf_append_u8(&r->encoded_hash, (uint8_t)h.bucket);
         row = (struct rowset_row){key, tc_buf_slice(&r->encoded_hash), ROWSET_HASH};
     }
-    if (r->rows->observer.on_row)
-        r->rows->observer.on_row(r->rows->observer.user, key.len + value.len);
+    const struct reference_observer *o = &r->rows->observer;
+    if (o->on_row && !o->on_row(o->user, key.len + value.len))
+        return TC_ECLOSED;
     return rowset_put(r->rows->set, &row);
 }
 

@@ -301,25 +301,29 @@ static tc_err visit_locked(const struct walk *w, uint64_t table_id) {
     return TC_OK;
 }
 
+static void end_family(struct walk *w, tc_err err) {
+    w->err = err;
+    reference_free(w->rows);
+    w->rows = NULL;
+    tc_buf_deinit(&w->key);
+}
+
 static void visit_next_row(struct walk *w) {
     struct tc_slice item = TC_SLICE_EMPTY;
     tc_err err = reference_next(w->rows, &w->key, &item);
     if (err == TC_OK)
         err = visit_row(w, tc_buf_slice(&w->key), item);
     w->due_bytes -= (int64_t)(w->key.len + item.len);
-    if (err == TC_OK)
-        return;
-    w->err = err == TC_EEND ? TC_OK : err;
-    reference_free(w->rows);
-    w->rows = NULL;
-    tc_buf_deinit(&w->key);
+    if (err != TC_OK)
+        end_family(w, err == TC_EEND ? TC_OK : err);
 }
 
-static void keep_pace(void *user, size_t read_bytes) {
+static bool keep_pace(void *user, size_t read_bytes) {
     struct walk *w = user;
     w->due_bytes += (int64_t)read_bytes;
     while (w->rows && w->due_bytes > 0)
         visit_next_row(w);
+    return w->err == TC_OK;
 }
 
 static tc_err finish_family(struct walk *w) {
@@ -335,9 +339,12 @@ static tc_err visit_groups(struct walk *w, struct lineage *m, uint64_t table_id,
     for (;;) {
         struct reference *rows = NULL;
         const tc_err err = lineage_next(m, &rows, ret_why);
-        TC_TRY(finish_family(w));
-        if (err != TC_OK)
-            return err == TC_EEND ? TC_OK : err;
+        if (w->err != TC_OK)
+            tc_buf_clear(ret_why); /* the read was only cancelled */
+        else if (err != TC_OK && err != TC_EEND)
+            end_family(w, err);
+        if (finish_family(w) != TC_OK || err == TC_EEND)
+            return w->err;
         TC_TRY(restore_history__collect_locks(w->history, &w->locks, rows));
         if (w->history->plan == NULL)
             TC_TRY(restore_history__locks_decide(&w->locks, table_id, table_id, m, rows));

@@ -55,7 +55,8 @@ static tc_err fill_table(struct restore_job *r, struct tc_buf *why) {
     tc_err err = jobs__open_source(r->jobs, s, &history, why);
     if (err == TC_OK && s->kind == TERCET__PB__SOURCE_KIND__SOURCE_POINT_IN_TIME)
         restore_history_require_complete(history, r->table->created_ms);
-    if (err == TC_OK && s->problem[0] == 0) /* a failed attempt may have lacked scratch space */
+    /* An earlier attempt may have ended for lack of scratch space. */
+    if (err == TC_OK && s->problem[0] == 0 && s->items == 0)
         restore_history_read_ahead(history);
     if (err == TC_OK)
         err = restore_history_items(history, s->table_id, restore_item, r, why);

@@ -24,8 +24,8 @@ void record_table(struct rig *r, uint64_t table_id, uint64_t group_id) {
     d.global = r->global;
     d.recovery = table_id != OTHER;
     d.table_id = table_id;
-    d.group_ids = &group_id;
-    d.n_group_ids = 1;
+    d.group_ids = (uint64_t[]){group_id, r->second_group_id};
+    d.n_group_ids = r->second_group_id ? 2 : 1;
     (void)tercet__pb__table_descriptor__pack(
         &d, tc_buf_extend(&data, tercet__pb__table_descriptor__get_packed_size(&d)));
     const struct system_record record = {TC_SLICE_LIT(SYSTEM_KIND_TABLE), tc_slice_str(name), 1,

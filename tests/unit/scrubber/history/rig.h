@@ -14,6 +14,7 @@ struct rig {
     struct fake_archive archive;
     struct fake_archive_log *system, *group, *other;
     Tercet__Pb__GlobalState *global; /* for record_table */
+    uint64_t second_group_id;        /* likewise; 0: none */
     uint64_t requested_ms;           /* for read_at */
     struct tc_buf why;
     char seen[200]; /* "key=item " of every item */

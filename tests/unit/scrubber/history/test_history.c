@@ -197,6 +197,36 @@ static void an_abandoned_transaction_is_never_visible(void **state) {
     expect(r, r->archive.now_ms, TABLE, "a=1 ");
 }
 
+static tc_err visit_and_fail(void *user, struct tc_slice key, struct tc_slice item) {
+    TC_TRY(visit(user, key, item));
+    return TC_ELIMIT;
+}
+
+static void reading_ahead_keeps_the_order_the_locks_and_the_errors(void **state) {
+    struct rig *r = *state;
+    struct restore_history *history = NULL;
+    struct fake_archive_log *second = fake_archive_log_new(&r->archive, 9, TABLE);
+    r->second_group_id = 9;
+    record_table(r, TABLE, 7);
+    for (const char *name = "abc"; *name; name++)
+        put(r, r->group, *name, "1");
+    put(r, second, 'y', "1");
+    put(r, second, 'x', "1");
+    lock(r, 'b', "2", 5);
+    const uint64_t at_ms = decide(r, "b", 5);
+    assert_int_equal(
+        restore_history_open(&r->archive.env, &r->archive.nodes, at_ms, &history, &r->why), TC_OK);
+    restore_history_read_ahead(history);
+    assert_int_equal(restore_history_items(history, TABLE, visit, r, &r->why), TC_OK);
+    assert_string_equal(r->seen, "a=1 c=1 x=1 y=1 b=2 ");
+
+    r->seen[0] = 0;
+    assert_int_equal(restore_history_items(history, TABLE, visit_and_fail, r, &r->why), TC_ELIMIT);
+    assert_string_equal(r->seen, "a=1 ");
+    assert_int_equal(r->why.len, 0);
+    restore_history_close(history);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         BOTH(a_restore_point_includes_its_whole_millisecond),
@@ -209,6 +239,7 @@ int main(void) {
         BOTH(a_sealed_group_may_wait_for_its_merge),
         BOTH(a_group_that_a_node_has_lost_is_a_transient_error),
         BOTH(a_transaction_is_visible_from_its_decision_on),
+        BOTH(reading_ahead_keeps_the_order_the_locks_and_the_errors),
         BOTH(an_abandoned_transaction_is_never_visible),
         cmocka_unit_test_setup_teardown(a_damaged_bundle_is_reported, setup_bundled, teardown),
     };
