@@ -130,7 +130,8 @@ static void switch_pitr(const char *table, const char *enabled) {
 static void leave_gap(const char *table) {
     switch_pitr(table, "true");
     const uint64_t gap_ms = put_range(table, 0, 10);
-    life_act_write();
+    if (life_profile.body_bytes_max == 0) /* only a group that writes little keeps its entries */
+        life_act_write();
     (void)put_range(table, 10, PUTS);
     if (life_one_in(2))
         life_stop_kind("storage");
