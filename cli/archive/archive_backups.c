@@ -13,6 +13,8 @@
 
 enum {
     PLAN_POLL_MS = 1000,
+    ATTEMPTS_MAX = 10,
+    CHANGED = -1, /* instead of an exit status: a daemon has changed the record meanwhile */
     RECORD_BYTES_MAX = 16 << 20,
 };
 
@@ -183,7 +185,7 @@ static const char *find_backup(struct records *records, const char *arn,
     return err == TC_OK && ret_record->version != 0 ? id : NULL;
 }
 
-int restorables_delete_backup(struct records *records, const char *arn) {
+static int delete_backup(struct records *records, const char *arn) {
     struct system_record found = {0};
     const char *id = find_backup(records, arn, &found);
     if (id == NULL)
@@ -196,6 +198,8 @@ int restorables_delete_backup(struct records *records, const char *arn) {
         return 1;
     }
     tc_err err = catalog_delete(&records->catalog, SYSTEM_KIND_BACKUP, found.name, found.version);
+    if (err == TC_ESTALE)
+        return CHANGED;
     if (err != TC_OK)
         fprintf(stderr, "tercet: failed to delete backup %s: %s; try again\n", id,
                 tc_err_text(err));
@@ -264,7 +268,7 @@ static tc_err await_plan(struct records *records, const char *id) {
     return err;
 }
 
-int restorables_accept_backup(struct records *records, const char *arn) {
+static int accept_backup(struct records *records, const char *arn) {
     struct system_record found = {0};
     const char *id = find_backup(records, arn, &found);
     if (id == NULL)
@@ -275,6 +279,8 @@ int restorables_accept_backup(struct records *records, const char *arn) {
     const bool has_plan = b && b->plan[0];
     tc_err err = incomplete ? write_available(records, found, b) : TC_EINVAL;
     tercet__pb__backup_record__free_unpacked(b, NULL);
+    if (err == TC_ESTALE)
+        return CHANGED;
     if (!incomplete)
         fprintf(stderr,
                 "tercet: backup %s has not failed because of lost writes; `tercet archive` shows "
@@ -288,4 +294,23 @@ int restorables_accept_backup(struct records *records, const char *arn) {
     if (err == TC_OK)
         printf("Backup %s is available. It may lack the last writes before its creation.\n", id);
     return err == TC_OK ? 0 : 1;
+}
+
+static int change_backup(int (*change)(struct records *, const char *), struct records *records,
+                         const char *arn) {
+    for (int i = 0; i < ATTEMPTS_MAX; i++) {
+        const int status = change(records, arn);
+        if (status != CHANGED)
+            return status;
+    }
+    fprintf(stderr, "tercet: the record of backup %s keeps changing; try again\n", arn);
+    return 1;
+}
+
+int restorables_delete_backup(struct records *records, const char *arn) {
+    return change_backup(delete_backup, records, arn);
+}
+
+int restorables_accept_backup(struct records *records, const char *arn) {
+    return change_backup(accept_backup, records, arn);
 }
