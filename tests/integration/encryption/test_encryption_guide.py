@@ -90,7 +90,7 @@ def test_enable_and_rotate_under_load(cluster, keys, db, tmp_path):
     keys.load = load
     generations = {(r["kind"], r["oldest_generation"], r["generation"]) for r in status(cluster)["rings"]}
     assert generations == {("store", 2, 2), ("archive", 1, 2), ("identities", 1, 2)}
-    assert summary(cluster)["encryption"] == "on"
+    wait_for("the gauges to follow the key rings", 30, lambda: summary(cluster)["encryption"] == "on")
 
 
 def test_change_the_root_key(cluster, keys, db):
