@@ -257,8 +257,9 @@ static void set_mark(struct replica *r, uint64_t now_ns) {
     r->index.expire.mark_ns = now_ns;
     r->index.expire.mark_s = r->group.time.hlc_ns / STORE_SECOND_NS;
     /* If a wrong clock pushed the log's time ahead, that time barely advances. Start a new
-     * second so that later tombstones can be distinguished from earlier ones. */
-    if (r->group.time.hlc_ns > store__wall_ns(r->store))
+     * second so that later tombstones can be distinguished from earlier ones. A small lead is
+     * normal and must not grow: the table's groups adopt this time, and restores rely on theirs. */
+    if (r->group.time.hlc_ns > store__wall_ns(r->store) + STORE_SECOND_NS)
         store__hybrid_time_advance(r, (r->index.expire.mark_s + 1) * STORE_SECOND_NS);
 }
 
