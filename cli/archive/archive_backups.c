@@ -185,7 +185,7 @@ static const char *find_backup(struct records *records, const char *arn,
     return err == TC_OK && ret_record->version != 0 ? id : NULL;
 }
 
-static int delete_backup(struct records *records, const char *arn) {
+int restorables_delete_backup(struct records *records, const char *arn) {
     struct system_record found = {0};
     const char *id = find_backup(records, arn, &found);
     if (id == NULL)
@@ -198,8 +198,6 @@ static int delete_backup(struct records *records, const char *arn) {
         return 1;
     }
     tc_err err = catalog_delete(&records->catalog, SYSTEM_KIND_BACKUP, found.name, found.version);
-    if (err == TC_ESTALE)
-        return CHANGED;
     if (err != TC_OK)
         fprintf(stderr, "tercet: failed to delete backup %s: %s; try again\n", id,
                 tc_err_text(err));
@@ -296,21 +294,12 @@ static int accept_backup(struct records *records, const char *arn) {
     return err == TC_OK ? 0 : 1;
 }
 
-static int change_backup(int (*change)(struct records *, const char *), struct records *records,
-                         const char *arn) {
+int restorables_accept_backup(struct records *records, const char *arn) {
     for (int i = 0; i < ATTEMPTS_MAX; i++) {
-        const int status = change(records, arn);
+        const int status = accept_backup(records, arn);
         if (status != CHANGED)
             return status;
     }
     fprintf(stderr, "tercet: the record of backup %s keeps changing; try again\n", arn);
     return 1;
-}
-
-int restorables_delete_backup(struct records *records, const char *arn) {
-    return change_backup(delete_backup, records, arn);
-}
-
-int restorables_accept_backup(struct records *records, const char *arn) {
-    return change_backup(accept_backup, records, arn);
 }
