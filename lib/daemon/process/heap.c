@@ -2,7 +2,7 @@
 
 #include <malloc.h>
 
-/* glibc raises the two thresholds to these values by itself if it sees large enough blocks. */
+/* The two thresholds are the upper limits of glibc's dynamic adjustment. */
 enum {
     MMAP_BYTES = 32 << 20,
     TRIM_BYTES = 2 * MMAP_BYTES,
