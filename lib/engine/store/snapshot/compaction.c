@@ -124,11 +124,9 @@ static void step_done(struct store *s, struct store_job *j) {
 /* ---- starting */
 
 void store__compaction_note_write(struct replica *r, const struct entry_write *w) {
-    if (w->mutations.len < BULK_ENTRY_BYTES || w->mutation_count <= 1)
-        return;
-    r->snapshot.was_loaded = true;
-    r->store->snapshot.compactions.loading_until_ns =
-        store__now_ns(r->store) + (uint64_t)BULK_PAUSE_MS * STORE_MS_NS;
+    if (w->mutations.len >= BULK_ENTRY_BYTES && w->mutation_count > 1)
+        r->snapshot.loading_until_ns =
+            store__now_ns(r->store) + (uint64_t)BULK_PAUSE_MS * STORE_MS_NS;
 }
 
 static uint64_t room_bytes(const struct replica *r) {
@@ -146,8 +144,7 @@ static tc_err begin_merge(struct replica *r, struct lsm_merge **ret_merge) {
     struct store *s = r->store;
     struct lsm_merge_limits limits = {
         .runs_only = s->snapshot.compactions.base_rewrites >= BASE_REWRITES_MAX,
-        .is_loading =
-            r->snapshot.was_loaded && store__now_ns(s) < s->snapshot.compactions.loading_until_ns};
+        .is_loading = store__now_ns(s) < r->snapshot.loading_until_ns};
     /* Without room nothing starts, but the result tells whether to ask the file system. */
     if (lsm_merge_begin(r->tree, &limits, ret_merge) == TC_EEND)
         return TC_EEND;

@@ -10,9 +10,7 @@
 #include "core/entry/entry.h"
 #include "engine/store/store_private.h"
 
-/* While the store receives large entries with several rows, a replica that has had one does not
- * rewrite its base merely for its growth. A restore fills one partition after another, and would
- * compete with those rewrites. */
+/* While large entries with several rows arrive, the base is not rewritten merely for its growth. */
 void store__compaction_note_write(struct replica *r, const struct entry_write *w);
 /* Allow runs if the cluster's format level does, and start a compaction if one is due. */
 void store__compaction_maybe(struct replica *r, uint64_t now_ns);

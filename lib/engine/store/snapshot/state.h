@@ -15,8 +15,8 @@ struct replica_snapshot {
     struct snapshot_incoming *incoming; /* NULL unless a snapshot is being received */
     uint64_t request_ns;                /* when a damaged replica next requests a snapshot */
     uint64_t compaction_ns;             /* earliest retry of a compaction that lacked room */
+    uint64_t loading_until_ns;          /* a bulk load is assumed to continue until then */
     uint32_t load_generation; /* oldest key generation of any tree file that is not in r->tree */
-    bool was_loaded;          /* it has taken part in a bulk load since the store started */
     bool rewriting;           /* a compaction is rewriting an outdated file */
 };
 
@@ -24,8 +24,7 @@ struct store_compactions {
     uint32_t running;
     uint32_t base_rewrites;
     bool has_large_rewrite;
-    uint64_t reserved_bytes;   /* disk space that their results will take */
-    uint64_t loading_until_ns; /* a bulk load is assumed to continue until then */
+    uint64_t reserved_bytes; /* disk space that their results will take */
 };
 
 /* A replica whose turn it is to be rewritten; see rewrite.h. */
