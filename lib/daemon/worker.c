@@ -8,6 +8,8 @@
 #include <stdlib.h>
 
 #define TAKEOVER_NS UINT64_C(10000000)
+#define TAKEN_OVER  UINT64_MAX /* replaces running_job for as long as the helper has to take over  \
+                                */
 
 enum {
     FREQUENT_JOBS = 3, /* within TAKEOVER_NS */
@@ -17,8 +19,7 @@ struct daemon_worker {
     struct daemon_worker_config config;
     char name[16], aside_name[16];
     struct daemon_mailbox *box;
-    bool ran; /* this and the next two fields belong to the current worker thread */
-    uint64_t due_ns;
+    uint64_t due_ns;          /* this and the next field belong to the thread that calls `run` */
     void *job;                /* job to run after run returns */
     uint64_t last_job_number; /* atomic; last job number assigned */
     uint64_t running_job; /* atomic; number of the job that the worker thread is running, or 0 */
@@ -27,6 +28,7 @@ struct daemon_worker {
     pthread_mutex_t lock; /* guards the fields below */
     pthread_cond_t changed;
     void *helper_job; /* job for the helper thread */
+    bool handed_back; /* a takeover has ended */
     bool stopped;
     pthread_t threads[2];
 };
@@ -40,23 +42,13 @@ static void signal_helper(struct daemon_worker *w, void *helper_job, bool stoppe
     TC_ASSERT(helper_job == NULL || w->helper_job == NULL);
     w->helper_job = helper_job ? helper_job : w->helper_job;
     w->stopped = w->stopped || stopped;
-    pthread_cond_signal(&w->changed);
+    pthread_cond_broadcast(&w->changed);
     pthread_mutex_unlock(&w->lock);
 }
 
-/* ---- the worker thread */
-
-/* Returns false if the job took so long that the helper thread has become the worker. */
-static bool do_job(struct daemon_worker *w) {
-    void *job = w->job;
-    uint64_t number = __atomic_add_fetch(&w->last_job_number, 1, __ATOMIC_RELAXED);
-    w->job = NULL;
-    __atomic_store_n(&w->running_job, number, __ATOMIC_SEQ_CST);
-    if (__atomic_load_n(&w->helper_asleep, __ATOMIC_SEQ_CST))
-        signal_helper(w, NULL, false);
-    w->config.aside(w->config.user, job);
-    return __atomic_compare_exchange_n(&w->running_job, &number, 0, false, __ATOMIC_SEQ_CST,
-                                       __ATOMIC_SEQ_CST);
+static void begin_polling(const struct daemon_worker *w) {
+    if (w->config.poller.begin)
+        w->config.poller.begin(w->config.poller.user);
 }
 
 static size_t wait_for_entries(struct daemon_worker *w, bool closed, void ***ret_entries) {
@@ -68,28 +60,66 @@ static size_t wait_for_entries(struct daemon_worker *w, bool closed, void ***ret
     return daemon_mailbox_drain(w->box, ret_entries);
 }
 
-/* Returns true once the mailbox is closed and empty, or false if the helper thread has become the
- * worker. */
-static bool run_worker_loop(struct daemon_worker *w) {
+/* Returns false once the mailbox is closed and empty. */
+static bool run_round(struct daemon_worker *w) {
     void **entries = NULL;
-    for (;;) {
-        if (w->job && !do_job(w))
-            return false;
-        /* Check before draining, so that every entry posted before the close is drained. */
-        bool closed = daemon_mailbox_closed(w->box);
-        size_t count = wait_for_entries(w, closed, &entries);
-        uint64_t now_ns = daemon_now_ns();
-        if (count > 0 || now_ns >= w->due_ns)
-            w->due_ns = w->config.run(w->config.user, entries, count, now_ns);
-        if (closed && count == 0)
-            return true;
-    }
+    /* Check before draining, so that every entry posted before the close is drained. */
+    bool closed = daemon_mailbox_closed(w->box);
+    size_t count = wait_for_entries(w, closed, &entries);
+    uint64_t now_ns = daemon_now_ns();
+    if (count > 0 || now_ns >= w->due_ns)
+        w->due_ns = w->config.run(w->config.user, entries, count, now_ns);
+    return !closed || count > 0;
+}
+
+static void begin_thread(const struct daemon_worker *w, const char *name) {
+    if (w->config.started)
+        w->config.started(w->config.user);
+    pthread_setname_np(pthread_self(), name);
+}
+
+/* ---- the worker thread */
+
+static void resume_after_takeover(struct daemon_worker *w) {
+    pthread_mutex_lock(&w->lock);
+    while (!w->handed_back)
+        pthread_cond_wait(&w->changed, &w->lock);
+    w->handed_back = false;
+    pthread_mutex_unlock(&w->lock);
+    begin_polling(w);
+}
+
+static void do_job(struct daemon_worker *w) {
+    void *job = w->job;
+    uint64_t number = __atomic_add_fetch(&w->last_job_number, 1, __ATOMIC_RELAXED);
+    w->job = NULL;
+    __atomic_store_n(&w->running_job, number, __ATOMIC_SEQ_CST);
+    if (__atomic_load_n(&w->helper_asleep, __ATOMIC_SEQ_CST))
+        signal_helper(w, NULL, false);
+    w->config.aside(w->config.user, job);
+    if (__atomic_exchange_n(&w->running_job, 0, __ATOMIC_SEQ_CST) != number)
+        resume_after_takeover(w);
+}
+
+static void *worker_main(void *arg) {
+    struct daemon_worker *w = arg;
+    begin_thread(w, w->name);
+    begin_polling(w);
+    w->due_ns = w->config.run(w->config.user, NULL, 0, daemon_now_ns());
+    do {
+        while (w->job)
+            do_job(w);
+    } while (run_round(w));
+    if (w->config.poller.end)
+        w->config.poller.end(w->config.poller.user);
+    signal_helper(w, NULL, /* stopped= */ true);
+    return NULL;
 }
 
 /* ---- the helper thread */
 
 /* Return true if the worker thread's current job has taken too long, in which case this thread
- * becomes the worker. The caller holds the lock. */
+ * must do the worker's rounds. The caller holds the lock. */
 static bool take_over(struct daemon_worker *w) {
     uint64_t number = __atomic_load_n(&w->running_job, __ATOMIC_SEQ_CST);
     uint64_t late_ns = daemon_now_ns() + TAKEOVER_NS;
@@ -99,8 +129,8 @@ static bool take_over(struct daemon_worker *w) {
     while (!late && !w->stopped && w->helper_job == NULL)
         late = pthread_cond_timedwait(&w->changed, &w->lock, &at);
     return late && number != 0 &&
-           __atomic_compare_exchange_n(&w->running_job, &number, 0, false, __ATOMIC_SEQ_CST,
-                                       __ATOMIC_SEQ_CST);
+           __atomic_compare_exchange_n(&w->running_job, &number, TAKEN_OVER, false,
+                                       __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST);
 }
 
 /* The caller holds the lock. */
@@ -137,47 +167,28 @@ static bool run_helper_loop(struct daemon_worker *w) {
     return takes_over;
 }
 
-/* ---- life cycle */
-
-/* Returns false if the worker has stopped. */
-static bool act_as_worker(struct daemon_worker *w) {
-    const struct daemon_poller *p = &w->config.poller;
-    pthread_setname_np(pthread_self(), w->name);
-    if (p->begin)
-        p->begin(p->user);
-    if (!w->ran)
-        w->due_ns = w->config.run(w->config.user, NULL, 0, daemon_now_ns());
-    w->ran = true;
-    if (!run_worker_loop(w))
-        return true;
-    if (p->end)
-        p->end(p->user);
-    signal_helper(w, NULL, /* stopped= */ true);
-    return false;
-}
-
-static bool act_as_helper(struct daemon_worker *w) {
-    pthread_setname_np(pthread_self(), w->aside_name);
-    return run_helper_loop(w);
-}
-
-static void *worker_main(void *arg) {
-    struct daemon_worker *w = arg;
-    if (w->config.started)
-        w->config.started(w->config.user);
-    while (act_as_worker(w) && act_as_helper(w))
+/* The takeover ends with the job, because each thread allocates from its own heap. If the threads
+ * swapped roles, both heaps would grow to the size of the worker's caches. */
+static void run_rounds_until_unblocked(struct daemon_worker *w) {
+    begin_polling(w);
+    while (__atomic_load_n(&w->running_job, __ATOMIC_SEQ_CST) == TAKEN_OVER && run_round(w))
         ;
-    return NULL;
+    __atomic_store_n(&w->running_job, 0, __ATOMIC_SEQ_CST);
+    pthread_mutex_lock(&w->lock);
+    w->handed_back = true;
+    pthread_cond_broadcast(&w->changed);
+    pthread_mutex_unlock(&w->lock);
 }
 
 static void *helper_main(void *arg) {
     struct daemon_worker *w = arg;
-    if (w->config.started)
-        w->config.started(w->config.user);
-    while (act_as_helper(w) && act_as_worker(w))
-        ;
+    begin_thread(w, w->aside_name);
+    while (run_helper_loop(w))
+        run_rounds_until_unblocked(w);
     return NULL;
 }
+
+/* ---- life cycle */
 
 static void destroy_worker(struct daemon_worker *w) {
     daemon_mailbox_free(w->box);
@@ -242,6 +253,8 @@ tc_err daemon_worker_post_reserved(struct daemon_worker *w, void *entry) {
 
 void daemon_worker_offload(struct daemon_worker *w, void *job, bool quick) {
     TC_ASSERT(w->config.aside != NULL && w->job == NULL);
+    /* The previous job has posted its result, even if its thread has not returned from it yet. */
+    __atomic_store_n(&w->running_job, 0, __ATOMIC_SEQ_CST);
     if (quick)
         w->job = job;
     else

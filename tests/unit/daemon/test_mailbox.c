@@ -116,12 +116,13 @@ void test_worker_order(void **state) {
 }
 
 /* Quick jobs run on the worker's own thread. If one blocks, the helper thread takes over as the
- * worker. */
+ * worker until it ends. */
 struct asides {
     struct daemon_worker *worker;
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    pthread_t runs; /* the thread that ran last */
+    pthread_t first; /* the worker's own thread */
+    bool has_run;
     int done, here, runs_meanwhile;
     bool hangs;
 };
@@ -140,7 +141,9 @@ static uint64_t run_aside(void *user, void **got, size_t n, uint64_t now_ns) {
     struct asides *a = user;
     (void)now_ns;
     pthread_mutex_lock(&a->lock);
-    a->runs = pthread_self();
+    if (!a->has_run)
+        a->first = pthread_self();
+    a->has_run = true;
     a->runs_meanwhile += a->hangs && n > 0;
     for (size_t i = 0; i < n; i++) {
         enum job job = (enum job)((int *)got[i] - jobs);
@@ -158,7 +161,7 @@ static uint64_t run_aside(void *user, void **got, size_t n, uint64_t now_ns) {
 static void do_aside(void *user, void *job) {
     struct asides *a = user;
     pthread_mutex_lock(&a->lock);
-    a->here += pthread_equal(a->runs, pthread_self()) != 0;
+    a->here += pthread_equal(a->first, pthread_self()) != 0;
     a->hangs = job == &jobs[JOB_HANGS];
     pthread_cond_broadcast(&a->changed);
     while (a->hangs && a->runs_meanwhile < 3)
@@ -203,7 +206,7 @@ void test_worker_helper_takes_over(void **state) {
                                       .aside_name = "other"};
     assert_int_equal(daemon_worker_start(&wc, &a.worker), TC_OK);
     int done = 0;
-    for (int round = 0; round < 10; round++) { /* the threads swap roles in each round */
+    for (int round = 0; round < 10; round++) {
         hang_once(&a);
         wait_done(&a, ++done);
         int here = a.here;
