@@ -16,3 +16,7 @@ void daemon_heap_reuse_large_buffers(void) {
     (void)mallopt(M_TOP_PAD, PAD_BYTES);
     /* NOLINTEND(concurrency-mt-unsafe) */
 }
+
+void daemon_heap_release(void) {
+    (void)malloc_trim(0);
+}

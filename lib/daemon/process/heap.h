@@ -7,4 +7,8 @@
  * Call this before starting threads. */
 void daemon_heap_reuse_large_buffers(void);
 
+/* Return the freed memory of all arenas to the system. Each thread's arena otherwise keeps the
+ * size of its largest job. */
+void daemon_heap_release(void);
+
 #endif

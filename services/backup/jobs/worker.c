@@ -2,6 +2,7 @@
 #include "daemon/worker.h"
 #include "backup/jobs/runner_private.h"
 #include "base/assert.h"
+#include "daemon/process/heap.h"
 #include "daemon/process/scheduling.h"
 #include "engine/archive/tails.h"
 
@@ -80,6 +81,11 @@ static bool pause_ms(void *user, uint32_t ms) {
     return stop_token_sleep(j->stop_token, ms) && jobs__may_continue(j);
 }
 
+static bool continue_after_read(void *user, uint64_t bytes) {
+    (void)bytes;
+    return jobs__may_continue(user);
+}
+
 static uint64_t wall_ms(void *user) {
     return jobs__now_ms(user);
 }
@@ -128,10 +134,13 @@ static void run_step(struct jobs *j, bool takeover, struct job_step *ret_next) {
         jobs__report_start(j, takeover);
         j->cpu_ns = own_cpu_ns();
         jobs__run(j, j->job->kind, &j->record, message);
+        const bool was_large = j->low_priority;
         set_low_priority(j, false);
         scrub_nodes_deinit(&j->nodes);
         if (j->env.tails) /* jobs are too rare for the cached bundles to be worth their memory */
             archive_tails_clear(j->env.tails);
+        if (was_large)
+            daemon_heap_release();
         (void)check_job(j, ret_next);
     }
     protobuf_c_message_free_unpacked(message, NULL);
@@ -202,6 +211,7 @@ static tc_err open_worker(struct jobs *j, size_t number) {
         TC_TRY(daemon_archive_open(o->archive, &j->store));
     j->env = (struct scrub_env){.ask = call_node,
                                 .pause = pause_ms,
+                                .on_read = continue_after_read,
                                 .wall_ms = wall_ms,
                                 .user = j,
                                 .fs = &j->fs.fs,
