@@ -145,6 +145,7 @@ void life_act_lagging_replica(void) {
     struct suite_proc *p = suite_proc_find(life.suite, nodes[life_below(3)]);
     struct life_table *t = life_any_table();
     life_heal();
+    life_await_healing();
     life_stop(p);
     life_write_many(t, LAG_ENTRIES);
     life_skip(REQUEST_IDS_MS);
