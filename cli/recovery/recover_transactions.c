@@ -275,6 +275,7 @@ enum recover_check recover_transactions(struct cluster *c,
     if (is_open) {
         daemon_archive_init(&access, url, root);
         access.is_shared = true;
+        access.must_exist = true;
         is_open = daemon_archive_open(&access, &r.archive) == TC_OK;
     }
     if (!is_open)

@@ -225,6 +225,8 @@ static int run_restore(const struct command_call *call) {
     bool is_done = restore_place_find(&options.place, &job.place);
     use_place(&job.restore, &job.place);
     is_done = is_done && (options.undo_id != 0 ? undo_and_report(&job) : restore_and_report(&job));
+    if (!is_done)
+        restore_place_revert_archive(&job.place);
     if (job.intake)
         intake_free(job.intake);
     cluster_restore_deinit(&job.restore);

@@ -124,6 +124,9 @@ static bool find_local(const struct restore_place_options *o, struct restore_pla
                 local_count_running(&l), local_data_option(&l));
         return false;
     }
+    struct layout saved = l;
+    if (layout_load(&saved) == TC_OK && strcmp(saved.archive, l.archive) != 0)
+        snprintf(ret->replaced_archive, sizeof ret->replaced_archive, "%s", saved.archive);
     if (!choose_nodes(&l, o->is_parallel, ret) || !local_prepare(&l))
         return false;
     snprintf(ret->archive, sizeof ret->archive, "%s", l.archive);
@@ -147,6 +150,21 @@ bool restore_place_remember_key(const struct restore_place_options *o,
             "resume\n",
             l.data);
     return false;
+}
+
+void restore_place_revert_archive(const struct restore_place *place) {
+    const char *directory = place->nodes[0].directory;
+    struct layout l = {0};
+    if (place->local[0] == 0 || place->replaced_archive[0] == 0 ||
+        files_exists(directory, STORE_IMPORT_DIRECTORY) || files_exists(directory, "store"))
+        return;
+    snprintf(l.data, sizeof l.data, "%s", place->local);
+    const bool is_loaded = layout_load(&l) == TC_OK;
+    snprintf(l.archive, sizeof l.archive, "%s", place->replaced_archive);
+    if (!is_loaded || layout_save(&l) != TC_OK)
+        fprintf(stderr,
+                "tercet restore: cannot update %s/cluster.conf; set `archive = %s` there again\n",
+                l.data, l.archive);
 }
 
 /* ---- a machine of a multi-machine cluster */

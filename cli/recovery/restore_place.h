@@ -33,6 +33,7 @@ struct restore_place {
     char archive[LAYOUT_PATH_BYTES_MAX]; /* the restored cluster keeps using it */
     struct restore_node nodes[3 * LAYOUT_NODES_PER_ZONE_MAX];
     size_t node_count;
+    char replaced_archive[LAYOUT_PATH_BYTES_MAX]; /* the setting that --archive changed, or "" */
     bool is_archive_private; /* the archive is in the cluster's directory, so no other cluster uses
                                 it */
     char next[LAYOUT_PATH_BYTES_MAX * 2 + 256]; /* instructions for starting the cluster */
@@ -68,5 +69,7 @@ bool restore_place_find(const struct restore_place_options *o, struct restore_pl
 /* Make a local cluster start with the root key that has just restored it. */
 bool restore_place_remember_key(const struct restore_place_options *o,
                                 const struct restore_place *place);
+/* After a failure, give a local cluster its previous archive back, unless the restore has begun. */
+void restore_place_revert_archive(const struct restore_place *place);
 
 #endif

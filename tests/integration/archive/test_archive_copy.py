@@ -105,8 +105,18 @@ def test_a_refused_restore_keeps_the_archive_setting(elsewhere):
     elsewhere.up()
     elsewhere.tercet("local", "down", "--data", elsewhere.data)
     before = (elsewhere.data / "cluster.conf").read_text()
-    refused = elsewhere.tercet("restore", "--archive", f"dir:{elsewhere.data}/copy", "--data", elsewhere.data, check=False)
-    assert refused.returncode == 1 and (elsewhere.data / "cluster.conf").read_text() == before
+
+    def refuse():
+        refused = elsewhere.tercet("restore", "--archive", f"dir:{elsewhere.data}/copy", "--data", elsewhere.data, check=False)
+        assert refused.returncode == 1 and (elsewhere.data / "cluster.conf").read_text() == before
+        return refused.stderr
+
+    assert "already holds data" in refuse()
+    for disk in elsewhere.data.glob("storage-*"):
+        shutil.rmtree(disk)
+    assert "cannot be opened" in refuse()
+    (elsewhere.data / "copy").mkdir()
+    assert "cannot be opened" not in refuse()
 
 
 def test_the_commands_of_the_guide(bank, elsewhere, tmp_path_factory):
