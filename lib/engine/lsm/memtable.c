@@ -29,7 +29,8 @@ struct memtable {
     struct tc_arena values;
     struct tc_prng prng;
     uint32_t height;
-    struct memtable_node *start; /* has no key, and precedes all nodes on every level */
+    struct memtable_node *start;            /* has no key, and precedes all nodes on every level */
+    struct memtable_node *last[HEIGHT_MAX]; /* on each level; `start` if the level is empty */
 };
 
 static void *allocate(struct tc_arena *a, size_t bytes) {
@@ -66,6 +67,8 @@ struct memtable *memtable_new(void) {
     m->prng = tc_prng(1);
     m->height = 1;
     m->start = node_new(m, TC_SLICE_EMPTY, HEIGHT_MAX);
+    for (uint32_t level = 0; level < HEIGHT_MAX; level++)
+        m->last[level] = m->start;
     return m;
 }
 
@@ -100,6 +103,10 @@ static bool precedes(const struct memtable_node *n, uint64_t prefix, struct tc_s
 static struct memtable_node *search(const struct memtable *m, struct tc_slice key,
                                     struct memtable_node *before[HEIGHT_MAX]) {
     const uint64_t prefix = prefix_of(key);
+    if (precedes(m->last[0], prefix, key)) { /* as for every key of a restore */
+        memcpy((void *)before, (const void *)m->last, sizeof m->last);
+        return NULL;
+    }
     struct memtable_node *at = m->start;
     before[0] = at;
     for (uint32_t level = m->height; level-- > 0;) {
@@ -151,6 +158,8 @@ static struct memtable_node *insert_node(struct memtable *m, struct tc_slice key
         TC_ASSERT(before[level] != NULL);
         n->next[level] = before[level]->next[level];
         before[level]->next[level] = n;
+        if (n->next[level] == NULL)
+            m->last[level] = n;
     }
     return n;
 }
@@ -166,6 +175,8 @@ void memtable_set(struct memtable *m, struct tc_slice key, const struct lsm_entr
         for (uint32_t level = 0; level < n->height; level++) {
             TC_ASSERT(before[level] != NULL);
             before[level]->next[level] = n->next[level];
+            if (n->next[level] == NULL)
+                m->last[level] = before[level];
         }
         return;
     }
