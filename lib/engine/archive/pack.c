@@ -5,7 +5,7 @@
 #include <zstd.h>
 
 enum {
-    LEVEL = 2, /* level 3 saves about 5 % on text, and can take four times as long */
+    LEVEL = 1, /* level 2 saves 7 % on prose and nothing on IDs, and takes up to a third longer */
 };
 
 uint32_t archive__pack(struct tc_slice plain, struct tc_buf *out) {
