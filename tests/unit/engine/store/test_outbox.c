@@ -3,6 +3,7 @@
 #include "index_fixture.h"
 
 #include "core/index/index_aux.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/index/expire.h"
 #include "engine/store/index/outbox.h"
 #include "engine/store/index/rows.h"
@@ -195,6 +196,20 @@ static void a_mark_before_the_first_write_drops_nothing(void **state) {
     assert_int_equal(stored_letter(c), '-');
 }
 
+/* The table's groups adopt the index's time, and a restore omits writes with a later time. */
+static void a_mark_does_not_increase_a_small_lead_over_the_clock(void **state) {
+    struct cluster *c = *state;
+    create_index(c);
+    struct replica *r = store__find(c->nodes[index_leader(c, INDEX_GID)].store, INDEX_GID);
+    for (int ms = 0; ms < 3 * TOMBSTONE_MS; ms += STEP_MS) {
+        const uint64_t ahead_ns =
+            c->clock.now_ns + c->clock.wall_offset_ns + STORE_MS_NS * 3 * STEP_MS;
+        store__hybrid_time_advance(r, ahead_ns);
+        cluster_run(c, STEP_MS);
+        assert_in_range(r->group.time.hlc_ns, ahead_ns, ahead_ns + STORE_MS_NS);
+    }
+}
+
 /* ---- the table's group */
 
 static struct {
@@ -369,6 +384,7 @@ int outbox_tests(void) {
         OUTBOX_TEST(a_duplicate_row_waits_for_the_original),
         OUTBOX_TEST(invalid_rows_are_rejected),
         OUTBOX_TEST(old_tombstones_are_dropped),
+        OUTBOX_TEST(a_mark_does_not_increase_a_small_lead_over_the_clock),
         OUTBOX_TEST(a_mark_before_the_first_write_drops_nothing),
         OUTBOX_TEST(rows_are_resent_until_acknowledged),
         OUTBOX_TEST(a_full_outbox_throttles_the_table),
