@@ -384,3 +384,8 @@ void layout_region_directory(const struct layout *first, size_t region,
         snprintf(ret_path, LAYOUT_PATH_BYTES_MAX, "%.*s/regions/%.32s", LAYOUT_PATH_BYTES_MAX - 64,
                  first->data, first->regions.names[region]);
 }
+
+void layout_set_default_archive(struct layout *l) {
+    snprintf(l->archive, sizeof l->archive, "dir:%.*s/archive", LAYOUT_PATH_BYTES_MAX - 16,
+             l->data);
+}

@@ -116,5 +116,7 @@ void layout_region_directory(const struct layout *first, size_t region,
 
 bool layout_is_console(const struct layout_daemon *d);
 uint16_t layout_console_port(const struct layout *l);
+/* Use the directory "archive" in l->data. */
+void layout_set_default_archive(struct layout *l);
 
 #endif

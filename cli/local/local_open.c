@@ -102,8 +102,7 @@ static bool set_listen(struct layout *l, const struct local_options *o) {
 
 bool local_load_layout(struct layout *l, const struct local_options *o) {
     l->port = 8000;
-    snprintf(l->archive, sizeof l->archive, "dir:%.*s/archive", LAYOUT_PATH_BYTES_MAX - 16,
-             l->data);
+    layout_set_default_archive(l);
     tc_err err = layout_load(l);
     if (err == TC_ECORRUPT) {
         fprintf(stderr, "tercet local: correct `regions` and `region` in %s/cluster.conf\n",

@@ -55,8 +55,7 @@ static bool reserve_port(struct drill_cluster *c, uint16_t first, size_t slot, u
 
 bool drill_cluster_prepare(struct drill_cluster *c, uint16_t port, struct restore_place *place) {
     struct layout *l = c->layout;
-    snprintf(l->archive, sizeof l->archive, "dir:%.*s/archive", LAYOUT_PATH_BYTES_MAX - 16,
-             l->data);
+    layout_set_default_archive(l);
     if (mkdir(l->archive + strlen("dir:"), 0700) != 0) {
         fprintf(stderr, "tercet restore: cannot create %s: %s\n", l->archive,
                 strerrordesc_np(errno));

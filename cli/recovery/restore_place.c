@@ -125,7 +125,9 @@ static bool find_local(const struct restore_place_options *o, struct restore_pla
         return false;
     }
     struct layout saved = l;
-    if (layout_load(&saved) == TC_OK && strcmp(saved.archive, l.archive) != 0)
+    layout_set_default_archive(&saved);
+    TC_IGNORE(layout_load(&saved)); /* a new cluster has no settings */
+    if (strcmp(saved.archive, l.archive) != 0)
         snprintf(ret->replaced_archive, sizeof ret->replaced_archive, "%s", saved.archive);
     if (!choose_nodes(&l, o->is_parallel, ret) || !local_prepare(&l))
         return false;

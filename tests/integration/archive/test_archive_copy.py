@@ -99,6 +99,7 @@ def test_a_missing_directory_is_not_created(bank, elsewhere):
     for done in (bank.tercet("archive", "copy", f"dir:{bank.data}/archive", f"dir:{missing}", "--data", bank.data, check=False),
                  elsewhere.tercet("restore", "--archive", f"dir:{missing}", "--data", elsewhere.data, "--port", str(elsewhere.port), check=False)):
         assert done.returncode == 1 and str(missing) in done.stderr and not missing.exists(), done
+    assert str(missing) not in (elsewhere.data / "cluster.conf").read_text()
 
 
 def test_a_refused_restore_keeps_the_archive_setting(elsewhere):

@@ -30,6 +30,10 @@ bool restore_place_remember_key(const struct restore_place_options *o,
     return true;
 }
 
+void restore_place_revert_archive(const struct restore_place *place) {
+    (void)place;
+}
+
 static void add_name(void *user, const char *name) {
     tc_buf_append(user, name, strlen(name) + 1);
 }
