@@ -8,8 +8,9 @@
 #include <stdlib.h>
 
 #define TAKEOVER_NS UINT64_C(10000000)
-#define TAKEN_OVER  UINT64_MAX /* replaces running_job for as long as the helper has to take over  \
-                                */
+#define TAKEN_OVER                                                                                 \
+    UINT64_MAX /* replaces running_job for as long as the helper has to take over                  \
+                */
 
 enum {
     FREQUENT_JOBS = 3, /* within TAKEOVER_NS */
@@ -61,13 +62,13 @@ static size_t wait_for_entries(struct daemon_worker *w, bool closed, void ***ret
 }
 
 /* Returns false once the mailbox is closed and empty. */
-static bool run_round(struct daemon_worker *w) {
+static bool run_round(struct daemon_worker *w, bool must_run) {
     void **entries = NULL;
     /* Check before draining, so that every entry posted before the close is drained. */
     bool closed = daemon_mailbox_closed(w->box);
     size_t count = wait_for_entries(w, closed, &entries);
     uint64_t now_ns = daemon_now_ns();
-    if (count > 0 || now_ns >= w->due_ns)
+    if (must_run || count > 0 || now_ns >= w->due_ns)
         w->due_ns = w->config.run(w->config.user, entries, count, now_ns);
     return !closed || count > 0;
 }
@@ -109,7 +110,7 @@ static void *worker_main(void *arg) {
     do {
         while (w->job)
             do_job(w);
-    } while (run_round(w));
+    } while (run_round(w, /* must_run= */ false));
     if (w->config.poller.end)
         w->config.poller.end(w->config.poller.user);
     signal_helper(w, NULL, /* stopped= */ true);
@@ -168,10 +169,12 @@ static bool run_helper_loop(struct daemon_worker *w) {
 }
 
 /* The takeover ends with the job, because each thread allocates from its own heap. If the threads
- * swapped roles, both heaps would grow to the size of the worker's caches. */
+ * swapped roles, both heaps would grow to the size of the worker's caches. Every round
+ * calls `run`, because a poll may hold this thread's messages back until then. */
 static void run_rounds_until_unblocked(struct daemon_worker *w) {
     begin_polling(w);
-    while (__atomic_load_n(&w->running_job, __ATOMIC_SEQ_CST) == TAKEN_OVER && run_round(w))
+    while (__atomic_load_n(&w->running_job, __ATOMIC_SEQ_CST) == TAKEN_OVER &&
+           run_round(w, /* must_run= */ true))
         ;
     __atomic_store_n(&w->running_job, 0, __ATOMIC_SEQ_CST);
     pthread_mutex_lock(&w->lock);
