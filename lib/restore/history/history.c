@@ -179,11 +179,13 @@ static tc_err find_lost_end(struct restore_history *p, const Tercet__Pb__TableDe
                             bool *ret_found, struct tc_buf *ret_why) {
     enum lineage_loss loss = LINEAGE_LOSS_NONE;
     struct lineage *m = NULL;
-    uint64_t group_id = 0;
+    uint64_t gap_id = 0, group_id = 0;
     TC_TRY(restore_history__open_lineage(p, d, &m, ret_why));
-    tc_err err = lineage_find_lost_end(m, p->at_ms, &loss, &group_id, ret_why);
+    tc_err err = lineage_find_gap(m, &gap_id, ret_why);
+    if (err == TC_OK)
+        err = lineage_find_lost_end(m, p->at_ms, &loss, &group_id, ret_why);
     *ret_found = loss != LINEAGE_LOSS_NONE;
-    if (*ret_found && lineage_find_gap(m) == 0)
+    if (*ret_found && gap_id == 0)
         err = TC_ENOTFOUND;
     lineage_free(m);
     return err;
@@ -209,9 +211,11 @@ tc_err restore_history_skip_gap(const struct scrub_env *env, const struct scrub_
             return TC_EUNAVAILABLE;
     p.at_ms = later_ms;
     TC_TRY(restore_history__open_lineage(&p, b->table, &m, ret_why));
-    const bool has_gap = lineage_find_gap(m) != 0;
+    uint64_t gap_id = 0;
+    const tc_err err = lineage_find_gap(m, &gap_id, ret_why);
     lineage_free(m);
-    if (has_gap)
+    TC_TRY(err);
+    if (gap_id != 0)
         return replicas.count > 0 || may_hide_group(nodes) ? TC_EUNAVAILABLE : TC_ENOTFOUND;
     if (*ret_incomplete) {
         tc_buf_clear(ret_why);

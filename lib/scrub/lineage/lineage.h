@@ -123,8 +123,10 @@ TC_MUST_USE tc_err lineage_find_archived_loss(const struct scrub_env *env,
 TC_MUST_USE tc_err lineage_find_loss(struct lineage *m, uint64_t requested_ms,
                                      enum lineage_loss *ret_loss, uint64_t *ret_group_id,
                                      struct tc_buf *ret_why);
-/* The two parts of lineage_find_loss. The first returns the group that has a gap, or 0. */
-uint64_t lineage_find_gap(struct lineage *m);
+/* The two parts of lineage_find_loss, which must be called in this order. The first finds the
+ * group that has a gap, or 0. */
+TC_MUST_USE tc_err lineage_find_gap(struct lineage *m, uint64_t *ret_group_id,
+                                    struct tc_buf *ret_why);
 TC_MUST_USE tc_err lineage_find_lost_end(struct lineage *m, uint64_t requested_ms,
                                          enum lineage_loss *ret_loss, uint64_t *ret_group_id,
                                          struct tc_buf *ret_why);

@@ -156,36 +156,40 @@ static bool has_gap(const struct lineage__group *g) {
     return a->parent_group_id == 0 && from < a->base_index;
 }
 
-/* Return the group or required ancestor whose log has a gap, or 0. By default, an unreadable
- * ancestor is reported when its log is read. */
-static uint64_t find_gap(struct lineage *m, uint64_t group_id, struct tc_map *visited) {
+/* Unless *gap_id is set, set it to the group or required ancestor whose log has a gap. By default,
+ * a missing or damaged ancestor is reported when its log is read. */
+static tc_err find_gap(struct lineage *m, uint64_t group_id, struct tc_map *visited,
+                       uint64_t *gap_id) {
     struct lineage__group *g = NULL;
-    if (group_id == 0 || tc_map_put(visited, tc_map_u64_key(&group_id), m) != NULL)
-        return 0;
+    if (*gap_id != 0 || group_id == 0 || tc_map_put(visited, tc_map_u64_key(&group_id), m) != NULL)
+        return TC_OK;
     const tc_err err = lineage__group(m, group_id, &g);
+    if (err == TC_OK ? has_gap(g) : err == TC_ENOTFOUND && m->lost_ancestor_is_gap)
+        *gap_id = group_id;
     if (err != TC_OK)
-        return err == TC_ENOTFOUND && m->lost_ancestor_is_gap ? group_id : 0;
-    if (has_gap(g))
-        return group_id;
+        return err == TC_ENOTFOUND || err == TC_ECORRUPT ? TC_OK : err;
     if (!lineage__needs_parents(g))
-        return 0;
-    const uint64_t left_id = find_gap(m, g->m.parent_group_id, visited);
-    return left_id != 0 ? left_id : find_gap(m, g->m.right_group_id, visited);
+        return TC_OK;
+    TC_TRY(find_gap(m, g->m.parent_group_id, visited, gap_id));
+    return find_gap(m, g->m.right_group_id, visited, gap_id);
 }
 
-uint64_t lineage_find_gap(struct lineage *m) {
+tc_err lineage_find_gap(struct lineage *m, uint64_t *ret_group_id, struct tc_buf *ret_why) {
     struct tc_map visited = {0};
-    uint64_t gap_id = 0;
-    for (size_t i = 0; i < m->count && gap_id == 0; i++)
+    tc_err err = TC_OK;
+    *ret_group_id = 0;
+    for (size_t i = 0; i < m->count && err == TC_OK; i++)
         if (m->groups[i]->holds)
-            gap_id = find_gap(m, m->groups[i]->m.group_id, &visited);
+            err = find_gap(m, m->groups[i]->m.group_id, &visited, ret_group_id);
     tc_map_deinit(&visited);
-    return gap_id;
+    m->has_gap = *ret_group_id != 0;
+    return err == TC_OK ? TC_OK : lineage__explain(m, err, ret_why);
 }
 
 tc_err lineage_find_loss(struct lineage *m, uint64_t requested_ms, enum lineage_loss *ret_loss,
                          uint64_t *ret_group_id, struct tc_buf *ret_why) {
-    *ret_group_id = lineage_find_gap(m);
+    *ret_loss = LINEAGE_LOSS_NONE;
+    TC_TRY(lineage_find_gap(m, ret_group_id, ret_why));
     if (*ret_group_id == 0)
         return lineage_find_lost_end(m, requested_ms, ret_loss, ret_group_id, ret_why);
     *ret_loss = LINEAGE_LOSS_GAP;
@@ -195,7 +199,6 @@ tc_err lineage_find_loss(struct lineage *m, uint64_t requested_ms, enum lineage_
 tc_err lineage_find_lost_end(struct lineage *m, uint64_t requested_ms, enum lineage_loss *ret_loss,
                              uint64_t *ret_group_id, struct tc_buf *ret_why) {
     *ret_loss = LINEAGE_LOSS_NONE;
-    m->has_gap = lineage_find_gap(m) != 0;
     for (size_t i = 0; i < m->count; i++) {
         const struct lineage__group *g = m->groups[i];
         enum lineage_loss loss = LINEAGE_LOSS_NONE;

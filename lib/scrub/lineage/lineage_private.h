@@ -33,7 +33,7 @@ struct lineage {
     bool retained;    /* as in lineage_config */
     struct reference_observer observer;
     bool lost_ancestor_is_gap;       /* as in lineage_config */
-    bool has_gap;                    /* set and used by lineage_find_lost_end */
+    bool has_gap;                    /* set by lineage_find_gap */
     bool planned;                    /* only the groups of a restore plan may be read */
     const struct scrub_nodes *nodes; /* NULL if as_archived */
     uint64_t table_id;

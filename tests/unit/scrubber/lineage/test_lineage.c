@@ -327,6 +327,31 @@ static void a_parent_log_that_ends_before_its_split_is_incomplete(void **state) 
     }
 }
 
+static bool stop_reading(void *user, uint64_t bytes) {
+    (void)user, (void)bytes;
+    return false;
+}
+
+static void an_ancestor_that_was_not_read_may_have_a_gap(void **state) {
+    static struct family f;
+    uint64_t group_ids[FAMILY_GROUPS_MAX], gap_id = 0;
+    struct tc_buf why = {0};
+    struct lineage *m = NULL;
+    (void)state;
+    family_simulate(&f, 1, 0);
+    family_fold(&f);
+    const size_t count = family_groups_at(&f, FAMILY_STEPS, group_ids);
+    assert_int_equal(open_at(&f, group_ids, count, FAMILY_STEPS, &m, &why), TC_OK);
+    f.env.on_read = stop_reading;
+    assert_int_equal(lineage_find_gap(m, &gap_id, &why), TC_ECLOSED);
+    f.env.on_read = NULL;
+    assert_int_equal(lineage_find_gap(m, &gap_id, &why), TC_OK);
+    assert_int_equal(gap_id, 0);
+    lineage_free(m);
+    tc_buf_deinit(&why);
+    family_deinit(&f);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_restore_point_can_be_read),
@@ -337,6 +362,7 @@ int main(void) {
         cmocka_unit_test(trimming_keeps_what_restores_read),
         cmocka_unit_test(a_missing_segment_is_reported),
         cmocka_unit_test(a_parent_log_that_ends_before_its_split_is_incomplete),
+        cmocka_unit_test(an_ancestor_that_was_not_read_may_have_a_gap),
     };
     return cmocka_run_group_tests_name("lineage", tests, NULL, NULL);
 }
