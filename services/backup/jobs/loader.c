@@ -26,7 +26,9 @@ enum {
     ALL_BYTES = 64 << 20, /* limit for all batches together, however many partitions there are */
     PARALLEL_CHECKSUMS = 4,
     CALL_MS = 10000,
-    BUSY_MS = 5, /* retry delay while a node is busy */
+    BUSY_MS = 5,        /* retry delay while a node is busy */
+    NEW_TABLE_MS = 500, /* in this time, a table normally gets its leaders */
+    NEW_TABLE_POLL_MS = 20,
     LOST_MS = 500,
     LOST_MAX = 600, /* five minutes without a leader */
 };
@@ -110,6 +112,18 @@ static tc_err find_leaders(struct loader *l) {
     return TC_OK;
 }
 
+/* A job usually starts just before its table has leaders, and another attempt would take longer
+ * than their election. */
+static tc_err await_first_leaders(struct loader *l) {
+    const struct scrub_env *env = &l->jobs->env;
+    for (uint32_t waited_ms = 0; find_leaders(l) != TC_OK; waited_ms += NEW_TABLE_POLL_MS)
+        if (waited_ms >= NEW_TABLE_MS ||
+            jobs__now_ms(l->jobs) >= l->table->created_ms + NEW_TABLE_MS ||
+            !env->pause(env->user, NEW_TABLE_POLL_MS))
+            return TC_EUNAVAILABLE;
+    return TC_OK;
+}
+
 tc_err loader_open(struct jobs *j, const Tercet__Pb__TableDescriptor *d, struct loader **ret) {
     struct loader *l = calloc(1, sizeof *l);
     TC_ASSERT(l != NULL);
@@ -120,7 +134,7 @@ tc_err loader_open(struct jobs *j, const Tercet__Pb__TableDescriptor *d, struct 
     TC_ASSERT(l->parts != NULL);
     for (size_t i = 0; i < d->n_group_ids; i++)
         l->parts[i].group_id = d->group_ids[i];
-    tc_err err = d->table_id != 0 && l->part_count > 0 ? find_leaders(l) : TC_EUNAVAILABLE;
+    tc_err err = d->table_id != 0 && l->part_count > 0 ? await_first_leaders(l) : TC_EUNAVAILABLE;
     if (err != TC_OK) {
         loader_free(l);
         return err;
