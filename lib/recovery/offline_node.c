@@ -45,6 +45,7 @@ bool offline_node_read_archive(struct offline_node *n, bool is_shared) {
         return false;
     }
     n->tails = archive_tails_new(n->archive);
+    n->tails->salvages = n->salvages_tails;
     return report_unreadable(n, objstore_encryption_check(n->archive));
 }
 

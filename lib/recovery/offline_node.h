@@ -17,6 +17,7 @@ struct offline_node {
     const char *address; /* where other storage nodes will reach this one */
     const struct recovery_reporter *reporter;
     const struct crypto_root *root_key; /* may be NULL */
+    bool salvages_tails;                /* archive_tails.salvages */
 
     struct posix_fs fs;
     struct posix_clock clock;

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/minmax.h"
+#include "engine/archive/tails.h"
 #include "engine/archive/timeline.h"
 #include "recovery/refill.h"
 #include "recovery/restore_identities.h"
@@ -37,9 +38,13 @@ static bool accept_verdict(const struct cluster_restore *j, const struct restore
         recovery_note(j->node.reporter, "These logs are complete for --until '%s'.",
                       restore_time_text(p->ends_ms - 1, text));
     return fail_restore(
-        j, "the archive lacks log entries of the groups listed above, as a copy does that "
-           "was not made by `tercet archive copy`. Put the missing objects back, choose an "
-           "earlier time, or accept incomplete transactions with --allow-partial");
+        j, "the archive lacks log entries of the groups listed above: it has lost objects, or is a "
+           "copy that "
+           "was not made by `tercet archive copy`. Put the missing objects back, or choose an "
+           "earlier time.\n--allow-partial accepts incomplete transactions instead. Once a restore "
+           "has "
+           "succeeded, putting objects back no longer helps, so copy the archive first if they may "
+           "turn up");
 }
 
 /* The verdict must describe the logs from which the groups were loaded. A rewound log reaches
@@ -169,9 +174,24 @@ static bool keep_later_history(struct cluster_restore *j) {
     return restore_undo_keep(&j->node, &j->state.undo_id) && restore__save(j);
 }
 
+/* An archiver does not find the entries before a damaged bundle, which the new log continues. */
+static tc_err store_salvaged_tail(const struct offline_node *n, uint64_t group_id) {
+    const struct archive_tail *tail = archive_tails_find(n->tails, group_id);
+    struct archive_manifest m = {0};
+    if (tail == NULL || tail->before_damage == NULL)
+        return TC_OK;
+    tc_err err = archive_log_load_known(n->tails, group_id, &m);
+    if (err == TC_OK)
+        err = archive_tail_store(n->archive, &m);
+    archive_manifest_deinit(&m);
+    return err;
+}
+
 static bool rewind_group(struct cluster_restore *j, uint64_t group_id) {
     struct tc_buf object = {0}, why = {0};
     tc_err err = restore__load_timeline(j, group_id, &object);
+    if (err == TC_OK)
+        err = store_salvaged_tail(&j->node, group_id);
     if (err != TC_OK)
         tc_buf_append_str(&why, objstore_error_text(j->node.archive, err));
     else if (object.len > 0)
@@ -197,7 +217,9 @@ static bool rewind_archive(struct cluster_restore *j) {
         memcpy(&group_id, key.data, sizeof group_id);
         done = rewind_group(j, group_id);
     }
-
+    /* The new generations reach every position, so a second restore would seem complete. */
+    if (done && j->state.verdict == RESTORE_INCOMPLETE)
+        done = restore_points_drop_positions(j->node.archive) == TC_OK;
     return done && archive_timeline_begin(j->node.archive, offline_node_random(NULL)) == TC_OK;
 }
 
@@ -225,6 +247,7 @@ static void report_new_captures(const struct cluster_restore *j,
 
 bool cluster_restore_run(struct cluster_restore *j) {
     TC_ASSERT(j->part >= 1 && j->part <= j->part_count);
+    j->node.salvages_tails = true;
     if (j->part > 1)
         return offline_node_read_archive(&j->node, /* is_shared= */ true) && open_state(j) &&
                restore__follow(j);

@@ -112,6 +112,9 @@ static void check_log(struct check *c, const char *table, const struct archive_m
                   " (last write: %s), but the restore point needs index %" PRIu64,
                   m->group_id, table, archive_manifest_last(m, &chain),
                   restore_time_text(newest_ms, text), needed->index);
+    if (m->group_id == SYSTEM_GID)
+        recovery_note(p->node->reporter,
+                      "Tables that were created after that write cannot be restored.");
     p->ends_ms = min_u64(p->ends_ms, newest_ms);
     lower_verdict(p, RESTORE_INCOMPLETE);
 }
@@ -142,15 +145,24 @@ static void judge_without_positions(struct restore_proof *p) {
                   is_damaged ? "its latest restore point in " RESTORE_POINTS_PREFIX " is damaged"
                   : p->point_err == TC_ENOTFOUND
                       ? "it has no restore point in " RESTORE_POINTS_PREFIX
-                      : "its restore point has no log positions, which begin with format level 4");
+                      : "its restore point has no log positions, as below format level 4 or right "
+                        "after a partial restore");
     p->verdict = is_damaged || p->groups->format_level >= ARCHIVE_POSITIONS_LEVEL
                      ? RESTORE_PROOF_MISSING
                      : RESTORE_UNPROVABLE;
 }
 
+static void name_damaged_bundle(const struct offline_node *n) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    archive_bundle_key(n->tails->damaged, key);
+    if (n->tails->damaged != 0)
+        recovery_note(n->reporter, "The object %s is missing or damaged.", key);
+}
+
 bool restore_proof_check(struct restore_proof *p) {
     struct check c = {.proof = p};
     p->ends_ms = UINT64_MAX;
+    name_damaged_bundle(p->node);
     if (p->groups->positions.count == 0) {
         judge_without_positions(p);
         return true;

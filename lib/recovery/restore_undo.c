@@ -101,10 +101,7 @@ static void pin_objects(struct history *h, const struct archive_manifest *m) {
 
 /* Bundles cannot be pinned, so the tail first becomes a segment. */
 static tc_err keep_manifest(struct history *h, struct archive_manifest *m) {
-    if (m->tail.len > 0) {
-        TC_TRY(archive_tail_store_segment(h->node->archive, m, /* compress= */ true));
-        TC_TRY(archive_manifest_store(h->node->archive, m));
-    }
+    TC_TRY(archive_tail_store(h->node->archive, m));
     pin_objects(h, m);
     tc_buf_clear(&h->object);
     archive_manifest_encode(m, &h->object);

@@ -21,6 +21,8 @@ struct archive_tails *archive_tails_new(struct objstore *store) {
 }
 
 static void free_tail(struct archive_tail *tail) {
+    if (tail->before_damage)
+        free_tail(tail->before_damage);
     tc_list_remove(&tail->link);
     tc_buf_deinit(&tail->entries);
     free(tail);
@@ -154,6 +156,15 @@ static void begin_tail(struct archive_tails *t, struct archive_tail *tail,
     append_piece(tail, p);
 }
 
+static void salvage_entries(struct archive_tail *tail) {
+    struct archive_tail *kept = malloc(sizeof *kept);
+    TC_ASSERT(kept != NULL);
+    *kept = *tail;
+    tc_list_init(&kept->link);
+    tail->entries = (struct tc_buf){0};
+    tail->before_damage = kept;
+}
+
 static void apply_piece(struct archive_tails *t, const struct archive_segment *p, uint64_t number) {
     struct archive_tail *tail = archive_tails_find(t, p->group_id);
     uint64_t chain = 0;
@@ -170,6 +181,8 @@ static void apply_piece(struct archive_tails *t, const struct archive_segment *p
     bool continues = p->first > tail->run.first &&
                      archive_tail_chain_at(tail, p->first - 1, &chain) && chain == p->chain_before;
     if (!continues) {
+        if (t->salvages && tail->since < t->damaged)
+            salvage_entries(tail);
         begin_tail(t, tail, p, number);
     } else if (!archive_tail_chain_at(tail, p->last, &chain) || chain != p->chain_after) {
         tail->entries.len -= entries_after(tail, p->first - 1, &chain).len;
@@ -293,6 +306,13 @@ tc_err archive_tail_store_segment(struct objstore *o, struct archive_manifest *m
     return err;
 }
 
+tc_err archive_tail_store(struct objstore *o, struct archive_manifest *m) {
+    if (m->tail.len == 0)
+        return TC_OK;
+    TC_TRY(archive_tail_store_segment(o, m, /* compress= */ true));
+    return archive_manifest_store(o, m);
+}
+
 /* A reader's tails keep the entries that have moved into segments. Starting again at the floor
  * drops those entries, and at most doubles the number of bundles read. */
 static tc_err drop_obsolete_entries(struct archive_tails *t) {
@@ -307,8 +327,8 @@ tc_err archive_log_load_known(const struct archive_tails *t, uint64_t group_id,
                               struct archive_manifest *ret_manifest) {
     TC_TRY(archive_manifest_load(t->store, group_id, ret_manifest));
     const struct archive_tail *tail = archive_tails_find(t, group_id);
-    if (tail != NULL)
-        (void)archive_tail_join(tail, ret_manifest);
+    if (tail != NULL && !archive_tail_join(tail, ret_manifest) && tail->before_damage)
+        (void)archive_tail_join(tail->before_damage, ret_manifest);
     return TC_OK;
 }
 

@@ -30,6 +30,7 @@ struct archive_tail {
     uint64_t since;      /* the oldest bundle that contains part of the tail */
     struct tc_list link; /* in archive_tails.oldest_first */
     bool apart;          /* set by the archiver if the tail does not continue the manifest */
+    struct archive_tail *before_damage; /* see archive_tails.salvages; may be NULL */
 };
 
 struct archive_tails {
@@ -41,6 +42,9 @@ struct archive_tails {
     uint64_t floor;                   /* that bundle's floor: earlier bundles are obsolete */
     uint64_t damaged;                 /* the oldest needed bundle that is unreadable, or 0 */
     struct archive_timeline timeline; /* as archive_log_load last saw it */
+    /* Keep a tail that is replaced after a damaged bundle, and load it if its replacement does not
+     * continue the manifest. An archiver knows such entries only once they are in a segment. */
+    bool salvages;
     /* Called for each piece of a bundle that another process has stored. May be NULL. */
     void (*touched)(void *user, uint64_t group_id);
     /* Called if obsolete bundles stay unread; they may have had any group. May be NULL. */
@@ -97,6 +101,8 @@ bool archive_tail_segment(const struct archive_manifest *m, const struct archive
  *   Errors   TC_ECORRUPT  the segment's key already holds different content; those of objstore */
 TC_MUST_USE tc_err archive_tail_store_segment(struct objstore *o, struct archive_manifest *m,
                                               bool compress);
+/* Likewise, and then store the manifest. Does nothing if no segment was appended. */
+TC_MUST_USE tc_err archive_tail_store(struct objstore *o, struct archive_manifest *m);
 
 /* Load a group's manifest and append its tail; if `t` is NULL, load only the manifest. Bundles
  * are read before the manifest, so that entries which are concurrently compacted into a segment

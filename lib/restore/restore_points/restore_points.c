@@ -216,3 +216,13 @@ tc_err restore_points_rewind(struct objstore *store, uint64_t ms) {
         TC_TRY(delete_point(store, p.ms[i]));
     return TC_OK;
 }
+
+tc_err restore_points_drop_positions(struct objstore *store) {
+    struct page p;
+    TC_TRY(list_points(store, &p));
+    for (size_t i = 0; i < p.count; i++) {
+        TC_TRY(delete_point(store, p.ms[i]));
+        TC_TRY(put_point(store, p.ms[i], &(struct archive_positions){0}));
+    }
+    return TC_OK;
+}

@@ -80,5 +80,8 @@ void restore_points_encode(uint64_t ms, const struct archive_positions *position
  * the archive to `ms`.
  * Errors  those of objstore */
 TC_MUST_USE tc_err restore_points_rewind(struct objstore *store, uint64_t ms);
+/* Make the stored restore points prove nothing. A crash may delete one of them.
+ * Errors  those of objstore */
+TC_MUST_USE tc_err restore_points_drop_positions(struct objstore *store);
 
 #endif

@@ -28,6 +28,7 @@ struct ancestry {
     struct scrub_run *p;
     struct ancestor *groups; /* after sorting, the scrubbed group is last */
     uint32_t count;
+    uint64_t current_id;        /* the group that is being read */
     struct reference_opts opts; /* for the references of all groups */
 };
 
@@ -85,6 +86,7 @@ static tc_err add_parent(struct ancestry *l, uint64_t group_id, uint64_t end) {
         TC_ASSERT(l->groups != NULL);
         g = &l->groups[l->count];
         *g = (struct ancestor){.end = end};
+        l->current_id = group_id;
         TC_TRY(scrub__load_manifest(l->p, group_id, &g->m));
         l->count++;
     }
@@ -97,6 +99,7 @@ static tc_err add_parents(struct ancestry *l, uint32_t at) {
     uint64_t parent = l->groups[at].m.parent_group_id, right = l->groups[at].m.right_group_id;
     uint64_t right_end = l->groups[at].m.right_index;
     uint64_t end = right ? l->groups[at].m.parent_index : l->groups[at].m.base_index;
+    l->current_id = l->groups[at].m.group_id;
     TC_TRY(begin_at_snapshot(l, &l->groups[at]));
     if (parent == 0 || l->groups[at].reference != NULL)
         return TC_OK;
@@ -172,10 +175,11 @@ tc_err scrub__replay_log(struct scrub_run *p, const struct archive_manifest *m, 
 }
 
 /* Replay all ancestors. The caller replays the scrubbed group's own log. */
-static tc_err replay_ancestors(const struct ancestry *l) {
+static tc_err replay_ancestors(struct ancestry *l) {
     struct scrub_run *p = l->p;
     for (uint32_t i = 0; i < l->count; i++) {
         struct ancestor *g = &l->groups[i];
+        l->current_id = g->m.group_id;
         TC_TRY(scrub__note_scratch_error(p, begin_reference(l, g)));
         bool is_last = g->m.group_id == p->group_id;
         p->reference = g->reference;
@@ -216,6 +220,7 @@ void scrub__rebuild_from_ancestors(struct scrub_run *p, const struct archive_man
         err = TC_ECORRUPT;
     }
     ancestry_deinit(&l);
+    p->failed_ancestor_id = err != TC_OK && l.current_id != m->group_id ? l.current_id : 0;
     p->lacks_beginning = err == TC_ENOTFOUND && m->snapshot_count == 0;
     if (p->scratch_err != TC_OK)
         scrub__abandon_for_scratch_file(p, p->scratch_err);

@@ -49,6 +49,9 @@ static void report_problem(const struct scrub_run *p, struct tc_buf *ret_problem
     tc_buf_append_str(ret_problem, p->lacks_beginning
                                        ? "its archived log has a gap, and no snapshot after it"
                                        : "the archived log cannot be replayed to its end");
+    if (p->failed_ancestor_id != 0)
+        tc_buf_printf(ret_problem, "; it needs its ancestor's objects in groups/%016" PRIx64 "/",
+                      p->failed_ancestor_id);
 }
 
 struct scrub__entry_info scrub__read_entry(const struct archive_entry *e) {
@@ -153,7 +156,11 @@ static struct reference *rebuild_group(const struct scrub_env *env, uint64_t gro
         err = find_index(p, &m, at_ms, &p->index);
     p->index = stop_before_gap(env, &m, p->index);
     archive_manifest_deinit(&m);
-    if (err != TC_OK) {
+    if (err == TC_ECORRUPT && p->out->n_findings > 0) {
+        report_problem(p, ret_problem);
+    } else if (err == TC_ECORRUPT) {
+        tc_buf_printf(ret_problem, "its manifest in groups/%016" PRIx64 "/ is damaged", group_id);
+    } else if (err != TC_OK) {
         tc_buf_append_str(ret_problem, err == TC_ENOTFOUND ? "nothing is archived for this group"
                                                            : objstore_error_text(env->store, err));
     } else {

@@ -51,10 +51,11 @@ struct scrub_run {
     bool was_overtaken;                 /* another scrubber changed the archive while it was read */
     bool logs_differed;                 /* see scrub__logs_differ */
     struct scrub_verified_prefix known; /* archive objects that need not be read again */
-    struct tc_buf damaged;   /* struct archive_garbage[]: damaged segments and snapshots */
-    size_t archive_findings; /* including those beyond SCRUB_FINDINGS_MAX */
-    bool lacks_beginning;    /* the log has a gap, and there is no snapshot after it */
-    bool is_quick;           /* the run does not read the archive */
+    struct tc_buf damaged;       /* struct archive_garbage[]: damaged segments and snapshots */
+    size_t archive_findings;     /* including those beyond SCRUB_FINDINGS_MAX */
+    bool lacks_beginning;        /* the log has a gap, and there is no snapshot after it */
+    uint64_t failed_ancestor_id; /* whose archive could not be read to its end, or 0 */
+    bool is_quick;               /* the run does not read the archive */
     /* Index of the newest snapshot; 0 after a read error other than damage. */
     uint64_t read_snapshot;
     struct tc_buf object; /* buffer for reading archive objects */

@@ -157,6 +157,36 @@ def test_a_restore_point_that_is_newer_than_the_logs_is_rejected(bank, elsewhere
     assert ("Complete up to" if remedy == "--until" else "Not complete") in done.stdout
 
 
+@pytest.mark.parametrize("remedy", ["--until", "--allow-partial"])
+def test_a_missing_bundle_is_named_and_the_writes_before_it_are_restored(bank, elsewhere, remedy):
+    def archive_transfer(name):
+        transfer(bank.client(), name + remedy)
+        wait_for_restore_point(bank.data / "archive")
+        return max(path.name for path in bank.data.glob("archive/bundles/[0-9]*"))
+
+    archive_transfer("kept")
+    make_table(bank.client(), "later" + remedy)
+    last_intact, last_lost = archive_transfer("before"), archive_transfer("lost")
+    archive_transfer("after")
+    assert copy(bank, elsewhere).returncode == 0
+    lost = sorted(path for path in elsewhere.data.glob("archive/bundles/*") if last_intact < path.name <= last_lost)
+    for path in lost:
+        path.unlink()
+
+    refused = restore(elsewhere)
+    assert refused.returncode == 1 and f"bundles/{lost[0].name} is missing" in refused.stderr, refused
+    done = restore(elsewhere, remedy, *re.findall(f"{remedy} '(.*)'", refused.stderr))
+    assert done.returncode == 0, done
+    shutil.rmtree(elsewhere.data / "storage-a")
+    again = restore(elsewhere, "--allow-partial")
+    assert again.returncode == 0 and ("Complete up to" in again.stdout) == (remedy == "--until"), again
+    elsewhere.up()
+    keys = keys_of(elsewhere.client(), "debits")
+    assert "kept" + remedy in keys and "lost" + remedy not in keys
+    transfer(elsewhere.client(), "restored")
+    wait_for_restore_point(elsewhere.data / "archive")
+
+
 def test_a_resumed_restore_remembers_that_a_rewound_log_was_short(bank, elsewhere):
     bank.one("stop", "scrubber-a")
     for zone in "abc":
