@@ -174,24 +174,36 @@ static bool keep_later_history(struct cluster_restore *j) {
     return restore_undo_keep(&j->node, &j->state.undo_id) && restore__save(j);
 }
 
-/* An archiver does not find the entries before a damaged bundle, which the new log continues. */
-static tc_err store_salvaged_tail(const struct offline_node *n, uint64_t group_id) {
-    const struct archive_tail *tail = archive_tails_find(n->tails, group_id);
+static tc_err store_tail(const struct offline_node *n, uint64_t group_id) {
     struct archive_manifest m = {0};
-    if (tail == NULL || tail->before_damage == NULL)
-        return TC_OK;
     tc_err err = archive_log_load_known(n->tails, group_id, &m);
-    if (err == TC_OK)
-        err = archive_tail_store(n->archive, &m);
+    if (err != TC_OK) /* without a manifest, nothing was restored from this log */
+        return err == TC_ENOTFOUND || err == TC_ECORRUPT ? TC_OK : err;
+    err = archive_tail_store(n->archive, &m);
     archive_manifest_deinit(&m);
     return err;
+}
+
+/* The daemons do not find the entries before a damaged bundle, which the new logs continue. */
+static tc_err store_salvaged_tails(const struct offline_node *n) {
+    const struct archive_tail *tail = NULL;
+    while ((tail = archive_tails_next_oldest(n->tails, tail)) != NULL)
+        if (tail->before_damage)
+            TC_TRY(store_tail(n, tail->run.group_id));
+    return TC_OK;
+}
+
+/* The new generations reach every position, so a second restore would seem complete. */
+static tc_err rewind_restore_point(const struct cluster_restore *j) {
+    const uint64_t point_ms = min_u64(j->state.at_ms, j->groups.complete_ms);
+    if (j->state.verdict >= RESTORE_PROOF_MISSING && j->groups.positions.count > 0)
+        TC_TRY(restore_points_mark_partial(j->node.archive, point_ms));
+    return restore_points_rewind(j->node.archive, j->state.at_ms);
 }
 
 static bool rewind_group(struct cluster_restore *j, uint64_t group_id) {
     struct tc_buf object = {0}, why = {0};
     tc_err err = restore__load_timeline(j, group_id, &object);
-    if (err == TC_OK)
-        err = store_salvaged_tail(&j->node, group_id);
     if (err != TC_OK)
         tc_buf_append_str(&why, objstore_error_text(j->node.archive, err));
     else if (object.len > 0)
@@ -210,16 +222,13 @@ static bool rewind_archive(struct cluster_restore *j) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
-    bool done = restore_state_end(&j->state) &&
-                restore_points_rewind(j->node.archive, j->state.at_ms) == TC_OK;
+    bool done = restore_state_end(&j->state) && store_salvaged_tails(&j->node) == TC_OK &&
+                rewind_restore_point(j) == TC_OK;
     while (done && tc_map_next(&j->state.groups, &at, &key, &value)) {
         uint64_t group_id = 0;
         memcpy(&group_id, key.data, sizeof group_id);
         done = rewind_group(j, group_id);
     }
-    /* The new generations reach every position, so a second restore would seem complete. */
-    if (done && j->state.verdict == RESTORE_INCOMPLETE)
-        done = restore_points_drop_positions(j->node.archive) == TC_OK;
     return done && archive_timeline_begin(j->node.archive, offline_node_random(NULL)) == TC_OK;
 }
 

@@ -145,8 +145,7 @@ static void judge_without_positions(struct restore_proof *p) {
                   is_damaged ? "its latest restore point in " RESTORE_POINTS_PREFIX " is damaged"
                   : p->point_err == TC_ENOTFOUND
                       ? "it has no restore point in " RESTORE_POINTS_PREFIX
-                      : "its restore point has no log positions, as below format level 4 or right "
-                        "after a partial restore");
+                      : "its restore point has no log positions, which begin with format level 4");
     p->verdict = is_damaged || p->groups->format_level >= ARCHIVE_POSITIONS_LEVEL
                      ? RESTORE_PROOF_MISSING
                      : RESTORE_UNPROVABLE;
@@ -159,6 +158,17 @@ static void name_damaged_bundle(const struct offline_node *n) {
         recovery_note(n->reporter, "The object %s is missing or damaged.", key);
 }
 
+static tc_err check_earlier_restore(struct restore_proof *p) {
+    bool is_partial = false;
+    TC_TRY(restore_points_is_partial(p->node->archive, p->groups->complete_ms, &is_partial));
+    if (is_partial) {
+        recovery_note(p->node->reporter, "The archive cannot be verified, because it has had no "
+                                         "restore point since a restore with --allow-partial.");
+        lower_verdict(p, RESTORE_PROOF_MISSING);
+    }
+    return TC_OK;
+}
+
 bool restore_proof_check(struct restore_proof *p) {
     struct check c = {.proof = p};
     p->ends_ms = UINT64_MAX;
@@ -169,7 +179,9 @@ bool restore_proof_check(struct restore_proof *p) {
     }
     p->verdict =
         needed_ms(p->groups) > p->groups->complete_ms ? RESTORE_UNPROVABLE : RESTORE_COMPLETE;
-    const tc_err err = restore_groups_each(p->groups, check_group, &c);
+    tc_err err = check_earlier_restore(p);
+    if (err == TC_OK)
+        err = restore_groups_each(p->groups, check_group, &c);
     restore_groups_deinit(&c.newest);
     return err == TC_OK || report_unreadable(p->node, err);
 }

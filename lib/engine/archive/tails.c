@@ -21,11 +21,12 @@ struct archive_tails *archive_tails_new(struct objstore *store) {
 }
 
 static void free_tail(struct archive_tail *tail) {
-    if (tail->before_damage)
-        free_tail(tail->before_damage);
-    tc_list_remove(&tail->link);
-    tc_buf_deinit(&tail->entries);
-    free(tail);
+    for (struct archive_tail *earlier; tail != NULL; tail = earlier) {
+        earlier = tail->before_damage;
+        tc_list_remove(&tail->link);
+        tc_buf_deinit(&tail->entries);
+        free(tail);
+    }
 }
 
 void archive_tails_clear(struct archive_tails *t) {
@@ -181,7 +182,7 @@ static void apply_piece(struct archive_tails *t, const struct archive_segment *p
     bool continues = p->first > tail->run.first &&
                      archive_tail_chain_at(tail, p->first - 1, &chain) && chain == p->chain_before;
     if (!continues) {
-        if (t->salvages && tail->since < t->damaged)
+        if (t->salvages && t->damaged != 0 && p->first > tail->run.last + 1)
             salvage_entries(tail);
         begin_tail(t, tail, p, number);
     } else if (!archive_tail_chain_at(tail, p->last, &chain) || chain != p->chain_after) {
@@ -327,8 +328,8 @@ tc_err archive_log_load_known(const struct archive_tails *t, uint64_t group_id,
                               struct archive_manifest *ret_manifest) {
     TC_TRY(archive_manifest_load(t->store, group_id, ret_manifest));
     const struct archive_tail *tail = archive_tails_find(t, group_id);
-    if (tail != NULL && !archive_tail_join(tail, ret_manifest) && tail->before_damage)
-        (void)archive_tail_join(tail->before_damage, ret_manifest);
+    while (tail != NULL && !archive_tail_join(tail, ret_manifest))
+        tail = tail->before_damage;
     return TC_OK;
 }
 

@@ -217,12 +217,21 @@ tc_err restore_points_rewind(struct objstore *store, uint64_t ms) {
     return TC_OK;
 }
 
-tc_err restore_points_drop_positions(struct objstore *store) {
-    struct page p;
-    TC_TRY(list_points(store, &p));
-    for (size_t i = 0; i < p.count; i++) {
-        TC_TRY(delete_point(store, p.ms[i]));
-        TC_TRY(put_point(store, p.ms[i], &(struct archive_positions){0}));
-    }
-    return TC_OK;
+static void partial_key_of(uint64_t ms, char key[OBJSTORE_KEY_BYTES_MAX]) {
+    (void)snprintf(key, OBJSTORE_KEY_BYTES_MAX, RESTORE_POINTS_PREFIX "partial-%020" PRIu64, ms);
+}
+
+tc_err restore_points_mark_partial(struct objstore *store, uint64_t ms) {
+    char key[OBJSTORE_KEY_BYTES_MAX];
+    partial_key_of(ms, key);
+    return objstore_put(store, key, TC_SLICE_LIT("restored with --allow-partial\n"));
+}
+
+tc_err restore_points_is_partial(struct objstore *store, uint64_t ms, bool *ret_is_partial) {
+    char key[OBJSTORE_KEY_BYTES_MAX];
+    uint64_t size_bytes = 0;
+    partial_key_of(ms, key);
+    const tc_err err = objstore_head(store, key, &size_bytes);
+    *ret_is_partial = err == TC_OK;
+    return err == TC_ENOTFOUND ? TC_OK : err;
 }

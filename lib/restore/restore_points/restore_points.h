@@ -80,8 +80,10 @@ void restore_points_encode(uint64_t ms, const struct archive_positions *position
  * the archive to `ms`.
  * Errors  those of objstore */
 TC_MUST_USE tc_err restore_points_rewind(struct objstore *store, uint64_t ms);
-/* Make the stored restore points prove nothing. A crash may delete one of them.
+/* Record, or find out, that a partial restore has made the restore point `ms` prove nothing.
  * Errors  those of objstore */
-TC_MUST_USE tc_err restore_points_drop_positions(struct objstore *store);
+TC_MUST_USE tc_err restore_points_mark_partial(struct objstore *store, uint64_t ms);
+TC_MUST_USE tc_err restore_points_is_partial(struct objstore *store, uint64_t ms,
+                                             bool *ret_is_partial);
 
 #endif

@@ -43,7 +43,7 @@ def keys_of(db, table):
 def wait_for_restore_point(archive):
     """Wait until the newest recorded restore point is later than this call."""
     now_ms = time.time() * 1000
-    wait_for("a restore point after the writes", 60, lambda: any(int(p.name) > now_ms for p in archive.glob("moments/*")))
+    wait_for("a restore point after the writes", 60, lambda: any(int(p.name) > now_ms for p in archive.glob("moments/0*")))
 
 
 def wait_until_table_is_archived(cluster, table):
