@@ -164,8 +164,8 @@ def test_a_missing_bundle_is_named_and_the_writes_before_it_are_restored(bank, e
         wait_for_restore_point(bank.data / "archive")
         return max(path.name for path in bank.data.glob("archive/bundles/[0-9]*"))
 
-    archive_transfer("kept")
-    make_table(bank.client(), "later" + remedy)
+    transfer(bank.client(), "kept" + remedy)
+    kept_ms = time.time() * 1000
     last_intact, last_lost = archive_transfer("before"), archive_transfer("lost")
     archive_transfer("after")
     assert copy(bank, elsewhere).returncode == 0
@@ -175,6 +175,8 @@ def test_a_missing_bundle_is_named_and_the_writes_before_it_are_restored(bank, e
 
     refused = restore(elsewhere)
     assert refused.returncode == 1 and f"bundles/{lost[0].name} is missing" in refused.stderr, refused
+    last_write = re.search(r"of debits is incomplete.*last write: (.* UTC)", refused.stderr)[1]
+    assert complete_ms(f"Complete up to {last_write}") >= int(kept_ms), refused.stderr
     done = restore(elsewhere, remedy, *re.findall(f"{remedy} '(.*)'", refused.stderr))
     assert done.returncode == 0, done
     shutil.rmtree(elsewhere.data / "storage-a")
@@ -182,7 +184,9 @@ def test_a_missing_bundle_is_named_and_the_writes_before_it_are_restored(bank, e
     assert again.returncode == 0 and ("Complete up to" in again.stdout) == (remedy == "--until"), again
     elsewhere.up()
     keys = keys_of(elsewhere.client(), "debits")
-    assert "kept" + remedy in keys and "lost" + remedy not in keys
+    # The suggested time is the last write of the incomplete group that was idle for longest.
+    assert "kept" + remedy in keys or complete_ms(done.stdout) <= kept_ms, refused.stderr
+    assert "lost" + remedy not in keys
     transfer(elsewhere.client(), "restored")
     wait_for_restore_point(elsewhere.data / "archive")
 
