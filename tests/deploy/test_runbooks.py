@@ -70,6 +70,15 @@ def wait_until_archived(datacenter, seconds=60):
     wait_for("the restore point has advanced", seconds, is_newer)
 
 
+def lose_quorum_but_no_write(datacenter):
+    """Unarchived writes may be lost. The canaries are only suspended, so they still check their earlier writes after the recovery."""
+    assert all(p["alert"] != "TercetCanaryInconsistent" for p in status(datacenter)["problems"])
+    on(datacenter, (A, B, C), "systemctl kill -s STOP tercet@canary")
+    wait_until_archived(datacenter)
+    wipe(datacenter, B, C)
+    on(datacenter, (A, B, C), "systemctl kill -s CONT tercet@canary")
+
+
 def recover(book):
     lost = "tercet recover --lost storage-b --lost storage-c"
 
@@ -195,8 +204,7 @@ def test_rolled_back(datacenter, ledger):
     assert_healthy(datacenter)
     ledger.check()
     with ledger.paused():
-        wait_until_archived(datacenter)
-        wipe(datacenter, B, C)
+        lose_quorum_but_no_write(datacenter)
         on(datacenter, [A], f"systemctl stop tercet@storage && {revert} && systemctl start tercet@storage")
         time.sleep(5)
         book.run(A, "tercet recover --accept-rollback storage-a")
@@ -209,8 +217,7 @@ def test_rolled_back(datacenter, ledger):
 def test_lost_quorum(datacenter, ledger):
     book, began = Runbook(datacenter, "lost-quorum"), time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
     with ledger.paused():
-        wait_until_archived(datacenter)
-        wipe(datacenter, B, C)
+        lose_quorum_but_no_write(datacenter)
         expect_alerts(datacenter, "TercetGroupsLeaderless")
         book.run(A, "tercet recover", "ledger", codes=(0, 1))
         recover(book)
