@@ -39,12 +39,10 @@ static bool accept_verdict(const struct cluster_restore *j, const struct restore
                       restore_time_text(p->ends_ms - 1, text));
     return fail_restore(
         j, "the archive lacks log entries of the groups listed above: it has lost objects, or is a "
-           "copy that "
-           "was not made by `tercet archive copy`. Put the missing objects back, or choose an "
-           "earlier time.\n--allow-partial accepts incomplete transactions instead. Once a restore "
-           "has "
-           "succeeded, putting objects back no longer helps, so copy the archive first if they may "
-           "turn up");
+           "copy that was not made by `tercet archive copy`. Put the missing objects back, or "
+           "choose an earlier time.\n"
+           "--allow-partial accepts incomplete transactions instead. If the objects may be found "
+           "later, duplicate the archive first, because a restore rewinds it");
 }
 
 /* The verdict must describe the logs from which the groups were loaded. A rewound log reaches
