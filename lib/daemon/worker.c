@@ -8,9 +8,8 @@
 #include <stdlib.h>
 
 #define TAKEOVER_NS UINT64_C(10000000)
-#define TAKEN_OVER                                                                                 \
-    UINT64_MAX /* replaces running_job for as long as the helper has to take over                  \
-                */
+/* The value of running_job for as long as the helper has to take over. */
+#define TAKEN_OVER UINT64_MAX
 
 enum {
     FREQUENT_JOBS = 3, /* within TAKEOVER_NS */
