@@ -193,9 +193,8 @@ static tc_err store_salvaged_tails(const struct offline_node *n) {
 
 /* The new generations reach every position, so a second restore would seem complete. */
 static tc_err rewind_restore_point(const struct cluster_restore *j) {
-    const uint64_t point_ms = min_u64(j->state.at_ms, j->groups.complete_ms);
     if (j->state.verdict >= RESTORE_PROOF_MISSING && j->groups.positions.count > 0)
-        TC_TRY(restore_points_mark_partial(j->node.archive, point_ms));
+        return restore_points_rewind_partial(j->node.archive, j->state.at_ms);
     return restore_points_rewind(j->node.archive, j->state.at_ms);
 }
 
@@ -284,6 +283,7 @@ bool cluster_restore_run(struct cluster_restore *j) {
 }
 
 bool cluster_restore_undo(struct cluster_restore *j, uint64_t undo_id) {
+    j->node.salvages_tails = true;
     if (!open_idle_archive(j) || !open_state(j))
         return false;
     if (j->state.at_ms != 0)

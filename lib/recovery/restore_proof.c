@@ -158,17 +158,6 @@ static void name_damaged_bundle(const struct offline_node *n) {
         recovery_note(n->reporter, "The object %s is missing or damaged.", key);
 }
 
-static tc_err check_earlier_restore(struct restore_proof *p) {
-    bool is_partial = false;
-    TC_TRY(restore_points_is_partial(p->node->archive, p->groups->complete_ms, &is_partial));
-    if (is_partial) {
-        recovery_note(p->node->reporter, "The archive cannot be verified, because it has had no "
-                                         "restore point since a restore with --allow-partial.");
-        lower_verdict(p, RESTORE_PROOF_MISSING);
-    }
-    return TC_OK;
-}
-
 bool restore_proof_check(struct restore_proof *p) {
     struct check c = {.proof = p};
     p->ends_ms = UINT64_MAX;
@@ -179,9 +168,12 @@ bool restore_proof_check(struct restore_proof *p) {
     }
     p->verdict =
         needed_ms(p->groups) > p->groups->complete_ms ? RESTORE_UNPROVABLE : RESTORE_COMPLETE;
-    tc_err err = check_earlier_restore(p);
-    if (err == TC_OK)
-        err = restore_groups_each(p->groups, check_group, &c);
+    if (p->groups->positions.is_partial) {
+        recovery_note(p->node->reporter, "The archive cannot be verified, because it has had no "
+                                         "restore point since a restore with --allow-partial.");
+        lower_verdict(p, RESTORE_PROOF_MISSING);
+    }
+    const tc_err err = restore_groups_each(p->groups, check_group, &c);
     restore_groups_deinit(&c.newest);
     return err == TC_OK || report_unreadable(p->node, err);
 }

@@ -12,6 +12,8 @@
 
 enum {
     ENCODED_BYTES_MAX = 128 << 20, /* over ten million groups */
+    FLAG_IDLE = 1,
+    FLAG_PARTIAL = 2,
 };
 
 static const struct archive__frame FRAME = {
@@ -118,7 +120,7 @@ void archive_positions_encode(const struct archive_positions *all, bool compress
     for (size_t i = 0; i < all->count; i++)
         archive_position_encode(&all->at[i], &encoded);
     const size_t from = archive__begin_frame(out, &FRAME);
-    tc_buf_append_u32(out, all->is_idle);
+    tc_buf_append_u32(out, (all->is_idle ? FLAG_IDLE : 0U) | (all->is_partial ? FLAG_PARTIAL : 0U));
     archive__append_packed(out, tc_buf_slice(&encoded), compress);
     archive__end_frame(out, &FRAME, from);
     tc_buf_deinit(&encoded);
@@ -129,11 +131,13 @@ tc_err archive_positions_decode(struct tc_slice object, struct archive_positions
     struct tc_reader r;
     struct tc_slice encoded;
     TC_TRY(archive__open_frame(object, &FRAME, &r));
-    const bool is_idle = tc_reader_u32(&r) & 1;
+    const uint32_t flags = tc_reader_u32(&r);
     tc_err err = archive__read_packed(&r, ENCODED_BYTES_MAX, &scratch, &encoded);
     err = err == TC_OK ? archive_positions_merge(encoded, ret) : TC_ECORRUPT;
-    if (err == TC_OK)
-        ret->is_idle = is_idle;
+    if (err == TC_OK) {
+        ret->is_idle = flags & FLAG_IDLE;
+        ret->is_partial = flags & FLAG_PARTIAL;
+    }
     tc_buf_deinit(&scratch);
     return err;
 }

@@ -5,7 +5,7 @@
  *
  *   offset  0  u64  magic "TERCPOS1"
  *           8  u32  version 1
- *          12  u32  flags: 1 if the cluster is idle
+ *          12  u32  flags: 1 is_idle, 2 is_partial
  *          16  u32  codec (0 none, 1 zstd) | u32 zero | u64 bytes as encoded | u64 bytes as stored
  *          40       the positions
  *              footer as in a segment, magic "SOPC"
@@ -40,7 +40,8 @@ struct archive_position {
 struct archive_positions {
     struct archive_position *at; /* ordered by group id */
     size_t count;
-    bool is_idle; /* the cluster may write nothing more for ARCHIVE_IDLE_MS */
+    bool is_idle;    /* the cluster may write nothing more for ARCHIVE_IDLE_MS */
+    bool is_partial; /* a partial restore has continued the logs, so they prove nothing */
 };
 
 static inline void archive_position_encode(const struct archive_position *p, struct tc_buf *out) {

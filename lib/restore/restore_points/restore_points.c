@@ -217,21 +217,16 @@ tc_err restore_points_rewind(struct objstore *store, uint64_t ms) {
     return TC_OK;
 }
 
-static void partial_key_of(uint64_t ms, char key[OBJSTORE_KEY_BYTES_MAX]) {
-    (void)snprintf(key, OBJSTORE_KEY_BYTES_MAX, RESTORE_POINTS_PREFIX "partial-%020" PRIu64, ms);
-}
-
-tc_err restore_points_mark_partial(struct objstore *store, uint64_t ms) {
-    char key[OBJSTORE_KEY_BYTES_MAX];
-    partial_key_of(ms, key);
-    return objstore_put(store, key, TC_SLICE_LIT("restored with --allow-partial\n"));
-}
-
-tc_err restore_points_is_partial(struct objstore *store, uint64_t ms, bool *ret_is_partial) {
-    char key[OBJSTORE_KEY_BYTES_MAX];
-    uint64_t size_bytes = 0;
-    partial_key_of(ms, key);
-    const tc_err err = objstore_head(store, key, &size_bytes);
-    *ret_is_partial = err == TC_OK;
-    return err == TC_ENOTFOUND ? TC_OK : err;
+/* An object cannot be replaced, so the mark goes into a slightly later restore point first. */
+tc_err restore_points_rewind_partial(struct objstore *store, uint64_t ms) {
+    struct archive_positions positions;
+    uint64_t newest_ms = 0;
+    TC_TRY(restore_points_load(store, &newest_ms, &positions));
+    positions.is_partial = true;
+    const tc_err err = put_point(store, newest_ms + 1, &positions);
+    archive_positions_deinit(&positions);
+    TC_TRY(err);
+    const uint64_t point_ms = min_u64(ms, newest_ms);
+    TC_TRY(delete_point(store, point_ms));
+    return restore_points_rewind(store, point_ms);
 }

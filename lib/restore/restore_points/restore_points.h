@@ -80,10 +80,8 @@ void restore_points_encode(uint64_t ms, const struct archive_positions *position
  * the archive to `ms`.
  * Errors  those of objstore */
 TC_MUST_USE tc_err restore_points_rewind(struct objstore *store, uint64_t ms);
-/* Record, or find out, that a partial restore has made the restore point `ms` prove nothing.
- * Errors  those of objstore */
-TC_MUST_USE tc_err restore_points_mark_partial(struct objstore *store, uint64_t ms);
-TC_MUST_USE tc_err restore_points_is_partial(struct objstore *store, uint64_t ms,
-                                             bool *ret_is_partial);
+/* Likewise, and set is_partial in the positions of the restore point, which must have some.
+ * Errors  those of restore_points_load; the call may be retried */
+TC_MUST_USE tc_err restore_points_rewind_partial(struct objstore *store, uint64_t ms);
 
 #endif

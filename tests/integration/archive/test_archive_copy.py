@@ -132,6 +132,21 @@ def test_the_commands_of_the_guide(bank, elsewhere, tmp_path_factory):
     assert "Restored 2 tables" in done.stdout and "The drill passed" in done.stdout
 
 
+def assert_a_copy_and_a_kept_history_stay_unverified(cluster, restored):
+    (cluster.data / "copy").mkdir()
+    cluster.tercet("archive", "copy", f"dir:{cluster.data}/archive", f"dir:{cluster.data}/copy", "--data", cluster.data)
+    drill = cluster.tercet("restore", "--drill", "--archive", f"dir:{cluster.data}/copy", "--data", cluster.data, check=False)
+    assert drill.returncode == 1 and "since a restore with --allow-partial" in drill.stderr, drill
+
+    shutil.rmtree(cluster.data / "storage-a")
+    restored_ms = complete_ms(restored.stdout.replace("Restored as of", "Complete up to"))
+    earlier = restore(cluster, "--allow-partial", "--until", time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(restored_ms // 1000 - 1)))
+    shutil.rmtree(cluster.data / "storage-a")
+    assert restore(cluster, "--undo", re.search(r"--undo (\d+)", earlier.stdout)[1]).returncode == 0
+    again = restore(cluster)
+    assert again.returncode == 1 and "since a restore with --allow-partial" in again.stderr, again
+
+
 @pytest.mark.parametrize("remedy", ["--until", "--allow-partial"])
 def test_a_restore_point_that_is_newer_than_the_logs_is_rejected(bank, elsewhere, remedy):
     """A tool that copies in key order reads the restore point last."""
@@ -155,6 +170,8 @@ def test_a_restore_point_that_is_newer_than_the_logs_is_rejected(bank, elsewhere
     done = restore(elsewhere, remedy, *re.findall(f"{remedy} '(.*)'", refused.stderr))
     assert done.returncode == 0, done.stderr
     assert ("Complete up to" if remedy == "--until" else "Not complete") in done.stdout
+    if remedy == "--allow-partial":
+        assert_a_copy_and_a_kept_history_stay_unverified(elsewhere, done)
 
 
 @pytest.mark.parametrize("remedy", ["--until", "--allow-partial"])
@@ -178,7 +195,7 @@ def test_a_missing_bundle_is_named_and_the_writes_before_it_are_restored(bank, e
     last_write = re.search(r"of debits is incomplete.*last write: (.* UTC)", refused.stderr)[1]
     assert complete_ms(f"Complete up to {last_write}") >= int(kept_ms), refused.stderr
     done = restore(elsewhere, remedy, *re.findall(f"{remedy} '(.*)'", refused.stderr))
-    assert done.returncode == 0, done
+    assert done.returncode == 0 and "the archive had none" not in done.stdout, done
     shutil.rmtree(elsewhere.data / "storage-a")
     again = restore(elsewhere, "--allow-partial")
     assert again.returncode == 0 and ("Complete up to" in again.stdout) == (remedy == "--until"), again

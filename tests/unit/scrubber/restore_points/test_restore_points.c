@@ -119,6 +119,32 @@ static void test_positions(void **state) {
     sim_fs_free(s);
 }
 
+static void test_partial_rewind(void **state) {
+    (void)state;
+    struct archive_position position = {.group_id = 7, .index = 4};
+    const struct archive_positions stored = {.at = &position, .count = 1};
+    for (uint64_t to_ms = 500; to_ms <= 2500; to_ms += 500) { /* before, at and after each point */
+        struct sim_fs *s = sim_fs_new(1);
+        struct objstore *o = NULL;
+        struct restore_points_stored kept = {0};
+        struct archive_positions loaded;
+        uint64_t ms = 0;
+        OK(tc_fs_mkdir(sim_fs_fs(s), "store"));
+        OK(objstore_dir_new(sim_fs_fs(s), "store", &o));
+        OK(restore_points_put(o, 1000, &stored, &kept));
+        OK(restore_points_put(o, 2000, &stored, &kept));
+        for (int run = 0; run < 2; run++) {
+            OK(restore_points_rewind_partial(o, to_ms));
+            OK(restore_points_load(o, &ms, &loaded));
+            assert_int_equal(ms, to_ms < 2000 ? to_ms : 2000);
+            assert_true(loaded.is_partial && loaded.count == 1);
+            archive_positions_deinit(&loaded);
+        }
+        objstore_free(o);
+        sim_fs_free(s);
+    }
+}
+
 static bool reaches_index_20_of_generation_1(uint64_t generation, uint64_t last) {
     struct archive_segment_ref segment = {
         .last = last,
@@ -206,6 +232,7 @@ int main(void) {
         cmocka_unit_test(test_nodes),          cmocka_unit_test(test_unknown_zones),
         cmocka_unit_test(test_idle),           cmocka_unit_test(test_gap),
         cmocka_unit_test(test_removed_groups), cmocka_unit_test(test_objects),
-        cmocka_unit_test(test_positions),      cmocka_unit_test(test_reached_positions)};
+        cmocka_unit_test(test_positions),      cmocka_unit_test(test_reached_positions),
+        cmocka_unit_test(test_partial_rewind)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
