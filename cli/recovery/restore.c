@@ -87,20 +87,19 @@ static void print_result(const struct cluster_restore *r, uint64_t began_ms) {
 static void print_losses(const struct cluster_restore *r) {
     char newest[RESTORE_TIME_BYTES];
     uint64_t at_ms = r->state.at_ms, last_ms = r->state.sum.newest_ms;
-    const bool has_hole = r->node.tails->damaged != 0;
     if (last_ms > at_ms)
         printf("Lost            all later writes. The archive had writes up to %s, so at least "
                "%" PRIu64 ".%" PRIu64 " s are lost\n",
                restore_time_text(last_ms, newest), (last_ms - at_ms) / 1000,
                (last_ms - at_ms) % 1000 / 100);
-    else if (has_hole)
+    else if (r->node.tails->damaged != 0)
         printf("Lost            all later writes, including those after the unreadable bundle\n");
     else
         printf("Lost            all later writes, if there were any; the archive had none\n");
     if (r->state.undo_id != 0)
-        printf("Kept            the later history%s, for %d days: tercet restore --undo %" PRIu64
+        printf("Kept            the later history, for %d days: tercet restore --undo %" PRIu64
                "\n",
-               has_hole ? " up to the unreadable bundle" : "", PINS_UNDO_DAYS, r->state.undo_id);
+               PINS_UNDO_DAYS, r->state.undo_id);
     if (r->node.root_key && !crypto_root_is_development(r->node.root_key) &&
         !objstore_keys_has_ring(r->node.access.keys))
         printf("Not encrypted   the archive is plain, and so is this cluster until you run `tercet "

@@ -31,6 +31,9 @@ static bool accept_verdict(const struct cluster_restore *j, const struct restore
     char text[RESTORE_TIME_BYTES];
     if (p->verdict <= RESTORE_UNPROVABLE || j->allows_partial)
         return true;
+    if (p->verdict == RESTORE_PROOF_MISSING && j->groups.positions.is_partial)
+        return fail_restore(j, "an earlier restore may have left writes out, and has rewound the "
+                               "archive. Add --allow-partial again, or restore from another copy");
     if (p->verdict == RESTORE_PROOF_MISSING)
         return fail_restore(j, "the archive lacks the proof that it is complete. Put any missing "
                                "objects back, or add --allow-partial to restore what it has");

@@ -158,6 +158,16 @@ static tc_err choose_id(struct history *h, uint64_t timeline) {
     }
 }
 
+static void report_damaged_bundle(const struct offline_node *n) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    archive_bundle_key(n->tails->damaged, key);
+    if (n->tails->damaged != 0)
+        recovery_note(n->reporter,
+                      "The kept history may lack the writes from %s on, because that "
+                      "object is missing or damaged.",
+                      key);
+}
+
 static tc_err keep_history(struct history *h, const struct archive_positions *positions) {
     char key[RESTORE_POINTS_KEY_BYTES];
     struct archive_timeline timeline = {0};
@@ -168,6 +178,7 @@ static tc_err keep_history(struct history *h, const struct archive_positions *po
         return TC_OK;
     recovery_note(h->node->reporter, "Keeping the current history, for --undo %" PRIu64, h->id);
     TC_TRY(keep_groups(h));
+    report_damaged_bundle(h->node);
     TC_TRY(store_plan(h));
     tc_buf_clear(&h->object);
     tc_buf_append_u64(&h->object, timeline.hash);

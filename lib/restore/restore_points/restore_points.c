@@ -118,7 +118,7 @@ static tc_err delete_point(struct objstore *store, uint64_t ms) {
     return objstore_remove(store, key);
 }
 
-/* Adopt the newest restore point that an earlier scrubber left, and delete the others. */
+/* Adopt the newest restore point in the archive, and delete the others. */
 static tc_err adopt_stored_points(struct objstore *store, struct restore_points_stored *kept) {
     struct page p;
     TC_TRY(list_points(store, &p));
@@ -217,7 +217,8 @@ tc_err restore_points_rewind(struct objstore *store, uint64_t ms) {
     return TC_OK;
 }
 
-/* An object cannot be replaced, so the mark goes into a slightly later restore point first. */
+/* An object cannot be replaced, so the mark goes into a slightly later restore point first. No
+ * point without the mark may remain. */
 tc_err restore_points_rewind_partial(struct objstore *store, uint64_t ms) {
     struct archive_positions positions;
     uint64_t newest_ms = 0;
@@ -226,7 +227,6 @@ tc_err restore_points_rewind_partial(struct objstore *store, uint64_t ms) {
     const tc_err err = put_point(store, newest_ms + 1, &positions);
     archive_positions_deinit(&positions);
     TC_TRY(err);
-    const uint64_t point_ms = min_u64(ms, newest_ms);
-    TC_TRY(delete_point(store, point_ms));
-    return restore_points_rewind(store, point_ms);
+    TC_TRY(adopt_stored_points(store, &(struct restore_points_stored){0}));
+    return restore_points_rewind(store, min_u64(ms, newest_ms));
 }

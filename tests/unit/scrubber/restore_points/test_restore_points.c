@@ -137,7 +137,7 @@ static void test_partial_rewind(void **state) {
             OK(restore_points_rewind_partial(o, to_ms));
             OK(restore_points_load(o, &ms, &loaded));
             assert_int_equal(ms, to_ms < 2000 ? to_ms : 2000);
-            assert_true(loaded.is_partial && loaded.count == 1);
+            assert_true(loaded.is_partial && loaded.count == 1 && count_objects(o) == 1);
             archive_positions_deinit(&loaded);
         }
         objstore_free(o);
